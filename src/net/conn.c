@@ -376,8 +376,13 @@ static void conn_handshake(struct conn *conn)
 static void socket_ready(void *owner, int events)
 {
     struct conn *conn = owner;
-    int number = events && conn->phase != CONN_CONNECTING ? 0 : watch_error(conn->watch);
 
+    /* Also after an error: the alert of a side that refuses this one can lie before its reset. */
+    if (conn->phase == CONN_HANDSHAKE) {
+        conn_handshake(conn);
+        return;
+    }
+    int number = events && conn->phase != CONN_CONNECTING ? 0 : watch_error(conn->watch);
     if (!events || number) {
         struct err why;
         (void)err_set_errno(&why, number ? number : ECONNRESET,
@@ -393,8 +398,6 @@ static void socket_ready(void *owner, int events)
     if (conn->phase == CONN_CONNECTING) {
         conn->phase = CONN_HANDSHAKE;
         conn_deadline(conn, conn_time_left(conn));
-    }
-    if (conn->phase == CONN_HANDSHAKE) {
         conn_handshake(conn);
         return;
     }
