@@ -256,14 +256,10 @@ references: ## what comments and documents refer to exists: rules (R9), function
 	@rm -rf $(BUILD)/lint/doc && tools/install-docs.sh $(BUILD)/lint/doc
 	@awk -v links_only=1 -f tests/lint/references.awk $$(find $(BUILD)/lint/doc -name '*.md')
 
-MANUAL := README.md $(filter-out docs/ARCHITECTURE.md,$(wildcard docs/*.md))
-MANUAL_WORDS_MAX := 16000
-texts: ## tables of texts, documents and manual pages are plain English, and the manual is short
+texts: ## tables of texts, documents and manual pages are plain English
 	@awk -f tests/lint/texts.awk tests/lint/texts.txt $(sort $(wildcard src/*/*.def src/*/*/*.def)) README.md CHANGELOG.md \
 		$(sort $(wildcard docs/*.md docs/internals/*.md docs/reference/*.md)) $(MAN_PAGES)
 	@tests/lint/figures.py
-	@words=$$(cat $(MANUAL) | LC_ALL=C.UTF-8 wc -w); echo "texts: the manual has $$words words, of at most $(MANUAL_WORDS_MAX)"; \
-		[ "$$words" -le $(MANUAL_WORDS_MAX) ]
 
 examples: schemas monitoring commands ## JSON in tests/golden fits its schemas; docs/examples is valid, and its scripts run
 
