@@ -2,13 +2,14 @@
 
 .PHONY: releases test-upgrade test-upgrade-hosts
 
-# The commits of the formats 0 to 3.
-RELEASES := 02c6a0d 33cd4d1 aa441fe e1b0a56
+# The commits of the formats 0 to 4.
+RELEASES := 02c6a0d 33cd4d1 aa441fe e1b0a56 a03d0e2
 RELEASES_DIR := $(BUILD)/releases
 UPGRADE_TRIALS := upgrade-0-host-by-host upgrade-0-reboot upgrade-0-two-nodes upgrade-0-without-pause upgrade-1-rolling \
 	upgrade-0-in-rewind upgrade-0-in-clone upgrade-1-in-rewind upgrade-1-in-clone upgrade-1-slow-way-back \
 	upgrade-1-mixed upgrade-1-fence upgrade-2-rolling upgrade-2-mixed upgrade-2-barman upgrade-3-rolling \
-	upgrade-3-mixed upgrade-3-torn upgrade-3-torn-elected upgrade-3-torn-repaired pin-over-releases
+	upgrade-3-mixed upgrade-3-torn upgrade-3-torn-elected upgrade-3-torn-repaired upgrade-4-rolling upgrade-4-mixed \
+	pin-over-releases
 
 $(RELEASES_DIR)/%/Makefile:
 	@git cat-file -e $*^{commit} || { echo "commit $* is missing: this needs a clone with the whole history" >&2; exit 1; }
@@ -28,8 +29,8 @@ $(RELEASES_DIR)/%/built: $(RELEASES_DIR)/%/build/recorder.o
 		UNIT_DIRS="base core" sim-bin unit-bin
 	@touch $@
 
-# The steps of the newest format come from `make recorders`, so its release needs only the programs.
-$(RELEASES_DIR)/e1b0a56/built: $(RELEASES_DIR)/e1b0a56/Makefile
+# From format 3 on, the steps come from `make recorders`, so these releases need only the programs.
+$(RELEASES_DIR)/e1b0a56/built $(RELEASES_DIR)/a03d0e2/built: $(RELEASES_DIR)/%/built: $(RELEASES_DIR)/%/Makefile
 	+$(MAKE) -C $(@D) BUILD=build WERROR= all
 	@touch $@
 

@@ -8,8 +8,8 @@ from acks import Load, lost_rows, overlap_us
 from cluster import Cluster
 from shell import Failure, build_directory, now_us, wait_for, write_file
 
-FORMAT_0, FORMAT_1, FORMAT_2, FORMAT_3, TODAY = "02c6a0d", "33cd4d1", "aa441fe", "e1b0a56", "today"
-NEWEST = 4                  # the format of TODAY
+FORMAT_0, FORMAT_1, FORMAT_2, FORMAT_3, FORMAT_4, TODAY = "02c6a0d", "33cd4d1", "aa441fe", "e1b0a56", "a03d0e2", "today"
+NEWEST = 5                  # the format of TODAY
 PROGRAMS = ("raftmgrd", "rmctl", "raftmgr-guard")
 LATER_PROGRAMS = ("raftmgr-worker", "raftmgr-fence-*.so")  # not each release has them
 SNAPSHOT_ENTRIES = 1024     # after so many entries a member takes a snapshot

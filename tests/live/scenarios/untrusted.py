@@ -219,7 +219,7 @@ def try_as_follower(hostile, callee, attempt):
         raise Failure("the witness has got passwords")
     asks = {"request": "join", "asker": "1", "node_id": 9, "name": "w9", "kind": 1, "address": "[::a", "conninfo": "",
             "location": "", "priority": 0, "manual": False, "nosync": False, "apply_delay_ms": 0, "upstream_node_id": 0,
-            "replication_user": "", "config_file": "", "system": "0", "force": True, "format_max": 4}
+            "replication_user": "", "config_file": "", "system": "0", "force": True, "format_max": 5}
     expect(attempt(callee, "to admit a node", "request", sends=json.dumps(asks).encode()), "does not know this secret")
 
 
