@@ -1,19 +1,17 @@
 """One scenario on one cluster: the load, the fault, what must hold, and what to print."""
 
 import functools
-import glob
 import signal
 import time
 
-from acks import Load, longest_gap, lost_rows, outcomes, overlap_us
+from acks import Load, acknowledged, longest_gap, lost_rows, outcomes, overlap_us
+from async_loss import Receipts, check_lost_rows
 from shell import Failure, ms, now_us, wait_for
 
 FAILOVER_S = 20     # far above what is measured: a failover that takes longer has gone wrong
 LEASE_S = 2.5       # the default of lease_ttl
 SETTLE_S = 60       # the promise: so long after a fault's end all is as it was
 THAW_OVERLAP_US = 500_000   # asynchronous: a thawed server may acknowledge until its guard is scheduled
-LAG_BYTES = 1_000_000       # maximum_lag_on_failover
-ROW_BYTES = 250             # of WAL, for one row of a writer
 
 SCENARIOS = {}
 BOTH = ("quorum", "async")
@@ -113,6 +111,9 @@ class Trial:
         cluster.before_scenario()
         self.begin_load()
         self.main.wait_acks(100)
+        self.receipts = Receipts(cluster)
+        for node in self.standbys if durability == "async" else ():
+            self.receipts.sample(node)
 
     def begin_load(self, **options):
         """Starts writers. Their rows are those that finish() looks for."""
@@ -254,19 +255,13 @@ class Trial:
     def check_loss(self):
         lost = lost_rows(self.cluster, self.load)
         count = max((len(ids) for ids in lost.values()), default=0)
-        if self.durability != "async":
+        if self.durability != "async" or self.keeps_all:
             if lost:
                 raise Failure(f"acknowledged rows are lost: { {name: ids[:5] for name, ids in lost.items()} }, "
                               f"at most {count} on a node")
             return
-        lease_rows = len([row for row in self.load.rows() if row.outcome == "ok" and
-                          self.fault_us <= row.sent_us <= self.fault_us + 5_000_000 and row.host == self.primary.name])
-        bound = 0 if self.keeps_all else LAG_BYTES // ROW_BYTES + lease_rows
-        self.note(f"lost {count} of at most {bound} rows")
-        if count > bound:
-            raise Failure(f"{count} acknowledged rows are lost, more than the stated bound of {bound}")
-        if count and not glob.glob(self.primary.host.path("state", "diverged", "*")):
-            raise Failure(f"{self.primary.name} threw away the WAL of {count} lost rows, which it was to keep")
+        self.note(f"lost {count} rows")
+        check_lost_rows(self.cluster, acknowledged(self.load.rows()), set().union(*lost.values()), self.receipts)
 
     def check_overlap(self):
         certain, seen, witness = overlap_us(self.load.rows(), self.thawed_us)
@@ -279,6 +274,7 @@ class Trial:
 
     def stop(self):
         """Ends the load, whatever happened."""
+        self.receipts.stop()
         for node in self.cluster.nodes:
             if node.host.frozen:
                 node.host.thaw()  # a frozen writer cannot end

@@ -1,5 +1,6 @@
 """The load of a case: writers whose rows the judges look for, and sessions that do what else applications do."""
 
+import contextlib
 import itertools
 import signal
 import threading
@@ -12,6 +13,8 @@ PAUSE_MS = {"none": 40, "trickle": 40, "heavy": 8}  # between two rows of a writ
 LIMIT_MS = 400      # for a writer's connection and answer
 SESSION_S = 3
 PREPARED_SERIAL = 20
+SUBTRANSACTION_SERIAL = 21
+SUBTRANSACTIONS = 70    # a backend caches 64. With more, a standby that starts accepts no connections until they have ended
 GENERATION = 30     # the serial of the first writer that follows the load
 DDL = ("CREATE TABLE IF NOT EXISTS scratch (id int)", "COPY scratch FROM PROGRAM 'seq 3000'", "CREATE INDEX ON scratch (id)",
        "VACUUM FULL bulk", "ALTER TABLE scratch ADD COLUMN IF NOT EXISTS more text DEFAULT 'x'", "TRUNCATE scratch",
@@ -39,12 +42,13 @@ class Clients:
                                 "--limit-ms", str(LIMIT_MS))
             self.writers.append(pooled)
             self.remote.append(pooled)
-        self.prepared = []          # acknowledged rows of no writer: prepared transactions, and marks
+        self.prepared = []          # acknowledged rows of no writer: prepared transactions, subtransactions, and marks
         self.ending = threading.Event()
         chores = ((case["load"] == "heavy", self.update, 0.15, False),
                   (case["load.large_records"] == "yes", self.large_record, 1.5, False),
                   (case["load.ddl"] == "yes", self.ddl, 0.3, False),
                   (case["load.prepared"] == "yes", self.prepare, 0.2, False),
+                  (case["load.subtransactions"] == "yes", self.subtransactions, 0.05, False),
                   (case["load.long_queries"] == "yes", self.long_query, 0.2, True))
         self.threads = [threading.Thread(target=self.repeat, args=chore, daemon=True)
                         for wanted, *chore in chores if wanted and not serial]
@@ -97,6 +101,22 @@ class Clients:
                                  f" PREPARE TRANSACTION '{number}'")
         if not session.warned:
             self.prepared.append(Row(number, sent_us, now_us(), "ok", session.node.name, "local", int(timeline, 16), "-"))
+
+    def subtransactions(self, session, turn):
+        """A transaction with many subtransactions stays open across a checkpoint, and a restartpoint of each standby."""
+        first, sent_us, host = SUBTRANSACTION_SERIAL * WRITER_SPAN + 1 + turn * SUBTRANSACTIONS, now_us(), session.node.name
+        numbers = range(first, first + SUBTRANSACTIONS)
+        session.sql("BEGIN;" + "".join(f"SAVEPOINT s; INSERT INTO live_rows VALUES ({number}, {sent_us}, '{host}'); RELEASE s;"
+                                       for number in numbers))
+        timeline = session.value("CHECKPOINT; SELECT substr(pg_walfile_name(pg_current_wal_insert_lsn()), 1, 8)")
+        self.ending.wait(0.2)
+        for node in set(self.cluster.data_nodes) - {session.node}:
+            with contextlib.suppress(Failure):  # that node may be down
+                node.sql("CHECKPOINT", timeout_s=1)
+        self.ending.wait(1.5)
+        session.sql("COMMIT")
+        if not session.warned:  # the last row stands for the transaction
+            self.prepared.append(Row(numbers[-1], sent_us, now_us(), "ok", host, "local", int(timeline, 16), "-"))
 
     def hold_all(self):
         for writer in self.writers:

@@ -3,6 +3,7 @@
 import fnmatch
 import functools
 import os
+import shutil
 import signal
 
 import changes
@@ -12,7 +13,7 @@ import parameters
 from acks import wait_caught_up
 from cluster import bindirs
 from disturbances import suspend
-from shell import Failure, now_us, run, wait_for
+from shell import Failure, now_us, run, wait_for, write_file
 
 CONTROLS = []
 WAIT_S = 30
@@ -69,6 +70,39 @@ def async_loses_without_a_trace(play):
     primary = played(play, judges.rows)
     primary.sql(f"DELETE FROM live_rows WHERE id = {play.clients.main.acks()[-1].id}", database="app")
     complains(judges.rows, "has not kept their WAL", play, primary)
+
+
+@control("durability=async", "1.what=power-cut", "1.lag=yes", "1.after_ms=2000", "segment_mb=16")
+def async_loses_received_rows(play):
+    primary = played(play, judges.rows)
+    primary.sql("DELETE FROM live_rows WHERE host = 'n1'", database="app")
+    complains(judges.rows, "its successor had received", play, primary)
+
+
+@control("1.what=switchover")
+def rmctl_fails(play):
+    """The real switchover passes. Then a script stands in for rmctl: it refuses, does nothing, or crashes."""
+    play.run()
+    judges.commands(play, None)
+    for script, hold, text in (("exit 1", "nothing", "ended with 1"), ("exit 0", "nothing", "the effect of rmctl switchover"),
+                               ("ulimit -c 0; kill -ABRT $$", "startup", "ended with -6")):
+        write_file(play.cluster.program("rmctl"), f"#!/bin/sh\n{script}\n", 0o755)
+        play.happen({**play.steps[0], "hold": hold})
+        play.make_whole()
+        complains(judges.commands, text, play, None)
+
+
+@control()
+def standby_needs_a_clone(play):
+    """No known gap explains why the standby has no data."""
+    play.make_whole()
+    judges.unaided(play, None)
+    standby = play.cluster.node("n2")
+    standby.host.kill()
+    shutil.rmtree(standby.data)
+    play.calm = False
+    play.make_whole()
+    complains(judges.unaided, "has needed 'rmctl node reinit n2'", play, None)
 
 
 def archive_loses_a_segment(play):

@@ -73,6 +73,7 @@ class DrawnCluster(Cluster):
         super().__init__(place, build, int(case["nodes"]), int(case["witness"] == "yes"), debug, durability=case["durability"],
                          synchronous_count=case["synchronous_count"], fence_module=case["module"], rejoin=case["rejoin"])
         self.case = case
+        self.untrusted = case["untrusted"] == "yes"
         self.major = int(case["major"])
         self.pg = bindir_of_major(self.major)
         self.template = os.path.join(templates, f"{self.major}-{case['segment_mb']}-{case['checksums']}")

@@ -21,6 +21,7 @@ INSTALLATION = {
     "major": {"15": 2, "13": 2, "14": 1, "16": 1, "17": 3, "18": 3, "19": 2},
     "nodes": {"2": 4, "3": 5, "4": 1},
     "witness": {"yes": 3, "no": 2},
+    "untrusted": chance(0.5),                   # the witness, as in the README
     "durability": {"quorum": 3, "strict": 1, "async": 1},
     "synchronous_count": {"1": 5, "2": 1},
     "module": {"on": 2, "off": 1},
@@ -43,6 +44,7 @@ LOAD = {
     "load.large_records": chance(0.2),
     "load.ddl": chance(0.3),
     "load.prepared": chance(0.3),
+    "load.subtransactions": chance(0.3),
     "load.long_queries": chance(0.25),
 }
 EVENTS = {
@@ -162,6 +164,8 @@ def fit(values):
         plain("archive_mode")
     if case["nodes"] == "2" or case["durability"] == "async":
         plain("synchronous_count")
+    if case["witness"] == "no":
+        plain("untrusted")
     if case["slot"] == "logical":
         case["pg.wal_level"] = "logical"
     if case["load"] == "none":

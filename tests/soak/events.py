@@ -4,9 +4,11 @@ No event waits for its consequences: the next one may be due in their midst.
 """
 
 import contextlib
+import glob
 import os
 import signal
 
+from commands import Command
 from disturbances import suspend
 from place import send
 from scenarios.majority import REGISTER_S, go_on_alone, take_back_code
@@ -50,10 +52,17 @@ def revive(node):
         node.boot()
 
 
-def operate(node, *words):
-    """rmctl may refuse, or be cut off by the next event."""
+def operate(play, node, step, words, effect):
+    """Starts rmctl. On a whole cluster it must succeed and have its effect, unless the next event comes in its midst."""
     if node.daemon_runs():
-        node.host.start([node.cluster.program("rmctl"), "-f", node.conf, *words], "operator.log")
+        must_succeed = play.calm and step["hold"] == "nothing"
+        play.commands.append(Command(node, words, effect if must_succeed else None))
+
+
+def all_restarted(nodes):
+    """Returns a function that says whether each of these servers has been started again since this call."""
+    before = {node: node.postmaster() for node in nodes}
+    return lambda: all(node.postmaster() not in (None, pid) for node, pid in before.items())
 
 
 # --- deaths ---
@@ -198,27 +207,32 @@ def daemon_stalls(_play, node, _step):
 @event(planned=True, harm="end")
 def switchover(play, _node, step):
     target = play.standby(step)
-    operate(target, "switchover", target.name)
+    operate(play, target, step, ["switchover", target.name], lambda: target.in_recovery() is False)
 
 
 @event(planned=True, harm="end")
-def restart(_play, node, _step):
-    operate(node, "restart")
+def restart(play, node, step):
+    operate(play, node, step, ["restart"], all_restarted([node]) if node.is_data else None)
 
 
 @event(planned=True, harm="end")
-def restart_all(_play, node, _step):
-    operate(node, "restart", "--all", "--force")
+def restart_all(play, node, step):
+    operate(play, node, step, ["restart", "--all", "--force"], all_restarted(play.cluster.data_nodes))
 
 
 @event(planned=True, harm="standby")
 def reinit(play, node, step):
-    operate(node, "node", "reinit", play.standby(step).name)
+    target = play.standby(step)
+    before = set(glob.glob(f"{target.data}.old-*"))
+    play.replaced.add(target)
+    operate(play, node, step, ["node", "reinit", target.name], lambda: set(glob.glob(f"{target.data}.old-*")) - before)
 
 
 @event(planned=True)
-def config_set(_play, node, step):
-    operate(node, "config", "set", "--postgresql", "work_mem", f"{step['number']}MB")
+def config_set(play, node, step):
+    value = f"{10 + step['number']}MB"
+    operate(play, node, step, ["config", "set", "--postgresql", "work_mem", value],
+            lambda: all(each.value("SHOW work_mem") == value for each in play.cluster.data_nodes))
 
 
 @event(planned=True, harm="end")

@@ -3,22 +3,20 @@
 Each raises Failure. controls.py shows that each notices its kind of damage.
 """
 
-import collections
-import glob
 import os
 import signal
 
 import changes
 import outages
 from acks import overlap_us, wait_caught_up
+from async_loss import check_lost_rows
 from backups import Archive
 from events import EVENTS
 from majors import DIGESTS, QUERY_S
 from session import Session
 from shell import Failure
-from trial import LAG_BYTES, ROW_BYTES, THAW_OVERLAP_US
+from trial import THAW_OVERLAP_US
 
-LAST_LEASE_US = 5_000_000   # as in trial.py
 AMCHECK_MAJOR = 14
 CONFLICTS_MAX = 5
 BTREES = ("SELECT bt_index_check(c.oid, true) FROM pg_class c JOIN pg_am a ON a.oid = relam"
@@ -43,6 +41,7 @@ def ids_on(node):
 def come_to_rest(play):
     """Ends the load and its prepared transactions. Returns the primary."""
     play.clients.stop()
+    play.receipts.stop()
     primary = play.cluster.wait_primary()
     for node in play.cluster.data_nodes:
         if node.in_recovery() is not None:
@@ -57,25 +56,14 @@ def come_to_rest(play):
 def rows(play, primary):
     """Each acknowledged row is on the last primary. With async, a primary that has failed may lose its last ones."""
     acks, stored = play.clients.acks(), ids_on(primary)
-    lost = collections.defaultdict(list)
-    for row in acks:
-        if row.id not in stored:
-            lost[row.host, row.timeline].append(row)
-    may_lose = play.cluster.durability == "async" and not all(EVENTS[step["what"]].planned for step in play.steps)
-    for (host, timeline), gone in lost.items():
-        what = f"{len(gone)} rows that {host} has acknowledged on timeline {timeline} are not on {primary.name}"
-        reign = [row for row in acks if (row.host, row.timeline) == (host, timeline)]
-        last_us = max(row.sent_us for row in reign)
-        bound = LAG_BYTES // ROW_BYTES + sum(row.sent_us >= last_us - LAST_LEASE_US for row in reign)
-        if not may_lose or len(gone) > bound:
-            raise Failure(f"{what}: {[row.id for row in gone[:5]]}")
-        node = play.cluster.node(host)
-        # A rewind keeps the WAL, and a clone the whole data directory.
-        if not glob.glob(node.host.path("state", "diverged", "*")) and \
-                not glob.glob(f"{node.data}.old-*/pg_wal/{timeline:08X}{'?' * 16}") and \
-                not any(step["what"] == "reinit" for step in play.steps):
-            raise Failure(f"{what}, and {host} has not kept their WAL")
-        play.tell(f"within the bound of async: {what}")
+    lost = [row for row in acks if row.id not in stored]
+    if not lost:
+        return
+    what = f"{len(lost)} rows that {' and '.join(sorted({row.host for row in lost}))} acknowledged are not on {primary.name}"
+    if play.cluster.durability != "async" or all(EVENTS[step["what"]].planned for step in play.steps):
+        raise Failure(f"{what}: {[row.id for row in lost[:5]]}")
+    check_lost_rows(play.cluster, acks, {row.id for row in lost}, play.receipts, play.replaced)
+    play.tell(f"within the bound of async: {what}")
 
 
 def one_writer(play, _primary):
@@ -136,6 +124,18 @@ def sessions(play, _primary):
         raise Failure("; ".join(play.watch.complaints))
 
 
+def commands(play, _primary):
+    """No rmctl crashes or hangs. On a whole cluster, and without another event, it succeeds and has its effect."""
+    if play.failed_commands:
+        raise Failure("; ".join(play.failed_commands))
+
+
+def unaided(play, _primary):
+    """The cluster becomes whole without an operator, except in the known gaps."""
+    if play.unexcused:
+        raise Failure("; ".join(play.unexcused))
+
+
 def result(play, _primary):
     """A restore, a drill or an upgrade that ends with 0 has the right rows. Returns the primary, at rest."""
     try:
@@ -169,7 +169,7 @@ def verdicts(play):
         ask("whole", lambda node=node: play.tell(f"status on {node.name}: {node.status_text()}"))
     primary = ask("whole", come_to_rest, play)
     changed = play.cluster.case["change"] != "none"
-    for judge in (one_writer, outage, *[rows] * bool(primary)):
+    for judge in (one_writer, outage, commands, unaided, *[rows] * bool(primary)):
         ask(judge.__name__.replace("_", "-"), judge, play, primary)
     if changed and whole and primary:
         primary = ask("result", result, play, primary)

@@ -6,6 +6,7 @@ import time
 
 import disturbing  # it adds its events  # pylint: disable=unused-import
 import draws
+from async_loss import Receipts
 from clients import Clients
 from disturbances import suspend
 from events import AMID, EVENTS, revive
@@ -66,10 +67,16 @@ class Play:
         self.outages = []
         self.thaws = []         # (node name, moment)
         self.followed = []      # what status has advised
-        self.outcomes = []      # of the restore, the drill or the upgrade
+        self.unexcused = []     # the part of that advice which no known gap explains
+        self.commands = []      # those that the steps have started since the cluster was whole
+        self.failed_commands = []
+        self.replaced = set()   # the nodes that a step has cloned anew
+        self.receipts = Receipts(cluster)
+        self.outcomes = []      # of the commands, the restore, the drill or the upgrade
         self.watch = Watch(cluster, self.tell)
         self.amiss = ""
         self.logs = Logs(cluster)
+        self.period = Logs(cluster)     # since the cluster was whole
         self.last = self.last_primary = cluster.primary()
         self.last_us = self.begun_us
 
@@ -141,10 +148,30 @@ class Play:
         for node in self.cluster.nodes:
             revive(node)
 
+    def is_known_gap(self, advice, said):
+        """Whether the manual says that this state needs an operator: see gaps.md, and emergencies.md for two members."""
+        if advice.startswith("node reinit"):    # a new primary was lost in turn
+            self.period.has("")
+            elections = set(re.findall(r"command=elect .* token=(\d+)", self.period.text))
+            return "the WAL that it needs was removed" in said and len(elections) > 1
+        return advice == "failover start-alone" and len(self.cluster.nodes) == 2
+
+    def judge_commands(self):
+        while self.commands:
+            command = self.commands.pop()
+            self.outcomes.append(command.outcome())
+            try:
+                command.check()
+            except Failure as failure:
+                self.failed_commands.append(str(failure))
+
     def follow_advice(self):
         for node in self.cluster.nodes:
-            for advice in set(ADVICE.findall(node.status_text())) - set(self.followed):
+            said = node.status_text()
+            for advice in set(ADVICE.findall(said)) - set(self.followed):
                 self.followed.append(advice)
+                if not self.is_known_gap(advice, said):
+                    self.unexcused.append(f"the cluster has needed 'rmctl {advice}': {said}")
                 self.tell(f"status on {node.name} advises: rmctl {advice}")
                 self.tell(node.rmctl(*advice.split(), check=False, timeout_s=2 * SETTLE_S).stderr.strip())
 
@@ -154,8 +181,7 @@ class Play:
         self.repair()
         if not self.calm:
             self.pause(VERDICT_S)
-        self.until(lambda: all(child.poll() is not None for node in self.cluster.nodes for child in node.host.children
-                               if self.cluster.program("rmctl") in child.args), self.settle_s, 0.05)
+        self.until(lambda: all(command.process.poll() is not None for command in self.commands), self.settle_s, 0.05)
         if not self.until(self.is_settled, min(ADVICE_S, self.settle_s), 0.2):
             self.follow_advice()
             if not self.until(self.is_settled, self.settle_s - ADVICE_S, 1):
@@ -168,7 +194,9 @@ class Play:
         self.clients.rest()
         self.calm = True
         self.tell("the cluster is whole")
+        self.period = Logs(self.cluster)
         self.watch.conclude()
+        self.judge_commands()
 
     def estimates(self):
         return (self.cluster.status() or {}).get("survivable") or {}
@@ -245,6 +273,8 @@ class Play:
 
     def happen(self, step):
         self.wait_cue(step)
+        for command in self.commands:   # this event may cut it off, or undo its effect
+            command.effect = None
         node = self.choose(step)
         self.close_outage()
         outage, event = self.expect_outage(step, node), EVENTS[step["what"]]
