@@ -53,6 +53,8 @@ static void say_member(struct notes *list, const struct status_facts *facts, con
                   report->fence.end.at >> 32, report->fence.end.at & UINT32_MAX, report->fence.timeline.no);
     else if (member->kind == NODE_DATA && plan->ranked)
         notes_add(list, "%s %s (%s)", member->name, verdict_text(plan->ranking.verdicts[index]), report->waiting);
+    if (plan->ranked && plan->ranking.verdicts[index] == VERDICT_LAG_LIMIT)
+        notes_add(list, "%s %s", member->name, verdict_text(VERDICT_LAG_LIMIT));
     if (member->voter && cluster_fenced(cluster) && !(answers && report->fence.grants_over))
         notes_add(list, "the old primary may still have a lease from %s", member->name);
 }
