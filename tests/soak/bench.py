@@ -61,7 +61,7 @@ class Bench:
             process.join()
         shutil.rmtree(self.directory)
 
-    def attempt(self, case, judge=judges.verdicts):
+    def attempt(self, case, judge=judges.verdicts, player=Play):
         """Founds the cluster, and lets `judge` play. Returns what has come of it."""
         begun, place, play = time.monotonic(), Namespaces("raftmgr-soak"), None
         result = {"complaints": {}}
@@ -69,7 +69,7 @@ class Bench:
             write_file(os.path.join(place.directory, "case"), draws.text(case))
             cluster = DrawnCluster(place, self.directory, case, self.directory, self.debug)
             cluster.found()
-            play = Play(cluster)
+            play = player(cluster)
             result["complaints"] = judge(play)
         except Failure as failure:
             result["complaints"] = {"harness" if play else "founding": str(failure)}
@@ -84,8 +84,7 @@ class Bench:
         if keep:
             result["kept"] = place.directory
             thin_out(place.directory)
-        return {**result, "outages": play.outages if play else [], "followed": play.followed if play else [],
-                "outcomes": play.outcomes if play else [], "periods": play.watch.judged if play else 0,
+        return {**result, "outages": [], "followed": [], **(play.record() if play else {}),
                 "seconds": round(time.monotonic() - begun, 1)}
 
     def start(self, case, take, **options):

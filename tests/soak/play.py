@@ -31,6 +31,13 @@ CUES = {"fence": r"command=(fence|switchover) ", "elect": r"command=elect ", "pr
 ADVICE = re.compile(r"rmctl (node reinit n\d|restart n\d|failover start-alone)")
 
 
+def tell(cluster, text):
+    """Adds a line to the story of the case."""
+    moment = time.time()
+    with open(cluster.client.path("..", "story"), "a", encoding="utf-8") as file:
+        file.write(f"{time.strftime('%H:%M:%S', time.gmtime(moment))}.{int(moment % 1 * 1000):03} {text}\n")
+
+
 class Logs:
     """What the daemons write from now on."""
 
@@ -81,9 +88,11 @@ class Play:
         self.last_us = self.begun_us
 
     def tell(self, text):
-        moment = time.time()
-        with open(self.cluster.client.path("..", "story"), "a", encoding="utf-8") as file:
-            file.write(f"{time.strftime('%H:%M:%S', time.gmtime(moment))}.{int(moment % 1 * 1000):03} {text}\n")
+        tell(self.cluster, text)
+
+    def record(self):
+        """What the ledger keeps beside the complaints."""
+        return {"outages": self.outages, "followed": self.followed, "outcomes": self.outcomes, "periods": self.watch.judged}
 
     # --- waiting ---
 

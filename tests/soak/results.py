@@ -6,6 +6,7 @@ import json
 import os
 import statistics
 
+import matrix
 import outages
 
 
@@ -58,7 +59,7 @@ def summary(results):
             names[f"failed, {judge}"].append(result["name"])
         for judge in result.get("unconfirmed", ()):
             names[f"not confirmed by a second run, {judge}"].append(result["name"])
-        if result["followed"]:
+        if result["followed"] and result["name"] not in matrix.CELLS:
             names["needed a command of status"].append(result["name"])
     lines += [f"{title}: {' '.join(found)}" for title, found in sorted(names.items())]
     return [*lines, f"{len(results) - len(failed)} passed, {len(failed)} failed"]
