@@ -119,13 +119,14 @@ static void settings_go_by_the_data_directorys_version(void)
     struct err err;
 
     begin_host();
+    write_file(config.config_directory, "postgresql.conf", "restore_command = 'fetch %f %p'\n");
     write_file(config.data_directory, "PG_VERSION", "13\n");
     CU_ASSERT_EQUAL_FATAL(settings_file_write(&config, &conf, &written, &err), 0);
     CU_ASSERT_TRUE(file_contains(config.data_directory, SETTINGS_FILE, "\nrestore_command = ''\n"));
     CU_ASSERT_FALSE(file_contains(config.data_directory, SETTINGS_FILE, "dbname"));
     write_file(config.data_directory, "PG_VERSION", "17\n");
     CU_ASSERT_EQUAL_FATAL(settings_file_write(&config, &conf, &written, &err), 0);
-    CU_ASSERT_FALSE(file_contains(config.data_directory, SETTINGS_FILE, "restore_command"));
+    CU_ASSERT_TRUE(file_contains(config.data_directory, SETTINGS_FILE, "fetch %f %p"));
     CU_ASSERT_TRUE(file_contains(config.data_directory, SETTINGS_FILE, "dbname=repmgr"));
     end_host();
 }

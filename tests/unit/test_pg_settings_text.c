@@ -80,7 +80,7 @@ static void refuses_a_part_of_itself(void)
 static void detached_has_no_source_of_wal(void)
 {
     struct pg_conf conf = example_conf();
-    struct settings_extra extra = { .primary_conninfo = "host=a" };
+    struct settings_extra extra = { .primary_conninfo = "host=a", .restore_command = "fetch" };
     AUTO(buf) text;
     AUTO(buf) rewinding;
 
@@ -91,17 +91,17 @@ static void detached_has_no_source_of_wal(void)
     CU_ASSERT_PTR_NOT_NULL(strstr((const char *)text.bytes, "\nrestore_command = ''\n"));
     extra.keep_restore = true;
     render_settings(&conf, &extra, &rewinding);
-    CU_ASSERT_PTR_NULL(strstr((const char *)rewinding.bytes, "restore_command"));
+    CU_ASSERT_PTR_NOT_NULL(strstr((const char *)rewinding.bytes, "\nrestore_command = 'fetch'\n"));
 }
 
 static void attached_keeps_the_operators_archive(void)
 {
     struct pg_conf conf = example_conf();
-    struct settings_extra extra = { .primary_conninfo = "host=a password=it's\\" };
+    struct settings_extra extra = { .primary_conninfo = "host=a password=it's\\", .restore_command = "fetch" };
     AUTO(buf) text;
 
     render_settings(&conf, &extra, &text);
-    CU_ASSERT_PTR_NULL(strstr((const char *)text.bytes, "restore_command"));
+    CU_ASSERT_PTR_NOT_NULL(strstr((const char *)text.bytes, "\nrestore_command = 'fetch'\n"));
     CU_ASSERT_PTR_NOT_NULL(strstr((const char *)text.bytes, "primary_conninfo = 'host=a password=it''s\\\\'\n"));
 }
 
@@ -112,7 +112,7 @@ static void attached_keeps_the_operators_archive(void)
 static void before_14_a_standby_has_no_archive(void)
 {
     struct pg_conf conf = example_conf();
-    struct settings_extra extra = { .primary_conninfo = "host=a", .major = 13 };
+    struct settings_extra extra = { .primary_conninfo = "host=a", .major = 13, .restore_command = "fetch" };
     AUTO(buf) old;
     AUTO(buf) new;
     AUTO(buf) rewinding;
@@ -121,11 +121,11 @@ static void before_14_a_standby_has_no_archive(void)
     CU_ASSERT_PTR_NOT_NULL(strstr((const char *)old.bytes, "\nrestore_command = ''\n"));
     extra.major = 14;
     render_settings(&conf, &extra, &new);
-    CU_ASSERT_PTR_NULL(strstr((const char *)new.bytes, "restore_command"));
+    CU_ASSERT_PTR_NOT_NULL(strstr((const char *)new.bytes, "\nrestore_command = 'fetch'\n"));
     conf.upstream = 0;
-    extra = (struct settings_extra){ .keep_restore = true, .major = 13 };
+    extra = (struct settings_extra){ .keep_restore = true, .major = 13, .restore_command = "fetch" };
     render_settings(&conf, &extra, &rewinding);
-    CU_ASSERT_PTR_NULL(strstr((const char *)rewinding.bytes, "restore_command"));
+    CU_ASSERT_PTR_NOT_NULL(strstr((const char *)rewinding.bytes, "\nrestore_command = 'fetch'\n"));
 }
 
 /* Debian's directory for statistics is gone after a boot. Newer servers refuse the setting, as an unknown one. */

@@ -18,6 +18,7 @@
 #include "pg/files/foreign_timeline.h"
 #include "pg/files/named_paths.h"
 #include "pg/files/passing_line.h"
+#include "pg/files/restore_filter.h"
 #include "pg/files/settings_text.h"
 
 #define STAND_IN_NOTE "# Written by raftmgrd for pg_rewind, which looks nowhere else.\n"
@@ -172,6 +173,32 @@ bool settings_file_keep_commit(const struct pg_config *config, bool *ret_overrul
     return *ret_changed;
 }
 
+static bool settings_file_is_restore(const void *ctx, const char *name)
+{
+    (void)ctx;
+    return strcmp(name, "restore_command") == 0;
+}
+
+int settings_file_keep_restore(const struct pg_config *config, bool *ret_overridden, bool *ret_changed)
+{
+    struct auto_conf_edit edit = { .pin = PIN_KEEP, .matches = settings_file_is_restore };
+    const struct path path = settings_file_path(config);
+    AUTO(buf) command = { .max = SETTINGS_BYTES_MAX };
+    AUTO(buf) old = { 0 };
+    AUTO(buf) text = { .max = SETTINGS_BYTES_MAX };
+
+    restore_filter_command(config, &command);
+    int failed = command.failed ? -ERR_TOO_BIG : auto_conf_edit(config->data_directory, &edit, NULL);
+    *ret_changed = *ret_overridden = !failed && edit.removed[0];
+    if (!failed)
+        failed = file_read_text(path.text, SETTINGS_BYTES_MAX, &old, NULL);
+    if (failed || !settings_text_renew_restore((const char *)old.bytes, (const char *)command.bytes, &text))
+        return failed;
+    failed = settings_file_replace(path.text, &text, NULL);
+    *ret_changed = *ret_changed || !failed;
+    return failed;
+}
+
 static struct path settings_file_stand_in_path(const struct pg_config *config)
 {
     return path_of("%s/postgresql.conf", config->data_directory);
@@ -217,15 +244,17 @@ static int settings_file_write_as(const struct pg_config *config, const struct p
     struct settings_extra extra = { .fence_module = config->fence_module,
                                     .written = rand_identity(),
                                     .keep_restore = keep_restore,
-                                    .restore_command = config->restore_command,
                                     .archive_cleanup_command = config->archive_cleanup_command,
                                     .major = programs_major(config->data_directory) };
     bool overruled;
     AUTO(buf) conninfo = { .max = SETTINGS_CONNINFO_MAX };
     AUTO(buf) text = { .max = SETTINGS_BYTES_MAX };
+    AUTO(buf) restore = { .max = SETTINGS_BYTES_MAX };
 
-    if (conf->upstream && foreign_timeline_noted(config, conf->token).no != 0)
-        extra.restore_command = "false";
+    extra.no_archive = conf->upstream && foreign_timeline_noted(config, conf->token).no != 0;
+    if (keep_restore || (conf->upstream && !conf->no_archive))
+        restore_filter_command(config, &restore);
+    extra.restore_command = restore.failed ? NULL : (const char *)restore.bytes;
     if (conf->upstream) {
         int failed = conninfo_for_upstream(conf->upstream_conninfo, conf->name[0] ? conf->name : config->node_name,
                                            config->replication_user, config->passfile, extra.major, &conninfo, err);

@@ -55,6 +55,9 @@ int settings_file_write_include(const struct pg_config *config, bool last, struc
  * *ret_changed if the server has to load the file. False: it could not be written.
  */
 bool settings_file_keep_commit(const struct pg_config *config, bool *ret_overruled, bool *ret_changed);
+/* Updates the wrapped restore_command (restore_filter.h) after the operator has changed the command. A value of ALTER
+ * SYSTEM would bypass the wrapper, so it is removed: *ret_overridden. If *ret_changed, the server needs a reload. */
+int settings_file_keep_restore(const struct pg_config *config, bool *ret_overridden, bool *ret_changed);
 
 /* Replaces a file and keeps its mode. If the path is a link, its target is replaced. */
 int settings_file_replace(const char *path, const struct buf *text, struct err *err);

@@ -12,6 +12,7 @@
 #include "pg/connections/conninfo.h"
 
 #define NOTE "# raftmgr: "
+#define RESTORE_NOTE "# The next line follows restore_command in raftmgr.conf or postgresql.conf.\n"
 #define SETTING_NAME_MAX 64
 #define RESTORE_BY_RELOAD_MAJOR 14 /* from this version on restore_command changes without a restart */
 #define NO_STATS_FILES_MAJOR 15    /* from this version on there is no stats_temp_directory */
@@ -56,6 +57,12 @@ static void settings_text_put_given(struct buf *text, const char *name, const ch
 {
     if (value && value[0])
         settings_text_put_setting(text, name, value);
+}
+
+static void settings_text_put_restore(struct buf *text, const char *command)
+{
+    buf_add(text, RESTORE_NOTE);
+    settings_text_put_setting(text, "restore_command", command);
 }
 
 void settings_text_sync_names(const struct pg_conf *conf, char *text, size_t size)
@@ -154,10 +161,10 @@ void settings_text_write(const struct pg_conf *conf, const struct settings_extra
     if (conf->upstream) /* subscriptions have this timeout too, but run on a primary only */
         settings_text_put_setting(text, "wal_receiver_timeout", CONNINFO_SILENCE);
     bool must_restart = extra->major > 0 && extra->major < RESTORE_BY_RELOAD_MAJOR;
-    if ((!conf->upstream || conf->no_archive || must_restart) && !extra->keep_restore)
+    if ((!conf->upstream || conf->no_archive || extra->no_archive || must_restart) && !extra->keep_restore)
         settings_text_put_setting(text, "restore_command", "");
     else
-        settings_text_put_given(text, "restore_command", extra->restore_command);
+        settings_text_put_restore(text, extra->restore_command ? extra->restore_command : "");
     settings_text_put_given(text, "archive_cleanup_command", extra->archive_cleanup_command);
     /* Debian sets a directory below /run, which its own start script makes again after a boot. */
     if (extra->major > 0 && extra->major < NO_STATS_FILES_MAJOR)
@@ -208,6 +215,18 @@ static const char *settings_text_next_line(const char *text)
 {
     text += settings_text_line_length(text);
     return *text ? text + 1 : text;
+}
+
+bool settings_text_renew_restore(const char *text, const char *command, struct buf *ret)
+{
+    const char *note = strstr(text, RESTORE_NOTE);
+
+    if (!note)
+        return false;
+    buf_put(ret, text, (size_t)(note - text));
+    settings_text_put_restore(ret, command);
+    buf_add(ret, settings_text_next_line(note + strlen(RESTORE_NOTE)));
+    return ret->length != strlen(text) || memcmp(ret->bytes, text, ret->length) != 0;
 }
 
 /* Reads a value as PostgreSQL does. False when there is no closing quote or no room. */

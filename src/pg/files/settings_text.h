@@ -23,8 +23,9 @@ struct settings_extra {
     const char *latch;                   /* path of the latch file; NULL: no latch */
     const char *primary_conninfo;        /* complete; used when conf->upstream is not 0 */
     bool keep_restore;                   /* leaves the operator's restore_command in force even with upstream 0 */
-    const char *restore_command;         /* of a standby; NULL or empty: the operator's stays in force */
-    const char *archive_cleanup_command; /* likewise */
+    bool no_archive;                     /* empties restore_command, like the field of struct pg_conf */
+    const char *restore_command;         /* of a standby, from restore_filter_command(); NULL or empty: none */
+    const char *archive_cleanup_command; /* NULL or empty: the operator's stays in force */
     const char *synchronous_commit;      /* NULL: the operator's stays in force */
     unsigned major;                      /* of the data directory's PostgreSQL; 0: unknown, taken for a new one */
     bool fence_module;                   /* the server may have the fence module */
@@ -35,6 +36,9 @@ struct settings_extra {
  * the operator's restore_command stays in force, except for servers before 14: they apply a change of it only at a
  * restart, and so could not be fenced from an archive. */
 void settings_text_write(const struct pg_conf *conf, const struct settings_extra *extra, struct buf *text);
+
+/* Appends such a file with another restore_command. False if nothing changes, or if the archive must not be used. */
+bool settings_text_renew_restore(const char *text, const char *command, struct buf *ret);
 
 /* Reads back what settings_text_write wrote, except upstream_conninfo and name. False for any other text. */
 bool settings_text_read(const char *text, struct pg_conf *ret_conf, uint64_t *ret_written);

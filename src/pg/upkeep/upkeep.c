@@ -12,9 +12,11 @@
 #include "pg/files/received.h"
 #include "pg/files/restored.h"
 #include "pg/files/rewound.h"
+#include "pg/files/settings_file.h"
 #include "pg/files/signal_files.h"
 #include "pg/files/wal_folder.h"
 
+#define RESTORE_EVERY_US INT64_C(1000000)
 #define SWEEP_EVERY_US INT64_C(5000000)
 
 static bool upkeep_is_primary(const struct probe *probe)
@@ -183,6 +185,32 @@ static void upkeep_repeat_reload(struct probe *probe)
     probe->hba.stale_since_us = 0;
 }
 
+/* An edit of restore_command takes effect after a reload. Without a session reloads cannot be seen, and the server may
+ * need the archive before it accepts one. */
+static bool upkeep_restore_may_differ(const struct probe *probe)
+{
+    const struct upkeep *upkeep = probe->upkeep;
+
+    return !probe->away && probe->postmaster.pid && probe->status.conf_present && probe->status.conf.upstream &&
+           (!probe->conn || probe->answer.loaded_us != upkeep->restore_loaded_us) &&
+           clock_boot_us() - upkeep->restore_read_at_us >= RESTORE_EVERY_US;
+}
+
+static void upkeep_renew_restore(struct probe *probe)
+{
+    struct upkeep *upkeep = probe->upkeep;
+    bool overridden = false;
+    bool changed = false;
+
+    upkeep->restore_read_at_us = clock_boot_us();
+    if (settings_file_keep_restore(probe->config, &overridden, &changed) == 0)
+        upkeep->restore_loaded_us = probe->answer.loaded_us;
+    if (overridden)
+        (void)text_copy(probe->status.overridden, sizeof probe->status.overridden, "restore_command");
+    if (changed)
+        (void)probe_signal_postmaster(probe, SIGHUP);
+}
+
 static const struct chore {
     const char *name;
     void (*run)(struct probe *probe);
@@ -195,6 +223,7 @@ static const struct chore {
     { "forgetting the end of a rewind", upkeep_forget_rewind, upkeep_has_new_session },
     { "renewing the copy of pg_hba.conf", upkeep_renew_hba, upkeep_hba_may_differ },
     { "repeating a reload that has missed an edit", upkeep_repeat_reload, upkeep_hba_was_stale },
+    { "following an edit of restore_command", upkeep_renew_restore, upkeep_restore_may_differ },
     { "giving summarize_wal back", upkeep_restore_summaries, upkeep_owes_summaries },
     { "removing segments past a fork", upkeep_sweep_forks, upkeep_summarizer_fails },
 };

@@ -20,9 +20,11 @@ struct upkeep {
     char suspect[NAME_SIZE];        /* and the one that it has refused */
     uv_fs_event_t *hba_watch;       /* of the folder of the operator's pg_hba.conf; NULL: none */
     bool hba_edited;
-    pid_t postmaster;    /* at the last status, */
-    enum pg_state state; /* with its state, */
-    uint64_t sessions;   /* and the count of sessions */
+    pid_t postmaster;           /* at the last status, */
+    enum pg_state state;        /* with its state, */
+    uint64_t sessions;          /* and the count of sessions */
+    int64_t restore_read_at_us; /* when restore_command was last read from the configuration files, */
+    int64_t restore_loaded_us;  /* and the time of the server's last reload before that */
     int64_t summaries_off_until_us;
     int64_t swept_at_us;   /* pg_wal, for the WAL summarizer */
     bool summaries_as_set; /* postgresql.auto.conf has no line of raftmgr for summarize_wal */

@@ -35,7 +35,7 @@ def foreign_timeline_in_archive(stage, note):
     os.unlink(os.path.join(archive.folder, "00000002.history"))
     second.rmctl("restart", timeout_s=WAIT_S)
     is_well(second)
-    expect(second, "SHOW restore_command", f"cp {archive.folder}/%f %p")
+    expect(second, f"SELECT strpos(current_setting('restore_command'), 'cp {archive.folder}/%f %p') > 0", "t")
     switch_to(cluster, second)
     archive.check_restore(second)
 

@@ -182,14 +182,14 @@ def standby_server_hung(trial):
 def archive_lost(trial):
     """the archive is lost together with the primary, and restore_command hangs: the standby takes over all the same"""
     standby = trial.standbys[0]
-    standby.sql("ALTER SYSTEM SET restore_command = 'sleep 1000'")
+    standby.write_local_conf("restore_command = 'sleep 1000'\n")
     standby.sql("SELECT pg_reload_conf()")
-    wait_for("the setting", lambda: standby.value("SHOW restore_command") != "", HELD_S)
+    wait_for("the setting", lambda: standby.value("SELECT current_setting('restore_command') ~ 'sleep'") == "t", HELD_S)
     trial.fault(trial.primary.host.kill())
     trial.failover()
     trial.writes_again()
     trial.outage_below(REPLACED_US)
-    standby.sql("ALTER SYSTEM RESET restore_command")
+    standby.write_local_conf()
 
 
 def goes_on_without(trial):

@@ -1,0 +1,192 @@
+/* restore_filter.c - see restore_filter.h. */
+#include "pg/files/restore_filter.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <unistd.h>
+
+#include "base/crc.h"
+#include "base/file.h"
+#include "base/shell.h"
+#include "pg/connections/child.h"
+#include "pg/files/named_paths.h"
+#include "pg/files/settings_text.h"
+#include "pg/files/wal.h"
+#include "pg/files/wal_pages.h"
+
+#define RECORD_ALIGNMENT 8
+
+/* --- the command --- */
+
+static void restore_filter_wrap(const char *command, struct buf *ret)
+{
+    ret->length = 0;
+    if (!command[0])
+        return;
+    /* The command gets a shell of its own, because it may end with `exit`, `exec` or a comment. */
+    buf_add(ret, "/bin/sh -c '");
+    for (const char *at = command; *at; at++)
+        buf_add(ret, *at == '\'' ? "'\\''" : (char[]){ *at, '\0' });
+    /* An exit status above 125 would shut the server down, for example while the worker is being reinstalled. */
+    buf_add(ret, "' && { ");
+    buf_add(ret, shell_word(child_worker_path().text).text);
+    buf_add(ret, " " RESTORE_FILTER_OPTION " %f \"%p\" || exit 1; }");
+}
+
+static void restore_filter_take_setting(void *ctx, const char *file, const char *name, const char *value)
+{
+    if (strcmp(name, "restore_command") == 0 && strcmp(path_name(file), SETTINGS_FILE) != 0)
+        restore_filter_wrap(value, ctx);
+}
+
+void restore_filter_command(const struct pg_config *config, struct buf *ret)
+{
+    if (config->restore_command[0])
+        restore_filter_wrap(config->restore_command, ret);
+    else
+        named_paths_each_setting(config, restore_filter_take_setting, ret);
+    buf_put_u8(ret, 0);
+}
+
+/* --- the comparison --- */
+
+/* Reads the records of one segment file in order. */
+struct segment_reader {
+    int fd;
+    uint64_t begin, size; /* the position of the segment in the WAL, and its length */
+    uint64_t offset;      /* of the next byte in the file */
+    uint8_t page[PAGE_BYTES];
+};
+
+enum read_result {
+    READ_DONE,
+    READ_INVALID,
+    READ_SEGMENT_ENDS, /* the record continues in the next segment, so its checksum cannot be verified here */
+    READ_ABANDONED,    /* the primary crashed within the record, and began a new one on this page */
+};
+
+static enum read_result reader_open_page(struct segment_reader *reader)
+{
+    if (reader->offset >= reader->size)
+        return READ_SEGMENT_ENDS;
+    if (pread(reader->fd, reader->page, PAGE_BYTES, (off_t)reader->offset) != PAGE_BYTES ||
+        !page_is_at(reader->page, reader->begin + reader->offset))
+        return READ_INVALID;
+    reader->offset += reader->offset == 0 ? PAGE_HEADER_FIRST_BYTES : PAGE_HEADER_BYTES;
+    return READ_DONE;
+}
+
+/* Reads the next bytes of a record. They are copied to `ret_bytes` and added to `checksum`, unless these are NULL. */
+static enum read_result reader_take(struct segment_reader *reader, uint64_t length, uint8_t *ret_bytes,
+                                    uint32_t *checksum)
+{
+    for (uint64_t done = 0; done < length;) {
+        if (reader->offset % PAGE_BYTES == 0) {
+            enum read_result result = reader_open_page(reader);
+            if (result != READ_DONE)
+                return result;
+            if (u32_at(reader->page, PAGE_CONTINUED) == 0)
+                return READ_ABANDONED;
+        }
+        size_t at = reader->offset % PAGE_BYTES;
+        size_t part = length - done < PAGE_BYTES - at ? length - done : PAGE_BYTES - at;
+        if (ret_bytes)
+            memcpy(ret_bytes + done, reader->page + at, part);
+        if (checksum)
+            *checksum = crc_add(*checksum, reader->page + at, part);
+        done += part;
+        reader->offset += part;
+    }
+    return READ_DONE;
+}
+
+static uint64_t reader_align(uint64_t offset)
+{
+    return (offset + RECORD_ALIGNMENT - 1) / RECORD_ALIGNMENT * RECORD_ALIGNMENT;
+}
+
+/*
+ * Reads one record, and verifies its checksum if it ends after the offset `verify_from`. *previous is the position of
+ * the record before it, or 0 if that is not known. This link exposes the old records in a recycled segment.
+ */
+static enum read_result reader_take_record(struct segment_reader *reader, uint64_t verify_from, uint64_t *previous)
+{
+    uint8_t header[RECORD_HEADER_BYTES] = { 0 };
+    uint32_t checksum = 0;
+
+    if (reader->offset % PAGE_BYTES == 0 && reader_open_page(reader) != READ_DONE)
+        return READ_INVALID;
+    const uint64_t start = reader->offset;
+    const uint32_t length = u32_at(reader->page, start % PAGE_BYTES);
+    if (length < RECORD_HEADER_BYTES || length > RECORD_BYTES_MAX)
+        return READ_INVALID;
+    enum read_result result = reader_take(reader, sizeof header, header, NULL);
+    if (result != READ_DONE)
+        return result;
+    if (*previous != 0 && u64_at(header, RECORD_PREVIOUS) != *previous)
+        return READ_INVALID;
+    const bool verifies = reader_align(wal_record_end(start, length, reader->size)) > verify_from;
+    result = reader_take(reader, length - sizeof header, NULL, verifies ? &checksum : NULL);
+    if (result != READ_DONE)
+        return result;
+    *previous = reader->begin + start;
+    return !verifies || crc_add(checksum, header, RECORD_CHECKSUM) == u32_at(header, RECORD_CHECKSUM) ? READ_DONE
+                                                                                                      : READ_INVALID;
+}
+
+/* Returns whether the byte at this offset belongs to a valid record. Of a record that crosses the border of the
+ * segment, only the page headers are checked. */
+static bool restore_filter_has_wal_at(int fd, struct lsn begin, uint64_t size, uint64_t offset)
+{
+    struct segment_reader reader = { .fd = fd, .begin = begin.at, .size = size };
+    uint64_t previous = 0;
+
+    if (reader_open_page(&reader) != READ_DONE)
+        return false;
+    enum read_result result = reader_take(&reader, u32_at(reader.page, PAGE_CONTINUED), NULL, NULL);
+    while (result == READ_ABANDONED || (result == READ_DONE && reader_align(reader.offset) <= offset)) {
+        reader.offset = reader_align(reader.offset);
+        result = reader_take_record(&reader, offset, &previous);
+    }
+    return result != READ_INVALID;
+}
+
+/* Returns the number of bytes at the beginning of two files that are equal, or -1 after a read error. */
+static int64_t restore_filter_count_equal(int left, int right)
+{
+    uint8_t pages[2][PAGE_BYTES];
+
+    for (int64_t offset = 0;; offset += PAGE_BYTES) {
+        ssize_t length = pread(left, pages[0], PAGE_BYTES, offset);
+        ssize_t other = pread(right, pages[1], PAGE_BYTES, offset);
+        length = other < length ? other : length;
+        if (length < 0)
+            return -1;
+        if (length == PAGE_BYTES && memcmp(pages[0], pages[1], PAGE_BYTES) == 0)
+            continue;
+        ssize_t equal = 0;
+        while (equal < length && pages[0][equal] == pages[1][equal])
+            equal++;
+        return offset + equal;
+    }
+}
+
+bool restore_filter_accepts(const char *name, const char *copy)
+{
+    const struct path path = path_beside(copy, name);
+    struct lsn begin;
+
+    AUTO_FD own = open(path.text, O_RDONLY | O_CLOEXEC);
+    if (own < 0)
+        return errno == ENOENT;
+    AUTO_FD fetched = open(copy, O_RDONLY | O_CLOEXEC);
+    const int64_t equal = fetched < 0 ? -1 : restore_filter_count_equal(own, fetched);
+    const int64_t own_size = file_size(path.text);
+    const int64_t size = file_size(copy);
+    if (equal < 0 || size < own_size)
+        return false;
+    if (equal == size || !wal_file_position(name, (uint64_t)size, &begin))
+        return equal == own_size;
+    return !restore_filter_has_wal_at(own, begin, (uint64_t)size, (uint64_t)equal) &&
+           restore_filter_has_wal_at(fetched, begin, (uint64_t)size, (uint64_t)equal);
+}

@@ -1,0 +1,31 @@
+/*
+ * restore_filter.h - prevents restore_command from replacing a file in pg_wal with a copy that has less WAL.
+ *
+ * A standby asks the archive before it looks in pg_wal, and renames the result over its own file without reading it
+ * (KeepFileRestoredFromArchive() in PostgreSQL). An unfinished or damaged copy would destroy WAL that the standby has
+ * confirmed. Therefore the settings file wraps the operator's command: after it has succeeded, raftmgr-worker compares
+ * the two files. If the worker rejects the copy, the command fails, and PostgreSQL reads its own file.
+ */
+#ifndef RAFTMGR_PG_FILES_RESTORE_FILTER_H
+#define RAFTMGR_PG_FILES_RESTORE_FILTER_H
+
+#include "base/buf.h"
+#include "pg/files/config.h"
+
+/* The option of raftmgr-worker that calls restore_filter_accepts(). Its arguments are %f and %p. */
+#define RESTORE_FILTER_OPTION "--accept-wal"
+
+/*
+ * Fills an empty buffer with the wrapped command and a zero byte. The operator's command comes from raftmgr.conf, or
+ * else from PostgreSQL's configuration files. If there is none, the result is the empty string.
+ */
+void restore_filter_command(const struct pg_config *config, struct buf *ret);
+
+/*
+ * Returns whether the file at `copy` may replace the file `name` in the same directory. That is true if there is no
+ * such file, or if both are equal. Otherwise the first WAL record in which they differ must be valid in the copy, and
+ * invalid in the server's own file. A history file may only be extended.
+ */
+bool restore_filter_accepts(const char *name, const char *copy);
+
+#endif

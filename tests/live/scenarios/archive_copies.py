@@ -1,0 +1,164 @@
+"""An unfinished or damaged copy in the archive never replaces WAL that a standby has."""
+
+import os
+from pathlib import Path
+
+from cluster import server_major
+from scenarios.archives import COUNT, Archive, lose
+from shell import Failure, wait_for, write_file
+from trial import scenario
+from wal import BARE, SAID_S, new_cluster, write_segments
+
+ROWS = 100
+PAGE = 8192
+NO_ARCHIVE = "left out: a standby of PostgreSQL 13 does not use restore_command"
+
+
+def current_segment(node):
+    """Returns the file that the primary writes, and the offset of its end of WAL."""
+    (name, offset), = node.sql("SELECT * FROM pg_walfile_name_offset(pg_current_wal_flush_lsn())")
+    return Path(node.data, "pg_wal", name), int(offset)
+
+
+def commit_rows(node):
+    node.host.run(node.psql("repmgr") + ["-qv", "ON_ERROR_STOP=1"] + ["-c", "INSERT INTO public.marks VALUES (2)"] * ROWS)
+
+
+def unfinished(content, offset):
+    return content[:offset].ljust(len(content), b"\0")
+
+
+def flipped(content, offset):
+    return content[:offset] + bytes([content[offset] ^ 4]) + content[offset + 1:]
+
+
+def await_command(node, word):
+    wait_for(f"restore_command on {node.name} to have {word}",
+             lambda: node.value(f"SELECT strpos(current_setting('restore_command'), '{word}') > 0") == "t", SAID_S, 0.2)
+
+
+def fail_over_with(cluster, damage, ending):
+    """The archive has a bad copy of the segment with the last commits, and the primary's host is lost."""
+    primary, standby = cluster.data_nodes
+    await_command(standby, "partial")
+    standby.sql("SELECT pg_create_physical_replication_slot('evidence', true)")
+    write_segments(primary, 1)
+    commit_rows(primary)
+    segment, offset = current_segment(primary)
+    commit_rows(primary)
+    wanted = primary.value(COUNT)
+    wait_for("the standby to show all rows", lambda: standby.value(COUNT) == wanted, SAID_S)
+    copy = Path(cluster.client.path("archive"), segment.name + ending)
+    content = segment.read_bytes()
+    copy.write_bytes(damage(content, offset))
+    copy.chmod(0o644)
+    found = lose(cluster, primary).value(COUNT)
+    if found != wanted:
+        raise Failure(f"the new primary has {found} of {wanted} rows")
+    if Path(standby.data, "pg_wal", segment.name).read_bytes()[:offset + 1] != content[:offset + 1]:
+        raise Failure(f"the new primary has the damaged copy of {segment.name}")
+
+
+def partial_command(cluster):
+    folder = cluster.client.mkdir("archive")
+    return f"cp {folder}/%f %p || cp {folder}/%f.partial %p"
+
+
+@scenario(durability=(), bare=BARE)
+def archive_serves_partial(stage, note):
+    """restore_command in raftmgr.conf serves an outdated .partial file: the failover keeps all rows"""
+    cluster = new_cluster(stage)
+    if server_major(cluster.pg) < 14:
+        note(NO_ARCHIVE)
+        return
+    cluster.data_nodes[1].settings["restore_command"] = partial_command(cluster)
+    cluster.found()
+    fail_over_with(cluster, unfinished, ".partial")
+
+
+@scenario(durability=(), bare=BARE)
+def archive_serves_damage(stage, note):
+    """restore_command is added to postgresql.conf, and serves a copy with a flipped bit: the failover keeps all rows"""
+    cluster = new_cluster(stage)
+    if server_major(cluster.pg) < 14:
+        note(NO_ARCHIVE)
+        return
+    cluster.found()
+    standby = cluster.data_nodes[1]
+    standby.write_local_conf(f"restore_command = '{partial_command(cluster)}; exit # it''s a comment'\n")
+    standby.sql("SELECT pg_reload_conf()")
+    fail_over_with(cluster, flipped, "")
+
+
+@scenario(durability=(), bare=BARE)
+def archive_extends_segment(stage, note):
+    """a standby catches up from the archive, which completes its last segment and has a zeroed copy of an earlier one"""
+    archive = Archive(stage, readable=True)
+    cluster = archive.cluster
+    if server_major(cluster.pg) < 14:
+        note(NO_ARCHIVE)
+        return
+    archive.found()
+    primary, standby = cluster.data_nodes
+    commit_rows(primary)
+    earlier, _ = current_segment(primary)
+    write_segments(primary, 1)
+    commit_rows(primary)
+    last, _ = current_segment(primary)
+    standby.host.kill()
+    write_segments(primary, 4)
+    archive.await_all(primary)
+    primary.sql("CHECKPOINT")
+    for segment in (earlier, last):
+        segment.unlink(missing_ok=True)
+    Path(archive.folder, earlier.name).write_bytes(bytes(1 << 20))
+    standby.boot()
+    wait_for("the standby to show all rows", lambda: standby.value(COUNT) == primary.value(COUNT), SAID_S, 0.2)
+    standby.sql("ALTER SYSTEM SET restore_command = 'false'")
+    standby.sql("SELECT pg_reload_conf()")
+    wait_for("ALTER SYSTEM to be undone",
+             lambda: b"restore_command" not in Path(standby.data, "postgresql.auto.conf").read_bytes(), SAID_S, 0.2)
+    await_command(standby, archive.folder)
+
+
+@scenario(durability=(), bare=BARE)
+def archive_copies_compared(stage, note):
+    """of two versions of a real segment, only the one with more valid WAL replaces the other"""
+    cluster = new_cluster(stage, data=1, witnesses=0)
+    node = cluster.nodes[0]
+    node.configure()
+    cluster.initdb(node)
+    write_segments(node, 1)
+    fill = "SELECT count(pg_logical_emit_message(true, 'live', repeat('x', n * 97))) FROM generate_series(1, 150) AS n"
+    node.sql(fill.replace("'x'", "'y'"))
+    segment, first = current_segment(node)
+    old = Path(node.data, "pg_wal", f"{int(segment.name, 16) - 1:024X}").read_bytes()
+    node.sql(fill)
+    whole = segment.read_bytes()
+    folder = node.host.mkdir("compared")
+
+    def check(what, own, copy, wanted, name=segment.name):
+        for path, content in ((os.path.join(folder, name), own), (os.path.join(folder, "copy"), copy)):
+            write_file(path, "", 0o644)
+            Path(path).write_bytes(content)
+        status = node.host.run([cluster.program("raftmgr-worker"), "--accept-wal", name, os.path.join(folder, "copy")],
+                               check=False).returncode
+        if status != (0 if wanted else 1):
+            raise Failure(f"{what}: the exit status is {status}")
+
+    check("equal", whole, whole, True)
+    check("too long", whole, whole + bytes(PAGE), False)
+    offsets = [0, first, 40 * PAGE, 40 * PAGE + 24, *range(first + 1000, 120 * PAGE, 99991)]
+    for offset in offsets:
+        for kind, less in (("unfinished", unfinished(whole, offset)), ("short", whole[:offset]),
+                           ("recycled", whole[:offset] + old[offset:]),
+                           ("flipped", flipped(whole, whole.index(b"xxxxxxxx", max(offset, first))))):
+            check(f"the copy is {kind} at {offset}", whole, less, False)
+            check(f"the own file is {kind} at {offset}", less, whole, True)
+    for offset in (0, 9, 17, 41, PAGE + 1, len(whole) - 1):
+        check(f"the copy is flipped at {offset}", whole, flipped(whole, offset), False)
+    history = b"1\t0/3000000\tno recovery target specified\n"
+    for less in (b"", history[:5], flipped(history, 5)):
+        check(f"the history {less}", history, less, False, "00000002.history")
+    check("an empty history", b"", history, True, "00000002.history")
+    note(f"{len(offsets)} offsets")
