@@ -48,6 +48,7 @@ struct pg_action {
     bool stopped;         /* PROMOTE: the server is stopped. Start it first, as a standby with `conf` */
     struct timeline timeline;            /* PROMOTE: the reserved number. START_STANDBY, REWIND: the primary's */
     struct timeline seen;                /* the server's own, in the status that the action was decided on */
+    struct lsn position;                 /* PROMOTE: replay must have reached this before the order to promote */
     bool consecutive;                    /* PROMOTE: it asks the archive for that number, and bridges skipped ones */
     bool no_bridge;                      /* PROMOTE: unless those may have other WAL */
     struct tail_wish tail;               /* PROMOTE */
@@ -85,6 +86,8 @@ struct pg_result {
     bool clean;             /* STOP: ended by a fast shutdown */
     struct lsn end;         /* STOP: end of the shutdown checkpoint, where clean */
     bool unchanged;         /* REWIND, CLONE: it failed early, or had nothing to do: the data has not changed */
+    bool read_wal;          /* STOP: it has come as far as reading the WAL from disk */
+    bool ordered;           /* PROMOTE: the server may have got the order to promote */
     bool from_backup;       /* REWIND, CLONE: the copy is not of the source */
     struct timeline taken;  /* nothing was done: the archive (PROMOTE) or a promotion by hand (START) has this one */
     bool ended_in_recovery; /* START_STANDBY: the server stopped by itself during recovery, without an external cause */

@@ -120,6 +120,9 @@ struct pg_status {
                                  its timeline ends before that, the server waits for the rest for ever. 0: none */
     bool end_final;           /* STANDBY without receiver and startup waiting for more WAL: `end` is the end of WAL on
                                  disk. STOPPED: likewise, after a clean shutdown of a primary or a STOP with read_end */
+    struct lsn flushed;       /* the server has flushed whole records so far, whatever its files show; 0: not known */
+    bool wal_broken;          /* STOPPED, after a STOP with read_end: the WAL ends before the data is consistent */
+    bool unopened;            /* STANDBY from_files: it has read all its WAL, and still accepts no connections */
     bool needs_wal;           /* STARTING, STOPPED: a rewound or restored server needs WAL to become consistent */
     bool can_rewind_again;    /* ABSENT: a rewind was interrupted, and another one can follow */
     struct stored_wal stored; /* STOPPED, unless was_primary or needs_wal; STANDBY, unless it knows its end */

@@ -14,7 +14,21 @@ struct fence_report {
     struct timeline timeline;
     struct lsn end;
     bool grants_over; /* voter: all its grants have ended, including forgotten ones */
+    bool unserved;    /* format 5, the replaced winner: its promotion has failed before any client could commit */
 };
+
+/* What a node has found out about its own WAL (core/node/high_water.h). */
+struct wal_check {
+    struct wal_point end; /* where it ends; 0: not known, or the WAL is growing */
+    bool is_short;        /* it ends before a position that the node had flushed */
+    bool broken;          /* it ends before the data directory is consistent */
+    bool unstartable;     /* the server's recovery fails at each start */
+};
+
+static inline bool wal_check_is_damaged(struct wal_check check)
+{
+    return check.is_short || check.broken;
+}
 
 enum trouble {
     TROUBLE_NONE = 0,
@@ -23,7 +37,7 @@ enum trouble {
     TROUBLE_HUNG = 3,      /* primary: its postmaster or a commit hangs */
     TROUBLE_READ_ONLY = 4, /* primary: cannot write */
     TROUBLE_GIVING_UP = 5, /* primary: no majority renews the lease */
-    TROUBLE_FAILED = 6,    /* winner: the promotion failed */
+    TROUBLE_FAILED = 6,    /* winner: the promotion failed. Primary: it may not start in place */
     TROUBLE_NO_SPACE = 7,  /* primary, standby: no room in the data directory */
     TROUBLE_NO_XIDS = 8,   /* primary: it refuses writes until VACUUM has set transaction IDs free */
     TROUBLE_UNHEARD = 9,   /* primary: it asks for a failover (node/service.h). In format 1: READ_ONLY */

@@ -20,4 +20,11 @@ static inline int wal_held_cmp(struct wal_held left, struct wal_held right)
     return lsn_cmp(left.end, right.end);
 }
 
+/* The same order for two exact positions. */
+static inline int wal_point_cmp(struct wal_point left, struct wal_point right)
+{
+    return wal_held_cmp((struct wal_held){ .timeline = left.timeline, .end = left.lsn },
+                        (struct wal_held){ .timeline = right.timeline, .end = right.lsn });
+}
+
 #endif

@@ -1,6 +1,7 @@
 /* daemon.c - opens the parts of raftmgrd, and turns the crank before the loop sleeps. See daemon.h. */
 #include "daemon/daemon.h"
 #include "base/file.h"
+#include "daemon/high_water_file.h"
 #include "daemon/membership/state_aside.h"
 
 #include "base/clock.h"
@@ -254,6 +255,7 @@ int daemon_become_member(struct daemon *daemon, struct err *err)
     if (data) {
         config.archive = wal_records_read_archive(daemon->settings.state_directory);
         config.trail = distrust_read_mark(&daemon->identity);
+        config.high_water = high_water_file_read(daemon->settings.state_directory);
         int failed = identity_read_directory(&daemon->identity, &cluster_id, &config.directory, err);
         if (failed)
             return failed;

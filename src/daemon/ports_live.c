@@ -14,6 +14,7 @@
 #include "daemon/common/event_log.h"
 #include "daemon/common/frozen.h"
 #include "daemon/disk_calls.h"
+#include "daemon/high_water_file.h"
 #include "daemon/membership/distrust.h"
 
 #include <stdlib.h>
@@ -225,6 +226,16 @@ static bool port_save_trail(void *ctx, const struct trail_mark *mark)
     return distrust_write_mark(&daemon->identity, mark);
 }
 
+static void port_save_high_water(void *ctx, const struct high_water *mark)
+{
+    struct daemon *daemon = ctx;
+    struct err err = { 0 };
+
+    high_water_file_save(daemon->settings.state_directory, mark, &err);
+    manager_problem(daemon->manager, SOURCE_HIGH_WATER,
+                    err.code ? text_of("a loss of WAL would go unnoticed after a reboot: %s", err.text).text : "");
+}
+
 static uint64_t port_identity(void *ctx)
 {
     (void)ctx;
@@ -276,6 +287,7 @@ struct ports live_ports(struct daemon *daemon)
         .note_pause = port_note_pause,
         .save_directory = port_save_directory,
         .save_trail = port_save_trail,
+        .save_high_water = port_save_high_water,
         .identity = port_identity,
         .wall_us = port_wall,
         .event = port_event,

@@ -59,6 +59,7 @@ void manager_init(struct manager *manager, const struct manager_config *config, 
     manager->lead.disconnect_after_us = config->disconnect_after_s * INT64_C(1000000);
     manager->node.directory = config->directory;
     manager->node.trail = config->trail;
+    manager->node.high_water = config->high_water;
     manager->node.pg.wal.archive.mark = config->archive.mark;
     manager->node.pg.wal.archive.own = config->archive.own;
     manager->node.guard_mode = WISH_LEAVE;

@@ -22,6 +22,7 @@ struct manager_config {
     struct directory_id directory; /* found in the data directory; 0: none */
     struct archive_record archive; /* found in the state directory */
     struct trail_mark trail;       /* likewise */
+    struct high_water high_water;  /* likewise */
     int32_t daemon_pid;            /* for people */
     uint32_t epoch;                /* of the cluster, as this daemon knows it from its own files (R18) */
     struct stays stays;            /* for its BEGIN_ANEW, if that epoch is newer than the log's */

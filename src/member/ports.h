@@ -57,6 +57,8 @@ struct ports {
     int (*save_directory)(void *ctx, struct directory_id directory);
     /* This node's mark, durably. False: that has failed. */
     bool (*save_trail)(void *ctx, const struct trail_mark *mark);
+    /* Begins to save the high-water mark, and does not wait for the disk. May be NULL. */
+    void (*save_high_water)(void *ctx, const struct high_water *mark);
     /* 64 unpredictable bits, never 0. */
     uint64_t (*identity)(void *ctx);
     int64_t (*wall_us)(void *ctx);

@@ -271,7 +271,11 @@ void manager_list_problems(const struct manager *manager, struct problems *ret_p
     if (!pg->wal_gone && wal_report_shows_gone(&manager->node, pg))
         problems_add(problems, PROBLEM_OTHER, "needs WAL that the primary no longer has: " RUN_REINIT);
     service_list_problems(&manager->node, problems);
-    if (pg->login_refused && !problems_are_explained(manager))
+    if (pg->unopened)
+        problems_add(problems, PROBLEM_LOGIN,
+                     "PostgreSQL accepts no read-only connections yet. A standby that starts during a transaction with "
+                     "more than 64 subtransactions opens only after that transaction has ended on the primary");
+    else if (pg->login_refused && !problems_are_explained(manager))
         problems_add(problems, PROBLEM_LOGIN, "PostgreSQL refuses new connections of raftmgrd: %s", pg->problem);
     else if (pg->problem[0] && !pg->commit_refused && !(pg->hung && pg->state == PG_PRIMARY) &&
              !problems_are_explained(manager))

@@ -310,6 +310,7 @@ static void report_postgres(struct manager *manager, struct report *report)
     /* A standby passes a torn record on, so those that would follow it before its promotion have to know. */
     report->end = manager->cluster.operation.kind == OPERATION_FAILOVER ? lsn_max(pg->end, pg->torn_end) : pg->end;
     report->stored = pg->stored;
+    report->wal_check = high_water_check(&manager->node);
     report->replayed = pg->replayed;
     report->receiver_streaming = pg->receiver && pg->receiver_streaming;
     report->upstream = pg->conf_present ? pg->conf.upstream : 0;

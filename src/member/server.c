@@ -66,6 +66,20 @@ static void note_backups(struct manager *manager, enum event event, const struct
     }
 }
 
+/* Saves a high-water mark that has risen, and reports WAL that falls short of it. */
+static void note_high_water(struct manager *manager)
+{
+    struct node_view *node = &manager->node;
+    char damage[TEXT_SIZE];
+
+    if (node->high_water_unsaved && manager->ports.save_high_water)
+        manager->ports.save_high_water(manager->ports.ctx, &node->high_water);
+    node->high_water_unsaved = false;
+    if (high_water_describe(node, damage) && !manager_problem_text(manager, SOURCE_WAL_DAMAGE)[0])
+        manager_event(manager, EVENT_PG_WAL_DAMAGED, "node=%d reason=%s", node->node_id, log_quoted(damage).text);
+    manager_problem(manager, SOURCE_WAL_DAMAGE, damage);
+}
+
 void manager_pg_status(struct manager *manager, const struct pg_status *seen, int64_t now_us)
 {
     bool foreign_before = manager->node.foreign_walsender_again;
@@ -76,6 +90,7 @@ void manager_pg_status(struct manager *manager, const struct pg_status *seen, in
     note_backups(manager, EVENT_BACKUP_END, &manager->node.pg.copy, &seen->copy);
     note_backups(manager, EVENT_BACKUP_BEGIN, &seen->copy, &manager->node.pg.copy);
     node_observe_status(&manager->node, &manager->cluster, seen, now_us);
+    note_high_water(manager);
     if (manager->node.foreign_walsender_again && !foreign_before)
         note_foreign_walsender(manager);
     /* This status query began before the newest action ended. Another one has to show the effect of the action. */

@@ -55,6 +55,8 @@ static void say_member(struct notes *list, const struct status_facts *facts, con
         notes_add(list, "%s %s (%s)", member->name, verdict_text(plan->ranking.verdicts[index]), report->waiting);
     if (plan->ranked && plan->ranking.verdicts[index] == VERDICT_LAG_LIMIT)
         notes_add(list, "%s %s", member->name, verdict_text(VERDICT_LAG_LIMIT));
+    if (plan->ranked && plan->ranking.verdicts[index] == VERDICT_DAMAGED)
+        notes_add(list, "%s %s, so it may lack acknowledged commits", member->name, verdict_text(VERDICT_DAMAGED));
     if (member->voter && cluster_fenced(cluster) && !(answers && report->fence.grants_over))
         notes_add(list, "the old primary may still have a lease from %s", member->name);
 }
@@ -98,6 +100,13 @@ static void say_barred_standby(struct notes *list, const struct status_facts *fa
         notes_add(list, "or, for this failover only, go to the standby of your choice, and run: rmctl standby promote");
 }
 
+/* The node answers, but its data will not let the election go on. */
+static bool outlook_has_lost_data(const struct report *report, enum verdict verdict)
+{
+    return report->pg_state == PG_ABSENT || report->wal_check.broken || report->wal_check.unstartable ||
+           verdict == VERDICT_DAMAGED;
+}
+
 /* A missing node may never come back. Suggests the commands by which an operator can confirm this (G6). */
 static void say_ways_out(struct notes *list, const struct status_facts *facts, const struct leader_plan *plan)
 {
@@ -107,8 +116,10 @@ static void say_ways_out(struct notes *list, const struct status_facts *facts, c
 
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         const struct report *report = status_fresh(facts, &cluster->members[i]);
-        away = away || (cluster->members[i].kind == NODE_DATA && (!report || report->pg_state == PG_ABSENT));
-        has_data = has_data || (cluster->members[i].kind == NODE_DATA && (!report || report->pg_state != PG_ABSENT));
+        away = away || (cluster->members[i].kind == NODE_DATA &&
+                        (!report || outlook_has_lost_data(report, plan->ranking.verdicts[i])));
+        has_data = has_data || (cluster->members[i].kind == NODE_DATA &&
+                                (!report || (report->pg_state != PG_ABSENT && !report->wal_check.broken)));
     }
     if (!cluster_fenced(cluster))
         return;

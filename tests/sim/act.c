@@ -121,6 +121,7 @@ static int64_t step_stop(struct host *host)
     act->result.end.at = server->clean ? server->wal.end : 0;
     if (!act->action.read_end || (act->action.hands_over && server->clean))
         return DONE;
+    act->result.read_wal = true;
     if (!act_directory_usable(host))
         return act_fail(host, ERR_REFUSED, "the data directory is not consistent");
     if (act->step == 1) {
@@ -241,6 +242,7 @@ static int64_t step_promote(struct host *host)
     if (act->step == 1) {
         if (server->state != SERVER_STANDBY)
             return act_fail(host, ERR_PROMOTE, "the server is gone");
+        act->result.ordered = true;
         server_promote(host, false);
         act->step = 2;
         return POLL_US;

@@ -128,6 +128,11 @@ static bool port_save_trail(void *ctx, const struct trail_mark *mark)
     return true;
 }
 
+static void port_save_high_water(void *ctx, const struct high_water *mark)
+{
+    ((struct host *)ctx)->high_water = *mark;
+}
+
 static struct ports ports_of(struct host *host)
 {
     return (struct ports){
@@ -147,6 +152,7 @@ static struct ports ports_of(struct host *host)
         .note_pause = port_note_pause,
         .save_directory = port_save_directory,
         .save_trail = port_save_trail,
+        .save_high_water = port_save_high_water,
         .identity = port_identity,
         .wall_us = port_wall_us,
         .event = port_event,
@@ -344,6 +350,7 @@ void host_daemon_start(struct host *host)
     config.removed = host->removed;
     config.stays = host->stays;
     config.trail = host->trail;
+    config.high_water = host->high_water;
     config.release = versions_start(host);
     world_trace(host, "daemon starts, life %" PRIu64, host->start_no);
     manager_init(&host->manager, &config, &ports);

@@ -63,6 +63,7 @@ static void look_at_standby(const struct host *host, struct pg_status *seen)
     seen->end_final = !seen->receiver && !server->replaying && added_from == 0 &&
                       (server->received || server->replayed == server->wal.end);
     seen->torn_end.at = seen->end.at == server->wal.end ? torn_border(server) : 0;
+    seen->flushed = seen->end;
     struct wal known = { server->wal.branch, seen->end.at };
     seen->timeline.no = wal_timeline(host->world, known);
     wal_history(host->world, known, &seen->history);
@@ -74,7 +75,7 @@ static void look_at_primary(const struct host *host, struct pg_status *seen)
     const struct server *server = &host->server;
 
     seen->end.at = torn_flushed(server);
-    seen->replayed.at = server->wal.end;
+    seen->replayed.at = seen->flushed.at = server->wal.end;
     seen->write_failed = seen->commit_refused = host->world->now_us < server->read_only_until_us;
     if (seen->write_failed)
         (void)text_copy(seen->problem, sizeof seen->problem, "the simulated disk is read-only");
@@ -91,6 +92,8 @@ static void look_at_directory(const struct host *host, struct pg_status *seen)
     seen->end_hidden = server->added_from != 0 || (server->end_read && server->conf.apply_delay_ms != 0);
     if (seen->needs_wal)
         return;
+    if (seen->state == PG_STOPPED && !server->was_primary)
+        seen->stored = (struct stored_wal){ .timeline = { wal_timeline(host->world, known) }, .end = { known.end } };
     seen->end_final = (server->clean && server->was_primary) || server->end_read;
     if (!server->clean && !server->end_read)
         known.end = server->checkpoint;

@@ -87,8 +87,9 @@ struct host {
     uint64_t start_no;             /* on disk */
     struct directory_id directory; /* on disk, as the daemon saved it */
     struct trail_mark trail;       /* likewise */
-    int64_t timer_at_us;           /* true time of the timer under way; 0: none */
-    int64_t wake_at_us;            /* when the manager wants to be cranked */
+    struct high_water high_water;
+    int64_t timer_at_us; /* true time of the timer under way; 0: none */
+    int64_t wake_at_us;  /* when the manager wants to be cranked */
     bool cranking;
     struct absence absence;
     int64_t stranded_us;       /* since when it needs a clone that `rejoin` does not allow; 0: it does not */

@@ -73,7 +73,7 @@ static bool elect_node(struct scene *scene, int node, enum fate fate)
 
     if (!server_wal_counts(server))
         return false;
-    struct timeline number = rules_give_timeline(&agreed, node + 1, server->timeline);
+    struct timeline number = rules_give_timeline(&agreed, node + 1, server->timeline, (struct lsn){ 0 });
     if (agreed.format >= 3 && (server->files >> number.no & 1))
         return false; /* it asks for another number */
     for (uint32_t no = server->timeline.no + 1; no < number.no; no++)

@@ -81,6 +81,8 @@ static enum verdict judge_data(const struct cluster *cluster, const struct asses
         return VERDICT_SILENT;
     if (member->written_off)
         return VERDICT_WRITTEN_OFF;
+    if (wal_check_is_damaged(report->wal_check))
+        return VERDICT_DAMAGED;
     if (row->primary)
         return cluster_fenced(cluster) ? VERDICT_READY : VERDICT_PRIMARY;
     if (report->pg_state != PG_STANDBY || (!report->following && cluster->operation.kind == OPERATION_NONE))
@@ -177,6 +179,7 @@ const char *verdict_text(enum verdict verdict)
         [VERDICT_WRITTEN_OFF] = "its data was given up by an operator",
         [VERDICT_PRIMARY] = "is the primary",
         [VERDICT_NO_STANDBY] = "its PostgreSQL is not a running standby of the primary",
+        [VERDICT_DAMAGED] = "has lost WAL that it had flushed",
     };
 
     assert((size_t)verdict < ARRAY_LEN(texts));

@@ -44,6 +44,30 @@ static enum verdict judge_report(const struct cluster *cluster, const struct ass
     return VERDICT_READY;
 }
 
+/* The member has reported less WAL than it had: by its own high-water mark, or by the election that it has won. */
+static bool ranking_is_short(const struct cluster *cluster, const struct assessed *row)
+{
+    const struct wal_point end = { row->fence.timeline, row->fence.end };
+
+    return row->report->wal_check.is_short || elect_falls_short(cluster, row->member->directory, end);
+}
+
+/*
+ * The replaced winner has not served, so each acknowledged commit lies before the position that it was elected with.
+ * Any member that has this position can take its place, although no requirement may name that member (G3.19).
+ */
+static bool ranking_replaces_winner(const struct cluster *cluster, const struct assessment *assessment,
+                                    const struct fence_report *most)
+{
+    const struct primary *primary = &cluster->primary;
+    const struct assessed *winner = assessment_member(assessment, primary->node_id);
+
+    return primary->phase == PRIMARY_ELECTED && winner && winner->fence.unserved &&
+           token_is(winner->fence.token, cluster->token) &&
+           wal_point_cmp((struct wal_point){ most->timeline, most->end },
+                         (struct wal_point){ primary->from_timeline, primary->position }) >= 0;
+}
+
 static int compare_wal(const struct fence_report *left, const struct fence_report *right)
 {
     return wal_held_cmp((struct wal_held){ .timeline = left->timeline, .end = left->end },
@@ -172,10 +196,11 @@ static bool ranking_check_standbys(const struct cluster *cluster, const struct a
     int furthest = find_furthest(cluster, assessment, verdicts);
     const struct fence_report *most = furthest < 0 ? &nothing : &assessment->members[furthest].fence;
 
+    covered = covered || ranking_replaces_winner(cluster, assessment, most);
     if ((covered || async) && !cluster->operation.overrides.accepted &&
         !overrides_keep_more(cluster, most->timeline, most->end))
         return covered;
-    return ranking_check_coverage(cluster, verdicts, VERDICT_DELAYED);
+    return ranking_check_coverage(cluster, verdicts, VERDICT_DELAYED) || covered;
 }
 
 /* Up to which position this member has the replaced primary's WAL. A position on another timeline does not tell that
@@ -261,11 +286,11 @@ static void ranking_apply_overrides(const struct cluster *cluster, struct rankin
     ranking->furthest = 0;
 }
 
-/* A member that was written off has reported its end of WAL. */
-static bool ranking_has_written_off(const struct cluster *cluster, const struct ranking *ranking)
+/* A member has this verdict. */
+static bool ranking_has(const struct cluster *cluster, const struct ranking *ranking, enum verdict verdict)
 {
     for (uint32_t i = 0; i < cluster->member_count; i++)
-        if (ranking->verdicts[i] == VERDICT_WRITTEN_OFF)
+        if (ranking->verdicts[i] == verdict)
             return true;
     return false;
 }
@@ -278,7 +303,10 @@ void ranking_make(const struct cluster *cluster, const struct assessment *assess
 
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         ranking.verdicts[i] = judge_report(cluster, &assessment->members[i], fence_token);
-        if (ranking.verdicts[i] == VERDICT_READY && cluster->members[i].node_id == cluster->primary.node_id)
+        if (ranking.verdicts[i] == VERDICT_READY && !cluster->operation.overrides.accepted &&
+            ranking_is_short(cluster, &assessment->members[i]))
+            ranking.verdicts[i] = VERDICT_DAMAGED;
+        else if (ranking.verdicts[i] == VERDICT_READY && cluster->members[i].node_id == cluster->primary.node_id)
             ranking.verdicts[i] = change_prefers(cluster) != 0 ? VERDICT_READY : VERDICT_REPLACED;
         else if (ranking.verdicts[i] == VERDICT_READY && cluster->members[i].replication.apply_delay_ms != 0)
             ranking.verdicts[i] = VERDICT_DELAYED;
@@ -306,7 +334,9 @@ void ranking_make(const struct cluster *cluster, const struct assessment *assess
             ranking_apply_overrides(cluster, &standbys);
             ranking = standbys.winner != 0 ? standbys : ranking;
             /* Write-offs may empty a requirement, which is then met without a report. Only an override helps. */
-            if (standbys.less || (standbys.furthest == 0 && ranking_has_written_off(cluster, &standbys))) {
+            bool excluded = ranking_has(cluster, &standbys, VERDICT_WRITTEN_OFF) ||
+                            ranking_has(cluster, &standbys, VERDICT_DAMAGED);
+            if (standbys.less || (standbys.furthest == 0 && excluded)) {
                 ranking.covered = false;
                 ranking.less = standbys.less;
             }

@@ -145,6 +145,10 @@ static bool primary_in_trouble(struct leader_turn *turn, const struct report *re
     if (report->trouble == TROUBLE_NONE || !token_is(report->token, turn->cluster->token) ||
         report->applied < turn->cluster->primary.permitted_at)
         return false;
+    if (report->trouble == TROUBLE_FAILED) {
+        leader_fence(turn, WHY_SUSPECT_REPORT, report->waiting);
+        return true;
+    }
     /*
      * At a cold start the primary is started in place. After a crash of a running server, a failover comes first if a
      * standby can be elected, unless primary_start_timeout allows a restart.

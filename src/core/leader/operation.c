@@ -141,7 +141,7 @@ static void name_missing(const struct leader_turn *turn, const struct ranking *r
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         enum verdict verdict = ranking->verdicts[i];
         if (verdict != VERDICT_SILENT && verdict != VERDICT_NO_DATA && verdict != VERDICT_TIMELINE_UNKNOWN &&
-            verdict != VERDICT_SYSTEM)
+            verdict != VERDICT_SYSTEM && verdict != VERDICT_DAMAGED)
             continue;
         int more = snprintf(text + used, TEXT_SIZE - used, "%s%s", used > names ? ", " : "", cluster->members[i].name);
         if (more < 0 || (size_t)more >= TEXT_SIZE - used)
@@ -471,7 +471,9 @@ void leader_switchover(struct leader_turn *turn)
         leader_because(turn, WHY_SWITCHOVER_STOPPING, old->waiting);
         return;
     }
-    if (change_stops_primary(cluster)) {
+    if (wal_check_is_damaged(old->wal_check)) {
+        leader_fence(turn, WHY_SWITCHOVER_SILENT, "the old primary's WAL is damaged");
+    } else if (change_stops_primary(cluster)) {
         leader_seal(turn, old);
     } else if (operation->to == operation->from) {
         elect_back(turn, old, "the upgrade or restore was called off");

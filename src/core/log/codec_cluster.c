@@ -28,6 +28,8 @@ static void walk_known_timeline(struct walk *walk, struct known_timeline *given)
     walk_lsn(walk, &given->begin);
     if (walk->format >= 3)
         walk_u64(walk, &given->stamp);
+    if (walk->format >= 5)
+        walk_lsn(walk, &given->floor);
 }
 
 static void walk_operation(struct walk *walk, struct operation *operation)

@@ -75,6 +75,8 @@ static void walk_fence(struct walk *walk, struct fence_report *fence)
     walk_timeline(walk, &fence->timeline);
     walk_lsn(walk, &fence->end);
     walk_bool(walk, &fence->grants_over);
+    if (walk->format >= 5)
+        walk_bool(walk, &fence->unserved);
 }
 
 static void walk_problem(struct walk *walk, struct problem *problem)
@@ -261,6 +263,15 @@ static void walk_silence(struct walk *walk, struct silence_report *silence)
     walk_bool(walk, &replaced->graced);
 }
 
+static void walk_wal_check(struct walk *walk, struct wal_check *check)
+{
+    walk_timeline(walk, &check->end.timeline);
+    walk_lsn(walk, &check->end.lsn);
+    walk_bool(walk, &check->is_short);
+    walk_bool(walk, &check->broken);
+    walk_bool(walk, &check->unstartable);
+}
+
 static void walk_report(struct walk *walk, struct report *report)
 {
     walk_i32(walk, &report->node_id);
@@ -322,6 +333,9 @@ static void walk_report(struct walk *walk, struct report *report)
     walk_lsn(walk, &report->archived);
     walk_bool(walk, &report->leaderless);
     walk_bool(walk, &report->host_stops);
+    if (walk->format < 5)
+        return;
+    walk_wal_check(walk, &report->wal_check);
 }
 
 static void walk_lease_ask(struct walk *walk, struct lease_ask *ask)

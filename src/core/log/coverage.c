@@ -1,6 +1,8 @@
 /* coverage.c - which data directories together hold every acknowledged commit. The reasoning is in coverage.h. */
 #include "core/log/coverage.h"
 
+#include "core/wal_held.h"
+
 static bool coverage_list_has(const struct directory_id *list, uint32_t count, struct directory_id directory)
 {
     for (uint32_t i = 0; i < count; i++)
@@ -91,4 +93,12 @@ bool elect_requirement_allowed(const struct cluster *cluster, struct directory_i
         if (!requirement_names(requirement, least.directories[i]))
             return false;
     return true;
+}
+
+bool elect_falls_short(const struct cluster *cluster, struct directory_id directory, struct wal_point end)
+{
+    const struct primary *primary = &cluster->primary;
+
+    return cluster->format >= 5 && primary->phase == PRIMARY_ELECTED && directory_is(directory, primary->directory) &&
+           wal_point_cmp(end, (struct wal_point){ primary->from_timeline, primary->position }) < 0;
 }

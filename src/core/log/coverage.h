@@ -35,4 +35,7 @@ void elect_requirement(const struct cluster *cluster, struct directory_id winner
 bool elect_requirement_allowed(const struct cluster *cluster, struct directory_id winner,
                                const struct requirement *requirement);
 
+/* From format 5 on: this directory has won the last election, and now ends before the position that it had then. */
+bool elect_falls_short(const struct cluster *cluster, struct directory_id directory, struct wal_point end);
+
 #endif

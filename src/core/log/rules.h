@@ -49,7 +49,7 @@ struct timeline rules_own_timeline(uint64_t raft_id, uint32_t above);
  */
 void rules_fence_survivor(struct cluster *cluster, const struct command *command, const struct member *self);
 /* Gives out the next timeline to this winner. The winner's last record is of timeline `parent`. */
-struct timeline rules_give_timeline(struct cluster *cluster, int32_t node_id, struct timeline parent);
+struct timeline rules_give_timeline(struct cluster *cluster, int32_t node_id, struct timeline parent, struct lsn floor);
 /* Notes where this timeline begins. Its winner has reported it. */
 void rules_timeline_begins(struct cluster *cluster, struct timeline timeline, struct lsn begin, uint64_t stamp);
 /* The winner has reported. The numbers that it got before for the same WAL, and did not take, are foreign from now on.

@@ -72,6 +72,9 @@ static enum apply_result elect_refused(const struct cluster *cluster, const stru
             return rules_refuse(reason, "a failover has replaced the switchover");
         if (overrides_keep_more(cluster, elect->timeline, elect->position))
             return rules_refuse(reason, "the node has less data than the operator agreed to keep");
+        if (!operation->overrides.accepted &&
+            elect_falls_short(cluster, elect->directory, (struct wal_point){ elect->timeline, elect->position }))
+            return rules_refuse(reason, "the node has less WAL than at its last election");
     } else if (operation->kind == OPERATION_SWITCHOVER) {
         const struct member *from = cluster_member(cluster, operation->from);
         if (cluster->primary.phase != PRIMARY_ACTIVE || elect->token.no != cluster->token.no + 1)
@@ -110,7 +113,7 @@ enum apply_result rules_elect(struct cluster *cluster, const struct command *com
         .phase = PRIMARY_ELECTED,
         .directory = elect->directory,
         .token = elect->token,
-        .timeline = rules_give_timeline(cluster, elect->node_id, elect->timeline),
+        .timeline = rules_give_timeline(cluster, elect->node_id, elect->timeline, elect->position),
         .from_timeline = elect->timeline,
         .position = elect->position,
         .permitted_at = cluster->version,
@@ -156,6 +159,10 @@ enum apply_result rules_promoted(struct cluster *cluster, const struct command *
                             "only the elected node can report its promotion, on the timeline that was reserved for it");
     if (promoted->begin.at == 0)
         return rules_refuse(reason, "the report does not contain the start of the timeline");
+    if (cluster->format >= 5 && lsn_cmp(promoted->begin, primary->position) < 0)
+        return rules_refuse(reason,
+                            "the new timeline begins at " LSN_FORMAT ", before the elected position " LSN_FORMAT,
+                            LSN_PARTS(promoted->begin), LSN_PARTS(primary->position));
     const struct operation *operation = &cluster->operation;
     int32_t from = operation->from;
     const struct member *old = cluster_member(cluster, from);

@@ -58,7 +58,8 @@ static bool row_fits(const struct cluster *cluster, const struct history *histor
         of_parent = of_parent ||
                     (history->rows[i].timeline.no == given->parent.no && lsn_cmp(history->rows[i].end, begin) == 0);
     uint64_t stamp = history->rows[index - 1].stamp;
-    return of_parent && (given->begin.at == 0 || lsn_cmp(given->begin, begin) == 0) &&
+    return of_parent && lsn_cmp(begin, given->floor) >= 0 &&
+           (given->begin.at == 0 || lsn_cmp(given->begin, begin) == 0) &&
            (given->stamp == 0 || stamp == 0 || given->stamp == stamp);
 }
 
@@ -113,7 +114,7 @@ static struct timeline next_timeline(const struct cluster *cluster, int32_t node
     return rules_own_timeline(cluster_member(cluster, node_id)->raft_id, next - 1);
 }
 
-struct timeline rules_give_timeline(struct cluster *cluster, int32_t node_id, struct timeline parent)
+struct timeline rules_give_timeline(struct cluster *cluster, int32_t node_id, struct timeline parent, struct lsn floor)
 {
     cluster->timeline_max = next_timeline(cluster, node_id, parent);
     if (cluster->known_timeline_count == KNOWN_TIMELINES_MAX) {
@@ -122,8 +123,12 @@ struct timeline rules_give_timeline(struct cluster *cluster, int32_t node_id, st
                 (KNOWN_TIMELINES_MAX - 1) * sizeof cluster->known_timelines[0]);
         cluster->known_timeline_count--;
     }
-    cluster->known_timelines[cluster->known_timeline_count++] =
-        (struct known_timeline){ .timeline = cluster->timeline_max, .node_id = node_id, .parent = parent };
+    cluster->known_timelines[cluster->known_timeline_count++] = (struct known_timeline){
+        .timeline = cluster->timeline_max,
+        .node_id = node_id,
+        .parent = parent,
+        .floor = { cluster->format >= 5 ? floor.at : 0 },
+    };
     return cluster->timeline_max;
 }
 
@@ -179,7 +184,7 @@ static enum apply_result reserve_for_winner(struct cluster *cluster, const struc
         return APPLY_NOTHING;
     if (!cluster_may_reserve(cluster, cluster->timeline_max))
         return rules_refuse(reason, "no timeline is left after %" PRIu32, cluster->timeline_max.no);
-    primary->timeline = rules_give_timeline(cluster, primary->node_id, primary->from_timeline);
+    primary->timeline = rules_give_timeline(cluster, primary->node_id, primary->from_timeline, primary->position);
     rules_record(cluster, command, primary->node_id, RECORD_FOREIGN_TIMELINE,
                  "the archive has a timeline %" PRIu32 " of another server: node %d gets timeline %" PRIu32, taken.no,
                  primary->node_id, primary->timeline.no);

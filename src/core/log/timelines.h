@@ -17,6 +17,7 @@ struct known_timeline {
     struct timeline parent; /* of the last record before it; 0: the founder's own */
     struct lsn begin;       /* where it begins, as PROMOTED reported it; 0: not known to the log */
     uint64_t stamp;         /* of its first record (struct history_row), likewise */
+    struct lsn floor;       /* format 5: the elected position. A timeline that begins lower is not this one */
 };
 
 /* What is remembered of a timeline that was given out; NULL for any other. */

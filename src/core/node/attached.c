@@ -82,7 +82,9 @@ void node_keep_standby(struct node_turn *turn)
                  pg->conf.apply_delay_ms == conf.apply_delay_ms && pg->conf.copy_slots == conf.copy_slots;
     if (standby_read_closed(turn))
         return;
-    if (!level || !pg->conf_loaded) {
+    if (level && pg->unopened && pg->receiver_streaming) {
+        node_because(turn, WHY_STANDBY, NULL); /* all that follows needs a session */
+    } else if (!level || !pg->conf_loaded) {
         (void)node_want(turn, ACT_CONFIGURE, RELOAD_TIMEOUT_US, &conf);
         node_because(turn, WHY_STANDBY_FOLLOW, "loads new settings");
     } else if (standby_query_holds_commits(turn)) {

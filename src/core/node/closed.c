@@ -24,6 +24,10 @@ bool node_read_stopped(struct node_turn *turn, enum why why)
 
     if (pg->state == PG_STOPPED && pg->end_final)
         return true;
+    if (pg->state == PG_STOPPED && high_water_check(turn->view).broken) {
+        node_because(turn, WHY_WAL_DAMAGED, NULL);
+        return false;
+    }
     struct pg_action *stop = node_want(turn, ACT_STOP, REPLAY_TIMEOUT_US, NULL);
     stop->stop_fast_us = CLOSED_STOP_FAST_US;
     stop->read_end = true;

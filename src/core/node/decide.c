@@ -337,6 +337,7 @@ static void decide_server(struct node_turn *turn)
     }
     decide_role(turn);
     node_follow_order(turn);
+    node_read_damaged_again(turn);
     node_keep_serving(turn);
     if (turn->view->host_stops)
         decide_host_stop(turn);

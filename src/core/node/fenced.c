@@ -107,6 +107,22 @@ static void reveal_end(struct node_turn *turn)
     }
 }
 
+/*
+ * This node was elected, and nothing was acknowledged beyond the elected position. Either its server was never
+ * promoted, or the new timeline began too early and so is not the cluster's (G3.19).
+ */
+static bool fenced_never_served(const struct node_turn *turn)
+{
+    const struct primary *primary = &turn->cluster->primary;
+    const struct node_view *view = turn->view;
+
+    if (primary->phase != PRIMARY_ELECTED)
+        return false;
+    if (view->pg.timeline.no > primary->from_timeline.no)
+        return node_promoted_early(turn);
+    return token_is(view->unpromoted, primary->token) && view->high_water.end.timeline.no != primary->timeline.no;
+}
+
 void node_fenced_primary(struct node_turn *turn)
 {
     const struct node_view *view = turn->view;
@@ -123,6 +139,7 @@ void node_fenced_primary(struct node_turn *turn)
         return;
     }
     turn->plan->fence.stopped = true;
+    turn->plan->fence.unserved = fenced_never_served(turn);
     turn->plan->guard = WISH_STANDBY;
     if (view->pg.state == PG_PRIMARY)
         node_kill(turn, WHY_UNPERMITTED_PRIMARY);

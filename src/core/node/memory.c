@@ -17,6 +17,20 @@ static void observe_rival(struct node_view *view, const struct primary *primary)
         view->rival = (struct wal_point){ .timeline = primary->from_timeline, .lsn = primary->position };
 }
 
+/*
+ * Notes an election of this node. One from before the daemon's HELLO does not count, since an earlier daemon may have
+ * promoted the server. Nor does the return of a switchover, whose position may be only a lower bound.
+ */
+static void observe_election(struct node_view *view, const struct cluster *cluster)
+{
+    const struct primary *primary = &cluster->primary;
+
+    if (view->hello && !token_is(view->seen_elected, primary->token) && cluster_is_primary(cluster, view->node_id) &&
+        !(cluster->operation.kind == OPERATION_SWITCHOVER && cluster->operation.from == view->node_id))
+        view->unpromoted = primary->token;
+    view->seen_elected = primary->token;
+}
+
 void node_observe_state(struct node_view *view, const struct cluster *cluster)
 {
     const struct member *self = cluster_member_by_raft(cluster, view->raft_id);
@@ -26,8 +40,11 @@ void node_observe_state(struct node_view *view, const struct cluster *cluster)
     if (known && !view->directory_known && view->hello)
         view->directory_at = cluster->version;
     view->directory_known = known;
-    if (hello && !view->hello)
+    if (hello && !view->hello) {
         view->stopped_at = cluster->version;
+        high_water_observe_status(view, cluster); /* the status may have come before the cluster was known */
+    }
+    observe_election(view, cluster);
     view->hello = hello;
     observe_rival(view, &cluster->primary);
     if (view->lease.token.no != 0 && !token_is(view->lease.token, cluster->token))
@@ -200,10 +217,14 @@ void node_observe_status(struct node_view *view, const struct cluster *cluster, 
     if (seen->state == PG_STANDBY && !seen->from_files && seen->conf_loaded && !seen->receiver &&
         token_is(seen->conf.token, view->closed_under))
         view->closed_under = (struct token){ 0 };
+    /* Without a primary, such a server would never accept the session that confirms its settings. */
+    if (seen->unopened && seen->conf.upstream == 0 && !own)
+        view->closed_under = cluster->token;
     struct archive_status archive = view->pg.wal.archive;
     archive.mode = seen->wal.archive.mode;
     view->pg = *seen;
     view->pg.wal.archive = archive;
+    high_water_observe_status(view, cluster);
     if (!primary)
         view->primary_since_us = 0;
     else if (view->primary_since_us == 0)
@@ -394,8 +415,9 @@ static enum identity_change observe_effect(struct node_view *view, const struct 
         view->in_place = done;
         break;
     case ACT_STOP:
+        high_water_observe_stop(view, result, now_us);
         /* The server itself has to find its end of WAL, or another try has to stop it. */
-        if (!done && result->code != -(int)ERR_CANCELED)
+        if (!done && result->code != -(int)ERR_CANCELED && !high_water_check(view).broken)
             view->closed_under = (struct token){ 0 };
         break;
     case ACT_START_STANDBY:
@@ -416,6 +438,8 @@ static enum identity_change observe_effect(struct node_view *view, const struct 
     case ACT_PROMOTE:
         view->in_place = false; /* that was an earlier server */
         view->taken = result->taken;
+        if (result->ordered)
+            view->unpromoted.no = 0;
         if (!done)
             view->promote_failed = view->acting_token;
         break;

@@ -91,6 +91,12 @@ bool node_drops_torn_record(struct node_turn *turn, const struct history *source
 void node_conf_await_torn(const struct node_turn *turn, struct pg_conf *conf);
 /* It must not use restore_command yet, since the archive may have WAL that the primary's history has left. */
 bool node_shuns_archive(const struct node_turn *turn);
+/* high_water.c: reads damaged WAL again from time to time, because an operator may have put the files back. */
+void node_read_damaged_again(struct node_turn *turn);
+/* Only a clone can repair this standby's WAL. Returns true if the plan does that, or names the command. */
+bool node_replaces_damaged(struct node_turn *turn);
+/* in_place.c: the WAL of the stopped primary is complete. Otherwise the plan checks it, or asks for a failover. */
+bool node_may_start_in_place(struct node_turn *turn);
 /* attached.c */
 void node_keep_standby(struct node_turn *turn);
 
@@ -105,6 +111,9 @@ void node_observe_order(struct node_view *view, const struct pg_result *result, 
  */
 bool node_change_holds(struct node_turn *turn);
 void node_change_beside(struct node_turn *turn);
+
+/* The server of the elected node is on its new timeline, and that begins before the elected position. */
+bool node_promoted_early(const struct node_turn *turn);
 
 /* Why the running server should be replaced, if it should. */
 enum trouble node_trouble(const struct node_turn *turn);

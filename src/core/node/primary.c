@@ -38,6 +38,29 @@ static bool on_position(const struct node_turn *turn)
            directory_is(turn->view->directory, primary->directory);
 }
 
+bool node_promoted_early(const struct node_turn *turn)
+{
+    const struct primary *primary = &turn->cluster->primary;
+    const struct history *history = &turn->view->pg.history;
+
+    return turn->cluster->format >= 5 && turn->view->pg.timeline.no == primary->timeline.no && history->count > 0 &&
+           lsn_cmp(history->rows[history->count - 1].end, primary->position) < 0;
+}
+
+/* The elected position may be only a lower bound, so the high-water mark counts too, unless a loss was accepted. */
+static bool elected_lacks_wal(const struct node_turn *turn)
+{
+    const struct wal_check check = high_water_check(turn->view);
+
+    return check.broken || (check.is_short && !turn->cluster->operation.overrides.accepted);
+}
+
+static void elected_fail(struct node_turn *turn)
+{
+    turn->plan->trouble = TROUBLE_FAILED;
+    node_because(turn, WHY_ELECTED_FAILED, "its WAL on disk is not what it was elected with");
+}
+
 /* PostgreSQL first replays all WAL that it has received. This may take long, and people should know why. */
 static void elected_because_promote(struct node_turn *turn)
 {
@@ -76,6 +99,7 @@ static void elected_promote(struct node_turn *turn, const struct pg_conf *conf, 
     } else {
         struct pg_action *promote = node_want(turn, ACT_PROMOTE, stopped ? REPLAY_TIMEOUT_US : START_TIMEOUT_US, conf);
         promote->timeline = primary->timeline;
+        promote->position = primary->position;
         promote->consecutive = turn->cluster->format >= 3;
         promote->no_bridge = generation_begins(turn->cluster) || elected_has_passed_rival(turn->view, primary);
         promote->stopped = stopped;
@@ -92,12 +116,10 @@ static void elected_closed(struct node_turn *turn, const struct pg_conf *conf)
 {
     if (!node_read_stopped(turn, WHY_ELECTED_CONFIGURE))
         return;
-    if (on_position(turn)) {
+    if (on_position(turn))
         elected_promote(turn, conf, true);
-        return;
-    }
-    turn->plan->trouble = TROUBLE_FAILED;
-    node_because(turn, WHY_ELECTED_FAILED, "its WAL on disk is not what it was elected with");
+    else
+        elected_fail(turn);
 }
 
 /*
@@ -149,7 +171,7 @@ static void elected_promoted(struct node_turn *turn)
 {
     const struct pg_status *pg = &turn->view->pg;
 
-    if (pg->timeline.no != 0 && pg->timeline.no != turn->cluster->primary.timeline.no) {
+    if ((pg->timeline.no != 0 && pg->timeline.no != turn->cluster->primary.timeline.no) || node_promoted_early(turn)) {
         turn->plan->trouble = TROUBLE_FAILED;
         node_kill(turn, WHY_ELECTED_FAILED);
         return;
@@ -206,6 +228,10 @@ void node_elected(struct node_turn *turn)
             node_kill(turn, WHY_ELECTED_FAILED);
         else
             node_because(turn, WHY_ELECTED_FAILED, NULL);
+        return;
+    }
+    if (elected_lacks_wal(turn) && !node_may_become_primary(view)) {
+        elected_fail(turn);
         return;
     }
     switch (view->pg.state) {
@@ -401,6 +427,10 @@ static void primary_running(struct node_turn *turn)
         node_kill(turn, WHY_UNPERMITTED_PRIMARY);
         return;
     }
+    if (high_water_check(view).is_short) {
+        node_kill(turn, WHY_WAL_DAMAGED); /* its crash recovery has ended earlier than pg_waldump did */
+        return;
+    }
     if (lease_without_end(turn)) {
         keep_primary(turn);
         return;
@@ -454,6 +484,8 @@ static void primary_down(struct node_turn *turn)
     conf.agent_only = conf.sync_count > 0;
     if (!directory_is(view->directory, turn->cluster->primary.directory))
         node_because(turn, WHY_DIRECTORY, "its data directory is not the one that the cluster knows");
+    else if (!node_may_start_in_place(turn))
+        return;
     else if (!node_lease_valid(turn))
         node_because(turn, WHY_ELECTED_LEASE, NULL);
     else if (!node_guard_armed(turn))

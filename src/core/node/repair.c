@@ -49,6 +49,7 @@ void repair_note(struct repair *repair, const struct pg_result *result, struct t
         return;
     switch (result->kind) {
     case ACT_START_STANDBY:
+    case ACT_START_PRIMARY:
         note_start(repair, result);
         break;
     case ACT_REWIND:

@@ -386,6 +386,11 @@ static void standby_start_server(struct node_turn *turn)
     }
     if (standby_repair_recovery(turn) || standby_awaits_identity(turn))
         return;
+    /* A crashed primary waits for this end of WAL (in_place.c), and a replay would take longer to find it. */
+    if (view->pg.stored.reading && view->primary && view->primary->pg_state == PG_STOPPED) {
+        node_because(turn, WHY_STANDBY_START, "reads the end of its WAL from disk first");
+        return;
+    }
     bool rewound =
         token_is(view->rewound_under, turn->cluster->primary.token) && !directory_is_unpermitted(view->directory);
     bool follow = comparison == COMPARE_FOLLOW || (rewound && comparison != COMPARE_DIVERGED);
@@ -549,7 +554,7 @@ void node_standby(struct node_turn *turn)
                          : "its timeline does not belong to the cluster: " RUN_REINIT);
         return;
     }
-    if (standby_replace_data(turn) || standby_drops_torn_record(turn))
+    if (node_replaces_damaged(turn) || standby_replace_data(turn) || standby_drops_torn_record(turn))
         return;
     switch (view->pg.state) {
     case PG_ABSENT:

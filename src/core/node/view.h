@@ -7,6 +7,7 @@
 #include "core/log/command.h"
 #include "core/node/change.h"
 #include "core/node/confirmed.h"
+#include "core/node/high_water.h"
 #include "core/node/leave.h"
 #include "core/node/listening.h"
 #include "core/node/repair.h"
@@ -118,6 +119,11 @@ struct node_view {
     struct service service;
     struct stall_memory stall;
     struct confirmed confirmed;
+    struct high_water high_water;
+    bool high_water_unsaved;
+    struct wal_memory wal;
+    struct token seen_elected; /* of the newest election that this daemon has applied */
+    struct token unpromoted;   /* it has seen this node elected under this token, and has not ordered the promotion */
     struct sync_progress sync;
     struct connection_id foreign_walsender; /* sync_set_foreign() of the newest status query; pid 0: none */
     bool foreign_walsender_again;           /* the status query before showed it too */

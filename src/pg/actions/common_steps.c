@@ -115,6 +115,9 @@ int step_confirm_settings(struct action *action, struct err *err)
 {
     char reason[TEXT_SIZE];
 
+    /* Such a server may take no session for hours. Its settings stay unconfirmed, which is no failure. */
+    if (action->probe->status.unopened && action->probe->status.receiver_streaming)
+        return 0;
     if (action->what.confirm_us > 0)
         action_limit_step(action, action->what.confirm_us);
     if (action->probe->conn && action->probe->status.state == PG_STANDBY && action_step_us(action) < SESSION_FIRST_US) {

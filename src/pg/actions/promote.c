@@ -23,6 +23,7 @@
 #include "pg/files/signal_files.h"
 #include "pg/files/wal_spares.h"
 #include "pg/status/server_log.h"
+#include "pg/status/wal_end.h"
 #include "pg/upkeep/upkeep.h"
 
 #define CHECK_EVERY_MS 4
@@ -35,6 +36,7 @@ static void promote_release(void *state)
     struct promote *promote = state;
 
     promote_release_tail(&promote->tail);
+    wal_end_forget(&promote->verify.read);
     bridge_release(&promote->bridge);
     start_release(&promote->start);
 }
@@ -167,7 +169,8 @@ static int promote_order(struct action *action, struct err *err)
     };
 
     (void)err;
-    action->standby_signal_owed = true;
+    action->standby_signal_owed = action->result.ordered = true;
+    promote->unblocked_us = promote->program_since_us = 0; /* they count within a step */
     int waits = action_run(action, argv, NULL, promote_ordered);
     hurry_begin(&promote->hurry, action->config->data_directory, &action->what, &action->probe->status);
     (void)hurry_turn(&promote->hurry, action->probe->postmaster.pid, action->result.held_by);
@@ -216,6 +219,28 @@ static int promote_free_startup(struct action *action, struct err *err)
                : 0;
 }
 
+/* After the order to promote, recovery would end at the first record that it cannot read, without an error (G3.19). */
+static int promote_await_position(struct action *action, struct err *err)
+{
+    struct promote *promote = action->state;
+
+    if (!probe_find_postmaster(action->probe))
+        return step_await_log(action, promote_server_ended);
+    int failed = promote_verify(action, err);
+    if (failed || promote->verify.done)
+        return failed;
+    if (!promote->verify.waited)
+        hurry_begin(&promote->hurry, action->config->data_directory, &action->what, &action->probe->status);
+    promote->verify.waited = true;
+    action_watch_replay(action);
+    failed = promote_free_startup(action, err);
+    if (failed)
+        return failed;
+    probe_wake_startup(action->probe);
+    probe_refresh(action->probe);
+    return action_later(action, CHECK_EVERY_MS, promote_await_position);
+}
+
 /* The control file shows the end of recovery, and needs no connection: a lock or a role that the old primary's WAL has
  * brought may refuse them all. */
 static int promote_await_end(struct action *action, struct err *err)
@@ -253,7 +278,11 @@ static int promote_check_timeline(struct action *action, struct err *err)
     if (history_read(action->config->data_directory, action->what.timeline, &history, NULL) < 0 || history.count == 0)
         return err_set(err, ERR_PROMOTE, "the server did not take the reserved timeline %" PRIu32,
                        action->what.timeline.no);
-    return 0;
+    struct lsn begin = history.rows[history.count - 1].end;
+    if (lsn_cmp(begin, action->what.position) >= 0)
+        return 0;
+    (void)probe_signal_postmaster(action->probe, SIGQUIT);
+    return promote_fall_short(action, begin, err);
 }
 
 static const struct step promote_steps[] = {
@@ -269,6 +298,7 @@ static const struct step promote_steps[] = {
     { "asking the old primary for its last WAL", promote_ask_tail, promote_wants_tail },
     { "asking the archive for the timeline", promote_check_number, promote_is_consecutive },
     { "adding the old primary's last WAL", promote_take_tail, promote_wants_tail },
+    { "waiting for replay to reach the elected position", promote_await_position, promote_goes_on },
     { "bridging skipped timelines", promote_bridge, promote_may_bridge },
     { "reserving the timeline", promote_reserve_timeline, promote_goes_on },
     { "limiting recovery_end_command", promote_limit_end_command, promote_may_have_end_command },

@@ -14,8 +14,17 @@ struct promote_tail {
     struct buf answer;
 };
 
+struct promote_verify {
+    bool done;           /* the server has the elected position */
+    bool waited;         /* it did not have it at the first look */
+    struct lsn replayed; /* by the newest status query */
+    int64_t moved_at_us; /* when a status query last showed that replay was not waiting for WAL */
+    struct wal_end read; /* of the WAL that is not replayed yet */
+};
+
 struct promote {
     struct promote_tail tail;
+    struct promote_verify verify;
     struct start start;       /* of a server that begins stopped */
     int64_t program_since_us; /* within the step: the startup process has run a program since */
     int64_t unblocked_us;     /* when the startup process was last freed, after the step's begin */
@@ -42,6 +51,11 @@ int promote_take_tail(struct action *action, struct err *err);
 /* A step of ACT_CONFIGURE: the elected node asks before it loads its settings. Any other question is dropped. */
 int promote_ask_tail_early(struct action *action, struct err *err);
 void promote_release_tail(struct promote_tail *tail);
+
+/* promote_verify.c: call it until it sets verify.done. It fails if the server cannot reach the elected position. */
+int promote_verify(struct action *action, struct err *err);
+/* Returns the error of a promotion whose WAL ends at `end`, before that position. */
+int promote_fall_short(const struct action *action, struct lsn end, struct err *err);
 
 /* promote_summaries.c: the promotion does not wait for the WAL summarizer. */
 bool promote_may_summarize(const struct action *action);

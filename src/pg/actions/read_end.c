@@ -38,6 +38,7 @@ int step_read_end(struct action *action, struct err *err)
     struct control control;
     struct wal_point from;
 
+    action->result.read_wal = true;
     if (file_exists(path_of("%s/backup_label", data_directory).text))
         return err_set(err, ERR_REFUSED, "the data directory is a copy whose server has not started yet");
     int failed = data_directory_check_wal(data_directory, err);
@@ -50,6 +51,9 @@ int step_read_end(struct action *action, struct err *err)
     if (!read_end_find_start(&control, &from))
         return err_set(err, ERR_REFUSED,
                        "the data directory is not consistent before its server has replayed more WAL");
+    /* The next start replays from the redo position, so damage behind it matters too. */
+    if (action->what.kind == ACT_STOP && from.timeline.no == control.timeline.no)
+        from.lsn = control.redo;
     wal_end_read(action->probe, from.timeline, from.lsn);
     return read_end_await(action, err);
 }

@@ -84,7 +84,6 @@ static int rewind_crashed_note_end(struct action *action, struct err *err)
 
 static int rewind_crashed_await_recovery(struct action *action, struct err *err)
 {
-    struct postmaster_file file;
     char reason[TEXT_SIZE];
 
     if (server_ended(action)) {
@@ -93,8 +92,7 @@ static int rewind_crashed_await_recovery(struct action *action, struct err *err)
     }
     if (probe_find_postmaster(action->probe))
         action_watch_replay(action);
-    if (action->probe->postmaster.pid && postmaster_read(action->config->data_directory, &file) &&
-        file.status == POSTMASTER_READY)
+    if (probe_server_is_up(action->probe))
         return 0;
     return action_later(action, CHECK_EVERY_MS, rewind_crashed_await_recovery);
 }

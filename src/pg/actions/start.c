@@ -413,7 +413,6 @@ static void start_put_signal_back(struct action *action)
 int start_await_server(struct action *action, struct err *err)
 {
     const char *data_directory = action->config->data_directory;
-    struct postmaster_file file = { 0 };
 
     (void)err;
     if (server_ended(action))
@@ -423,7 +422,7 @@ int start_await_server(struct action *action, struct err *err)
     start_end_if_misled(action);
     if (probe_find_postmaster(action->probe))
         action_watch_replay(action);
-    if (!action->probe->postmaster.pid || !postmaster_read(data_directory, &file) || file.status != POSTMASTER_READY)
+    if (!probe_server_is_up(action->probe))
         return action_later(action, CHECK_EVERY_MS, start_await_server);
     start_file_bring_back_alter_system(action->config);
     if (action->standby_signal_owed)

@@ -284,6 +284,15 @@ bool postmaster_startup_runs_program(pid_t postmaster)
     return startup > 0 && postmaster_find_children(startup, NULL, 0).last > 0;
 }
 
+bool postmaster_startup_sleeps(pid_t postmaster)
+{
+    pid_t startup = postmaster_find_startup(postmaster);
+    struct process process;
+
+    return startup > 0 && process_look(startup, &process) && process.state == 'S' &&
+           postmaster_count_children(startup) == 0;
+}
+
 /* With update_process_title = off, the title names no activity. But a startup process that replays does not sleep. */
 static bool postmaster_startup_is_held(pid_t startup)
 {

@@ -60,6 +60,8 @@ bool postmaster_read_segment(pid_t startup, char *ret_name, size_t size);
 pid_t postmaster_find_archive_command(pid_t postmaster);
 /* The startup process waits for a program of the operator, such as restore_command. */
 bool postmaster_startup_runs_program(pid_t postmaster);
+/* The startup process waits, and neither for the disk nor for a program. */
+bool postmaster_startup_sleeps(pid_t postmaster);
 /* Ends all sessions of clients. */
 void postmaster_end_sessions(pid_t postmaster);
 /* The same, if the startup process waits for one before it replays more WAL. */

@@ -61,4 +61,10 @@ static inline bool control_was_primary(const struct control *control)
            control->state == CONTROL_IN_PRODUCTION;
 }
 
+/* Recovery that ends here has read the checkpoint record, and has reached the minimum recovery point. */
+static inline bool control_is_consistent_at(const struct control *control, struct lsn end)
+{
+    return lsn_cmp(end, control->checkpoint) > 0 && lsn_cmp(end, control->minimum) >= 0;
+}
+
 #endif

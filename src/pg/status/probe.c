@@ -162,6 +162,14 @@ bool probe_find_postmaster(struct probe *probe)
     return pid > 0 && probe_take_postmaster(probe, pid);
 }
 
+bool probe_server_is_up(const struct probe *probe)
+{
+    struct postmaster_file file;
+
+    return probe->postmaster.pid && postmaster_read(probe->config->data_directory, &file) &&
+           (file.status == POSTMASTER_READY || probe->postmaster.unopened);
+}
+
 bool probe_signal_postmaster(struct probe *probe, int signal)
 {
     return probe->postmaster.pid && pidfd_send_signal(probe->postmaster.pidfd, signal, NULL, 0) == 0;

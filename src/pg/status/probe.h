@@ -26,10 +26,12 @@
 
 /* The running postmaster. */
 struct postmaster_process {
-    pid_t pid;        /* 0: there is none */
-    int pidfd;        /* -1: there is none */
-    uv_poll_t *death; /* fires at its end */
-    bool role_known;  /* a connection has reported the server's state since this postmaster was found */
+    pid_t pid;           /* 0: there is none */
+    int pidfd;           /* -1: there is none */
+    uv_poll_t *death;    /* fires at its end */
+    bool role_known;     /* a connection has reported the server's state since this postmaster was found */
+    bool unopened;       /* see unopened.h */
+    int64_t read_all_us; /* since when it has looked like that; 0: it does not */
 };
 
 /* A search for the end of WAL with pg_waldump, and its result (wal_end.c). */
@@ -166,6 +168,8 @@ void probe_new_opened(void *ctx, const struct conn_answer *answer);
 
 /* Finds the postmaster now, if it is not known yet. True when there is one. */
 bool probe_find_postmaster(struct probe *probe);
+/* The server accepts connections, or has come as far as it can without that (unopened.h). */
+bool probe_server_is_up(const struct probe *probe);
 /* Sends a signal to the postmaster, never to a later process with its number. False when the postmaster is gone. */
 bool probe_signal_postmaster(struct probe *probe, int signal);
 /* The server has written its shutdown checkpoint, and ends by itself: it counts as stopped from now on. */

@@ -13,10 +13,12 @@
 #include "pg/files/rewound.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/unfinished.h"
+#include "pg/files/wal_pages.h"
 #include "pg/files/wal_tail.h"
 #include "pg/status/health.h"
 #include "pg/status/server_log.h"
 #include "pg/status/standby_end.h"
+#include "pg/status/unopened.h"
 #include "pg/status/wal_end.h"
 
 #define OLD_MODULE_GRACE_MS 20000
@@ -177,7 +179,12 @@ static void pg_status_from_control(struct probe *probe, const struct control *co
     status->was_primary = control_was_primary(control);
     status->unstarted_copy = restored_is_unstarted(probe->config);
     pg_status_set_newest_record(probe, control);
-    if (wal_end_of_stopped(probe)) {
+    if (status->state == PG_STOPPED && status->end_final && !status->unstarted_copy)
+        status->flushed = status->end;
+    status->wal_broken = wal_end_of_stopped(probe) && !control_is_consistent_at(control, probe->wal_end.end);
+    if (status->wal_broken) {
+        status->end_final = false;
+    } else if (wal_end_of_stopped(probe)) {
         status->end = probe->wal_end.end;
         status->end_final = true;
         /* If this server were started, it would not know its end again. */
@@ -199,6 +206,7 @@ static void pg_status_of_primary_files(struct probe *probe, const struct control
 
     if (history->count > 0)
         end = lsn_max(end, history->rows[history->count - 1].end);
+    status->flushed = end;
     status->end = status->timeline.no == timeline.no ? lsn_max(end, status->end) : end;
     status->end_final = false;
     status->timeline = timeline;
@@ -236,6 +244,8 @@ void pg_status_from_files(struct probe *probe)
     probe->status_at_us = clock_boot_us();
     status->state = PG_STARTING;
     status->from_files = true;
+    status->flushed.at = 0;
+    status->wal_broken = status->unopened = false;
     status->torn_end.at = 0;
     status->full = false;
     status->clean = false;
@@ -248,7 +258,9 @@ void pg_status_from_files(struct probe *probe)
     status->stopping = there && file.status == POSTMASTER_STOPPING;
     if (!there || file.status != POSTMASTER_READY) {
         pg_status_check_rewound(probe, &control);
-        return;
+        status->unopened = there && !status->stopping && unopened_observe(probe, &control);
+        if (!status->unopened)
+            return;
     }
     status->needs_wal = false;
     status->state = PG_STANDBY;
@@ -272,6 +284,8 @@ static void pg_status_clear_running(struct pg_status *status)
     status->stored = (struct stored_wal){ 0 };
     status->needs_wal = false;
     status->can_rewind_again = false;
+    status->flushed.at = 0;
+    status->wal_broken = status->unopened = false;
     status->receiver = false;
     status->receiver_streaming = false;
     status->replay_paused = status->replay_delayed = status->replay_starved = status->replay_blocked = false;
@@ -354,6 +368,22 @@ static void pg_status_of_standby(struct probe *probe, const struct status_answer
     wal_end_find_unreplayed(probe, status);
 }
 
+/*
+ * The end of the last whole record that the server says it has flushed. Only a position at the end of a page can lie
+ * within a record (G3.15). Any other one is taken from the server's memory, so that damaged files cannot lower it.
+ */
+static struct lsn pg_status_find_flushed(const struct probe *probe, const struct status_answer *answer)
+{
+    const struct pg_status *status = &probe->status;
+    const struct segments segments = { probe->config->data_directory, status->timeline, answer->segment_bytes };
+
+    if (answer->in_recovery)
+        return answer->received.at % PAGE_BYTES != 0 ? lsn_max(answer->received, status->end) : status->end;
+    if (answer->flushed.at % PAGE_BYTES != 0 || answer->flushed.at == 0)
+        return answer->flushed;
+    return wal_pages_whole_end(&segments, (struct lsn){ 0 }, answer->flushed);
+}
+
 /* An operator has paused replay, or PostgreSQL has, because a setting is lower than on the primary. */
 static void pg_status_set_paused(struct probe *probe, const struct status_answer *answer)
 {
@@ -423,6 +453,7 @@ void pg_status_from_answer(struct probe *probe, const struct status_answer *answ
     status->clean = false;
     status->needs_wal = false;
     status->was_primary = !answer->in_recovery;
+    status->wal_broken = status->unopened = false;
     status->unstarted_copy = false;
     status->postmaster_started_us = answer->postmaster_started_us;
     status->replayed = answer->in_recovery ? answer->replayed : answer->flushed;
@@ -454,6 +485,7 @@ void pg_status_from_answer(struct probe *probe, const struct status_answer *answ
         status->end_final = false;
         pg_status_set_timeline(probe, answer->inserting);
     }
+    status->flushed = pg_status_find_flushed(probe, answer);
     if (!status->conf_present && !answer->in_recovery)
         status->conf.sync_count = pg_status_count_awaited(answer->sync_names); /* for sync_set_inherit() */
     status->walsender_count = answer->walsender_count;

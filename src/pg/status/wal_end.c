@@ -192,7 +192,7 @@ void wal_end_forget(struct wal_end *run)
     *run = (struct wal_end){ 0 };
 }
 
-static void wal_end_begin(struct probe *probe, struct wal_end *run, struct timeline timeline, struct lsn from)
+void wal_end_begin(struct probe *probe, struct wal_end *run, struct timeline timeline, struct lsn from)
 {
     wal_end_forget(run);
     run->probe = probe;

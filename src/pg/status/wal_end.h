@@ -16,6 +16,8 @@ bool wal_end_of_stopped(const struct probe *probe);
 /* Like wal_end_read(), with probe->stored_end for the result. Does nothing if the server has not run since the last
  * call. */
 void wal_end_find_stored(struct probe *probe, const struct control *control);
+/* Like wal_end_read(), with a search that belongs to the caller. */
+void wal_end_begin(struct probe *probe, struct wal_end *run, struct timeline timeline, struct lsn from);
 /* Ends a search, and forgets its result. */
 void wal_end_forget(struct wal_end *run);
 

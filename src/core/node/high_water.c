@@ -1,0 +1,158 @@
+/* high_water.c - see high_water.h. */
+#include "core/node/high_water.h"
+
+#include "core/node/node.h"
+#include "core/wal_held.h"
+
+#define READ_AGAIN_US INT64_C(15000000)
+
+struct high_water high_water_of(const struct node_view *view)
+{
+    bool applies = view->directory.no != 0 && directory_is(view->high_water.directory, view->directory);
+
+    return applies ? view->high_water : (struct high_water){ 0 };
+}
+
+static struct wal_memory high_water_recall(const struct node_view *view)
+{
+    return directory_is(view->wal.directory, view->directory) ? view->wal
+                                                              : (struct wal_memory){ .directory = view->directory };
+}
+
+/* A status query describes the data with the present identity only while nothing is replacing that data. */
+static bool high_water_may_observe(const struct node_view *view, const struct cluster *cluster)
+{
+    if (cluster->cluster_id == 0 || view->directory.no == 0 || directory_is_unpermitted(view->directory))
+        return false;
+    if (node_acts(view, ACT_REWIND) || node_acts(view, ACT_CLONE) || work_owns_data(&view->work))
+        return false;
+    return !node_other_system(cluster, &view->pg) && !view->pg.needs_wal;
+}
+
+/*
+ * Whether the status shows all WAL that the server has. A primary and a streaming standby have read all of pg_wal. They
+ * are compared only until they have reached the mark, because the answers of two sessions may arrive out of order.
+ */
+static bool high_water_sees_all(const struct node_view *view)
+{
+    const struct pg_status *pg = &view->pg;
+
+    if (pg->from_files || pg->timeline.no == 0)
+        return false;
+    if (pg->state == PG_PRIMARY || (pg->state == PG_STANDBY && pg->receiver_streaming))
+        return pg->postmaster_started_us != view->wal.reached_by;
+    return pg->end_final && (pg->state == PG_STANDBY || pg->state == PG_STOPPED);
+}
+
+static void high_water_compare(struct node_view *view)
+{
+    const struct pg_status *pg = &view->pg;
+    struct wal_memory *memory = &view->wal;
+    const struct wal_point end = { pg->timeline, pg->end };
+    const bool session = (pg->state == PG_PRIMARY || pg->state == PG_STANDBY) && !pg->from_files;
+    const bool complete = high_water_sees_all(view);
+    const bool reached = wal_point_cmp(end, high_water_of(view).end) >= 0;
+
+    memory->broken = pg->wal_broken || (memory->broken && !session && !complete);
+    memory->unopened = pg->unopened || (memory->unopened && !session);
+    memory->unreadable = memory->unreadable && !session;
+    if (reached && (session || complete))
+        memory->short_at.at = 0;
+    else if (complete)
+        memory->short_at = pg->end;
+    if (reached && session)
+        memory->reached_by = pg->postmaster_started_us;
+
+    if (pg->state == PG_PRIMARY || pg->receiver_streaming || node_acts(view, ACT_RECEIVE))
+        memory->end = (struct wal_point){ 0 };
+    else if (complete)
+        memory->end = end;
+    else if (pg->stored.end.at != 0)
+        memory->end = (struct wal_point){ pg->stored.timeline, pg->stored.end };
+}
+
+void high_water_observe_status(struct node_view *view, const struct cluster *cluster)
+{
+    const struct pg_status *pg = &view->pg;
+    const struct wal_point flushed = { pg->timeline, pg->flushed };
+
+    if (!high_water_may_observe(view, cluster))
+        return;
+    view->wal = high_water_recall(view);
+    high_water_compare(view);
+    if (pg->flushed.at != 0 && wal_point_cmp(flushed, high_water_of(view).end) > 0) {
+        view->high_water = high_water_of(view);
+        view->high_water.directory = view->directory;
+        view->high_water.end = flushed;
+        view->high_water.wrote = pg->was_primary;
+        view->high_water_unsaved = true;
+    }
+}
+
+void high_water_observe_stop(struct node_view *view, const struct pg_result *result, int64_t now_us)
+{
+    if (!result->read_wal || result->code == -(int)ERR_CANCELED)
+        return;
+    view->wal.read_at_us = now_us;
+    view->wal.unreadable = result->code != 0;
+}
+
+struct wal_check high_water_check(const struct node_view *view)
+{
+    const struct wal_memory memory = high_water_recall(view);
+
+    return (struct wal_check){
+        .end = memory.end,
+        .is_short = memory.short_at.at != 0,
+        /* Either sign alone has harmless causes, such as a missing pg_waldump or a transaction with many savepoints. */
+        .broken = memory.broken || (memory.unreadable && memory.unopened),
+        .unstartable = repair_due(&view->repair),
+    };
+}
+
+bool high_water_describe(const struct node_view *view, char ret_text[TEXT_SIZE])
+{
+    const struct wal_check check = high_water_check(view);
+
+    ret_text[0] = '\0';
+    if (check.broken)
+        (void)text_copy(ret_text, TEXT_SIZE, "WAL that its recovery needs is damaged or missing in pg_wal");
+    else if (check.is_short)
+        (void)text_print(ret_text, TEXT_SIZE,
+                         "its WAL is damaged, missing or outdated: it ends at " LSN_FORMAT
+                         ", but the node had flushed it up to " LSN_FORMAT,
+                         LSN_PARTS(view->wal.short_at), LSN_PARTS(view->high_water.end.lsn));
+    return ret_text[0] != '\0';
+}
+
+void node_read_damaged_again(struct node_turn *turn)
+{
+    const struct node_view *view = turn->view;
+
+    if (view->pg.state == PG_STOPPED && wal_check_is_damaged(high_water_check(view)) && view->acting == ACT_NONE &&
+        turn->plan->action.kind == ACT_NONE && turn->now_us - view->wal.read_at_us >= READ_AGAIN_US)
+        node_want(turn, ACT_STOP, REPLAY_TIMEOUT_US, NULL)->read_end = true;
+}
+
+/*
+ * A standby that is only short receives the missing WAL again. A former primary cannot do that: its tables may contain
+ * changes from the lost WAL, which the new primary never had and which pg_rewind would not find.
+ */
+bool node_replaces_damaged(struct node_turn *turn)
+{
+    const struct node_view *view = turn->view;
+    const struct wal_check check = high_water_check(view);
+
+    if (!(check.broken || (check.is_short && high_water_of(view).wrote)) ||
+        (view->pg.state != PG_STOPPED && view->pg.state != PG_STANDBY))
+        return false;
+    if (view->pg.state == PG_STANDBY) {
+        (void)node_read_stopped(turn, WHY_WAL_DAMAGED); /* confirms the finding on disk */
+    } else if (view->rejoin == REJOIN_CLONE) {
+        node_rewind_or_clone(turn, ACT_CLONE, WHY_STANDBY_CLONE);
+        turn->plan->action.once = !node_has_unproved_backup(turn);
+        return true;
+    }
+    node_because(turn, WHY_WAL_DAMAGED, "its WAL is damaged, so it needs a new clone: " RUN_REINIT);
+    return true;
+}

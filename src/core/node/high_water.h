@@ -1,0 +1,47 @@
+/*
+ * high_water.h - notices that a node's WAL has become shorter, whatever the cause (G3.18).
+ *
+ * The high-water mark is the furthest position that the node's server was seen to have flushed. It is kept outside the
+ * data directory, and belongs to one identity of that directory, so a rewind or a clone begins a new mark. Whenever the
+ * end of the WAL is known, it is compared with the mark. A node that has less is "short" until it has caught up.
+ */
+#ifndef RAFTMGR_CORE_NODE_HIGH_WATER_H
+#define RAFTMGR_CORE_NODE_HIGH_WATER_H
+
+#include "core/log/cluster.h"
+#include "core/report.h"
+
+/* The content of the file "high-water" in the state directory. */
+struct high_water {
+    struct directory_id directory; /* 0: there is no mark */
+    struct wal_point end;          /* the end of a whole record */
+    bool wrote;                    /* the server wrote that record itself, as the primary */
+};
+
+/* What this daemon has found out about the WAL of one data directory. */
+struct wal_memory {
+    struct directory_id directory;
+    struct wal_point end; /* where the WAL ends; 0: not known, or the WAL is growing */
+    struct lsn short_at;  /* the WAL ends here, below the mark; 0: the node is not short */
+    bool broken;          /* it ends before the data directory is consistent */
+    bool unreadable;      /* pg_waldump could not read it */
+    bool unopened;        /* the server has read all of it, and accepted no connections */
+    int64_t read_at_us;   /* when the WAL was last read from disk */
+    int64_t reached_by;   /* postmaster_started_us of the last server that was seen at the mark */
+};
+
+struct node_view;
+
+/* Compares the newest status query with the mark, and raises the mark. */
+void high_water_observe_status(struct node_view *view, const struct cluster *cluster);
+/* Notes the result of an ACT_STOP, which may have read the WAL from disk. */
+void high_water_observe_stop(struct node_view *view, const struct pg_result *result, int64_t now_us);
+
+/* The mark of the present data directory; all zero if it has none. */
+struct high_water high_water_of(const struct node_view *view);
+/* What the node reports about its WAL. */
+struct wal_check high_water_check(const struct node_view *view);
+/* Says how the WAL is damaged, for people. Returns false if no damage is known. */
+bool high_water_describe(const struct node_view *view, char ret_text[TEXT_SIZE]);
+
+#endif

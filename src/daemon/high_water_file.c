@@ -1,0 +1,105 @@
+/*
+ * high_water_file.c - see high_water_file.h.
+ *
+ * The file has a fixed length within one sector, and is overwritten in place, as pg_control is. That needs no free
+ * space, and no rename. A checksum keeps a damaged mark from making sound WAL look short.
+ */
+#include "daemon/high_water_file.h"
+
+#include <pthread.h>
+#include <unistd.h>
+
+#include "base/crc.h"
+#include "base/file.h"
+#include "base/state_file.h"
+#include "daemon/priority.h"
+
+#define CHECKSUM_FIELD "checksum"
+#define REST_US 100000 /* after each write: during a failover, the status is queried every 10 ms */
+
+static struct {
+    pthread_mutex_t lock; /* for all other fields */
+    pthread_cond_t wake;
+    bool started;
+    bool pending;
+    struct path state_directory;
+    struct high_water mark;
+    struct err result;
+} saver = { .lock = PTHREAD_MUTEX_INITIALIZER, .wake = PTHREAD_COND_INITIALIZER };
+
+static struct path high_water_file_path(const char *state_directory)
+{
+    return path_of("%s/high-water", state_directory);
+}
+
+struct high_water high_water_file_read(const char *state_directory)
+{
+    struct high_water mark = { 0 };
+    uint64_t checksum = 0;
+    uint64_t timeline = 0;
+    uint64_t wrote = 0;
+    AUTO(buf) text = { 0 };
+
+    if (state_file_read(high_water_file_path(state_directory).text, &text, NULL) < 0 ||
+        !state_file_number(&text, CHECKSUM_FIELD, &checksum))
+        return mark;
+    const char *fields = (const char *)text.bytes;
+    if (checksum != crc_of(text.bytes, (size_t)(strstr(fields, CHECKSUM_FIELD) - fields)))
+        return mark;
+    (void)state_file_number(&text, "directory", &mark.directory.no);
+    (void)state_file_number(&text, "timeline", &timeline);
+    (void)state_file_number(&text, "wal", &mark.end.lsn.at);
+    (void)state_file_number(&text, "wrote", &wrote);
+    mark.end.timeline.no = (uint32_t)timeline;
+    mark.wrote = wrote != 0;
+    return mark;
+}
+
+int high_water_file_write(const char *state_directory, const struct high_water *mark, struct err *err)
+{
+    const struct path path = high_water_file_path(state_directory);
+    const struct path fields =
+        text_of("directory %016" PRIx64 "\ntimeline %08" PRIx32 "\nwal %016" PRIx64 "\nwrote %d\n", mark->directory.no,
+                mark->end.timeline.no, mark->end.lsn.at, mark->wrote);
+    const struct path text = text_of("%s" CHECKSUM_FIELD " %08" PRIx32 "\n" STATE_FILE_VERSION_LINE, fields.text,
+                                     crc_of((const uint8_t *)fields.text, strlen(fields.text)));
+    const size_t length = strlen(text.text);
+
+    if (file_size(path.text) == (int64_t)length && file_write_at(path.text, 0, text.text, length, NULL) == 0)
+        return 0;
+    return file_replace(path.text, text.text, length, 0600, err);
+}
+
+static void high_water_file_run(void *unused)
+{
+    (void)unused;
+    (void)pthread_mutex_lock(&saver.lock);
+    for (;;) {
+        while (!saver.pending)
+            (void)pthread_cond_wait(&saver.wake, &saver.lock);
+        const struct path state_directory = saver.state_directory;
+        const struct high_water mark = saver.mark;
+        struct err result = { 0 };
+        saver.pending = false;
+        (void)pthread_mutex_unlock(&saver.lock);
+        int failed = high_water_file_write(state_directory.text, &mark, &result);
+        (void)usleep(REST_US);
+        (void)pthread_mutex_lock(&saver.lock);
+        saver.result = result;
+        saver.pending = saver.pending || failed;
+    }
+}
+
+void high_water_file_save(const char *state_directory, const struct high_water *mark, struct err *err)
+{
+    (void)pthread_mutex_lock(&saver.lock);
+    saver.state_directory = path_of("%s", state_directory);
+    saver.mark = *mark;
+    saver.pending = true;
+    saver.started = saver.started || priority_start_thread(high_water_file_run, NULL);
+    if (!saver.started)
+        (void)err_set(&saver.result, ERR_SYSTEM, "could not start a thread");
+    *err = saver.result;
+    (void)pthread_cond_signal(&saver.wake);
+    (void)pthread_mutex_unlock(&saver.lock);
+}

@@ -1,0 +1,251 @@
+"""One node's WAL is damaged or outdated: the cluster keeps every acknowledged commit, or waits and says why."""
+
+import os
+import shutil
+import signal
+
+from scenarios.overrides import told
+from session import Session
+from shell import Failure, stays, wait_for
+from trial import scenario, variant
+from wal import says
+
+BARE = "an archive would have a sound copy of the damaged WAL"
+ROWS = 100
+WAIT_S = 40
+PAGE_BYTES = 8192
+SHORT = "its WAL is damaged, missing or outdated"
+
+
+class Commits:
+    """A cluster with a table. write() adds the acknowledged rows that must survive."""
+
+    def __init__(self, stage, **settings):
+        self.cluster = stage.new_cluster(**settings)
+        self.cluster.found()
+        self.primary, self.standby = self.cluster.data_nodes
+        self.witness = self.cluster.witnesses[0]
+        self.primary.sql("CREATE TABLE public.kept (n int); CREATE TABLE public.held (n int)")
+        self.segment, self.offset, self.end = None, 0, 0
+
+    def write(self):
+        """Commits the rows, and notes the place of a record's checksum in the WAL just before them."""
+        with Session(self.primary, "repmgr") as session:
+            while not 64 < self.offset % PAGE_BYTES < PAGE_BYTES - 64:
+                self.segment, offset = session.sql("SELECT * FROM pg_walfile_name_offset("
+                                                   "pg_logical_emit_message(false, 'live', 'before the rows'))")[0]
+                self.offset = int(offset) + 20
+            for number in range(ROWS):
+                session.sql(f"INSERT INTO public.kept VALUES ({number})")
+            self.end = int(session.value("SELECT pg_current_wal_flush_lsn() - '0/0'"))
+
+    def flip_bit(self, node):
+        with open(os.path.join(node.data, "pg_wal", self.segment), "r+b") as file:
+            os.pwrite(file.fileno(), bytes([os.pread(file.fileno(), 1, self.offset)[0] ^ 1]), self.offset)
+
+    def cut_power(self):
+        """Kills all hosts, once the high-water marks include the rows. Earlier releases have no mark."""
+        def marked(node):
+            if not os.path.exists(node.host.path("state", "high-water")):
+                return True
+            with open(node.host.path("state", "high-water"), encoding="ascii") as file:
+                return int(dict(line.split()[:2] for line in file)["wal"], 16) >= self.end
+        wait_for("the high-water marks", lambda: all(map(marked, self.cluster.data_nodes)), WAIT_S)
+        for node in (self.witness, self.primary, self.standby):
+            node.host.kill()
+
+    def check(self, node):
+        count = int(node.value("SELECT count(*) FROM public.kept"))
+        if count != ROWS:
+            raise Failure(f"{node.name} has {count} of {ROWS} acknowledged rows")
+
+    def check_waits(self, *texts):
+        """No server becomes writable, and status says why."""
+        wait_for("a decision", lambda: self.cluster.writable_nodes() or "accept-loss" in self.witness.status_text(),
+                 WAIT_S, 0.3)
+        for node in self.cluster.writable_nodes():
+            self.check(node)
+        says(self.witness, "rmctl failover accept-loss", *texts)
+        stays("the wait", lambda: not self.cluster.writable_nodes(), 2, 0.3)
+
+    def check_whole(self):
+        self.check(self.cluster.wait_primary(deadline_s=WAIT_S))
+        self.cluster.wait_settled()
+        for node in self.cluster.data_nodes:
+            wait_for(f"the rows on {node.name}", lambda node=node: self.check(node) or True, WAIT_S, 0.2)
+
+
+def hold_replay(commits):
+    """Returns a session on the standby whose lock keeps the next WAL from being replayed."""
+    session = Session(commits.standby, "repmgr")
+    wait_for("the table on the standby", lambda: commits.standby.sql("SELECT count(*) FROM public.held"), WAIT_S)
+    session.sql("BEGIN; SELECT * FROM public.held")
+    commits.primary.sql("TRUNCATE public.held")
+    # The startup process reads ahead, so the damage must lie well behind the record at which it waits.
+    commits.primary.sql("SELECT pg_logical_emit_message(true, 'live', repeat('x', 30000)) FROM generate_series(1, 30)")
+    return session
+
+
+@variant("flipped-bit-paused", "while an operator has paused replay", {"paused": True})
+@scenario(quick=True, durability=(), bare=BARE)
+def flipped_bit(stage, _note, paused=False):
+    """one bit of the standby's unreplayed WAL flips, and the primary crashes: the old primary is elected again"""
+    commits = Commits(stage)
+    with hold_replay(commits):
+        if paused:
+            commits.standby.sql("SELECT pg_wal_replay_pause()")
+        commits.write()
+        commits.flip_bit(commits.standby)
+        commits.primary.kill_postmaster()
+        commits.check_whole()
+    if "before the elected position" not in commits.standby.log_tail(500):
+        raise Failure(f"the standby does not say why its promotion has failed: {commits.standby.log_tail(40)}")
+
+
+@scenario(durability=(), bare=BARE)
+def flipped_bit_switchover(stage, _note):
+    """the target of a switchover cannot replay its WAL: the switchover fails, and the old primary goes on"""
+    commits = Commits(stage)
+    with hold_replay(commits):
+        commits.write()
+        commits.flip_bit(commits.standby)
+        done = commits.standby.rmctl("propose-switchover", "--to", commits.standby.name, check=False, timeout_s=90)
+        commits.check_whole()
+    if done.returncode == 0 or "before the elected position" not in commits.standby.log_tail(500):
+        raise Failure(f"the promotion should have failed: {done.stdout}{done.stderr}")
+
+
+@variant("flipped-bit-accepted", "and the operator accepts the loss", {"accept": True})
+@scenario(durability=(), bare=BARE)
+def flipped_bit_host_lost(stage, _note, accept=False):
+    """the same when the primary's host is lost: the failover waits for that host"""
+    commits = Commits(stage)
+    with hold_replay(commits):
+        commits.write()
+        commits.flip_bit(commits.standby)
+        commits.primary.host.kill()
+        commits.check_waits(SHORT)
+    if accept:
+        told(commits.standby, "accept-loss", "--confirm", told(commits.standby, "accept-loss")["confirm"])
+        commits.cluster.wait_primary().sql("INSERT INTO public.held VALUES (1)")
+        return
+    commits.primary.boot()
+    commits.check_whole()
+
+
+@scenario(durability=(), bare=BARE)
+def damaged_standby_boots_first(stage, _note):
+    """after a power cut, the standby boots with damaged WAL: it is not elected, and later receives that WAL again"""
+    commits = Commits(stage)
+    commits.write()
+    commits.cut_power()
+    commits.flip_bit(commits.standby)
+    commits.standby.boot()
+    commits.witness.boot()
+    commits.check_waits(SHORT)
+    commits.primary.boot()
+    commits.check_whole()
+
+
+@scenario(durability=(), bare=BARE)
+def damaged_primary_boots_first(stage, _note):
+    """the primary boots with damaged WAL: it does not start, the standby takes over, and a clone repairs the node"""
+    commits = Commits(stage)
+    commits.write()
+    commits.cut_power()
+    commits.flip_bit(commits.primary)
+    commits.primary.boot()
+    commits.witness.boot()
+    commits.check_waits(SHORT)
+    commits.standby.boot()
+    commits.check(commits.cluster.wait_primary(deadline_s=WAIT_S))
+    says(commits.witness, f"rmctl node reinit {commits.primary.name}")
+    commits.standby.rmctl("node", "reinit", commits.primary.name, timeout_s=120)
+    commits.check_whole()
+
+
+@scenario(durability=(), bare=BARE)
+def damaged_primary_without_mark(stage, _note):
+    """the primary has lost WAL that its high-water mark does not show: the standby's WAL keeps it from starting"""
+    commits = Commits(stage)
+    commits.write()
+    commits.cut_power()
+    commits.flip_bit(commits.primary)
+    commits.primary.host.run(["rm", "-f", commits.primary.host.path("state", "high-water")])
+    for node in commits.cluster.nodes:
+        node.boot()
+    commits.check(commits.cluster.wait_primary(deadline_s=WAIT_S))
+
+
+@scenario(durability=(), bare=BARE)
+def sound_primary_starts_in_place(stage, _note):
+    """after a power cut without damage, the primary keeps its timeline, and no node reports lost WAL"""
+    commits = Commits(stage)
+    commits.write()
+    commits.cut_power()
+    for node in commits.cluster.nodes:
+        node.boot()
+    commits.check_whole()
+    if commits.cluster.status()["primary"]["timeline"] != 1 or \
+            any("pg.wal_damaged" in node.log_tail(500) for node in commits.cluster.data_nodes):
+        raise Failure(f"the primary should have started in place: {commits.primary.log_tail(40)}")
+
+
+@scenario(durability=(), bare=BARE)
+def missing_segment_comes_back(stage, _note):
+    """the only node that is left lacks a segment: the failover goes on when the operator puts the file back"""
+    commits = Commits(stage)
+    commits.write()
+    commits.cut_power()
+    path = os.path.join(commits.primary.data, "pg_wal", commits.segment)
+    shutil.move(path, commits.primary.host.path("segment"))
+    commits.primary.boot()
+    commits.witness.boot()
+    says(commits.witness, "damaged or missing")
+    shutil.move(commits.primary.host.path("segment"), path)
+    commits.check(commits.cluster.wait_primary(deadline_s=WAIT_S))
+
+
+# --- a server that is consistent, but accepts no connections ---
+
+def overflow_snapshots(commits):
+    """Returns a session whose open transaction keeps each standby that starts from accepting connections."""
+    session = Session(commits.primary, "repmgr")
+    session.sql("BEGIN" + "; SAVEPOINT s; INSERT INTO public.held VALUES (1)" * 100)
+    commits.primary.sql("CHECKPOINT")
+    commits.write()
+    wait_for("the standby's replay", lambda: commits.check(commits.standby) or True, WAIT_S)
+    commits.standby.sql("CHECKPOINT")
+    return session
+
+
+@scenario(quick=True, durability=(), bare="it founds a small cluster, to be quick")
+def savepoints_power_cut(stage, _note):
+    """the power fails during a transaction with 100 savepoints: the standby is promoted without having opened"""
+    commits = Commits(stage)
+    with overflow_snapshots(commits):
+        commits.cut_power()
+    commits.standby.boot()
+    commits.witness.boot()
+    wait_for("the failover", lambda: (commits.witness.status() or {}).get("operation"), WAIT_S)
+    commits.primary.boot()
+    commits.check_whole()
+
+
+@variant("savepoints-standby-restarted", "by rmctl restart", {"command": ("restart",)})
+@variant("savepoints-standby-cloned", "as a new clone", {"command": ("node", "reinit", "n2")})
+@scenario(durability=(), bare="it founds a small cluster, to be quick")
+def savepoints_standby_boots(stage, _note, command=()):
+    """a standby starts during such a transaction: it becomes synchronous, and can replace the primary"""
+    commits = Commits(stage)
+    with overflow_snapshots(commits):
+        if command:
+            commits.standby.rmctl(*command, timeout_s=120)
+        else:
+            commits.standby.stop_daemon(signal.SIGPWR)
+            commits.primary.sql("SELECT pg_logical_emit_message(true, 'live', 'without a standby')")
+            commits.standby.boot()
+        commits.cluster.wait_settled()
+        says(commits.witness, "subtransactions", "One more failure: survivable")
+        commits.primary.host.kill()
+    commits.check(commits.cluster.wait_primary(deadline_s=WAIT_S))
