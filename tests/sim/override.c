@@ -180,6 +180,10 @@ static bool override_data_is_lost(struct world *world, int32_t node_id)
 
     if (!member || !host)
         return false;
+    /* A file system that was mounted late has covered restored data with that of an earlier system. */
+    if (world->healed && host->server.present && !host->aside.present && !part_is_behind(&member->part) &&
+        host->server.system != world->check.reference.system_identifier)
+        return true;
     return host->wiped_raft_id == member->raft_id ||
            (host->server.present && host->server.system == SYSTEM_OTHER && !host->aside.present);
 }

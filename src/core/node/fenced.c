@@ -118,6 +118,8 @@ static bool fenced_never_served(const struct node_turn *turn)
 
     if (primary->phase != PRIMARY_ELECTED)
         return false;
+    if (token_is(view->high_water.unserved, primary->token))
+        return true;
     if (view->pg.timeline.no > primary->from_timeline.no)
         return node_promoted_early(turn);
     return token_is(view->unpromoted, primary->token) && view->high_water.end.timeline.no != primary->timeline.no;

@@ -16,6 +16,7 @@ struct high_water {
     struct directory_id directory; /* 0: there is no mark */
     struct wal_point end;          /* the end of a whole record */
     bool wrote;                    /* the server wrote that record itself, as the primary */
+    struct token unserved;         /* the node was elected under this token, and fenced before it could serve */
 };
 
 /* What this daemon has found out about the WAL of one data directory. */

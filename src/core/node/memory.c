@@ -275,6 +275,11 @@ void node_observe_plan(struct node_view *view, const struct cluster *cluster, co
                        int64_t now_us)
 {
     view->fence = plan->fence;
+    if (plan->fence.unserved && cluster_fenced(cluster) && token_is(plan->fence.token, cluster->token) &&
+        !token_is(view->high_water.unserved, cluster->primary.token)) {
+        view->high_water.unserved = cluster->primary.token;
+        view->high_water_unsaved = true;
+    }
     view->lease.wanted_us = plan->lease_us;
     if (view->operation_seen != cluster->operation.at)
         view->operation_since_us = now_us;
