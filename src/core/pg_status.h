@@ -5,6 +5,7 @@
 #include "core/copy_status.h"
 #include "core/history.h"
 #include "core/module_status.h"
+#include "core/volume.h"
 #include "core/wal_status.h"
 #include "core/walsender.h"
 
@@ -106,6 +107,11 @@ struct pg_status {
     char login_error[TEXT_SIZE]; /* in the words of the server or of libpq */
     enum listening listening;
     char listening_at[NAME_SIZE + 16]; /* "192.0.2.11 port 5432", for people */
+
+    enum volumes_state volumes;
+    char volume_problem[TEXT_SIZE]; /* unless they are complete: the fault and its remedy, for people */
+    bool identity_read;             /* STOPPED: the data directory's identity was read with this status, */
+    struct directory_id identity;   /* and is this; 0: it has none, as a restored backup */
 
     uint64_t system_identifier;
     uint32_t version_number; /* server_version_num, 0 = unknown */

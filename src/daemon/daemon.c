@@ -280,6 +280,7 @@ int daemon_become_member(struct daemon *daemon, struct err *err)
     if (failed)
         return failed;
     keys_begin(&daemon->keys, &daemon->logged);
+    identity_add_to_status(&daemon->identity, &daemon->seen);
     if (daemon->seen.state != PG_UNKNOWN)
         manager_pg_status(daemon->manager, &daemon->seen, clock_boot_us());
     daemon_wake(daemon);

@@ -420,6 +420,7 @@ static void pg_has_status(void *ctx, const struct pg_status *status)
     struct daemon *daemon = ctx;
 
     daemon->seen = *status;
+    identity_add_to_status(&daemon->identity, &daemon->seen);
     if (status->module.state != MODULE_ON || status->module.grace_ms > daemon->settings.fence_module_grace)
         daemon->seen.module.grace_ms = daemon->settings.fence_module_grace;
     if (daemon_is_managed(daemon))

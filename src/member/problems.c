@@ -291,6 +291,8 @@ void manager_list_problems(const struct manager *manager, struct problems *ret_p
                      "its data directory belongs to another PostgreSQL system (%" PRIu64 "; the cluster's is %" PRIu64
                      "), and is not used",
                      pg->system_identifier, manager->cluster.system_identifier);
+    else if (pg->volumes != VOLUMES_COMPLETE)
+        problems_add(problems, PROBLEM_OTHER, "%s", pg->volume_problem);
     else
         problems_of_server(pg, problems);
     problems_of_room(manager, problems);

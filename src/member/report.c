@@ -294,7 +294,7 @@ static void report_postgres(struct manager *manager, struct report *report)
     const struct cluster *cluster = &manager->cluster;
 
     report->system_identifier = pg->system_identifier;
-    if (node_other_system(cluster, pg) || manager_is_behind(manager)) {
+    if (node_other_system(cluster, pg) || manager_is_behind(manager) || pg->volumes != VOLUMES_COMPLETE) {
         report->pg_state = PG_ABSENT;
         return;
     }

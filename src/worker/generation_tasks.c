@@ -10,6 +10,7 @@
 #include "pg/connections/server_signal.h"
 #include "pg/files/data_directory.h"
 #include "pg/files/generation_file.h"
+#include "pg/files/restored.h"
 #include "worker/candidate.h"
 #include "worker/kept.h"
 
@@ -66,8 +67,9 @@ int places_open(struct work *work, unsigned major, struct places *ret, struct er
 /* As daemon/membership/identity.c writes it. */
 static int switch_write_identity(const struct work *work, const char *directory, struct err *err)
 {
-    const struct path text = text_of("cluster %" PRIx64 "\nnode %" PRIx32 "\ndirectory %" PRIx64 "\n",
-                                     work->order.cluster_id, (uint32_t)work->config.node_id, work->order.directory.no);
+    const struct path text = text_of(
+        "cluster %" PRIx64 "\nnode %" PRIx32 "\ndirectory %" PRIx64 "\nlabel %" PRIx64 "\n", work->order.cluster_id,
+        (uint32_t)work->config.node_id, work->order.directory.no, restored_hash_label(directory));
 
     int failed = state_file_write(path_of("%s/raftmgr.id", directory).text, text.text, NULL, err);
     data_directory_adapt_modes(directory);

@@ -486,6 +486,8 @@ void leader_switchover(struct leader_turn *turn)
         operation_propose_elect(turn, &ranking, reserved, old->start_no, WHY_ELECT);
     } else if (!old->fence.clean || !old->fence.data) {
         elect_back(turn, old, "the old primary did not stop cleanly");
+    } else if (target && target->pg_state == PG_ABSENT) {
+        elect_back(turn, old, "the data of the target is incomplete");
     } else if (waited_us > timeout_us || (!target && waited_us > leader_failure_us(turn))) {
         elect_back(turn, old, "the target did not receive the shutdown checkpoint in time");
     } else {

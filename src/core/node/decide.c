@@ -40,7 +40,10 @@ struct command *node_propose(struct node_turn *turn, enum command_kind kind)
 
 void node_because_no_data(struct node_turn *turn)
 {
-    node_because(turn, turn->other_system ? WHY_OTHER_SYSTEM : WHY_NO_DATA, NULL);
+    if (turn->view->pg.volumes != VOLUMES_COMPLETE)
+        node_because(turn, WHY_NO_VOLUME, NULL);
+    else
+        node_because(turn, turn->other_system ? WHY_OTHER_SYSTEM : WHY_NO_DATA, NULL);
 }
 
 void node_kill(struct node_turn *turn, enum why why)
@@ -201,7 +204,7 @@ static void announce_directory(struct node_turn *turn)
     turn->plan->mark_unpermitted = unpermitted_primary(turn);
     if (view->directory.no == 0 && whole && !reworked && !turn->plan->mark_unpermitted)
         turn->plan->new_identity = true;
-    if (view->directory.no != 0 && !directory_is_unpermitted(view->directory) &&
+    if (view->pg.state != PG_UNKNOWN && view->directory.no != 0 && !directory_is_unpermitted(view->directory) &&
         !directory_is(view->directory, turn->self->directory) && !cluster_is_primary(turn->cluster, view->node_id))
         node_propose(turn, COMMAND_DIRECTORY)->directory.directory = view->directory;
 }
@@ -454,6 +457,8 @@ static void node_decide_member(struct node_turn *turn)
     } else if (view->kind == NODE_WITNESS) {
         node_because(turn, WHY_WITNESS, NULL);
         node_register_again(turn);
+    } else if (node_stops_without_volume(turn)) {
+        return;
     } else if (node_change_holds(turn)) {
         if (view->host_stops && !work_owns_data(&view->work))
             decide_host_stop(turn);

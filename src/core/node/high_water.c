@@ -26,7 +26,7 @@ static bool high_water_may_observe(const struct node_view *view, const struct cl
         return false;
     if (node_acts(view, ACT_REWIND) || node_acts(view, ACT_CLONE) || work_owns_data(&view->work))
         return false;
-    return !node_other_system(cluster, &view->pg) && !view->pg.needs_wal;
+    return !node_other_system(cluster, &view->pg) && !view->pg.needs_wal && view->pg.volumes == VOLUMES_COMPLETE;
 }
 
 /*

@@ -224,6 +224,7 @@ void node_observe_status(struct node_view *view, const struct cluster *cluster, 
     archive.mode = seen->wal.archive.mode;
     view->pg = *seen;
     view->pg.wal.archive = archive;
+    node_observe_volumes(view, cluster);
     high_water_observe_status(view, cluster);
     if (!primary)
         view->primary_since_us = 0;

@@ -166,7 +166,8 @@ void data_keeper_turn(struct data_keeper *keeper, int64_t now_us)
 {
     const struct node_view *node = manager_snapshot(keeper->manager).node;
     bool own = !node_other_system(manager_snapshot(keeper->manager).cluster, &node->pg);
-    bool runs = own && (node->pg.state == PG_PRIMARY || node->pg.state == PG_STANDBY);
+    bool runs =
+        own && node->pg.volumes == VOLUMES_COMPLETE && (node->pg.state == PG_PRIMARY || node->pg.state == PG_STANDBY);
     bool busy = node->acting == ACT_REWIND || node->acting == ACT_PROMOTE;
 
     data_keeper_clear_way(keeper, runs, now_us);

@@ -15,6 +15,7 @@
 #include "daemon/common/event_log.h"
 #include "daemon/membership/state_aside.h"
 #include "pg/files/data_directory.h"
+#include "pg/files/restored.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -253,6 +254,17 @@ int identity_read_directory(const struct identity *identity, uint64_t *ret_clust
     return 0;
 }
 
+void identity_add_to_status(const struct identity *identity, struct pg_status *status)
+{
+    uint64_t cluster_id = 0;
+
+    status->identity_read =
+        status->state == PG_STOPPED && identity_read_directory(identity, &cluster_id, &status->identity, NULL) == 0;
+    if (status->identity_read && ((cluster_id != 0 && cluster_id != identity->cluster_id) ||
+                                  restored_has_old_identity(identity->settings->data_directory)))
+        status->identity.no = 0;
+}
+
 /* A clone or rewind brings the file of its source. None of its fields describes this data directory. */
 static bool is_of_other_node(const struct identity *identity, const char *path)
 {
@@ -274,8 +286,9 @@ int identity_save_directory(const struct identity *identity, struct directory_id
     }
     if (is_of_other_node(identity, path.text))
         (void)file_drop(path.text, NULL);
-    const struct path text = text_of("cluster %" PRIx64 "\nnode %" PRIx64 "\ndirectory %" PRIx64 "\n",
-                                     identity->cluster_id, (uint64_t)identity->settings->node_id, directory.no);
+    const struct path text = text_of(
+        "cluster %" PRIx64 "\nnode %" PRIx64 "\ndirectory %" PRIx64 "\nlabel %" PRIx64 "\n", identity->cluster_id,
+        (uint64_t)identity->settings->node_id, directory.no, restored_hash_label(identity->settings->data_directory));
     int failed = state_file_write(path.text, text.text, NULL, err);
     data_directory_adapt_modes(identity->settings->data_directory);
     return failed;

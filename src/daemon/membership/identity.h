@@ -8,6 +8,7 @@
 #include <sys/types.h>
 
 #include "core/log/cluster.h"
+#include "core/pg_status.h"
 #include "core/settings.h"
 
 struct identity {
@@ -58,6 +59,8 @@ void identity_save_agreed(struct identity *identity, const struct policy *policy
 /* The data directory's identity (raftmgr.id in it): its cluster (0: none) and directory id (0: none, or no file). */
 int identity_read_directory(const struct identity *identity, uint64_t *ret_cluster_id,
                             struct directory_id *ret_directory, struct err *err);
+/* Reads it again for the status of a stopped server, because an operator may have replaced the data directory. */
+void identity_add_to_status(const struct identity *identity, struct pg_status *status);
 /* Directory 0 removes the file. */
 int identity_save_directory(const struct identity *identity, struct directory_id directory, struct err *err);
 

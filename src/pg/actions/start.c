@@ -26,6 +26,7 @@
 #include "pg/files/foreign_timeline.h"
 #include "pg/files/last_start.h"
 #include "pg/files/received.h"
+#include "pg/files/restored.h"
 #include "pg/files/rewound.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/signal_files.h"
@@ -56,8 +57,12 @@ int start_check_directory(struct action *action, struct err *err)
     struct control control;
 
     int failed = data_place_read_stopped(action->config, false, &control, err);
+    if (!failed)
+        failed = volume_keeper_check(action->probe, err);
     if (failed)
         return failed;
+    if (restored_has_old_identity(action->config->data_directory))
+        return err_set(err, ERR_REFUSED, "the data directory was restored from a backup, and has no new identity yet");
     if (action->what.kind == ACT_START_PRIMARY &&
         (control.state == CONTROL_SHUT_DOWN_IN_RECOVERY || control.state == CONTROL_ARCHIVE_RECOVERY))
         return err_set(err, ERR_REFUSED, "it last ran as a standby, so only a promotion can make it a primary");

@@ -14,6 +14,7 @@
 #include "pg/files/auto_conf.h"
 #include "pg/files/data_directory.h"
 #include "pg/files/settings_text.h"
+#include "pg/files/volume_stamps.h"
 #include "pg/files/signal_files.h"
 #include "pg/files/start_file.h"
 
@@ -91,7 +92,7 @@ int detached_write(const char *data_directory, bool standby, const char *upstrea
         failed = file_remove(path_of("%s/standby.signal", data_directory).text, err);
     if (!failed)
         failed = file_remove(path_of("%s/raftmgr.id", data_directory).text, err);
-    return failed;
+    return failed ? failed : volume_stamps_remove(data_directory, err);
 }
 
 /* The file has the program, and each argument in quotes. raftmgr's own begin with the start file. */

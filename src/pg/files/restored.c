@@ -1,11 +1,15 @@
 /* restored.c - see restored.h. */
 #include "pg/files/restored.h"
 
+#include <fcntl.h>
 #include <sys/stat.h>
 
+#include "base/crc.h"
 #include "base/file.h"
 #include "base/state_file.h"
 #include "pg/files/data_directory.h"
+
+#define LABEL_SIZE 2048
 
 struct own_label {
     char path[FILE_PATH_SIZE];
@@ -48,6 +52,31 @@ bool restored_needs_wal(const struct pg_config *config, const struct control *co
         return false;
     return wal_segment_bytes(data_directory, &segment_bytes, NULL) < 0 ||
            !wal_exists(data_directory, control->timeline, control->redo, segment_bytes);
+}
+
+uint64_t restored_hash_label(const char *data_directory)
+{
+    const struct path path = path_of("%s/backup_label", data_directory);
+    char text[LABEL_SIZE];
+
+    if (!file_exists(path.text))
+        return 0;
+    ssize_t length = file_read_start(AT_FDCWD, path.text, text, sizeof text);
+    return UINT64_C(1) << 32 | crc_of((const uint8_t *)text, length > 0 ? (size_t)length : 0);
+}
+
+bool restored_has_old_identity(const char *data_directory)
+{
+    uint64_t label = restored_hash_label(data_directory);
+    uint64_t named = 0;
+    struct directory_id directory = { 0 };
+    AUTO(buf) text = { 0 };
+
+    if (label == 0 || state_file_read(path_of("%s/raftmgr.id", data_directory).text, &text, NULL) < 0)
+        return false;
+    (void)state_file_number(&text, "label", &named);
+    (void)state_file_number(&text, "directory", &directory.no);
+    return named != label && !directory_is_unpermitted(directory);
 }
 
 void restored_note_own_label(const struct pg_config *config)

@@ -16,6 +16,14 @@ bool restored_is_unstarted(const struct pg_config *config);
 bool restored_needs_wal(const struct pg_config *config, const struct control *control);
 
 /*
+ * A backup contains the raftmgr.id of the data that it was taken from, but not that data's later commits. So raftmgr.id
+ * names the backup_label beside which it was written, by this number; 0: there is no label.
+ */
+uint64_t restored_hash_label(const char *data_directory);
+/* For a stopped server: raftmgr.id has come with a backup. The mark of an unpermitted primary applies to a copy too. */
+bool restored_has_old_identity(const char *data_directory);
+
+/*
  * Up to PostgreSQL 14, an exclusive backup puts backup_label into the data directory of the running primary. After a
  * crash that directory would look like the backup. So the very file is noted while the primary runs, and is renamed
  * when the server has stopped, as a shutdown does. A restored label is another file, and stays.

@@ -274,6 +274,7 @@ void upkeep_begin(struct upkeep *upkeep, struct probe *probe)
 void upkeep_end(struct probe *probe)
 {
     hba_share_undo(probe);
+    volume_keeper_end(&probe->upkeep->volume_keeper);
     if (probe->upkeep->hba_watch)
         uv_close((uv_handle_t *)probe->upkeep->hba_watch, upkeep_watch_closed);
     child_kill(probe->upkeep->config_check.program);

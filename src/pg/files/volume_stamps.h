@@ -1,0 +1,69 @@
+/*
+ * volume_stamps.h - reads and writes the stamps of a data directory's volumes (core/volume.h).
+ *
+ * A stamp is an empty directory, pgsql_tmp.raftmgr-ID-COUNT, in pg_wal or in a tablespace's PG_VERSION_CATALOG
+ * directory. DROP TABLESPACE removes empty directories there, whereas a file would make it fail. The record of all
+ * stamps is a file in the data directory's global/. Because of the prefix pgsql_tmp, backup programs and pg_checksums
+ * skip both, and pg_rewind removes both. So new data starts without a record, whichever program has made it.
+ *
+ * Any function that touches a volume may block for as long as that volume hangs.
+ */
+#ifndef RAFTMGR_PG_FILES_VOLUME_STAMPS_H
+#define RAFTMGR_PG_FILES_VOLUME_STAMPS_H
+
+#include <sys/types.h>
+
+#include "base/err.h"
+#include "core/volume.h"
+
+#define VOLUMES_MAX 1024 /* further tablespaces are only checked for their presence */
+
+struct volume {
+    uint32_t oid;           /* of the tablespace; 0: pg_wal */
+    char target[PATH_SIZE]; /* of its link, or its own path if it is no link */
+    struct volume_record record;
+    struct volume_found found;
+};
+
+/* One reading of all volumes. */
+struct volume_scan {
+    /* Set by the caller. */
+    char data_directory[PATH_SIZE];
+    int32_t node_id;
+    uint64_t server; /* volume_stamps_name_server() of the server that runs or has just ended; 0: none */
+    bool runs;
+
+    bool valid;              /* false: pg_control or the record could not be read, so nothing is known */
+    enum volume_fault fault; /* the most serious one, */
+    struct volume faulty;    /* and its volume */
+    bool fixed;              /* a volume cannot be renamed, so a clone cannot keep the old data */
+    bool outdated;           /* the record does not describe the present directories, server or checkpoint */
+    char version[NAME_SIZE]; /* PG_15_202209061 */
+    uint64_t checkpoint;
+    uint64_t global_birth;
+    uint32_t count;
+    struct volume *volumes;
+};
+
+/* True if the data directory has or had a volume. Touches none of them. */
+bool volume_stamps_apply(const char *data_directory);
+/* A number that differs for each start of the server. */
+uint64_t volume_stamps_name_server(const char *data_directory, pid_t postmaster);
+
+/* Reads and judges all volumes, and changes nothing. May be repeated with the same scan. */
+void volume_stamps_scan(struct volume_scan *scan);
+/* After a scan without a fault: advances the stamps durably, and then records them. */
+int volume_stamps_advance(struct volume_scan *scan, struct err *err);
+void volume_scan_release(struct volume_scan *scan);
+
+/* Notes durably that the server has run without a volume. The text describes the fault in one line. */
+int volume_stamps_mark_lost(const char *data_directory, const char *text, struct err *err);
+/* True if that was noted. */
+bool volume_stamps_read_lost(const char *data_directory, char ret_text[TEXT_SIZE]);
+
+/* Removes the record and that note, so that the volumes are accepted as they are. */
+int volume_stamps_forget(const char *data_directory, struct err *err);
+/* Removes the stamps as well. */
+int volume_stamps_remove(const char *data_directory, struct err *err);
+
+#endif

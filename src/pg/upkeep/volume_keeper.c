@@ -1,0 +1,296 @@
+/* volume_keeper.c - see volume_keeper.h. */
+#include "pg/upkeep/volume_keeper.h"
+
+#include <errno.h>
+#include <pthread.h>
+#include <semaphore.h>
+#include <stdatomic.h>
+#include <stdlib.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/blocking.h"
+#include "base/clock.h"
+#include "base/memory.h"
+#include "base/text.h"
+#include "pg/clone/clone_places.h"
+#include "pg/files/restored.h"
+#include "pg/files/volume_stamps.h"
+#include "pg/upkeep/upkeep.h"
+
+#define SECOND_US INT64_C(1000000)
+#define READ_EVERY_US INT64_C(50000)
+#define WRITE_EVERY_US (2 * SECOND_US) /* between checkpoints, while WAL is written or replayed */
+#define GLANCE_US INT64_C(5000)        /* any status waits so long for the check, */
+#define PATIENCE_US (2 * SECOND_US)    /* and one that needs the result so long */
+#define TOLERATED_US SECOND_US         /* a standby goes on so long with a fault that damages nothing */
+#define AGAIN_US 20000
+#define DROP_TRIES 25
+
+struct volume_job {
+    struct volume_scan scan;
+    bool writes;
+    bool beside_writer; /* the stamps were advancing when it began */
+    int failed;
+    sem_t ended;
+    atomic_int owners; /* the keeper and the thread. The keeper may end while the thread hangs */
+};
+
+/* --- the threads --- */
+
+static void volume_job_drop(struct volume_job *job)
+{
+    if (!job || atomic_fetch_sub(&job->owners, 1) > 1)
+        return;
+    volume_scan_release(&job->scan);
+    (void)sem_destroy(&job->ended);
+    free(job);
+}
+
+/* DROP TABLESPACE removes the directories first, and the link a moment later. True if the link goes in time. */
+static bool volume_job_sees_drop(const struct volume_scan *scan)
+{
+    const struct path link = path_of("%s/pg_tblspc/%" PRIu32, scan->data_directory, scan->faulty.oid);
+    struct stat unused;
+
+    if (!scan->runs || !volume_fault_damages(scan->fault) || scan->faulty.oid == 0 || scan->faulty.found.data_born != 0)
+        return false;
+    for (unsigned i = 0; i < DROP_TRIES; i++) {
+        if (lstat(link.text, &unused) < 0)
+            return true;
+        (void)usleep(AGAIN_US);
+    }
+    return false;
+}
+
+/* A scan is not atomic. If the server or the writer may have changed a directory, a second scan confirms the fault. */
+static void volume_job_read(struct volume_job *job)
+{
+    struct volume_scan *scan = &job->scan;
+
+    volume_stamps_scan(scan);
+    if ((scan->valid && scan->fault == VOLUME_OK) || !(scan->runs || job->beside_writer))
+        return;
+    (void)usleep(AGAIN_US);
+    volume_stamps_scan(scan);
+    for (unsigned i = 0; i < VOLUMES_MAX && volume_job_sees_drop(scan); i++)
+        volume_stamps_scan(scan);
+}
+
+static void *volume_job_run(void *argument)
+{
+    struct volume_job *job = argument;
+
+    if (job->writes)
+        job->failed = volume_stamps_advance(&job->scan, NULL);
+    else
+        volume_job_read(job);
+    (void)sem_post(&job->ended);
+    volume_job_drop(job);
+    return NULL;
+}
+
+/* If no thread can be created, the caller's own thread does the work. */
+static void volume_job_start(struct volume_job *job)
+{
+    pthread_t thread;
+
+    atomic_fetch_add(&job->owners, 1);
+    if (pthread_create(&thread, NULL, volume_job_run, job) == 0)
+        (void)pthread_detach(thread);
+    else
+        (void)volume_job_run(job);
+}
+
+static bool volume_job_await(struct volume_job *job, int64_t wait_us)
+{
+    struct timespec until;
+    int failed;
+
+    if (wait_us <= 0)
+        return sem_trywait(&job->ended) == 0;
+    (void)clock_gettime(CLOCK_MONOTONIC, &until);
+    int64_t end_us = until.tv_nsec / 1000 + wait_us;
+    until = (struct timespec){ until.tv_sec + end_us / SECOND_US, end_us % SECOND_US * 1000 };
+    blocking_begin();
+    do
+        failed = sem_clockwait(&job->ended, CLOCK_MONOTONIC, &until);
+    while (failed && errno == EINTR);
+    blocking_end();
+    return !failed;
+}
+
+/* --- checks --- */
+
+static void volume_keeper_begin_read(struct probe *probe, struct volume_keeper *keeper)
+{
+    struct volume_job *job = memory_new(sizeof *job);
+    pid_t postmaster = probe->postmaster.pid;
+
+    if (keeper->writer && volume_job_await(keeper->writer, 0)) {
+        keeper->write_failed = keeper->writer->failed != 0;
+        volume_job_drop(keeper->writer);
+        keeper->writer = NULL;
+    }
+    if (postmaster != 0 && postmaster != keeper->postmaster)
+        keeper->server = volume_stamps_name_server(probe->config->data_directory, postmaster);
+    (void)text_copy(job->scan.data_directory, PATH_SIZE, probe->config->data_directory);
+    job->scan.node_id = probe->config->node_id;
+    job->scan.server = postmaster != 0 || keeper->postmaster != 0 ? keeper->server : 0;
+    job->scan.runs = postmaster != 0;
+    job->beside_writer = keeper->writer != NULL;
+    atomic_init(&job->owners, 1);
+    (void)sem_init(&job->ended, 0, 0);
+    keeper->postmaster = postmaster;
+    keeper->reader = job;
+    keeper->read_at_us = clock_boot_us();
+    volume_job_start(job);
+}
+
+/* The stamps of a stopped server advance only at the stop itself, because an operator may be moving a volume. */
+static bool volume_keeper_owes_stamps(const struct probe *probe, const struct volume_keeper *keeper,
+                                      const struct volume_scan *scan)
+{
+    bool rested = clock_boot_us() - keeper->written_at_us >= WRITE_EVERY_US;
+
+    if (scan->count == 0 || (keeper->write_failed && !rested) ||
+        (probe->status.state != PG_PRIMARY && restored_is_unstarted(probe->config)) || !probe->status.conf_present)
+        return false;
+    if (!scan->runs)
+        return scan->server != 0;
+    return scan->outdated || (rested && lsn_cmp(probe->status.replayed, keeper->written_for) != 0);
+}
+
+static void volume_keeper_note_fault(struct volume_keeper *keeper, const struct volume_scan *scan)
+{
+    const struct volume *volume = &scan->faulty;
+    /* A server that has ended since the last check can only have written to a directory that exists. */
+    bool ran = scan->runs || (scan->server != 0 && volume->found.data_born != 0 && !volume->found.unlinked);
+
+    if (!keeper->fault[0])
+        keeper->fault_since_us = clock_boot_us();
+    (void)text_print(keeper->fault, TEXT_SIZE, "the %s '%.80s' %s", volume->oid == 0 ? "WAL folder" : "tablespace",
+                     volume->target, volume_fault_text(scan->fault));
+    if (ran && volume_fault_damages(scan->fault))
+        (void)text_copy(keeper->unsaved, TEXT_SIZE, keeper->fault);
+}
+
+/* Takes the reader's result if it comes within this time from its beginning. */
+static bool volume_keeper_end_read(struct probe *probe, struct volume_keeper *keeper, int64_t within_us)
+{
+    struct volume_job *job = keeper->reader;
+
+    if (!volume_job_await(job, keeper->read_at_us + within_us - clock_boot_us()))
+        return false;
+    keeper->reader = NULL;
+    keeper->fixed = job->scan.fixed;
+    if (job->scan.fault != VOLUME_OK)
+        volume_keeper_note_fault(keeper, &job->scan);
+    else if (job->scan.valid)
+        keeper->fault[0] = '\0';
+    else if (!job->scan.runs)
+        (void)text_copy(keeper->fault, TEXT_SIZE,
+                        "PG_VERSION or a file in global/ of the data directory cannot be read");
+    if (keeper->fault[0] || job->beside_writer || !volume_keeper_owes_stamps(probe, keeper, &job->scan)) {
+        volume_job_drop(job);
+        return true;
+    }
+    job->writes = true;
+    keeper->writer = job;
+    keeper->written_at_us = clock_boot_us();
+    keeper->written_for = probe->status.replayed;
+    volume_job_start(job);
+    return true;
+}
+
+/* needed: only a check that begins now counts, and no answer is a fault. */
+static void volume_keeper_read(struct probe *probe, struct volume_keeper *keeper, bool needed)
+{
+    int64_t within_us = needed ? PATIENCE_US : GLANCE_US;
+    bool answers = !keeper->reader || volume_keeper_end_read(probe, keeper, within_us);
+
+    if (answers && !volume_stamps_apply(probe->config->data_directory)) {
+        keeper->fault[0] = '\0';
+        keeper->postmaster = 0;
+    } else if (answers && (needed || clock_boot_us() - keeper->read_at_us >= READ_EVERY_US)) {
+        volume_keeper_begin_read(probe, keeper);
+        answers = volume_keeper_end_read(probe, keeper, within_us);
+    }
+    if (needed && !answers)
+        (void)text_copy(keeper->fault, TEXT_SIZE, "a tablespace or the WAL folder does not answer");
+}
+
+static bool volume_keeper_is_lost(struct volume_keeper *keeper, const char *data_directory, char ret_text[TEXT_SIZE])
+{
+    if (!keeper->unsaved[0])
+        return volume_stamps_read_lost(data_directory, ret_text);
+    (void)text_copy(ret_text, TEXT_SIZE, keeper->unsaved);
+    if (volume_stamps_mark_lost(data_directory, keeper->unsaved, NULL) == 0)
+        keeper->unsaved[0] = '\0';
+    return true;
+}
+
+/* A primary with a fault that damages nothing goes on until a standby can take over (core/hindrance.h). */
+static void volume_keeper_judge(struct probe *probe, bool stopped)
+{
+    struct volume_keeper *keeper = &probe->upkeep->volume_keeper;
+    struct pg_status *status = &probe->status;
+    const char *data_directory = probe->config->data_directory;
+    bool standby = status->state == PG_STANDBY;
+    bool needed = stopped || (standby && status->conf.upstream == 0);
+    struct err wal = { 0 };
+    char lost[TEXT_SIZE];
+
+    /* A backup that was copied file by file may contain the record, with the stamps of another moment. */
+    if (stopped && restored_is_unstarted(probe->config))
+        (void)volume_stamps_forget(data_directory, NULL);
+    volume_keeper_read(probe, keeper, needed);
+    const char *remedy = keeper->fixed ? "run " DISCARD_COMMAND : RUN_REINIT;
+    bool lasts = standby && clock_boot_us() - keeper->fault_since_us >= TOLERATED_US;
+    status->volumes = VOLUMES_MISSING;
+    if (volume_keeper_is_lost(keeper, data_directory, lost)) {
+        status->volumes = VOLUMES_LOST;
+        (void)text_print(status->volume_problem, TEXT_SIZE, "PostgreSQL has run without a volume (%.130s): %s", lost,
+                         remedy);
+    } else if (keeper->fault[0] && (needed || lasts)) {
+        (void)text_print(status->volume_problem, TEXT_SIZE, "%s: mount or repair its volume. If that is lost, %s",
+                         keeper->fault, remedy);
+    } else if (stopped && data_directory_check_wal(data_directory, &wal) < 0) {
+        (void)text_print(status->volume_problem, TEXT_SIZE, "%.180s. If it is lost, %s", wal.text, remedy);
+    } else {
+        status->volumes = VOLUMES_COMPLETE;
+    }
+}
+
+void volume_keeper_follow(struct probe *probe, bool reworking)
+{
+    struct volume_keeper *keeper = &probe->upkeep->volume_keeper;
+
+    if (!reworking && !probe->away && probe->status.state != PG_ABSENT) {
+        volume_keeper_judge(probe, probe->status.state == PG_STOPPED);
+        return;
+    }
+    volume_job_drop(keeper->reader);
+    keeper->reader = NULL;
+    keeper->postmaster = 0;
+    if (probe->status.state != PG_ABSENT)
+        return;
+    keeper->fault[0] = keeper->unsaved[0] = '\0';
+    probe->status.volumes = VOLUMES_COMPLETE;
+}
+
+int volume_keeper_check(struct probe *probe, struct err *err)
+{
+    volume_keeper_judge(probe, true);
+    return probe->status.volumes == VOLUMES_COMPLETE ? 0
+                                                     : err_set(err, ERR_REFUSED, "%s", probe->status.volume_problem);
+}
+
+void volume_keeper_end(struct volume_keeper *keeper)
+{
+    if (keeper->writer)
+        (void)volume_job_await(keeper->writer, PATIENCE_US);
+    volume_job_drop(keeper->writer);
+    volume_job_drop(keeper->reader);
+    keeper->reader = keeper->writer = NULL;
+}

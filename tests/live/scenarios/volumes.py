@@ -1,0 +1,338 @@
+"""The identity of a node's data covers pg_wal and each tablespace, and does not come back with a backup."""
+
+import glob
+import os
+import re
+import shutil
+import signal
+
+from cluster import Cluster
+from scenarios.hands import log_lines
+from scenarios.places import hold
+from shell import Failure, run, wait_for, write_file
+from trial import scenario, variant
+
+PATIENCE_S = 60
+ROWS = 1000
+OWN_CLUSTER = {"durability": (), "bare": "it lays out its own volumes"}
+RAN_WITHOUT = "has run without a volume"
+
+
+def volume(node, name="space"):
+    return node.host.path("volumes", name)
+
+
+class VolumesCluster(Cluster):
+    """On each host, pg_wal and the tablespace of the table "kept" have directories outside the data directory."""
+
+    def __init__(self, stage, **settings):
+        super().__init__(stage.new_place(), stage.build, debug=stage.debug, **settings)
+        self.rows = 0
+        for node, other in (self.data_nodes, reversed(self.data_nodes)):
+            node.host.mkdir("volumes", 0o700)
+            node.settings.update(waldir=volume(node, "wal"), tablespace_mapping=f"{volume(other)}={volume(node)}")
+        self.found()
+        self.insert()
+        self.checkpoint()
+
+    def initdb_options(self, node):
+        return ["--waldir", volume(node, "wal")]
+
+    def initdb(self, node, checksums=True):
+        super().initdb(node, checksums)
+        node.host.run(["mkdir", volume(node)])
+        node.sql(f"CREATE TABLESPACE space LOCATION '{volume(node)}'")
+        node.sql("CREATE TABLE kept TABLESPACE space AS SELECT 0 AS number", database="app")
+
+    def insert(self):
+        self.primary().sql(f"INSERT INTO kept SELECT generate_series(1, {ROWS})", database="app", timeout_s=PATIENCE_S)
+        self.rows += ROWS
+
+    def checkpoint(self):
+        """Afterwards no recovery would write the rows again."""
+        primary = self.primary()
+        primary.sql("CHECKPOINT")
+        end = primary.value("SELECT pg_current_wal_flush_lsn()")
+        standby = self.others(primary, *self.witnesses)[0]
+        wait_for("replay", lambda: standby.value(f"SELECT pg_last_wal_replay_lsn() >= '{end}'") == "t", PATIENCE_S)
+        standby.sql("CHECKPOINT")
+
+    def check_rows(self, *nodes):
+        for node in nodes or self.data_nodes:
+            wait_for(f"{self.rows} rows on {node.name}", lambda node=node: node.value(
+                "SELECT count(*) FROM kept WHERE number > 0", database="app") == str(self.rows), PATIENCE_S, 0.1)
+
+
+def identity(node):
+    with open(os.path.join(node.data, "raftmgr.id"), encoding="ascii") as file:
+        return re.search(r"^directory (\w+)", file.read(), re.M).group(1)
+
+
+def stamps(node, name="space"):
+    return glob.glob(os.path.join(volume(node, name), "**", "pgsql_tmp.raftmgr-*"), recursive=True)
+
+
+def refused(node, words):
+    """Waits until status names the fault, and the server is down. Returns the command that status advises."""
+    def told():
+        if node.postmaster():
+            raise Failure(f"{node.name} runs PostgreSQL: {node.status_text()}")
+        shown = node.status_text()
+        advice = re.search(rf"{words}.*?run: rmctl (node reinit {node.name}( --\S+)*)", shown)
+        if not advice or "failure: survivable" in shown:
+            raise Failure(shown)
+        return advice.group(1).split()
+    return wait_for(f"status to say '{words}'", told, PATIENCE_S / 2, 0.2)
+
+
+def waits_for_data(cluster):
+    def told():
+        shown = cluster.witnesses[0].status_text()
+        return cluster.writable_nodes() or "failover accept-loss" in shown
+    wait_for("the failover to wait", told, PATIENCE_S, 0.2)
+    hold("no server accepts writes without the acknowledged rows", not cluster.writable_nodes())
+
+
+def unmount(node, name="space", substitute=None):
+    """Leaves the bare mount point, or a copy of another directory."""
+    path = volume(node, name)
+    run(["cp", "-a", substitute, path + ".next"] if substitute else node.host.wrap(["mkdir", path + ".next"]))
+    os.rename(path, path + ".away")
+    os.rename(path + ".next", path)
+
+
+def mount(node, name="space"):
+    shutil.rmtree(volume(node, name))
+    os.rename(volume(node, name) + ".away", volume(node, name))
+
+
+@scenario(**OWN_CLUSTER)
+def volume_is_late(stage, _note):
+    """a standby does not start without its tablespace; when that is mounted, it takes over with every row"""
+    cluster = VolumesCluster(stage, rejoin="clone")
+    first, second = cluster.data_nodes
+    before = identity(second)
+    second.host.kill()
+    unmount(second)
+    second.boot()
+    refused(second, "is missing or empty")
+    cluster.insert()
+    mount(second)
+    cluster.wait_settled()
+    for node in cluster.data_nodes:
+        node.host.kill()
+    unmount(second)
+    second.boot()
+    waits_for_data(cluster)
+    mount(second)
+    cluster.check_rows(cluster.wait_primary(first, PATIENCE_S))
+    hold("the standby was not cloned", identity(second) == before)
+
+
+def copy_of(node, name, suffix):
+    """Copies the volume of a running server, whose files may vanish meanwhile."""
+    copy = f"{volume(node, name)}.{suffix}"
+
+    def copied():
+        shutil.rmtree(copy, ignore_errors=True)
+        return run(["cp", "-a", volume(node, name), copy])
+    wait_for("a copy", copied, PATIENCE_S)
+    return copy
+
+
+@scenario(**OWN_CLUSTER)
+def volume_is_wrong(stage, _note):
+    """an emptied, unreadable, foreign, older or unlinked volume prevents the start, and the right one costs nothing"""
+    cluster = VolumesCluster(stage)
+    first, second = cluster.data_nodes
+    before = identity(second)
+    wait_for("the stamps", lambda: stamps(first) and stamps(second), PATIENCE_S)
+    older = {name: copy_of(second, name, "older") for name in ("space", "wal")}
+    cluster.insert()
+    cluster.checkpoint()
+    emptied = copy_of(second, "space", "emptied")
+    run(["find", emptied, "-mindepth", "2", "-delete"])
+    cases = [(name, copy, "an older copy") for name, copy in older.items()]
+    cases += [(name, copy_of(first, name, "foreign"), "belongs to other data") for name in older]
+    for name, substitute, words in [*cases, ("space", emptied, "was emptied"), ("wal", None, "was emptied")]:
+        second.host.kill()
+        unmount(second, name, substitute)
+        second.boot()
+        refused(second, words)
+        second.host.kill()
+        mount(second, name)
+    os.chmod(volume(second), 0)
+    second.boot()
+    refused(second, "cannot be read")
+    second.host.kill()
+    os.chmod(volume(second), 0o700)
+    link = glob.glob(os.path.join(second.data, "pg_tblspc", "*"))[0]
+    os.unlink(link)
+    second.boot()
+    refused(second, "has lost its link")
+    second.host.run(["ln", "-s", volume(second), link])
+    cluster.wait_settled()
+    cluster.check_rows()
+    hold("the standby was not cloned", identity(second) == before)
+
+
+@variant("volume-is-exchanged", "a fresh copy takes its place", {"exchanged": True})
+@scenario(**OWN_CLUSTER)
+def volume_vanishes(stage, _note, exchanged=False):
+    """a standby loses its tablespace just before a failover: it is not elected, not even with the volume, until a clone"""
+    cluster = VolumesCluster(stage)
+    first, second = cluster.data_nodes
+    wait_for("the stamp", lambda: stamps(second), PATIENCE_S)
+    second.daemon.send_signal(signal.SIGSTOP)
+    unmount(second, substitute=volume(second) if exchanged else None)
+    cluster.insert()
+    first.host.kill()
+    second.daemon.send_signal(signal.SIGCONT)
+    waits_for_data(cluster)
+    refused(second, RAN_WITHOUT)
+    second.host.kill()
+    mount(second)
+    second.boot()
+    advice = refused(second, RAN_WITHOUT)
+    first.boot()
+    cluster.wait_settled(nodes=cluster.others(second))
+    first.rmctl(*advice, timeout_s=2 * PATIENCE_S)
+    cluster.wait_settled()
+    cluster.check_rows()
+
+
+@scenario(**OWN_CLUSTER)
+def primary_loses_volume(stage, _note):
+    """a primary that loses a volume is replaced, and a switchover to a standby that has just lost one promotes nothing"""
+    cluster = VolumesCluster(stage)
+    for name in ("space", "wal"):
+        old = cluster.primary()
+        wait_for("the stamp", lambda name=name, old=old: stamps(old, name), PATIENCE_S)
+        unmount(old, name)
+        new = cluster.wait_primary(old, PATIENCE_S)
+        cluster.wait_settled(nodes=cluster.others(old))
+        cluster.check_rows(new)
+        new.rmctl(*refused(old, volume(old, name)), timeout_s=2 * PATIENCE_S)
+        cluster.wait_settled()
+    unmount(old)
+    new.rmctl("propose-switchover", "--to", old.name, check=False, timeout_s=2 * PATIENCE_S)
+    refused(old, RAN_WITHOUT)
+    hold("the primary stays", cluster.wait_settled(nodes=cluster.others(old)) is new)
+    cluster.check_rows(new)
+
+
+def program(node, name, *words):
+    return node.host.run([os.path.join(node.cluster.pg, name), *words])
+
+
+def base_backup(node):
+    """Returns a function that restores it."""
+    backup = node.host.path("backup")
+    program(node, "pg_basebackup", "-h", node.host.path("sockets"), "-p", str(node.pg_port), "-U", "postgres", "-c", "fast",
+            "-D", backup, "-T", f"{volume(node)}={backup}-space")
+    program(node, "pg_verifybackup", backup)
+
+    def restore():
+        os.rename(node.data, node.data + ".broken")
+        os.rename(backup, node.data)
+    return restore
+
+
+def pgbackrest_backup(node):
+    """Likewise. The restore reuses the files that are there."""
+    conf = node.host.path("pgbackrest.conf")
+    write_file(conf, f"[global]\nrepo1-path={node.host.mkdir('repo')}\nlock-path={node.host.mkdir('locks')}\n"
+               f"spool-path={node.host.mkdir('spool')}\nlog-level-file=off\nstart-fast=y\ncompress-type=none\n"
+               f"[main]\npg1-path={node.data}\npg1-port={node.pg_port}\npg1-user=postgres\n"
+               f"pg1-socket-path={node.host.path('sockets')}\n", 0o644)
+    command = ["pgbackrest", f"--config={conf}", "--stanza=main"]
+    node.host.run([*command, "stanza-create"])
+    node.write_local_conf(f"archive_mode = on\narchive_command = '{' '.join(command)} archive-push %p'\n")
+    node.rmctl("restart", timeout_s=PATIENCE_S)
+    node.cluster.wait_settled()
+    node.host.run([*command, "--archive-copy", "backup"])
+    return lambda: node.host.run([*command, "--delta", "--link-all", "restore"])
+
+
+@variant("backup-replaces-standby", "of the standby, while its raftmgrd keeps running", {"index": 1, "reboots": False})
+@variant("pgbackrest-replaces-primary", "by pgBackRest", {"back_up": pgbackrest_backup}, program="pgbackrest")
+@scenario(**OWN_CLUSTER)
+def backup_replaces_primary(stage, _note, index=0, reboots=True, back_up=base_backup):
+    """a node's own backup is restored by hand: it gets a new identity, and the failover waits for the other node"""
+    cluster = VolumesCluster(stage)
+    node, other = cluster.data_nodes[index], cluster.data_nodes[1 - index]
+    before, restore = identity(node), back_up(node)
+    cluster.insert()
+    node.daemon.send_signal(signal.SIGSTOP)
+    other.host.kill()
+    node.pg_ctl("stop", "-m", "immediate")
+    if reboots:
+        node.host.kill()
+    restore()
+    if reboots:
+        node.boot()
+    else:
+        node.daemon.send_signal(signal.SIGCONT)
+    wait_for("the start", node.postmaster, PATIENCE_S)
+    hold("the copy has a new identity", identity(node) != before)
+    waits_for_data(cluster)
+    other.boot()
+    cluster.wait_settled()
+    cluster.check_rows()
+
+
+def create_and_drop(cluster):
+    """All hosts see the same files, so these tablespaces lie in the data directories."""
+    primary = cluster.primary()
+    for _ in range(5):
+        primary.host.run(["env", "PGOPTIONS=-c allow_in_place_tablespaces=on", *primary.psql("app"), "-c",
+                          "CREATE TABLESPACE brief LOCATION ''"])
+        primary.sql("CREATE TABLE brief TABLESPACE brief AS SELECT 1")
+        wait_for("the stamps", lambda: all(len(glob.glob(f"{node.data}/pg_tblspc/*/*/pgsql_tmp.raftmgr-*")) == 2
+                                           for node in cluster.data_nodes), PATIENCE_S)
+        failed = primary.host.run([*primary.psql("app"), "-c", "DROP TABLESPACE space"], check=False)
+        hold(f"a tablespace with a table cannot be dropped: {failed.stderr}", "is not empty" in failed.stderr)
+        primary.sql("DROP TABLE brief")
+        primary.sql("DROP TABLESPACE brief")
+    wait_for("the end of the tablespace", lambda: all(len(os.listdir(f"{node.data}/pg_tblspc")) == 1
+                                                      for node in cluster.data_nodes), PATIENCE_S)
+
+
+def move_volumes(node):
+    node.stop_daemon()
+    node.pg_ctl("stop", "-m", "fast")
+    program(node, "pg_checksums", "--check", "-D", node.data)
+    for link in [f"{node.data}/pg_wal", *glob.glob(f"{node.data}/pg_tblspc/*")]:
+        old = os.readlink(link)
+        node.host.run(["cp", "-r", old, old + ".moved"])
+        shutil.rmtree(old)
+        node.host.run(["ln", "-sfn", old + ".moved", link])
+    node.start_daemon()
+
+
+@scenario(**OWN_CLUSTER)
+def stamps_disturb_nothing(stage, _note):
+    """tablespaces are created, dropped and moved, and a node is rewound, without an alarm; a detach removes the stamps"""
+    cluster = VolumesCluster(stage)
+    first, second = cluster.data_nodes
+    before = identity(second)
+    create_and_drop(cluster)
+    move_volumes(second)
+    cluster.wait_settled()
+    sender = int(first.value("SELECT pid FROM pg_stat_replication"))
+    first.daemon.send_signal(signal.SIGSTOP)
+    os.kill(sender, signal.SIGSTOP)
+    first.host.run([*first.psql("app"), "-U", "repmgr", "-c", "CHECKPOINT"], check=False)
+    first.host.kill()
+    cluster.wait_primary(first, PATIENCE_S)
+    first.boot()
+    cluster.wait_settled()
+    cluster.insert()
+    cluster.check_rows()
+    hold("the old primary was rewound", log_lines(first, 'action="rewind"'))
+    hold("there was no alarm", identity(second) == before and not any(
+        log_lines(node, "NO_VOLUME") for node in cluster.data_nodes))
+    wait_for("new stamps", lambda: stamps(first) and stamps(first, "wal"), PATIENCE_S)
+    first.host.kill()
+    first.host.run([cluster.program("rmctl"), "detach", first.data])
+    hold("no stamp is left", not stamps(first) + stamps(first, "wal") + glob.glob(f"{first.data}/global/pgsql_tmp*"))
