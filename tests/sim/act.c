@@ -82,6 +82,8 @@ static int64_t step_start(struct host *host, bool as_primary)
             return act_fail(host, ERR_REFUSED, "the server has run since the end of its WAL was read");
         if (server->system == SYSTEM_OTHER)
             check_fail(host->world, "G7", "n%u starts another system's server", host->index + 1);
+        if (!volumes_allow_start(host))
+            return act_fail(host, ERR_REFUSED, "a volume is missing, or the data has no identity of its own");
         start_clean_histories(host);
         server_write_conf(host, &act->action.conf);
         server->signal = !as_primary;
@@ -243,6 +245,7 @@ static int64_t step_promote(struct host *host)
         if (server->state != SERVER_STANDBY)
             return act_fail(host, ERR_PROMOTE, "the server is gone");
         act->result.ordered = true;
+        volumes_check_promotion(host);
         server_promote(host, false);
         act->step = 2;
         return POLL_US;
@@ -393,6 +396,8 @@ static int64_t step_copy(struct host *host)
         return act_fail(host, ERR_REJOIN, "the source is no primary any more");
     take_source(host, source);
     rejoin_note_copy(host);
+    if (!rewind)
+        volumes_note_clone(host);
     disk_copy(host, source, rewind);
     server_write_conf(host, &act->action.conf);
     return DONE;

@@ -93,6 +93,8 @@ static int port_save_directory(void *ctx, struct directory_id directory)
     if (directory.no != 0 && host->server.system == SYSTEM_OTHER)
         check_fail(host->world, "G7", "n%u gives an identity to another system's data", host->index + 1);
     host->directory = directory;
+    host->volume.old_identity = false;
+    host->seen.identity = directory; /* the daemon reads it at the moment at which it takes a status */
     check_directory(host, directory);
     return 0;
 }
@@ -267,6 +269,7 @@ static void on_look(struct host *host, const struct moment *moment)
     if (host->server.state == SERVER_PRIMARY && host->server.by_hand)
         server_restore_signal(host);
     server_look(host, &host->seen);
+    volumes_look(host, &host->seen);
     module_look(host, &host->seen);
     disk_look(host, &host->seen);
     plant_look(host, &host->seen);

@@ -297,6 +297,7 @@ void operator_moment(struct world *world)
         override_moment(world);
         removal_moment(world);
         reinit_moment(world);
+        volumes_moment(world);
         rejoin_moment(world);
         replication_moment(world);
         sites_moment(world);

@@ -36,6 +36,10 @@
           "a new primary claims a checkpoint that it lacks, a rewind that finds nothing counts (R6)")                  \
     PLANT(FORMER_PASSES, "former-passes", "G3", "who was left behind streams on as if it were its successor (R7)")     \
     PLANT(OTHER_PASSES, "other-system-passes", "G7", "another system's data passes for the cluster's own")             \
+    PLANT(ANY_VOLUME, "any-volume-passes", "G3 G7", "any directory at a tablespace's path passes for its volume")      \
+    PLANT(LOSS_FORGOTTEN, "volume-loss-forgotten", "G7",                                                               \
+          "a server that ran without a volume starts when that is back")                                               \
+    PLANT(BACKUP_PASSES, "backup-keeps-identity", "G7", "a restored backup keeps the identity of its original")        \
     PLANT(FAST_GIVE_UP, "fast-give-up", "READ", "a primary that gives up makes a fast shutdown (R47)")                 \
     PLANT(EARLY_ACK, "early-ack", "G3", "PostgreSQL acknowledges without waiting")                                     \
     PLANT(FALSE_ALARM, "false-alarm", "ALARM", "a node takes all its WAL beyond a fork for confirmed")                 \

@@ -51,7 +51,7 @@ void reinit_check_clone(struct host *host)
     const struct server *server = &host->server;
     const struct pg_action *action = &host->act.action;
 
-    if (action->order == 0 || !member || server->incomplete || !server->present)
+    if (action->order == 0 || !member || server->incomplete || !server->present || host->volume.damaged)
         return;
     if (server->conf_present && server->conf.cloned_for == action->order && !action->discard)
         check_fail(host->world, "G7", "n%u is cloned twice for one order", host->index + 1);

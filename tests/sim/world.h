@@ -30,6 +30,7 @@
 #include "unit/seeded.h"
 #include "untrusted.h"
 #include "versions.h"
+#include "volumes.h"
 
 #define SLOTS_MAX 4096
 #define ENTRIES_MAX 32768
@@ -102,6 +103,7 @@ struct host {
     struct guard_fake guard;
     struct act_fake act;
     struct worker worker;
+    struct volume_fake volume;
     struct server server;
     struct server aside; /* contents of its unmounted file system; present: it is unmounted */
     struct directory_id aside_directory;

@@ -14,9 +14,9 @@
 #include "pg/files/auto_conf.h"
 #include "pg/files/data_directory.h"
 #include "pg/files/settings_text.h"
-#include "pg/files/volume_stamps.h"
 #include "pg/files/signal_files.h"
 #include "pg/files/start_file.h"
+#include "pg/files/volume_stamps.h"
 
 #define CONFIG_OPTION "\"-c\" \"config_file="
 /* Its backups have no standby.signal: it writes one for --type=standby. */

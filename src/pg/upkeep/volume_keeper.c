@@ -14,6 +14,7 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "pg/clone/clone_places.h"
+#include "pg/files/data_directory.h"
 #include "pg/files/restored.h"
 #include "pg/files/volume_stamps.h"
 #include "pg/upkeep/upkeep.h"

@@ -214,6 +214,7 @@ def primary_loses_volume(stage, _note):
         cluster.check_rows(new)
         new.rmctl(*refused(old, volume(old, name)), timeout_s=2 * PATIENCE_S)
         cluster.wait_settled()
+    wait_for("the stamp", lambda: stamps(old), PATIENCE_S)
     unmount(old)
     new.rmctl("propose-switchover", "--to", old.name, check=False, timeout_s=2 * PATIENCE_S)
     refused(old, RAN_WITHOUT)
@@ -333,6 +334,7 @@ def stamps_disturb_nothing(stage, _note):
     hold("there was no alarm", identity(second) == before and not any(
         log_lines(node, "NO_VOLUME") for node in cluster.data_nodes))
     wait_for("new stamps", lambda: stamps(first) and stamps(first, "wal"), PATIENCE_S)
-    first.host.kill()
+    for node in cluster.nodes:
+        node.host.kill()
     first.host.run([cluster.program("rmctl"), "detach", first.data])
     hold("no stamp is left", not stamps(first) + stamps(first, "wal") + glob.glob(f"{first.data}/global/pgsql_tmp*"))
