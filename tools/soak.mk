@@ -2,10 +2,10 @@
 
 .PHONY: soak soak-controls
 
-# Without SEEDS: the kept cases, and 20 seeds from SEED on.
-SEEDS ?= kept $(SEED)-$(shell expr $(SEED) + 19)
+# Without SEEDS: the kept cases, 20 seeds from SEED on, and the cells of the damage matrix with a flipped bit in WAL.
+SEEDS ?= kept $(SEED)-$(shell expr $(SEED) + 19) matrix:wal-*/flipped
 
-soak: all helpers ## a seeded search on real servers (root): SEEDS=1-300, or a file of draws; ARGS=--help lists the rest
+soak: all helpers ## a seeded search on real servers (root): SEEDS=1-300, matrix, or a file of draws; ARGS=--help lists the rest
 	@exec tests/soak/run --jobs $(CLUSTERS) $(ARGS) $(SEEDS)
 
 soak-controls: all helpers ## each judge of `make soak` notices damage that is done on purpose

@@ -18,6 +18,7 @@ from shell import Failure, run, wait_for
 from verdict import Verdict
 
 WAIT_S = 30
+SWITCHOVER_S = 10   # a switchover whose WAL does not arrive uses up its time limit
 STALE_S = 1.2       # the high-water mark may be as old as one status query
 ROW_BYTES = 1500    # so that the rows of a cell fill several pages of WAL
 SNAPSHOT_ENTRIES = 1024
@@ -143,7 +144,7 @@ class CellRun:
             self.victim.rmctl("member", "new-key")
         elif what == "state-slots":
             self.primary.sql(f"SELECT pg_create_physical_replication_slot('other_{len(self.verdict.rows)}', true)")
-        elif what == "raft-open":
+        elif what in ("raft-open", "raft-committed"):
             self.primary.rmctl("config", "set", "--postgresql", "work_mem", f"{4096 + len(self.verdict.rows)}kB")
         elif what == "raft-metadata":
             self.cluster.leader().stop_daemon()     # the next Raft leader begins a new term
@@ -179,7 +180,7 @@ class CellRun:
             wait_for("the segment", self.path, WAIT_S)
         if what in CHECKPOINTED:
             self.checkpoint()
-        if what in (*matrix.WAL, "tablespace", "data-directory"):
+        if what in (*READ_WHILE_RUNNING, "raft-open", "tablespace", "data-directory"):
             time.sleep(STALE_S)
         if self.cell.how == "older" and what not in matrix.DIRECTORIES:
             wait_for(f"a change of {self.path()}", self.copy_is_outdated, WAIT_S, 0.5)
@@ -240,7 +241,7 @@ class CellRun:
         """It may be refused or called off."""
         target, = set(self.cluster.data_nodes) - {self.cluster.primary()}
         logs = Logs(self.cluster)
-        command = self.verdict.start(target, ["switchover", target.name])
+        command = self.verdict.start(target, ["switchover", target.name, f"--timeout={SWITCHOVER_S}"])
         end = time.monotonic() + 1  # rmctl may be waiting for the replay
         wait_for("the switchover", lambda: logs.has(CUES["elect"]) or command.process.poll() is not None or
                  time.monotonic() > end, WAIT_S, 0.02)

@@ -9,10 +9,14 @@ import signal
 import changes
 import draws
 import judges
+import matrix
 import parameters
 from acks import wait_caught_up
+from cell import CellRun, Cells
 from cluster import bindirs
+from damage import NotDone
 from disturbances import suspend
+from play import Play
 from shell import Failure, now_us, run, wait_for, write_file
 
 CONTROLS = []
@@ -21,10 +25,10 @@ HELD_US = 8_000_000
 MARK = b"a row of the control"
 
 
-def control(*lines):
+def control(*lines, player=Play):
     """A function that gets a play of the case with these draws."""
     def register(function):
-        CONTROLS.append((function, draws.fit(draws.parse(lines))))
+        CONTROLS.append((function, draws.fit(draws.parse(lines)), player))
         return function
     return register
 
@@ -32,7 +36,7 @@ def control(*lines):
 def complains(judge, text, *arguments):
     try:
         judge(*arguments)
-    except Failure as failure:
+    except (Failure, NotDone) as failure:
         if text in str(failure):
             return
         raise Failure(f"{judge.__name__} was to say '{text}', and has said: {failure}") from failure
@@ -199,6 +203,42 @@ def needless_failover(play):
     complains(judges.sessions, "session, transaction, unlogged row", play, None)
 
 
+def prepared_cell(cells, name):
+    cells.verdict.wait_whole()
+    cell = CellRun(cells.verdict, matrix.CELLS[name])
+    cell.prepare()
+    return cell
+
+
+@control("load=none", player=Cells)
+def cell_loses_a_row(cells):
+    cell = prepared_cell(cells, "state-lock/missing/witness/reboot")
+    cells.verdict.wait_whole()
+    cell.primary.sql(f"DELETE FROM live_rows WHERE id = {cells.rows[-1]}", database="app")
+    complains(cell.happen, "lacks 1 of")
+
+
+@control("load=none", player=Cells)
+def cell_gets_useless_advice(cells):
+    """A script that does nothing stands in for the command that status names."""
+    cell = prepared_cell(cells, "pg_control/missing/standby/switchover")
+    write_file(cells.cluster.program("rmctl"), "#!/bin/sh\n", 0o755)
+    cells.verdict.limit_s = 8
+    complains(cell.happen, "no advice helps")
+
+
+@control("load=none", player=Cells)
+def cell_misses_its_damage(cells):
+    """The older copy is not older, the segment is the wrong one, and the state directory has a new file."""
+    cell = prepared_cell(cells, "wal-unreplayed/older/primary/reboot")
+    shutil.copy(cell.path(), cell.copy)
+    complains(cell.do_damage, "is unchanged")
+    cell.segment = cell.primary.value("SELECT pg_walfile_name(pg_current_wal_insert_lsn())")
+    complains(cell.do_damage, "does not contain the acknowledged rows")
+    write_file(cell.victim.host.path("state", "novelty"), "")
+    complains(cell.check_preparation, "does not know: ['novelty']", False)
+
+
 def lying(play, lie):
     """The case's change. lie(the real rmctl, its words) stands in for each command."""
     played(play)
@@ -263,7 +303,7 @@ def run_all(bench, jobs, pattern):
         print(f"{name:50} {verdicts[-1]:7} {result['seconds']:5.1f} s", *result["complaints"].values(), flush=True)
         if "kept" in result:
             print(f"    it is kept in {result['kept']}")
-    for function, case in CONTROLS:
+    for function, case, player in CONTROLS:
         name = " ".join([function.__name__.replace("_", "-"), *draws.text(case).split()[:1]])
         if not fnmatch.fnmatchcase(name, f"{pattern}*"):
             continue
@@ -272,7 +312,8 @@ def run_all(bench, jobs, pattern):
             print(f"{name:50} skipped left out: it needs 'make pg{18 if case['change'] == 'upgrade' else case['major']}'")
             continue
         bench.wait(jobs - 1)
-        bench.start(case, lambda result, name=name: take(name, result), judge=lambda play, damage=function: damage(play) or {})
+        bench.start(case, lambda result, name=name: take(name, result), player=player,
+                    judge=lambda play, damage=function: damage(play) or {})
     bench.wait()
     print(f"{verdicts.count('ok')} passed, {verdicts.count('FAILED')} failed, {verdicts.count('skipped')} skipped")
     return int("FAILED" in verdicts or not verdicts)

@@ -17,7 +17,7 @@ BATCH = 14  # so many cells use one cluster in turn, because founding it costs a
 MEMBER_FILES = {
     **{f"state-{name}": name for name in ("lock", "member", "start", "key", "keyring", "addresses")},
     "raft-lock": "raft/lock", "raft-metadata": "raft/metadata[12]", "raft-open": "raft/open-*", "raft-closed": "raft/0*-0*",
-    "raft-snapshot": "raft/snapshot-*[0-9]", "raft-snapshot-meta": "raft/snapshot-*.meta",
+    "raft-snapshot": "raft/snapshot-*[0-9]", "raft-snapshot-meta": "raft/snapshot-*.meta", "raft-committed": "raft/committed",
 }
 DATA_NODE_FILES = {f"state-{name}": name for name in (
     "high-water", "trail", "archive", "slots", "groups", "volumes", "links", "signed", "post_promote")}
@@ -27,7 +27,7 @@ OTHER_FILES = {
     "it is kept for the operator, and raftmgrd does not read it": ("diverged/*", "left-*", "raft/corrupt-*"),
     "it exists only during a clone, a rewind or a repair of the archive": (
         "unfinished", "kept-*", "clone-*", "rewind*", "doubted/*", "join-anew"),
-    "it is about to replace another file": ("*.tmp", "*.new", "raft/tmp-*", "raft/.probe*"),
+    "it is about to replace another file": ("*.raftmgr-new", "raft/tmp-*", "raft/.probe*"),
 }
 WAL = ("wal-last", "wal-unreplayed", "wal-archived", "pg_wal")
 DIRECTORIES = ("pg_wal", "tablespace", "data-directory", "state-directory")
