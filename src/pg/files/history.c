@@ -205,6 +205,29 @@ struct timeline history_promoted(const char *data_directory, struct timeline kno
     return best;
 }
 
+/* PostgreSQL writes whole lines, and at least one. */
+static bool history_is_damaged(const char *path, struct timeline timeline)
+{
+    AUTO(buf) text = { .max = HISTORY_BYTES_MAX };
+    struct history history;
+
+    return file_read(path, &text, NULL) == 0 &&
+           (text.length == 0 || text.bytes[text.length - 1] != '\n' ||
+            history_parse((const char *)text.bytes, text.length, timeline, &history, NULL) < 0);
+}
+
+int history_drop_damaged(const char *data_directory, struct timeline own, struct err *err)
+{
+    int failed = 0;
+
+    for (struct timeline next = { own.no + 1 }; !failed && history_exists(data_directory, next); next.no++) {
+        const struct path path = history_path(data_directory, next);
+        if (history_is_damaged(path.text, next))
+            failed = file_remove(path.text, err);
+    }
+    return failed;
+}
+
 static bool history_is_placeholder(const char *path)
 {
     AUTO(buf) text = { .max = HISTORY_BYTES_MAX };

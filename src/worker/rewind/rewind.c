@@ -151,6 +151,15 @@ static int rewind_make_standby(struct rewind *rewind, struct err *err)
     return failed;
 }
 
+/* Such a file keeps the server from following, and pg_rewind leaves it alone if the WAL has not diverged. */
+static int rewind_drop_histories(struct rewind *rewind, struct err *err)
+{
+    struct control control;
+    int failed = control_read(rewind->config->data_directory, &control, err);
+
+    return failed ? failed : history_drop_damaged(rewind->config->data_directory, control.timeline, err);
+}
+
 static int rewind_cut_kept(struct rewind *rewind, struct err *err)
 {
     return rewound_cut_marked(rewind->config->data_directory, rewind->fork_at, err);
@@ -230,6 +239,8 @@ static void rewind_steps(struct rewind *rewind)
         step(rewind, "restoring the WAL that the server starts from", preserve_wal_restore);
         step(rewind, "cutting off diverged WAL that pg_rewind has kept", rewind_cut_kept);
     }
+    if (rewind->fork != REWIND_FORK_FOUND)
+        step(rewind, "removing damaged history files", rewind_drop_histories);
     step(rewind, "making the server a standby", rewind_make_standby);
     if (rewind->fork == REWIND_FORK_FOUND)
         step(rewind, "clearing the mark", rewind_clear_mark);
