@@ -3,10 +3,12 @@
 
 #include <stdlib.h>
 
+#include "base/crc.h"
 #include "base/file.h"
 
 #define FILE_BYTES_MAX (1U << 20)
 #define VERSION_NAME "# version"
+#define CHECKSUM_NAME "# crc32c"
 #define HEX_DIGITS "0123456789abcdef"
 #define HEX_DIGITS_MAX 16
 
@@ -38,6 +40,22 @@ static size_t name_length(const char *line)
     return line[length] == ' ' || line[length] == '\n' ? length : 0;
 }
 
+static const char *state_file_find_checksum(const struct buf *text)
+{
+    return memmem(text->bytes, text->length, CHECKSUM_NAME, strlen(CHECKSUM_NAME));
+}
+
+static int state_file_verify(const char *path, const struct buf *text, struct err *err)
+{
+    const char *line = state_file_find_checksum(text);
+    uint64_t checksum = 0;
+
+    if (!line || (state_file_number(text, CHECKSUM_NAME, &checksum) &&
+                  checksum == crc_of(text->bytes, (size_t)(line - (const char *)text->bytes))))
+        return 0;
+    return err_set(err, ERR_CORRUPT, "file '%s' is damaged: its checksum is wrong", path);
+}
+
 int state_file_read(const char *path, struct buf *ret_text, struct err *err)
 {
     int failed = file_read_text(path, FILE_BYTES_MAX, ret_text, err);
@@ -47,7 +65,7 @@ int state_file_read(const char *path, struct buf *ret_text, struct err *err)
     const char *line = find_word((const char *)ret_text->bytes, '\n', VERSION_NAME, strlen(VERSION_NAME));
     unsigned long version = line ? strtoul(line + strlen(VERSION_NAME), NULL, 10) : STATE_FILE_VERSION;
     if (version <= STATE_FILE_VERSION)
-        return 0;
+        return state_file_verify(path, ret_text, err);
     return err_set(err, ERR_STALE,
                    "this program is older than file '%s' (version %lu; this program knows up to %d): install the newer "
                    "raftmgr again",
@@ -72,7 +90,7 @@ static void keep_unknown(struct buf *text, const char *old, const char *lines, c
     }
 }
 
-int state_file_write(const char *path, const char *lines, const char *dropped, struct err *err)
+static int state_file_save(const char *path, const char *lines, const char *dropped, bool checked, struct err *err)
 {
     AUTO(buf) old = { 0 };
     AUTO(buf) text = { .max = FILE_BYTES_MAX - 1 };
@@ -85,10 +103,22 @@ int state_file_write(const char *path, const char *lines, const char *dropped, s
     buf_add(&text, lines);
     if (!unread)
         keep_unknown(&text, (const char *)old.bytes, lines, dropped);
+    if (checked || (!unread && state_file_find_checksum(&old)))
+        buf_print(&text, CHECKSUM_NAME " %08" PRIx32 "\n", crc_of(text.bytes, text.length));
     buf_add(&text, STATE_FILE_VERSION_LINE);
     if (text.failed)
         return err_set(err, ERR_TOO_BIG, "file '%s' would be too large", path);
     return file_replace(path, text.bytes, text.length, 0600, err);
+}
+
+int state_file_write(const char *path, const char *lines, const char *dropped, struct err *err)
+{
+    return state_file_save(path, lines, dropped, false, err);
+}
+
+int state_file_write_checked(const char *path, const char *lines, struct err *err)
+{
+    return state_file_save(path, lines, NULL, true, err);
 }
 
 bool state_file_number(const struct buf *text, const char *name, uint64_t *ret_number)

@@ -8,6 +8,9 @@
  * A later release may add fields: a save keeps those that it does not know. The version rises only if an older program
  * would misread the file. That program then neither reads nor replaces it.
  *
+ * A file in which one wrong digit would do harm has a line "# crc32c NUMBER", the checksum of all that precedes it. It
+ * is no field, so an earlier release drops it when it saves the file.
+ *
  * A name has lower-case letters, digits and underscores, begins with a letter, and is no hexadecimal number.
  */
 #ifndef RAFTMGR_STATE_FILE_H
@@ -20,7 +23,8 @@
 #define STATE_FILE_VERSION_LINE "# version 1\n"
 
 /* Reads the file as a text that ends with a zero. The caller releases *ret_text, also when this fails. ERR_NOT_FOUND;
- * ERR_STALE: the file is too new, and the message says what to do; ERR_TOO_BIG, ERR_SYSTEM. */
+ * ERR_STALE: the file is too new, and the message says what to do; ERR_CORRUPT: its checksum is wrong;
+ * ERR_TOO_BIG, ERR_SYSTEM. */
 int state_file_read(const char *path, struct buf *ret_text, struct err *err);
 
 /* ERR_STALE as above if the file is too new. 0 otherwise, also if it is missing or cannot be read. */
@@ -32,6 +36,8 @@ int state_file_check(const char *path, struct err *err);
  * otherwise as file_replace().
  */
 int state_file_write(const char *path, const char *lines, const char *dropped, struct err *err);
+/* The same with a checksum. Each later save of the file renews it. */
+int state_file_write_checked(const char *path, const char *lines, struct err *err);
 
 /* Reads the hexadecimal number of a field. False: there is no such field, or its line is not complete. */
 bool state_file_number(const struct buf *text, const char *name, uint64_t *ret_number);

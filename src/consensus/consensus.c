@@ -221,6 +221,7 @@ static void consensus_check_changes(struct consensus *consensus)
     if (state == RAFT_LEADER && consensus->barrier_term != raft->current_term)
         barrier_request(consensus);
     guard_look(consensus);
+    committed_keep(consensus);
     if (consensus->changed || moved)
         consensus_defer(consensus);
 }
@@ -315,6 +316,7 @@ static void consensus_free(struct consensus *consensus)
 {
     if (consensus->lock_fd >= 0)
         (void)close(consensus->lock_fd);
+    committed_release(consensus);
     copies_release(consensus);
     fsm_release(consensus, UINT64_MAX);
     free(consensus->directory);
@@ -464,6 +466,8 @@ static int start_raft(struct consensus *consensus, const struct consensus_config
     status = raft_start(raft);
     if (!status && !consensus->down)
         return 0;
+    if (consensus->down && status == RAFT_MALFORMED && !consensus->outdated) /* fsm_restore() has refused it */
+        return store_failure(consensus->directory, status, consensus->problem, err);
     if (consensus->down)
         return err_set(err, ERR_CORRUPT, "%s", consensus->problem);
     return store_failure(consensus->directory, status, raft_errmsg(raft), err);

@@ -146,6 +146,22 @@ static void fsm_tell_snapshot(struct consensus *consensus, const struct raft_buf
         consensus->callbacks.logged(consensus->callbacks.ctx, state.bytes, state.length, true);
 }
 
+/* libraft frees nothing after a load that has failed. Neighbouring entries share one batch. */
+static void fsm_free_loaded(struct raft_snapshot *snapshot, struct raft_entry *entries, size_t count)
+{
+    for (size_t i = 0; i < count; i++)
+        if (i + 1 == count || entries[i].batch != entries[i + 1].batch)
+            raft_free(entries[i].batch);
+    raft_free(entries);
+    if (!snapshot)
+        return;
+    raft_configuration_close(&snapshot->configuration);
+    for (unsigned i = 0; i < snapshot->n_bufs; i++)
+        raft_free(snapshot->bufs[i].base);
+    raft_free(snapshot->bufs);
+    raft_free(snapshot);
+}
+
 /* What cannot be read is passed over here: it stops this member when it is applied. */
 static int fsm_load(struct raft_io *io, raft_term *term, raft_id *voted_for, struct raft_snapshot **snapshot,
                     raft_index *start_index, struct raft_entry *entries[], size_t *n_entries)
@@ -157,6 +173,13 @@ static int fsm_load(struct raft_io *io, raft_term *term, raft_id *voted_for, str
     int failed = consensus->io_of_uv.load(io, term, voted_for, snapshot, start_index, entries, n_entries);
     if (failed)
         return failed;
+    raft_index last = *start_index + *n_entries - 1;
+    if (!committed_is_held(consensus, *snapshot && (*snapshot)->index > last ? (*snapshot)->index : last)) {
+        fsm_free_loaded(*snapshot, *entries, *n_entries);
+        (void)snprintf(io->errmsg, sizeof io->errmsg, "it ends at entry %llu, but had reached entry %" PRIu64, last,
+                       consensus->committed.index);
+        return RAFT_CORRUPT;
+    }
     copies_keep(consensus, *start_index, *entries, *n_entries);
     fsm_keep(consensus, *start_index, *entries, *n_entries);
     if (!consensus->callbacks.logged)

@@ -20,6 +20,7 @@
 
 struct batch {
     bool header_good, data_good;
+    bool cut;   /* the file ends within it. A segment gets its full size in advance, so no crash explains that */
     size_t end; /* by its header; 0: that cannot be a header */
 };
 
@@ -55,14 +56,14 @@ static struct batch segment_read_batch(const struct buf *file, size_t at, bool a
     uint64_t length = 0;
 
     if (cursor.failed || count == 0 || count > (cursor.length - cursor.at) / ENTRY_HEADER)
-        return (struct batch){ 0 };
+        return (struct batch){ .cut = cursor.failed || (count > 0 && count < SEGMENT_BYTES_MAX / ENTRY_HEADER) };
     for (uint64_t i = 0; i < count && length <= cursor.length; i++) {
         (void)cursor_u64(&cursor);
         (void)cursor_u32(&cursor);
         length += cursor_u32(&cursor);
     }
     if (length > cursor.length - cursor.at)
-        return (struct batch){ 0 };
+        return (struct batch){ .cut = true };
     struct batch batch = { .end = at + cursor.at + length };
     batch.header_good = segment_checksum(cursor.bytes + WORD, cursor.at - WORD) == header_sum;
     if (batch.header_good || (any_header && data_sum != 0))
@@ -84,7 +85,7 @@ static enum segment_state segment_judge_rest(const struct buf *file, size_t at)
 {
     struct batch bad = segment_read_batch(file, at, true);
 
-    if (bad.data_good || (bad.header_good && !segment_has_hole(file, at, bad.end)))
+    if (bad.cut || bad.data_good || (bad.header_good && !segment_has_hole(file, at, bad.end)))
         return SEGMENT_DAMAGED;
     for (size_t next = at + WORD; next < file->length; next += WORD)
         if (segment_read_batch(file, next, false).data_good)

@@ -53,6 +53,12 @@ struct appended { /* the last AppendEntries that was sent to a member */
 
 enum problem_kind { PROBLEM_NONE, PROBLEM_SLOW_WRITE, PROBLEM_FAR_TERM }; /* problems that do not stop the member */
 
+struct committed {               /* committed.c */
+    uint64_t index;              /* the newest one that was read from the file, or given to it */
+    uint64_t due_at;             /* uv_now() of the next save; 0: none is due */
+    struct committed_save *save; /* the one in progress, or NULL */
+};
+
 struct consensus {
     uv_loop_t *loop;
     struct consensus_callbacks callbacks;
@@ -96,6 +102,7 @@ struct consensus {
     struct change change;
     struct raft_transfer transfer;
     struct untrusted untrusted;
+    struct committed committed;
     struct unapplied *unapplied; /* fsm.c; oldest first */
 
     int seen_state;
@@ -170,6 +177,12 @@ void transport_init(struct consensus *consensus);
 void members_proceed(struct consensus *consensus);
 /* Ends the member change with ERR_CANCELED. */
 void members_close(struct consensus *consensus);
+
+/* committed.c: reads the mark. False: a log that ends at this index has lost committed entries. */
+bool committed_is_held(struct consensus *consensus, raft_index last_index);
+/* Raises the mark when that is due. */
+void committed_keep(struct consensus *consensus);
+void committed_release(struct consensus *consensus);
 
 /* store.c */
 int store_lock(const char *directory, int *ret_fd, struct err *err);

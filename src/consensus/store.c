@@ -129,8 +129,10 @@ int store_check(const char *directory, struct err *err)
 int store_failure(const char *directory, int status, const char *detail, struct err *err)
 {
     const char *text = detail && detail[0] ? detail : raft_strerror(status);
+    /* libraft reports a truncated file as an I/O error. */
+    bool truncated = status == RAFT_IOERR && (strstr(text, "short read") || strstr(text, "file has only"));
 
-    switch (status) {
+    switch (truncated ? RAFT_CORRUPT : status) {
     case RAFT_CORRUPT:
     case RAFT_MALFORMED:
         return consensus_set_lost(err, directory, "the raft log in '%s' is damaged (%s)", directory, text);

@@ -489,6 +489,8 @@ int daemon_open(struct daemon *daemon, struct err *err)
     open_for_readers(daemon);
     if (daemon->identity.raft_id == 0 && settings->join[0])
         join_start(&daemon->join, false);
+    else if (daemon->identity.raft_id == 0)
+        join_explain_lost_state(&daemon->join, daemon->addresses.count > 0);
     if (daemon->identity.removed && !daemon->identity.spared)
         join_refuse(&daemon->join, settings->node_kind == NODE_WITNESS
                                        ? REMOVED_TEXT("", "witness")

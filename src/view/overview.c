@@ -93,6 +93,8 @@ const char *overview_waiting_for(const struct status_facts *facts, char ret_text
 
     if (facts->down || (facts->member && !known && facts->raft_problem[0]))
         return facts->raft_problem;
+    if (standing == STANDING_UNFOUNDED && !facts->member && facts->join_problem[0])
+        return facts->join_problem;
     if (standing == STANDING_UNFOUNDED)
         return facts->member ? "the founding of the cluster, which is being committed"
                : facts->settings->node_kind == NODE_WITNESS

@@ -159,13 +159,35 @@ static void only_a_torn_end_is_cut_off(void)
         CU_ASSERT_EQUAL_FATAL(open_with_segment("open-1", &bytes), -ERR_CORRUPT);
         bytes.bytes[places[i]] ^= 1;
     }
+    for (size_t i = 0; i < ARRAY_LEN(places); i++) {
+        const struct buf truncated = { .bytes = bytes.bytes, .length = places[i] + 3 };
+        CU_ASSERT_EQUAL_FATAL(open_with_segment("open-1", &truncated), -ERR_CORRUPT);
+    }
     (void)text_print(path, sizeof path, "%s/open-2", members[0].directory);
     CU_ASSERT_EQUAL(file_replace(path, bytes.bytes, bytes.length, 0600, NULL), 0);
     memset(bytes.bytes + end - 24, 0, 24);
     CU_ASSERT_EQUAL_FATAL(open_with_segment("open-1", &bytes), -ERR_CORRUPT); /* it is not the last write */
     CU_ASSERT_EQUAL(unlink(path), 0);
+    (void)unlink(path_of("%s/committed", members[0].directory).text); /* a torn write has never been committed */
     CU_ASSERT_EQUAL_FATAL(open_with_segment("open-1", &bytes), 0);
     RUN_UNTIL(members[0].applied == 4);
+    end_all();
+}
+
+static void a_shorter_log_is_refused(void)
+{
+    struct err err;
+    AUTO(buf) bytes = { .max = 1U << 21 };
+
+    open_group(1);
+    propose_many(&members[0], 20, "g");
+    RUN_UNTIL(file_exists(path_of("%s/committed", members[0].directory).text));
+    close_consensus(&members[0]);
+    (void)reopen_segment(members[0].directory, &bytes);
+    CU_ASSERT_EQUAL_FATAL(open_consensus(&members[0], &err), -ERR_CORRUPT);
+    CU_ASSERT_PTR_NOT_NULL(strstr(err.text, "but had reached entry"));
+    CU_ASSERT_PTR_NOT_NULL(strstr(err.text, "register --force"));
+    CU_ASSERT_EQUAL_FATAL(open_with_segment("open-1", &bytes), 0);
     end_all();
 }
 
@@ -330,6 +352,7 @@ static const struct unit_test tests[] = {
     { "where only a vote is left, the log was lost", a_vote_alone_is_no_log },
     { "a damaged log is refused with advice", damage_is_refused_with_advice },
     { "a damaged open segment is refused, and a torn end is cut off", only_a_torn_end_is_cut_off },
+    { "a log that has become shorter is refused", a_shorter_log_is_refused },
     { "a failing disk ends a member in order, with a reason", a_failing_disk_ends_it_in_order },
     { "a vote that cannot be written is not cast", a_vote_that_cannot_be_written_is_not_cast },
 };

@@ -73,9 +73,29 @@ static void only_complete_numbers_count(void)
                     state_file_number(&text, "missing", &number));
 }
 
+static void a_checksum_notices_each_flipped_bit(void)
+{
+    static const char fields[] = "system 2\nalone 0\n";
+    AUTO(buf) sound = { 0 };
+
+    put("");
+    CU_ASSERT_EQUAL(state_file_write_checked(path, "alone 0\nsystem 1\n", NULL), 0);
+    CU_ASSERT_EQUAL(state_file_write(path, "system 2\n", NULL, NULL), 0);
+    CU_ASSERT_EQUAL_FATAL(state_file_read(path, &sound, NULL), 0);
+    CU_ASSERT_NSTRING_EQUAL(sound.bytes, fields, strlen(fields));
+    for (size_t bit = 0; bit < 8 * strlen(fields); bit++) {
+        AUTO(buf) text = { 0 };
+        sound.bytes[bit / 8] ^= (uint8_t)(1U << bit % 8);
+        CU_ASSERT_EQUAL(file_replace(path, sound.bytes, sound.length, 0600, NULL), 0);
+        CU_ASSERT_EQUAL(state_file_read(path, &text, NULL), -ERR_CORRUPT);
+        sound.bytes[bit / 8] ^= (uint8_t)(1U << bit % 8);
+    }
+}
+
 static const struct unit_test tests[] = {
     { "a save keeps unknown fields, and replaces the list", a_save_keeps_unknown_fields },
     { "a newer file is neither read nor replaced", a_newer_file_is_refused },
     { "only complete numbers count", only_complete_numbers_count },
+    { "a checksum notices each flipped bit", a_checksum_notices_each_flipped_bit },
 };
 const struct unit_suite suite_state_file = UNIT_SUITE("state_file", tests);

@@ -110,7 +110,7 @@ bool distrust_write_mark(const struct identity *identity, const struct trail_mar
     (void)text_print(text, sizeof text,
                      "cluster %" PRIx64 "\nepoch %" PRIx32 "\ncount %" PRIx64 "\nstamp %" PRIx64 "\n", mark->cluster_id,
                      mark->epoch, mark->count, mark->stamp);
-    if (state_file_write(distrust_mark_path(identity).text, text, NULL, &err) == 0)
+    if (state_file_write_checked(distrust_mark_path(identity).text, text, &err) == 0)
         return true;
     event_log(EVENT_STATE_FAILED, "error=%s", log_quoted(err.text).text);
     return false;

@@ -69,12 +69,12 @@ static int count_start(struct identity *identity, struct err *err)
         start_no = 0;
     else if (failed == -ERR_NOT_FOUND)
         return identity_lost(identity, path.text, "missing", err);
-    else if (failed)
+    else if (failed && failed != -ERR_CORRUPT)
         return failed;
-    else if (!state_file_number(&text, "start", &start_no))
+    else if (failed || !state_file_number(&text, "start", &start_no))
         return identity_lost(identity, path.text, "damaged", err);
     identity->start_no = start_no + 1;
-    failed = state_file_write(path.text, label_of("start %" PRIx64 "\n", identity->start_no).text, NULL, err);
+    failed = state_file_write_checked(path.text, label_of("start %" PRIx64 "\n", identity->start_no).text, err);
     return failed ? err_wrap(err, "could not write the number of this start") : 0;
 }
 
@@ -109,7 +109,7 @@ static int read_member(struct identity *identity, struct err *err)
                    ? identity_lost(identity, path.text, "missing", err)
                    : 0;
     if (failed)
-        return failed;
+        return failed == -ERR_CORRUPT ? identity_lost(identity, path.text, "damaged", err) : failed;
     if (!state_file_number(&text, "cluster", &read.cluster_id) || !state_file_number(&text, "raft_id", &read.raft_id) ||
         !state_file_number(&text, "epoch", &epoch) || !state_file_number(&text, "system", &read.system_identifier) ||
         !state_file_number(&text, "founder", &founder) || !state_file_number(&text, "begun", &begun) ||
@@ -191,7 +191,7 @@ int identity_save(struct identity *identity, const struct identity *next, struct
     for (uint32_t i = 0; i < next->stays.count; i++)
         used +=
             text_print(text + used, sizeof text - used, "stays_%" PRIu32 " %" PRIx64 "\n", i, next->stays.raft_ids[i]);
-    int failed = state_file_write(path_of("%s/member", identity->settings->state_directory).text, text, NULL, err);
+    int failed = state_file_write_checked(path_of("%s/member", identity->settings->state_directory).text, text, err);
     if (!failed)
         *identity = *next;
     return failed;

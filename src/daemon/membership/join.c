@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/rand.h"
+#include "base/shell.h"
 #include "base/text.h"
 #include "daemon/common/event_log.h"
 #include "daemon/membership/join_message.h"
@@ -174,6 +175,25 @@ void join_return(struct join *join, const char *caller)
     manager_left_behind(join->manager, manager_snapshot(join->manager).node->stays);
     if (!join->leader[0])
         (void)text_copy(join->leader, sizeof join->leader, caller);
+}
+
+void join_explain_lost_state(struct join *join, bool knows_members)
+{
+    const struct settings *settings = join->identity->settings;
+    struct directory_id directory = { 0 };
+    uint64_t cluster_id = 0;
+
+    if (settings->node_kind != NODE_DATA ||
+        identity_read_directory(join->identity, &cluster_id, &directory, NULL) < 0 || directory.no == 0)
+        return;
+    if (knows_members)
+        (void)text_copy(join->problem, sizeof join->problem,
+                        "a new admission, because its state is lost: run \"rmctl standby register --force\"");
+    else
+        (void)text_print(join->problem, sizeof join->problem,
+                         "a new admission, because its state is lost: run \"rmctl member invite --replace %s\" on a "
+                         "member, and then \"rmctl standby register --force --join\" here",
+                         shell_word(settings->node_name).text);
 }
 
 void join_start(struct join *join, bool force)

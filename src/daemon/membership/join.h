@@ -44,6 +44,11 @@ struct join {
     uint64_t take_back; /* the version that an operator has confirmed here; 0: none */
 };
 
+/*
+ * For a node that is no member and has no setting join, as the founder of a cluster. If its data belongs to a cluster,
+ * it has lost its state, and status must say how it joins again instead of advising to found a cluster.
+ */
+void join_explain_lost_state(struct join *join, bool knows_members);
 /* force: `standby register --force`. May be called again, with or without force. */
 void join_start(struct join *join, bool force);
 /* This node was removed, and a member of a later epoch has called from this address: asks there (core/returning.h). */

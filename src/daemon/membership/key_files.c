@@ -68,8 +68,7 @@ int key_files_read_own(const struct settings *settings, struct own_key *ret_own,
     key_files_take_chain(key_files_find(&text, "chain "), &ret_own->chain);
     explicit_bzero(text.bytes, text.length);
     if (!whole)
-        return err_set(err, ERR_CORRUPT,
-                       "this node's key in '%s' is damaged: run \"rmctl node forget\", and join again", path.text);
+        return err_set(err, ERR_CORRUPT, "this node's key in '%s' is damaged", path.text);
     return 0;
 }
 

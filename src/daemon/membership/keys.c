@@ -42,7 +42,8 @@ int keys_open(struct keys *keys, struct err *err)
     int failed = key_files_read_own(settings, &own, err);
     /* A new host may have been made from the image of another one. */
     bool copied = !failed && keys->identity->raft_id == 0 && own.node_id != settings->node_id;
-    if (failed == -ERR_NOT_FOUND || copied) {
+    /* A damaged key is lost too. The members refuse the new one, and say how this node can join again. */
+    if (failed == -ERR_NOT_FOUND || failed == -ERR_CORRUPT || copied) {
         own = (struct own_key){ .node_id = settings->node_id };
         sign_make_seed(&own.seed);
         return keys_replace_own(keys, &own, err);

@@ -59,8 +59,9 @@ int wal_records_write_archive(const char *state_directory, const struct archive_
 
     wal_records_print_archive(&present, old);
     wal_records_print_archive(record, new);
-    return strcmp(old, new) == 0 ? 0
-                                 : state_file_write(wal_records_path(state_directory, "archive").text, new, NULL, err);
+    return strcmp(old, new) == 0
+               ? 0
+               : state_file_write_checked(wal_records_path(state_directory, "archive").text, new, err);
 }
 
 void wal_records_read_slots(const char *state_directory, struct shared_slots *ret)

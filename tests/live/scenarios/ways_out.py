@@ -22,7 +22,7 @@ def cluster_lost(trial):
         node.peer_port += 100
         restart_with(node)
         cluster.wait_settled(nodes=rest)
-    witness.host.run(["sh", "-c", "rm state/raft/*; sed -i 's/^begun 1/begun 0/' state/member"])
+    witness.host.run(["sh", "-c", "rm state/raft/*; sed -i 's/^begun 1/begun 0/; /crc32c/d' state/member"])
     for node in (standby, witness):
         node.boot()
         cluster.wait_control(node)
