@@ -33,6 +33,7 @@ struct slot_status {
     bool failover;         /* LOGICAL: standbys can copy it, */
     bool synced;           /* and this is such a copy */
     bool shared;           /* PHYSICAL: it was made as a copy of the primary's, or this server had it as the primary */
+    bool whole;            /* `from` does not lie within a record */
     struct lsn from;       /* restart_lsn; 0: it holds no WAL */
     int64_t idle_since_us; /* since when no client was seen; 0: it is active */
 };

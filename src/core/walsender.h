@@ -19,6 +19,7 @@ struct walsender_status {
     bool synchronous;     /* sync_priority > 0 */
     struct lsn flushed;   /* flush_lsn */
     struct lsn replayed;  /* replay_lsn */
+    struct lsn whole;     /* the standby has whole records at least up to here; `flushed` may lie within one */
     int64_t replied_us;   /* reply_time, the standby's clock: only compared for change */
     int64_t lag_us;       /* replay_lag, 0 when unknown or none */
     int32_t slot_node;    /* the node whose slot it holds; -1: not a node's slot, 0: unknown */

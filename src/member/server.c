@@ -89,6 +89,7 @@ void manager_pg_status(struct manager *manager, const struct pg_status *seen, in
     note_override(manager, seen);
     note_backups(manager, EVENT_BACKUP_END, &manager->node.pg.copy, &seen->copy);
     note_backups(manager, EVENT_BACKUP_BEGIN, &seen->copy, &manager->node.pg.copy);
+    confirmed_observe_status(&manager->node, &manager->cluster, seen);
     node_observe_status(&manager->node, &manager->cluster, seen, now_us);
     note_high_water(manager);
     if (manager->node.foreign_walsender_again && !foreign_before)

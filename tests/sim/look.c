@@ -35,6 +35,7 @@ static void look_at_senders(const struct host *host, struct pg_status *seen)
         row->synchronous = stream_named(host->world, sender);
         row->flushed.at = sender->flushed;
         row->replayed.at = sender->flushed;
+        row->whole.at = sender->whole;
         row->replied_us = sender->replied_us;
         row->slot_node = -1;
         (void)sscanf(sender->slot, "repmgr_slot_%" SCNd32 "_%" SCNu64, &row->slot_node, &row->slot_no);

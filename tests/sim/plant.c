@@ -137,7 +137,7 @@ void plant_before_crank(struct host *host)
             manager->reported_lsn.lsn.at = 1;
         break;
     case PLANT_FALSE_ALARM:
-        manager->node.confirmed.since.no = 1;
+        manager->node.confirmed.preserved.all = UINT64_MAX;
         break;
     case PLANT_SILENT_LOSS:
         manager->node.confirmed = (struct confirmed){ 0 };

@@ -38,6 +38,7 @@ struct sender {
     int32_t pid;
     int64_t started_us, replied_us, received_us;
     uint64_t flushed;
+    uint64_t whole;      /* the newest `flushed` that is not within a torn record */
     uint64_t asked_at;   /* the standby has asked from here, beyond its fork (torn.h); 0: it has not */
     bool reload_pending; /* it was signalled and has not read the settings yet */
     uint32_t replies;    /* taken in since then */

@@ -364,6 +364,8 @@ void stream_ack(struct host *host, const struct moment *moment)
     sender->replied_us = world->now_us + world->hosts[sender->to].wall_offset_us;
     if (moment->b > sender->flushed)
         sender->flushed = moment->b;
+    if (sender->flushed <= world->hosts[sender->to].server.wal.end)
+        sender->whole = sender->flushed;
     if (stream_is_close(world, sender->flushed, server->wal.end))
         sender->streaming = true;
     /*

@@ -89,6 +89,8 @@ static inline void fill_cluster(struct cluster *cluster, uint32_t members_max)
     cluster->inherited_rules = cluster->format >= 3 && number_to(1);
     for (uint32_t i = 0; i < cluster->member_count && cluster->format >= 4; i++)
         FILL(cluster, members[i].kept);
+    for (uint32_t i = 0; i < cluster->member_count && cluster->format >= 5; i++)
+        FILL4(&cluster->members[i].preserved, directory, newest, confirmed, all);
     if (cluster->format >= 3) {
         fill_text(cluster->common.pgbouncer, sizeof cluster->common.pgbouncer);
         FILL2(&cluster->password, offered.id, current.id);

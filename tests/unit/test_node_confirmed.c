@@ -3,6 +3,7 @@
 
 #include "agreed_members.h"
 #include "agreed_steps.h"
+#include "core/log/codec.h"
 #include "core/node/memory.h"
 #include "standby_view.h"
 
@@ -161,11 +162,117 @@ static void the_finding_outlasts_its_evidence(void)
     CU_ASSERT_FALSE(member_keeps_commits(cluster_member(&cluster, C)));
 }
 
+/* The primary A sees that B has confirmed whole records up to this position. */
+static struct pg_status status_with_walsender(uint64_t whole)
+{
+    struct pg_status seen = view.pg;
+
+    seen.state = PG_PRIMARY;
+    seen.conf.requirement_version = cluster.requirement_version;
+    seen.walsender_count = 1;
+    seen.walsenders[0] = (struct walsender_status){
+        .streaming = true, .synchronous = true, .flushed = { END }, .whole = { whole }, .slot = "slot"
+    };
+    (void)text_copy(seen.walsenders[0].name, NAME_SIZE, cluster_member(&cluster, B)->name);
+    return seen;
+}
+
+static void begin_as_primary(uint32_t k, uint64_t whole)
+{
+    begin(A, k);
+    cluster.format = 5;
+    const struct pg_status seen = status_with_walsender(whole);
+    confirmed_observe_status(&view, &cluster, &seen);
+}
+
+/* A new daemon has only the file with the high-water mark, and a snapshot. */
+static void restart_from_snapshot(void)
+{
+    AUTO(buf) bytes = { .max = SNAPSHOT_BYTES_MAX };
+
+    cluster_encode(&cluster, &bytes);
+    CU_ASSERT_EQUAL_FATAL(cluster_decode(bytes.bytes, bytes.length, &cluster, NULL), 0);
+    view.confirmed = (struct confirmed){ 0 };
+    confirmed_observe_state(&view, &cluster, COMMAND_COUNT);
+}
+
+static void the_old_primary_keeps_what_it_has_acknowledged(void)
+{
+    for (uint32_t k = 1; k <= 2; k++)
+        for (uint64_t whole = FORK; whole <= FORK + 8; whole += 8) {
+            begin_as_primary(k, whole);
+            fail_over(B);
+            restart_from_snapshot();
+            CU_ASSERT_EQUAL(keeps(), k == 1 && whole > FORK);
+        }
+}
+
+static void a_slot_shows_the_last_confirmation(void)
+{
+    for (int streamed = 0; streamed <= 1; streamed++) {
+        begin_as_primary(1, FORK);
+        struct pg_status seen = view.pg = status_with_walsender(FORK);
+        view.pg.walsender_count = (uint32_t)streamed;
+        seen.walsender_count = 0;
+        seen.wal.slot_count = 1;
+        seen.wal.slots[0] = (struct slot_status){ .name = "slot", .whole = true, .from = { END } };
+        confirmed_observe_status(&view, &cluster, &seen);
+        view.pg.state = PG_STANDBY;
+        fail_over(B);
+        CU_ASSERT_EQUAL(keeps(), streamed);
+    }
+}
+
+/* The second election accepts a loss. That includes the first timeline only if its winner goes on from there. */
+static void a_later_election_hides_no_earlier_loss(void)
+{
+    for (int32_t node_id = A; node_id <= C; node_id += C - A)
+        for (int from_first = 0; from_first <= 1; from_first++) {
+            if (node_id == A)
+                begin_as_primary(1, END);
+            else
+                begin(C, 1);
+            cluster.format = 5;
+            const struct timeline first = cluster.primary.timeline;
+            fail_over(B);
+            const struct timeline second = cluster.primary.timeline;
+            apply(agreed_fence(&cluster));
+            cluster.operation.overrides.accepted = true;
+            struct command command = agreed_elect(&cluster, B, (struct requirement){ 0 });
+            command.elect.timeline = from_first ? first : second;
+            apply(command);
+            promote(B);
+            primary.history = (struct history){ 2, { { first, { FORK }, 0 }, { second, { FORK }, 0 } } };
+            restart_from_snapshot();
+            CU_ASSERT_EQUAL(keeps(), !from_first);
+        }
+}
+
+/* Its last checkpoint is before the fork, so the status does not show that it has diverged. */
+static void a_server_that_does_not_start_is_not_replaced(void)
+{
+    for (int wal_gone = 0; wal_gone <= 1; wal_gone++) {
+        begin_as_primary(1, END);
+        fail_over(B);
+        view.rejoin = REJOIN_CLONE;
+        view.pg.state = PG_STOPPED;
+        view.pg.end.at = FORK - 8;
+        view.pg.end_final = false;
+        view.repair.ended = wal_gone ? 0 : REPAIR_TRIES;
+        view.wal_gone_under.no = wal_gone ? cluster.token.no : 0;
+        CU_ASSERT(keeps());
+    }
+}
+
 static const struct unit_test tests[] = {
     { "only a standby that the election needed keeps all", only_a_standby_that_the_election_needed_keeps_all },
     { "what k standbys had is kept", what_k_standbys_had_is_kept },
     { "what a lost rival has sent is not kept", what_a_lost_rival_has_sent_is_not_kept },
     { "an accepted loss is none", an_accepted_loss_is_none },
     { "the finding outlasts its evidence", the_finding_outlasts_its_evidence },
+    { "the old primary keeps what it has acknowledged", the_old_primary_keeps_what_it_has_acknowledged },
+    { "a slot shows the last confirmation", a_slot_shows_the_last_confirmation },
+    { "a later election hides no earlier loss", a_later_election_hides_no_earlier_loss },
+    { "a server that does not start is not replaced", a_server_that_does_not_start_is_not_replaced },
 };
 const struct unit_suite suite_node_confirmed = UNIT_SUITE("node_confirmed", tests);

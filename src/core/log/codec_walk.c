@@ -295,6 +295,12 @@ void walk_member(struct walk *walk, struct member *member)
     walk_bool(walk, &member->keys.untrusted);
     if (walk->format >= 4)
         walk_directory(walk, &member->kept);
+    if (walk->format < 5)
+        return;
+    walk_directory(walk, &member->preserved.directory);
+    walk_timeline(walk, &member->preserved.newest);
+    walk_u64(walk, &member->preserved.confirmed);
+    walk_u64(walk, &member->preserved.all);
 }
 
 static void walk_key_bytes(struct walk *walk, uint8_t *bytes)

@@ -4,6 +4,7 @@
 
 #include "core/log/change.h"
 #include "core/log/keys.h"
+#include "core/log/preserved.h"
 #include "core/log/reinit.h"
 
 #define APPLY_DELAY_MAX_MS INT32_MAX /* PostgreSQL's limit */
@@ -83,8 +84,9 @@ struct member {
     uint32_t given_back;           /* format 3: settings that wait for the values of its file (rules_settings.c) */
     struct member_keys keys;
     struct reinit reinit;
-    struct part part;         /* format 3 */
-    struct directory_id kept; /* format 4: see member_keeps_commits() */
+    struct part part;           /* format 3 */
+    struct directory_id kept;   /* format 4: see member_keeps_commits() */
+    struct preserved preserved; /* format 5 */
 };
 
 /* Status and Nagios know the problem of such a member by these words. */

@@ -107,6 +107,9 @@ enum apply_result rules_elect(struct cluster *cluster, const struct command *com
 
     if (refused != APPLY_OK)
         return refused;
+    struct election_terms terms[MEMBERS_MAX];
+    for (uint32_t i = 0; i < cluster->member_count; i++)
+        terms[i] = preserved_next_terms(cluster, &cluster->members[i]);
     cluster->token = elect->token;
     cluster->primary = (struct primary){
         .node_id = elect->node_id,
@@ -125,6 +128,8 @@ enum apply_result rules_elect(struct cluster *cluster, const struct command *com
     winner->kept = (struct directory_id){ 0 };
     if (reinit_is_open(&winner->reinit) && winner->reinit.task != REINIT_CLEANUP)
         rules_end_reinit(cluster, command, winner, "a failover has needed its data, and has made it the primary");
+    for (uint32_t i = 0; i < cluster->member_count && cluster->format >= 5; i++)
+        preserved_record_election(&cluster->members[i].preserved, cluster, &terms[i]);
     cluster->requirement_count = 1;
     cluster->requirements[0] = elect->requirement;
     cluster->requirements[0].version = ++cluster->requirement_version;

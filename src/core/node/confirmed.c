@@ -2,155 +2,248 @@
 #include "core/node/confirmed.h"
 
 #include "core/history.h"
-#include "core/log/generation.h"
 #include "core/node/node.h"
+#include "core/wal_held.h"
 
-static uint32_t confirmed_least_k(const struct cluster *cluster)
+static void confirmed_raise(struct wal_point *point, struct wal_point to)
 {
-    uint32_t least = UINT32_MAX;
-
-    for (uint32_t i = 0; i < cluster->requirement_count; i++)
-        least = cluster->requirements[i].k < least ? cluster->requirements[i].k : least;
-    return least;
+    if (wal_point_cmp(to, *point) > 0)
+        *point = to;
 }
 
-/* What the node has found out stays. */
-static void confirmed_forget(struct confirmed *memory)
+/* The observed position is certain now, so it is saved with the high-water mark. */
+static void confirmed_settle(struct node_view *view)
 {
-    *memory = (struct confirmed){ .missed = memory->missed };
-}
+    struct high_water mark = high_water_of(view);
 
-/*
- * A winner in between has lacked this winner's timeline. A standby may have got WAL of an earlier timeline from it,
- * which nobody had to keep: a later timeline ranks higher.
- */
-static bool confirmed_follows_rival(const struct cluster *cluster)
-{
-    const uint32_t from = cluster->primary.from_timeline.no;
-
-    for (uint32_t i = 0; i < cluster->known_timeline_count; i++)
-        if (cluster->known_timelines[i].timeline.no > from && cluster->known_timelines[i].parent.no < from)
-            return true;
-    return false;
-}
-
-/* The old primary has all that any standby has, so a winner with its WAL has it too. */
-static void confirmed_observe_election(struct confirmed *memory, const struct cluster *cluster)
-{
-    if (memory->may_lose || generation_begins(cluster))
-        confirmed_forget(memory);
-    else if (!memory->keeps_all && cluster->primary.node_id != memory->replaces)
-        memory->since.no = 0;
-    else if (memory->since.no == 0)
-        memory->since = memory->leaves;
-    if (memory->since.no != 0 && memory->since.no < cluster->primary.from_timeline.no &&
-        confirmed_follows_rival(cluster))
-        memory->since = cluster->primary.from_timeline;
+    if (wal_point_cmp(view->confirmed.observed, mark.confirmed) <= 0)
+        return;
+    mark.directory = view->directory;
+    mark.confirmed = view->confirmed.observed;
+    view->high_water = mark;
+    view->high_water_unsaved = true;
 }
 
 void confirmed_observe_state(struct node_view *view, const struct cluster *cluster, enum command_kind kind)
 {
     const struct member *self = cluster_member_by_raft(cluster, view->raft_id);
-    const struct overrides *overrides = &cluster->operation.overrides;
     struct confirmed *memory = &view->confirmed;
-    const uint32_t k = confirmed_least_k(cluster);
 
     if (kind == COMMAND_COUNT || !self)
-        confirmed_forget(memory);
-    else if (kind == COMMAND_ELECT)
-        confirmed_observe_election(memory, cluster);
-    else if (kind == COMMAND_END && memory->held.timeline.no == cluster->primary.timeline.no)
-        memory->held = (struct wal_point){ 0 }; /* this node may have counted standbys that had left already */
+        *memory = (struct confirmed){ .missed = memory->missed };
     if (!self)
         return;
-    if (!directory_is(memory->directory, self->directory))
-        memory->since.no = 0;
-    if (self->written_off || self->node_id == cluster->primary.node_id)
+    /* Before an END, this node may have counted standbys that had left already. */
+    if (kind == COMMAND_END || !directory_is(view->directory, memory->terms.directory))
+        memory->observed = (struct wal_point){ 0 };
+    if (kind == COMMAND_ELECT) {
+        preserved_record_election(&memory->preserved, cluster, &memory->terms);
+        confirmed_settle(view);
+    }
+    if (self->written_off || self->node_id == cluster->primary.node_id ||
+        !directory_is(memory->missed, self->directory))
         memory->missed.no = 0;
-    memory->directory = self->directory;
-    memory->replaces = cluster->primary.node_id;
-    memory->leaves = cluster->primary.timeline;
-    bool switchover = cluster->operation.kind == OPERATION_SWITCHOVER;
-    memory->keeps_all = switchover || k == 0 || (k == 1 && cluster_requires(cluster, self));
-    memory->may_lose = overrides->accepted || overrides->written_off || cluster_awaits_first_election(cluster) ||
-                       (cluster_is_async(cluster) && !switchover);
+    memory->terms = preserved_next_terms(cluster, self);
 }
 
-/* How far a standby of the requirements has replayed the primary's timeline. Unlike `end`, that is always a record's.
+/* The data directory is the one that the log knows, and its WAL is on the primary's timeline. */
+static bool confirmed_is_on_timeline(const struct node_view *view, const struct cluster *cluster,
+                                     const struct pg_status *pg)
+{
+    const struct member *self = cluster_member_by_raft(cluster, view->raft_id);
+
+    return view->hello && self && directory_is(view->directory, self->directory) && !node_other_system(cluster, pg) &&
+           pg->timeline.no == cluster->primary.timeline.no && cluster_owns_wal(cluster, &pg->history, pg->timeline);
+}
+
+/*
+ * Returns the highest position on the primary's timeline that k standbys of the newest requirement have, or zeroes.
+ * `positions` is indexed like the members. An older requirement does not count, because its END may be committed.
  */
-static struct lsn confirmed_replayed(const struct node_view *view, const struct cluster *cluster, uint32_t index)
+static struct wal_point confirmed_find_quorum(const struct cluster *cluster, const struct history *history,
+                                              const struct lsn *positions)
+{
+    const struct requirement *newest = cluster_requirement(cluster);
+    struct lsn begin = cluster->primary.position;
+    struct wal_point found = { 0 };
+
+    if (history->count > 0)
+        begin = lsn_max(begin, history->rows[history->count - 1].end);
+    for (uint32_t i = 0; i < cluster->member_count && newest->k > 0; i++) {
+        uint32_t holders = 0;
+        if (lsn_cmp(positions[i], lsn_max(begin, found.lsn)) <= 0)
+            continue;
+        for (uint32_t j = 0; j < cluster->member_count; j++)
+            holders +=
+                lsn_cmp(positions[j], positions[i]) >= 0 && requirement_names(newest, cluster->members[j].directory);
+        if (holders >= newest->k)
+            found = (struct wal_point){ cluster->primary.timeline, positions[i] };
+    }
+    return found;
+}
+
+/* Returns the connection through which the member confirms commits under the newest requirement, or NULL. */
+static const struct walsender_status *confirmed_find_walsender(const struct cluster *cluster,
+                                                               const struct pg_status *pg, const struct member *member)
+{
+    if (pg->state != PG_PRIMARY || pg->from_files || pg->conf.requirement_version != cluster->requirement_version)
+        return NULL;
+    for (uint32_t i = 0; i < pg->walsender_count; i++) {
+        const struct walsender_status *walsender = &pg->walsenders[i];
+        if (walsender->synchronous && walsender->streaming && walsender->flushed.at != 0 &&
+            sync_set_is_own(member, walsender) && cluster_member_by_name(cluster, walsender->name) == member)
+            return walsender;
+    }
+    return NULL;
+}
+
+/*
+ * Returns how far the member has confirmed whole records. If it has disconnected since the previous status, its slot
+ * shows its last confirmation. An idle slot proves nothing later on, because it may have been created anew.
+ */
+static struct lsn confirmed_find_flushed(const struct cluster *cluster, const struct pg_status *before,
+                                         const struct pg_status *seen, const struct member *member)
+{
+    const struct walsender_status *walsender = confirmed_find_walsender(cluster, seen, member);
+
+    if (walsender)
+        return walsender->whole;
+    walsender = confirmed_find_walsender(cluster, before, member);
+    for (uint32_t i = 0; walsender && i < seen->wal.slot_count; i++) {
+        const struct slot_status *slot = &seen->wal.slots[i];
+        if (slot->whole && !slot->active && strcmp(slot->name, walsender->slot) == 0)
+            return slot->from;
+    }
+    return (struct lsn){ 0 };
+}
+
+void confirmed_observe_status(struct node_view *view, const struct cluster *cluster, const struct pg_status *seen)
+{
+    struct lsn flushed[MEMBERS_MAX];
+
+    if (seen->state != PG_PRIMARY || cluster->primary.node_id != view->node_id ||
+        !confirmed_is_on_timeline(view, cluster, seen))
+        return;
+    for (uint32_t i = 0; i < cluster->member_count; i++)
+        flushed[i] = confirmed_find_flushed(cluster, &view->pg, seen, &cluster->members[i]);
+    confirmed_raise(&view->confirmed.observed, confirmed_find_quorum(cluster, &seen->history, flushed));
+    confirmed_settle(view);
+}
+
+/* Returns how far a standby has replayed the primary's timeline. Unlike `end`, that is never within a record. */
+static struct lsn confirmed_find_replayed(const struct node_view *view, const struct cluster *cluster, uint32_t index)
 {
     const struct member *member = &cluster->members[index];
     const struct report *report = view->reports[index];
-    const struct pg_status *pg = &view->pg;
     const struct timeline timeline = cluster->primary.timeline;
 
-    if (!cluster_requires(cluster, member))
-        return (struct lsn){ 0 };
-    if (member->raft_id == view->raft_id && pg->state == PG_STANDBY && !pg->from_files &&
-        pg->timeline.no == timeline.no && directory_is(view->directory, member->directory) &&
-        cluster_owns_wal(cluster, &pg->history, timeline))
-        return pg->replayed;
+    if (member->raft_id == view->raft_id && view->pg.state == PG_STANDBY && !view->pg.from_files)
+        return view->pg.replayed;
     if (report && report->pg_state == PG_STANDBY && !report->pg_from_files && report->timeline.no == timeline.no &&
         directory_is(report->directory, member->directory) && cluster_owns_wal(cluster, &report->history, timeline))
         return report->replayed;
     return (struct lsn){ 0 };
 }
 
-void confirmed_observe_reports(struct node_view *view, const struct cluster *cluster)
+/*
+ * A requirement ends only when the next one covers all WAL that the primary had when it applied that next one (G3.1).
+ * So a position is certain if the primary has reached it without applying an entry that this node lacks.
+ */
+static void confirmed_settle_by_primary(struct node_view *view, const struct cluster *cluster)
 {
-    struct wal_point *held = &view->confirmed.held;
-    struct lsn replayed[MEMBERS_MAX];
-    const uint32_t k = confirmed_least_k(cluster);
+    const struct report *report = view->primary;
+    const struct wal_point *observed = &view->confirmed.observed;
 
-    if (view->pg.timeline.no != cluster->primary.timeline.no || cluster->primary.phase != PRIMARY_ACTIVE || k == 0)
-        return;
-    if (held->timeline.no != cluster->primary.timeline.no)
-        *held = (struct wal_point){ 0 };
-    for (uint32_t i = 0; i < cluster->member_count; i++)
-        replayed[i] = confirmed_replayed(view, cluster, i);
-    for (uint32_t i = 0; i < cluster->member_count; i++) {
-        uint32_t holders = 0;
-        if (lsn_cmp(replayed[i], lsn_max(held->lsn, cluster->primary.position)) <= 0)
-            continue;
-        for (uint32_t j = 0; j < cluster->member_count; j++)
-            holders += lsn_cmp(replayed[j], replayed[i]) >= 0;
-        if (holders >= k)
-            *held = (struct wal_point){ cluster->primary.timeline, replayed[i] };
-    }
+    if (cluster->primary.node_id == view->node_id ||
+        (report && report->pg_state == PG_PRIMARY && report->hello && report->applied <= cluster->version &&
+         report->timeline.no == observed->timeline.no && lsn_cmp(observed->lsn, report->end) <= 0))
+        confirmed_settle(view);
 }
 
-/* WAL of a promotion by hand, and a copy that is not consistent, have confirmed nothing. */
-static bool confirmed_lie_beyond_fork(const struct node_turn *turn)
+void confirmed_observe_reports(struct node_view *view, const struct cluster *cluster)
 {
-    const struct confirmed *memory = &turn->view->confirmed;
-    const struct pg_status *pg = &turn->view->pg;
-    const struct report *primary = node_primary_report(turn);
+    struct lsn replayed[MEMBERS_MAX];
 
-    if (!primary || pg->needs_wal || pg->unstarted_copy || pg->timeline.no >= primary->timeline.no ||
-        !cluster_owns_wal(turn->cluster, &pg->history, pg->timeline))
+    if (cluster->primary.phase != PRIMARY_ACTIVE || !confirmed_is_on_timeline(view, cluster, &view->pg))
+        return;
+    confirmed_settle_by_primary(view, cluster); /* under load, the new position is often ahead of the report */
+    for (uint32_t i = 0; i < cluster->member_count; i++) {
+        replayed[i] = confirmed_find_replayed(view, cluster, i);
+        /* A standby can only keep the WAL that it has. */
+        if (cluster->primary.node_id != view->node_id && lsn_cmp(replayed[i], view->pg.end) > 0)
+            replayed[i] = view->pg.end;
+    }
+    confirmed_raise(&view->confirmed.observed, confirmed_find_quorum(cluster, &view->pg.history, replayed));
+    confirmed_settle_by_primary(view, cluster);
+}
+
+static bool confirmed_had_to_preserve(const struct node_turn *turn, struct timeline timeline, enum preservation least)
+{
+    const struct member *self = turn->self;
+
+    return preserved_find(&self->preserved, self->directory, timeline) >= least ||
+           preserved_find(&turn->view->confirmed.preserved, self->directory, timeline) >= least;
+}
+
+/* The history of a later timeline does not pass through this point. A history that begins after it shows nothing. */
+static bool confirmed_is_left_out(const struct history *history, struct timeline timeline, struct wal_point point)
+{
+    return timeline.no > point.timeline.no && history->count > 0 && history->rows[0].timeline.no <= point.timeline.no &&
+           !history_contains(history, timeline, point.timeline, point.lsn);
+}
+
+/*
+ * The primary lacks the confirmed position. This test does not use the node's end of WAL, because a server that does
+ * not start shows only its last checkpoint.
+ */
+static bool confirmed_position_is_lost(const struct node_turn *turn, const struct report *primary)
+{
+    const struct pg_status *pg = &turn->view->pg;
+    const struct wal_point point = turn->view->high_water.confirmed;
+
+    return directory_is(turn->view->high_water.directory, turn->self->directory) &&
+           confirmed_had_to_preserve(turn, point.timeline, PRESERVES_CONFIRMED) &&
+           confirmed_is_left_out(&primary->history, primary->timeline, point) &&
+           !confirmed_is_left_out(&pg->history, pg->timeline, point);
+}
+
+/*
+ * The primary lacks some of this node's WAL, although the elections had to preserve all of it. WAL of a promotion by
+ * hand does not count, nor does a copy that is not consistent yet.
+ */
+static bool confirmed_end_is_lost(const struct node_turn *turn, const struct report *primary)
+{
+    const struct pg_status *pg = &turn->view->pg;
+
+    if (pg->needs_wal || pg->unstarted_copy || pg->timeline.no >= primary->timeline.no ||
+        directory_is_unpermitted(turn->view->directory) || !cluster_owns_wal(turn->cluster, &pg->history, pg->timeline))
         return false;
     struct fork fork = history_fork((struct lineage){ &pg->history, pg->timeline, pg->end },
                                     (struct lineage){ &primary->history, primary->timeline, primary->end });
-    if (!fork.diverged || fork.timeline.no == 0)
-        return false;
-    return (memory->since.no != 0 && pg->timeline.no >= memory->since.no) ||
-           (pg->timeline.no == memory->held.timeline.no && lsn_cmp(fork.at, memory->held.lsn) < 0);
+    return fork.diverged && fork.timeline.no != 0 && confirmed_had_to_preserve(turn, pg->timeline, PRESERVES_ALL);
+}
+
+/* A server that an operator has promoted by hand, perhaps to copy the lost rows, still has its data. */
+static bool confirmed_has_directory(const struct node_view *view, struct directory_id directory)
+{
+    return directory.no != 0 && (directory_is(view->directory, directory) || directory_is_unpermitted(view->directory));
 }
 
 bool confirmed_are_missed(const struct node_view *view)
 {
-    return view->confirmed.missed.no != 0 && directory_is(view->confirmed.missed, view->directory);
+    return confirmed_has_directory(view, view->confirmed.missed);
 }
 
 /* The finding is remembered, since the status of a stopped server does not show all its WAL. */
 bool node_keeps_commits(struct node_turn *turn)
 {
     const struct member *self = turn->self;
+    const struct report *primary = node_primary_report(turn);
 
-    if (self->written_off || self->directory.no == 0 || !directory_is(turn->view->directory, self->directory))
+    if (self->written_off || !confirmed_has_directory(turn->view, self->directory))
         return false;
-    if (!member_keeps_commits(self) && !confirmed_are_missed(turn->view) && !confirmed_lie_beyond_fork(turn))
+    if (!member_keeps_commits(self) && !confirmed_are_missed(turn->view) &&
+        !(primary && (confirmed_position_is_lost(turn, primary) || confirmed_end_is_lost(turn, primary))))
         return false;
     if (!member_keeps_commits(self) && turn->cluster->format >= 4 && !turn->plan->keeps_commits)
         node_propose(turn, COMMAND_KEEP)->keep = self->directory;

@@ -17,6 +17,7 @@ struct high_water {
     struct wal_point end;          /* the end of a whole record */
     bool wrote;                    /* the server wrote that record itself, as the primary */
     struct token unserved;         /* the node was elected under this token, and fenced before it could serve */
+    struct wal_point confirmed;    /* the synchronous standbys have confirmed its WAL up to here (confirmed.h) */
 };
 
 /* What this daemon has found out about the WAL of one data directory. */

@@ -299,7 +299,7 @@ void node_observe_plan(struct node_view *view, const struct cluster *cluster, co
     }
     view->foreign_shown = view->foreign_shown || plan->foreign_shown;
     if (plan->keeps_commits)
-        view->confirmed.missed = view->directory;
+        view->confirmed.missed = cluster_member(cluster, view->node_id)->directory;
     if (plan->mark_unpermitted)
         observe_unpermitted(view);
     view->acting_cancelled = view->acting_cancelled || plan->cancel;

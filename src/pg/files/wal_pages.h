@@ -22,6 +22,12 @@ struct path segment_path(const struct segments *segments, uint64_t at);
 /* The page that begins at this position. ERR_NOT_FOUND: there is no such segment. */
 int page_read(const struct segments *segments, uint64_t at, uint8_t ret_page[PAGE_BYTES], struct err *err);
 
+/* A flushed position is the end of a whole record, unless it is at the boundary between two pages. */
+static inline bool page_flush_is_whole(struct lsn flushed)
+{
+    return flushed.at % PAGE_BYTES > PAGE_HEADER_FIRST_BYTES;
+}
+
 /* Any other page is empty, or has the content of a segment that was used before. */
 bool page_is_at(const uint8_t *page, uint64_t at);
 /* Its last record may be the one that fills the segment up with zeroes. first: it is the first page of its segment. */

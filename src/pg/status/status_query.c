@@ -19,6 +19,7 @@
 #include "core/log/cluster.h"
 #include "fence/protocol.h"
 #include "pg/files/fence_module.h"
+#include "pg/files/wal_pages.h"
 #include "pg/status/wal_watch.h"
 
 #define STATUS_NAME "raftmgr_status"
@@ -212,6 +213,7 @@ uint32_t status_query_parse_walsenders(const char *text, struct walsender_status
         walsender->synchronous = status_query_next_number(&text) > 0;
         walsender->flushed.at = status_query_next_number(&text);
         walsender->replayed.at = status_query_next_number(&text);
+        walsender->whole = page_flush_is_whole(walsender->flushed) ? walsender->flushed : walsender->replayed;
         walsender->replied_us = (int64_t)status_query_next_number(&text);
         walsender->lag_us = (int64_t)status_query_next_number(&text);
         walsender->slot_node = status_query_slot_node(&text, walsender->slot, &walsender->slot_no);

@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "pg/files/wal_folder.h"
+#include "pg/files/wal_pages.h"
 
 #define LOOK_EVERY_US INT64_C(900000)
 #define LOOK_US_A_SEGMENT 500                        /* a large folder is read less often */
@@ -16,6 +17,7 @@ static bool wal_watch_parse_slot(const char *line, struct slot_status *ret)
     if (sscanf(line, "%63s %" SCNu64 " %15s", ret->name, &ret->from.at, flags) != 3)
         return false;
     ret->kind = strchr(flags, 'l') ? SLOT_LOGICAL : slot_kind_of(ret->name);
+    ret->whole = page_flush_is_whole(ret->from);
     ret->active = strchr(flags, 'a') != NULL;
     ret->lost = strchr(flags, 'i') != NULL;
     ret->holds_xmin = strchr(flags, 'x') != NULL;

@@ -16,15 +16,20 @@ CRITICAL = 2
 
 
 def take_snapshot(node):
-    """Returns a function that sets the data directory back to it, as a hypervisor would."""
-    copy = node.host.path("snapshot")
+    """Returns a function that sets the data directory back to it, as a hypervisor would.
+
+    The high-water mark is set back too. Otherwise the node would not be elected, and no commit would be lost.
+    """
+    paths = [path for path in (node.data, node.host.path("state", "high-water")) if os.path.exists(path)]
+    copy = node.host.mkdir("snapshot")
     node.host.freeze()
-    run(["cp", "-a", node.data, copy])
+    run(["cp", "-a", *paths, copy])
     node.host.thaw()
 
     def set_back():
         shutil.rmtree(node.data)
-        os.rename(copy, node.data)
+        for path in paths:
+            os.replace(os.path.join(copy, os.path.basename(path)), path)
     return set_back
 
 
