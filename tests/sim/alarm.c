@@ -22,6 +22,38 @@ void alarm_note_loss(struct world *world, struct wal commit)
         world->check.alarm.lost = commit;
 }
 
+void alarm_note_status(const struct host *host, const struct pg_status *seen)
+{
+    struct alarm *alarm = &host->world->check.alarm;
+    const int32_t branch = host->server.wal.branch;
+
+    if (seen->state != PG_PRIMARY || seen->walsender_count == 0)
+        return;
+    alarm->shown[1] = alarm->shown[0];
+    alarm->shown[0] = (struct wal){ branch, host->world->branches[branch].acked };
+}
+
+void alarm_set_standby_back(struct host *host)
+{
+    struct world *world = host->world;
+    struct alarm *alarm = &world->check.alarm;
+    struct server *server = &host->server;
+    const struct wal commit = alarm->shown[1];
+    const struct branch *branch = &world->branches[commit.branch];
+
+    if (alarm->set_back || !cluster_fenced(&host->manager.cluster) || branch->host == host->index ||
+        commit.branch != server->wal.branch || commit.end <= branch->fork + 1 || commit.end > server->wal.end ||
+        commit.end <= server->checkpoint)
+        return;
+    world_trace(host, "fault: loses the commit at %" PRIu64 ", and its high-water mark", commit.end);
+    alarm->set_back = true;
+    fault_lose_hosts(world, 1U << branch->host, true);
+    stream_end_receiver(host);
+    server->replayed = server->wal.end = commit.end - 1;
+    host->high_water = host->manager.node.high_water = (struct high_water){ 0 };
+    host->manager.node.confirmed.observed = (struct wal_point){ 0 };
+}
+
 /* The members that have the lost commit, and that no operator wants cloned, by bit. */
 static uint32_t alarm_find_keepers(const struct world *world)
 {

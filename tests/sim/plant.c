@@ -65,6 +65,8 @@ const struct named_profile *plant_profile(enum plant plant)
         [PLANT_TAIL_LATE] = "tails",
         [PLANT_TAIL_FOREIGN] = "tails",
         [PLANT_TORN_COUNTS] = "torn",
+        [PLANT_WINNER_FORGETS] = "forks",
+        [PLANT_LAST_COPY] = "forks",
         [PLANT_SILENT_LOSS] = "torn",
         [PLANT_FALSE_ALARM] = "forks",
         [PLANT_NOT_OFF] = "pauses",
@@ -104,7 +106,8 @@ bool plant_shows_in_faults(enum plant plant)
 bool plant_is_caught(enum plant plant)
 {
     return plant == PLANT_TORN_COUNTS || plant == PLANT_FORGED_REPORTS || plant == PLANT_EARLY_REPORT ||
-           plant == PLANT_TAIL_TORN || plant == PLANT_TAIL_FOREIGN || plant == PLANT_SILENT_LOSS;
+           plant == PLANT_TAIL_TORN || plant == PLANT_TAIL_FOREIGN || plant == PLANT_SILENT_LOSS ||
+           plant == PLANT_WINNER_FORGETS || plant == PLANT_LAST_COPY;
 }
 
 void plant_before_crank(struct host *host)
@@ -141,6 +144,9 @@ void plant_before_crank(struct host *host)
         break;
     case PLANT_SILENT_LOSS:
         manager->node.confirmed = (struct confirmed){ 0 };
+        break;
+    case PLANT_LAST_COPY:
+        host->high_water.confirmed = (struct wal_point){ 0 };
         break;
     case PLANT_STALE_START:
         manager->node.hello = manager->cluster.cluster_id != 0;
@@ -202,6 +208,9 @@ void plant_message(struct host *host, uint64_t from_raft_id, const struct messag
 
 void plant_action(struct host *host, struct pg_action *action)
 {
+    if ((host->world->plant == PLANT_WINNER_FORGETS || host->world->plant == PLANT_LAST_COPY) &&
+        action->kind == ACT_DETACH)
+        alarm_set_standby_back(host);
     if (host->world->plant == PLANT_ROGUE_PROMOTE && action->kind == ACT_CONFIGURE && host->world->complete &&
         host->server.state == SERVER_STANDBY) {
         action->kind = ACT_PROMOTE;
@@ -251,6 +260,10 @@ void plant_look(struct host *host, struct pg_status *seen)
     const struct cluster *cluster = &host->manager.cluster;
 
     switch (host->world->plant) {
+    case PLANT_WINNER_FORGETS:
+    case PLANT_LAST_COPY:
+        alarm_note_status(host, seen);
+        break;
     case PLANT_TAIL_LATE:
         if (seen->state == PG_PRIMARY && host->server.late_tail.end != 0 && cluster->primary.phase == PRIMARY_ACTIVE) {
             host->server.wal = host->server.late_tail;

@@ -43,6 +43,8 @@
     PLANT(FAST_GIVE_UP, "fast-give-up", "READ", "a primary that gives up makes a fast shutdown (R47)")                 \
     PLANT(EARLY_ACK, "early-ack", "G3", "PostgreSQL acknowledges without waiting")                                     \
     PLANT(FALSE_ALARM, "false-alarm", "ALARM", "a node takes all its WAL beyond a fork for confirmed")                 \
+    PLANT(WINNER_FORGETS, "winner-forgets", "G3", "the only standby loses confirmed WAL and its high-water mark")      \
+    PLANT(LAST_COPY, "last-copy-rewound", "ALARM", "winner-forgets, and a reboot loses the confirmed position")        \
     PLANT(SILENT_LOSS, "silent-loss", "ALARM", "torn-record-counts, and a node forgets which WAL it has confirmed")    \
     PLANT(SHORT_MEMORY, "short-memory", "G4", "voters forget how far the primary had come")                            \
     PLANT(RETURNS_UNSEEN, "returns-unseen", "G4", "a node that was left behind shows no WAL of its own")               \

@@ -1,6 +1,7 @@
 /*
- * versions.c - see versions.h. The older release is the same manager with the formats of version 0.1.0 or 0.2.0. The
- * first writes format 1, reads nothing else, and does not name itself. `make test-upgrade` runs the real ones.
+ * versions.c - see versions.h. The older release is the same manager with the formats of version 0.1.0, 0.2.0 or
+ * 0.4.0. The first writes format 1, reads nothing else, and does not name itself. `make test-upgrade` runs the real
+ * ones.
  *
  * The draws of this file have a random source of their own.
  */
@@ -31,6 +32,9 @@ void versions_draw(struct world *world)
         versions->hold_until_us = rand_between(rand, versions->hold_from_us, world->heal_us);
     }
     versions->release = rand_below(rand, 2) == 0 ? release_unnamed : (struct release){ 1, 2, "0.2.0" };
+    /* The seed decides without a draw, and only in this profile, so that the other runs stay as they are. */
+    if (world->named && (world->named->always & FAMILY_VERSIONS) && world->seed % 2 == 0)
+        versions->release = (struct release){ 1, 4, "0.4.0" };
 }
 
 struct release versions_start(struct host *host)
