@@ -230,6 +230,9 @@ static int64_t step_promote(struct host *host)
         if (histories_has(server, act->action.timeline.no))
             return act_fail(host, ERR_REFUSED, "the timeline exists already"); /* as history_reserve() does */
         int64_t tail_us = tail_take(host);
+        damage_reveal(host);
+        if (server->wal.end < act->action.position.at)
+            return act_fail(host, ERR_PROMOTE, "replay ends before the elected position");
         world->archives.unbridged = world->archives.unbridged || act->action.no_bridge;
         server->bridged =
             act->action.consecutive && !act->action.no_bridge && world->plant != PLANT_NO_BRIDGE &&

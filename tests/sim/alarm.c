@@ -7,7 +7,7 @@ void alarm_check_event(const struct host *host, enum event event)
 {
     struct world *world = host->world;
 
-    if (event == EVENT_PG_WAL_DAMAGED && world->plant == PLANT_NONE)
+    if (event == EVENT_PG_WAL_DAMAGED && world->plant == PLANT_NONE && !(world->damage.ever >> host->index & 1))
         check_fail(world, "ALARM", "n%u says that its WAL is damaged, and it is not", host->index + 1);
     if (event != EVENT_PG_COMMITS_LOST)
         return;

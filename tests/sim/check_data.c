@@ -66,7 +66,7 @@ static void check_requirements(struct host *host, struct wal commit)
             const struct host *one = host_of_directory(world, requirement->directories[j]);
             named++;
             /* A directory whose host was replaced had the commit when it replied. */
-            if (one && (!one->server.present || one->server.system == SYSTEM_OTHER))
+            if (one && (damage_took(one, commit) || !one->server.present || one->server.system == SYSTEM_OTHER))
                 continue;
             /* So had one whose clone has begun while its reply was under way. */
             if (one && one->server.incomplete && one->server.wal.branch < 0 && one->server.wal.end >= commit.end)

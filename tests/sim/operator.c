@@ -306,6 +306,7 @@ void operator_moment(struct world *world)
         misuse_moment(world);
         twins_moment(world);
         torn_moment(world);
+        damage_moment(world);
         versions_moment(world);
         planned_moment(world);
         advice_moment(world);

@@ -69,6 +69,8 @@ const struct named_profile *plant_profile(enum plant plant)
         [PLANT_LAST_COPY] = "forks",
         [PLANT_SILENT_LOSS] = "torn",
         [PLANT_FALSE_ALARM] = "forks",
+        [PLANT_UNVERIFIED] = "damage",
+        [PLANT_NO_HIGH_WATER] = "damage",
         [PLANT_NOT_OFF] = "pauses",
         [PLANT_MODULE_LETS_READ] = "thaws",
         [PLANT_ROLL_UNSEEN] = "rolling",
@@ -148,6 +150,10 @@ void plant_before_crank(struct host *host)
     case PLANT_LAST_COPY:
         host->high_water.confirmed = (struct wal_point){ 0 };
         break;
+    case PLANT_NO_HIGH_WATER:
+        manager->node.high_water.end = (struct wal_point){ 0 };
+        manager->node.wal.short_at.at = 0;
+        break;
     case PLANT_STALE_START:
         manager->node.hello = manager->cluster.cluster_id != 0;
         break;
@@ -216,6 +222,9 @@ void plant_action(struct host *host, struct pg_action *action)
         action->kind = ACT_PROMOTE;
         action->timeline.no = wal_timeline(host->world, host->server.wal) + 1;
     }
+    /* The planted tails shorten the WAL. They are there for the second line of defence, so they pass this check. */
+    if (host->world->plant == PLANT_UNVERIFIED || plant_is_caught(host->world->plant))
+        action->position.at = 0;
     if (host->world->plant == PLANT_FAST_GIVE_UP && host->manager.node_plan.why == WHY_PRIMARY_GIVE_UP) {
         action->kind = ACT_STOP;
         action->stop_fast_us = SEC;

@@ -32,6 +32,8 @@
     PLANT(TAIL_FOREIGN, "tail-foreign", "G3", "WAL of another timeline passes for a tail")                             \
     PLANT(TORN_COUNTS, "torn-record-counts", "G3",                                                                     \
           "a standby reports what it has received, on the timeline it asks for")                                       \
+    PLANT(UNVERIFIED, "promotion-unverified", "G3 G5", "a promotion does not wait for the elected position")           \
+    PLANT(NO_HIGH_WATER, "no-high-water", "G3 G7", "a node forgets how far it had flushed its WAL")                    \
     PLANT(NO_CHECKPOINT, "no-checkpoint", "G3",                                                                        \
           "a new primary claims a checkpoint that it lacks, a rewind that finds nothing counts (R6)")                  \
     PLANT(FORMER_PASSES, "former-passes", "G3", "who was left behind streams on as if it were its successor (R7)")     \

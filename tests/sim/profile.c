@@ -57,6 +57,8 @@ static const struct named_profile profiles[] = {
     { "torn", "primaries die within long records, one after the other", .always = FAMILY_TORN,
       .faults = FAULT(POSTGRES) | FAULT(CUT_WAL) | FAULT(DAEMON_PAUSE) | FAULT(SWITCHOVER), .every_ms = 2000,
       .hosts = 5, .data = 3 },
+    { "damage", "one node at a time loses WAL, before a failover, a switchover or a reboot", .always = FAMILY_DAMAGE,
+      .faults = FAULT(POSTGRES) | FAULT(SWITCHOVER), .every_ms = 4000 },
     { "elections", "Raft leaders are cut off in a bad network", .faults = FAULT(ISOLATE) | FAULT(BAD_NET),
       .every_ms = 1000, .hosts = 5, .data = 2 },
     { "last-wal", "in a bad network, a primary without a daemon writes until its guard stops it",

@@ -42,6 +42,7 @@ enum family {
     FAMILY_ABSENCES = 1 << 13,    /* most faults are those of absence.c */
     FAMILY_KEEPER_LOST = 1 << 14, /* the node whose data an override keeps is lost at once */
     FAMILY_VOLUMES = 1 << 17,     /* volumes.c; no seed adds it */
+    FAMILY_DAMAGE = 1 << 18,      /* damage.c; no seed adds it */
     FAMILY_REINITS = 1 << 19,     /* reinit.c */
     FAMILY_COPIES = 1 << 20,      /* restored copies have put some timeline numbers into the archive */
     FAMILY_ARCHIVES = 1 << 21,    /* archives.c; no seed adds it */

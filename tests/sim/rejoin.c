@@ -77,7 +77,7 @@ bool rejoin_is_stranded(const struct host *host)
 
     if (!primary || host == primary || primary->server.state != SERVER_PRIMARY || rejoin == REJOIN_CLONE)
         return false;
-    if (!server->present || server->system != primary->server.system)
+    if (!server->present || server->system != primary->server.system || damage_needs_clone(host))
         return true;
     if (server->incomplete)
         return rejoin == REJOIN_FOLLOW || !server_can_rewind_again(host);

@@ -287,6 +287,7 @@ static void server_processes_ended(struct host *host, bool orphans)
     server->orphans_write = !standby;
     server->promoting = false;
     stream_end_all(host);
+    damage_reveal(host);
     if (!orphans)
         for (uint32_t i = 0; i < CLIENTS; i++)
             server->clients[i].waits_for = 0;
@@ -400,6 +401,7 @@ void server_promoted(struct host *host, const struct moment *moment)
     server->promoting = false;
     if (server->by_hand && !fault_may_promote(host))
         return; /* a failover has begun since */
+    damage_reveal(host);
     stream_end_all(host);
     server->replayed = server->wal.end;
     server->replaying = false;

@@ -10,6 +10,7 @@
 #define RAFTMGR_SIM_SERVER_H
 
 #include "core/instance.h"
+#include "damage.h"
 #include "module.h"
 #include "torn.h"
 #include "wal.h"

@@ -146,6 +146,7 @@ struct world {
     struct archives archives;
     struct changes changes;
     struct tearing tearing;
+    struct damage damage;
     uint32_t free_count;
     uint16_t free_slots[SLOTS_MAX];
     struct slot slots[SLOTS_MAX];
