@@ -23,6 +23,7 @@ struct wal_check {
     bool is_short;        /* it ends before a position that the node had flushed */
     bool broken;          /* it ends before the data directory is consistent */
     bool unstartable;     /* the server's recovery fails at each start */
+    bool unopened;        /* the running server has read all of it, and accepts no connections yet */
 };
 
 static inline bool wal_check_is_damaged(struct wal_check check)

@@ -1,5 +1,5 @@
 /*
- * damage.h - one node at a time loses WAL that it had flushed (G3.18 to G3.20).
+ * damage.h - one node at a time loses WAL that it had flushed (G3.19 to G3.21).
  *
  * A flipped bit, a missing or truncated segment and an older copy have the same effect: the WAL can be read only up to
  * some position. A running standby does not notice that before its replay gets there. The damage always begins below

@@ -139,6 +139,9 @@ static bool restart_serves(const struct request *request, const struct report *r
     /* Under synchronous durability, a primary that was started in place is closed to clients at first. */
     if (primary && restart_is_local(request))
         serves = serves && !own->in_place && !own->pg.conf.agent_only;
+    /* A standby may stream long before it accepts connections (pg/status/unopened.h). */
+    if (!primary && report->wal_check.unopened)
+        return serves;
     return report->pg_answering && serves && report->server_started_us != restart->started_us;
 }
 

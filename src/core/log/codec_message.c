@@ -270,6 +270,7 @@ static void walk_wal_check(struct walk *walk, struct wal_check *check)
     walk_bool(walk, &check->is_short);
     walk_bool(walk, &check->broken);
     walk_bool(walk, &check->unstartable);
+    walk_bool(walk, &check->unopened);
 }
 
 static void walk_report(struct walk *walk, struct report *report)

@@ -536,7 +536,8 @@ void node_decide(const struct cluster *cluster, const struct node_view *view, in
      */
     bool restarts =
         (view->restart == RESTART_STOP || view->restart == RESTART_START) && now_us < view->restart_until_us;
-    plan->healthy = restarts || (view->pg.state == PG_PRIMARY &&
-                                 (plan->trouble == TROUBLE_NONE || plan->trouble == TROUBLE_NO_SPACE ||
-                                  plan->trouble == TROUBLE_NO_XIDS || plan->trouble == TROUBLE_UNHEARD));
+    plan->healthy =
+        plan->healthy || restarts ||
+        (view->pg.state == PG_PRIMARY && (plan->trouble == TROUBLE_NONE || plan->trouble == TROUBLE_NO_SPACE ||
+                                          plan->trouble == TROUBLE_NO_XIDS || plan->trouble == TROUBLE_UNHEARD));
 }

@@ -1,10 +1,12 @@
 /* high_water.c - see high_water.h. */
 #include "core/node/high_water.h"
 
+#include "core/log/generation.h"
 #include "core/node/node.h"
 #include "core/wal_held.h"
 
 #define READ_AGAIN_US INT64_C(15000000)
+#define STUCK_US INT64_C(3000000) /* the startup process tries again every 500 ms */
 
 struct high_water high_water_of(const struct node_view *view)
 {
@@ -44,6 +46,22 @@ static bool high_water_sees_all(const struct node_view *view)
     return pg->end_final && (pg->state == PG_STANDBY || pg->state == PG_STOPPED);
 }
 
+/* Replay waits for more WAL, although the server has received whole records beyond it. So it cannot read the next one.
+ */
+static void high_water_watch_replay(struct wal_memory *memory, const struct pg_status *pg)
+{
+    if (pg->state != PG_STANDBY || lsn_cmp(pg->replayed, memory->stuck.at) != 0)
+        memory->stuck.lasts = false;
+    if (pg->state != PG_STANDBY || !pg->replay_starved || lsn_cmp(pg->flushed, pg->replayed) <= 0)
+        return;
+    if (lsn_cmp(pg->replayed, memory->stuck.at) != 0) {
+        memory->stuck.at = pg->replayed;
+        memory->stuck.since_us = pg->at_us;
+        memory->stuck.server = pg->postmaster_started_us;
+    }
+    memory->stuck.lasts = pg->at_us - memory->stuck.since_us >= STUCK_US;
+}
+
 static void high_water_compare(struct node_view *view)
 {
     const struct pg_status *pg = &view->pg;
@@ -56,7 +74,10 @@ static void high_water_compare(struct node_view *view)
     memory->broken = pg->wal_broken || (memory->broken && !session && !complete);
     memory->unopened = pg->unopened || (memory->unopened && !session);
     memory->unreadable = memory->unreadable && !session;
-    if (reached && (session || complete))
+    high_water_watch_replay(memory, pg);
+    if (memory->stuck.lasts)
+        memory->short_at = pg->replayed;
+    else if (reached && (session || complete || pg->state == PG_PRIMARY))
         memory->short_at.at = 0;
     else if (complete)
         memory->short_at = pg->end;
@@ -71,22 +92,64 @@ static void high_water_compare(struct node_view *view)
         memory->end = (struct wal_point){ pg->stored.timeline, pg->stored.end };
 }
 
+static void high_water_raise(struct node_view *view, struct lsn flushed)
+{
+    const struct wal_point end = { view->pg.timeline, flushed };
+
+    if (flushed.at == 0 || wal_point_cmp(end, high_water_of(view).end) <= 0)
+        return;
+    view->high_water = high_water_of(view);
+    view->high_water.directory = view->directory;
+    view->high_water.end = end;
+    view->high_water.wrote = view->pg.was_primary;
+    view->high_water_unsaved = true;
+}
+
 void high_water_observe_status(struct node_view *view, const struct cluster *cluster)
 {
-    const struct pg_status *pg = &view->pg;
-    const struct wal_point flushed = { pg->timeline, pg->flushed };
-
     if (!high_water_may_observe(view, cluster))
         return;
     view->wal = high_water_recall(view);
     high_water_compare(view);
-    if (pg->flushed.at != 0 && wal_point_cmp(flushed, high_water_of(view).end) > 0) {
-        view->high_water = high_water_of(view);
-        view->high_water.directory = view->directory;
-        view->high_water.end = flushed;
-        view->high_water.wrote = pg->was_primary;
-        view->high_water_unsaved = true;
+    high_water_raise(view, view->pg.flushed);
+}
+
+/* The furthest position on this timeline that an election has named, or that another member reports. */
+static struct lsn high_water_of_others(const struct node_view *view, const struct cluster *cluster,
+                                       struct timeline timeline)
+{
+    const struct known_timeline *newest = cluster_known_timeline(cluster, cluster->primary.timeline);
+    struct lsn furthest = { 0 };
+
+    if (newest && newest->parent.no == timeline.no && !generation_begins(cluster))
+        furthest = newest->floor;
+    for (uint32_t i = 0; i < cluster->member_count; i++) {
+        const struct report *report = view->reports[i];
+        if (!report || report->directory.no == 0 || !directory_is(report->directory, cluster->members[i].directory) ||
+            !cluster_owns_wal(cluster, &report->history, report->timeline))
+            continue;
+        if (report->wal_check.end.timeline.no == timeline.no)
+            furthest = lsn_max(furthest, report->wal_check.end.lsn);
+        if (report->pg_state == PG_STANDBY && !report->pg_from_files && report->timeline.no == timeline.no)
+            furthest = lsn_max(furthest, report->replayed);
     }
+    return furthest;
+}
+
+/* A primary sends only WAL that it has flushed. So this finds a loss that is too recent for the node's own mark. */
+void high_water_observe_others(struct node_view *view, const struct cluster *cluster)
+{
+    const struct pg_status *pg = &view->pg;
+    const struct known_timeline *own = cluster_known_timeline(cluster, pg->timeline);
+
+    if (pg->state != PG_STOPPED || !pg->was_primary || !pg->end_final || pg->unstarted_copy ||
+        view->acting != ACT_NONE || !own || own->node_id != view->node_id || !high_water_may_observe(view, cluster))
+        return;
+    const struct lsn sent = high_water_of_others(view, cluster, pg->timeline);
+    if (lsn_cmp(sent, pg->end) <= 0)
+        return;
+    high_water_raise(view, sent);
+    high_water_observe_status(view, cluster);
 }
 
 void high_water_observe_stop(struct node_view *view, const struct pg_result *result, int64_t now_us)
@@ -107,6 +170,7 @@ struct wal_check high_water_check(const struct node_view *view)
         /* Either sign alone has harmless causes, such as a missing pg_waldump or a transaction with many savepoints. */
         .broken = memory.broken || (memory.unreadable && memory.unopened),
         .unstartable = repair_due(&view->repair),
+        .unopened = view->pg.unopened,
     };
 }
 
@@ -154,5 +218,24 @@ bool node_replaces_damaged(struct node_turn *turn)
         return true;
     }
     node_because(turn, WHY_WAL_DAMAGED, "its WAL is damaged, so it needs a new clone: " RUN_REINIT);
+    return true;
+}
+
+/*
+ * PostgreSQL asks for a damaged record again, but it ends the receiver before that arrives, because it remembers having
+ * received the position. After a restart it waits for it. If that does not help, the upstream's copy is damaged too.
+ */
+bool node_restarts_stuck(struct node_turn *turn)
+{
+    const struct wal_memory memory = high_water_recall(turn->view);
+
+    if (!memory.stuck.lasts || !node_primary_report(turn))
+        return false;
+    if (memory.stuck.server != turn->view->pg.postmaster_started_us) {
+        node_because(turn, WHY_WAL_DAMAGED, "it cannot replay the WAL that it receives: " RUN_REINIT);
+        return true;
+    }
+    node_want(turn, ACT_STOP, STOP_TIMEOUT_US, NULL)->stop_fast_us = STOP_TIMEOUT_US / 2;
+    node_because(turn, WHY_WAL_DAMAGED, "restarts, in order to receive the damaged WAL again");
     return true;
 }

@@ -1,5 +1,5 @@
 /*
- * high_water.h - notices that a node's WAL has become shorter, whatever the cause (G3.18).
+ * high_water.h - notices that a node's WAL has become shorter, whatever the cause (G3.21).
  *
  * The high-water mark is the furthest position that the node's server was seen to have flushed. It is kept outside the
  * data directory, and belongs to one identity of that directory, so a rewind or a clone begins a new mark. Whenever the
@@ -30,12 +30,20 @@ struct wal_memory {
     bool unopened;        /* the server has read all of it, and accepted no connections */
     int64_t read_at_us;   /* when the WAL was last read from disk */
     int64_t reached_by;   /* postmaster_started_us of the last server that was seen at the mark */
+    struct {              /* the last position at which replay has waited for WAL that the server had received */
+        struct lsn at;
+        int64_t since_us;
+        int64_t server; /* postmaster_started_us at that time */
+        bool lasts;     /* it still stands there, and has for some seconds */
+    } stuck;
 };
 
 struct node_view;
 
 /* Compares the newest status query with the mark, and raises the mark. */
 void high_water_observe_status(struct node_view *view, const struct cluster *cluster);
+/* Before each decision: raises the mark of a stopped primary to what other nodes have received from it. */
+void high_water_observe_others(struct node_view *view, const struct cluster *cluster);
 /* Notes the result of an ACT_STOP, which may have read the WAL from disk. */
 void high_water_observe_stop(struct node_view *view, const struct pg_result *result, int64_t now_us);
 

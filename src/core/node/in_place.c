@@ -9,35 +9,13 @@
 #include "core/log/coverage.h"
 #include "core/node/node.h"
 
-#define STANDBYS_PATIENCE_US INT64_C(2000000) /* beyond failure_timeout, for hosts that boot together */
-
-/* The current report of another member about the data directory that the log names, or NULL. */
-static const struct report *in_place_standby_report(const struct node_turn *turn, uint32_t index)
-{
-    const struct member *member = &turn->cluster->members[index];
-    const struct report *report = turn->view->reports[index];
-
-    if (!report || member == turn->self || member->directory.no == 0)
-        return NULL;
-    return directory_is(report->directory, member->directory) ? report : NULL;
-}
-
-static bool in_place_standby_is_ahead(const struct node_turn *turn)
-{
-    const struct pg_status *pg = &turn->view->pg;
-
-    for (uint32_t i = 0; i < turn->cluster->member_count; i++) {
-        const struct report *report = in_place_standby_report(turn, i);
-        if (report && report->wal_check.end.timeline.no == pg->timeline.no &&
-            lsn_cmp(report->wal_check.end.lsn, pg->end) > 0)
-            return true;
-    }
-    return false;
-}
+/* For so long the leader takes each of the two checks for a sign of life, and does not count it against the start. */
+#define CHECK_PATIENCE_US INT64_C(2000000)
 
 /*
  * The high-water mark may lack the last commits before a crash, but the synchronous standbys have them. So enough of
- * these must have told where their WAL ends. After a clean shutdown, the control file names the last record itself.
+ * these must have told where their WAL ends, which raises the mark. After a clean shutdown, the control file names the
+ * last record itself.
  */
 static bool in_place_awaits_standbys(const struct node_turn *turn)
 {
@@ -51,8 +29,8 @@ static bool in_place_awaits_standbys(const struct node_turn *turn)
         if (cluster->requirements[i].k == 0)
             return false;
     for (uint32_t i = 0; i < cluster->member_count; i++) {
-        const struct report *report = in_place_standby_report(turn, i);
-        if (report && report->wal_check.end.lsn.at != 0)
+        const struct report *report = turn->view->reports[i];
+        if (report && report->wal_check.end.lsn.at != 0 && cluster->members[i].node_id != turn->view->node_id)
             known[count++] = report->directory;
     }
     return !requirements_met(cluster, known, count);
@@ -83,14 +61,14 @@ bool node_may_start_in_place(struct node_turn *turn)
         (void)node_read_stopped(turn, WHY_PRIMARY_RESTART);
         if (view->wal.unreadable)
             return in_place_refuse(turn, "its WAL cannot be read from disk");
+        turn->plan->healthy = view->acting == ACT_STOP && turn->now_us - view->acting_since_us < CHECK_PATIENCE_US;
         node_because(turn, WHY_PRIMARY_RESTART, "checks its WAL on disk before the start");
         return false;
     }
-    if (in_place_standby_is_ahead(turn))
-        return in_place_refuse(turn, "its WAL is damaged, missing or outdated: a standby has more of it");
     if (!in_place_awaits_standbys(turn))
         return true;
-    if (turn->now_us - view->wal.read_at_us < assess_current_us(turn->cluster) + STANDBYS_PATIENCE_US) {
+    if (turn->now_us - view->wal.read_at_us < assess_current_us(turn->cluster) + CHECK_PATIENCE_US) {
+        turn->plan->healthy = true;
         node_because(turn, WHY_PRIMARY_RESTART, "waits for its standbys to tell where their WAL ends");
         return false;
     }

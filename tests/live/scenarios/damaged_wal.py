@@ -115,6 +115,17 @@ def flipped_bit_switchover(stage, _note):
         raise Failure(f"the promotion should have failed: {done.stdout}{done.stderr}")
 
 
+@scenario(durability=(), bare=BARE)
+def flipped_bit_heals(stage, _note):
+    """without any other failure, the standby receives the damaged WAL again"""
+    commits = Commits(stage)
+    with hold_replay(commits):
+        commits.write()
+        commits.flip_bit(commits.standby)
+    wait_for("the rows on the standby", lambda: commits.check(commits.standby) or True, WAIT_S, 0.3)
+    commits.check_whole()
+
+
 @variant("flipped-bit-accepted", "and the operator accepts the loss", {"accept": True})
 @scenario(durability=(), bare=BARE)
 def flipped_bit_host_lost(stage, _note, accept=False):
@@ -175,12 +186,13 @@ def damaged_primary_without_mark(stage, _note):
     for node in commits.cluster.nodes:
         node.boot()
     commits.check(commits.cluster.wait_primary(deadline_s=WAIT_S))
+    says(commits.witness, SHORT, f"rmctl node reinit {commits.primary.name}")
 
 
 @scenario(durability=(), bare=BARE)
 def sound_primary_starts_in_place(stage, _note):
     """after a power cut without damage, the primary keeps its timeline, and no node reports lost WAL"""
-    commits = Commits(stage)
+    commits = Commits(stage, primary_start_timeout="20s")   # by default, a recovery of over 1 s ends in a failover
     commits.write()
     commits.cut_power()
     for node in commits.cluster.nodes:
