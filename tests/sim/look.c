@@ -75,6 +75,7 @@ static void look_at_primary(const struct host *host, struct pg_status *seen)
 {
     const struct server *server = &host->server;
 
+    seen->was_primary = true;
     seen->end.at = torn_flushed(server);
     seen->replayed.at = seen->flushed.at = server->wal.end;
     seen->write_failed = seen->commit_refused = host->world->now_us < server->read_only_until_us;

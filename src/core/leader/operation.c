@@ -477,6 +477,8 @@ void leader_switchover(struct leader_turn *turn)
         leader_seal(turn, old);
     } else if (operation->to == operation->from) {
         elect_back(turn, old, "the upgrade or restore was called off");
+    } else if (target && wal_check_is_damaged(target->wal_check)) {
+        elect_back(turn, old, "the target's WAL is damaged");
     } else if (old->fence.data && target && to && target->pg_state == PG_STANDBY && !target->timeline_unknown &&
                directory_is(target->directory, to->directory) && target->timeline.no == old->fence.timeline.no &&
                lsn_cmp(target->end, old->fence.end) >= 0) {

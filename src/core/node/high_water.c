@@ -46,13 +46,14 @@ static bool high_water_sees_all(const struct node_view *view)
     return pg->end_final && (pg->state == PG_STANDBY || pg->state == PG_STOPPED);
 }
 
-/* Replay waits for more WAL, although the server has received whole records beyond it. So it cannot read the next one.
- */
+/* Notes a replay that waits for WAL which the server has received already, or which it had and should receive again. */
 static void high_water_watch_replay(struct wal_memory *memory, const struct pg_status *pg)
 {
+    const bool owed = lsn_cmp(pg->flushed, pg->replayed) > 0 || (memory->short_at.at != 0 && pg->conf.upstream != 0);
+
     if (pg->state != PG_STANDBY || lsn_cmp(pg->replayed, memory->stuck.at) != 0)
         memory->stuck.lasts = false;
-    if (pg->state != PG_STANDBY || !pg->replay_starved || lsn_cmp(pg->flushed, pg->replayed) <= 0)
+    if (pg->state != PG_STANDBY || !pg->replay_starved || !owed)
         return;
     if (lsn_cmp(pg->replayed, memory->stuck.at) != 0) {
         memory->stuck.at = pg->replayed;
@@ -232,7 +233,9 @@ bool node_restarts_stuck(struct node_turn *turn)
     if (!memory.stuck.lasts || !node_primary_report(turn))
         return false;
     if (memory.stuck.server != turn->view->pg.postmaster_started_us) {
-        node_because(turn, WHY_WAL_DAMAGED, "it cannot replay the WAL that it receives: " RUN_REINIT);
+        node_keep_standby(turn);
+        if (turn->plan->action.kind == ACT_NONE)
+            node_because(turn, WHY_WAL_DAMAGED, "a restart has not repaired its WAL: " RUN_REINIT);
         return true;
     }
     node_want(turn, ACT_STOP, STOP_TIMEOUT_US, NULL)->stop_fast_us = STOP_TIMEOUT_US / 2;

@@ -96,6 +96,24 @@ static int start_drop_torn_record(struct action *action, struct err *err)
     return rewound_cut_wal_at(action->config->data_directory, action->what.torn_at, err);
 }
 
+/*
+ * Fills truncated segment files up with zeroes. The WAL receiver writes into an existing file without extending it to
+ * its full size, and recovery reads only whole pages. So such a standby could never receive the lost WAL again.
+ */
+static int start_extend_segments(struct action *action, struct err *err)
+{
+    struct control control;
+
+    (void)err;
+    if (control_read_whole(action->config->data_directory, &control, NULL) < 0)
+        return 0;
+    AUTO(folder) files = folder_of(path_of("%s/pg_wal", action->config->data_directory).text);
+    while (folder_next(&files))
+        if (wal_file_is_segment(files.name) && file_size(files.path.text) < control.segment_bytes)
+            (void)file_fill(files.path.text, FILE_WHOLE, control.segment_bytes, FILE_SYNC, NULL);
+    return 0;
+}
+
 /* After its start as a standby, pg_control no longer shows that a server was promoted by hand (R36). */
 int start_make_signal(struct action *action, struct err *err)
 {
@@ -463,6 +481,7 @@ static const struct step start_standby_steps[] = {
     { "checking the data directory", start_check_directory, ALWAYS },
     { "removing WAL that the primary may not have", start_cut_wal, start_cuts_wal },
     { "removing a torn record", start_drop_torn_record, start_has_torn_record },
+    { "extending truncated WAL segments", start_extend_segments, ALWAYS },
     { "making standby.signal", start_make_signal, ALWAYS },
     { "writing the settings file", start_write_settings, ALWAYS },
     { "writing pg_hba.conf for the agent only", start_write_hba, start_is_agent_only },
