@@ -65,6 +65,17 @@ static int fsm_copy_snapshot(const struct buf *snapshot, struct raft_buffer *ret
     return 0;
 }
 
+/*
+ * libraft notes that a configuration is committed only after the step in which it has applied that entry. A snapshot of
+ * the same step would contain the previous configuration. After a restart from it, the newer one would stay uncommitted
+ * for ever, and this member could change no member as the leader.
+ */
+static bool fsm_configuration_lags(const struct raft *raft)
+{
+    return raft->configuration_uncommitted_index > raft->trail.snapshot.index &&
+           raft->configuration_uncommitted_index <= raft->last_applied;
+}
+
 /* On failure libraft asks again after the next entry. */
 static int fsm_take_snapshot(struct raft_fsm *fsm, struct raft_buffer *ret_buffers[], unsigned *ret_count)
 {
@@ -72,6 +83,8 @@ static int fsm_take_snapshot(struct raft_fsm *fsm, struct raft_buffer *ret_buffe
     AUTO(buf) state = { .max = CONSENSUS_STATE_BYTES_MAX };
     AUTO(buf) snapshot = { .max = CONSENSUS_SNAPSHOT_BYTES_MAX };
 
+    if (fsm_configuration_lags(&consensus->raft))
+        return RAFT_BUSY;
     if (consensus->down || consensus->callbacks.snapshot(consensus->callbacks.ctx, &state) < 0 || state.failed)
         return RAFT_BUSY;
     if (snapshot_encode(&snapshot, state.bytes, state.length, NULL))

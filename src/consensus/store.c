@@ -119,6 +119,10 @@ int store_check(const char *directory, struct err *err)
 {
     struct inventory inventory = inventory_read(directory);
 
+    /* libraft would not say which snapshot it cannot read. */
+    for (AUTO(folder) files = folder_of(directory); folder_next(&files);)
+        if (strncmp(files.name, "snapshot-", 9) == 0 && access(files.path.text, R_OK) < 0)
+            return err_set_errno(err, errno, "could not read '%s'", files.path.text);
     if ((inventory.segments || inventory.snapshots) && !inventory.metadata)
         return consensus_set_lost(err, directory,
                                   "the raft log in '%s' has lost its metadata files, and with them this member's votes",

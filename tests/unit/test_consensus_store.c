@@ -191,6 +191,36 @@ static void a_shorter_log_is_refused(void)
     end_all();
 }
 
+static unsigned count_snapshots(const struct member *member, bool removes)
+{
+    unsigned count = 0;
+
+    for (AUTO(folder) files = folder_of(member->directory); folder_next(&files);)
+        if (strncmp(files.name, "snapshot-", 9) == 0)
+            count += !removes || unlink(files.path.text) == 0;
+    return count;
+}
+
+/* Without its snapshot, the follower applies its whole log in one step, and a snapshot is due at once. */
+static void a_snapshot_has_the_applied_members(void)
+{
+    struct member *follower = &members[1];
+    struct err err;
+
+    open_group(3);
+    propose_many(&members[0], 1030, "g");
+    for (int round = 0; round < 2; round++) {
+        RUN_UNTIL(count_snapshots(follower, false) >= 2);
+        close_consensus(follower);
+        (void)count_snapshots(follower, round == 0);
+        CU_ASSERT_EQUAL_FATAL(open_consensus(follower, &err), 0);
+        RUN_UNTIL(status_of(follower).applied_index == status_of(&members[0]).applied_index);
+        propose_many(&members[0], 2, "h");
+    }
+    RUN_UNTIL(!status_of(follower).changing);
+    end_all();
+}
+
 static void an_interrupted_founding_is_repeated(void)
 {
     char directory[512], path[600];
@@ -353,6 +383,7 @@ static const struct unit_test tests[] = {
     { "a damaged log is refused with advice", damage_is_refused_with_advice },
     { "a damaged open segment is refused, and a torn end is cut off", only_a_torn_end_is_cut_off },
     { "a log that has become shorter is refused", a_shorter_log_is_refused },
+    { "a snapshot has the members that were applied", a_snapshot_has_the_applied_members },
     { "a failing disk ends a member in order, with a reason", a_failing_disk_ends_it_in_order },
     { "a vote that cannot be written is not cast", a_vote_that_cannot_be_written_is_not_cast },
 };
