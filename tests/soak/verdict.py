@@ -15,6 +15,7 @@ RESTART_S = 1       # RestartSec of the daemon's unit
 ADVICE_S = 2        # advice must stand so long, because some of it is given in passing states too
 LATE_S = 8          # a host that status names comes back after this time, even if status does not ask for an operator
 LIMIT_S = 30        # without a new remedy
+REGISTER_S = 15     # a member that is not admitted anew learns the reason only at the end of this time limit
 TRIES = 3           # of one command
 COMMIT = "SELECT pg_logical_emit_message(true, 'soak', 'a commit') WHERE NOT pg_is_in_recovery()"
 # The two forms in which a text advises a command (src/base/shell.h).
@@ -160,7 +161,7 @@ class Verdict:
         elif advice.startswith("member invite"):
             self.invitation = self.cluster.others(self.victim)[0].rmctl(*shlex.split(advice)).stdout
         else:
-            self.start(self.victim, shlex.split(advice))
+            self.start(self.victim, [*shlex.split(advice), *[f"--timeout={REGISTER_S}"] * ("register" in advice)])
         return True
 
     def waits_for(self, late, statuses):

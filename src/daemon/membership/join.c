@@ -3,8 +3,10 @@
 
 #include "base/clock.h"
 #include "base/rand.h"
+#include "base/path.h"
 #include "base/shell.h"
 #include "base/text.h"
+#include "core/join_right.h"
 #include "daemon/common/event_log.h"
 #include "daemon/membership/join_message.h"
 
@@ -75,6 +77,15 @@ static void join_take_answer(void *ctx, const struct join_answer *answer)
     }
 }
 
+/* Says how a member that has neither its key nor the secret gets its place back. */
+static struct path join_advise_replacement(const struct settings *settings, const char *cause)
+{
+    return text_of("%s: run \"rmctl member invite --replace %s\" on a member, and then \"rmctl %s register --force "
+                   "--join\" here",
+                   cause, shell_word(settings->node_name).text,
+                   settings->node_kind == NODE_WITNESS ? "witness" : "standby");
+}
+
 static void join_receive_answer(void *ctx, int status, const uint8_t *bytes, size_t length, const struct err *err)
 {
     struct join *join = ctx;
@@ -85,6 +96,11 @@ static void join_receive_answer(void *ctx, int status, const uint8_t *bytes, siz
         return;
     if (status == 0) {
         join_message_take(bytes, length, join_take_answer, join);
+        return;
+    }
+    const char *unknown = join_right_reason(RIGHT_NONE);
+    if (strstr(err->text, unknown) && !join->identity->removed && keys_used_invitation(join->keys)) {
+        join_note_answer(join, join_advise_replacement(join->identity->settings, unknown).text, true);
         return;
     }
     (void)text_print(text, sizeof text, "could not ask '%s': %s", join->asked, err->text);
@@ -190,10 +206,8 @@ void join_explain_lost_state(struct join *join, bool knows_members)
         (void)text_copy(join->problem, sizeof join->problem,
                         "a new admission, because its state is lost: run \"rmctl standby register --force\"");
     else
-        (void)text_print(join->problem, sizeof join->problem,
-                         "a new admission, because its state is lost: run \"rmctl member invite --replace %s\" on a "
-                         "member, and then \"rmctl standby register --force --join\" here",
-                         shell_word(settings->node_name).text);
+        (void)text_copy(join->problem, sizeof join->problem,
+                        join_advise_replacement(settings, "a new admission, because its state is lost").text);
 }
 
 void join_start(struct join *join, bool force)

@@ -164,8 +164,8 @@ bool keys_believe(const struct keys *keys, const struct net_claim *claim, char *
     else if (verdict != KEY_PROVEN)
         (void)text_print(ret_reason, size, "raft id %" PRIu64 " %s%s", claim->raft_id, reasons[verdict],
                          verdict == KEY_WRONG && claim->inbound
-                             ? ". If its key is lost or old, move raft, member and start out of its state directory, "
-                               "and run \"rmctl standby register --force\""
+                             ? ". If its key is lost or old, run \"rmctl standby register --force\" on it (a witness: "
+                               "\"rmctl witness register --force\")"
                              : "");
     return verdict == KEY_PROVEN;
 }
@@ -221,12 +221,22 @@ void keys_vouch(const struct keys *keys, const struct member *member, char ret_c
     (void)key_files_ring_text(&ring, ret_ring);
 }
 
+#define USED_INVITATION KEY_INVITATION_PREFIX "used-"
+
+bool keys_used_invitation(const struct keys *keys)
+{
+    char start[sizeof USED_INVITATION] = "";
+
+    return file_read_start(AT_FDCWD, keys->identity->settings->secret_file, start, sizeof start) >= 0 &&
+           strcmp(start, USED_INVITATION) == 0;
+}
+
 /* An invitation may admit more nodes, and fetch a password. This host needs it no longer. */
 static void keys_forget_invitation(const struct keys *keys)
 {
     char text[sizeof KEY_INVITATION_PREFIX + 64];
-    int length = snprintf(text, sizeof text, KEY_INVITATION_PREFIX "used-%016" PRIx64 "%016" PRIx64 "\n",
-                          rand_identity(), rand_identity());
+    int length =
+        snprintf(text, sizeof text, USED_INVITATION "%016" PRIx64 "%016" PRIx64 "\n", rand_identity(), rand_identity());
 
     if (file_replace(keys->identity->settings->secret_file, text, (size_t)length, 0600, NULL) == 0)
         (void)keys_load_secret(keys, NULL);

@@ -52,5 +52,7 @@ void keys_vouch(const struct keys *keys, const struct member *member, char ret_c
                 char ret_ring[KEYRING_TEXT_SIZE]);
 /* This node is admitted, and takes these texts. Older programs send none (NULL). Durable before it returns. */
 int keys_take_admission(struct keys *keys, const char *chain, const char *ring, struct err *err);
+/* True if this node has joined by an invitation, and so has no secret by which it could join again. */
+bool keys_used_invitation(const struct keys *keys);
 
 #endif
