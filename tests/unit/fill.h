@@ -81,6 +81,8 @@ static inline void fill_cluster(struct cluster *cluster, uint32_t members_max)
         FILL4(&cluster->known_timelines[i], timeline, node_id, parent, begin);
     for (uint32_t i = 0; i < cluster->known_timeline_count && cluster->format >= 3; i++)
         FILL(&cluster->known_timelines[i], stamp);
+    for (uint32_t i = 0; i < cluster->known_timeline_count && cluster->format >= 5; i++)
+        FILL(&cluster->known_timelines[i], floor);
     fill_operation(&cluster->operation);
     cluster->pause = (enum pause_state)number_to(PAUSE_ENDING);
     cluster->pause_version = rand_next(&chance);

@@ -252,7 +252,7 @@ static void random_commands_take_nothing_back(void)
     static struct past past;
     uint32_t accepted[COMMAND_COUNT] = { 0 };
 
-    for (uint64_t seed = 1; seed <= 60; seed++) {
+    for (uint64_t seed = 1; seed <= 80; seed++) {
         struct cluster cluster, before;
         struct rand chance;
         rand_seed(&chance, seed);

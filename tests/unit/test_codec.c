@@ -182,6 +182,14 @@ static void fill_report(struct report *report, uint32_t format)
         report->host_stops = number_to(1);
         report->silence = (struct silence_report){ number_to(1), 1, 2, { 3, 4, { { 5 }, 6, 7, number_to(1), true } } };
     }
+    if (format >= 5) {
+        FILL2(&report->wal_check, end.timeline, end.lsn);
+        report->wal_check.is_short = number_to(1);
+        report->wal_check.broken = number_to(1);
+        report->wal_check.unstartable = number_to(1);
+        report->wal_check.unopened = number_to(1);
+        report->fence.unserved = number_to(1);
+    }
     report->underway.adding = number_to(1);
     if (report->underway.adding)
         fill_requirement(&report->underway.requirement, DIRECTORIES_MAX);
@@ -528,13 +536,13 @@ static void fullest_values_fit(void)
 static void no_field_is_new(void)
 {
     CU_ASSERT_EQUAL(sizeof(struct policy), 64);
-    CU_ASSERT_EQUAL(sizeof(struct member), 3088);
+    CU_ASSERT_EQUAL(sizeof(struct member), 3120);
     CU_ASSERT_EQUAL(offsetof(struct member, name), 48); /* behind the flags: one more may hide in the padding */
     CU_ASSERT_EQUAL(sizeof(struct requirement), 280);
     CU_ASSERT_EQUAL(sizeof(struct primary), 56);
     CU_ASSERT_EQUAL(sizeof(struct operation), 312);
     CU_ASSERT_EQUAL(sizeof(struct record), 296);
-    CU_ASSERT_EQUAL(sizeof(struct cluster), 213672);
+    CU_ASSERT_EQUAL(sizeof(struct cluster), 214440);
     CU_ASSERT_EQUAL(sizeof(struct node_profile), 2328);
     CU_ASSERT_EQUAL(sizeof(struct command_found), 4080);
     CU_ASSERT_EQUAL(sizeof(struct command_join), 2496);
@@ -563,7 +571,7 @@ static void no_field_is_new(void)
     CU_ASSERT_EQUAL(sizeof(struct command_nominate), 16);
     CU_ASSERT_EQUAL(sizeof(struct command), 4496);
     CU_ASSERT_EQUAL(sizeof(struct fence_report), 48);
-    CU_ASSERT_EQUAL(sizeof(struct report), 27032); /* reported_lsn.voted_at is not sent */
+    CU_ASSERT_EQUAL(sizeof(struct report), 27056); /* reported_lsn.voted_at is not sent */
     CU_ASSERT_EQUAL(sizeof(struct lease_ask), 56);
     CU_ASSERT_EQUAL(sizeof(struct lease_reply), 40);
 }

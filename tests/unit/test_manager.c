@@ -188,6 +188,7 @@ static void refused_proposals_are_not_hurried(void)
             manager->node.raft_id = cluster_member(cluster, C)->raft_id;
             manager->node.kind = NODE_DATA;
             manager->node.directory = agreed_directory(B);
+            manager->node.pg.state = PG_ABSENT; /* an identity is announced only after a status query */
         }
         CU_ASSERT(proposals_in(&refusals, 20) <= 22);
         uint32_t later = proposals_in(&refusals, 60);
