@@ -53,6 +53,8 @@ static void high_water_watch_replay(struct wal_memory *memory, const struct pg_s
 
     if (pg->state != PG_STANDBY || lsn_cmp(pg->replayed, memory->stuck.at) != 0)
         memory->stuck.lasts = false;
+    if (pg->state != PG_STANDBY)
+        memory->stuck.since_us = pg->at_us; /* a restarted server gets its time again */
     if (pg->state != PG_STANDBY || !pg->replay_starved || !owed)
         return;
     if (lsn_cmp(pg->replayed, memory->stuck.at) != 0) {
@@ -122,8 +124,8 @@ static struct lsn high_water_of_others(const struct node_view *view, const struc
     const struct known_timeline *newest = cluster_known_timeline(cluster, cluster->primary.timeline);
     struct lsn furthest = { 0 };
 
-    if (newest && newest->parent.no == timeline.no && !generation_begins(cluster))
-        furthest = newest->floor;
+    if (cluster->primary.timeline.no != timeline.no)
+        return newest && newest->parent.no == timeline.no && !generation_begins(cluster) ? newest->floor : furthest;
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         const struct report *report = view->reports[i];
         if (!report || report->directory.no == 0 || !directory_is(report->directory, cluster->members[i].directory) ||
