@@ -25,6 +25,7 @@
 #include "daemon/keepers/certificate_keeper.h"
 #include "daemon/keepers/data_keeper.h"
 #include "daemon/keepers/guard_keeper.h"
+#include "daemon/keepers/history_keeper.h"
 #include "daemon/keepers/http_keeper.h"
 #include "daemon/keepers/inspector.h"
 #include "daemon/keepers/knocker.h"
@@ -105,6 +106,7 @@ struct daemon {
     struct unreadable unreadable;
     struct refusals refusals;
     struct data_keeper data_keeper;
+    struct history_keeper history_keeper;
     struct bridge_keeper bridge_keeper;
     struct job_runner job_runner;
     struct work_keeper work_keeper;    /* not open on a witness */

@@ -2,8 +2,8 @@
 #include "daemon/membership/join.h"
 
 #include "base/clock.h"
-#include "base/rand.h"
 #include "base/path.h"
+#include "base/rand.h"
 #include "base/shell.h"
 #include "base/text.h"
 #include "core/join_right.h"

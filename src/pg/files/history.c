@@ -237,6 +237,36 @@ static bool history_is_placeholder(const char *path)
            memcmp(text.bytes + text.length - length, HISTORY_RESERVED, length) == 0;
 }
 
+/* The timeline whose history a promotion has extended: the parent, or the last one of a bridge (bridge.h). */
+static struct timeline history_find_base(const char *data_directory, struct timeline timeline, struct timeline parent,
+                                         struct lsn begin)
+{
+    const struct timeline previous = { timeline.no - 1 };
+    struct history history;
+
+    if (!history_is_placeholder(history_path(data_directory, previous).text) ||
+        history_read(data_directory, previous, &history, NULL) < 0 || history.count == 0)
+        return parent;
+    return history.rows[history.count - 1].end.at == begin.at ? previous : parent;
+}
+
+bool history_restore(const char *data_directory, struct timeline timeline, struct timeline parent, struct lsn begin)
+{
+    const struct path path = history_path(data_directory, timeline);
+    AUTO(buf) text = { .max = HISTORY_BYTES_MAX };
+
+    if (file_exists(path.text) && !history_is_damaged(path.text, timeline))
+        return false;
+    const struct timeline base = history_find_base(data_directory, timeline, parent, begin);
+    const struct path earlier = history_path(data_directory, base);
+    if (base.no > 1 && (history_is_damaged(earlier.text, base) || file_read(earlier.text, &text, NULL) < 0))
+        return false;
+    /* The same bytes as PostgreSQL writes, because the archive may have the original. */
+    buf_print(&text, "%s%" PRIu32 "\t" LSN_FORMAT "\tno recovery target specified\n", text.length > 0 ? "\n" : "",
+              base.no, LSN_PARTS(begin));
+    return !text.failed && data_directory_write(data_directory, path.text, text.bytes, text.length, NULL) == 0;
+}
+
 int history_clean(const char *data_directory, struct timeline own, struct err *err)
 {
     struct timeline newest = own;

@@ -1,0 +1,23 @@
+/*
+ * history_keeper.h - writes the history file of this node's timeline again if it is missing or damaged.
+ *
+ * PostgreSQL runs without that file. But a promotion would then create a history without the earlier timelines, so that
+ * pg_rewind finds no common ancestor, and no earlier backup can be restored to the new timeline. The log knows where
+ * each recent timeline begins.
+ */
+#ifndef RAFTMGR_DAEMON_HISTORY_KEEPER_H
+#define RAFTMGR_DAEMON_HISTORY_KEEPER_H
+
+#include "core/settings.h"
+#include "member/manager.h"
+
+struct history_keeper {
+    /* The file was last checked for these. Each promotion has a new token, so a check precedes it. */
+    struct token token;
+    struct timeline timeline;
+};
+
+/* Call after every turn of a data node's manager. */
+void history_keeper_turn(struct history_keeper *keeper, const struct manager *manager, const struct settings *settings);
+
+#endif
