@@ -87,7 +87,6 @@ struct pg_result {
     struct lsn end;         /* STOP: end of the shutdown checkpoint, where clean */
     bool unchanged;         /* REWIND, CLONE: it failed early, or had nothing to do: the data has not changed */
     bool read_wal;          /* STOP: it has come as far as reading the WAL from disk */
-    bool ordered;           /* PROMOTE: the server may have got the order to promote */
     bool from_backup;       /* REWIND, CLONE: the copy is not of the source */
     struct timeline taken;  /* nothing was done: the archive (PROMOTE) or a promotion by hand (START) has this one */
     bool ended_in_recovery; /* START_STANDBY: the server stopped by itself during recovery, without an external cause */

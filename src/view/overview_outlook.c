@@ -144,7 +144,7 @@ static bool outlook_list_reasons(const struct overview *overview, const struct l
     const struct status_facts *facts = overview->facts;
     const struct cluster *cluster = overview->cluster;
     const struct requirement *requirement = cluster_requirement(cluster);
-    const struct member *from = cluster_member(cluster, cluster->operation.from);
+    const struct member *from = cluster_member(cluster, cluster->primary.node_id);
 
     for (uint32_t i = 0; i < cluster->member_count && cluster->change.sealed; i++) {
         const struct report *report = status_fresh(facts, &cluster->members[i]);

@@ -247,7 +247,6 @@ static int64_t step_promote(struct host *host)
     if (act->step == 1) {
         if (server->state != SERVER_STANDBY)
             return act_fail(host, ERR_PROMOTE, "the server is gone");
-        act->result.ordered = true;
         volumes_check_promotion(host);
         server_promote(host, false);
         act->step = 2;

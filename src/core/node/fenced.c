@@ -93,7 +93,9 @@ static void reveal_end(struct node_turn *turn)
         node_want(turn, ACT_START_STANDBY, REPLAY_TIMEOUT_US, &conf)->confirm_us = CONFIRM_TIMEOUT_US;
         node_because(turn, WHY_FENCED_DETACH, "starts without a connection to a primary");
     } else if (pg->state == PG_ORPHANS) {
-        (void)node_want(turn, ACT_KILL, STOP_TIMEOUT_US, NULL);
+        /* A start that is failing reports its reason first, so that status can name it. */
+        if (turn->view->acting != ACT_START_STANDBY)
+            (void)node_want(turn, ACT_KILL, STOP_TIMEOUT_US, NULL);
         node_because(turn, WHY_FENCED_DETACH, "stops the remaining processes of the old server");
     } else if (pg->state == PG_STARTING && names_no_upstream(turn)) {
         turn->plan->query_status = true;
@@ -122,7 +124,7 @@ static bool fenced_never_served(const struct node_turn *turn)
         return true;
     if (view->pg.timeline.no > primary->from_timeline.no)
         return node_promoted_early(turn);
-    return token_is(view->unpromoted, primary->token) && view->high_water.end.timeline.no != primary->timeline.no;
+    return token_is(view->unpromoted, primary->token);
 }
 
 void node_fenced_primary(struct node_turn *turn)

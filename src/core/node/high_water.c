@@ -244,3 +244,19 @@ bool node_restarts_stuck(struct node_turn *turn)
     node_because(turn, WHY_WAL_DAMAGED, "restarts, in order to receive the damaged WAL again");
     return true;
 }
+
+/*
+ * A WAL receiver begins at the start of a segment, and overwrites what the standby has there. If the elected node's WAL
+ * is damaged, that would destroy the sound copy. So no node follows it before it has replayed that WAL (G3.19).
+ */
+bool node_awaits_replay(struct node_turn *turn)
+{
+    const struct primary *primary = &turn->cluster->primary;
+    const struct report *winner = turn->view->primary;
+
+    if (primary->phase != PRIMARY_ELECTED ||
+        (winner && winner->pg_answering && lsn_cmp(winner->replayed, primary->position) >= 0))
+        return false;
+    node_because(turn, WHY_STANDBY_COMPARE, "waits until the elected node has replayed its WAL");
+    return true;
+}

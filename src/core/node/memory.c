@@ -217,6 +217,10 @@ void node_observe_status(struct node_view *view, const struct cluster *cluster, 
     if (seen->state == PG_STANDBY && !seen->from_files && seen->conf_loaded && !seen->receiver &&
         token_is(seen->conf.token, view->closed_under))
         view->closed_under = (struct token){ 0 };
+    /* Only the control file shows whether a promotion that was given up has come about. */
+    if (seen->state == PG_PRIMARY || (own && seen->state == PG_ABSENT) ||
+        (seen->was_primary && (own || !view->pg.was_primary)))
+        view->unpromoted.no = 0;
     /* Without a primary, such a server would never accept the session that confirms its settings. */
     if (seen->unopened && seen->conf.upstream == 0 && !own)
         view->closed_under = cluster->token;
@@ -444,7 +448,7 @@ static enum identity_change observe_effect(struct node_view *view, const struct 
     case ACT_PROMOTE:
         view->in_place = false; /* that was an earlier server */
         view->taken = result->taken;
-        if (result->ordered)
+        if (done && result->taken.no == 0)
             view->unpromoted.no = 0;
         if (!done)
             view->promote_failed = view->acting_token;

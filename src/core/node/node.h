@@ -101,6 +101,8 @@ void node_read_damaged_again(struct node_turn *turn);
 bool node_replaces_damaged(struct node_turn *turn);
 /* The standby cannot replay WAL that it has received. Returns true if the plan restarts it, or names the command. */
 bool node_restarts_stuck(struct node_turn *turn);
+/* The elected node has not shown yet that its WAL is sound, so this standby does not connect to it. */
+bool node_awaits_replay(struct node_turn *turn);
 /* in_place.c: the WAL of the stopped primary is complete. Otherwise the plan checks it, or asks for a failover. */
 bool node_may_start_in_place(struct node_turn *turn);
 /* attached.c */

@@ -352,22 +352,6 @@ static bool standby_awaits_identity(struct node_turn *turn)
     return true;
 }
 
-/*
- * A WAL receiver begins at the start of a segment, and overwrites what the standby has there. If the elected node's WAL
- * is damaged, that would destroy the sound copy. So no node follows it before it has replayed that WAL (G3.19).
- */
-static bool standby_awaits_replay(struct node_turn *turn)
-{
-    const struct primary *primary = &turn->cluster->primary;
-    const struct report *winner = turn->view->primary;
-
-    if (primary->phase != PRIMARY_ELECTED ||
-        (winner && winner->pg_answering && lsn_cmp(winner->replayed, primary->position) >= 0))
-        return false;
-    node_because(turn, WHY_STANDBY_COMPARE, "waits until the elected node has replayed its WAL");
-    return true;
-}
-
 /* To read the WAL of a crashed primary is much faster than to replay it, and before a rewind the replay is in vain. */
 static bool standby_reads_first(const struct node_view *view)
 {
@@ -414,7 +398,7 @@ static void standby_start_server(struct node_turn *turn)
         node_because(turn, WHY_STANDBY_COMPARE, "needs WAL from a primary after its rewind");
         return;
     }
-    if (follow && standby_awaits_replay(turn))
+    if (follow && node_awaits_replay(turn))
         return;
     if (follow) {
         node_conf_follow(turn, &conf);
@@ -465,7 +449,7 @@ static void follow_or_rework(struct node_turn *turn)
 
     switch (node_follows_predecessor(turn) ? COMPARE_FOLLOW : standby_compare_wal(turn)) {
     case COMPARE_FOLLOW:
-        if (standby_awaits_identity(turn) || standby_awaits_replay(turn))
+        if (standby_awaits_identity(turn) || node_awaits_replay(turn))
             break;
         node_conf_follow(turn, &conf);
         (void)node_want(turn, ACT_CONFIGURE, RELOAD_TIMEOUT_US, &conf);

@@ -123,7 +123,7 @@ struct node_view {
     bool high_water_unsaved;
     struct wal_memory wal;
     struct token seen_elected; /* of the newest election that this daemon has applied */
-    struct token unpromoted;   /* it has seen this node elected under this token, and has not ordered the promotion */
+    struct token unpromoted;   /* it has seen this node elected under this token, and has seen no promotion since */
     struct sync_progress sync;
     struct connection_id foreign_walsender; /* sync_set_foreign() of the newest status query; pid 0: none */
     bool foreign_walsender_again;           /* the status query before showed it too */

@@ -169,7 +169,7 @@ static int promote_order(struct action *action, struct err *err)
     };
 
     (void)err;
-    action->standby_signal_owed = action->result.ordered = true;
+    action->standby_signal_owed = true;
     promote->unblocked_us = promote->program_since_us = 0; /* they count within a step */
     int waits = action_run(action, argv, NULL, promote_ordered);
     hurry_begin(&promote->hurry, action->config->data_directory, &action->what, &action->probe->status);
@@ -180,11 +180,7 @@ static int promote_order(struct action *action, struct err *err)
 static int promote_server_ended(struct action *action, struct err *err)
 {
     char reason[TEXT_SIZE];
-    struct control control;
 
-    /* A server that has ended before the end of its recovery has not served any client. */
-    if (control_read(action->config->data_directory, &control, NULL) == 0 && control.state == CONTROL_ARCHIVE_RECOVERY)
-        action->result.ordered = false;
     server_log_explain(action->probe, reason, sizeof reason);
     return err_set(err, ERR_PROMOTE, "the server ended: %s", reason);
 }
