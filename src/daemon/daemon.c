@@ -181,7 +181,7 @@ static void daemon_turn_parts(uv_prepare_t *prepare)
             address_keeper_turn(&daemon->address_keeper, now_us);
             if (has_data)
                 data_keeper_turn(&daemon->data_keeper, now_us);
-            history_keeper_turn(&daemon->history_keeper, daemon->manager, &daemon->settings);
+            history_keeper_turn(&daemon->history_keeper, daemon->manager, &daemon->settings, now_us);
             bridge_keeper_turn(&daemon->bridge_keeper, now_us);
             post_promote_turn(daemon->post_promote, now_us);
             role_change_turn(daemon->role_change, now_us);

@@ -15,9 +15,11 @@ struct history_keeper {
     /* The file was last checked for these. Each promotion has a new token, so a check precedes it. */
     struct token token;
     struct timeline timeline;
+    int64_t next_at_us;
 };
 
 /* Call after every turn of a data node's manager. */
-void history_keeper_turn(struct history_keeper *keeper, const struct manager *manager, const struct settings *settings);
+void history_keeper_turn(struct history_keeper *keeper, const struct manager *manager, const struct settings *settings,
+                         int64_t now_us);
 
 #endif

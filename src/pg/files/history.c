@@ -250,13 +250,18 @@ static struct timeline history_find_base(const char *data_directory, struct time
     return history.rows[history.count - 1].end.at == begin.at ? previous : parent;
 }
 
+bool history_is_lost(const char *data_directory, struct timeline timeline)
+{
+    const struct path path = history_path(data_directory, timeline);
+
+    return timeline.no > 1 && (!file_exists(path.text) || history_is_damaged(path.text, timeline));
+}
+
 bool history_restore(const char *data_directory, struct timeline timeline, struct timeline parent, struct lsn begin)
 {
     const struct path path = history_path(data_directory, timeline);
     AUTO(buf) text = { .max = HISTORY_BYTES_MAX };
 
-    if (file_exists(path.text) && !history_is_damaged(path.text, timeline))
-        return false;
     const struct timeline base = history_find_base(data_directory, timeline, parent, begin);
     const struct path earlier = history_path(data_directory, base);
     if (base.no > 1 && (history_is_damaged(earlier.text, base) || file_read(earlier.text, &text, NULL) < 0))

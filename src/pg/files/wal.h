@@ -57,7 +57,9 @@ struct path history_path(const char *data_directory, struct timeline timeline);
 /* Removes placeholders and bridges (bridge.h) that no real history follows. A standby does not start when its newest
  * history is a placeholder: "requested timeline is not a child of this server's history". Only while no server runs. */
 int history_clean(const char *data_directory, struct timeline own, struct err *err);
-/* Writes a missing or damaged history file again, from the history of its parent. True if it has done so. */
+/* True if the file is missing, empty, cut within a line, or no history. */
+bool history_is_lost(const char *data_directory, struct timeline timeline);
+/* Writes such a file again, from the history of its parent. True if it has done so. */
 bool history_restore(const char *data_directory, struct timeline timeline, struct timeline parent, struct lsn begin);
 /* Removes the damaged history files of timelines after `own`. A WAL receiver fetches only those that are missing. */
 int history_drop_damaged(const char *data_directory, struct timeline own, struct err *err);
