@@ -263,6 +263,7 @@ class CellRun:
             if victim is self.primary and self.cell.then == "failover":     # its daemon lives, and offers the damaged WAL
                 signal_all(victim.postgres_pids(), signal.SIGKILL)
                 follow_up = self.verdict.wait_whole
+            self.verdict.may_spread = victim is self.primary and self.cell.then == "switchover"
             victim.host.thaw()
         elif self.cell.then != "reboot":
             self.cut_power(victim)
@@ -272,7 +273,8 @@ class CellRun:
         follow_up()
 
     def clean_up(self):
-        if not self.cell.what.startswith("raft-") or self.cell.how == "unreadable":     # libraft renames and removes its files
+        # libraft renames and removes its files, and a repair may have made the damaged file the valid one.
+        if self.cell.how == "unreadable" or not (self.cell.what.startswith("raft-") or self.verdict.followed):
             self.damage.undo()
         run(["rm", "-rf", self.copy])
         for path in glob.glob(f"{self.victim.data}.old-*"):

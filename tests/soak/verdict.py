@@ -7,6 +7,7 @@ import time
 
 from commands import Command
 from play import tell
+from scenarios.overrides import told
 from session import Session
 from shell import Failure
 
@@ -34,6 +35,7 @@ class Verdict:
     def __init__(self, cluster, rows):
         self.cluster, self.rows = cluster, rows
         self.victim = self.damage = None
+        self.may_spread = False     # the primary has gone on running with damaged WAL
         self.limit_s = LIMIT_S
         self.followed = []
         self.waited = False     # the cluster accepted no writes until the missing host was back
@@ -135,8 +137,9 @@ class Verdict:
         return bool(self.command)
 
     def repairs_in(self, said):
-        """The advised commands that concern the damaged node. A sound node must not need any."""
-        foreign = {node.name for node in self.cluster.others(self.victim)} | {"witness" if self.victim.is_data else "standby"}
+        """The advised commands that concern the damaged node. A node that the damage cannot reach must not need any."""
+        foreign = {node.name for node in self.cluster.others(self.victim) if not self.may_spread}
+        foreign.add("witness" if self.victim.is_data else "standby")
         return [advice for match in ADVISED.finditer(said) if REPAIRS.match(advice := match[1] or match[2]) and
                 not foreign & set(advice.split()) and self.followed.count(advice) < TRIES]
 
@@ -162,6 +165,23 @@ class Verdict:
             self.invitation = self.cluster.others(self.victim)[0].rmctl(*shlex.split(advice)).stdout
         else:
             self.start(self.victim, [*shlex.split(advice), *[f"--timeout={REGISTER_S}"] * ("register" in advice)])
+        return True
+
+    def accept_loss(self, statuses):
+        """A running primary can send its damage to the standby. Only then may the operator have to choose a damaged node.
+
+        The rows of the cell precede that WAL, so they must still be there. Returns whether the command has run.
+        """
+        said, asked = self.texts(statuses), self.cluster.others(self.victim)[0]
+        spread = self.may_spread and '"rmctl failover accept-loss"' in said and \
+            re.search(rf"^{asked.name}: its WAL is damaged", said, re.M)
+        if not self.has_lasted("spread", spread, ADVICE_S) or self.followed.count("failover accept-loss") >= TRIES:
+            return False
+        del self.since["spread"]
+        tell(self.cluster, f"the loss is accepted: {said}")
+        self.followed.append("failover accept-loss")
+        if shown := told(asked, "accept-loss", check=False):
+            told(asked, "accept-loss", f"--confirm={shown['confirm']}", check=False)
         return True
 
     def waits_for(self, late, statuses):
@@ -192,7 +212,7 @@ class Verdict:
                     while self.sessions:
                         self.sessions.popitem()[1].close()
                     return
-                if self.damage and self.repair(self.texts(statuses)):
+                if self.damage and (self.accept_loss(statuses) or self.repair(self.texts(statuses))):
                     end = time.monotonic() + self.limit_s
             if time.monotonic() > end:
                 raise Failure(f"{defect}, and no advice helps: {' | '.join(self.texts(statuses).splitlines())}")
