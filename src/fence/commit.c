@@ -13,6 +13,7 @@
 #include <executor/executor.h>
 #include <miscadmin.h>
 #include <postmaster/bgworker.h>
+#include <replication/syncrep.h>
 #include <storage/ipc.h>
 #include <tcop/utility.h>
 
@@ -94,6 +95,27 @@ static bool statement_is(const PlannedStmt *plan, TransactionStmtKind one, Trans
     return IsA(statement, TransactionStmt) && (statement->kind == one || statement->kind == other);
 }
 
+/*
+ * ALTER SYSTEM could make commits stop waiting for the standbys until raftmgrd has undone it. So the statement stores
+ * the present value instead of its own. It still succeeds, and raftmgrd still removes the line and logs the attempt.
+ */
+static PlannedStmt *keep_standby_names(PlannedStmt *plan)
+{
+    if (likely(!IsA(plan->utilityStmt, AlterSystemStmt)) || !fence_shared->in_force)
+        return plan;
+    const VariableSetStmt *wanted = ((const AlterSystemStmt *)plan->utilityStmt)->setstmt;
+    if (wanted->kind != VAR_SET_VALUE || pg_strcasecmp(wanted->name, "synchronous_standby_names") != 0)
+        return plan;
+    A_Const *present = makeNode(A_Const);
+    NodeSetTag(&present->val, T_String);
+    strVal(&present->val) = pstrdup(SyncRepStandbyNames);
+    PlannedStmt *copy = copyObjectImpl(plan);
+    ((AlterSystemStmt *)copy->utilityStmt)->setstmt->args = list_make1(present);
+    ereport(WARNING, (errmsg("synchronous_standby_names is managed by raftmgr, and keeps its value"),
+                      errhint("Change the cluster's setting \"durability\" instead.")));
+    return copy;
+}
+
 #if PG_VERSION_NUM >= 140000
 #define READ_ONLY_PARAMETER bool read_only,
 #define READ_ONLY_ARGUMENT read_only,
@@ -111,7 +133,8 @@ static void run_utility(PlannedStmt *plan, const char *text, READ_ONLY_PARAMETER
         bool is_last = statement_is(plan, TRANS_STMT_COMMIT, TRANS_STMT_PREPARE);
         has_changed = has_changed || IsA(plan->utilityStmt, TruncateStmt) ||
                       (IsA(plan->utilityStmt, CopyStmt) && ((const CopyStmt *)plan->utilityStmt)->is_from);
-        next_utility(plan, text, READ_ONLY_ARGUMENT context, parameters, environment, receiver, completion);
+        next_utility(keep_standby_names(plan), text, READ_ONLY_ARGUMENT context, parameters, environment, receiver,
+                     completion);
         add_early_callback(is_last);
         return;
     }

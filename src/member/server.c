@@ -43,7 +43,7 @@ static void note_override(struct manager *manager, const struct pg_status *seen)
     int32_t node_id = manager->node.node_id;
 
     tell_override(manager, seen->overridden);
-    if (seen->overridden[0] || !seen->conf_loaded)
+    if (seen->overridden[0] || !seen->conf_loaded || seen->reload_unchecked)
         return;
     if (manager->overridden[0])
         manager_event(manager, EVENT_PG_RESTORED, "node=%d setting=%s ms=%" PRId64, node_id, manager->overridden,

@@ -64,6 +64,8 @@ static inline struct command any_fields(struct rand *chance, const struct cluste
         return (struct command){ .kind = kind, .returned = { on + 70, "left", { .end = { cluster->version } } } };
     case COMMAND_TAKE_BACK:
         return (struct command){ .kind = kind, .take_back = cluster->left.version };
+    case COMMAND_LAPSE:
+        return (struct command){ .kind = kind, .lapse = cluster->primary.token };
     case COMMAND_KEEP:
         return agreed_keep(cluster, on);
     case COMMAND_NOMINATE:

@@ -153,6 +153,9 @@ static inline void fill_command(struct command *command, enum command_kind kind)
         FILL2(&command->connection, node_id, record_count);
         command->connection.disconnected = number_to(1);
         break;
+    case COMMAND_LAPSE:
+        FILL(command, lapse);
+        break;
     case COMMAND_KEEP:
         FILL(command, keep);
         break;

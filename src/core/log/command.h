@@ -140,6 +140,7 @@ struct command {
         struct command_connection connection;
         struct command_nominate nominate;
         struct directory_id keep; /* the proposer's */
+        struct token lapse;       /* of the primary that proposes this */
         struct command_key key;
         struct command_permit permit;
         struct command_schedule schedule;

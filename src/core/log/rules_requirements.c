@@ -81,3 +81,31 @@ enum apply_result rules_end(struct cluster *cluster, const struct command *comma
     cluster->requirement_count = 1;
     return APPLY_OK;
 }
+
+void fields_lapse(struct walk *walk, struct command *command)
+{
+    walk_token(walk, &command->lapse);
+}
+
+/*
+ * The primary may have acknowledged commits without a standby. The present requirements get k = 0, and the newest one
+ * is added again, so the primary keeps its settings and END follows as after any change. This is also allowed under a
+ * FENCE: the election then needs the report of the old primary.
+ */
+enum apply_result rules_lapse(struct cluster *cluster, const struct command *command, char *reason)
+{
+    const struct member *proposer = cluster_member_by_raft(cluster, command->raft_id);
+
+    if (!proposer || proposer->node_id != cluster->primary.node_id || proposer->written_off ||
+        !token_is(command->lapse, cluster->primary.token))
+        return rules_refuse(reason, "the proposer is not the primary with token %" PRIu64, command->lapse.no);
+    struct requirement newest = cluster->requirements[cluster->requirement_count - 1];
+    if (cluster->requirements[0].k == 0 || newest.k == 0)
+        return APPLY_NOTHING;
+    if (cluster->requirement_count == REQUIREMENTS_MAX)
+        rules_merge_requirements(cluster);
+    cluster->requirements[0].k = 0;
+    newest.version = ++cluster->requirement_version;
+    cluster->requirements[cluster->requirement_count++] = newest;
+    return APPLY_OK;
+}

@@ -328,6 +328,7 @@ static void decide_smart_stop(struct node_turn *turn)
 
 static void decide_server(struct node_turn *turn)
 {
+    node_report_lapse(turn);
     announce_directory(turn);
     if (node_timeline_unknown(turn->cluster, &turn->view->pg) && turn->view->pg.state != PG_ABSENT &&
         cluster_may_reserve(turn->cluster, turn->view->pg.timeline))

@@ -236,6 +236,7 @@ void node_observe_status(struct node_view *view, const struct cluster *cluster, 
         view->primary_since_us = now_us;
     if (primary)
         observe_primary(view, cluster, seen);
+    node_observe_lapse(view, cluster);
 }
 
 /* -- plans and actions -------------------------------------------------------------------------------------------- */

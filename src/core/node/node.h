@@ -33,6 +33,9 @@ struct pg_action *node_want(struct node_turn *turn, enum act_kind kind, int64_t 
 struct command *node_propose(struct node_turn *turn, enum command_kind kind);
 /* Names the reason when there is no data, or only data of another system. */
 void node_because_no_data(struct node_turn *turn);
+/* lapse.c: notes an override in the status that the view has just taken, and proposes LAPSE for it. */
+void node_observe_lapse(struct node_view *view, const struct cluster *cluster);
+void node_report_lapse(struct node_turn *turn);
 /* volumes.c: applies the state of the volumes, and the identity on disk, to a status that the view has just taken. */
 void node_observe_volumes(struct node_view *view, const struct cluster *cluster);
 /* True if the server runs without one of its volumes. The plan then stops it. */

@@ -125,6 +125,7 @@ struct node_view {
     struct token seen_elected; /* of the newest election that this daemon has applied */
     struct token unpromoted;   /* it has seen this node elected under this token, and has seen no promotion since */
     struct sync_progress sync;
+    struct token lapsed_under; /* as this primary, it may have acknowledged commits without its standbys (lapse.c) */
     struct connection_id foreign_walsender; /* sync_set_foreign() of the newest status query; pid 0: none */
     bool foreign_walsender_again;           /* the status query before showed it too */
     struct walsender_status foreign_last;   /* the newest one that two queries showed, */

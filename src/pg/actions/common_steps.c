@@ -8,6 +8,7 @@
 #include "pg/files/settings_text.h"
 #include "pg/status/server_log.h"
 #include "pg/upkeep/force_keeper.h"
+#include "pg/upkeep/sync_keeper.h"
 
 #define CONFIRM_EVERY_MS 5
 #define SESSION_EVERY_MS 20
@@ -33,6 +34,7 @@ int step_write_settings(struct action *action, struct err *err)
 int step_keep_auto_conf(struct action *action, struct err *err)
 {
     (void)probe_find_postmaster(action->probe);
+    sync_keeper_repair(action->probe);
     return settings_file_keep_auto_conf(action->config, force_keeper_pin(action->probe),
                                         action->what.kind == ACT_CONFIGURE ? action->result.removed : NULL, err);
 }

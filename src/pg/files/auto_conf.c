@@ -35,6 +35,7 @@ bool auto_conf_edit_text(const char *text, bool shared, struct auto_conf_edit *e
     buf_put(&rest, behind, strlen(behind) + 1);
     buf_put(ret, pin, pinned ? strlen(pin) : 0);
     edit->removed[0] = '\0';
+    edit->pin_added = pinned && !end;
     ret->failed = ret->failed || rest.failed;
     if (rest.failed || settings_text_remove((const char *)rest.bytes, auto_conf_removes, &edit, ret) > 0)
         return true;

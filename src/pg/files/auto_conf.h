@@ -26,6 +26,7 @@ struct auto_conf_edit {
     bool (*matches)(const void *ctx, const char *name); /* these settings go, by their lower-case names; NULL: none */
     const void *ctx;
     char removed[NAME_SIZE]; /* result: the first of them; "": there was none */
+    bool pin_added;          /* result: the pin was missing */
 };
 
 /* Appends the edited text. shared: the file of the shared parameters exists. False: nothing needs to change. */

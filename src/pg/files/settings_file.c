@@ -103,22 +103,39 @@ int settings_file_swap(const char *path, const char *old, const struct buf *text
     return file_commit(next.text, real, failed, err);
 }
 
-int settings_file_write_include(const struct pg_config *config, bool last, struct err *err)
+/* Returns 1 and both texts if the include lines are not at the end of postgresql.conf, else 0 or an error code. */
+static int settings_file_add_include(const struct pg_config *config, struct buf *ret_old, struct buf *ret_new,
+                                     struct err *err)
 {
     char directory[FILE_PATH_SIZE] = ""; /* relative to the including file */
+
+    const struct path shared = path_of("%s/" SHARED_FILE, config->data_directory);
+    if (settings_file_config_is_apart(config))
+        (void)snprintf(directory, sizeof directory, "%s/", config->data_directory);
+    int failed = file_read_text(settings_file_main_path(config).text, SETTINGS_BYTES_MAX, ret_old, err);
+    if (failed)
+        return failed;
+    buf_init(ret_new, SETTINGS_BYTES_MAX);
+    return settings_text_include((const char *)ret_old->bytes, directory, file_exists(shared.text), ret_new);
+}
+
+bool settings_file_lacks_include(const struct pg_config *config)
+{
     AUTO(buf) old = { 0 };
     AUTO(buf) new = { 0 };
 
-    const struct path shared = path_of("%s/" SHARED_FILE, config->data_directory);
+    return settings_file_add_include(config, &old, &new, NULL) != 0;
+}
+
+int settings_file_write_include(const struct pg_config *config, bool last, struct err *err)
+{
+    AUTO(buf) old = { 0 };
+    AUTO(buf) new = { 0 };
+
     const struct path path = settings_file_main_path(config);
-    if (settings_file_config_is_apart(config))
-        (void)snprintf(directory, sizeof directory, "%s/", config->data_directory);
-    int failed = file_read_text(path.text, SETTINGS_BYTES_MAX, &old, err);
-    if (failed)
-        return failed;
-    buf_init(&new, SETTINGS_BYTES_MAX);
-    if (!settings_text_include((const char *)old.bytes, directory, file_exists(shared.text), &new))
-        return 0;
+    int added = settings_file_add_include(config, &old, &new, err);
+    if (added <= 0)
+        return added;
     bool only_moved = new.length == strlen((const char *)old.bytes);
     return only_moved && !last ? 0 : settings_file_swap(path.text, (const char *)old.bytes, &new, err);
 }

@@ -48,6 +48,8 @@ int settings_file_edit_auto_conf(const struct pg_config *config, bool (*matches)
 /* Has postgresql.conf include raftmgr's settings file, and the file of the shared parameters if there is one. last:
  * also moves these lines behind all other settings. */
 int settings_file_write_include(const struct pg_config *config, bool last, struct err *err);
+/* postgresql.conf cannot be read, or does not end with those lines. */
+bool settings_file_lacks_include(const struct pg_config *config);
 
 /*
  * While commits wait for a standby, the settings file has synchronous_commit, so that postgresql.conf cannot turn it

@@ -471,7 +471,8 @@ static int64_t probe_retry_us(const struct probe *probe)
 static bool probe_new_is_due(const struct probe *probe, int64_t now_us)
 {
     bool renew = !probe->conn || !probe->status.answering || probe->status.write_failed ||
-                 probe->status.login != LOGIN_WORKS || now_us - probe->renewed_at_us >= RENEW_US;
+                 probe->status.reload_unchecked || probe->status.login != LOGIN_WORKS ||
+                 now_us - probe->renewed_at_us >= RENEW_US;
     bool hurry = !probe->conn && (!probe->postmaster.role_known || probe->query_soon);
     int64_t every_us = hurry ? probe_retry_us(probe) : (probe->knock_ms - DEFER_MS) * MS;
 

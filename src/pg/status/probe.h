@@ -186,6 +186,8 @@ void probe_report_files(struct probe *probe);
 void probe_settings_written(struct probe *probe, uint64_t written);
 /* A new connection has seen this number in effect. */
 void probe_settings_loaded(struct probe *probe, uint64_t written);
+/* The server is a primary, and by its settings file the log relies on synchronous standbys. */
+bool probe_requires_standbys(const struct probe *probe);
 /* Compares the settings that this answer shows with the settings file. */
 void probe_check_settings(struct probe *probe, const struct status_answer *answer, bool new_conn);
 /* The timeline that startup or the server is on, by the last status or by the control file. */

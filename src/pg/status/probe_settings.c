@@ -89,6 +89,33 @@ static const char *probe_find_override(const struct probe *probe, const struct s
     return strcmp(conf->slot, answer->primary_slot_name) != 0 ? "primary_slot_name" : "";
 }
 
+/* The first requirement only continues what the founder's server had (sync_set_is_inherited()). */
+bool probe_requires_standbys(const struct probe *probe)
+{
+    const struct pg_status *status = &probe->status;
+
+    return status->state == PG_PRIMARY && status->conf.sync_count > 0 && status->conf.requirement_version > 1;
+}
+
+/*
+ * Each process reads the configuration files by itself, and an idle session only at its next command. The files may
+ * have changed by then. So a reload is followed by a new connection, which inherits the postmaster's values. A standby
+ * needs none for a reload that has brought a new settings file, which keeps logins out of a failover.
+ */
+static void probe_check_reload(struct probe *probe, const struct status_answer *answer, bool new_conn)
+{
+    bool own = answer->in_recovery && answer->conf_written != probe->answer.conf_written &&
+               answer->conf_written == probe->settings_written;
+
+    if (new_conn) {
+        probe->status.reload_unchecked = false;
+    } else if (answer->loaded_us != probe->answer.loaded_us && !own) {
+        probe->status.reload_unchecked = true;
+        probe->tried_at_us = 0;
+        probe_refresh(probe);
+    }
+}
+
 /*
  * On a primary only a new connection proves that the settings are in force. On a standby an open session is enough: the
  * postmaster loads the file before it tells any process to do so. That the settings are not in force is seen by any
@@ -103,6 +130,9 @@ void probe_check_settings(struct probe *probe, const struct status_answer *answe
     bool lost = status->conf_present && !present && probe->settings_loaded == probe->settings_written &&
                 probe->status_at_us > probe->confirmed_at_us;
 
+    /* A server without any number has lost the file, whether or not this daemon has seen it loaded. */
+    lost = lost || (answer->conf_written == 0 && probe_requires_standbys(probe));
+    probe_check_reload(probe, answer, new_conn);
     if (lost && !override[0])
         override = "raftmgr.written";
     (void)text_copy(status->overridden, sizeof status->overridden, present || lost ? override : "");

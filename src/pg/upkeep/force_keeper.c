@@ -49,8 +49,8 @@ enum pin force_keeper_pin(struct probe *probe)
 }
 
 /* For the start latch, and for the time between ALTER SYSTEM RESET ALL and the next pin. Only then their place
- * matters. */
-static void force_keeper_include(struct probe *probe, enum pin pin)
+ * matters. True: a server that reads postgresql.conf itself has got the lines back. */
+static bool force_keeper_include(struct probe *probe, enum pin pin)
 {
     struct force_keeper *keeper = &probe->upkeep->force_keeper;
     struct stat file;
@@ -58,10 +58,12 @@ static void force_keeper_include(struct probe *probe, enum pin pin)
     const struct path path = settings_file_main_path(probe->config);
     if (stat(path.text, &file) < 0 || force_keeper_ns(file.st_ctim) == keeper->included_ns ||
         llabs(clock_wall_us() / 1000000 - file.st_ctime) <= QUIET_S)
-        return;
+        return false;
+    bool lacked = pin == PIN_PUT && settings_file_lacks_include(probe->config);
     int failed = settings_file_write_include(probe->config, pin == PIN_PUT, NULL);
     keeper->found.lacks_include = failed && failed != -ERR_REFUSED;
     keeper->included_ns = failed ? 0 : force_keeper_ns(file.st_ctim);
+    return lacked && !failed;
 }
 
 /* An edit of synchronous_commit counts after a reload, like any other. Two reloads may have the same second. */
@@ -97,6 +99,7 @@ int force_keeper_write(struct probe *probe, const struct shared_parameters *shar
                                    .ctx = probe->upkeep };
     bool known = keeper->written && keeper->shared.version == shared->version;
 
+    sync_keeper_repair(probe);
     int failed = shared_file_write(probe->config, shared, !keeper->written, ret_changed, err);
     keeper->written = !failed;
     shared_copy(&keeper->shared, shared);
@@ -107,9 +110,9 @@ int force_keeper_write(struct probe *probe, const struct shared_parameters *shar
     }
     *ret_changed = *ret_changed || (edit.removed[0] && !refused);
     bool runs = !probe->away && probe->postmaster.pid;
-    if (runs)
-        force_keeper_include(probe, edit.pin);
-    if (((runs && force_keeper_follow_commit(probe, *ret_changed)) || *ret_changed) && probe_find_postmaster(probe))
+    bool repaired = (runs && force_keeper_include(probe, edit.pin)) || (edit.pin_added && !refused);
+    if (((runs && force_keeper_follow_commit(probe, *ret_changed)) || *ret_changed || repaired) &&
+        probe_find_postmaster(probe))
         (void)probe_signal_postmaster(probe, SIGHUP);
     if (!shared->text[0])
         keeper->found = (struct in_force){ .commit_overruled = keeper->found.commit_overruled,

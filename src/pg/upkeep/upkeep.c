@@ -232,6 +232,7 @@ void upkeep_follow_status(struct probe *probe)
 {
     struct upkeep *upkeep = probe->upkeep;
 
+    sync_keeper_follow(probe);
     for (size_t i = 0; i < ARRAY_LEN(chores); i++)
         if (chores[i].is_due(probe))
             chores[i].run(probe);
@@ -274,6 +275,7 @@ void upkeep_begin(struct upkeep *upkeep, struct probe *probe)
 void upkeep_end(struct probe *probe)
 {
     hba_share_undo(probe);
+    sync_keeper_end(&probe->upkeep->sync_keeper);
     volume_keeper_end(&probe->upkeep->volume_keeper);
     if (probe->upkeep->hba_watch)
         uv_close((uv_handle_t *)probe->upkeep->hba_watch, upkeep_watch_closed);

@@ -11,12 +11,14 @@
 #include "pg/upkeep/config_check.h"
 #include "pg/upkeep/force_keeper.h"
 #include "pg/upkeep/hba_share.h"
+#include "pg/upkeep/sync_keeper.h"
 #include "pg/upkeep/volume_keeper.h"
 
 struct upkeep {
     struct config_check config_check;
     struct hba_share hba_share;
     struct force_keeper force_keeper;
+    struct sync_keeper sync_keeper;
     struct volume_keeper volume_keeper;
     struct shared_parameters trial; /* the rows that PostgreSQL is asked about, */
     char suspect[NAME_SIZE];        /* and the one that it has refused */
