@@ -27,10 +27,10 @@ static void each_substitute_is_recognized(void)
         enum volume_fault fault;
     } cases[] = {
         { &used, { ORIGINAL, STAMP(5) }, { true, true }, VOLUME_OK },
-        { &used, { ORIGINAL, STAMP(6) }, { 0 }, VOLUME_OK },                  /* a crash before the record */
-        { &used, { ORIGINAL, .has_survivor = true }, { 0 }, VOLUME_OK },      /* a failed DROP TABLESPACE */
-        { &used, { .unlinked = true }, { 0 }, VOLUME_OK },                    /* a successful one */
-        { &used, { COPY, .lowest = 2, .highest = 5 }, { 0 }, VOLUME_OK },     /* moved in two passes */
+        { &used, { ORIGINAL, STAMP(6) }, { 0 }, VOLUME_OK },              /* a crash before the record */
+        { &used, { ORIGINAL, .has_survivor = true }, { 0 }, VOLUME_OK },  /* a failed DROP TABLESPACE */
+        { &used, { .unlinked = true }, { 0 }, VOLUME_OK },                /* a successful one */
+        { &used, { COPY, .lowest = 2, .highest = 5 }, { 0 }, VOLUME_OK }, /* moved in two passes */
         { &used, { ORIGINAL, .lowest = 2, .highest = 5 }, { 0 }, VOLUME_OLDER },
         { &used, { ORIGINAL, STAMP(4) }, { 0 }, VOLUME_OLDER },
         { &used, { ORIGINAL, STAMP(7) }, { 0 }, VOLUME_NEWER },

@@ -182,7 +182,6 @@ def volume_vanishes(stage, _note, exchanged=False):
     """a standby loses its tablespace just before a failover: it is not elected, not even with the volume, until a clone"""
     cluster = VolumesCluster(stage)
     first, second = cluster.data_nodes
-    wait_for("the stamp", lambda: stamps(second), PATIENCE_S)
     second.daemon.send_signal(signal.SIGSTOP)
     unmount(second, substitute=volume(second) if exchanged else None)
     cluster.insert()
