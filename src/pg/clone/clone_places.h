@@ -11,7 +11,6 @@
 #include "base/path.h"
 #include "pg/files/config.h"
 
-#define DISCARD_COMMAND "\"rmctl node reinit NODE --discard-old-data\""
 #define CLONE_OUTSIDE_MAX 32
 
 /* Asks the source for its tablespaces: "SIZE DIRECTORY", OID and directory for each. The data directory's own have no

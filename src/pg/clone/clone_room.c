@@ -3,6 +3,8 @@
 
 #include "pg/clone/clone_places.h"
 
+#include "pg/files/clone_paths.h"
+
 #define SPARE_BYTES (64 * UINT64_C(1048576)) /* for the WAL that is written meanwhile */
 
 /* The file system of the nearest directory that exists. */

@@ -12,6 +12,7 @@
 #include "base/path.h"
 #include "core/types.h"
 
+#define DISCARD_COMMAND "\"rmctl node reinit NODE --discard-old-data\""
 #define CLONE_OLD "raftmgr.old"
 #define CLONE_OLD_PREFIX "pgsql_tmp."
 #define CLONE_OLD_UPGRADED "upgraded-" /* after that prefix: what an upgrade has left. No server can run on it */

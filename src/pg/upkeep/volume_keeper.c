@@ -13,7 +13,7 @@
 #include "base/clock.h"
 #include "base/memory.h"
 #include "base/text.h"
-#include "pg/clone/clone_places.h"
+#include "pg/files/clone_paths.h"
 #include "pg/files/data_directory.h"
 #include "pg/files/restored.h"
 #include "pg/files/volume_stamps.h"
