@@ -264,7 +264,7 @@ static void unknown_lines_survive(void)
     become_member();
     CU_ASSERT_EQUAL(identity_save_directory(&node, (struct directory_id){ 7 }, &err), 0);
     CU_ASSERT_TRUE(file_has("member", "\nkey x\n") && file_has("start", "start 5\nboot y\n"));
-    CU_ASSERT_TRUE(file_has("raftmgr.id", "directory 7\nvolume z\n"));
+    CU_ASSERT_TRUE(file_has("raftmgr.id", "directory 7\nlabel 0\nvolume z\n"));
     /* Not those that came with a copy of another node. */
     write_file("raftmgr.id", "cluster 5\nnode 3\ndirectory ab\nvolume z\n# version 2\n");
     CU_ASSERT_EQUAL(identity_save_directory(&node, (struct directory_id){ 7 }, &err), 0);
