@@ -272,7 +272,8 @@ static void wal_is_compared_with_known_timelines(void)
     ACCEPTED(&cluster, agreed_elect(&cluster, B, REQUIREMENT(1, A, C)));
     uint32_t first = cluster.primary.timeline.no;
     CU_ASSERT(cluster_known_timeline(&cluster, cluster.primary.timeline)->node_id == B);
-    CU_ASSERT(history_counts(&cluster, first, 1, T0, AT(900)) && history_counts(&cluster, first, 1, T0, AT(1000)));
+    CU_ASSERT(!history_counts(&cluster, first, 1, T0, AT(900))); /* below the elected position */
+    CU_ASSERT(history_counts(&cluster, first, 1, T0, AT(1100)) && history_counts(&cluster, first, 1, T0, AT(1000)));
     ACCEPTED(&cluster, agreed_promoted(&cluster)); /* begins at 1000 */
     CU_ASSERT(history_counts(&cluster, first, 1, T0, AT(1000)) && history_counts(&cluster, T0, 0));
     CU_ASSERT(!history_counts(&cluster, first, 1, T0, AT(999)) && !history_counts(&cluster, first, 1, T0, AT(1001)));

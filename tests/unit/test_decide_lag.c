@@ -100,6 +100,7 @@ static void on_a_newer_timeline(struct bench *bench, uint64_t left_at)
     c->history.count = 1;
     c->history.rows[0].timeline = bench->cluster.primary.from_timeline;
     c->history.rows[0].end.at = left_at;
+    bench->cluster.known_timelines[bench->cluster.known_timeline_count - 1].floor.at = left_at;
     agreed_give(&bench->cluster, B, 0);
     bench->cluster.primary.timeline = bench->cluster.timeline_max;
 }
