@@ -89,12 +89,18 @@ bool archive_owes_history(const struct archive_debt *debt, const struct wal_file
 
 bool archive_fill_gap(struct archive_mark *mark, const struct wal_file *file, uint64_t segment_bytes)
 {
+    struct lsn at = mark->gap_from;
+
     assert(mark->gap_from.at < mark->gap_to.at);
     if (file->size != (int64_t)segment_bytes)
         return false;
-    if (mark->gap_from.at < mark->wal.at)
-        mark->wal = mark->gap_from;
-    mark->gap_from.at += segment_bytes;
+    (void)wal_file_position(file->name, segment_bytes, &at);
+    if (at.at < mark->wal.at)
+        mark->wal = at;
+    if (at.at == mark->gap_from.at)
+        mark->gap_from.at += segment_bytes;
+    else
+        mark->gap_to = at;
     if (mark->gap_from.at >= mark->gap_to.at)
         mark->gap_from = mark->gap_to = (struct lsn){ 0 };
     return true;

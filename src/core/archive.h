@@ -45,7 +45,7 @@ void archive_pass_segment(struct archive_debt *debt, uint64_t segment_bytes);
 bool archive_owes_history(const struct archive_debt *debt, const struct wal_file *file);
 /* Notes that this segment is missing. */
 void archive_note_gap(struct archive_mark *mark, struct lsn segment, uint64_t segment_bytes);
-/* The first segment of the gap has turned up. False: it has not. */
+/* The first or the last segment of the gap has turned up. False: it has not. */
 bool archive_fill_gap(struct archive_mark *mark, const struct wal_file *file, uint64_t segment_bytes);
 
 /* The primary's mark may pass this segment. */

@@ -62,6 +62,8 @@ struct pg_action {
     struct lsn fork; /* REWIND: WAL from here on is not the primary's; 0: not known. It is only cut off if the server
                         has not applied it */
     bool may_copy;   /* REWIND: a base backup may take the place of pg_rewind because it is faster */
+    struct wal_range unarchived;   /* REWIND: the archive and the primary lack these segments, so they must survive */
+    bool keeps_wal;                /* START_STANDBY: the server removes no WAL until ACT_SLOTS allows it */
     struct history source_history; /* REWIND: the primary's */
     enum twin twin;                /* REWIND: how much the server's own timeline at `fork` looks like the primary's */
     uint32_t slot_count;

@@ -52,6 +52,11 @@ struct wal_room {
     struct lsn redo;         /* the server itself needs the WAL from here on */
 };
 
+/* The segments from `from` up to `to`, which is excluded. Both are 0 if there are none. */
+struct wal_range {
+    struct lsn from, to;
+};
+
 enum archive_mode { ARCHIVE_OFF, ARCHIVE_ON, ARCHIVE_ALWAYS };
 
 /* How far the WAL of the primary's history is in the archive. All positions are beginnings of segments. */
@@ -76,13 +81,15 @@ struct archive_record {
 struct archive_status {
     enum archive_mode mode;
     struct archive_mark mark;
-    bool own;                 /* this server made the mark, as the primary */
-    int64_t lacks_since_us;   /* standby: since when it lacks segments from the mark on; 0: it has them all */
-    bool has_spare;           /* the state directory has a copy of the file that the mark doubts */
-    uint32_t waiting;         /* files that wait for the archiver */
-    int64_t stalled_since_us; /* since when files wait, and none was archived; 0: the archiver gets on */
-    char failed[NAME_SIZE];   /* the file that it has failed to archive since then; "": none */
-    char error[TEXT_SIZE];    /* why raftmgrd cannot hand WAL to the archiver; "": it can */
+    bool own;                  /* this server made the mark, as the primary */
+    int64_t lacks_since_us;    /* standby: since when it lacks segments from the mark on; 0: it has them all */
+    bool has_spare;            /* the state directory has a copy of the file that the mark doubts */
+    struct wal_range searched; /* the gap for which pg_wal was last searched (node/gap.h), */
+    struct wal_range held;     /* and the first to the last segment of it that were found */
+    uint32_t waiting;          /* files that wait for the archiver */
+    int64_t stalled_since_us;  /* since when files wait, and none was archived; 0: the archiver gets on */
+    char failed[NAME_SIZE];    /* the file that it has failed to archive since then; "": none */
+    char error[TEXT_SIZE];     /* why raftmgrd cannot hand WAL to the archiver; "": it can */
 };
 
 struct wal_status {
@@ -114,6 +121,8 @@ struct wal_report {
     bool has_unarchived;         /* standby: it has all WAL that the primary has not archived */
     struct lsn oldest;           /* primary: its pg_wal has nothing before this; 0: not known */
     struct archive_mark archive; /* only from the server that made it */
+    struct lsn whole_from;       /* format 5: it has each segment of its history from here on; 0: not known */
+    struct wal_range held;       /* format 5: the part of the archive's gap that it has */
 };
 
 enum slot_deed {
@@ -138,7 +147,10 @@ struct slot_plan {
     uint32_t count;
     struct slot_order orders[SLOT_ORDERS_MAX];
     uint64_t keep_bytes;          /* for max_slot_wal_keep_size, unless the operator has set it; 0: leave it */
-    struct lsn fetch_from;        /* the segments from here on that are missing are fetched from the primary; 0: none */
+    struct lsn fetch_from;        /* the missing segments from here on are fetched from another member; 0: none */
+    struct lsn fetch_to;          /* up to here; 0: without a limit */
+    int32_t fetch_node;           /* that member; 0: the primary */
+    bool keeps_wal;               /* the server must remove no WAL, whatever its slots and their limit say */
     struct archive_record record; /* is saved first: the slot for the archive follows it */
     bool saves_record;
     bool checkpoint; /* WAL is given up, and a checkpoint has to remove it */

@@ -1,5 +1,6 @@
 /* wal_steps.c - carries out the plan for pg_wal and the archive (core/node/wal_care.h), by the ports for WAL. */
-#include "member/parts.h"
+#include "core/node/gap.h"
+#include "member/wal_work.h"
 
 #define REGULAR_US INT64_C(1000000)
 #define HURRY_EVERY_US INT64_C(20000)    /* while history files are queued, */
@@ -9,93 +10,6 @@
 #define RETRY_EVERY_US INT64_C(45000000) /* each offer of a doubted file holds the archiver up for seconds */
 #define RETRY_NEXT_US INT64_C(3000000)   /* the archive has taken one, so an operator is at work */
 #define FILES_MAX 2048                   /* that one step goes through */
-
-/* One plan, while it is carried out. */
-struct work {
-    struct manager *manager;
-    const struct wal_ports *ports;
-    struct pg_status *pg;
-    struct archive_status *archive;
-    struct wal_care *care;
-    uint64_t segment_bytes;
-    int64_t now_us;
-    struct care_plan plan;
-    struct care_tally tally;
-    struct archive_spares spares;
-    uint32_t spared;  /* those of them that are in the state directory, by bit */
-    unsigned changes; /* by the present step */
-    struct err err;   /* that people have to know of */
-};
-
-static struct work work_begin(struct manager *manager, int64_t now_us)
-{
-    struct pg_status *pg = &manager->node.pg;
-
-    return (struct work){ .manager = manager,
-                          .ports = &manager->ports.wal,
-                          .pg = pg,
-                          .archive = &pg->wal.archive,
-                          .care = &manager->wal_care,
-                          .segment_bytes = pg->wal.room.segment_bytes,
-                          .now_us = now_us };
-}
-
-static struct wal_file work_look(const struct work *work, const char *name)
-{
-    struct wal_file file;
-
-    work->ports->look(work->ports->ctx, name, &file);
-    return file;
-}
-
-static struct wal_file work_look_at(const struct work *work, struct lsn at)
-{
-    return work_look(work, wal_file_name_segment(work->pg, at).text);
-}
-
-/* False: there was no note `from`, or it could not be changed. */
-static bool work_note(struct work *work, const char *name, enum archive_note from, enum archive_note to)
-{
-    bool done = work->ports->note(work->ports->ctx, name, from, to, from == NOTE_NONE ? &work->err : NULL) == 0;
-
-    work->changes += done;
-    return done;
-}
-
-/* Gives the file this note in place of NOTE_DONE or of none. A pending file stays as it is. */
-static bool work_owe(struct work *work, const struct wal_file *file, enum archive_note note)
-{
-    if (!wal_file_is_pending(file))
-        return work_note(work, file->name, NOTE_DONE, note) || work_note(work, file->name, NOTE_NONE, note);
-    if (file->notes[NOTE_DONE])
-        (void)work_note(work, file->name, NOTE_DONE, NOTE_NONE);
-    return true;
-}
-
-static bool work_file(struct work *work, const char *name, enum wal_deed deed)
-{
-    bool done = work->ports->file(work->ports->ctx, name, deed, NULL) == 0;
-
-    work->changes += done;
-    return done;
-}
-
-/* The notes are durable before the mark is. If raftmgrd dies between the two, the step begins again. */
-static bool work_commit(struct work *work, const struct archive_mark *mark)
-{
-    if (work->ports->sync(work->ports->ctx, &work->err) < 0 ||
-        work->ports->save(work->ports->ctx, &(struct archive_record){ *mark, true }, &work->err) < 0)
-        return false;
-    work->archive->mark = *mark;
-    work->archive->own = true;
-    return true;
-}
-
-static void work_wake(struct work *work)
-{
-    work->care->woken_at_us = work->now_us;
-    work->ports->wake_archiver(work->ports->ctx);
-}
 
 /* -- spare copies, and room --------------------------------------------------------------------------------------- */
 
@@ -233,20 +147,40 @@ static void step_claim(struct work *work)
         *debt = (struct archive_debt){ 0 };
 }
 
+static void step_count_held(void *ctx, const char *name, enum archive_note note)
+{
+    struct work *work = ctx;
+
+    (void)note;
+    gap_count_segment(&work->manager->node, name, &work->archive->held);
+}
+
+static void step_find_held(struct work *work)
+{
+    work->archive->searched = gap_find(&work->manager->node);
+    work->archive->held = (struct wal_range){ 0 };
+    work->care->search_at_us = work->now_us + REGULAR_US;
+    work->care->searched_in = work->pg->state;
+    (void)work->ports->each(work->ports->ctx, LIST_SEGMENTS, step_count_held, work);
+}
+
 static void step_fill_gap(struct work *work)
 {
     struct archive_mark mark = work->archive->mark;
 
     for (unsigned i = 0; i < FILES_MAX && mark.gap_to.at != 0; i++) {
-        const struct wal_file file = work_look_at(work, mark.gap_from);
+        struct wal_file file = work_look_at(work, mark.gap_from);
+        if (file.size != (int64_t)work->segment_bytes)
+            file = work_look_at(work, (struct lsn){ mark.gap_to.at - work->segment_bytes });
         struct archive_mark next = mark;
         if (!archive_fill_gap(&next, &file, work->segment_bytes) ||
             (!file.notes[NOTE_DONE] && !work_owe(work, &file, NOTE_READY)))
             break;
         mark = next;
     }
-    if (mark.gap_from.at != work->archive->mark.gap_from.at)
-        (void)work_commit(work, &mark);
+    if ((mark.gap_from.at != work->archive->mark.gap_from.at || mark.gap_to.at != work->archive->mark.gap_to.at) &&
+        work_commit(work, &mark))
+        work_wake(work);
 }
 
 /* The note comes before the file, which a checkpoint would remove otherwise. */
@@ -537,6 +471,7 @@ static const struct {
     void (*run)(struct work *work);
 } steps[CARE_STEPS] = {
     [CARE_SAVE_MARK] = { "saving the mark", step_save_mark },
+    [CARE_FIND_HELD] = { "looking for WAL that the archive lacks", step_find_held },
     [CARE_SPARE] = { "keeping spare copies of doubted segments", step_spare },
     [CARE_MAKE_ROOM] = { "making room", step_make_room },
     [CARE_OFFER_DEBT] = { "offering WAL that is not archived", step_offer_debt },

@@ -459,6 +459,7 @@ static int64_t act_next_step(struct host *host)
 {
     switch (host->act.action.kind) {
     case ACT_START_STANDBY:
+        disk_start(host, &host->act.action);
         return step_start(host, false);
     case ACT_START_PRIMARY:
         return step_start(host, true);

@@ -2,7 +2,9 @@
 #include "core/units.h"
 #include "world.h"
 
-#define SHARED_FORMAT 2                   /* reports have the slots and the archive's mark */
+#define SHARED_FORMAT 2 /* reports have the slots and the archive's mark */
+#define HELD_FORMAT 5   /* and the part of a gap that a member has */
+#define FETCH_ROOM_BYTES (6 * SEGMENT_BYTES)
 #define FILLED_BYTES (12 * SEGMENT_BYTES) /* other files leave WAL so much room at least */
 
 void archives_draw(struct world *world)
@@ -122,6 +124,25 @@ static void archives_confirm(struct host *primary, const char *text)
     (void)manager_confirm_backup(&primary->manager, begin, NULL);
 }
 
+/* A running standby has the first segment of the gap, and the primary has room. No operator is needed then (G8.5). */
+static bool archives_can_fill_gap(struct host *primary)
+{
+    struct world *world = primary->world;
+    const struct archive_mark *mark = &primary->manager.node.pg.wal.archive.mark;
+
+    if (mark->gap_to.at == 0 || world->check.reference.format < HELD_FORMAT ||
+        disk_free_bytes(disk_of(primary)) < FETCH_ROOM_BYTES)
+        return false;
+    const struct file wanted = file_of_segment(world, primary->server.wal, mark->gap_from.at);
+    for (uint32_t i = 0; i < world->profile.data; i++) {
+        struct host *host = &world->hosts[i];
+        const struct file *file = folder_find(&disk_of(host)->pg_wal, wanted.timeline, wanted.at);
+        if (host->up && host->server.state == SERVER_STANDBY && file && file->there)
+            return true;
+    }
+    return false;
+}
+
 static void archives_mend_pushed(struct host *primary)
 {
     struct world *world = primary->world;
@@ -134,7 +155,7 @@ static void archives_mend_pushed(struct host *primary)
         archives_move_out(primary, failing);
     if (archives_read(primary, "--take-out ") && world->plant != PLANT_CLONE_IS_BACKUP)
         archives_move_out(primary, archives_read(primary, "the archive refuses "));
-    else if (confirm)
+    else if (confirm && !archives_can_fill_gap(primary))
         archives_confirm(primary, confirm);
 }
 

@@ -175,18 +175,20 @@ static void disk_order_slot(struct host *host, struct disk *disk, const struct s
 static void disk_fetch(struct host *host, struct disk *disk, const struct pg_action *action)
 {
     struct host *upstream = world_host(host->world, action->conf.upstream);
+    const struct slot_plan *plan = &action->slot_plan;
+    uint64_t to = plan->fetch_to.at != 0 ? plan->fetch_to.at : host->server.replayed;
 
-    if (!upstream || !upstream->up || upstream->server.state != SERVER_PRIMARY ||
+    if (!upstream || !upstream->up || upstream->server.state != (plan->fetch_node ? SERVER_STANDBY : SERVER_PRIMARY) ||
         !net_open(host->world, upstream->index, host->index, TRAFFIC_WAL))
         return;
-    for (uint64_t at = action->slot_plan.fetch_from.at; at + SEGMENT_BYTES <= host->server.replayed;
-         at += SEGMENT_BYTES) {
+    for (uint64_t at = plan->fetch_from.at; at + SEGMENT_BYTES <= to; at += SEGMENT_BYTES) {
         struct file wanted = file_of_segment(host->world, disk->known, at);
         const struct file *theirs = folder_find(&disk_of(upstream)->pg_wal, wanted.timeline, at);
         struct file *own = folder_enter(&disk->pg_wal, wanted.timeline, at);
         if (!own->there && (!theirs || !theirs->there))
             return;
         own->content = own->there ? own->content : theirs->content;
+        own->notes[NOTE_DONE] = own->notes[NOTE_DONE] && (own->there || !plan->fetch_node);
         own->there = true;
     }
 }
@@ -200,6 +202,7 @@ void disk_order_slots(struct host *host, const struct pg_action *action)
     struct disk *disk = disk_of(host);
     if (plan->saves_record)
         disk->record = plan->record;
+    disk->keeps_wal = plan->keeps_wal;
     disk->slot_mark = plan->record.mark;
     disk_follow_clients(host, disk);
     for (uint32_t i = 0; i < disk->slot_count; i++)
@@ -222,7 +225,7 @@ void disk_order_slots(struct host *host, const struct pg_action *action)
 static void disk_checkpoint(struct host *host, struct disk *disk)
 {
     disk->redo = host->server.replayed;
-    if (disk->full_since_us != 0)
+    if (disk->full_since_us != 0 || disk->keeps_wal)
         return;
     uint64_t keep = disk->redo - KEEP_BYTES;
     for (uint32_t i = 0; i < disk->slot_count; i++)
@@ -272,18 +275,43 @@ void disk_tick(struct host *host)
     server->oldest = disk_whole_from(world, disk);
 }
 
+/* pg_rewind makes pg_wal equal to the source's. The worker then puts back the node's segments from before the fork. */
+static void disk_rewind(struct host *host, struct disk *disk, const struct folder *source)
+{
+    const struct folder own = disk->pg_wal;
+
+    disk->pg_wal = *source;
+    for (uint32_t i = 0; i < own.count; i++) {
+        const struct file *file = &own.files[i];
+        if (!file->there || file->at == 0 || !wal_holds(host->world, host->server.wal, file->content))
+            continue;
+        struct file *kept = folder_enter(&disk->pg_wal, file->timeline, file->at);
+        kept->content = file->content;
+        kept->there = true;
+    }
+}
+
 void disk_copy(struct host *host, struct host *source, bool rewind)
 {
     struct disk *disk = &host->world->archives.disks[host->index];
 
     if (!host->world->archives.on)
         return;
-    disk->pg_wal.count = disk->slot_count = 0;
+    disk->slot_count = 0;
+    disk->keeps_wal = disk_of(source)->keeps_wal;
     if (rewind)
-        disk->pg_wal = disk_of(source)->pg_wal;
+        disk_rewind(host, disk, &disk_of(source)->pg_wal);
+    else
+        disk->pg_wal.count = 0;
     disk->known = host->server.wal;
     disk->redo = host->server.wal.end;
     disk->copied = true;
+}
+
+void disk_start(struct host *host, const struct pg_action *action)
+{
+    if (action->keeps_wal)
+        host->world->archives.disks[host->index].keeps_wal = true;
 }
 
 void disk_lose(struct host *host)

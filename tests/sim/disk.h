@@ -43,6 +43,7 @@ struct disk {
     uint64_t total_bytes, other_bytes;
     bool small;                    /* the limit for WAL may be reached */
     bool copied;                   /* a clone or rewind has replaced pg_wal and the slots */
+    bool keeps_wal;                /* wal_keep_size is raised: a checkpoint removes nothing */
     bool wrote;                    /* its server was a primary, which has no slot for the archive */
     struct archive_mark slot_mark; /* by which that slot was last ordered */
     uint64_t run;                  /* of the server, when the slots were last looked at */
@@ -83,6 +84,8 @@ void disk_tick(struct host *host);
 void disk_look(struct host *host, struct pg_status *seen);
 /* A clone or rewind has just ended. */
 void disk_copy(struct host *host, struct host *source, bool rewind);
+/* The server is started as a standby. */
+void disk_start(struct host *host, const struct pg_action *action);
 void disk_lose(struct host *host);
 void disk_order_slots(struct host *host, const struct pg_action *action);
 /* disk_ports.c */

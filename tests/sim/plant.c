@@ -80,6 +80,7 @@ const struct named_profile *plant_profile(enum plant plant)
         [PLANT_CLONE_IS_BACKUP] = "archives",
         [PLANT_COPY_RUNS_AHEAD] = "archives",
         [PLANT_NO_BRIDGE] = "bridges",
+        [PLANT_GAP_NOT_KEPT] = "full-disks",
         [PLANT_NO_ROOM_MADE] = "full-disks",
         [PLANT_CONTROL_STAYS] = "majors",
         [PLANT_NO_UNDO] = "majors",
@@ -225,6 +226,8 @@ void plant_action(struct host *host, struct pg_action *action)
     /* The planted tails shorten the WAL. They are there for the second line of defence, so they pass this check. */
     if (host->world->plant == PLANT_UNVERIFIED || plant_is_caught(host->world->plant))
         action->position.at = 0;
+    if (host->world->plant == PLANT_GAP_NOT_KEPT)
+        action->keeps_wal = action->slot_plan.keeps_wal = false;
     if (host->world->plant == PLANT_FAST_GIVE_UP && host->manager.node_plan.why == WHY_PRIMARY_GIVE_UP) {
         action->kind = ACT_STOP;
         action->stop_fast_us = SEC;

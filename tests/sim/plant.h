@@ -54,6 +54,7 @@
     PLANT(START_UNFINISHED, "start-unfinished", "G7", "an unfinished data directory passes for a whole one")           \
     PLANT(NO_SIGNAL, "no-standby-signal", "G1", "nothing makes a standby of a primary that somebody else starts")      \
     PLANT(MARK_RUNS_AHEAD, "mark-runs-ahead", "G8", "a segment that waits for the archiver passes for archived")       \
+    PLANT(GAP_NOT_KEPT, "gap-not-kept", "G8", "a standby removes WAL that neither the archive nor the primary has")    \
     PLANT(REFUSED_IS_THERE, "refused-is-there", "G8", "a file that the archive refuses passes for archived")           \
     PLANT(CLONE_IS_BACKUP, "clone-is-backup", "G8", "the warning of a gap or a refused file ends without a backup")    \
     PLANT(COPY_RUNS_AHEAD, "copy-runs-ahead", "G8", "the copy of a program's slot follows the standby's replay")       \

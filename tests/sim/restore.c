@@ -1,5 +1,6 @@
 /* restore.c - the checkers G8 and ROOM: what a restore from each archive reaches, and what a disk gives up. */
 #include "base/text.h"
+#include "core/wal_limit.h"
 #include "world.h"
 
 #define RESTORED_WITHIN_US (480 * SEC) /* each refused file needs rounds of offers, and there may be dozens */
@@ -175,7 +176,11 @@ void restore_check_removal(struct host *host, const struct file *file)
     bool passed = file->at >= disk->slot_mark.gap_from.at && file->at < disk->slot_mark.gap_to.at;
     uint64_t spares_to = archive_find_spares(&host->manager.node.pg).from.at + ARCHIVE_SPARES_MAX * SEGMENT_BYTES;
     bool beyond = wal_file_is_segment(mark->doubted) && file->at >= spares_to && file->at < mark->doubted_to.at;
-    if (host == primary ? had_gap : named || passed || beyond || young || disk->small)
+    /* WAL that the primary lacks too may go only from a full disk, or before the node could know that (G8.5). */
+    const struct file *theirs = folder_find(&world->archives.disks[primary->index].pg_wal, file->timeline, file->at);
+    bool full = wal_limit_is_stuck(&host->manager.node.pg.wal.room);
+    bool may_go = theirs && theirs->there ? passed || young || disk->small : full || (disk->small && !passed && !young);
+    if (host == primary ? had_gap : beyond || may_go)
         return;
     restore_show(host);
     check_fail(world, "G8", "n%u removes the segment at %" PRIX64 " of timeline %u, which the archive lacks",

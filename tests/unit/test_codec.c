@@ -183,6 +183,8 @@ static void fill_report(struct report *report, uint32_t format)
         report->silence = (struct silence_report){ number_to(1), 1, 2, { 3, 4, { { 5 }, 6, 7, number_to(1), true } } };
     }
     if (format >= 5) {
+        FILL(&report->wal, whole_from);
+        FILL2(&report->wal.held, from, to);
         FILL2(&report->wal_check, end.timeline, end.lsn);
         report->wal_check.is_short = number_to(1);
         report->wal_check.broken = number_to(1);
@@ -571,7 +573,7 @@ static void no_field_is_new(void)
     CU_ASSERT_EQUAL(sizeof(struct command_nominate), 16);
     CU_ASSERT_EQUAL(sizeof(struct command), 4496);
     CU_ASSERT_EQUAL(sizeof(struct fence_report), 48);
-    CU_ASSERT_EQUAL(sizeof(struct report), 27056); /* reported_lsn.voted_at is not sent */
+    CU_ASSERT_EQUAL(sizeof(struct report), 27080); /* reported_lsn.voted_at is not sent */
     CU_ASSERT_EQUAL(sizeof(struct lease_ask), 56);
     CU_ASSERT_EQUAL(sizeof(struct lease_reply), 40);
 }

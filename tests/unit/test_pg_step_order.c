@@ -94,6 +94,7 @@ static const struct {
                   "shutting the recovered server down\n"
                   "asking for restore_command\n" },
     { ACT_SLOTS, "noting shared slots and archived WAL\n"
+                 "raising wal_keep_size\n"
                  "connecting\n"
                  "releasing WAL\n"
                  "making the slots\n"
@@ -105,6 +106,7 @@ static const struct {
                  "setting max_slot_wal_keep_size\n"
                  "connecting for replication\n"
                  "placing slots\n"
+                 "resetting wal_keep_size\n"
                  "beginning a checkpoint\n"
                  "fetching WAL that is not archived\n"
                  "reporting a failure\n" },

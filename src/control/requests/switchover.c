@@ -6,6 +6,7 @@
  * only reports the progress, and may end early without harm.
  */
 #include "control/switchover.h"
+#include "base/shell.h"
 
 #include <stdlib.h>
 
@@ -47,17 +48,46 @@ static const struct argument switchover_arguments[] = {
 
 /* -- checks ------------------------------------------------------------------------------------------------------- */
 
+/* Says whether an absent standby can catch up later, by its last report and the WAL that the other members have. */
+static void switchover_warn_of_absent(struct request *request, const struct assessment *members,
+                                      const struct assessed *absent)
+{
+    const struct member *member = absent->member;
+    const struct lsn end = absent->last ? lsn_max(absent->last->end, absent->last->stored.end) : (struct lsn){ 0 };
+    bool known = end.at != 0;
+
+    for (uint32_t i = 0; i < members->count; i++) {
+        const struct report *report = members->members[i].report;
+        if (!report || members->members[i].member->kind != NODE_DATA)
+            continue;
+        known = known && report->wal.whole_from.at != 0;
+        if (report->wal.whole_from.at == 0 || report->wal.whole_from.at > end.at ||
+            !(members->members[i].primary || report->receiver_streaming))
+            continue;
+        request_tell(
+            request, "WARNING",
+            "node \"%s\" (ID: %d) is not reachable: it follows the new primary when it is back. Node \"%s\" has "
+            "the WAL that it needs",
+            member->name, member->node_id, members->members[i].member->name);
+        return;
+    }
+    request_tell(request, "WARNING",
+                 "node \"%s\" (ID: %d) is not reachable, and %s. If restore_command does not deliver that WAL either, "
+                 "the node needs a clone when it is back: run \"rmctl node reinit %s\" then",
+                 member->name, member->node_id,
+                 known ? "no other node has the WAL from its last known position on"
+                       : "the other nodes may lack WAL that it needs",
+                 shell_word(member->name).text);
+}
+
 /* The other standbys follow the new primary as soon as they can. The switchover does not depend on them. */
 static void switchover_warn_of_others(struct request *request, const struct sight *sight, const struct member *from,
                                       const struct member *to)
 {
-    for (uint32_t i = 0; i < sight->applied->member_count; i++) {
-        const struct member *member = &sight->applied->members[i];
-        if (member != from && member != to && member->kind == NODE_DATA &&
-            !assessment_report(sight->members, member->node_id))
-            request_tell(request, "WARNING",
-                         "node \"%s\" (ID: %d) is not reachable: it follows the new primary when it is back",
-                         member->name, member->node_id);
+    for (uint32_t i = 0; i < sight->members->count; i++) {
+        const struct assessed *other = &sight->members->members[i];
+        if (other->member != from && other->member != to && other->member->kind == NODE_DATA && !other->report)
+            switchover_warn_of_absent(request, sight->members, other);
     }
 }
 

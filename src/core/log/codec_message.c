@@ -156,6 +156,11 @@ static void walk_wal(struct walk *walk, struct wal_report *wal)
     walk_text(walk, wal->archive.doubted, sizeof wal->archive.doubted);
     walk_lsn(walk, &wal->archive.doubted_to);
     walk_timeline(walk, &wal->archive.doubter);
+    if (walk->format < 5)
+        return;
+    walk_lsn(walk, &wal->whole_from);
+    walk_lsn(walk, &wal->held.from);
+    walk_lsn(walk, &wal->held.to);
 }
 
 static void walk_logins(struct walk *walk, struct login_report *logins)

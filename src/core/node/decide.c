@@ -4,6 +4,7 @@
  * The order matters. A server that may not write is stopped before anything else is considered. A fence comes before
  * any role. The role comes from the committed state, never from the state in which PostgreSQL happens to be (G2, G7).
  */
+#include "core/node/gap.h"
 #include "core/node/node.h"
 
 #define HOST_STOP_FAST_US INT64_C(20000000) /* limit for a fast shutdown: systemd kills everything after 90 s */
@@ -22,6 +23,7 @@ struct pg_action *node_want(struct node_turn *turn, enum act_kind kind, int64_t 
 
     *action = (struct pg_action){ .kind = kind, .timeout_us = timeout_us, .token = turn->cluster->token };
     action->seen = turn->view->pg.timeline;
+    gap_protect(turn->view, action);
     if (conf)
         action->conf = *conf;
     return action;

@@ -205,10 +205,7 @@ void node_observe_status(struct node_view *view, const struct cluster *cluster, 
     listening_observe(view, seen, ran && !runs, now_us);
     if (!seen->stopping && seen->at_us > view->guard_due_us)
         view->guard_due_us = 0;
-    if ((seen->wal_gone && !seen->conf.cascaded) || wal_report_shows_gone(view, seen))
-        view->wal_gone_under = cluster->primary.token;
-    else if (seen->receiver_streaming)
-        view->wal_gone_under.no = 0;
+    catch_up_observe(view, cluster, seen, now_us);
     /* The rewind has helped. So another one may follow under this token, if somebody promotes the server by hand. */
     if (seen->receiver_streaming && seen->timeline.no == cluster->primary.timeline.no && node_follows(cluster, seen) &&
         cluster_owns_wal(cluster, &seen->history, seen->timeline))
@@ -334,6 +331,8 @@ void node_observe_start(struct node_view *view, const struct cluster *cluster, c
         view->checkpointed_under.no = 0; /* a restartpoint under the fence has the same token, and the old timeline */
     }
     view->acted_at_us = 0;
+    if (plan->action.keeps_wal || plan->action.slot_plan.complete)
+        view->keeps_wal = plan->action.keeps_wal || plan->action.slot_plan.keeps_wal;
     view->acting_conf = plan->action.conf;
     view->acting_cancelled = false;
     view->acting_since_us = now_us;

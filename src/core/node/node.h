@@ -108,6 +108,8 @@ bool node_restarts_stuck(struct node_turn *turn);
 bool node_awaits_replay(struct node_turn *turn);
 /* in_place.c: the WAL of the stopped primary is complete. Otherwise the plan checks it, or asks for a failover. */
 bool node_may_start_in_place(struct node_turn *turn);
+/* catch_up.c: completes the plan of a standby that needs WAL which the primary lacks. */
+void node_catch_up(struct node_turn *turn);
 /* attached.c */
 void node_keep_standby(struct node_turn *turn);
 

@@ -42,6 +42,9 @@ void node_pace_action(struct node_turn *turn)
         /* A checkpoint may take minutes. It is cancelled for other actions, since commits may wait for new settings. */
         bool patient = view->acting == ACT_CHECKPOINT && action->kind != ACT_NONE && action->kind != ACT_SLOTS;
         patient = patient || view->acting == ACT_RECEIVE; /* it would go on for a while, wanted or not */
+        /* A primary also stops fetching WAL for other actions, because the member that sends it may have failed. */
+        patient = patient || (view->acting == ACT_SLOTS && view->acting_conf.upstream != 0 &&
+                              action->kind != ACT_NONE && action->kind != ACT_SLOTS && view->pg.state == PG_PRIMARY);
         patient = patient || (act_is_errand(view->acting) && action->kind != ACT_NONE);
         turn->plan->cancel = (((pace_is_urgent(action->kind) || patient) && !same) || node_order_cancels(turn)) &&
                              !over_stop && !view->acting_cancelled;

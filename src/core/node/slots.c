@@ -1,6 +1,7 @@
 /* slots.c - see slots.h. */
 #include "core/node/slots.h"
 
+#include "core/node/gap.h"
 #include "core/node/node.h"
 #include "core/wal_limit.h"
 
@@ -256,7 +257,9 @@ static void slots_plan_archive(struct planner *planner)
         planner->plan->fetch_from = archive->mark.wal;
         planner->urgent = true;
     }
-    slots_follow(planner, ARCHIVE_SLOT, slot, archive->mark.wal);
+    const struct wal_range gap = gap_find(planner->view);
+    bool holds_gap = planner->plan->keeps_wal && gap.to.at != 0 && gap.from.at < archive->mark.wal.at;
+    slots_follow(planner, ARCHIVE_SLOT, slot, holds_gap ? gap.from : archive->mark.wal);
 }
 
 static void slots_plan_one(struct planner *planner, const struct slot_status *slot)
@@ -324,7 +327,9 @@ bool slots_plan(const struct cluster *cluster, const struct node_view *view, int
 
     ret->count = 0;
     ret->keep_bytes = 0;
-    ret->fetch_from.at = 0;
+    ret->fetch_from.at = ret->fetch_to.at = 0;
+    ret->fetch_node = 0;
+    ret->keeps_wal = gap_keeps_wal(view);
     ret->checkpoint = false;
     ret->complete = slots_are_known(&view->pg);
     ret->record = (struct archive_record){ view->pg.wal.archive.mark, view->pg.wal.archive.own };
@@ -341,7 +346,9 @@ bool slots_plan(const struct cluster *cluster, const struct node_view *view, int
         slots_plan_one(&planner, &planner.wal->slots[i]);
     slots_plan_archive(&planner);
     slots_plan_missing_copies(&planner);
-    return planner.urgent || planner.shared_count != planner.wal->shared_count;
+    bool fetches = gap_plan_fetch(cluster, view, now_us, ret);
+    return planner.urgent || fetches || ret->keeps_wal != view->keeps_wal ||
+           planner.shared_count != planner.wal->shared_count;
 }
 
 /* -- the action --------------------------------------------------------------------------------------------------- */
@@ -429,7 +436,9 @@ bool node_keep_slots(struct node_turn *turn, enum why why)
             (void)text_copy(action->slots[action->slot_count++], NAME_SIZE, member_slot(member).text);
     }
     (void)slots_plan(turn->cluster, view, turn->now_us, &action->slot_plan);
-    if (action->slot_plan.fetch_from.at != 0)
+    if (action->slot_plan.fetch_node != 0)
+        node_conf_from(turn, cluster_member(turn->cluster, action->slot_plan.fetch_node), &action->conf);
+    else if (action->slot_plan.fetch_from.at != 0)
         node_conf_follow(turn, &action->conf);
     slots_drop_removed(turn, action);
     node_because(turn, why, NULL);

@@ -496,6 +496,8 @@ static bool standby_replace_data(struct node_turn *turn)
     if (!token_is(view->wal_gone_under, turn->cluster->primary.token) || view->rejoin != REJOIN_CLONE ||
         view->pg.state == PG_ABSENT || view->pg.state == PG_ORPHANS || !node_primary_report(turn))
         return false;
+    if (view->pg.state == PG_STANDBY && view->pg.wal.archive.held.to.at != 0)
+        return false; /* the primary first fetches the WAL that the archive lacks (gap.h) */
     if (node_pg_runs(&view->pg)) {
         node_want(turn, ACT_STOP, STOP_TIMEOUT_US, NULL)->stop_fast_us = 10000000;
         node_because(turn, WHY_STANDBY_WAL_GONE, "its server is being stopped, and a clone follows");
@@ -585,8 +587,5 @@ void node_standby(struct node_turn *turn)
         standby_await_start(turn);
         break;
     }
-    /* New settings bring no WAL back. A server that takes no login would load them for ever. */
-    enum act_kind kind = turn->plan->action.kind;
-    if (token_is(view->wal_gone_under, turn->cluster->primary.token) && (kind == ACT_NONE || kind == ACT_CONFIGURE))
-        node_because(turn, WHY_STANDBY_WAL_GONE, NULL);
+    node_catch_up(turn);
 }

@@ -10,6 +10,7 @@
 #include "core/history.h"
 #include "core/log/generation.h"
 #include "core/node/node.h"
+#include "core/node/wal_report.h"
 
 bool node_drops_torn_record(struct node_turn *turn, const struct history *source, const struct pg_conf *conf)
 {
@@ -77,5 +78,5 @@ bool node_shuns_archive(const struct node_turn *turn)
     if (cluster_fenced(turn->cluster) || pg->timeline.no == 0 ||
         pg->timeline.no >= turn->cluster->primary.timeline.no || pg->needs_wal || pg->unstarted_copy)
         return false;
-    return !primary || (primary->wal.oldest.at != 0 && lsn_cmp(primary->wal.oldest, pg->end) <= 0);
+    return !primary || (primary->wal.oldest.at != 0 && !wal_report_lacks(primary, pg->end));
 }

@@ -60,6 +60,9 @@ static const struct member *upstream_find_standby(const struct node_turn *turn)
     /* The old primary of a switchover needs no new connections while it stops. */
     if (cluster->operation.kind != OPERATION_NONE)
         return present->cascaded ? cluster_member(cluster, present->upstream) : NULL;
+    const struct member *source = catch_up_source(cluster, turn->view);
+    if (source)
+        return source;
     /* A primary counts the confirmations of its own connections only. A delayed standby cannot change its upstream
      * before it has replayed all that it has. */
     if (cluster_requires(cluster, turn->self) || upstream_has_to_confirm(turn) || replication->apply_delay_ms != 0 ||

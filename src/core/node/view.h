@@ -5,6 +5,7 @@
 #include "core/assess/sync_set.h"
 #include "core/lease.h"
 #include "core/log/command.h"
+#include "core/node/catch_up.h"
 #include "core/node/change.h"
 #include "core/node/confirmed.h"
 #include "core/node/high_water.h"
@@ -115,6 +116,7 @@ struct node_view {
     struct timeline taken;       /* the archive has this timeline of another server, so no promotion may take it */
     struct wal_point rival;      /* the earliest point of a timeline from which another node was elected */
     struct token closed_under;   /* no session has confirmed the server's settings in time under this token */
+    struct catch_up catch_up;
     struct listening_memory listening;
     struct service service;
     struct stall_memory stall;
@@ -132,6 +134,7 @@ struct node_view {
     int64_t foreign_last_us;                /* and when; 0: never */
     struct walsender_reply replies[MEMBERS_MAX];
     int64_t slots_at_us;             /* last time slots were brought in line; 0: never */
+    bool keeps_wal;                  /* the last start or ACT_SLOTS has told the server to remove no WAL */
     bool slots_failed;               /* that time */
     uint64_t slots_for;              /* node_slots() they were made for */
     uint64_t checkpointed_for;       /* operation.at of the switchover whose checkpoint is done */

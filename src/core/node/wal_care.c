@@ -1,6 +1,7 @@
 /* wal_care.c - see wal_care.h. */
 #include "core/node/wal_care.h"
 
+#include "core/node/gap.h"
 #include "core/node/wal_report.h"
 #include "core/wal_limit.h"
 
@@ -80,6 +81,9 @@ void wal_care_decide(const struct node_view *view, const struct wal_care *care, 
         wal_care_decide_room(view, care, ret_plan);
     ret_plan->steps[CARE_SAVE_MARK] =
         !archive->own && archive->mark.timeline.no != care->saved.no && now_us >= care->save_at_us;
+    ret_plan->steps[CARE_FIND_HELD] =
+        !gap_is_searched(view) ||
+        (archive->searched.to.at != 0 && (now_us >= care->search_at_us || pg->state != care->searched_in));
     /* The copy is made before the slot for the archive follows the mark. */
     ret_plan->steps[CARE_SPARE] = ret_plan->regular || (standby && archive->mark.doubted[0] && !archive->has_spare &&
                                                         pg->at_us != care->status_at_us);

@@ -22,6 +22,7 @@
 
 enum care_step {
     CARE_SAVE_MARK,  /* write down the first mark of another primary */
+    CARE_FIND_HELD,  /* pg_wal is searched for segments of the archive's gap */
     CARE_SPARE,      /* copies of doubted segments are made, and dropped */
     CARE_MAKE_ROOM,  /* segments are removed in place of a server that has no room to do so */
     CARE_OFFER_DEBT, /* a new primary gives its archiver the segments of its predecessors at once, before its own */
@@ -44,12 +45,14 @@ struct wal_care {
     struct archive_debt debt; /* what is left of it, while a new primary takes it over */
     struct archiver_look look;
     struct archive_rounds rounds;
-    bool watches;             /* there is something to be put to rest */
-    bool asks;                /* for pg_stat_archiver */
-    bool settles;             /* the files that were put aside are compared with the archive's */
-    char compared[NAME_SIZE]; /* "": no comparison is under way */
-    int64_t status_at_us;     /* of the status by which the mark has moved last */
-    int64_t next_at_us;       /* of the regular steps */
+    bool watches;              /* there is something to be put to rest */
+    bool asks;                 /* for pg_stat_archiver */
+    bool settles;              /* the files that were put aside are compared with the archive's */
+    char compared[NAME_SIZE];  /* "": no comparison is under way */
+    int64_t status_at_us;      /* of the status by which the mark has moved last */
+    int64_t next_at_us;        /* of the regular steps */
+    int64_t search_at_us;      /* of the next CARE_FIND_HELD, */
+    enum pg_state searched_in; /* unless the server leaves this state before */
     int64_t hurry_until_us;
     int64_t asked_at_us;
     int64_t woken_at_us;    /* the archiver */

@@ -4,6 +4,7 @@
 #include "base/shell.h"
 #include "base/text.h"
 #include "core/archive.h"
+#include "core/node/gap.h"
 #include "core/node/slots.h"
 #include "core/units.h"
 #include "core/wal_limit.h"
@@ -22,8 +23,12 @@ void wal_report_make(const struct pg_status *pg, struct wal_report *ret)
         ret->archive = wal->archive.mark;
     if (pg->state == PG_PRIMARY)
         ret->oldest = wal->room.oldest;
+    ret->held = wal->archive.held;
     if (!slots_are_known(pg))
         return;
+    /* Without the complete history, the names of older segments are not known. */
+    bool named = pg->history.count < HISTORY_MAX && (pg->history.count > 0 || pg->timeline.no == 1);
+    ret->whole_from = named ? wal->room.whole_from : wal->room.oldest;
     ret->listed = true;
     ret->archives = wal->archive.mode != ARCHIVE_OFF;
     ret->has_unarchived = pg->state == PG_STANDBY && wal->archive.mark.wal.at != 0 && wal->archive.lacks_since_us == 0;
@@ -46,6 +51,11 @@ void wal_report_make(const struct pg_status *pg, struct wal_report *ret)
     }
 }
 
+bool wal_report_lacks(const struct report *report, struct lsn from)
+{
+    return report && from.at != 0 && from.at < lsn_max(report->wal.oldest, report->wal.whole_from).at;
+}
+
 bool wal_report_shows_gone(const struct node_view *view, const struct pg_status *seen)
 {
     const struct report *primary = view->primary;
@@ -54,12 +64,12 @@ bool wal_report_shows_gone(const struct node_view *view, const struct pg_status 
     bool starved = view->silent_since_us != 0 && seen->at_us - view->silent_since_us >= STARVED_US;
 
     return starved && placed && !seen->end_hidden && primary && primary->node_id == seen->conf.upstream &&
-           seen->end.at != 0 && lsn_cmp(seen->end, primary->wal.oldest) < 0;
+           wal_report_lacks(primary, seen->end);
 }
 
 void wal_report_keep_essence(struct wal_report *report)
 {
-    report->oldest.at = 0;
+    report->oldest.at = report->whole_from.at = 0;
     for (uint32_t i = 0; i < report->slot_count; i++)
         report->slots[i].from.at = report->slots[i].from.at != 0;
 }
@@ -286,15 +296,19 @@ static void wal_report_archiver(const struct pg_status *pg, struct problems *pro
                      archive->waiting);
 }
 
-static void wal_report_damage(const struct archive_mark *mark, struct problems *problems)
+static void wal_report_damage(const struct archive_mark *mark, const struct member *holder, struct problems *problems)
 {
     char backup[TEXT_SIZE];
 
     (void)text_print(backup, sizeof backup, "a new base backup, then run \"rmctl archive confirm-backup %s\" there",
                      shell_word(lsn_to_text(archive_is_sound_from(mark)).text).text);
-    if (mark->gap_to.at != 0)
+    if (mark->gap_to.at != 0 && holder)
         problems_add(problems, PROBLEM_OTHER,
-                     "the archive has a gap: WAL between %s and %s was lost with an earlier primary, and a restore "
+                     "the archive has a gap between %s and %s, and %s has WAL for it. To give that up, take %s",
+                     lsn_to_text(mark->gap_from).text, lsn_to_text(mark->gap_to).text, holder->name, backup);
+    else if (mark->gap_to.at != 0)
+        problems_add(problems, PROBLEM_OTHER,
+                     "the archive has a gap: no reachable node reports the WAL between %s and %s, and a restore "
                      "ends there. Take %s",
                      lsn_to_text(mark->gap_from).text, lsn_to_text(mark->gap_to).text, backup);
     if (mark->doubted[0] && mark->doubter.no == mark->timeline.no)
@@ -308,7 +322,7 @@ static void wal_report_damage(const struct archive_mark *mark, struct problems *
                      backup);
 }
 
-static void wal_report_archive(const struct node_view *view, struct problems *problems)
+static void wal_report_archive(const struct cluster *cluster, const struct node_view *view, struct problems *problems)
 {
     const struct pg_status *pg = &view->pg;
     const struct archive_status *archive = &pg->wal.archive;
@@ -316,7 +330,7 @@ static void wal_report_archive(const struct node_view *view, struct problems *pr
 
     wal_report_archiver(pg, problems);
     if (archive_is_damaged(pg))
-        wal_report_damage(mark, problems);
+        wal_report_damage(mark, gap_find_holder(cluster, view), problems);
     if (pg->state == PG_STANDBY && mark->doubted[0] && mark->doubter.no != mark->timeline.no && archive->has_spare)
         problems_add(problems, PROBLEM_OTHER,
                      "has a whole copy of %s, which the primary lacks: run \"rmctl switchover NODE\", so that it can "
@@ -336,11 +350,18 @@ static void wal_report_archive(const struct node_view *view, struct problems *pr
 
 void wal_report_problems(const struct cluster *cluster, const struct node_view *view, struct problems *problems)
 {
+    const struct wal_range *held = &view->pg.wal.archive.held;
     uint32_t physical = 0;
 
+    if (held->to.at != 0 && view->pg.state != PG_PRIMARY)
+        problems_add(
+            problems, PROBLEM_OTHER,
+            "keeps WAL between %s and %s that the archive lacks. The primary fetches it while this server runs "
+            "and its own disk has room. Otherwise copy these segments into the primary's pg_wal",
+            lsn_to_text(held->from).text, lsn_to_text(held->to).text);
     if (!slots_are_known(&view->pg))
         return;
-    wal_report_archive(view, problems);
+    wal_report_archive(cluster, view, problems);
     for (uint32_t i = 0; i < view->pg.wal.slot_count; i++) {
         wal_report_slot(cluster, view, &view->pg.wal.slots[i], problems);
         physical += view->pg.wal.slots[i].kind == SLOT_PHYSICAL;

@@ -9,6 +9,8 @@
 void wal_report_make(const struct pg_status *pg, struct wal_report *ret);
 /* Clears the positions that always move. */
 void wal_report_keep_essence(struct wal_report *report);
+/* The report, which may be NULL, shows that its node cannot send all WAL from this position on. */
+bool wal_report_lacks(const struct report *report, struct lsn from);
 /* This standby waits for WAL that the primary has removed. It needs no log of the server, which may go to syslog. */
 bool wal_report_shows_gone(const struct node_view *view, const struct pg_status *seen);
 

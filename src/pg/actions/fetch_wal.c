@@ -22,13 +22,18 @@ static struct path fetch_wal_path(const struct action *action, const char *name)
     return path_of("%s/pg_wal/raftmgr-fetched/%s", action->config->data_directory, name);
 }
 
+static struct lsn fetch_wal_find_limit(const struct action *action)
+{
+    return action->what.slot_plan.fetch_to.at != 0 ? action->what.slot_plan.fetch_to : action->probe->status.replayed;
+}
+
 static bool fetch_wal_is_missing(const struct action *action, struct lsn at, char *ret_name)
 {
     const struct pg_status *status = &action->probe->status;
 
     (void)text_copy(ret_name, WAL_NAME_SIZE, wal_file_name_segment(status, at).text);
-    return at.at + status->wal.room.segment_bytes <= status->replayed.at &&
-           wal_folder_size(action->config->data_directory, ret_name) < 0;
+    return at.at + status->wal.room.segment_bytes <= fetch_wal_find_limit(action).at &&
+           wal_folder_size(action->config->data_directory, ret_name) < (int64_t)status->wal.room.segment_bytes;
 }
 
 /* The first segment that is missing; 0: none is. */
@@ -37,7 +42,7 @@ static struct lsn fetch_wal_find_first(const struct action *action)
     const struct pg_status *status = &action->probe->status;
     char name[WAL_NAME_SIZE];
 
-    for (struct lsn at = action->what.slot_plan.fetch_from; at.at != 0 && at.at < status->replayed.at;
+    for (struct lsn at = action->what.slot_plan.fetch_from; at.at != 0 && at.at < fetch_wal_find_limit(action).at;
          at.at += status->wal.room.segment_bytes)
         if (fetch_wal_is_missing(action, at, name))
             return at;
@@ -60,7 +65,11 @@ static int fetch_wal_ended(struct action *action, const struct child_end *end, s
         const struct path from = fetch_wal_path(action, name);
         if (!file_exists(from.text))
             break;
-        failed = file_rename(from.text, path_of("%s/pg_wal/%s", directory, name).text, 0, err);
+        /* A note from the primary's time as a standby would make the segment count as archived. */
+        if (action->what.slot_plan.fetch_node != 0)
+            failed = file_remove(path_of("%s/pg_wal/archive_status/%s.done", directory, name).text, err);
+        if (!failed)
+            failed = file_rename(from.text, path_of("%s/pg_wal/%s", directory, name).text, FILE_SYNC, err);
     }
     action->probe->wal_watch.looked_at_us = 0;
     (void)tree_remove(fetch_wal_path(action, "").text, 0, NULL);

@@ -1,4 +1,4 @@
-/* fetch_wal.h - the step of ACT_SLOTS that gets old WAL which the primary has not archived, and this standby lacks. */
+/* fetch_wal.h - the step of ACT_SLOTS that gets old WAL which neither the archive nor this server has. */
 #ifndef RAFTMGR_PG_ACTIONS_FETCH_WAL_H
 #define RAFTMGR_PG_ACTIONS_FETCH_WAL_H
 

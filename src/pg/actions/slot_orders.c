@@ -13,7 +13,7 @@
 #include "base/path.h"
 #include "base/text.h"
 #include "pg/connections/rights.h"
-#include "pg/files/data_directory.h"
+#include "pg/files/limit_file.h"
 
 #define SQL_SIZE 1024
 #define OBJECT_IN_USE "55006"
@@ -161,20 +161,29 @@ bool slot_orders_have_limit(const struct action *action)
 /* Without the right to see the operator's files, raftmgr sets no value: it might hide the operator's. */
 static int slot_orders_write_limit(struct action *action, const struct conn_answer *answer, struct err *err)
 {
-    char text[TEXT_SIZE] =
-        "# Written by raftmgrd, from the free room for WAL. Set your own value in postgresql.conf.\n";
-    AUTO(buf) old = { 0 };
-
     if (answer->problem[0] && strcmp(answer->sqlstate, INSUFFICIENT_PRIVILEGE) != 0)
         return slot_orders_answered(action, answer, err);
-    if (answer->rows && PQntuples(answer->rows) == 0)
-        text_add(text, sizeof text, "", "max_slot_wal_keep_size = '%" PRIu64 "MB'\n",
-                 action->what.slot_plan.keep_bytes >> 20);
-    const struct path path = path_of("%s/" LIMIT_FILE, action->config->data_directory);
-    if (file_read_text(path.text, sizeof text, &old, NULL) == 0 && strcmp((const char *)old.bytes, text) == 0)
-        return 0;
-    if (data_directory_write(action->config->data_directory, path.text, text, strlen(text),
-                             slot_orders_first_failure(action)) == 0)
+    uint64_t bytes = answer->rows && PQntuples(answer->rows) == 0 ? action->what.slot_plan.keep_bytes : 0;
+    if (limit_file_limit_slots(action->config->data_directory, bytes, slot_orders_first_failure(action)) > 0)
+        (void)probe_signal_postmaster(action->probe, SIGHUP);
+    return 0;
+}
+
+bool slot_orders_keep_all(const struct action *action)
+{
+    return action->what.slot_plan.complete && action->what.slot_plan.keeps_wal;
+}
+
+bool slot_orders_suffice(const struct action *action)
+{
+    return action->what.slot_plan.complete && !action->what.slot_plan.keeps_wal;
+}
+
+int slot_orders_set_keeping(struct action *action, struct err *err)
+{
+    (void)err;
+    if (limit_file_keep_all(action->config->data_directory, action->what.slot_plan.keeps_wal,
+                            slot_orders_first_failure(action)) > 0)
         (void)probe_signal_postmaster(action->probe, SIGHUP);
     return 0;
 }

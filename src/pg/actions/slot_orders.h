@@ -34,4 +34,9 @@ int slot_orders_checkpoint(struct action *action, struct err *err);
 
 int slot_orders_end(struct action *action, struct err *err);
 
+/* Sets wal_keep_size by slot_plan.keeps_wal. It is raised before any slot moves, and reset after all are in place. */
+int slot_orders_set_keeping(struct action *action, struct err *err);
+bool slot_orders_keep_all(const struct action *action);
+bool slot_orders_suffice(const struct action *action);
+
 #endif

@@ -250,6 +250,7 @@ static int slots_end_foreign_walsender(struct action *action, struct err *err)
 
 static const struct step slots_steps[] = {
     { "noting shared slots and archived WAL", slot_orders_note, ALWAYS },
+    { "raising wal_keep_size", slot_orders_set_keeping, slot_orders_keep_all },
     { "connecting", action_connect_once, ALWAYS },
     { "releasing WAL", slot_orders_run, ALWAYS },
     { "making the slots", slots_make, ALWAYS },
@@ -261,6 +262,7 @@ static const struct step slots_steps[] = {
     { "setting max_slot_wal_keep_size", slot_orders_set_limit, slot_orders_have_limit },
     { "connecting for replication", slot_orders_connect, slot_orders_place_any },
     { "placing slots", slot_orders_place, slot_orders_place_any },
+    { "resetting wal_keep_size", slot_orders_set_keeping, slot_orders_suffice },
     { "beginning a checkpoint", slot_orders_checkpoint, slot_orders_want_checkpoint },
     { "fetching WAL that is not archived", fetch_wal, fetch_wal_is_wanted },
     { "reporting a failure", slot_orders_end, ALWAYS },

@@ -26,6 +26,7 @@
 #include "pg/files/data_place.h"
 #include "pg/files/foreign_timeline.h"
 #include "pg/files/last_start.h"
+#include "pg/files/limit_file.h"
 #include "pg/files/received.h"
 #include "pg/files/restored.h"
 #include "pg/files/rewound.h"
@@ -135,7 +136,9 @@ int start_write_settings(struct action *action, struct err *err)
 {
     config_check_note_start(action->probe, "");
     foreign_timeline_forget(action->config);
-    int failed = start_file_write(action->config, false, err);
+    int failed = action->what.keeps_wal ? limit_file_keep_all(action->config->data_directory, true, err) : 0;
+    if (failed >= 0)
+        failed = start_file_write(action->config, false, err);
     if (!failed)
         failed = settings_file_strip_auto_conf(action->config, err);
     return failed ? failed : step_write_settings(action, err);

@@ -60,6 +60,8 @@ static const struct field fields[] = {
     NUMBER(what.with_diverged),
     NUMBER(what.fork),
     NUMBER(what.may_copy),
+    NUMBER(what.unarchived.from),
+    NUMBER(what.unarchived.to),
     BYTES(what.source_history),
     NUMBER(what.twin),
     NUMBER(what.no_backup),

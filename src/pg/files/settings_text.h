@@ -13,7 +13,7 @@
 #include "core/instance.h"
 
 #define SETTINGS_FILE "raftmgr.postgresql.conf"
-#define LIMIT_FILE "raftmgr.limit.conf"              /* max_slot_wal_keep_size, included by it */
+#define LIMIT_FILE "raftmgr.limit.conf"              /* limit_file.h */
 #define SHARED_FILE "raftmgr.shared-parameters.conf" /* shared_file.h */
 #define SETTINGS_BYTES_MAX (4u << 20) /* of any settings file that is read or edited; pg_hba.conf may be long */
 #define SETTINGS_VALUE_MAX (MEMBERS_MAX * (2 * NAME_SIZE + 3) + 32)

@@ -23,7 +23,7 @@
 #define SHOWN_SQL                                                                                                      \
     "SELECT n, coalesce(setting, CASE WHEN strpos(n, '.') > 0 THEN concat(current_setting(n, true)) END), unit"        \
     ", vartype, source, pending_restart"                                                                               \
-    ", coalesce(sourcefile ~ '/raftmgr[.](shared-parameters|accepted-)[^/]*$', source !~ '^(default|env|com)')"        \
+    ", coalesce(sourcefile ~ '/raftmgr[.](shared-parameters|accepted-|limit)[^/]*$', source !~ '^(default|env|com)')"  \
     ", extract(epoch FROM pg_conf_load_time()) * 1e9 >= %" PRId64                                                      \
     " FROM unnest('{%s}'::text[]) AS n LEFT JOIN pg_settings ON lower(name) = n"
 

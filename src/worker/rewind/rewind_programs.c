@@ -205,6 +205,28 @@ bool rewind_is_unapplied(struct lsn fork, const struct control *control)
            lsn_cmp(control->minimum, fork) <= 0 && control->backup_start.at == 0 && control->backup_end.at == 0;
 }
 
+/*
+ * pg_rewind takes the server's timeline from pg_control. If the server has received later timelines without applying
+ * them, pg_rewind names the end of that old timeline as the fork. The WAL up to the real fork has to stay, because the
+ * primary may have removed it.
+ */
+static void rewind_find_later_fork(struct rewind *rewind)
+{
+    const char *data_directory = rewind->config->data_directory;
+    const struct timeline newest = history_promoted(data_directory, rewind->shared_timeline);
+    struct history history;
+
+    if (rewind->what->twin != TWIN_NO || history_read(data_directory, newest, &history, NULL) < 0)
+        return;
+    /* The primary's current timeline is not among the rows of its history, and never counts as common here. */
+    const struct fork fork = history_fork((struct lineage){ &history, newest, { 0 } },
+                                          (struct lineage){ &rewind->what->source_history, { UINT32_MAX }, { 0 } });
+    if (lsn_cmp(fork.at, rewind->fork_at) <= 0)
+        return;
+    rewind->fork_at = fork.at;
+    rewind->shared_timeline = fork.timeline;
+}
+
 /* pg_rewind looks only at the WAL that a standby has applied. What it has received beyond the fork must go all the
  * same. */
 static int rewind_not_required(struct rewind *rewind, struct err *err)
@@ -217,8 +239,10 @@ static int rewind_not_required(struct rewind *rewind, struct err *err)
     if (rewind->wrote_checkpoint) /* the recovery in single-user mode has written WAL that no other server has */
         return err_set(err, ERR_REJOIN, "pg_rewind cannot tell this server's WAL from the primary's: " RUN_REINIT);
     int failed = control_read(rewind->config->data_directory, &control, err);
-    if (!failed && rewind_is_unapplied(rewind->fork_at, &control))
+    if (!failed && rewind_is_unapplied(rewind->fork_at, &control)) {
         rewind->fork = REWIND_FORK_UNAPPLIED;
+        rewind_find_later_fork(rewind);
+    }
     return failed;
 }
 

@@ -43,6 +43,8 @@ bool rewind_whole_may_pay(const struct rewind *rewind)
     const struct clone_config *how = &rewind->config->clone;
     struct rewound_note note;
 
+    if (rewind->what->unarchived.from.at < rewind->what->unarchived.to.at)
+        return false; /* a base backup would discard pg_wal */
     (void)rewound_read(rewind->config, &note);
     return rewind->what->may_copy && !rewind->again && rewind->fork == REWIND_FORK_UNKNOWN &&
            rewind->what->fork.at != 0 && rewind->what->twin == TWIN_NO && !note.whole && !clone_is_restore(how) &&

@@ -11,7 +11,7 @@ import manual
 from cluster import server_major
 from shell import Failure, now_us, stays, wait_for, write_file
 from trial import scenario
-from wal import BARE, is_well, new_cluster, remove_unheld_wal, says, switch_to, write_segments
+from wal import BARE, SmallWalCluster, is_well, new_cluster, remove_unheld_wal, says, switch_to, write_segments
 
 # It fails while the file `down` is there, takes its time while `slow` is, and refuses a file that the archive has.
 # Servers with archive_mode = always archive the same files, so then it accepts an equal one.
@@ -33,8 +33,8 @@ CRITICAL = 2
 class Archive:
     """A cluster that archives by a strict command, and a base backup of its first primary."""
 
-    def __init__(self, stage, data=2, witnesses=1, mode="on", readable=False):
-        self.cluster = new_cluster(stage, "", data, witnesses)
+    def __init__(self, stage, data=2, witnesses=1, mode="on", readable=False, kind=SmallWalCluster):
+        self.cluster = new_cluster(stage, "", data, witnesses, kind)
         self.host = self.cluster.client
         self.folder = self.host.mkdir("archive")
         script = self.host.path("archive.sh")

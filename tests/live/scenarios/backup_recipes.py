@@ -73,6 +73,10 @@ def with_backups(stage):
     switch_to(cluster, second)
     for command in manual.blocks("Make backups")[1]:
         cluster.shell(second, command, {"db2": first.name})
+    for node in cluster.data_nodes:
+        with open(os.path.join(node.data, "postgresql.conf"), "a", encoding="utf-8") as file:
+            file.write(manual.blocks("Make backups")[3][0] + "\n")
+        node.sql("SELECT pg_reload_conf()")
     cluster.wait_settled()
     switch_to(cluster, first)
     return cluster

@@ -1,0 +1,139 @@
+/* catch_up.c - see catch_up.h. */
+#include "core/node/catch_up.h"
+
+#include "base/text.h"
+#include "core/node/node.h"
+#include "core/node/wal_report.h"
+
+#define BEGIN_AFTER_US INT64_C(2000000) /* without WAL, if the primary's report shows that it lacks that WAL */
+#define PATIENCE_US INT64_C(20000000)   /* with a source that delivers nothing */
+#define RETRY_AFTER_US INT64_C(300000000)
+#define STOP_FAST_US INT64_C(10000000)
+
+/* The member follows the current primary, so its WAL lies on that primary's history (G3.12), and it is not stuck. */
+static bool catch_up_may_use(const struct cluster *cluster, const struct node_view *view, const struct member *member)
+{
+    const struct report *report = view->reports[member - cluster->members];
+
+    return member->kind == NODE_DATA && member->node_id != view->node_id && !member->being_removed &&
+           !member->written_off && !reinit_clones(&member->reinit) && report &&
+           token_is(report->token, cluster->token) && directory_is(report->directory, member->directory) &&
+           report->pg_state == PG_STANDBY && report->following && report->upstream != view->node_id &&
+           report->receiver_streaming && report->timeline.no == cluster->primary.timeline.no;
+}
+
+const struct member *catch_up_source(const struct cluster *cluster, const struct node_view *view)
+{
+    const struct member *source = cluster_member(cluster, view->catch_up.source);
+
+    return source && token_is(view->catch_up.token, cluster->token) && catch_up_may_use(cluster, view, source) ? source
+                                                                                                               : NULL;
+}
+
+/* Chooses the member whose WAL reaches back furthest, because it is the most likely to have old history files too. */
+static void catch_up_choose(struct node_view *view, const struct cluster *cluster, const struct pg_status *seen,
+                            int64_t now_us)
+{
+    struct catch_up *catch_up = &view->catch_up;
+    /* A server that is not consistent yet needs WAL from an unknown position before its `end`. */
+    uint64_t before = seen->end.at + 1;
+
+    if (seen->needs_wal && view->primary->wal.whole_from.at < before)
+        before = view->primary->wal.whole_from.at;
+    for (uint32_t i = 0; i < cluster->member_count; i++) {
+        const struct report *report = view->reports[i];
+        if (now_us < catch_up->retry_at_us[i] || !catch_up_may_use(cluster, view, &cluster->members[i]) ||
+            report->wal.whole_from.at == 0 || report->wal.whole_from.at >= before ||
+            wal_report_lacks(view->primary, report->end))
+            continue;
+        before = report->wal.whole_from.at;
+        catch_up->source = report->node_id;
+        catch_up->until = view->primary->end;
+        catch_up->progress_at_us = now_us;
+    }
+}
+
+/* Returns whether the node goes on with its source. */
+static bool catch_up_continues(struct node_view *view, const struct cluster *cluster, const struct pg_status *seen,
+                               int64_t now_us)
+{
+    struct catch_up *catch_up = &view->catch_up;
+    const struct member *source = catch_up_source(cluster, view);
+
+    if (!source || !node_follows(cluster, seen))
+        return false;
+    if (seen->end.at > view->pg.end.at || seen->replayed.at > view->pg.replayed.at || seen->replay_delayed ||
+        seen->replay_paused || seen->replay_blocked)
+        catch_up->progress_at_us = now_us;
+    if (now_us - catch_up->progress_at_us >= PATIENCE_US) {
+        catch_up->retry_at_us[source - cluster->members] = now_us + RETRY_AFTER_US;
+        return false;
+    }
+    /* Without a session, only the replayed position moves. */
+    const struct lsn reached = lsn_max(seen->end, seen->replayed);
+    return seen->state != PG_STANDBY || reached.at < catch_up->until.at || wal_report_lacks(view->primary, reached);
+}
+
+void catch_up_observe(struct node_view *view, const struct cluster *cluster, const struct pg_status *seen,
+                      int64_t now_us)
+{
+    struct catch_up *catch_up = &view->catch_up;
+    const bool gone = (seen->wal_gone && !seen->conf.cascaded) || wal_report_shows_gone(view, seen);
+    const bool answers = seen->state == PG_STANDBY && !seen->from_files;
+    const bool lacks = answers && !seen->end_hidden && wal_report_lacks(view->primary, seen->end);
+    const bool starved =
+        lacks && seen->replay_starved && view->silent_since_us != 0 && now_us - view->silent_since_us >= BEGIN_AFTER_US;
+    /* A WAL receiver calls itself streaming for a moment even if its request fails. */
+    const bool receives =
+        (seen->receiver_streaming && !lacks) || (answers && view->pg.replay_starved && seen->end.at > view->pg.end.at);
+
+    if (!token_is(catch_up->token, cluster->token))
+        *catch_up = (struct catch_up){ .token = cluster->token };
+    if (!catch_up_continues(view, cluster, seen, now_us))
+        catch_up->source = 0;
+    if (catch_up->source == 0 && (gone || starved) && view->primary && node_follows(cluster, seen))
+        catch_up_choose(view, cluster, seen, now_us);
+    if (gone && catch_up->source == 0)
+        view->wal_gone_under = cluster->primary.token;
+    else if (receives || catch_up->source != 0 || seen->state == PG_PRIMARY)
+        view->wal_gone_under.no = 0;
+}
+
+/* A server that is not consistent yet cannot confirm new settings, so it changes its upstream by a restart. */
+static void catch_up_redirect_start(struct node_turn *turn, const struct member *source)
+{
+    const struct pg_status *pg = &turn->view->pg;
+    struct pg_action *action = &turn->plan->action;
+
+    if (!node_follows(turn->cluster, pg))
+        return;
+    if (source && action->kind == ACT_START_STANDBY && action->conf.upstream != 0) {
+        node_conf_from(turn, source, &action->conf);
+        action->conf.cascaded = true;
+    } else if (pg->state == PG_STARTING && action->kind == ACT_NONE &&
+               (source ? pg->conf.upstream != source->node_id : pg->conf.cascaded)) {
+        node_want(turn, ACT_STOP, STOP_TIMEOUT_US, NULL)->stop_fast_us = STOP_FAST_US;
+        node_because(turn, WHY_STANDBY_START, "restarts to get missing WAL from another node");
+    }
+}
+
+void node_catch_up(struct node_turn *turn)
+{
+    const struct node_view *view = turn->view;
+    const struct member *source = catch_up_source(turn->cluster, view);
+    char detail[TEXT_SIZE];
+
+    catch_up_redirect_start(turn, source);
+    const enum act_kind kind = turn->plan->action.kind;
+    if (kind != ACT_NONE && kind != ACT_CONFIGURE && kind != ACT_SLOTS)
+        return;
+    if (source) {
+        (void)text_print(detail, sizeof detail, "catches up from %s, which has WAL that the primary lacks",
+                         source->name);
+        node_because(turn, WHY_STANDBY_FOLLOW, detail);
+    } else if (token_is(view->wal_gone_under, turn->cluster->primary.token) ||
+               (view->wal_gone_under.no != 0 && node_follows(turn->cluster, &view->pg))) {
+        /* The finding outlasts a change of the primary, until the server receives WAL again. */
+        node_because(turn, WHY_STANDBY_WAL_GONE, NULL);
+    }
+}

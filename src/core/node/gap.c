@@ -1,0 +1,170 @@
+/* gap.c - see gap.h. */
+#include "core/node/gap.h"
+
+#include "core/archive.h"
+#include "core/node/node.h"
+#include "core/wal_limit.h"
+
+#define BATCH_SEGMENTS 16 /* that one action fetches at most */
+#define SPARE_SEGMENTS 4  /* with less free space, the primary fetches nothing */
+
+/* The primary's report, if the primary is another node. */
+static const struct report *gap_other_primary(const struct node_view *view)
+{
+    return view->primary && view->primary->node_id != view->node_id ? view->primary : NULL;
+}
+
+/* A new primary reports a gap only after it has taken over the archiving. */
+static bool gap_is_reported(const struct report *primary)
+{
+    return primary && primary->timeline.no != 0 && primary->wal.archive.timeline.no == primary->timeline.no;
+}
+
+struct wal_range gap_find(const struct node_view *view)
+{
+    const struct report *primary = gap_other_primary(view);
+    const struct archive_mark *mark = gap_is_reported(primary) ? &primary->wal.archive : &view->pg.wal.archive.mark;
+
+    return (struct wal_range){ mark->gap_from, mark->gap_to };
+}
+
+bool gap_is_searched(const struct node_view *view)
+{
+    const struct wal_range gap = gap_find(view);
+    const struct wal_range *searched = &view->pg.wal.archive.searched;
+
+    return gap.from.at == searched->from.at && gap.to.at == searched->to.at;
+}
+
+/* Where the WAL ends that this node shares with the primary. */
+static struct lsn gap_find_common_end(const struct node_view *view)
+{
+    const struct pg_status *pg = &view->pg;
+    const struct report *primary = gap_other_primary(view);
+
+    if (!gap_is_reported(primary))
+        return pg->end;
+    if (primary->system_identifier != pg->system_identifier)
+        return (struct lsn){ 0 };
+    const struct fork fork = history_fork((struct lineage){ &pg->history, pg->timeline, pg->end },
+                                          (struct lineage){ &primary->history, primary->timeline, primary->end });
+    return fork.at;
+}
+
+void gap_count_segment(const struct node_view *view, const char *name, struct wal_range *held)
+{
+    const uint64_t segment_bytes = view->pg.wal.room.segment_bytes;
+    const struct wal_range gap = gap_find(view);
+    struct lsn at;
+
+    if (segment_bytes == 0 || !wal_file_position(name, segment_bytes, &at) || at.at < gap.from.at ||
+        at.at >= gap.to.at || at.at + segment_bytes > gap_find_common_end(view).at ||
+        strcmp(wal_file_name_segment(&view->pg, at).text, name) != 0)
+        return;
+    if (held->to.at == 0 || at.at < held->from.at)
+        held->from = at;
+    held->to = lsn_max(held->to, (struct lsn){ at.at + segment_bytes });
+}
+
+/* This node was the primary, has not archived all of its complete segments, and has not heard of a successor's mark. */
+static bool gap_awaits_mark(const struct node_view *view)
+{
+    const struct pg_status *pg = &view->pg;
+    const struct archive_status *archive = &pg->wal.archive;
+    /* In format 1 no mark ever comes. */
+    bool comes = !view->primary || view->primary->wal.archives || pg->timeline.no == archive->mark.timeline.no;
+
+    return archive->own && comes && archive->mark.wal.at + pg->wal.room.segment_bytes <= pg->end.at;
+}
+
+bool gap_keeps_wal(const struct node_view *view)
+{
+    const struct pg_status *pg = &view->pg;
+    const struct wal_range gap = gap_find(view);
+
+    /* A primary removes no segment that it has handed to its archiver. */
+    if (pg->state == PG_PRIMARY && !archive_is_unclaimed(pg))
+        return false;
+    if (pg->state == PG_STANDBY && gap_awaits_mark(view))
+        return true;
+    /* A server that has just started does not know the end of its WAL yet, so the search may have missed segments. */
+    bool replays = pg->end.at < gap.to.at && pg->timeline.no < pg->wal.archive.mark.timeline.no;
+    return gap.to.at != 0 && (pg->wal.archive.held.to.at != 0 || !gap_is_searched(view) || replays);
+}
+
+void gap_protect(const struct node_view *view, struct pg_action *action)
+{
+    const struct pg_status *pg = &view->pg;
+    const struct lsn archived = pg->wal.archive.mark.wal;
+    const struct report *primary = gap_other_primary(view);
+
+    if (action->kind == ACT_START_STANDBY) {
+        /* A former primary and a rewound server have no slot for the archive. Their first restartpoint may come before
+         * raftmgrd has created one, and removes even the segments that are marked as ready. */
+        bool behind = !pg->clean || archived.at + pg->wal.room.segment_bytes <= pg->end.at;
+        bool lacks_slot = (pg->was_primary && behind) || pg->needs_wal || view->rewound_under.no != 0;
+        action->keeps_wal = gap_find(view).to.at != 0 || (archived.at != 0 && lacks_slot);
+    } else if (action->kind == ACT_REWIND) {
+        action->unarchived = gap_find(view);
+        if (primary && primary->wal.archives && !gap_is_reported(primary) && archived.at != 0)
+            action->unarchived = (struct wal_range){ action->unarchived.to.at ? action->unarchived.from : archived,
+                                                     lsn_max(primary->wal.oldest, primary->wal.whole_from) };
+    }
+}
+
+static bool gap_is_held_by(const struct node_view *view, const struct report *report)
+{
+    const struct wal_range gap = gap_find(view);
+
+    return report && report->node_id != view->node_id && report->wal.held.from.at < gap.to.at &&
+           report->wal.held.to.at > gap.from.at;
+}
+
+const struct member *gap_find_holder(const struct cluster *cluster, const struct node_view *view)
+{
+    for (uint32_t i = 0; i < cluster->member_count; i++)
+        if (cluster->members[i].kind == NODE_DATA && gap_is_held_by(view, view->reports[i]))
+            return &cluster->members[i];
+    return NULL;
+}
+
+/* How much may be fetched now. If the disk is nearly full, one segment follows when the last one is archived. */
+static uint64_t gap_find_room(const struct wal_status *wal)
+{
+    const struct wal_room *room = &wal->room;
+
+    if (room->free_bytes >= wal_limit_reserve(room) + BATCH_SEGMENTS * room->segment_bytes)
+        return BATCH_SEGMENTS * room->segment_bytes;
+    bool fits = room->free_bytes >= SPARE_SEGMENTS * room->segment_bytes;
+    return fits && wal->archive.mark.wal.at >= wal->archive.mark.gap_to.at ? room->segment_bytes : 0;
+}
+
+bool gap_plan_fetch(const struct cluster *cluster, const struct node_view *view, int64_t now_us, struct slot_plan *plan)
+{
+    const struct pg_status *pg = &view->pg;
+    const struct wal_range gap = gap_find(view);
+    const uint64_t bytes = gap_find_room(&pg->wal);
+
+    if (!archive_is_damaged(pg) || archive_is_unclaimed(pg) || bytes == 0)
+        return false;
+    for (uint32_t tried = 0; tried < cluster->member_count; tried++) {
+        /* The members take turns, so that one that cannot send its WAL does not block the others. */
+        const uint64_t i = ((uint64_t)(now_us / SLOTS_EVERY_US) + tried) % cluster->member_count;
+        const struct report *report = view->reports[i];
+        if (cluster->members[i].kind != NODE_DATA || !gap_is_held_by(view, report) || report->pg_state != PG_STANDBY ||
+            directory_is_unpermitted(report->directory) ||
+            !cluster_owns_wal(cluster, &report->history, report->timeline))
+            continue;
+        /* The gap is a single range, so it can shrink only at its ends. */
+        const struct wal_range held = report->wal.held;
+        if (held.from.at > gap.from.at && held.to.at < gap.to.at)
+            continue;
+        plan->fetch_from.at = held.from.at <= gap.from.at ? gap.from.at : gap.to.at - pg->wal.room.segment_bytes;
+        plan->fetch_to = held.to.at < gap.to.at ? held.to : gap.to;
+        if (plan->fetch_to.at > plan->fetch_from.at + bytes)
+            plan->fetch_to.at = plan->fetch_from.at + bytes;
+        plan->fetch_node = report->node_id;
+        return true;
+    }
+    return false;
+}
