@@ -98,9 +98,9 @@ class CellRun:
             wait_for("a switchover", lambda node=node: node.rmctl("switchover", node.name), WAIT_S)
             self.verdict.wait_whole()
 
-    def restart_daemon(self):
-        self.victim.stop_daemon()
-        self.victim.start_daemon()
+    def restart_daemon(self, node):
+        node.stop_daemon()
+        node.start_daemon()
         self.verdict.wait_whole()
 
     def path(self):
@@ -126,7 +126,7 @@ class CellRun:
         if what in FROM_SWITCHOVER:
             self.switch_over_and_back()
         elif what == "raft-closed":
-            self.restart_daemon()
+            self.restart_daemon(self.victim)
         elif what.startswith("raft-snapshot"):
             churn(self.primary, SNAPSHOT_ENTRIES)
         wait_for(f"{self.victim.name} to have its {what}", self.path, WAIT_S)
@@ -138,8 +138,10 @@ class CellRun:
         wait_for("a copy during which no file vanishes", lambda: run(["cp", "-aT", source, self.copy]), WAIT_S)
         if what in FROM_SWITCHOVER:
             self.switch_over_and_back()
-        if what in ("state-start", "state-addresses"):
-            self.restart_daemon()
+        if what == "state-start":
+            self.restart_daemon(self.victim)
+        elif what == "state-addresses":     # it has the start numbers of the other members
+            self.restart_daemon(self.cluster.others(self.victim, self.primary)[0])
         elif what in ("state-key", "state-keyring"):
             self.victim.rmctl("member", "new-key")
         elif what == "state-slots":

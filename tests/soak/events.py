@@ -225,7 +225,10 @@ def reinit(play, node, step):
     target = play.standby(step)
     before = set(glob.glob(f"{target.data}.old-*"))
     play.replaced.add(target)
-    operate(play, node, step, ["node", "reinit", target.name], lambda: set(glob.glob(f"{target.data}.old-*")) - before)
+    case = play.cluster.case
+    needed = case["durability"] == "strict" and int(case["nodes"]) - 1 <= int(case["synchronous_count"])    # rmctl refuses then
+    operate(play, node, step, ["node", "reinit", target.name],
+            None if needed else lambda: set(glob.glob(f"{target.data}.old-*")) - before)
 
 
 @event(planned=True)
