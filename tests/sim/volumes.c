@@ -48,7 +48,7 @@ static void volumes_restore_backup(struct host *host)
     server->slot_count = 0;
     server_write_conf(host, &volume->backup.conf);
     host->directory = volume->backup.directory;
-    volume->old_identity = true;
+    volume->old_identity = volume->unstarted = true;
 }
 
 /* G3 allows for one damaged node. So the cluster is complete, and the log knows another holder of each commit. */
@@ -157,7 +157,7 @@ void volumes_look(struct host *host, struct pg_status *seen)
         return;
     seen->volumes = volumes_judge(host);
     (void)text_copy(seen->volume_problem, sizeof seen->volume_problem, "its volume is missing: " RUN_REINIT);
-    seen->unstarted_copy = host->volume.old_identity;
+    seen->unstarted_copy = host->volume.unstarted;
     seen->identity_read = seen->state == PG_STOPPED;
     seen->identity = volumes_sees_old_identity(host) ? (struct directory_id){ 0 } : host->directory;
 }
@@ -172,6 +172,7 @@ bool volumes_allow_start(struct host *host)
         check_fail(host->world, "G7", "n%u starts a server that lacks data of a volume", host->index + 1);
     if (volume->old_identity)
         check_fail(host->world, "G7", "n%u starts a backup under the identity of its original", host->index + 1);
+    host->volume.unstarted = false;
     return true;
 }
 

@@ -26,6 +26,7 @@ struct volume_fake {
         struct directory_id directory;
     } backup;
     bool old_identity; /* the data directory is a backup that still has the identity of its original */
+    bool unstarted;    /* it still has its backup_label */
 };
 
 void volumes_moment(struct world *world);
