@@ -140,8 +140,11 @@ class CellRun:
             self.switch_over_and_back()
         if what == "state-start":
             self.restart_daemon(self.victim)
-        elif what == "state-addresses":     # it has the start numbers of the other members
-            self.restart_daemon(self.cluster.others(self.victim, self.primary)[0])
+        elif what == "state-addresses":
+            moved = self.cluster.others(self.victim, self.primary)[-1]
+            moved.peer_port += 1
+            moved.configure(join=[self.primary])
+            self.restart_daemon(moved)
         elif what in ("state-key", "state-keyring"):
             self.victim.rmctl("member", "new-key")
         elif what == "state-slots":

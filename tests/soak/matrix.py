@@ -67,6 +67,11 @@ class Cell(collections.namedtuple("Cell", "what how where then")):
         return self.what in WAL or self.then == ("reboot" if self.what in VITAL else rotated)
 
     @property
+    def ends_batch(self):
+        """This cell moves a member to another port, which outdates the setting join of the others."""
+        return (self.what, self.how) == ("state-addresses", "older")
+
+    @property
     def draws(self):
         """The installation that has the file. In about half of the cells the witness is untrusted."""
         needs = {"wal-archived": {"archive": "script", "restore_command": "yes"}, "state-archive": {"archive": "script"},
