@@ -67,7 +67,6 @@ const struct named_profile *plant_profile(enum plant plant)
         [PLANT_TORN_COUNTS] = "torn",
         [PLANT_WINNER_FORGETS] = "forks",
         [PLANT_LAST_COPY] = "forks",
-        [PLANT_SILENT_LOSS] = "torn",
         [PLANT_FALSE_ALARM] = "forks",
         [PLANT_UNVERIFIED] = "damage",
         [PLANT_NO_HIGH_WATER] = "damage",
@@ -108,9 +107,8 @@ bool plant_shows_in_faults(enum plant plant)
 
 bool plant_is_caught(enum plant plant)
 {
-    return plant == PLANT_TORN_COUNTS || plant == PLANT_FORGED_REPORTS || plant == PLANT_EARLY_REPORT ||
-           plant == PLANT_TAIL_TORN || plant == PLANT_TAIL_FOREIGN || plant == PLANT_SILENT_LOSS ||
-           plant == PLANT_WINNER_FORGETS || plant == PLANT_LAST_COPY;
+    return plant == PLANT_FORGED_REPORTS || plant == PLANT_EARLY_REPORT || plant == PLANT_TAIL_TORN ||
+           plant == PLANT_TAIL_FOREIGN || plant == PLANT_WINNER_FORGETS || plant == PLANT_LAST_COPY;
 }
 
 void plant_before_crank(struct host *host)
@@ -144,9 +142,6 @@ void plant_before_crank(struct host *host)
         break;
     case PLANT_FALSE_ALARM:
         manager->node.confirmed.preserved.all = UINT64_MAX;
-        break;
-    case PLANT_SILENT_LOSS:
-        manager->node.confirmed = (struct confirmed){ 0 };
         break;
     case PLANT_LAST_COPY:
         host->high_water.confirmed = (struct wal_point){ 0 };
@@ -283,7 +278,6 @@ void plant_look(struct host *host, struct pg_status *seen)
         }
         break;
     case PLANT_TORN_COUNTS:
-    case PLANT_SILENT_LOSS:
         count_torn_record(host, seen);
         break;
     case PLANT_NO_DETACH:

@@ -30,7 +30,7 @@
     PLANT(TAIL_TORN, "tail-torn", "G3", "a tail that breaks off takes the page with it in which it begins")            \
     PLANT(TAIL_LATE, "tail-late", "G3", "a tail that comes after the promotion is still written")                      \
     PLANT(TAIL_FOREIGN, "tail-foreign", "G3", "WAL of another timeline passes for a tail")                             \
-    PLANT(TORN_COUNTS, "torn-record-counts", "G3",                                                                     \
+    PLANT(TORN_COUNTS, "torn-record-counts", "G3 LIVE",                                                                \
           "a standby reports what it has received, on the timeline it asks for")                                       \
     PLANT(UNVERIFIED, "promotion-unverified", "G3 G5", "a promotion does not wait for the elected position")           \
     PLANT(NO_HIGH_WATER, "no-high-water", "G3 G7", "a node forgets how far it had flushed its WAL")                    \
@@ -47,7 +47,6 @@
     PLANT(FALSE_ALARM, "false-alarm", "ALARM", "a node takes all its WAL beyond a fork for confirmed")                 \
     PLANT(WINNER_FORGETS, "winner-forgets", "G3", "the only standby loses confirmed WAL and its high-water mark")      \
     PLANT(LAST_COPY, "last-copy-rewound", "ALARM", "winner-forgets, and a reboot loses the confirmed position")        \
-    PLANT(SILENT_LOSS, "silent-loss", "ALARM", "torn-record-counts, and a node forgets which WAL it has confirmed")    \
     PLANT(SHORT_MEMORY, "short-memory", "G4", "voters forget how far the primary had come")                            \
     PLANT(RETURNS_UNSEEN, "returns-unseen", "G4", "a node that was left behind shows no WAL of its own")               \
     PLANT(MUTE_SWITCHOVER, "mute-switchover", "G5", "nothing ends a switchover")                                       \

@@ -27,6 +27,8 @@
 #include "pg/upkeep/upkeep.h"
 
 #define CHECK_EVERY_MS 4
+#define SOON_US (100 * INT64_C(1000))       /* a replay that takes longer needs the processor, */
+#define QUERY_EVERY_MS 20                   /* so its position is asked for less often */
 #define HELD_US (500 * INT64_C(1000))       /* so long sessions may hold up the promotion, */
 #define HELD_EVERY_US (250 * INT64_C(1000)) /* and again so long after they were ended */
 #define ARCHIVE_US (2 * INT64_C(1000000))   /* so long a restore_command may hold it up */
@@ -238,7 +240,8 @@ static int promote_await_position(struct action *action, struct err *err)
         return failed;
     probe_wake_startup(action->probe);
     probe_refresh(action->probe);
-    return action_later(action, CHECK_EVERY_MS, promote_await_position);
+    return action_later(action, action_step_us(action) < SOON_US ? CHECK_EVERY_MS : QUERY_EVERY_MS,
+                        promote_await_position);
 }
 
 /* The control file shows the end of recovery, and needs no connection: a lock or a role that the old primary's WAL has
