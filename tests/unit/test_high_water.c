@@ -6,6 +6,8 @@
 
 #include "base/file.h"
 
+#include <stdlib.h>
+
 #define SECOND_US INT64_C(1000000)
 
 static struct bench bench;
