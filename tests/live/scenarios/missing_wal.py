@@ -148,6 +148,17 @@ def gap_partly_filled(stage, note):
     await_usual_retention(first)
 
 
+def await_known_position(standby):
+    """Waits until the others know how much WAL the standby has, because a switchover judges it by its last report."""
+    received = standby.value("SELECT pg_last_wal_receive_lsn()")
+
+    def knows(node):
+        reported = next(member for member in node.status()["members"] if member["node_id"] == standby.number)["lsn"]
+        return reported and node.value(f"SELECT '{reported}'::pg_lsn >= '{received}'") == "t"
+
+    wait_for(f"the report of {standby.name}", lambda: all(map(knows, standby.cluster.others(standby))), SAID_S, 0.2)
+
+
 def leave_one_behind(stage):
     """The third node is away while the others go on to later timelines, and the second one is cloned."""
     cluster = new_cluster(stage, data=3, witnesses=0)
@@ -155,6 +166,7 @@ def leave_one_behind(stage):
     cluster.found()
     write_segments(first, 1)
     await_rows(third, first)
+    await_known_position(third)
     third.host.kill()
     for target in (second, first):
         switch_without(third, target)
