@@ -53,6 +53,8 @@ bool node_may_start_in_place(struct node_turn *turn)
     const bool paused = turn->cluster->pause == PAUSE_ON;
     char damage[TEXT_SIZE];
 
+    if (view->host_stops)
+        return false; /* no start follows, so a check would only delay the shutdown */
     if (high_water_describe(view, damage))
         return in_place_refuse(turn, damage);
     if (repair_due(&view->repair) && !paused)
