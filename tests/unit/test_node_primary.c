@@ -46,11 +46,18 @@ static void another_timeline_is_stopped(void)
     CU_ASSERT(decide_at(NOW) == ACT_KILL && plan.why == WHY_UNPERMITTED_PRIMARY);
 }
 
+/* The server has been shut down, and its WAL has been read from disk (G3.20). */
+static void stop_with_complete_wal(void)
+{
+    view.pg.state = PG_STOPPED;
+    view.pg.clean = view.pg.end_final = true;
+}
+
 /* A permission from before the last stop belonged to the start that ended with this stop. */
 static void a_start_is_permitted_after_the_stop(void)
 {
     in_order();
-    view.pg.state = PG_STOPPED;
+    stop_with_complete_wal();
     view.stopped_at = cluster.primary.permitted_at - 1;
     CU_ASSERT_EQUAL(decide_at(NOW), ACT_START_PRIMARY);
     view.stopped_at = cluster.primary.permitted_at;
@@ -86,7 +93,7 @@ static void a_smart_shutdown_becomes_a_fast_one(void)
 static void a_start_in_place_hides_unconfirmed_commits(void)
 {
     in_order();
-    view.pg.state = PG_STOPPED;
+    stop_with_complete_wal();
     CU_ASSERT_EQUAL(decide_at(NOW), ACT_START_PRIMARY);
     CU_ASSERT_TRUE(plan.action.conf.agent_only);
     view.pg.state = PG_PRIMARY;

@@ -154,6 +154,7 @@ static void added_wal_is_read_before_it_is_compared(void)
 static void a_rewind_is_told_where_the_wal_parts(void)
 {
     look_delayed();
+    cluster.policy.durability = DURABILITY_ASYNC; /* otherwise B would keep the WAL that C lacks (G3.16) */
     agreed_do_fence(&cluster);
     ACCEPTED(&cluster, agreed_elect(&cluster, C, REQUIREMENT(0, 0)));
     ACCEPTED(&cluster, agreed_promoted(&cluster));

@@ -264,10 +264,11 @@ static void copies_logical_slots_while_the_primary_has_some(void)
     }
 }
 
-/* G5.4: it needs neither a detach nor the new primary's report. */
+/* G5.4: it needs neither a detach nor the promotion, but the target must have replayed its WAL (G3.19). */
 static void follows_the_target_of_a_switchover_at_once(void)
 {
     enum flaw { NO_FLAW, ELECTED_BACK, OTHER_UPSTREAM, OLDER_TOKEN, NOT_LOADED, OTHER_DIRECTORY, FLAWS };
+    static struct report target;
     static struct cluster cluster;
     static struct node_view view;
     static struct node_plan plan;
@@ -291,6 +292,11 @@ static void follows_the_target_of_a_switchover_at_once(void)
             .conf_loaded = flaw != NOT_LOADED,
             .conf = { .upstream = flaw == OTHER_UPSTREAM ? B : A, .token = { before.no - (flaw == OLDER_TOKEN) } },
         };
+        target = (struct report){ .pg_answering = true, .replayed = { cluster.primary.position.at - 1 } };
+        view.primary = &target;
+        node_decide(&cluster, &view, NOW, &plan);
+        CU_ASSERT_NOT_EQUAL(plan.action.kind, ACT_CONFIGURE);
+        target.replayed = cluster.primary.position;
         node_decide(&cluster, &view, NOW, &plan);
         CU_ASSERT_EQUAL(plan.action.kind, flaw == NO_FLAW ? ACT_CONFIGURE : ACT_DETACH);
         CU_ASSERT_EQUAL(plan.action.conf.upstream, flaw == NO_FLAW ? B : 0);
