@@ -213,6 +213,7 @@ void world_begin(struct world *world, uint64_t seed, int64_t seconds)
     world->connections = world->serials = 0;
     memset(&world->overrides, 0, sizeof world->overrides);
     world->former = NULL;
+    world->damage = (struct damage){ 0 };
     world->branch_count = world->entry_count = world->servers_count = world->store_used = 0;
     world->end_us = seconds * SEC;
     world->heal_us = seconds * SEC * 6 / 10;
