@@ -68,6 +68,9 @@ static void check_requirements(struct host *host, struct wal commit)
             /* A directory whose host was replaced had the commit when it replied. */
             if (one && (damage_took(one, commit) || !one->server.present || one->server.system == SYSTEM_OTHER))
                 continue;
+            /* A restore may also replace the WAL while the reply is on its way. */
+            if (one && one->volume.had.end != 0 && wal_holds(world, one->volume.had, commit))
+                continue;
             /* So had one whose clone has begun while its reply was under way. */
             if (one && one->server.incomplete && one->server.wal.branch < 0 && one->server.wal.end >= commit.end)
                 continue;

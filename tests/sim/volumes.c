@@ -39,6 +39,7 @@ static void volumes_restore_backup(struct host *host)
     struct server *server = &host->server;
 
     world_trace(host, "fault: its own backup is restored");
+    volume->had = server->wal;
     server->wal = volume->backup.wal;
     server->torn = (struct torn){ 0 };
     server->needs = (struct wal){ 0 };

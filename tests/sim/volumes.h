@@ -25,6 +25,7 @@ struct volume_fake {
         struct pg_conf conf;
         struct directory_id directory;
     } backup;
+    struct wal had;    /* the WAL that the restore of this backup has replaced; end 0: none */
     bool old_identity; /* the data directory is a backup that still has the identity of its original */
     bool unstarted;    /* it still has its backup_label */
 };
