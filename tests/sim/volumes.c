@@ -158,6 +158,9 @@ void volumes_look(struct host *host, struct pg_status *seen)
         return;
     seen->volumes = volumes_judge(host);
     (void)text_copy(seen->volume_problem, sizeof seen->volume_problem, "its volume is missing: " RUN_REINIT);
+    /* PostgreSQL removes backup_label only after it has updated pg_control, so an interrupted start leaves it. */
+    if (seen->state == PG_STANDBY || seen->state == PG_PRIMARY)
+        host->volume.unstarted = false;
     seen->unstarted_copy = host->volume.unstarted;
     seen->identity_read = seen->state == PG_STOPPED;
     seen->identity = volumes_sees_old_identity(host) ? (struct directory_id){ 0 } : host->directory;
@@ -173,7 +176,6 @@ bool volumes_allow_start(struct host *host)
         check_fail(host->world, "G7", "n%u starts a server that lacks data of a volume", host->index + 1);
     if (volume->old_identity)
         check_fail(host->world, "G7", "n%u starts a backup under the identity of its original", host->index + 1);
-    host->volume.unstarted = false;
     return true;
 }
 
