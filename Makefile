@@ -425,7 +425,8 @@ TEST_STEPS = "layers=$(MAKE) layers" "build-asan&=$(MAKE_BESIDE) sanitized" $(FE
 	"unit=$(RUN_SUITES) $(filter-out $(PURE_SUITES),$(UNIT_NAMES))" "runners=tests/release/self-test" wait \
 	"draws=tests/soak/self-test" $(call idle_steps,200) "stops&=$(MAKE) stops-seeded"
 # `make test` has 20 minutes on two cores. It runs the first of these short live tests with the sanitizers.
-NOT_IN_TEST := daemon-stopped daemon-restarted standby-hung settings-overridden stopped-smartly partitioned-unfenced tail-taken untrusted-invited
+NOT_IN_TEST := daemon-stopped daemon-restarted standby-hung settings-overridden stopped-smartly partitioned-unfenced tail-taken untrusted-invited \
+	stale-read register-and-clone postmaster-killed
 
 test: deps ## what a change must pass: lint, unit tests, fuzz targets, stories, 200 seeds, the short live tests
 	+@tools/tally.sh $(BUILD)/log $(TEST_STEPS) "live-upgrade=tests/live/run major-15-to-17" \
