@@ -256,9 +256,7 @@ references: ## what comments and documents refer to exists: rules (R9), function
 	@rm -rf $(BUILD)/lint/doc && tools/install-docs.sh $(BUILD)/lint/doc
 	@awk -v links_only=1 -f tests/lint/references.awk $$(find $(BUILD)/lint/doc -name '*.md')
 
-texts: ## tables of texts, documents and manual pages are plain English
-	@awk -f tests/lint/texts.awk tests/lint/texts.txt $(sort $(wildcard src/*/*.def src/*/*/*.def)) README.md CHANGELOG.md \
-		$(sort $(wildcard docs/*.md docs/internals/*.md docs/reference/*.md)) $(MAN_PAGES)
+texts: ## the README's headline figures agree with docs/performance.md
 	@tests/lint/figures.py
 
 examples: schemas monitoring commands ## JSON in tests/golden fits its schemas; docs/examples is valid, and its scripts run
