@@ -48,16 +48,19 @@ class Disk:
         self.folder = self.limit = None
         self.frozen = False
         host.parts.append(self)
-        run(["mkfs.ext4", "-q", "-m", "0", "-J", "size=16", "-E", "lazy_itable_init=1,lazy_journal_init=1", f"{self.path}.img",
-             f"{size_mb}M"])
-        self.mount("-o", "loop,noinit_itable", f"{self.path}.img", self.path)
+        self.create(f"{self.path}.img", self.path, size_mb)
         self.folder = os.open(self.path, os.O_RDONLY)   # so that a freeze cannot hit another file system
+        self.device = os.fstat(self.folder).st_dev
         os.rmdir(host.path("pg", "lost+found"))
         host.mkdir("pg")
         os.symlink(host.path("local.conf"), host.path("pg", "local.conf"))
         node.data = host.path("pg", "data")
         if with_state:
             self.mount("--bind", host.mkdir("pg/state", 0o700), host.path("state"))
+
+    def create(self, image, path, size_mb):
+        run(["mkfs.ext4", "-q", "-m", "0", "-J", "size=16", "-E", "lazy_itable_init=1,lazy_journal_init=1", image, f"{size_mb}M"])
+        self.mount("-o", "loop,noinit_itable", image, path)
 
     def mount(self, *words):
         run(["mount", *words])
@@ -77,11 +80,15 @@ class Disk:
 
     def throttle(self, mb_per_s):
         """Limits what the host's programs write. Under cgroup v1 the kernel's own writing in the background stays free."""
-        self.limit = self.limit or Controller(self.host, "blkio", "io")
-        device, rate = os.fstat(self.folder).st_dev, int(mb_per_s * 1_000_000)
-        number = f"{os.major(device)}:{os.minor(device)}"
-        self.limit.write(("blkio.throttle.write_bps_device", f"{number} {rate}"), ("io.max", f"{number} wbps={rate or 'max'}"))
+        self.set_rate("write", int(mb_per_s * 1_000_000))
         return lambda: self.throttle(0)
+
+    def set_rate(self, direction, rate):
+        """direction: "read" or "write". rate: bytes per second, or 0 for no limit."""
+        self.limit = self.limit or Controller(self.host, "blkio", "io")
+        number = f"{os.major(self.device)}:{os.minor(self.device)}"
+        self.limit.write((f"blkio.throttle.{direction}_bps_device", f"{number} {rate}"),
+                         ("io.max", f"{number} {direction[0]}bps={rate or 'max'}"))
 
     def free_mb(self):
         found = os.fstatvfs(self.folder)
