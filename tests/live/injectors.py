@@ -47,19 +47,19 @@ class FaultyDisk(Disk):
         self.backing = os.open(backing, os.O_RDONLY)
         super().create(os.path.join(backing, "image"), path, size_mb)
 
-    def evict(self):
+    def evict(self, only_wal=False):
         """Removes the files from the kernel's cache, so that the next read needs the device."""
         for folder, _, names in os.walk(self.path):
-            for name in names:
+            for name in names if folder.endswith("pg_wal") or not only_wal else ():
                 with contextlib.suppress(OSError), contextlib.ExitStack() as stack:
                     file = os.open(os.path.join(folder, name), os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK)
                     stack.callback(os.close, file)
                     os.posix_fadvise(file, 0, 0, os.POSIX_FADV_DONTNEED)
 
-    def hang_reads(self):
-        """No read of the host's programs returns, and nothing is cached. Writes still complete."""
+    def hang_reads(self, only_wal=False):
+        """No read of the host's programs returns, but writes do. only_wal: all other files stay in the kernel's cache."""
         self.set_rate("read", STOPPED_RATE)
-        self.evict()
+        self.evict(only_wal)
         return self.relieve
 
     def hang_writes(self):
@@ -68,10 +68,10 @@ class FaultyDisk(Disk):
         return self.relieve
 
     def die(self, cached=True):
-        """The device completes no request. cached: the kernel still serves reads from its cache."""
+        """The device completes no request. The kernel still serves reads from its cache, and with `cached` also of WAL."""
         self.set_rate("read", STOPPED_RATE)
         if not cached:
-            self.evict()
+            self.evict(only_wal=True)
         fcntl.ioctl(self.backing, FIFREEZE)
         return self.relieve
 

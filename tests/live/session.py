@@ -11,21 +11,26 @@ PROTOCOL = 3 << 16
 class Session:
     """Simple queries only, and logins by `trust`. Each error, timeout or broken connection is a Failure."""
 
+    family = socket.AF_UNIX
+
     def __init__(self, node, database="app", timeout_s=10, name="soak", user="postgres"):
         self.node = node
         self.warned = False     # the last query got a WARNING
         self.pid = None
-        self.socket = socket.socket(socket.AF_UNIX)
+        self.socket = socket.socket(self.family)
         self.socket.settimeout(timeout_s)
         self.input = self.socket.makefile("rb")
         login = struct.pack("!I", PROTOCOL) + f"user\0{user}\0database\0{database}\0application_name\0{name}\0\0".encode()
         try:
-            self.socket.connect(node.host.path("sockets", f".s.PGSQL.{node.pg_port}"))
+            self.socket.connect(self.address())
             self.send(b"", login)
             self.answer()
         except (OSError, Failure) as error:
             self.close()
             raise Failure(f"no session on {node.name}: {error}") from error
+
+    def address(self):
+        return self.node.host.path("sockets", f".s.PGSQL.{self.node.pg_port}")
 
     def __enter__(self):
         return self

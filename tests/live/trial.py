@@ -11,6 +11,7 @@ from shell import Failure, ms, now_us, wait_for
 FAILOVER_S = 20     # far above what is measured: a failover that takes longer has gone wrong
 LEASE_S = 2.5       # the default of lease_ttl
 SETTLE_S = 60       # the promise: so long after a fault's end all is as it was
+CLAIM_S = 45        # a whole cluster says "survivable" by then: a standby that has flapped is not synchronous for 30 s
 THAW_OVERLAP_US = 500_000   # asynchronous: a thawed server may acknowledge until its guard is scheduled
 
 SCENARIOS = {}

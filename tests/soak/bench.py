@@ -14,7 +14,9 @@ import traceback
 
 import draws
 import judges
+import lasting
 from drawn_cluster import DrawnCluster
+from outages import Pressure
 from place import Namespaces
 from play import Play
 from shell import Failure, build_directory, run, write_file
@@ -64,11 +66,14 @@ class Bench:
     def attempt(self, case, judge=judges.verdicts, player=Play):
         """Founds the cluster, and lets `judge` play. Returns what has come of it."""
         begun, place, play = time.monotonic(), Namespaces("raftmgr-soak"), None
-        result = {"complaints": {}}
+        result, pressure = {"complaints": {}}, Pressure(place)
+        if player is Play and case["lasting"] != "none":
+            judge, player = lasting.Lasting.verdicts, lasting.Lasting
         try:
             write_file(os.path.join(place.directory, "case"), draws.text(case))
             cluster = DrawnCluster(place, self.directory, case, self.directory, self.debug)
             cluster.found()
+            pressure.worst_ms = 0   # starvation during the founding explains no later failure
             play = player(cluster)
             result["complaints"] = judge(play)
         except Failure as failure:
@@ -79,6 +84,7 @@ class Bench:
             for number in (signal.SIGTERM, signal.SIGINT, signal.SIGALRM):  # nothing may cut the cleaning off
                 signal.signal(number, signal.SIG_IGN)
             result["processor_s"] = round(processor_s(place), 1)
+            result["starved_ms"] = pressure.stop()
             keep = self.keep or bool(result["complaints"])
             place.close(keep)
         if keep:

@@ -10,12 +10,15 @@ import changes
 import draws
 import judges
 import matrix
+import observers
 import parameters
 from acks import wait_caught_up
 from cell import CellRun, Cells
 from cluster import bindirs
 from damage import NotDone
 from disturbances import suspend
+from injectors import filter_input
+from lasting import Lasting
 from play import Play
 from shell import Failure, now_us, run, wait_for, write_file
 
@@ -201,6 +204,95 @@ def needless_failover(play):
     play.cluster.wait_primary(not_node=old)
     play.make_whole()
     complains(judges.sessions, "session, transaction, unlogged row", play, None)
+
+
+@control()
+def whole_cluster_is_gloomy(play):
+    """The case does not know of the pause."""
+    play.wait_ready()
+    judges.survivable(play, None)
+    play.cluster.primary().rmctl("pause")
+    play.settle_s = 3
+    play.wait_ready()
+    complains(judges.survivable, "failover is paused", play, None)
+
+
+def replace_rmctl(cluster, script):
+    """A shell script stands in for rmctl. It can call the real one as "$0.real"."""
+    path = cluster.program("rmctl")
+    if not os.path.exists(f"{path}.real"):
+        os.link(path, f"{path}.real")
+    write_file(f"{path}.new", f"#!/bin/sh\n{script}\n", 0o755)
+    os.replace(f"{path}.new", path)
+
+
+def soon_complains(judge, text):
+    wait_for("the complaint", lambda: complains(judge, text) or True, WAIT_S + observers.PROMISE_S, 1)
+
+
+@control("lasting=host-lost", "lasting.after_ms=0", player=Lasting)
+def lasting_outage_does_not_end(play):
+    """The case does not know that the standby may not be elected. So no rule lets its operator help."""
+    play.healthy()
+    play.cluster.primary().rmctl("member", "set", "n2", "failover", "manual")
+    play.limit_s, play.claim_s = 15, 1
+    soon_complains(play.healthy, 'to say "survivable"')
+    play.strike()
+    complains(play.commit, "do not keep committing")
+
+
+@control("lasting=host-lost", "lasting.failover=manual", "lasting.after_ms=0", player=Lasting)
+def lasting_command_is_refused(play):
+    play.healthy()
+    replace_rmctl(play.cluster, '[ "$3" = status ] || exit 9; exec "$0.real" "$@"')
+    play.strike()
+    complains(play.commit, "'rmctl standby promote', which ends with 9")
+
+
+@control("lasting=host-lost", "lasting.who=witness", "lasting.after_ms=0", player=Lasting)
+def lasting_claim_is_false(play):
+    play.limit_s, play.watch_s = 15, 0
+    for step in (play.healthy, play.strike, play.commit, play.survivable):
+        step()
+    replace_rmctl(play.cluster, '"$0.real" "$@" | sed "s/NOT SURVIVABLE/survivable/"')
+    soon_complains(play.survivable, 'said "survivable", but after the loss of n1')
+
+
+@control("lasting=host-lost", player=Lasting)
+def lasting_answers_are_false(play):
+    """Status and /primary first deny the writes of a healthy cluster, and then name the standby."""
+    for judge in (play.healthy, play.shown, play.status, play.http):
+        judge()
+    replace_rmctl(play.cluster, "echo THE CLUSTER ACCEPTS NO WRITES.")
+    observers.ask_http = lambda node: 200 if node.name == "n2" else 503
+    soon_complains(play.status, "in which clients committed on n1")
+    soon_complains(play.http, "n1 answered '503'")
+    complains(play.http, "n2 answered '200'")
+    complains(play.shown, "to show that clients commit on n1")
+
+
+@control("lasting=host-lost", player=Lasting)
+def lasting_promises_are_false(play):
+    """Only the client is locked out, which no member can notice."""
+    play.healthy()
+    observers.STALLED_S = observers.PROMISE_S
+    filter_input(play.serving().host, f"ip saddr {play.cluster.client.address} tcp dport {play.serving().pg_port} drop")
+    soon_complains(play.status, "in which new clients could not commit on n1")
+    soon_complains(play.http, "in which clients could not commit on n1")
+
+
+@control("lasting=host-lost", "durability=async", "module=off", player=Lasting)
+def lasting_data_is_harmed(play):
+    """A row is deleted, the standby's daemon crashes, and its server is promoted by hand."""
+    for judge in (play.healthy, play.rows, play.one_writer, play.daemons):
+        judge()
+    play.serving().sql(f"DELETE FROM live_rows WHERE id = {play.clients.new[0].id}", database="app")
+    complains(play.rows, "1 rows that n1 acknowledged")
+    play.cluster.node("n2").stop_daemon(signal.SIGABRT)
+    complains(play.daemons, "n2 has ended")
+    suspend(play.cluster.node("n2").guard_pids())
+    play.cluster.node("n2").pg_ctl("promote")
+    soon_complains(play.one_writer, "acknowledged")
 
 
 def prepared_cell(cells, name):

@@ -6,6 +6,7 @@ import shutil
 import tempfile
 
 import draws
+import lasting_faults
 import parameters
 from backups import new_archive
 from cluster import REGISTER_S, Cluster, Node, bindir_of_major, bindirs
@@ -86,6 +87,8 @@ class DrawnCluster(Cluster):
             node.disk = Disk(node, with_state=case["state_on_disk"] == "yes")
         for node in self.nodes if "run-full" in whats else ():
             node.run_directories = RunDirectories(node)
+        if case["lasting"] != "none":
+            lasting_faults.prepare(self)
         self.archive = new_archive(self)
         if case["tablespace"] == "yes":
             for node in self.data_nodes:

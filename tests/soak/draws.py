@@ -7,6 +7,7 @@ a text that does not name a draw means that value, and shrinking goes towards it
 import random
 
 import parameters
+from lasting_faults import FAULTS
 
 STEPS = 5
 NEWEST = 19
@@ -87,6 +88,17 @@ CHANGE = {
     "change.amcheck": chance(0.3),
     "change.to": {"next": 1, "newest": 1},
 }
+# In place of the steps: one fault that is never repaired.
+LASTING = {
+    "lasting": {"none": 1, **dict.fromkeys(FAULTS, 0)},
+    "lasting.who": {"primary": 5, "standby": 2.5, "witness": 2.5, "leader": 1},
+    "lasting.from": {"all": 2, "data": 1, "one": 1},    # the members at the other end of a faulty link
+    "lasting.failover": {"automatic": 14, "manual": 5, "priority-0": 1},
+    "lasting.after_ms": {"4000": 4, "0": 1},    # at first, the primary still leads Raft
+    "lasting.pool": chance(0.5),                # beside the new clients, others keep their sessions open
+    "lasting.setting": chance(0.5),             # after the fault, an operator changes a setting of the cluster
+    "lasting.second": {"primary": 3, "standby": 2, "leader": 1},    # the host that is lost if status says "survivable"
+}
 UNUSED_BY = {
     "none": tuple(CHANGE),
     "restore": ("change.amcheck", "change.to"),
@@ -98,7 +110,7 @@ BACKUP_NEWEST = 18          # no pgBackRest of `make pg18` knows a later version
 
 def all_draws(step_chances, events, more=None):
     """The weights of the values, by the name of the draw."""
-    draws = {**INSTALLATION, **LOAD, **CHANGE}
+    draws = {**INSTALLATION, **LOAD, **CHANGE, **LASTING}
     for name, (_, *values) in parameters.DRAWN.items():
         draws[f"pg.{name}"] = {"default": 1 - PARAMETER_CHANGES, **{value: PARAMETER_CHANGES / len(values) for value in values}}
     for number, happens in zip(range(1, STEPS + 1), step_chances):
@@ -121,6 +133,11 @@ KINDS = {
         "change": {name: weight for name, weight in CHANGE["change"].items() if name != "none"},
         "archive": {**INSTALLATION["archive"], "pgbackrest": 1},
         "nodes": {"2": 5, "3": 1}, "segment_mb": {"1": 7, "4": 1}, "load": {"trickle": 8, "none": 11, "heavy": 1}}),
+    "lasting": {
+        **{name: {next(iter(weights)): 1} for name, weights in DRAWS.items()}, **LASTING,
+        **{name: INSTALLATION[name] for name in ("major", "untrusted", "durability", "state_on_disk")},
+        "lasting": {name: fault.weight for name, fault in FAULTS.items()},
+        "nodes": {"2": 13, "3": 4, "4": 3}, "witness": {"yes": 1, "no": 1}, "module": {"on": 5, "off": 1}},
 }
 PLAIN = {name: next(iter(weights)) for name, weights in DRAWS.items()}
 
@@ -152,6 +169,7 @@ def fit(values):
         case.update({name: PLAIN[name] for name in names})
     major = int(case["major"])
     plain(*(f"pg.{name}" for name, (since, *_) in parameters.DRAWN.items() if major < since))
+    fit_lasting(case, plain)
     fit_change(case, plain)
     fit_disturbances(case, plain)
     if case["archive"] == "pgbackrest" and major + (case["change"] == "upgrade") > BACKUP_NEWEST:
@@ -176,6 +194,24 @@ def fit(values):
         if (what := case[f"{number}.what"]) != "nothing":
             first = what in DISTURBANCES or what == "site-lost"
     return case
+
+
+def fit_lasting(case, plain):
+    if case["lasting"] == "none":
+        plain(*LASTING)
+        return
+    fault = FAULTS[case["lasting"]]
+    plain("change", *LOAD, *(f"{number}.what" for number in range(1, STEPS + 1)))
+    if case["nodes"] != "3":                                # three voters, or five
+        plain("witness")
+    if fault.on != "link":
+        plain("lasting.from")
+    if fault.on != "data":
+        plain("state_on_disk")
+    if fault.on in ("data", "server") and case["lasting.who"] != "standby":
+        plain("lasting.who")
+    if fault.only or case["lasting.who"] == "witness" and case["witness"] == "no":
+        case["lasting.who"] = fault.only or "standby"
 
 
 def fit_change(case, plain):
@@ -210,7 +246,7 @@ def fit_change(case, plain):
 
 def fit_disturbances(case, plain):
     whats = {step["what"] for step in steps(case)}
-    if not whats & set(ON_DISKS):
+    if not whats & set(ON_DISKS) and case["lasting"] == "none":
         plain("state_on_disk")
     if whats & set(DISTURBANCES) or not whats & {"disk-hangs", "daemon-stalls", "daemon-killed"}:
         plain("stall_timeout")
@@ -223,6 +259,13 @@ def fit_disturbances(case, plain):
         name = f"{step['number']}.lasts_ms"
         if step["what"] in ("network-away", "majority-away") and case["module"] == "off" and case[name] == "long":
             case[name] = "3000"                             # the lease has ended by then
+
+
+def survives_a_loss(case):
+    """Whether the whole cluster of this case commits again, without an operator, after the loss of any one host."""
+    nodes = int(case["nodes"])
+    needed = 1 + (int(case["synchronous_count"]) if case["durability"] == "strict" else 0)
+    return nodes + (case["witness"] == "yes") > 2 and nodes > needed and case["lasting.failover"] == "automatic"
 
 
 def new_major(case, majors):
@@ -279,8 +322,10 @@ def text(case):
 
 def brief(case):
     """One line for people."""
+    shape = f"pg{case['major']} {case['nodes']}{'+w' if case['witness'] == 'yes' else ''} {case['durability']}"
+    if case["lasting"] != "none":
+        return f"{shape}, {case['lasting.failover']}; {case['lasting']} on the {case['lasting.who']}"
     events = " ".join(("; " if step["when"] == "whole" else f"-{step['when']}-> ") + step["what"] for step in steps(case))
     if case["change"] != "none":
         events += f"; {case['change']}{' after a disaster' * (case['change.disaster'] == 'yes')}, {case['change.fault']}"
-    return (f"pg{case['major']} {case['nodes']}{'+w' if case['witness'] == 'yes' else ''} {case['durability']}, "
-            f"archive {case['archive']}, load {case['load']}{events.replace(' ;', ';')}")
+    return f"{shape}, archive {case['archive']}, load {case['load']}{events.replace(' ;', ';')}"

@@ -113,9 +113,15 @@ def restore(play, primary):
 
 
 def outage(play, _primary):
-    """No outage is longer than twice the estimate."""
+    """No outage is longer than twice the estimate, or than a fixed limit."""
     if over := [outages.describe(each) for each in play.outages if outages.too_long(each)]:
         raise Failure("; ".join(over))
+
+
+def survivable(play, _primary):
+    """A whole cluster that can survive the loss of a host says so."""
+    if play.denials:
+        raise Failure(play.denials[0])
 
 
 def sessions(play, _primary):
@@ -169,7 +175,7 @@ def verdicts(play):
         ask("whole", lambda node=node: play.tell(f"status on {node.name}: {node.status_text()}"))
     primary = ask("whole", come_to_rest, play)
     changed = play.cluster.case["change"] != "none"
-    for judge in (one_writer, outage, commands, unaided, *[rows] * bool(primary)):
+    for judge in (one_writer, outage, survivable, commands, unaided, *[rows] * bool(primary)):
         ask(judge.__name__.replace("_", "-"), judge, play, primary)
     if changed and whole and primary:
         primary = ask("result", result, play, primary)

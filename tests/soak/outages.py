@@ -1,30 +1,59 @@
-"""One loss of the primary for which status had an estimate, and how long no server acknowledged a commit after it."""
+"""How long no server acknowledged a commit after a loss of the primary, and whether the hosts lacked a processor."""
 
 import bisect
+import collections
 import os
+import threading
 
 from place import alive
 from shell import now_us
 
 FACTOR = 2
+LIMIT_MS = 20_000           # whatever status has estimated
 SURE_MS = 2500              # beyond the limit: more than a lease or a Raft election that a busy machine has cost
 PATIENCE_US = 12_000_000    # beyond the limit; then the harm is ended, and the outage was at least so long
+STARVED_MS = 500            # of one second: half of failure_timeout
+SAMPLES_PER_S = 4
+
+
+def stalled_us(cgroup, kind):
+    """The total of a line of cpu.pressure. "some": a process waited for a processor. "full": none of the group ran meanwhile."""
+    try:
+        with open(os.path.join(cgroup.path, "cpu.pressure"), encoding="ascii") as file:
+            return next((int(line.rpartition("=")[2]) for line in file if line.startswith(kind)), 0)
+    except OSError:     # the kernel does not count it, so nothing is excused
+        return 0
+
+
+class Pressure:
+    """Finds the second in which a host of the place was longest without a processor."""
+
+    def __init__(self, place):
+        self.worst_ms = 0
+        self.ending = threading.Event()
+        threading.Thread(target=self.watch, args=(place,), daemon=True).start()
+
+    def watch(self, place):
+        totals = collections.defaultdict(lambda: collections.deque(maxlen=SAMPLES_PER_S + 1))
+        while not self.ending.wait(1 / SAMPLES_PER_S):
+            for host in list(place.hosts):
+                totals[host].append(stalled_us(host.groups["programs"], "full"))
+                self.worst_ms = max(self.worst_ms, (totals[host][-1] - totals[host][0]) // 1000)
+
+    def stop(self):
+        self.ending.set()
+        return self.worst_ms
 
 
 class Starvation:
     """For how long processes of a case were ready to run, and had no processor. Hosts of users do not share two cores."""
 
     def __init__(self, cgroup):
-        self.path = os.path.join(cgroup.path, "cpu.pressure")
+        self.cgroup = cgroup
         self.samples = []
 
     def sample(self):
-        try:
-            with open(self.path, encoding="ascii") as file:
-                total_us = int(file.readline().rpartition("=")[2])
-        except OSError:     # a kernel that does not count it: all time counts
-            total_us = 0
-        self.samples.append((now_us(), total_us))
+        self.samples.append((now_us(), stalled_us(self.cgroup, "some")))
 
     def until(self, moment_us):
         """From the first sample to the first one after this moment."""
@@ -57,7 +86,7 @@ class Outage:
                 (row.host != self.node.name or self.gone_us and row.sent_us > self.gone_us)]
         if ends:
             self.end(min(ends), True)
-        elif now_us() > self.begun_us + FACTOR * self.estimate_ms * 1000 + PATIENCE_US:
+        elif now_us() > self.begun_us + limit_ms(self.estimate_ms) * 1000 + PATIENCE_US:
             self.end(now_us(), False)
         return self.result is not None
 
@@ -67,8 +96,13 @@ class Outage:
                        "ms": (moment_us - self.begun_us) // 1000, "starved_ms": self.starvation.until(moment_us) // 1000}
 
 
+def limit_ms(estimate_ms):
+    """An estimate of 0 means that status had none."""
+    return min(FACTOR * estimate_ms or LIMIT_MS, LIMIT_MS)
+
+
 def too_long(outage, margin_ms=0):
-    return outage["ms"] - outage["starved_ms"] > FACTOR * outage["estimate_ms"] + margin_ms
+    return outage["ms"] - outage["starved_ms"] > limit_ms(outage["estimate_ms"]) + margin_ms
 
 
 def describe(outage):

@@ -13,7 +13,7 @@ from events import AMID, EVENTS, revive
 from excuses import Watch
 from outages import Outage
 from shell import Failure, now_us
-from trial import SETTLE_S
+from trial import CLAIM_S, SETTLE_S
 
 TICK_S = 0.01
 CUE_S = 4           # a cue that does not come by then is left out: the step before has had no such effect
@@ -21,7 +21,6 @@ HARM_S = 3.5        # a harm that "lasts long" ends when another node writes, or
 LAG_S = 0.3
 HOLD_S = 3          # at most
 HOLD_AFTER_US = 300_000     # after a failover has begun
-ESTIMATE_S = 5      # votes move for a while after a change
 VERDICT_S = 1       # failure_timeout: a silence that has just ended may still set a failover off
 ADVICE_S = 20       # so long a cluster may try by itself
 # What the daemons log (docs/reference/events.md).
@@ -77,6 +76,7 @@ class Play:
         self.unexcused = []     # the part of that advice which no known gap explains
         self.commands = []      # those that the steps have started since the cluster was whole
         self.failed_commands = []
+        self.denials = []       # of "survivable", by a whole cluster
         self.replaced = set()   # the nodes that a step has cloned anew
         self.receipts = Receipts(cluster)
         self.outcomes = []      # of the commands, the restore, the drill or the upgrade
@@ -211,11 +211,10 @@ class Play:
         return (self.cluster.status() or {}).get("survivable") or {}
 
     def wait_ready(self):
-        """A cluster that can survive a loss gets the time to say so."""
-        case = self.cluster.case
-        needs = 1 + (int(case["synchronous_count"]) if case["durability"] == "strict" else 0)
-        if len(self.cluster.nodes) > 2 and len(self.cluster.data_nodes) > needs:
-            self.until(lambda: self.estimates().get("one_more_failure"), ESTIMATE_S, 0.2)
+        """A cluster that can survive a loss must say so."""
+        if draws.survives_a_loss(self.cluster.case) and \
+                not self.until(lambda: self.estimates().get("one_more_failure"), min(CLAIM_S, self.settle_s), 0.2):
+            self.denials.append(f"the cluster is whole, but one more failure is not survivable: {self.estimates().get('why')}")
 
     # --- a step ---
 
@@ -262,7 +261,7 @@ class Play:
         """Status estimates the loss of the primary alone, from a cluster as it is now, for as long as a failover takes."""
         key = EVENTS[step["what"]].estimate
         if key and self.calm and node is self.last_primary and step["hold"] == "nothing" and step["lasts_ms"] == "long":
-            if estimate_ms := self.estimates().get(key):
+            if (estimate_ms := self.estimates().get(key) or 0) or draws.survives_a_loss(self.cluster.case):
                 return Outage(step, node, estimate_ms)
         return None
 
@@ -321,3 +320,4 @@ class Play:
             self.happen(step)
         self.wait_writes()
         self.make_whole()
+        self.wait_ready()

@@ -50,7 +50,10 @@ def summary(results):
     if results:
         lines.append(f"a case took {statistics.mean(result['seconds'] for result in results):.1f} s, and "
                      f"{statistics.mean(result['processor_s'] for result in results):.1f} s of a processor")
-        lines.append(f"sessions had to live through {sum(result.get('periods', 0) for result in results)} periods")
+    if periods := sum(result.get("periods", 0) for result in results):
+        lines.append(f"sessions had to live through {periods} periods")
+    if lasting := [(result["lasting_outage_s"], result["name"]) for result in results if result.get("lasting_outage_s")]:
+        lines.append(f"after a lasting fault, clients committed again within {max(lasting)[0]} s; that was in {max(lasting)[1]}")
     if outcomes := collections.Counter(text for result in results for text in result.get("outcomes", ())):
         lines.append("; ".join(f"{text}: {count}" for text, count in sorted(outcomes.items())))
     names = collections.defaultdict(list)
@@ -59,7 +62,7 @@ def summary(results):
             names[f"failed, {judge}"].append(result["name"])
         for judge in result.get("unconfirmed", ()):
             names[f"not confirmed by a second run, {judge}"].append(result["name"])
-        if result["followed"] and result["name"] not in matrix.CELLS:
+        if result["followed"] and result["name"] not in matrix.CELLS and "lasting_outage_s" not in result:
             names["needed a command of status"].append(result["name"])
     lines += [f"{title}: {' '.join(found)}" for title, found in sorted(names.items())]
     return [*lines, f"{len(results) - len(failed)} passed, {len(failed)} failed"]
