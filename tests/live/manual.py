@@ -15,8 +15,9 @@ def read(*path):
 
 
 def blocks(heading, page="backups.md"):
-    """The examples of a section: for each its lines, without prompts and comments."""
+    """The examples of a section: for each its lines, without prompts and comments. Sample output is left out."""
     section = read("docs", page).partition(f"\n## {heading}\n")[2].partition("\n## ")[0]
+    section = re.sub(r"^```.*?^```$", "", section, flags=re.M | re.S)
     found = [[re.sub(r"^(db\d# |\$ )|  +#.*$", "", line[4:]) for line in block.splitlines()]
              for block in re.findall(r"(?:^    .*\n)+", section + "\n", re.M)]
     if not found:
