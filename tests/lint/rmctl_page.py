@@ -1,7 +1,7 @@
 #!/usr/bin/python3 -B
 """rmctl_page.py RMCTL - rmctl(1) has the commands and options of `rmctl --help`.
 
-The synopsis gives each command exactly its own options. The description has an item for each command, and names each option.
+Each command has a subsection that lists exactly its own options, and has an example.
 """
 
 import pathlib
@@ -21,39 +21,36 @@ def options_of(text):
     return {f"--{name}": short for short, name in re.findall(r"^  (?:(-.), |    )--([\w-]+)", text, re.M)}
 
 
-def flags_of(source):
-    """The flags that mdoc prints for this source. Fl goes on over commas and bars, up to the next macro."""
-    lists = re.findall(r"\bFl ([\w?-]+(?: [,|] (?![A-Z][a-z]\b)[\w-]+)*)", source.replace("\\&", ""))
-    return {f"-{flag}" for flags in lists for flag in re.split(" [,|] ", flags)}
+def listed_in(source):
+    """The same for the items of a part of the page."""
+    items = re.findall(r"^\.It Fl (?:(.) , )?-([\w-]+)", source.replace("\\&", ""), re.M)
+    return {f"--{name}": short and f"-{short}" for short, name in items}
 
 
-def commands_of(line):
-    """The commands that the arguments of Cm name."""
-    return re.split(" [,|] ", re.split(" (?:Ar|Op) ", line)[0])
+def differences(place, wanted, source):
+    listed = listed_in(source)
+    yield from (f"{place} lacks {short} {name}" for name, short in wanted.items() if listed.get(name) != short)
+    yield from (f"{place} does not take {name}" for name in listed if name not in wanted)
 
 
 def faults(rmctl):
-    synopsis, _, description = PAGE.read_text(encoding="utf-8").partition("\n.Sh DESCRIPTION\n")
-    entries = {command: flags_of(rest) for line, rest in re.findall(r"^\.Nm\n\.Cm (.*)\n((?:(?!\.Nm\n).*\n)*)", synopsis, re.M)
-               for command in commands_of(line)}
-    items = {command for line in re.findall(r"^\.It Cm (.*)", description, re.M) for command in commands_of(line)}
+    description, *subsections = PAGE.read_text(encoding="utf-8").split("\n.Ss ")
+    entries = {command: text for text in subsections
+               for command in re.findall(r"(?:^|, )(?:rmctl )?([a-z-]+(?: [a-z][a-z-]*)?)", text.partition("\n")[0])}
     overview = help_of(rmctl)
     commands = re.findall(r"^  ([a-z][a-z-]*(?: [a-z-]+)?)  ", overview, re.M)
     common = options_of(overview)
-    named = set(common)
 
-    yield from (f"'{command}' is no command of rmctl" for command in sorted((set(entries) | items) - set(commands)))
+    yield from differences("the description", common, description)
+    yield from (f"'{command}' is no command of rmctl" for command in entries if command not in commands)
     for command in commands:
-        own = {name: short for name, short in options_of(help_of(rmctl, command)).items() if name not in common}
-        named |= set(own)
-        if command not in items:
-            yield f"the description lacks '{command}'"
         if command not in entries:
-            yield f"the synopsis lacks '{command}'"
+            yield f"there is no subsection for '{command}'"
             continue
-        yield from (f"the synopsis of '{command}' lacks {name}" for name in own if not {name, own[name]} & entries[command])
-        yield from (f"'{command}' does not take {flag}" for flag in sorted(entries[command] - {*own, *own.values()}))
-    yield from (f"the description lacks {name}" for name in sorted(named - flags_of(description)))
+        own = {name: short for name, short in options_of(help_of(rmctl, command)).items() if name not in common}
+        yield from differences(f"'{command}'", own, entries[command])
+        if "\n.Dl rmctl " not in entries[command]:
+            yield f"'{command}' has no example"
 
 
 def main():
