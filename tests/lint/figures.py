@@ -6,8 +6,6 @@ import re
 import sys
 
 ROOT = pathlib.Path(__file__).parent.parent.parent
-FAULTS = {"the primary's PostgreSQL is killed": "PostgreSQL killed", "the primary's host is lost": "host lost",
-          "switchover": "switchover"}
 ROUNDING_S = 0.0501
 
 
@@ -21,11 +19,10 @@ def outages(page):
 
 def main():
     measured = outages("docs/performance.md")
-    for (fault, contender), cell in outages("README.md").items():
-        for row, shown in zip((contender, f"{contender.split()[0]}, tuned"), re.findall(r"[\d.]+", cell)):
-            figure = measured.get((row, FAULTS[fault]))
-            if not figure or abs(float(figure) - float(shown)) > ROUNDING_S:
-                sys.exit(f"figures: {row}, {fault}: README.md has {shown}, but docs/performance.md {figure or 'nothing'}")
+    for (event, _), shown in outages("README.md").items():
+        figure = measured.get(("raftmgr", event))
+        if not figure or abs(float(figure) - float(shown)) > ROUNDING_S:
+            sys.exit(f"figures: {event}: README.md has {shown}, but docs/performance.md {figure or 'nothing'}")
 
 
 if __name__ == "__main__":

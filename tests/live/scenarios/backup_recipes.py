@@ -103,7 +103,7 @@ def recipes_of_backups(stage, note):
             raise Failure(f"the repository has these backups: {kept}")
 
     def timer():
-        by_hand, enable = manual.blocks("Prove the backups")[0]
+        by_hand, enable = manual.blocks("Test the backups")[0]
         expect(cluster.shell(first, by_hand), "has passed", "pgBackRest")
         unit = manual.read("packaging", enable.split()[-1].replace(".timer", ".service"))
         command = re.search(r"^ExecStart=/usr/local/bin/(.*)$", unit, re.M).group(1)

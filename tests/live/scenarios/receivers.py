@@ -149,8 +149,8 @@ def strand(cluster, receiver, lose):
 def follow_remedy(receiver, primary):
     says(primary, f"no program has used the slot {SLOT}")
     status = " ".join(primary.status_text().split())
-    repair = manual.rmctl_words("Barman or pg_receivewal does not go on",
-                                {"barman@backup1:/var/lib/barman/main": receiver.folder}, "emergencies.md")
+    repair = manual.rmctl_words("Barman or pg_receivewal is stuck",
+                                {"barman@backup1:/var/lib/barman/main": receiver.folder}, "reference/archive-repair.md")
     repair[-1] = re.search(r"--resume (\w{24}:\w{24})", status).group(1)
     primary.rmctl(*repair)
     receiver.lead_to(primary)
