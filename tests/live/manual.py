@@ -1,4 +1,4 @@
-"""The recipes of docs/backups.md and docs/emergencies.md, taken from the pages themselves."""
+"""The recipes of the manual, taken from the pages themselves."""
 
 import os
 import re
@@ -14,12 +14,16 @@ def read(*path):
         return file.read()
 
 
+def section(page, heading):
+    """The text of a section, without its sample output."""
+    text = read("docs", page).partition(f"\n## {heading}\n")[2].partition("\n## ")[0]
+    return re.sub(r"^```.*?^```$", "", text, flags=re.M | re.S)
+
+
 def blocks(heading, page="backups.md"):
-    """The examples of a section: for each its lines, without prompts and comments. Sample output is left out."""
-    section = read("docs", page).partition(f"\n## {heading}\n")[2].partition("\n## ")[0]
-    section = re.sub(r"^```.*?^```$", "", section, flags=re.M | re.S)
+    """The examples of a section: for each its lines, without prompts and comments."""
     found = [[re.sub(r"^(db\d# |\$ )|  +#.*$", "", line[4:]) for line in block.splitlines()]
-             for block in re.findall(r"(?:^    .*\n)+", section + "\n", re.M)]
+             for block in re.findall(r"(?:^    .*\n)+", section(page, heading) + "\n", re.M)]
     if not found:
         raise Failure(f"docs/{page} has no example under '{heading}'")
     return found

@@ -9,6 +9,7 @@ import majors
 import restoring
 from cluster import bindir_of_major
 from restoring import BARE, check_marks, mark
+from manual import section
 from scenarios.major_upgrade import expect, needs
 from scenarios.upgrade_differences import WAIT_S, Cases, begin, hold, switch_over
 from shell import Failure, wait_for, write_file
@@ -29,11 +30,6 @@ pg1-port={port}
 pg1-socket-path={host}/sockets
 pg1-user=postgres
 """
-
-
-def section(page, heading):
-    with open(os.path.join(os.path.dirname(__file__), "../../../docs", page), encoding="utf-8") as file:
-        return file.read().partition(f"\n## {heading}\n")[2].partition("\n## ")[0]
 
 
 def follow_manual(node, store):
