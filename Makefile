@@ -256,8 +256,9 @@ references: ## what comments and documents refer to exists: rules (R9), function
 	@rm -rf $(BUILD)/lint/doc && tools/install-docs.sh $(BUILD)/lint/doc
 	@awk -v links_only=1 -f tests/lint/references.awk $$(find $(BUILD)/lint/doc -name '*.md')
 
-texts: ## the README's headline figures agree with docs/performance.md
+texts: ## the README's headline figures agree with docs/performance.md, and quoted messages with the source
 	@tests/lint/figures.py
+	@tests/lint/quoted_messages.py
 
 examples: schemas monitoring commands ## JSON in tests/golden fits its schemas; docs/examples is valid, and its scripts run
 
