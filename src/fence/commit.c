@@ -30,7 +30,7 @@ static bool has_changed;   /* it has changed rows. Those of a foreign table give
  * A process that ends does not wait: it drops its temporary tables, and no signal would reach it.
  * A background worker may have a handler of SIGTERM that only its own loop knows of, so it looks for the shutdown.
  */
-static void await_lease(void)
+static void await_lease(bool dismisses)
 {
     if (likely(fence_lease_holds()) || fence_output_is_exempt() || proc_exit_inprogress)
         return;
@@ -44,7 +44,8 @@ static void await_lease(void)
         if (ProcDiePending && InterruptHoldoffCount > 0)
             return;
         fence_lease_sleep(since_us);
-        fence_output_dismiss();
+        if (dismisses)
+            fence_output_dismiss();
     }
 }
 
@@ -54,7 +55,7 @@ static void early_event(XactEvent event, void *context)
     bool changes = TransactionIdIsValid(GetTopTransactionIdIfAny()) || (has_changed && !RecoveryInProgress());
     bool writes = event == XACT_EVENT_PRE_PREPARE || (event == XACT_EVENT_PRE_COMMIT && changes);
     if (writes && !lease_awaited && fence_shared->in_force) {
-        await_lease();
+        await_lease(true);
         lease_awaited = true;
     }
 }
@@ -67,10 +68,24 @@ static void add_early_callback(bool is_last)
     }
 }
 
+/*
+ * A background worker that starts while the lease is overdue waits in its first transaction. Otherwise the worker of a
+ * subscription would take the publisher's slot again, which the new primary needs.
+ */
+static void hold_new_worker(void)
+{
+    static bool has_started;
+
+    if (!has_started && MyBgworkerEntry && fence_lease_is_overdue() && !RecoveryInProgress())
+        await_lease(false);
+    has_started = true;
+}
+
 /* PostgreSQL has passed all early callbacks when it comes to this one. */
 static void transaction_event(XactEvent event, void *context)
 {
     if (event == XACT_EVENT_PRE_COMMIT || event == XACT_EVENT_PRE_PREPARE) {
+        hold_new_worker();
         early_event(event, context);
         fence_confirm_watch();
     } else if (event != XACT_EVENT_PARALLEL_PRE_COMMIT) {
@@ -138,7 +153,7 @@ static void run_utility(PlannedStmt *plan, const char *text, READ_ONLY_PARAMETER
         add_early_callback(is_last);
         return;
     }
-    await_lease();
+    await_lease(true);
     PG_TRY();
     fence_confirm_watch();
     next_utility(plan, text, READ_ONLY_ARGUMENT context, parameters, environment, receiver, completion);

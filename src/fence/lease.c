@@ -161,14 +161,26 @@ bool fence_lease_holds(void)
     return mode == GUARD_PAUSED || (mode == GUARD_PRIMARY && now_us < closes_us);
 }
 
-bool fence_lease_is_overdue(void)
+static bool lease_has_ended(bool by_patience)
 {
+    if (!fence_shared->in_force || fence_lease_holds())
+        return false;
     uint64 sequence = page->sequence;
     const struct guard_slot *slot = &page->slots[sequence % 2];
     const struct guard_patience *patience = &page->patiences[sequence % 2];
 
     return slot->mode == GUARD_PRIMARY && patience->sequence == sequence && patience->patience_us > 0 &&
-           fence_now_us() >= slot->kill_at_us + patience->patience_us && sequence == page->sequence;
+           fence_now_us() >= slot->kill_at_us + (by_patience ? patience->patience_us : 0) && sequence == page->sequence;
+}
+
+bool fence_lease_is_awaited(void)
+{
+    return lease_has_ended(false);
+}
+
+bool fence_lease_is_overdue(void)
+{
+    return lease_has_ended(true);
 }
 
 /* The kernel closes the pipe before it sends the signal by which PostmasterIsAlive() learns of it. */

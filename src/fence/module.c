@@ -3,7 +3,7 @@
  *
  * The guard can only kill, and comes too late after a thaw. Here each process looks at the lease itself (lease.c),
  * before it sends (output.c) and before it commits (commit.c). confirm.c keeps a commit hidden until the standbys have
- * it, and standby.c checks who they are.
+ * it, and standby.c checks who they are. port.c and archiver.c make the server look stopped to other programs.
  *
  * raftmgrd names the module on the command line of the server, and no file does. So a copy of the data directory, a
  * start by hand and single-user mode know nothing of it. Nothing here may keep a server from starting.
@@ -75,6 +75,8 @@ static void assign_written(const char *value, void *extra)
     (void)extra;
     if (fence_shared && !IsUnderPostmaster && !value[0])
         fence_shared->in_force = false;
+    if (fence_shared)
+        fence_archiver_await_lease();
 }
 
 static bool open_fence(const char *runtime_directory)
@@ -116,5 +118,6 @@ void _PG_init(void)
     fence_confirm_begin();
     fence_commit_begin();
     fence_standby_begin();
+    fence_port_begin(runtime_directory);
     ereport(LOG, (errmsg("raftmgr's fence is in force")));
 }

@@ -13,10 +13,13 @@
 #include <libpq/auth.h>
 #include <libpq/libpq.h>
 #include <miscadmin.h>
+#include <postmaster/bgworker.h>
+#include <replication/slot.h>
 #include <replication/walsender.h>
 #include <storage/ipc.h>
 #include <storage/proc.h>
 #include <utils/acl.h>
+#include <utils/ps_status.h>
 #include <utils/timeout.h>
 
 #include <signal.h>
@@ -27,17 +30,20 @@
 #define BUFFER_BYTES 8192 /* PQ_SEND_BUFFER_SIZE: the buffer is never smaller */
 #define HEADER_BYTES 5
 #define ERROR_MESSAGE 'E'
+#define COPY_DATA_MESSAGE 'd'
 #define SMALL_BYTES 1024           /* an early flush for such a message costs less than a check for each */
 #define LOGIN_PATIENCE_US 500000   /* well below the shortest connect_timeout of libpq */
 #define END_PATIENCE_US 100000     /* for the last words of a session that is being ended */
 #define SENDER_PATIENCE_US 1000000 /* a shutdown waits for each walsender, and no signal ends it before */
 #define DAEMON_NAME "raftmgr"
+#define MEMBER_SLOT "repmgr_slot_"
 
 static ClientAuthentication_hook_type next_authentication;
 static const PQcommMethods *next_methods;
 static PQcommMethods methods;
 static size_t buffered; /* the buffer holds at most so many bytes; BUFFER_BYTES: not known */
 static bool exempt;
+static bool serves_daemon;
 static bool cut_off;
 static bool only_buffers; /* PostgreSQL has made room for the next message, so that it waits for no client */
 static bool last_words;   /* the session reports the error with which it ends */
@@ -82,12 +88,39 @@ static void cut_connection(void)
     cut_off = true;
 }
 
+/* Backups and programs such as pg_receivewal are exempt like standbys, but only until the lease is overdue. */
+static bool serves_member(void)
+{
+    return serves_daemon || (exempt && MyReplicationSlot &&
+                             strncmp(NameStr(MyReplicationSlot->data.name), MEMBER_SLOT, strlen(MEMBER_SLOT)) == 0);
+}
+
 void fence_output_dismiss(void)
 {
-    if (!MyProcPort || exempt || cut_off || needs_no_lease() || fence_lease_holds() || !fence_lease_is_overdue())
+    if (cut_off || !fence_lease_is_overdue() || needs_no_lease() || serves_member())
         return;
-    cut_connection();
+    if (MyProcPort)
+        cut_connection();
+    else if (MyBgworkerEntry)
+        fence_port_cut_outgoing();
+    else
+        return;
+    cut_off = true;
     InterruptPending = ProcDiePending = true;
+}
+
+/*
+ * Takes the client's address out of the process title of raftmgrd's session. The guard finds the sessions that it ends
+ * by that address, and raftmgrd could not connect again while the port is closed.
+ */
+static void keep_daemon_session(void)
+{
+    static bool kept;
+
+    if (kept || !fence_lease_is_awaited())
+        return;
+    init_ps_display("raftmgrd");
+    kept = true;
 }
 
 /* A session that cannot wait loses its connection. PostgreSQL then finds that its sends fail. */
@@ -133,6 +166,8 @@ static void await_permission_busily(void)
 
 static int output_flush(void)
 {
+    if (unlikely(serves_daemon))
+        keep_daemon_session();
     await_permission_busily();
     int result = next_methods->flush();
     buffered = result == 0 && !next_methods->is_send_pending() ? 0 : BUFFER_BYTES;
@@ -141,6 +176,7 @@ static int output_flush(void)
 
 static int output_flush_if_writable(void)
 {
+    fence_output_dismiss(); /* a walsender comes here whenever it wakes, also if it has nothing to send */
     if (next_methods->is_send_pending())
         await_permission();
     return next_methods->flush_if_writable();
@@ -161,8 +197,11 @@ static int output_put(char type, const char *bytes, size_t length)
 
     if (unlikely(type == ERROR_MESSAGE) && is_last_error(bytes, length))
         last_words = true;
-    if (unlikely(am_walsender))
+    if (unlikely(am_walsender)) {
         fence_standby_note_message(type);
+        if (type == COPY_DATA_MESSAGE)
+            fence_output_dismiss();
+    }
     if (unlikely(buffered + size >= BUFFER_BYTES) && !only_buffers) {
         if (size > SMALL_BYTES)
             await_permission();
@@ -232,7 +271,8 @@ static void authenticated(Port *port, int status)
         next_authentication(port, status);
     if (status != STATUS_OK || !fence_shared->in_force)
         return;
-    exempt = (am_walsender && !am_db_walsender) || is_daemon(port);
+    serves_daemon = is_daemon(port);
+    exempt = (am_walsender && !am_db_walsender) || serves_daemon;
     if (!exempt)
         admit_or_refuse();
     next_methods = PqCommMethods;

@@ -44,7 +44,10 @@ bool fence_lease_begin(const char *runtime_directory);
 /* The node has a lease at this moment, or failover is paused. */
 bool fence_lease_holds(void);
 
-/* The lease has been over for so long that clients shall not wait for it. Ask fence_lease_holds() first. */
+/* The lease is over, and the guard lets the server run in case it is renewed. */
+bool fence_lease_is_awaited(void);
+
+/* That has lasted for stall_timeout, so the server is to look stopped to all but the members. */
 bool fence_lease_is_overdue(void);
 
 /* Sleeps between two looks at the lease, the longer the longer the wait has lasted. */
@@ -66,11 +69,23 @@ void fence_output_begin(void);
 /* This process serves raftmgrd or a standby, which must work without a lease. */
 bool fence_output_is_exempt(void);
 
-/* Ends the connection of a client that has waited too long for a lease. The session ends as after SIGTERM. */
+/* If the lease is overdue, cuts the connections of this session or background worker. It ends as after SIGTERM. */
 void fence_output_dismiss(void);
 
 /* Why clients get no answer now: one of the FENCE_CLOSED texts of protocol.h. NULL: they get answers. */
 const char *fence_output_closure(void);
+
+/* --- port.c --- */
+
+void fence_port_begin(const char *runtime_directory);
+
+/* Cuts the TCP connections that this process has opened, such as that of a subscription to its publisher. */
+void fence_port_cut_outgoing(void);
+
+/* --- archiver.c --- */
+
+/* Called at each reload. In the archiver, it returns only when the node has a lease. */
+void fence_archiver_await_lease(void);
 
 /* --- commit.c --- */
 

@@ -20,6 +20,14 @@
 /* In the runtime directory: the role with which raftmgrd connects, and no line end. */
 #define FENCE_ROLE_FILE "fence-role"
 
+/*
+ * In the runtime directory. While the server refuses TCP connections for lack of a lease, the module writes
+ * CLOCK_BOOTTIME in microseconds to the first file, several times a second. raftmgrd creates the second file if it
+ * needs a new connection, and the module then opens the port for a moment.
+ */
+#define FENCE_CLOSED_FILE "fence-port-closed"
+#define FENCE_WANTED_FILE "fence-port-wanted"
+
 /* Whether clients get answers, and why not. The module of version 0.2.0 lacks this setting. */
 #define FENCE_OUTPUT_SETTING "raftmgr.fence_output"
 #define FENCE_OPEN "open"

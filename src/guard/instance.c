@@ -206,16 +206,25 @@ bool instance_title_is_client(const char *title)
            !strstr(title, " idle in transaction");
 }
 
+static bool pass_chooses_title(const struct pass *pass, const char *title)
+{
+    if (pass->whom == INSTANCE_ARCHIVER)
+        return strstr(title, ": archiver") != NULL;
+    if (pass->whom == INSTANCE_WALSENDERS)
+        return strstr(title, ": walsender ") != NULL;
+    return instance_title_is_client(title) || strstr(title, " worker for subscription ");
+}
+
 static bool pass_chooses(const struct pass *pass, pid_t pid)
 {
     char name[NAME_BYTES];
     char title[TITLE_BYTES];
 
-    if (pass->whom != INSTANCE_CLIENTS)
+    if (pass->whom == INSTANCE_ALL || pass->whom == INSTANCE_HEADS)
         return pass->whom == INSTANCE_ALL || pass_is_head(pass, pid);
     (void)snprintf(name, sizeof name, "%d/cmdline", (int)pid);
     return !pass_is_head(pass, pid) && file_read_start(pass->instance->proc_fd, name, title, sizeof title) > 0 &&
-           instance_title_is_client(title);
+           pass_chooses_title(pass, title);
 }
 
 static bool pass_send_signal(const struct pass *pass, pid_t pid)

@@ -27,7 +27,9 @@ struct instance {
 enum instance_whom {
     INSTANCE_ALL,
     INSTANCE_HEADS,   /* processes whose parent is not of the instance: the postmaster, or the orphans of a dead one */
-    INSTANCE_CLIENTS, /* sessions, but for those that are idle in a transaction: instance_title_is_client() */
+    INSTANCE_CLIENTS, /* sessions that instance_title_is_client() accepts, and the workers of subscriptions */
+    INSTANCE_WALSENDERS,
+    INSTANCE_ARCHIVER,
 };
 
 /* Opens /proc for an instance that need not exist. data_directory must outlive it. */

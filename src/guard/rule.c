@@ -14,7 +14,7 @@ void rule_inherit(struct rule *rule, int64_t deadline_us, int64_t kill_time_us)
 static void end_deadline(struct rule *rule)
 {
     rule->deadline_us = RULE_NEVER;
-    rule->fast_time_us = rule->dismiss_at_us = 0;
+    rule->fast_time_us = rule->dismiss_at_us = rule->hold_at_us = 0;
     rule->standby_wanted = false;
     rule->stopping = false;
 }
@@ -28,8 +28,10 @@ static void take_deadline(struct rule *rule, const struct guard_order *order, in
     if (rule->stopping && deadline_us <= now_us)
         return;
     int64_t dismiss_at_us = order->patience_us > 0 ? order->kill_at_us + order->patience_us : 0;
-    if (dismiss_at_us != rule->dismiss_at_us)
+    if (dismiss_at_us != rule->dismiss_at_us) {
         rule->dismiss_next_us = dismiss_at_us;
+        rule->hold_at_us = dismiss_at_us != 0 ? order->kill_at_us : 0;
+    }
     rule->dismiss_at_us = dismiss_at_us;
     rule->deadline_us = deadline_us;
     rule->kill_time_us = order->kill_time_us > 0 ? order->kill_time_us : 0;
@@ -82,6 +84,15 @@ static bool dismissal_is_open(const struct rule *rule)
     return rule->dismiss_at_us != 0 && rule->dismiss_next_us < fast_from(rule);
 }
 
+bool rule_holds_archiver(struct rule *rule, int64_t now_us)
+{
+    bool due = rule->hold_at_us != 0 && now_us >= rule->hold_at_us;
+
+    if (due)
+        rule->hold_at_us = 0;
+    return due;
+}
+
 bool rule_dismisses(struct rule *rule, int64_t now_us)
 {
     bool due = dismissal_is_open(rule) && now_us >= rule->dismiss_next_us && now_us < fast_from(rule);
@@ -113,6 +124,8 @@ static int64_t watch_pause(int64_t cost_us)
 
 int64_t rule_wake_at(const struct rule *rule, int32_t left, int64_t cost_us, int64_t now_us)
 {
+    if (now_us < fast_from(rule) && rule->hold_at_us != 0 && rule->hold_at_us < fast_from(rule))
+        return rule->hold_at_us;
     if (now_us < fast_from(rule))
         return dismissal_is_open(rule) ? rule->dismiss_next_us : fast_from(rule);
     if (now_us < rule->deadline_us)

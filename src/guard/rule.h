@@ -32,6 +32,7 @@ struct rule {
     int64_t fast_time_us;    /* likewise */
     int64_t dismiss_at_us;   /* when the clients of a silent server are sent away; 0: they are not */
     int64_t dismiss_next_us; /* and when that is done next */
+    int64_t hold_at_us;      /* when its archiver is told to wait; 0: that is not due */
     bool standby_wanted;     /* STANDBY was ordered, and the guard waits for standby.signal */
     bool stopping;           /* the guard has begun to stop PostgreSQL */
 };
@@ -58,6 +59,9 @@ bool rule_asks_for_signal(const struct rule *rule, int32_t left, int64_t now_us)
 
 /* standby.signal is in place: the deadline ends. */
 void rule_signal_seen(struct rule *rule);
+
+/* True once, when the lease of a server with the fence module has ended. Its archiver has to wait from then on. */
+bool rule_holds_archiver(struct rule *rule, int64_t now_us);
 
 /* True at intervals, once a server that the fence module keeps silent has let its clients wait long enough. */
 bool rule_dismisses(struct rule *rule, int64_t now_us);

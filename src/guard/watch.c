@@ -188,6 +188,8 @@ static void watch_dismiss_clients(struct watch *watch)
     int sent = 0;
 
     (void)instance_signal(&watch->instance, INSTANCE_CLIENTS, SIGTERM, &sent, NULL);
+    /* This only wakes the walsenders. The module ends those that serve no member. */
+    (void)instance_signal(&watch->instance, INSTANCE_WALSENDERS, SIGUSR1, NULL, NULL);
     if (sent > 0)
         watch_log(watch, "guard.dismiss", "token=%" PRIu64 " sessions=%d", watch->token, sent);
 }
@@ -199,7 +201,10 @@ static void watch_follow_rule(struct watch *watch, const struct guard_order *ord
     rule_take(&watch->rule, order, now_us);
     if (rule_asks_for_signal(&watch->rule, state->left, now_us) && access(watch->signal_path, F_OK) == 0)
         rule_signal_seen(&watch->rule);
-    if (rule_dismisses(&watch->rule, now_us))
+    bool dismisses = rule_dismisses(&watch->rule, now_us);
+    if (rule_holds_archiver(&watch->rule, now_us) || dismisses)
+        (void)instance_signal(&watch->instance, INSTANCE_ARCHIVER, SIGHUP, NULL, NULL); /* see fence/archiver.c */
+    if (dismisses)
         watch_dismiss_clients(watch);
     enum rule_do what = rule_now(&watch->rule, now_us);
     if (what != RULE_WAIT && !state->stopping)

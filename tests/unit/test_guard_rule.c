@@ -190,7 +190,11 @@ static void clients_are_dismissed_in_a_grace(void)
     order.patience_us = DEADLINE;
     rule_init(&rule);
     rule_take(&rule, &order, 0);
-    CU_ASSERT_EQUAL(rule_wake_at(&rule, 0, 0, 0), 2 * DEADLINE);
+    CU_ASSERT_EQUAL(rule_wake_at(&rule, 0, 0, 0), DEADLINE);
+    CU_ASSERT(!rule_holds_archiver(&rule, DEADLINE - 1) && rule_holds_archiver(&rule, DEADLINE));
+    rule_take(&rule, &order, DEADLINE);
+    CU_ASSERT_FALSE(rule_holds_archiver(&rule, DEADLINE + 1));
+    CU_ASSERT_EQUAL(rule_wake_at(&rule, 0, 0, DEADLINE), 2 * DEADLINE);
     CU_ASSERT_FALSE(rule_dismisses(&rule, 2 * DEADLINE - 1));
     CU_ASSERT(rule_dismisses(&rule, 2 * DEADLINE) && rule_now(&rule, 2 * DEADLINE) == RULE_WAIT);
     rule_take(&rule, &order, 3 * DEADLINE);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/file.h"
 #include "base/path.h"
 #include "base/text.h"
@@ -13,6 +14,7 @@
 #include "pg/files/data_directory.h"
 
 #define QUOTE_SIZE 140 /* of PostgreSQL's error: the remedy behind it has to fit into a problem */
+#define CLOSED_COUNTS_US 2000000
 
 int fence_module_find(unsigned major, char *ret_path, struct err *err)
 {
@@ -82,11 +84,23 @@ enum module_state fence_module_judge(const struct pg_config *config, bool in_for
     return MODULE_FAILED;
 }
 
+/* An old time does not count, so that a postmaster which hangs with a closed port is still noticed. */
+bool fence_module_port_is_closed(const struct pg_config *config)
+{
+    char text[32];
+
+    const struct path path = path_of("%s/" FENCE_CLOSED_FILE, config->runtime_directory);
+    return file_read_start(AT_FDCWD, path.text, text, sizeof text) > 0 &&
+           llabs(clock_boot_us() - strtoll(text, NULL, 10)) < CLOSED_COUNTS_US;
+}
+
 /* Without the file, the module exempts each role that may replicate. That is better than an earlier role alone. */
-void fence_module_name_role(const struct pg_config *config, const char *role)
+void fence_module_announce_login(const struct pg_config *config, const char *role)
 {
     char named[2 * NAME_SIZE];
 
+    if (fence_module_port_is_closed(config))
+        (void)file_replace(path_of("%s/" FENCE_WANTED_FILE, config->runtime_directory).text, "", 0, 0600, NULL);
     const struct path path = path_of("%s/" FENCE_ROLE_FILE, config->runtime_directory);
     if (!role || (file_read_start(AT_FDCWD, path.text, named, sizeof named) > 0 && strcmp(named, role) == 0))
         return;

@@ -29,8 +29,11 @@ void fence_module_note_error(const struct pg_config *config, const char *error);
 /* Compares the running server with the setting. ret_problem says why a restart would not help; "": it would. */
 enum module_state fence_module_judge(const struct pg_config *config, bool in_force, char ret_problem[TEXT_SIZE]);
 
-/* Tells the module which role is exempt, before that role logs in. Accepts NULL. */
-void fence_module_name_role(const struct pg_config *config, const char *role);
+/* Returns whether the module keeps the server from listening on TCP now, because the lease is overdue. */
+bool fence_module_port_is_closed(const struct pg_config *config);
+
+/* Tells the module which role is exempt, before that role logs in, and asks it to open a closed port. Accepts NULL. */
+void fence_module_announce_login(const struct pg_config *config, const char *role);
 
 /* Reads what the module says of answers to clients. "": it lacks that setting. */
 enum module_output fence_module_parse_output(const char *text);

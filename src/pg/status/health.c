@@ -121,6 +121,12 @@ void health_test_commit(struct probe *probe)
     probe->commit_owed = !conn_is_idle(probe->conn);
     if (probe->commit_owed)
         return;
+    /* WAL that is written without a lease may become a second history. The answer to the status query has to do. */
+    if (probe->answer.module_output == MODULE_OUTPUT_NO_LEASE && probe->commit_since_us == 0 &&
+        !probe->status.commit_refused) {
+        probe->status.answered_at_us = probe->status_at_us;
+        return;
+    }
     /* If a commit hung in the session before, the time goes on. */
     if (probe->commit_since_us == 0)
         probe->commit_since_us = clock_boot_us();

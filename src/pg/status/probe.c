@@ -18,6 +18,7 @@
 #include "pg/connections/postmaster.h"
 #include "pg/connections/rights.h"
 #include "pg/connections/server_address.h"
+#include "pg/files/fence_module.h"
 #include "pg/status/health.h"
 #include "pg/status/login.h"
 #include "pg/status/slow_login.h"
@@ -324,7 +325,7 @@ static void probe_conn_answered(void *ctx, const struct conn_answer *answer)
     rest_observe(&probe->rest, &probe->answer, &row, probe->asked_at_us);
     pg_status_from_answer(probe, &row, false);
     wal_end_find(probe, &row);
-    if (probe->commit_owed)
+    if (probe->commit_owed || row.module_output == MODULE_OUTPUT_NO_LEASE)
         health_test_commit(probe);
     probe_lend_session(probe);
     probe_query_if_owed(probe);
@@ -510,6 +511,19 @@ static void probe_await_login(struct probe *probe, int64_t now_us)
     pg_status_report(probe);
 }
 
+/* Makes the new connections that are due. While the fence module keeps the port closed, they would prove nothing. */
+static void probe_try_port(struct probe *probe, int64_t now_us)
+{
+    if (fence_module_port_is_closed(probe->config)) {
+        if (!probe->conn && !probe->new_conn)
+            probe->logs_in(probe->config, NULL);
+        return;
+    }
+    if (!probe->new_conn && !server_address_is_awaited(&probe->address) && probe_new_is_due(probe, now_us))
+        probe_open_new(probe, now_us);
+    health_greet(probe, now_us);
+}
+
 static void probe_with_server(struct probe *probe)
 {
     int64_t now = clock_boot_us();
@@ -524,9 +538,7 @@ static void probe_with_server(struct probe *probe)
     } else if (probe->query_soon && (probe->conn || probe->new_conn)) {
         probe->query_again = true;
     }
-    if (!probe->new_conn && !server_address_is_awaited(&probe->address) && probe_new_is_due(probe, now))
-        probe_open_new(probe, now);
-    health_greet(probe, now);
+    probe_try_port(probe, now);
     unsigned wake_ms = health_watch(probe, now, every_ms);
     /* A query that could not even begin is still due. */
     bool owed = probe->query_soon && !probe->conn && !probe->new_conn;

@@ -268,7 +268,7 @@ static const char *upkeep_ask(struct probe *probe)
 void upkeep_begin(struct upkeep *upkeep, struct probe *probe)
 {
     probe->upkeep = upkeep;
-    probe->logs_in = fence_module_name_role;
+    probe->logs_in = fence_module_announce_login;
     probe->guest_asks = upkeep_ask;
 }
 
