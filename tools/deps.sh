@@ -17,7 +17,7 @@ LIBRAFT_PACKAGES="dpkg-dev autoconf automake libtool ca-certificates debian-arch
 DEMO_PACKAGES="postgresql-common python3 util-linux"
 TEST_PACKAGES="libcunit1-dev iproute2 nftables procps python3-jsonschema mandoc curl openssl pgbackrest e2fsprogs"
 CHECK_PACKAGES="clang libclang-rt-dev clang-format clang-tidy pylint mypy shellcheck clojure"
-ROUTES_PACKAGES="haproxy libpostgresql-jdbc-java barman barman-cli postgresql-postgis chromium chromium-driver"
+ROUTES_PACKAGES="haproxy libpostgresql-jdbc-java python3-asyncpg barman barman-cli postgresql-postgis chromium chromium-driver"
 DEBIAN_PACKAGES="build-essential debhelper dpkg-dev fakeroot lintian"
 
 # shellcheck source=tools/debian.sh

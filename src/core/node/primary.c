@@ -335,6 +335,19 @@ static bool first_checkpoint_is_due(struct node_turn *turn)
     return turn->now_us >= due_us;
 }
 
+/*
+ * Returns where this primary's timeline begins, if the majority has fenced its predecessor, and otherwise 0. After a
+ * restore, or a promotion without the majority, another cluster may have continued the earlier timeline.
+ */
+static struct lsn primary_elected_fork(const struct node_turn *turn)
+{
+    const struct primary *primary = &turn->cluster->primary;
+    bool adjacent = primary->timeline.no == primary->from_timeline.no + 1 ||
+                    history_may_bridge(primary->from_timeline, primary->timeline);
+
+    return adjacent && !generation_begins(turn->cluster) ? primary->position : (struct lsn){ 0 };
+}
+
 /* Commits wait until this node reports that too: see sync_set_awaits_primary(). */
 static bool primary_misses_a_stop(const struct node_view *view)
 {
@@ -375,7 +388,7 @@ static void keep_primary(struct node_turn *turn)
     } else if (node_keep_slots(turn, WHY_PRIMARY_SLOTS)) {
         return;
     } else if (first_checkpoint_is_due(turn)) {
-        (void)node_want(turn, ACT_CHECKPOINT, CHECKPOINT_TIMEOUT_US, &conf);
+        node_want(turn, ACT_CHECKPOINT, CHECKPOINT_TIMEOUT_US, &conf)->position = primary_elected_fork(turn);
         node_because(turn, WHY_PRIMARY_CHECKPOINT, NULL);
     } else {
         turn->plan->query_status = view->sync.settled != conf.requirement_version || view->foreign_walsender.pid != 0 ||

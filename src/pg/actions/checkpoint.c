@@ -14,6 +14,7 @@
 #include "pg/actions/procedures.h"
 #include "pg/connections/postmaster.h"
 #include "pg/connections/rights.h"
+#include "pg/files/election_mark.h"
 #include "pg/upkeep/upkeep.h"
 
 #define ARCHIVER_US INT64_C(10000000)
@@ -74,6 +75,27 @@ static int checkpoint_have_right(struct action *action, const struct conn_answer
         return err_set(err, ERR_DB_QUERY, "%s", answer->problem);
     checkpoint->sql = rights_checkpoint_sql(answer->rows);
     return checkpoint_send(action, checkpoint_answered);
+}
+
+static bool checkpoint_follows_election(const struct action *action)
+{
+    return action->what.position.at != 0;
+}
+
+/* A failure is ignored, because it only makes a later restore ask for the timeline. */
+static int checkpoint_marked(struct action *action, const struct conn_answer *answer, struct err *err)
+{
+    return conn_is_idle(action->conn) ? 0 : err_set(err, ERR_DB_QUERY, "%s", answer->problem);
+}
+
+/* Writes the mark twice in one record, since a page header may split one copy. */
+static int checkpoint_mark_election(struct action *action, struct err *err)
+{
+    const struct path sql = text_of("SELECT pg_logical_emit_message(false, 'raftmgr', repeat('" ELECTION_MARK "', 2))",
+                                    LSN_PARTS(action->what.position));
+
+    (void)err;
+    return action_query(action, sql.text, checkpoint_marked);
 }
 
 static int checkpoint_run(struct action *action, struct err *err)
@@ -212,6 +234,7 @@ static int checkpoint_repeat(struct action *action, struct err *err)
 static const struct step checkpoint_steps[] = {
     { "letting a WAL summarizer that fails end", checkpoint_rest_summarizer, checkpoint_rests_summarizer },
     { "connecting", action_connect_once, ALWAYS },
+    { "marking the election in the WAL", checkpoint_mark_election, checkpoint_follows_election },
     { "running CHECKPOINT", checkpoint_run, ALWAYS },
     { "waiting for the target to replay", checkpoint_await_replay, checkpoint_hands_over },
     { "letting the archiver end its file", checkpoint_rest_archiver, checkpoint_rests_archiver },

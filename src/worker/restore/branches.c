@@ -6,7 +6,10 @@
  */
 #include "base/file.h"
 #include "core/history.h"
+#include "pg/files/election_mark.h"
 #include "worker/restore/recovery.h"
+
+#define MARK_SEGMENTS 16
 
 /* ERR_NOT_FOUND: neither the archive nor this node has it. */
 static int branches_fetch(const struct restore *restore, struct timeline timeline, struct buf *ret, struct err *err)
@@ -141,6 +144,35 @@ static bool branches_goes_on(const struct restore *restore, struct wal_point fro
                .kind == ANSWER_WHOLE;
 }
 
+/* Returns where the followed history has skipped this number, for example that of an elected node that was lost. */
+static struct lsn branches_passed_at(const struct descent *descent, struct timeline skipped)
+{
+    struct lsn at = { 0 };
+
+    for (size_t i = 0; i < descent->count && descent->rows[i].timeline.no < skipped.no; i++)
+        at = descent->rows[i].end;
+    return at;
+}
+
+/* Returns whether the followed history has the mark of an election at this fork, within its next few segments. */
+static bool branches_fork_was_elected(const struct restore *restore, struct lsn fork)
+{
+    const struct path path = path_of("%s/asked", restore->work->home.text);
+    const struct path mark = text_of(ELECTION_MARK, LSN_PARTS(fork));
+    uint64_t bytes = restore->copy.segment_bytes;
+    bool found = false;
+
+    for (uint64_t i = 0; i < MARK_SEGMENTS && fork.at != 0 && !found; i++) {
+        AUTO(buf) wal = { .max = (size_t)bytes + 1 };
+        const struct wal_name name = branches_name_segment(restore, (struct lsn){ fork.at + i * bytes });
+        if (!supply_file(restore, name.text, path.text, NULL) || file_read(path.text, &wal, NULL) < 0)
+            break;
+        found = memmem(wal.bytes, wal.length, mark.text, strlen(mark.text)) != NULL;
+    }
+    (void)file_drop(path.text, NULL);
+    return found;
+}
+
 int branches_check_single(const struct restore *restore, struct err *err)
 {
     static struct descent sibling;
@@ -150,14 +182,16 @@ int branches_check_single(const struct restore *restore, struct err *err)
     for (const struct backup *at = restore->backups; at < restore->backups + restore->backup_count; at++) {
         if (at->system_identifier != restore->copy.backup.system_identifier || at->begin.timeline.no == 0)
             continue;
-        if (!branches_contain(descent, at->begin))
+        if (!branches_contain(descent, at->begin) &&
+            !branches_fork_was_elected(restore, branches_end_of(descent, at->begin.timeline)))
             return branches_refuse(restore, at->begin, err);
         oldest = at->begin.lsn.at < oldest.lsn.at ? at->begin : oldest;
     }
     for (size_t i = 0; i < descent->count; i++) {
         const struct wal_point end = { descent->rows[i].timeline, descent->rows[i].end };
         bool has_wal = i == 0 || descent->rows[i - 1].end.at < end.lsn.at;
-        if (has_wal && end.lsn.at >= oldest.lsn.at && branches_goes_on(restore, end))
+        if (has_wal && end.lsn.at >= oldest.lsn.at && branches_goes_on(restore, end) &&
+            !branches_fork_was_elected(restore, end.lsn))
             return branches_refuse(restore, end, err);
     }
     for (struct timeline at = { oldest.timeline.no + 1 }; at.no < descent->timeline.no; at.no++) {
@@ -165,7 +199,8 @@ int branches_check_single(const struct restore *restore, struct err *err)
             sibling.count == 0)
             continue;
         const struct wal_point begin = { at, sibling.rows[sibling.count - 1].end };
-        if (begin.lsn.at >= oldest.lsn.at && branches_goes_on(restore, begin))
+        if (begin.lsn.at >= oldest.lsn.at && branches_goes_on(restore, begin) &&
+            !branches_fork_was_elected(restore, branches_passed_at(descent, at)))
             return branches_refuse(restore, begin, err);
     }
     return 0;

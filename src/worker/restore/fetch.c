@@ -77,6 +77,18 @@ static bool fetch_may_lead_to_target(const struct search *search, const struct b
     return wish->target_kind != TARGET_TIME || wish->target_us >= backup->ended_us;
 }
 
+/* The log tells a drill which timeline to follow. A restore on new hosts has no log, and may have to ask. */
+static void fetch_warn_of_histories(const struct restore *restore, struct timeline newest)
+{
+    struct timeline own = restore->descent.timeline;
+
+    if (newest.no != own.no || branches_check_single(restore, NULL) < 0)
+        work_note(restore->work,
+                  CHANGE_WARNING "The archive has two histories, so a restore on new hosts needs --timeline %" PRIu32
+                                 ".",
+                  own.no);
+}
+
 static int fetch_replay(struct search *search, struct wal_point from, struct err *err)
 {
     struct restore *restore = search->restore;
@@ -101,6 +113,8 @@ static int fetch_replay(struct search *search, struct wal_point from, struct err
         search->present = reach_mark_present(restore->work, !copy->own_data.text[0]);
     restore->present = is_present ? search->present : (struct lsn){ 0 };
     copy->timeline_seen = branches_newest(restore, restore->descent.timeline, &real);
+    if (order->wish.drill && copy->follows.no != 0)
+        fetch_warn_of_histories(restore, real);
     copy->until_us = order->wish.target_kind == TARGET_TIME ? order->wish.target_us : 0;
     failed = places_configure(restore->work, &restore->places, err);
     if (!failed)
