@@ -1,4 +1,5 @@
 /* main.c - raftmgr-worker: carries out one task. See work.h and rejoin.h. */
+#include "worker/archive_get.h"
 #include "worker/work.h"
 
 #include "base/file.h"
@@ -133,16 +134,6 @@ static void main_put_line(void *ctx, const char *word)
     (void)printf("%.*s\n", (int)strcspn(word, "\n"), word);
 }
 
-/* The last part of a standby's restore_command. The message goes to the server log. */
-static int main_accept_wal(const char *name, const char *copy)
-{
-    if (restore_filter_accepts(name, copy))
-        return 0;
-    (void)fprintf(stderr, "raftmgr-worker: keeping %s in pg_wal, because the archive's copy does not extend it\n",
-                  name);
-    return 1;
-}
-
 int main(int argc, char **argv)
 {
     static struct work work;
@@ -153,8 +144,8 @@ int main(int argc, char **argv)
     if (argc == 2 && strcmp(argv[1], "--version") == 0)
         return printf("raftmgr-worker %s\n", RAFTMGR_VERSION) < 0;
     no_core_begin();
-    if (argc == 4 && strcmp(argv[1], RESTORE_FILTER_OPTION) == 0)
-        return main_accept_wal(argv[2], argv[3]);
+    if (argc == 5 && strcmp(argv[1], RESTORE_FILTER_OPTION) == 0)
+        return archive_get(argv[2], argv[3], argv[4]);
     if (argc > 3 && strcmp(argv[argc - 3], "--wal") == 0)
         return main_read_order(&work, argc - 3, argv, &err) < 0 || main_read_settings(&work, &err) < 0
                    ? fprintf(stderr, "ERROR: %s\n", err.text) > 0

@@ -199,8 +199,8 @@ static bool promote_waits_for_archive(const struct action *action)
 }
 
 /* A query that needs rows which the old primary has removed holds up the replay, for max_standby_streaming_delay or for
- * ever. Writes matter more than such queries. A restore_command cannot be ended without the server. It is not in force
- * any more, so the next start does not run it. */
+ * ever. Writes matter more than such queries. A wrapped restore_command ends by itself (worker/archive_get.h). Another
+ * one cannot be ended without the server, and the next start does not run it. */
 static int promote_free_startup(struct action *action, struct err *err)
 {
     struct promote *promote = action->state;

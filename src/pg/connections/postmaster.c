@@ -201,6 +201,20 @@ int postmaster_count_children(pid_t postmaster)
     return postmaster_find_children(postmaster, NULL, 0).count;
 }
 
+/* Each child is stopped first, so that it starts nothing new and its own children can still be found. */
+void postmaster_kill_descendants(pid_t parent)
+{
+    pid_t pid;
+
+    for (AUTO(folder) processes = folder_of("/proc"); proc_next(&processes, &pid);) {
+        if (postmaster_parent_of(pid) != parent)
+            continue;
+        (void)kill(pid, SIGSTOP);
+        postmaster_kill_descendants(pid);
+        (void)kill(pid, SIGKILL);
+    }
+}
+
 bool postmaster_has_only(pid_t postmaster, const pid_t *spared, size_t count)
 {
     struct child_search search = { .is = postmaster_title_is_no_helper, .spared = spared, .spared_count = count };

@@ -39,6 +39,8 @@ void postmaster_end_child(pid_t postmaster, pid_t child);
 /* Ends the connections whose clients have not sent their first message. */
 void postmaster_end_silent_logins(pid_t postmaster);
 int postmaster_count_children(pid_t postmaster);
+/* Sends SIGKILL to the children of a process, to their children, and so on. */
+void postmaster_kill_descendants(pid_t parent);
 /* It has no children but these, connections that it refuses, and the helpers that stay to its end: the checkpointer,
  * the collectors of log and statistics, and I/O workers. */
 bool postmaster_has_only(pid_t postmaster, const pid_t *spared, size_t count);

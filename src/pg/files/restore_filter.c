@@ -23,14 +23,13 @@ static void restore_filter_wrap(const char *command, struct buf *ret)
     ret->length = 0;
     if (!command[0])
         return;
-    /* The command gets a shell of its own, because it may end with `exit`, `exec` or a comment. */
-    buf_add(ret, "/bin/sh -c '");
+    /* Exit status 127 would shut the server down, for example while the worker is being reinstalled. */
+    buf_add(ret, "worker=");
+    buf_add(ret, shell_word(child_worker_path().text).text);
+    buf_add(ret, "; test -x \"$worker\" && exec \"$worker\" " RESTORE_FILTER_OPTION " %f \"%p\" '");
     for (const char *at = command; *at; at++)
         buf_add(ret, *at == '\'' ? "'\\''" : (char[]){ *at, '\0' });
-    /* An exit status above 125 would shut the server down, for example while the worker is being reinstalled. */
-    buf_add(ret, "' && { ");
-    buf_add(ret, shell_word(child_worker_path().text).text);
-    buf_add(ret, " " RESTORE_FILTER_OPTION " %f \"%p\" || exit 1; }");
+    buf_add(ret, "'");
 }
 
 static void restore_filter_take_setting(void *ctx, const char *file, const char *name, const char *value)

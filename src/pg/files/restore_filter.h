@@ -12,8 +12,8 @@
 #include "base/buf.h"
 #include "pg/files/config.h"
 
-/* The option of raftmgr-worker that calls restore_filter_accepts(). Its arguments are %f and %p. */
-#define RESTORE_FILTER_OPTION "--accept-wal"
+/* The option of raftmgr-worker that runs the command (worker/archive_get.h). Its arguments: %f, %p, the command. */
+#define RESTORE_FILTER_OPTION "--get-wal"
 
 /*
  * Fills an empty buffer with the wrapped command and a zero byte. The operator's command comes from raftmgr.conf, or

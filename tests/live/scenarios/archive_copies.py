@@ -141,7 +141,7 @@ def archive_copies_compared(stage, note):
         for path, content in ((os.path.join(folder, name), own), (os.path.join(folder, "copy"), copy)):
             write_file(path, "", 0o644)
             Path(path).write_bytes(content)
-        status = node.host.run([cluster.program("raftmgr-worker"), "--accept-wal", name, os.path.join(folder, "copy")],
+        status = node.host.run([cluster.program("raftmgr-worker"), "--get-wal", name, os.path.join(folder, "copy"), ":"],
                                check=False).returncode
         if status != (0 if wanted else 1):
             raise Failure(f"{what}: the exit status is {status}")

@@ -1,0 +1,50 @@
+/* archive_get.c - see archive_get.h. */
+#include "worker/archive_get.h"
+
+#include <unistd.h>
+
+#include "base/file.h"
+#include "base/program.h"
+#include "pg/connections/postmaster.h"
+#include "pg/files/restore_filter.h"
+#include "pg/files/settings_file.h"
+#include "pg/files/settings_text.h"
+
+#define LOOK_EVERY_MS 10
+#define NOT_ARCHIVED 1
+
+/* PostgreSQL runs the command in the data directory. */
+static bool archive_get_is_withdrawn(void)
+{
+    AUTO(buf) text = { 0 };
+
+    return file_read_text(SETTINGS_FILE, SETTINGS_BYTES_MAX, &text, NULL) == 0 &&
+           strstr((const char *)text.bytes, "\nrestore_command = ''\n") != NULL;
+}
+
+/* Exits without waiting for the killed processes, because one that hangs on a dead mount may never end. */
+static void archive_get_watch(void *ctx)
+{
+    (void)ctx;
+    if (!archive_get_is_withdrawn())
+        return;
+    postmaster_kill_descendants(getpid());
+    _exit(NOT_ARCHIVED);
+}
+
+int archive_get(const char *name, const char *copy, const char *command)
+{
+    const char *argv[] = { "/bin/sh", "-c", command, NULL };
+    int status = NOT_ARCHIVED;
+    const struct program shell = {
+        .argv = argv, .in_place = true, .tick = archive_get_watch, .tick_ms = LOOK_EVERY_MS, .ret_status = &status
+    };
+
+    if (archive_get_is_withdrawn() || program_run(&shell, NULL) < 0)
+        return status;
+    if (restore_filter_accepts(name, copy))
+        return 0;
+    (void)fprintf(stderr, "raftmgr-worker: keeping %s in pg_wal, because the archive's copy does not extend it\n",
+                  name);
+    return NOT_ARCHIVED;
+}
