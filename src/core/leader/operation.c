@@ -431,6 +431,17 @@ static void elect_back(struct leader_turn *turn, const struct report *old, const
     leader_because(turn, WHY_SWITCHOVER_BACK, detail);
 }
 
+/*
+ * Returns whether the target has had enough time to report the old primary's last WAL. A stopped server sends nothing,
+ * so only the report can be late. A target that still reports a stream has an outdated status, and gets more time.
+ */
+static bool switchover_target_is_late(const struct leader_turn *turn, const struct report *target)
+{
+    if (!target)
+        return turn->now_us - turn->view->operation_since_us > leader_failure_us(turn);
+    return reports_due_us(turn) > (report_receives(target) ? 5 : 1) * leader_failure_us(turn);
+}
+
 void leader_switchover(struct leader_turn *turn)
 {
     const struct cluster *cluster = turn->cluster;
@@ -471,6 +482,7 @@ void leader_switchover(struct leader_turn *turn)
         leader_because(turn, WHY_SWITCHOVER_STOPPING, old->waiting);
         return;
     }
+    turn->plan->writer_over = !change_stops_primary(cluster);
     if (wal_check_is_damaged(old->wal_check)) {
         leader_fence(turn, WHY_SWITCHOVER_SILENT, "the old primary's WAL is damaged");
     } else if (change_stops_primary(cluster)) {
@@ -490,7 +502,7 @@ void leader_switchover(struct leader_turn *turn)
         elect_back(turn, old, "the old primary did not stop cleanly");
     } else if (target && target->pg_state == PG_ABSENT) {
         elect_back(turn, old, "the data of the target is incomplete");
-    } else if (waited_us > timeout_us || (!target && waited_us > leader_failure_us(turn))) {
+    } else if (waited_us > timeout_us || switchover_target_is_late(turn, target)) {
         elect_back(turn, old, "the target did not receive the shutdown checkpoint in time");
     } else {
         leader_because(turn, WHY_SWITCHOVER_RECEIVING, NULL);
