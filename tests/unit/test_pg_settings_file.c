@@ -91,7 +91,7 @@ static void pg_rewind_finds_the_configuration(void)
 
     begin_host();
     (void)snprintf(wanted, sizeof wanted, "\ninclude '%s/postgresql.conf'\n", config.config_directory);
-    CU_ASSERT_EQUAL(settings_file_add_stand_in(&config, &err), 0);
+    CU_ASSERT_EQUAL(settings_file_add_stand_in(&config, settings_file_main_path(&config).text, &err), 0);
     CU_ASSERT_TRUE(file_contains(config.data_directory, "postgresql.conf", wanted));
     CU_ASSERT_EQUAL(settings_file_remove_stand_in(&config, &err), 0);
     CU_ASSERT_FALSE(file_is_there(config.data_directory, "postgresql.conf"));
@@ -105,7 +105,7 @@ static void other_files_stay(void)
 
     begin_host();
     write_file(config.data_directory, "postgresql.conf", "# mine\n");
-    CU_ASSERT_EQUAL(settings_file_add_stand_in(&config, &err), 0);
+    CU_ASSERT_EQUAL(settings_file_add_stand_in(&config, settings_file_main_path(&config).text, &err), 0);
     CU_ASSERT_EQUAL(settings_file_remove_stand_in(&config, &err), 0);
     CU_ASSERT_TRUE(file_contains(config.data_directory, "postgresql.conf", "# mine\n"));
     end_host();

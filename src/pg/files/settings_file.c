@@ -221,19 +221,18 @@ static struct path settings_file_stand_in_path(const struct pg_config *config)
     return path_of("%s/postgresql.conf", config->data_directory);
 }
 
-int settings_file_add_stand_in(const struct pg_config *config, struct err *err)
+int settings_file_add_stand_in(const struct pg_config *config, const char *included, struct err *err)
 {
     AUTO(buf) text = { .max = SETTINGS_BYTES_MAX };
 
     const struct path path = settings_file_stand_in_path(config);
     if (!settings_file_config_is_apart(config) || file_exists(path.text))
         return 0;
-    const struct path main_conf = settings_file_main_path(config);
     buf_add(&text, STAND_IN_NOTE "include ");
-    settings_text_put_quoted(&text, main_conf.text);
+    settings_text_put_quoted(&text, included);
     buf_put(&text, "\n", 1);
     if (text.failed)
-        return err_set(err, ERR_TOO_BIG, "the path '%s' is too long", main_conf.text);
+        return err_set(err, ERR_TOO_BIG, "the path '%s' is too long", included);
     return data_directory_write(config->data_directory, path.text, text.bytes, text.length, err);
 }
 

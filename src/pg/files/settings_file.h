@@ -78,7 +78,7 @@ bool settings_file_config_is_apart(const struct pg_config *config);
 
 /* Before PostgreSQL 15, pg_rewind looks for postgresql.conf, and so for restore_command, in the data directory alone.
  * If the file is elsewhere and the data directory has none, makes one there that includes it. */
-int settings_file_add_stand_in(const struct pg_config *config, struct err *err);
+int settings_file_add_stand_in(const struct pg_config *config, const char *included, struct err *err);
 /* Removes that file; leaves any other postgresql.conf alone. */
 int settings_file_remove_stand_in(const struct pg_config *config, struct err *err);
 /* This text of a postgresql.conf is that of the stand-in. */

@@ -67,14 +67,16 @@ int rewind_ask_restore_command(struct rewind *rewind, struct err *err)
     AUTO(buf) value = { .max = SAID_BYTES_MAX };
     struct err unknown;
 
-    const struct path option = text_of("config_file=%s", start_file_or_main(config).text);
+    /* An old pg_rewind reads postgresql.conf of the data directory, and fails if the value there is empty. */
+    bool is_old = programs_major(config->data_directory) < CONFIG_FILE_MAJOR;
+    const struct path file =
+        is_old && !settings_file_config_is_apart(config) ? settings_file_main_path(config) : start_file_or_main(config);
+    const struct path option = text_of("config_file=%s", file.text);
     const char *argv[] = { "postgres", "-D", config->data_directory, "-c", option.text, "-C", "restore_command", NULL };
     rewind->has_archive =
         rewind_run_program(rewind, argv, (struct program){ .output = &value, .log = PROGRAM_SILENT }, &unknown) == 0 &&
         strcspn((const char *)value.bytes, "\r\n") > 0;
-    if (rewind->has_archive && programs_major(config->data_directory) < CONFIG_FILE_MAJOR)
-        return settings_file_add_stand_in(config, err);
-    return 0;
+    return rewind->has_archive && is_old ? settings_file_add_stand_in(config, file.text, err) : 0;
 }
 
 /* pg_rewind names a segment by its path in the target. A file of the source has a relative one. */
@@ -114,8 +116,7 @@ int rewind_run_alone(struct rewind *rewind, bool promotes, const char *const *op
 {
     const char *data_directory = rewind->config->data_directory;
 
-    const struct path path = settings_file_main_path(rewind->config);
-    const struct path option = text_of("config_file=%s", path.text);
+    const struct path option = text_of("config_file=%s", start_file_or_main(rewind->config).text);
     const char *argv[WORDS_MOST] = {
         "postgres", "--single", "-D", data_directory, "-c", option.text, "--logging_collector=off"
     };
@@ -168,7 +169,7 @@ static int rewind_run_pg_rewind(struct rewind *rewind, bool dry_run, struct err 
                                      "--progress" };
     size_t used = 7;
 
-    const struct path config_file = settings_file_main_path(rewind->config);
+    const struct path config_file = start_file_or_main(rewind->config);
     if (dry_run)
         argv[used++] = "--dry-run";
     if (rewind->has_archive)
