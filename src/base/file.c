@@ -247,6 +247,27 @@ int file_write_at(const char *path, uint64_t at, const void *bytes, size_t lengt
     return file_finish(fd, written, path, 0, err);
 }
 
+/* Overwrites the file with zeroes from this offset on. It never gets shorter, since PostgreSQL reads no short segment.
+ */
+static bool file_zero_rest(int fd, uint64_t at)
+{
+    static const char zeroes[8192];
+    struct stat found;
+
+    if (fstat(fd, &found) < 0)
+        return false;
+    uint64_t size = (uint64_t)found.st_size;
+    if (at >= size || fallocate(fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, (off_t)at, (off_t)(size - at)) == 0)
+        return true;
+    while (at < size) {
+        ssize_t written = pwrite(fd, zeroes, size - at < sizeof zeroes ? size - at : sizeof zeroes, (off_t)at);
+        if (written <= 0)
+            return false;
+        at += (uint64_t)written;
+    }
+    return true;
+}
+
 /* Where a file system cannot reserve room, the C library writes the zeroes, and reads the file for that. */
 int file_fill(const char *path, uint64_t keep, uint64_t size, unsigned how, struct err *err)
 {
@@ -255,8 +276,9 @@ int file_fill(const char *path, uint64_t keep, uint64_t size, unsigned how, stru
     assert(size > 0);
     if (fd < 0)
         return fd;
-    bool filled = file_cut(fd, keep) && (how & FILE_SPARSE ? ftruncate(fd, (off_t)size) == 0
-                                                           : (errno = posix_fallocate(fd, 0, (off_t)size)) == 0);
+    bool filled =
+        file_cut(fd, keep > size ? keep : size) && file_zero_rest(fd, keep) &&
+        (how & FILE_SPARSE ? ftruncate(fd, (off_t)size) == 0 : (errno = posix_fallocate(fd, 0, (off_t)size)) == 0);
     return file_finish(fd, filled, path, how, err);
 }
 

@@ -240,6 +240,8 @@ static void writes_in_place(void)
     CU_ASSERT(filled.st_size == 1 << 20 && filled.st_blocks * 512 < filled.st_size / 2);
     CU_ASSERT(file_fill(at("w").text, 2, 1 << 20, 0, &err) == 0 && stat(at("w").text, &filled) == 0);
     CU_ASSERT(filled.st_blocks * 512 >= filled.st_size);
+    /* A fill that ends halfway, here for an impossible size, has not made the file shorter. */
+    CU_ASSERT(file_fill(at("w").text, 2, UINT64_MAX, FILE_SPARSE, &err) < 0 && file_size(at("w").text) == 1 << 20);
     CU_ASSERT(file_write_at("/nowhere", 0, "x", 1, &err) < 0 && file_fill("/nowhere", 0, 1, 0, &err) < 0);
     CU_ASSERT(file_room(at("w").text, 0) > 0 && file_room("/nowhere", 7) == 7);
 }
