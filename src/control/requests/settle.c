@@ -30,6 +30,16 @@ static const struct argument settle_arguments[] = {
     { .name = NULL },
 };
 
+/* Counts the problems that may end by themselves. Old data that a request has kept stays until it is cleaned up. */
+static int32_t settle_count(const struct notes *problems)
+{
+    int32_t count = 0;
+
+    for (const char *text = notes_next(problems, NULL); text; text = notes_next(problems, text))
+        count += strstr(text, " node cleanup ") == NULL;
+    return count;
+}
+
 static void settle_look(const struct request *request, struct settle *ret)
 {
     struct overview overview;
@@ -42,7 +52,7 @@ static void settle_look(const struct request *request, struct settle *ret)
     ret->survivable = overview.survives_one_more;
     ret->problems = (int32_t)overview.problems.count + (overview.writes != WRITES_YES);
     for (uint32_t i = 0; i < overview.member_count; i++)
-        ret->problems += (int32_t)overview.members[i].problems.count;
+        ret->problems += settle_count(&overview.members[i].problems);
 }
 
 json_t *settle_describe(const struct request *request)

@@ -2,11 +2,13 @@
 #include "pg/clone/clone_places.h"
 
 #include <errno.h>
+#include <pwd.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/shell.h"
 #include "base/state_file.h"
 #include "pg/clone/clone.h"
 #include "pg/connections/programs.h"
@@ -212,6 +214,22 @@ static int clone_places_check_outside(const struct clone_places *places, const s
                    own && !is_top ? "run " DISCARD_COMMAND : "set tablespace_mapping or waldir to another one");
 }
 
+/* Checks that this user can write in the directory, or create it. Only an operator can correct that. */
+static int clone_places_check_access(const char *directory, struct err *err)
+{
+    struct path existing = path_of("%s", directory);
+
+    while (!file_exists(existing.text) && strlen(existing.text) > 1)
+        existing = path_parent(existing.text);
+    if (access(existing.text, W_OK | X_OK) == 0)
+        return 0;
+    if (errno != EACCES)
+        return err_set(err, ERR_REFUSED, "could not write in directory '%s': %s", existing.text, strerror(errno));
+    const struct passwd *user = getpwuid(geteuid());
+    return err_set(err, ERR_REFUSED, "no permission for a directory. As root, run: mkdir -p %s && chown %s: %s",
+                   shell_word(directory).text, user ? user->pw_name : "postgres", shell_word(directory).text);
+}
+
 int clone_places_check(const struct clone_places *places, const struct pg_config *config, struct err *err)
 {
     const struct path path = clone_places_note_path(config);
@@ -234,6 +252,10 @@ int clone_places_check(const struct clone_places *places, const struct pg_config
                              "pg_basebackup cannot put a tablespace into the data directory: set tablespace_mapping, "
                              "so that '%.100s' lies outside",
                              places->outside[i].path);
+    if (!failed)
+        failed = clone_places_check_access(places->data_directory, err);
+    for (unsigned i = 0; i < places->outside_count && !failed; i++)
+        failed = clone_places_check_access(places->outside[i].path, err);
     if (!failed)
         failed = clone_places_check_lost_found(places->data_directory, err);
     if (!failed)
