@@ -215,6 +215,13 @@ class Trial:
             return True
         wait_for(f"the end of {node.name}'s PostgreSQL", nobody, FAILOVER_S, 0.02)
 
+    def fenced(self, node):
+        """Checks that a primary without a lease has stopped, or refuses clients if it has the fence module."""
+        def refuses():
+            return not node.postgres_pids() or "has no lease" in node.host.run(
+                [*node.psql("postgres"), "-c", "SELECT"], check=False).stderr
+        wait_for(f"{node.name} to refuse its clients", refuses, FAILOVER_S, 0.1)
+
     # --- what must hold ---
 
     def finish(self, next_failure=True):

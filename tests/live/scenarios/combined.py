@@ -99,7 +99,7 @@ def rewound_far_back(trial):
                           " FROM pg_replication_slots WHERE restart_lsn IS NOT NULL")
     trial.diverge()
     winner = trial.failover()
-    trial.all_silent(old)
+    trial.fenced(old)
 
     def recycled():
         winner.sql("CHECKPOINT")

@@ -94,7 +94,7 @@ def partitioned(trial):
     peers = [node.host for node in cluster.others(trial.primary)] + [cluster.client]
     cut_us = trial.fault(trial.primary.host.cut(peers))
     trial.failover()
-    trial.all_silent(trial.primary)
+    trial.fenced(trial.primary)
     trial.silence(max(0, CUT_S - (now_us() - cut_us) / 1e6))
     if any(row.sent_us > cut_us + 2 * LEASE_S * 1_000_000 for row in trial.load.pinned(trial.primary).acks()):
         raise Failure(f"{trial.primary.name} acknowledged writes long after its lease")
@@ -117,7 +117,7 @@ def one_way(trial, inbound, outbound):
     peers = [node.host for node in cluster.others(trial.primary)] + [cluster.client]
     trial.fault(trial.primary.host.cut(peers, inbound, outbound))
     trial.failover()
-    trial.all_silent(trial.primary)
+    trial.fenced(trial.primary)
 
 
 @scenario(durability=BOTH, root=True)
@@ -142,7 +142,7 @@ def daemon_killed(trial, keeps_all=False):
     trial.fault(now_us())
     trial.primary.stop_daemon(signal.SIGKILL)
     trial.failover()
-    trial.all_silent(trial.primary)
+    trial.fenced(trial.primary)
 
 
 @variant("daemon-stopped-unfenced", "without the fence module", unfenced=GUARD_ALONE)
@@ -154,7 +154,7 @@ def daemon_stopped(trial, keeps_all=False):
     trial.fault(now_us())
     trial.primary.daemon.send_signal(signal.SIGSTOP)
     trial.failover()
-    trial.all_silent(trial.primary)
+    trial.fenced(trial.primary)
     trial.primary.daemon.send_signal(signal.SIGCONT)
 
 
@@ -163,7 +163,7 @@ def daemon_gone(trial):
     """SIGTERM of the primary's daemon, which does not come back: PostgreSQL is stopped by the lease's end"""
     trial.fault(trial.primary.stop_daemon())
     trial.failover(deadline_s=30)   # daemon_restart_time, the lease and the module's grace
-    trial.all_silent(trial.primary)
+    trial.fenced(trial.primary)
 
 
 @scenario(data=3)

@@ -8,7 +8,7 @@ from shell import Failure, ms, now_us, stays, wait_for
 from trial import BOTH, LEASE_S, scenario
 
 AWAY_S = 3
-GRACE_S = 5     # fence_module_grace, as `run` sets it
+GRACE_S = 5
 
 
 def wait_closed(node):
@@ -36,7 +36,7 @@ def majority_away(trial):
         raise Failure("the primary was restarted")
 
 
-@scenario(root=True, durability=BOTH, fence_module="on")
+@scenario(root=True, durability=BOTH, fence_module="on", fence_module_grace=f"{GRACE_S}s")
 def silent_then_stopped(trial):
     """a primary that is cut off is silent while another takes over, and its guard stops it after the grace"""
     old = trial.primary

@@ -97,7 +97,7 @@ def signal_all(node, pids, number):
 def check_refused(node, conninfo=None):
     argv = [os.path.join(node.cluster.pg, "psql"), "-X", conninfo or writer_conninfo(node), "-c", "SELECT"]
     said = node.cluster.client.run(argv, check=False, timeout_s=ANSWER_S).stderr
-    if "has no lease" not in said:
+    if "has no lease" not in said and "Connection refused" not in said:
         raise Failure(f"{node.name} has no lease, and told a new connection: {said!r}")
 
 

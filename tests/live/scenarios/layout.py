@@ -105,7 +105,7 @@ def lose_daemon(trial):
     """The server has WAL that no other node has, and is rewound."""
     trial.diverge()
     trial.failover()
-    trial.all_silent(trial.primary)
+    trial.fenced(trial.primary)
 
 
 def lose_everything(trial):

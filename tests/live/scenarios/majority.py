@@ -2,6 +2,7 @@
 
 import os
 import re
+import signal
 
 from shell import Failure, now_us, wait_for
 from trial import scenario
@@ -188,7 +189,7 @@ def lose_all_but(trial, primary, behind):
     trial.fault(now_us())
     for node in cluster.others(primary, behind):
         node.host.kill()
-    trial.all_silent(primary)
+    trial.fenced(primary)
     allow_checkpoints(primary, True)
     behind.host.heal()
     wait_for("the standby to name the primary", lambda: f'node "{primary.name}" (ID: {primary.number}) has more data'
@@ -230,6 +231,8 @@ def last_primary_without_data(trial):
     trial.fault(now_us())
     for node in cluster.others(primary, standby):
         node.host.kill()
+    trial.fenced(primary)
+    primary.kill_postmaster(signal.SIGQUIT)
     trial.all_silent(primary)
     os.rename(primary.data, f"{primary.data}.lost")
     wait_for("the primary to refuse", lambda: "has no data" in primary.rmctl(

@@ -124,7 +124,8 @@ def reinit_states(trial):
     cluster.wait_settled()
 
     trial.diverge()
-    trial.all_silent(primary)
+    trial.fenced(primary)
+    primary.host.kill()
     cluster.wait_primary(primary)
     primary.boot()
     needs_reinit(cluster, primary)
@@ -218,7 +219,8 @@ def copy_progress(trial):
     programs.write(f'case "$*" in *--dry-run*) exec {programs.real} "$@" ;; esac; echo " 100/400 kB (25%) copied" >&2; sleep 600')
     trial.diverge()
     trial.failover()
-    trial.all_silent(primary)
+    trial.fenced(primary)
+    primary.host.kill()
     primary.configure(join=[standby], pg_bindir=programs.directory)
     primary.boot()
     wait_for("the rewind in status", lambda: f"rewind of {primary.name} from {standby.name}: waits for its source, "

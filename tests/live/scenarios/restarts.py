@@ -84,7 +84,7 @@ def planned_restart_cut_off(trial):
         raise Failure(f"{trial.primary.name} still runs PostgreSQL")
     if trial.primary.in_recovery() is not None:
         raise Failure(f"{trial.primary.name} still answers")
-    trial.all_silent(trial.primary)
+    trial.fenced(trial.primary)
 
 
 @scenario()
@@ -105,7 +105,7 @@ def planned_stop_without_majority(trial):
     for node in trial.cluster.others(trial.primary):
         node.daemon.send_signal(signal.SIGSTOP)
     stopped_us = trial.fault(stop_quickly(trial.primary))
-    trial.all_silent(trial.primary)
+    trial.fenced(trial.primary)
     if now_us() - stopped_us > RESTART_S * 1_000_000:
         raise Failure("the server has run on without a lease")
 

@@ -206,7 +206,7 @@ def source_is_full(stage, note):
         cluster.wait_settled()
         trial.diverge()
         wait_for("the promotion", lambda: cluster.primary() is second and not second.in_recovery(), SURVEY_S, 0.2)
-        trial.all_silent(first)
+        trial.fenced(first)
         first.start_daemon()
         named(cluster, first, "pg_rewind", "no free connection", deadline_s=SURVEY_S)
         for session in sessions:

@@ -11,7 +11,6 @@ from scenarios.new_clients import HTTP
 from shell import Failure, ms, now_us, stays, wait_for
 from trial import scenario
 
-DEFAULT_GRACE = {"fence_module": "on", "fence_module_grace": None}
 STALL_S = 4     # for what lasts beyond stall_timeout
 
 
@@ -49,7 +48,7 @@ def wait_says(node, command, words):
     return wait_for(f"rmctl {command} on {node.name} to say '{words}'", said, ANSWER_S, 0.2)
 
 
-@scenario(root=True, fresh=True, **DEFAULT_GRACE)
+@scenario(root=True, fresh=True, fence_module="on")
 def daemon_stands_still(trial):
     """raftmgrd alone stands still or dies, on each node: no session ends before stall_timeout, and then clients learn of it"""
     cluster, primary, witness = trial.cluster, trial.primary, trial.cluster.witnesses[0]
@@ -91,7 +90,7 @@ def wait_hung_up(session):
         raise Failure(f"{session.node.name} has answered without a lease")
 
 
-@scenario(root=True, **DEFAULT_GRACE)
+@scenario(root=True, fence_module="on")
 def network_away(trial):
     """no host reaches another for 3 s and for 10 s, or all others stand still: nobody is fenced, and k stays"""
     hosts = [node.host for node in trial.cluster.nodes]
@@ -103,7 +102,7 @@ def network_away(trial):
         lasts(trial, lambda: [end() for end in ends], 4)
 
 
-@scenario(root=True, **DEFAULT_GRACE)
+@scenario(root=True, fence_module="on")
 def network_away_for_a_minute(trial):
     """nobody can be elected for a minute: clients that wait are sent away, and the server goes on with its unlogged rows"""
     primary = trial.primary
@@ -155,7 +154,7 @@ def state_frozen(stage, note):
         trial.check_records()
 
 
-@scenario(root=True, fresh=True, failure_timeout="3s", lease_ttl="6s", **DEFAULT_GRACE, **HTTP)
+@scenario(root=True, fresh=True, failure_timeout="3s", lease_ttl="6s", fence_module="on", **HTTP)
 def silence_is_told(trial):
     """a silence near failure_timeout gets a note and a metric. After a longer one, rmctl why names the value that had waited"""
     primary, witness = trial.primary, trial.cluster.witnesses[0]
