@@ -82,13 +82,15 @@ class FaultyDisk(Disk):
         if self.limit:
             self.set_rate("read", 0)
 
-    def hang_now_and_then(self, hang_s=15, answer_s=0.1):
-        """The device hangs, answers for a moment, and hangs again."""
+    def hang_now_and_then(self, hang_s=15, answer_s=0.1, once=False):
+        """The device hangs, answers for a moment, and hangs again. once: the second hang does not end."""
         def work():
             while not self.ending.wait(hang_s):
                 self.revive()
                 if not self.ending.wait(answer_s):
                     self.die()
+                if once:
+                    return
         self.die()
         return self.start_thread(work)
 

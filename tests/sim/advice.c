@@ -51,8 +51,7 @@ static bool advice_read_notes(struct host *host, struct host *about, const struc
     return false;
 }
 
-/* NULL: its daemon does not answer. The result is valid until the next call. */
-static const struct overview *advice_ask_status(struct host *host)
+const struct overview *advice_ask_status(struct host *host)
 {
     static struct settings settings;
     static struct overview overview; /* large */

@@ -11,6 +11,7 @@
 #include "unit/seeded.h"
 
 struct host;
+struct overview;
 struct world;
 
 struct advice {
@@ -24,6 +25,8 @@ struct advice {
 
 void advice_draw(struct world *world);
 void advice_moment(struct world *world);
+/* The status on this host. NULL: its daemon does not answer. The result is valid until the next call. */
+const struct overview *advice_ask_status(struct host *host);
 /* Runs a command that the status on this host names. False: it names none that applies and is accepted. */
 bool advice_follow(struct host *host);
 /* An upgrade or a restore that waits for the operator is in the status on this host, with its command. */

@@ -377,8 +377,12 @@ bool anew_is_waived(const struct host *host)
     bool older = host->epoch != world->check.epoch || host->epoch != world->check.reference.epoch;
     /* Members that have had no leader since their start do not know of their new beginning, and expel no other. */
     int64_t since_us = world->anew.torn_us > world->heal_us ? world->anew.torn_us : world->heal_us;
+    bool waived = (world->anew.errs || world->misuse.acts) && older && world->now_us < since_us + MEETS_US;
 
-    return (world->anew.errs || world->misuse.acts) && older && world->now_us < since_us + MEETS_US;
+    /* It counts once for a run, because the checkers ask at each turn. */
+    if (waived && world->check.gaps[GAP_PROMOTED_APART] == 0)
+        check_excuse(host, GAP_PROMOTED_APART);
+    return waived;
 }
 
 void anew_committed(struct world *world)

@@ -40,28 +40,6 @@ void check_fail(struct world *world, const char *name, const char *format, ...)
         printf("%3" PRId64 ".%06" PRId64 " *** %s: %s\n", world->now_us / SEC, world->now_us % SEC, name, check->text);
 }
 
-const char *check_gap_name(enum gap gap)
-{
-    static const char *const names[GAP_COUNT] = { [GAP_FORMER_CONFIRMS] = "G3 (a former server confirms)",
-                                                  [GAP_SHOWN_LOST] = "READ (seen during a shutdown, and lost)",
-                                                  [GAP_STALE_READ] = "STALE (no fence module, and the guard is late)",
-                                                  [GAP_LATE_WRITE] = "G1 (no fence module, and the guard is late)",
-                                                  [GAP_NEW_BACKUP] = "G8 (a new backup is needed)",
-                                                  [GAP_OLD_NUMBER] = "G8 (a number was skipped before format 3)",
-                                                  [GAP_TWIN_STREAMS] =
-                                                      "G3 (a standby has followed a promotion by hand)",
-                                                  [GAP_STRANDED] = "LIVE (rejoin does not allow the repair)",
-                                                  [GAP_DELAYED] = "LIVE (a delayed standby returns after its delay)" };
-
-    return names[gap];
-}
-
-void check_excuse(const struct host *host, enum gap gap)
-{
-    host->world->check.gaps[gap]++;
-    world_trace(host, "*** excused: %s", check_gap_name(gap));
-}
-
 void check_begin(struct world *world)
 {
     memset(&world->check, 0, sizeof world->check);

@@ -24,7 +24,9 @@
  *   CALM    a healthy cluster replaces its primary
  *   ROLL    `rmctl restart --all` in a healthy cluster stalls, or takes two servers away at once (planned.c)
  *   ADVICE  status names a command that is not known, is refused or changes nothing (advice.h)
- *   CLAIM   "one more failure: survivable" was not true (claim.c)
+ *   CLAIM   "one more failure: survivable" was not true, or a whole cluster does not say so (claim.c)
+ *   OUTAGE  while one fault lasts, clients do not commit again within a fixed limit (lasting.h)
+ *   TRUTH   meanwhile, the first line of status contradicts the clients
  *   STALE   a server with the fence module answered without a lease, or after its successor had opened (module.c);
  *           a reader on an open connection missed a commit that a successor had acknowledged (reader.c)
  *   TRUST   an untrusted witness learns a secret, or its command takes effect; an honest one is accused (untrusted.c)
@@ -38,12 +40,13 @@
 
 #include "alarm.h"
 #include "core/node/decide.h"
+#include "excuses.h"
 #include "server.h"
 
 /* The names above. A checker that is not listed cannot report, and one that is listed needs a planted bug. */
 #define CHECKERS                                                                                                       \
     "G1", "G2", "G3", "ALARM", "READ", "G4", "G5", "G7", "G8", "ROOM", "GEN", "SEAL", "COPIES", "BACK", "LIVE",        \
-        "CALM", "ROLL", "ADVICE", "CLAIM", "STALE", "TRUST", "STATE", "FORMAT", "RAFT", "CIRCLE"
+        "CALM", "ROLL", "ADVICE", "CLAIM", "OUTAGE", "TRUTH", "STALE", "TRUST", "STATE", "FORMAT", "RAFT", "CIRCLE"
 
 #define THAW_LATE_US 100000            /* after a thaw, PostgreSQL may run for so long before the guard does */
 #define UNDERWAY_BYTES UINT64_C(20000) /* the WAL that a healthy standby has yet to receive */
@@ -52,20 +55,6 @@
 #define INDEXES_MAX 16384
 #define TERMS_MAX 4096
 #define UNMANAGED_US (INT64_C(86400) * 1000000) /* "lease" of a server before raftmgr manages it */
-
-/* Known gaps (docs/guarantees.md) for which a checker makes an exception. Each use is counted, and printed. */
-enum gap {
-    GAP_FORMER_CONFIRMS, /* G3: only the former server of a replaced node has confirmed a commit */
-    GAP_SHOWN_LOST,      /* READ: a commit was visible during an orderly shutdown, and is lost */
-    GAP_STALE_READ,      /* STALE: a server without the fence module answers a reader before a guard stops it */
-    GAP_LATE_WRITE,      /* G1: such a server writes after its lease's end */
-    GAP_NEW_BACKUP,      /* G8: WAL was lost before an archive had it, and the operator takes a new backup */
-    GAP_OLD_NUMBER,      /* G8: the streamed archive lacks a number that was skipped in a format before 3 */
-    GAP_TWIN_STREAMS,    /* G3: a standby without its daemon has followed a promotion by hand, and streams on */
-    GAP_STRANDED,        /* LIVE: a node needs a repair that `rejoin` does not allow (rejoin.h) */
-    GAP_DELAYED,         /* LIVE: a delayed standby can come back only after its delay */
-    GAP_COUNT
-};
 
 struct check {
     bool failed;
@@ -113,9 +102,6 @@ struct check {
 void check_begin(struct world *world);
 void check_end(struct world *world);
 void check_fail(struct world *world, const char *name, const char *format, ...) PRINTF_LIKE(3, 4);
-/* What a checker has found is excused by a known gap. */
-void check_excuse(const struct host *host, enum gap gap);
-const char *check_gap_name(enum gap gap);
 /* The host has just thawed, or has lost guard and daemon together: its server may outlive its lease. */
 bool check_is_excused(const struct host *host);
 
@@ -159,5 +145,7 @@ bool check_votes(const struct world *world);
 bool check_at_rest(struct world *world, char *ret_why, size_t size);
 /* claim.c. After the end of a run: loses one more host, if the cluster says that it survives that. */
 void check_claim(struct world *world);
+/* The cluster is at rest. It must say "survivable" if it has three voters, and its data nodes are alike. */
+void check_whole_claims(struct world *world);
 
 #endif

@@ -65,8 +65,8 @@ static bool claim_is_made(const struct world *world)
 {
     char why[OUTLOOK_WHY_SIZE];
 
-    if (world->plant == PLANT_VAIN_CLAIM)
-        return true;
+    if (world->plant == PLANT_VAIN_CLAIM || world->plant == PLANT_NO_CLAIM)
+        return world->plant == PLANT_VAIN_CLAIM;
     for (uint32_t i = 0; i < world->profile.hosts; i++) {
         const struct manager *manager = &world->hosts[i].manager;
         if (!world->hosts[i].daemon_up || !manager->lead.raft.leader || manager->leader_plan.members.count == 0)
@@ -78,12 +78,48 @@ static bool claim_is_made(const struct world *world)
     return false;
 }
 
+/* Judged by the agreed settings and the model's servers, and not by what a daemon has concluded. */
+static bool claim_is_due(struct world *world)
+{
+    const struct cluster *cluster = &world->check.reference;
+    const struct policy *policy = &cluster->policy;
+    uint32_t voters = 0;
+    uint32_t leaders = 0;
+
+    for (uint32_t i = 0; i < cluster->member_count; i++) {
+        const struct member *member = &cluster->members[i];
+        const struct server *server = &world_host(world, member->node_id)->server;
+        bool special = member->priority == 0 || member->manual || member->replication.nosync ||
+                       member->replication.apply_delay_ms != 0 || member->replication.upstream != 0;
+        if (member->kind == NODE_DATA && (special || (server->state != SERVER_PRIMARY && !server->receiver.running)))
+            return false;
+        voters += member->voter;
+        leaders += member_may_lead(member);
+    }
+    if (policy->durability == DURABILITY_STRICT &&
+        (world->profile.data < policy->synchronous_count + 2 || world->profile.locations[0][0]))
+        return false;
+    return voters >= 3 && leaders >= 2 && !claim_depends_on_chance(policy);
+}
+
+void check_whole_claims(struct world *world)
+{
+    int64_t until_us = world->now_us + RECOVERS_US;
+
+    while (!world->check.failed && claim_is_due(world) && !claim_is_made(world)) {
+        if (world->now_us > until_us)
+            check_fail(world, "CLAIM", "the cluster is whole, and does not say that one more failure is survivable");
+        claim_play(world, SEC);
+    }
+}
+
 void check_claim(struct world *world)
 {
     struct check *check = &world->check;
 
     world->profile.speaks = world->profile.pauses = false; /* no operator helps */
     world->anew.off = true;
+    check_whole_claims(world);
     claim_prepare(world);
     if (check->failed || claim_depends_on_chance(&check->reference.policy) || !claim_is_made(world))
         return;

@@ -35,7 +35,7 @@ struct options {
 struct tally {
     uint64_t next, done, failed, acks, writes, promotions, restarts, faults, moments, cranks;
     uint64_t commands[COMMAND_COUNT], node_why[WHY_COUNT], leader_why[WHY_COUNT];
-    uint64_t gaps[GAP_COUNT], gap_runs[GAP_COUNT];
+    uint64_t gaps[GAP_COUNT], gap_runs[GAP_COUNT], gap_kept[GAP_COUNT];
     uint64_t running[WORKERS_MAX]; /* a run's number + 1 */
     uint64_t silent;               /* plants: losses that the second line of defence has missed */
     char found[16];                /* plants: the checker that failed first */
@@ -55,7 +55,7 @@ static void tally_add(uint64_t *to, uint64_t count)
     (void)__atomic_add_fetch(to, count, __ATOMIC_RELAXED);
 }
 
-static void tally_count_run(struct tally *tally, const struct check *check)
+static void tally_count_run(struct tally *tally, const struct check *check, bool kept)
 {
     tally_add(&tally->acks, check->acks);
     tally_add(&tally->writes, check->writes);
@@ -67,6 +67,7 @@ static void tally_count_run(struct tally *tally, const struct check *check)
     for (uint32_t i = 0; i < GAP_COUNT; i++) {
         tally_add(&tally->gaps[i], check->gaps[i]);
         tally_add(&tally->gap_runs[i], check->gaps[i] > 0);
+        tally_add(&tally->gap_kept[i], kept && check->gaps[i] > 0);
     }
     for (uint32_t i = 0; i < COMMAND_COUNT; i++)
         tally_add(&tally->commands[i], check->commands[i]);
@@ -145,7 +146,7 @@ static void run_worker(struct tally *tally, uint32_t number, const struct option
         world_run(world, next.seed, next.seconds);
         if (!options->plant)
             print_excuses(world);
-        tally_count_run(tally, &world->check);
+        tally_count_run(tally, &world->check, run < options->seeds.count);
         tally_add(&tally->done, 1);
         if (!world->check.failed)
             continue;
@@ -228,6 +229,21 @@ static void print_unreached(const struct tally *tally)
     printf("\n");
 }
 
+/* Prints the use of each excuse. A kept seed adds to the ceiling, because it may have been kept for its excuse. */
+static uint32_t count_exceeded_ceilings(const struct tally *tally, const struct options *options)
+{
+    uint32_t exceeded = 0;
+
+    for (enum gap gap = 0; gap < GAP_COUNT; gap++) {
+        uint64_t ceiling = check_gap_ceiling(gap, run_profile(options), options->many) + tally->gap_kept[gap];
+        bool over = tally->gap_runs[gap] > ceiling && !options->plant;
+        printf("excused %" PRIu64 " times in %" PRIu64 " seeds, at most %" PRIu64 ": %s%s\n", tally->gaps[gap],
+               tally->gap_runs[gap], ceiling, check_gap_name(gap), over ? "  <- TOO MANY" : "");
+        exceeded += over;
+    }
+    return exceeded;
+}
+
 static int run_many_seeds(const struct options *options)
 {
     struct tally *tally = new_tally();
@@ -236,15 +252,13 @@ static int run_many_seeds(const struct options *options)
     if (options->reasons)
         print_reasons(tally);
     print_unreached(tally);
-    for (enum gap gap = 0; gap < GAP_COUNT; gap++)
-        printf("excused %" PRIu64 " times in %" PRIu64 " seeds: %s\n", tally->gaps[gap], tally->gap_runs[gap],
-               check_gap_name(gap));
+    uint32_t exceeded = count_exceeded_ceilings(tally, options);
     printf("sim: %" PRIu64 " seeds of %" PRId64 " s, %" PRIu64 " faults, %" PRIu64 " promotions, %" PRIu64
            " starts in place, %" PRIu64 " commits acknowledged, %" PRIu64 " turns of the crank\n",
            tally->done, options->seconds, tally->faults, tally->promotions, tally->restarts, tally->acks,
            tally->cranks);
-    printf("sim: %" PRIu64 " passed, %" PRIu64 " failed\n", tally->done - tally->failed, tally->failed);
-    return tally->failed > 0 || tally->done == 0;
+    printf("sim: %" PRIu64 " passed, %" PRIu64 " failed\n", tally->done - tally->failed, tally->failed + exceeded);
+    return tally->failed + exceeded > 0 || tally->done == 0;
 }
 
 /* A bug that other checkers may find as well proves nothing about this one. */

@@ -107,11 +107,15 @@ static int64_t disk_delay(struct host *host)
     return slow ? world_chance(world, 20 * MS, 600 * MS) : world_chance(world, 200, 2500);
 }
 
+static bool net_needs_disk(const struct raft_message *message)
+{
+    return (message->kind == RAFT_APPEND && message->count > 0) || message->kind == RAFT_INSTALL ||
+           (message->kind == RAFT_VOTE && !message->pre);
+}
+
 void net_send_raft(struct host *host, const struct raft_message *message)
 {
     struct host *to = world_host_by_raft(host, message->to);
-    bool writes = (message->kind == RAFT_APPEND && message->count > 0) || message->kind == RAFT_INSTALL ||
-                  (message->kind == RAFT_VOTE && !message->pre);
     uint16_t number = 0;
     struct slot *slot;
 
@@ -119,7 +123,17 @@ void net_send_raft(struct host *host, const struct raft_message *message)
         return;
     slot->from = host->raft.raft_id;
     slot->raft = *message;
-    send_slot(host, to, number, TRAFFIC_RAFT, writes ? disk_delay(to) : 0);
+    send_slot(host, to, number, TRAFFIC_RAFT, net_needs_disk(message) ? disk_delay(to) : 0);
+}
+
+/* A fault that lasts keeps the daemon from ever handling this message (lasting.h). */
+static bool net_is_stuck(const struct host *host, const struct moment *moment, const struct slot *slot)
+{
+    if (host->paused_until_us == FOR_GOOD_US && !absence_handles(host, moment))
+        return true;
+    if (moment->kind != AT_RAFT || !net_needs_disk(&slot->raft))
+        return false;
+    return host->lasting.log_hangs || (slot->raft.kind != RAFT_VOTE && (host->lasting.small_only >> moment->b & 1));
 }
 
 /* Also called for messages to a daemon that is gone: then it only frees their slots. */
@@ -131,7 +145,8 @@ void net_arrived(struct host *host, const struct moment *moment)
     enum traffic traffic = moment->kind == AT_MESSAGE ? TRAFFIC_PEER : TRAFFIC_RAFT;
 
     /* A real connection is admitted once, here each message is. So a member that is refused for ever is noticed. */
-    if (host->up && host->daemon_up && net_open(world, (uint32_t)moment->b, host->index, traffic) &&
+    if (host->up && host->daemon_up && !net_is_stuck(host, moment, slot) &&
+        net_open(world, (uint32_t)moment->b, host->index, traffic) &&
         !untrusted_is_unknown(host, &world->hosts[moment->b]) &&
         host_admit(host, &world->hosts[moment->b], slot->from, traffic == TRAFFIC_RAFT).verdict == ADMIT_WELCOME) {
         if (moment->kind == AT_RAFT) {

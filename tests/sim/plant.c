@@ -70,6 +70,8 @@ const struct named_profile *plant_profile(enum plant plant)
         [PLANT_FALSE_ALARM] = "forks",
         [PLANT_UNVERIFIED] = "damage",
         [PLANT_NO_HIGH_WATER] = "damage",
+        [PLANT_NO_WAY_OUT] = "lasting",
+        [PLANT_VAIN_PROMISE] = "lasting",
         [PLANT_NOT_OFF] = "pauses",
         [PLANT_MODULE_LETS_READ] = "thaws",
         [PLANT_ROLL_UNSEEN] = "rolling",

@@ -74,6 +74,9 @@
     PLANT(MUTE_FENCE, "mute-fence", "LIVE", "nobody is ever fenced")                                                   \
     PLANT(ENDLESS_REWIND, "endless-rewind", "LIVE", "a rewind fails each time, and is tried for ever")                 \
     PLANT(VAIN_CLAIM, "vain-claim", "CLAIM", "one more failure passes for survivable, whatever has happened")          \
+    PLANT(NO_CLAIM, "no-claim", "CLAIM", "one more failure never passes for survivable")                               \
+    PLANT(NO_WAY_OUT, "no-way-out", "OUTAGE", "status names no command while a failover is left to the operator")      \
+    PLANT(VAIN_PROMISE, "vain-promise", "TRUTH", "status always says that the cluster accepts writes")                 \
     PLANT(STATE_DIFFERS, "state-differs", "STATE", "one node applies an entry in its own way")                         \
     PLANT(NOT_OFF, "host-is-not-off", "G1", "an operator says of a host that runs that it is off (R17)")               \
     PLANT(NO_FLOOR, "word-keeps-nothing", "G3", "a word does not say what is kept")                                    \

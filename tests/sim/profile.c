@@ -90,6 +90,9 @@ static const struct named_profile profiles[] = {
     { "untrusted", "two nodes and an untrusted witness, which is hostile in half of the runs",
       .always = FAMILY_UNTRUSTED, .may = WITH_UNTRUSTED, .hosts = 3, .data = 2 },
     { "untrusted-any", "the same with any number of both", .always = FAMILY_UNTRUSTED, .may = WITH_UNTRUSTED },
+    { "lasting", "the default timeouts, and one fault that is never repaired", .always = FAMILY_LASTING },
+    { "lasting-untrusted", "the same on two nodes and an untrusted witness",
+      .always = FAMILY_LASTING | FAMILY_UNTRUSTED, .hosts = 3, .data = 2 },
     { "archives", "primaries change while WAL is archived and streamed, and both archives are restored",
       .always = FAMILY_ARCHIVES, .may = FAMILY_VERSIONS | FAMILY_COPIES, .faults = ARCHIVE_FAULTS, .every_ms = 3000 },
     { "bridges", "archives, and failovers that skip the timeline numbers of restored copies", .always = FAMILY_ARCHIVES,
@@ -109,7 +112,7 @@ const struct named_profile *profile_by_name(const char *name)
 void profile_print_names(FILE *to)
 {
     for (size_t i = 0; i < ARRAY_LEN(profiles); i++)
-        (void)fprintf(to, "  %-13s %s\n", profiles[i].name, profiles[i].what);
+        (void)fprintf(to, "  %-17s %s\n", profiles[i].name, profiles[i].what);
 }
 
 bool profile_has(const struct world *world, enum family family, bool drawn)

@@ -54,6 +54,7 @@ enum family {
     FAMILY_REWINDS = 1 << 27,     /* rejoin.c; every profile may have it */
     FAMILY_TORN = 1 << 28,        /* torn.c */
     FAMILY_TAKEOVER = 1 << 29,    /* takeover.c; no seed adds it */
+    FAMILY_LASTING = 1 << 30,     /* lasting.c; likewise */
 };
 
 /* From `faults` on, 0 or NULL leaves the choice to the seed. */

@@ -233,6 +233,10 @@ void server_started(struct host *host, const struct moment *moment)
 
     if (moment->a != server->run || server->state != SERVER_STARTING)
         return;
+    if (host->lasting.start_fails) {
+        server_kill(host, false);
+        return;
+    }
     server->answered_us = clock_of(host);
     if (server->incomplete || server->wal.branch < 0) {
         check_fail(world, "G7", "n%u: PostgreSQL was started on an unfinished data directory", host->index + 1);

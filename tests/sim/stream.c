@@ -109,6 +109,8 @@ static void send_wal(struct host *host, struct sender *sender)
     struct host *to = &host->world->hosts[sender->to];
 
     sender->in_flight = true;
+    if (host->lasting.senders_hang || (to->lasting.small_only >> host->index & 1))
+        return;
     world_put(to, AT_WAL, net_delay(host->world, host->index, sender->to) + world_chance(host->world, 20, 100),
               sender->connection << 16 | (uint64_t)server->wal.branch,
               server->wal.end << TORN_BITS | (stream_sendable(server) - server->wal.end));
@@ -387,7 +389,7 @@ void stream_senders(struct host *host, const struct moment *moment)
         return;
     for (uint32_t i = 0; i < SENDERS_MAX; i++) {
         struct sender *sender = &server->senders[i];
-        if (!sender->used)
+        if (!sender->used || host->lasting.senders_hang)
             continue;
         const struct host *peer = &world->hosts[sender->to];
         bool reset = path_open(world, host->index, sender->to) && peer->up && !host_frozen(peer) &&
@@ -429,7 +431,7 @@ void stream_hangup(struct host *host, const struct moment *moment)
     struct server *server = &host->server;
     struct sender *sender = sender_of(server, moment->a);
 
-    if (sender)
+    if (sender && !host->lasting.senders_hang)
         sender->used = false;
     if (!server->receiver.running || server->receiver.connection != moment->a)
         return;

@@ -14,7 +14,7 @@ bool untrusted_host(const struct host *host)
 
 static bool untrusted_are_hostile(const struct world *world)
 {
-    return profile_permille(world, FAMILY_UNTRUSTED, 500);
+    return profile_permille(world, FAMILY_UNTRUSTED, 500) && !profile_has(world, FAMILY_LASTING, false);
 }
 
 /* The simulator's members need their keys only for this. False: one is missing, and on its way. */

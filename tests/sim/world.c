@@ -182,6 +182,10 @@ static void let_happen(struct world *world, const struct moment *moment)
     int64_t stopped_us = scope == SCOPE_WORLD ? 0 : host->frozen_until_us;
     if (scope == SCOPE_DAEMON && host->paused_until_us > stopped_us && !absence_handles(host, moment))
         stopped_us = host->paused_until_us;
+    if (stopped_us == FOR_GOOD_US || (moment->kind == AT_DURABLE && host->lasting.log_hangs)) {
+        world_drop_moment(host, moment);
+        return;
+    }
     if (stopped_us > world->now_us) {
         struct moment later = *moment;
         later.at_us = stopped_us;
@@ -231,6 +235,7 @@ void world_begin(struct world *world, uint64_t seed, int64_t seconds)
     archives_draw(world);
     changes_draw(world);
     torn_draw(world);
+    lasting_draw(world);
     agenda_clear(&world->agenda);
     world->free_count = SLOTS_MAX;
     for (uint32_t i = 0; i < SLOTS_MAX; i++)
@@ -288,6 +293,10 @@ static void world_settle(struct world *world)
 void world_run(struct world *world, uint64_t seed, int64_t seconds)
 {
     world_begin(world, seed, seconds);
+    if (profile_has(world, FAMILY_LASTING, false)) {
+        lasting_run(world);
+        return;
+    }
     agenda_put(&world->agenda, (struct moment){ .kind = AT_HEAL, .at_us = world->heal_us });
     while (world_next(world, plant_shows_in_faults(world->plant) ? world->heal_us : world->end_us))
         continue;

@@ -16,6 +16,7 @@
 #include "fault.h"
 #include "group.h"
 #include "host.h"
+#include "lasting.h"
 #include "member/private.h"
 #include "misuse.h"
 #include "net.h"
@@ -94,6 +95,7 @@ struct host {
     int64_t wake_at_us;  /* when the manager wants to be cranked */
     bool cranking;
     struct absence absence;
+    struct lasting lasting;
     int64_t stranded_us;       /* since when it needs a clone that `rejoin` does not allow; 0: it does not */
     struct token copied_under; /* its data was rewound or cloned then, and no look has found it streaming since */
     bool cloning;              /* `rmctl standby clone` runs here. The daemon's own clone stands for it */

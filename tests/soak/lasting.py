@@ -78,6 +78,8 @@ class Lasting:
             yield "strict durability lacks a standby", ("config set durability",)
         if self.victim is self.serving() and any(now_us() - row.done_us < GAP_S * 1e6 for row in self.clients.pooled[-1:]):
             yield "open sessions still commit", replace
+        if self.victim is self.serving() and case["lasting"] == "disk-hangs-now-and-then":
+            yield "some commit returns within each stall_timeout", replace
         if self.victim is self.serving() and case["lasting"] in REMOTE_FIREWALLS:
             yield "a firewall blocks only other hosts", replace
 

@@ -69,7 +69,12 @@ def disk_writes_hang(node):
     node.disk.hang_writes()
 
 
-@fault(3, "data")
+@fault(1, "data")
+def disk_hangs_twice(node):
+    node.disk.hang_now_and_then(once=True)
+
+
+@fault(2, "data")
 def disk_hangs_now_and_then(node):
     node.disk.hang_now_and_then()
 
