@@ -46,6 +46,16 @@ static inline void open_group(unsigned count)
     }
 }
 
+/*
+ * The same for a test that needs no election. All members share one loop, so a slow fsync() in one of them can outlast
+ * ELECTION_MS. Here member 1 stays the leader nevertheless.
+ */
+static inline void open_steady_group(unsigned count)
+{
+    group_election_ms = 5000;
+    open_group(count);
+}
+
 struct outcomes {
     unsigned calls, committed, refused, unknown;
 };

@@ -17,6 +17,7 @@
 #define HEARTBEAT_MS 20
 
 static struct consensus_trust group_trust; /* for members that are opened from now on */
+static unsigned group_election_ms;         /* likewise, until end_all(); 0: ELECTION_MS */
 
 static inline void changed(void *ctx)
 {
@@ -106,6 +107,7 @@ static inline void open_member(struct member *member, uint64_t id)
 
     memset(member, 0, sizeof *member);
     member->id = id;
+    member->election_ms = group_election_ms;
     groups += id == 1;
     const char *file = strrchr(__BASE_FILE__, '/'); /* several test files share this run's directory */
     (void)snprintf(name, sizeof name, "raft-%.30s-%u-%u", file ? file + 1 : __BASE_FILE__, groups, (unsigned)id);
@@ -147,6 +149,7 @@ static inline void end_all(void)
 {
     for (size_t i = 0; i < ARRAY_LEN(members); i++)
         close_member(&members[i]);
+    group_election_ms = 0;
     loop_end();
 }
 

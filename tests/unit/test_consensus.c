@@ -76,7 +76,7 @@ static void leadership_is_handed_over(void)
 {
     struct err err;
 
-    open_group(3);
+    open_steady_group(3);
     CU_ASSERT_EQUAL(consensus_transfer(members[0].consensus, 7, &err), -ERR_NOT_FOUND);
     CU_ASSERT_EQUAL(consensus_transfer(members[0].consensus, 1, &err), -ERR_NOT_FOUND);
     uint64_t before = status_of(&members[0]).term;
@@ -135,7 +135,7 @@ static void closing_settles_everything(void)
     struct result result = { 0 };
     struct err err;
 
-    open_group(2);
+    open_steady_group(2);
     close_member(&members[1]);
     for (int i = 0; i < 10; i++)
         propose(&members[0], "x", &outcomes);
@@ -289,7 +289,7 @@ static void a_late_member_comes_by_snapshot(void)
 {
     struct err err;
 
-    open_group(1);
+    open_steady_group(1);
     propose_many(&members[0], 3000, "f");
     RUN_UNTIL(count_files(members[0].directory, "snapshot-") >= 2); /* the snapshot and its description */
     open_member(&members[1], 2);

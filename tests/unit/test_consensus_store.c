@@ -3,6 +3,7 @@
  * written.
  */
 #include "base/file.h"
+#include "base/state_file.h"
 #include "base/text.h"
 #include "raft_drive.h"
 
@@ -174,6 +175,16 @@ static void only_a_torn_end_is_cut_off(void)
     end_all();
 }
 
+static uint64_t saved_commit_index(const struct member *member)
+{
+    AUTO(buf) text = { 0 };
+    uint64_t index = 0;
+
+    if (state_file_read(path_of("%s/committed", member->directory).text, &text, NULL) == 0)
+        (void)state_file_number(&text, "index", &index);
+    return index;
+}
+
 static void a_shorter_log_is_refused(void)
 {
     struct err err;
@@ -181,7 +192,7 @@ static void a_shorter_log_is_refused(void)
 
     open_group(1);
     propose_many(&members[0], 20, "g");
-    RUN_UNTIL(file_exists(path_of("%s/committed", members[0].directory).text));
+    RUN_UNTIL(saved_commit_index(&members[0]) > 20);
     close_consensus(&members[0]);
     (void)reopen_segment(members[0].directory, &bytes);
     CU_ASSERT_EQUAL_FATAL(open_consensus(&members[0], &err), -ERR_CORRUPT);
@@ -207,7 +218,7 @@ static void a_snapshot_has_the_applied_members(void)
     struct member *follower = &members[1];
     struct err err;
 
-    open_group(3);
+    open_steady_group(3);
     propose_many(&members[0], 1030, "g");
     for (int round = 0; round < 2; round++) {
         RUN_UNTIL(count_snapshots(follower, false) >= 2);
