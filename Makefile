@@ -417,12 +417,15 @@ UNIT_STEPS = "build-asan=$(MAKE_BESIDE) sanitized" "unit=$(MAKE_BESIDE) unit-asa
 FETCH_STEP = "postgres=tools/postgres.sh 15 && tools/postgres.sh 17 || echo 'postgres: skipped, it could not be fetched'"
 # These suites only compute. The others mostly wait, and meanwhile the programs are built.
 PURE_SUITES = $(filter cluster_% decide_% node_% sync_set% manager% codec lag_limit lease,$(UNIT_NAMES))
+# These of them try all combinations, which takes ten times as long with the sanitizers. `make check` has the time.
+WALKING_SUITES := cluster_check cluster_override cluster_settings cluster_timelines decide_leader lag_limit lease
 RUN_SUITES = BUILD=$(SANITIZED) tools/sanitized.sh $(SANITIZED) unit
 TEST_STEPS = "layers=$(MAKE) layers" "build-asan&=$(MAKE_BESIDE) sanitized" $(FETCH_STEP) wait \
 	"build&=$(MAKE) $(PARALLEL) all helpers sim-bin" "fuzz=$(MAKE_BESIDE) fuzz-seeded" \
-	"live-asan=$(MAKE_BESIDE) live-asan" "unit-pure&=$(RUN_SUITES) $(PURE_SUITES)" \
+	"live-asan=$(MAKE_BESIDE) live-asan" "unit-pure&=$(RUN_SUITES) $(filter-out $(WALKING_SUITES),$(PURE_SUITES))" \
 	"unit=$(RUN_SUITES) $(filter-out $(PURE_SUITES),$(UNIT_NAMES))" "runners=tests/release/self-test" wait \
-	"draws=tests/soak/self-test" $(call idle_steps,200) "stops&=$(MAKE) stops-seeded"
+	"draws=tests/soak/self-test" $(call idle_steps,200) "stops&=$(MAKE) stops-seeded" \
+	$(foreach suite,$(WALKING_SUITES),"unit-$(suite)&=$(MAKE) unit T=$(suite)")
 # `make test` has 20 minutes on two cores. It runs the first of these short live tests with the sanitizers.
 NOT_IN_TEST := daemon-stopped daemon-restarted standby-hung settings-overridden stopped-smartly partitioned-unfenced tail-taken untrusted-invited \
 	stale-read register-and-clone postmaster-killed

@@ -44,7 +44,8 @@ $(eval $(call linter,lint-shell,$(SHELLCHECK),shellcheck,$(NEW_SHELL),shellcheck
 # Findings in included files do not count: a new header has a run of its own.
 # How far the analyzer follows the paths through a function. Its own default, 225000, takes six times as long.
 TIDY_NODES ?= 10000
-TIDY_FLAGS = -x c $(CFLAGS_ALL) -Itests -I$(<D)
+# Optimization would add the inline functions of the C library to each file, and a third to the time.
+TIDY_FLAGS = -x c $(CFLAGS_ALL) -O0 -U_FORTIFY_SOURCE -Itests -I$(<D)
 $(BUILD)/lint/%.tidy: % .clang-tidy | need-deps $(COMMANDS)
 	@mkdir -p $(@D)
 	$(call says,TIDY)
