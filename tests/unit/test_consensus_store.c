@@ -276,7 +276,7 @@ static void a_vote_alone_is_no_log(void)
     CU_ASSERT_PTR_NOT_NULL_FATAL(directory);
     for (struct dirent *entry; (entry = readdir(directory));) {
         (void)snprintf(path, sizeof path, "%s/%s", members[0].directory, entry->d_name);
-        if (strchr(entry->d_name, '-'))
+        if (strncmp(entry->d_name, "metadata", 8) != 0 && entry->d_name[0] != '.')
             CU_ASSERT_EQUAL(unlink(path), 0);
     }
     (void)closedir(directory);
