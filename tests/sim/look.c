@@ -51,7 +51,9 @@ static void look_at_standby(const struct host *host, struct pg_status *seen)
     bool held = stream_replay_held(host);
     seen->receiver = seen->receiver_streaming = server->receiver.running && !server->receiver.beside;
     seen->replay_delayed = held && !seen->replay_paused;
-    seen->replay_starved = !held && !server->replaying && !seen->receiver;
+    /* After its delay, a real server replays at once. The model does so only at its next check of the receiver. */
+    bool due = server->apply_delay_us != 0 && server->added_from == 0 && server->replayed < server->wal.end;
+    seen->replay_starved = !held && !due && !server->replaying && !seen->receiver;
     uint64_t added_from = server->added_from != 0 || seen->receiver ? server->added_from : server->tail_from;
     seen->end_hidden = added_from != 0 || (seen->replay_delayed && !server->received && !seen->receiver);
     /*
