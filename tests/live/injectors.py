@@ -153,7 +153,8 @@ def unsent_wal(primary):
     with Session(primary) as session:
         resume = suspend([int(pid) for pid, in session.sql("SELECT pid FROM pg_stat_replication")])
         try:
-            session.sql(f"SET synchronous_commit = local; SELECT pg_logical_emit_message(true, 'live', repeat('x', {UNSENT_BYTES}))")
+            session.sql("SET synchronous_commit = local")
+            session.sql(f"SELECT pg_logical_emit_message(true, 'live', repeat('x', {UNSENT_BYTES}))")
             yield
         finally:
             resume()
@@ -169,7 +170,8 @@ def filter_input(host, rule):
 
 def filter_between(host, others, rule):
     """Applies a rule in both directions. The receiver drops the packet, so the sender's kernel does not notice it."""
-    ends = [filter_input(one, f"ip saddr {two.address} {rule}") for other in others for one, two in ((host, other), (other, host))]
+    ends = [filter_input(one, f"ip saddr {two.address} {rule}")
+            for other in others for one, two in ((host, other), (other, host))]
     return lambda: [end() for end in ends]
 
 

@@ -56,7 +56,8 @@ class Lasting:
         return self.cluster.node(max(self.clients.acks(), key=lambda row: row.sent_us).host)
 
     def choose(self, role):
-        standbys = sorted((node for node in self.cluster.others(self.serving()) if node.is_data), key=lambda node: node is self.victim)
+        standbys = sorted((node for node in self.cluster.others(self.serving()) if node.is_data),
+                          key=lambda node: node is self.victim)
         chosen = {"primary": self.serving, "standby": lambda: standbys[0], "witness": lambda: self.cluster.witnesses[0],
                   "leader": self.cluster.leader}[role]()
         return chosen if chosen not in (None, self.victim) else self.serving()
@@ -187,7 +188,8 @@ class Lasting:
 
     def http(self):
         """/primary has not contradicted the clients."""
-        if found := [*self.clients.contradictions(self.clients.http_claim), *self.clients.contradictions(self.clients.http_exclusion)]:
+        claims = (self.clients.http_claim, self.clients.http_exclusion)
+        if found := [text for claim in claims for text in self.clients.contradictions(claim)]:
             raise Failure("; ".join(found))
 
     def rows(self):
@@ -198,7 +200,7 @@ class Lasting:
         for timeline in {row.timeline for row in lost}:
             gone = [row for row in lost if row.timeline == timeline]
             if self.case["durability"] != "async" or gone[0].host == primary.name:
-                raise Failure(f"{len(gone)} rows that {gone[0].host} acknowledged are not on {primary.name}, from {gone[0].id} on")
+                raise Failure(f"{len(gone)} rows that {gone[0].host} acknowledged are not on {primary.name}: {gone[0]}")
             check_timeline(sorted(row for row in acks if row.timeline == timeline), gone, None, 0)
 
     def one_writer(self):

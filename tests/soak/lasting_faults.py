@@ -26,7 +26,8 @@ def prepare(cluster):
     cluster.settings["http_listen"] = f"0.0.0.0:{HTTP_PORT}"
     for node in cluster.data_nodes[1:]:
         node.settings.update({"manual": {"failover": "manual"}, "priority-0": {"priority": 0}}.get(case["lasting.failover"], {}))
-    possible = {"primary": cluster.nodes[:1], "standby": cluster.nodes[1:2], "witness": cluster.witnesses, "leader": cluster.nodes}
+    possible = {"primary": cluster.nodes[:1], "standby": cluster.nodes[1:2], "witness": cluster.witnesses,
+                "leader": cluster.nodes}
     for node in possible[case["lasting.who"]] if on in ("data", "state") else ():
         node.disk = injectors.FaultyDisk(node, data=on == "data", state=on == "state" or case["state_on_disk"] == "yes")
 

@@ -175,7 +175,8 @@ class Observers:
         if found := STILL_COMMIT.match(look.text):
             return found[0], "clients", [found[1]], True, STILL_COMMIT_S
         if found := re.match(r"the cluster accepts no writes( from new clients)?", look.text, re.I):
-            return found[0], "new clients" if found[1] else "clients", [each.name for each in self.cluster.data_nodes], False, DENIAL_S
+            names = [each.name for each in self.cluster.data_nodes]
+            return found[0], "new clients" if found[1] else "clients", names, False, DENIAL_S
         return None
 
     @staticmethod
@@ -185,4 +186,5 @@ class Observers:
 
     def http_exclusion(self, node, look):
         """200 also means that no other node is the primary."""
-        return look.http == 200 and (200, "clients", [each.name for each in self.cluster.data_nodes if each is not node], False, GAP_S)
+        others = [each.name for each in self.cluster.data_nodes if each is not node]
+        return look.http == 200 and (200, "clients", others, False, GAP_S)
