@@ -1,6 +1,7 @@
 """One scenario on one cluster: the load, the fault, what must hold, and what to print."""
 
 import functools
+import re
 import signal
 import time
 
@@ -72,12 +73,33 @@ def variant(name, difference, given=None, **options):
     return register
 
 
+def must_survive(cluster, status):
+    """Whether this is a whole cluster with three voters, in which no setting or fault of a member prevents a failover."""
+    members = status.get("members") or []
+    data = [member for member in members if member["kind"] == "data"]
+    if len(data) < 2 or len(status["raft"]["voters"]) < 3 or status["paused"] or status["operation"]:
+        return False
+    if any(member["problems"] or not member["reachable"] or not member["registered"] for member in members):
+        return False
+    if any(not member["priority"] or member.get("nosync") or member.get("apply_delay_ms") or member.get("cascaded") or
+           not (member["streaming"] or member["role"] == "primary") for member in data):
+        return False
+    return not any("manual" in (candidate["why"] or "") for candidate in status["candidates"]) and \
+        not re.search(r"durability\b.*\bstrict", cluster.node(status["seen_by"]).rmctl("config", "show", check=False).stdout)
+
+
 def claims_survivable(cluster, note):
-    """What rmctl status says about one more failure. The caller puts a yes to the test."""
-    claim = (cluster.status() or {}).get("survivable") or {}
+    """What rmctl status says about one more failure. A whole cluster must say yes, and the caller puts a yes to the test."""
+    def answer():
+        status = cluster.status() or {}
+        found = status.get("survivable") or {"why": "no cluster runs"}
+        if found.get("one_more_failure") is False and must_survive(cluster, status):
+            raise Failure(found["why"])
+        return found
+    claim = wait_for('the whole cluster to say "survivable"', answer, CLAIM_S, 0.3)
     cluster.claim_tested = True
     if not claim.get("one_more_failure"):
-        note(f"one more failure: {claim.get('why', 'no cluster runs').split('. ')[0]}")
+        note(f"one more failure: {claim['why'].split('. ')[0]}")
     return claim.get("one_more_failure")
 
 
