@@ -5,10 +5,12 @@
 #define FIRST_AGAIN_US ((int64_t)10000)
 #define TRIES_SOON 4
 /*
- * A renewal without a majority is repeated until it is one part in REPEATED_FOR of the lease old. So voters that are
- * far away count, and what is left of the lease is long enough for the next renewal.
+ * A renewal without a majority is repeated until it is one part in REPEATED_FOR of the lease old, and then a new one
+ * begins. With the earlier ones that still count, these cover the whole lease.
  */
-#define REPEATED_FOR 2
+#define REPEATED_FOR LEASE_EARLIER
+/* A renewal is overdue after so many eighths of failure_timeout. A short lease could not absorb much more. */
+#define OVERDUE_EIGHTHS 3
 /*
  * The fence module lets a primary wait long for a majority. A minority that hears it must not keep the others from
  * replacing it meanwhile. So after so many tries in vain, 4 s with the defaults, a renewal is no sign of health.
@@ -83,41 +85,84 @@ static int64_t lease_length_us(const struct lease_holder *holder, const struct c
     return holder->wanted_us != 0 ? holder->wanted_us : (int64_t)cluster->policy.lease_ttl_ms * 1000;
 }
 
-static bool lease_has_grant(const struct lease_holder *holder, int32_t node_id)
+static struct lease_round lease_copy_open(const struct lease_holder *holder)
 {
-    for (uint32_t i = 0; i < holder->grant_count; i++)
-        if (holder->grants[i] == node_id)
-            return true;
-    return false;
+    struct lease_round open = {
+        .round = holder->round,
+        .blank = holder->round == holder->blank_round,
+        .sent_us = holder->sent_us,
+        .length_us = holder->length_us,
+        .kill_time_us = holder->kill_time_us,
+        .config_version = holder->config_version,
+        .grant_count = holder->grant_count,
+    };
+
+    memcpy(open.grants, holder->grants, sizeof open.grants);
+    return open;
+}
+
+/* Returns false if the voter is listed already. */
+static bool lease_add_grant(int32_t grants[MEMBERS_MAX], uint32_t *count, int32_t node_id)
+{
+    for (uint32_t i = 0; i < *count; i++)
+        if (grants[i] == node_id)
+            return false;
+    if (*count >= MEMBERS_MAX)
+        return false;
+    grants[(*count)++] = node_id;
+    return true;
 }
 
 /* Counts the grants of the present voters. A renewal that is open while the voters change cannot succeed any more. */
-static bool by_majority(const struct lease_holder *holder, const struct cluster *cluster)
+static bool lease_is_granted(const struct lease_round *round, const struct cluster *cluster)
 {
     uint32_t grants = 0;
 
-    for (uint32_t i = 0; i < holder->grant_count; i++) {
-        const struct member *member = cluster_member(cluster, holder->grants[i]);
+    for (uint32_t i = 0; i < round->grant_count; i++) {
+        const struct member *member = cluster_member(cluster, round->grants[i]);
         grants += member && member->voter;
     }
-    return holder->config_version == cluster->config_version && grants >= cluster_majority(cluster);
+    return round->config_version == cluster->config_version && grants >= cluster_majority(cluster);
 }
 
-/*
- * The open renewal was begun under this token, by these voters, and by these settings. A longer one does not replace it
- * before it is granted: the answers of voters far away may be under way.
- */
+static bool by_majority(const struct lease_holder *holder, const struct cluster *cluster)
+{
+    const struct lease_round open = lease_copy_open(holder);
+
+    return lease_is_granted(&open, cluster);
+}
+
+/* The open renewal was begun under this token, by these voters, and by these settings. */
 static bool lease_is_current(const struct lease_holder *holder, const struct cluster *cluster)
 {
-    int64_t wanted_us = lease_length_us(holder, cluster);
-
     return token_is(holder->token, cluster->token) && holder->config_version == cluster->config_version &&
-           (holder->length_us == wanted_us || (holder->length_us < wanted_us && !by_majority(holder, cluster))) &&
+           holder->length_us == lease_length_us(holder, cluster) &&
            holder->kill_time_us == (int64_t)cluster->policy.guard_kill_time_ms * 1000;
 }
 
+/* A renewal of the last few has waited too long for its majority, and no later one has got it. */
+static bool lease_is_overdue(const struct lease_holder *holder, const struct cluster *cluster, int64_t now_us)
+{
+    int64_t oldest_us = holder->sent_us;
+
+    if (holder->end_us == 0 || holder->config_version != cluster->config_version || by_majority(holder, cluster))
+        return false;
+    for (uint64_t back = 1; back <= LEASE_EARLIER; back++) {
+        const struct lease_round *round = &holder->earlier[(holder->round - back) % LEASE_EARLIER];
+        if (round->length_us == 0 || round->config_version != cluster->config_version ||
+            lease_is_granted(round, cluster))
+            break;
+        oldest_us = round->sent_us;
+    }
+    return now_us - oldest_us >= (int64_t)cluster->policy.failure_timeout_ms * 1000 * OVERDUE_EIGHTHS / 8;
+}
+
+/* An earlier renewal is forgotten when a shorter one begins, because lease_max may fall from then on (G1.4). */
 static void lease_begin(struct lease_holder *holder, const struct cluster *cluster, int64_t now_us)
 {
+    holder->earlier[holder->round % LEASE_EARLIER] = lease_copy_open(holder);
+    if (lease_length_us(holder, cluster) < holder->length_us)
+        memset(holder->earlier, 0, sizeof holder->earlier);
     holder->round++;
     holder->sent_us = now_us;
     holder->length_us = lease_length_us(holder, cluster);
@@ -134,6 +179,8 @@ void lease_renew(struct lease_holder *holder, const struct cluster *cluster, int
         lease_drop(holder);
         holder->token = cluster->token;
     }
+    if (lease_is_overdue(holder, cluster, now_us))
+        holder->slow_at_us = now_us;
     if (!lease_is_current(holder, cluster) || by_majority(holder, cluster) ||
         now_us - holder->sent_us >= holder->length_us / REPEATED_FOR)
         lease_begin(holder, cluster, now_us);
@@ -157,6 +204,30 @@ void lease_add_position(struct lease_holder *holder, struct lsn position, struct
         holder->blank_round = ask->round;
 }
 
+static void lease_extend(struct lease_holder *holder, const struct cluster *cluster, const struct lease_round *round)
+{
+    int64_t end_us = round->sent_us + round->length_us - round->length_us / LEASE_DRIFT;
+
+    if (!lease_is_granted(round, cluster) || (round->round != holder->round && end_us <= holder->end_us))
+        return;
+    holder->vain_tries = 0;
+    /* A shorter renewal leaves the end to the voters that granted it. They must not be replaced before that (R11). */
+    if (end_us >= holder->end_us) {
+        holder->end_us = end_us;
+        if (!round->blank || !cluster_is_async(cluster))
+            holder->held_config = round->config_version;
+    }
+    holder->held_length_us = round->length_us;
+    holder->held_kill_time_us = round->kill_time_us;
+}
+
+int64_t lease_sent_at_us(const struct lease_holder *holder, uint64_t round)
+{
+    const struct lease_round *earlier = &holder->earlier[round % LEASE_EARLIER];
+
+    return round == holder->round ? holder->sent_us : round == earlier->round ? earlier->sent_us : 0;
+}
+
 void lease_take(struct lease_holder *holder, const struct cluster *cluster, uint64_t start_no,
                 const struct lease_reply *reply)
 {
@@ -164,23 +235,16 @@ void lease_take(struct lease_holder *holder, const struct cluster *cluster, uint
         return;
     if (!reply->granted && token_is_newer(reply->token, holder->token))
         holder->refused = true;
-    if (!reply->granted || reply->round != holder->round || lease_has_grant(holder, reply->node_id))
+    if (!reply->granted)
         return;
-    if (holder->grant_count >= MEMBERS_MAX)
-        return;
-    holder->grants[holder->grant_count++] = reply->node_id;
-    if (!by_majority(holder, cluster))
-        return;
-    holder->vain_tries = 0;
-    int64_t end_us = holder->sent_us + holder->length_us - holder->length_us / LEASE_DRIFT;
-    /* A shorter renewal leaves the end to the voters that granted it. They must not be replaced before that (R11). */
-    if (end_us >= holder->end_us) {
-        holder->end_us = end_us;
-        if (holder->round != holder->blank_round || !cluster_is_async(cluster))
-            holder->held_config = holder->config_version;
+    struct lease_round *earlier = &holder->earlier[reply->round % LEASE_EARLIER];
+    if (reply->round == holder->round && lease_add_grant(holder->grants, &holder->grant_count, reply->node_id)) {
+        const struct lease_round open = lease_copy_open(holder);
+        lease_extend(holder, cluster, &open);
+    } else if (reply->round == earlier->round && earlier->length_us != 0 &&
+               lease_add_grant(earlier->grants, &earlier->grant_count, reply->node_id)) {
+        lease_extend(holder, cluster, earlier);
     }
-    holder->held_length_us = holder->length_us;
-    holder->held_kill_time_us = holder->kill_time_us;
 }
 
 bool lease_valid(const struct lease_holder *holder, const struct cluster *cluster, int64_t now_us)

@@ -49,10 +49,22 @@ int64_t lease_voter_over_at(const struct lease_voter *voter, const struct cluste
  */
 int64_t lease_voter_guard_at(const struct lease_voter *voter, const struct cluster *cluster);
 
+#define LEASE_EARLIER 4
+
+/* A renewal that a newer one has followed. The fields are those of struct lease_holder. */
+struct lease_round {
+    uint64_t round;
+    bool blank;
+    int64_t sent_us, length_us, kill_time_us;
+    uint64_t config_version;
+    uint32_t grant_count;
+    int32_t grants[MEMBERS_MAX];
+};
+
 /*
- * The lease holder's side. One renewal is open at a time, and a newer one replaces it. Until a majority has granted it,
- * it is sent again and again under the same number. So the answer of a voter that is far away counts, however late it
- * comes.
+ * The lease holder's side. The newest renewal is open: until a majority has granted it, it is repeated under the same
+ * number. Late grants still count for the last few renewals before it, each from its own beginning. So the lease
+ * survives round trips that are longer than the interval between renewals.
  */
 struct lease_holder {
     struct token token;      /* 0: has no lease, and asks for none */
@@ -73,6 +85,8 @@ struct lease_holder {
     int64_t held_kill_time_us;   /* and its guard_kill_time: changed settings apply from the next renewal on */
     uint64_t held_config;        /* config_version of the renewal that has set end_us */
     bool refused;                /* a voter knows a newer token: stop at once */
+    int64_t slow_at_us;          /* when a renewal was last overdue; 0: never */
+    struct lease_round earlier[LEASE_EARLIER]; /* by round modulo LEASE_EARLIER */
 };
 
 /* Gives up the lease and any open renewal. */
@@ -83,9 +97,12 @@ void lease_renew(struct lease_holder *holder, const struct cluster *cluster, int
                  bool healthy, int64_t now_us, struct lease_ask *ret_ask);
 /* Completes that message with a result of lag_limit_report(). */
 void lease_add_position(struct lease_holder *holder, struct lsn position, struct lease_ask *ask);
-/* Counts a reply. A reply to another renewal, to an earlier start of this daemon, or from a non-voter has no effect. */
+/* Counts a reply. A reply to a forgotten renewal, to an earlier start of this daemon, or from a non-voter has no
+ * effect. */
 void lease_take(struct lease_holder *holder, const struct cluster *cluster, uint64_t start_no,
                 const struct lease_reply *reply);
+/* When this renewal was first sent; 0: it is forgotten. */
+int64_t lease_sent_at_us(const struct lease_holder *holder, uint64_t round);
 bool lease_valid(const struct lease_holder *holder, const struct cluster *cluster, int64_t now_us);
 /* When lease_renew() is due. */
 int64_t lease_due_us(const struct lease_holder *holder, const struct cluster *cluster);

@@ -151,21 +151,18 @@ static void a_lease_needs_a_majority_in_one_renewal(void)
     CU_ASSERT(!lease_valid(&holder, &cluster, 10 * SECOND));
     lease_renew(&holder, &cluster, A, 1, true, 13 * SECOND, &next);
     CU_ASSERT(next.round > ask.round);
-    take_reply(&holder, &cluster, reply_of(W, &ask, true)); /* late: for the previous renewal */
-    CU_ASSERT(!lease_valid(&holder, &cluster, 13 * SECOND));
     take_reply(&holder, &cluster, reply_of(A, &next, true));
-    take_reply(&holder, &cluster, reply_of(B, &next, true));
+    take_reply(&holder, &cluster, reply_of(C, &next, true)); /* grants of different renewals do not add up */
     CU_ASSERT(!lease_valid(&holder, &cluster, 13 * SECOND));
+    take_reply(&holder, &cluster, reply_of(W, &ask, true)); /* late: it counts from the previous renewal's beginning */
+    CU_ASSERT_EQUAL(holder.end_us, 15 * SECOND - 5 * SECOND / LEASE_DRIFT);
     take_reply(&holder, &cluster, reply_of(W, &next, true));
     CU_ASSERT(lease_valid(&holder, &cluster, 13 * SECOND));
     int64_t end_us = 13 * SECOND + 5 * SECOND - 5 * SECOND / LEASE_DRIFT;
     CU_ASSERT(lease_valid(&holder, &cluster, end_us - 1) && !lease_valid(&holder, &cluster, end_us));
 }
 
-/*
- * The answers of two voters take longer than the time after which a renewal is repeated. They count all the same, and
- * the lease counts from the first message.
- */
+/* Two answers arrive after the renewal was repeated. They count, and the lease counts from the first message. */
 static void voters_far_away_count(void)
 {
     struct cluster cluster;
@@ -310,9 +307,14 @@ static void a_longer_lease_follows_the_open_renewal(void)
     for (int32_t voter = A; voter <= C; voter++)
         take_reply(&holder, &cluster, reply_of(voter, &first, true));
     CU_ASSERT(lease_valid(&holder, &cluster, 10 * SECOND + SECOND / 2));
-    CU_ASSERT(lease_due_us(&holder, &cluster) <= 0); /* at once */
-    lease_renew(&holder, &cluster, A, 1, true, 10 * SECOND + SECOND / 3, &ask);
     CU_ASSERT(ask.round > first.round && ask.length_us == 5 * SECOND);
+
+    /* After a shorter renewal has begun, lease_max may fall. So a late grant of the longer one must not count. */
+    holder.wanted_us = SECOND;
+    lease_renew(&holder, &cluster, A, 1, true, 10 * SECOND + SECOND / 2, &first);
+    for (int32_t voter = A; voter <= C; voter++)
+        take_reply(&holder, &cluster, reply_of(voter, &ask, true));
+    CU_ASSERT(!lease_valid(&holder, &cluster, 11 * SECOND));
 }
 
 static void the_holder_stops_in_time(void)
