@@ -174,6 +174,9 @@ void traits_list_own(const struct traits *own, bool primary, bool synchronous, s
                      own->limits);
     if (!primary)
         return;
+    if (own->read_only[0])
+        problems_add(problems, PROBLEM_NOTE,
+                     "some clients are read-only, because default_transaction_read_only is on for %s", own->read_only);
     if (own->unlogged[0])
         problems_add(
             problems, PROBLEM_NOTE,

@@ -54,6 +54,7 @@ struct traits {
     char unlogged[TRAITS_NAMES_SIZE];      /* databases with unlogged tables or sequences */
     char unconfirmed[TRAITS_NAMES_SIZE];   /* for which synchronous_commit is off or local */
     char subscriptions[TRAITS_NAMES_SIZE]; /* likewise */
+    char read_only[TRAITS_NAMES_SIZE];     /* for which default_transaction_read_only is on */
     char limits[TRAITS_NAMES_SIZE];        /* of systemd, that are higher for the server than for raftmgrd */
     char locale_error[TRAITS_NAMES_SIZE];  /* why the locale of a database cannot be loaded */
     bool unanalyzed;                       /* primary: no ANALYZE has run since its promotion */

@@ -74,10 +74,12 @@ static const char unlogged_script[] =
 #define SERVER_COMMIT_SQL                                                                                              \
     "SELECT 'the whole server' FROM (SELECT setting FROM pg_file_settings WHERE lower(name) = 'synchronous_commit'"    \
     " ORDER BY seqno DESC LIMIT 1) AS f WHERE setting ~* '^" UNCONFIRMED
-#define ROLE_COMMIT_SQL                                                                                                \
+#define ROLE_SETTING_SQL                                                                                               \
     "SELECT concat_ws(' in ', 'role ' || nullif(setrole, 0)::regrole, 'database ' || datname, CASE WHEN setrole = 0"   \
     " AND setdatabase = 0 THEN 'all roles' END) FROM pg_db_role_setting LEFT JOIN pg_database ON oid = setdatabase"    \
-    ", unnest(setconfig) AS c WHERE c ~* '^synchronous_commit=" UNCONFIRMED " ORDER BY 1"
+    ", unnest(setconfig) AS c WHERE c ~* "
+#define ROLE_COMMIT_SQL ROLE_SETTING_SQL "'^synchronous_commit=" UNCONFIRMED " ORDER BY 1"
+#define READ_ONLY_SQL ROLE_SETTING_SQL "'^default_transaction_read_only=(on|t|y|1)' ORDER BY 1"
 #define SUBSCRIPTIONS_SQL                                                                                              \
     "SELECT subname FROM pg_subscription WHERE subenabled AND subsynccommit ~* '^" UNCONFIRMED " ORDER BY 1"
 /* Each ANALYZE of a whole database includes the shared catalogs. */
@@ -102,6 +104,7 @@ enum answer_use {
     USE_ENDS,
     USE_TRAIT,
     USE_UNCONFIRMED,
+    USE_READ_ONLY,
     USE_SUBSCRIPTION,
     USE_ANALYZED,
     USE_LOCALE
@@ -124,6 +127,7 @@ static const struct question {
     { .sql = EXTENSIONS_SQL, .use = USE_TRAIT, .kind = TRAIT_EXTENSION },
     { .sql = SERVER_COMMIT_SQL, .use = USE_UNCONFIRMED },
     { .sql = ROLE_COMMIT_SQL, .use = USE_UNCONFIRMED },
+    { .sql = READ_ONLY_SQL, .use = USE_READ_ONLY },
     { .sql = SUBSCRIPTIONS_SQL, .use = USE_SUBSCRIPTION },
     { .sql = ANALYZED_SQL, .use = USE_ANALYZED },
     { .sql = ENDS_TLS_SQL, .use = USE_ENDS },
@@ -163,6 +167,8 @@ static void survey_ended(void *ctx, const struct pg_result *result)
     survey->traits.round = survey->found.round;
     if (complete) {
         survey_compare_limits(pg->probe.postmaster.pid, &survey->found);
+        if (pg->probe.answer.read_only && !pg->probe.status.read_only)
+            traits_add_name(survey->found.read_only, "each role and database that does not turn it off");
         survey->traits = survey->found;
         survey->traits.known = true;
     } else {
@@ -195,6 +201,8 @@ static void survey_take_row(struct pg *pg, const struct question *question, cons
         survey_ends_take(&pg->config, &pg->survey.traits.ends, rows, row, &found->ends);
     else if (question->use == USE_UNCONFIRMED)
         traits_add_name(found->unconfirmed, first);
+    else if (question->use == USE_READ_ONLY)
+        traits_add_name(found->read_only, first);
     else if (question->use == USE_SUBSCRIPTION)
         traits_add_name(found->subscriptions, first);
     else if (question->use == USE_ANALYZED)

@@ -467,7 +467,7 @@ void pg_status_from_answer(struct probe *probe, const struct status_answer *answ
     status->receiver_streaming = answer->receiver_streaming;
     status->can_rewind = answer->can_rewind;
     status->has_end_command = answer->has_end_command;
-    status->read_only = answer->read_only;
+    status->read_only = answer->read_only && (new_conn ? !answer->has_writers : status->read_only);
     status->full = answer->full;
     status->commits_stand = answer->commit_waits && probe->rest.since_us < probe->status_at_us;
     status->room = answer->room;

@@ -56,6 +56,11 @@
 #define STATUS_READ_ONLY                                                                                               \
     "CASE WHEN NOT r AND current_setting('default_transaction_read_only')::boolean THEN (SELECT source NOT IN"         \
     " ('database', 'user', 'database user') FROM pg_settings WHERE name = 'default_transaction_read_only') END"
+/* Clients can write if another role or database turns it off. Only a new session asks, because its login has just read
+ * this catalog without waiting for a lock. */
+#define STATUS_WRITERS                                                                                                 \
+    "EXISTS (SELECT FROM pg_db_role_setting, unnest(setconfig) AS c"                                                   \
+    " WHERE c ~* '^default_transaction_read_only=(of|f|n|0)')"
 /* "slots walsenders" of struct standby_room. Copies and trial connections end by themselves, so they do not count. */
 #define STATUS_ROOM                                                                                                    \
     "CASE WHEN r THEN concat(current_setting('max_replication_slots')::int - (SELECT count(*)"                         \
@@ -114,6 +119,7 @@ enum {
     COLUMN_WALSENDERS,
     COLUMN_ROOM,
     COLUMN_READ_ONLY,
+    COLUMN_WRITERS,
     COLUMN_MODULE,
     COLUMN_MODULE_OUTPUT,
     COLUMN_MODULE_DISMISSES,
@@ -136,11 +142,12 @@ void status_query_write(const struct daemon_name *name, bool full, char ret_sql[
         return;
     }
     int length = snprintf(ret_sql, STATUS_QUERY_SIZE,
-                          "SET lock_timeout = '500ms'; SET application_name = '" DAEMON_NAME_FORMAT "'; %s%s%s%s%s",
+                          "SET lock_timeout = '500ms'; SET application_name = '" DAEMON_NAME_FORMAT "'; %s%s%s%s%s%s%s",
                           getpid(), name->node_id, name->upstream, name->paused ? " paused" : "",
                           full ? "" : "DEALLOCATE ALL; PREPARE " STATUS_NAME " AS ",
-                          STATUS_SQL ", " STATUS_ROOM ", " STATUS_READ_ONLY ", " STATUS_MODULE ", " STATUS_XID
-                                     ", " STATUS_BACKUPS ", " STATUS_CLIENTS ", " STATUS_LOADED ", " STATUS_SUMMARIZER,
+                          STATUS_SQL ", " STATUS_ROOM ", " STATUS_READ_ONLY ", ", full ? STATUS_WRITERS : "NULL",
+                          ", " STATUS_MODULE ", " STATUS_XID ", " STATUS_BACKUPS ", " STATUS_CLIENTS ", " STATUS_LOADED
+                          ", " STATUS_SUMMARIZER,
                           full ? ", (" STATUS_PENDING ")" : ", NULL",
                           ", " WAL_WATCH_SQL " FROM pg_is_in_recovery() AS r", full ? "" : "; EXECUTE " STATUS_NAME);
     assert(length < STATUS_QUERY_SIZE);
@@ -293,6 +300,7 @@ bool status_query_parse(const PGresult *rows, struct status_answer *ret)
     }
     answer.segment_bytes = status_query_number(rows, COLUMN_SEGMENT);
     answer.next_xid = status_query_number(rows, COLUMN_XID);
+    answer.has_writers = status_query_truth(rows, COLUMN_WRITERS);
     answer.read_only = status_query_truth(rows, COLUMN_READ_ONLY);
     answer.full = status_query_truth(rows, COLUMN_FULL);
     answer.commit_waits = status_query_truth(rows, COLUMN_COMMIT_WAITS);

@@ -44,6 +44,7 @@ struct status_answer {
     bool can_rewind;
     bool has_end_command;
     bool read_only;    /* primary: by default, for clients */
+    bool has_writers;  /* full query: a role or a database turns that off */
     bool full;         /* primary: only reserved connections are left */
     bool commit_waits; /* primary: for a standby */
     int64_t loaded_s;  /* when the server has loaded its configuration, by the wall clock */
