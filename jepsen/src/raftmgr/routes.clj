@@ -29,7 +29,7 @@
     (hosts/write! "/etc/haproxy/haproxy.cfg"
                   (-> (c/exec :cat "/usr/share/doc/raftmgr/examples/haproxy.cfg")
                       (str "\n")
-                      (str/replace #"(?m)(^ +server .*\n)+" servers))))
+                      (str/replace #"(?m)(^ +server db.*\n)+" servers))))
   (c/exec :systemctl :enable :haproxy)
   (c/exec :systemctl :restart :haproxy))
 
