@@ -259,6 +259,15 @@ static enum consensus_member_role member_role(int role)
     return role == RAFT_VOTER ? CONSENSUS_VOTER : role == RAFT_STANDBY ? CONSENSUS_LEARNER : CONSENSUS_SPARE;
 }
 
+static uint64_t member_stored(const struct consensus *consensus, raft_id id)
+{
+    raft_index match = 0;
+
+    if (id == consensus->id)
+        return consensus->raft.last_stored;
+    return consensus->raft.state == RAFT_LEADER && raft_match_index(&consensus->raft, id, &match) == 0 ? match : 0;
+}
+
 void consensus_status(const struct consensus *consensus, struct consensus_status *ret_status)
 {
     const struct raft *raft = &consensus->raft;
@@ -269,6 +278,7 @@ void consensus_status(const struct consensus *consensus, struct consensus_status
         return;
     ret_status->term = raft->current_term;
     ret_status->leader_id = consensus->down ? 0 : consensus->seen_leader;
+    ret_status->last_index = raft_last_index((struct raft *)raft); /* it only reads */
     ret_status->commit_index = raft->commit_index;
     ret_status->applied_index = raft->last_applied;
     ret_status->unwritten = raft->last_stored < raft->last_applied;
@@ -276,6 +286,7 @@ void consensus_status(const struct consensus *consensus, struct consensus_status
     for (unsigned i = 0; i < raft->configuration.n && i < CONSENSUS_MEMBERS_MAX; i++) {
         struct consensus_member_status *member = &ret_status->members[ret_status->member_count++];
         member->id = raft->configuration.servers[i].id;
+        member->stored = member_stored(consensus, member->id);
         member->role = member_role(raft->configuration.servers[i].role);
         (void)text_copy(member->address, sizeof member->address, raft->configuration.servers[i].address);
     }

@@ -170,11 +170,12 @@ struct consensus_status {
     enum consensus_role role;
     uint64_t term;
     uint64_t leader_id; /* 0: unknown */
-    uint64_t commit_index, applied_index;
+    uint64_t last_index, commit_index, applied_index;
     bool unwritten; /* entries are applied that the others have on disk, and this member has not */
     unsigned member_count;
     struct consensus_member_status {
         uint64_t id;
+        uint64_t stored; /* leader: the newest entry that this member has on disk */
         char address[CONSENSUS_ADDRESS_MAX];
         enum consensus_member_role role;
     } members[CONSENSUS_MEMBERS_MAX];    /* the newest configuration in the log, committed or not */

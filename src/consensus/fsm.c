@@ -133,7 +133,10 @@ void fsm_keep(struct consensus *consensus, raft_index first, const struct raft_e
         free(replaced);
     }
     for (size_t i = 0; i < count; i++) {
-        if (entries[i].type != RAFT_COMMAND || fsm_decode(&entries[i].buf, &bytes, &length, NULL) < 0 || length == 0)
+        bool command = entries[i].type == RAFT_COMMAND && fsm_decode(&entries[i].buf, &bytes, &length, NULL) == 0;
+        if (!command || length > 0)
+            consensus->committed.needed = first + i;
+        if (!command || length == 0)
             continue;
         *end = memory_new(sizeof **end + length);
         **end = (struct unapplied){ .index = first + i, .term = entries[i].term, .length = length };

@@ -16,6 +16,7 @@
 #include "base/memory.h"
 
 #define LOOK_MS 500
+#define ENOUGH_ROOM_BYTES (8u << 20)
 #define WRITE_SLOW_MS 3000    /* a longer write is reported as a problem */
 #define APPLY_WEDGED_MS 10000 /* an entry is committed but not applied, and no write is pending */
 
@@ -347,10 +348,11 @@ static void guard_report_problem(struct consensus *consensus, bool slow)
                        consensus->far_term, consensus->raft.current_term);
     } else if (slow) {
         unsigned long long free_bytes = file_room(consensus->directory, 0);
-        (void)snprintf(consensus->problem, sizeof consensus->problem,
-                       "the raft log in '%s' cannot be written (%llu KiB free): free some disk space, then the member "
-                       "continues automatically",
-                       consensus->directory, free_bytes / 1024);
+        (void)snprintf(
+            consensus->problem, sizeof consensus->problem,
+            "the raft log in '%s' cannot be written (%llu KiB free): %s, then the member continues automatically",
+            consensus->directory, free_bytes / 1024,
+            free_bytes < ENOUGH_ROOM_BYTES ? "free some disk space" : "repair its disk (\"dmesg\") or its quota");
     }
     consensus->changed = true;
     consensus_defer(consensus);

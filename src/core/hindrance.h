@@ -47,7 +47,7 @@ struct service_report {
     uint32_t spared;   /* primary, format 4: of those with HARM_ALL, the ones in spite of which clients commit */
     bool repairs;      /* format 4: its server is restarted for one of them, and not by an operator's order */
     bool unsure;       /* it has not been as it is for long enough to have tried everything */
-    bool shut_out;     /* standby: its last trial connection has not reached the primary's server */
+    bool shut_out;     /* its new connections do not reach the primary's server */
     bool has_address;  /* virtual_address is set for it */
 };
 

@@ -10,6 +10,7 @@
 #define RAFTMGR_REPORT_H
 
 #include "core/common_settings.h"
+#include "core/contact_report.h"
 #include "core/hindrance.h"
 #include "core/instance.h"
 #include "core/logins.h"
@@ -105,10 +106,11 @@ struct report {
     struct silence_report silence; /* format 4 */
     struct timeline archived_on;   /* format 4: the furthest archive mark of this timeline that it has heard of */
     struct lsn archived;
-    bool leaderless;            /* format 4: survivor_is_leaderless() */
-    bool host_stops;            /* format 4: its host shuts down */
-    struct wal_check wal_check; /* format 5 */
-    struct problems problems;   /* the last field: see report_size() */
+    bool leaderless;               /* format 4: survivor_is_leaderless() */
+    bool host_stops;               /* format 4: its host shuts down */
+    struct wal_check wal_check;    /* format 5 */
+    struct contact_report contact; /* format 5 */
+    struct problems problems;      /* the last field: see report_size() */
 };
 
 /* How many bytes of a report are in use. Most of the list of problems is not, and is neither cleared nor copied. */

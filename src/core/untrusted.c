@@ -33,6 +33,9 @@ static void untrusted_take_report(const struct report *from, struct report *to)
     to->fence.grants_over = from->fence.grants_over;
     to->daemon_pid = from->daemon_pid;
     to->reach = from->reach;
+    to->contact = from->contact;
+    to->service.shut_out = from->service.shut_out;
+    to->service.hindered = from->service.hindered & HINDERED(OWN_FILES);
     to->release = from->release;
     to->common = from->common;
     to->notifies = from->notifies;

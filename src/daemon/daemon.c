@@ -186,6 +186,8 @@ static void daemon_turn_parts(uv_prepare_t *prepare)
             post_promote_turn(daemon->post_promote, now_us);
             role_change_turn(daemon->role_change, now_us);
             preparation_turn(daemon->preparation, now_us);
+        } else {
+            (void)disk_trial_turn(&daemon->data_keeper.disks, &daemon->settings, daemon->manager, false, now_us);
         }
     }
     admission_turn(&daemon->admission, now_us);

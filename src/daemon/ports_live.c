@@ -254,6 +254,11 @@ static void port_event(void *ctx, enum event event, const char *text)
     event_log(event, "%s", text);
 }
 
+static void port_try_port(void *ctx, const char *conninfo, int64_t timeout_us)
+{
+    knocker_try_port(&((struct daemon *)ctx)->knocker, conninfo, timeout_us);
+}
+
 static void port_work(void *ctx, const struct work_order *order, bool owns)
 {
     live_send_gathered(ctx);
@@ -282,6 +287,7 @@ struct ports live_ports(struct daemon *daemon)
         .work_cancel = port_work_cancel,
         .try_upstream = port_try_upstream,
         .knock = port_knock,
+        .try_port = port_try_port,
         .query_status = port_query_status,
         .guard = port_guard,
         .note_pause = port_note_pause,
@@ -350,10 +356,12 @@ void live_note_raft(struct daemon *daemon)
     seen.leader = status.role == CONSENSUS_LEADER;
     seen.leader_id = status.leader_id;
     seen.term = status.term;
+    seen.last_index = status.last_index;
     seen.changing = status.changing;
     for (unsigned i = 0; i < status.member_count && i < MEMBERS_MAX; i++) {
         seen.servers[i].raft_id = status.members[i].id;
         seen.servers[i].role = role_of(status.members[i].role);
+        seen.servers[i].stored = status.members[i].stored;
         seen.server_count++;
     }
     manager_raft(daemon->manager, &seen, clock_boot_us());

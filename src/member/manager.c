@@ -302,6 +302,8 @@ static void decide_node(struct manager *manager, int64_t now_us)
     node->holder_guard_us = lease_voter_guard_at(&manager->voter, &manager->cluster);
     if (node->kind == NODE_DATA)
         service_observe(node, &manager->cluster, now_us);
+    else
+        node->service.report.hindered = node->service.told & HINDERED(OWN_FILES);
     node_observe_seal(node, &manager->cluster);
     node_observe_marks(node, &manager->cluster);
     confirmed_observe_reports(node, &manager->cluster);
@@ -334,6 +336,7 @@ int64_t manager_turn(struct manager *manager, int64_t now_us)
     decide_node(manager, now_us);
     manager_decide_lead(manager, now_us);
     manager_try_upstreams(manager, now_us);
+    manager_test_contacts(manager, now_us);
     int64_t knock_at_us = manager_knock(manager, now_us);
     wake_at_us = manager_send_report(manager, now_us);
     wake_at_us = knock_at_us < wake_at_us ? knock_at_us : wake_at_us;

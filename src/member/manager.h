@@ -110,8 +110,9 @@ void manager_work_progress(struct manager *manager, const char *text);
 void manager_worked(struct manager *manager, const struct work_result *result, int64_t now_us);
 /* The result of ports.try_upstream(): why the connection failed; "": it could stream, or that is not known. */
 void manager_tried_upstream(struct manager *manager, const char *reason, int64_t now_us);
-/* The result of ports.knock(). */
+/* The result of ports.knock(), and that of ports.try_port(). */
 void manager_knocked(struct manager *manager, bool answered, int64_t now_us);
+void manager_tried_port(struct manager *manager, enum port_state found, int64_t now_us);
 /* Asks all data nodes to try the others now. Their reports show the result once trials_done has the returned number. */
 uint64_t manager_ask_for_trials(struct manager *manager);
 /* The guard: whether it runs, and what its page says (a restarted daemon finds it armed). */

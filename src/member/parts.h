@@ -49,6 +49,12 @@ void manager_build_report(struct manager *manager, int64_t now_us);
 /* Sends this member's report when it has changed or is due. Returns when it is due next. */
 int64_t manager_send_report(struct manager *manager, int64_t now_us);
 
+/* contacts.c. Completes the leader's view of the members with their logs and links. */
+void manager_observe_contacts(struct manager *manager, int64_t now_us);
+/* Appends an empty log entry, and tries a server's port, when these are due. */
+void manager_test_contacts(struct manager *manager, int64_t now_us);
+void manager_report_contacts(const struct manager *manager, int64_t now_us, struct report *report);
+
 /* untrusted.c. Before a turn decides: saves this node's mark, and forgets the attempts of removed witnesses. */
 void manager_heed_witnesses(struct manager *manager, int64_t now_us);
 /* The leader takes a harmless command of an untrusted witness, with its own time and at its own pace. */

@@ -41,6 +41,8 @@ struct ports {
      * from inside. May be NULL.
      */
     void (*knock)(void *ctx, const char *conninfo, int64_t timeout_us);
+    /* Opens and closes a TCP connection to a server; manager_tried_port() follows in the same way. May be NULL. */
+    void (*try_port)(void *ctx, const char *conninfo, int64_t timeout_us);
     /*
      * The worker: one task at a time; manager_worked() follows exactly once, never from inside. owns: no status is
      * queried until then. After a SWITCH to other data than it has started with, the daemon starts again instead.

@@ -5,6 +5,7 @@
 #ifndef RAFTMGR_MEMBER_PRIVATE_H
 #define RAFTMGR_MEMBER_PRIVATE_H
 
+#include "core/assess/contact.h"
 #include "core/node/wal_care.h"
 #include "member/manager.h"
 
@@ -28,6 +29,19 @@ struct upstream_trials {
         uint32_t count;  /* in a row */
         char reason[TEXT_SIZE];
     } failures[MEMBERS_MAX]; /* by index of the member */
+};
+
+/* Whether new connections reach the servers of other members: contacts.c. */
+struct port_trials {
+    bool trying;
+    struct port_trial {
+        uint64_t raft_id;
+        enum port_state state;
+        bool awaited; /* the result of the running trial belongs here */
+        bool was_open;
+        uint32_t failures; /* in a row */
+        int64_t due_at_us;
+    } members[MEMBERS_MAX]; /* by index of the member */
 };
 
 #define ATTEMPTS_MAX 64 /* also the most events about them in a minute */
@@ -63,6 +77,8 @@ struct manager {
     struct held_stop held_stop;
     struct pg_result failed_action; /* the newest one, until an action succeeds; then its code is 0 */
     struct upstream_trials upstreams;
+    struct port_trials port_trials;
+    struct contacts contacts;
     const struct login_rules *logins; /* NULL: not known */
     const struct traits *traits;      /* likewise */
     const struct in_force *in_force;  /* likewise */

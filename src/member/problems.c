@@ -101,7 +101,7 @@ static bool problems_are_explained(const struct manager *manager)
 {
     return manager->node.service.report.hindered &
            (HINDERED(DISK) | HINDERED(NETWORK) | HINDERED(SESSION) | HINDERED(RULES) | HINDERED(LOGIN) |
-            HINDERED(CERTIFICATE) | HINDERED(STALL));
+            HINDERED(OWN_LOGIN) | HINDERED(CERTIFICATE) | HINDERED(STALL));
 }
 
 static void problems_of_sources(const struct manager *manager, struct problems *problems)

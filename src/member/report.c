@@ -93,6 +93,17 @@ void manager_answer_lease(struct manager *manager, uint64_t from_raft_id, const 
         manager_send(manager, from_raft_id, &message);
 }
 
+static void take_lease_reply(struct manager *manager, const struct lease_reply *reply, int64_t now_us)
+{
+    const struct member *voter = cluster_member(&manager->cluster, reply->node_id);
+    int64_t sent_us = lease_sent_at_us(&manager->node.lease, reply->round);
+
+    if (voter && sent_us != 0 && reply->start_no == manager->node.start_no)
+        contact_note_answer(&manager->contacts.members[voter - manager->cluster.members], reply->round,
+                            now_us - sent_us);
+    lease_take(&manager->node.lease, &manager->cluster, manager->node.start_no, reply);
+}
+
 static void take_forward(struct manager *manager, uint64_t from_raft_id, const struct message *message, int64_t now_us)
 {
     struct command command;
@@ -139,7 +150,7 @@ void manager_message(struct manager *manager, uint64_t from_raft_id, const struc
         manager_answer_lease(manager, from_raft_id, &message->ask, now_us);
         break;
     case MESSAGE_LEASE_REPLY:
-        lease_take(&manager->node.lease, &manager->cluster, manager->node.start_no, &message->reply);
+        take_lease_reply(manager, &message->reply, now_us);
         break;
     case MESSAGE_FORWARD:
         take_forward(manager, from_raft_id, message, now_us);
@@ -253,6 +264,7 @@ void manager_link_leader(struct manager *manager, int64_t now_us)
 {
     manager_build_report(manager, now_us);
     report_link_peers(manager, now_us);
+    manager_observe_contacts(manager, now_us);
     alone_observe(&manager->lead.alone, &manager->cluster, manager->node.node_id, manager->node.hello,
                   manager->lead.peers, guard_until_us(&manager->node, now_us), now_us);
     leader_observe_turn(&manager->lead, &manager->cluster, now_us);
@@ -418,6 +430,7 @@ void manager_build_report(struct manager *manager, int64_t now_us)
     report->trials_wanted = manager->upstreams.wanted;
     report->trials_done = manager->upstreams.done;
     manager_list_reached(manager, now_us, &report->reach);
+    manager_report_contacts(manager, now_us, report);
 }
 
 /* Copies the report without the figures that always move. A change of any other part is sent at once. */
@@ -441,8 +454,11 @@ static void report_copy_essence(const struct report *report, struct report *ret_
         ret_essence->end = (struct lsn){ 0 };
         ret_essence->replayed = (struct lsn){ 0 };
     }
-    for (uint32_t i = 0; i < MEMBERS_MAX; i++)
+    for (uint32_t i = 0; i < MEMBERS_MAX; i++) {
         ret_essence->walsenders[i].flushed = (struct lsn){ 0 };
+        ret_essence->contact.rows[i].silent = false;
+        ret_essence->contact.rows[i].round_trip_ms = 0;
+    }
 }
 
 /* Few turns change the report, and its encoding costs more than the rest of a turn. So the memory is compared first. */

@@ -74,9 +74,6 @@ void manager_try_upstreams(struct manager *manager, int64_t now_us)
 {
     struct upstream_trials *trials = &manager->upstreams;
 
-    if (manager->cluster.operation.kind != OPERATION_NONE ||
-        (manager->node.pg.receiver_streaming && trials->own_at_us == 0))
-        manager->node.service.report.shut_out = false;
     if (!manager->node.pg.receiver_streaming)
         trials->own_at_us = 0;
     else if (trials->own_at_us == 0)
@@ -123,8 +120,6 @@ void manager_tried_upstream(struct manager *manager, const char *reason, int64_t
 
     trials->trying = false;
     trials->passed_at_us = reason[0] || unreached ? 0 : now_us;
-    if (cluster_is_primary(&manager->cluster, failure->node_id))
-        manager->node.service.report.shut_out = unreached;
     /* The present connection has its walsender, and would give it back. */
     if (upstream_is_own(manager, failure->node_id) && !unreached && (!reason[0] || strstr(reason, "max_wal_senders"))) {
         reason = "";

@@ -38,6 +38,34 @@ static bool overview_is_missing(const struct status_facts *facts, const struct m
            !status_fresh(facts, member);
 }
 
+/* A primary that still runs has all the data, so `rmctl standby promote` works only there. */
+static void overview_advise_takeover(const struct status_facts *facts, char ret_text[TEXT_SIZE])
+{
+    const struct member *primary = cluster_member(status_cluster(facts), status_cluster(facts)->primary.node_id);
+    const struct report *report = status_fresh(facts, primary);
+
+    ret_text[0] = '\0';
+    if (report && report->pg_state == PG_PRIMARY && primary->node_id != facts->settings->node_id)
+        (void)text_print(ret_text, TEXT_SIZE, "; if they are lost for good, then on %s, run: rmctl standby promote",
+                         primary->name);
+    else if (facts->settings->node_kind != NODE_WITNESS)
+        (void)text_copy(ret_text, TEXT_SIZE, "; if they are lost for good, run \"rmctl standby promote\"");
+}
+
+/* Another member leads Raft or holds the lease, so the cluster works without this node. */
+static bool overview_is_left_behind(const struct status_facts *facts)
+{
+    const struct cluster *cluster = status_cluster(facts);
+
+    for (uint32_t i = 0; i < cluster->member_count; i++) {
+        const struct report *report = status_fresh(facts, &cluster->members[i]);
+        if (report && report->node_id != facts->settings->node_id && (report->leads || report->lease_valid) &&
+            !report->leaderless)
+            return true;
+    }
+    return false;
+}
+
 /*
  * This member has started, and a majority is missing. The text names the members whose daemons do not answer. So an
  * operator sees that this node belongs to a cluster, and does not found a new one.
@@ -46,14 +74,19 @@ static void overview_wait_for_majority(const struct status_facts *facts, char *r
 {
     const struct cluster *cluster = status_cluster(facts);
     uint32_t missing = 0, named = 0;
-    const char *lost =
-        facts->settings->node_kind == NODE_WITNESS ? "" : "; if they are lost for good, run \"rmctl standby promote\"";
+    char lost[TEXT_SIZE];
     char names[NOTE_SIZE / 2] = "";
 
     for (uint32_t i = 0; i < cluster->member_count; i++)
         missing += overview_is_missing(facts, &cluster->members[i]);
     uint32_t answering = cluster_voters(cluster) - missing;
     const struct sight sight = status_sight(facts);
+    if (overview_is_left_behind(facts)) {
+        (void)text_copy(ret_text, NOTE_SIZE,
+                        "the Raft log: the other members have a leader, but its messages do not arrive here. Check the "
+                        "firewalls, and whether large packets pass (path MTU)");
+        return;
+    }
     if (survivor_has_majority(&sight)) {
         (void)text_print(ret_text, NOTE_SIZE, "a Raft leader: a majority of the members answers, and elects one");
         return;
@@ -65,6 +98,7 @@ static void overview_wait_for_majority(const struct status_facts *facts, char *r
             "the newest data");
         return;
     }
+    overview_advise_takeover(facts, lost);
     uint32_t needed = answering < cluster_majority(cluster) ? cluster_majority(cluster) - answering : 1;
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         if (!overview_is_missing(facts, &cluster->members[i]))
@@ -336,7 +370,8 @@ static void overview_add_problems(struct overview *overview, const struct leader
                             "left");
     if (plan->why == WHY_NO_STANDBY_READY)
         notes_add(problems, "%s (%s)", why_text(plan->why), plan->waiting);
-    if (plan->why == WHY_PRIMARY_STALLS)
+    if (plan->why == WHY_PRIMARY_STALLS &&
+        !status_runs_unheard(facts, cluster_member(cluster, cluster->primary.node_id)))
         notes_add(problems, "%s: start raftmgrd there, or a failover follows after stall_timeout", why_text(plan->why));
     if (plan->why == WHY_ALONE && plan->waiting[0])
         notes_add(problems,
@@ -368,6 +403,28 @@ static void overview_add_notes(struct overview *overview)
                 notes_add(&overview->notes, "%s: %s", row->member->name,
                           notes_name_node(row->last->problems.list[at].text, row->member->name, named));
     }
+}
+
+/* A node that may have missed decisions promises nothing. */
+static void overview_add_survival(struct overview *overview, const struct leader_plan *plan)
+{
+    const struct status_facts *facts = overview->facts;
+    struct outlook_time time = { .crash_ms = -1, .host_ms = -1 };
+
+    if (overview->takes_part)
+        overview->survives_one_more =
+            outlook_survives_one_more(overview->cluster, &plan->members, overview->survives_why);
+    if (status_may_be_outdated(facts) && !overview->survives_why[0]) {
+        overview->survives_one_more = false;
+        (void)text_print(overview->survives_why, sizeof overview->survives_why,
+                         "%s does not receive or store the Raft log, so it cannot tell what a failure would cause",
+                         facts->settings->node_name);
+    } else if (overview->takes_part && !status_may_be_outdated(facts)) {
+        time = outlook_time(overview->cluster, &plan->members);
+    }
+    overview->crash_failover_ms = time.crash_ms < 0 ? NOT_KNOWN : time.crash_ms;
+    overview->host_failover_ms = time.host_ms < 0 ? NOT_KNOWN : time.host_ms;
+    overview->failover_replay_bytes = time.replay_bytes;
 }
 
 void overview_make(const struct status_facts *facts, struct overview *ret)
@@ -402,15 +459,11 @@ void overview_make(const struct status_facts *facts, struct overview *ret)
     overview_add_history(ret);
     overview_add_upgrade(ret, &plan);
     ret->takes_part = manager_snapshot(facts->manager).node->hello;
+    overview_add_survival(ret, &plan);
     if (!ret->takes_part)
         return;
     overview_add_keys(ret);
     overview_add_candidates(ret, &plan);
-    ret->survives_one_more = outlook_survives_one_more(cluster, &plan.members, ret->survives_why);
-    struct outlook_time time = outlook_time(cluster, &plan.members);
-    ret->crash_failover_ms = time.crash_ms < 0 ? NOT_KNOWN : time.crash_ms;
-    ret->host_failover_ms = time.host_ms < 0 ? NOT_KNOWN : time.host_ms;
-    ret->failover_replay_bytes = time.replay_bytes;
     const struct report *primary = assessment_report(&plan.members, cluster->primary.node_id);
     (void)text_copy(ret->lost_slot, sizeof ret->lost_slot, primary ? primary->lost_slot : "");
     wal_report_find_lost(cluster, &plan.members, &ret->lost_slots);

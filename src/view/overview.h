@@ -183,6 +183,10 @@ void overview_add_lease(struct overview *overview);
 /* overview_outlook.c. The plan is what the Raft leader would decide now. */
 void overview_add_operation(struct overview *overview, const struct leader_plan *plan);
 void overview_add_candidates(struct overview *overview, const struct leader_plan *plan);
+/* overview_contact.c. Both add to the problems of one member; the second one is for a standby that gets no WAL. */
+void overview_add_contact(const struct status_facts *facts, const struct member *member, struct notes *list);
+void overview_add_no_stream(const struct status_facts *facts, const struct member *member, const struct report *report,
+                            struct notes *list);
 /* overview_keys.c */
 void overview_add_keys(struct overview *overview);
 /* overview_upgrade.c */

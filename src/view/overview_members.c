@@ -139,9 +139,11 @@ static bool members_follows_from_password(const struct problem *problem)
 }
 
 /* outdated: the report is from before the last change of the settings, so its advice may have been followed already. */
-static void members_add_reported(struct notes *list, const char *text, bool outdated)
+static void members_add_reported(const struct status_facts *facts, struct notes *list, const char *text, bool outdated)
 {
-    if (outdated && strstr(text, "rmctl config set durability"))
+    if (strstr(text, "rmctl config set durability") && status_isolated_us(facts) != 0)
+        notes_add(list, "commits wait for a synchronous standby, which cannot be changed without a majority");
+    else if (outdated && strstr(text, "rmctl config set durability"))
         notes_add(list, "commits wait, and it has not reported since the cluster's settings have changed");
     else
         notes_add(list, "%s", text);
@@ -178,7 +180,7 @@ static void member_problems(const struct status_facts *facts, const struct membe
     for (uint32_t i = 0; i < report->problems.count; i++)
         if (report->problems.list[i].kind != PROBLEM_NOTE &&
             !(password && members_follows_from_password(&report->problems.list[i])))
-            members_add_reported(list, notes_name_node(report->problems.list[i].text, member->name, named),
+            members_add_reported(facts, list, notes_name_node(report->problems.list[i].text, member->name, named),
                                  report->applied < cluster->policy_version);
     if (report->problems.unlisted > 0)
         notes_add(list, "%" PRIu32 " further problems are shown when these are repaired", report->problems.unlisted);
@@ -197,16 +199,17 @@ static void member_problems(const struct status_facts *facts, const struct membe
                       (above && above->service.hindered & (HINDERED(NETWORK) | HINDERED(SESSION) | HINDERED(RULES))))))
         return;
     if (!primary && !(report->pg_state == PG_STANDBY && report->following && report_receives(report)))
-        notes_add(list, "does not stream from the primary: %s", notes_name_node(report->waiting, member->name, named));
+        overview_add_no_stream(facts, member, report, list);
     else if (!primary && report->upstream == cluster->primary.node_id &&
              manager_snapshot(facts->manager).members->members[member - cluster->members].unseen_us >
                  assess_current_us(cluster))
-        notes_add(list,
-                  "the primary does not see it stream: its disk or its WAL receiver hangs, or it is catching up. If "
-                  "this lasts, repair the disk, or run: rmctl restart %s",
-                  shell_word(member->name).text);
+        notes_add(
+            list,
+            "the primary does not see it stream: its disk or its WAL receiver hangs, the link drops large packets "
+            "(path MTU), or it is catching up. If this lasts, repair the disk or the link, or run: rmctl restart %s",
+            shell_word(member->name).text);
     if (primary && report->pg_state == PG_PRIMARY && !report->pg_answering && !explained &&
-        !(report->service.hindered & (HINDERED(LOGIN) | HINDERED(STALL))))
+        !(report->service.hindered & (HINDERED(LOGIN) | HINDERED(OWN_LOGIN) | HINDERED(STALL))))
         notes_add(list, "its PostgreSQL does not answer raftmgrd, but clients may still write");
     if (primary && member->raft_id == manager_snapshot(facts->manager).node->raft_id &&
         status_refuses_clients(facts->manager) && !assess_is_unheard(report))
@@ -342,6 +345,7 @@ static void overview_add_member(struct overview *overview, const struct member *
     row->lease_left_ms = primary && status_leased(facts, &left_us) ? left_us / 1000 : NOT_KNOWN;
     row->action = row->report && row->report->acting != ACT_NONE ? act_name(row->report->acting) : NULL;
     member_problems(facts, member, row->last, age_us, &row->problems);
+    overview_add_contact(facts, member, &row->problems);
 }
 
 static int by_node_id(const void *left, const void *right)
@@ -382,13 +386,19 @@ static void lease_add_held(struct overview *overview, const struct overview_memb
 {
     const struct lease_holder *holder = &manager_snapshot(overview->facts->manager).node->lease;
     int32_t node_id = row->member->node_id;
-    bool granted = false;
+    int64_t end_us = 0;
 
+    /* The answers of a distant voter may always arrive after the next renewal has begun. */
+    for (const struct lease_round *round = holder->earlier; row->report && round < holder->earlier + LEASE_EARLIER;
+         round++)
+        for (uint32_t i = 0; i < round->grant_count; i++)
+            if (round->grants[i] == node_id && round->sent_us + round->length_us > end_us)
+                end_us = round->sent_us + round->length_us;
     for (uint32_t i = 0; i < holder->grant_count; i++)
-        granted = granted || holder->grants[i] == node_id;
-    if (granted)
-        lease_add_grant(&overview->lease, node_id, true, holder->sent_us + holder->length_us - overview->facts->now_us,
-                        NULL);
+        if (holder->grants[i] == node_id)
+            end_us = holder->sent_us + holder->length_us;
+    if (end_us > overview->facts->now_us)
+        lease_add_grant(&overview->lease, node_id, true, end_us - overview->facts->now_us, NULL);
     else
         lease_add_grant(&overview->lease, node_id, false, 0,
                         row->report ? "has not answered the last renewal" : "unreachable");

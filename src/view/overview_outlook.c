@@ -218,6 +218,8 @@ static const char *outlook_find_obstacle(const struct assessed *row)
         return verdict_text(row->verdict);
     if (!assess_is_fit(row->report))
         return "its disk takes no more writes";
+    if (row->lacks_log)
+        return "does not store the Raft log";
     if (assess_is_unheard(row->report))
         return "no client can connect to it";
     return row->streams ? NULL : "does not stream from the primary";
@@ -261,6 +263,8 @@ void overview_add_candidates(struct overview *overview, const struct leader_plan
             .why = plan->ranked ? election_reason(overview->facts, plan, member)
                                 : outlook_find_obstacle(&plan->members.members[member - cluster->members]),
         };
+        if (!overview->candidates[overview->candidate_count - 1].why && status_isolated_us(overview->facts) != 0)
+            overview->candidates[overview->candidate_count - 1].why = "an election needs a majority of the members";
     }
     for (uint32_t i = 0; i < overview->candidate_count; i++) {
         struct overview_candidate *row = &overview->candidates[i];

@@ -32,6 +32,43 @@ int64_t status_cut_off_us(const struct status_facts *facts)
     return sight_cut_off_us(&sight);
 }
 
+int64_t status_isolated_us(const struct status_facts *facts)
+{
+    const struct sight sight = status_sight(facts);
+
+    return sight_isolated_us(&sight);
+}
+
+const struct assessed *status_assessed(const struct status_facts *facts, uint64_t raft_id)
+{
+    const struct manager_snapshot seen = manager_snapshot(facts->manager);
+    const struct member *member = cluster_member_by_raft(seen.cluster, raft_id);
+
+    return member ? assessment_member(seen.members, member->node_id) : NULL;
+}
+
+bool status_may_be_outdated(const struct status_facts *facts)
+{
+    const struct assessed *own = status_assessed(facts, manager_snapshot(facts->manager).node->raft_id);
+
+    return status_isolated_us(facts) != 0 || (own && own->lacks_log);
+}
+
+bool status_runs_unheard(const struct status_facts *facts, const struct member *member)
+{
+    const struct cluster *cluster = status_cluster(facts);
+
+    for (uint32_t i = 0; member && !status_fresh(facts, member) && i < cluster->member_count; i++) {
+        const struct report *report = status_fresh(facts, &cluster->members[i]);
+        if (!report || report->node_id == facts->settings->node_id)
+            continue;
+        const struct contact_row row = contact_report_find(&report->contact, member->node_id);
+        if (row.node_id != 0 && !row.silent)
+            return true;
+    }
+    return false;
+}
+
 const struct report *status_report(const struct status_facts *facts, const struct member *member, int64_t *ret_age_us)
 {
     return manager_report_of(facts->manager, member, facts->now_us, ret_age_us);
@@ -108,22 +145,38 @@ static bool status_waits_alone(const struct status_facts *facts)
            status_cluster(facts)->primary.node_id == facts->settings->node_id;
 }
 
+/* Another member has applied decisions that do not reach this node. */
+static bool status_misses_change(const struct status_facts *facts)
+{
+    const struct cluster *cluster = status_cluster(facts);
+
+    for (uint32_t i = 0; status_may_be_outdated(facts) && i < cluster->member_count; i++) {
+        const struct report *report = status_fresh(facts, &cluster->members[i]);
+        if (report && report->applied > cluster->version)
+            return true;
+    }
+    return false;
+}
+
 enum writes status_writes(const struct status_facts *facts)
 {
     const struct cluster *cluster = status_cluster(facts);
     const struct member *primary = cluster_member(cluster, cluster->primary.node_id);
     const struct sight sight = status_sight(facts);
 
+    if (sight_shows_writes(&sight) && status_fresh(facts, primary)->contact.held_up)
+        return WRITES_UNKNOWN;
     if (sight_shows_writes(&sight))
         return verdict_on_writes(&sight).writes ? WRITES_YES : WRITES_NO;
-    if (status_cut_off_us(facts) != 0 || !manager_snapshot(facts->manager).node->hello)
+    if (status_cut_off_us(facts) != 0 || !manager_snapshot(facts->manager).node->hello || status_misses_change(facts))
         return WRITES_UNKNOWN;
     if (cluster_fenced(cluster) && cluster->pause != PAUSE_OFF && !cluster->operation.overrides.host_off &&
         !status_fresh(facts, primary))
         return WRITES_UNKNOWN;
     bool silent = cluster->primary.phase == PRIMARY_ACTIVE && !cluster_fenced(cluster) && !status_fresh(facts, primary);
-    bool may_go_on =
-        cluster->pause != PAUSE_OFF || status_leader_judges(facts) || status_primary_is_away(facts, primary);
+    bool may_go_on = cluster->pause != PAUSE_OFF || status_leader_judges(facts) ||
+                     status_primary_is_away(facts, primary) || status_runs_unheard(facts, primary) ||
+                     status_isolated_us(facts) != 0;
     return (silent && may_go_on) || status_waits_alone(facts) ? WRITES_UNKNOWN : WRITES_NO;
 }
 

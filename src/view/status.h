@@ -47,6 +47,14 @@ const struct cluster *status_cluster(const struct status_facts *facts);
 struct sight status_sight(const struct status_facts *facts);
 /* How long this node has known no Raft leader, when that is longer than an election takes; 0: it takes part. */
 int64_t status_cut_off_us(const struct status_facts *facts);
+/* The same, or how long it has heard from no majority of the voters, if that is longer. */
+int64_t status_isolated_us(const struct status_facts *facts);
+/* The others may have made decisions that this node does not know: it is isolated, or it does not get the Raft log. */
+bool status_may_be_outdated(const struct status_facts *facts);
+/* The assessment of a member in the last turn; NULL: the applied state does not have it. */
+const struct assessed *status_assessed(const struct status_facts *facts, uint64_t raft_id);
+/* This node does not hear from the member, but other members do. */
+bool status_runs_unheard(const struct status_facts *facts, const struct member *member);
 /* The newest report of a member, or this node's own report; NULL: there is none. *ret_age_us counts from receipt. */
 const struct report *status_report(const struct status_facts *facts, const struct member *member, int64_t *ret_age_us);
 /* The same, but NULL if the report is too old. */

@@ -2,6 +2,7 @@
 #include "view/status_json.h"
 
 #include "base/clock.h"
+#include "base/moment.h"
 #include "core/control_protocol.h"
 #include "view/change.h"
 #include "view/copies_json.h"
@@ -426,6 +427,9 @@ json_t *status_json(const struct status_facts *facts)
              overview.writes == WRITES_UNKNOWN ? NULL : json_boolean(overview.writes == WRITES_YES));
     json_put_text(status, "hindrance", overview.verdict.hindrance ? overview.verdict.hindrance->name : NULL);
     json_put_number(status, "cut_off_ms", founded ? overview.cut_off_ms : NOT_KNOWN);
+    int64_t isolated_us = founded ? status_isolated_us(facts) : 0;
+    json_put_text(status, "cut_off_since", isolated_us ? moment_text(facts->wall_us - isolated_us).text : NULL);
+    json_put_flag(status, "outdated", founded && status_may_be_outdated(facts));
     json_put_flag(status, "paused", founded && overview.cluster->pause == PAUSE_ON);
     json_put_flag(status, "pause_ending", founded && overview.cluster->pause == PAUSE_ENDING);
     json_put_number(status, "seen_by", founded ? facts->settings->node_id : 0);
@@ -450,7 +454,7 @@ json_t *status_json(const struct status_facts *facts)
     json_put(status, "drill", founded ? change_json_drill(overview.cluster) : NULL);
     json_put(status, "copies", copies_json(&overview));
     json_put(status, "candidates", json_candidates(&overview));
-    json_put(status, "survivable", overview.takes_part ? json_survivable(&overview) : NULL);
+    json_put(status, "survivable", overview.takes_part || overview.survives_why[0] ? json_survivable(&overview) : NULL);
     json_put(status, "silence", overview.takes_part ? json_silence(&overview) : NULL);
     json_put(status, "history", json_history(&overview));
     return status;

@@ -51,6 +51,17 @@ void group_tell(struct host *host)
     host_turn(host);
 }
 
+void group_tell_progress(struct host *host)
+{
+    struct raft_status *seen = &host->manager.lead.raft;
+
+    seen->last_index = host->raft.last;
+    for (uint32_t i = 0; seen->leader && i < seen->server_count; i++) {
+        const struct host *one = world_host_by_raft(host, seen->servers[i].raft_id);
+        seen->servers[i].stored = one == host ? host->raft.durable : one ? host->raft.match[one->index] : 0;
+    }
+}
+
 static void group_become_follower(struct host *host, uint64_t term, uint64_t leader_id)
 {
     struct raft_node *raft = &host->raft;

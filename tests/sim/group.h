@@ -124,4 +124,7 @@ void group_election(struct host *host);
 void group_heartbeat(struct host *host, uint64_t term);
 void group_durable(struct host *host, uint64_t index, uint32_t entry);
 
+/* Tells the manager what each server has stored. The daemon does that before each turn. */
+void group_tell_progress(struct host *host);
+
 #endif

@@ -212,6 +212,7 @@ void host_turn(struct host *host)
         return;
     }
     plant_before_crank(host);
+    group_tell_progress(host);
     manager_has_address(&host->manager, host->manager.node.kind == NODE_DATA);
     manager_hindrance(&host->manager, HINDRANCE_ADDRESS, server_address_problem(host));
     int64_t wake_at_us = manager_turn(&host->manager, clock_of(host));

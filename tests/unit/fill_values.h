@@ -133,4 +133,16 @@ static inline void fill_requirement(struct requirement *requirement, uint32_t di
     fill_bytes(requirement->directories, requirement->count * sizeof requirement->directories[0]);
 }
 
+static inline void fill_contact(struct contact_report *contact)
+{
+    contact->held_up = number_to(1);
+    contact->count = number_to(MEMBERS_MAX);
+    for (uint32_t i = 0; i < contact->count; i++) {
+        FILL2(&contact->rows[i], node_id, round_trip_ms);
+        contact->rows[i].silent = number_to(1);
+        contact->rows[i].unstored = number_to(1);
+        contact->rows[i].port = number_to(PORT_BLOCKED);
+    }
+}
+
 #endif

@@ -191,6 +191,7 @@ static void fill_report(struct report *report, uint32_t format)
         report->wal_check.unstartable = number_to(1);
         report->wal_check.unopened = number_to(1);
         report->fence.unserved = number_to(1);
+        fill_contact(&report->contact);
     }
     report->underway.adding = number_to(1);
     if (report->underway.adding)
@@ -573,7 +574,7 @@ static void no_field_is_new(void)
     CU_ASSERT_EQUAL(sizeof(struct command_nominate), 16);
     CU_ASSERT_EQUAL(sizeof(struct command), 4496);
     CU_ASSERT_EQUAL(sizeof(struct fence_report), 48);
-    CU_ASSERT_EQUAL(sizeof(struct report), 27080); /* reported_lsn.voted_at is not sent */
+    CU_ASSERT_EQUAL(sizeof(struct report), 27344); /* reported_lsn.voted_at is not sent */
     CU_ASSERT_EQUAL(sizeof(struct lease_ask), 56);
     CU_ASSERT_EQUAL(sizeof(struct lease_reply), 40);
 }

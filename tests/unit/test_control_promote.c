@@ -238,7 +238,8 @@ static void the_raft_group_needs_a_majority_too(void)
 
     for (uint32_t i = 0; i < manager->cluster.member_count; i++) {
         const struct member *member = &manager->cluster.members[i];
-        manager->lead.raft.servers[i] = (struct raft_server_status){ member->raft_id, RAFT_ROLE_VOTER };
+        manager->lead.raft.servers[i] =
+            (struct raft_server_status){ .raft_id = member->raft_id, .role = RAFT_ROLE_VOTER };
         if (member->node_id == A || member->node_id == C)
             manager->cluster.members[i].voter = false;
     }

@@ -267,7 +267,7 @@ static void ask_raft(struct bench *bench, bool done)
     view->asked = (struct asked_change){ bench->plan.raft_change, bench->plan.raft_role, NOW };
     if (done)
         view->raft.servers[view->raft.server_count++] =
-            (struct raft_server_status){ bench->plan.raft_change, bench->plan.raft_role };
+            (struct raft_server_status){ .raft_id = bench->plan.raft_change, .role = bench->plan.raft_role };
 }
 
 /* G6: D's admission is refused by Raft, at every try. C's synchronous standing and E's admission do not wait for it. */

@@ -37,6 +37,10 @@ static void print_unknown(const struct status *status, const struct page *page)
                  "This node is a member of the cluster. Since it started, it has found no majority of the members for "
                  "%s. Other nodes may know more.",
                  age.text);
+    else if (status->outdated && !status->cut_off_since[0])
+        page_put(page, PAGE_BAD, "",
+                 "This node does not receive the Raft log, so it does not know whether the cluster accepts writes. "
+                 "Other nodes may know more.");
     else if (started)
         page_put(page, PAGE_WARNING, "", "This node is a member of the cluster, and has just started.");
     else if (cut_off)
@@ -45,6 +49,10 @@ static void print_unknown(const struct status *status, const struct page *page)
     else if (primary == status->node.node_id)
         page_put(page, PAGE_BAD, "",
                  "This node accepts no writes, and does not reach the other one. That one may have been promoted.");
+    else if (member->reachable)
+        page_put(page, PAGE_WARNING, "",
+                 "The raftmgrd of the primary, %s, waits for a disk. Whether clients can commit is not known.",
+                 name.text);
     else if (status->pause_ending)
         page_put(page, PAGE_BAD, "",
                  "The primary's raftmgrd does not answer. Its PostgreSQL may go on, because failover was paused: start "
@@ -55,6 +63,12 @@ static void print_unknown(const struct status *status, const struct page *page)
                  "The primary's raftmgrd is stopped. Its PostgreSQL may go on, but a failover follows in %s: start "
                  "raftmgrd on %s.",
                  duration_text(member->lease_left_ms).text, name.text);
+    else if (!status->paused &&
+             (status->cut_off_since[0] || !status->raft.leader || status->raft.leader == status->node.node_id))
+        page_put(
+            page, PAGE_WARNING, "",
+            "This node does not reach the primary, %s. It may accept writes: run \"rmctl status\" on another node.",
+            name.text);
     else if (!status->paused)
         page_put(page, PAGE_WARNING, "",
                  "This node does not reach the primary, %s. No failover has begun, so it may accept writes: run "
@@ -69,6 +83,17 @@ static void print_unknown(const struct status *status, const struct page *page)
         page_put(page, PAGE_PLAIN, "Last known primary: ", "%s", name.text);
 }
 
+void status_print_cut_off(const struct status *status, const struct page *page)
+{
+    if (status->cut_off_since[0] && status->node.hello_applied)
+        page_put(page, PAGE_WARNING, "", "Cut off since %s. Commits after that may be missing here.",
+                 status->cut_off_since);
+    else if (status->cut_off_since[0])
+        page_put(page, PAGE_WARNING, "",
+                 "Cut off since %s, when raftmgrd started, or longer. Commits may be missing here.",
+                 status->cut_off_since);
+}
+
 static void print_verdict(const struct status *status, const struct page *page)
 {
     const struct status_primary *primary = &status->primary;
@@ -80,6 +105,11 @@ static void print_verdict(const struct status *status, const struct page *page)
         page_put(page, PAGE_BAD, "", "This node does not take part in the cluster (%s).", status->state);
     else if (!status->has_writable)
         print_unknown(status, page);
+    else if (status->writable && strcmp(status->hindrance, "own_login") == 0)
+        page_put(page, PAGE_WARNING, "",
+                 "The cluster accepts writes on %s, but raftmgrd's own login fails there. Whether new clients can log "
+                 "in is not known.",
+                 status_node_name(status, primary->node_id).text);
     else if (status->writable && status->hindrance[0])
         page_put(page, PAGE_BAD, "", "Clients still commit on %s%s.", status_node_name(status, primary->node_id).text,
                  hindrance_verdict(status->hindrance, true));
@@ -96,6 +126,7 @@ static void print_verdict(const struct status *status, const struct page *page)
         page_put(page, PAGE_BAD, "", "THE CLUSTER ACCEPTS NO WRITES: a %s is in progress.", operation->kind);
     else
         page_put(page, PAGE_BAD, "", "THE CLUSTER ACCEPTS NO WRITES%s.", hindrance_verdict(status->hindrance, false));
+    status_print_cut_off(status, page);
     if (status->paused)
         page_put(page, PAGE_WARNING, "", "FAILOVER IS PAUSED. \"rmctl unpause\" ends the pause.");
 }
@@ -323,7 +354,7 @@ static void print_synchronous(const struct status *status, const struct page *pa
 
     for (const struct status_requirement *requirement = newest; requirement->given; requirement++) {
         int64_t k = requirement->k;
-        const char *state = requirement->in_effect ? "" : "; not in effect yet";
+        const char *state = status->outdated ? "; as last known" : requirement->in_effect ? "" : "; not in effect yet";
         const char *label = requirement == newest ? "Synchronous standbys: " : "  until now: ";
         names_of(status, &requirement->members, names, sizeof names);
         if (k)

@@ -15,6 +15,9 @@ static void print_changes(const struct why_reply *answer, const struct status *s
 
     if (!primary)
         page_put(page, PAGE_WARNING, "", "There is no primary.");
+    else if (status->outdated)
+        page_put(page, PAGE_PLAIN, "",
+                 "%s is the last known primary. How it came about:", status_node_name(status, primary).text);
     else if (status->operation.given)
         page_put(page, PAGE_WARNING, "", "A %s %s. How it came about:", status->operation.kind,
                  status->operation.needs_operator ? "waits for an operator" : "is in progress");
@@ -90,6 +93,11 @@ void why_text_print(const struct why_reply *answer, const struct page *page)
 {
     const struct status *status = &answer->status;
 
+    status_print_cut_off(status, page);
+    if (status->outdated)
+        page_put(page, PAGE_WARNING, "",
+                 "This node does not receive the decisions of the other members. They may have changed the primary or "
+                 "the synchronous standbys.");
     print_changes(answer, status, page);
     print_candidates(status, page);
     page_put(page, PAGE_PLAIN, "", "If a host stops now:");

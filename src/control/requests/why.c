@@ -75,7 +75,9 @@ static json_t *why_loss(const struct request *request, const struct cluster *clu
                         uint32_t lost)
 {
     struct outlook_loss loss = outlook_lose(cluster, members, lost);
+    const struct status_facts facts = request_facts(request);
 
+    loss.keeps_commits = loss.keeps_commits && !status_may_be_outdated(&facts);
     return json_pack("{s:b, s:o, s:o, s:o, s:b}", "primary_stays", loss.primary_stays, "new_primary",
                      loss.winner ? request_node_json(request, loss.winner) : json_null(), "problem",
                      loss.problem ? json_string(loss.problem) : json_null(), "promote_on",

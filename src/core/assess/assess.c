@@ -127,6 +127,8 @@ static void assess_member(const struct cluster *cluster, const struct member *me
     row->unseen_us = peer->unseen_us;
     row->unfit_us = peer->unfit_us;
     row->on_probation = peer->on_probation;
+    row->lacks_log = peer->lacks_log;
+    row->misses = peer->misses;
     row->verdict = judge_data(cluster, row);
     row->holds_data = row->verdict == VERDICT_READY;
     row->streams = row->holds_data && row->report->following && row->report->receiver_streaming;

@@ -19,6 +19,8 @@ struct peer_report {
     int64_t unseen_us;   /* for how much of that time it has said that it does stream */
     int64_t unfit_us;    /* how long it has not been fit for a failover (assess_is_fit()); 0: it is */
     bool on_probation;   /* commits have waited for it, and it has not proved itself since (leader/flaps.h) */
+    bool lacks_log;      /* it has not stored or applied recent entries of the Raft log (contact.h) */
+    uint32_t misses;     /* the running members whose reports do not reach it, as bits by index */
 };
 
 /* Why a member is not elected, or VERDICT_READY. */
@@ -53,10 +55,12 @@ struct assessed {
     bool primary;                /* the log names it as primary, also while it is being replaced */
     bool holds_data;             /* its WAL counts if the primary is replaced now */
     bool streams;                /* its server receives WAL from the primary */
-    int64_t detached_us;         /* this and the next three: see struct peer_report */
+    int64_t detached_us;         /* this and the next five: see struct peer_report */
     int64_t unseen_us;
     int64_t unfit_us;
     bool on_probation;
+    bool lacks_log;
+    uint32_t misses;
     enum verdict verdict; /* if the primary were lost now: VERDICT_READY, or why it would not be elected */
 };
 

@@ -5,10 +5,13 @@
 #include "core/assess/ranking.h"
 #include "core/assess/sync_set.h"
 #include "core/log/coverage.h"
+#include "core/wal_held.h"
 
 #define COMMITS_WAIT "commits wait, because durability is strict"
 #define SAME_WAL_BYTES (1024u * 1024u) /* reports of standbys that receive at the same pace differ by less */
 #define PROMOTION_MS 200               /* from the election to the first commit, if there is nothing to replay */
+#define CRASH_ROUND_TRIPS 5            /* the report, FENCE, the answers, ELECT, the lease and the last WAL */
+#define HOST_ROUND_TRIPS 4             /* the same without the old primary */
 
 struct outlook {
     const struct cluster *cluster;
@@ -25,18 +28,37 @@ static void outlook_say(struct outlook *outlook, const char *format, ...)
     TEXT_PRINT_ARGUMENTS(outlook->why + used, OUTLOOK_WHY_SIZE - used, format);
 }
 
-/* `lost` is a set of members here: bits by index in cluster->members. */
-static bool majority_without(const struct outlook *outlook, uint32_t lost)
+/* The member would store the log entries of a failover. A report alone does not show that (contact.h). */
+static bool outlook_takes_part(const struct assessed *row)
+{
+    return row->report && row->report->hello && !row->lacks_log &&
+           !(row->report->service.hindered & HINDERED(OWN_FILES));
+}
+
+static bool outlook_are_linked(const struct outlook *outlook, uint32_t one, uint32_t other)
+{
+    return !(outlook->members->members[one].misses >> other & 1) &&
+           !(outlook->members->members[other].misses >> one & 1);
+}
+
+/* This member reaches a majority of the voters. `lost` is a set of members here: bits by index in cluster->members. */
+static bool outlook_reaches_majority(const struct outlook *outlook, uint32_t index, uint32_t lost)
 {
     uint32_t left = 0;
-    bool led = false;
 
-    for (uint32_t i = 0; i < outlook->members->count; i++) {
-        bool stays = !(lost >> i & 1) && outlook->members->members[i].report;
-        left += stays && outlook->cluster->members[i].voter;
-        led = led || (stays && member_may_lead(&outlook->cluster->members[i]));
-    }
-    return led && left >= cluster_majority(outlook->cluster);
+    for (uint32_t i = 0; i < outlook->members->count; i++)
+        left += !(lost >> i & 1) && outlook->cluster->members[i].voter &&
+                outlook_takes_part(&outlook->members->members[i]) && outlook_are_linked(outlook, index, i);
+    return left >= cluster_majority(outlook->cluster);
+}
+
+static bool majority_without(const struct outlook *outlook, uint32_t lost)
+{
+    for (uint32_t i = 0; i < outlook->members->count; i++)
+        if (!(lost >> i & 1) && member_may_lead(&outlook->cluster->members[i]) &&
+            outlook_takes_part(&outlook->members->members[i]) && outlook_reaches_majority(outlook, i, lost))
+            return true;
+    return false;
 }
 
 /* The same in the Raft group, as each member that is left knows it. It differs for a moment while a vote moves. */
@@ -50,7 +72,7 @@ static bool outlook_raft_goes_on(const struct outlook *outlook, uint32_t lost)
         for (uint32_t at = 0; at < report->underway.voter_count; at++) {
             const struct member *voter = cluster_member_by_raft(outlook->cluster, report->underway.voters[at]);
             ptrdiff_t index = voter ? voter - outlook->cluster->members : 0;
-            left += voter && !(lost >> index & 1) && outlook->members->members[index].report;
+            left += voter && !(lost >> index & 1) && outlook_takes_part(&outlook->members->members[index]);
         }
         if (left <= report->underway.voter_count / 2)
             return false;
@@ -106,7 +128,8 @@ static void assess_without(const struct outlook *outlook, uint32_t lost, struct 
     *ret = *outlook->members;
     for (uint32_t i = 0; i < ret->count; i++) {
         struct assessed *row = &ret->members[i];
-        if (lost >> i & 1 || !row->holds_data || !assess_is_fit(row->report))
+        if (lost >> i & 1 || !row->holds_data || !assess_is_fit(row->report) || row->lacks_log ||
+            (row->misses != 0 && !outlook_reaches_majority(outlook, i, lost)))
             row->report = NULL;
         else if (!cluster_fenced(outlook->cluster) || !row->fence.data ||
                  !token_is(row->fence.token, outlook->cluster->token))
@@ -209,6 +232,13 @@ static bool outlook_is_outranked(const struct outlook *outlook, uint32_t lost, s
     return false;
 }
 
+static bool outlook_is_blocked(const struct outlook *outlook, int32_t node_id)
+{
+    const struct report *primary = assessment_report(outlook->members, outlook->cluster->primary.node_id);
+
+    return primary && contact_report_find(&primary->contact, node_id).port == PORT_BLOCKED;
+}
+
 /* Runs the election among the members that are left. NULL: a member can be elected; otherwise the reason why not.
  * *ret_winner: the one that would be elected at once; 0: none. */
 static const char *outlook_try_election(const struct outlook *outlook, uint32_t lost, int32_t *ret_winner)
@@ -233,6 +263,8 @@ static const char *outlook_try_election(const struct outlook *outlook, uint32_t 
     *ret_winner = ranking.winner != 0 ? next : 0;
     if (winner && problems_obstacle(&winner->problems))
         return "the next primary has a problem that may prevent its promotion";
+    if (winner && outlook_is_blocked(outlook, next))
+        return "new connections may not reach the next primary";
     for (uint32_t i = 0; i < left.count; i++) {
         if (!outlook_may_win(ranking.verdicts[i]))
             continue;
@@ -292,6 +324,20 @@ static const char *outlook_pause_text(const struct cluster *cluster)
     return cluster->pause == PAUSE_ON ? "failover is paused" : "the pause has not ended yet";
 }
 
+/* Once the primary is gone, the positions are final, and `rmctl standby promote` accepts only the most advanced node.
+ */
+static bool outlook_survives_better(const struct outlook *outlook, uint32_t left, uint32_t right)
+{
+    const struct report *one = outlook->members->members[left].report;
+    const struct report *other = outlook->members->members[right].report;
+    int order = wal_held_cmp((struct wal_held){ .timeline = one->timeline, .end = one->end },
+                             (struct wal_held){ .timeline = other->timeline, .end = other->end });
+
+    if (order != 0 && !primary_stays(outlook, 0))
+        return order > 0;
+    return outlook_prefers(outlook->cluster, outlook->members, left, right);
+}
+
 /* What is left of the data, and where an operator would go on with it. */
 static void outlook_find_data(const struct outlook *outlook, uint32_t lost, struct outlook_loss *loss)
 {
@@ -302,10 +348,12 @@ static void outlook_find_data(const struct outlook *outlook, uint32_t lost, stru
     for (uint32_t i = 0; i < outlook->members->count; i++) {
         if (lost >> i & 1 || !outlook->members->members[i].holds_data)
             continue;
-        best = count == 0 || outlook_prefers(cluster, outlook->members, i, best) ? i : best;
+        best = count == 0 || outlook_survives_better(outlook, i, best) ? i : best;
         left[count++] = cluster->members[i].directory;
     }
     loss->keeps_commits = loss->primary_stays || (!cluster_is_async(cluster) && requirements_met(cluster, left, count));
+    /* Without a majority, these members would not have learned that commits no longer wait for them. */
+    loss->keeps_commits = loss->keeps_commits && majority_without(outlook, 0);
     if (loss->problem && !majority_without(outlook, lost) && (loss->primary_stays || count > 0))
         loss->survivor = loss->primary_stays ? cluster->primary.node_id : cluster->members[best].node_id;
 }
@@ -321,6 +369,32 @@ struct outlook_loss outlook_lose(const struct cluster *cluster, const struct ass
                                       .problem = loss.primary_stays ? NULL : outlook_pause_text(cluster) };
     outlook_find_data(&outlook, lost, &loss);
     return loss;
+}
+
+/*
+ * Returns the round trip of one step of a failover, which involves the winner, the Raft leader and the nearest
+ * majority. Only the primary measures round trips, so its distances stand for theirs.
+ */
+static int64_t outlook_round_trip_ms(const struct outlook *outlook, const struct report *primary, int32_t winner,
+                                     uint32_t lost)
+{
+    uint32_t trips_ms[MEMBERS_MAX];
+    uint32_t needed_ms = 0, majority_ms = UINT32_MAX;
+
+    for (uint32_t i = 0; i < outlook->members->count; i++) {
+        const struct assessed *row = &outlook->members->members[i];
+        trips_ms[i] = contact_report_find(&primary->contact, row->member->node_id).round_trip_ms;
+        if (trips_ms[i] > needed_ms && (row->member->node_id == winner || (row->report && row->report->leads)))
+            needed_ms = trips_ms[i];
+    }
+    for (uint32_t i = 0; i < outlook->members->count; i++) {
+        uint32_t farther = 0;
+        for (uint32_t j = 0; j < outlook->members->count; j++)
+            farther |= (uint32_t)(trips_ms[j] > trips_ms[i]) << j;
+        if (trips_ms[i] < majority_ms && majority_without(outlook, lost | farther))
+            majority_ms = trips_ms[i];
+    }
+    return majority_ms > needed_ms ? majority_ms : needed_ms;
 }
 
 /* A standby needs about as long for what it has not replayed as it is behind in time. */
@@ -344,10 +418,12 @@ struct outlook_time outlook_time(const struct cluster *cluster, const struct ass
     bool waits_for_lease = cluster->policy.fence_wait == FENCE_WAIT_LEASE || cluster_is_async(cluster);
     if (waits_for_lease && primary->report->lease_length_us / 1000 > wait_ms)
         wait_ms = primary->report->lease_length_us / 1000;
-    time.crash_ms = PROMOTION_MS + replay_ms;
+    time.crash_ms =
+        PROMOTION_MS + replay_ms + CRASH_ROUND_TRIPS * outlook_round_trip_ms(&outlook, primary->report, winner, 0);
     /* The replay goes on during that wait. */
     if (majority_without(&outlook, lost))
-        time.host_ms = PROMOTION_MS + (replay_ms > wait_ms ? replay_ms : wait_ms);
+        time.host_ms = PROMOTION_MS + (replay_ms > wait_ms ? replay_ms : wait_ms) +
+                       HOST_ROUND_TRIPS * outlook_round_trip_ms(&outlook, primary->report, winner, lost);
     return time;
 }
 
@@ -365,14 +441,18 @@ static void outlook_say_members(struct outlook *outlook, uint32_t set, const cha
 
 static void outlook_say_causes(struct outlook *outlook)
 {
-    uint32_t away = 0, full = 0;
+    uint32_t away = 0, full = 0, unstored = 0, unlinked = 0;
 
     for (uint32_t i = 0; i < outlook->members->count; i++) {
         const struct assessed *row = &outlook->members->members[i];
         away |= (uint32_t)!row->report << i;
+        unstored |= (uint32_t)(row->report && !outlook_takes_part(row)) << i;
+        unlinked |= (uint32_t)(row->misses != 0) << i;
         full |= (uint32_t)(row->report && !row->primary && !assess_is_fit(row->report)) << i;
     }
     outlook_say_members(outlook, away, "is unreachable", "are unreachable");
+    outlook_say_members(outlook, unstored & ~full, "does not store the Raft log", "do not store the Raft log");
+    outlook_say_members(outlook, unlinked, "has a broken link to another member", "have broken links to other members");
     outlook_say_members(outlook, full, "has no disk space left", "have no disk space left");
 }
 

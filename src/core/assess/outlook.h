@@ -24,7 +24,7 @@ struct outlook_loss {
     int32_t winner;     /* it does not, and this node would be elected at once; 0: none, or one has to copy WAL first */
     const char *problem; /* why clients could not write; NULL: writes go on, or resume without an operator */
     int32_t survivor;    /* no majority is left, and `rmctl standby promote` on this node would help; 0: on none */
-    bool keeps_commits;  /* the members that are left have every acknowledged commit */
+    bool keeps_commits;  /* the members that are left are known to have every acknowledged commit */
 };
 
 /* lost: the members on these hosts, as bits by index in cluster->members. */

@@ -23,11 +23,13 @@ struct raft_status {
     bool leader;        /* of the present term, with its barrier applied */
     uint64_t leader_id; /* 0: unknown */
     uint64_t term;
-    bool changing; /* a membership change or transfer is under way */
+    uint64_t last_index; /* of this member's log */
+    bool changing;       /* a membership change or transfer is under way */
     uint32_t server_count;
     struct raft_server_status {
         uint64_t raft_id;
         enum raft_role role;
+        uint64_t stored; /* leader: the newest entry that this server has on disk */
     } servers[MEMBERS_MAX];
 };
 

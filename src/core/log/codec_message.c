@@ -278,6 +278,19 @@ static void walk_wal_check(struct walk *walk, struct wal_check *check)
     walk_bool(walk, &check->unopened);
 }
 
+static void walk_contact(struct walk *walk, struct contact_report *contact)
+{
+    walk_bool(walk, &contact->held_up);
+    walk_small(walk, &contact->count, MEMBERS_MAX);
+    for (uint32_t i = 0; i < contact->count; i++) {
+        walk_i32(walk, &contact->rows[i].node_id);
+        walk_bool(walk, &contact->rows[i].silent);
+        walk_bool(walk, &contact->rows[i].unstored);
+        WALK_ENUM(walk, &contact->rows[i].port, PORT_BLOCKED);
+        walk_u32(walk, &contact->rows[i].round_trip_ms);
+    }
+}
+
 static void walk_report(struct walk *walk, struct report *report)
 {
     walk_i32(walk, &report->node_id);
@@ -342,6 +355,7 @@ static void walk_report(struct walk *walk, struct report *report)
     if (walk->format < 5)
         return;
     walk_wal_check(walk, &report->wal_check);
+    walk_contact(walk, &report->contact);
 }
 
 static void walk_lease_ask(struct walk *walk, struct lease_ask *ask)

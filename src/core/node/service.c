@@ -13,6 +13,8 @@
 #define QUIET_US (5 * SECOND_US)        /* by then a commit of a busy client has been seen */
 #define ACCEPTS_US (10 * SECOND_US)     /* after a switchover, the faults that only a primary has show so soon */
 #define SLOW_LOGIN_US (6 * SECOND_US)
+#define HUNG_LOGIN_US (15 * SECOND_US) /* longer than the timeouts of a name service that is down */
+#define BEHIND_BYTES 65536             /* more than the test commits that may be in transit */
 #define HANDOVERS_KEPT_US (3600 * SECOND_US)
 
 void service_tell(struct service *service, enum hindrance kind, const char *text)
@@ -78,27 +80,47 @@ static uint32_t service_find_login(struct service *service, const struct pg_stat
                             "(pg_locks), or raise the limit. ",
                             pg->login_error);
     if (pg->login == LOGIN_HANGS)
-        return service_find(service, HINDRANCE_LOGIN,
+        return service_find(
+                   service, HINDRANCE_OWN_LOGIN,
+                   "raftmgrd's own login is slow or hangs: check the name service (log_hostname), LDAP and the load",
+                   "") |
+               service_find(service, HINDRANCE_LOGIN,
                             "new logins get no answer in time: end a session that has locked a system catalog, such as "
                             "pg_authid, or lower the load",
                             "");
     if (pg->login == LOGIN_FAILS)
-        return service_find(service, HINDRANCE_LOGIN, "new logins fail, see the server's log: ", pg->login_error);
+        return service_find(service, HINDRANCE_OWN_LOGIN,
+                            "raftmgrd's own login fails, which need not affect other roles: ", pg->login_error);
     return 0;
 }
 
-/* A firewall that spares the host's own connections. One standby alone may be cut off by itself while clients write. */
-static uint32_t service_find_blocked(struct service *service, const struct node_view *view)
+bool service_has_successor(const struct node_view *view, const struct cluster *cluster)
 {
-    uint32_t standbys = 0;
+    const struct requirement *requirement = cluster_requirement(cluster);
 
-    for (uint32_t i = 0; i < MEMBERS_MAX; i++) {
-        const struct report *other = view->reports[i];
-        if (other && other->pg_state == PG_STANDBY && !other->service.shut_out)
-            return 0;
-        standbys += other && other->pg_state == PG_STANDBY;
+    if (cluster->pause != PAUSE_OFF || (!cluster_is_async(cluster) && (!requirement || requirement->k == 0)))
+        return false;
+    for (uint32_t i = 0; i < cluster->member_count; i++) {
+        const struct report *report = view->reports[i];
+        if (report && report->pg_state == PG_STANDBY && report->following &&
+            member_may_be_elected(&cluster->members[i]) == VERDICT_READY)
+            return true;
     }
-    if (standbys < (view->pg.resting ? 1 : 2))
+    return false;
+}
+
+/*
+ * Finds a firewall that spares the host's own connections. One member alone may be cut off while clients write. Two
+ * make it a fault of this host, but only while a failover is possible. Otherwise a load balancer should keep the
+ * server, because the firewall may still admit clients.
+ */
+static uint32_t service_find_blocked(struct service *service, const struct node_view *view,
+                                     const struct cluster *cluster)
+{
+    uint32_t shut_out = listening_count_shut_out(view);
+
+    service->walled_in = shut_out >= 2 && service_has_successor(view, cluster);
+    if (shut_out < (view->pg.resting ? 1 : 2))
         return 0;
     return service_find(service, HINDRANCE_LOGIN,
                         "no other node can connect to its PostgreSQL: check its firewall (\"nft list ruleset\") and "
@@ -121,20 +143,31 @@ static uint32_t service_find_commit(struct service *service, const struct pg_sta
     return pg->commit_refused ? service_find(service, HINDRANCE_COMMIT, "PostgreSQL cannot write: ", pg->problem) : 0;
 }
 
-/* Up to where enough synchronous standbys have confirmed the WAL; 0: too few of them stream. */
-static struct lsn service_find_confirmed(const struct pg_status *pg)
+static struct lsn service_position(const struct walsender_status *walsender, bool replayed)
+{
+    return replayed ? walsender->replayed : walsender->flushed;
+}
+
+/* Up to where enough synchronous standbys have flushed, or replayed, the WAL; 0: too few of them stream. */
+static struct lsn service_find_confirmed(const struct pg_status *pg, bool replayed)
 {
     struct lsn confirmed = { 0 };
 
     for (uint32_t i = 0; i < pg->walsender_count; i++) {
+        struct lsn position = service_position(&pg->walsenders[i], replayed);
         uint32_t count = 0;
         for (uint32_t j = 0; j < pg->walsender_count; j++)
             count += pg->walsenders[j].synchronous && pg->walsenders[j].streaming &&
-                     pg->walsenders[j].flushed.at >= pg->walsenders[i].flushed.at;
+                     service_position(&pg->walsenders[j], replayed).at >= position.at;
         if (count >= pg->conf.sync_count)
-            confirmed = lsn_max(confirmed, pg->walsenders[i].flushed);
+            confirmed = lsn_max(confirmed, position);
     }
     return confirmed;
+}
+
+static bool service_is_behind(const struct pg_status *pg, struct lsn position)
+{
+    return position.at != 0 && position.at + BEHIND_BYTES < pg->end.at;
 }
 
 /* Each test commit gives the standbys something to confirm. Without a session, only their own reports tell. */
@@ -142,6 +175,7 @@ static bool service_commits_wait(struct service *service, const struct node_view
 {
     const struct pg_status *pg = &view->pg;
     struct lsn before = service->confirmed;
+    struct lsn replayed_before = service->replayed;
     uint32_t streaming = 0;
 
     for (uint32_t i = 0; i < MEMBERS_MAX; i++)
@@ -149,7 +183,15 @@ static bool service_commits_wait(struct service *service, const struct node_view
             view->reports[i] && view->reports[i]->upstream == view->node_id && report_receives(view->reports[i]);
     if (pg->from_files)
         return streaming < pg->conf.sync_count;
-    service->confirmed = service_find_confirmed(pg);
+    service->confirmed = service_find_confirmed(pg, false);
+    service->replayed = service_find_confirmed(pg, true);
+    /* Standbys that work through a backlog only delay commits. With remote_apply, that may be a backlog of replay. */
+    if ((service->confirmed.at > before.at && service_is_behind(pg, before)) ||
+        (service->replayed.at > replayed_before.at && service->confirmed.at > before.at &&
+         service_is_behind(pg, replayed_before))) {
+        service->advanced_at_us = pg->at_us;
+        return false;
+    }
     return pg->conf.sync_count > 0 && !view->in_place &&
            (pg->commits_stand || (service->confirmed.at < pg->end.at && service->confirmed.at <= before.at));
 }
@@ -218,15 +260,16 @@ static uint32_t service_find_all(struct node_view *view, const struct cluster *c
     const struct pg_status *pg = &view->pg;
     uint32_t found = service->told | service_find_address(service, view, cluster, now_us);
 
+    service->walled_in = false;
     found |= service_find_network(service, view);
     if ((pg->state == PG_PRIMARY || pg->state == PG_STANDBY) && !pg->stopping && !(found & HINDERED(NETWORK)))
         found |= service_find_login(service, pg);
     if (pg->state != PG_PRIMARY)
         return found & ~hindrances_with_remedy(REMEDY_NONE);
     if (service_find_stall(service, view, cluster, now_us))
-        return (found & ~HINDERED(LOGIN)) | HINDERED(STALL);
+        return (found & ~(HINDERED(LOGIN) | HINDERED(OWN_LOGIN))) | HINDERED(STALL);
     if (!(found & HINDERED(LOGIN)))
-        found |= service_find_blocked(service, view);
+        found |= service_find_blocked(service, view, cluster);
     return found | service_find_commit(service, pg) | service_find_waiting(service, view, cluster);
 }
 
@@ -235,10 +278,10 @@ static uint32_t service_find_all(struct node_view *view, const struct cluster *c
 static int64_t service_patience_us(const struct cluster *cluster, const struct pg_status *pg, enum hindrance kind)
 {
     bool passes = kind == HINDRANCE_DISK || kind == HINDRANCE_TABLESPACE || kind == HINDRANCE_OWN_FILES ||
-                  kind == HINDRANCE_LOGIN || kind == HINDRANCE_WAITING;
+                  kind == HINDRANCE_LOGIN || kind == HINDRANCE_OWN_LOGIN || kind == HINDRANCE_WAITING;
 
-    if (kind == HINDRANCE_LOGIN && pg->login == LOGIN_HANGS)
-        return SLOW_LOGIN_US;
+    if ((kind == HINDRANCE_LOGIN || kind == HINDRANCE_OWN_LOGIN) && pg->login == LOGIN_HANGS)
+        return kind == HINDRANCE_LOGIN ? HUNG_LOGIN_US : SLOW_LOGIN_US;
     return passes ? assess_current_us(cluster) + SECOND_US : 0;
 }
 
@@ -357,6 +400,10 @@ void service_observe(struct node_view *view, const struct cluster *cluster, int6
     service->report.unsure = now_us - service->steady_since_us < STEADY_US;
     service->restarted = service->restarted && (service->report.unsure || found & HINDERED(SESSION));
     service->report.repairs = service->report.repairs && view->restart != RESTART_NONE;
+    if (!primary || pg->from_files || pg->conf.sync_count == 0 || !service_is_behind(pg, service->confirmed))
+        service->level_at_us = now_us;
+    service->behind = now_us - service->level_at_us > FLICKER_US && service->report.hindered == 0 &&
+                      cluster->format >= 2 && now_us - service->advanced_at_us < FLICKER_US;
     service_observe_choice(view, cluster, found, now_us);
     if (primary)
         service_spare_clients(view, cluster, now_us);
@@ -367,6 +414,8 @@ void service_list_problems(const struct node_view *view, struct problems *proble
 {
     uint32_t shown = view->service.report.hindered;
 
+    if (shown & HINDERED(LOGIN))
+        shown &= ~HINDERED(OWN_LOGIN);
     if (shown & HINDERED(DISK))
         shown &= ~(HINDERED(SESSION) | HINDERED(COMMIT) | HINDERED(TABLESPACE) | HINDERED(OWN_FILES));
     if (shown & (HINDERED(NETWORK) | HINDERED(SESSION) | HINDERED(RULES)))
@@ -381,6 +430,10 @@ void service_list_problems(const struct node_view *view, struct problems *proble
             kind = row->remedy == REMEDY_NONE ? PROBLEM_READ_ONLY : PROBLEM_UNHEARD;
         problems_add(problems, kind, "%s", view->service.findings[i].text);
     }
+    if (view->pg.state == PG_PRIMARY && view->service.behind)
+        problems_add(problems, PROBLEM_NOTE,
+                     "commits are slow, because the synchronous standbys are behind. They are catching up, so nothing "
+                     "needs repair");
     if (shown & view->service.held & ~hindrances_with_remedy(REMEDY_NONE))
         problems_add(problems, PROBLEM_NOTE,
                      "stays the primary in spite of its fault, because %s. To move it, run: rmctl switchover",

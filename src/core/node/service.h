@@ -42,13 +42,20 @@ struct service {
     int64_t no_address_us;        /* when this primary saw last that no member has a virtual address */
     bool restarted;               /* for failing sessions, and no login has worked since */
     int64_t restarted_us;
-    struct lsn confirmed; /* by enough synchronous standbys, in the turn before */
+    bool walled_in;         /* primary: no other host can connect to it, and a standby can still take over */
+    int64_t level_at_us;    /* when the synchronous standbys last had no backlog */
+    int64_t advanced_at_us; /* when they last reduced one */
+    bool behind;            /* they have had one for a while, and advance */
+    struct lsn replayed;    /* this and the next: */
+    struct lsn confirmed;   /* by enough synchronous standbys, in the turn before */
 };
 
 /* A part of the daemon has tried something that the server's status does not show. text "": it has worked. */
 void service_tell(struct service *service, enum hindrance kind, const char *text);
 /* Brings the findings up to date. Call it before each node_decide(). */
 void service_observe(struct node_view *view, const struct cluster *cluster, int64_t now_us);
+/* As far as this primary can tell, a failover would elect a standby without an operator. */
+bool service_has_successor(const struct node_view *view, const struct cluster *cluster);
 /* One problem for each hindrance that no other one explains. */
 void service_list_problems(const struct node_view *view, struct problems *problems);
 

@@ -28,6 +28,23 @@ int64_t sight_cut_off_us(const struct sight *sight)
     return sight->in_raft && cut_off_us > assess_current_us(sight->cluster) ? cut_off_us : 0;
 }
 
+int64_t sight_isolated_us(const struct sight *sight)
+{
+    const struct cluster *cluster = sight->cluster;
+    int64_t majority_us = INT64_MAX; /* the shortest time in which a majority has reported */
+
+    for (uint32_t i = 0; i < cluster->member_count; i++) {
+        uint32_t heard = 0;
+        for (uint32_t j = 0; j < cluster->member_count; j++)
+            heard +=
+                cluster->members[j].voter && sight->peers[j].report && sight->peers[j].age_us <= sight->peers[i].age_us;
+        if (heard >= cluster_majority(cluster) && sight->peers[i].age_us < majority_us)
+            majority_us = sight->peers[i].age_us;
+    }
+    bool unheard = sight->in_raft && majority_us != INT64_MAX && !assess_is_recent(cluster, majority_us);
+    return unheard && majority_us > sight_cut_off_us(sight) ? majority_us : sight_cut_off_us(sight);
+}
+
 int64_t sight_lease_left_us(const struct sight *sight)
 {
     const struct cluster *cluster = sight->cluster;

@@ -26,6 +26,8 @@ const struct report *sight_recent(const struct sight *sight, const struct member
 int64_t sight_leaderless_us(const struct sight *sight);
 /* The same, when that is longer than an election takes; 0: it takes part. */
 int64_t sight_cut_off_us(const struct sight *sight);
+/* The same, or how long it has heard from no majority of the voters, if that is longer. */
+int64_t sight_isolated_us(const struct sight *sight);
 /* How long the primary's lease lasts, as last said by it; 0: it has none. */
 int64_t sight_lease_left_us(const struct sight *sight);
 /* The primary accepts writes, as far as its last report tells. */

@@ -115,6 +115,18 @@ static bool survivor_is_locked(const struct sight *sight, const struct pg_status
            directory_is(sight->node->directory, self->directory);
 }
 
+/* This standby still receives WAL. If the primary answers, the operator has to continue there. */
+static enum survivor_obstacle survivor_find_sender(const struct sight *sight, struct survivor *survivor)
+{
+    const struct member *primary = cluster_member(sight->cluster, sight->cluster->primary.node_id);
+    const struct report *report = sight_recent(sight, primary);
+
+    if (!report || report->pg_state != PG_PRIMARY)
+        return SURVIVOR_RECEIVES;
+    survivor->other = primary;
+    return SURVIVOR_WRITER;
+}
+
 enum survivor_obstacle survivor_find(const struct sight *sight, const struct cluster *logged,
                                      const struct pg_status *pg, struct survivor *ret)
 {
@@ -158,7 +170,7 @@ enum survivor_obstacle survivor_find(const struct sight *sight, const struct clu
     if (pg->needs_wal)
         return SURVIVOR_UNFINISHED;
     if (pg->receiver_streaming || sight->node->acting == ACT_RECEIVE)
-        return SURVIVOR_RECEIVES;
+        return survivor_find_sender(sight, ret);
     ret->undoes_restore = generation_gave_up(cluster, ret->self, sight->node->directory, &pg->history, ret->wal);
     return pg->stored.reading && pg->state == PG_STOPPED ? SURVIVOR_READING
                                                          : survivor_compare(sight, pg->stored.reading, ret);

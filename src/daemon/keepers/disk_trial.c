@@ -19,6 +19,7 @@
 #include "base/text.h"
 
 #define EVERY_US INT64_C(2000000)
+#define WITNESS_EVERY_US INT64_C(10000000)
 #define ROOM_BYTES 1048576             /* for an unprivileged user: a table grows by up to half of it at once */
 #define TRIAL_BYTES 32768              /* a quota shows only in a write */
 #define TRIAL_NAME "pgsql_tmp.raftmgr" /* pg_basebackup and pg_rewind pass over it */
@@ -176,7 +177,8 @@ bool disk_trial_turn(struct disk_trial *trial, const struct settings *settings, 
         trial->child = ended ? 0 : trial->child;
         return ended;
     }
-    if (trial->begun_us != 0 && now_us - trial->begun_us < EVERY_US)
+    bool seldom = settings->node_kind == NODE_WITNESS && results && !results->places[HINDRANCE_OWN_FILES].error;
+    if (trial->begun_us != 0 && now_us - trial->begun_us < (seldom ? WITNESS_EVERY_US : EVERY_US))
         return false;
     if (!results) {
         results = trial->results =

@@ -18,6 +18,7 @@
 #include "pg/connections/postmaster.h"
 
 #define AGAIN_MS 50 /* after a refused attempt: the queue of new connections may be full for a moment */
+#define CONNECT_AGAIN_MS 250
 
 /* The length of the message, and the code of an SSLRequest (PostgreSQL's manual, "Message Formats"). */
 static const unsigned char ssl_request[] = { 0, 0, 0, 8, 0x04, 0xd2, 0x16, 0x2f };
@@ -47,6 +48,7 @@ struct greeting {
     uv_poll_t *poll; /* NULL: no connection */
     int fd;
     bool sent;
+    bool only_connects;
     int64_t end_at_us;
     greeting_ended_fn ended;
     void *ctx;
@@ -128,6 +130,8 @@ static void greeting_polled(uv_poll_t *poll, int status, int events)
 
     if (status < 0) {
         greeting_hang_up(greeting);
+    } else if (greeting->only_connects) {
+        greeting_end(greeting, true);
     } else if (!greeting->sent) {
         greeting->sent = send(greeting->fd, ssl_request, sizeof ssl_request, MSG_NOSIGNAL) == sizeof ssl_request;
         if (!greeting->sent || uv_poll_start(poll, UV_READABLE, greeting_polled) != 0)
@@ -200,6 +204,12 @@ struct greeting *greeting_begin_at(struct pool *pool, const char *hostaddr, uint
 
     greeting->port = port;
     return greeting;
+}
+
+void greeting_only_connect(struct greeting *greeting)
+{
+    greeting->only_connects = true;
+    uv_timer_set_repeat(&greeting->timer, CONNECT_AGAIN_MS);
 }
 
 static void greeting_timer_closed(uv_handle_t *handle)

@@ -24,6 +24,9 @@ struct greeting *greeting_begin(struct pool *pool, const char *data_directory, c
 struct greeting *greeting_begin_at(struct pool *pool, const char *hostaddr, uint16_t port, int64_t timeout_ms,
                                    greeting_ended_fn ended, void *ctx);
 
+/* Makes the TCP handshake count as the answer. Nothing is sent, so a server with TLS logs no error. */
+void greeting_only_connect(struct greeting *greeting);
+
 /* Accepts NULL. */
 void greeting_drop(struct greeting *greeting);
 

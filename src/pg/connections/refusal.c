@@ -61,6 +61,11 @@ enum login refusal_judge(const char *verbose)
         const char *words; /* in the message */
         enum login login;
     } rows[] = {
+        { "", "\nCONTEXT:  PL/", LOGIN_FAILS }, /* a login trigger can raise any error, and for one role alone */
+        { "", "\nCONTEXT:  SQL", LOGIN_FAILS },
+        { "42501", LOCATION "aclcheck_", LOGIN_FAILS },
+        { "42501", LOCATION "check_restricted_library_name,", LOGIN_FAILS },
+        { "", LOCATION "exec_stmt_", LOGIN_FAILS },
         { "28000", LOCATION "ClientAuthentication,", LOGIN_NO_RULE },
         { "28", "", LOGIN_OWN },
         { "3D000", "", LOGIN_OWN },

@@ -1,0 +1,111 @@
+/* overview_contact.c - the problems of a member's Raft log, its links and its replication, each with a remedy. */
+#include "view/overview.h"
+
+#include "base/shell.h"
+
+#define NO_STREAM "does not stream from the primary: "
+
+static void contact_add_links(const struct status_facts *facts, uint32_t misses, struct notes *list)
+{
+    const struct cluster *applied = manager_snapshot(facts->manager).cluster;
+    char names[NOTE_SIZE / 4] = "";
+
+    for (uint32_t i = 0; i < applied->member_count; i++)
+        if (misses >> i & 1)
+            text_add(names, sizeof names, ", ", "%s", applied->members[i].name);
+    if (names[0])
+        notes_add(list,
+                  "gets no reports from %s, although raftmgrd runs there. The link between them is down, or it "
+                  "connects and then stalls. Check the firewalls, and whether large packets pass (path MTU)",
+                  names);
+}
+
+void overview_add_contact(const struct status_facts *facts, const struct member *member, struct notes *list)
+{
+    const struct cluster *cluster = status_cluster(facts);
+    const struct report *primary = status_fresh(facts, cluster_member(cluster, cluster->primary.node_id));
+    const struct report *report = status_fresh(facts, member);
+    const struct assessed *row = status_assessed(facts, member->raft_id);
+
+    if (!row || !report)
+        return;
+    if (report->contact.held_up)
+        notes_add(list, "its raftmgrd waits for a disk, and can neither observe PostgreSQL nor take part in a "
+                        "failover. Check the disks of that host (\"dmesg\")");
+    else if (row->lacks_log && !(report->service.hindered & HINDERED(OWN_FILES)))
+        notes_add(list, "does not store new entries of the Raft log, so it cannot take part in a failover. Check the "
+                        "disk of its state directory (\"df -h\", \"dmesg\"), and whether large packets from the Raft "
+                        "leader reach it (path MTU)");
+    contact_add_links(facts, row->misses, list);
+    if (primary && contact_report_find(&primary->contact, member->node_id).port == PORT_BLOCKED &&
+        !assess_is_unheard(report))
+        notes_add(list, "new connections from the primary's host do not reach its PostgreSQL, so clients may not reach "
+                        "it after a failover. Check its firewall (\"nft list ruleset\")");
+    if (primary && member->kind == NODE_DATA && report->service.shut_out && report_receives(report) &&
+        !(primary->service.hindered & (HINDERED(NETWORK) | HINDERED(LOGIN))))
+        notes_add(list, "streams over an old connection, but its new connections do not reach the primary's "
+                        "PostgreSQL. Check the firewalls of both hosts (\"nft list ruleset\")");
+}
+
+static bool contact_has_problem(const struct report *report, const char *words)
+{
+    for (uint32_t i = 0; i < report->problems.count; i++)
+        if (strstr(report->problems.list[i].text, words))
+            return true;
+    return false;
+}
+
+/* Explains a standby that runs with the right settings. Returns whether only a new clone can help. */
+static bool contact_explain_receiver(const struct status_facts *facts, const struct report *report, char *ret_cause)
+{
+    const struct member *upstream = cluster_member(status_cluster(facts), report->upstream);
+    const struct report *above = status_fresh(facts, upstream);
+    const char *name = upstream ? upstream->name : "its upstream";
+    const struct label end = label_of("%" PRIX64 "/%" PRIX64 " on timeline %" PRIu32, report->end.at >> 32,
+                                      report->end.at & UINT32_MAX, report->timeline.no);
+
+    if (above && !report->pg_from_files && wal_report_lacks(above, report->end)) {
+        (void)text_print(ret_cause, NOTE_SIZE, "%s no longer has the WAL after %s", name, end.text);
+        return true;
+    }
+    if (!above || (above->pg_state != PG_PRIMARY && above->pg_state != PG_STANDBY))
+        (void)text_print(ret_cause, NOTE_SIZE, "%s is down or cannot be reached, so repair that first", name);
+    else if (report->service.shut_out)
+        (void)text_print(ret_cause, NOTE_SIZE, "its connections do not reach %s, so check the firewalls first", name);
+    else if (problems_find(&report->problems, PROBLEM_REPLAY_PAUSED))
+        (void)text_copy(ret_cause, NOTE_SIZE, "it requests no WAL while its replay is paused");
+    else if (contact_has_problem(report, "receives no WAL: "))
+        (void)text_copy(ret_cause, NOTE_SIZE, "its WAL receiver fails with the error above, so correct that first");
+    else
+        (void)text_print(ret_cause, NOTE_SIZE, "its recovery has reached %s, and no WAL receiver is connected to %s",
+                         end.text, name);
+    return false;
+}
+
+void overview_add_no_stream(const struct status_facts *facts, const struct member *member, const struct report *report,
+                            struct notes *list)
+{
+    bool needs_clone = contact_has_problem(report, "rmctl node reinit") || report->pg_state != PG_STANDBY;
+    char named[NOTE_SIZE];
+    char cause[NOTE_SIZE];
+
+    (void)text_copy(cause, sizeof cause, notes_name_node(report->waiting, member->name, named));
+    if (!cause[0] || strcmp(cause, why_text(WHY_STANDBY)) == 0 || strcmp(cause, why_text(WHY_STANDBY_SLOTS)) == 0)
+        needs_clone = contact_explain_receiver(facts, report, cause) || needs_clone;
+    /* Both commands need a majority. A node that keeps commits has its own advice, and a running copy needs none. */
+    if (strstr(cause, "rmctl ") || member_keeps_commits(member) || status_isolated_us(facts) != 0 ||
+        report->acting == ACT_CLONE || report->acting == ACT_REWIND || report->host_stops)
+        notes_add(list, NO_STREAM "%s", cause);
+    else if (status_cluster(facts)->pause == PAUSE_ON && report->pg_state == PG_STOPPED)
+        notes_add(list,
+                  NO_STREAM "its PostgreSQL is stopped, and failover is paused. To start it, run: rmctl restart %s",
+                  shell_word(member->name).text);
+    else if (needs_clone)
+        notes_add(list, NO_STREAM "%s. If this lasts, rebuild it. Run: rmctl node reinit %s", cause,
+                  shell_word(member->name).text);
+    else
+        notes_add(list,
+                  NO_STREAM
+                  "%s. If this lasts, run \"rmctl restart %s\". If that does not help, run: rmctl node reinit %s",
+                  cause, shell_word(member->name).text, shell_word(member->name).text);
+}

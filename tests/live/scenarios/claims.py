@@ -1,0 +1,221 @@
+"""Status claims only what it has seen: about voters, links, new connections, logins, and on a node that is cut off."""
+
+import os
+import re
+
+from cluster import Cluster, server_major
+from injectors import FaultyDisk, block_port, drop_large_packets
+from scenarios.directories import trial_on
+from scenarios.new_clients import HTTP, primary_check, set_parameter
+from scenarios.sites import make_sites
+from shell import Failure, now_us, stays, wait_for
+from trial import scenario, variant
+
+SHOWN_S = 40
+PATIENT = {"failure_timeout": "4s", "lease_ttl": "5s"}
+OWN_CLUSTER = "it founds a cluster of its own"
+IDLE = "no client may write during the fault"
+SURVIVABLE = "One more failure: survivable"
+
+
+def all_say(nodes, *texts):
+    """Waits until the status of each node contains all these texts."""
+    def told():
+        for node in nodes:
+            shown = node.status_text()
+            if not all(text in shown for text in texts):
+                raise Failure(f"on {node.name}: {shown}")
+        return True
+    wait_for(f"status to say {texts}", told, SHOWN_S, 0.5)
+
+
+def never_says(nodes, text, duration_s):
+    def silent():
+        for node in nodes:
+            if text in (shown := node.status_text()):
+                raise Failure(f"on {node.name}: {shown}")
+        return True
+    stays(f"a status without '{text}'", silent, duration_s, 0.5)
+
+
+def new_client_commits(node):
+    psql = [os.path.join(node.cluster.pg, "psql"), "-X", "-h", node.host.address, "-U", "writer", "-d", "app"]
+    return node.cluster.client.run(["env", "PGCONNECT_TIMEOUT=8", *psql, "-c", "CREATE TEMP TABLE t ()"])
+
+
+def resume_load(trial):
+    trial.heal()
+    trial.cluster.wait_settled()
+    trial.begin_load()
+    trial.fault(now_us())
+
+
+@variant("untrusted_voter_cannot_store", "with an untrusted witness", given={"untrusted": True})
+@scenario(durability=(), root=True, bare=OWN_CLUSTER)
+def voter_cannot_store(stage, note, untrusted=False):
+    """the witness's disk hangs, or is full, in an idle cluster: each member names it, and promises no further failure"""
+    cluster = Cluster(stage.new_place(), stage.build, debug=stage.debug, **PATIENT)
+    cluster.untrusted = untrusted
+    witness = cluster.witnesses[0]
+    disk = FaultyDisk(witness, data=False, state=True, size_mb=64)
+    with trial_on(cluster, note) as trial:
+        all_say(cluster.nodes, SURVIVABLE)
+        never_says(cluster.nodes, "NOT SURVIVABLE", 10)
+        for fault, words in ((disk.die, "does not store new entries"), (disk.fill, "raftmgrd cannot write")):
+            try:
+                fault()
+                all_say(cluster.nodes, f"NOT SURVIVABLE: {witness.name} does not store", f"{witness.name}: {words}")
+                trial.writes_again()
+            finally:
+                disk.relieve()
+            all_say(cluster.nodes, SURVIVABLE)
+        trial.no_failover()
+
+
+@scenario(durability=(), root=True, bare=OWN_CLUSTER)
+def voter_gets_no_log(stage, note):
+    """large packets do not reach an untrusted witness that has missed log entries: it does not count as a vote"""
+    cluster = Cluster(stage.new_place(), stage.build, debug=stage.debug, **PATIENT)
+    cluster.untrusted = True
+    witness = cluster.witnesses[0]
+    with trial_on(cluster, note) as trial:
+        witness.stop_daemon()
+        for priority in range(101, 116):
+            trial.primary.rmctl("member", "set", trial.primary.name, "priority", str(priority))
+        repair = drop_large_packets(witness.host, [node.host for node in cluster.data_nodes])
+        witness.start_daemon()
+        trial.silence(9)
+        all_say(cluster.nodes, "NOT SURVIVABLE")
+        all_say(cluster.data_nodes, f"{witness.name}: does not store new entries")
+        never_says(cluster.nodes, SURVIVABLE, 8)
+        repair()
+        all_say(cluster.nodes, SURVIVABLE)
+
+
+@scenario(durability=(), root=True, bare=OWN_CLUSTER)
+def link_stalls(stage, note):
+    """large packets vanish between the data nodes: status names the link, and does not deny writes that succeed"""
+    cluster = Cluster(stage.new_place(), stage.build, debug=stage.debug, **PATIENT)
+    cluster.untrusted = True
+    with trial_on(cluster, note) as trial:
+        set_parameter(trial.primary, "\n".join(f"app.setting{number} = 1" for number in range(100)))
+        all_say([trial.primary], "app.setting")     # they make its reports larger than one packet
+        repair = drop_large_packets(trial.primary.host, [trial.standbys[0].host])
+        trial.primary.sql("SET synchronous_commit = local; SELECT pg_logical_emit_message(true, 'live', repeat('x', 50000))")
+        all_say(cluster.nodes, "connects and then stalls", "NOT SURVIVABLE")
+        never_says(cluster.nodes, "start raftmgrd there", 2)
+        trial.writes_again(deadline_s=2 * SHOWN_S)
+        trial.silence(5)
+        never_says(cluster.nodes, "ACCEPTS NO WRITES", 8)
+        repair()
+        all_say(cluster.nodes, SURVIVABLE)
+
+
+@variant("firewall_for_other_hosts", "but it spares the host's own connections", given={"local": False})
+@scenario(fresh=True, root=True, bare=IDLE, **PATIENT, **HTTP)
+def firewall_for_new_connections(trial, local=True):
+    """a firewall spares open connections: on the standby no failure is survivable, and the primary is replaced"""
+    primary, standby = trial.primary, trial.standbys[0]
+    trial.load.stop()
+    repair = block_port(primary.host, primary.pg_port, local=local)
+    all_say([standby], "no client can connect to the primary", "firewall")
+    if primary_check(primary) != "503":
+        raise Failure("/primary promises what no new client gets")
+    wait_for("a new client to commit", lambda: new_client_commits(standby), SHOWN_S, 0.5)
+    all_say(trial.cluster.nodes, "new connections may not reach the next primary")
+    repair()
+    all_say(trial.cluster.nodes, SURVIVABLE)
+    resume_load(trial)
+
+
+@scenario(fresh=True, root=True, bare=IDLE, **PATIENT, **HTTP)
+def firewall_for_one_member(trial):
+    """only the standby's new connections are dropped: status names that, and the primary stays"""
+    primary, standby = trial.primary, trial.standbys[0]
+    trial.load.stop()
+    primary.host.inside(["nft", "-f", "-"], input="table ip live {\nchain in { type filter hook input priority 0; "
+                        f"ip saddr {standby.host.address} tcp dport {primary.pg_port} tcp flags == syn drop; }}\n}}\n")
+    all_say([primary], "streams over an old connection")
+    never_says([primary], "ACCEPTS NO WRITES", 12)
+    resume_load(trial)
+    trial.no_failover()
+
+
+@scenario(data=3, witnesses=2, fresh=True, root=True, bare=IDLE, **PATIENT)
+def cut_off_promises_nothing(trial):
+    """a node without a majority says since when, promises no commits, and names the node on which to continue"""
+    cluster, primary = trial.cluster, trial.primary
+    near, (far,) = make_sites(trial)
+    far.host.cut([node.host for node in cluster.others(far)])
+    all_say([far], "cut off from the cluster")
+    for command in ("why", "status"):
+        shown = " ".join(far.rmctl(command, check=False).stdout.split())
+        if "with every acknowledged commit" in shown or not re.search(r"Cut off since [-\d]+ [:\d]+ UTC", shown):
+            raise Failure(shown)
+    for witness in cluster.witnesses:
+        witness.host.link(False)
+    all_say([near], "cut off from the cluster", f"on {primary.name}, run: rmctl standby promote")
+    never_says([near, primary], "rmctl config set", 3)
+    refused = near.rmctl("standby", "promote", check=False)
+    if f'"{primary.name}"' not in refused.stderr or "run this command there" not in refused.stderr:
+        raise Failure(f"the refusal does not name the primary: {refused.stderr}")
+    trial.fault(now_us())
+
+
+@scenario(fresh=True, root=True, bare=IDLE, **PATIENT, **HTTP)
+def read_only_for_some(trial):
+    """default_transaction_read_only spares the application's role, or hits one database: a note, and /primary is 200"""
+    primary = trial.primary
+    trial.load.stop()
+    primary.sql("ALTER ROLE writer SET default_transaction_read_only = off")
+    set_parameter(primary, "default_transaction_read_only = on")
+    stays("200 from /primary", lambda: primary_check(primary) == "200", 12, 0.5)
+    new_client_commits(primary)
+    all_say([primary], "The cluster accepts writes", "that does not turn it off")
+    set_parameter(primary, "default_transaction_read_only = off")
+    wait_for("the reload", lambda: primary.value("SHOW default_transaction_read_only") == "off", SHOWN_S)
+    primary.sql("ALTER DATABASE app SET default_transaction_read_only = on")
+    all_say([primary], "default_transaction_read_only is on for database app")
+    resume_load(trial)
+
+
+@scenario(fresh=True, root=True, bare=IDLE, **PATIENT, **HTTP)
+def only_own_login_fails(trial):
+    """a login trigger, or another error, stops raftmgrd's logins alone: status says whose login fails"""
+    primary = trial.primary
+    trial.load.stop()
+    if server_major() >= 17:
+        primary.sql("CREATE TABLE public.logins (who name); CREATE FUNCTION note_login() RETURNS event_trigger"
+                    " LANGUAGE plpgsql AS 'BEGIN IF NOT pg_is_in_recovery() THEN INSERT INTO logins VALUES (user); END IF; END';"
+                    " CREATE EVENT TRIGGER noted ON login EXECUTE FUNCTION note_login()")
+        undo = "DROP EVENT TRIGGER noted"
+    else:
+        primary.sql("ALTER ROLE repmgr SET local_preload_libraries = '/not/permitted'")
+        undo = "ALTER ROLE repmgr RESET local_preload_libraries"
+    all_say(trial.cluster.nodes, "but raftmgrd's own login fails there")
+    never_says([primary], "ACCEPTS NO WRITES", 10)
+    new_client_commits(primary)
+    primary.sql(undo)
+    resume_load(trial)
+    trial.no_failover()
+
+
+@variant("slow_name_service_quick_timeouts", "with the default timeouts", failure_timeout="1s", lease_ttl="2500ms")
+@scenario(fresh=True, root=True, bare=IDLE, **PATIENT)
+def slow_name_service(trial):
+    """each connection waits 5 s for its first answer, and all hosts boot: a note, no denial and no failover"""
+    cluster = trial.cluster
+    trial.load.stop()
+    for node in cluster.nodes:
+        node.host.kill()
+    for node in cluster.data_nodes:
+        node.write_local_conf("pre_auth_delay = 5\n")
+    for node in cluster.nodes:
+        node.boot()
+    wait_for("a new client to commit", lambda: new_client_commits(trial.primary), 3 * SHOWN_S, 0.5)
+    all_say(cluster.witnesses, "raftmgrd's login takes", "The cluster accepts writes")
+    never_says(cluster.witnesses, "ACCEPTS NO WRITES", SHOWN_S)
+    for node in cluster.data_nodes:
+        set_parameter(node, "pre_auth_delay = 0")
+    resume_load(trial)
+    trial.no_failover()

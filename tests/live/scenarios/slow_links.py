@@ -1,0 +1,75 @@
+"""A link that is slow, full or long, and a raftmgrd that is away for a moment, cost no session."""
+
+import signal
+
+from scenarios.claims import IDLE, PATIENT, SHOWN_S, SURVIVABLE, all_say, resume_load
+from scenarios.new_clients import HTTP, primary_check
+from scenarios.routes import HAPROXY, example
+from shell import Failure, ms, now_us, run, wait_for
+from trial import scenario
+
+BULK = "CREATE TABLE bulk AS SELECT repeat('x', 960) FROM generate_series(1, 25000)"
+ONE_WAY_MS = 75
+LEFT_S = 3
+
+
+@scenario(fresh=True, root=True, bare=IDLE, **PATIENT, **HTTP)
+def standby_is_behind(trial):
+    """a bulk load fills a link of 10 Mbit/s: /primary stays 200, and status says that the standby is behind"""
+    primary = trial.primary
+    queue = ["tc", "-n", trial.cluster.place.switch, "qdisc"]
+    device = ["dev", f"v-{trial.standbys[0].name}", "root"]
+    run([*queue, "add", *device, "tbf", "rate", "10mbit", "burst", "128k", "latency", "20ms"])
+    load = primary.host.start([*primary.psql("app"), "-c", BULK], "bulk.log")
+    seen = []
+
+    def ended():
+        seen.append((primary_check(primary), primary.status_text()))
+        return load.poll() is not None
+    wait_for("the end of the load", ended, 3 * SHOWN_S, 0.5)
+    run([*queue, "del", *device])
+    if wrong := [row for row in seen if row[0] != "200"]:
+        raise Failure(f"{len(wrong)} of {len(seen)} checks have failed: {wrong[0]}")
+    if not any("standbys are behind" in shown for _, shown in seen):
+        raise Failure(f"status does not explain the wait: {seen[len(seen) // 2]}")
+    trial.fault(now_us())
+    trial.no_failover()
+
+
+@scenario(root=True, **PATIENT)
+def estimate_knows_distance(trial):
+    """the standby is 150 ms away: the estimate of a failover grows by several round trips"""
+    trial.fault(now_us())
+    trial.standbys[0].host.move_away(ONE_WAY_MS)
+    wait_for("a longer estimate",
+             lambda: 900 <= (trial.primary.status()["survivable"]["crash_failover_ms"] or 0) <= 1500, SHOWN_S / 2, 0.5)
+
+
+@scenario(fresh=True, root=True, program=HAPROXY, bare=IDLE, **PATIENT, **HTTP)
+def haproxy_keeps_sessions(trial):
+    """the example for HAProxy keeps a session while raftmgrd restarts, dies or stalls, and leaves a replaced primary"""
+    cluster, primary, client = trial.cluster, trial.primary, trial.cluster.client
+    trial.load.stop()
+    client.start([HAPROXY, "-db", "-f", example(trial, "haproxy.cfg", client.directory)], "haproxy.log", group="clients")
+    psql = [f"{cluster.pg}/psql", "-XAt", f"host={client.address} port=5000 user=writer dbname=app connect_timeout=5", "-c"]
+
+    def leads_to(node):
+        return all(client.run([*psql, "SELECT inet_server_addr()"]).stdout.strip() == node.host.address for _ in range(3))
+    wait_for("HAProxy to find the primary", lambda: leads_to(primary), SHOWN_S)
+    session = client.start([*psql, "SELECT pg_sleep(600)"], "session.log")
+    wait_for("the session", lambda: primary.sql("SELECT 1 FROM pg_stat_activity WHERE wait_event = 'PgSleep'"), SHOWN_S)
+    for number in (signal.SIGTERM, signal.SIGKILL, signal.SIGSTOP):
+        primary.daemon.send_signal(number)
+        trial.silence(3)
+        trial.heal()
+        all_say([primary], SURVIVABLE)
+        if session.poll() is not None or not leads_to(primary):
+            raise Failure(f"{number.name} for raftmgrd has ended the session")
+    trial.no_failover()
+    primary.host.freeze()
+    new = cluster.wait_primary(not_node=primary, deadline_s=SHOWN_S)
+    promoted_us = now_us()
+    wait_for("the end of the old primary's session", lambda: session.poll() is not None, LEFT_S)
+    trial.note(f"left {ms(now_us() - promoted_us)} after the promotion")
+    wait_for("HAProxy to find the new primary", lambda: leads_to(new), LEFT_S)
+    resume_load(trial)
