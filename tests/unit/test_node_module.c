@@ -7,6 +7,7 @@
 static struct cluster cluster;
 static struct node_view view;
 static struct node_plan plan;
+static struct report others[MEMBERS_MAX];
 
 static void renew(int64_t now_us)
 {
@@ -44,6 +45,11 @@ static void serve(enum module_state state)
     view.pg.timeline = cluster.primary.timeline;
     view.pg.module = (struct module_status){ .state = state, .grace_ms = GRACE_US / MS };
     view.guard_alive = true;
+    for (uint32_t i = 1; i < cluster.member_count; i++) {
+        others[i] = (struct report){ .pg_state = cluster.members[i].kind == NODE_DATA ? PG_STANDBY : PG_UNKNOWN,
+                                     .following = true };
+        view.reports[i] = &others[i];
+    }
     renew(NOW);
     (void)turn(NOW);
 }
@@ -110,7 +116,60 @@ static void the_short_lease_has_bounds(void)
     CU_ASSERT_EQUAL(plan.lease_us, 0);
 }
 
+static bool is_short(int64_t now_us)
+{
+    (void)turn(now_us);
+    return plan.lease_us != 0;
+}
+
+static void the_lease_is_short_only_for_a_failover(void)
+{
+    serve(MODULE_ON);
+    others[1].acting = ACT_CLONE;
+    CU_ASSERT(!is_short(NOW));
+    serve(MODULE_ON);
+    others[1].pg_state = others[2].pg_state = PG_STOPPED;
+    CU_ASSERT(!is_short(NOW));
+    serve(MODULE_ON);
+    view.reports[2] = view.reports[3] = NULL;
+    CU_ASSERT(!is_short(NOW));
+}
+
+/* Each answer takes 1.1 s, as behind a full queue. */
+static void slow_renewals_keep_the_lease(void)
+{
+    enum { STEP_MS = 20, DELAY = 1100 / STEP_MS, STEPS = 1000 };
+    static struct lease_ask asks[STEPS];
+    struct lease_voter voter = { 0 };
+    uint32_t closed = 0;
+    int64_t now_us = NOW;
+
+    serve(MODULE_ON);
+    cluster.policy.failure_timeout_ms = 1000;
+    cluster.policy.lease_ttl_ms = 2500;
+    for (int step = 0; step < STEPS; step++, now_us += STEP_MS * MS) {
+        for (uint32_t i = 0; step >= DELAY && asks[step - DELAY].round != 0 && i < cluster.member_count; i++) {
+            const struct lease_reply reply =
+                lease_voter_answer(&voter, &cluster, cluster.members[i].node_id, true, &asks[step - DELAY], now_us);
+            lease_take(&view.lease, &cluster, view.start_no, &reply);
+        }
+        (void)turn(now_us);
+        if (now_us >= lease_due_us(&view.lease, &cluster))
+            lease_renew(&view.lease, &cluster, A, view.start_no, true, now_us, &asks[step]);
+        closed += now_us >= lease_kill_at_us(&view.lease);
+    }
+    CU_ASSERT_EQUAL(closed, 0);
+    CU_ASSERT(!is_short(now_us));
+    for (int step = 0; step < 60; step++, now_us += 250 * MS) {
+        renew(now_us);
+        (void)turn(now_us);
+    }
+    CU_ASSERT(is_short(now_us));
+}
+
 static const struct unit_test tests[] = {
+    { "the lease is short only for a failover", the_lease_is_short_only_for_a_failover },
+    { "slow renewals keep the lease", slow_renewals_keep_the_lease },
     { "both need the server's word", both_need_the_servers_word },
     { "both end with the server", both_end_with_the_server },
     { "a silent primary asks for the usual lease", a_silent_primary_asks_for_the_usual_lease },

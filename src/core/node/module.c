@@ -7,7 +7,8 @@
 #include "core/node/node.h"
 
 #define MS INT64_C(1000)
-#define KILL_TIMES 4 /* in a short lease, at least: the module closes one or two of them before its end */
+#define SLOW_KEPT_US (10000 * MS) /* the queue of a full link empties and fills again */
+#define KILL_TIMES 4              /* in a short lease, at least: the module closes one or two of them before its end */
 
 int64_t node_module_grace_us(const struct node_view *view)
 {
@@ -36,17 +37,35 @@ bool node_module_is_closed(const struct node_turn *turn)
     return !node_lease_valid(turn) ? !node_guard_armed(turn) : turn->now_us >= lease_kill_at_us(&view->lease);
 }
 
+/* The other members could replace this primary now, and none of them fills its link with a copy of the data. */
+static bool module_gains_by_short_lease(const struct node_view *view, const struct cluster *cluster)
+{
+    uint32_t voters = 0;
+
+    for (uint32_t i = 0; i < cluster->member_count; i++) {
+        const struct report *report = view->reports[i];
+        if (report && (report->acting == ACT_CLONE || report->acting == ACT_REWIND))
+            return false;
+        voters += report && cluster->members[i].voter;
+    }
+    return voters >= cluster_majority(cluster) && service_has_successor(view, cluster);
+}
+
 /*
- * A short lease only hastens a failover, and a single voter has none. A primary that has missed a renewal asks for the
- * usual length, which far or slow voters can still grant. The grace must leave time for that.
+ * A short lease only hastens a failover, so it is used only while one is possible. After a renewal was overdue or
+ * missed, the primary asks for the usual length, which far or slow voters can still grant. The grace must leave time
+ * for that.
  */
 void node_module_shorten_lease(struct node_turn *turn)
 {
     const struct policy *policy = &turn->cluster->policy;
     uint32_t least_ms = KILL_TIMES * policy->guard_kill_time_ms;
     uint32_t short_ms = policy->failure_timeout_ms > least_ms ? policy->failure_timeout_ms : least_ms;
+    int64_t slow_at_us = turn->view->lease.slow_at_us;
 
+    if (slow_at_us != 0 && turn->now_us - slow_at_us < SLOW_KEPT_US)
+        return;
     if (node_module_grace_us(turn->view) >= short_ms * MS && node_lease_valid(turn) && !node_module_is_closed(turn) &&
-        cluster_voters(turn->cluster) > 1 && short_ms < policy->lease_ttl_ms)
+        module_gains_by_short_lease(turn->view, turn->cluster) && short_ms < policy->lease_ttl_ms)
         turn->plan->lease_us = short_ms * MS;
 }
