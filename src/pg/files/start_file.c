@@ -5,9 +5,12 @@
 
 #include "base/file.h"
 #include "base/path.h"
+#include "pg/connections/programs.h"
+#include "pg/files/data_sync.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/settings_text.h"
 
+#define SYNC_METHOD_MAJOR 14
 #define NAMES_MAIN "Your settings are in "     /* and the path, one more character, and the end of the line */
 #define COMMAND_LINE_SIZE (4 * FILE_PATH_SIZE) /* raftmgrd names the start file behind two other paths */
 #define ALTER_SYSTEM "%s/postgresql.auto.conf"
@@ -77,6 +80,8 @@ int start_file_write(const struct pg_config *config, bool accepted, struct err *
                        : ".\n");
     start_file_put_default(config, "hba_file", "pg_hba.conf", &text);
     start_file_put_default(config, "ident_file", "pg_ident.conf", &text);
+    if (programs_major(config->data_directory) >= SYNC_METHOD_MAJOR && data_sync_prefers_syncfs(config->data_directory))
+        settings_text_put_setting(&text, "recovery_init_sync_method", "syncfs");
     buf_add(&text, "include ");
     settings_text_put_quoted(&text, accepted ? strrchr(copy.text, '/') + 1 : main_conf.text);
     /* The copy has the shared parameters too, with values that have worked. */

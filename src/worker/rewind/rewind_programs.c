@@ -5,6 +5,7 @@
 #include "core/units.h"
 #include "pg/connections/environment.h"
 #include "pg/connections/programs.h"
+#include "pg/files/data_sync.h"
 #include "pg/files/rewound.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/signal_files.h"
@@ -172,14 +173,18 @@ static int rewind_run_pg_rewind(struct rewind *rewind, bool dry_run, struct err 
     const struct path config_file = start_file_or_main(rewind->config);
     if (dry_run)
         argv[used++] = "--dry-run";
+    bool syncs_here = !dry_run && data_sync_prefers_syncfs(data_directory);
+    if (syncs_here)
+        argv[used++] = "--no-sync";
     if (rewind->has_archive)
         argv[used++] = "--restore-target-wal";
     if (rewind->has_archive && programs_major(data_directory) >= CONFIG_FILE_MAJOR) {
         argv[used++] = "--config-file";
         argv[used] = config_file.text;
     }
-    return rewind_run_program(rewind, argv, (struct program){ .line = dry_run ? rewind_hear_dry_run : rewind_hear },
-                              err);
+    int failed =
+        rewind_run_program(rewind, argv, (struct program){ .line = dry_run ? rewind_hear_dry_run : rewind_hear }, err);
+    return failed || !syncs_here ? failed : data_sync_file_systems(data_directory, err);
 }
 
 static uint32_t rewind_number_behind(const char *text, const char *name)
