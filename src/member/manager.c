@@ -335,6 +335,7 @@ int64_t manager_turn(struct manager *manager, int64_t now_us)
     int64_t care_at_us = manager_care_for_wal(manager, now_us);
     decide_node(manager, now_us);
     manager_decide_lead(manager, now_us);
+    manager_tell_outage(manager, now_us);
     manager_try_upstreams(manager, now_us);
     manager_test_contacts(manager, now_us);
     int64_t knock_at_us = manager_knock(manager, now_us);

@@ -47,6 +47,7 @@ struct manager_snapshot {
     const struct report *report;           /* the newest own report */
     const struct pg_result *failed_action; /* the newest one, until an action succeeds; NULL: none */
     const struct traits *traits;           /* of its server; NULL: it has none */
+    const struct outage *outage;           /* around the newest change of the primary */
     int64_t started_us;
     int64_t leaderless_since_us; /* 0: a Raft leader is known */
     bool prepare_stop;           /* a switchover waits for manager_prepared() */

@@ -13,6 +13,7 @@ struct manager_snapshot manager_snapshot(const struct manager *manager)
         .report = &manager->report,
         .failed_action = manager->failed_action.code != 0 ? &manager->failed_action : NULL,
         .traits = manager->traits,
+        .outage = &manager->outage,
         .started_us = manager->started_us,
         .leaderless_since_us = manager->lead.leaderless_since_us,
         .prepare_stop = manager->node_plan.prepare_stop,

@@ -75,5 +75,7 @@ struct applied_entry;
 void manager_tell_command(struct manager *manager, const struct applied_entry *applied, bool took_part,
                           uint64_t record_count);
 void manager_tell_why(struct manager *manager);
+/* Measures an outage, and logs its steps when it has ended. */
+void manager_tell_outage(struct manager *manager, int64_t now_us);
 
 #endif

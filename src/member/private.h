@@ -6,6 +6,7 @@
 #define RAFTMGR_MEMBER_PRIVATE_H
 
 #include "core/assess/contact.h"
+#include "core/leader/outage.h"
 #include "core/node/wal_care.h"
 #include "member/manager.h"
 
@@ -101,6 +102,7 @@ struct manager {
     enum why told_why;      /* likewise */
     uint64_t replayed;      /* commands up to the HELLO of this start */
     bool notifies;          /* see manager_notifies() */
+    struct outage outage;
     bool lease_logged;
     bool leaving; /* the daemon ends: the others suspect the primary only after its lease has ended */
 };

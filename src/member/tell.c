@@ -73,3 +73,16 @@ void manager_tell_why(struct manager *manager)
     manager_event(manager, EVENT_NODE_WHY, "node=%d why=%s token=%" PRIu64 " text=%s", manager->node.node_id,
                   why_name(plan->why), manager->cluster.token.no, log_quoted(plan->waiting).text);
 }
+
+void manager_tell_outage(struct manager *manager, int64_t now_us)
+{
+    const struct outage *outage = &manager->outage;
+    char steps[TEXT_SIZE] = "";
+
+    if (!manager->node.hello || !outage_observe(&manager->outage, &manager->cluster, manager->lead.peers, now_us))
+        return;
+    for (int step = 0; step < OUTAGE_STEPS; step++)
+        text_add(steps, sizeof steps, " ", "%s=%" PRId64, outage_steps[step].name, outage->step_us[step] / 1000);
+    manager_event(manager, EVENT_OUTAGE_ENDED, "node=%d token=%" PRIu64 " ms=%" PRId64 " %s", manager->node.node_id,
+                  outage->token.no, outage_total_us(outage) / 1000, steps);
+}

@@ -34,6 +34,16 @@ static void print_changes(const struct why_reply *answer, const struct status *s
         page_put(page, PAGE_WARNING, "", "%s", status->silence.replaced.text);
 }
 
+static void print_outage(const struct why_outage *outage, const struct page *page)
+{
+    if (!outage->given)
+        return;
+    page_put(page, PAGE_PLAIN, "", "The outage lasted %.2f s, as this node saw it:", (double)outage->ms / 1000);
+    EACH (step, outage->steps)
+        if (step->ms > 0)
+            page_put(page, PAGE_PLAIN, text_of("%8.3f s  ", (double)step->ms / 1000).text, "%s", step->text);
+}
+
 /* Why this node would not be elected. During a failover the standbys receive no more WAL. */
 static const char *why_not_elected(const struct status_candidate *candidate, const struct status *status)
 {
@@ -99,6 +109,7 @@ void why_text_print(const struct why_reply *answer, const struct page *page)
                  "This node does not receive the decisions of the other members. They may have changed the primary or "
                  "the synchronous standbys.");
     print_changes(answer, status, page);
+    print_outage(&answer->outage, page);
     print_candidates(status, page);
     page_put(page, PAGE_PLAIN, "", "If a host stops now:");
     EACH (loss, answer->losses)

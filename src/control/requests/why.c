@@ -7,6 +7,7 @@
 #include "control/request.h"
 
 #include "core/assess/outlook.h"
+#include "core/leader/outage.h"
 #include "view/change.h"
 #include "view/json_put.h"
 #include "view/status_json.h"
@@ -122,6 +123,19 @@ static json_t *why_location_losses(const struct request *request, const struct c
     return list;
 }
 
+/* The steps of the outage that the present primary has ended. Null if this daemon has not seen all of it. */
+static json_t *why_outage(const struct cluster *cluster, const struct outage *outage)
+{
+    if (outage->token.no == 0 || !token_is(outage->token, cluster->token))
+        return json_null();
+    json_t *steps = json_array();
+    for (int step = 0; step < OUTAGE_STEPS; step++)
+        (void)json_array_append_new(steps, json_pack("{s:s, s:I, s:s}", "name", outage_steps[step].name, "ms",
+                                                     (json_int_t)(outage->step_us[step] / 1000), "text",
+                                                     outage_steps[step].text));
+    return json_pack("{s:I, s:o}", "ms", (json_int_t)(outage_total_us(outage) / 1000), "steps", steps);
+}
+
 static void why_step(struct request *request)
 {
     const struct control *control = request->control;
@@ -132,7 +146,8 @@ static void why_step(struct request *request)
         return;
     const struct status_facts facts = request_facts(request);
     status_plan(&facts, &plan);
-    request_answer(request, json_pack("{s:o, s:o, s:o, s:o}", "status", status_json(&facts), "changes",
+    request_answer(request, json_pack("{s:o, s:o, s:o, s:o, s:o}", "status", status_json(&facts), "outage",
+                                      why_outage(cluster, manager_snapshot(control->manager).outage), "changes",
                                       why_changes(cluster), "losses", why_losses(request, cluster, &plan.members),
                                       "location_losses", why_location_losses(request, cluster, &plan.members)));
 }

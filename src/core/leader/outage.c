@@ -1,0 +1,109 @@
+/* outage.c - see outage.h. */
+#include "core/leader/outage.h"
+
+/* A member that has had no turn for longer has been away, and cannot know the times. */
+#define AWAY_US INT64_C(5000000)
+#define STATUS_AGE_US INT64_C(100000) /* a report shows the server as it was up to so long before */
+
+const struct outage_step_row outage_steps[OUTAGE_STEPS] = {
+    [OUTAGE_DETECT] = { "detect", "from the last sign of a healthy primary until the failover began" },
+    [OUTAGE_STOP] = { "stop", "until the old primary had stopped, or its lease had expired" },
+    [OUTAGE_ELECT] = { "elect", "until the standbys had reported their WAL, and one was elected" },
+    [OUTAGE_LEASE] = { "lease", "until the elected node had its lease" },
+    [OUTAGE_PROMOTE] = { "promote", "until it had replayed its WAL and was promoted" },
+    [OUTAGE_CONFIRM] = { "confirm", "until commits were confirmed as durability requires" },
+};
+
+static const struct report *outage_primary_report(const struct cluster *cluster, const struct peer_report *peers)
+{
+    const struct member *primary = cluster_member(cluster, cluster->primary.node_id);
+
+    return primary ? assess_current(cluster, primary, &peers[primary - cluster->members]) : NULL;
+}
+
+static bool outage_commits_are_confirmed(const struct cluster *cluster, const struct report *primary)
+{
+    const struct requirement *newest = cluster_requirement(cluster);
+    uint32_t confirming = 0;
+
+    for (uint32_t i = 0; i < primary->walsender_count; i++)
+        confirming += primary->walsenders[i].synchronous && primary->walsenders[i].streaming;
+    return !newest || confirming >= newest->k;
+}
+
+/* Returns the step that the cluster is in, or OUTAGE_STEPS if its primary serves. */
+static enum outage_step outage_find_step(const struct outage *outage, const struct cluster *cluster,
+                                         const struct report *primary)
+{
+    bool current = primary && token_is(primary->token, cluster->token);
+    bool in_progress = outage->counted_to_us != 0;
+
+    if (cluster_fenced(cluster))
+        return current && primary->fence.stopped ? OUTAGE_ELECT : OUTAGE_STOP;
+    if (cluster->primary.phase == PRIMARY_ELECTED)
+        return current && primary->lease_valid ? OUTAGE_PROMOTE : OUTAGE_LEASE;
+    if (cluster->operation.kind == OPERATION_SWITCHOVER && current && primary->fence.stopped)
+        return OUTAGE_ELECT;
+    if (cluster->operation.kind == OPERATION_SWITCHOVER)
+        return in_progress || (current && primary->acting == ACT_STOP) ? OUTAGE_STOP : OUTAGE_STEPS;
+    return !in_progress || (current && outage_commits_are_confirmed(cluster, primary)) ? OUTAGE_STEPS : OUTAGE_CONFIRM;
+}
+
+/* A planned stop begins with steps during which clients still commit. */
+static bool outage_still_serves(const struct cluster *cluster, const struct report *primary)
+{
+    return cluster->operation.kind == OPERATION_SWITCHOVER && primary && primary->acting == ACT_STOP &&
+           primary->pg_state == PG_PRIMARY && primary->pg_answering && !primary->pg_from_files;
+}
+
+/* Notes the newest sign of a healthy primary that any voter has reported. */
+static void outage_note_signs(struct outage *outage, const struct cluster *cluster, const struct peer_report *peers,
+                              int64_t now_us)
+{
+    for (uint32_t i = 0; i < cluster->member_count; i++) {
+        const struct report *report = peers[i].report;
+        if (report && report->primary_seen_us >= 0 && token_is(report->token, cluster->token) &&
+            now_us - peers[i].age_us - report->primary_seen_us > outage->served_at_us)
+            outage->served_at_us = now_us - peers[i].age_us - report->primary_seen_us;
+    }
+}
+
+bool outage_observe(struct outage *outage, const struct cluster *cluster, const struct peer_report peers[MEMBERS_MAX],
+                    int64_t now_us)
+{
+    const struct report *primary = outage_primary_report(cluster, peers);
+    enum outage_step step = outage_find_step(outage, cluster, primary);
+
+    if (outage->counted_to_us == 0 && step == OUTAGE_STEPS) {
+        outage_note_signs(outage, cluster, peers, now_us);
+        return false;
+    }
+    if (outage->counted_to_us == 0) {
+        if (outage->served_at_us == 0 || step > OUTAGE_ELECT)
+            return false;
+        int64_t detect_us = cluster_fenced(cluster) ? now_us - outage->served_at_us : 0;
+        *outage = (struct outage){ .counted_to_us = now_us, .step = step, .step_us[OUTAGE_DETECT] = detect_us };
+        return false;
+    }
+    if (now_us - outage->counted_to_us > AWAY_US) {
+        *outage = (struct outage){ 0 };
+        return false;
+    }
+    outage->step_us[outage->step] += now_us - outage->counted_to_us;
+    if (outage_still_serves(cluster, primary) && outage->step_us[OUTAGE_STOP] > STATUS_AGE_US)
+        outage->step_us[OUTAGE_STOP] = STATUS_AGE_US;
+    outage->step = step;
+    outage->counted_to_us = step == OUTAGE_STEPS ? 0 : now_us;
+    if (step == OUTAGE_STEPS)
+        outage->token = cluster->token;
+    return step == OUTAGE_STEPS;
+}
+
+int64_t outage_total_us(const struct outage *outage)
+{
+    int64_t total_us = 0;
+
+    for (int step = 0; step < OUTAGE_STEPS; step++)
+        total_us += outage->step_us[step];
+    return total_us;
+}

@@ -1,0 +1,58 @@
+"""What makes up an outage, and what keeps the return of the old primary short."""
+
+import json
+
+from acks import longest_gap
+from scenarios.keys import expect
+from shell import Failure, now_us, wait_for
+from trial import scenario
+
+
+def check_steps(trial, longest=None):
+    """The steps of `rmctl why` add up to the wait that the writer has seen, apart from its own reconnection."""
+    trial.failover()
+    witness = trial.cluster.witnesses[0]
+    outage = wait_for("the steps", lambda: json.loads(witness.rmctl("why", "--json", check=False).stdout).get("outage"), 10, 0.2)
+    steps = {step["name"]: step["ms"] for step in outage["steps"]}
+    waited_ms = longest_gap(trial.main.rows(), trial.fault_us, now_us())[0] / 1000
+    if abs(sum(steps.values()) - outage["ms"]) > len(steps) or abs(waited_ms - outage["ms"]) > 500 + waited_ms / 4 or \
+            (longest and steps[longest] < 900):
+        raise Failure(f"the writer has waited {waited_ms:.0f} ms, and rmctl why has {steps}")
+    expect(witness.rmctl("why", check=False).stdout, "The outage lasted", "was promoted")
+    trial.note(f"{waited_ms:.0f} ms: {steps}")
+    trial.heal()
+    trial.primary = trial.cluster.wait_settled()
+
+
+@scenario(root=True, fresh=True)
+def outage_is_explained(trial):
+    """after a crash, a lost host and a switchover, rmctl why and the log show the whole outage as steps"""
+    trial.fault(trial.primary.kill_postmaster())
+    check_steps(trial)
+    trial.fault(trial.primary.host.kill())
+    check_steps(trial, longest="detect")
+    trial.fault(now_us())
+    trial.primary.rmctl("switchover")
+    check_steps(trial)
+    if trial.cluster.witnesses[0].host.count_in("outage.ended", "daemon.log") != 3:
+        raise Failure("the witness's log should have three outages")
+
+
+@scenario(fresh=True)
+def many_files(trial):
+    """with thousands of files, a rewound server starts with syncfs; with few, or if the operator says so, with fsync"""
+    old, show = trial.primary, "SELECT coalesce(current_setting('recovery_init_sync_method', true), 'absent')"
+    before = old.value(show)
+    for batch in range(4):
+        old.sql(";".join(f"CREATE TABLE many_{batch}_{no} (name text PRIMARY KEY)" for no in range(300)), timeout_s=60)
+    trial.diverge()
+    old.host.kill()
+    trial.failover()
+    trial.heal()
+    trial.cluster.wait_settled()
+    if (before, old.value(show)) not in (("fsync", "syncfs"), ("absent", "absent")):
+        raise Failure(f"recovery_init_sync_method was {before}, and is {old.value(show)}")
+    if before != "absent":
+        old.write_local_conf("recovery_init_sync_method = fsync\n")
+        old.sql("SELECT pg_reload_conf()")
+        wait_for("the operator's value", lambda: old.value(show) == "fsync", 10)
