@@ -44,6 +44,7 @@ static const struct {
                          "waiting for the server to accept connections\n"
                          "confirming the settings\n" },
     { ACT_STOP, "ending idle sessions\n"
+                "writing the last checkpoint\n"
                 "shutting the server down\n"
                 "ending the server at once\n"
                 "killing what is left of the server\n"
@@ -112,6 +113,7 @@ static const struct {
                  "reporting a failure\n" },
     { ACT_CHECKPOINT, "letting a WAL summarizer that fails end\n"
                       "connecting\n"
+                      "marking the election in the WAL\n"
                       "running CHECKPOINT\n"
                       "waiting for the target to replay\n"
                       "letting the archiver end its file\n"

@@ -6,11 +6,13 @@
 
 #include "base/path.h"
 #include "pg/connections/postmaster.h"
+#include "pg/connections/rights.h"
 
 #define MANY_PROCESSES 40
 #define LIMIT_MS 1000
 #define LIMIT_SHARE 5 /* the shutdown keeps most of its time */
 #define CHECK_EVERY_MS 2
+#define LONG_US 150000
 
 /* An advisory lock may keep other clients from writing, so its session stays as long as they do. */
 #define IDLE_SQL                                                                                                       \
@@ -34,7 +36,10 @@ static int64_t idle_left_us(const struct action *action)
 
 static int idle_give_up(struct action *action, struct err *err)
 {
+    struct idle_sessions *idle = action->state;
+
     (void)err;
+    idle->took_us = action_step_us(action);
     conn_drop(action->conn);
     action->conn = NULL;
     return 0;
@@ -93,4 +98,38 @@ int idle_sessions_end(struct action *action, struct err *err)
     (void)err;
     (void)action_later(action, LIMIT_MS, idle_give_up);
     return action_connect(action, idle_connected);
+}
+
+bool idle_sessions_took_long(const struct action *action)
+{
+    const struct idle_sessions *idle = action->state;
+
+    return idle->took_us >= LONG_US;
+}
+
+static int idle_checkpointed(struct action *action, const struct conn_answer *answer, struct err *err)
+{
+    (void)answer;
+    (void)err;
+    return action_later(action, 0, idle_give_up);
+}
+
+static int idle_have_right(struct action *action, const struct conn_answer *answer, struct err *err)
+{
+    return conn_is_idle(action->conn)
+               ? action_query_patiently(action, rights_checkpoint_sql(answer->rows), idle_checkpointed)
+               : idle_checkpointed(action, answer, err);
+}
+
+static int idle_ask_right(struct action *action, const struct conn_answer *answer, struct err *err)
+{
+    return answer->problem[0] ? idle_checkpointed(action, answer, err)
+                              : action_query(action, rights_checkpoint_question(), idle_have_right);
+}
+
+int idle_sessions_checkpoint(struct action *action, struct err *err)
+{
+    (void)err;
+    (void)action_later(action, (unsigned)(action->what.stop_fast_us / 1000 / LIMIT_SHARE), idle_give_up);
+    return action_connect(action, idle_ask_right);
 }

@@ -14,6 +14,7 @@
 
 /* It has to be the first field of the action's state. */
 struct idle_sessions {
+    int64_t took_us; /* to end them */
     size_t count;
     pid_t ending[IDLE_SESSIONS_AT_ONCE];
 };
@@ -22,5 +23,10 @@ struct idle_sessions {
 bool idle_sessions_may_be_many(const struct action *action);
 /* The step never fails, and has a time limit of its own. */
 int idle_sessions_end(struct action *action, struct err *err);
+
+/* That has taken long enough for the other sessions to change many pages, which the shutdown would have to write. */
+bool idle_sessions_took_long(const struct action *action);
+/* Writes those pages by a checkpoint, while clients still commit. This step never fails either, and has a limit. */
+int idle_sessions_checkpoint(struct action *action, struct err *err);
 
 #endif

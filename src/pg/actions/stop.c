@@ -188,6 +188,7 @@ static bool stop_is_asked_for_end(const struct action *action)
 
 static const struct step stop_steps[] = {
     { "ending idle sessions", idle_sessions_end, idle_sessions_may_be_many },
+    { "writing the last checkpoint", idle_sessions_checkpoint, idle_sessions_took_long },
     { "shutting the server down", stop_shut_down, ALWAYS },
     { "ending the server at once", stop_quit, stop_has_processes },
     { "killing what is left of the server", stop_kill, stop_has_processes },
@@ -196,4 +197,4 @@ static const struct step stop_steps[] = {
 };
 
 const struct procedure stop_procedure = { stop_steps, ARRAY_LEN(stop_steps), sizeof(struct stop), NULL };
-const struct procedure kill_procedure = { stop_steps + 2, ARRAY_LEN(stop_steps) - 2, sizeof(struct stop), NULL };
+const struct procedure kill_procedure = { stop_steps + 3, ARRAY_LEN(stop_steps) - 3, sizeof(struct stop), NULL };
