@@ -107,6 +107,7 @@ static void lasting_strike_server(struct host *victim, enum lasting_fault fault)
     switch (fault) {
     case LASTING_DISK_READ_ONLY:
         server->read_only_until_us = FOR_GOOD_US;
+        victim->lasting.start_fails = true;
         break;
     case LASTING_SENDERS_HANG:
         victim->lasting.senders_hang = true;
@@ -120,6 +121,9 @@ static void lasting_strike_server(struct host *victim, enum lasting_fault fault)
         break;
     case LASTING_ADDRESS_LOST:
         server->no_address_until_us = FOR_GOOD_US;
+        for (uint32_t i = 0; i < victim->world->profile.hosts; i++)
+            if (i != victim->index)
+                lasting_strike_link(victim, &victim->world->hosts[i], LASTING_SERVER_PORT_BLOCKED);
         break;
     case LASTING_REPLAY_PAUSED:
         server->replay_stuck_until_us = FOR_GOOD_US;
