@@ -149,6 +149,7 @@ struct probe {
     struct wal_watch wal_watch;
     uv_timer_t wake_timer; /* wakes startup for a while after a change of its upstream */
     int64_t wake_since_us;
+    struct timeline wake_timeline; /* of the server at that time */
     int64_t wake_until_us;
 };
 

@@ -32,7 +32,8 @@ static void probe_startup_timer(uv_timer_t *timer)
     int64_t now = clock_boot_us();
     bool streams = probe->postmaster.role_known && probe->status.receiver_streaming;
 
-    if (now >= probe->wake_until_us)
+    bool has_switched = streams && probe->wake_timeline.no != 0 && probe->status.timeline.no > probe->wake_timeline.no;
+    if (now >= probe->wake_until_us || has_switched)
         return;
     uint64_t pause_ms = (uint64_t)(now - probe->wake_since_us) / 1000 / WAKE_SLOWER;
     (void)uv_timer_start(timer, probe_startup_timer, pause_ms > WAKE_EVERY_MS ? pause_ms : WAKE_EVERY_MS, 0);
@@ -64,6 +65,7 @@ void probe_settings_written(struct probe *probe, uint64_t written)
         return;
     probe->status.receiver_streaming = false; /* it was the former upstream's; a query will report the new one */
     probe->wake_since_us = clock_boot_us();
+    probe->wake_timeline = probe->status.timeline;
     probe->wake_until_us = probe->wake_since_us + WAKE_US;
     (void)uv_timer_start(&probe->wake_timer, probe_startup_timer, WAKE_EVERY_MS, 0);
 }
