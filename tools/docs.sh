@@ -21,4 +21,5 @@ part "$HERE/docs/man/raftmgr.conf.5" settings-manual
 part "$HERE/docs/man/raftmgr.conf.5" postgresql-manual
 part "$HERE/docs/reference/events.md" events
 part "$HERE/docs/reference/why.md" reasons
+part "$HERE/docs/reference/waits.md" waits
 part "$HERE/docs/reference/repmgr.md" repmgr

@@ -99,7 +99,10 @@ struct pg_status {
     bool resting;            /* nobody has written for a while (pg/status/rest.h) */
     bool from_files;         /* STANDBY, PRIMARY: no session answers, so positions and walsenders are out of date */
 
-    int64_t got_on_at_us;    /* hung: when it last showed that it is only slow (pg/status/progress.h); 0: never */
+    int64_t got_on_at_us;    /* hung: when its disk or processors were last busy (pg/status/progress.h); 0: never */
+    int64_t worked_at_us;    /* hung: when its checkpointer last advanced; 0: never */
+    uint64_t next_xid;       /* PRIMARY: one more than the newest transaction ID that has ended */
+    bool clients_silent;     /* PRIMARY: no client backend has just been active, and none waits for a standby */
     int64_t stands_since_us; /* hung: since when the postmaster itself has neither answered nor run; 0: it does */
     int64_t committed_at_us; /* PRIMARY: a client has committed after this moment; 0: none was seen to */
     uint32_t login_ms;       /* so long raftmgrd's last login took, if that is unusual; else 0 */

@@ -110,6 +110,7 @@ struct report {
     bool host_stops;               /* format 4: its host shuts down */
     struct wal_check wal_check;    /* format 5 */
     struct contact_report contact; /* format 5 */
+    struct wait_report wait;       /* format 5 */
     struct problems problems;      /* the last field: see report_size() */
 };
 

@@ -78,6 +78,22 @@ struct silence_record {
     struct silent_primary replaced;
 };
 
+/* Why the primary itself may be the cause if a synchronous standby confirms nothing (leader/kept.c). */
+enum primary_doubt {
+    DOUBT_NONE = 0,
+    DOUBT_UNVISITED = 1, /* no client and no standby is seen to reach it */
+    DOUBT_SENDING = 2,   /* it writes WAL, but has a fault that keeps it from sending any */
+    DOUBT_WRITING = 3,   /* it hangs, or has flushed no WAL since it lost the standby */
+};
+
+/* See node/waiting.h. */
+struct wait_report {
+    char name[NAME_SIZE];     /* of the row in wait.def; "": the node waits for nothing */
+    uint32_t left_ms;         /* until its limit; 0: none, or not known */
+    bool clients_commit;      /* primary: some clients have just committed all the same */
+    enum primary_doubt doubt; /* primary */
+};
+
 /* See leader/silence.h. */
 struct silence_report {
     bool answered;        /* the primary's server has answered a knock of this member, */

@@ -16,6 +16,7 @@ struct walsender_status {
     int32_t pid;
     int64_t started_us; /* backend_start, microseconds of the server's clock: tells a new connection from an old one */
     bool streaming;
+    bool reads;           /* it waits for the disk */
     bool synchronous;     /* sync_priority > 0 */
     struct lsn flushed;   /* flush_lsn */
     struct lsn replayed;  /* replay_lsn */

@@ -8,7 +8,7 @@ static const struct {
     const char *text;
     const char *meaning;
 } rows[WHY_COUNT] = {
-#define WHY(name, text, meaning) [WHY_##name] = { #name, text, meaning },
+#define WHY(name, wait, text, meaning) [WHY_##name] = { #name, text, meaning },
 #include "core/why.def"
 };
 

@@ -5,7 +5,7 @@
 #define RAFTMGR_WHY_H
 
 enum why {
-#define WHY(name, text, meaning) WHY_##name,
+#define WHY(name, wait, text, meaning) WHY_##name,
 #include "core/why.def"
     WHY_COUNT
 };

@@ -81,6 +81,15 @@ static void hold_new_worker(void)
     has_started = true;
 }
 
+/* Records a commit that a client is about to learn of. Those of background workers and of raftmgrd do not count. */
+static void note_client_commit(void)
+{
+    TransactionId xid = GetTopTransactionIdIfAny();
+
+    if (TransactionIdIsValid(xid) && MyBackendType == B_BACKEND && !fence_output_is_exempt())
+        fence_shared->client_xid = xid;
+}
+
 /* PostgreSQL has passed all early callbacks when it comes to this one. */
 static void transaction_event(XactEvent event, void *context)
 {
@@ -90,6 +99,8 @@ static void transaction_event(XactEvent event, void *context)
         fence_confirm_watch();
     } else if (event != XACT_EVENT_PARALLEL_PRE_COMMIT) {
         fence_confirm_unwatch();
+        if (event == XACT_EVENT_COMMIT || event == XACT_EVENT_PREPARE)
+            note_client_commit();
         lease_awaited = has_changed = false;
         for (; early_callbacks > 0; early_callbacks--)
             UnregisterXactCallback(early_event, NULL);

@@ -30,6 +30,7 @@ struct fence_shared *fence_shared;
 
 static char *state_setting;
 static char *output_setting;
+static char *client_xid_setting;
 static bool dismisses_setting = true;
 static char *written_setting;
 
@@ -67,6 +68,14 @@ static const char *show_output(void)
     const char *closure = fence_output_closure();
 
     return closure ? closure : FENCE_OPEN;
+}
+
+static const char *show_client_xid(void)
+{
+    static char text[16];
+
+    (void)snprintf(text, sizeof text, "%u", fence_shared->client_xid);
+    return text;
 }
 
 /* `rmctl detach` empties raftmgr's settings file. The postmaster speaks for sessions that are too busy to reload. */
@@ -114,6 +123,9 @@ void _PG_init(void)
                                show_output);
     DefineCustomBoolVariable(FENCE_DISMISSES_SETTING, "Whether raftmgr's fence can disconnect waiting clients.", NULL,
                              &dismisses_setting, true, PGC_INTERNAL, GUC_DISALLOW_IN_FILE, NULL, NULL, NULL);
+    DefineCustomStringVariable(FENCE_CLIENT_XID_SETTING, "The last transaction that a client has committed.", NULL,
+                               &client_xid_setting, "0", PGC_INTERNAL, GUC_DISALLOW_IN_FILE | GUC_NO_SHOW_ALL, NULL,
+                               NULL, show_client_xid);
     fence_output_begin();
     fence_confirm_begin();
     fence_commit_begin();

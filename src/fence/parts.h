@@ -14,7 +14,8 @@
 
 /* Memory that all processes of one server share. */
 struct fence_shared {
-    _Atomic bool in_force; /* false for good once `rmctl detach` has given the server up */
+    volatile TransactionId client_xid; /* see FENCE_CLIENT_XID_SETTING */
+    _Atomic bool in_force;             /* false for good once `rmctl detach` has given the server up */
 
     /* lease.c */
     _Atomic int32 guard_pid;

@@ -37,6 +37,10 @@
 /* "on": the module disconnects clients when the guard dismisses them. Those of 0.3.0 and earlier lack this setting. */
 #define FENCE_DISMISSES_SETTING "raftmgr.fence_dismisses"
 
+/* The ID of the last transaction that a client backend has committed. Modules of 0.4.0 and earlier lack this setting.
+ */
+#define FENCE_CLIENT_XID_SETTING "raftmgr.client_xid"
+
 /* "pid address name" of a replication connection that was refused in the last seconds, or nothing. */
 #define FENCE_REFUSED_SETTING "raftmgr.refused_standby"
 

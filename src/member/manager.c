@@ -429,9 +429,9 @@ int manager_apply(struct manager *manager, const uint8_t *bytes, size_t length, 
     }
     manager_tell_command(manager, &applied, took_part, record_count);
     if (manager->lead.raft.leader &&
-        (command->kind == COMMAND_FENCE || command->kind == COMMAND_ELECT || command->kind == COMMAND_SWITCHOVER ||
-         command->kind == COMMAND_PROMOTED || command->kind == COMMAND_ADD || command->kind == COMMAND_ADVANCE ||
-         command->kind == COMMAND_PART))
+        (command->kind == COMMAND_FENCE || command->kind == COMMAND_REPLACE || command->kind == COMMAND_ELECT ||
+         command->kind == COMMAND_SWITCHOVER || command->kind == COMMAND_PROMOTED || command->kind == COMMAND_ADD ||
+         command->kind == COMMAND_ADVANCE || command->kind == COMMAND_PART))
         manager->ports.flush(manager->ports.ctx);
     return 0;
 }

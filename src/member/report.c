@@ -5,6 +5,7 @@
 #include "member/parts.h"
 
 #include "core/leader/memory.h"
+#include "core/node/waiting.h"
 #include "core/node/wal_report.h"
 #include "core/operate/survivor.h"
 #include "core/untrusted.h"
@@ -397,6 +398,7 @@ void manager_build_report(struct manager *manager, int64_t now_us)
     report_postgres(manager, report);
     report->trouble = manager->node_plan.trouble;
     report->service = node->service.report;
+    waiting_report(node, &manager->cluster, manager->node_plan.why, now_us, &report->wait);
     report->lease_valid = lease_valid(&node->lease, &manager->cluster, now_us);
     report->lease_left_us = report->lease_valid ? node->lease.end_us - now_us : 0;
     report->guard_armed = node->guard_alive && node->guard_mode == WISH_PRIMARY && node->guard_kill_at_us > now_us;
@@ -438,6 +440,7 @@ static void report_copy_essence(const struct report *report, struct report *ret_
 {
     memcpy(ret_essence, report, report_size(report));
     ret_essence->lease_left_us = 0;
+    ret_essence->wait.left_ms = 0;
     ret_essence->reported_lsn.round = 0;
     ret_essence->reported_lsn.lsn = (struct lsn){ 0 };
     ret_essence->primary_seen_us = 0;

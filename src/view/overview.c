@@ -372,7 +372,7 @@ static void overview_add_problems(struct overview *overview, const struct leader
         notes_add(problems, "%s (%s)", why_text(plan->why), plan->waiting);
     if (plan->why == WHY_PRIMARY_STALLS &&
         !status_runs_unheard(facts, cluster_member(cluster, cluster->primary.node_id)))
-        notes_add(problems, "%s: start raftmgrd there, or a failover follows after stall_timeout", why_text(plan->why));
+        notes_add(problems, "%s: start raftmgrd there", why_text(plan->why));
     if (plan->why == WHY_ALONE && plan->waiting[0])
         notes_add(problems,
                   "%s: start raftmgrd on %s. If %s is lost, and you did not promote it, run: rmctl failover "

@@ -9,8 +9,6 @@
 #include "base/text.h"
 #include "view/change.h"
 
-#define REPORT_PATIENCE_MS 60000
-
 /* -- operation ---------------------------------------------------------------------------------------------------- */
 
 /* The reason why the operation waits, as a sentence. */
@@ -133,7 +131,8 @@ static void say_ways_out(struct notes *list, const struct status_facts *facts, c
     }
     if (!has_data && cluster->format >= 3 && !change_is_open(&cluster->change) && !overview_change_pauses(cluster))
         notes_add(list, "if the data of all nodes is lost, run: rmctl restore --to latest");
-    if (plan->why == WHY_LESS_THAN_AGREED || (plan->why == WHY_REQUIREMENTS_UNMET && (away || !plan->waiting[0])))
+    if (plan->why == WHY_LESS_THAN_AGREED || plan->wait.kind == WAIT_NOMINEE_BEHIND ||
+        (plan->why == WHY_REQUIREMENTS_UNMET && (away || !plan->waiting[0] || plan->wait.kind != WAIT_REPORTS)))
         notes_add(list, "if the missing nodes are lost for good, run \"rmctl failover accept-loss\" or \"rmctl "
                         "failover write-off NODE\": both first print what would be lost");
 }
@@ -172,19 +171,6 @@ static bool outlook_list_reasons(const struct overview *overview, const struct l
     return list->count > reasons;
 }
 
-/* A node that answers, and has not told the end of its WAL yet, may still let the election go on. */
-static bool outlook_awaits_report(const struct overview *overview, const struct leader_plan *plan)
-{
-    for (uint32_t i = 0; plan->ranked && i < overview->cluster->member_count; i++) {
-        const struct member *member = &overview->cluster->members[i];
-        const struct report *report = status_fresh(overview->facts, member);
-        if (member->kind == NODE_DATA && report && report->pg_state != PG_ABSENT &&
-            plan->ranking.verdicts[i] == VERDICT_SILENT)
-            return overview->operation.since_ms < REPORT_PATIENCE_MS;
-    }
-    return false;
-}
-
 void overview_add_operation(struct overview *overview, const struct leader_plan *plan)
 {
     const struct status_facts *facts = overview->facts;
@@ -204,7 +190,7 @@ void overview_add_operation(struct overview *overview, const struct leader_plan 
     operation->deadline_ms = switchover && agreed->timeout_ms > since_ms ? agreed->timeout_ms - since_ms : NOT_KNOWN;
     outlook_waiting_text(facts, plan, operation->waiting_for);
     bool stuck = outlook_list_reasons(overview, plan, &operation->why) || plan->why == WHY_NO_CANDIDATE;
-    operation->needs_operator = plan->why == WHY_CHANGE_HELD || (stuck && !outlook_awaits_report(overview, plan));
+    operation->needs_operator = plan->why == WHY_CHANGE_HELD || (stuck && plan->wait.kind != WAIT_REPORTS);
 }
 
 /* -- candidates --------------------------------------------------------------------------------------------------- */

@@ -10,6 +10,7 @@
 #include "view/overview.h"
 #include "view/schedule_json.h"
 #include "view/silences.h"
+#include "view/waits_json.h"
 
 #define VERSION_OF_FORMAT 1
 
@@ -447,6 +448,7 @@ json_t *status_json(const struct status_facts *facts)
     json_put(status, "requirements", json_requirements(&overview));
     json_put(status, "demands", json_requirements(&overview)); /* their name in the first release */
     json_put(status, "operation", json_operation(overview.cluster, &overview.operation));
+    json_put(status, "waits", waits_json(facts));
     json_put(status, "schedule",
              schedule_json(overview.cluster, overview.cluster->schedule.jobs, overview.cluster->schedule.count,
                            facts->wall_us));

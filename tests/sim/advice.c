@@ -6,7 +6,9 @@
 #include "advice.h"
 
 #include "core/log/generation.h"
+#include "core/operate/outage.h"
 #include "core/settings.h"
+#include "member/sight.h"
 #include "view/change.h"
 #include "view/overview.h"
 #include "world.h"
@@ -89,6 +91,23 @@ void advice_check_held(struct host *host)
                    host->index + 1, option);
 }
 
+/* Runs `rmctl standby promote` where the table of waits names it. The other commands also appear among the problems. */
+static bool advice_read_wait(struct host *host)
+{
+    static struct leader_plan plan; /* large */
+    const struct sight sight = manager_sight(&host->manager, clock_of(host));
+    char command[TEXT_SIZE];
+
+    if (!host->manager.node.hello || host->removed)
+        return false;
+    manager_plan_as_leader(&host->manager, clock_of(host), &plan);
+    const struct outage outage = outage_find(&sight, &plan);
+    struct host *chosen = outage.way == WAY_PROMOTE ? world_host(host->world, outage.run_on->node_id) : NULL;
+    wait_describe_command(outage.way, "", command, sizeof command);
+    return chosen && advice_ask_status(chosen) && chosen->manager.lead.raft.leader_id != 0 &&
+           advice_read_text(chosen, chosen, command);
+}
+
 bool advice_follow(struct host *host)
 {
     const struct overview *overview = advice_ask_status(host);
@@ -104,7 +123,7 @@ bool advice_follow(struct host *host)
         if (advice_read_notes(host, world_host(host->world, overview->members[i].member->node_id),
                               &overview->members[i].problems))
             return true;
-    return false;
+    return advice_read_wait(host);
 }
 
 /* -- faults ------------------------------------------------------------------------------------------------------- */

@@ -2,6 +2,9 @@
 #include "advice.h"
 
 #include "core/member_settings.h"
+#include "core/operate/replace.h"
+#include "core/operate/survivor.h"
+#include "member/sight.h"
 #include "reinit.h"
 #include "world.h"
 
@@ -118,12 +121,17 @@ static bool run_host_off(const struct advised *advised, const struct arguments *
 static bool run_standby_promote(const struct advised *advised, const struct arguments *arguments)
 {
     struct host *host = advised->host;
-    const struct cluster *cluster = &host->manager.cluster;
-    struct command nominate = { .kind = COMMAND_NOMINATE, .nominate = { host->node_id, cluster->token } };
+    const struct member *self = cluster_member(&host->manager.cluster, host->node_id);
+    const struct sight sight = manager_sight(&host->manager, clock_of(host));
+    static struct leader_plan plan; /* large */
+    struct command command;
 
-    (void)arguments;
-    if (host->data && host->manager.node.hello && host->manager.lead.raft.leader_id != 0 && cluster_fenced(cluster))
-        return operator_submit(host, &nominate);
+    if (self && host->manager.node.hello && !survivor_is_cut_off(&sight)) {
+        manager_plan_as_leader(&host->manager, clock_of(host), &plan);
+        enum replace_step step = replace_next_step(&sight, &plan, self, &command);
+        return step == REPLACE_CONFIRM ? run_accept_loss(advised, arguments)
+                                       : step == REPLACE_PROPOSE && operator_submit(host, &command);
+    }
     if (!anew_go_on_alone(host))
         return false;
     host->world->anew.lost_at_us = 0; /* after that loss, the hosts might come back without regard to this advice */

@@ -70,6 +70,8 @@ static inline struct command any_fields(struct rand *chance, const struct cluste
         return agreed_keep(cluster, on);
     case COMMAND_NOMINATE:
         return (struct command){ .kind = kind, .nominate = { on, cluster->token } };
+    case COMMAND_REPLACE:
+        return (struct command){ .kind = kind, .nominate = { on, cluster->primary.token } };
     case COMMAND_CLEANUP:
         return agreed_cleanup(cluster, on);
     case COMMAND_RESTART_ORDER:

@@ -160,6 +160,7 @@ static inline void fill_command(struct command *command, enum command_kind kind)
         FILL(command, keep);
         break;
     case COMMAND_NOMINATE:
+    case COMMAND_REPLACE:
         FILL2(&command->nominate, node_id, token);
         break;
     case COMMAND_CALL_OFF:

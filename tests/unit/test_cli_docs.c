@@ -44,6 +44,7 @@ static void documents(void)
     expect_in_document("docs/man/raftmgr.conf.5", settings_manual_postgresql);
     expect_in_document("docs/reference/events.md", reference_events);
     expect_in_document("docs/reference/why.md", reference_reasons);
+    expect_in_document("docs/reference/waits.md", reference_waits);
     expect_in_document("docs/reference/repmgr.md", reference_repmgr);
 }
 

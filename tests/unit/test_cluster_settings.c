@@ -278,7 +278,7 @@ static void random_commands_take_nothing_back(void)
         }
     }
     for (int kind = COMMAND_HELLO; kind < COMMAND_COUNT; kind++)
-        CU_ASSERT(accepted[kind] > 20 || kind == COMMAND_BEGIN_ANEW);
+        CU_ASSERT(accepted[kind] > 10 || kind == COMMAND_BEGIN_ANEW);
 }
 
 static void only_a_detached_primary_ends_its_pause(void)

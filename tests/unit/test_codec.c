@@ -190,6 +190,10 @@ static void fill_report(struct report *report, uint32_t format)
         report->wal_check.broken = number_to(1);
         report->wal_check.unstartable = number_to(1);
         report->wal_check.unopened = number_to(1);
+        (void)text_copy(report->wait.name, sizeof report->wait.name, number_to(1) ? "primary_stalls" : "");
+        FILL(&report->wait, left_ms);
+        report->wait.clients_commit = number_to(1);
+        report->wait.doubt = (enum primary_doubt)number_to(DOUBT_WRITING);
         report->fence.unserved = number_to(1);
         fill_contact(&report->contact);
     }
@@ -574,7 +578,7 @@ static void no_field_is_new(void)
     CU_ASSERT_EQUAL(sizeof(struct command_nominate), 16);
     CU_ASSERT_EQUAL(sizeof(struct command), 4496);
     CU_ASSERT_EQUAL(sizeof(struct fence_report), 48);
-    CU_ASSERT_EQUAL(sizeof(struct report), 27344); /* reported_lsn.voted_at is not sent */
+    CU_ASSERT_EQUAL(sizeof(struct report), 27416); /* reported_lsn.voted_at is not sent */
     CU_ASSERT_EQUAL(sizeof(struct lease_ask), 56);
     CU_ASSERT_EQUAL(sizeof(struct lease_reply), 40);
 }

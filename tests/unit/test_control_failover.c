@@ -95,6 +95,7 @@ static void overrides_need_an_open_failover(void)
     int fd = open_fenced();
 
     agreed_four(&served.manager.cluster, 1); /* not fenced */
+    received_from(A)->report = world_report(&served.manager.cluster, A);
     json_t *line = answer(fd, "{\"command\":\"%s\"}\n", "failover_status", "");
     CU_ASSERT(json_is_false(json_object_get(json_object_get(line, "result"), "open")));
     json_decref(line);

@@ -81,7 +81,7 @@ static void a_hindered_standby_copies_last(void)
     CU_ASSERT_EQUAL(next_fetcher(&bench, NOW), W);
     two_may_fetch(&bench);
     CU_ASSERT_EQUAL(next_fetcher(&bench, NOW), C);
-    CU_ASSERT_EQUAL(next_fetcher(&bench, NOW + 60 * SECOND), C);
+    CU_ASSERT_EQUAL(next_fetcher(&bench, NOW + 59 * SECOND), C);
     CU_ASSERT_EQUAL(next_fetcher(&bench, NOW + 61 * SECOND), W);
 }
 
@@ -112,7 +112,10 @@ static void a_fetch_ends(void)
     bench.view.fetch.position.at = HELD;
     leader_decide(&bench.cluster, &bench.view, NOW, &bench.plan);
     CU_ASSERT(bench.plan.fetch.since_us == NOW - 1);
-    bench.view.fetch.since_us = NOW - 3600 * SECOND;
+    bench.view.fetch.since_us = bench.view.fetch.reached_us = NOW - 3600 * SECOND;
+    leader_decide(&bench.cluster, &bench.view, NOW, &bench.plan);
+    CU_ASSERT(bench.plan.fetch.since_us == NOW - 3600 * SECOND); /* it has advanced */
+    bench.view.fetch.reached = bench.plan.fetch.reached;
     leader_decide(&bench.cluster, &bench.view, NOW, &bench.plan);
     CU_ASSERT(bench.plan.fetch.since_us != NOW - 3600 * SECOND);
     bench.view.fetch.since_us = NOW - 1;

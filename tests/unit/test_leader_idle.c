@@ -128,6 +128,9 @@ static void an_unreachable_primary_is_replaced(void)
     CU_ASSERT(proposes_nothing() && bench.plan.transfer_to != 0 && bench.plan.why == WHY_PRIMARY_UNREACHED);
     for (int32_t node = B; node <= C; node++)
         report_of(node)->primary_seen_us = -1;
+    CU_ASSERT(proposes_nothing() && bench.plan.wait.kind == WAIT_PRIMARY_UNREACHED);
+    bench.view.peers[index_of(&bench, A)].age_us = 20 * SECOND;
+    bench.view.unreached_since_us = NOW - 20 * SECOND;
     CU_ASSERT_TRUE(leader_proposes(COMMAND_FENCE));
     report_of(B)->following = report_of(C)->following = false;
     CU_ASSERT(!leader_proposes(COMMAND_FENCE) && bench.plan.transfer_to == 0); /* no standby could take over */
@@ -252,6 +255,7 @@ static bool set_changes(unsigned streaming, int64_t changed_at_us, bool names_al
     (void)report(&bench, D);
     struct report *primary = report_of(A);
     primary->lease_config = bench.cluster.config_version;
+    primary->applied = bench.cluster.version;
     const int32_t standbys[] = { B, C, D };
     for (size_t i = 0; i < ARRAY_LEN(standbys); i++) {
         report_of(standbys[i])->receiver_streaming = streaming >> i & 1;

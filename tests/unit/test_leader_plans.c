@@ -152,7 +152,7 @@ static void a_winner_gets_its_time(void)
         for (int late = 0; late < 2; late++) {
             choose_view(0, &bench);
             report(&bench, B)->lease_valid = leased;
-            bench.view.operation_since_us = NOW - patience_us - late;
+            bench.view.operation_since_us = NOW - patience_us + (late ? -1 : 1);
             leader_decide(&bench.cluster, &bench.view, NOW, &bench.plan);
             CU_ASSERT_EQUAL(bench.plan.why, late ? WHY_WINNER_FAILED : WHY_WINNER_WORKS);
             CU_ASSERT_EQUAL(bench.plan.command_count, (uint32_t)late);

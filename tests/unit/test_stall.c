@@ -14,7 +14,7 @@ static struct report standby;
 static int64_t now_us;
 
 /* What happens in each second. */
-enum { NOTHING, CLIENTS_COMMIT = 1, DISK_WORKS = 2, WAL_FLOWS = 4 };
+enum { NOTHING, CLIENTS_COMMIT = 1, DISK_WORKS = 2, WAL_FLOWS = 4, SLOW_COMMITS = 8 };
 
 static void serve(void)
 {
@@ -48,6 +48,8 @@ static bool pass(int64_t duration_us, unsigned each_second)
         now_us += SECOND;
         view.pg.got_on_at_us = each_second & DISK_WORKS ? now_us : view.pg.got_on_at_us;
         standby.end.at += each_second & WAL_FLOWS ? 100 : 0;
+        view.pg.end.at += each_second & SLOW_COMMITS ? 100 : 0;
+        view.pg.next_xid += each_second & SLOW_COMMITS ? 1 : 0;
         view.lease.end_us = view.guard_kill_at_us = now_us + 4 * SECOND;
         service_observe(&view, &cluster, now_us);
         node_decide(&cluster, &view, now_us, &plan);
@@ -70,9 +72,84 @@ static void a_slow_server_is_not_replaced(void)
     for (unsigned sign = DISK_WORKS; sign <= WAL_FLOWS; sign *= 2) {
         serve();
         view.pg.hung = true;
-        CU_ASSERT_FALSE(pass(10 * LIMIT, sign));
+        CU_ASSERT_FALSE(pass(10 * LIMIT, sign | SLOW_COMMITS));
         CU_ASSERT_FALSE(pass(LIMIT, NOTHING));
         CU_ASSERT_TRUE(pass(SECOND, NOTHING));
+    }
+}
+
+static void progress_without_a_commit_has_a_limit(void)
+{
+    static const struct {
+        unsigned sign;
+        enum wait_kind kind;
+        int64_t limit_us;
+    } rows[] = { { DISK_WORKS, WAIT_PRIMARY_BUSY, 50 * SECOND }, { WAL_FLOWS, WAIT_PRIMARY_SLOW, 180 * SECOND } };
+
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        serve();
+        view.pg.hung = true;
+        CU_ASSERT_FALSE(pass(LIMIT, rows[i].sign));
+        const struct wait shown = stall_find_wait(&view, &cluster, now_us);
+        CU_ASSERT(shown.kind == rows[i].kind && shown.until_us == NOW + rows[i].limit_us);
+        CU_ASSERT_FALSE(pass(rows[i].limit_us - LIMIT, rows[i].sign));
+        CU_ASSERT_TRUE(pass(SECOND, rows[i].sign));
+    }
+}
+
+static void a_series_of_stalls_has_a_limit(void)
+{
+    for (int64_t calm_s = 1; calm_s <= 6; calm_s += 5) {
+        bool ends = false;
+        serve();
+        for (int i = 0; i < 5; i++) {
+            view.pg.hung = true;
+            ends = pass(15 * SECOND, NOTHING) || ends;
+            view.pg.hung = false;
+            (void)pass(calm_s * SECOND, SLOW_COMMITS);
+            view.pg.answered_at_us = now_us;
+        }
+        CU_ASSERT_EQUAL(ends, calm_s == 1);
+    }
+}
+
+static enum primary_doubt doubt_after(int64_t duration_us, unsigned each_second)
+{
+    (void)pass(duration_us, each_second);
+    return stall_find_doubt(&view, &cluster, now_us);
+}
+
+static void a_primary_doubts_itself(void)
+{
+    serve();
+    view.pg.conf.sync_count = view.pg.walsender_count = 1;
+    view.pg.walsenders[0] = (struct walsender_status){ .pid = 7, .streaming = true, .synchronous = true };
+    CU_ASSERT_EQUAL(doubt_after(SECOND, SLOW_COMMITS), DOUBT_NONE);
+    view.pg.walsender_count = 0;
+    view.pg.at_us = now_us;
+    CU_ASSERT_EQUAL(doubt_after(SECOND, NOTHING), DOUBT_WRITING);
+    CU_ASSERT_EQUAL(doubt_after(SECOND, SLOW_COMMITS), DOUBT_NONE);
+    view.pg.hung = true;
+    CU_ASSERT_EQUAL(doubt_after(LIMIT, SLOW_COMMITS), DOUBT_NONE);
+    CU_ASSERT_EQUAL(doubt_after(15 * SECOND, NOTHING), DOUBT_WRITING);
+    view.pg.hung = false;
+    CU_ASSERT_EQUAL(doubt_after(SECOND, SLOW_COMMITS), DOUBT_SENDING);
+    CU_ASSERT_EQUAL(doubt_after(3 * SECOND, SLOW_COMMITS), DOUBT_NONE);
+    view.pg.clients_silent = true;
+    CU_ASSERT_EQUAL(doubt_after(SECOND, NOTHING), DOUBT_UNVISITED);
+    view.pg.from_files = true;
+    view.pg.login = LOGIN_UNREACHED;
+    CU_ASSERT_EQUAL(doubt_after(SECOND, NOTHING), DOUBT_SENDING);
+}
+
+static void wal_without_clients_is_no_commit(void)
+{
+    for (int silent = 0; silent < 2; silent++) {
+        serve();
+        view.pg.from_files = true;
+        view.pg.clients_silent = silent;
+        (void)pass(5 * SECOND, WAL_FLOWS);
+        CU_ASSERT_EQUAL(stall_clients_commit(&view, &cluster, 0, now_us), !silent);
     }
 }
 
@@ -205,6 +282,10 @@ static void an_older_format_has_only_the_default_limit(void)
 static const struct unit_test tests[] = {
     { "a stall has its own limit", a_stall_has_its_own_limit },
     { "a slow server is not replaced", a_slow_server_is_not_replaced },
+    { "progress without a commit has a limit", progress_without_a_commit_has_a_limit },
+    { "a series of stalls has a limit", a_series_of_stalls_has_a_limit },
+    { "a primary doubts itself", a_primary_doubts_itself },
+    { "WAL without clients is no commit", wal_without_clients_is_no_commit },
     { "a postmaster that stands is a stall", a_postmaster_that_stands_is_a_stall },
     { "the daemon's own absence proves nothing", the_daemons_own_absence_proves_nothing },
     { "nothing ends sessions that commit", nothing_ends_sessions_that_commit },

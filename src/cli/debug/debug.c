@@ -38,6 +38,14 @@ int run_debug_events(struct cli *cli, struct err *err)
     return 0;
 }
 
+int run_debug_waits(struct cli *cli, struct err *err)
+{
+    (void)cli;
+    (void)err;
+    reference_waits(stdout);
+    return 0;
+}
+
 int run_debug_reasons(struct cli *cli, struct err *err)
 {
     (void)cli;

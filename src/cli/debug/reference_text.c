@@ -2,7 +2,8 @@
 #include "cli/debug/reference_text.h"
 
 #include "core/event.h"
-#include "core/why.h"
+#include "core/types.h"
+#include "core/wait.h"
 
 /* "node token" as "`node` `token`". */
 static void reference_keys(const char *keys, FILE *out)
@@ -40,6 +41,28 @@ void reference_reasons(FILE *out)
 {
 #define WHY_PART(heading)                                                                                              \
     fputs("\n## " heading "\n| reason | text | what it means for an operator |\n|---|---|---|\n", out);
-#define WHY(name, text, meaning) reference_reason(WHY_##name, out);
+#define WHY(name, wait, text, meaning) reference_reason(WHY_##name, out);
 #include "core/why.def"
+}
+
+static void reference_wait(enum wait_kind kind, FILE *out)
+{
+    const struct wait_row *row = wait_row(kind);
+    const char *quote = row->way == WAY_NONE ? "" : "`";
+    char limit[TEXT_SIZE];
+    char command[TEXT_SIZE];
+
+    wait_describe_limit(kind, limit, sizeof limit);
+    wait_describe_command(row->way, "NODE", command, sizeof command);
+    fprintf(out, "| `%s` | %s | %s | %s | %s%s%s |\n", row->name, row->text, limit, row->then, quote, command, quote);
+}
+
+void reference_waits(FILE *out)
+{
+#define WAIT_PART(heading)                                                                                             \
+    fputs("\n## " heading                                                                                              \
+          "\n| name | state | limit | what happens then, or what to do | command |\n|---|---|---|---|---|\n",          \
+          out);
+#define WAIT(kind, name, base, extra_s, way, text, then) reference_wait(WAIT_##kind, out);
+#include "core/wait.def"
 }

@@ -12,5 +12,7 @@ void reference_reasons(FILE *out);
 
 /* What answers each command, option, parameter, event and exit status of repmgr (repmgr.def). */
 void reference_repmgr(FILE *out);
+/* One row for each wait, under the headings of wait.def. */
+void reference_waits(FILE *out);
 
 #endif

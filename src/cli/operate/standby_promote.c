@@ -55,16 +55,15 @@ static int promote_wait(struct cli *cli, bool alone, int64_t staying, struct err
  * The request was not confirmed. A script that goes on after a success, for example to move an address, must not go on
  * here. The code stands in the error itself, because -q and -t hide hints.
  */
-static int promote_tell_code(const struct cli *cli, const char *code, struct err *err)
+static int promote_tell_code(const struct cli *cli, const char *code, bool alone, struct err *err)
 {
+    const char *condition = alone ? "all missing servers are certainly stopped" : "you accept this loss";
+
     if (!cli->options.dry_run)
-        return err_set(err, ERR_PROMOTE,
-                       "this node was not promoted. If all missing servers are certainly stopped, run: rmctl standby "
-                       "promote --confirm=%s",
-                       shell_word(code).text);
+        return err_set(err, ERR_PROMOTE, "this node was not promoted. If %s, run: rmctl standby promote --confirm=%s",
+                       condition, shell_word(code).text);
     say(SAY_NOTICE, "nothing was changed");
-    say(SAY_HINT, "if all missing servers are certainly stopped, run: rmctl standby promote --confirm=%s",
-        shell_word(code).text);
+    say(SAY_HINT, "if %s, run: rmctl standby promote --confirm=%s", condition, shell_word(code).text);
     return 0;
 }
 
@@ -80,8 +79,10 @@ int run_standby_promote(struct cli *cli, struct err *err)
     bool alone = !result_true(result, "by_election");
     if (result_true(result, "begun"))
         failed = promote_wait(cli, alone, result_number(result, "staying", 0), err);
-    else if (alone)
-        failed = promote_tell_code(cli, result_text(result, "confirm"), err);
+    else if (result_has(result, "confirm"))
+        failed = promote_tell_code(cli, result_text(result, "confirm"), alone, err);
+    else if (result_true(result, "would_begin"))
+        say(SAY_INFO, "no client can commit on the primary: a failover to this node would begin");
     else
         say(SAY_INFO, "this node would become a candidate in the failover that waits");
     return failed;

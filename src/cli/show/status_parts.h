@@ -12,6 +12,8 @@
 struct label status_node_name(const struct status *status, int64_t node_id);
 /* Prints the additional parts of `rmctl status -v`. */
 void status_details(const struct status *status, const struct page *page);
+/* status_waits.c */
+void status_waits(const struct status *status, const struct page *page);
 
 /* If this node has no majority, prints since when, and what follows for its data. */
 void status_print_cut_off(const struct status *status, const struct page *page);

@@ -435,6 +435,7 @@ void status_text(const struct status *status, bool verbose, const struct page *p
                  status->waiting_for);
     if (status->cluster.given) {
         print_operation(status, page);
+        status_waits(status, page);
         print_schedule(status, page);
         print_copies(status, page);
         print_outlook(status, page);

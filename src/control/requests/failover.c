@@ -2,15 +2,18 @@
  * failover.c - shows a waiting failover, and takes the operator's overrides: a member is lost for good, a loss is
  * accepted, a host is off (G6; core/log/override.h). Only a person can know these things.
  *
- * An override without a confirmation code changes nothing. It reports the missing nodes and the possible loss, and
+ * An override without a confirmation code gives up nothing. It reports the missing nodes and the possible loss, and
  * returns a code for exactly this situation. If the situation has changed when the operator sends the code, the
  * override is refused twice: here, because the code is different now, and by the log, because the command names the
  * situation.
+ *
+ * If no client can commit and no failover is open, accept-loss first begins one: the loss is known only after the
+ * fence.
  */
-#include "control/confirm.h"
-#include "control/request.h"
+#include "control/loss.h"
 
 #include "base/text.h"
+#include "core/operate/replace.h"
 #include "core/operate/situation.h"
 #include "core/units.h"
 
@@ -21,6 +24,7 @@ struct failover {
     char confirm[NAME_SIZE];   /* the confirmation code; "": not given */
     bool dry_run;
     bool confirmed;
+    bool began; /* this request has begun the failover */
     struct command command;
     struct token token;      /* of the fence that the override is for */
     uint64_t records_before; /* the override was proposed */
@@ -125,9 +129,9 @@ static void inquiry_tell(const struct inquiry *inquiry)
 }
 
 /* Fills the inquiry from the current state. False: the request has been answered. */
-static bool inquiry_read(struct request *request, enum command_kind kind, struct inquiry *inquiry)
+static bool inquiry_read(struct request *request, enum command_kind kind, const char *node_name,
+                         struct inquiry *inquiry)
 {
-    const struct failover *failover = request->task;
     const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
 
     *inquiry = (struct inquiry){ .request = request };
@@ -142,10 +146,10 @@ static bool inquiry_read(struct request *request, enum command_kind kind, struct
             request_refuse(request, ERR_REFUSED, "look at \"rmctl status\"", "no failover is waiting");
         return false;
     }
-    if (failover->node_name[0]) {
-        inquiry->target = request_find_node(request, failover->node_name);
+    if (node_name[0]) {
+        inquiry->target = request_find_node(request, node_name);
         if (!inquiry->target) {
-            request_refuse_node(request, failover->node_name);
+            request_refuse_node(request, node_name);
             return false;
         }
     }
@@ -248,6 +252,17 @@ static bool override_make_command(const struct inquiry *inquiry, enum command_ki
     return true;
 }
 
+bool failover_offer_loss(struct request *request, struct command *ret_command, char ret_code[CONFIRM_SIZE])
+{
+    struct inquiry inquiry;
+
+    if (!inquiry_read(request, COMMAND_ACCEPT_LOSS, "", &inquiry))
+        return false;
+    inquiry_tell(&inquiry);
+    code_make(&inquiry, COMMAND_ACCEPT_LOSS, ret_code);
+    return override_make_command(&inquiry, COMMAND_ACCEPT_LOSS, ret_command) && request_try(request, ret_command);
+}
+
 /* -- the requests ------------------------------------------------------------------------------------------------- */
 
 static void failover_answer_situation(const struct inquiry *inquiry, const char *code)
@@ -266,6 +281,8 @@ static void failover_answer_situation(const struct inquiry *inquiry, const char 
         json_pack("{s:b, s:I, s:s, s:s, s:i, s:s, s:s, s:s}", "open", 1, "token", (json_int_t)cluster->token.no,
                   "waiting_for", why_text(inquiry->plan.why), "kept_lsn", end, "kept_timeline",
                   (int)situation->timeline.no, "loss", loss, "confirm", code, "word", code);
+    if (result && ((const struct failover *)inquiry->request->task)->began)
+        (void)json_object_set_new(result, "begun", json_true());
     if (result && situation->best)
         (void)json_object_set_new(result, "kept_by", request_node_json(inquiry->request, situation->best->node_id));
     if (result && inquiry->target)
@@ -277,7 +294,7 @@ static void failover_status_step(struct request *request)
 {
     struct inquiry inquiry;
 
-    if (!request_knows_cluster(request) || !inquiry_read(request, COMMAND_COUNT, &inquiry))
+    if (!request_knows_cluster(request) || !inquiry_read(request, COMMAND_COUNT, "", &inquiry))
         return;
     inquiry_tell(&inquiry);
     failover_answer_situation(&inquiry, "");
@@ -290,7 +307,7 @@ static void failover_consider(struct request *request, enum command_kind kind)
     struct inquiry inquiry;
     char code[CONFIRM_SIZE];
 
-    if (!inquiry_read(request, kind, &inquiry))
+    if (!inquiry_read(request, kind, failover->node_name, &inquiry))
         return;
     inquiry_tell(&inquiry);
     if (!override_make_command(&inquiry, kind, &failover->command) || !request_try(request, &failover->command))
@@ -353,9 +370,50 @@ static bool failover_names_node(struct request *request)
     return failover->node_name[0];
 }
 
+/*
+ * Begins a failover towards the best standby if no client can commit, and follows it until the loss is known. True
+ * while that decides the step. If nothing has to be given up, the request ends with the election.
+ */
+static bool accept_loss_begin_failover(struct request *request)
+{
+    struct failover *failover = request->task;
+    const struct status_facts facts = request_facts(request);
+    const struct sight sight = status_sight(&facts);
+    const struct cluster *cluster = sight.applied;
+    struct leader_plan plan;
+    struct command command;
+
+    if (failover->confirm[0] || (!failover->began && cluster->operation.kind != OPERATION_NONE))
+        return false;
+    if (failover->began && !token_is(cluster->primary.token, failover->token)) {
+        request_answer(request, json_pack("{s:b, s:o}", "begun", 1, "elected",
+                                          request_node_json(request, cluster->primary.node_id)));
+        return true;
+    }
+    status_plan(&facts, &plan);
+    const struct member *successor = replace_find_successor(&sight, &plan);
+    enum replace_step step = successor ? replace_next_step(&sight, &plan, successor, &command) : REPLACE_UNFIT;
+    if (step != REPLACE_PROPOSE && (step != REPLACE_WAIT || !failover->began))
+        return false;
+    if (failover->dry_run) {
+        request_answer(request, json_pack("{s:b, s:b}", "open", 0, "would_begin", 1));
+        return true;
+    }
+    if (!failover->began)
+        request_tell(request, "NOTICE", "no client can commit on the primary, so a failover begins");
+    failover->began = true;
+    failover->token = cluster->primary.token;
+    request_allow_time(request);
+    request_wait(request, "the failover: %s", why_text(plan.why));
+    if (step == REPLACE_PROPOSE)
+        (void)request_propose(request, &command);
+    return true;
+}
+
 static void accept_loss_step(struct request *request)
 {
-    failover_override(request, COMMAND_ACCEPT_LOSS, RECORD_ACCEPT_LOSS);
+    if (request_knows_cluster(request) && !accept_loss_begin_failover(request))
+        failover_override(request, COMMAND_ACCEPT_LOSS, RECORD_ACCEPT_LOSS);
 }
 
 static void write_off_step(struct request *request)

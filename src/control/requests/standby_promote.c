@@ -1,21 +1,25 @@
 /*
  * standby_promote.c - makes this node the primary: `rmctl standby promote`.
  *
- * While a majority answers, the cluster chooses the new primary, and this request names the command for the case. If a
- * failover waits, a standby with failover = manual becomes a candidate. After the majority was lost for good, this node
+ * While a majority answers and no client can commit, this request begins a failover or joins the open one, with this
+ * node as the preferred candidate (core/operate/replace.h). After the majority was lost for good, this node
  * goes on alone (R18). Then only the operator can know that the missing servers do not write any more. So the request
  * lists them and the possible loss, and needs a confirmation code.
  */
 #include "base/path.h"
 #include "base/shell.h"
-#include "control/confirm.h"
-#include "control/request.h"
+#include "control/loss.h"
 
+#include "core/operate/replace.h"
 #include "core/operate/survivor.h"
 
 struct standby_promote {
     char confirm[NAME_SIZE]; /* the confirmation code; "": not given */
     bool dry_run;
+    bool joined;           /* the request has seen a failover, or has begun one, */
+    struct token replaces; /* against the primary with this token */
+    bool confirmed;
+    struct command loss; /* the ACCEPT_LOSS that the operator has confirmed */
 };
 
 static const struct argument standby_promote_arguments[] = {
@@ -26,61 +30,119 @@ static const struct argument standby_promote_arguments[] = {
 
 /* -- a majority answers ------------------------------------------------------------------------------------------- */
 
-/* The election still asks for every acknowledged commit, so this needs no confirmation. */
-static void promote_in_failover(struct request *request)
+static void promote_refuse_code(struct request *request, const char *code)
 {
-    const struct standby_promote *task = request->task;
-    const struct manager *manager = request->control->manager;
-    const struct member *self =
-        cluster_member_by_raft(manager_snapshot(manager).cluster, manager_snapshot(manager).node->raft_id);
-    struct member nominated = *self;
+    request_refuse(request, ERR_STALE, "run it without --confirm, and read what it says now",
+                   "the situation has changed: the confirmation code '%s' belongs to another one", code);
+}
 
-    nominated.nominated = true;
-    enum verdict verdict = member_may_be_elected(&nominated);
-    if (verdict != VERDICT_READY) {
-        request_refuse(request, ERR_REFUSED, "\"rmctl failover status\" says what the failover waits for",
-                       "this node cannot become primary: %s", verdict_text(verdict));
-    } else if (!self->nominated &&
-               (member_may_be_elected(self) == VERDICT_READY || !cluster_fenced(manager_snapshot(manager).cluster))) {
-        request_refuse(request, ERR_REFUSED, "\"rmctl failover status\" says what it waits for",
-                       "a failover is in progress, and promotes the best standby by itself");
-    } else if (self->nominated || task->dry_run) {
-        request_answer(request, json_pack("{s:b, s:b}", "begun", !task->dry_run, "by_election", 1));
-    } else {
-        struct command command = { .kind = COMMAND_NOMINATE,
-                                   .nominate = { self->node_id, manager_snapshot(manager).cluster->token } };
-        request_wait(request, "the members to accept this node as a candidate");
-        (void)request_propose(request, &command);
+/* Shows the loss with its confirmation code, or proposes the loss that the operator has confirmed. */
+static void promote_accept_loss(struct request *request)
+{
+    struct standby_promote *task = request->task;
+    char code[CONFIRM_SIZE];
+
+    if (!task->confirmed) {
+        if (!failover_offer_loss(request, &task->loss, code))
+            return;
+        if (!task->confirm[0] || task->dry_run) {
+            request_answer(request, json_pack("{s:b, s:b, s:s}", "begun", 0, "by_election", 1, "confirm", code));
+            return;
+        }
+        if (strcmp(task->confirm, code) != 0) {
+            promote_refuse_code(request, task->confirm);
+            return;
+        }
+        task->confirmed = true;
+    }
+    (void)request_propose(request, &task->loss);
+}
+
+/* command: the REPLACE or NOMINATE that is due; NULL: the failover only needs time. */
+static void promote_advance(struct request *request, const struct cluster *cluster, struct command *command)
+{
+    struct standby_promote *task = request->task;
+    bool begins = command && command->kind == COMMAND_REPLACE;
+
+    if (task->dry_run && (command || task->joined)) {
+        request_answer(request, json_pack("{s:b, s:b, s:b}", "begun", 0, "by_election", 1, "would_begin", begins));
+    } else if (begins && task->confirm[0]) {
+        promote_refuse_code(request, task->confirm);
+    } else if (command) {
+        if (!task->joined)
+            request_tell(request, "NOTICE", "no client can commit on the primary, so a failover begins");
+        task->joined = true;
+        (void)request_propose(request, command);
+    } else if (!task->joined) {
+        request_wait(request, "the failover to begin");
+        (void)text_copy(request->helps, sizeof request->helps,
+                        cluster->format < command_since(COMMAND_REPLACE)
+                            ? "this command can begin a failover only after the cluster has been upgraded to format 5. "
+                              "Until then, stop raftmgrd and PostgreSQL on the primary first"
+                            : "the primary may still have its lease and accept writes: look at \"rmctl status\" there");
     }
 }
 
 static void promote_by_majority(struct request *request, const struct status_facts *facts)
 {
-    const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
-    const struct member *primary = cluster_member(cluster, cluster->primary.node_id);
+    struct standby_promote *task = request->task;
     const struct sight sight = status_sight(facts);
+    const struct cluster *cluster = sight.applied;
+    struct leader_plan plan;
+    struct command command;
 
     if (!request_knows_cluster(request))
         return;
-    if (cluster->operation.kind == OPERATION_FAILOVER) {
-        promote_in_failover(request);
-    } else if (request->proposed_us != 0 &&
-               cluster_is_primary(cluster, manager_snapshot(request->control->manager).node->node_id)) {
-        request_answer(request, json_pack("{s:b, s:b}", "begun", 1, "by_election", 1));
-    } else if (cluster->operation.kind != OPERATION_NONE) {
-        request_refuse(request, ERR_REFUSED, "look at \"rmctl status\"", "a switchover is in progress");
-    } else if (primary && primary->raft_id == manager_snapshot(request->control->manager).node->raft_id) {
-        request_refuse(request, ERR_REFUSED, NULL, "this node is the primary already");
-    } else if (cluster->pause != PAUSE_OFF && !sight_shows_writes(&sight)) {
+    const struct member *self = cluster_member_by_raft(cluster, sight.node->raft_id);
+    const struct member *primary = cluster_member(cluster, cluster->primary.node_id);
+    if (!self || !primary) {
+        request_refuse(request, ERR_REFUSED, "look at \"rmctl status\"", "this node is not a member of the cluster");
+        return;
+    }
+    const struct path switchover = text_of("run \"rmctl switchover --to=%s\"", shell_word(self->name).text);
+    if (!task->joined && cluster->primary.phase == PRIMARY_ACTIVE)
+        task->replaces = cluster->primary.token;
+    task->joined = task->joined || cluster->operation.kind == OPERATION_FAILOVER;
+    if (cluster->operation.kind == OPERATION_NONE && !token_is(task->replaces, cluster->token) && primary != self) {
+        request_refuse(request, ERR_REFUSED, switchover.text, "the failover has ended with node \"%s\" as the primary",
+                       primary->name);
+        return;
+    }
+    status_plan(facts, &plan);
+    request->helps[0] = '\0';
+    request_wait(request, "the failover: %s", why_text(plan.why));
+    if (task->joined || (status_fresh(facts, primary) && cluster->format >= command_since(COMMAND_REPLACE)))
+        request_allow_time(request);
+    enum replace_step step = replace_next_step(&sight, &plan, self, &command);
+    switch (step) {
+    case REPLACE_PROPOSE:
+    case REPLACE_WAIT:
+        promote_advance(request, cluster, step == REPLACE_PROPOSE ? &command : NULL);
+        break;
+    case REPLACE_CONFIRM:
+        promote_accept_loss(request);
+        break;
+    case REPLACE_DONE:
+        if (task->joined)
+            request_answer(request, json_pack("{s:b, s:b}", "begun", !task->dry_run, "by_election", 1));
+        else
+            request_refuse(request, ERR_REFUSED, NULL, "this node is the primary already");
+        break;
+    case REPLACE_NEEDLESS:
+        request_refuse(request, ERR_REFUSED, switchover.text, "node \"%s\" is the primary and accepts writes",
+                       primary->name);
+        break;
+    case REPLACE_PAUSED:
         request_refuse(request, ERR_REFUSED, "run \"rmctl unpause\": then the failover begins",
                        "failover is paused, and the primary does not answer");
-    } else if (sight_shows_writes(&sight)) {
-        const struct path hint =
-            text_of("run \"rmctl switchover --to=%s\"", shell_word(request->control->settings->node_name).text);
-        request_refuse(request, ERR_REFUSED, hint.text, "node \"%s\" is the primary and accepts writes",
-                       primary ? primary->name : "");
-    } else {
-        request_wait(request, "the failover to begin");
+        break;
+    case REPLACE_SWITCHOVER:
+        request_refuse(request, ERR_REFUSED, "look at \"rmctl status\"", "a switchover is in progress");
+        break;
+    case REPLACE_UNFIT:
+        request_refuse(request, ERR_REFUSED, "\"rmctl status\" names the node on which to run this command",
+                       "this node cannot become primary: %s", verdict_text(replace_judge_node(&sight, self)));
+        break;
     }
 }
 
@@ -265,8 +327,7 @@ static void promote_alone(struct request *request, const struct status_facts *fa
         promote_tell(request, facts, &survivor);
         request_answer(request, json_pack("{s:b, s:s}", "begun", 0, "confirm", code));
     } else if (strcmp(task->confirm, code) != 0) {
-        request_refuse(request, ERR_STALE, "run it without --confirm, and read what it says now",
-                       "the situation has changed: the confirmation code '%s' belongs to another one", task->confirm);
+        promote_refuse_code(request, task->confirm);
     } else if (request->control->begin_anew(request->control->ctx, &survivor.stays, &err) < 0) {
         request_fail(request, &err, NULL);
     } else {

@@ -59,6 +59,8 @@ enum verdict member_may_be_elected(const struct member *member)
 {
     enum verdict verdict = member_may_be_primary(member);
 
+    if (verdict == VERDICT_DELAYED && member->nominated)
+        return VERDICT_READY;
     if (verdict != VERDICT_READY || member->nominated)
         return verdict;
     if (member->priority == 0)

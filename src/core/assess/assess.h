@@ -98,7 +98,7 @@ const struct report *assessment_report(const struct assessment *assessment, int3
  * VERDICT_READY, or the reason why not. */
 enum verdict member_may_be_primary(const struct member *member);
 /* The same for an election in a failover. It also needs a priority above 0 and failover=automatic. An operator can lift
- * these two conditions for one failover. */
+ * these two conditions, and that of the delay, for one failover. */
 enum verdict member_may_be_elected(const struct member *member);
 
 const char *verdict_text(enum verdict verdict);

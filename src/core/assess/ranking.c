@@ -138,6 +138,8 @@ static bool ranking_goes_first(const struct order *order, uint32_t left, uint32_
         return reinit_clones(&b->reinit);
     if ((a->node_id == order->preferred) != (b->node_id == order->preferred))
         return a->node_id == order->preferred;
+    if (a->nominated != b->nominated)
+        return a->nominated;
     if (a_faults != b_faults)
         return a_faults < b_faults;
     if (a_near != b_near)
@@ -295,6 +297,15 @@ static bool ranking_has(const struct cluster *cluster, const struct ranking *ran
     return false;
 }
 
+/* An operator has chosen a standby that ranks, and has accepted the loss of what only the replaced primary holds. */
+static bool ranking_passes_over_primary(const struct cluster *cluster, const struct ranking *ranking)
+{
+    for (uint32_t i = 0; i < cluster->member_count; i++)
+        if (cluster->members[i].nominated && ranking->verdicts[i] == VERDICT_READY)
+            return cluster->operation.overrides.accepted;
+    return false;
+}
+
 void ranking_make(const struct cluster *cluster, const struct assessment *assessment, struct token fence_token,
                   int32_t preferred, uint32_t avoid, struct lsn async_lsn, struct ranking *ret_ranking)
 {
@@ -308,11 +319,12 @@ void ranking_make(const struct cluster *cluster, const struct assessment *assess
             ranking.verdicts[i] = VERDICT_DAMAGED;
         else if (ranking.verdicts[i] == VERDICT_READY && cluster->members[i].node_id == cluster->primary.node_id)
             ranking.verdicts[i] = change_prefers(cluster) != 0 ? VERDICT_READY : VERDICT_REPLACED;
-        else if (ranking.verdicts[i] == VERDICT_READY && cluster->members[i].replication.apply_delay_ms != 0)
+        else if (ranking.verdicts[i] == VERDICT_READY && cluster->members[i].replication.apply_delay_ms != 0 &&
+                 !cluster->members[i].nominated)
             ranking.verdicts[i] = VERDICT_DELAYED;
     }
     bool standbys_cover = ranking_check_standbys(cluster, assessment, ranking.verdicts, async_lsn.at != 0);
-    ranking.covered = standbys_cover || async_lsn.at != 0;
+    ranking.covered = standbys_cover || async_lsn.at != 0 || ranking_passes_over_primary(cluster, &ranking);
     if (!ranking.covered) {
         ranking.want_primary_data = true;
         ranking.covered = ranking_check_coverage(cluster, ranking.verdicts, VERDICT_REPLACED) ||

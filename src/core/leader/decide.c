@@ -17,6 +17,16 @@ void leader_because(struct leader_turn *turn, enum why why, const char *detail)
     (void)text_copy(turn->plan->waiting, sizeof turn->plan->waiting, detail ? detail : "");
 }
 
+bool leader_wait(struct leader_turn *turn, struct wait wait)
+{
+    if (turn->now_us >= wait.until_us)
+        return false;
+    turn->plan->wait = wait;
+    if (wait.until_us < turn->plan->wake_at_us)
+        turn->plan->wake_at_us = wait.until_us;
+    return true;
+}
+
 struct command *leader_propose(struct leader_turn *turn, enum command_kind kind)
 {
     struct command *command = &turn->plan->commands[turn->plan->command_count];
@@ -132,6 +142,17 @@ static bool restart_overdue(const struct leader_turn *turn)
            turn->now_us - turn->view->trouble_since_us > (int64_t)turn->cluster->policy.primary_start_timeout_ms * 1000;
 }
 
+/* Each permission to start is a sign of life, so starts that fail again and again need a limit of their own. */
+static struct wait restart_find_wait(const struct leader_turn *turn)
+{
+    const struct leader_view *view = turn->view;
+    int64_t since_us = view->down_since_us != 0 ? view->down_since_us : turn->now_us;
+
+    if (since_us < view->leader_since_us)
+        since_us = view->leader_since_us;
+    return wait_since(WAIT_PRIMARY_STARTS, &turn->cluster->policy, since_us);
+}
+
 /* Handles a problem that the primary itself reports. True if this decides the turn. */
 static bool primary_in_trouble(struct leader_turn *turn, const struct report *report)
 {
@@ -154,7 +175,9 @@ static bool primary_in_trouble(struct leader_turn *turn, const struct report *re
      * standby can be elected, unless primary_start_timeout allows a restart.
      */
     bool prefer_restart = report->trouble == TROUBLE_DOWN || turn->cluster->policy.primary_start_timeout_ms > 0;
-    if (stopped && prefer_restart && (report->trouble == TROUBLE_DOWN || !restart_overdue(turn))) {
+    bool in_time =
+        report->trouble == TROUBLE_DOWN ? turn->now_us < restart_find_wait(turn).until_us : !restart_overdue(turn);
+    if (stopped && prefer_restart && in_time) {
         restart_in_place(turn, report);
         return true;
     }
@@ -189,9 +212,14 @@ static bool watch_primary(struct leader_turn *turn)
     /* A report may have waited to be read. Only a server that has ended cannot have recovered since. */
     bool counts =
         report && (!leader_was_away(turn) || report->trouble == TROUBLE_STOPPED || report->trouble == TROUBLE_DOWN);
+    bool decided = (counts && (primary_in_trouble(turn, report) || leader_hand_over(turn, report))) ||
+                   leader_watch_signs(turn, report);
 
-    return (counts && (primary_in_trouble(turn, report) || leader_hand_over(turn, report))) ||
-           leader_watch_signs(turn, report);
+    if (report && report->pg_state != PG_PRIMARY && report->pg_state != PG_UNKNOWN &&
+        !leader_wait(turn, restart_find_wait(turn)))
+        turn->plan->wait =
+            (struct wait){ .kind = report->pg_state == PG_STARTING ? WAIT_PRIMARY_RECOVERS : WAIT_NO_SUCCESSOR };
+    return decided;
 }
 
 /* The primary misses a standby of S, which may only have shared this leader's absence. Or the primary has just started,
@@ -239,6 +267,8 @@ static bool keep_requirements(struct leader_turn *turn)
     if (!primary || !token_is(primary->token, cluster->token) || primary->pg_state != PG_PRIMARY)
         return false;
     if (sync_set_wanted(cluster, &turn->plan->members, &wanted) && !requirement_can_wait(turn, &wanted)) {
+        if (leader_keeps_standby(turn, primary, &wanted))
+            return turn->plan->command_count > 0;
         leader_propose(turn, COMMAND_ADD)->add = (struct command_add){ cluster->token, wanted };
         leader_because(turn, WHY_REQUIREMENT_ADD, NULL);
         return true;
@@ -368,8 +398,7 @@ static void leader_idle(struct leader_turn *turn)
     if (watch_primary(turn) || leader_remove_members(turn) || leader_keep_members(turn) || lower_lease_max(turn) ||
         keep_requirements(turn) || raise_format(turn) || hand_over(turn))
         return;
-    bool late = leader_sign_age_us(turn) > leader_failure_us(turn) / 2;
-    leader_because(turn, turn->primary_stalls ? WHY_PRIMARY_STALLS : late ? WHY_PRIMARY_LATE : WHY_HEALTHY, NULL);
+    leader_because(turn, leader_explain_signs(turn), NULL);
 }
 
 static void leader_operate(struct leader_turn *turn)
@@ -380,6 +409,10 @@ static void leader_operate(struct leader_turn *turn)
         leader_switchover(turn);
     else
         leader_idle(turn);
+    if (wait_of_why(turn->plan->why) == WAIT_SWITCHOVER)
+        (void)leader_wait(
+            turn, wait_since(WAIT_SWITCHOVER, &turn->cluster->policy,
+                             turn->view->operation_since_us + turn->cluster->operation.timeout_ms * INT64_C(1000)));
 }
 
 /*
@@ -455,6 +488,7 @@ void leader_decide(const struct cluster *cluster, const struct leader_view *view
         leader_because(&turn, WHY_ALONE, missing ? missing->name : NULL);
         return;
     }
+    plan->replaceable = leader_can_replace(&turn);
     if (!leader_change(&turn))
         leader_operate(&turn);
     /* A member that has left the Raft group never reports again, and a node with the only vote may wait for it. */

@@ -12,7 +12,7 @@
 #include "core/leader/silence.h"
 #include "core/log/command.h"
 #include "core/report.h"
-#include "core/why.h"
+#include "core/wait.h"
 
 #define LEADER_COMMANDS 4
 
@@ -51,7 +51,9 @@ struct fetch {
     struct timeline timeline;
     struct lsn position; /* the end of WAL that it has to reach */
     int64_t since_us;
-    bool from_barred; /* when the copy began, the settings of `from` did not let it be elected */
+    struct lsn reached; /* how far it has come, */
+    int64_t reached_us; /* and since when */
+    bool from_barred;   /* when the copy began, the settings of `from` did not let it be elected */
 };
 
 /* Elections that failed while this operation is open. Masks go by index in cluster->members. */
@@ -104,6 +106,7 @@ struct leader_view {
     int64_t behind_since_us;  /* since when it lacks entries and applies none; 0: it does not */
     int64_t trouble_since_us; /* since when the primary is in trouble, failed starts included; 0: it is not */
     struct token trouble_token;
+    int64_t down_since_us;        /* since when its server has not run as a primary; 0: it does */
     int64_t serves_since_us;      /* since when the primary runs, answers and has no trouble; 0: it does not */
     int64_t requirement_since_us; /* when the synchronous set last changed, or its primary was promoted */
     int64_t reconnect_until_us;   /* the primary has started in place, and its standbys have until then to connect */
@@ -120,6 +123,10 @@ struct leader_view {
     int32_t last_fetcher;                   /* the node that has copied WAL last, */
     int64_t last_fetch_us;                  /* until this moment */
     struct failures failures;
+    struct lsn nominee_end; /* of the standby that an operator has chosen, once the old primary has reported its own, */
+    int64_t nominee_since_us;   /* and since when it has not grown; 0: there is no such standby */
+    int64_t unreached_since_us; /* since when this node, as Raft leader, has no report of the primary; 0: it has */
+    int64_t led_at_us;          /* its last turn as Raft leader */
     struct flaps flaps[MEMBERS_MAX];
 };
 
@@ -127,6 +134,8 @@ struct leader_plan {
     struct assessment members; /* the basis of the decision; members that do not lead have it too */
     enum why why;
     char waiting[TEXT_SIZE];
+    struct wait wait; /* WAIT_NONE: the row of `why` applies */
+    bool replaceable; /* a standby could be elected if a FENCE came now */
     uint32_t command_count;
     uint64_t raft_change;     /* raft id whose role in the Raft group should change; 0: none */
     enum raft_role raft_role; /* its new role; NONE: it is removed */

@@ -10,10 +10,11 @@ struct leader_turn {
     const struct leader_view *view;
     int64_t now_us;
     struct leader_plan *plan;
-    bool primary_stalls; /* only the answers of its server keep it from a FENCE */
 };
 
 void leader_because(struct leader_turn *turn, enum why why, const char *detail);
+/* True before the deadline of this wait. The plan then names the wait, and asks for a turn at its deadline. */
+bool leader_wait(struct leader_turn *turn, struct wait wait);
 struct command *leader_propose(struct leader_turn *turn, enum command_kind kind);
 /* Proposes FENCE against the present primary. */
 void leader_fence(struct leader_turn *turn, enum why why, const char *reason);
@@ -28,8 +29,13 @@ bool leader_can_replace(const struct leader_turn *turn);
 
 /* signs.c: age of the newest sign of a healthy primary, at this node or at a voter with a current report. */
 int64_t leader_sign_age_us(const struct leader_turn *turn);
+/* The reason of a plan that proposes nothing about the primary. */
+enum why leader_explain_signs(const struct leader_turn *turn);
 /* Proposes FENCE, or a transfer, if signs or reports lack. report: the primary's. True when this decides the turn. */
 bool leader_watch_signs(struct leader_turn *turn, const struct report *report);
+
+/* kept.c: whether k must not fall to that of `wanted`, because the primary may be at fault. It may propose FENCE. */
+bool leader_keeps_standby(struct leader_turn *turn, const struct report *primary, const struct requirement *wanted);
 
 /* membership.c: keeps the voters and the Raft group as they should be. True when this decides the turn. */
 bool leader_keep_members(struct leader_turn *turn);

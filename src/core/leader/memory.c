@@ -74,7 +74,7 @@ void leader_observe_state(struct leader_view *view, const struct cluster *cluste
     /* With a witness that cannot lead, each change of the primary needs a transfer. That shows no fault. */
     if (kind == COMMAND_PROMOTED && cluster_find_untrusted(cluster))
         view->transfers = 0;
-    if (kind == COMMAND_FENCE)
+    if (kind == COMMAND_FENCE || kind == COMMAND_REPLACE)
         view->away_until_us = 0;
     if (kind == COMMAND_RESTART)
         view->primary_seen_us = now_us + (int64_t)cluster->policy.primary_start_timeout_ms * 1000;
@@ -147,6 +147,10 @@ static void observe_trouble(struct leader_view *view, const struct cluster *clus
     if (!token_is(view->trouble_token, cluster->token))
         view->trouble_since_us = 0;
     view->trouble_token = cluster->token;
+    if (!report || report->pg_state == PG_PRIMARY || cluster->operation.kind != OPERATION_NONE)
+        view->down_since_us = 0;
+    else if (view->down_since_us == 0)
+        view->down_since_us = now_us;
     if (!serves)
         view->serves_since_us = 0;
     else if (view->serves_since_us == 0)
@@ -312,6 +316,42 @@ static void observe_winner(struct leader_view *view, const struct report *winner
     view->winner_replayed = winner->replayed;
 }
 
+/* Notes the progress of the standby that an operator has chosen, from the old primary's report of its WAL on. */
+static void observe_nominee(struct leader_view *view, const struct cluster *cluster, const struct report *old,
+                            int64_t now_us)
+{
+    struct lsn end = { 0 };
+    bool chosen = false;
+
+    for (uint32_t i = 0; i < cluster->member_count; i++) {
+        const struct report *report = view->peers[i].report;
+        if (!report || report == old || !cluster->members[i].nominated)
+            continue;
+        chosen = true;
+        end = lsn_max(end, report->end);
+    }
+    if (!chosen || !cluster_fenced(cluster) || !old || !token_is(old->fence.token, cluster->token)) {
+        view->nominee_since_us = 0;
+    } else if (old->fence.data && (view->nominee_since_us == 0 || lsn_cmp(end, view->nominee_end) > 0)) {
+        view->nominee_since_us = now_us;
+        view->nominee_end = end;
+    }
+}
+
+/* The time goes on if this node gives up the Raft leadership and is soon elected again. */
+static void observe_reach(struct leader_view *view, const struct cluster *cluster, uint32_t primary, int64_t now_us)
+{
+    bool reached = view->absent_since_us[primary] == 0 && view->behind_since_us == 0;
+
+    if (reached || now_us - view->led_at_us > policy_stall_us(&cluster->policy))
+        view->unreached_since_us = 0;
+    if (!view->raft.leader)
+        return;
+    view->led_at_us = now_us;
+    if (!reached && view->unreached_since_us == 0)
+        view->unreached_since_us = now_us;
+}
+
 /* A removal moves the members behind it to other places. What was remembered of a place then counts no more. */
 static void observe_places(struct leader_view *view, const struct cluster *cluster)
 {
@@ -352,6 +392,8 @@ void leader_observe_turn(struct leader_view *view, const struct cluster *cluster
         observe_progress(view, cluster, view->peers[i].report, now_us);
         observe_walsenders(view, cluster, view->peers[i].report, now_us);
         observe_winner(view, view->peers[i].report, now_us);
+        observe_nominee(view, cluster, view->peers[i].report, now_us);
+        observe_reach(view, cluster, i, now_us);
         if (!observed_loss(view, cluster, view->peers[i].report))
             view->lost_since_us = 0;
         else if (view->lost_since_us == 0)

@@ -11,9 +11,7 @@
 #include "core/history.h"
 #include "core/log/generation.h"
 
-#define FETCH_PATIENCE_US 60000000
 #define FETCH_REPORT_US 5000000 /* for a standby that has copied WAL, until it reports again */
-#define PROMOTE_PATIENCE_US 60000000
 #define RESTART_FIRST_US 1000000
 #define RESTART_MAX_US 60000000
 #define OVERTIME_US 10000000           /* for electing the old primary again after a switchover has timed out */
@@ -157,8 +155,8 @@ static bool fetch_is_barred(const struct leader_turn *turn, int32_t node_id)
 }
 
 /*
- * One standby copies WAL at a time, until it has the requested position, the other one is lost, or the time is up. The
- * copy also ends when an operator lets the other one be elected. True while it goes on.
+ * One standby copies WAL at a time, until it has the requested position, the other one is lost, or it stops advancing.
+ * The copy also ends when an operator lets the other one be elected. True while it goes on.
  */
 static bool fetch_goes_on(struct leader_turn *turn)
 {
@@ -167,12 +165,19 @@ static bool fetch_goes_on(struct leader_turn *turn)
     const struct report *from = leader_report(turn, fetch->from);
 
     if (fetch->node_id == 0 || !token_is(fetch->token, turn->cluster->token) || !report || !from || !from->fence.data ||
-        !token_is(from->fence.token, fetch->token) || turn->now_us - fetch->since_us > FETCH_PATIENCE_US ||
+        !token_is(from->fence.token, fetch->token) ||
         (report->timeline.no == fetch->timeline.no && lsn_cmp(report->end, fetch->position) >= 0))
         return false;
     if (fetch->from_barred && !fetch_is_barred(turn, fetch->from))
         return false;
-    turn->plan->fetch = *fetch;
+    struct fetch next = *fetch;
+    if (lsn_cmp(report->end, fetch->reached) > 0) {
+        next.reached = report->end;
+        next.reached_us = turn->now_us;
+    }
+    if (!leader_wait(turn, wait_since(WAIT_COPY_WAL, &turn->cluster->policy, next.reached_us)))
+        return false;
+    turn->plan->fetch = next;
     return true;
 }
 
@@ -235,7 +240,10 @@ static void begin_fetch(struct leader_turn *turn, const struct ranking *ranking,
         .timeline = ranking->timeline,
         .position = ranking->position,
         .since_us = turn->now_us,
+        .reached = best->end,
+        .reached_us = turn->now_us,
     };
+    turn->plan->wait = (struct wait){ .kind = WAIT_COPY_WAL };
 }
 
 /*
@@ -326,11 +334,55 @@ static void elect_or_pause(struct leader_turn *turn)
                 fetch_is_done(turn, ranking);
     }
     if (waits) {
+        (void)leader_wait(turn, (struct wait){ WAIT_ELECT_AGAIN, again_us });
         leader_because(turn, WHY_ELECT_AGAIN, cluster_member(turn->cluster, ranking->winner)->name);
         return;
     }
     *fetch = (struct fetch){ 0 };
     operation_propose_elect(turn, ranking, turn->cluster->token, 0, WHY_ELECT);
+}
+
+/*
+ * Holds back the election of the old primary, which an operator wants to replace, while the chosen standby copies the
+ * WAL that it lacks. If the copy does not advance, the operator gets time to confirm the loss. True while it waits.
+ */
+static bool nominee_comes_first(struct leader_turn *turn)
+{
+    const struct cluster *cluster = turn->cluster;
+    struct ranking *ranking = &turn->plan->ranking;
+    int64_t since_us = turn->view->nominee_since_us;
+    uint32_t behind = 0;
+
+    if (ranking->winner != cluster->primary.node_id || since_us == 0)
+        return false;
+    for (uint32_t i = 0; i < cluster->member_count; i++)
+        if (cluster->members[i].nominated && (ranking->verdicts[i] == VERDICT_BEHIND || report_is_due(turn, i)))
+            behind |= 1U << i;
+    if (behind == 0)
+        return false;
+    const struct wait copies = wait_since(WAIT_NOMINEE_COPIES, &cluster->policy, since_us);
+    if (turn->now_us < copies.until_us) {
+        if (!fetch_goes_on(turn))
+            begin_fetch(turn, ranking, behind);
+        return leader_wait(turn, copies);
+    }
+    if (!leader_wait(turn, wait_since(WAIT_NOMINEE_BEHIND, &cluster->policy, since_us)))
+        return false;
+    ranking->covered = false;
+    ranking->verdicts[cluster_member(cluster, ranking->winner) - cluster->members] = VERDICT_REPLACED;
+    ranking->winner = 0;
+    return true;
+}
+
+/* A node that answers may still report its WAL, so the election is not yet said to need an operator. */
+static void operation_await_reports(struct leader_turn *turn)
+{
+    for (uint32_t i = 0; i < turn->cluster->member_count; i++) {
+        const struct report *report = turn->plan->members.members[i].report;
+        if (turn->cluster->members[i].kind == NODE_DATA && report_is_due(turn, i) && report->pg_state != PG_ABSENT &&
+            !report->wal_check.broken && !report->wal_check.unstartable)
+            (void)leader_wait(turn, wait_since(WAIT_REPORTS, &turn->cluster->policy, turn->view->operation_since_us));
+    }
 }
 
 static void operation_elect_or_wait(struct leader_turn *turn)
@@ -357,6 +409,8 @@ static void operation_elect_or_wait(struct leader_turn *turn)
     bool location_first = plan->ranking.covered && location_comes_first(turn);
     if (!plan->writer_over) {
         leader_because(turn, WHY_WRITER_LIVE, NULL);
+        bool endless = cluster->pause != PAUSE_OFF && !leader_report(turn, cluster->primary.node_id);
+        plan->wait = (struct wait){ .kind = endless ? WAIT_OLD_PAUSED : WAIT_OLD_LEASE };
     } else if (leader_awaits_first(turn)) {
         leader_because(turn, WHY_CHANGE_WAITS, "the servers start");
     } else if (plan->ranking.winner == 0 && fetch_goes_on(turn)) {
@@ -368,6 +422,8 @@ static void operation_elect_or_wait(struct leader_turn *turn)
         leader_because(turn, WHY_REQUIREMENTS_UNMET, missing);
     } else if (location_first) {
         leader_because(turn, WHY_LOCATION_FIRST, NULL);
+    } else if (nominee_comes_first(turn)) {
+        leader_because(turn, WHY_NOMINEE_BEHIND, NULL);
     } else if (plan->ranking.winner != 0) {
         elect_or_pause(turn);
     } else if (plan->ranking.furthest != 0) {
@@ -376,6 +432,8 @@ static void operation_elect_or_wait(struct leader_turn *turn)
     } else {
         leader_because(turn, WHY_NO_CANDIDATE, NULL);
     }
+    if (plan->wait.kind == WAIT_NONE && wait_row(wait_of_why(plan->why))->base == WAIT_BY_OPERATOR)
+        operation_await_reports(turn);
 }
 
 /*
@@ -386,7 +444,9 @@ static void operation_elect_or_wait(struct leader_turn *turn)
 static void operation_watch_winner(struct leader_turn *turn)
 {
     const struct cluster *cluster = turn->cluster;
-    int64_t idle_us = turn->now_us - turn->view->winner_replayed_us;
+    int64_t advanced_us = turn->view->winner_replayed_us > turn->view->operation_since_us
+                              ? turn->view->winner_replayed_us
+                              : turn->view->operation_since_us;
     const struct report *winner = leader_report(turn, cluster->primary.node_id);
     int64_t waited_us = turn->now_us - turn->view->operation_since_us;
     int64_t patience_us = leader_failure_us(turn);
@@ -398,7 +458,7 @@ static void operation_watch_winner(struct leader_turn *turn)
         leader_fence(turn, WHY_WINNER_FAILED, "the elected node is silent");
     else if (winner && waited_us > 5 * patience_us + 10000000 && !winner->lease_valid)
         leader_fence(turn, WHY_WINNER_FAILED, "the elected node got no lease");
-    else if (waited_us > 5 * patience_us + PROMOTE_PATIENCE_US && idle_us > 5 * patience_us + PROMOTE_PATIENCE_US)
+    else if (!leader_wait(turn, wait_since(WAIT_PROMOTION, &cluster->policy, advanced_us)))
         leader_fence(turn, WHY_WINNER_FAILED, "the elected node was not promoted in time");
     else
         leader_because(turn, WHY_WINNER_WORKS, winner ? winner->waiting : NULL);

@@ -1,5 +1,15 @@
 /*
  * signs.c - when the Raft leader replaces a primary for its silence. silence.h has what the members know about that.
+ *
+ * Each delay of that failover is a row of core/wait.def, which has its limit:
+ *
+ *   what the leader sees                                   a standby can be elected   none can
+ *   no renewal of the lease by a healthy primary           PRIMARY_SILENT             PRIMARY_SILENT
+ *     then: it still has a long lease                      PRIMARY_LEASED             PRIMARY_LEASED
+ *     its PostgreSQL answers, or its WAL arrives           DAEMON_SILENT              DAEMON_SILENT_ALONE
+ *     nothing answers, and it has the fence module         (failover)                 HOST_SILENT_ALONE
+ *     the leader has just been away itself                 LEADER_AWAY                LEADER_AWAY
+ *   renewals, but its reports or log entries are lost      PRIMARY_UNREACHED          NO_SUCCESSOR
  */
 #include "core/leader/leader.h"
 
@@ -57,39 +67,111 @@ bool leader_was_away(const struct leader_turn *turn)
     return turn->now_us < turn->view->silence.excused_until_us;
 }
 
-/*
- * The primary's server answers, so only its daemon stands still. That may last for stall_timeout. If no standby could
- * be elected, a FENCE would only cost a crash recovery. So a silent host that may keep its server gets that time too.
- */
-static int64_t primary_spared_until_us(const struct leader_turn *turn, int64_t stalled_us)
+enum why leader_explain_signs(const struct leader_turn *turn)
 {
-    const struct silence *silence = &turn->view->silence;
-    int64_t vouched_us = silence_vouched_until_us(silence, turn->cluster);
-    int64_t since_us =
-        turn->now_us - stalled_us > silence->back_at_us ? turn->now_us - stalled_us : silence->back_at_us;
-    int64_t limit_us = since_us + policy_stall_us(&turn->cluster->policy);
+    enum wait_kind kind = turn->plan->wait.kind;
 
-    if (silence->graced && limit_us > vouched_us && !leader_can_replace(turn))
-        return limit_us < silence->stops_at_us ? limit_us : silence->stops_at_us;
-    return limit_us < vouched_us && leader_can_replace(turn) ? limit_us : vouched_us;
+    if (kind == WAIT_DAEMON_SILENT || kind == WAIT_DAEMON_SILENT_ALONE)
+        return WHY_PRIMARY_STALLS;
+    return leader_sign_age_us(turn) > leader_failure_us(turn) / 2 ? WHY_PRIMARY_LATE : WHY_HEALTHY;
 }
 
-/* Proposes FENCE for a silence of so long, unless that has another explanation. True if it does. */
-static bool fence_silent(struct leader_turn *turn, int64_t silent_us, const char *reason)
+/* The fence module stops listening after stall_timeout without a lease. A server that answered until then still runs.
+ */
+static bool signs_show_closed_port(const struct leader_turn *turn)
 {
     const struct silence *silence = &turn->view->silence;
-    int64_t spared_us = primary_spared_until_us(turn, silent_us);
-    int64_t until_us = spared_us > silence->excused_until_us ? spared_us : silence->excused_until_us;
+    int64_t answered_for_us = silence->answered_at_us - silence->heard_at_us;
 
-    bool answers = turn->now_us < silence_vouched_until_us(silence, turn->cluster);
+    return silence->graced && answered_for_us > 0 &&
+           answered_for_us >= policy_stall_us(&turn->cluster->policy) - leader_failure_us(turn);
+}
 
-    turn->primary_stalls = answers && turn->now_us < spared_us;
-    if (turn->now_us < until_us) {
-        turn->plan->wake_at_us = until_us < turn->plan->wake_at_us ? until_us : turn->plan->wake_at_us;
+/*
+ * Finds the wait that a primary gets after a silence of this length. If no standby can be elected, a FENCE would only
+ * cost a crash recovery, so the primary gets more time. No wait outlasts the moment at which the guard stops the
+ * server.
+ */
+static struct wait signs_find_wait(const struct leader_turn *turn, int64_t silent_us, bool answers)
+{
+    const struct silence *silence = &turn->view->silence;
+    const struct policy *policy = &turn->cluster->policy;
+    int64_t since_us = turn->now_us - silent_us > silence->back_at_us ? turn->now_us - silent_us : silence->back_at_us;
+    bool alone = !turn->plan->replaceable;
+    struct wait wait = { .kind = WAIT_NONE };
+
+    /* No node could be elected before the lease ends. The FENCE comes just early enough not to delay that. */
+    int64_t leased_us = silence->long_lease_us - leader_failure_us(turn) / 4;
+    if (turn->now_us < leased_us && policy->fence_wait == FENCE_WAIT_LEASE && silent_us < policy_stall_us(policy))
+        return (struct wait){ WAIT_PRIMARY_LEASED, leased_us };
+    if (answers && !alone)
+        wait = wait_since(WAIT_DAEMON_SILENT, policy, since_us);
+    else if (alone && (answers || signs_show_closed_port(turn)))
+        wait = (struct wait){ WAIT_DAEMON_SILENT_ALONE, INT64_MAX };
+    else if (alone && silence->graced)
+        wait = wait_since(WAIT_HOST_SILENT_ALONE, policy, since_us);
+    if (silence->stops_at_us != 0 && silence->stops_at_us < wait.until_us)
+        wait.until_us = silence->stops_at_us;
+    return turn->now_us < wait.until_us ? wait : (struct wait){ WAIT_LEADER_AWAY, silence->excused_until_us };
+}
+
+/* Proposes FENCE for a silence of this length, unless a wait applies. True if it does. */
+static bool fence_silent(struct leader_turn *turn, int64_t silent_us, const char *reason)
+{
+    int64_t vouched_us = silence_vouched_until_us(&turn->view->silence, turn->cluster);
+    bool answers = turn->now_us < vouched_us;
+
+    if (answers && vouched_us < turn->plan->wake_at_us)
+        turn->plan->wake_at_us = vouched_us;
+    if (leader_wait(turn, signs_find_wait(turn, silent_us, answers)))
         return false;
-    }
     leader_fence(turn, WHY_SUSPECT_SILENT, answers ? "its raftmgrd has not answered for stall_timeout" : reason);
     return true;
+}
+
+/* With durability = strict, a primary that reaches only a witness commits nothing, while enough standbys could. */
+static bool signs_favor_standbys(const struct leader_turn *turn)
+{
+    uint32_t standbys = 0;
+
+    for (uint32_t i = 0; i < turn->plan->members.count; i++)
+        standbys += turn->plan->members.members[i].holds_data;
+    return turn->cluster->policy.durability == DURABILITY_STRICT && turn->plan->replaceable &&
+           standbys > turn->cluster->policy.synchronous_count;
+}
+
+/*
+ * The voter to which this leader should give way, so that log entries reach the primary; 0: none. An untrusted witness
+ * cannot lead, but it can elect the primary once this leader has stepped down (consensus_transfer()).
+ */
+static uint64_t signs_find_relay(const struct leader_turn *turn, const struct report *report, int64_t silent_us)
+{
+    uint64_t trusted = who_reaches_primary(turn, false);
+
+    if (trusted != 0 || silent_us < leader_failure_us(turn) || signs_favor_standbys(turn) ||
+        !cluster_member(turn->cluster, turn->cluster->primary.node_id)->voter)
+        return trusted;
+    /* A primary that reports and lacks log entries could not win that election. */
+    return report && turn->plan->replaceable ? 0 : who_reaches_primary(turn, true);
+}
+
+/* A primary that keeps its lease gets stall_timeout, because its clients may commit. Any other gets failure_timeout. */
+static struct wait signs_find_unreached_wait(const struct leader_turn *turn, const struct report *report,
+                                             int64_t silent_us, uint64_t relay)
+{
+    const struct leader_view *view = turn->view;
+    int64_t since_us = turn->now_us - silent_us;
+    bool renews = report ? report->lease_valid
+                         : turn->now_us - view->silence.heard_at_us < leader_failure_us(turn) &&
+                               view->silence.heard_at_us - since_us > leader_failure_us(turn) / 2;
+
+    if (relay == 0 && (!renews || (!report && signs_favor_standbys(turn))))
+        return wait_since(WAIT_PRIMARY_SILENT, &turn->cluster->policy, since_us);
+    if (view->imagines)
+        since_us = turn->now_us; /* the real leader may well reach it */
+    else if (since_us < view->unreached_since_us)
+        since_us = view->unreached_since_us;
+    return wait_since(WAIT_PRIMARY_UNREACHED, &turn->cluster->policy, since_us);
 }
 
 /* Voters have signs of the primary, but its reports or the log's entries do not get through. */
@@ -97,7 +179,6 @@ static bool watch_reach(struct leader_turn *turn, const struct report *report)
 {
     const struct leader_view *view = turn->view;
     int64_t silent_us = primary_silent_us(turn);
-    int64_t limit_us = leader_failure_us(turn);
 
     if (view->behind_since_us != 0 && turn->now_us - view->behind_since_us > silent_us)
         silent_us = turn->now_us - view->behind_since_us;
@@ -105,39 +186,39 @@ static bool watch_reach(struct leader_turn *turn, const struct report *report)
         silent_us = turn->now_us - view->policy_since_us;
     if (turn->cluster->primary.node_id == view->node_id || silent_us < leader_failure_us(turn) / 2)
         return false;
-    /* A daemon that waits for its disk applies no entries, while its clients may commit. */
-    if (report && report->lease_valid)
-        limit_us = policy_stall_us(&turn->cluster->policy);
-    uint64_t other = who_reaches_primary(turn, false);
-    /* An untrusted witness cannot lead. If this leader gives way, it can elect the primary (consensus_transfer()). */
-    if (other == 0 && silent_us >= leader_failure_us(turn) && !leader_can_replace(turn) &&
-        cluster_member(turn->cluster, turn->cluster->primary.node_id)->voter)
-        other = who_reaches_primary(turn, true);
-    if (other != 0 && turn->now_us - view->transfer_at_us > leader_failure_us(turn) && !leader_was_away(turn)) {
-        turn->plan->transfer_to = other;
-        leader_because(turn, WHY_PRIMARY_UNREACHED, NULL);
-        return true;
+    uint64_t relay = signs_find_relay(turn, report, silent_us);
+    if (!leader_wait(turn, signs_find_unreached_wait(turn, report, silent_us, relay))) {
+        if (!turn->plan->replaceable)
+            turn->plan->wait = (struct wait){ .kind = WAIT_NO_SUCCESSOR };
+        else if (fence_silent(turn, silent_us, "the primary cannot be reached"))
+            return true;
     }
-    if (silent_us < limit_us && turn->now_us + limit_us - silent_us < turn->plan->wake_at_us)
-        turn->plan->wake_at_us = turn->now_us + limit_us - silent_us;
-    return other == 0 && silent_us >= limit_us && leader_can_replace(turn) &&
-           fence_silent(turn, silent_us, "the primary cannot be reached");
+    /* A new leader first tries itself, or two voters would pass the leadership back and forth without a pause. */
+    int64_t tried_us =
+        report && view->leader_since_us > view->transfer_at_us ? view->leader_since_us : view->transfer_at_us;
+    if (relay == 0 || turn->now_us - tried_us <= leader_failure_us(turn) || leader_was_away(turn))
+        return false;
+    turn->plan->transfer_to = relay;
+    leader_because(turn, WHY_PRIMARY_UNREACHED, NULL);
+    return true;
 }
 
 bool leader_watch_signs(struct leader_turn *turn, const struct report *report)
 {
     const struct leader_view *view = turn->view;
     int64_t sign_us = leader_sign_age_us(turn);
-    if (sign_us >= leader_failure_us(turn)) {
+    const struct wait next_sign = wait_since(WAIT_PRIMARY_SILENT, &turn->cluster->policy, turn->now_us - sign_us);
+
+    if (turn->now_us >= next_sign.until_us) {
         int64_t silent_us = primary_silent_us(turn);
         if (report && report->hello && report->trouble == TROUBLE_NONE && report->lease_valid &&
-            !leader_can_replace(turn))
+            !turn->plan->replaceable)
             leader_because(turn, WHY_NO_STANDBY_READY, "no sign of the primary");
         else if (!fence_silent(turn, sign_us > silent_us ? sign_us : silent_us, "no sign of a healthy primary"))
-            leader_because(turn, turn->primary_stalls ? WHY_PRIMARY_STALLS : WHY_PRIMARY_LATE, NULL);
+            leader_because(turn, leader_explain_signs(turn), NULL);
         return true;
     }
-    turn->plan->wake_at_us = turn->now_us + leader_failure_us(turn) - sign_us;
+    turn->plan->wake_at_us = next_sign.until_us;
 
     /*
      * The primary's daemon has announced that it ends, and its lease is still valid. The leader waits for its return,

@@ -5,6 +5,7 @@
 #define RECONNECT_US (2000 * MS) /* a dial that began in a partition takes so long to fail */
 #define REMEMBERED_US (MS * 1000 * 3600 * 24 * 7)
 #define KNOCKS_PER_TIMEOUT 3
+#define WAL_GAP_TIMEOUTS 3 /* on a congested link, WAL arrives in bursts */
 
 static int64_t later_us(int64_t left_us, int64_t right_us)
 {
@@ -97,13 +98,32 @@ static void silence_observe_signs(struct silence *silence, const struct cluster 
     const struct report *last = primary->report;
     silence->heard_at_us = later_us(silence->heard_at_us, now_us - primary->age_us);
     if (last->trouble != TROUBLE_NONE)
-        silence->answered_at_us = 0;
+        silence->answered_at_us = silence->received_at_us = 0;
+    silence->long_lease_us = 0;
     /* A daemon that has just started does not know the lease of the one before it. */
     if (!last->lease_valid || !token_is(last->token, cluster->token))
         return;
     silence->graced = last->silence.grace_ms > 0;
+    if (silence->graced && !last->leaving && last->pg_state == PG_PRIMARY && last->trouble == TROUBLE_NONE &&
+        last->lease_length_us > assess_current_us(cluster))
+        silence->long_lease_us = now_us - primary->age_us + sooner_us(last->lease_left_us, LEASE_MS_MAX * MS);
     silence->stops_at_us = now_us - primary->age_us + sooner_us(last->lease_left_us, LEASE_MS_MAX * MS) +
                            ((int64_t)last->silence.grace_ms - cluster->policy.guard_kill_time_ms) * MS;
+}
+
+/* A standby reports WAL some time after it has arrived. So only growth long after the daemon's last sign counts. */
+static void silence_observe_wal(struct silence *silence, const struct cluster *cluster,
+                                const struct peer_report peers[MEMBERS_MAX], int64_t now_us)
+{
+    for (uint32_t i = 0; i < cluster->member_count; i++) {
+        const struct report *report = assess_current(cluster, &cluster->members[i], &peers[i]);
+        if (!report || !report->following || !report->receiver_streaming ||
+            report->upstream != cluster->primary.node_id || lsn_cmp(report->end, silence->received) <= 0)
+            continue;
+        if (silence->received.at != 0 && now_us - silence->heard_at_us > assess_current_us(cluster) * 3 / 2)
+            silence->received_at_us = now_us;
+        silence->received = report->end;
+    }
 }
 
 static void silence_keep_longest(uint32_t *longest_ms, int64_t *at_us, int64_t lasted_us, int64_t now_us)
@@ -150,6 +170,8 @@ static void silence_observe_token(struct silence *silence, const struct cluster 
     silence->token = cluster->token;
     silence->watched = silence->graced = false;
     silence->answered_at_us = silence->own_answer_at_us = silence->stops_at_us = 0;
+    silence->long_lease_us = silence->received_at_us = 0;
+    silence->received.at = 0;
 }
 
 /* The same daemon speaks again, so its host has neither failed nor booted. */
@@ -179,6 +201,7 @@ void silence_observe(struct silence *silence, const struct cluster *cluster,
     int64_t answered_at_us = silence->answered_at_us;
     silence->answered_at_us = later_us(answered_at_us, silence->own_answer_at_us);
     silence_observe_signs(silence, cluster, peers, seen_at_us, now_us);
+    silence_observe_wal(silence, cluster, peers, now_us);
     if (watched && silence->watched && heard_at_us > silence->excused_until_us)
         silence_measure(silence, cluster, heard_at_us, answered_at_us, now_us);
     silence_observe_return(silence, cluster, peers, now_us);
@@ -200,6 +223,9 @@ int64_t silence_knock_at_us(const struct silence *silence, const struct cluster 
     /* A daemon that has just started cannot speak for its server yet. */
     if (primary && primary->report->hello && primary->report->pg_state != PG_UNKNOWN)
         spoke_at_us = later_us(spoke_at_us, silence->turned_at_us - primary->age_us);
+    /* Nobody is seen to reach its server. An answer shows that no firewall of its host is the cause (kept.c). */
+    if (primary && primary->report->wait.doubt == DOUBT_UNVISITED)
+        spoke_at_us = 0;
     return later_us(spoke_at_us + failure_us * 3 / 8, silence->knocked_at_us + failure_us / KNOCKS_PER_TIMEOUT);
 }
 
@@ -220,6 +246,8 @@ int64_t silence_vouched_until_us(const struct silence *silence, const struct clu
 {
     int64_t until_us = silence->answered_at_us != 0 ? silence->answered_at_us + assess_current_us(cluster) : 0;
 
+    if (silence->received_at_us != 0)
+        until_us = later_us(until_us, silence->received_at_us + WAL_GAP_TIMEOUTS * assess_current_us(cluster));
     return silence->stops_at_us != 0 ? sooner_us(until_us, silence->stops_at_us) : until_us;
 }
 

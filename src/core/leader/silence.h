@@ -28,6 +28,9 @@ struct silence {
     int64_t heard_at_us;    /* the newest sign of its daemon, healthy or not */
     int64_t answered_at_us; /* the newest answer of its server to any member's knock */
     int64_t stops_at_us;    /* when its guard stops the server, unless the lease is renewed */
+    int64_t long_lease_us;  /* the end of its lease, if it has asked for a longer one than the module needs; else 0 */
+    struct lsn received;    /* the most WAL that a standby has received from it, */
+    int64_t received_at_us; /* and when that last grew while its daemon was silent */
     bool graced;            /* the fence module puts that off */
 
     bool knocking;
@@ -52,7 +55,7 @@ int64_t silence_knock_at_us(const struct silence *silence, const struct cluster 
 void silence_observe_knock(struct silence *silence, int64_t now_us);
 void silence_observe_answer(struct silence *silence, bool answered, int64_t now_us);
 
-/* Until when the answers of the primary's server speak for it: for failure_timeout, and while its guard lets it run. */
+/* Until when the answers or the WAL of the primary's server speak for it. That ends when its guard stops it. */
 int64_t silence_vouched_until_us(const struct silence *silence, const struct cluster *cluster);
 
 /* Fills in all but grace_ms. */

@@ -268,6 +268,14 @@ static void walk_silence(struct walk *walk, struct silence_report *silence)
     walk_bool(walk, &replaced->graced);
 }
 
+static void walk_wait(struct walk *walk, struct wait_report *wait)
+{
+    walk_text(walk, wait->name, sizeof wait->name);
+    walk_u32(walk, &wait->left_ms);
+    walk_bool(walk, &wait->clients_commit);
+    WALK_ENUM(walk, &wait->doubt, DOUBT_WRITING);
+}
+
 static void walk_wal_check(struct walk *walk, struct wal_check *check)
 {
     walk_timeline(walk, &check->end.timeline);
@@ -356,6 +364,7 @@ static void walk_report(struct walk *walk, struct report *report)
         return;
     walk_wal_check(walk, &report->wal_check);
     walk_contact(walk, &report->contact);
+    walk_wait(walk, &report->wait);
 }
 
 static void walk_lease_ask(struct walk *walk, struct lease_ask *ask)

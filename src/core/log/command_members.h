@@ -88,10 +88,10 @@ struct command_connection {
     uint64_t record_count; /* of the state that the proposer knew */
 };
 
-/* An operator lets a standby be elected in this failover, despite failover = manual or priority 0. */
+/* An operator lets a standby be elected in this failover, despite failover = manual, priority 0 or a delay. */
 struct command_nominate {
     int32_t node_id;
-    struct token token; /* of the FENCE */
+    struct token token; /* NOMINATE: of the FENCE. REPLACE: of the primary that it fences first */
 };
 
 /* An operator restarts the PostgreSQL of a member. Its daemon does it when it applies this command. */

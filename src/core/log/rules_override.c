@@ -218,6 +218,23 @@ enum apply_result rules_nominate(struct cluster *cluster, const struct command *
     return APPLY_OK;
 }
 
+/* An operator's FENCE and NOMINATE in one entry, so that no election can come between them. */
+enum apply_result rules_replace(struct cluster *cluster, const struct command *command, char *reason)
+{
+    struct command step = *command;
+
+    if (cluster->operation.kind != OPERATION_NONE)
+        return rules_refuse(reason, "a failover or switchover is in progress");
+    step.kind = COMMAND_FENCE;
+    step.fence = (struct command_fence){ .token = command->nominate.token, .reason = "an operator has asked for it" };
+    enum apply_result result = rules_fence(cluster, &step, reason);
+    if (result != APPLY_OK)
+        return result;
+    step.kind = COMMAND_NOMINATE;
+    step.nominate = (struct command_nominate){ command->nominate.node_id, cluster->token };
+    return rules_nominate(cluster, &step, reason);
+}
+
 void rules_overrides_hello(struct cluster *cluster, int32_t node_id)
 {
     if (node_id == cluster->primary.node_id)

@@ -63,6 +63,9 @@ bool node_walsender_hangs(const struct node_view *view, const struct cluster *cl
 /* This walsender of the newest status query sends to a standby that replies. */
 bool node_walsender_streams(const struct node_view *view, const struct cluster *cluster,
                             const struct walsender_status *walsender);
+/* The same, but the standby may still be catching up. */
+bool node_walsender_replies(const struct node_view *view, const struct cluster *cluster,
+                            const struct walsender_status *walsender);
 
 /* change.c: the plan's orders for the worker; its task has ended; the newest status may show the seal. */
 void node_observe_work_plan(struct node_view *view, const struct cluster *cluster, const struct node_plan *plan);

@@ -228,13 +228,10 @@ static uint32_t service_find_stall(struct service *service, const struct node_vi
         return 0;
     if (now_us - view->pg.got_on_at_us < QUIET_US && view->pg.got_on_at_us != 0 && view->pg.stands_since_us == 0)
         (void)text_copy(text, TEXT_SIZE,
-                        "PostgreSQL is slow, because its disk or its processors are at their limit. It stays the "
-                        "primary, since the load would follow it: lower the load (\"iostat -x\", \"top\")");
+                        "PostgreSQL is slow, because its disk or its processors are at their limit. It gets more "
+                        "time, since the load would follow it to a standby: lower the load (\"iostat -x\", \"top\")");
     else
-        (void)text_print(text, TEXT_SIZE,
-                         "PostgreSQL stalls: %.100s. It is replaced after %" PRId64
-                         " s without progress (stall_timeout)",
-                         view->pg.problem, (policy_stall_us(&cluster->policy) + SECOND_US - 1) / SECOND_US);
+        (void)text_print(text, TEXT_SIZE, "PostgreSQL stalls: %.100s", view->pg.problem);
     return HINDERED(STALL);
 }
 

@@ -87,7 +87,7 @@ bool node_walsender_hangs(const struct node_view *view, const struct cluster *cl
  * A walsender whose standby is gone shows "streaming" until wal_sender_timeout. Missing replies show the loss sooner.
  * Only a status can miss them: while the primary gives none, its standbys have to stay fit to replace it.
  */
-bool node_walsender_streams(const struct node_view *view, const struct cluster *cluster,
+bool node_walsender_replies(const struct node_view *view, const struct cluster *cluster,
                             const struct walsender_status *walsender)
 {
     const struct walsender_reply *reply = find_reply(view, walsender);
@@ -95,6 +95,11 @@ bool node_walsender_streams(const struct node_view *view, const struct cluster *
 
     if (patience_us < REPLY_PATIENCE_US)
         patience_us = REPLY_PATIENCE_US;
-    return walsender->streaming && !node_walsender_hangs(view, cluster, walsender) &&
-           (!reply || view->pg.at_us - reply->at_us <= patience_us);
+    return !node_walsender_hangs(view, cluster, walsender) && (!reply || view->pg.at_us - reply->at_us <= patience_us);
+}
+
+bool node_walsender_streams(const struct node_view *view, const struct cluster *cluster,
+                            const struct walsender_status *walsender)
+{
+    return walsender->streaming && node_walsender_replies(view, cluster, walsender);
 }

@@ -16,8 +16,12 @@ struct situation situation_find(const struct sight *sight, const struct leader_p
 
     assert(situation_is_open(cluster));
     situation.from = cluster_member(cluster, cluster->primary.node_id);
+    /* The operator wants to go on without the old primary, although it has reported. */
+    struct assessment members = plan->members;
+    if (plan->wait.kind == WAIT_NOMINEE_BEHIND)
+        members.members[situation.from - cluster->members].report = NULL;
     situation.best =
-        cluster_member(cluster, ranking_most_advanced(cluster, &plan->members, &situation.timeline, &situation.lsn));
+        cluster_member(cluster, ranking_most_advanced(cluster, &members, &situation.timeline, &situation.lsn));
     return situation;
 }
 
@@ -33,6 +37,8 @@ bool situation_misses(const struct situation *situation, const struct member *me
     bool counts = verdict == VERDICT_READY || verdict == VERDICT_REPLACED || verdict == VERDICT_WINNER ||
                   verdict == VERDICT_BEHIND;
 
+    if (situation->plan->wait.kind == WAIT_NOMINEE_BEHIND && member == situation->from)
+        return true;
     return member->kind == NODE_DATA && situation->plan->ranked && situation_needs(situation, member) && !counts;
 }
 

@@ -46,6 +46,7 @@ void health_judge(struct probe *probe)
         progress_look(&probe->progress, probe->config->data_directory, probe->postmaster.pid, hung || late,
                       clock_boot_us());
     status->got_on_at_us = probe->progress.got_on_at_us;
+    status->worked_at_us = probe->progress.worked_at_us;
     status->stands_since_us = probe->greeting_failed ? probe->progress.postmaster_ran_at_us : 0;
     if (hung)
         (void)text_copy(status->problem, sizeof status->problem,
@@ -131,6 +132,7 @@ void health_test_commit(struct probe *probe)
     if (probe->commit_since_us == 0)
         probe->commit_since_us = clock_boot_us();
     probe->rest.own_commits++;
+    probe->commits.no_logins = probe->status.login == LOGIN_BROKEN || probe->status.login == LOGIN_LACKS;
     test_commits_ask(&probe->commits, clock_boot_us(), sql);
     conn_query(probe->conn, sql, COMMIT_KEPT_MS, health_committed, probe);
 }
@@ -174,6 +176,8 @@ unsigned health_watch(struct probe *probe, int64_t now_us, unsigned every_ms)
         probe->disk_wait.pid = 0;
     else
         disk_wait_look(&probe->disk_wait, probe->postmaster.pid, now_us);
+    if (!probe->conn && probe->status.state == PG_PRIMARY)
+        probe->status.clients_silent = !progress_sees_clients(&probe->progress, probe->postmaster.pid, now_us);
     bool hung = probe->status.hung;
     int64_t looked_at_us = probe->progress.looked_at_us;
     health_judge(probe);

@@ -160,6 +160,9 @@ static void probe_watch_standbys(struct probe *probe, const struct status_answer
 {
     bool silent = health_standby_is_silent(&probe->status, row);
 
+    /* The leader lets commits go on without a lost standby only after a test commit has returned. */
+    if (row->walsender_count < probe->status.walsender_count && !row->in_recovery)
+        probe->commit_owed = true;
     if (silent && !probe->standby_silent) {
         probe->commit_owed = true;
         if (!probe->query_soon)

@@ -5,10 +5,12 @@
 
 #include "base/path.h"
 #include "base/proc.h"
+#include "core/types.h"
 #include "pg/status/disk_wait.h"
 
 #define LOOK_EVERY_US 450000
 #define CROWD 5
+#define CLIENTS_QUIET_US INT64_C(3000000)
 #define CROWD_MAX_US INT64_C(20000000) /* readers may also keep a server busy whose commits hang for good */
 
 struct server_census {
@@ -81,9 +83,38 @@ void progress_look(struct progress *progress, const char *data_directory, pid_t 
     bool crowded = census.running >= CROWD && now_us - progress->calm_at_us < CROWD_MAX_US;
     if ((disk_works && census.waits_for_disk) || census.checkpointer_got_on || crowded)
         progress->got_on_at_us = now_us;
+    if (census.checkpointer_got_on)
+        progress->worked_at_us = now_us;
     (void)disk_wait_read_state(postmaster, &state);
     if (state.letter == 'R' || (progress->postmaster_sleeps != 0 && progress->postmaster_sleeps != state.sleeps) ||
         (disk_works && progress_waits_for_disk(postmaster, &state)))
         progress->postmaster_ran_at_us = now_us;
     progress->postmaster_sleeps = state.sleeps;
+}
+
+/* The title of a client backend names its peer, as "host(port)" or "[local]". A login in progress does not count. */
+static bool progress_is_client(pid_t pid)
+{
+    char title[TEXT_SIZE];
+
+    return proc_read(pid, "cmdline", title, sizeof title) > 0 && (strchr(title, ')') || strstr(title, "[local]")) &&
+           !strstr(title, ": walsender ") && !strstr(title, " authentication") && !strstr(title, " startup");
+}
+
+bool progress_sees_clients(struct progress *progress, pid_t postmaster, int64_t now_us)
+{
+    struct process_state state;
+    uint64_t sleeps = 0;
+    pid_t pid;
+
+    if (now_us - progress->clients_counted_at_us >= LOOK_EVERY_US) {
+        for (AUTO(folder) processes = folder_of("/proc"); proc_next(&processes, &pid);)
+            if (disk_wait_read_state(pid, &state) && state.parent == postmaster && progress_is_client(pid))
+                sleeps += state.sleeps;
+        if (sleeps != progress->client_sleeps)
+            progress->clients_ran_at_us = now_us;
+        progress->client_sleeps = sleeps;
+        progress->clients_counted_at_us = now_us;
+    }
+    return now_us - progress->clients_ran_at_us < CLIENTS_QUIET_US;
 }

@@ -469,6 +469,8 @@ void pg_status_from_answer(struct probe *probe, const struct status_answer *answ
     status->has_end_command = answer->has_end_command;
     status->read_only = answer->read_only && (new_conn ? !answer->has_writers : status->read_only);
     status->full = answer->full;
+    status->next_xid = answer->next_xid;
+    status->clients_silent = !answer->client_active && !answer->commit_waits;
     status->commits_stand = answer->commit_waits && probe->rest.since_us < probe->status_at_us;
     status->room = answer->room;
     pg_status_find_system(probe);

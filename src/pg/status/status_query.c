@@ -48,7 +48,8 @@
     ", (SELECT string_agg(concat_ws(E'\\t', application_name, pid, coalesce((extract(epoch FROM backend_start) " US    \
     ", 0), (w.state = 'streaming')::int, coalesce(sync_priority, 0), coalesce(flush_lsn - '0/0', 0)"                   \
     ", coalesce(replay_lsn - '0/0', 0), coalesce((extract(epoch FROM reply_time) " US ", 0)"                           \
-    ", coalesce((extract(epoch FROM replay_lag) " US ", 0), coalesce(slot_name, '-'), host(client_addr)), E'\\n'"      \
+    ", coalesce((extract(epoch FROM replay_lag) " US ", 0), coalesce(slot_name, '-'), coalesce(host(client_addr), '')" \
+    ", (wait_event_type = 'IO')::int), E'\\n'"                                                                         \
     " ORDER BY coalesce(sync_priority, 0) = 0, coalesce(slot_name, '') !~ '" SLOT_PATTERN "', application_name, pid)"  \
     " FROM pg_stat_get_activity(NULL) JOIN pg_stat_get_wal_senders() w USING (pid)"                                    \
     " LEFT JOIN pg_get_replication_slots() ON active_pid = pid WHERE w.state IS NOT NULL)"
@@ -80,13 +81,14 @@
     ", application_name), E'\\n' ORDER BY pid) FROM pg_stat_get_progress_info('BASEBACKUP')"                           \
     " JOIN pg_stat_get_activity(NULL) USING (pid) WHERE param1 IS NOT NULL)"
 #define BACKUP_PHASE_CHECKPOINT 1
-/* Two columns: only reserved connections are left, and a commit waits for a standby. */
+/* Three columns: only reserved connections are left, a client has just been active, a commit waits for a standby. */
 #define STATUS_CLIENTS                                                                                                 \
     "CASE WHEN NOT r THEN (SELECT count(*) >= current_setting('max_connections')::int"                                 \
     " - current_setting('superuser_reserved_connections')::int"                                                        \
     " - coalesce(current_setting('reserved_connections', true)::int, 0)"                                               \
     " FROM pg_stat_get_activity(NULL) WHERE backend_type = 'client backend') END"                                      \
-    ", NOT r AND EXISTS (SELECT FROM pg_stat_get_activity(NULL) WHERE wait_event = 'SyncRep')"
+    ", NOT r AND " CLIENT_ACTIVE_SQL(                                                                                  \
+        "1 s") ", NOT r AND EXISTS (SELECT FROM pg_stat_get_activity(NULL) WHERE wait_event = 'SyncRep')"
 #define STATUS_LOADED "(extract(epoch FROM pg_conf_load_time()) * 1e6)::bigint, current_setting('ssl')::boolean"
 #define STATUS_SUMMARIZER                                                                                              \
     "CASE WHEN current_setting('summarize_wal', true) = 'on' THEN (SELECT coalesce(wait_event, '')"                    \
@@ -126,6 +128,7 @@ enum {
     COLUMN_XID,
     COLUMN_BACKUPS,
     COLUMN_FULL,
+    COLUMN_CLIENT_ACTIVE,
     COLUMN_COMMIT_WAITS,
     COLUMN_LOADED,
     COLUMN_SSL,
@@ -227,6 +230,7 @@ uint32_t status_query_parse_walsenders(const char *text, struct walsender_status
         if (strcmp(walsender->slot, "-") == 0)
             walsender->slot[0] = '\0';
         (void)status_query_next_field(&text, walsender->address, sizeof walsender->address);
+        walsender->reads = status_query_next_number(&text) != 0;
         text += strcspn(text, "\n");
         text += *text == '\n';
     }
@@ -303,6 +307,7 @@ bool status_query_parse(const PGresult *rows, struct status_answer *ret)
     answer.has_writers = status_query_truth(rows, COLUMN_WRITERS);
     answer.read_only = status_query_truth(rows, COLUMN_READ_ONLY);
     answer.full = status_query_truth(rows, COLUMN_FULL);
+    answer.client_active = status_query_truth(rows, COLUMN_CLIENT_ACTIVE);
     answer.commit_waits = status_query_truth(rows, COLUMN_COMMIT_WAITS);
     answer.loaded_us = (int64_t)status_query_number(rows, COLUMN_LOADED);
     answer.loaded_s = (answer.loaded_us + 500000) / 1000000;

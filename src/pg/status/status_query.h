@@ -16,6 +16,12 @@
 #define DAEMON_NAME_FORMAT "raftmgrd %d node %" PRId32 " upstream %" PRId32 "%s"
 #define DAEMON_NAME_PATTERN "^raftmgrd ([0-9]+) node ([0-9]+) upstream ([0-9]+)( paused)?$"
 
+/* SQL: a client backend other than raftmgr's has begun or ended a statement within this interval, or may have. */
+#define CLIENT_ACTIVE_SQL(interval)                                                                                    \
+    "EXISTS (SELECT FROM pg_stat_get_activity(NULL) WHERE backend_type = 'client backend'"                             \
+    " AND application_name NOT IN ('raftmgr', 'rmctl') AND application_name NOT LIKE 'raftmgrd %'"                     \
+    " AND coalesce(state_change > now() - interval '" interval "', true))"
+
 struct daemon_name {
     int32_t node_id;
     int32_t upstream;
@@ -47,6 +53,7 @@ struct status_answer {
     bool has_writers;  /* full query: a role or a database turns that off */
     bool full;         /* primary: only reserved connections are left */
     bool commit_waits; /* primary: for a standby */
+    bool client_active;
     int64_t loaded_s;  /* when the server has loaded its configuration, by the wall clock */
     int64_t loaded_us; /* the same, not rounded */
     bool ssl;

@@ -4,13 +4,26 @@
 #include <stdlib.h>
 
 #include "base/text.h"
+#include "fence/protocol.h"
+#include "pg/status/status_query.h"
 
 #define IDS_LOOKED_AT "64"
+#define WORKER_RUNS_SQL                                                                                                \
+    "EXISTS (SELECT FROM pg_stat_get_activity(NULL) WHERE datid IS NOT NULL"                                           \
+    " AND backend_type NOT IN ('client backend', 'walsender', 'parallel worker'))"
+#define MODULE_XID_SQL "current_setting('" FENCE_CLIENT_XID_SETTING "', true)"
+
+enum { COLUMN_MESSAGE, COLUMN_OWN, COLUMN_OTHER, COLUMN_MODULE, COLUMN_CLIENT, COLUMNS };
 
 void test_commits_ask(struct test_commits *commits, int64_t now_us, char ret_sql[TEST_COMMIT_SQL_SIZE])
 {
     char own[TEST_COMMITS_KEPT * 21] = "";
+    const char *client = CLIENT_ACTIVE_SQL("3 s") " OR NOT " WORKER_RUNS_SQL;
 
+    if (commits->has_module)
+        client = "false";
+    else if (commits->no_logins)
+        client = CLIENT_ACTIVE_SQL("3 s");
     /* The statement before has got no answer, so its ID is not known. */
     if (commits->asked_at_us != 0)
         commits->count = 0;
@@ -20,8 +33,8 @@ void test_commits_ask(struct test_commits *commits, int64_t now_us, char ret_sql
     (void)text_print(ret_sql, TEST_COMMIT_SQL_SIZE,
                      "SELECT pg_logical_emit_message(true, 'raftmgr', ''), x, (SELECT max(id) FROM generate_series("
                      "greatest(%" PRIu64 ", x - " IDS_LOOKED_AT "), x - 1) id WHERE id <> ALL ('{%s}')"
-                     " AND txid_status(id) = 'committed') FROM txid_current() x",
-                     commits->count > 0 ? commits->own[commits->count - 1] : (uint64_t)INT64_MAX, own);
+                     " AND txid_status(id) = 'committed'), " MODULE_XID_SQL ", %s FROM txid_current() x",
+                     commits->count > 0 ? commits->own[commits->count - 1] : (uint64_t)INT64_MAX, own, client);
 }
 
 void test_commits_take(struct test_commits *commits, const PGresult *rows, int64_t *committed_at_us)
@@ -29,18 +42,23 @@ void test_commits_take(struct test_commits *commits, const PGresult *rows, int64
     int64_t asked_at_us = commits->asked_at_us;
 
     commits->asked_at_us = 0;
-    if (!rows || PQntuples(rows) != 1 || PQnfields(rows) != 3)
+    if (!rows || PQntuples(rows) != 1 || PQnfields(rows) != COLUMNS)
         return;
-    uint64_t other = strtoull(PQgetvalue(rows, 0, 2), NULL, 10);
-    if (other > commits->newest_other && commits->count > 0) {
-        commits->newest_other = other;
+    uint64_t other = strtoull(PQgetvalue(rows, 0, COLUMN_OTHER), NULL, 10);
+    uint64_t by_module = strtoull(PQgetvalue(rows, 0, COLUMN_MODULE), NULL, 10);
+    bool is_new = other > commits->newest_other && commits->count > 0;
+    commits->has_module = !PQgetisnull(rows, 0, COLUMN_MODULE);
+    if (commits->has_module ? by_module != commits->by_module && commits->count > 0
+                            : is_new && PQgetvalue(rows, 0, COLUMN_CLIENT)[0] == 't')
         *committed_at_us = commits->known_at_us;
-    }
+    if (is_new)
+        commits->newest_other = other;
+    commits->by_module = by_module;
     commits->known_at_us = asked_at_us;
     if (commits->others_write)
         return;
     memmove(&commits->own[1], &commits->own[0], sizeof commits->own - sizeof commits->own[0]);
-    commits->own[0] = strtoull(PQgetvalue(rows, 0, 1), NULL, 10);
+    commits->own[0] = strtoull(PQgetvalue(rows, 0, COLUMN_OWN), NULL, 10);
     commits->count += commits->count < TEST_COMMITS_KEPT;
 }
 

@@ -3,6 +3,10 @@
  *
  * Transaction IDs grow with each attempt to write, also on a full disk. So it asks for the outcome of the IDs that were
  * given out between the last few test commits.
+ *
+ * Only client backends count, because a subscription or a scheduler also commits on a server that no client can use.
+ * PostgreSQL does not record who has committed, but the fence module does. Without the module, a commit counts if a
+ * client has just been active, or if no background worker runs and a client could have come and gone.
  */
 #ifndef RAFTMGR_PG_STATUS_TEST_COMMITS_H
 #define RAFTMGR_PG_STATUS_TEST_COMMITS_H
@@ -12,7 +16,7 @@
 #include "base/base.h"
 
 #define TEST_COMMITS_KEPT 8
-#define TEST_COMMIT_SQL_SIZE 512
+#define TEST_COMMIT_SQL_SIZE 1536
 
 struct test_commits {
     uint64_t own[TEST_COMMITS_KEPT]; /* their transaction IDs, the newest first. No other one since is raftmgrd's */
@@ -20,6 +24,9 @@ struct test_commits {
     uint64_t newest_other; /* the greatest ID of a client that was seen committed */
     int64_t asked_at_us;   /* of the open statement; 0: none is open */
     int64_t known_at_us;   /* of the last one that was answered */
+    uint64_t by_module;    /* the last value of FENCE_CLIENT_XID_SETTING */
+    bool has_module;       /* the server has this setting */
+    bool no_logins;        /* each new session fails */
     bool others_write;     /* another session of raftmgrd may do so */
 };
 

@@ -1,0 +1,83 @@
+/* outage.c - see outage.h. */
+#include "core/operate/outage.h"
+
+#include "core/operate/replace.h"
+#include "core/operate/survivor.h"
+
+static struct wait outage_read_report(const struct sight *sight, const struct member *member)
+{
+    const struct report *report = sight_recent(sight, member);
+
+    if (!report)
+        return (struct wait){ .kind = WAIT_NONE };
+    if (report->contact.held_up)
+        return (struct wait){ .kind = WAIT_DAEMON_HELD };
+    int64_t sent_us = sight->now_us - sight->peers[member - sight->cluster->members].age_us;
+    return (struct wait){ wait_find(report->wait.name),
+                          report->wait.left_ms != 0 ? sent_us + report->wait.left_ms * INT64_C(1000) : 0 };
+}
+
+/* The Raft leader's wait comes first, because it acts on it. Otherwise the primary knows best what holds it up. */
+static struct wait outage_find_wait(const struct sight *sight, const struct leader_plan *plan)
+{
+    const struct cluster *cluster = sight->cluster;
+    const struct member *primary = cluster_member(cluster, cluster->primary.node_id);
+    const struct report *report = sight_recent(sight, primary);
+    struct wait wait = plan->wait.kind != WAIT_NONE ? plan->wait : (struct wait){ .kind = wait_of_why(plan->why) };
+
+    if (cluster->operation.kind == OPERATION_NONE && replace_is_needless(sight))
+        return (struct wait){ .kind = WAIT_NONE };
+    if (survivor_is_cut_off(sight))
+        return (struct wait){ .kind = WAIT_NO_MAJORITY };
+    if (cluster->operation.kind != OPERATION_NONE || wait.kind == WAIT_ALONE)
+        return wait;
+    if (wait.kind == WAIT_PRIMARY_UNREACHED && !sight->raft->leader)
+        wait = (struct wait){ .kind = WAIT_NONE };
+    if (wait.kind == WAIT_NONE)
+        wait = outage_read_report(sight, primary);
+    if (cluster->pause == PAUSE_ON && (!report || wait_row(wait.kind)->way == WAY_PROMOTE))
+        return (struct wait){ .kind = WAIT_PAUSED };
+    if (wait.kind == WAIT_HOST_FAULT && !plan->replaceable)
+        return (struct wait){ .kind = WAIT_NO_SUCCESSOR };
+    return wait;
+}
+
+static struct outage outage_make(struct wait wait, const struct member *about)
+{
+    const struct wait_row *row = wait_row(wait.kind);
+    /* These have a deadline, but it brings back no working primary. */
+    bool futile = wait.kind == WAIT_DAEMON_SILENT_ALONE || wait.kind == WAIT_NOMINEE_BEHIND;
+
+    return (struct outage){
+        .wait = wait, .about = about, .way = row->way, .needs_operator = row->base == WAIT_BY_OPERATOR || futile
+    };
+}
+
+struct outage outage_find(const struct sight *sight, const struct leader_plan *plan)
+{
+    const struct cluster *cluster = sight->cluster;
+    struct outage outage =
+        outage_make(outage_find_wait(sight, plan), cluster_member(cluster, cluster->primary.node_id));
+
+    if (outage.way == WAY_START_ALONE)
+        outage.run_on = cluster_member(cluster, sight->node->node_id);
+    if (outage.way == WAY_PROMOTE) {
+        outage.run_on = replace_find_successor(sight, plan);
+        if (!outage.run_on || (cluster->format < command_since(COMMAND_REPLACE) && !cluster_fenced(cluster)))
+            outage.way = WAY_NONE;
+    }
+    return outage;
+}
+
+struct outage outage_find_standby(const struct sight *sight, const struct member *member)
+{
+    struct wait wait = outage_read_report(sight, member);
+    bool rejoins = sight->cluster->operation.kind == OPERATION_NONE && wait.kind >= WAIT_STANDBY_STARTS &&
+                   member->node_id != sight->cluster->primary.node_id;
+    struct outage outage = outage_make(rejoins ? wait : (struct wait){ .kind = WAIT_NONE }, member);
+
+    /* A start or a copy that is under way usually succeeds, so a new clone would be bad advice. */
+    if (!outage.needs_operator)
+        outage.way = WAY_NONE;
+    return outage;
+}

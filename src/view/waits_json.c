@@ -1,0 +1,55 @@
+/* waits_json.c - see waits_json.h. */
+#include "view/waits_json.h"
+
+#include "core/operate/outage.h"
+#include "view/json_put.h"
+#include "view/overview.h"
+
+static int64_t waits_left_ms(const struct status_facts *facts, struct wait wait)
+{
+    const struct manager_snapshot seen = manager_snapshot(facts->manager);
+    int64_t until_us = wait.kind == WAIT_OLD_LEASE ? lease_voter_over_at(seen.voter, seen.cluster) : wait.until_us;
+
+    return until_us > facts->now_us && until_us != INT64_MAX ? (until_us - facts->now_us) / 1000 : NOT_KNOWN;
+}
+
+static void waits_append(json_t *list, const struct status_facts *facts, struct outage outage)
+{
+    const struct wait_row *row = wait_row(outage.wait.kind);
+    char limit[TEXT_SIZE];
+    char command[TEXT_SIZE];
+
+    if (outage.wait.kind == WAIT_NONE || !outage.about)
+        return;
+    const char *subject =
+        outage.way == WAY_CANCEL ? change_kind_name(status_cluster(facts)->change.wish.kind) : outage.about->name;
+    wait_describe_limit(outage.wait.kind, limit, sizeof limit);
+    wait_describe_command(outage.way, subject, command, sizeof command);
+
+    json_t *part = json_object();
+    json_put_text(part, "name", row->name);
+    json_put_number(part, "node_id", outage.about->node_id);
+    json_put_text(part, "text", row->text);
+    json_put_text(part, "limit", row->base == WAIT_BY_OPERATOR ? NULL : limit);
+    json_put_number(part, "left_ms", waits_left_ms(facts, outage.wait));
+    json_put_text(part, "then", row->then);
+    json_put_flag(part, "needs_operator", outage.needs_operator);
+    json_put_text(part, "command", command[0] ? command : NULL);
+    json_put_text(part, "run_on", command[0] && outage.run_on ? outage.run_on->name : NULL);
+    (void)json_array_append_new(list, part);
+}
+
+json_t *waits_json(const struct status_facts *facts)
+{
+    const struct sight sight = status_sight(facts);
+    json_t *list = json_array();
+    struct leader_plan plan;
+
+    if (!facts->member || sight.cluster->cluster_id == 0 || sight.node->removed)
+        return list;
+    status_plan(facts, &plan);
+    waits_append(list, facts, outage_find(&sight, &plan));
+    for (uint32_t i = 0; i < sight.cluster->member_count; i++)
+        waits_append(list, facts, outage_find_standby(&sight, &sight.cluster->members[i]));
+    return list;
+}
