@@ -1,15 +1,17 @@
 #!/usr/bin/env python3
-"""A long cable: carries Ethernet frames between two network namespaces, each frame a given time later.
+"""A long cable: carries Ethernet frames between two devices, each frame a given time later, and loses some.
 
-cable.py MILLISECONDS NAMESPACE DEVICE NAMESPACE DEVICE
+cable.py MILLISECONDS LOSS_PERCENT NAMESPACE DEVICE DEVICE
 
 It makes both devices, prints a line, and carries frames until it is killed. The devices end with it.
 """
 
 import collections
+import contextlib
 import ctypes
 import fcntl
 import os
+import random
 import select
 import struct
 import sys
@@ -32,14 +34,15 @@ def open_end(namespace, device):
     return end
 
 
-def carry(one, other, delay_s):
+def carry(one, other, delay_s, loss):
     """Frames from each end arrive at the other one after the delay, in their order."""
     under_way = collections.deque()
     while True:
         wait_s = max(0, under_way[0][0] - time.monotonic()) if under_way else None
         for end in select.select([one, other], [], [], wait_s)[0]:
             frame = os.read(end, FRAME_MAX)
-            under_way.append((time.monotonic() + delay_s, other if end == one else one, frame))
+            if random.random() >= loss:
+                under_way.append((time.monotonic() + delay_s, other if end == one else one, frame))
         while under_way and under_way[0][0] <= time.monotonic():
             _, end, frame = under_way.popleft()
             try:
@@ -49,6 +52,8 @@ def carry(one, other, delay_s):
 
 
 if __name__ == "__main__":
-    ENDS = [open_end(sys.argv[2], sys.argv[3]), open_end(sys.argv[4], sys.argv[5])]
+    ENDS = [open_end(sys.argv[3], name) for name in sys.argv[4:]]
+    with contextlib.suppress(PermissionError):  # a busy machine is to add no delay
+        os.sched_setscheduler(0, os.SCHED_FIFO, os.sched_param(1))
     print("made", flush=True)
-    carry(*ENDS, int(sys.argv[1]) / 1000)
+    carry(*ENDS, float(sys.argv[1]) / 1000, float(sys.argv[2]) / 100)

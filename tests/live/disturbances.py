@@ -166,9 +166,9 @@ def unplug(hosts):
     """The switch drops all packets of these hosts. Their cards keep the link."""
     def order(words):
         run(["ip", "-n", hosts[0].place.switch, "-batch", "-"],
-            input="".join(f"link set v-{host.name} {words}\n" for host in hosts))
+            input="".join(f"link set v-{host.name} {words.format(host.bridge)}\n" for host in hosts))
     order("nomaster")
-    return lambda: order("master bridge0")
+    return lambda: order("master {}")
 
 
 def stand_still(host):

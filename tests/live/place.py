@@ -238,19 +238,28 @@ class NamespaceHost(Host):
         run(["ip", "-n", self.place.switch, "link", "set", f"v-{self.name}", "up" if up else "down"])
         return now_us()
 
-    def move_away(self, ms):
-        """From now on each packet takes so long from the host to the switch, and as long back."""
-        near, far = f"f-{self.name}", "far0"
+    @property
+    def bridge(self):
+        """The bridge that the host's port belongs to."""
+        return f"b-{self.name}" if self.cable else "bridge0"
+
+    def move_away(self, ms, loss_percent=0, mbit=0):
+        """From now on each packet takes so long from the host to the switch, and as long back.
+
+        The loss and the bandwidth apply to each direction too. 0 Mbit/s means no limit.
+        """
+        switch, near, far = self.place.switch, f"n-{self.name}", f"f-{self.name}"
         self.cable = subprocess.Popen([sys.executable, os.path.join(os.path.dirname(os.path.abspath(__file__)), "cable.py"),
-                                       str(ms), self.place.switch, near, self.namespace, far],
+                                       str(ms), str(loss_percent), switch, near, far],
                                       stdout=subprocess.PIPE)  # pylint: disable=consider-using-with
         if not self.cable.stdout.readline():
             raise Failure(f"no long cable for {self.name}")
-        run(["ip", "-n", self.place.switch, "link", "set", near, "master", "bridge0", "up"])
-        run(["ip", "-n", self.namespace, "addr", "del", f"{self.address}/24", "dev", "eth0"])
-        run(["ip", "-n", self.namespace, "addr", "add", f"{self.address}/24", "dev", far])
-        run(["ip", "-n", self.namespace, "link", "set", far, "up"])
-        self.forget_neighbours()
+        for device in (near, far) if mbit else ():
+            run(["tc", "-n", switch, "qdisc", "add", "dev", device, "root", "tbf", "rate", f"{mbit}mbit", "burst", "128k",
+                 "latency", "100ms"])
+        run(["ip", "-n", switch, "-batch", "-"],
+            input=f"link add {self.bridge} up type bridge\nlink set {near} master bridge0 up\n"
+                  f"link set {far} master {self.bridge} up\nlink set v-{self.name} master {self.bridge}\n")
 
     def move_back(self):
         """Ends what move_away() has done."""
@@ -258,14 +267,8 @@ class NamespaceHost(Host):
             return
         self.cable.kill()
         self.cable.wait()
+        run(["ip", "-n", self.place.switch, "-batch", "-"], input=f"link set v-{self.name} master bridge0\nlink del {self.bridge}\n")
         self.cable = None
-        run(["ip", "-n", self.namespace, "addr", "add", f"{self.address}/24", "dev", "eth0"])
-        self.forget_neighbours()
-
-    def forget_neighbours(self):
-        """This host has another MAC address now. The others would use the old one for up to a minute."""
-        for host in self.place.hosts:
-            run(["ip", "-n", host.namespace, "neigh", "flush", "to", self.address], check=False)
 
     def cut(self, hosts, inbound=True, outbound=True):
         """Drops all packets from and to these hosts until heal()."""

@@ -150,6 +150,9 @@ class DrawnCluster(Cluster):
 
     def found(self):
         super().found()
+        for number, node in enumerate(self.nodes, 1):
+            if any(link := [float(self.case[f"link{number}.{name}"]) for name in ("delay_ms", "loss_percent", "mbit")]):
+                node.host.move_away(*link)
         primary = self.primary()
         if self.limits_s:
             self.config_set("stall_timeout", self.case["stall_timeout"])

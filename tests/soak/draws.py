@@ -38,8 +38,13 @@ INSTALLATION = {
     "slot": {"none": 4, "physical": 1, "logical": 1},
     "tablespace": chance(0.25),
     "stall_timeout": {"default": 2, "2s": 1},   # so that a stall of a step can outlast it
+    "links": chance(0.2),                       # the hosts are at different sites: LINKS
     "state_on_disk": chance(0.5),               # the state directory freezes and slows down with the data
 }
+# Of the link between each host and the switch, in each direction. A round trip between two hosts passes four such ways.
+LINK = {"delay_ms": {"0": 2, "2": 1, "8": 3, "20": 1}, "loss_percent": {"0": 3, "0.1": 1, "0.5": 2},
+        "mbit": {"0": 3, "200": 1, "50": 2}}
+LINKS = {f"link{number}.{name}": weights for number in range(1, 6) for name, weights in LINK.items()}
 LOAD = {
     "load": {"trickle": 3, "none": 2, "heavy": 1},
     "load.large_records": chance(0.2),
@@ -110,7 +115,7 @@ BACKUP_NEWEST = 18          # no pgBackRest of `make pg18` knows a later version
 
 def all_draws(step_chances, events, more=None):
     """The weights of the values, by the name of the draw."""
-    draws = {**INSTALLATION, **LOAD, **CHANGE, **LASTING}
+    draws = {**INSTALLATION, **LINKS, **LOAD, **CHANGE, **LASTING}
     for name, (_, *values) in parameters.DRAWN.items():
         draws[f"pg.{name}"] = {"default": 1 - PARAMETER_CHANGES, **{value: PARAMETER_CHANGES / len(values) for value in values}}
     for number, happens in zip(range(1, STEPS + 1), step_chances):
@@ -184,6 +189,8 @@ def fit(values):
         plain("synchronous_count")
     if case["witness"] == "no":
         plain("untrusted")
+    hosts = int(case["nodes"]) + (case["witness"] == "yes") if case["links"] == "yes" else 0
+    plain(*list(LINKS)[hosts * len(LINK):])
     if case["slot"] == "logical":
         case["pg.wal_level"] = "logical"
     if case["load"] == "none":
