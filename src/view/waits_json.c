@@ -13,7 +13,7 @@ static int64_t waits_left_ms(const struct status_facts *facts, struct wait wait)
     return until_us > facts->now_us && until_us != INT64_MAX ? (until_us - facts->now_us) / 1000 : NOT_KNOWN;
 }
 
-static void waits_append(json_t *list, const struct status_facts *facts, struct outage outage)
+static void waits_append(json_t *list, const struct status_facts *facts, struct outage_wait outage)
 {
     const struct wait_row *row = wait_row(outage.wait.kind);
     char limit[TEXT_SIZE];

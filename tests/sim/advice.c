@@ -101,7 +101,7 @@ static bool advice_read_wait(struct host *host)
     if (!host->manager.node.hello || host->removed)
         return false;
     manager_plan_as_leader(&host->manager, clock_of(host), &plan);
-    const struct outage outage = outage_find(&sight, &plan);
+    const struct outage_wait outage = outage_find(&sight, &plan);
     struct host *chosen = outage.way == WAY_PROMOTE ? world_host(host->world, outage.run_on->node_id) : NULL;
     wait_describe_command(outage.way, "", command, sizeof command);
     return chosen && advice_ask_status(chosen) && chosen->manager.lead.raft.leader_id != 0 &&

@@ -200,7 +200,7 @@ static void promote_lagging_standby(void)
     stop_primary();
     report_of(C)->pg_state = PG_ABSENT;
     CU_ASSERT_FALSE(proposes_within(30 * SECOND, COMMAND_FENCE));
-    const struct outage outage = outage_find(&sight, &plan);
+    const struct outage_wait outage = outage_find(&sight, &plan);
     CU_ASSERT(outage.needs_operator && outage.way == WAY_PROMOTE && outage.run_on == cluster_member(cluster, B));
     CU_ASSERT_EQUAL(step_for(B), REPLACE_PROPOSE);
     CU_ASSERT_EQUAL(apply_step(), APPLY_OK);

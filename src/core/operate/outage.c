@@ -42,21 +42,21 @@ static struct wait outage_find_wait(const struct sight *sight, const struct lead
     return wait;
 }
 
-static struct outage outage_make(struct wait wait, const struct member *about)
+static struct outage_wait outage_make(struct wait wait, const struct member *about)
 {
     const struct wait_row *row = wait_row(wait.kind);
     /* These have a deadline, but it brings back no working primary. */
     bool futile = wait.kind == WAIT_DAEMON_SILENT_ALONE || wait.kind == WAIT_NOMINEE_BEHIND;
 
-    return (struct outage){
+    return (struct outage_wait){
         .wait = wait, .about = about, .way = row->way, .needs_operator = row->base == WAIT_BY_OPERATOR || futile
     };
 }
 
-struct outage outage_find(const struct sight *sight, const struct leader_plan *plan)
+struct outage_wait outage_find(const struct sight *sight, const struct leader_plan *plan)
 {
     const struct cluster *cluster = sight->cluster;
-    struct outage outage =
+    struct outage_wait outage =
         outage_make(outage_find_wait(sight, plan), cluster_member(cluster, cluster->primary.node_id));
 
     if (outage.way == WAY_START_ALONE)
@@ -69,12 +69,12 @@ struct outage outage_find(const struct sight *sight, const struct leader_plan *p
     return outage;
 }
 
-struct outage outage_find_standby(const struct sight *sight, const struct member *member)
+struct outage_wait outage_find_standby(const struct sight *sight, const struct member *member)
 {
     struct wait wait = outage_read_report(sight, member);
     bool rejoins = sight->cluster->operation.kind == OPERATION_NONE && wait.kind >= WAIT_STANDBY_STARTS &&
                    member->node_id != sight->cluster->primary.node_id;
-    struct outage outage = outage_make(rejoins ? wait : (struct wait){ .kind = WAIT_NONE }, member);
+    struct outage_wait outage = outage_make(rejoins ? wait : (struct wait){ .kind = WAIT_NONE }, member);
 
     /* A start or a copy that is under way usually succeeds, so a new clone would be bad advice. */
     if (!outage.needs_operator)

@@ -4,7 +4,7 @@
 
 #include "core/operate/sight.h"
 
-struct outage {
+struct outage_wait {
     struct wait wait;            /* WAIT_NONE: nothing waits, as far as this member knows */
     const struct member *about;  /* the primary, or the standby that cannot rejoin */
     enum wait_way way;           /* that of the row, or WAY_NONE if no node could carry it out */
@@ -13,8 +13,8 @@ struct outage {
 };
 
 /* What keeps clients from committing. `plan` is what the Raft leader decides from the same reports. */
-struct outage outage_find(const struct sight *sight, const struct leader_plan *plan);
+struct outage_wait outage_find(const struct sight *sight, const struct leader_plan *plan);
 /* What keeps this member from rejoining as a standby. */
-struct outage outage_find_standby(const struct sight *sight, const struct member *member);
+struct outage_wait outage_find_standby(const struct sight *sight, const struct member *member);
 
 #endif
