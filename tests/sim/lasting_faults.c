@@ -132,6 +132,7 @@ static void lasting_strike_server(struct host *victim, enum lasting_fault fault)
         server->hung_until_us = FOR_GOOD_US;
         server->hang = fault == LASTING_SERVER_HANGS ? HANG_WHOLLY : HANG_DISK;
         server->disk_works = fault == LASTING_DISK_HANGS_BESIDE_WRITES;
+        victim->lasting.start_fails = true;
         victim->lasting.hangs_again = fault == LASTING_DISK_HANGS_NOW_AND_THEN;
         victim->lasting.senders_hang = fault == LASTING_DISK_HANGS_WITH_SENDERS || fault == LASTING_SERVER_HANGS;
         break;
