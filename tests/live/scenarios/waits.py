@@ -201,7 +201,7 @@ def workers_are_no_clients(stage, note):
         source.sql("CREATE TABLE ticks (n int); CREATE PUBLICATION ticks FOR TABLE ticks; GRANT SELECT ON ticks TO repmgr")
         old.sql("CREATE TABLE ticks (n int)")
         old.sql(f"CREATE SUBSCRIPTION ticks CONNECTION '{source.conninfo} password={cluster.password}' PUBLICATION ticks")
-        with Session(source) as session:
+        with Session(source, database="repmgr") as session:
             def after_tick(condition):
                 session.sql("INSERT INTO ticks VALUES (1)")
                 return condition()
