@@ -222,6 +222,7 @@ static void consensus_check_changes(struct consensus *consensus)
         barrier_request(consensus);
     guard_look(consensus);
     committed_keep(consensus);
+    transport_keep_open(consensus);
     if (consensus->changed || moved)
         consensus_defer(consensus);
 }

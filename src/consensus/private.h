@@ -76,6 +76,7 @@ struct consensus {
     struct raft_tracer tracer;
     raft_uv_accept_cb accept_stream; /* NULL: not listening */
     struct dial *dials;
+    uint64_t kept_open_at; /* uv_now(): see transport_keep_open() */
     pthread_t thread;
 
     enum { RAFT_CLOSED, RAFT_OPEN, RAFT_CLOSING } raft_phase;
@@ -173,6 +174,8 @@ bool pace_says_nothing_new(struct consensus *consensus, const struct raft_messag
 
 /* transport.c: fills consensus->transport. */
 void transport_init(struct consensus *consensus);
+/* Keeps the streams between followers open, so that an election needs no connection that a firewall may refuse. */
+void transport_keep_open(struct consensus *consensus);
 
 /* members.c: takes the next step of the member change, and reports its end. Only for deferred calls. */
 void members_proceed(struct consensus *consensus);

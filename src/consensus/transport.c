@@ -13,6 +13,8 @@
 #include "base/memory.h"
 #include "consensus/wire.h"
 
+#define KEEP_OPEN_MS 2000
+
 struct inlet {
     uv_pipe_t pipe; /* must be first */
     struct consensus *consensus;
@@ -166,4 +168,33 @@ void consensus_accept(struct consensus *consensus, uint64_t id, const char *addr
     consensus->accept_stream(&consensus->transport, id, address, stream);
     if (!uv_is_closing((uv_handle_t *)stream))
         transport_check_stream(consensus, id, stream);
+}
+
+static void transport_sent(struct raft_io_send *request, int status)
+{
+    (void)status;
+    free(request);
+}
+
+/* libraft opens a stream for the first message. Each member ignores an answer with term 0. */
+void transport_keep_open(struct consensus *consensus)
+{
+    const struct raft_configuration *members = &consensus->raft.configuration;
+    bool votes = false;
+
+    if (consensus->raft.state != RAFT_FOLLOWER || consensus->seen_leader == 0 ||
+        uv_now(consensus->loop) - consensus->kept_open_at < KEEP_OPEN_MS)
+        return;
+    for (unsigned i = 0; i < members->n; i++)
+        votes = votes || (members->servers[i].id == consensus->id && members->servers[i].role == RAFT_VOTER);
+    for (unsigned i = 0; votes && i < members->n; i++) {
+        const struct raft_server *server = &members->servers[i];
+        if (server->role != RAFT_VOTER || server->id == consensus->id || server->id == consensus->seen_leader)
+            continue;
+        const struct raft_message message = { .type = RAFT_APPEND_ENTRIES_RESULT,
+                                              .server_id = server->id,
+                                              .server_address = server->address };
+        consensus->kept_open_at = uv_now(consensus->loop);
+        (void)consensus->io.send(&consensus->io, memory_new(sizeof(struct raft_io_send)), &message, transport_sent);
+    }
 }

@@ -141,6 +141,23 @@ def firewall_for_one_member(trial):
     trial.no_failover()
 
 
+@scenario(fresh=True, root=True, **PATIENT)
+def firewall_for_new_peers(trial):
+    """two followers that have never exchanged Raft messages can open no connection: the leader's loss is survivable"""
+    cluster, standby = trial.cluster, trial.standbys[0]
+    standby.stop_daemon()
+    standby.start_daemon()
+    cluster.wait_settled()
+    trial.silence(8)
+    for node in cluster.nodes:
+        block_port(node.host, node.peer_port)
+    all_say(cluster.nodes, SURVIVABLE)
+    lost = cluster.leader()
+    trial.fault(lost.host.kill())
+    wait_for("another Raft leader", lambda: cluster.leader() not in (None, lost), SHOWN_S / 2, 0.2)
+    trial.writes_again()
+
+
 @scenario(data=3, witnesses=2, fresh=True, root=True, bare=IDLE, **PATIENT)
 def cut_off_promises_nothing(trial):
     """a node without a majority says since when, promises no commits, and names the node on which to continue"""
