@@ -164,8 +164,10 @@ void health_greet(struct probe *probe, int64_t now_us)
         return;
     probe->greeted_at_us = now_us;
     probe->greeting_factor = crowd_factor(&probe->crowd);
+    /* What delays a login may delay this answer too: PostgreSQL looks up the client's name before it. */
     probe->greeting = greeting_begin(probe->pool, probe->config->data_directory, probe->address.target.hostaddr,
-                                     (int64_t)probe->patience_ms * probe->greeting_factor, health_greeted, probe);
+                                     (int64_t)probe->patience_ms * probe->greeting_factor + probe->pool->login_ms,
+                                     health_greeted, probe);
 }
 
 unsigned health_watch(struct probe *probe, int64_t now_us, unsigned every_ms)
