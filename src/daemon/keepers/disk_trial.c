@@ -20,6 +20,7 @@
 
 #define EVERY_US INT64_C(2000000)
 #define WITNESS_EVERY_US INT64_C(10000000)
+#define SYNC_EVERY_US INT64_C(15000000)
 #define ROOM_BYTES 1048576             /* for an unprivileged user: a table grows by up to half of it at once */
 #define TRIAL_BYTES 32768              /* a quota shows only in a write */
 #define TRIAL_NAME "pgsql_tmp.raftmgr" /* pg_basebackup and pg_rewind pass over it */
@@ -28,6 +29,8 @@
 
 struct disk_results {
     bool runs;                  /* the server. Otherwise a missing directory is named by whatever needs it */
+    bool syncs;                 /* the trial of the data goes beyond the kernel's cache */
+    int64_t synced_us;          /* when the last such trial began */
     volatile enum hindrance at; /* what the child tries now */
     uint64_t room_bytes;        /* how much must be free there, */
     volatile dev_t device;      /* and on which device that is; 0: not known */
@@ -38,7 +41,7 @@ struct disk_results {
 };
 
 /* Returns errno, or 0. The file has no name where the file system allows that, so no backup program meets it. */
-static int disk_trial_write(const char *directory, uint64_t room_bytes)
+static int disk_trial_write(const char *directory, const struct disk_results *trial)
 {
     static const char zeros[TRIAL_BYTES];
     struct statvfs room;
@@ -46,7 +49,7 @@ static int disk_trial_write(const char *directory, uint64_t room_bytes)
 
     if (statvfs(directory, &room) < 0)
         return errno;
-    if (room.f_blocks > 0 && (uint64_t)room.f_bavail * room.f_frsize < room_bytes)
+    if (room.f_blocks > 0 && (uint64_t)room.f_bavail * room.f_frsize < trial->room_bytes)
         return ENOSPC;
     int fd = open(directory, O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
     if (fd < 0 && (errno == EOPNOTSUPP || errno == EISDIR)) {
@@ -59,6 +62,8 @@ static int disk_trial_write(const char *directory, uint64_t room_bytes)
         return errno == ENOSPC ? NO_FILES : errno;
     for (int i = 0; i < 2 && !error; i++) /* a write that is cut short has no error */
         error = write(fd, zeros, sizeof zeros) < 0 ? errno : 0;
+    if (!error && trial->syncs && trial->at != HINDRANCE_OWN_FILES && fdatasync(fd) < 0)
+        error = errno;
     return close(fd) < 0 && !error ? errno : error;
 }
 
@@ -77,9 +82,9 @@ static void disk_trial_try(struct disk_results *results, enum hindrance kind, co
     if (stat(path, &found) == 0)
         results->device = found.st_dev;
     if (kind != HINDRANCE_TABLESPACE)
-        results->places[kind].error = disk_trial_write(path, results->room_bytes);
+        results->places[kind].error = disk_trial_write(path, results);
     else if (glob(path_of("%s/PG_*", path).text, GLOB_NOESCAPE, NULL, &versions) == 0)
-        results->places[kind].error = disk_trial_write(versions.gl_pathv[versions.gl_pathc - 1], results->room_bytes);
+        results->places[kind].error = disk_trial_write(versions.gl_pathv[versions.gl_pathc - 1], results);
     else
         results->places[kind].error = ENOENT;
     globfree(&versions);
@@ -185,6 +190,11 @@ bool disk_trial_turn(struct disk_trial *trial, const struct settings *settings, 
             mmap(NULL, sizeof *results, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
         assert(results != MAP_FAILED); /* out of memory */
     }
+    /* A standby can stream for long beside a dead data disk, which its promotion would need. */
+    results->syncs =
+        state == PG_STANDBY && (now_us - results->synced_us >= SYNC_EVERY_US || results->places[HINDRANCE_DISK].error ||
+                                results->places[HINDRANCE_TABLESPACE].error);
+    results->synced_us = results->syncs ? now_us : results->synced_us;
     for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
         results->places[kinds[i]].error = 0;
     results->runs = state == PG_PRIMARY || state == PG_STANDBY;
