@@ -65,3 +65,18 @@ void absence_knock(void *ctx, const char *conninfo, int64_t timeout_us)
                     net_open(world, primary->index, host->index, TRAFFIC_WAL);
     world_put(host, AT_KNOCKED, answered ? takes_us : timeout_us, answered, 0);
 }
+
+void absence_try_port(void *ctx, const char *conninfo, int64_t timeout_us)
+{
+    struct host *host = ctx;
+    struct world *world = host->world;
+    const struct host *other = world->hosts;
+
+    while (other < world->hosts + world->profile.hosts - 1 && strcmp(other->conninfo, conninfo) != 0)
+        other++;
+    bool open = other->up && server_runs(&other->server) && server_listening(other) == LISTENING_YES &&
+                net_open(world, host->index, other->index, TRAFFIC_WAL) &&
+                net_open(world, other->index, host->index, TRAFFIC_WAL);
+    world_put(host, AT_TRIED_PORT, open ? MS + 2 * world->profile.distance_us[host->index][other->index] : timeout_us,
+              open, 0);
+}

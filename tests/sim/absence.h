@@ -27,5 +27,7 @@ bool absence_waits_for_disk(const struct host *host);
 bool absence_handles(const struct host *host, const struct moment *moment);
 /* The port `knock` of this host. It takes the way of WAL. */
 void absence_knock(void *ctx, const char *conninfo, int64_t timeout_us);
+/* Likewise the port `try_port`. */
+void absence_try_port(void *ctx, const char *conninfo, int64_t timeout_us);
 
 #endif

@@ -53,6 +53,7 @@ enum moment_kind {
     AT_WORKED,     /* its result reaches the manager */
     AT_PART,       /* a primary flushes more of a long record. a: its run */
     AT_KNOCKED,    /* the result of a knock reaches the manager; a: it was answered */
+    AT_TRIED_PORT, /* likewise that of a trial connection; a: it was accepted */
     AT_KIND_COUNT
 };
 

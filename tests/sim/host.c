@@ -149,6 +149,7 @@ static struct ports ports_of(struct host *host)
         .work = worker_begin,
         .work_cancel = worker_cancel,
         .knock = absence_knock,
+        .try_port = absence_try_port,
         .query_status = port_query_status,
         .guard = port_guard,
         .note_pause = port_note_pause,
@@ -534,6 +535,9 @@ void host_moment(struct host *host, const struct moment *moment)
         host->worker.owns = false;
         manager_worked(&host->manager, &host->worker.result, clock_of(host));
         host_turn(host);
+        break;
+    case AT_TRIED_PORT:
+        manager_tried_port(&host->manager, moment->a ? PORT_OPEN : PORT_BLOCKED, clock_of(host));
         break;
     case AT_KNOCKED:
         manager_knocked(&host->manager, moment->a != 0, clock_of(host));

@@ -13,7 +13,7 @@
 #define QUIET_US (5 * SECOND_US)        /* by then a commit of a busy client has been seen */
 #define ACCEPTS_US (10 * SECOND_US)     /* after a switchover, the faults that only a primary has show so soon */
 #define SLOW_LOGIN_US (6 * SECOND_US)
-#define HUNG_LOGIN_US (15 * SECOND_US) /* longer than the timeouts of a name service that is down */
+#define HUNG_LOGIN_US (12 * SECOND_US) /* longer than the timeouts of a name service that is down */
 #define BEHIND_BYTES 65536             /* more than the test commits that may be in transit */
 #define HANDOVERS_KEPT_US (3600 * SECOND_US)
 
@@ -328,6 +328,7 @@ static void service_spare_clients(struct node_view *view, const struct cluster *
 
     grave |= listening_fault(&view->listening) != LISTENING_NO_LINK ? HINDERED(NETWORK) : 0;
     grave |= view->pg.login != LOGIN_NO_SHARED ? HINDERED(SESSION) : 0;
+    grave |= view->pg.login == LOGIN_WORKS && !view->pg.full ? HINDERED(LOGIN) : 0; /* only members are known to fail */
     grave &= service->report.hindered;
     for (uint32_t i = 0; i < HINDRANCE_COUNT; i++)
         if (grave >> i & 1 && stall_clients_commit(view, cluster, service->findings[i].since_us, now_us))

@@ -5,7 +5,7 @@ import signal
 from scenarios.claims import IDLE, PATIENT, SHOWN_S, SURVIVABLE, all_say, resume_load
 from scenarios.new_clients import HTTP, primary_check
 from scenarios.routes import HAPROXY, example
-from shell import Failure, ms, now_us, run, wait_for
+from shell import Failure, ms, now_us, run, stays, wait_for
 from trial import scenario
 
 BULK = "CREATE TABLE bulk AS SELECT repeat('x', 960) FROM generate_series(1, 25000)"
@@ -13,13 +13,19 @@ ONE_WAY_MS = 75
 LEFT_S = 3
 
 
+def limit_link(node, queue):
+    """Limits the link to a node to 10 Mbit/s, with a queue that holds this time. Returns what ends the limit."""
+    command = ["tc", "-n", node.cluster.place.switch, "qdisc"]
+    device = ["dev", f"v-{node.name}", "root"]
+    run([*command, "add", *device, "tbf", "rate", "10mbit", "burst", "128k", "latency", queue])
+    return lambda: run([*command, "del", *device])
+
+
 @scenario(fresh=True, root=True, bare=IDLE, **PATIENT, **HTTP)
 def standby_is_behind(trial):
     """a bulk load fills a link of 10 Mbit/s: /primary stays 200, and status says that the standby is behind"""
     primary = trial.primary
-    queue = ["tc", "-n", trial.cluster.place.switch, "qdisc"]
-    device = ["dev", f"v-{trial.standbys[0].name}", "root"]
-    run([*queue, "add", *device, "tbf", "rate", "10mbit", "burst", "128k", "latency", "20ms"])
+    repair = limit_link(trial.standbys[0], "20ms")
     load = primary.host.start([*primary.psql("app"), "-c", BULK], "bulk.log")
     seen = []
 
@@ -27,13 +33,27 @@ def standby_is_behind(trial):
         seen.append((primary_check(primary), primary.status_text()))
         return load.poll() is not None
     wait_for("the end of the load", ended, 3 * SHOWN_S, 0.5)
-    run([*queue, "del", *device])
+    repair()
     if wrong := [row for row in seen if row[0] != "200"]:
         raise Failure(f"{len(wrong)} of {len(seen)} checks have failed: {wrong[0]}")
     if not any("standbys are behind" in shown for _, shown in seen):
         raise Failure(f"status does not explain the wait: {seen[len(seen) // 2]}")
     trial.fault(now_us())
     trial.no_failover()
+
+
+@scenario(fresh=True, root=True, **HTTP)
+def renewals_are_slow(trial):
+    """the standby is off, and the answers of the witness take 0.8 s: the primary keeps its lease"""
+    primary, witness = trial.primary, trial.cluster.witnesses[0]
+    trial.fault(trial.standbys[0].host.kill())
+    trial.writes_again()
+    witness.host.move_away(400)
+    trial.silence(8)    # the hosts have to find each other on the new cable
+    before = primary.host.count_in("lease.lost", "daemon.log")
+    stays("200 from /primary", lambda: primary_check(primary) == "200", 15, 0.2)
+    if lost := primary.host.count_in("lease.lost", "daemon.log") - before:
+        raise Failure(f"the primary has lost its lease {lost} times")
 
 
 @scenario(root=True, **PATIENT)
