@@ -194,6 +194,9 @@ void server_look(struct host *host, struct pg_status *ret_seen)
         server->answered_us = clock_of(host);
     server->session = server->session || !refuses;
     ret_seen->answering = !refuses;
+    if (ret_seen->state == PG_PRIMARY && !refuses && host->world->check.last_ack_host == host->index &&
+        host->world->check.last_ack_us > host->world->now_us - 100 * MS)
+        ret_seen->committed_at_us = clock_of(host) - 100 * MS;
     ret_seen->answered_at_us = server->answered_us;
     ret_seen->conf_loaded = server->conf_present && server->loaded_no == server->conf_no;
     if (refuses || ret_seen->hung)

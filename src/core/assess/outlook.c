@@ -118,6 +118,15 @@ static struct lsn outlook_find_end(const struct outlook *outlook, const struct r
     return standby->end;
 }
 
+/* The standby claims a stream that the primary has not seen for some time, so its server or its disk may hang. */
+static bool outlook_hangs(const struct outlook *outlook, const struct assessed *row)
+{
+    return outlook->cluster->operation.kind == OPERATION_NONE &&
+           row->report->upstream == outlook->cluster->primary.node_id &&
+           assessment_report(outlook->members, row->report->upstream) &&
+           row->unseen_us > assess_current_us(outlook->cluster);
+}
+
 /*
  * The assessment as it would be when these members are lost and the others have reported their end of WAL. A standby
  * without disk space can neither disconnect from the primary nor be promoted. What a member has reported under a fence
@@ -129,7 +138,7 @@ static void assess_without(const struct outlook *outlook, uint32_t lost, struct 
     for (uint32_t i = 0; i < ret->count; i++) {
         struct assessed *row = &ret->members[i];
         if (lost >> i & 1 || !row->holds_data || !assess_is_fit(row->report) || row->lacks_log ||
-            (row->misses != 0 && !outlook_reaches_majority(outlook, i, lost)))
+            outlook_hangs(outlook, row) || (row->misses != 0 && !outlook_reaches_majority(outlook, i, lost)))
             row->report = NULL;
         else if (!cluster_fenced(outlook->cluster) || !row->fence.data ||
                  !token_is(row->fence.token, outlook->cluster->token))
