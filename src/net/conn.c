@@ -417,6 +417,7 @@ void conn_start(struct conn *conn, int fd, bool pending)
         conn_close(conn, ERR_MEMORY, "could not set a TLS session up");
         return;
     }
+    conn_limit_packets(conn);
     conn->phase = pending ? CONN_CONNECTING : CONN_HANDSHAKE;
     watch_set(conn->watch, conn->inbound ? UV_READABLE : UV_WRITABLE);
 }

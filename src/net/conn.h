@@ -49,7 +49,8 @@ struct conn {
     bool inbound;
     bool held_up; /* the owner accepts no bytes now: do not read */
     bool close_when_drained;
-    bool gathers; /* the unsent bytes wait for conn_send_gathered(), and not for the socket */
+    bool follows_stall; /* it replaces a connection that has stalled */
+    bool gathers;       /* the unsent bytes wait for conn_send_gathered(), and not for the socket */
     enum net_kind kind;
     uint64_t peer_id;       /* the member that we dialled, or the id in its hello */
     uint64_t source;        /* inbound: stands for the host that it comes from */
@@ -71,6 +72,9 @@ struct conn *conn_new(struct net *net, const struct conn_ops *establish, bool in
 /* Gives the connection a socket, and starts the handshake. pending: the socket is still connecting. Takes fd, even
  * on failure. */
 void conn_start(struct conn *conn, int fd, bool pending);
+
+/* packets.c: takes over the writes of a new TLS session. */
+void conn_limit_packets(struct conn *conn);
 
 /* The other side has accepted the connection: from now on ops receive its data. */
 void conn_set_up(struct conn *conn);

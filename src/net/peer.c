@@ -73,6 +73,7 @@ static void peer_up(struct conn *conn)
     if (conn == peer->spare) {
         /* The Raft stream has the same way. An idle one would show that only in the next election. */
         conn_close_to(conn->net, peer->raft_id, conn);
+        conn->follows_stall = true;
         peer->conn->owner = NULL;
         peer->conn = conn;
         peer->spare = NULL;

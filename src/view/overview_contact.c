@@ -75,7 +75,9 @@ static bool contact_explain_receiver(const struct status_facts *facts, const str
     else if (problems_find(&report->problems, PROBLEM_REPLAY_PAUSED))
         (void)text_copy(ret_cause, NOTE_SIZE, "it requests no WAL while its replay is paused");
     else if (contact_has_problem(report, "receives no WAL: "))
-        (void)text_copy(ret_cause, NOTE_SIZE, "its WAL receiver fails with the error above, so correct that first");
+        (void)text_copy(ret_cause, NOTE_SIZE,
+                        "its WAL receiver fails with the error above, so correct that first. After a timeout, check "
+                        "whether the link stalls on large packets (path MTU)");
     else
         (void)text_print(ret_cause, NOTE_SIZE, "its recovery has reached %s, and no WAL receiver is connected to %s",
                          end.text, name);

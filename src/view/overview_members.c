@@ -205,7 +205,7 @@ static void member_problems(const struct status_facts *facts, const struct membe
                  assess_current_us(cluster))
         notes_add(
             list,
-            "the primary does not see it stream: its disk or its WAL receiver hangs, the link drops large packets "
+            "the primary does not see it stream: its disk or its WAL receiver hangs, the link stalls on large packets "
             "(path MTU), or it is catching up. If this lasts, repair the disk or the link, or run: rmctl restart %s",
             shell_word(member->name).text);
     if (primary && report->pg_state == PG_PRIMARY && !report->pg_answering && !explained &&

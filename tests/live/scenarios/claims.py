@@ -72,9 +72,15 @@ def voter_cannot_store(stage, note, untrusted=False):
         trial.no_failover()
 
 
+def enlarge_reports(node):
+    """Gives a server so many settings that its daemon's reports need more than one packet."""
+    set_parameter(node, "\n".join(f"app.{node.name}_{number} = 1" for number in range(100)))
+    all_say([node], f"app.{node.name}_")
+
+
 @scenario(durability=(), root=True, bare=OWN_CLUSTER)
-def voter_gets_no_log(stage, note):
-    """large packets do not reach an untrusted witness that has missed log entries: it does not count as a vote"""
+def voter_behind_tunnel(stage, note):
+    """large packets do not reach an untrusted witness that has missed log entries: the promised failover works"""
     cluster = Cluster(stage.new_place(), stage.build, debug=stage.debug, **PATIENT)
     cluster.untrusted = True
     witness = cluster.witnesses[0]
@@ -82,33 +88,34 @@ def voter_gets_no_log(stage, note):
         witness.stop_daemon()
         for priority in range(101, 116):
             trial.primary.rmctl("member", "set", trial.primary.name, "priority", str(priority))
-        repair = drop_large_packets(witness.host, [node.host for node in cluster.data_nodes])
+        drop_large_packets(witness.host, [node.host for node in cluster.data_nodes])
         witness.start_daemon()
         trial.silence(9)
-        all_say(cluster.nodes, "NOT SURVIVABLE")
-        all_say(cluster.data_nodes, f"{witness.name}: does not store new entries")
-        never_says(cluster.nodes, SURVIVABLE, 8)
-        repair()
-        all_say(cluster.nodes, SURVIVABLE)
+        all_say(cluster.data_nodes, SURVIVABLE)
+        trial.fault(trial.primary.host.kill())
+        trial.failover()
 
 
+@variant("link_drops_large_packets", "but small packets pass", given={"size": 1400})
 @scenario(durability=(), root=True, bare=OWN_CLUSTER)
-def link_stalls(stage, note):
-    """large packets vanish between the data nodes: status names the link, and does not deny writes that succeed"""
+def link_stalls(stage, note, size=520):
+    """the link between the data nodes connects and stalls: status names it, and does not deny writes that succeed"""
     cluster = Cluster(stage.new_place(), stage.build, debug=stage.debug, **PATIENT)
     cluster.untrusted = True
     with trial_on(cluster, note) as trial:
-        set_parameter(trial.primary, "\n".join(f"app.setting{number} = 1" for number in range(100)))
-        all_say([trial.primary], "app.setting")     # they make its reports larger than one packet
-        repair = drop_large_packets(trial.primary.host, [trial.standbys[0].host])
+        enlarge_reports(trial.primary)
+        repair = drop_large_packets(trial.primary.host, [trial.standbys[0].host], size)
         trial.primary.sql("SET synchronous_commit = local; SELECT pg_logical_emit_message(true, 'live', repeat('x', 50000))")
-        all_say(cluster.nodes, "connects and then stalls", "NOT SURVIVABLE")
+        all_say(cluster.nodes, "path MTU", "NOT SURVIVABLE")
         never_says(cluster.nodes, "start raftmgrd there", 2)
         trial.writes_again(deadline_s=2 * SHOWN_S)
         trial.silence(5)
         never_says(cluster.nodes, "ACCEPTS NO WRITES", 8)
+        all_say(cluster.nodes, "path MTU")
         repair()
         all_say(cluster.nodes, SURVIVABLE)
+        if size > 576:
+            trial.no_failover()
 
 
 @variant("firewall_for_other_hosts", "but it spares the host's own connections", given={"local": False})
