@@ -67,7 +67,7 @@ void wait_describe_limit(enum wait_kind kind, char *text, size_t size)
         [WAIT_BY_LEASE] = "the rest of the lease",
         [WAIT_BY_GUARD] = "fence_module_grace",
         [WAIT_BY_OPERATION] = "the --timeout of the switchover",
-        [WAIT_BY_CHANGE] = "its --max-pause, if it has one",
+        [WAIT_BY_CHANGE] = "its --max-pause, or a limit derived from its estimated pause",
         [WAIT_BY_PRIMARY] = "until the primary answers",
         [WAIT_BY_OPERATOR] = "none",
     };

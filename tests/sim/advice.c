@@ -91,8 +91,8 @@ void advice_check_held(struct host *host)
                    host->index + 1, option);
 }
 
-/* Runs `rmctl standby promote` where the table of waits names it. The other commands also appear among the problems. */
-static bool advice_read_wait(struct host *host)
+/* Runs the command that the table of waits names, if it is this one. The others also appear among the problems. */
+static bool advice_read_wait(struct host *host, enum wait_way way)
 {
     static struct leader_plan plan; /* large */
     const struct sight sight = manager_sight(&host->manager, clock_of(host));
@@ -102,9 +102,9 @@ static bool advice_read_wait(struct host *host)
         return false;
     manager_plan_as_leader(&host->manager, clock_of(host), &plan);
     const struct outage_wait outage = outage_find(&sight, &plan);
-    struct host *chosen = outage.way == WAY_PROMOTE ? world_host(host->world, outage.run_on->node_id) : NULL;
+    struct host *chosen = outage.run_on ? world_host(host->world, outage.run_on->node_id) : host;
     wait_describe_command(outage.way, "", command, sizeof command);
-    return chosen && advice_ask_status(chosen) && chosen->manager.lead.raft.leader_id != 0 &&
+    return outage.way == way && chosen && advice_ask_status(chosen) && chosen->manager.lead.raft.leader_id != 0 &&
            advice_read_text(chosen, chosen, command);
 }
 
@@ -114,7 +114,8 @@ bool advice_follow(struct host *host)
 
     if (!overview)
         return false;
-    if (advice_read_text(host, host, overview->waiting_for) || advice_read_notes(host, host, &overview->problems) ||
+    if (advice_read_wait(host, WAY_QUORUM) || advice_read_text(host, host, overview->waiting_for) ||
+        advice_read_notes(host, host, &overview->problems) ||
         advice_read_text(host, host, overview->operation.waiting_for) ||
         advice_read_notes(host, host, &overview->operation.why) ||
         advice_read_text(host, host, overview->upgrade_waits_for))
@@ -123,7 +124,7 @@ bool advice_follow(struct host *host)
         if (advice_read_notes(host, world_host(host->world, overview->members[i].member->node_id),
                               &overview->members[i].problems))
             return true;
-    return advice_read_wait(host);
+    return advice_read_wait(host, WAY_PROMOTE);
 }
 
 /* -- faults ------------------------------------------------------------------------------------------------------- */

@@ -142,6 +142,23 @@ static void a_primary_doubts_itself(void)
     CU_ASSERT_EQUAL(doubt_after(SECOND, NOTHING), DOUBT_SENDING);
 }
 
+static void replies_without_confirmations_do_not_count(void)
+{
+    for (uint64_t confirmed = 0; confirmed < 2; confirmed++) {
+        serve();
+        view.pg.walsender_count = 1;
+        view.pg.walsenders[0] = (struct walsender_status){ .pid = 7, .streaming = true, .flushed = view.pg.end };
+        for (int second = 0; second < 5; second++) {
+            CU_ASSERT_FALSE(node_walsender_hangs(&view, &cluster, &view.pg.walsenders[0]));
+            view.pg.at_us = view.pg.walsenders[0].replied_us = now_us += SECOND;
+            view.pg.end.at += 1000;
+            view.pg.walsenders[0].flushed.at += confirmed;
+            node_observe_walsenders(&view, &cluster, &view.pg, now_us);
+        }
+        CU_ASSERT_EQUAL(node_walsender_hangs(&view, &cluster, &view.pg.walsenders[0]), !confirmed);
+    }
+}
+
 static void wal_without_clients_is_no_commit(void)
 {
     for (int silent = 0; silent < 2; silent++) {
@@ -285,6 +302,7 @@ static const struct unit_test tests[] = {
     { "progress without a commit has a limit", progress_without_a_commit_has_a_limit },
     { "a series of stalls has a limit", a_series_of_stalls_has_a_limit },
     { "a primary doubts itself", a_primary_doubts_itself },
+    { "replies without confirmations do not count", replies_without_confirmations_do_not_count },
     { "WAL without clients is no commit", wal_without_clients_is_no_commit },
     { "a postmaster that stands is a stall", a_postmaster_that_stands_is_a_stall },
     { "the daemon's own absence proves nothing", the_daemons_own_absence_proves_nothing },

@@ -57,7 +57,8 @@ enum identity_change node_observe_result(struct node_view *view, const struct cl
 /* Notes the walsenders of a status query before its result is stored. Part of node_observe_status(). */
 void node_observe_walsenders(struct node_view *view, const struct cluster *cluster, const struct pg_status *seen,
                              int64_t now_us);
-/* This walsender of the newest status query has waited for a confirmation for failure_timeout, without any reply. */
+/* This walsender of the newest status query has waited too long for a confirmation: without any reply, failure_timeout.
+ */
 bool node_walsender_hangs(const struct node_view *view, const struct cluster *cluster,
                           const struct walsender_status *walsender);
 /* This walsender of the newest status query sends to a standby that replies. */

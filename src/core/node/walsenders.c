@@ -5,6 +5,8 @@
 #include "core/node/memory.h"
 
 #define REPLY_PATIENCE_US 2500000 /* standbys reply every second (wal_receiver_status_interval) */
+#define RETRANSMIT_US 1500000 /* a standby that still replies gets so much longer, in case its link is only congested  \
+                               */
 
 static const struct walsender_reply *find_reply(const struct node_view *view, const struct walsender_status *walsender)
 {
@@ -12,6 +14,20 @@ static const struct walsender_reply *find_reply(const struct node_view *view, co
         if (view->replies[i].pid == walsender->pid)
             return &view->replies[i];
     return NULL;
+}
+
+/* A standby keeps replying while WAL is lost on the way to it, as on a link that drops large packets. */
+static void observe_confirmed(struct walsender_reply *reply, const struct walsender_reply *known,
+                              const struct walsender_status *walsender, const struct pg_status *seen)
+{
+    bool stays = known && known->stuck_since_us != 0 && lsn_cmp(walsender->flushed, known->flushed) == 0;
+    bool lacks = lsn_cmp(walsender->flushed, seen->end) < 0;
+
+    reply->flushed = walsender->flushed;
+    reply->stuck_below = stays ? known->stuck_below : seen->end;
+    reply->stuck_since_us = stays ? known->stuck_since_us : 0;
+    if (!stays && lacks)
+        reply->stuck_since_us = seen->at_us;
 }
 
 /* A walsender changes its row when the synchronous standbys change, so it is found by its process. */
@@ -28,6 +44,7 @@ static void observe_replies(struct node_view *view, const struct pg_status *seen
         else
             *reply =
                 (struct walsender_reply){ .pid = walsender->pid, .replied_us = walsender->replied_us, .at_us = now_us };
+        observe_confirmed(reply, known, walsender, seen);
         if (reply->owed_since_us == 0 && lsn_cmp(walsender->flushed, seen->end) < 0) {
             reply->owed_since_us = seen->at_us;
             reply->owed = seen->end;
@@ -79,7 +96,12 @@ bool node_walsender_hangs(const struct node_view *view, const struct cluster *cl
 {
     const struct walsender_reply *reply = find_reply(view, walsender);
 
-    return reply && walsender->streaming && reply->owed_since_us != 0 && lsn_cmp(view->pg.end, reply->owed) > 0 &&
+    if (!reply || !walsender->streaming)
+        return false;
+    if (reply->stuck_since_us != 0 && lsn_cmp(view->pg.end, reply->stuck_below) > 0 &&
+        view->pg.at_us - reply->stuck_since_us >= assess_current_us(cluster) + RETRANSMIT_US)
+        return true;
+    return reply->owed_since_us != 0 && lsn_cmp(view->pg.end, reply->owed) > 0 &&
            view->pg.at_us - reply->owed_since_us >= assess_current_us(cluster);
 }
 

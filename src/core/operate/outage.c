@@ -37,6 +37,8 @@ static struct wait outage_find_wait(const struct sight *sight, const struct lead
         wait = outage_read_report(sight, primary);
     if (cluster->pause == PAUSE_ON && (!report || wait_row(wait.kind)->way == WAY_PROMOTE))
         return (struct wait){ .kind = WAIT_PAUSED };
+    if (wait.kind == WAIT_STRICT && cluster->policy.durability != DURABILITY_STRICT)
+        return (struct wait){ .kind = WAIT_UNCONFIRMED }; /* the report is older than the change of the setting */
     if (wait.kind == WAIT_HOST_FAULT && !plan->replaceable)
         return (struct wait){ .kind = WAIT_NO_SUCCESSOR };
     return wait;

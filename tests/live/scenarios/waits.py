@@ -226,7 +226,7 @@ def broken_link_moves_nothing(trial):
         trial.fault(begun_us)
         begin()
         if lasts_s > STALL_S:
-            primary.sql("SELECT pg_logical_emit_message(true, 'test', repeat('x', 50000))", timeout_s=2 * STALL_S)
+            primary.sql("SELECT pg_logical_emit_message(true, 'test', repeat('x', 50000))", timeout_s=STALL_S + 2)
             trial.note(f"a commit after {ms(now_us() - begun_us)}")
         trial.silence(lasts_s)
         trial.heal()
