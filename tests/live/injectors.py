@@ -214,9 +214,12 @@ def lose_host(host):
 
 
 def prevent_start(node):
-    """Each later start of the server fails, because its certificate is missing. A running server is not affected."""
-    node.write_local_conf("ssl = on\nssl_cert_file = 'missing.crt'\n")
-    return node.write_local_conf
+    """Each later start of the server fails, because it cannot create its socket. A running server is not affected.
+
+    A wrong setting would not do: raftmgrd falls back to the configuration of the last start.
+    """
+    os.chmod(node.host.path("sockets"), 0o555)
+    return lambda: os.chmod(node.host.path("sockets"), 0o755)
 
 
 def break_sessions(node):

@@ -91,8 +91,7 @@ void advice_check_held(struct host *host)
                    host->index + 1, option);
 }
 
-/* Runs the command that the table of waits names, if it is this one. The others also appear among the problems. */
-static bool advice_read_wait(struct host *host, enum wait_way way)
+bool advice_read_wait(struct host *host, enum wait_way way)
 {
     static struct leader_plan plan; /* large */
     const struct sight sight = manager_sight(&host->manager, clock_of(host));

@@ -8,6 +8,7 @@
 #ifndef RAFTMGR_TESTS_SIM_ADVICE_H
 #define RAFTMGR_TESTS_SIM_ADVICE_H
 
+#include "core/wait.h"
 #include "unit/seeded.h"
 
 struct host;
@@ -27,6 +28,8 @@ void advice_draw(struct world *world);
 void advice_moment(struct world *world);
 /* The status on this host. NULL: its daemon does not answer. The result is valid until the next call. */
 const struct overview *advice_ask_status(struct host *host);
+/* Runs the command that the table of waits names, if it is this one. The others also appear among the problems. */
+bool advice_read_wait(struct host *host, enum wait_way way);
 /* Runs a command that the status on this host names. False: it names none that applies and is accepted. */
 bool advice_follow(struct host *host);
 /* An upgrade or a restore that waits for the operator is in the status on this host, with its command. */

@@ -8,7 +8,7 @@
 #define WATCH_US (35 * SEC)    /* the effect of a fault may come only after stall_timeout */
 #define STEADY_US (8 * SEC)    /* so long clients must have kept committing, */
 #define GAP_US (2 * SEC)       /* without a longer gap */
-#define OPERATOR_US (30 * SEC) /* the operator acts after an outage of this length, */
+#define OPERATOR_US (25 * SEC) /* the operator acts after an outage of this length, */
 #define COMMAND_US (5 * SEC)   /* and gives each command so much time */
 #define PROMISE_US (20 * SEC)  /* so long status may promise writes in vain, */
 #define DENIAL_US (10 * SEC)   /* or deny them wrongly */
@@ -99,6 +99,12 @@ static void lasting_step(struct lasting_run *run)
     lasting_judge_status(run);
 }
 
+/* The operator runs only the command of the block "Waiting". */
+static bool lasting_follow_status(struct host *host)
+{
+    return advice_ask_status(host) && (advice_read_wait(host, WAY_PROMOTE) || advice_read_wait(host, WAY_QUORUM));
+}
+
 /* Runs the command that status names on a healthy data node, if a documented rule leaves the outage to the operator. */
 static bool lasting_operate(const struct lasting_run *run)
 {
@@ -107,12 +113,14 @@ static bool lasting_operate(const struct lasting_run *run)
     bool none_elected = (profile->manual[1] || profile->barred[1]) && (run->victim->index == 0 || run->on_links);
     bool none_confirms = world->check.reference.policy.durability == DURABILITY_STRICT && run->victim->data &&
                          (profile->data == 2 || run->on_links || run->victim->lasting.senders_hang);
-    bool some_commit = run->victim->lasting.hangs_again; /* within each stall_timeout */
+    /* A primary whose daemon cannot see its server reports no position, so the lag limit cannot be checked (G4.2). */
+    bool lag_unknown = profile->policy.durability == DURABILITY_ASYNC && run->victim->index == 0 &&
+                       (absence_waits_for_disk(run->victim) || server_mute(run->victim));
 
-    if (world->plant == PLANT_NO_WAY_OUT || !(none_elected || none_confirms || some_commit))
+    if (world->plant == PLANT_NO_WAY_OUT || !(none_elected || none_confirms || lag_unknown))
         return false;
     for (uint32_t i = 0; i < profile->data; i++)
-        if (i != run->victim->index && advice_follow(&world->hosts[i]))
+        if (i != run->victim->index && lasting_follow_status(&world->hosts[i]))
             return true;
     return false;
 }

@@ -22,14 +22,13 @@ from trial import CLAIM_S
 LIMIT_S = 90        # from a fault until new clients keep committing, including the operator's commands
 WATCH_S = 35        # at least so long after the fault, because its effect may come only after stall_timeout
 STEADY_S = 8        # so long new clients must have kept committing
-OPERATOR_S = 30     # the operator acts after an outage of this length, or sooner if status asks for it
+OPERATOR_S = 25     # the operator acts after an outage of this length, or sooner if status asks for it
 ASKED_S = 6
 POLL_S = 0.5
 CLAIM_LOOKS = 2
 # The commands that end an outage. Status also names others, which only inform or which repair the fault.
 REMEDY = re.compile(r"(?:on (\w+), run: )?rmctl (standby promote|failover accept-loss|switchover|config set durability \w+)")
 CONFIRMATION = re.compile(r"rmctl ([a-z -]+ --confirm=[\w-]+)")
-REMOTE_FIREWALLS = ("new-remote-connections-refused", "port-blocked-for-remote-hosts")
 
 
 class Lasting:
@@ -79,10 +78,9 @@ class Lasting:
             yield "strict durability lacks a standby", ("config set durability",)
         if self.victim is self.serving() and any(now_us() - row.done_us < GAP_S * 1e6 for row in self.clients.pooled[-1:]):
             yield "open sessions still commit", replace
-        if self.victim is self.serving() and case["lasting"] == "disk-hangs-now-and-then":
-            yield "some commit returns within each stall_timeout", replace
-        if self.victim is self.serving() and case["lasting"] in REMOTE_FIREWALLS:
-            yield "a firewall blocks only other hosts", replace
+        if self.victim is self.serving() and case["durability"] == "async" and self.victim.disk and \
+                not self.clients.looks[self.victim][-1].text:
+            yield "the lag behind a primary whose daemon waits for its disk is unknown", replace
 
     def paste(self, node, line):
         self.tell(f"the operator runs on {node.name}: rmctl {line}")

@@ -1,12 +1,15 @@
 """The faults that `--kind lasting` draws. Each function gets the victim, and nothing ever repairs what it does."""
 
 import collections
+import contextlib
 import signal
 
 import injectors
 from disturbances import suspend, unplug
+from shell import Failure
 
 HTTP_PORT = 8008
+SPARE_WAL_MB = 32
 FAULTS = {}
 # on: "data" and "state" need a disk for that directory, "server" needs a data node, and "host" and "link" take any member.
 # only: the one role that the victim can have.
@@ -87,7 +90,10 @@ def disk_fails(node):
 
 @fault(2, "data")
 def disk_full(node):
+    """The server then uses up its spare WAL segments."""
     node.disk.fill()
+    with contextlib.suppress(Failure):  # the primary may be the one that panics
+        node.cluster.nodes[0].pass_wal(SPARE_WAL_MB)
 
 
 # --- the disk of the state directory ---
