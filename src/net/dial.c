@@ -132,6 +132,9 @@ static void dial_send_hello(struct conn *conn)
     proof_append(conn, true, &frame);
     hello_encode(&frame, &hello, dial->wanted_id);
     assert(!frame.failed);
+    /* The hello makes the other side close the previous connection. On a slow link, giving up now would leave none. */
+    if (conn->kind == NET_PEER || conn->kind == NET_RAFT)
+        conn_deadline(conn, NET_ESTABLISH_MS);
     conn_send_frame(conn, frame.bytes, frame.length);
 }
 
