@@ -9,6 +9,7 @@
 
 #define HOST_STOP_FAST_US INT64_C(20000000) /* limit for a fast shutdown: systemd kills everything after 90 s */
 #define RESTART_FAST_US INT64_C(20000000)   /* the same, for a restart that an operator has ordered */
+#define START_PATIENCE_US INT64_C(3000000)  /* a start in place on a busy host, or with slow logins */
 #define REMOVED_STOP_US INT64_C(10000000)   /* for a fast shutdown */
 
 void node_because(struct node_turn *turn, enum why why, const char *detail)
@@ -539,8 +540,10 @@ void node_decide(const struct cluster *cluster, const struct node_view *view, in
      */
     bool restarts =
         (view->restart == RESTART_STOP || view->restart == RESTART_START) && now_us < view->restart_until_us;
+    bool starts = node_acts(view, ACT_START_PRIMARY) && plan->trouble == TROUBLE_NONE &&
+                  now_us - view->acting_since_us < START_PATIENCE_US;
     plan->healthy =
-        plan->healthy || restarts ||
+        plan->healthy || restarts || starts ||
         (view->pg.state == PG_PRIMARY && (plan->trouble == TROUBLE_NONE || plan->trouble == TROUBLE_NO_SPACE ||
                                           plan->trouble == TROUBLE_NO_XIDS || plan->trouble == TROUBLE_UNHEARD));
 }
