@@ -118,9 +118,11 @@ static struct lsn outlook_find_end(const struct outlook *outlook, const struct r
     return standby->end;
 }
 
-/* The standby claims a stream that the primary has not seen for some time, so its server or its disk may hang. */
+/* The standby's server does not answer, or it claims a stream that the primary has not seen for some time. */
 static bool outlook_hangs(const struct outlook *outlook, const struct assessed *row)
 {
+    if (!row->primary && row->report->service.hindered & HINDERED(STALL))
+        return true;
     return outlook->cluster->operation.kind == OPERATION_NONE &&
            row->report->upstream == outlook->cluster->primary.node_id &&
            assessment_report(outlook->members, row->report->upstream) &&

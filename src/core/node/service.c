@@ -261,6 +261,9 @@ static uint32_t service_find_all(struct node_view *view, const struct cluster *c
     found |= service_find_network(service, view);
     if ((pg->state == PG_PRIMARY || pg->state == PG_STANDBY) && !pg->stopping && !(found & HINDERED(NETWORK)))
         found |= service_find_login(service, pg);
+    if (pg->state == PG_STANDBY && pg->hung)
+        return (found & ~hindrances_with_remedy(REMEDY_NONE)) |
+               service_find(service, HINDRANCE_STALL, "PostgreSQL hangs, which may hold up a failover: ", pg->problem);
     if (pg->state != PG_PRIMARY)
         return found & ~hindrances_with_remedy(REMEDY_NONE);
     if (service_find_stall(service, view, cluster, now_us))
