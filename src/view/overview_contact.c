@@ -68,11 +68,7 @@ static bool contact_explain_receiver(const struct status_facts *facts, const str
         (void)text_print(ret_cause, NOTE_SIZE, "%s no longer has the WAL after %s", name, end.text);
         return true;
     }
-    if (!above || (above->pg_state != PG_PRIMARY && above->pg_state != PG_STANDBY))
-        (void)text_print(ret_cause, NOTE_SIZE, "%s is down or cannot be reached, so repair that first", name);
-    else if (report->service.shut_out)
-        (void)text_print(ret_cause, NOTE_SIZE, "its connections do not reach %s, so check the firewalls first", name);
-    else if (problems_find(&report->problems, PROBLEM_REPLAY_PAUSED))
+    if (problems_find(&report->problems, PROBLEM_REPLAY_PAUSED))
         (void)text_copy(ret_cause, NOTE_SIZE, "it requests no WAL while its replay is paused");
     else if (contact_has_problem(report, "receives no WAL: "))
         (void)text_copy(ret_cause, NOTE_SIZE,
@@ -84,6 +80,32 @@ static bool contact_explain_receiver(const struct status_facts *facts, const str
     return false;
 }
 
+/* Finds a cause outside the standby. A rebuild would then only endanger the copy that a failover needs. */
+static bool contact_blame_upstream(const struct status_facts *facts, const struct member *member,
+                                   const struct report *report, struct notes *list)
+{
+    const struct member *upstream = cluster_member(status_cluster(facts), report->upstream);
+    const struct report *above = status_fresh(facts, upstream);
+
+    if (!upstream || report->pg_state != PG_STANDBY || !report->following)
+        return false;
+    if (!above || (above->pg_state != PG_PRIMARY && above->pg_state != PG_STANDBY) || above->contact.held_up ||
+        above->trouble == TROUBLE_HUNG || above->service.hindered & (HINDERED(STALL) | HINDERED(DISK)))
+        notes_add(
+            list,
+            NO_STREAM
+            "%s is down, hangs or cannot be reached. %s reconnects by itself when that node is repaired or replaced",
+            upstream->name, member->name);
+    else if (report->service.shut_out)
+        notes_add(list,
+                  NO_STREAM "its connections do not reach PostgreSQL on %s. Correct the firewalls (\"nft list "
+                            "ruleset\"). If it does not reconnect then, run: rmctl restart %s",
+                  upstream->name, shell_word(member->name).text);
+    else
+        return false;
+    return true;
+}
+
 void overview_add_no_stream(const struct status_facts *facts, const struct member *member, const struct report *report,
                             struct notes *list)
 {
@@ -91,6 +113,8 @@ void overview_add_no_stream(const struct status_facts *facts, const struct membe
     char named[NOTE_SIZE];
     char cause[NOTE_SIZE];
 
+    if (contact_blame_upstream(facts, member, report, list))
+        return;
     (void)text_copy(cause, sizeof cause, notes_name_node(report->waiting, member->name, named));
     if (!cause[0] || strcmp(cause, why_text(WHY_STANDBY)) == 0 || strcmp(cause, why_text(WHY_STANDBY_SLOTS)) == 0)
         needs_clone = contact_explain_receiver(facts, report, cause) || needs_clone;

@@ -144,6 +144,23 @@ static void a_standby_without_a_stream_has_a_command(void)
     }
 }
 
+static void no_rebuild_for_a_fault_of_the_primary(void)
+{
+    world_make(&world);
+    world_hear(&world, C, 0)->receiver_streaming = false;
+    world_hear(&world, A, 0)->service.hindered = HINDERED(STALL);
+    pass(1, 0);
+    CU_ASSERT(names(2, "node1 is down, hangs") && !names(2, "reinit"));
+}
+
+static void a_standby_that_hangs_does_not_count(void)
+{
+    world_make(&world);
+    world_hear(&world, C, 0)->service.hindered = HINDERED(STALL);
+    pass(1, 0);
+    CU_ASSERT(!overview.survives_one_more);
+}
+
 static bool is_shut_out_after(enum port_state found, unsigned seconds)
 {
     manager_tried_port(&world.manager, found, world.facts.now_us);
@@ -189,6 +206,8 @@ static const struct unit_test tests[] = {
     { "an old observation promises nothing", an_old_observation_promises_nothing },
     { "a minority promises nothing", a_minority_promises_nothing },
     { "a standby without a stream has a command", a_standby_without_a_stream_has_a_command },
+    { "no rebuild for a fault of the primary", no_rebuild_for_a_fault_of_the_primary },
+    { "a standby that hangs does not count", a_standby_that_hangs_does_not_count },
     { "a witness must have connected before", a_witness_must_have_connected_before },
     { "the estimate has the round trips", the_estimate_has_the_round_trips },
 };

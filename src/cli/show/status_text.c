@@ -85,7 +85,10 @@ static void print_unknown(const struct status *status, const struct page *page)
 
 void status_print_cut_off(const struct status *status, const struct page *page)
 {
-    if (status->cut_off_since[0] && status->node.hello_applied)
+    if (status->cut_off_since[0] && status->writable && status->primary.node_id == status->node.node_id)
+        page_put(page, PAGE_WARNING, "", "Cut off since %s, but this node is still the primary.",
+                 status->cut_off_since);
+    else if (status->cut_off_since[0] && status->node.hello_applied)
         page_put(page, PAGE_WARNING, "", "Cut off since %s. Commits after that may be missing here.",
                  status->cut_off_since);
     else if (status->cut_off_since[0])

@@ -121,6 +121,7 @@ def no_new_client(trial):
 
     session = Session(primary)
     session.run("BEGIN; LOCK TABLE pg_authid IN ACCESS EXCLUSIVE MODE")
+    wait_for("status to name its own login", lambda: "login" in primary.status_text(), SHOWN_S, 0.3)
     denied(trial, "new logins get no answer", "200", problems=None)
     session.close()
     promised(trial)

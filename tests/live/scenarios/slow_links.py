@@ -48,10 +48,17 @@ def renewals_are_slow(trial):
     primary, witness = trial.primary, trial.cluster.witnesses[0]
     trial.fault(trial.standbys[0].host.kill())
     trial.writes_again()
+    for node in (primary, witness):     # BBR, if it is this machine's default, nearly stops for a round trip every 10 s
+        node.host.inside(["ip", "route", "add", "10.79.0.0/25", "dev", "eth0", "congctl", "cubic"])
     witness.host.move_away(400)
     trial.silence(8)    # the hosts have to find each other on the new cable
     before = primary.host.count_in("lease.lost", "daemon.log")
-    stays("200 from /primary", lambda: primary_check(primary) == "200", 15, 0.2)
+
+    def serves():
+        if (code := primary_check(primary)) != "200":
+            raise Failure(f"/primary answers {code}: {primary.status_text()}")
+        return True
+    stays("200 from /primary", serves, 15, 0.2)
     if lost := primary.host.count_in("lease.lost", "daemon.log") - before:
         raise Failure(f"the primary has lost its lease {lost} times")
 
