@@ -373,6 +373,19 @@ static void service_observe_handover(struct node_view *view, const struct cluste
     service->spent &= service->tried;
 }
 
+/*
+ * Adds the hindrance LOGIN to a stall of the postmaster alone. Open sessions still commit then, so status must deny
+ * writes only for new clients. The stall keeps its time limit.
+ */
+static void service_qualify_stall(struct node_view *view, const struct cluster *cluster, int64_t now_us)
+{
+    struct service *service = &view->service;
+
+    if (service->report.hindered & HINDERED(STALL) && view->pg.stands_since_us != 0 &&
+        stall_clients_commit(view, cluster, view->pg.stands_since_us + 2 * SECOND_US, now_us))
+        service->report.hindered |= service_find(service, HINDRANCE_LOGIN, "only open sessions still commit", "");
+}
+
 void service_observe(struct node_view *view, const struct cluster *cluster, int64_t now_us)
 {
     struct service *service = &view->service;
@@ -409,6 +422,7 @@ void service_observe(struct node_view *view, const struct cluster *cluster, int6
     if (primary)
         service_spare_clients(view, cluster, now_us);
     service_observe_handover(view, cluster, found, now_us);
+    service_qualify_stall(view, cluster, now_us);
 }
 
 void service_list_problems(const struct node_view *view, struct problems *problems)
