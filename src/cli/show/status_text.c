@@ -49,7 +49,7 @@ static void print_unknown(const struct status *status, const struct page *page)
     else if (primary == status->node.node_id)
         page_put(page, PAGE_BAD, "",
                  "This node accepts no writes, and does not reach the other one. That one may have been promoted.");
-    else if (member->reachable)
+    else if (member->reachable && member->problems.count > 0)
         page_put(page, PAGE_WARNING, "",
                  "The raftmgrd of the primary, %s, waits for a disk. Whether clients can commit is not known.",
                  name.text);

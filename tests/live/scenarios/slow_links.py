@@ -91,7 +91,7 @@ def haproxy_keeps_sessions(trial):
         trial.heal()
         all_say([primary], SURVIVABLE)
         if session.poll() is not None or not leads_to(primary):
-            raise Failure(f"{number.name} for raftmgrd has ended the session")
+            raise Failure(f"signal {number} for raftmgrd has ended the session")
     trial.no_failover()
     primary.host.freeze()
     new = cluster.wait_primary(not_node=primary, deadline_s=SHOWN_S)
