@@ -45,7 +45,8 @@ static bool moment_take_zone(const char *at, struct written *written)
     if (!*at || strcasecmp(at, "Z") == 0 || strcasecmp(at, "UTC") == 0)
         return true;
     int sign = *at == '-' ? -1 : 1;
-    if (!moment_take_mark(&at, "+-") || !moment_take_number(&at, 2, 2, &hours))
+    int hour_digits = strspn(at + 1, "0123456789") == 3 ? 1 : 2; /* PostgreSQL reads +530 as +05:30 */
+    if (!moment_take_mark(&at, "+-") || !moment_take_number(&at, 1, hour_digits, &hours))
         return false;
     if ((moment_take_mark(&at, ":") || *at) && !moment_take_number(&at, 2, 2, &minutes))
         return false;

@@ -326,8 +326,8 @@ void control_settle(const struct cli *cli, int64_t begun_us, bool done)
     char hint[HINT_SIZE];
     struct err err;
 
-    /* Less than the daemon's shortest limit may be left. */
-    if (before && done && !options->dry_run && !options->no_wait && left_ms >= SETTLE_MS_MIN / 2) {
+    /* Less than the daemon's shortest limit may be left. With --hold, the cluster stays stopped on purpose. */
+    if (before && done && !options->dry_run && !options->no_wait && !options->hold && left_ms >= SETTLE_MS_MIN / 2) {
         left_ms = left_ms < SETTLE_MS_MIN ? SETTLE_MS_MIN : left_ms < SETTLE_MS_MAX ? left_ms : SETTLE_MS_MAX;
         (void)json_object_set_new(before, "timeout_ms", json_integer(left_ms));
         /* The command may have ended the daemon. */

@@ -170,22 +170,31 @@ static int64_t restore_filter_count_equal(int left, int right)
     }
 }
 
-bool restore_filter_accepts(const char *name, const char *copy)
+static bool restore_filter_compare(const char *name, const char *path, const char *copy, bool must_repair)
 {
-    const struct path path = path_beside(copy, name);
     struct lsn begin;
 
-    AUTO_FD own = open(path.text, O_RDONLY | O_CLOEXEC);
+    AUTO_FD own = open(path, O_RDONLY | O_CLOEXEC);
     if (own < 0)
         return errno == ENOENT;
     AUTO_FD fetched = open(copy, O_RDONLY | O_CLOEXEC);
     const int64_t equal = fetched < 0 ? -1 : restore_filter_count_equal(own, fetched);
-    const int64_t own_size = file_size(path.text);
+    const int64_t own_size = file_size(path);
     const int64_t size = file_size(copy);
     if (equal < 0 || size < own_size)
         return false;
     if (equal == size || !wal_file_position(name, (uint64_t)size, &begin))
-        return equal == own_size;
+        return equal == own_size && !must_repair;
     return !restore_filter_has_wal_at(own, begin, (uint64_t)size, (uint64_t)equal) &&
            restore_filter_has_wal_at(fetched, begin, (uint64_t)size, (uint64_t)equal);
+}
+
+bool restore_filter_accepts(const char *name, const char *copy)
+{
+    return restore_filter_compare(name, path_beside(copy, name).text, copy, false);
+}
+
+bool restore_filter_repairs(const char *name, const char *path, const char *copy)
+{
+    return restore_filter_compare(name, path, copy, true);
 }

@@ -28,4 +28,7 @@ void restore_filter_command(const struct pg_config *config, struct buf *ret);
  */
 bool restore_filter_accepts(const char *name, const char *copy);
 
+/* The same for a file at any path. Returns true only if the copy repairs it, and not if both are equal. */
+bool restore_filter_repairs(const char *name, const char *path, const char *copy);
+
 #endif

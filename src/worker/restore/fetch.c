@@ -127,6 +127,7 @@ static int fetch_replay(struct search *search, struct wal_point from, struct err
         return failed;
     if (restore->work->result.last_commit_us != 0)
         copy->until_us = restore->work->result.last_commit_us;
+    supply_warn_of_damage(restore);
     reach_judge_system(restore);
     return copy_save(restore, COPY_AT_TARGET, err);
 }

@@ -161,6 +161,8 @@ struct answer supply_ask(const struct restore *restore, const char *name, struct
 bool supply_is_archived(const struct restore *restore, const char *name, int64_t patience_us);
 /* Since the last call, the candidate has asked for a segment once more. */
 bool supply_was_asked_again(const struct restore *restore);
+/* Warns if supply_file() has replaced a damaged segment of the archive with this node's copy. */
+void supply_warn_of_damage(const struct restore *restore);
 /* The names of the archive's files, as far as it shows them. */
 void supply_list(const struct restore *restore, void (*take)(void *ctx, const char *name), void *ctx);
 

@@ -4,11 +4,13 @@
  * A target is often minutes old, and the archive may be slow or broken. The node's own WAL makes up for that,
  * but not in a drill.
  */
+#include <fcntl.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "base/file.h"
 #include "pg/files/named_paths.h"
+#include "pg/files/restore_filter.h"
 #include "worker/restore/recovery.h"
 
 #define ASK_EVERY_US 200000
@@ -56,6 +58,31 @@ void supply_learn(struct restore *restore, const struct pg_config *config)
 
 /* -- one file -- */
 
+/* Replaces the fetched segment `to` if `own` has a valid record in place of a damaged one. `to` may be a link into the
+ * archive, so it is not written in place. */
+static void supply_repair(const struct restore *restore, const char *name, const char *own, const char *to)
+{
+    const struct path draft = path_of("%s.own", to);
+
+    if (!wal_file_is_segment(name) || !restore_filter_repairs(name, to, own))
+        return;
+    if (file_copy(own, draft.text, 0600, NULL) == 0 &&
+        answer_check_file(restore, name, draft.text).kind == ANSWER_WHOLE && file_rename(draft.text, to, 0, NULL) == 0)
+        (void)file_write(copy_scratch(restore, "repaired").text, name, strlen(name), 0600, NULL);
+    (void)file_drop(draft.text, NULL);
+}
+
+void supply_warn_of_damage(const struct restore *restore)
+{
+    char name[WAL_NAME_SIZE] = "";
+
+    if (file_read_start(AT_FDCWD, copy_scratch(restore, "repaired").text, name, sizeof name) > 0)
+        work_note(restore->work,
+                  CHANGE_WARNING "Segment %s is damaged in the archive, so this node's copy in pg_wal was used. "
+                                 "Take a new base backup.",
+                  name);
+}
+
 /* What raftmgrd has received for a delayed standby is newer than that standby's own file. */
 bool supply_file(const struct restore *restore, const char *name, const char *to, struct answer *ret_answer)
 {
@@ -71,8 +98,11 @@ bool supply_file(const struct restore *restore, const char *name, const char *to
 
     if (ret_answer)
         *ret_answer = answer;
-    if (answer.kind == ANSWER_WHOLE)
+    if (answer.kind == ANSWER_WHOLE) {
+        for (size_t i = 0; i < ARRAY_LEN(paths) - 1 && own[0] && unpacked && !restore->copy.wish.drill; i++)
+            supply_repair(restore, name, paths[i].text, to);
         return true;
+    }
     for (size_t i = own[0] && !restore->copy.wish.drill ? 0 : ARRAY_LEN(paths) - 1; i < ARRAY_LEN(paths) - !unpacked;
          i++)
         if (file_copy(paths[i].text, to, 0600, NULL) == 0 && answer_check_file(restore, name, to).kind == ANSWER_WHOLE)

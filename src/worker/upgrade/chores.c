@@ -43,9 +43,10 @@ static const char remains_sql[] =
 static const char updates_sql[] =
     "SELECT extname, format('ALTER EXTENSION %I UPDATE', extname) FROM pg_extension e"
     " JOIN pg_available_extensions ON name = extname WHERE extversion <> default_version ORDER BY e.oid";
+/* Includes partitioned tables, which autovacuum never analyzes. */
 #define TABLES_SQL                                                                                                     \
     "SELECT oid::regclass, format('ANALYZE %s', oid::regclass) FROM pg_class c"                                        \
-    " WHERE relkind IN ('r', 'm') AND relpersistence <> 't' AND oid <> 'pg_statistic'::regclass"
+    " WHERE relkind IN ('r', 'm', 'p') AND relpersistence <> 't' AND oid <> 'pg_statistic'::regclass"
 #define NEVER_ANALYZED                                                                                                 \
     " AND coalesce(pg_stat_get_last_analyze_time(oid), pg_stat_get_last_autoanalyze_time(oid)) IS NULL"
 
@@ -237,9 +238,10 @@ int upgrade_chores(struct work *work, struct err *err)
     if (!failed && work->order.wish.update_extensions)
         failed = chores_pass(&chores, &login, "update the extension", "", updates_sql, err);
     if (!failed && !analyzed)
-        failed = chores_pass(
-            &chores, &login, "analyze", rough,
-            TABLES_SQL NEVER_ANALYZED " AND NOT EXISTS (SELECT FROM pg_statistic WHERE starelid = c.oid)", err);
+        failed = chores_pass(&chores, &login, "analyze", rough,
+                             TABLES_SQL NEVER_ANALYZED
+                             " AND relkind <> 'p' AND NOT EXISTS (SELECT FROM pg_statistic WHERE starelid = c.oid)",
+                             err);
     if (!failed)
         failed = login_visit_databases(&login, chores_reindex, &chores, err);
     if (!failed)

@@ -1,0 +1,77 @@
+"""Details of a major upgrade, a restore and a reload."""
+
+import os
+import time
+
+import majors
+from cluster import Cluster
+from restoring import BARE, look, mark, new_cluster, restore
+from scenarios.major_upgrade import needs
+from scenarios.proved_restores import overwrite
+from shell import Failure, stays, wait_for
+from streamed import end_segment
+from trial import scenario
+from wal import PATIENT
+
+PARTITIONED = ("CREATE TABLE parent (n int) PARTITION BY RANGE (n); CREATE TABLE child PARTITION OF parent DEFAULT;"
+               "INSERT INTO parent SELECT generate_series(1, 1000)")
+
+
+@scenario(durability=None, bare="it needs only one table")
+@needs(15, 17)
+def major_partitioned(stage, _note):
+    """a held upgrade gives no needless warning, and a partitioned table has statistics afterwards"""
+    cluster = majors.new_cluster(stage, 15, 2, 1, **PATIENT)
+    cluster.found()
+    primary = cluster.primary()
+    primary.sql(PARTITIONED, database="app")
+    said = primary.rmctl(*majors.words(17, "--hold", "--force"), timeout_s=majors.UPGRADE_S).stderr
+    if "in vain" in said:
+        raise Failure(f"--hold warns of the pause that was requested: {said}")
+    primary.rmctl("upgrade", "--commit", timeout_s=majors.UPGRADE_S)
+    majors.take_over(cluster, 17)
+    wait_for("statistics of the parent", lambda: primary.sql("SELECT 1 FROM pg_stats WHERE tablename = 'parent'", "app"), 60, 1)
+
+
+@scenario(durability=(), bare=BARE)
+def restore_repairs_segment(stage, _note):
+    """a segment that is damaged in the archive is taken from pg_wal, with a warning"""
+    cluster = new_cluster(stage, 1, 0)
+    primary, backup = cluster.primary(), cluster.back_up()
+    mark(cluster, "a")
+    segment = end_segment(primary)
+    target = mark(cluster, "b")
+    mark(cluster, "accident")
+    cluster.wait_archived()
+    overwrite(os.path.join(cluster.archive, segment), 60, b"\xff" * 8)
+    said = restore(primary, "--to", target, "--backup", backup)
+    rows = look(primary)
+    if f"{segment} is damaged in the archive" not in said or "a b" not in rows or "accident" in rows:
+        raise Failure(f"the copy has {rows}: {said}")
+
+
+@scenario(durability=(), bare="it edits pg_hba.conf")
+def edit_after_reload(stage, _note):
+    """an edit just after a reload waits for the next reload, and one just before a reload takes effect"""
+    cluster = Cluster(stage.new_place(), stage.build, 1, 0, stage.debug, **PATIENT)
+    cluster.found()
+    node = cluster.primary()
+    node.rmctl("restart")  # the server reads raftmgr's copy of the file now
+
+    def admit(role):
+        with open(os.path.join(node.data, "pg_hba.conf"), "a", encoding="utf-8") as file:
+            file.write(f"host all {role} all trust\n")
+
+    def logs_in(role):
+        return not node.host.run([*node.psql("app"), "-w", "-h", node.host.address, "-U", role, "-c", ""], False).returncode
+
+    for number in range(5):
+        late, early = f"late{number}", f"early{number}"
+        node.sql(f"CREATE ROLE {late} LOGIN; CREATE ROLE {early} LOGIN; SELECT pg_reload_conf()")
+        node.sql("SELECT 1")  # the postmaster has finished the reload
+        time.sleep(0.02)  # the times of files are coarse
+        admit(late)
+        stays("the edit without effect", lambda role=late: not logs_in(role), 3, 0.5)
+        admit(early)
+        node.sql("SELECT pg_reload_conf()")
+        wait_for("the edit to take effect", lambda role=early: logs_in(role), 10, 0.2)
