@@ -1,9 +1,9 @@
 /*
  * shell.h - the one way to put a name into a command for the shell: for ssh, for PostgreSQL, and for people.
  *
- * A text advises a command in one of two forms: in double quotes (run "rmctl unpause" first), or at its end behind
- * "run: ". rmctl prints both on a line of their own (cli/advice.h). A command that is only
- * mentioned, or that needs more words, stands in single quotes. `make advice` pastes each one into a shell.
+ * A text gives the next step as its last words, behind "run: ", or behind "run" in double quotes. rmctl prints only
+ * that command on a line of its own (cli/advice.h). Other commands stand in double quotes, or in single quotes if they
+ * need more words. `make advice` pastes each complete one into a shell.
  */
 #ifndef RAFTMGR_BASE_SHELL_H
 #define RAFTMGR_BASE_SHELL_H

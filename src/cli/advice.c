@@ -1,4 +1,4 @@
-/* advice.c - finds the commands that a text advises. See advice.h. */
+/* advice.c - separates the next step from a message. See advice.h. */
 #include "cli/advice.h"
 
 #include <strings.h>
@@ -34,42 +34,50 @@ size_t advice_length(const char *text, const char *at)
     return ends ? (size_t)(end - at) : 0;
 }
 
-/* It only says where to look, so its sentence is enough. */
-static bool advice_only_looks(const char *command)
+/* Returns the words of an rmctl command after its name and its cluster; "" for another program. */
+static const char *advice_find_words(const char *command)
 {
-    static const char *const looks[] = {
-        "status\"",   "why\"",         "cluster show\"",    "cluster event\"", "config show\"",
-        "hba list\"", "member keys\"", "failover status\"", "clusters\"",      "dsn\"",
-        NULL
-    };
-    const char *words = strchr(command, ' ') + 1;
-
+    if (strncmp(command, "rmctl ", strlen("rmctl ")) != 0)
+        return "";
+    const char *words = command + strlen("rmctl ");
     if (strncmp(words, "--cluster ", strlen("--cluster ")) == 0)
-        words += strlen("--cluster ") + strcspn(words + strlen("--cluster "), " ") + 1;
-    return advice_begins(words, looks);
+        words += strlen("--cluster ") + strcspn(words + strlen("--cluster "), " ");
+    return words + strspn(words, " ");
 }
 
-void advice_take(char *text, struct advice *ret)
+bool advice_suits_any_host(const struct advice *advice)
 {
-    ret->lines[0] = '\0';
-    for (char *at = text; *at; at++) {
+    static const char *const commands[] = { "restart ",   "node reinit ", "config ", "hba ",          "member ",
+                                            "switchover", "pause",        "unpause", "secret rotate", NULL };
+
+    return advice_begins(advice_find_words(advice->command), commands);
+}
+
+static bool advice_has_placeholder(const char *command)
+{
+    static const char *const words[] = { " NODE", " FILE", " DIRECTORY", " RULE", " VALUE", " TIME", " NUMBER" };
+
+    for (size_t i = 0; i < ARRAY_LEN(words); i++) {
+        const char *at = strstr(command, words[i]);
+        if (at && !memchr(command, '\'', (size_t)(at - command)) && strchr(" ", at[strlen(words[i])]))
+            return true;
+    }
+    return false;
+}
+
+bool advice_find(const char *text, struct advice *ret)
+{
+    for (const char *at = text; *at; at++) {
         size_t length = advice_length(text, at);
-        size_t used = strlen(ret->lines);
-        if (!length || advice_only_looks(at) || used + length + 2 > sizeof ret->lines)
+        if (!length)
             continue;
-        (void)text_print(ret->lines + used, sizeof ret->lines - used, "%.*s\n", (int)length, at);
-        char *before = at - 2; /* the colon, or the blank before the quote */
-        if (!used && before >= text && strchr(" :", *before) && !at[length + strspn(at + length, "\".")]) {
-            before -= before > text && before[-1] == ':';
-            (void)text_copy(before, 2, ":");
-            return;
+        bool is_marked = at - text >= 5 && strncasecmp(at - 5, "run", 3) == 0;
+        if (is_marked && !at[length + strspn(at + length, "\".")] && length < sizeof ret->command) {
+            (void)text_print(ret->command, sizeof ret->command, "%.*s", (int)length, at);
+            ret->sentence_length = (int)(at - text) - 2;
+            return !advice_has_placeholder(ret->command);
         }
         at += length - 1;
     }
-}
-
-void advice_print(const struct advice *advice, int indent, FILE *out)
-{
-    for (const char *at = advice->lines; *at; at = strchr(at, '\n') + 1)
-        fprintf(out, "%*s" ADVICE_INDENT "%.*s\n", indent, "", (int)strcspn(at, "\n"), at);
+    return false;
 }

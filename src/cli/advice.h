@@ -1,8 +1,9 @@
 /*
- * advice.h - puts each command that a text advises on a line of its own, ready to paste. base/shell.h says how a text
- * names one.
+ * advice.h - the one command that a message gives as the next step, which rmctl prints on a line of its own.
  *
- * Texts quote what others have written, and may be cut. So only plain words and closed single quotes make a command.
+ * A message marks that command by ending with "run" and the command (base/shell.h). Any other command is only
+ * mentioned. Texts quote what others have written, and may be cut. So only plain words and closed single quotes make a
+ * command.
  */
 #ifndef RAFTMGR_CLI_ADVICE_H
 #define RAFTMGR_CLI_ADVICE_H
@@ -12,15 +13,17 @@
 #define ADVICE_INDENT "    "
 
 struct advice {
-    char lines[8192]; /* each command, with a line feed after it */
+    char command[8192];
+    int sentence_length; /* of the message, up to and including "run" */
 };
 
 /* The length of the command that begins at `at` within `text`, without its quotes. 0: none begins there. */
 size_t advice_length(const char *text, const char *at);
 
-/* Collects the commands. One that ends the text is taken out of it; the others stay in their sentences too. */
-void advice_take(char *text, struct advice *ret);
+/* Returns false if the message has no next step, or one in which the user must replace a word such as NODE. */
+bool advice_find(const char *text, struct advice *ret);
 
-void advice_print(const struct advice *advice, int indent, FILE *out);
+/* Whether the command has the same effect on every host of the cluster. */
+bool advice_suits_any_host(const struct advice *advice);
 
 #endif

@@ -75,9 +75,11 @@ void say(enum say_level level, const char *format, ...)
     printable_make(text, "\n\t");
     char *named = host_cluster_advise(text);
     struct advice advice;
-    advice_take(named ? named : text, &advice);
-    fprintf(stderr, "%s: %s\n", names[level], named ? named : text);
-    advice_print(&advice, 0, stderr);
+    if (named && advice_find(named, &advice))
+        fprintf(stderr, "%s: %.*s:\n" ADVICE_INDENT "%s\n", names[level], advice.sentence_length, named,
+                advice.command);
+    else
+        fprintf(stderr, "%s: %s\n", names[level], named ? named : text);
     free(named);
     free(text);
 }

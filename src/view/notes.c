@@ -26,13 +26,18 @@ const char *notes_next(const struct notes *notes, const char *last)
     return next < notes->bytes + notes->used ? next : NULL;
 }
 
+/* A restart without a name gets one too, because it would restart the node on which the text is read. */
 const char *notes_name_node(const char *text, const char *name, char *ret)
 {
     const char *command = strstr(text, "rmctl ");
-    const char *at = command ? strstr(command, " NODE") : NULL;
+    const char *restart = strstr(text, "\"rmctl restart\"");
+    const char *at = restart ? restart + strlen("\"rmctl restart") : command ? strstr(command, " NODE") : NULL;
 
     if (!at)
         return text;
-    (void)text_print(ret, NOTE_SIZE, "%.*s %s%s", (int)(at - text), text, shell_word(name).text, at + strlen(" NODE"));
+    const char *rest = restart ? at : at + strlen(" NODE");
+    if (restart && (strcmp(rest, "\" on that node") == 0 || strcmp(rest, "\" there") == 0))
+        rest = "\"";
+    (void)text_print(ret, NOTE_SIZE, "%.*s %s%s", (int)(at - text), text, shell_word(name).text, rest);
     return ret;
 }

@@ -133,7 +133,7 @@ const char *overview_waiting_for(const struct status_facts *facts, char ret_text
         return facts->member ? "the founding of the cluster, which is being committed"
                : facts->settings->node_kind == NODE_WITNESS
                    ? "members to ask: set join to host:port of a member and restart raftmgrd"
-                   : "\"rmctl primary register\", which founds the cluster on the running server of this host";
+                   : "a cluster. To create one from the running server of this host, run: rmctl primary register";
     if (standing != STANDING_REMOVED && status_cluster(facts)->origin == ORIGIN_FORMAT0_OPEN)
         return status_cluster(facts)->pause == PAUSE_ON
                    ? "the upgrade from format 0: the other hosts run an older raftmgr, or none. Install this version "

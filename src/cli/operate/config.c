@@ -125,7 +125,7 @@ static int set_parameter(struct cli *cli, const char *value, struct err *err)
             result_text(result, "value"));
     else
         say(SAY_NOTICE, "%s is what postgresql.conf says on each node", result_text(result, "name"));
-    say(SAY_HINT, "if it needs a restart, \"rmctl status\" says so: then run \"rmctl restart --all\"");
+    say(SAY_HINT, "if it needs a restart, \"rmctl status\" says so, and prints the command");
     return 0;
 }
 

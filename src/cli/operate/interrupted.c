@@ -37,9 +37,11 @@ void interrupted_say(const char *format, ...)
         struct advice advice;
         TEXT_PRINT_ARGUMENTS(what, sizeof what, format);
         host_cluster_advise_in(what, sizeof what);
-        advice_take(what, &advice);
-        (void)text_print(text, sizeof texts[0], "WARNING: %s\n%s%s", what, advice.lines[0] ? ADVICE_INDENT : "",
-                         advice.lines);
+        if (advice_find(what, &advice))
+            (void)text_print(text, sizeof texts[0], "WARNING: %.*s:\n" ADVICE_INDENT "%s\n", advice.sentence_length,
+                             what, advice.command);
+        else
+            (void)text_print(text, sizeof texts[0], "WARNING: %s\n", what);
     }
     current = text;
     (void)sigaction(SIGINT, &action, NULL);

@@ -492,12 +492,12 @@ static void init_say_next(const struct init *init)
     say(SAY_NOTICE, "this host is ready as node \"%s\" (ID: %d), at the address %s", init->node_name,
         (int)init->node_id, init->address);
     if (options->witness)
-        say(SAY_HINT, "next: \"rmctl witness register%s\"", init->invitation.replaces ? " --force" : "");
+        say(SAY_HINT, "next, run: rmctl witness register%s", init->invitation.replaces ? " --force" : "");
     else if (options->join)
-        say(SAY_HINT, "next: \"%s\", then \"rmctl standby register%s\"",
-            invitation_clone_command(&init->invitation, command), init->invitation.replaces ? " --force" : "");
+        say(SAY_HINT, "next, copy the data, and then use \"rmctl standby register%s\". To copy it, run: %s",
+            init->invitation.replaces ? " --force" : "", invitation_clone_command(&init->invitation, command));
     else
-        say(SAY_HINT, "next: \"rmctl primary register\"");
+        say(SAY_HINT, "next, run: rmctl primary register");
 }
 
 /* Changes nothing. */

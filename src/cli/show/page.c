@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/host_cluster.h"
+#include "base/text.h"
 #include "cli/advice.h"
 #include "cli/printable.h"
 
@@ -54,6 +55,29 @@ static size_t line_length(const char *text, size_t columns)
     return fits ? fits : strlen(text);
 }
 
+/* Takes the next step out of the text, and adds its host where that matters. Returns whether to print the command. */
+static bool page_take_advice(const struct page *page, char text[TEXT_MAX], struct advice *ret)
+{
+    char line[TEXT_MAX + 2];
+
+    if (!advice_find(text, ret))
+        return false;
+    char *end = text + ret->sentence_length;
+    size_t room = TEXT_MAX - (size_t)ret->sentence_length;
+    if (page->node && !advice_suits_any_host(ret)) {
+        (void)text_print(end, room, " on %s:", page->node);
+        printable_make(end, "");
+        return true;
+    }
+    size_t length = text_print(line, sizeof line, "\n%s\n", ret->command);
+    if (page->advised && page->advised->length > 0 && memmem(page->advised->bytes, page->advised->length, line, length))
+        return false;
+    if (page->advised)
+        buf_add(page->advised, line);
+    (void)text_copy(end, room, ":");
+    return true;
+}
+
 void page_put(const struct page *page, enum page_colour colour, const char *first, const char *format, ...)
 {
     size_t indent = printable_columns(first, strlen(first));
@@ -68,7 +92,7 @@ void page_put(const struct page *page, enum page_colour colour, const char *firs
     va_end(args);
     host_cluster_advise_in(text, sizeof text);
     printable_make(text, "\n\t");
-    advice_take(text, &advice);
+    bool advises = page_take_advice(page, text, &advice);
     (void)text_copy(label, sizeof label, first);
     printable_make(label, "");
     fprintf(page->out, "%s%s", coloured ? colour_code(colour) : "", label);
@@ -86,5 +110,6 @@ void page_put(const struct page *page, enum page_colour colour, const char *firs
         used = indent;
     }
     fprintf(page->out, "%s\n", coloured ? "\033[0m" : "");
-    advice_print(&advice, (int)indent, page->out);
+    if (advises)
+        fprintf(page->out, "%*s" ADVICE_INDENT "%s\n", (int)indent, "", advice.command);
 }

@@ -144,6 +144,8 @@ static void print_problems(const struct status *status, const struct page *page)
 {
     char first[NODE_TEXT_SIZE];
     size_t count = status->problems.count;
+    AUTO(buf) advised = { .max = UINT16_MAX };
+    struct page list = { .out = page->out, .colour = page->colour, .advised = &advised };
 
     EACH (member, status->members)
         count += member->problems.count;
@@ -152,9 +154,11 @@ static void print_problems(const struct status *status, const struct page *page)
     page_put(page, PAGE_WARNING, "", "Problems:");
     EACH (member, status->members) {
         (void)snprintf(first, sizeof first, "  %s: ", member->node_name);
-        print_list(&member->problems, first, page);
+        list.node = member->node_name;
+        print_list(&member->problems, first, &list);
     }
-    print_list(&status->problems, "  ", page);
+    list.node = NULL;
+    print_list(&status->problems, "  ", &list);
 }
 
 static void print_operation(const struct status *status, const struct page *page)

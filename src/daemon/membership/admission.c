@@ -155,12 +155,11 @@ static bool admission_holds_back(const struct admission *admission, struct net_r
     if (may_order)
         returning_list(seen.cluster, list);
     (void)text_print(text, sizeof text,
-                     "the cluster has gone on without this node. To see what the hosts that have returned would give "
-                     "up, and take them back, run \"rmctl member take-back\" on %s. To take only this one back, "
-                     "without a question, %s",
-                     wanted->untrusted ? "a node with data" : "any node",
-                     wanted->kind == NODE_DATA ? "run: rmctl standby register --force"
-                                               : "run: rmctl witness register --force");
+                     "the cluster has gone on without this node. \"rmctl %s register --force\" here would take it back "
+                     "without a question. To see first what the hosts that have returned would give up, go to %s, and "
+                     "run: rmctl member take-back",
+                     wanted->kind == NODE_DATA ? "standby" : "witness",
+                     wanted->untrusted ? "a node with data" : "any node");
     admission_reply(reply, &(struct join_answer){ .error = text,
                                                   .returned = verdict == RETURNING_LATER ? NULL : list,
                                                   .returned_version = seen.cluster->left.version });
