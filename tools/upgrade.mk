@@ -1,6 +1,6 @@
 # The upgrade from earlier releases. They are built from the git history, each in a directory of its own.
 
-.PHONY: releases test-upgrade test-upgrade-hosts
+.PHONY: releases test-upgrade test-upgrade-hosts test-patch-day
 
 # The commits of the formats 0 to 4.
 RELEASES := 02c6a0d 33cd4d1 aa441fe e1b0a56 a03d0e2
@@ -9,7 +9,7 @@ UPGRADE_TRIALS := upgrade-0-host-by-host upgrade-0-reboot upgrade-0-two-nodes up
 	upgrade-0-in-rewind upgrade-0-in-clone upgrade-1-in-rewind upgrade-1-in-clone upgrade-1-slow-way-back \
 	upgrade-1-mixed upgrade-1-fence upgrade-2-rolling upgrade-2-mixed upgrade-2-barman upgrade-3-rolling \
 	upgrade-3-mixed upgrade-3-torn upgrade-3-torn-elected upgrade-3-torn-repaired upgrade-4-rolling upgrade-4-mixed \
-	pin-over-releases
+	pin-over-releases upgrade-3-scripts upgrade-4-scripts
 
 $(RELEASES_DIR)/%/Makefile:
 	@git cat-file -e $*^{commit} || { echo "commit $* is missing: this needs a clone with the whole history" >&2; exit 1; }
@@ -52,6 +52,10 @@ releases: $(patsubst %,$(RELEASES_DIR)/%/built,$(RELEASES))
 test-upgrade: deps ## build the earlier releases, compare their rules with today's, and upgrade real clusters of them
 	+@$(MAKE) $(PARALLEL) all helpers releases unit-bin T=format_steps
 	@tools/tally.sh $(BUILD)/log "steps=tests/upgrade/steps" "upgrades=tests/live/run $(UPGRADE_TRIALS)"
+
+test-patch-day: all helpers ## update PostgreSQL under a cluster, from Debian's oldest minor version to its newest
+	tools/minors.sh $(BUILD)/minors
+	tests/live/run patch-day patch-day-strict patch-day-by-hand patch-day-harmless
 
 test-upgrade-hosts: current-deb $(BUILD)/bin/writer ## the same with Debian packages on new hosts, which HOSTS=PROGRAM lends
 	+@$(MAKE) $(PARALLEL) releases

@@ -7,7 +7,6 @@
 #include "core/shared_rules.h"
 #include "core/skipped.h"
 
-#define HEAD "# The settings of a raftmgr cluster. \"rmctl config import\" removes what this file does not have.\n"
 #define END_NAME "end"
 #define END_VALUE "of settings"
 #define END_LINE END_NAME " = '" END_VALUE "'"
@@ -111,7 +110,7 @@ void manifest_write(const struct manifest *manifest, struct buf *text)
     struct shared_parameter row;
     char name[INI_NAME_SIZE];
 
-    buf_add(text, HEAD "\n");
+    buf_add(text, MANIFEST_HEAD "\n\n");
     manifest_write_settings(manifest, text);
     manifest_end_part(text);
     for (uint32_t i = 0; i < manifest->member_count; i++)

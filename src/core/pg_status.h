@@ -167,6 +167,8 @@ struct pg_status {
     bool config_kept;                   /* nevertheless the server loads settings of raftmgr */
     char pending_restart[TEXT_SIZE];    /* names of settings that wait for a restart, blank separated */
     char pending_parameters[TEXT_SIZE]; /* likewise: those of pg/files/parameters.h that the command line sets now */
+    bool updated;                       /* another postgres binary is installed than the one that runs */
+    char broken_library[NAME_SIZE];     /* an installed library that only that binary can load; "": none */
     bool lowered;                       /* PRIMARY: one of these is lower in the files than in effect */
     char inherited[TEXT_SIZE];          /* PRIMARY: "name value" of one that only the command line keeps so high */
     bool has_end_command;               /* recovery_end_command is set */

@@ -77,6 +77,7 @@ struct report {
     int64_t primary_seen_us;          /* age of the last renewal by a healthy primary of the current token; -1: never */
     struct fence_report fence;
     enum restart_need restart_need;
+    enum binaries binaries;    /* format 5 */
     int64_t server_started_us; /* wall clock of its host: tells one start of the server from another; 0: unknown */
     enum act_kind acting;      /* the action that runs on its PostgreSQL */
     char waiting[TEXT_SIZE];   /* what the node waits for, for people */

@@ -52,6 +52,9 @@ enum restart_need {
     RESTART_IN_PLACE = 2,
 };
 
+/* How the installed PostgreSQL differs from the running server. INCOMPATIBLE: the server cannot load a library. */
+enum binaries { BINARIES_SAME = 0, BINARIES_UPDATED = 1, BINARIES_INCOMPATIBLE = 2 };
+
 /* What a voter remembers of the lease holder's position: the newest report that it has granted (lag_limit.h). */
 struct reported_lsn {
     struct token token; /* of that holder */

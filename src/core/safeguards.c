@@ -80,3 +80,14 @@ void safeguards_keep(struct manifest *manifest, const struct cluster *cluster,
             tell(ctx, text);
     }
 }
+
+bool safeguards_apply(const char *text, const struct cluster *cluster)
+{
+    return !strstr(text, MANIFEST_HEAD) && !policy_follows_0_3(&cluster->policy, cluster->format);
+}
+
+void safeguards_keep_compatibility(struct manifest *manifest, const struct cluster *cluster)
+{
+    if (!manifest->named[settings_find("compatibility") - settings_row(0)])
+        manifest->policy.compatibility = cluster->policy.compatibility;
+}

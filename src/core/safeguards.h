@@ -2,7 +2,7 @@
  * safeguards.h - what an import keeps although its file lacks it: archiving, and durability above the default.
  *
  * Such settings are often made by hand, beside a file that a tool manages. Their loss shows only when data is needed.
- * So they are turned down only by a file that names them.
+ * So they are turned down only by a file that names them, or by an export, which describes a complete state.
  */
 #ifndef RAFTMGR_CORE_SAFEGUARDS_H
 #define RAFTMGR_CORE_SAFEGUARDS_H
@@ -12,5 +12,11 @@
 /* Adds them to the manifest of a file. tell() gets the name that each has in such a file. */
 void safeguards_keep(struct manifest *manifest, const struct cluster *cluster,
                      void (*tell)(void *ctx, const char *name), void *ctx);
+
+/* Whether an import of this text keeps them. */
+bool safeguards_apply(const char *text, const struct cluster *cluster);
+
+/* Keeps `compatibility` unless the file sets it, because the files of earlier releases cannot have that setting. */
+void safeguards_keep_compatibility(struct manifest *manifest, const struct cluster *cluster);
 
 #endif

@@ -175,11 +175,12 @@ static void note_lease(struct manager *manager, int64_t now_us)
     if (valid == manager->lease_logged)
         return;
     manager->lease_logged = valid;
-    manager_event(manager,
-                  valid     ? EVENT_LEASE_GAINED
-                  : planned ? EVENT_LEASE_RELEASED
-                            : EVENT_LEASE_LOST,
-                  "node=%d token=%" PRIu64, manager->node.node_id, manager->cluster.token.no);
+    if (valid || planned)
+        manager_event(manager, valid ? EVENT_LEASE_GAINED : EVENT_LEASE_RELEASED, "node=%d token=%" PRIu64,
+                      manager->node.node_id, manager->cluster.token.no);
+    if (!valid)
+        manager_event(manager, EVENT_LEASE_LOST, "node=%d token=%" PRIu64 " planned=%s", manager->node.node_id,
+                      manager->cluster.token.no, planned ? "yes" : "no");
 }
 
 static void ask_lease(struct manager *manager, int64_t now_us)

@@ -165,10 +165,14 @@ static void problems_of_server(const struct pg_status *pg, struct problems *prob
             "\"rmctl config set --postgresql %s %s\"",
             name, shell_word(name).text, shell_word(pg->inherited + length + (pg->inherited[length] == ' ')).text);
     }
-    if ((pg->pending_restart[0] || pg->pending_parameters[0]) && !hints_only)
-        problems_add(problems, PROBLEM_RESTART, "needs a restart of PostgreSQL (\"rmctl restart\"): %s%s%s",
-                     pg->pending_restart, pg->pending_restart[0] && pg->pending_parameters[0] ? " " : "",
-                     pg->pending_parameters);
+    if (pg->broken_library[0])
+        problems_add(problems, PROBLEM_RESTART,
+                     "needs a restart of PostgreSQL: since an update, it cannot load the library %s, so functions, "
+                     "triggers and replication can fail in new sessions",
+                     pg->broken_library);
+    else if ((pg->pending_restart[0] || pg->pending_parameters[0]) && !hints_only)
+        problems_add(problems, PROBLEM_RESTART, "needs a restart of PostgreSQL: %s%s%s", pg->pending_restart,
+                     pg->pending_restart[0] && pg->pending_parameters[0] ? " " : "", pg->pending_parameters);
 }
 
 /* The daemon knows of a lease that has ended also when no session of its own answers. */

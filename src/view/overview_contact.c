@@ -118,9 +118,11 @@ void overview_add_no_stream(const struct status_facts *facts, const struct membe
     (void)text_copy(cause, sizeof cause, notes_name_node(report->waiting, member->name, named));
     if (!cause[0] || strcmp(cause, why_text(WHY_STANDBY)) == 0 || strcmp(cause, why_text(WHY_STANDBY_SLOTS)) == 0)
         needs_clone = contact_explain_receiver(facts, report, cause) || needs_clone;
-    /* Both commands need a majority. A node that keeps commits has its own advice, and a running copy needs none. */
+    /* Both commands need a majority. A node that keeps commits or was updated has its own advice, and a running copy
+     * needs none. */
     if (strstr(cause, "rmctl ") || member_keeps_commits(member) || status_isolated_us(facts) != 0 ||
-        report->acting == ACT_CLONE || report->acting == ACT_REWIND || report->host_stops)
+        report->acting == ACT_CLONE || report->acting == ACT_REWIND || report->host_stops ||
+        report->binaries == BINARIES_INCOMPATIBLE)
         notes_add(list, NO_STREAM "%s", cause);
     else if (status_cluster(facts)->pause == PAUSE_ON && report->pg_state == PG_STOPPED)
         notes_add(list,
@@ -131,7 +133,6 @@ void overview_add_no_stream(const struct status_facts *facts, const struct membe
                   shell_word(member->name).text);
     else
         notes_add(list,
-                  NO_STREAM
-                  "%s. If this lasts, run \"rmctl restart %s\". If that does not help, run: rmctl node reinit %s",
+                  NO_STREAM "%s. If this lasts, try a restart before \"rmctl node reinit %s\". Run: rmctl restart %s",
                   cause, shell_word(member->name).text, shell_word(member->name).text);
 }

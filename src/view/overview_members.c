@@ -5,6 +5,7 @@
 
 #include "base/shell.h"
 #include "core/log/generation.h"
+#include "core/operate/updates.h"
 #include "view/repmgr_rows.h"
 
 /* The index of this member's walsender in the primary's report; -1: there is none. */
@@ -138,6 +139,26 @@ static bool members_follows_from_password(const struct problem *problem)
                                                strstr(problem->text, "receives no WAL: ") == problem->text);
 }
 
+/* Several nodes get the same command, which restarts them in a safe order. */
+static void members_add_restart(const struct status_facts *facts, const struct member *member, struct notes *list,
+                                const char *text)
+{
+    const struct cluster *cluster = status_cluster(facts);
+    const char *when = updates_cover(cluster, status_fresh(facts, member))
+                           ? "raftmgr restarts it automatically. If this lasts"
+                           : "To restart";
+    uint32_t waiting = 0;
+
+    for (uint32_t i = 0; i < cluster->member_count; i++) {
+        const struct report *report = status_fresh(facts, &cluster->members[i]);
+        waiting += report && report->restart_need != RESTART_NOT_NEEDED;
+    }
+    if (waiting > 1)
+        notes_add(list, "%s. %s, run: rmctl restart --pending", text, when);
+    else
+        notes_add(list, "%s. %s, run: rmctl restart %s", text, when, shell_word(member->name).text);
+}
+
 /* outdated: the report is from before the last change of the settings, so its advice may have been followed already. */
 static void members_add_reported(const struct status_facts *facts, struct notes *list, const char *text, bool outdated)
 {
@@ -178,8 +199,11 @@ static void member_problems(const struct status_facts *facts, const struct membe
     if (password)
         notes_add(list, "%s", password);
     for (uint32_t i = 0; i < report->problems.count; i++)
-        if (report->problems.list[i].kind != PROBLEM_NOTE &&
-            !(password && members_follows_from_password(&report->problems.list[i])))
+        if (report->problems.list[i].kind == PROBLEM_RESTART && report->restart_need != RESTART_NOT_NEEDED)
+            members_add_restart(facts, member, list,
+                                notes_name_node(report->problems.list[i].text, member->name, named));
+        else if (report->problems.list[i].kind != PROBLEM_NOTE &&
+                 !(password && members_follows_from_password(&report->problems.list[i])))
             members_add_reported(facts, list, notes_name_node(report->problems.list[i].text, member->name, named),
                                  report->applied < cluster->policy_version);
     if (report->problems.unlisted > 0)

@@ -197,6 +197,13 @@ static json_t *json_refusals(const struct report *report)
     return list;
 }
 
+static const char *binaries_name(const struct report *report)
+{
+    static const char *const names[] = { [BINARIES_UPDATED] = "updated", [BINARIES_INCOMPATIBLE] = "incompatible" };
+
+    return report ? names[report->binaries] : NULL;
+}
+
 /* Whether PostgreSQL waits for a restart. */
 static const char *restart_name(const struct report *report)
 {
@@ -239,6 +246,7 @@ static json_t *json_member(const struct overview_member *row)
     json_put_number(part, "lease_left_ms", row->lease_left_ms);
     json_put(part, "guard_armed", row->pg && row->report ? json_boolean(row->report->guard_armed) : NULL);
     json_put_text(part, "restart", restart_name(row->report));
+    json_put_text(part, "binaries", binaries_name(row->report));
     json_put_text(part, "fence_module", module_name(row->report));
     json_put_text(part, "action", row->action);
     json_put(part, "order", copies_json_order(row->member));

@@ -102,11 +102,10 @@ static void restarts_the_rest(void)
     write_config("data");
     rmctl(answers, (const char *const[]){ "restart", "--all", NULL });
     CU_ASSERT_STRING_EQUAL(
-        run.errors,
-        "INFO: node \"node2\" does not wait for a restart, and is left out: --force restarts it too\n"
-        "WARNING: not restarted: \"node1\". \"rmctl restart --all\" goes on with them\n    rmctl restart --all\n"
-        "ERROR: no\nHINT: \"rmctl restart node1\" restarts the primary without a switchover\n    rmctl restart "
-        "node1\n");
+        run.errors, "INFO: node \"node2\" does not wait for a restart, and is left out: --force restarts it too\n"
+                    "WARNING: not restarted: \"node1\". To continue, run:\n    rmctl restart --pending\n"
+                    "ERROR: no\nHINT: to restart the primary without a switchover, run:\n    rmctl restart "
+                    "node1\n");
     CU_ASSERT_EQUAL(run.status, 1);
     rmctl(lowered, (const char *const[]){ "restart", "--all", NULL });
     SAYS("node \"node2\" was restarted");

@@ -122,7 +122,26 @@ static void the_nodes_agree_before_it_begins(void)
     CU_ASSERT_FALSE(rolling_count_waiting(&view, &waiting));
 }
 
+static void a_broken_standby_goes_first_and_is_not_awaited(void)
+{
+    struct rolling_view view = healthy();
+
+    view.nodes[FIRST].broken = view.nodes[SECOND].broken = true;
+    view.nodes[SECOND].streaming = false;
+    view.nodes[PRIMARY].need = RESTART_IN_PLACE;
+    struct rolling rolling = begin(&view, false);
+    CU_ASSERT_EQUAL(rolling.order[0], 3);
+    CU_ASSERT_EQUAL(rolling_decide(&rolling, &view), ROLLING_RESTART);
+    rolling_advance(&rolling);
+    CU_ASSERT_EQUAL(rolling_decide(&rolling, &view), ROLLING_WAIT_FORMER);
+    view.nodes[SECOND].streaming = true;
+    CU_ASSERT_EQUAL(rolling_decide(&rolling, &view), ROLLING_RESTART);
+    rolling_advance(&rolling);
+    CU_ASSERT_EQUAL(rolling_decide(&rolling, &view), ROLLING_AGAIN_LOWERED);
+}
+
 static const struct unit_test tests[] = {
+    { "a broken standby goes first, and is not awaited", a_broken_standby_goes_first_and_is_not_awaited },
     { "the primary goes last, unless a value was lowered", the_primary_goes_last_unless_a_value_was_lowered },
     { "a standby first replays what the primary had", a_standby_first_replays_what_the_primary_had },
     { "the next node waits until the last one counts again", the_next_node_waits_until_the_last_one_counts_again },

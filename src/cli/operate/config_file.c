@@ -86,6 +86,9 @@ static int import_prepare(struct cli *cli, const char *path, const char *name, s
         failed = import_check_encoding(&tidy, name, err);
     if (!failed)
         failed = ini_parse((const char *)tidy.bytes, tidy.length, name, import_copy_line, &copy, err);
+    /* Passes on the mark of an export. A restore does not, because it needs the present settings of the archive. */
+    if (!failed && !cli->options.import && strstr((const char *)text.bytes, MANIFEST_HEAD))
+        buf_add(plain, MANIFEST_HEAD "\n");
     buf_put_u8(plain, 0);
     return !failed && plain->failed ? err_set(err, ERR_CONFIG, "%s: the file is too large for settings", name) : failed;
 }
@@ -111,7 +114,7 @@ static void import_tell(const struct cli *cli, const json_t *result)
     if (parameters && result_true(result, "applied") && cli->options.import)
         say(SAY_HINT, "do not restart PostgreSQL, even if status asks for it: the restore does that");
     else if (parameters && result_true(result, "applied"))
-        say(SAY_HINT, "if a parameter needs a restart, \"rmctl status\" says so: then run \"rmctl restart --all\"");
+        say(SAY_HINT, "if a parameter needs a restart, \"rmctl status\" says so, and prints the command");
 }
 
 int run_config_import(struct cli *cli, struct err *err)

@@ -66,6 +66,7 @@ static struct rolling_view restart_view(const struct status *status)
             .answering = member->answering,
             .streaming = member->streaming,
             .attached = member->upstream_sends,
+            .broken = member->cannot_load,
             .delayed = member->apply_delay_ms != 0,
             .replay_paused = member->replay_paused,
             .end = member->lsn_value,
@@ -154,7 +155,7 @@ static void restart_note_rest(const struct interval *interval, bool begun)
                                  interval_name(interval, rolling->order[i]));
     interrupted_say(!names[0]        ? NULL
                     : rolling->every ? "not restarted: %s. \"rmctl restart NODE\" restarts one of them"
-                                     : "not restarted: %s. \"rmctl restart --all\" goes on with them",
+                                     : "not restarted: %s. To continue, run: rmctl restart --pending",
                     names);
 }
 
@@ -167,7 +168,8 @@ static int restart_next(struct cli *cli, const struct interval *interval, struct
     cli->options.to = NULL;
     int failed = run_switchover(cli, err);
     if (failed)
-        (void)text_print(cli->hint, sizeof cli->hint, "\"rmctl restart %s\" restarts the primary without a switchover",
+        (void)text_print(cli->hint, sizeof cli->hint,
+                         "to restart the primary without a switchover, run: rmctl restart %s",
                          shell_word(node_name).text);
     return failed;
 }

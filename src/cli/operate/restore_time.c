@@ -1,8 +1,9 @@
 /*
  * restore_time.c - see restore_time.h.
  *
- * A time without an offset means what it means to the server, since that has printed it. Without a server, the zones
- * of this host serve. They also show a time that a change of the clocks skips or repeats, which PostgreSQL would take.
+ * A time without an offset is read in the server's time zone, or in this host's if `compatibility` is 0.3. Without a
+ * server, the zones of this host serve. They also show a time that a change of the clocks skips or repeats, which
+ * PostgreSQL would take.
  */
 #include "cli/operate/restore_time.h"
 
@@ -21,6 +22,7 @@
 #include "pg/connections/server_time.h"
 
 #define DIGITS "0123456789"
+#define MINUTE_US 60000000
 #define ZONES "/usr/share/zoneinfo"
 
 /* Those that mean one thing all over the world. */
@@ -98,6 +100,45 @@ static int time_read_plain(const char *text, const char *zone, struct server_tim
     return failed;
 }
 
+static bool time_follows_host(const struct cli *cli)
+{
+    const char *socket = cli->settings.control_socket;
+    json_auto_t *status = NULL;
+    json_auto_t *config = NULL;
+    struct policy policy = { 0 };
+    char hint[HINT_SIZE];
+
+    (void)control_ask(socket, "status", NULL, CONTROL_WAIT_MS, &status, hint, NULL);
+    (void)control_ask(socket, "config_show", NULL, CONTROL_WAIT_MS, &config, hint, NULL);
+    if (strcmp(result_text(json_object_get(config, "cluster"), "compatibility"), "0.3") == 0)
+        policy.compatibility = COMPATIBILITY_0_3;
+    return policy_follows_0_3(&policy, (uint32_t)result_number(json_object_get(status, "format"), "agreed", 0));
+}
+
+/* Reads a time without a zone both as this host and as the server would, and warns if the results differ. */
+static int time_read_local(const struct cli *cli, const char *text, struct server_time server, int64_t *ret_us,
+                           struct err *err)
+{
+    bool by_host = !server.zone[0] || time_follows_host(cli);
+    char exact[MOMENT_TEXT_SIZE];
+    int64_t host_us = 0;
+    int64_t server_us = 0;
+
+    int host_failed = moment_read_past(text, clock_wall_us(), &host_us, by_host ? err : NULL);
+    int server_failed = time_read_plain(text, text + strlen(text), server, &server_us, by_host ? NULL : err);
+    if (host_us != 0 && server_us != 0 && llabs(host_us - server_us) >= MINUTE_US)
+        say(SAY_WARNING,
+            "'%.64s' has no offset. It means %s on this host, and %s on the server (%s). Add an offset such as "
+            "+01:00 to choose",
+            text, moment_text(host_us).text, moment_text(server_us).text, server.zone);
+    *ret_us = by_host ? host_us : server_us;
+    int failed = by_host ? host_failed : server_failed;
+    if (!failed)
+        say(SAY_NOTICE, "the target is %s, by %s%s", moment_exact_text(*ret_us, exact),
+            by_host ? "this host's time zone" : "the server's time zone ", by_host ? "" : server.zone);
+    return failed;
+}
+
 int restore_time_read(struct cli *cli, const char *text, int64_t *ret_us, struct err *err)
 {
     const char *zone = time_find_zone(text);
@@ -110,6 +151,8 @@ int restore_time_read(struct cli *cli, const char *text, int64_t *ret_us, struct
     if (!zone)
         return 0;
     const struct server_time server = time_ask_servers(cli, text);
+    if (is_plain && !zone[0])
+        return time_read_local(cli, text, server, ret_us, err);
     int failed = is_plain ? time_read_plain(text, zone, server, ret_us, err) : 0;
     if (!is_plain && server.at_us > 0)
         *ret_us = server.at_us;
@@ -117,8 +160,6 @@ int restore_time_read(struct cli *cli, const char *text, int64_t *ret_us, struct
         return err_set(err, ERR_USAGE, "'%.64s' is no time: write it as 2026-01-31 12:00:00+01:00", text);
     if (!failed && *ret_us != 0)
         say(SAY_NOTICE, "the target is %s%s", moment_exact_text(*ret_us, exact),
-            zone[0]
-                ? ""
-                : text_of(", by %s time zone %s", server.zone[0] ? "the server's" : "this host's", server.zone).text);
+            zone[0] ? "" : text_of(", by the server's time zone %s", server.zone).text);
     return failed;
 }

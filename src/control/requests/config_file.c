@@ -123,6 +123,26 @@ static void import_tell_kept(void *request, const char *name)
                  name);
 }
 
+static void import_tell_reset(void *request, const char *name)
+{
+    request_tell(request, "WARNING",
+                 "the import resets %s, because the file lacks it. This can reduce durability or stop archiving", name);
+}
+
+static void import_guard(struct request *request)
+{
+    struct config_import *import = request->task;
+    const struct cluster *cluster = config_cluster(request);
+
+    safeguards_keep_compatibility(&import->manifest, cluster);
+    if (safeguards_apply(import->text, cluster)) {
+        safeguards_keep(&import->manifest, cluster, import_tell_kept, request);
+    } else {
+        struct manifest discarded = import->manifest;
+        safeguards_keep(&discarded, cluster, import_tell_reset, request);
+    }
+}
+
 static void import_read(struct request *request)
 {
     struct config_import *import = request->task;
@@ -135,7 +155,7 @@ static void import_read(struct request *request)
         failed = manifest_finish(&import->manifest, import->file, &err);
     if (!failed) {
         import_tell_lacking(request);
-        safeguards_keep(&import->manifest, config_cluster(request), import_tell_kept, request);
+        import_guard(request);
     }
     if (failed || import_find_wanted(request, &err) < 0) {
         request_fail(request, &err, NOTHING);

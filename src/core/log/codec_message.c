@@ -365,6 +365,7 @@ static void walk_report(struct walk *walk, struct report *report)
     walk_wal_check(walk, &report->wal_check);
     walk_contact(walk, &report->contact);
     walk_wait(walk, &report->wait);
+    WALK_ENUM(walk, &report->binaries, BINARIES_INCOMPATIBLE);
 }
 
 static void walk_lease_ask(struct walk *walk, struct lease_ask *ask)

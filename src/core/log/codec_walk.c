@@ -196,6 +196,10 @@ void walk_policy(struct walk *walk, struct policy *policy)
         walk_u32(walk, &policy->stall_timeout_ms);
     else if (!walk->to)
         policy->stall_timeout_ms = STALL_MS_DEFAULT;
+    if (walk->format < 5)
+        return;
+    walk_small(walk, &policy->restart_after_update, UPDATE_RESTART_OFF);
+    walk_small(walk, &policy->compatibility, COMPATIBILITY_0_3);
 }
 
 /*

@@ -172,12 +172,22 @@ static bool proposal_needs_format_4(const struct command *command)
     return command->kind == COMMAND_POLICY && command->policy.policy.stall_timeout_ms != STALL_MS_DEFAULT;
 }
 
+static bool proposal_needs_format_5(const struct command *command)
+{
+    if (command->kind != COMMAND_SETTINGS && command->kind != COMMAND_POLICY)
+        return false;
+    const struct policy *policy = command->kind == COMMAND_POLICY ? &command->policy.policy : &command->settings.policy;
+    return policy->restart_after_update != UPDATE_RESTART_NEEDED || policy->compatibility != COMPATIBILITY_0_4;
+}
+
 int proposal_check_format(const struct cluster *cluster, const struct command *command, struct err *err)
 {
     uint32_t needed = command_since(command->kind) > command->format ? command_since(command->kind) : command->format;
 
     if (needed < 4 && proposal_needs_format_4(command))
         needed = 4;
+    if (needed < 5 && proposal_needs_format_5(command))
+        needed = 5;
     if (command->kind == COMMAND_FOUND || command->kind == COMMAND_FORMAT ||
         needed <= format_or_newest(cluster->format))
         return 0;

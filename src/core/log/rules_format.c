@@ -20,6 +20,11 @@ enum apply_result rules_format(struct cluster *cluster, const struct command *co
     (void)reason;
     if (format <= cluster->format)
         return APPLY_NOTHING;
+    /* The new version refuses a change of the settings that was prepared before, which would undo this one. */
+    if (format >= 5 && cluster->format < 4) {
+        cluster->policy.compatibility = COMPATIBILITY_0_3;
+        cluster->policy_version = cluster->version;
+    }
     cluster->format = format;
     rules_record(cluster, command, 0, RECORD_FORMAT,
                  "all members run a version that has format %" PRIu32 ", and the cluster uses it", format);

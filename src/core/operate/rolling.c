@@ -44,23 +44,32 @@ static void rolling_consider(struct rolling *rolling, const struct rolling_node 
             (struct rolling_omitted){ node->node_id, node->answering ? ROLLING_NO_NEED : ROLLING_SILENT };
 }
 
+static void rolling_add_broken(struct rolling *rolling, const struct rolling_view *view, bool streaming)
+{
+    for (const struct rolling_node *node = view->nodes; node < view->nodes + view->count; node++)
+        if (node->broken && node->streaming == streaming && node->node_id != view->primary)
+            rolling_consider(rolling, node);
+}
+
 void rolling_begin(struct rolling *rolling, const struct rolling_view *view)
 {
     const struct rolling_node *primary = rolling_find(view, view->primary);
 
     assert(view->count <= MEMBERS_MAX);
-    /* A switchover would keep a value that was lowered: a standby has the value of its primary at least. */
-    *rolling = (struct rolling){ .every = rolling->every,
-                                 .survives = rolling->survives,
-                                 .primary = view->primary,
-                                 .in_place = primary->need == RESTART_IN_PLACE };
+    *rolling = (struct rolling){ .every = rolling->every, .survives = rolling->survives, .primary = view->primary };
+    rolling_add_broken(rolling, view, false);
+    rolling_add_broken(rolling, view, true);
+    /* A switchover would keep a value that was lowered: a standby has the value of its primary at least. After broken
+     * standbys, the next pass does this. */
+    rolling->in_place = primary->need == RESTART_IN_PLACE && rolling->count == 0;
     if (rolling->in_place)
         rolling->order[rolling->count++] = primary->node_id;
     for (const struct rolling_node *node = view->nodes; node < view->nodes + view->count; node++) {
         if (node == primary)
             continue;
         rolling->replaceable = rolling->replaceable || node->answering;
-        rolling_consider(rolling, node);
+        if (!node->broken)
+            rolling_consider(rolling, node);
     }
     if (!rolling->in_place && primary->node_id != 0)
         rolling_consider(rolling, primary);
@@ -97,7 +106,10 @@ enum rolling_step rolling_decide(struct rolling *rolling, const struct rolling_v
         return ROLLING_WAIT_PRIMARY;
     if (view->primary != rolling->primary)
         return survives ? ROLLING_AGAIN_MOVED : ROLLING_WAIT_SURVIVAL;
-    if (!rolling->in_place && primary->need == RESTART_IN_PLACE)
+    bool broken = next != primary && next->broken;
+    if (broken && !next->streaming)
+        return ROLLING_RESTART;
+    if (!broken && !rolling->in_place && primary->need == RESTART_IN_PLACE)
         return survives ? ROLLING_AGAIN_LOWERED : ROLLING_WAIT_SURVIVAL;
     if (rolling->position.at == 0)
         rolling->position = primary->end;

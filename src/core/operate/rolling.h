@@ -5,6 +5,8 @@
  * primary last: another node takes its role over. A lowered value has to be in effect on the primary first. If another
  * node becomes primary meanwhile, or a lowered value shows late, the restarts begin again in the right order.
  *
+ * Standbys that cannot load their libraries go before all others, because only a restart lets them connect again.
+ *
  * If nodes wait for a restart, only these are restarted. So the command goes on where an earlier one was interrupted.
  */
 #ifndef RAFTMGR_CORE_OPERATE_ROLLING_H
@@ -21,6 +23,7 @@ struct rolling_node {
     bool answering; /* its PostgreSQL does */
     bool streaming; /* it receives WAL */
     bool attached;  /* its upstream says so too */
+    bool broken;    /* it cannot load its libraries, so it cannot start to stream */
     bool delayed, replay_paused;
     struct lsn end, replayed;
 };

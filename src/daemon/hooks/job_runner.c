@@ -68,10 +68,26 @@ static void job_runner_start(struct job_runner *runner, const struct cluster *cl
                     ARRAY_LEN(variables));
 }
 
+static void job_runner_follow_updates(struct job_runner *runner, int64_t now_us)
+{
+    struct command_schedule add;
+
+    if (!updates_find_next(manager_snapshot(runner->manager).cluster, manager_snapshot(runner->manager).members)) {
+        runner->updates.since_us = 0;
+        return;
+    }
+    const struct sight sight = manager_sight(runner->manager, now_us);
+    if (updates_decide(&runner->updates, &sight, clock_wall_us(), &add)) {
+        struct command command = { .kind = COMMAND_SCHEDULE, .schedule = add };
+        (void)manager_submit(runner->manager, &command, now_us, NULL);
+    }
+}
+
 void job_runner_turn(struct job_runner *runner, int64_t now_us)
 {
     struct jobs_plan plan;
 
+    job_runner_follow_updates(runner, now_us);
     if (manager_snapshot(runner->manager).cluster->schedule.count == 0)
         return;
     const struct sight sight = manager_sight(runner->manager, now_us);

@@ -6,6 +6,7 @@
 #ifndef RAFTMGR_DAEMON_HOOKS_JOB_RUNNER_H
 #define RAFTMGR_DAEMON_HOOKS_JOB_RUNNER_H
 
+#include "core/operate/updates.h"
 #include "daemon/common/crank.h"
 #include "daemon/hooks/shell_run.h"
 #include "member/manager.h"
@@ -19,6 +20,7 @@ struct job_runner {
     uint64_t started;            /* id of the last job that it has run; 0: none */
     struct command_schedule end; /* of that job, once rmctl has ended */
     int64_t proposed_us;
+    struct updates_memory updates;
 };
 
 /* The caller has set the first four fields. Ends the rmctl of an earlier raftmgrd. */

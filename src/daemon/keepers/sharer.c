@@ -161,6 +161,8 @@ void sharer_turn(struct sharer *sharer, int64_t now_us)
     sharer_read_rules(sharer, now_us);
     if (sharer->check.asked != 0)
         sharer_await_answer(sharer, now_us);
+    if (sharer->pg && manager_snapshot(sharer->manager).node->hello) /* before that, the state may be an old one */
+        pg_allow_local_commit(sharer->pg, policy_follows_0_3(&cluster->policy, cluster->format));
     if (sharer->pg) {
         sharer_answer(sharer, now_us);
         manager_traits(sharer->manager, sharer_traits(sharer));

@@ -19,6 +19,7 @@
 #include "pg/status/server_log.h"
 #include "pg/status/standby_end.h"
 #include "pg/status/unopened.h"
+#include "pg/status/update.h"
 #include "pg/status/wal_end.h"
 
 #define OLD_MODULE_GRACE_MS 20000
@@ -294,7 +295,8 @@ static void pg_status_clear_running(struct pg_status *status)
     status->walsender_count = 0;
     status->pending_restart[0] = '\0';
     status->pending_parameters[0] = '\0';
-    status->lowered = false;
+    status->lowered = status->updated = false;
+    status->broken_library[0] = '\0';
     status->inherited[0] = '\0';
     status->problem[0] = '\0';
 }
@@ -412,8 +414,8 @@ static void pg_status_check_program(struct probe *probe)
     char *pending = probe->status.pending_restart;
     size_t used = strlen(pending);
 
-    if (used + 1 + sizeof words <= TEXT_SIZE && !strstr(pending, words) &&
-        postmaster_is_outdated(probe->postmaster.pid))
+    update_check(probe);
+    if (used + 1 + sizeof words <= TEXT_SIZE && !strstr(pending, words) && probe->status.updated)
         (void)text_print(pending + used, TEXT_SIZE - used, "%s%s", used ? " " : "", words);
 }
 

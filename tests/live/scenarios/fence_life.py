@@ -40,7 +40,7 @@ def ask_for_module(node, value):
 def alter_libraries(node, how):
     node.sql(f"ALTER SYSTEM {how}")
     node.sql("SELECT pg_reload_conf()")
-    wait_says(node, f'"rmctl restart"): {LIBRARIES}')
+    wait_says(node, f'needs a restart of PostgreSQL: {LIBRARIES}')
 
 
 def check_operators_libraries(node):

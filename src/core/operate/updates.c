@@ -1,0 +1,146 @@
+/* updates.c - see updates.h. */
+#include "core/operate/updates.h"
+
+#include "base/text.h"
+#include "core/log/generation.h"
+#include "core/operate/conditions.h"
+
+#define TIMEOUT_S 120
+#define DOUBLINGS_MAX 7
+
+bool updates_cover(const struct cluster *cluster, const struct report *report)
+{
+    uint32_t setting = cluster->policy.restart_after_update;
+
+    if (!report || cluster->format < 5 || cluster->pause != PAUSE_OFF || setting == UPDATE_RESTART_OFF)
+        return false;
+    return report->binaries == BINARIES_INCOMPATIBLE ||
+           (report->binaries == BINARIES_UPDATED && setting == UPDATE_RESTART_ALWAYS);
+}
+
+static bool updates_server_runs(const struct report *report)
+{
+    return report->pg_state == PG_PRIMARY || report->pg_state == PG_STANDBY;
+}
+
+/* This standby has lost its replication connection, and may be unable to open another one. */
+static bool updates_is_stranded(const struct report *report)
+{
+    return report->binaries == BINARIES_INCOMPATIBLE && report->pg_state == PG_STANDBY && !report_receives(report);
+}
+
+/* A stranded standby goes first. A standby that still works does not hold up a broken primary. */
+static int updates_urgency(const struct report *report)
+{
+    return 2 * (int)report->binaries + (report->pg_state == PG_STANDBY) + updates_is_stranded(report);
+}
+
+const struct assessed *updates_find_next(const struct cluster *cluster, const struct assessment *members)
+{
+    const struct assessed *next = NULL;
+
+    for (const struct assessed *row = members->members; row < members->members + members->count; row++)
+        if (updates_cover(cluster, row->report) && updates_server_runs(row->report) &&
+            (row->report->trouble == TROUBLE_NONE || row->report->trouble == TROUBLE_UNHEARD) &&
+            (!next || updates_urgency(row->report) > updates_urgency(next->report)))
+            next = row;
+    return next;
+}
+
+/*
+ * Checks that the other data nodes stream, unless the restart is overdue. A server that is down on a running host
+ * always stops the restarts, because the new binaries may be the reason.
+ */
+static bool updates_can_spare(const struct assessment *members, const struct assessed *next, bool overdue)
+{
+    for (const struct assessed *row = members->members; row < members->members + members->count; row++) {
+        const struct report *report = row->report;
+        if (row == next || row->member->kind != NODE_DATA || !row->member->registered)
+            continue;
+        if (report && !updates_server_runs(report) && report->pg_state != PG_ABSENT && report->acting != ACT_CLONE)
+            return false;
+        if (!overdue && !(report && (report->pg_state == PG_PRIMARY || report_receives(report))))
+            return false;
+    }
+    return true;
+}
+
+/*
+ * Chooses the next primary; NULL: none is ready. An update moves the primary neither to another site nor to a node
+ * that only an operator may promote. *ret_possible: there is a standby that could become ready.
+ */
+static const struct member *updates_find_target(const struct sight *sight, const struct member *primary,
+                                                bool *ret_possible)
+{
+    const struct cluster *cluster = sight->applied;
+    const struct member *best = NULL;
+    struct conditions conditions;
+
+    for (const struct member *member = cluster->members; member < cluster->members + cluster->member_count; member++) {
+        if (member->node_id == primary->node_id || member_may_be_primary(member) != VERDICT_READY || member->manual ||
+            member->priority <= 0 || strcmp(member->location, primary->location) != 0)
+            continue;
+        *ret_possible = true;
+        conditions_check(sight, member, false, &conditions);
+        if (conditions.failed == 0 && (!best || member->priority > best->priority))
+            best = member;
+    }
+    return best;
+}
+
+static bool updates_are_held(const struct sight *sight, int64_t wall_us)
+{
+    const struct cluster *cluster = sight->applied;
+
+    for (uint32_t i = 0; i < cluster->schedule.count; i++)
+        if (cluster->schedule.jobs[i].runner != 0 || cluster->schedule.jobs[i].at_us <= wall_us + UPDATES_PATIENCE_US)
+            return true;
+    return !sight->raft->leader || !sight->node->hello || cluster->operation.kind != OPERATION_NONE ||
+           (change_is_open(&cluster->change) && !change_only_tries(cluster, &cluster->change.wish));
+}
+
+/* Returns for how long the next attempt for this server has been due; negative: it is not due yet. */
+static int64_t updates_due_us(struct updates_memory *memory, const struct assessed *next, int64_t now_us)
+{
+    if (memory->node_id != next->member->node_id || memory->started_us != next->report->server_started_us)
+        *memory =
+            (struct updates_memory){ .node_id = next->member->node_id, .started_us = next->report->server_started_us };
+    if (memory->since_us == 0)
+        memory->since_us = now_us;
+    return now_us - memory->since_us -
+           (memory->attempts == 0 ? UPDATES_SETTLE_US : UPDATES_RETRY_US << (memory->attempts - 1));
+}
+
+bool updates_decide(struct updates_memory *memory, const struct sight *sight, int64_t wall_us,
+                    struct command_schedule *ret_add)
+{
+    const struct assessed *next = updates_find_next(sight->applied, sight->members);
+    const struct member *target = NULL;
+    bool replaceable = false;
+
+    if (!next || updates_are_held(sight, wall_us)) {
+        memory->since_us = 0;
+        return false;
+    }
+    int64_t due_us = updates_due_us(memory, next, sight->now_us);
+    bool broken = next->report->binaries == BINARIES_INCOMPATIBLE;
+    bool overdue = broken && due_us >= UPDATES_PATIENCE_US;
+    if (due_us < 0 || !(updates_is_stranded(next->report) || updates_can_spare(sight->members, next, overdue)))
+        return false;
+    /* After two switchovers without effect, a broken primary restarts in place. */
+    if (next->member->node_id == sight->applied->primary.node_id && !(broken && memory->attempts >= 2))
+        target = updates_find_target(sight, next->member, &replaceable);
+    if (replaceable && !target && !overdue)
+        return false;
+    *ret_add = (struct command_schedule){ .step = SCHEDULE_ADD,
+                                          .version = sight->applied->schedule.version,
+                                          .job = { .kind = target ? JOB_SWITCHOVER : JOB_RESTART,
+                                                   .node_id = (target ? target : next->member)->node_id,
+                                                   .at_us = wall_us,
+                                                   .timeout_s = TIMEOUT_S } };
+    (void)text_print(ret_add->text, sizeof ret_add->text, "now, because PostgreSQL was updated on %s%s",
+                     next->member->name, broken ? " and cannot load its libraries" : "");
+    memory->attempts += memory->attempts <= DOUBLINGS_MAX;
+    memory->since_us = 0;
+    return true;
+}

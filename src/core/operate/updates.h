@@ -1,0 +1,33 @@
+/*
+ * updates.h - the automatic rolling restart after an update of PostgreSQL's binaries (restart_after_update).
+ *
+ * The Raft leader schedules one job at a time (jobs.h): a restart for each standby, and then a switchover. Each step
+ * follows from the current reports, so the next leader continues where this one has stopped.
+ */
+#ifndef RAFTMGR_CORE_OPERATE_UPDATES_H
+#define RAFTMGR_CORE_OPERATE_UPDATES_H
+
+#include "core/operate/sight.h"
+
+#define UPDATES_SETTLE_US INT64_C(3000000)    /* before each step, so that the reports show the last one */
+#define UPDATES_PATIENCE_US INT64_C(30000000) /* how long a broken server waits for the standbys to be ready */
+#define UPDATES_RETRY_US INT64_C(30000000)    /* after a step without effect; it doubles with each attempt */
+
+struct updates_memory {
+    int32_t node_id;    /* the server that is next, */
+    int64_t started_us; /* and when it was started */
+    int64_t since_us;   /* since when nothing else has been under way; 0: something is */
+    uint32_t attempts;  /* jobs that were proposed for this server */
+};
+
+/* Whether the cluster restarts the server of this report by itself. */
+bool updates_cover(const struct cluster *cluster, const struct report *report);
+
+/* The member whose server is restarted next; NULL: none. */
+const struct assessed *updates_find_next(const struct cluster *cluster, const struct assessment *members);
+
+/* Returns true if *ret_add is to be proposed, once. */
+bool updates_decide(struct updates_memory *memory, const struct sight *sight, int64_t wall_us,
+                    struct command_schedule *ret_add);
+
+#endif

@@ -1,0 +1,76 @@
+/* update.c - see update.h. */
+#include "pg/status/update.h"
+
+#include <sys/stat.h>
+
+#include "base/file.h"
+#include "base/symbols.h"
+#include "base/text.h"
+#include "pg/connections/postmaster.h"
+
+#define PLPGSQL "plpgsql.so"
+
+/* Finds $libdir in the layouts of Debian and PGDG, of a build from source, and of Red Hat. */
+static struct path update_find_libraries(const char *bindir)
+{
+    static const char *const places[] = { "lib", "lib/postgresql", "lib64", "lib64/pgsql", "lib64/postgresql" };
+
+    for (size_t i = 0; i < ARRAY_LEN(places); i++)
+        if (file_exists(path_of("%s/../%s/" PLPGSQL, bindir, places[i]).text))
+            return path_of("%s/../%s", bindir, places[i]);
+    return (struct path){ "" };
+}
+
+static int64_t update_changed_ns(const char *path, int64_t at_least_ns)
+{
+    struct stat file;
+    int64_t changed_ns = stat(path, &file) == 0 ? file.st_ctim.tv_sec * INT64_C(1000000000) + file.st_ctim.tv_nsec : 0;
+
+    return changed_ns > at_least_ns ? changed_ns : at_least_ns;
+}
+
+static bool update_breaks(const char *library, const struct symbols *running, const struct symbols *installed)
+{
+    AUTO(symbols) needed = symbols_read(library, SYMBOLS_NEEDED);
+
+    for (size_t i = 0; i < needed.count; i++)
+        if (!symbols_contain(running, needed.names[i]) && symbols_contain(installed, needed.names[i]))
+            return true;
+    return false;
+}
+
+/* Of several broken libraries, PL/pgSQL is reported, because users see its error first. */
+static void update_find_broken(const char *old, const char *new, const char *libraries, char ret_name[NAME_SIZE])
+{
+    AUTO(symbols) running = symbols_read(old, SYMBOLS_DEFINED);
+    AUTO(symbols) installed = symbols_read(new, SYMBOLS_DEFINED);
+
+    ret_name[0] = '\0';
+    for (AUTO(folder) folder = folder_of(libraries); running.count > 0 && folder_next(&folder);) {
+        const char *suffix = strrchr(folder.name, '.');
+        if (suffix && strcmp(suffix, ".so") == 0 && (!ret_name[0] || strcmp(folder.name, PLPGSQL) == 0) &&
+            update_breaks(path_of("%s/%s", libraries, folder.name).text, &running, &installed))
+            (void)text_copy(ret_name, NAME_SIZE, folder.name);
+    }
+}
+
+void update_check(struct probe *probe)
+{
+    struct pg_status *status = &probe->status;
+    bool known = status->updated;
+
+    status->updated = postmaster_is_outdated(probe->postmaster.pid);
+    if (!status->updated) {
+        status->broken_library[0] = '\0';
+        return;
+    }
+    const struct path running = path_of("/proc/%d/exe", (int)probe->postmaster.pid);
+    const struct path bindir = path_parent(file_read_link(running.text).text);
+    const struct path installed = path_of("%s/postgres", bindir.text);
+    const struct path libraries = update_find_libraries(bindir.text);
+    int64_t changed_ns = update_changed_ns(installed.text, update_changed_ns(libraries.text, 0));
+    changed_ns = update_changed_ns(path_of("%s/" PLPGSQL, libraries.text).text, changed_ns);
+    if (!known || changed_ns != probe->postmaster.update_ns)
+        update_find_broken(running.text, installed.text, libraries.text, status->broken_library);
+    probe->postmaster.update_ns = changed_ns;
+}

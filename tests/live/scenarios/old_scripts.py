@@ -1,0 +1,103 @@
+"""The same scripts run against a release, and again after its upgrade. Their effects and exit codes must be equal."""
+
+import os
+import time
+
+from releases import FORMAT_3, FORMAT_4, NEWEST, PATIENCE_S, TODAY, MixedCluster
+from restoring import MARKS, RESTORE_S, make_marks, mark
+from scenarios.from_releases import OLD_PROGRAMS, replace_and_settle, wait_format
+from shell import Failure, now_us, wait_for
+from streamed import end_segment
+from trial import scenario, variant
+from wal import PATIENT
+
+RELOAD_S = 4  # in this time, raftmgrd has overruled a value if it is going to
+
+
+class ScriptedCluster(MixedCluster):
+    """It has an archive, and its servers are one hour west of UTC."""
+
+    def before_first_start(self, node):
+        archive = node.host.mkdir("archive")
+        with open(os.path.join(node.data, "postgresql.conf"), "a", encoding="utf-8") as file:
+            file.write(f"archive_mode = on\narchive_command = 'cp %p {archive}/%f'\ntimezone = 'Etc/GMT+1'\n")
+
+    def initdb_options(self, _node):
+        return ["--wal-segsize=1"]
+
+
+def durability_after_import(cluster, text):
+    node = cluster.primary()
+    node.rmctl("config", "set", "durability", "strict")
+    code = node.rmctl("config", "import", "-", input=text, check=False).returncode
+    found = node.ask("config_show")["cluster"]["durability"]
+    node.rmctl("config", "set", "durability", "quorum")
+    return code, found
+
+
+def import_export(cluster):
+    return durability_after_import(cluster, cluster.primary().rmctl("config", "export").stdout)
+
+
+def import_own_file(cluster):
+    lines = [f"{name} = '{value}'\n" for name, value in {**PATIENT, "end": "of settings"}.items()]
+    return durability_after_import(cluster, "".join(lines))
+
+
+def commit_locally(cluster):
+    node = cluster.wait_settled(PATIENCE_S)
+    node.write_local_conf("synchronous_commit = local\n")
+    node.sql("SELECT pg_reload_conf()")
+    time.sleep(RELOAD_S)
+    return node.value("SHOW synchronous_commit")
+
+
+def restore_to_host_time(cluster):
+    """Restores to a time of the host's clock. In the server's zone, that time is in the future."""
+    node = cluster.primary()
+    backup = node.host.path(f"backup{now_us()}")
+    node.sql("DELETE FROM marks", database="app")
+    node.host.run([os.path.join(cluster.pg, "pg_basebackup"), "-D", backup, "-c", "fast", "--no-sync", "-h",
+                   node.host.path("sockets"), "-p", str(node.pg_port), "-U", "postgres"], timeout_s=RESTORE_S)
+    time.sleep(2)  # a backup records its end in whole seconds
+    target = mark(cluster, "wanted").removesuffix("+00")
+    mark(cluster, "accident")
+    end_segment(node)
+    done = node.host.run(["env", "TZ=UTC", cluster.program("rmctl"), "-f", node.conf, "restore", "--to", target,
+                          "--backup", backup, "--on", node.name], False, RESTORE_S)
+    if node.status()["format"]["agreed"] == NEWEST and "UTC on this host, and" not in done.stderr:
+        raise Failure(f"there is no warning with both readings: {done.stderr}")
+    rows = node.rmctl("restore", "--look", "-d", "app", MARKS, check=False).stdout
+    node.rmctl("restore", "--cancel", check=False, timeout_s=RESTORE_S)
+    return done.returncode, [name for name in ("wanted", "accident") if name in rows]
+
+
+def switchover_events(cluster):
+    node = cluster.primary()
+    before = {name: node.host.count_in(name, "daemon.log") for name in ("lease.lost", "lease.released")}
+    cluster.switch_over()
+    return [name for name, count in before.items() if node.host.count_in(name, "daemon.log") > count]
+
+
+SCRIPTS = (import_export, import_own_file, commit_locally, restore_to_host_time, switchover_events)
+# Here the meanings do not conflict, so every cluster serves the scripts of both releases.
+FOR_BOTH = {"import_export": (0, "quorum"), "switchover_events": ["lease.lost", "lease.released"]}
+
+
+@variant("upgrade-4-scripts", "for 0.4.0", {"release": FORMAT_4, "other": ("0.3", "local")})
+@scenario(long=True, durability=None, root=True, bare=OLD_PROGRAMS)
+def upgrade_3_scripts(stage, note, release=FORMAT_3, other=("0.4", "on")):
+    """scripts have the same effects and exit codes after the upgrade, until `compatibility` is changed"""
+    cluster = stage.cluster = ScriptedCluster(stage.new_place(), release, fence_module="on", **PATIENT)
+    cluster.found()
+    make_marks(cluster)
+    before = {script.__name__: script(cluster) for script in SCRIPTS}
+    note(str(before))
+    for node in cluster.nodes:
+        replace_and_settle(cluster, node, TODAY)
+    wait_format(cluster, NEWEST)
+    after = {script.__name__: script(cluster) for script in SCRIPTS}
+    if after != {**before, **FOR_BOTH}:
+        raise Failure(f"before the upgrade: {before}; after it: {after}")
+    cluster.primary().rmctl("config", "set", "compatibility", other[0])
+    wait_for("the other meaning", lambda: cluster.primary().value("SHOW synchronous_commit") == other[1], PATIENCE_S, 0.5)

@@ -1,0 +1,106 @@
+/* test_updates.c - after an update of PostgreSQL, the leader restarts one server at a time, and only when it is safe.
+ */
+#include "core/operate/updates.h"
+
+#include "base/text.h"
+#include "status_world.h"
+#include "unit.h"
+
+#define SECOND INT64_C(1000000)
+
+static struct world world;
+static struct cluster *const cluster = &world.manager.cluster;
+static struct report *reports[3]; /* of the primary A, and the standbys B and C */
+static struct updates_memory memory;
+static int64_t passed_us;
+
+static void begin(enum binaries primary, enum binaries standbys)
+{
+    world_make(&world);
+    for (int32_t i = 0; i < 3; i++) {
+        reports[i] = &world.manager.peers[cluster_member(cluster, A + i) - cluster->members].report;
+        reports[i]->binaries = i == 0 ? primary : standbys;
+    }
+    memory = (struct updates_memory){ 0 };
+}
+
+/* The first job within so many seconds; "": none. */
+static const char *job_within(int seconds)
+{
+    static char text[JOB_TEXT_SIZE];
+    struct command_schedule add;
+
+    world_link(&world);
+    for (int i = 0; i < seconds; i++) {
+        struct sight sight = status_sight(&world.facts);
+        sight.now_us += passed_us += SECOND;
+        if (updates_decide(&memory, &sight, SECOND, &add))
+            return job_text(cluster, &add.job, text);
+    }
+    return "";
+}
+
+static void standbys_go_first(void)
+{
+    begin(BINARIES_INCOMPATIBLE, BINARIES_INCOMPATIBLE);
+    reports[2]->receiver_streaming = false;
+    CU_ASSERT_STRING_EQUAL(job_within(5), "restart of node3");
+    reports[2]->binaries = BINARIES_SAME;
+    CU_ASSERT_STRING_EQUAL(job_within(10), "");
+    reports[2]->receiver_streaming = true;
+    CU_ASSERT_STRING_EQUAL(job_within(5), "restart of node2");
+    reports[1]->binaries = BINARIES_SAME;
+    CU_ASSERT_STRING_EQUAL(job_within(5), "switchover to node2");
+}
+
+static void the_operator_decides(void)
+{
+    begin(BINARIES_UPDATED, BINARIES_UPDATED);
+    CU_ASSERT_STRING_EQUAL(job_within(100), "");
+    cluster->policy.restart_after_update = UPDATE_RESTART_ALWAYS;
+    CU_ASSERT_STRING_EQUAL(job_within(5), "restart of node2");
+    begin(BINARIES_INCOMPATIBLE, BINARIES_INCOMPATIBLE);
+    cluster->policy.restart_after_update = UPDATE_RESTART_OFF;
+    CU_ASSERT_STRING_EQUAL(job_within(100), "");
+    begin(BINARIES_INCOMPATIBLE, BINARIES_INCOMPATIBLE);
+    cluster->pause = PAUSE_ON;
+    CU_ASSERT_STRING_EQUAL(job_within(100), "");
+}
+
+static void a_server_that_stays_down_stops_the_restarts(void)
+{
+    begin(BINARIES_INCOMPATIBLE, BINARIES_INCOMPATIBLE);
+    reports[1]->pg_state = PG_STOPPED;
+    CU_ASSERT_STRING_EQUAL(job_within(1000), "");
+}
+
+static void a_primary_without_a_successor_restarts_in_place(void)
+{
+    begin(BINARIES_INCOMPATIBLE, BINARIES_SAME);
+    reports[1]->receiver_streaming = reports[2]->receiver_streaming = false;
+    CU_ASSERT_STRING_EQUAL(job_within(30), "");
+    CU_ASSERT_STRING_EQUAL(job_within(5), "restart of node1");
+    begin(BINARIES_INCOMPATIBLE, BINARIES_SAME);
+    cluster->members[1].manual = true;
+    (void)text_copy(cluster->members[2].location, NAME_SIZE, "far");
+    CU_ASSERT_STRING_EQUAL(job_within(5), "restart of node1");
+}
+
+static void failures_are_repeated_less_often(void)
+{
+    begin(BINARIES_INCOMPATIBLE, BINARIES_SAME);
+    CU_ASSERT_STRING_EQUAL(job_within(5), "switchover to node2");
+    CU_ASSERT_STRING_EQUAL(job_within(29), "");
+    CU_ASSERT_STRING_EQUAL(job_within(5), "switchover to node2");
+    CU_ASSERT_STRING_EQUAL(job_within(59), "");
+    CU_ASSERT_STRING_EQUAL(job_within(5), "restart of node1");
+}
+
+static const struct unit_test tests[] = {
+    { "standbys go first", standbys_go_first },
+    { "the setting and a pause are respected", the_operator_decides },
+    { "a server that stays down stops the restarts", a_server_that_stays_down_stops_the_restarts },
+    { "a primary without a successor restarts in place", a_primary_without_a_successor_restarts_in_place },
+    { "failures are repeated less often", failures_are_repeated_less_often },
+};
+const struct unit_suite suite_updates = UNIT_SUITE("updates", tests);
