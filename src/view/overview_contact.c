@@ -133,6 +133,7 @@ void overview_add_no_stream(const struct status_facts *facts, const struct membe
                   shell_word(member->name).text);
     else
         notes_add(list,
-                  NO_STREAM "%s. If this lasts, try a restart before \"rmctl node reinit %s\". Run: rmctl restart %s",
+                  NO_STREAM
+                  "%s. If this lasts, try a restart before \"rmctl node reinit %s\". To restart, run: rmctl restart %s",
                   cause, shell_word(member->name).text, shell_word(member->name).text);
 }

@@ -156,7 +156,7 @@ class Verdict:
             return False
         del self.since["advice"]
         tell(self.cluster, f"raftmgr says: {said}")
-        advice = "chmod" if denied else min(advised, key=self.followed.count)
+        advice = "chmod" if denied else min(advised, key=lambda one: (self.followed.count(one), "reinit" in one))
         self.followed.append(advice)
         self.last_words.clear()
         if denied:

@@ -38,6 +38,7 @@ def restore_repairs_segment(stage, _note):
     """a segment that is damaged in the archive is taken from pg_wal, with a warning"""
     cluster = new_cluster(stage, 1, 0)
     primary, backup = cluster.primary(), cluster.back_up()
+    primary.rmctl("config", "set", "--postgresql", "wal_keep_size", "64MB")
     mark(cluster, "a")
     segment = end_segment(primary)
     target = mark(cluster, "b")
