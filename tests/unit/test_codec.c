@@ -196,6 +196,7 @@ static void fill_report(struct report *report, uint32_t format)
         report->wait.doubt = (enum primary_doubt)number_to(DOUBT_WRITING);
         report->fence.unserved = number_to(1);
         fill_contact(&report->contact);
+        report->binaries = number_to(BINARIES_INCOMPATIBLE);
     }
     report->underway.adding = number_to(1);
     if (report->underway.adding)
@@ -542,22 +543,22 @@ static void fullest_values_fit(void)
  */
 static void no_field_is_new(void)
 {
-    CU_ASSERT_EQUAL(sizeof(struct policy), 64);
+    CU_ASSERT_EQUAL(sizeof(struct policy), 72);
     CU_ASSERT_EQUAL(sizeof(struct member), 3120);
     CU_ASSERT_EQUAL(offsetof(struct member, name), 48); /* behind the flags: one more may hide in the padding */
     CU_ASSERT_EQUAL(sizeof(struct requirement), 280);
     CU_ASSERT_EQUAL(sizeof(struct primary), 56);
     CU_ASSERT_EQUAL(sizeof(struct operation), 312);
     CU_ASSERT_EQUAL(sizeof(struct record), 296);
-    CU_ASSERT_EQUAL(sizeof(struct cluster), 214440);
+    CU_ASSERT_EQUAL(sizeof(struct cluster), 214448);
     CU_ASSERT_EQUAL(sizeof(struct node_profile), 2328);
-    CU_ASSERT_EQUAL(sizeof(struct command_found), 4080);
+    CU_ASSERT_EQUAL(sizeof(struct command_found), 4088);
     CU_ASSERT_EQUAL(sizeof(struct command_join), 2496);
     CU_ASSERT_EQUAL(sizeof(struct command_key), 129);
     CU_ASSERT_EQUAL(sizeof(struct command_permit), 208);
     CU_ASSERT_EQUAL(sizeof(struct command_register), 4);
     CU_ASSERT_EQUAL(sizeof(struct command_voter), 16);
-    CU_ASSERT_EQUAL(sizeof(struct command_policy), 328);
+    CU_ASSERT_EQUAL(sizeof(struct command_policy), 336);
     CU_ASSERT_EQUAL(sizeof(struct command_fence), 264);
     CU_ASSERT_EQUAL(sizeof(struct command_elect), 336);
     CU_ASSERT_EQUAL(sizeof(struct command_promoted), 32);

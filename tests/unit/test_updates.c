@@ -17,6 +17,7 @@ static int64_t passed_us;
 static void begin(enum binaries primary, enum binaries standbys)
 {
     world_make(&world);
+    world.manager.lead.raft.leader = true;
     for (int32_t i = 0; i < 3; i++) {
         reports[i] = &world.manager.peers[cluster_member(cluster, A + i) - cluster->members].report;
         reports[i]->binaries = i == 0 ? primary : standbys;
