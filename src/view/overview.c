@@ -414,12 +414,14 @@ static void overview_add_survival(struct overview *overview, const struct leader
     if (overview->takes_part)
         overview->survives_one_more =
             outlook_survives_one_more(overview->cluster, &plan->members, overview->survives_why);
-    if (status_may_be_outdated(facts) && !overview->survives_why[0]) {
+    const struct assessed *own = status_assessed(facts, manager_snapshot(facts->manager).node->raft_id);
+    bool outdated = overview->takes_part ? status_may_be_outdated(facts) : own && own->lacks_log;
+    if (outdated && !overview->survives_why[0]) {
         overview->survives_one_more = false;
         (void)text_print(overview->survives_why, sizeof overview->survives_why,
                          "%s does not receive or store the Raft log, so it cannot tell what a failure would cause",
                          facts->settings->node_name);
-    } else if (overview->takes_part && !status_may_be_outdated(facts)) {
+    } else if (overview->takes_part && !outdated) {
         time = outlook_time(overview->cluster, &plan->members);
     }
     overview->crash_failover_ms = time.crash_ms < 0 ? NOT_KNOWN : time.crash_ms;

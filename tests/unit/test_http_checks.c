@@ -164,6 +164,7 @@ static void a_silent_primary_may_still_write(void)
     struct manager *manager = world_be(&world, C);
 
     (void)world_hear(&world, A, long_ago_us);
+    (void)world_hear(&world, W, 0); /* without a majority, this node would not know */
     world_link(&world);
     CU_ASSERT_EQUAL(status_writes(&world.facts), WRITES_UNKNOWN);
     manager->lead.raft.leader_id = manager->node.raft_id;

@@ -195,7 +195,8 @@ static void lists_problems_with_their_member(void)
     CU_ASSERT(json_is_null(at(of_node(members, B), "attached")));
     CU_ASSERT(!is_true(of_node(members, B), "streaming"));
     CU_ASSERT_STRING_EQUAL(json_string_value(json_array_get(at(of_node(members, B), "problems"), 0)),
-                           "does not stream from the primary: its WAL diverged");
+                           "does not stream from the primary: its WAL diverged. If this lasts, try a restart before "
+                           "\"rmctl node reinit node2\". To restart, run: rmctl restart node2");
     CU_ASSERT(json_is_null(at(of_node(members, C), "age_ms")));
     CU_ASSERT_STRING_EQUAL(json_string_value(json_array_get(at(of_node(members, C), "problems"), 0)),
                            "no sign of its daemon since the local daemon started");
