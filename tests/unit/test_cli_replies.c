@@ -105,6 +105,7 @@ static void the_daemon_writes_each_key(void)
     ask("{\"command\":\"unschedule\",\"work\":\"switchover\",\"dry_run\":true}\n", schedule_reply_note);
     ask("{\"command\":\"node_status\"}\n", node_reply_note);
     ACCEPTED(cluster, agreed_fence(cluster));
+    served.manager.outage = (struct outage){ .token = cluster->token };
     ask("{\"command\":\"why\"}\n", why_reply_note);
     close_served();
     CU_ASSERT(key_count > 100);
