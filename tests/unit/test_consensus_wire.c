@@ -147,7 +147,7 @@ static void all_that_libraft_sends_passes(void)
     static char largest[CONSENSUS_PROPOSAL_BYTES_MAX + 1];
     struct outcomes outcomes = { 0 };
 
-    open_group(1);
+    open_steady_group(1);
     propose_many(&members[0], 1600, "s");
     open_member(&members[1], 2);
     add_member(&members[0], &members[1], CONSENSUS_VOTER);
