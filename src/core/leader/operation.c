@@ -492,14 +492,15 @@ static void elect_back(struct leader_turn *turn, const struct report *old, const
 }
 
 /*
- * Returns whether the target has had enough time to report the old primary's last WAL. A stopped server sends nothing,
- * so only the report can be late. A target that still reports a stream has an outdated status, and gets more time.
+ * Returns whether the target has had enough time to report the old primary's last WAL. A stopped server begins no
+ * new stream, so only the report can be late. An existing stream may still be draining over a slow link.
  */
 static bool switchover_target_is_late(const struct leader_turn *turn, const struct report *target)
 {
     if (!target)
         return turn->now_us - turn->view->operation_since_us > leader_failure_us(turn);
-    return reports_due_us(turn) > (report_receives(target) ? 5 : 1) * leader_failure_us(turn);
+    return reports_due_us(turn) >
+           (report_receives(target) ? policy_stall_us(&turn->cluster->policy) : leader_failure_us(turn));
 }
 
 void leader_switchover(struct leader_turn *turn)
