@@ -539,8 +539,7 @@ static void fullest_values_fit(void)
     CU_ASSERT(!bytes.failed && sizeof cluster + 2 * RECORDS_MAX + 16 * MEMBERS_MAX <= SNAPSHOT_BYTES_MAX);
 }
 
-/* A size that has changed says that a struct has a new field: name it in src/core/log and in the fillers above.
- */
+/* A size that has changed says that a struct has a new field: name it in src/core/log and in the fillers above. */
 static void no_field_is_new(void)
 {
     CU_ASSERT_EQUAL(sizeof(struct policy), 72);
