@@ -1,24 +1,29 @@
 /* symbols.c - see symbols.h. The file is read and not mapped, because an installer may truncate it meanwhile. */
 #include "base/symbols.h"
 
+#include <elf.h>
 #include <fcntl.h>
-#include <link.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 #include "base/file.h"
 
 #define SECTION_BYTES_MAX (16U << 20)
+#if UINTPTR_MAX > UINT32_MAX
+#define NATIVE(type) Elf64_##type
+#else
+#define NATIVE(type) Elf32_##type
+#endif
 
-static bool symbols_read_header(int fd, const ElfW(Ehdr) * file, size_t index, ElfW(Shdr) * ret)
+static bool symbols_read_header(int fd, const NATIVE(Ehdr) * file, size_t index, NATIVE(Shdr) * ret)
 {
     return index < file->e_shnum &&
            pread(fd, ret, sizeof *ret, (off_t)(file->e_shoff + index * sizeof *ret)) == (ssize_t)sizeof *ret;
 }
 
-static bool symbols_find_sections(int fd, ElfW(Shdr) * ret_table, ElfW(Shdr) * ret_strings)
+static bool symbols_find_sections(int fd, NATIVE(Shdr) * ret_table, NATIVE(Shdr) * ret_strings)
 {
-    ElfW(Ehdr) file;
+    NATIVE(Ehdr) file;
 
     if (pread(fd, &file, sizeof file, 0) != (ssize_t)sizeof file || memcmp(file.e_ident, ELFMAG, SELFMAG) != 0 ||
         file.e_shentsize != sizeof *ret_table)
@@ -30,7 +35,7 @@ static bool symbols_find_sections(int fd, ElfW(Shdr) * ret_table, ElfW(Shdr) * r
 }
 
 /* Returns the content with a zero after it, or NULL. The caller frees it. */
-static void *symbols_read_section(int fd, const ElfW(Shdr) * section)
+static void *symbols_read_section(int fd, const NATIVE(Shdr) * section)
 {
     void *bytes = section->sh_size <= SECTION_BYTES_MAX ? calloc(1, section->sh_size + 1) : NULL;
 
@@ -49,12 +54,12 @@ struct symbols symbols_read(const char *path, enum symbols_kind kind)
 {
     AUTO_FD fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     struct symbols symbols = { 0 };
-    ElfW(Shdr) table;
-    ElfW(Shdr) strings;
+    NATIVE(Shdr) table;
+    NATIVE(Shdr) strings;
 
     if (fd < 0 || !symbols_find_sections(fd, &table, &strings))
         return symbols;
-    ElfW(Sym) *rows = symbols_read_section(fd, &table);
+    NATIVE(Sym) *rows = symbols_read_section(fd, &table);
     size_t count = table.sh_size / sizeof *rows;
     symbols.strings = symbols_read_section(fd, &strings);
     symbols.names = rows && symbols.strings ? calloc(count + 1, sizeof *symbols.names) : NULL;
