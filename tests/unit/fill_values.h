@@ -133,6 +133,15 @@ static inline void fill_requirement(struct requirement *requirement, uint32_t di
     fill_bytes(requirement->directories, requirement->count * sizeof requirement->directories[0]);
 }
 
+static inline void fill_wal_check(struct wal_check *check)
+{
+    FILL2(check, end.timeline, end.lsn);
+    check->is_short = number_to(1);
+    check->broken = number_to(1);
+    check->unstartable = number_to(1);
+    check->unopened = number_to(1);
+}
+
 static inline void fill_contact(struct contact_report *contact)
 {
     contact->held_up = number_to(1);

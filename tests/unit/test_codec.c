@@ -185,11 +185,7 @@ static void fill_report(struct report *report, uint32_t format)
     if (format >= 5) {
         FILL(&report->wal, whole_from);
         FILL2(&report->wal.held, from, to);
-        FILL2(&report->wal_check, end.timeline, end.lsn);
-        report->wal_check.is_short = number_to(1);
-        report->wal_check.broken = number_to(1);
-        report->wal_check.unstartable = number_to(1);
-        report->wal_check.unopened = number_to(1);
+        fill_wal_check(&report->wal_check);
         (void)text_copy(report->wait.name, sizeof report->wait.name, number_to(1) ? "primary_stalls" : "");
         FILL(&report->wait, left_ms);
         report->wait.clients_commit = number_to(1);
