@@ -16,7 +16,6 @@
 #include "pg/files/signal_files.h"
 #include "pg/files/wal_folder.h"
 
-#define NEW_SESSION_US 1000000
 #define RESTORE_EVERY_US INT64_C(1000000)
 #define SWEEP_EVERY_US INT64_C(5000000)
 
@@ -181,18 +180,7 @@ static void upkeep_repeat_reload(struct probe *probe)
         probe_refresh(probe);
         return;
     }
-    bool reloaded = probe->answer.loaded_us >= probe->hba.stale_since_us;
-    /* An idle session handles a reload at its next query, which may be after the edit although the reload was before
-     * it. A new session has the postmaster's own time. */
-    if (probe->conn && reloaded && probe->renewed_at_us < probe->hba.renewed_at_us && probe->refused == 0 &&
-        clock_boot_us() - probe->hba.renewed_at_us < NEW_SESSION_US) {
-        if (probe->renewed_at_us != 0) {
-            probe->renewed_at_us = probe->tried_at_us = 0;
-            probe_refresh(probe);
-        }
-        return;
-    }
-    if (!probe->conn || reloaded)
+    if (!probe->conn || probe->answer.loaded_us >= probe->hba.stale_since_us)
         (void)probe_signal_postmaster(probe, SIGHUP);
     probe->hba.stale_since_us = 0;
 }

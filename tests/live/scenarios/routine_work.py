@@ -1,6 +1,7 @@
 """Details of a major upgrade, a restore and a reload."""
 
 import os
+import signal
 import time
 
 import majors
@@ -68,9 +69,10 @@ def edit_after_reload(stage, _note):
 
     for number in range(5):
         late, early = f"late{number}", f"early{number}"
-        node.sql(f"CREATE ROLE {late} LOGIN; CREATE ROLE {early} LOGIN; SELECT pg_reload_conf()")
-        node.sql("SELECT 1")  # the postmaster has finished the reload
-        time.sleep(0.02)  # the times of files are coarse
+        node.sql(f"CREATE ROLE {late} LOGIN; CREATE ROLE {early} LOGIN")
+        time.sleep(2)  # raftmgrd has finished with the previous reload
+        os.kill(node.postmaster(), signal.SIGHUP)
+        time.sleep(0.1)  # long enough for the postmaster, but shorter than the interval of raftmgrd's queries
         admit(late)
         stays("the edit without effect", lambda role=late: not logs_in(role), 3, 0.5)
         admit(early)
