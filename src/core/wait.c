@@ -93,6 +93,8 @@ void wait_describe_command(enum wait_way way, const char *subject, char *text, s
 
     if (way == WAY_HOST_OFF)
         (void)text_print(text, size, "rmctl failover host-off %s", shell_word(subject).text);
+    else if (way == WAY_SWITCHOVER)
+        (void)text_print(text, size, "rmctl switchover --to=%s", shell_word(subject).text);
     else if (way == WAY_REINIT)
         (void)text_print(text, size, "rmctl node reinit %s", shell_word(subject).text);
     else if (way == WAY_CANCEL)

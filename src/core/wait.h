@@ -33,6 +33,7 @@ enum wait_base {
 enum wait_way {
     WAY_NONE,
     WAY_PROMOTE,
+    WAY_SWITCHOVER,
     WAY_UNPAUSE,
     WAY_START_ALONE,
     WAY_HOST_OFF,

@@ -23,6 +23,8 @@ static void waits_append(json_t *list, const struct status_facts *facts, struct 
         return;
     const char *subject =
         outage.way == WAY_CANCEL ? change_kind_name(status_cluster(facts)->change.wish.kind) : outage.about->name;
+    if (outage.way == WAY_SWITCHOVER)
+        subject = outage.run_on->name;
     wait_describe_limit(outage.wait.kind, limit, sizeof limit);
     wait_describe_command(outage.way, subject, command, sizeof command);
 

@@ -163,6 +163,14 @@ static void only_a_primary_without_commits_is_replaced(void)
     report_of(A)->service.hindered = HINDERED(LOGIN);
     report_of(A)->wait.clients_commit = true;
     CU_ASSERT_EQUAL(step_for(B), REPLACE_NEEDLESS);
+    (void)text_copy(report_of(A)->wait.name, NAME_SIZE, "no_login");
+    CU_ASSERT_EQUAL(outage_find(&sight, &plan).way, WAY_SWITCHOVER);
+    report_of(A)->service.spared = HINDERED(LOGIN);
+    CU_ASSERT_EQUAL(outage_find(&sight, &plan).way, WAY_SWITCHOVER);
+    report_of(A)->service.spared = 0;
+    report_of(A)->walsender_count = 0;
+    CU_ASSERT_EQUAL(step_for(B), REPLACE_PROPOSE);
+    report_of(A)->walsender_count = 2;
     report_of(A)->wait.clients_commit = false;
     cluster->pause = PAUSE_ON;
     CU_ASSERT_EQUAL(step_for(B), REPLACE_PAUSED);

@@ -152,7 +152,7 @@ static uint64_t signs_find_relay(const struct leader_turn *turn, const struct re
         !cluster_member(turn->cluster, turn->cluster->primary.node_id)->voter)
         return trusted;
     /* A primary that reports and lacks log entries could not win that election. */
-    return report && turn->plan->replaceable ? 0 : who_reaches_primary(turn, true);
+    return report ? 0 : who_reaches_primary(turn, true);
 }
 
 /* A primary that keeps its lease gets stall_timeout, because its clients may commit. Any other gets failure_timeout. */
@@ -167,7 +167,7 @@ static struct wait signs_find_unreached_wait(const struct leader_turn *turn, con
 
     if (relay == 0 && (!renews || (!report && signs_favor_standbys(turn))))
         return wait_since(WAIT_PRIMARY_SILENT, &turn->cluster->policy, since_us);
-    if (view->imagines)
+    if (view->imagines && !report)
         since_us = turn->now_us; /* the real leader may well reach it */
     else if (since_us < view->unreached_since_us)
         since_us = view->unreached_since_us;

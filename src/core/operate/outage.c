@@ -3,6 +3,7 @@
 
 #include "core/operate/replace.h"
 #include "core/operate/survivor.h"
+#include "core/operate/verdict.h"
 
 static struct wait outage_read_report(const struct sight *sight, const struct member *member)
 {
@@ -25,13 +26,18 @@ static struct wait outage_find_wait(const struct sight *sight, const struct lead
     const struct report *report = sight_recent(sight, primary);
     struct wait wait = plan->wait.kind != WAIT_NONE ? plan->wait : (struct wait){ .kind = wait_of_why(plan->why) };
 
-    if (cluster->operation.kind == OPERATION_NONE && replace_is_needless(sight))
-        return (struct wait){ .kind = WAIT_NONE };
+    if (cluster->operation.kind == OPERATION_NONE && replace_is_needless(sight)) {
+        enum wait_kind own = outage_read_report(sight, primary).kind;
+        bool closed = report && report->service.spared & (HINDERED(NETWORK) | HINDERED(SESSION) | HINDERED(LOGIN));
+        if (!closed && (verdict_on_writes(sight).writes || wait_row(own)->way != WAY_PROMOTE))
+            return (struct wait){ .kind = WAIT_NONE };
+        return (struct wait){ .kind = cluster->pause == PAUSE_ON ? WAIT_PAUSED : WAIT_SOME_COMMIT };
+    }
     if (survivor_is_cut_off(sight))
         return (struct wait){ .kind = WAIT_NO_MAJORITY };
     if (cluster->operation.kind != OPERATION_NONE || wait.kind == WAIT_ALONE)
         return wait;
-    if (wait.kind == WAIT_PRIMARY_UNREACHED && !sight->raft->leader)
+    if (wait.kind == WAIT_PRIMARY_UNREACHED && !sight->raft->leader && !report)
         wait = (struct wait){ .kind = WAIT_NONE };
     if (wait.kind == WAIT_NONE)
         wait = outage_read_report(sight, primary);
@@ -63,6 +69,11 @@ struct outage_wait outage_find(const struct sight *sight, const struct leader_pl
 
     if (outage.way == WAY_START_ALONE)
         outage.run_on = cluster_member(cluster, sight->node->node_id);
+    if (outage.way == WAY_SWITCHOVER) {
+        outage.run_on = replace_find_successor(sight, plan);
+        if (!outage.run_on || !plan->members.members[outage.run_on - sight->applied->members].streams)
+            outage.way = WAY_NONE;
+    }
     if (outage.way == WAY_PROMOTE) {
         outage.run_on = replace_find_successor(sight, plan);
         if (!outage.run_on || (cluster->format < command_since(COMMAND_REPLACE) && !cluster_fenced(cluster)))

@@ -5,12 +5,25 @@
 #include "core/operate/verdict.h"
 #include "core/wal_held.h"
 
+/* A switchover needs a standby that streams from the primary, and has no delay. */
+static bool replace_can_switch_over(const struct sight *sight, const struct report *primary)
+{
+    for (uint32_t i = 0; i < primary->walsender_count; i++) {
+        const struct member *member = cluster_member(sight->cluster, primary->walsenders[i].node_id);
+        if (member && primary->walsenders[i].streaming && member_may_be_primary(member) == VERDICT_READY)
+            return true;
+    }
+    return false;
+}
+
 bool replace_is_needless(const struct sight *sight)
 {
     const struct report *report = sight_recent(sight, cluster_member(sight->cluster, sight->cluster->primary.node_id));
     const struct write_verdict verdict = verdict_on_writes(sight);
 
-    return report && !report->contact.held_up && (verdict.writes || (verdict.serves && report->wait.clients_commit));
+    if (!report || report->contact.held_up)
+        return false;
+    return verdict.writes || (verdict.serves && report->wait.clients_commit && replace_can_switch_over(sight, report));
 }
 
 static enum verdict replace_judge_data(const struct sight *sight, const struct member *member)

@@ -21,7 +21,8 @@ enum replace_step {
     REPLACE_UNFIT,      /* see replace_judge_node() */
 };
 
-/* The primary's last report shows that new clients can commit, or that open sessions do. */
+/* The primary's last report shows that new clients can commit, or that open sessions do and a switchover is possible.
+ */
 bool replace_is_needless(const struct sight *sight);
 /* Why an operator cannot make this member the primary, or VERDICT_READY. */
 enum verdict replace_judge_node(const struct sight *sight, const struct member *member);
