@@ -5,8 +5,8 @@
 #include "core/node/memory.h"
 
 #define REPLY_PATIENCE_US 2500000 /* standbys reply every second (wal_receiver_status_interval) */
-#define RETRANSMIT_US 1500000 /* a standby that still replies gets so much longer, in case its link is only congested  \
-                               */
+/* A standby that still replies gets so much longer, in case its link is only congested. */
+#define RETRANSMIT_US 1500000
 
 static const struct walsender_reply *find_reply(const struct node_view *view, const struct walsender_status *walsender)
 {

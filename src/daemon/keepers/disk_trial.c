@@ -51,10 +51,11 @@ static int disk_trial_write(const char *directory, const struct disk_results *tr
         return errno;
     if (room.f_blocks > 0 && (uint64_t)room.f_bavail * room.f_frsize < trial->room_bytes)
         return ENOSPC;
-    int fd = open(directory, O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
+    int flags = O_WRONLY | O_CLOEXEC | (trial->syncs && trial->at != HINDRANCE_OWN_FILES ? O_DSYNC : 0);
+    int fd = open(directory, O_TMPFILE | flags, 0600);
     if (fd < 0 && (errno == EOPNOTSUPP || errno == EISDIR)) {
         const struct path path = path_of("%s/" TRIAL_NAME, directory);
-        fd = open(path.text, O_CREAT | O_WRONLY | O_NOFOLLOW | O_CLOEXEC, 0600);
+        fd = open(path.text, O_CREAT | O_NOFOLLOW | flags, 0600);
         if (fd >= 0)
             (void)file_drop(path.text, NULL);
     }
@@ -62,8 +63,6 @@ static int disk_trial_write(const char *directory, const struct disk_results *tr
         return errno == ENOSPC ? NO_FILES : errno;
     for (int i = 0; i < 2 && !error; i++) /* a write that is cut short has no error */
         error = write(fd, zeros, sizeof zeros) < 0 ? errno : 0;
-    if (!error && trial->syncs && trial->at != HINDRANCE_OWN_FILES && fdatasync(fd) < 0)
-        error = errno;
     return close(fd) < 0 && !error ? errno : error;
 }
 
