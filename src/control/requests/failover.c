@@ -15,6 +15,7 @@
 #include "base/text.h"
 #include "core/operate/replace.h"
 #include "core/operate/situation.h"
+#include "core/operate/verdict.h"
 #include "core/units.h"
 
 #define LOSS_SIZE (2 * TEXT_SIZE)
@@ -392,7 +393,12 @@ static bool accept_loss_begin_failover(struct request *request)
     }
     status_plan(&facts, &plan);
     const struct member *successor = replace_find_successor(&sight, &plan);
-    enum replace_step step = successor ? replace_next_step(&sight, &plan, successor, &command) : REPLACE_UNFIT;
+    /* Only "standby promote" may end a standby's delay, or stop a primary on which some clients still commit. */
+    const struct report *primary = sight_recent(&sight, cluster_member(cluster, cluster->primary.node_id));
+    bool serves = !failover->began && primary && primary->wait.clients_commit && verdict_on_writes(&sight).serves;
+    if (!successor || serves || member_may_be_primary(successor) == VERDICT_DELAYED)
+        return false;
+    enum replace_step step = replace_next_step(&sight, &plan, successor, &command);
     if (step != REPLACE_PROPOSE && (step != REPLACE_WAIT || !failover->began))
         return false;
     if (failover->dry_run) {

@@ -23,7 +23,11 @@ bool replace_is_needless(const struct sight *sight)
 
     if (!report || report->contact.held_up)
         return false;
-    return verdict.writes || (verdict.serves && report->wait.clients_commit && replace_can_switch_over(sight, report));
+    if (verdict.writes || !verdict.serves || !report->wait.clients_commit)
+        return verdict.writes;
+    /* Some clients commit. A failover is worth that only for a fault of this host, and if no switchover is possible. */
+    return strcmp(report->wait.name, wait_row(WAIT_CLIENTS_REFUSED)->name) == 0 ||
+           replace_can_switch_over(sight, report);
 }
 
 static enum verdict replace_judge_data(const struct sight *sight, const struct member *member)
@@ -65,6 +69,10 @@ static bool replace_prefers(const struct sight *sight, const struct leader_plan 
 
     if (one->holds_data != other->holds_data)
         return one->holds_data;
+    /* A node that holds all acknowledged commits and may be elected comes before one with priority 0 or a delay. */
+    bool electable = member_may_be_elected(one->member) == VERDICT_READY;
+    if (one->holds_data && electable != (member_may_be_elected(other->member) == VERDICT_READY))
+        return electable;
     return order != 0 ? order > 0 : ranking_prefers(sight->applied, &plan->members, left, right);
 }
 
