@@ -133,7 +133,7 @@ static void a_primary_doubts_itself(void)
     CU_ASSERT_EQUAL(doubt_after(LIMIT, SLOW_COMMITS), DOUBT_NONE);
     CU_ASSERT_EQUAL(doubt_after(15 * SECOND, NOTHING), DOUBT_WRITING);
     view.pg.hung = false;
-    CU_ASSERT_EQUAL(doubt_after(SECOND, SLOW_COMMITS), DOUBT_SENDING);
+    CU_ASSERT_EQUAL(doubt_after(SECOND, SLOW_COMMITS), DOUBT_WRITING);
     CU_ASSERT_EQUAL(doubt_after(3 * SECOND, SLOW_COMMITS), DOUBT_NONE);
     view.pg.clients_silent = true;
     CU_ASSERT_EQUAL(doubt_after(SECOND, NOTHING), DOUBT_UNVISITED);

@@ -149,7 +149,9 @@ enum primary_doubt stall_find_doubt(const struct node_view *view, const struct c
 
     if (pg->conf.sync_count == 0)
         return pg->hung ? DOUBT_WRITING : DOUBT_NONE;
-    if (pg->write_failed || pg->answered_at_us < stall->lost_at_us ||
+    /* Right after a long stall, the standbys have yet to reconnect. That is no reason to drop them, or to fail over. */
+    bool recovers = stall->stood_at_us != 0 && now_us - stall->stood_at_us < RECONNECT_US;
+    if (pg->write_failed || recovers || pg->answered_at_us < stall->lost_at_us ||
         (pg->hung && now_us - stall->flushed_at_us > assess_current_us(cluster)))
         return DOUBT_WRITING;
     for (uint32_t i = 0; i < pg->walsender_count && !pg->from_files; i++) {
@@ -158,8 +160,7 @@ enum primary_doubt stall_find_doubt(const struct node_view *view, const struct c
         streams = streams || replies;
         read_hangs = read_hangs || (!replies && walsender->reads && walsender->synchronous);
     }
-    if (read_hangs || (stall->stood_at_us != 0 && now_us - stall->stood_at_us < RECONNECT_US) ||
-        faults & (HINDERED(DISK) | HINDERED(NETWORK) | HINDERED(SESSION)) ||
+    if (read_hangs || faults & (HINDERED(DISK) | HINDERED(NETWORK) | HINDERED(SESSION)) ||
         (pg->from_files && pg->login == LOGIN_UNREACHED))
         return DOUBT_SENDING;
     return pg->clients_silent && !pg->from_files && !streams ? DOUBT_UNVISITED : DOUBT_NONE;
