@@ -40,8 +40,12 @@ int archive_get(const char *name, const char *copy, const char *command)
         .argv = argv, .in_place = true, .tick = archive_get_watch, .tick_ms = LOOK_EVERY_MS, .ret_status = &status
     };
 
-    if (archive_get_is_withdrawn() || program_run(&shell, NULL) < 0)
-        return status;
+    if (archive_get_is_withdrawn())
+        return NOT_ARCHIVED;
+    /* A status above 125 shuts the server down. Only the operator's command may ask for that, and no failed fork(). */
+    int failed = program_run(&shell, NULL);
+    if (failed)
+        return failed == -ERR_COMMAND ? status : NOT_ARCHIVED;
     if (restore_filter_accepts(name, copy))
         return 0;
     (void)fprintf(stderr, "raftmgr-worker: keeping %s in pg_wal, because the archive's copy does not extend it\n",
