@@ -32,6 +32,7 @@ struct postmaster_process {
     bool role_known;     /* a connection has reported the server's state since this postmaster was found */
     bool unopened;       /* see unopened.h */
     int64_t read_all_us; /* since when it has looked like that; 0: it does not */
+    bool other_major;    /* the installed binaries are of another major version */
     int64_t update_ns;   /* see update.h: when the files that were last compared with it were installed */
 };
 

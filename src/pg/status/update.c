@@ -1,14 +1,18 @@
 /* update.c - see update.h. */
 #include "pg/status/update.h"
 
+#include <stdlib.h>
 #include <sys/stat.h>
 
 #include "base/file.h"
 #include "base/symbols.h"
 #include "base/text.h"
 #include "pg/connections/postmaster.h"
+#include "pg/connections/programs.h"
 
 #define PLPGSQL "plpgsql.so"
+#define VERSION_PREFIX "postgres (PostgreSQL) "
+#define BINARY_BYTES_MAX (128U << 20)
 
 /* Finds $libdir in the layouts of Debian and PGDG, of a build from source, and of Red Hat. */
 static struct path update_find_libraries(const char *bindir)
@@ -54,10 +58,21 @@ static void update_find_broken(const char *old, const char *new, const char *lib
     }
 }
 
+/* Reads the version from the binary. A server that is stopped for another major version would not start again. */
+static bool update_is_other_major(const char *binary, const char *data_directory)
+{
+    AUTO(buf) bytes = { 0 };
+
+    if (file_read_text(binary, BINARY_BYTES_MAX, &bytes, NULL) < 0)
+        return false;
+    const char *found = memmem(bytes.bytes, bytes.length, VERSION_PREFIX, strlen(VERSION_PREFIX));
+    return found && strtoul(found + strlen(VERSION_PREFIX), NULL, 10) != programs_major(data_directory);
+}
+
 void update_check(struct probe *probe)
 {
     struct pg_status *status = &probe->status;
-    bool known = status->updated;
+    bool known = status->updated || probe->postmaster.other_major;
 
     status->updated = postmaster_is_outdated(probe->postmaster.pid);
     if (!status->updated) {
@@ -70,7 +85,13 @@ void update_check(struct probe *probe)
     const struct path libraries = update_find_libraries(bindir.text);
     int64_t changed_ns = update_changed_ns(installed.text, update_changed_ns(libraries.text, 0));
     changed_ns = update_changed_ns(path_of("%s/" PLPGSQL, libraries.text).text, changed_ns);
-    if (!known || changed_ns != probe->postmaster.update_ns)
+    if (!known || changed_ns != probe->postmaster.update_ns) {
+        probe->postmaster.other_major = update_is_other_major(installed.text, probe->config->data_directory);
         update_find_broken(running.text, installed.text, libraries.text, status->broken_library);
+    }
     probe->postmaster.update_ns = changed_ns;
+    if (probe->postmaster.other_major) {
+        status->updated = false;
+        status->broken_library[0] = '\0';
+    }
 }

@@ -4,6 +4,7 @@ import glob
 import os
 import re
 import shutil
+from pathlib import Path
 
 from acks import Load, lost_rows
 from cluster import Cluster
@@ -116,4 +117,17 @@ def patch_day_harmless(stage, note):
     stays("the same servers", lambda: postmasters(cluster) == servers, QUIET_S, 0.5)
     cluster.config_set("restart_after_update", "always")
     wait_for("all servers to restart", lambda: not postmasters(cluster) & servers, WAIT_S, 0.5)
+    check_end(cluster, load, note)
+
+
+@scenario(**OPTIONS)
+def patch_day_other_major(stage, note):
+    """binaries of another major version could not start the server, so nothing restarts until the right ones are there"""
+    cluster, load = begin(stage)
+    servers = postmasters(cluster)
+    for node in cluster.data_nodes:
+        binary = Path(install(node, "new"), "postgres")
+        binary.write_bytes(re.sub(rb"(postgres \(PostgreSQL\)) \d\d", rb"\1 99", binary.read_bytes()))
+    stays("the same servers", lambda: postmasters(cluster) == servers, 2 * QUIET_S, 0.5)
+    update_all(cluster)
     check_end(cluster, load, note)
