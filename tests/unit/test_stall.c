@@ -113,6 +113,30 @@ static void a_series_of_stalls_has_a_limit(void)
     }
 }
 
+/* Signs that fade within seconds do not end a series, and neither does a stall that holds up the daemon too. */
+static void a_series_outlasts_short_interruptions(void)
+{
+    enum { SHORT_SIGNS, ABSENCES, LONG_SIGNS };
+
+    for (int kind = SHORT_SIGNS; kind <= LONG_SIGNS; kind++) {
+        bool ends = false;
+        serve();
+        for (int i = 0; i < 5; i++) {
+            view.pg.hung = true;
+            if (kind == ABSENCES && i % 2 == 1) {
+                now_us += 15 * SECOND;
+            } else {
+                (void)pass((kind == LONG_SIGNS ? 10 : 4) * SECOND, kind == ABSENCES ? NOTHING : DISK_WORKS);
+                ends = pass(11 * SECOND, NOTHING) || ends;
+            }
+            view.pg.hung = false;
+            (void)pass(SECOND, SLOW_COMMITS);
+            view.pg.answered_at_us = now_us;
+        }
+        CU_ASSERT_EQUAL(ends, kind != LONG_SIGNS);
+    }
+}
+
 static enum primary_doubt doubt_after(int64_t duration_us, unsigned each_second)
 {
     (void)pass(duration_us, each_second);
@@ -301,6 +325,7 @@ static const struct unit_test tests[] = {
     { "a slow server is not replaced", a_slow_server_is_not_replaced },
     { "progress without a commit has a limit", progress_without_a_commit_has_a_limit },
     { "a series of stalls has a limit", a_series_of_stalls_has_a_limit },
+    { "a series outlasts short interruptions", a_series_outlasts_short_interruptions },
     { "a primary doubts itself", a_primary_doubts_itself },
     { "replies without confirmations do not count", replies_without_confirmations_do_not_count },
     { "WAL without clients is no commit", wal_without_clients_is_no_commit },

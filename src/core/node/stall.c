@@ -6,23 +6,43 @@
 #define SIGN_LASTS_US INT64_C(5000000) /* a sign of progress that is younger is expected to go on */
 #define LONG_STALL_US INT64_C(5000000) /* half of the wal_receiver_timeout that raftmgr sets */
 #define RECONNECT_US INT64_C(3000000)  /* for a standby, after such a stall */
+#define SERIES_GAP_US (LONG_STALL_US + RECONNECT_US + SIGN_LASTS_US)
 
 static int64_t stall_later(int64_t left_us, int64_t right_us)
 {
     return left_us > right_us ? left_us : right_us;
 }
 
-/* Notes long stalls. One that begins within RECONNECT_US after the last one continues a series. */
+/*
+ * Notes long stalls. One that begins within RECONNECT_US after the last one continues a series. A disk that answers for
+ * a moment leaves signs of progress for some seconds, so signs end a series only if they last longer than that.
+ */
 static void stall_observe_series(struct stall_memory *stall, const struct pg_status *pg, int64_t now_us)
 {
     if (!pg->hung || now_us - stall_later(stall->flushed_at_us, pg->answered_at_us) < LONG_STALL_US)
         return;
+    if (now_us - stall_later(stall->stood_at_us, stall->frozen_at_us) > LONG_STALL_US + RECONNECT_US)
+        stall->frozen_at_us = 0;
     stall->stood_at_us = now_us;
     if (now_us - stall_later(pg->got_on_at_us, stall->sent_at_us) < LONG_STALL_US)
         return;
-    if (stall->frozen_at_us == 0 || now_us - stall->frozen_at_us > LONG_STALL_US + RECONNECT_US)
+    if (stall->frozen_at_us == 0 || now_us - stall->frozen_at_us > SERIES_GAP_US)
         stall->frozen_since_us = now_us - LONG_STALL_US;
     stall->frozen_at_us = now_us;
+}
+
+/*
+ * Counts a long absence of the daemon as a stall of the series, because it may have waited for the same disk. Only a
+ * stall that the daemon then sees itself can end the wait.
+ */
+static void stall_observe_absence(struct stall_memory *stall, int64_t now_us)
+{
+    stall->awake_at_us = now_us;
+    if (now_us - stall->observed_at_us < LONG_STALL_US)
+        return;
+    if (stall->frozen_at_us == 0 || stall->observed_at_us - stall->frozen_at_us > SERIES_GAP_US)
+        stall->frozen_since_us = stall_later(stall->observed_at_us, now_us - SERIES_GAP_US);
+    stall->frozen_at_us = now_us - 1;
 }
 
 /* Notes the server's own flushes. A slow commit may outlast raftmgrd's session, and is then seen only here. */
@@ -61,7 +81,7 @@ void stall_observe(struct node_view *view, int64_t now_us)
         return;
     }
     if (stall->observed_at_us != 0 && now_us - stall->observed_at_us > ABSENCE_US)
-        stall->awake_at_us = now_us;
+        stall_observe_absence(stall, now_us);
     stall->observed_at_us = now_us;
     stall_observe_flushes(stall, pg, now_us);
     stall_observe_series(stall, pg, now_us);
