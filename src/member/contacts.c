@@ -52,9 +52,16 @@ void manager_test_contacts(struct manager *manager, int64_t now_us)
         struct port_trial *trial = &trials->members[i];
         if (trial->raft_id != cluster->members[i].raft_id)
             *trial = (struct port_trial){ .raft_id = cluster->members[i].raft_id };
-        if (!contacts_may_try(manager, &cluster->members[i], now_us))
-            *trial = (struct port_trial){ .raft_id = trial->raft_id, .was_open = trial->was_open };
-        else if (now_us >= trial->due_at_us && (!due || trial->due_at_us < due->due_at_us))
+        if (!contacts_may_try(manager, &cluster->members[i], now_us)) {
+            *trial = (struct port_trial){ .raft_id = trial->raft_id,
+                                          .was_open = trial->was_open,
+                                          .failures = trial->failures >= FAILURES_BLOCKED ? trial->failures : 0 };
+            continue;
+        }
+        /* A firewall outlasts a change of roles, so such a standby counts as blocked until a connection succeeds. */
+        if (trial->failures >= FAILURES_BLOCKED && cluster_is_primary(cluster, manager->node.node_id))
+            trial->state = PORT_BLOCKED;
+        if (now_us >= trial->due_at_us && (!due || trial->due_at_us < due->due_at_us))
             due = trial;
     }
     if (!due || trials->trying)
