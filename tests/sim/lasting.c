@@ -114,8 +114,9 @@ static bool lasting_operate(const struct lasting_run *run)
     bool none_confirms = world->check.reference.policy.durability == DURABILITY_STRICT && run->victim->data &&
                          (profile->data == 2 || run->on_links || run->victim->lasting.senders_hang);
     /* A primary whose daemon cannot see its server reports no position, so the lag limit cannot be checked (G4.2). */
-    bool lag_unknown = profile->policy.durability == DURABILITY_ASYNC && run->victim->index == 0 &&
-                       (absence_waits_for_disk(run->victim) || server_mute(run->victim));
+    bool lag_unknown =
+        profile->policy.durability == DURABILITY_ASYNC && run->victim->index == 0 &&
+        (absence_waits_for_disk(run->victim) || server_mute(run->victim) || server_hangs(run->victim, HANG_WHOLLY));
 
     if (world->plant == PLANT_NO_WAY_OUT || !(none_elected || none_confirms || lag_unknown))
         return false;

@@ -62,14 +62,15 @@ static void lasting_strike_link(struct host *victim, struct host *peer, enum las
         lasting_cut(peer, victim, traffic);
 }
 
-/* The fault affects the links to all other members, or to one. */
+/* The fault affects the links to all other members, or to one. Large packets vanish on all of them: on a single idle
+ * link, only the fallback of src/net to small packets helps, and the model lacks that. */
 static void lasting_strike_links(struct host *victim, enum lasting_fault fault)
 {
     struct world *world = victim->world;
     int64_t only = world_permille(world, 500) ? world_chance(world, 1, world->profile.hosts - 1) : 0;
 
     for (uint32_t i = 1; i < world->profile.hosts; i++)
-        if (only == 0 || only == i)
+        if (only == 0 || only == i || fault == LASTING_LARGE_PACKETS_DROPPED)
             lasting_strike_link(victim, &world->hosts[(victim->index + i) % world->profile.hosts], fault);
 }
 
