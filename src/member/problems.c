@@ -274,7 +274,7 @@ void manager_list_problems(const struct manager *manager, struct problems *ret_p
         problems_add(problems, PROBLEM_OTHER, "receives no WAL: %s", pg->no_wal_reason);
     if (!pg->wal_gone && wal_report_shows_gone(&manager->node, pg))
         problems_add(problems, PROBLEM_OTHER, "needs WAL that the primary no longer has: " RUN_REINIT);
-    service_list_problems(&manager->node, problems);
+    service_list_problems(&manager->node, &manager->cluster, problems);
     if (pg->unopened)
         problems_add(problems, PROBLEM_LOGIN,
                      "PostgreSQL accepts no read-only connections yet. A standby that starts during a transaction with "

@@ -1,6 +1,7 @@
 /* service.c - see service.h. */
 #include "core/node/node.h"
 
+#include "base/shell.h"
 #include "base/text.h"
 
 #define SECOND_US INT64_C(1000000)
@@ -425,7 +426,24 @@ void service_observe(struct node_view *view, const struct cluster *cluster, int6
     service_qualify_stall(view, cluster, now_us);
 }
 
-void service_list_problems(const struct node_view *view, struct problems *problems)
+/* Returns the standby that a switchover must name, because none is chosen automatically. NULL: it needs no name. */
+static const struct member *service_find_manual_target(const struct node_view *view, const struct cluster *cluster)
+{
+    const struct member *target = NULL;
+
+    for (uint32_t i = 0; i < cluster->member_count; i++) {
+        const struct member *member = &cluster->members[i];
+        if (!view->reports[i] || !view->reports[i]->receiver_streaming)
+            continue;
+        if (member_may_be_elected(member) == VERDICT_READY)
+            return NULL;
+        if (member_may_be_primary(member) == VERDICT_READY && (!target || member->priority > target->priority))
+            target = member;
+    }
+    return target;
+}
+
+void service_list_problems(const struct node_view *view, const struct cluster *cluster, struct problems *problems)
 {
     uint32_t shown = view->service.report.hindered;
 
@@ -449,10 +467,13 @@ void service_list_problems(const struct node_view *view, struct problems *proble
         problems_add(problems, PROBLEM_NOTE,
                      "commits are slow, because the synchronous standbys are behind. They are catching up, so nothing "
                      "needs repair");
-    if (shown & view->service.held & ~hindrances_with_remedy(REMEDY_NONE))
-        problems_add(problems, PROBLEM_NOTE,
-                     "stays the primary in spite of its fault, because %s. To move it, run: rmctl switchover",
-                     shown & view->service.accepted ? "an operator has chosen it" : "its clients can commit");
+    if (!(shown & view->service.held & ~hindrances_with_remedy(REMEDY_NONE)))
+        return;
+    const struct member *target = service_find_manual_target(view, cluster);
+    problems_add(problems, PROBLEM_NOTE,
+                 "stays the primary in spite of its fault, because %s. To move it, run: rmctl switchover%s%s",
+                 shown & view->service.accepted ? "an operator has chosen it" : "its clients can commit",
+                 target ? " --to=" : "", target ? shell_word(target->name).text : "");
 }
 
 /* -- remedies ----------------------------------------------------------------------------------------------------- */

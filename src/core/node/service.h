@@ -57,6 +57,6 @@ void service_observe(struct node_view *view, const struct cluster *cluster, int6
 /* As far as this primary can tell, a failover would elect a standby without an operator. */
 bool service_has_successor(const struct node_view *view, const struct cluster *cluster);
 /* One problem for each hindrance that no other one explains. */
-void service_list_problems(const struct node_view *view, struct problems *problems);
+void service_list_problems(const struct node_view *view, const struct cluster *cluster, struct problems *problems);
 
 #endif
