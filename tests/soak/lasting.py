@@ -77,7 +77,8 @@ class Lasting:
             yield "no standby may be elected", replace
         if case["durability"] == "strict" and self.victim.is_data and (case["nodes"] == "2" or on_link):
             yield "strict durability lacks a standby", ("config set durability",)
-        if self.victim is self.serving() and any(now_us() - row.done_us < GAP_S * 1e6 for row in self.clients.pooled[-1:]):
+        if self.victim is self.serving() and any(now_us() - last < GAP_S * 1e6 and last - first > GAP_S * 1e6
+                                                 for first, last in runs(self.clients.pooled)):
             yield "open sessions still commit", replace
         if self.victim is self.serving() and case["durability"] == "async" and self.victim.disk and \
                 not self.clients.looks[self.victim][-1].text:
@@ -105,6 +106,7 @@ class Lasting:
         wait = ((self.console.status() or {}).get("waits") or [{}])[0]
         if outage_s < OPERATOR_S and not wait.get("needs_operator"):
             return False
+        said = ask_status(self.console)     # the last look may be older than the request for an operator
         for host, line in REMEDY.findall(said.partition("Waiting:")[2]) or REMEDY.findall(said):
             rule = next((rule for rule, commands in rules if line.startswith(commands)), None)
             if rule and line not in self.followed:
