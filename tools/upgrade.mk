@@ -55,7 +55,7 @@ test-upgrade: deps ## build the earlier releases, compare their rules with today
 
 test-patch-day: all helpers ## update PostgreSQL under a cluster, from Debian's oldest minor version to its newest
 	tools/minors.sh $(BUILD)/minors
-	tests/live/run patch-day patch-day-strict patch-day-by-hand patch-day-harmless
+	tests/live/run patch-day patch-day-strict patch-day-by-hand patch-day-harmless patch-day-other-major
 
 test-upgrade-hosts: current-deb $(BUILD)/bin/writer ## the same with Debian packages on new hosts, which HOSTS=PROGRAM lends
 	+@$(MAKE) $(PARALLEL) releases

@@ -18,6 +18,7 @@ REGISTER_S = 60
 START_S = 30
 ASK_S = 5
 SETTLE_S = 60
+STALL_S = 20    # the default of stall_timeout
 
 LOCAL_CONF = """# What differs between the hosts of a test; the data directory of each includes its own.
 listen_addresses = '{listen}'
@@ -172,6 +173,14 @@ class Node:
 
     def daemon_runs(self):
         return self.daemon is not None and self.daemon.poll() is None
+
+    def spared_s(self):
+        """How much later than usual this primary is replaced: by stall_timeout, if only its daemon has failed."""
+        if self.daemon_runs():
+            with open(f"/proc/{self.daemon.pid}/status", encoding="ascii") as file:
+                if not re.search(r"^State:\tT|^ShdPnd:\t0*[1-9a-f]", file.read(), re.M):     # stopped, or about to be
+                    return 0
+        return STALL_S if self.cluster.has_module and self.postgres_pids() else 0
 
     def stop_daemon(self, number=signal.SIGTERM):
         """Ends the daemon alone and waits for its end; returns the moment of the signal."""
@@ -565,7 +574,8 @@ class Cluster:
                 if node is not not_node and node.in_recovery() is False:
                     return node
             return None
-        return wait_for("a primary" + (f" other than {not_node.name}" if not_node else ""), found, deadline_s)
+        return wait_for("a primary" + (f" other than {not_node.name}" if not_node else ""), found,
+                        deadline_s + (not_node.spared_s() if not_node else 0))
 
     def config_set(self, name, value):
         """Changes a setting of the cluster, unless it has that value already."""

@@ -180,6 +180,7 @@ class Trial:
         def other():
             return next((row.host for row in reversed(self.main.acks())
                          if row.host != self.primary.name and row.sent_us > self.fault_us), None)
+        deadline_s += self.primary.spared_s()
         return self.cluster.node(wait_for(f"writes to go on elsewhere than on {self.primary.name}", other, deadline_s))
 
     def no_failover(self):
