@@ -116,7 +116,8 @@ static void a_series_of_stalls_has_a_limit(void)
 /* Signs that fade within seconds do not end a series, and neither does a stall that holds up the daemon too. */
 static void a_series_outlasts_short_interruptions(void)
 {
-    enum { SHORT_SIGNS, ABSENCES, LONG_SIGNS };
+    enum { SHORT_SIGNS, LATE_FLUSH, ABSENCES, LONG_SIGNS };
+    static const unsigned signs[] = { DISK_WORKS, SLOW_COMMITS, NOTHING, DISK_WORKS };
 
     for (int kind = SHORT_SIGNS; kind <= LONG_SIGNS; kind++) {
         bool ends = false;
@@ -126,7 +127,7 @@ static void a_series_outlasts_short_interruptions(void)
             if (kind == ABSENCES && i % 2 == 1) {
                 now_us += 15 * SECOND;
             } else {
-                (void)pass((kind == LONG_SIGNS ? 10 : 4) * SECOND, kind == ABSENCES ? NOTHING : DISK_WORKS);
+                (void)pass((kind == LONG_SIGNS ? 10 : 4) * SECOND, signs[kind]);
                 ends = pass(11 * SECOND, NOTHING) || ends;
             }
             view.pg.hung = false;

@@ -21,7 +21,7 @@ static void stall_observe_series(struct stall_memory *stall, const struct pg_sta
 {
     if (!pg->hung || now_us - stall_later(stall->flushed_at_us, pg->answered_at_us) < LONG_STALL_US)
         return;
-    if (now_us - stall_later(stall->stood_at_us, stall->frozen_at_us) > LONG_STALL_US + RECONNECT_US)
+    if (pg->answered_at_us - stall_later(stall->stood_at_us, stall->frozen_at_us) > RECONNECT_US)
         stall->frozen_at_us = 0;
     stall->stood_at_us = now_us;
     if (now_us - stall_later(pg->got_on_at_us, stall->sent_at_us) < LONG_STALL_US)
