@@ -4,6 +4,7 @@
 
 #include "core/hindrance.h"
 #include "core/log/command.h"
+#include "core/report.h"
 #include "seeded.h"
 #include "unit.h"
 

@@ -19,7 +19,8 @@ def target_restarts(trial):
     checkpointer = int(old.value("SELECT pid FROM pg_stat_activity WHERE backend_type = 'checkpointer'"))
     old.host.signal(checkpointer, signal.SIGSTOP)   # holds the switchover until the target is down
     trial.fault(now_us())
-    command = old.host.start([trial.cluster.program("rmctl"), "-f", old.conf, "switchover", "--to", target.name], "switchover.log")
+    command = old.host.start([trial.cluster.program("rmctl"), "-f", old.conf, "switchover", "--to", target.name],
+                             "switchover.log")
     wait_for("the switchover to begin", lambda: old.host.count_in("command=switchover", "daemon.log"), 20, 0.01)
     target.host.inside(["nft", "add table ip live; add chain ip live out { type filter hook output priority 0; };"
                         f" add rule ip live out ip daddr {old.host.address} tcp dport {old.pg_port} reject with tcp reset"])

@@ -268,7 +268,8 @@ def restore_checks_backup(stage, note):
             wanted = manual.read(path).split()[:2]
             os.unlink(path)
             primary.rmctl(*manual.rmctl_words("A streamed archive lacks a timeline",
-                                              {"barman@backup1:/var/lib/barman/main": cluster.archive}, "reference/archive-repair.md"))
+                                              {"barman@backup1:/var/lib/barman/main": cluster.archive},
+                                              "reference/archive-repair.md"))
             if not os.path.exists(path) or manual.read(path).split()[:2] != wanted:
                 raise Failure("the archive lacks the primary's history")
     each_case(primary, note, dry_run, damaged, typo, foreign, point_behind_a_hole, lost_history)

@@ -46,7 +46,7 @@ def three_sites(stage, note):
 
 @scenario(durability=(), root=True, bare="its link could not carry the lived-in load as well")
 def uplink_is_full(stage, note):
-    """all that the primary sends shares 10 Mbit/s with a queue of 1 s: a load and a clone cost it neither its role nor its lease"""
+    """the primary's uplink has 10 Mbit/s with a queue of 1 s: a load and a clone cost it neither its role nor its lease"""
     cluster = Cluster(stage.new_place(), stage.build, debug=stage.debug)
     cluster.untrusted = True
     with trial_on(cluster, note) as trial:
