@@ -183,16 +183,17 @@ def allow_checkpoints(node, allowed):
     os.chmod(os.path.join(node.data, "pg_logical", "snapshots"), os.stat(node.data).st_mode & 0o777 if allowed else 0)
 
 
-def lose_all_but(trial, primary, behind):
-    """The primary stops for lack of a majority. The standby names it, it goes on alone, and the others rejoin."""
+def lose_all_but(trial, primary, behind, stops=False):
+    """The primary falls silent or stops for lack of a majority. The standby names it, and it goes on alone."""
     cluster = trial.cluster
     trial.fault(now_us())
     for node in cluster.others(primary, behind):
         node.host.kill()
-    trial.fenced(primary)
+    (trial.all_silent if stops else trial.fenced)(primary)
+    reason = "has more data" if stops else "may still accept writes"
     allow_checkpoints(primary, True)
     behind.host.heal()
-    wait_for("the standby to name the primary", lambda: f'node "{primary.name}" (ID: {primary.number}) has more data'
+    wait_for("the standby to name the primary", lambda: f'node "{primary.name}" (ID: {primary.number}) {reason}'
              in behind.rmctl("standby", "promote", check=False).stderr, PROMOTE_S, 0.5)
     go_on_and_rejoin(trial, primary, behind)
 
@@ -206,7 +207,7 @@ def primary_outlives_the_majority(trial):
     lose_all_but(trial, trial.primary, behind)
 
 
-@scenario(root=True, data=3, witnesses=2)
+@scenario(root=True, data=3, witnesses=2, fence_module_grace="5s")
 def new_primary_outlives_the_majority(trial):
     """the same before the first checkpoint of a new primary, while its control file has one of the old timeline"""
     for node in trial.standbys:
@@ -217,7 +218,7 @@ def new_primary_outlives_the_majority(trial):
     allow_checkpoints(behind, True)
     trial.writes_again(100)
     behind.host.cut([primary.host])
-    lose_all_but(trial, primary, behind)
+    lose_all_but(trial, primary, behind, stops=True)
 
 
 @scenario(root=True, data=3, witnesses=2)
