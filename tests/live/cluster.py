@@ -9,6 +9,7 @@ import signal
 import socket
 
 from place import alive, process_state, send
+from session import Session
 from shell import Failure, Hopeless, now_us, run, wait_for, write_file
 
 PEER_PORT = 7654
@@ -165,9 +166,12 @@ class Node:
 
     def rmctl(self, *words, check=True, timeout_s=30, **kwargs):
         """Runs rmctl -f FILE WORDS on this node's host; returns the CompletedProcess."""
+        if words[:2] == ("config", "set") and len(words) > 3:
+            self.cluster.place.check_settings({words[2]: words[3]})
         return self.host.run([self.cluster.program("rmctl"), "-f", self.conf, *words], check, timeout_s, **kwargs)
 
     def start_daemon(self):
+        self.cluster.place.check_settings({**self.cluster.settings, **self.settings})
         self.host.reap()
         self.daemon = self.host.start([self.cluster.program("raftmgrd"), "-f", self.conf], "daemon.log")
 
@@ -243,6 +247,16 @@ class Node:
         """Lets a primary leave so much WAL behind, whatever the size of its segments is."""
         self.sql("SELECT pg_logical_emit_message(false, 'live', 'x'), pg_switch_wal() FROM pg_control_init(),"
                  f" generate_series(1, greatest(1, {megabytes} * 1048576 / bytes_per_wal_segment))", timeout_s=60)
+
+    def write_alone(self, statement, database="repmgr"):
+        """Cuts this primary off from the other members, and commits a statement that no standby receives.
+
+        The session is opened first, because the lease ends less than a second after the cut.
+        """
+        with Session(self, database, name="live") as session:
+            session.sql("SET synchronous_commit = local")
+            self.host.cut([other.host for other in self.cluster.others(self)])
+            session.sql(statement)
 
     def runs_module(self):
         return self.value("SELECT coalesce(current_setting('raftmgr.fence', true), 'off')").startswith("on")

@@ -361,6 +361,7 @@ class Place:
         self.hosts = []
         self.cluster = None     # the newest one on these hosts
         self.settings = {}      # of each cluster on them, unless that has its own value
+        self.check_settings = lambda settings: None     # the live tests refuse some: patience.py
         self.count = 0
         self.directory = tempfile.mkdtemp(prefix=f"{prefix}-", dir=os.environ.get("TMPDIR", "/tmp"))
         os.chmod(self.directory, 0o755)

@@ -32,8 +32,8 @@ class MixedCluster(Cluster):
 
     superuser = True
 
-    def __init__(self, place, release, data=2, witnesses=1, **settings):
-        super().__init__(place, build_directory(), data, witnesses, **settings)
+    def __init__(self, *args, release, **kwargs):
+        super().__init__(*args, **kwargs)
         self.load = None
         for name in PROGRAMS:  # a program runs in the directory of its host
             write_file(self.program(name), f'#!/bin/sh\nexec "$PWD/bin/{name}" "$@"\n', 0o755)

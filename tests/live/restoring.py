@@ -9,7 +9,7 @@ import shutil
 from acks import acknowledged, stored_ids, wait_caught_up
 from shell import Failure, now_us, wait_for, write_file
 from streamed import end_segment
-from wal import PATIENT, SmallWalCluster
+from wal import SmallWalCluster
 
 BARE = "it has an archive and backups of its own"
 RESTORE_S = 180
@@ -80,7 +80,7 @@ def checksums(folder):
 
 def new_cluster(stage, data=2, witnesses=1, kind=ArchivingCluster, **settings):
     """A settled cluster with the table of mark(). It has no backup yet."""
-    cluster = kind(stage.new_place(), stage.build, data, witnesses, stage.debug, **{**PATIENT, **settings})
+    cluster = stage.new_cluster(data, witnesses, kind=kind, **settings)
     cluster.found()
     make_marks(cluster)
     return cluster

@@ -1,6 +1,7 @@
 """Small things that every part of the live tests needs: a clock, waiting with a deadline, running a command."""
 
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -81,9 +82,15 @@ def write_file(path, text, mode=0o644, owner=None):
         os.chown(path, *owner)
 
 
-def ms(duration_us):
+def duration_us(text):
+    """A duration of raftmgr.conf, in microseconds."""
+    number, unit = re.fullmatch(r"([\d.]+) *(\D*)", str(text)).groups()
+    return int(float(number) * {"ms": 1e3, "min": 60e6, "h": 3600e6}.get(unit, 1e6))
+
+
+def ms(span_us):
     """Microseconds as text in milliseconds, or in seconds where it is long."""
-    return f"{duration_us / 1000:.0f} ms" if duration_us < 10_000_000 else f"{duration_us / 1e6:.1f} s"
+    return f"{span_us / 1000:.0f} ms" if span_us < 10_000_000 else f"{span_us / 1e6:.1f} s"
 
 
 def build_directory():

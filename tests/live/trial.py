@@ -7,6 +7,7 @@ import time
 
 from acks import Load, acknowledged, longest_gap, lost_rows, outcomes, overlap_us
 from async_loss import Receipts, check_lost_rows
+from patience import check_timeouts
 from shell import Failure, ms, now_us, wait_for
 
 FAILOVER_S = 20     # far above what is measured: a failover that takes longer has gone wrong
@@ -23,13 +24,16 @@ class Scenario:
     """What `run` knows of a scenario."""
 
     def __init__(self, function, quick, long, durability, data, witnesses, fresh, root, majors, repmgr, program,
-                 bare, lived_in, unfenced, settings):
+                 bare, lived_in, unfenced, patient, settings):
         self.name = function.__name__.replace("_", "-")
         self.function = function
         self.quick = quick
         self.long = long            # it runs only by its name
         self.durability = durability
-        self.shape = (data, witnesses, tuple(sorted(settings.items())))
+        self.patient = patient      # the Patience that gives it longer timeouts
+        self.timeouts = patient.timeouts if patient else {}
+        check_timeouts(settings, {})
+        self.shape = (data, witnesses, tuple(sorted({**self.timeouts, **settings}.items())))
         self.fresh = fresh
         self.root = root
         self.majors = majors        # so many major versions of PostgreSQL have to be there
@@ -42,16 +46,16 @@ class Scenario:
 
 
 def scenario(quick=False, long=False, durability=("quorum",), data=2, witnesses=1, fresh=False, root=False, majors=1,
-             repmgr=False, program=None, bare=None, lived_in=False, unfenced=None, **settings):
+             repmgr=False, program=None, bare=None, lived_in=False, unfenced=None, patient=None, **settings):
     """Makes a function a scenario. Without `durability` it gets the stage, not a trial, and founds what it needs."""
     options = {"long": long, "durability": durability, "data": data, "witnesses": witnesses, "fresh": fresh, "root": root,
                "majors": majors, "repmgr": repmgr, "program": program, "bare": bare, "lived_in": lived_in,
-               "unfenced": unfenced, **settings}
+               "unfenced": unfenced, "patient": patient, **settings}
 
     def register(function):
         function.options = options
         entry = Scenario(function, quick, long, durability, data, witnesses, fresh, root, majors, repmgr,
-                         program, bare, lived_in, unfenced, settings)
+                         program, bare, lived_in, unfenced, patient, settings)
         if not all(isinstance(why, str) and why for why in (bare, unfenced) if why is not None) or \
                 settings.get("fence_module", "on") != "on":
             raise ValueError(f'{entry.name} must say why it does without: bare="the reason", unfenced="the reason"')

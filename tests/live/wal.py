@@ -15,7 +15,6 @@ autovacuum = off
 """
 SAID_S = 90
 SWITCH_S = 90
-PATIENT = {"failure_timeout": "4s", "lease_ttl": "6s"}
 
 
 class SmallWalCluster(Cluster):
@@ -32,7 +31,7 @@ class SmallWalCluster(Cluster):
 
 
 def new_cluster(stage, conf="", data=2, witnesses=1, kind=SmallWalCluster):
-    cluster = kind(stage.new_place(), stage.build, data, witnesses, debug=True, **PATIENT)  # for slot_rounds()
+    cluster = stage.new_cluster(data, witnesses, kind=kind, debug=True)  # for slot_rounds()
     cluster.conf = conf
     return cluster
 

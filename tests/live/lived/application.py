@@ -10,7 +10,7 @@ import re
 import threading
 
 from acks import Client, longest_gap
-from shell import Failure, ms, now_us, run, wait_for
+from shell import Failure, duration_us, ms, now_us, run, wait_for
 
 LOGIN_S = 15
 LOOK_S = 1
@@ -33,12 +33,6 @@ def first_line(node):
     except Failure:
         return ""
     return said.stdout.partition("\n")[0]
-
-
-def duration_us(text):
-    """A duration of raftmgr.conf."""
-    number, unit = re.fullmatch(r"([\d.]+) *(\D*)", str(text)).groups()
-    return int(float(number) * {"ms": 1e3, "min": 60e6, "h": 3600e6}.get(unit, 1e6))
 
 
 def longest_run(moments):

@@ -2,13 +2,13 @@
 
 import json
 
+from patience import Patience
 from scenarios.planned import SWITCHOVER_S
 from scenarios.routes import VIRTUAL, listen_everywhere
 from scenarios.virtual_address import MOVE_S, VIRTUAL_6, addresses_of, reload_with, start_holder
 from shell import Failure, now_us, wait_for
 from trial import scenario
 
-WIDE = {"failure_timeout": "6s", "lease_ttl": "7s"}
 OTHER, OTHER_6 = "10.80.0.200", "fd80::200"     # in networks in which only the client has an address
 DAY_S = 86400
 
@@ -60,7 +60,8 @@ def connects(client, address):
     return client.run(["bash", "-c", f"timeout 1 bash -c '</dev/tcp/{address}/5432'"], check=False).returncode == 0
 
 
-@scenario(root=True, fresh=True, **WIDE)
+@scenario(root=True, fresh=True,
+          patient=Patience("the primary's host is without its own address for a while", failure_timeout="6s", lease_ttl="7s"))
 def address_with_prefix(trial):
     """a host whose own address comes after the virtual one keeps it; a network that only the prefix names gets a route"""
     client, host = trial.cluster.client, trial.primary.host
@@ -86,7 +87,7 @@ def address_with_prefix(trial):
         trial.cluster.wait_settled()
 
 
-@scenario(root=True, fresh=True, **WIDE)
+@scenario(root=True, fresh=True)
 def address_left_with_prefix(trial):
     """version 0.2 has left the addresses with their prefixes, before the host's own: they are replaced without harm"""
     prepare(trial, f"{VIRTUAL}/24%eth0, {VIRTUAL_6}/64")

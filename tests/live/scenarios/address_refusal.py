@@ -19,7 +19,7 @@ for address in sys.argv[1:]:
 """
 
 
-@scenario(root=True, fresh=True, failure_timeout="3s", lease_ttl="5s")
+@scenario(root=True, fresh=True)
 def address_refuses(trial):
     """a host that has given the addresses up refuses new connections at once, by IPv4 and IPv6"""
     cluster, primary = trial.cluster, trial.primary

@@ -10,7 +10,6 @@ from trial import scenario
 
 TOLD_S = 30
 UNREACHED_S = 8  # a node that starts alone does so in less time
-WIDE = {"failure_timeout": "3s", "lease_ttl": "5s"}
 
 
 def said(done):
@@ -40,7 +39,7 @@ def follow_start_advice(node):
     node.rmctl(*wait_for("a status that names the way out", advised, TOLD_S).group(1).split())
 
 
-@scenario(root=True, data=2, witnesses=0, **WIDE)
+@scenario(root=True, data=2, witnesses=0)
 def start_alone_once(trial):
     """the advice to start alone is followed; after a later promotion, the node boots without a network, and waits"""
     cluster, old, other = trial.cluster, trial.primary, trial.standbys[0]
@@ -69,7 +68,7 @@ def start_alone_once(trial):
     rejoin(old)
 
 
-@scenario(root=True, data=2, witnesses=0, **WIDE)
+@scenario(root=True, data=2, witnesses=0)
 def start_alone_risks(trial):
     """a node that has lost its state is told the way on; start_alone = yes is a problem, also for standby promote"""
     cluster, old, other = trial.cluster, trial.primary, trial.standbys[0]
@@ -99,7 +98,7 @@ def start_alone_risks(trial):
     old.rmctl("config", "set", "start_alone", "ask")
 
 
-@scenario(root=True, data=2, witnesses=0, durability=("strict",), **WIDE)
+@scenario(root=True, data=2, witnesses=0, durability=("strict",))
 def strict_after_promote(trial):
     """standby promote says that strict is suspended, and status calls that a problem until a standby is back"""
     cluster, old, survivor = trial.cluster, trial.primary, trial.standbys[0]
@@ -138,7 +137,7 @@ def detach_others(cluster, primary):
 @scenario(root=True, durability=(), bare="it ends without a cluster")
 def unpause_after_detach(stage, _note):
     """after the primary was detached, unpause is refused, and status names the way on"""
-    cluster = stage.new_cluster(**WIDE)
+    cluster = stage.new_cluster()
     cluster.found()
     primary, standby = cluster.data_nodes
     primary.rmctl("pause")
@@ -151,7 +150,7 @@ def unpause_after_detach(stage, _note):
 @scenario(root=True, durability=(), bare="it ends without a cluster")
 def fenced_after_detach(stage, _note):
     """unpause follows a detach that the others missed: host-off is refused, and the fenced standby can be detached"""
-    cluster = stage.new_cluster(**WIDE)
+    cluster = stage.new_cluster()
     cluster.found()
     primary, standby = cluster.data_nodes
     primary.rmctl("pause")

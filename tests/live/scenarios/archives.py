@@ -9,6 +9,7 @@ import signal
 
 import manual
 from cluster import server_major
+from patience import WRITES_ALONE
 from shell import Failure, now_us, stays, wait_for, write_file
 from trial import scenario
 from wal import BARE, SmallWalCluster, is_well, new_cluster, remove_unheld_wal, says, switch_to, write_segments
@@ -211,7 +212,7 @@ def change_primaries(archive, note):
         wait_for(f"no file to wait on {node.name}", lambda node=node: not pending(node, "*"), ARCHIVE_S, 0.5)
 
 
-@scenario(durability=(), bare=BARE)
+@scenario(durability=(), bare=BARE, patient=WRITES_ALONE)
 def archive_by_library(stage, note):
     """basic_archive gets files twice after a failover, and has all WAL after a switchover too"""
     for mode in ("on", "always"):
@@ -225,7 +226,7 @@ def archive_by_library(stage, note):
         change_primaries(archive, note)
 
 
-@scenario(durability=(), bare=BARE)
+@scenario(durability=(), bare=BARE, patient=WRITES_ALONE)
 def archive_always_twice(stage, note):
     """with archive_mode = always each file is offered by both nodes, through a failover and a switchover"""
     archive = Archive(stage, mode="always")

@@ -6,10 +6,10 @@ import sys
 
 import manual
 import restoring
+from checks import expect
 from scenarios.backup_recipes import commit_as_printed, lose_hosts, promote_a_copy, with_backups
 from scenarios.fence_lease import wait_closed
 from scenarios.fence_streams import start_reader
-from scenarios.keys import expect
 from shell import Failure, stays, wait_for, write_file
 from trial import scenario
 
@@ -31,7 +31,7 @@ class Surroundings:
     """A cluster with default timeouts, and the programs around its primary: an archive, pg_receivewal and a publisher."""
 
     def __init__(self, stage):
-        cluster = self.cluster = restoring.ArchivingCluster(stage.new_place(), stage.build, 2, 1, stage.debug)
+        cluster = self.cluster = stage.new_cluster(kind=restoring.ArchivingCluster)
         cluster.conf += "wal_level = logical\n"
         cluster.found()
         self.primary = cluster.primary()

@@ -2,12 +2,10 @@
 
 import os
 
-from cluster import Cluster
 from scenarios.many_rules import import_lines
 from scenarios.restores import RestorableDebian
 from shell import Failure, now_us, write_file
 from trial import scenario
-from wal import PATIENT
 
 WAIT_S = 90
 PATIENCE_US = 20_000_000
@@ -28,7 +26,7 @@ def is_safe_after(node, *words, synchronous=None):
 @scenario(durability=(), bare="its status must have no problem at any moment")
 def commands_wait(stage, note):
     """each command returns when its effect is in force and the cluster is as safe as before, and waits for no lost node"""
-    cluster = Cluster(stage.new_place(), stage.build, 2, 1, stage.debug, **PATIENT)
+    cluster = stage.new_cluster()
     first, second = cluster.data_nodes
     witness = cluster.witnesses[0]
     cluster.found()
@@ -63,7 +61,7 @@ def commands_wait(stage, note):
 @scenario(durability=(), bare="it sets an archive of its own")
 def import_keeps_safeguards(stage, _note):
     """an import turns archiving and durability down only if its file says so"""
-    cluster = Cluster(stage.new_place(), stage.build, 1, 0, stage.debug)
+    cluster = stage.new_cluster(1, 0)
     node = cluster.data_nodes[0]
     cluster.found()
     guarded = ["durability = 'strict'", "synchronous_count = '2'", "postgresql.archive_command = 'true'",
@@ -92,7 +90,7 @@ def import_keeps_safeguards(stage, _note):
 @scenario(durability=(), bare="it has an archive of its own", unfenced="the second founding would restart the server")
 def copy_spares_archive(stage, _note):
     """a cluster that is founded on a server which does not write to the earlier archive prints the commands for that"""
-    cluster = RestorableDebian(stage.new_place(), stage.build, data=1, witnesses=0, debug=stage.debug, **PATIENT)
+    cluster = stage.new_cluster(data=1, witnesses=0, kind=RestorableDebian)
     node = cluster.found_first()
     copy = node.host.path("copy")
     node.host.run([os.path.join(cluster.pg, "pg_basebackup"), "-D", copy, "-c", "fast", "-h", node.host.path("sockets"), "-p",

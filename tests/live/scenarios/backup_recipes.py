@@ -7,14 +7,14 @@ import re
 import shutil
 
 import manual
+from checks import expect
 from restoring import ARCHIVE_S, BARE, RESTORE_S, check_marks, checksums, commit, make_marks, mark, restore
 from scenarios.cluster_restore import lose_all_data, sees
-from scenarios.keys import expect
 from scenarios.proved_restores import each_case
 from shell import Failure, wait_for, write_file
 from streamed import end_segment
 from trial import scenario
-from wal import PATIENT, SmallWalCluster, switch_to
+from wal import SmallWalCluster, switch_to
 
 
 class RecipeCluster(SmallWalCluster):
@@ -66,7 +66,7 @@ class RecipeCluster(SmallWalCluster):
 
 def with_backups(stage):
     """Follows "Make backups" between two switchovers."""
-    cluster = RecipeCluster(stage.new_place(), stage.build, 2, 1, stage.debug, **PATIENT)
+    cluster = stage.new_cluster(kind=RecipeCluster)
     cluster.found()
     make_marks(cluster)
     first, second = cluster.data_nodes
@@ -201,7 +201,7 @@ def recipe_of_new_hosts(stage, note):
 @scenario(durability=(), program="pgbackrest", bare=BARE)
 def restore_with_passphrase(stage, note):
     """pgBackRest gets its passphrase from a file that its commands read first"""
-    cluster = RecipeCluster(stage.new_place(), stage.build, 1, 0, stage.debug, **PATIENT)
+    cluster = stage.new_cluster(1, 0, kind=RecipeCluster)
     node, variables = cluster.nodes[0], cluster.store.path("pgbackrest")
     write_file(variables, "export PGBACKREST_REPO1_CIPHER_TYPE=aes-256-cbc PGBACKREST_REPO1_CIPHER_PASS=word STANZA=main\n",
                0o644)

@@ -5,6 +5,7 @@ import os
 import signal
 from pathlib import Path
 
+from patience import STANDBY_HELD
 from place import may_raise_priority
 from shell import Failure, now_us, wait_for, write_file
 from trial import scenario
@@ -13,7 +14,6 @@ SLOW_S = 0.5
 PATIENCE_S = 30
 SPARES = 12
 IDLE = 36
-WIDE = {"failure_timeout": "4s", "lease_ttl": "8s"}
 BARE = "it reads the servers' logs"
 
 
@@ -39,7 +39,7 @@ def make_spares(standby):
     return names
 
 
-@scenario(bare=BARE, fresh=True, **WIDE)
+@scenario(bare=BARE, fresh=True)
 def busy_switchover(trial):
     """after a long checkpoint the primary writes another one, and the target's spare WAL segments are gone before it promotes"""
     old, target = trial.primary, trial.standbys[0]
@@ -69,7 +69,7 @@ def busy_switchover(trial):
              PATIENCE_S)
 
 
-@scenario(bare=BARE, fresh=True, **WIDE)
+@scenario(bare=BARE, fresh=True)
 def switchover_with_idle_sessions(trial):
     """idle sessions end before the shutdown begins, but not one in a transaction, or one with an advisory lock"""
     old, target = trial.primary, trial.standbys[0]
@@ -92,7 +92,7 @@ def switchover_with_idle_sessions(trial):
         raise Failure(f"{ended} sessions have ended before the shutdown, and not {IDLE}")
 
 
-@scenario(bare=BARE, fresh=True, data=3, witnesses=0, **WIDE)
+@scenario(bare=BARE, fresh=True, data=3, witnesses=0, patient=STANDBY_HELD)
 def switchover_past_walsenders(trial):
     """a walsender that outlasts the shutdown checkpoint holds up no election, and its server needs no recovery or rewind"""
     old, (target, other) = trial.primary, trial.standbys
@@ -146,7 +146,7 @@ def crowd(node):
             process.kill()
 
 
-@scenario(fresh=True, lease_ttl="8s", stall_timeout="8s")
+@scenario(fresh=True, stall_timeout="8s")
 def slow_in_a_crowd(trial):
     """on an overloaded host the postmaster needs 3 s for an answer: it stays the primary, until it stops for good"""
     primary = trial.primary

@@ -3,8 +3,9 @@
 import os
 import re
 
-from cluster import Cluster, server_major
+from cluster import server_major
 from injectors import FaultyDisk, block_port, drop_large_packets
+from patience import Patience
 from scenarios.directories import trial_on
 from scenarios.new_clients import HTTP, primary_check, set_parameter
 from scenarios.sites import make_sites
@@ -12,7 +13,6 @@ from shell import Failure, now_us, stays, wait_for
 from trial import scenario, variant
 
 SHOWN_S = 40
-PATIENT = {"failure_timeout": "4s", "lease_ttl": "5s"}
 OWN_CLUSTER = "it founds a cluster of its own"
 IDLE = "no client may write during the fault"
 SURVIVABLE = "One more failure: survivable"
@@ -54,7 +54,7 @@ def resume_load(trial):
 @scenario(durability=(), root=True, bare=OWN_CLUSTER)
 def voter_cannot_store(stage, note, untrusted=False):
     """the witness's disk hangs, or is full, in an idle cluster: each member names it, and promises no further failure"""
-    cluster = Cluster(stage.new_place(), stage.build, debug=stage.debug, **PATIENT)
+    cluster = stage.new_cluster()
     cluster.untrusted = untrusted
     witness = cluster.witnesses[0]
     disk = FaultyDisk(witness, data=False, state=True, size_mb=64)
@@ -81,7 +81,7 @@ def enlarge_reports(node):
 @scenario(durability=(), root=True, bare=OWN_CLUSTER)
 def voter_behind_tunnel(stage, note):
     """large packets do not reach an untrusted witness that has missed log entries: the promised failover works"""
-    cluster = Cluster(stage.new_place(), stage.build, debug=stage.debug, **PATIENT)
+    cluster = stage.new_cluster()
     cluster.untrusted = True
     witness = cluster.witnesses[0]
     with trial_on(cluster, note) as trial:
@@ -100,7 +100,7 @@ def voter_behind_tunnel(stage, note):
 @scenario(durability=(), root=True, bare=OWN_CLUSTER)
 def link_stalls(stage, note, size=520):
     """the link between the data nodes connects and stalls: status names it, and does not deny writes that succeed"""
-    cluster = Cluster(stage.new_place(), stage.build, debug=stage.debug, **PATIENT)
+    cluster = stage.new_cluster()
     cluster.untrusted = True
     with trial_on(cluster, note) as trial:
         enlarge_reports(trial.primary)
@@ -119,7 +119,7 @@ def link_stalls(stage, note, size=520):
 
 
 @variant("firewall_for_other_hosts", "but it spares the host's own connections", given={"local": False})
-@scenario(fresh=True, root=True, bare=IDLE, **PATIENT, **HTTP)
+@scenario(fresh=True, root=True, bare=IDLE, **HTTP)
 def firewall_for_new_connections(trial, local=True):
     """a firewall spares open connections: on the standby no failure is survivable, and the primary is replaced"""
     primary, standby = trial.primary, trial.standbys[0]
@@ -135,7 +135,7 @@ def firewall_for_new_connections(trial, local=True):
     resume_load(trial)
 
 
-@scenario(fresh=True, root=True, bare=IDLE, **PATIENT, **HTTP)
+@scenario(fresh=True, root=True, bare=IDLE, **HTTP)
 def firewall_for_one_member(trial):
     """only the standby's new connections are dropped: status names that, and the primary stays"""
     primary, standby = trial.primary, trial.standbys[0]
@@ -148,7 +148,7 @@ def firewall_for_one_member(trial):
     trial.no_failover()
 
 
-@scenario(fresh=True, root=True, **PATIENT)
+@scenario(fresh=True, root=True)
 def firewall_for_new_peers(trial):
     """two followers that have never exchanged Raft messages can open no connection: the leader's loss is survivable"""
     cluster, standby = trial.cluster, trial.standbys[0]
@@ -165,7 +165,7 @@ def firewall_for_new_peers(trial):
     trial.writes_again()
 
 
-@scenario(data=3, witnesses=2, fresh=True, root=True, bare=IDLE, **PATIENT)
+@scenario(data=3, witnesses=2, fresh=True, root=True, bare=IDLE)
 def cut_off_promises_nothing(trial):
     """a node without a majority says since when, promises no commits, and names the node on which to continue"""
     cluster, primary = trial.cluster, trial.primary
@@ -186,7 +186,7 @@ def cut_off_promises_nothing(trial):
     trial.fault(now_us())
 
 
-@scenario(fresh=True, root=True, bare=IDLE, **PATIENT, **HTTP)
+@scenario(fresh=True, root=True, bare=IDLE, **HTTP)
 def read_only_for_some(trial):
     """default_transaction_read_only spares the application's role, or hits one database: a note, and /primary is 200"""
     primary = trial.primary
@@ -203,7 +203,7 @@ def read_only_for_some(trial):
     resume_load(trial)
 
 
-@scenario(fresh=True, root=True, bare=IDLE, **PATIENT, **HTTP)
+@scenario(fresh=True, root=True, bare=IDLE, **HTTP)
 def only_own_login_fails(trial):
     """a login trigger, or another error, stops raftmgrd's logins alone: status says whose login fails"""
     primary = trial.primary
@@ -224,8 +224,10 @@ def only_own_login_fails(trial):
     trial.no_failover()
 
 
-@variant("slow_name_service_quick_timeouts", "with the default timeouts", failure_timeout="1s", lease_ttl="2500ms")
-@scenario(fresh=True, root=True, bare=IDLE, **PATIENT)
+@variant("slow_name_service_quick_timeouts", "with the default timeouts", patient=None)
+@scenario(fresh=True, root=True, bare=IDLE,
+          patient=Patience("it tests logins that are only a little slower than failure_timeout",
+                           failure_timeout="4s", lease_ttl="5s"))
 def slow_name_service(trial):
     """each connection waits 5 s for its first answer, and all hosts boot: a note, no denial and no failover"""
     cluster = trial.cluster

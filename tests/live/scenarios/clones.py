@@ -5,7 +5,6 @@ import os
 import shutil
 import signal
 
-from cluster import Cluster
 from place import send
 from programs import Programs
 from scenarios.told import wait_told
@@ -248,7 +247,7 @@ def clone_from_lagging_standby(cluster, node, source, upstream):
 @scenario(durability=(), root=True, bare="its slots cannot move on a standby that replays an hour late")
 def clone_from_standby(stage, note):
     """new nodes are copied from a standby: one streams from it after its registration, one applies commits late"""
-    cluster = Cluster(stage.new_place(), stage.build, data=4, witnesses=0, debug=stage.debug)
+    cluster = stage.new_cluster(data=4, witnesses=0)
     first, second, cascaded, delayed = cluster.nodes
     for node in cluster.nodes:
         node.configure(join=[] if node is first else [first])

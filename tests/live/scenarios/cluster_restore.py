@@ -8,18 +8,18 @@ from concurrent.futures import ThreadPoolExecutor
 
 import majors
 from acks import Load
+from checks import expect
 from cluster import bindir_of_major
 from lived import belongings
 from restoring import (ARCHIVE_S, BARE, RESTORE_S, STRICT, ArchivingCluster, check_load, check_marks, checksums, commit,
                        commit_code, look, make_marks, mark, marks, new_cluster, restore)
 from scenarios.copies import PGBACKREST
 from scenarios.directories import SmallDisks
-from scenarios.keys import expect
 from scenarios.restores import RestorableDebian
 from shell import Failure, now_us, wait_for, write_file
 from streamed import BarmanBackup, end_segment
 from trial import scenario
-from wal import PATIENT, is_well, mounted, switch_to, write_segments
+from wal import is_well, mounted, switch_to, write_segments
 
 ENDLESS = "for n in $(seq 100); do head -c 10M /dev/zero >>$1/large; sleep 0.5; done"
 BARMAN = """[barman]
@@ -187,7 +187,7 @@ def restore_looked_at(stage, note):
 @scenario(quick=True, durability=(), lived_in=True, program="pgbackrest")
 def restore_lived_in(stage, note):
     """from pgBackRest, with a tablespace and the WAL on other paths; the backup from before still reaches the present"""
-    cluster = stage.new_cluster(**PATIENT)
+    cluster = stage.new_cluster()
     cluster.found()
     cluster.before_scenario()
     make_marks(cluster)
@@ -219,7 +219,7 @@ def restore_lived_in(stage, note):
 @scenario(durability=(), lived_in=True, program="pgbackrest")
 def restore_twice_streamed(stage, _note):
     """pg_receivewal is far ahead on a timeline that an earlier restore has given up; the remedy of status lets it go on"""
-    cluster = stage.new_cluster(**PATIENT)
+    cluster = stage.new_cluster()
     cluster.found()
     cluster.before_scenario()
     make_marks(cluster)
@@ -290,7 +290,7 @@ def restore_from_barman(stage, note):
 @scenario(durability=(), root=True, program="barman", bare=BARE)
 def restore_streaming_barman(stage, note):
     """Barman streams, and is ahead afterwards. With the remedy of status, its backup from before reaches the present"""
-    cluster = stage.new_cluster(**PATIENT)
+    cluster = stage.new_cluster()
     cluster.found()
     make_marks(cluster)
     backup = BarmanBackup(cluster).begin()
@@ -393,7 +393,7 @@ class NotingCluster(ArchivingCluster):
 @scenario(durability=(), bare=BARE)
 def archive_in_order(stage, _note):
     """after a switchover and a failover, the old primary's last segments reach the archive before the new one's first"""
-    cluster = new_cluster(stage, kind=NotingCluster, failure_timeout="3s", lease_ttl="6s")
+    cluster = new_cluster(stage, kind=NotingCluster)
     first, second = cluster.data_nodes
 
     def check_order(primary):
@@ -514,7 +514,7 @@ def restore_with_bad_archive(stage, note):
 @scenario(durability=(), program="pgbackrest", bare=BARE)
 def restore_debian_all_lost(stage, note):
     """all data is gone, in Debian's layout: the cluster's archive_command leads to pgBackRest, and a gap is named"""
-    cluster = RestorableDebian(stage.new_place(), stage.build, data=2, witnesses=1, debug=stage.debug, **PATIENT)
+    cluster = stage.new_cluster(kind=RestorableDebian)
     first = cluster.found_first()
     for node in cluster.others(first):
         cluster.join(node)
@@ -547,7 +547,7 @@ def restore_before_upgrade(stage, note):
     if lacking := majors.lacking(15, 17):
         note(lacking)
         return
-    cluster = ArchivingCluster(stage.new_place(), stage.build, 2, 1, stage.debug, **PATIENT)
+    cluster = stage.new_cluster(kind=ArchivingCluster)
     cluster.pg = bindir_of_major(15)
     cluster.found()
     make_marks(cluster)
@@ -574,7 +574,7 @@ def restore_before_upgrade(stage, note):
 @scenario(durability=(), root=True, bare=BARE)
 def restore_on_small_disk(stage, note):
     """the data directory is a mount point: a copy that would fill it is refused or ended, and one that fits is committed"""
-    cluster = ArchivingCluster(stage.new_place(), stage.build, 1, 0, stage.debug, **PATIENT)
+    cluster = stage.new_cluster(1, 0, kind=ArchivingCluster)
     node = cluster.nodes[0]
     with mounted(cluster, SmallDisks([node], cluster.place.owner, "data", 250)):
         write_file(node.host.path("endless.sh"), ENDLESS)

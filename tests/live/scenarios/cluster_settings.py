@@ -3,13 +3,12 @@
 import os
 import signal
 
-from cluster import Cluster
 from scenarios.poolers import PROGRAM, Pooler
 from scenarios.routes import VIRTUAL
 from scenarios.virtual_address import addresses_of, says, start_holder
 from shell import Failure, stays, wait_for, write_file
 from trial import scenario
-from wal import PATIENT, switch_to
+from wal import switch_to
 
 WAIT_S = 40
 END = "end = 'of settings'\n"
@@ -64,7 +63,7 @@ def check_told_addresses(cluster, first, witness):
 @scenario(durability=(), root=True, program=PROGRAM, bare="its servers listen at all addresses from the start")
 def settings_for_all_nodes(stage, note):
     """one command gives all nodes the address, the HTTP port and the poolers, also one that joins; a file wins"""
-    cluster = Cluster(stage.new_place(), stage.build, 2, 1, stage.debug, **PATIENT)
+    cluster = stage.new_cluster()
     (first, second), witness = cluster.data_nodes, cluster.witnesses[0]
     cluster.before_first_start = lambda node: write_file(os.path.join(node.data, "postgresql.auto.conf"),
                                                          "listen_addresses = '*'\n", 0o600, cluster.place.owner)
@@ -184,7 +183,7 @@ def check_own_rule_stays(node, empty):
 @scenario(durability=(), bare="an import removes the rules and parameters that it does not have")
 def settings_as_a_file(stage, note):
     """an export imports into another cluster and gives the same text; a wrong or interrupted import changes nothing"""
-    cluster = Cluster(stage.new_place(), stage.build, 2, 1, stage.debug, **PATIENT)
+    cluster = stage.new_cluster()
     (first, second), witness = cluster.data_nodes, cluster.witnesses[0]
     cluster.found()
     empty = export(first)
@@ -225,7 +224,7 @@ def settings_as_a_file(stage, note):
     check_interruptions(cluster, [full("c"), full("d")])
     note("full tables")
 
-    other = Cluster(stage.new_place(), stage.build, 1, 1, stage.debug, **PATIENT)
+    other = stage.new_cluster(1, 1)
     other.found()
     has(imports(other.nodes[0], text).stderr, f'no node "{second.name}"')
     same(export(other.nodes[0]), "".join(line for line in text.splitlines(True) if f"'{second.name} " not in line))

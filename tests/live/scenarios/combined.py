@@ -213,7 +213,7 @@ def certificates(stage, note):
         trial.stop()
 
 
-@scenario(root=True, failure_timeout="3s", lease_ttl="5s")
+@scenario(root=True)
 def standby_crashes_with_primary(trial):
     """the only standby's server crashes just after the primary's host is lost: it starts again, and takes over"""
     trial.fault(trial.primary.host.kill())

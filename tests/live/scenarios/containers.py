@@ -5,8 +5,8 @@ import os
 import re
 
 from acks import Client, longest_gap
+from checks import expect
 from container import TOP, Container
-from scenarios.keys import expect
 from shell import Failure, ms, now_us, run, wait_for, write_file
 from trial import Trial, scenario
 

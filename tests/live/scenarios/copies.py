@@ -74,7 +74,7 @@ def rows(node):
 @scenario(durability=(), bare="it has an archive and backups of its own")
 def clone_by_command(stage, note):
     """clone_command restores a backup, and restore_command brings the WAL: by rmctl in two attempts, and by the daemon"""
-    cluster = ArchivedCluster(stage.new_place(), stage.build, data=3, witnesses=0, debug=stage.debug)
+    cluster = stage.new_cluster(data=3, witnesses=0, kind=ArchivedCluster)
     first, second, third = cluster.data_nodes
     for node in (second, third):
         node.settings.update(restore_command=f"cp {cluster.archive}/%f %p", rejoin="clone")
@@ -139,7 +139,7 @@ def clone_verified(stage, note):
 @scenario(durability=(), bare="it has an archive and backups of its own")
 def clone_one_source(stage, note):
     """--no-upstream-connection restores a backup without the primary; --without-barman copies the primary alone"""
-    cluster = ArchivedCluster(stage.new_place(), stage.build, data=3, witnesses=0, debug=stage.debug)
+    cluster = stage.new_cluster(data=3, witnesses=0, kind=ArchivedCluster)
     first, second, third = cluster.data_nodes
     second.settings.update(restore_command=f"cp {cluster.archive}/%f %p", clone_command=f"cp -a {cluster.backup}/. %d")
     third.settings.update(barman_host="localhost", barman_server="absent", barman_config=third.host.path("absent.conf"))
@@ -186,7 +186,7 @@ INCOMING = "archive_mode = on\narchive_command = 'cp %p {home}/main/incoming/%f'
 @scenario(durability=(), program="barman", bare="it has an archive and backups of its own")
 def clone_from_barman(stage, note):
     """the latest backup of a Barman on the new host becomes a standby"""
-    cluster = Cluster(stage.new_place(), stage.build, data=2, witnesses=0, debug=stage.debug)
+    cluster = stage.new_cluster(data=2, witnesses=0)
     first, second = cluster.data_nodes
     home = second.host.mkdir("barman")
     conf = second.host.path("barman.conf")
@@ -243,7 +243,7 @@ pg1-user=postgres
 @scenario(durability=(), program="pgbackrest", bare="it has an archive and backups of its own")
 def clone_from_pgbackrest(stage, note):
     """the recipe of docs/backups.md for pgBackRest, by rmctl and by the daemon"""
-    cluster = Cluster(stage.new_place(), stage.build, data=2, witnesses=0, debug=stage.debug)
+    cluster = stage.new_cluster(data=2, witnesses=0)
     first, second = cluster.data_nodes
     home = first.host.mkdir("pgbackrest")
     conf = first.host.path("pgbackrest.conf")

@@ -204,7 +204,7 @@ def state_read_only(trial):
 @scenario(durability=(), root=True, bare="the WAL has to lie on the disk of the data directory")
 def data_disk_full(stage, note):
     """no room in the primary's data directory: it panics, another takes over; with room again it comes back by itself"""
-    cluster = Cluster(stage.new_place(), stage.build, data=2, witnesses=1, debug=stage.debug)
+    cluster = stage.new_cluster()
     disks = SmallDisks(cluster.nodes[:1], cluster.place.owner, "data", DATA_MB)
     with trial_on(cluster, note, disks) as trial:
         node = trial.primary
@@ -303,7 +303,7 @@ def says_full(cluster, node):
 @scenario(durability=(), root=True, bare="it puts the WAL on small disks of its own")
 def wal_disk_full(stage, note):
     """pg_wal alone, on its own file system, is full: on the primary, then on the standby; each comes back by itself"""
-    cluster = WalCluster(stage.new_place(), stage.build, data=2, witnesses=1, debug=stage.debug)
+    cluster = stage.new_cluster(kind=WalCluster)
     disks = SmallDisks(cluster.data_nodes, cluster.place.owner, "wal", WAL_MB)
     with trial_on(cluster, note, disks) as trial:
         first, second = trial.primary, trial.standbys[0]

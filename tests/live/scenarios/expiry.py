@@ -3,7 +3,6 @@
 import os
 import time
 
-from cluster import Cluster
 from scenarios.settings import named, not_named
 from scenarios.wraparound import use_up_transaction_ids
 from shell import Failure, now_us, run, wait_for, write_file
@@ -59,7 +58,7 @@ def make_certificates(node):
 @scenario(durability=(), bare="pg_resetwal breaks the archive and the slots", root=True)
 def ends_are_named(stage, _note):
     """certificates, a revocation list, a password and transaction IDs end soon: status names each, until it is mended"""
-    cluster = Cluster(stage.new_place(), stage.build, data=2, witnesses=1, debug=stage.debug)
+    cluster = stage.new_cluster()
     first, second = cluster.data_nodes
     for node in cluster.nodes:
         node.configure(join=[] if node is first else [first])

@@ -17,7 +17,7 @@ def notes(node):
 @scenario(durability=(), bare="it is about the files of one host")
 def exposed_files(stage, _note):
     """a runtime directory and a raftmgr.conf that all may write, and a weak secret: the check, the log and status say so"""
-    cluster = stage.new_cluster(data=1, witnesses=0, failure_timeout="5s", lease_ttl="10s")
+    cluster = stage.new_cluster(data=1, witnesses=0)
     node = cluster.nodes[0]
     node.configure()
     cluster.initdb(node)

@@ -3,6 +3,7 @@
 import json
 import signal
 
+from patience import Patience
 from scenarios.rewinds import streams
 from shell import Failure, ms, now_us, wait_for
 from trial import BOTH, LEASE_S, SETTLE_S, scenario, variant
@@ -14,9 +15,8 @@ UNFIT_S = 20               # a silent standby leaves the synchronous set after 1
 SMART_S = 5                # a smart shutdown and what follows
 RESTART_US = 1_000_000     # a writer that waits longer has noticed a restart of the daemon
 GUARD_ALONE = "it tests the guard alone"
-# The defaults leave the fast shutdown 125 ms, which a busy machine may exceed.
-KEEPS_ALL = {"given": {"keeps_all": True}, "durability": ("async",), "lease_ttl": "8s", "guard_kill_time": "1s",
-             "unfenced": GUARD_ALONE}
+KEEPS_ALL = {"given": {"keeps_all": True}, "durability": ("async",), "unfenced": GUARD_ALONE,
+             "patient": Patience("the fast shutdown must have time to end", lease_ttl="8s", guard_kill_time="1s")}
 
 
 @scenario(quick=True, durability=BOTH)

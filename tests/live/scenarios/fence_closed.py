@@ -21,8 +21,7 @@ EXTENSION = "SELECT pid FROM pg_stat_activity WHERE wait_event = 'Extension'"
 
 def found(stage, before_first_start=None):
     """A primary that outlives its lease by far, and that nobody replaces meanwhile."""
-    cluster = stage.new_cluster(fence_module="on", fence_module_grace="5min", durability="async", failure_timeout="2s",
-                                lease_ttl="4s")
+    cluster = stage.new_cluster(fence_module="on", fence_module_grace="5min", durability="async")
     if before_first_start:
         cluster.before_first_start = before_first_start
     cluster.found()

@@ -3,6 +3,7 @@
 import re
 import signal
 
+from patience import COMMITS_WAIT
 from scenarios.fence_module import (BARE, INSERT, Session, found_with_stuck_standby, interrupt_and_repeat, offer_confirmation,
                                     stale_read)
 from shell import Failure
@@ -27,7 +28,7 @@ def stale_read_control(trial):
     trial.note(must_fail("the replaced primary has answered: '(old|UPDATE 1)", stale_read, trial))  # whichever is first
 
 
-@scenario(durability=None, bare=BARE, unfenced=CONTROL)
+@scenario(durability=None, bare=BARE, unfenced=CONTROL, patient=COMMITS_WAIT)
 def canceled_commit_control(stage, note):
     """without the module, the repetition of a canceled commit is acknowledged, though no standby has the row"""
     primary, receiver = found_with_stuck_standby(stage, "off")
@@ -37,7 +38,7 @@ def canceled_commit_control(stage, note):
     primary.host.signal(receiver, signal.SIGCONT)
 
 
-@scenario(durability=None, bare=BARE, unfenced=CONTROL)
+@scenario(durability=None, bare=BARE, unfenced=CONTROL, patient=COMMITS_WAIT)
 def standbys_name_control(stage, note):
     """without the module, a program with the name of the synchronous standby confirms a commit"""
     primary, receiver = found_with_stuck_standby(stage, "off")

@@ -5,8 +5,9 @@ import shutil
 import signal
 
 from cluster import server_major
+from patience import COMMITS_WAIT
 from releases import PATIENCE_S
-from scenarios.fence_life import WIDE, wait_says
+from scenarios.fence_life import wait_says
 from scenarios.fence_module import (ANSWER_S, BARE, INSERT, WAITING, Session, daemons_conninfo, found_with_stuck_standby,
                                     signal_all, stay_silent, wait_module, wait_waiting)
 from shell import Failure, wait_for
@@ -50,7 +51,7 @@ def cancel_in_vain(primary, receiver, session, number):
         raise Failure(f"a commit that the standby has came with {session.answer()!r}")
 
 
-@scenario(durability=None, bare=BARE)
+@scenario(durability=None, bare=BARE, patient=COMMITS_WAIT)
 def guest_takes_signal(stage, note):
     """a library sets its own handler of cancels, or its own filter of the log: a waiting commit still cannot be canceled"""
     primary, receiver = found_with_stuck_standby(stage)
@@ -69,7 +70,7 @@ def guest_takes_signal(stage, note):
     note("also where nobody would get a warning")
 
 
-@scenario(durability=None, bare=BARE)
+@scenario(durability=None, bare=BARE, patient=COMMITS_WAIT)
 def guest_borrows_signal(stage, _note):
     """a library saves and restores the handler of terminations: a fast shutdown still ends the wait of a commit"""
     primary, receiver = found_with_stuck_standby(stage)
@@ -88,7 +89,7 @@ def guest_borrows_signal(stage, _note):
         raise Failure(f"a commit that no standby had is answered: {session.answer()!r}")
 
 
-@scenario(durability=None, bare=BARE)
+@scenario(durability=None, bare=BARE, patient=COMMITS_WAIT)
 def guest_ends_worker(stage, _note):
     """a library ends its worker, whose commit waits for the standby: the commit stays hidden, and readers get answers"""
     primary, receiver = found_with_stuck_standby(stage)
@@ -105,7 +106,7 @@ def guest_ends_worker(stage, _note):
     session.ask("SELECT 'rows', count(*) FROM once", "rows|1")
 
 
-@scenario(durability=None, bare=BARE)
+@scenario(durability=None, bare=BARE, patient=COMMITS_WAIT)
 def postmaster_dies_unnoticed(stage, _note):
     """the postmaster's death ends the wait of a commit: a reader that has no signal of it yet does not get the row"""
     primary, receiver = found_with_stuck_standby(stage)
@@ -131,7 +132,7 @@ def postmaster_dies_unnoticed(stage, _note):
 @scenario(durability=None, bare="it founds a cluster whose server has no clients")
 def worker_is_no_client(stage, _note):
     """primary register restarts a server for the module, though a background worker has a database and a user"""
-    cluster = stage.new_cluster(1, 0, fence_module="on", **WIDE)
+    cluster = stage.new_cluster(1, 0, fence_module="on")
     cluster.claim_tested = True
     node = cluster.nodes[0]
     node.configure()
@@ -147,7 +148,7 @@ def worker_is_no_client(stage, _note):
     wait_module(node, "on")
 
 
-@scenario(durability=None, bare=BARE)
+@scenario(durability=None, bare=BARE, patient=COMMITS_WAIT)
 def error_holds_no_signal(stage, _note):
     """COMMIT PREPARED fails behind a savepoint: timeouts, cancels and terminations work as before"""
     primary, _ = found_with_stuck_standby(stage)
@@ -162,7 +163,7 @@ def error_holds_no_signal(stage, _note):
         session.expect(words)
 
 
-@scenario(durability=None, bare=BARE)
+@scenario(durability=None, bare=BARE, patient=COMMITS_WAIT)
 def cancel_before_the_record(stage, _note):
     """a commit that waits for a lock can be canceled. One that waits for the standby drops the cancel, and goes on"""
     primary, receiver = found_with_stuck_standby(stage)
@@ -183,7 +184,7 @@ def cancel_before_the_record(stage, _note):
     timed.ask("SELECT array_agg(id ORDER BY id) FROM once", "{1,2}")
 
 
-@scenario(durability=None, bare=BARE)
+@scenario(durability=None, bare=BARE, patient=COMMITS_WAIT)
 def shutdown_closes_the_fence(stage, _note):
     """a termination in a smart shutdown ends the wait of a commit: readers get nothing, and status promises no writes"""
     primary, receiver = found_with_stuck_standby(stage)

@@ -4,13 +4,13 @@ import os
 import signal
 
 from cluster import server_major
+from patience import EARLY_RELEASE
 from releases import FORMAT_1, PATIENCE_S, TODAY, MixedCluster
 from scenarios.fence_module import ANSWER_S, Session, check_refused, signal_all, stay_silent, wait_module
 from shell import Failure, stays, wait_for, write_file
 from trial import LEASE_S, scenario
 
 LIBRARIES = "shared_preload_libraries"
-WIDE = {"failure_timeout": "5s", "lease_ttl": "10s"}
 
 
 def library(cluster):
@@ -58,7 +58,7 @@ def check_operators_libraries(node):
 @scenario(durability=None, bare="it sets the libraries of the server itself", unfenced="it turns the module on by itself")
 def fence_loading(stage, note):
     """the module comes at a restart, beside the operator's libraries; without a usable library the server starts"""
-    cluster = stage.new_cluster(fence_module="off", **WIDE)
+    cluster = stage.new_cluster(fence_module="off")
     cluster.found()
     primary, standby = cluster.data_nodes
     wait_module(standby, "off")
@@ -91,7 +91,7 @@ def fence_loading(stage, note):
 def fence_from_the_start(stage, note):
     """primary register restarts a server that nobody uses, for the module; it leaves a server with a client alone"""
     for used in (False, True):
-        cluster = stage.new_cluster(1, 0, fence_module="on", **WIDE)
+        cluster = stage.new_cluster(1, 0, fence_module="on")
         cluster.claim_tested = True
         node = cluster.nodes[0]
         node.configure()
@@ -125,7 +125,7 @@ def goes_on(session, seconds):
 @scenario(durability=None, root=True, bare="it takes the cluster apart")
 def fence_in_a_pause(stage, note):
     """a pause opens the fence also without daemon and guard; the next guard's page counts; detach opens it for good"""
-    cluster = stage.new_cluster(fence_module="on", failure_timeout="20s")
+    cluster = stage.new_cluster(fence_module="on")
     cluster.found()
     cluster.claim_tested = True
     primary, standby = cluster.data_nodes
@@ -164,10 +164,10 @@ def fence_in_a_pause(stage, note):
 
 
 @scenario(long=True, durability=None, root=True, bare="the programs of an earlier release take part",
-          unfenced="the earlier release has no module")
+          unfenced="the earlier release has no module", patient=EARLY_RELEASE)
 def upgrade_1_fence(stage, note):
     """the module beside members of format 1, and under a daemon that goes back to it"""
-    cluster = MixedCluster(stage.new_place(), FORMAT_1, failure_timeout="2s", lease_ttl="5s")
+    cluster = stage.new_cluster(kind=MixedCluster, release=FORMAT_1)
     cluster.found()
     cluster.start_load()
     node = cluster.primary()

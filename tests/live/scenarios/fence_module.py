@@ -4,13 +4,13 @@ import os
 import signal
 import subprocess
 
+from patience import COMMITS_WAIT
 from scenarios.reads import MAKE_TABLE, LocalSessions
 from shell import Failure, now_us, stays, wait_for
 from trial import BOTH, scenario
 
 ANSWER_S = 20
 QUIET_S = 1     # so long an answer is waited for that must not come
-PATIENT = {"fence_module": "on", "failure_timeout": "30s", "lease_ttl": "60s", "durability": "strict"}
 WAITING = "SELECT pid FROM pg_stat_activity WHERE wait_event = 'SyncRep'"
 INSERT = "INSERT INTO once VALUES ({}) ON CONFLICT DO NOTHING"
 
@@ -138,7 +138,7 @@ def found_with_stuck_standby(stage, module="on"):
         with open(os.path.join(node.data, "postgresql.conf"), "a", encoding="utf-8") as file:
             file.write("max_prepared_transactions = 2\n")
 
-    cluster = stage.new_cluster(**{**PATIENT, "fence_module": module})
+    cluster = stage.new_cluster(fence_module=module, durability="strict")
     cluster.before_first_start = allow_prepared
     cluster.found()
     cluster.claim_tested = True  # a failover would take a minute
@@ -175,7 +175,7 @@ def interrupt_and_repeat(primary, receiver, number, statement, function):
 BARE = "it holds the only standby up, and the application of the installation would wait too"
 
 
-@scenario(durability=None, bare=BARE)
+@scenario(durability=None, bare=BARE, patient=COMMITS_WAIT)
 def canceled_commit(stage, note):
     """a commit that waits for the standby is canceled or terminated: it stays hidden, and its repetition waits"""
     primary, receiver = found_with_stuck_standby(stage)
@@ -191,7 +191,7 @@ def canceled_commit(stage, note):
     note("cancel, terminate, COMMIT PREPARED and a timeout in a procedure")
 
 
-@scenario(durability=None, bare=BARE)
+@scenario(durability=None, bare=BARE, patient=COMMITS_WAIT)
 def shutdown_shows_no_commit(stage, note):
     """a fast shutdown ends the waits of commits that no standby has: no reader gets their rows"""
     primary, receiver = found_with_stuck_standby(stage)
@@ -230,7 +230,7 @@ def offer_confirmation(primary, receiver):
     return session
 
 
-@scenario(durability=None, bare=BARE)
+@scenario(durability=None, bare=BARE, patient=COMMITS_WAIT)
 def standbys_name(stage, note):
     """a program with the name of the synchronous standby confirms no commit, and status names it"""
     primary, receiver = found_with_stuck_standby(stage)

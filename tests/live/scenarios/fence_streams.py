@@ -3,8 +3,9 @@
 import os
 import signal
 
+from patience import COMMITS_WAIT
 from scenarios.fence_lease import wait_closed
-from scenarios.fence_module import ANSWER_S, PATIENT, Session, wait_waiting
+from scenarios.fence_module import ANSWER_S, Session, wait_waiting
 from scenarios.poolers import Pooler
 from shell import Failure, ms, now_us, wait_for
 from trial import scenario
@@ -42,14 +43,14 @@ def frozen_reader_times_out(stage, _note):
         reader.kill()
 
 
-@scenario(durability=None, bare="it holds the only standby up")
+@scenario(durability=None, bare="it holds the only standby up", patient=COMMITS_WAIT)
 def subscriber_holds_up_no_shutdown(stage, _note):
     """a fast shutdown ends a commit that no standby has: the shutdown ends, though a logical client may not get that commit"""
     def decode(node):
         with open(os.path.join(node.data, "postgresql.conf"), "a", encoding="utf-8") as file:
             file.write("wal_level = logical\n")
 
-    cluster = stage.new_cluster(**PATIENT)
+    cluster = stage.new_cluster(fence_module="on", durability="strict")
     cluster.before_first_start = decode
     cluster.found()
     cluster.claim_tested = True  # a failover would take a minute

@@ -4,7 +4,6 @@ import os
 import re
 
 from acks import Load, acknowledged, overlap_us, stored_ids
-from cluster import Cluster
 from shell import Failure, wait_for
 from trial import scenario
 
@@ -75,7 +74,7 @@ def fill_slots(node):
 @scenario(quick=True, durability=(), bare="it compares each line that a first user reads")
 def register_and_clone(stage, note):
     """primary register, cluster show, standby clone, standby register: what people know from repmgr, line by line"""
-    cluster = Cluster(stage.new_place(), stage.build, data=2, witnesses=1, debug=stage.debug)
+    cluster = stage.new_cluster()
     first, second, witness = cluster.nodes
     for node in cluster.nodes:
         node.configure(join=[] if node is first else [first])
@@ -110,7 +109,7 @@ def register_and_clone(stage, note):
 @scenario(quick=True, durability=(), bare="there is no raftmgr in it", unfenced="there is no raftmgr in it")
 def harness_control(stage, note):
     """two primaries on purpose, without raftmgr: the checks of these tests must notice both split and loss"""
-    cluster = Cluster(stage.new_place(), stage.build, data=2, witnesses=0)
+    cluster = stage.new_cluster(data=2, witnesses=0)
     first, second = cluster.nodes
     for node in cluster.nodes:
         node.configure()

@@ -3,32 +3,24 @@
 import signal
 
 from acks import longest_gap
+from checks import wait_says
+from patience import EARLY_RELEASE, Patience
 from releases import FORMAT_0, FORMAT_1, NEWEST, PATIENCE_S, TODAY, MixedCluster, agreed_facts, check_kept, has_snapshot
 from shell import Failure, ms, now_us, stays, wait_for
 from trial import scenario
 
 GAP_MAX_US = 500_000
 OLD_PROGRAMS = "the programs of earlier releases found the cluster"
-PATIENT = {"failure_timeout": "2s", "lease_ttl": "5s"}
 
-upgrade_scenario = scenario(long=True, durability=None, root=True, bare=OLD_PROGRAMS, unfenced=OLD_PROGRAMS)
+upgrade_scenario = scenario(long=True, durability=None, root=True, bare=OLD_PROGRAMS, unfenced=OLD_PROGRAMS,
+                            patient=Patience("these are the defaults of format 0", failure_timeout="2s", lease_ttl="4s"))
 
 
 def found(stage, release, **shape):
-    cluster = MixedCluster(stage.new_place(), release, **shape)
+    cluster = stage.new_cluster(kind=MixedCluster, release=release, **shape)
     cluster.found()
     cluster.start_load()
     return cluster
-
-
-def wait_says(node, *words):
-    """Waits until `rmctl status` on this node has all these words."""
-    def says():
-        text = node.status_text()
-        if not all(word in text for word in words):
-            raise Failure(text)
-        return True
-    wait_for(f"the status of {node.name} to say {words}", says, PATIENCE_S, 0.3)
 
 
 def wait_logs(node, text):
@@ -211,10 +203,10 @@ def upgrade_0_without_pause(stage, note):
     note(cluster.check_rows())
 
 
-@upgrade_scenario
+@scenario(long=True, durability=None, root=True, bare=OLD_PROGRAMS, unfenced=OLD_PROGRAMS, patient=EARLY_RELEASE)
 def upgrade_1_rolling(stage, note):
     """from format 1 host by host under load, with a step back: no failover, no restart, no gap in the writes"""
-    cluster = found(stage, FORMAT_1, data=3, witnesses=0, **PATIENT)
+    cluster = found(stage, FORMAT_1, data=3, witnesses=0)
     cluster.fill_log()
     cluster.live_through_history()
     primary = cluster.primary()
@@ -246,10 +238,10 @@ def replace_and_settle(cluster, node, release):
     wait_for("a valid lease", lambda: cluster.primary().ask("status")["lease"]["valid"], PATIENCE_S)
 
 
-@upgrade_scenario
+@scenario(long=True, durability=None, root=True, bare=OLD_PROGRAMS, unfenced=OLD_PROGRAMS, patient=EARLY_RELEASE)
 def upgrade_1_mixed(stage, note):
     """formats 1 and 2 side by side: failovers and joins work, format_max holds, and format 2 shuts the old program out"""
-    cluster = found(stage, FORMAT_1, **PATIENT)
+    cluster = found(stage, FORMAT_1)
     old_primary = cluster.primary()
     standby, witness = cluster.others(old_primary)
     replace_and_settle(cluster, standby, TODAY)

@@ -3,6 +3,7 @@
 import os
 
 from cluster import server_major
+from patience import WRITES_ALONE
 from scenarios.archives import Archive
 from scenarios.hba import LATER, RULE, logs_in
 from scenarios.rewinds import actions
@@ -20,8 +21,7 @@ DECODING_STANDBY_MAJOR = 16
 def diverge(cluster, node):
     """The primary's host dies with WAL that no standby has. Returns the next primary."""
     wait_for("a failover to be possible", lambda: cluster.status()["survivable"]["one_more_failure"], WAIT_S, 0.2)
-    node.host.cut([other.host for other in cluster.others(node)])
-    node.sql("SET synchronous_commit = local; CREATE TABLE own AS SELECT 1", database="app")
+    node.write_alone("CREATE TABLE own AS SELECT 1", database="app")
     node.host.kill()
     following = cluster.wait_primary(not_node=node, deadline_s=WAIT_S)
     node.host.heal()
@@ -251,7 +251,7 @@ def subscribe(cluster, publisher, name, options):
                           f" password={cluster.password}' PUBLICATION {name} {options}", database="app", timeout_s=WAIT_S)
 
 
-@scenario(durability=(), bare=BARE, root=True)
+@scenario(durability=(), bare=BARE, root=True, patient=WRITES_ALONE)
 def cluster_as_subscriber(stage, note):
     """status names the subscription that loses rows at a failover, and one that follows its advice loses none"""
     cluster = new_cluster(stage, "wal_level = logical\nwal_sender_timeout = 5s\n")

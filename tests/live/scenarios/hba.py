@@ -3,11 +3,10 @@
 import os
 import shutil
 
-from cluster import Cluster
 from scenarios.settings import first_line, named, not_named
 from shell import Failure, wait_for
 from trial import scenario
-from wal import PATIENT, switch_to
+from wal import switch_to
 
 BARE = "it writes its own rules into pg_hba.conf"
 RULE = "host app clerk all trust"
@@ -49,7 +48,7 @@ def differences_are_named(cluster, primary, standby):
 @scenario(durability=(), bare=BARE)
 def rules_on_all_nodes(stage, note):
     """a rule on the primary alone is named; one of rmctl hba holds after a switchover, and reaches a node that was down"""
-    cluster = Cluster(stage.new_place(), stage.build, 2, 1, stage.debug, **PATIENT)
+    cluster = stage.new_cluster()
     first, second = cluster.data_nodes
     client = cluster.witnesses[0]
     cluster.found()
@@ -91,7 +90,7 @@ def install_postgres(node):
 @scenario(durability=(), bare=BARE)
 def group_rule_and_new_program(stage, note):
     """status asks for a restart when postgres is replaced; raftmgr, admitted as the member of a group, performs it"""
-    cluster = Cluster(stage.new_place(), stage.build, 1, 0, stage.debug, **PATIENT)
+    cluster = stage.new_cluster(1, 0)
     node = cluster.data_nodes[0]
     node.host.mkdir("programs", 0o755)
     for name in os.listdir(cluster.pg):

@@ -3,14 +3,14 @@
 import os
 import re
 
+from checks import expect
 from scenarios.copies import ArchivedCluster, rows
-from scenarios.keys import expect
 from scenarios.layout import went_well
 from scenarios.restores import history, restores_all, switch_over
 from scenarios.settings import named
 from shell import Failure, wait_for, write_file
 from trial import scenario
-from wal import PATIENT, switch_to
+from wal import switch_to
 
 PROMOTIONS = 34     # more than a report has rows
 POINT = "7\t0/1 \"ü\" # and so on"
@@ -72,8 +72,7 @@ def goes_back(node):
 def fail_over_and_rewind(cluster, old):
     """The old primary has a commit that no standby has."""
     old.sql("CHECKPOINT")
-    old.host.cut([other.host for other in cluster.others(old)])
-    old.sql("SET synchronous_commit = local; CREATE TABLE public.alone AS SELECT 1")
+    old.write_alone("CREATE TABLE public.alone AS SELECT 1")
     old.host.kill()
     cluster.wait_primary(not_node=old, deadline_s=WAIT_S)
     old.host.heal()
@@ -86,7 +85,7 @@ def fail_over_and_rewind(cluster, old):
 @scenario(durability=(), root=True, bare="it makes the history of its server by hand")
 def history_goes_back(stage, note):
     """a cluster on a copy whose long history goes back: it clones, switches over, fails over and rewinds"""
-    cluster = ArchivedCluster(stage.new_place(), stage.build, data=2, witnesses=1, debug=stage.debug, **PATIENT)
+    cluster = stage.new_cluster(kind=ArchivedCluster)
     first, second, witness = cluster.nodes[0], cluster.nodes[1], cluster.nodes[2]
     second.settings.update(rejoin="clone")
     cluster.configure()
@@ -129,7 +128,7 @@ def go_on_elsewhere(cluster, node):
 @scenario(durability=(), root=True, bare="it makes the history of its server by hand")
 def archive_is_ahead(stage, note):
     """a cluster on a restored copy keeps the old archive, which has higher timelines: it changes its primary, and is restored"""
-    cluster = ArchivedCluster(stage.new_place(), stage.build, data=2, witnesses=1, debug=stage.debug, **PATIENT)
+    cluster = stage.new_cluster(kind=ArchivedCluster)
     first, second = cluster.nodes[0], cluster.nodes[1]
     for node in (first, second):
         node.settings.update(restore_command=f"cp {cluster.archive}/%f %p")
@@ -159,7 +158,7 @@ def archive_is_ahead(stage, note):
 @scenario(durability=(), bare="it damages the history of its server")
 def history_is_lost(stage, _note):
     """a server without its history is not registered, the remedy of the hint works, and status names a damaged history"""
-    cluster = ArchivedCluster(stage.new_place(), stage.build, data=2, witnesses=1, debug=stage.debug, **PATIENT)
+    cluster = stage.new_cluster(kind=ArchivedCluster)
     first, second, witness = cluster.nodes[0], cluster.nodes[1], cluster.nodes[2]
     cluster.configure()
     cluster.initdb(first)

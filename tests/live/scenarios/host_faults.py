@@ -4,7 +4,6 @@ import glob
 import os
 from contextlib import suppress
 
-from cluster import Cluster
 from lived.certificates import Authority
 from scenarios.directories import DATA_MB, SmallDisks, fill, trial_on
 from scenarios.new_clients import (HTTP, NO_WRITES, OUTAGE, SHOWN_S, denied, nothing_moves, problems_of, promised,
@@ -245,7 +244,7 @@ def use_up_inodes(path):
 @scenario(durability=(), root=True, bare="each directory gets a file system of its own")
 def file_systems_refuse(stage, note):
     """a tablespace is full, or read-only, the data disk has no inodes: a standby takes over. Not for the state's disk"""
-    cluster = Cluster(stage.new_place(), stage.build, data=2, witnesses=1, debug=stage.debug, **HTTP)
+    cluster = stage.new_cluster(**HTTP)
     nodes, owner = cluster.nodes[:2], cluster.place.owner
     disks = [SmallDisks(nodes, owner, "data", DATA_MB), SmallDisks(nodes, owner, "space", 8), SmallDisks(nodes, owner)]
     with trial_on(cluster, note, *disks) as trial:

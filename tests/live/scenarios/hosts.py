@@ -4,18 +4,14 @@ import os
 import signal
 import time
 
+from checks import hold
 from scenarios.settings import named, not_named
-from shell import Failure, now_us, wait_for, write_file
+from shell import now_us, wait_for, write_file
 from trial import SETTLE_S, scenario
 
 NAMED_S = 30
 RESTART_S = 90
 QUIET_S = 4
-
-
-def hold(claim, true):
-    if not true:
-        raise Failure(f"it does not hold that {claim}")
 
 
 def has_text(path, text):
@@ -71,8 +67,7 @@ def odd_files(trial):
     named(cluster, old, "postgresql.conf.bak", "may not be read", deadline_s=NAMED_S)
     for node in cluster.data_nodes:
         os.chmod(os.path.join(node.data, "postgresql.conf.bak"), 0o644)
-    old.host.cut([other.host for other in cluster.others(old)])
-    old.sql("SET synchronous_commit = local; CREATE TABLE diverged AS SELECT 1", database="app")
+    old.write_alone("CREATE TABLE diverged AS SELECT 1", database="app")
     trial.fault(old.host.kill())
     trial.failover()
     old.host.heal()

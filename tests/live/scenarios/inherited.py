@@ -5,11 +5,10 @@ import shutil
 import signal
 import time
 
-from scenarios.keys import expect
+from checks import expect
 from scenarios.restores import RULE, RestorableDebian, never_changed
 from shell import Failure, wait_for
 from trial import scenario
-from wal import PATIENT
 
 KILLED_AFTER_S = (0.0, 0.01, 0.03, 0.1)
 WAIT_S = 60
@@ -55,7 +54,7 @@ def move_files(node):
 @scenario(durability=(), bare="it founds several clusters", unfenced="each founding would restart the server")
 def founded_again(stage, note):
     """archive_command is in force all the time, also if the daemon dies in the founding; a host's own value stays"""
-    cluster = RestorableDebian(stage.new_place(), stage.build, data=1, witnesses=0, debug=stage.debug, **PATIENT)
+    cluster = stage.new_cluster(data=1, witnesses=0, kind=RestorableDebian)
     node = cluster.found_first()
     node.rmctl("hba", "add", RULE)
     for delay_s in KILLED_AFTER_S:

@@ -10,7 +10,6 @@ import restoring
 from acks import Load, lost_rows, overlap_us
 from shell import Failure, now_us, write_file
 from trial import scenario
-from wal import PATIENT
 
 BARE = "each phase is hit many times, and the plain upgrade and restore run on the lived-in installation"
 # For about so many seconds each task runs.
@@ -46,7 +45,7 @@ def check_rows(cluster, load, what):
 
 
 def upgrade_cluster(stage):
-    cluster = majors.new_cluster(stage, 17, data=3, **PATIENT)
+    cluster = majors.new_cluster(stage, 17, data=3)
     gates.install(cluster)
     cluster.found()
     majors.fill(cluster, 5000)
@@ -176,7 +175,7 @@ def restore_with_hit(cluster, serial, task, of_maker):
 @scenario(durability=(), root=True, bare=BARE)
 def restore_killed(stage, note):
     """the working host and another one die in each phase of a restore; each time all nodes end exactly at the target"""
-    cluster = restoring.ArchivingCluster(stage.new_place(), stage.build, 3, 0, stage.debug, **PATIENT)
+    cluster = stage.new_cluster(3, 0, kind=restoring.ArchivingCluster)
     gates.install(cluster)
     cluster.found()
     restoring.make_marks(cluster)

@@ -1,11 +1,12 @@
 """What still admits a node after its removal, or after a new secret."""
 
-from scenarios.keys import DAEMONS_ONLY, TOLD_S, expect, init_joining, invite, keys_of, register, wait_in_force
+from checks import expect
+from scenarios.keys import DAEMONS_ONLY, TOLD_S, init_joining, invite, keys_of, register, wait_in_force
 from shell import Failure, now_us, wait_for
 from trial import scenario
 
 
-@scenario(fresh=True, root=True, data=3, bare=DAEMONS_ONLY, failure_timeout="3s", lease_ttl="6s")
+@scenario(fresh=True, root=True, data=3, bare=DAEMONS_ONLY)
 def open_invitations(trial):
     """a removal ends the invitation by which the node has joined, and names the others; a new secret ends those"""
     cluster, primary, witness = trial.cluster, trial.primary, trial.cluster.witnesses[0]

@@ -4,6 +4,7 @@ import os
 import shutil
 import signal
 
+from patience import HOST_COPIED
 from place import send
 from scenarios.hands import actions, log_lines
 from scenarios.torn import ROWS, commit_rows, found, rows_on
@@ -44,7 +45,7 @@ def check_keeps(node, asked):
         raise Failure(f"{node.name} should have kept its data, and logged that:\n{node.log_tail(30)}")
 
 
-@scenario(durability=None, root=True, bare=BARE)
+@scenario(durability=None, root=True, bare=BARE, patient=HOST_COPIED)
 def commits_kept(stage, _note):
     """the old primary is elected again with an old snapshot: its standby keeps the commits until an operator decides"""
     cluster = found(stage, 2, 1, rejoin="clone")
@@ -72,7 +73,7 @@ def commits_kept(stage, _note):
     is_well(first)
 
 
-@scenario(durability=None, root=True, bare=BARE)
+@scenario(durability=None, root=True, bare=BARE, patient=HOST_COPIED)
 def commits_kept_by_primary(stage, _note):
     """the only standby is set back to a snapshot, and is elected: the old primary keeps the commits"""
     cluster = found(stage, 2, 1, durability="strict")

@@ -5,6 +5,7 @@ import os
 import shutil
 import signal
 
+from checks import expect
 from cluster import server_major
 from scenarios.combined import certify
 from scenarios.rights import OWN_ROOT
@@ -34,11 +35,6 @@ def wait_event(node, *words):
     def logged():
         return any(all(word in line for word in words) for line in node.log_tail(2000).splitlines())
     wait_for(f"{node.name} to log {words}", logged, TOLD_S)
-
-
-def expect(said, *words):
-    if not all(word in said for word in words):
-        raise Failure(f"expected {words}, but got: {said}")
 
 
 def member_of(cluster, node):
@@ -84,7 +80,7 @@ def refused_in_all(hostile, callee, key):
         expect(hostile.call(callee, action, number, key=key), "refused")
 
 
-@scenario(fresh=True, root=True, bare=DAEMONS_ONLY, failure_timeout="3s", lease_ttl="6s")
+@scenario(fresh=True, root=True, bare=DAEMONS_ONLY)
 def hostile_member(trial):
     """a witness uses other members' ids, the secret alone, and its key after its removal: each is refused, with an event"""
     cluster, primary, standby = trial.cluster, trial.primary, trial.standbys[0]
@@ -157,7 +153,7 @@ def call_in_flood(member, callee, round_trip_ms):
     return sum(rates()[1:]) // len(rates()[1:])
 
 
-@scenario(fresh=True, root=True, bare=DAEMONS_ONLY, failure_timeout="3s", lease_ttl="6s")
+@scenario(fresh=True, root=True, bare=DAEMONS_ONLY)
 def flood_of_strangers(trial):
     """2000 idle connections a second from one address: a member that is 40 ms away gets in each time"""
     cluster, primary, witness = trial.cluster, trial.primary, trial.cluster.witnesses[0]
@@ -222,7 +218,7 @@ def lose_state(node):
     node.cluster.wait_control(node)
 
 
-@scenario(fresh=True, bare=DAEMONS_ONLY, failure_timeout="3s", lease_ttl="6s")
+@scenario(fresh=True, bare=DAEMONS_ONLY)
 def invitations(trial):
     """an invitation admits until it is used, withdrawn or expired; only one with --replace takes a member's place"""
     cluster, primary = trial.cluster, trial.primary
@@ -353,7 +349,7 @@ def founder_loses_log(founder, primary):
 @scenario(durability=(), root=True, bare="it follows a first user")
 def invited_hosts(stage, note):
     """one invitation with an end brings a standby and a witness in by rmctl init; only the standby gets the password"""
-    cluster = stage.new_cluster(data=2, witnesses=1, failure_timeout="3s", lease_ttl="6s")
+    cluster = stage.new_cluster(data=2, witnesses=1)
     first, standby, witness = cluster.nodes
     for node in cluster.nodes:
         node.configure(join=[] if node is first else [first])
@@ -384,7 +380,7 @@ def invited_hosts(stage, note):
     note("a standby and a witness have joined; the witness and the founder have joined again")
 
 
-@scenario(fresh=True, root=True, bare=DAEMONS_ONLY, failure_timeout="3s", lease_ttl="6s")
+@scenario(fresh=True, root=True, bare=DAEMONS_ONLY)
 def new_keys_and_secret(trial):
     """the secret and all keys change under load; a standby that was away accepts new keys, and a witness that it never knew"""
     cluster, primary, away = trial.cluster, trial.primary, trial.standbys[0]

@@ -5,8 +5,8 @@ import re
 import signal
 import time
 
+from checks import hold
 from scenarios.hands import log_lines
-from scenarios.places import hold
 from scenarios.replaced_conf import ADOPTED, INSERT, PATIENCE_S, Watch, adopted, lock, read, reload, template
 from scenarios.volumes import waits_for_data
 from shell import wait_for

@@ -5,6 +5,7 @@ Each loss needs two faults: the winner's data directory is set back, and so is i
 
 import signal
 
+from patience import HOST_COPIED
 from place import send
 from releases import MixedCluster, has_snapshot
 from scenarios.hands import actions, log_lines
@@ -69,7 +70,7 @@ def elect_again(cluster, primary):
     wait_for("a later timeline", lambda: cluster.primary() and witness.status()["primary"]["timeline"] > timeline, SAID_S)
 
 
-@scenario(durability=None, root=True, bare=BARE)
+@scenario(durability=None, root=True, bare=BARE, patient=HOST_COPIED)
 def last_copy_reboot(stage, _note):
     """the old primary boots after the loss, and keeps the commits, also after a promotion by hand"""
     cluster = lose_commits(stage, rejoin="clone")
@@ -85,7 +86,7 @@ def last_copy_reboot(stage, _note):
     is_well(second)
 
 
-@scenario(durability=None, root=True, bare=BARE)
+@scenario(durability=None, root=True, bare=BARE, patient=HOST_COPIED)
 def last_copy_snapshot(stage, _note):
     """the old primary gets a Raft snapshot in place of the election, and keeps the commits"""
     cluster = lose_commits(stage)
@@ -94,7 +95,7 @@ def last_copy_snapshot(stage, _note):
     check_keeps(first, second)
 
 
-@scenario(durability=None, root=True, bare=BARE)
+@scenario(durability=None, root=True, bare=BARE, patient=HOST_COPIED)
 def last_copy_later_election(stage, _note):
     """the old primary returns after a second election, and keeps the commits"""
     cluster = lose_commits(stage, witnesses=3)
@@ -104,7 +105,7 @@ def last_copy_later_election(stage, _note):
     check_keeps(first, second)
 
 
-@scenario(durability=None, root=True, bare=BARE)
+@scenario(durability=None, root=True, bare=BARE, patient=HOST_COPIED)
 def last_copy_on_standby(stage, _note):
     """the old primary is elected again without the commits: its standby keeps them in spite of a Raft snapshot"""
     cluster = found(stage, 2, 1)

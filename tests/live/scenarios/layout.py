@@ -142,7 +142,7 @@ def logical_slot(primary, standby):
 @scenario(durability=(), bare="its configuration lies where Debian puts it")
 def debian_layout(stage, note):
     """configuration outside the data directories, and an archive: clone, switchover, rewind, start in place, clone"""
-    cluster = DebianCluster(stage.new_place(), stage.build, data=2, witnesses=1, debug=stage.debug)
+    cluster = stage.new_cluster(kind=DebianCluster)
     cluster.found()
     first, second = cluster.data_nodes
     if server_major() >= SLOT_SYNC_MAJOR:
@@ -212,7 +212,7 @@ def name_missing_keys(cluster, node, source):
 @scenario(durability=(), bare="its configuration lies where Debian puts it")
 def fresh_host(stage, note):
     """a new host gets the source's configuration over SQL, and its own addresses and paths; no file is lost"""
-    cluster = FreshHosts(stage.new_place(), stage.build, data=3, witnesses=0, debug=stage.debug)
+    cluster = stage.new_cluster(data=3, witnesses=0, kind=FreshHosts)
     _, second, third = cluster.data_nodes
     for name in FILES:
         write_file(second.host.path("etc", name), STOCK, 0o640, cluster.place.owner)

@@ -5,7 +5,6 @@ import os
 import signal
 
 from acks import acknowledged
-from cluster import Cluster
 from disturbances import (Bystander, Disk, Pool, ProcessLimit, RunDirectories, client_session, dirty_pages,
                           hold_temporary_file, unplug, use_up_locks)
 from scenarios.directories import SmallDisks, fill, trial_on
@@ -22,7 +21,7 @@ OWN_DISKS = "its nodes get file systems of their own"
 NO_LOGINS = "no client can log in for a long time"
 STALL_S = 6
 MOVES_S = 10    # longer than a fault takes to begin a handover, with STALL_S
-LOGIN_S = 5     # longer than the failure_timeout of its scenario
+LOGIN_S = 5     # longer than failure_timeout
 WAIT_US = 700_000
 
 
@@ -52,7 +51,7 @@ def says(trial, words):
 @scenario(durability=(), root=True, bare=OWN_DISKS)
 def stalls_are_no_deaths(stage, note):
     """a snapshot freezes the disk, a checkpoint is slower than stall_timeout: sessions live. A freeze that lasts: a failover"""
-    cluster = Cluster(stage.new_place(), stage.build, debug=stage.debug, **HTTP)
+    cluster = stage.new_cluster(**HTTP)
     disks = {node: Disk(node, 600) for node in cluster.data_nodes}
     with trial_on(cluster, note) as trial, contextlib.ExitStack() as ending:
         disk = disks[trial.primary]
@@ -120,7 +119,7 @@ def admit_only_own_host(node):
 @scenario(durability=(), root=True, bare=OWN_DISKS)
 def lesser_faults_move_nothing(stage, note):
     """/run is full, a library is missing, pg_hba.conf admits only a local pooler: clients commit, and are left alone"""
-    cluster = Cluster(stage.new_place(), stage.build, debug=stage.debug, **HTTP)
+    cluster = stage.new_cluster(**HTTP)
     runs = {node: RunDirectories(node) for node in cluster.data_nodes}
     with trial_on(cluster, note) as trial:
         primary = trial.primary
@@ -172,7 +171,7 @@ def switchover_is_not_undone(trial):
 @scenario(durability=(), root=True, bare="each login takes seconds")
 def slow_logins(stage, note):
     """each login takes 5 s: after a failover, and after a boot of all hosts, one more failure is survivable"""
-    cluster = Cluster(stage.new_place(), stage.build, debug=stage.debug, failure_timeout="4s", lease_ttl="5s")
+    cluster = stage.new_cluster()
     witness = cluster.witnesses[0]
 
     def recovers(primary):
@@ -207,7 +206,7 @@ def slow_logins(stage, note):
 @scenario(durability=(), root=True, bare=OWN_DISKS)
 def passing_files_cost_no_slot(stage, note):
     """a temporary file, and then another program's file, leave little room: a logical slot that is behind keeps its WAL"""
-    cluster = LogicalCluster(stage.new_place(), stage.build, debug=stage.debug)
+    cluster = stage.new_cluster(kind=LogicalCluster)
     disks = SmallDisks(cluster.data_nodes, cluster.place.owner, "data", 400)
     with trial_on(cluster, note, disks) as trial:
         primary = trial.primary
@@ -237,7 +236,7 @@ def passing_files_cost_no_slot(stage, note):
 @scenario(durability=(), root=True, bare=OWN_DISKS)
 def attempts_are_no_commits(stage, note):
     """the primary's disk is full, and its clients keep trying in vain: a standby takes over"""
-    cluster = Cluster(stage.new_place(), stage.build, debug=stage.debug)
+    cluster = stage.new_cluster()
     disks = SmallDisks(cluster.data_nodes, cluster.place.owner, "data", 300)
     with trial_on(cluster, note, disks) as trial, client_session(trial.primary, "loader") as session:
         old = trial.primary

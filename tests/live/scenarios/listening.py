@@ -2,11 +2,11 @@
 
 import os
 
+from patience import Patience
 from shell import Failure, now_us, stays, wait_for
 from trial import scenario
 
 WAIT_S = 45
-SLOW = {"failure_timeout": "8s", "lease_ttl": "12s"}
 SECOND_ADDRESS = "the certificates name only the first address of each host"
 
 
@@ -59,7 +59,8 @@ def wait_told(node, *texts):
     return wait_for(f"status to say {texts}", told, WAIT_S, 0.2)
 
 
-@scenario(fresh=True, root=True, bare=SECOND_ADDRESS, **SLOW)
+@scenario(fresh=True, root=True, bare=SECOND_ADDRESS,
+          patient=Patience("the address must come before the standby takes over", failure_timeout="8s", lease_ttl="12s"))
 def address_comes_late(trial):
     """the primary's host gets its address after PostgreSQL has started: status promises no writes, and it restarts"""
     boot_without_address(trial)
@@ -71,7 +72,7 @@ def address_comes_late(trial):
     trial.no_failover()
 
 
-@scenario(fresh=True, root=True, bare=SECOND_ADDRESS, **SLOW)
+@scenario(fresh=True, root=True, bare=SECOND_ADDRESS)
 def address_stays_away(trial):
     """the primary's host does not get its address: the standby takes over"""
     boot_without_address(trial)
@@ -85,7 +86,7 @@ def address_stays_away(trial):
     trial.fault(now_us())
 
 
-@scenario(fresh=True, root=True, bare="it changes the hosts' own settings on purpose", **SLOW)
+@scenario(fresh=True, root=True, bare="it changes the hosts' own settings on purpose")
 def listens_on_localhost(trial):
     """a wrong listen_addresses: no next primary, no loop of restarts, and rmctl restart works when it is corrected"""
     standby, primary = trial.standbys[0], trial.primary

@@ -4,6 +4,7 @@ import os
 from unittest import mock
 
 from lived import application, neighbours, slots
+from patience import WRITES_ALONE
 from shell import Failure, now_us, wait_for
 from streamed import end_segment
 from trial import scenario
@@ -62,7 +63,7 @@ def hold_back(cluster, primary):
                                                     "the rows at the subscriber")]
 
 
-@scenario(root=True, lived_in=True, fresh=True, failure_timeout="4s", lease_ttl="6s")
+@scenario(root=True, lived_in=True, fresh=True, patient=WRITES_ALONE)
 def lived_in_stranded(trial):
     """pg_receivewal gets WAL that the next primary lacks: the check follows the remedy of status, and restores every row"""
     cluster, old = trial.cluster, trial.primary

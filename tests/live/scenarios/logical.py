@@ -94,7 +94,7 @@ def check_rows(trial, subscriber):
 @scenario(durability=(), root=True, bare="it has a subscriber of its own")
 def logical_slot(stage, note):
     """a subscription outlives failovers and a lost standby; before PostgreSQL 17, status says that it would not"""
-    cluster = stage.cluster = LogicalCluster(stage.new_place(), stage.build, debug=stage.debug)
+    cluster = stage.cluster = stage.new_cluster(kind=LogicalCluster)
     cluster.found()
     trial = Trial(cluster, "quorum", note)
     trial.fault(now_us())

@@ -8,13 +8,13 @@ import re
 
 import majors
 from acks import longest_gap, wait_caught_up
+from checks import expect
 from cluster import bindir_of_major
 from lived.neighbours import FAILOVER_SLOTS_MAJOR, has_slot
 from scenarios.majority import go_on_alone
 from scenarios.poolers import Bench, Pooler
 from shell import Failure, ms, now_us, wait_for, write_file
 from trial import Trial, scenario, variant
-from wal import PATIENT
 
 DELAY_S = 40
 WAIT_S = 120
@@ -48,12 +48,6 @@ def under_load(cluster, note):
         cluster.application.stop()
     majors.check_equal(cluster, before)
     majors.check_amcheck(cluster)
-
-
-def expect(text, *parts):
-    text = " ".join(text.split())
-    if missing := [part for part in parts if part not in text]:
-        raise Failure(f"{missing} is not in: {text}")
 
 
 def refused(cluster, major, *parts, options=("--force",)):
@@ -125,7 +119,7 @@ def major_13_to_15(stage, note):
 @needs(15, 17)
 def major_15_to_17(stage, note):
     """the same from 15 to 17, with two nodes and a witness; `make test` runs it"""
-    upgrade_lived_in(stage, note, 15, 17, data=2, witnesses=1, **PATIENT)
+    upgrade_lived_in(stage, note, 15, 17, data=2, witnesses=1)
 
 
 @scenario(durability=None, root=True, lived_in=True, program="pgbouncer")
@@ -356,7 +350,7 @@ def major_twice(stage, note):
 @needs(15, 17)
 def major_leaves_primary_alone(stage, _note, left=0):
     """the majority is lost for good while an upgrade is held: standby promote goes on with the old version and all rows"""
-    cluster = majors.found(stage, 15, data=2, witnesses=1, rows=1000, **PATIENT)
+    cluster = majors.found(stage, 15, data=2, witnesses=1, rows=1000)
     node, before = cluster.data_nodes[left], majors.digests(cluster.primary())
     cluster.primary().rmctl(*majors.words(17, "--hold"), timeout_s=majors.UPGRADE_S)
     for other in cluster.others(node):

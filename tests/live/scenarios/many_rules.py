@@ -2,11 +2,9 @@
 
 import os
 
-from cluster import Cluster
 from scenarios.hba import BARE, RULE, WAIT_S, logs_in, rules_of
 from shell import Failure, stays, wait_for, write_file
 from trial import scenario
-from wal import PATIENT
 
 RULES = [f"host shop{number} clerk{number} 10.{number // 250}.{number % 250}.0/24 scram-sha-256" for number in range(1100)]
 PARAMETERS = [f"postgresql.app.option_{number:03} = 'value {number}'" for number in range(200)]
@@ -38,7 +36,7 @@ def removal_is_quiet(node):
 @scenario(durability=(), bare=BARE)
 def many_rules(stage, note):
     """nearly 64 KiB of rules and parameters are imported, checked at once, and reach a node that joins later"""
-    cluster = Cluster(stage.new_place(), stage.build, 2, 1, stage.debug, **PATIENT)
+    cluster = stage.new_cluster()
     first, second = cluster.data_nodes
     witness = cluster.witnesses[0]
     cluster.found()
@@ -77,7 +75,7 @@ def many_rules(stage, note):
 @scenario(durability=(), bare=BARE)
 def rule_is_removed(stage, _note):
     """a plain removal of a rule prints no warning"""
-    cluster = Cluster(stage.new_place(), stage.build, 1, 0, stage.debug, **PATIENT)
+    cluster = stage.new_cluster(1, 0)
     cluster.found()
     removal_is_quiet(cluster.data_nodes[0])
 
@@ -85,7 +83,7 @@ def rule_is_removed(stage, _note):
 @scenario(durability=(), bare=BARE)
 def edit_needs_reload(stage, _note):
     """on a server that reads raftmgr's copy of pg_hba.conf, an edit counts with the operator's reload, and no sooner"""
-    cluster = Cluster(stage.new_place(), stage.build, 2, 0, stage.debug, **PATIENT)
+    cluster = stage.new_cluster(2, 0)
     node = cluster.data_nodes[0]
     cluster.found()
     node.sql("CREATE ROLE clerk LOGIN")

@@ -4,6 +4,7 @@ import os
 import shutil
 
 from acks import Writer
+from checks import expect
 from cluster import Cluster
 from scenarios.events import listed, wait_as_table
 from scenarios.layout import FILES, DebianCluster
@@ -108,12 +109,6 @@ def migrate(node, *words, check=True, **kwargs):
     return " ".join(done.stderr.split())
 
 
-def expect(said, *texts):
-    for text in texts:
-        if text not in said:
-            raise Failure(f"rmctl does not say '{text}': {said}")
-
-
 def move(node):
     """The two runs on one node, with the start of raftmgrd between them. Returns what the second one says."""
     first = node.number == 1
@@ -149,7 +144,7 @@ def move(node):
 
 def begin(stage, witnesses, data=2):
     """A running repmgr cluster."""
-    cluster = Hosts(stage.new_place(), stage.build, data=data, witnesses=witnesses, debug=stage.debug)
+    cluster = stage.new_cluster(data=data, witnesses=witnesses, kind=Hosts)
     old = Old(cluster)
     old.found()
     return cluster, old

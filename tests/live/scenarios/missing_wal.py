@@ -3,6 +3,7 @@
 import os
 from pathlib import Path
 
+from patience import STANDBY_HELD
 from scenarios.archives import ARCHIVE_S, COUNT, Archive, pending
 from scenarios.directories import SmallDisks
 from scenarios.majority import PROMOTE_S, REGISTER_S, go_on_alone, take_back_code
@@ -101,7 +102,7 @@ def lose_unarchived_wal(archive):
     return lost
 
 
-@scenario(durability=(), root=True, bare=BARE)
+@scenario(durability=(), root=True, bare=BARE, patient=STANDBY_HELD)
 def gap_after_rewind(stage, note):
     """the old primary keeps the segments of a gap across its rewind and its restartpoints, until they can be fetched"""
     archive = Archive(stage)
@@ -128,7 +129,7 @@ def gap_after_rewind(stage, note):
     await_usual_retention(first)
 
 
-@scenario(durability=(), root=True, bare=BARE)
+@scenario(durability=(), root=True, bare=BARE, patient=STANDBY_HELD)
 def gap_partly_filled(stage, note):
     """a member has the end of a gap, which is archived, and a segment in its middle, which it keeps until a backup"""
     archive = Archive(stage)
@@ -203,8 +204,7 @@ def catch_up_after_rewind(stage, _note):
     cluster.found()
     write_segments(first, 1)
     wait_for("a failover to be possible", lambda: cluster.status()["survivable"]["one_more_failure"], SAID_S, 0.2)
-    first.host.cut([node.host for node in standbys])
-    first.sql("SET synchronous_commit = local; CREATE TABLE public.diverged AS SELECT 1")
+    first.write_alone("CREATE TABLE public.diverged AS SELECT 1")
     first.host.kill()
     primary = cluster.wait_primary(not_node=first, deadline_s=60)
     first.host.heal()

@@ -6,7 +6,6 @@ import re
 import socket
 import threading
 
-from cluster import Cluster
 from shell import Failure, now_us, run, wait_for
 from trial import scenario
 
@@ -143,7 +142,7 @@ def turns(node, check, status, pattern):
 
 def found_with_archiving(stage):
     """A cluster whose servers archive, until the file `broken` is on their host."""
-    cluster = Cluster(stage.new_place(), stage.build, data=2, witnesses=1, debug=stage.debug)
+    cluster = stage.new_cluster()
     first = cluster.nodes[0]
     for node in cluster.nodes:
         node.configure(join=[] if node is first else [first], archive_ready_warning=7, archive_ready_critical=8,

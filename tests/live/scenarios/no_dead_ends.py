@@ -5,8 +5,8 @@ import shutil
 import signal
 from pathlib import Path
 
+from checks import expect
 from scenarios.directories import trial_on
-from scenarios.keys import expect
 from scenarios.layout import DebianCluster
 from shell import Failure, now_us, run, wait_for, write_file
 from trial import scenario, variant
@@ -56,7 +56,7 @@ def restore_command_is_slow(trial, seconds=1):
 @scenario(durability=(), root=True, bare="its configuration lies where Debian puts it")
 def rewind_without_includes(stage, note):
     """root owns a postgresql.conf without raftmgr's include lines, and restore_command is in raftmgr.conf: the rewind works"""
-    cluster = DebianCluster(stage.new_place(), stage.build, debug=stage.debug)
+    cluster = stage.new_cluster(kind=DebianCluster)
     for node in cluster.data_nodes:
         node.settings.update(rejoin="rewind", restore_command=f"cp {cluster.archive}/%f %p")
     with trial_on(cluster, note) as trial:

@@ -3,13 +3,13 @@
 import os
 import time
 
+from patience import DEFAULTS, EARLY_RELEASE
 from releases import FORMAT_3, FORMAT_4, NEWEST, PATIENCE_S, TODAY, MixedCluster
 from restoring import MARKS, RESTORE_S, make_marks, mark
 from scenarios.from_releases import OLD_PROGRAMS, replace_and_settle, wait_format
 from shell import Failure, now_us, wait_for
 from streamed import end_segment
 from trial import scenario, variant
-from wal import PATIENT
 
 RELOAD_S = 4  # in this time, raftmgrd has overruled a value if it is going to
 
@@ -40,7 +40,8 @@ def import_export(cluster):
 
 
 def import_own_file(cluster):
-    lines = [f"{name} = '{value}'\n" for name, value in {**PATIENT, "end": "of settings"}.items()]
+    timeouts = {name: cluster.settings.get(name, DEFAULTS[name]) for name in ("failure_timeout", "lease_ttl")}
+    lines = [f"{name} = '{value}'\n" for name, value in {**timeouts, "end": "of settings"}.items()]
     return durability_after_import(cluster, "".join(lines))
 
 
@@ -84,11 +85,11 @@ SCRIPTS = (import_export, import_own_file, commit_locally, restore_to_host_time,
 FOR_BOTH = {"import_export": (0, "quorum"), "switchover_events": ["lease.lost", "lease.released"]}
 
 
-@variant("upgrade-4-scripts", "for 0.4.0", {"release": FORMAT_4, "other": ("0.3", "local")})
-@scenario(long=True, durability=None, root=True, bare=OLD_PROGRAMS)
+@variant("upgrade-4-scripts", "for 0.4.0", {"release": FORMAT_4, "other": ("0.3", "local")}, patient=None)
+@scenario(long=True, durability=None, root=True, bare=OLD_PROGRAMS, patient=EARLY_RELEASE)
 def upgrade_3_scripts(stage, note, release=FORMAT_3, other=("0.4", "on")):
     """scripts have the same effects and exit codes after the upgrade, until `compatibility` is changed"""
-    cluster = stage.cluster = ScriptedCluster(stage.new_place(), release, fence_module="on", **PATIENT)
+    cluster = stage.cluster = stage.new_cluster(kind=ScriptedCluster, release=release, fence_module="on")
     cluster.found()
     make_marks(cluster)
     before = {script.__name__: script(cluster) for script in SCRIPTS}

@@ -1,10 +1,8 @@
 """The members' own keys work whatever the host's openssl.cnf prefers for other programs."""
 
-from cluster import Cluster
 from scenarios.keys import wait_in_force
 from shell import write_file
 from trial import scenario
-from wal import PATIENT
 
 POLICY = """openssl_conf = init
 [init]
@@ -21,7 +19,7 @@ Protocol = -TLSv1.3
 @scenario(durability=(), bare="its hosts have an openssl.cnf of their own")
 def without_ed25519(stage, _note):
     """nodes join and prove their keys on hosts whose openssl.cnf lists neither Ed25519 nor TLS 1.3"""
-    cluster = Cluster(stage.new_place(), stage.build, 2, 1, stage.debug, **PATIENT)
+    cluster = stage.new_cluster()
     for node in cluster.nodes:
         write_file(node.host.path("openssl.cnf"), POLICY, 0o644, cluster.place.owner)
         node.host.variables["OPENSSL_CONF"] = node.host.path("openssl.cnf")

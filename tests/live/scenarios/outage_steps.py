@@ -3,7 +3,7 @@
 import json
 
 from acks import longest_gap
-from scenarios.keys import expect
+from checks import expect
 from shell import Failure, now_us, wait_for
 from trial import scenario
 

@@ -4,6 +4,7 @@ import json
 import os
 
 from acks import acknowledged, lost_rows
+from patience import Patience
 from shell import Failure, now_us, wait_for
 from trial import Trial, scenario
 
@@ -115,8 +116,9 @@ def loss_accepted(trial):
     give_up(trial, lambda dead: ("accept-loss",), "accepted")
 
 
-@scenario(data=3, witnesses=2, fresh=True, root=True, fence_wait="none", lease_ttl="20s",
-          unfenced="the old primary has to go on writing for a long lease")
+@scenario(data=3, witnesses=2, fresh=True, root=True, fence_wait="none",
+          unfenced="the old primary has to go on writing for a long lease",
+          patient=Patience("the old primary must still write while the failover waits", lease_ttl="20s"))
 def write_off_while_writing(trial):
     """with fence_wait = none, no write-off is offered while the old primary and that standby still acknowledge commits"""
     left, away = trial.standbys

@@ -10,7 +10,6 @@ from acks import Load, lost_rows
 from cluster import Cluster
 from shell import Failure, build_directory, now_us, stays, wait_for
 from trial import scenario, variant
-from wal import PATIENT
 
 MINORS = os.path.join(build_directory(), "minors")
 NEW_POSTGRES = (glob.glob(f"{MINORS}/new/usr/lib/postgresql/*/bin/postgres") or [f"{MINORS}/new"])[0]
@@ -33,7 +32,7 @@ def install(node, version):
 
 def begin(stage, **settings):
     """Returns a cluster of the old version, and a writer whose table has a trigger."""
-    cluster = Cluster(stage.new_place(), stage.build, 2, 1, stage.debug, **PATIENT, **settings)
+    cluster = stage.new_cluster(kind=Cluster, **settings)
     for node in reversed(cluster.data_nodes):
         cluster.pg = node.settings["pg_bindir"] = install(node, "old")
     cluster.found()

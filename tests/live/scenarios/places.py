@@ -3,9 +3,10 @@
 import glob
 import os
 
+from checks import hold
 from cluster import Cluster
 from programs import Programs
-from shell import Failure, run, wait_for, write_file
+from shell import run, wait_for, write_file
 from trial import scenario
 
 CLONE_S = 60
@@ -31,11 +32,6 @@ class PlacesCluster(Cluster):
 
     def unmount(self):
         run(["umount", "-l", self.second.data], check=False)
-
-
-def hold(what, true):
-    if not true:
-        raise Failure(f"this should hold: {what}")
 
 
 def check_places(node, old):
@@ -121,7 +117,7 @@ def clone_after_a_crash(cluster, node, source):
 @scenario(durability=(), root=True, bare="it has places of its own for WAL and a tablespace")
 def clone_places(stage, note):
     """a mount point as data directory, WAL and a tablespace elsewhere: cloned by hand and by the daemon, nothing is lost"""
-    cluster = PlacesCluster(stage.new_place(), stage.build, data=2, witnesses=1, debug=stage.debug)
+    cluster = stage.new_cluster(kind=PlacesCluster)
     first, second = cluster.first, cluster.second
     try:
         for node in cluster.nodes:

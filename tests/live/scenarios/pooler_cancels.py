@@ -3,7 +3,7 @@
 import re
 import signal
 
-from scenarios.pooler_failovers import SLOW, ManyDatabases
+from scenarios.pooler_failovers import ManyDatabases
 from scenarios.poolers import LED_S, PORT
 from scenarios.routes import Application
 from shell import Failure, ms, now_us, wait_for, write_file
@@ -65,7 +65,7 @@ def fail_over(trial, pooler, application, bystander):
     return ms(now_us() - begun_us)
 
 
-@scenario(fresh=True, root=True, program="pgbouncer", **SLOW)
+@scenario(fresh=True, root=True, program="pgbouncer")
 def pooled_cancels(trial):
     """cancel requests arrive all through a failover: PgBouncer lives on, and the clients of the lost host are freed"""
     pooler = ManyDatabases(trial.cluster)
@@ -88,7 +88,7 @@ def pooled_cancels(trial):
     pooler.close()
 
 
-@scenario(fresh=True, root=True, program="pgbouncer", **SLOW)
+@scenario(fresh=True, root=True, program="pgbouncer")
 def pooled_cancels_frozen(trial):
     """a frozen host has accepted cancel requests: PgBouncer lives on, and status names the clients that 1.18 cannot free"""
     pooler = ManyDatabases(trial.cluster)

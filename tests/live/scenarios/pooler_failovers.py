@@ -9,7 +9,6 @@ from scenarios.routes import Application
 from shell import Failure, ms, now_us, wait_for, write_file
 from trial import scenario
 
-SLOW = {"failure_timeout": "2s", "lease_ttl": "4s"}
 KILLED = "my-app"  # a name that a command must quote
 KILL_MARK = "SET server_login_retry = '0.015625'"
 
@@ -49,7 +48,7 @@ class ManyDatabases(Pooler):
         return process
 
 
-@scenario(fresh=True, root=True, program="pgbouncer", **SLOW)
+@scenario(fresh=True, root=True, program="pgbouncer")
 def pooled_silent_host(trial):
     """a failover frees PgBouncer's clients of a frozen or lost host; it spares all others, and leaves no database paused"""
     cluster, standby = trial.cluster, trial.standbys[0]
@@ -84,7 +83,7 @@ def pooled_silent_host(trial):
     pooler.close()
 
 
-@scenario(fresh=True, root=True, program="pgbouncer", **SLOW)
+@scenario(fresh=True, root=True, program="pgbouncer")
 def pooled_half_kill(trial):
     """a daemon that ends between KILL and RESUME leaves no database paused; an operator's pause of a database stays"""
     pooler = ManyDatabases(trial.cluster)

@@ -9,7 +9,6 @@ from trial import scenario
 
 PROCESSES = 4
 CLIENTS = 24
-SLOW = {"failure_timeout": "5s", "lease_ttl": "10s"}
 
 
 class SharedPooler(Pooler):
@@ -30,7 +29,7 @@ class SharedPooler(Pooler):
                                        timeout_s=SWITCHOVER_S).stdout.splitlines()
 
 
-@scenario(fresh=True, root=True, program="pgbouncer", bare="its PgBouncer has no certificates", **SLOW)
+@scenario(fresh=True, root=True, program="pgbouncer", bare="its PgBouncer has no certificates")
 def pooler_processes(trial):
     """four PgBouncers share a port: after a switchover all lead to the primary, and get their server_login_retry back"""
     target = trial.standbys[0]

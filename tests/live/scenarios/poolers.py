@@ -262,7 +262,7 @@ while True:
 """
 
 
-@scenario(root=True, program="pgbouncer", failure_timeout="3s", lease_ttl="5s")
+@scenario(root=True, program="pgbouncer")
 def pooled_late_pause(trial):
     """a PAUSE that arrives after the switchover is ended; an operator's pause outlasts a switchover"""
     pooler = Pooler(trial.cluster)

@@ -8,6 +8,7 @@ import os
 import struct
 from contextlib import contextmanager
 
+from patience import WRITES_ALONE
 from scenarios.directories import trial_on
 from scenarios.hands import actions, log_lines
 from scenarios.rewinds import BULK, REJOIN_S, Rewinds, lose_with_wal_of_its_own, same_rows, streams
@@ -101,7 +102,7 @@ class Disks:
 @contextmanager
 def trial_with_disks(stage, note, rejoin):
     """Two nodes and a witness. Yields the trial, the disks of each node, and the programs."""
-    cluster = stage.new_cluster(log_level="DEBUG", failure_timeout="3s", lease_ttl="5s")  # a cut primary has time to diverge
+    cluster = stage.new_cluster(log_level="DEBUG")
     programs = Rewinds(cluster)
     for node in cluster.data_nodes:
         node.settings.update(pg_bindir=programs.directory, rejoin=rejoin)
@@ -172,7 +173,7 @@ def no_base_backup(node):
         raise Failure(f"{node.name} has taken a base backup, though pg_rewind could be repeated")
 
 
-@scenario(durability=(), root=True, program="mkfs.ext4", bare=OWN_DISKS)
+@scenario(durability=(), root=True, program="mkfs.ext4", bare=OWN_DISKS, patient=WRITES_ALONE)
 def rewind_power_cut(stage, note):
     """the power is cut when pg_rewind has written its pages, and again at each step of the rejoin: the rewind is repeated"""
     with trial_with_disks(stage, note, "rewind") as (trial, disks, programs):
@@ -198,7 +199,7 @@ def rewind_power_cut(stage, note):
         trial.finish(next_failure=False)
 
 
-@scenario(durability=(), root=True, program="mkfs.ext4", bare=OWN_DISKS)
+@scenario(durability=(), root=True, program="mkfs.ext4", bare=OWN_DISKS, patient=WRITES_ALONE)
 def rewind_by_base_backup(stage, note):
     """with rejoin = clone and more WAL than data, a base backup takes pg_rewind's place, across power cuts"""
     with trial_with_disks(stage, note, "clone") as (trial, disks, _):

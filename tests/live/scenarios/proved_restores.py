@@ -10,15 +10,15 @@ import threading
 import zoneinfo
 
 import manual
+from checks import expect
 from restoring import (ARCHIVE_S, BARE, RESTORE_S, ArchivingCluster, check_marks, checksums, commit, look, make_marks, mark,
                        marks, new_cluster, restore)
 from scenarios.cluster_restore import lose_all_data, sees
 from scenarios.directories import SmallDisks
-from scenarios.keys import expect
 from shell import Failure, run, wait_for, write_file
 from streamed import end_segment
 from trial import scenario
-from wal import PATIENT, is_well, mounted, switch_to
+from wal import is_well, mounted, switch_to
 
 MB = 1 << 20
 PROBLEM = "the last restore drill has failed"
@@ -338,7 +338,7 @@ def restore_after_many_primaries(stage, _note):
 @scenario(durability=(), root=True, bare=BARE)
 def restore_spares_the_disk(stage, note):
     """a compressed backup that is larger than it looks leaves the running server its room"""
-    cluster = ArchivingCluster(stage.new_place(), stage.build, 1, 0, stage.debug, **PATIENT)
+    cluster = stage.new_cluster(1, 0, kind=ArchivingCluster)
     node = cluster.nodes[0]
     with mounted(cluster, SmallDisks([node], cluster.place.owner, "data", 300)):
         cluster.found()

@@ -23,7 +23,7 @@ def refuse_a_foreign_directory(cluster, node):
 @scenario(durability=None, bare="it follows a first user")
 def quick_start(stage, _note):
     """a clone into an empty directory streams when it is started by hand, and each refusal names a command that works"""
-    cluster = stage.new_cluster(data=2, witnesses=0, lease_ttl="30s", failure_timeout="15s")
+    cluster = stage.new_cluster(data=2, witnesses=0)
     cluster.claim_tested = True
     first, second = cluster.nodes
     first.configure()

@@ -5,6 +5,7 @@ import os
 import re
 
 import manual
+from patience import WRITES_ALONE
 from scenarios.archives import check_copy
 from shell import Failure, wait_for, write_file
 from trial import scenario
@@ -181,13 +182,13 @@ def strand_twice(stage, note, kind):
     check_copy(cluster, copy, primary, receiver.restore(copy))
 
 
-@scenario(durability=(), root=True, bare=BARE)
+@scenario(durability=(), root=True, bare=BARE, patient=WRITES_ALONE)
 def receivewal_stranded(stage, note):
     """pg_receivewal has more WAL than the next primary, and then exactly as much, up to the end of a segment"""
     strand_twice(stage, note, Receivewal)
 
 
-@scenario(durability=(), root=True, program="barman", bare=BARE)
+@scenario(durability=(), root=True, program="barman", bare=BARE, patient=WRITES_ALONE)
 def barman_stranded(stage, note):
     """the same with Barman, which has moved the complete segments out of its folder"""
     strand_twice(stage, note, Barman)

@@ -6,7 +6,7 @@ import re
 import shutil
 import signal
 
-from cluster import Cluster, bindirs, server_major
+from cluster import bindirs, server_major
 from shell import Failure, now_us, wait_for, write_file
 from trial import scenario
 
@@ -64,7 +64,7 @@ def turned_away(trial, node, *words):
 @scenario(durability=(), bare="no cluster comes about")
 def bad_configuration(stage, note):
     """unreadable, wrong and contradictory configuration files: the daemon refuses to start with a reason"""
-    cluster = Cluster(stage.new_place(), stage.build, data=1, witnesses=0)
+    cluster = stage.new_cluster(data=1, witnesses=0)
     node = cluster.nodes[0]
     node.configure()
     write_file(node.host.path("secret"), "0" * 64 + "\n", 0o600, cluster.place.owner)
@@ -102,7 +102,7 @@ def bad_configuration(stage, note):
 @scenario(durability=(), bare="its hosts have the data of two systems")
 def foreign_data(stage, note):
     """a data directory of another system, one that is in use, one that a cluster has: nothing is written over"""
-    cluster = Cluster(stage.new_place(), stage.build, data=2, witnesses=0)
+    cluster = stage.new_cluster(data=2, witnesses=0)
     first, second = cluster.nodes
     first.configure()
     cluster.initdb(first)
@@ -139,7 +139,7 @@ def foreign_data(stage, note):
 def other_major(stage, note):
     """a host whose programs are of another major version: neither cloned by hand, nor by the daemon, nor started"""
     other = next(path for major, path in sorted(bindirs().items()) if major != server_major())
-    cluster = Cluster(stage.new_place(), stage.build, data=2, witnesses=1, debug=stage.debug)
+    cluster = stage.new_cluster()
     first, second, _ = cluster.nodes
     first.configure()
     cluster.initdb(first)

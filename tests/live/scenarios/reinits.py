@@ -4,16 +4,12 @@ import glob
 import os
 import signal
 
+from checks import hold
 from programs import Programs
-from shell import Failure, now_us, run, wait_for, write_file
+from shell import now_us, run, wait_for, write_file
 from trial import scenario
 
 COPY_S = 120
-
-
-def hold(what, true):
-    if not true:
-        raise Failure(f"this should hold: {what}")
 
 
 def refused(node, text, *words):

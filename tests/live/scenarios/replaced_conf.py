@@ -97,7 +97,7 @@ def adopt(cluster):
 
 
 def adopted(stage, kind=Cluster):
-    return adopt(kind(stage.new_place(), stage.build, debug=stage.debug))
+    return adopt(stage.new_cluster(kind=kind))
 
 
 class AdoptedDebian(DebianCluster):
@@ -356,7 +356,7 @@ def copy_of_adopted_server(stage, _note):
 def pin_over_releases(stage, _note):
     """servers that a release has adopted get the pin from the new daemon, and obey the old one again afterwards"""
     release = FORMAT_3
-    cluster = MixedCluster(stage.new_place(), release)
+    cluster = stage.new_cluster(kind=MixedCluster, release=release)
     cluster.found()
     primary = cluster.primary()
     share(cluster, "work_mem", "5MB")

@@ -5,13 +5,13 @@ import os
 import re
 import shutil
 
+from checks import expect
 from scenarios.copies import ARCHIVE, ArchivedCluster, rows
-from scenarios.keys import expect, give_secret, invite, wait_in_force
+from scenarios.keys import give_secret, invite, wait_in_force
 from scenarios.layout import FILES, PLACES
 from scenarios.settings import first_line
 from shell import Failure, now_us, wait_for, write_file
 from trial import scenario
-from wal import PATIENT
 
 RULE = "host app clerk all trust"
 OTHER_RULE = "host postgres clerk all trust"
@@ -101,7 +101,7 @@ def restores_all(cluster, primary):
 @scenario(durability=(), bare="it has an archive and a backup of its own")
 def restored_after_switchovers(stage, note):
     """a restore with recovery_target_timeline = latest goes through switchovers, and past the timeline of another server"""
-    cluster = ArchivedCluster(stage.new_place(), stage.build, data=2, witnesses=1, debug=stage.debug)
+    cluster = stage.new_cluster(kind=ArchivedCluster)
     first, second = cluster.data_nodes
     cluster.configure()
     cluster.initdb(first)
@@ -254,7 +254,7 @@ def never_changed(node, name):
 @scenario(durability=(), bare="it has an archive and a backup of its own")
 def debian_copy_restored(stage, _note):
     """the steps of docs/backups.md restore a backup without postgresql.conf beside the live server, which notices nothing"""
-    cluster = RestorableDebian(stage.new_place(), stage.build, data=1, witnesses=0, debug=stage.debug, **PATIENT)
+    cluster = stage.new_cluster(data=1, witnesses=0, kind=RestorableDebian)
     live = cluster.found_first()
     live.sql(f"ALTER SYSTEM SET listen_addresses = '{live.host.address}'")  # as rmctl init does
     live.sql(f"ALTER SYSTEM SET port = {live.pg_port}")
@@ -298,14 +298,14 @@ def check_rules(cluster, first, second):
 @scenario(durability=(), bare="it has an archive and a backup of its own")
 def debian_cluster_restored(stage, note):
     """a cluster is founded on a restore to a time before a switchover: parameters, rules and settings stay, the target goes"""
-    cluster = RestorableDebian(stage.new_place(), stage.build, data=2, witnesses=1, debug=stage.debug, **PATIENT)
+    cluster = stage.new_cluster(kind=RestorableDebian)
     first, second, _ = cluster.nodes
     cluster.found_first()
     for node in cluster.others(first):
         cluster.join(node)
     first.rmctl("hba", "add", RULE)
     first.rmctl("config", "set", "durability", "strict")
-    first.rmctl("config", "set", "failure_timeout", "3s")
+    first.rmctl("config", "set", "stall_timeout", "15s")
     first.rmctl("member", "set", second.name, "priority", "70")
     copied = os.path.join(first.data, "raftmgr.cluster-settings")
     wait_for("the settings to be copied", lambda: first.host.run(["grep", "priority", copied]), RECOVERY_S, 0.2)
@@ -318,7 +318,7 @@ def debian_cluster_restored(stage, note):
     said = restore_as_printed(cluster, cluster.nodes, moment,
                               lambda: first_line(second, OTHER_RULE + OTHER_MARK, "../etc/pg_hba.conf"))
     expect(said, "archive_command = ", "max_connections = '150'", RULE, "durability = strict",
-           "rmctl config set failure_timeout 3s", f"rmctl member set {second.name} priority 70",
+           "rmctl config set stall_timeout 15s", f"rmctl member set {second.name} priority 70",
            f"rmctl hba add '{OTHER_RULE}'")
     never_changed(first, "archive_command")
     note("restored")
@@ -334,8 +334,7 @@ def debian_cluster_restored(stage, note):
 @scenario(durability=(), bare="it has an archive and a backup of its own")
 def whole_cluster_restored(stage, note):
     """a cluster is founded anew on a restored server: on the founder, then on a node without the secret"""
-    cluster = Restorable(stage.new_place(), stage.build, data=2, witnesses=1, debug=stage.debug,
-                         failure_timeout="5s", lease_ttl="10s")
+    cluster = stage.new_cluster(kind=Restorable)
     first, second, witness = cluster.nodes
     cluster.configure()
     cluster.initdb(first)

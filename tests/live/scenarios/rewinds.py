@@ -69,8 +69,7 @@ def streams(primary, standby):
 def lose_with_wal_of_its_own(trial):
     """The primary's host dies, and its WAL has something that no standby received. Returns the next primary."""
     node = trial.primary
-    node.host.cut([other.host for other in trial.cluster.others(node)])
-    node.sql("SET synchronous_commit = local; CREATE TABLE own AS SELECT 1", database="app")
+    node.write_alone("CREATE TABLE own AS SELECT 1", database="app")
     trial.fault(node.host.kill())
     following = trial.failover()
     node.host.heal()    # before that, the kernel would still send what the dead server has written
@@ -87,7 +86,7 @@ def same_rows(cluster):
 
 def found(stage):
     """Three data nodes with the replaced program."""
-    cluster = stage.new_cluster(data=3, witnesses=0, failure_timeout="3s", lease_ttl="5s")  # a cut primary has time to diverge
+    cluster = stage.new_cluster(data=3, witnesses=0)
     programs = Rewinds(cluster)
     for node in cluster.data_nodes:
         node.settings.update(pg_bindir=programs.directory)

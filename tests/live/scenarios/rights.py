@@ -4,6 +4,7 @@ import os
 import re
 import shutil
 
+from checks import expect
 from cluster import Cluster, server_major
 from scenarios import members, migration
 from scenarios.layout import FreshHosts, lose_daemon, went_well
@@ -14,7 +15,6 @@ from trial import Trial, scenario
 from wal import switch_to
 
 SURVEY_S = 45       # the daemon looks at the rights every 15 s
-WIDE = {"failure_timeout": "3s", "lease_ttl": "8s"}
 INSUFFICIENT_PRIVILEGE = "42501"
 BARE = "it founds the cluster with a role of its own"
 GIVE_ALL = "primary register --force --superuser postgres"
@@ -70,7 +70,7 @@ def follow_advice(node):
 @scenario(durability=(), bare=BARE)
 def rights_named(stage, note):
     """a role without rights: status names each statement, and after them hba, a switchover and a rewind work"""
-    cluster = PlainRole(stage.new_place(), stage.build, debug=stage.debug, **WIDE)
+    cluster = stage.new_cluster(kind=PlainRole)
     first, second = cluster.data_nodes
     for node in cluster.nodes:
         node.configure(join=[] if node is first else [first])
@@ -81,9 +81,9 @@ def rights_named(stage, note):
     first.start_daemon()
     cluster.wait_control(first)
     said = " ".join(first.rmctl("primary", "register", timeout_s=60).stderr.split())
-    migration.expect(said, "GRANT pg_monitor TO repmgr", GIVE_ALL)
-    migration.expect(follow_advice(first), "ALTER ROLE repmgr REPLICATION", "GRANT pg_monitor", "pg_read_binary_file",
-                     "pg_hba_file_rules", "GRANT pg_checkpoint" if server_major() >= 15 else GIVE_ALL)
+    expect(said, "GRANT pg_monitor TO repmgr", GIVE_ALL)
+    expect(follow_advice(first), "ALTER ROLE repmgr REPLICATION", "GRANT pg_monitor", "pg_read_binary_file",
+           "pg_hba_file_rules", "GRANT pg_checkpoint" if server_major() >= 15 else GIVE_ALL)
     if is_superuser(first) or first.value("SELECT pg_read_file('postgresql.auto.conf') ~ 'hot_standby'") == "t":
         raise Failure("the role is a superuser, or postgresql.auto.conf still overrides raftmgr")
     for node in cluster.nodes[1:]:
@@ -104,7 +104,7 @@ def rights_named(stage, note):
 @scenario(durability=(), bare=BARE)
 def superuser_given_up(stage, note):
     """a cluster under load goes over from a superuser as the manual says: no failover, no problem, and a rewind works"""
-    cluster = stage.new_cluster(**WIDE)
+    cluster = stage.new_cluster()
     cluster.superuser = True
     cluster.found()
     trial = Trial(cluster, "quorum", note)
@@ -143,7 +143,7 @@ class Including(FreshHosts):
 @scenario(durability=(), bare="its configuration lies where Debian puts it")
 def rights_end(stage, _note):
     """the role copies the configuration, but reads no secret, runs no program and changes no setting"""
-    cluster = Including(stage.new_place(), stage.build, data=2, witnesses=0, debug=stage.debug, **WIDE)
+    cluster = stage.new_cluster(data=2, witnesses=0, kind=Including)
     cluster.found()
     first, second = cluster.data_nodes
     if not os.path.exists(second.host.path("etc", "admins")):
@@ -196,7 +196,7 @@ def fill_server(node):
 @scenario(durability=(), bare="it takes all connections")
 def source_is_full(stage, note):
     """clients hold all connections of a standby: it takes over, and can be cloned; a rewind waits, and says for what"""
-    cluster = FreshHosts(stage.new_place(), stage.build, debug=stage.debug, **WIDE)
+    cluster = stage.new_cluster(kind=FreshHosts)
     first, second = cluster.data_nodes
     first.settings["rejoin"] = "rewind"
     cluster.found()
@@ -259,11 +259,11 @@ def migrate_plain_role(stage, _note):
     cluster, _ = migration.begin(stage, witnesses=0)
     first = cluster.nodes[0]
     first.sql("ALTER ROLE repmgr NOSUPERUSER REPLICATION")
-    migration.expect(migration.migrate(first, "--dry-run", check=False), "GRANT pg_monitor TO repmgr")
-    migration.expect(migration.migrate(first, "--dry-run", "-S", "postgres", check=False), "would change in PostgreSQL")
+    expect(migration.migrate(first, "--dry-run", check=False), "GRANT pg_monitor TO repmgr")
+    expect(migration.migrate(first, "--dry-run", "-S", "postgres", check=False), "would change in PostgreSQL")
     if first.value("SELECT pg_has_role('repmgr', 'pg_monitor', 'USAGE')") != "f":
         raise Failure("a dry run has given a right")
-    migration.expect(migration.migrate(first, "-S", "postgres"), "changed in PostgreSQL: GRANT pg_monitor", "is written")
+    expect(migration.migrate(first, "-S", "postgres"), "changed in PostgreSQL: GRANT pg_monitor", "is written")
     os.unlink(first.conf)
     for node in cluster.nodes:
         migration.move(node)
@@ -292,7 +292,7 @@ def init(node, *words, check=True):
 @scenario(durability=(), root=True, bare=BARE)
 def init_makes_role(stage, _note):
     """rmctl init makes a role that is no superuser and lacks nothing; one that exists changes only with --superuser"""
-    cluster = PlainRole(stage.new_place(), stage.build, data=1, witnesses=0, debug=stage.debug)
+    cluster = stage.new_cluster(data=1, witnesses=0, kind=PlainRole)
     node = cluster.nodes[0]
     node.configure()
     cluster.initdb(node)
@@ -302,29 +302,29 @@ def init_makes_role(stage, _note):
     os.makedirs(os.path.dirname(secret))
     os.chown(os.path.dirname(secret), *cluster.place.owner)
     write_file(secret, f"invitation-used-{now_us():032x}\n", 0o600, cluster.place.owner)  # it was a member once
-    migration.expect(init(node), "wrote the cluster's secret", "CREATE ROLE repmgr LOGIN", "OWNER TO repmgr",
-                     "GRANT pg_monitor TO repmgr")
+    expect(init(node), "wrote the cluster's secret", "CREATE ROLE repmgr LOGIN", "OWNER TO repmgr",
+           "GRANT pg_monitor TO repmgr")
     if is_superuser(node) or "changed in PostgreSQL" in init(node, "--superuser", "postgres"):
         raise Failure("the new role is a superuser, or it lacks a right")
     node.sql("REVOKE pg_monitor FROM repmgr")
     if "changed in PostgreSQL" in init(node):
         raise Failure("a role that existed was changed")
-    migration.expect(init(node, "--superuser", "postgres"), "changed in PostgreSQL: GRANT pg_monitor TO repmgr")
+    expect(init(node, "--superuser", "postgres"), "changed in PostgreSQL: GRANT pg_monitor TO repmgr")
     node.sql("REVOKE pg_monitor FROM repmgr; ALTER ROLE repmgr NOINHERIT; GRANT pg_monitor TO repmgr")
     init(node, "--superuser", "postgres")
     if "changed in PostgreSQL" in init(node, "--superuser", "postgres"):
         raise Failure("a role with NOINHERIT has not got its rights")
     node.sql("CREATE OR REPLACE FUNCTION raftmgr.checkpoint() RETURNS void LANGUAGE plpgsql AS 'BEGIN CHECKPOINT; END'")
-    migration.expect(init(node, "--superuser", "postgres"), "CREATE FUNCTION raftmgr.checkpoint()")
+    expect(init(node, "--superuser", "postgres"), "CREATE FUNCTION raftmgr.checkpoint()")
     node.sql("REVOKE pg_monitor FROM repmgr; ALTER ROLE repmgr SUPERUSER")
     if "changed in PostgreSQL" in init(node, "--superuser", "postgres") or not is_superuser(node):
         raise Failure("a superuser was changed")
-    migration.expect(init(node, "--cluster=shop", "--join", check=False), "has databases", "--pgdata")
+    expect(init(node, "--cluster=shop", "--join", check=False), "has databases", "--pgdata")
     node.host.run(["touch", os.path.join(node.data, "raftmgr.id")])
-    migration.expect(init(node, "--cluster=shop", check=False), "has belonged to a cluster", "--pgdata")
+    expect(init(node, "--cluster=shop", check=False), "has belonged to a cluster", "--pgdata")
 
 
-@scenario(fresh=True, bare="the lived-in application needs PL/pgSQL", **WIDE)
+@scenario(fresh=True, bare="the lived-in application needs PL/pgSQL")
 def plpgsql_not_loadable(trial):
     """no server can load PL/pgSQL, as after a minor update: a failover, a switchover, a new admission and a removal work"""
     cluster, first, second = trial.cluster, trial.primary, trial.standbys[0]

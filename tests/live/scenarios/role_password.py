@@ -3,11 +3,11 @@
 import os
 import signal
 
-from cluster import Cluster, server_major
+from cluster import server_major
 from scenarios.cluster_settings import has, refused, same
 from shell import Failure, now_us, wait_for, write_file
 from trial import scenario
-from wal import PATIENT, switch_to
+from wal import switch_to
 
 WAIT_S = 60
 ODD = "n:e\\w 'pä#ss'"
@@ -53,8 +53,7 @@ def check_nowhere(cluster, text):
             raise Failure(f"{node.name} has the password in {found}")
 
 
-@scenario(fresh=True, root=True, data=3, witnesses=2, bare="the other programs of the installation know the role's password",
-          failure_timeout="3s", lease_ttl="6s")
+@scenario(fresh=True, root=True, data=3, witnesses=2, bare="the other programs of the installation know the role's password")
 def password_changes(trial):
     """a new password reaches a standby that replays late and a node that was away; the primary dies in the middle"""
     cluster, primary, witness = trial.cluster, trial.primary, trial.cluster.witnesses[0]
@@ -105,7 +104,7 @@ def problems_of(asked, node):
 @scenario(durability=(), bare="it makes its own replication user, and shuts the superuser out")
 def password_repairs(stage, note):
     """a refused password is one problem for each node, and the command repairs it, an expired one too"""
-    cluster = Cluster(stage.new_place(), stage.build, 2, 1, stage.debug, **PATIENT)
+    cluster = stage.new_cluster()
     (first, second), witness = cluster.data_nodes, cluster.witnesses[0]
     nodes = cluster.data_nodes
     cluster.found()

@@ -5,14 +5,12 @@ import signal
 import time
 
 import majors
-from cluster import Cluster
 from restoring import BARE, look, mark, new_cluster, restore
 from scenarios.major_upgrade import needs
 from scenarios.proved_restores import overwrite
 from shell import Failure, stays, wait_for
 from streamed import end_segment
 from trial import scenario
-from wal import PATIENT
 
 PARTITIONED = ("CREATE TABLE parent (n int) PARTITION BY RANGE (n); CREATE TABLE child PARTITION OF parent DEFAULT;"
                "INSERT INTO parent SELECT generate_series(1, 1000)")
@@ -22,7 +20,7 @@ PARTITIONED = ("CREATE TABLE parent (n int) PARTITION BY RANGE (n); CREATE TABLE
 @needs(15, 17)
 def major_partitioned(stage, _note):
     """a held upgrade gives no needless warning, and a partitioned table has statistics afterwards"""
-    cluster = majors.new_cluster(stage, 15, 2, 1, **PATIENT)
+    cluster = majors.new_cluster(stage, 15, 2, 1)
     cluster.found()
     primary = cluster.primary()
     primary.sql(PARTITIONED, database="app")
@@ -55,7 +53,7 @@ def restore_repairs_segment(stage, _note):
 @scenario(durability=(), bare="it edits pg_hba.conf")
 def edit_after_reload(stage, _note):
     """an edit just after a reload waits for the next reload, and one just before a reload takes effect"""
-    cluster = Cluster(stage.new_place(), stage.build, 1, 0, stage.debug, **PATIENT)
+    cluster = stage.new_cluster(1, 0)
     cluster.found()
     node = cluster.primary()
     node.rmctl("restart")  # the server reads raftmgr's copy of the file now

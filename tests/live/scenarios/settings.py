@@ -209,8 +209,7 @@ def no_checksums(stage, note):
     try:
         node = trial.primary
         named(cluster, node, "could not be rewound", "rmctl restart")
-        node.host.cut([other.host for other in cluster.others(node)])
-        node.sql("SET synchronous_commit = local; CREATE TABLE own AS SELECT 1", database="app")
+        node.write_alone("CREATE TABLE own AS SELECT 1", database="app")
         trial.fault(node.host.kill())
         trial.failover()
         node.host.heal()

@@ -6,8 +6,8 @@ import signal
 import time
 from pathlib import Path
 
+from checks import expect
 from cluster import pg_bindir
-from scenarios.keys import expect
 from scenarios.rights import OWN_ROOT
 from shell import Failure, run, wait_for
 from trial import scenario
@@ -16,7 +16,6 @@ PATIENCE_S = 120
 MEASURED_S = 30
 SCATTER = 1.25  # daemons share no work, so ten times the processor time is the mean of the trials, and not their limit
 END = "end = 'of settings'\n"
-PATIENT = "lease_ttl = 6s\nfailure_timeout = 3s\n" + END
 BARE = "it follows a first user"
 
 
@@ -74,7 +73,6 @@ def found(machines, name):
                          "-l", f"{name}.log", "-o", options], as_root=True), env=first.host.environment())
     first.init(name, "--pgdata", first.host.path(name))
     first.register(name, "primary")
-    first.rmctl("--cluster", name, "config", "import", "-", input=PATIENT)
     line = first.rmctl("--cluster", name, "member", "invite", "--expires", "1h", "--quiet")
     standby.init(name, "--join", "--pgdata", standby.host.path(name, "data"), "--bindir", bindir, input=line)
     standby.rmctl("--cluster", name, "standby", "clone", "--fast-checkpoint", "-h", first.host.address)
@@ -131,23 +129,18 @@ def two_clusters(stage, _note):
 
 
 def cost(machine):
-    """Of all daemons at rest, with the default timeouts: percent of a core, and megabytes. Shared code counts once."""
+    """Of all daemons at rest: percent of a core, and megabytes. Shared code counts once."""
     folders = [Path(f"/proc/{daemon.pid}") for daemon in machine.daemons.values()]
 
     def spent_ns():
         return sum(int(file.read_text("ascii").split()[0]) for folder in folders for file in folder.glob("task/*/schedstat"))
 
-    for name in machine.daemons:
-        machine.rmctl("--cluster", name, "config", "reset", "failure_timeout")
-        machine.rmctl("--cluster", name, "config", "reset", "lease_ttl")
     time.sleep(MEASURED_S / 3)
     before = spent_ns()
     time.sleep(MEASURED_S)
     percent = (spent_ns() - before) / MEASURED_S / 1e7
     fields = [dict(line.split()[:2] for line in (folder / "status").read_text("ascii").splitlines() if "Rss" in line)
               for folder in folders]
-    for name in machine.daemons:
-        machine.rmctl("--cluster", name, "config", "import", "-", input=PATIENT)
     return percent, (sum(int(one["RssAnon:"]) for one in fields) + max(int(one["RssFile:"]) for one in fields)) / 1024
 
 

@@ -3,8 +3,8 @@
 import contextlib
 import signal
 
-from cluster import Cluster
 from disturbances import Bystander, Disk, client_session, stand_still, suspend, unplug
+from patience import Patience
 from scenarios.directories import trial_on
 from scenarios.fence_module import ANSWER_S, Session, check_refused
 from scenarios.new_clients import HTTP
@@ -128,7 +128,7 @@ def network_away_for_a_minute(trial):
 @scenario(durability=(), root=True, bare="its nodes get file systems of their own")
 def state_frozen(stage, note):
     """the file systems with data, state and log are frozen, on the primary and on all nodes: without the module, no lease ends"""
-    cluster = Cluster(stage.new_place(), stage.build, debug=True, fence_module=None, **HTTP)
+    cluster = stage.new_cluster(debug=True, fence_module=None, **HTTP)
     disks = {node: Disk(node, 600, with_state=True) for node in cluster.nodes}
     for node in cluster.nodes:
         node.settings["log_file"] = node.host.path("state", "raftmgrd.log")
@@ -154,7 +154,8 @@ def state_frozen(stage, note):
         trial.check_records()
 
 
-@scenario(root=True, fresh=True, failure_timeout="3s", lease_ttl="6s", fence_module="on", **HTTP)
+@scenario(root=True, fresh=True, fence_module="on", **HTTP,
+          patient=Patience("a freeze must end reliably just before the timeout", failure_timeout="3s", lease_ttl="6s"))
 def silence_is_told(trial):
     """a silence near failure_timeout gets a note and a metric. After a longer one, rmctl why names the value that had waited"""
     primary, witness = trial.primary, trial.cluster.witnesses[0]

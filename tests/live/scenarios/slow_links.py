@@ -2,7 +2,7 @@
 
 import signal
 
-from scenarios.claims import IDLE, PATIENT, SHOWN_S, SURVIVABLE, all_say, resume_load
+from scenarios.claims import IDLE, SHOWN_S, SURVIVABLE, all_say, resume_load
 from scenarios.new_clients import HTTP, primary_check
 from scenarios.routes import HAPROXY, example
 from shell import Failure, ms, now_us, run, stays, wait_for
@@ -21,7 +21,7 @@ def limit_link(node, queue):
     return lambda: run([*command, "del", *device])
 
 
-@scenario(fresh=True, root=True, bare=IDLE, **PATIENT, **HTTP)
+@scenario(fresh=True, root=True, bare=IDLE, **HTTP)
 def standby_is_behind(trial):
     """a bulk load fills a link of 10 Mbit/s: /primary stays 200, and status says that the standby is behind"""
     primary = trial.primary
@@ -63,7 +63,7 @@ def renewals_are_slow(trial):
         raise Failure(f"the primary has lost its lease {lost} times")
 
 
-@scenario(root=True, **PATIENT)
+@scenario(root=True)
 def estimate_knows_distance(trial):
     """the standby is 150 ms away: the estimate of a failover grows by several round trips"""
     trial.fault(now_us())
@@ -72,7 +72,7 @@ def estimate_knows_distance(trial):
              lambda: 900 <= (trial.primary.status()["survivable"]["crash_failover_ms"] or 0) <= 1500, SHOWN_S / 2, 0.5)
 
 
-@scenario(fresh=True, root=True, program=HAPROXY, bare=IDLE, **PATIENT, **HTTP)
+@scenario(fresh=True, root=True, program=HAPROXY, bare=IDLE, **HTTP)
 def haproxy_keeps_sessions(trial):
     """the example for HAProxy keeps a session while raftmgrd restarts, dies or stalls, and leaves a replaced primary"""
     cluster, primary, client = trial.cluster, trial.primary, trial.cluster.client

@@ -3,6 +3,7 @@
 import glob
 
 from lived.neighbours import has_slot
+from patience import STANDBY_HELD
 from scenarios.hands import actions, log_lines
 from shell import Failure, now_us, wait_for
 from trial import SETTLE_S, scenario
@@ -58,7 +59,7 @@ def tail_taken(trial):
     check_taken(trial, TABLE)
 
 
-@scenario(durability=("strict",), data=3, witnesses=0, failure_timeout="2s", lease_ttl="5s")
+@scenario(durability=("strict",), data=3, witnesses=0, patient=STANDBY_HELD)
 def tail_of_segments(trial):
     """likewise for a tail over several segments that ends with a switch, whose file is then the same on both nodes"""
     trial.primary.sql("SELECT pg_create_physical_replication_slot('keeps', true)")

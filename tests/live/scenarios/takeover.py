@@ -5,13 +5,13 @@ import json
 import re
 import signal
 
-from scenarios.keys import DAEMONS_ONLY, expect
+from checks import expect
+from scenarios.keys import DAEMONS_ONLY
 from scenarios.majority import PROMOTE_S, REGISTER_S, go_on_alone, take_back_code
 from scenarios.untrusted import distrust, wait_level
 from shell import Failure, now_us, wait_for
 from trial import scenario
 
-PATIENT = {"failure_timeout": "3s", "lease_ttl": "6s"}
 COPIES_MAX = 512  # entries that an untrusted witness can hand back
 
 
@@ -73,7 +73,7 @@ def write_apart(trial, north, south):
     return writer
 
 
-@scenario(root=True, data=4, witnesses=1, fresh=True, **PATIENT)
+@scenario(root=True, data=4, witnesses=1, fresh=True)
 def site_taken_over(trial):
     """the site with the majority is lost: the other one goes on by one command, and one more takes the first back"""
     cluster, south = trial.cluster, trial.standbys[1:]
@@ -110,7 +110,7 @@ def site_taken_over(trial):
     trial.begin_load()
 
 
-@scenario(fresh=True, **PATIENT)
+@scenario(fresh=True)
 def planned_changes_are_calm(trial):
     """a switchover logs no lost lease and no missing guard, and why names the shutdown of the primary's host"""
     cluster, first, second = trial.cluster, trial.primary, trial.standbys[0]
@@ -132,7 +132,7 @@ def reasons_of(node):
     return operation.get("waiting_for"), operation.get("why")
 
 
-@scenario(data=3, fresh=True, root=True, witnesses=2, **PATIENT)
+@scenario(data=3, fresh=True, root=True, witnesses=2)
 def untrusted_gives_the_reason(trial):
     """a failover waits for data: the untrusted witness gives the same reason as the others"""
     cluster, primary, witness = trial.cluster, trial.primary, trial.cluster.witnesses[0]
@@ -153,7 +153,7 @@ def untrusted_gives_the_reason(trial):
         node.boot()
 
 
-@scenario(fresh=True, bare=DAEMONS_ONLY, **PATIENT)
+@scenario(fresh=True, bare=DAEMONS_ONLY)
 def untrusted_is_too_far_ahead(trial):
     """the standby has missed more entries than the witness can hand back: both say so, and the way out works"""
     cluster, primary, standby, witness = trial.cluster, trial.primary, trial.standbys[0], trial.cluster.witnesses[0]

@@ -2,7 +2,6 @@
 
 import os
 
-from cluster import Cluster
 from scenarios.directories import trial_on
 from scenarios.new_clients import HTTP
 from scenarios.routes import HAPROXY, example
@@ -20,7 +19,7 @@ BULK = "DROP TABLE IF EXISTS bulk; CREATE TABLE bulk AS SELECT repeat('x', 960) 
 @scenario(long=True, durability=(), root=True, program=HAPROXY, bare="its links could not carry the lived-in load as well")
 def three_sites(stage, note):
     """three sites, 30 ms apart with 1 % loss: 30 minutes of bulk loads through HAProxy, and a clone, end no session"""
-    cluster = Cluster(stage.new_place(), stage.build, debug=stage.debug, **HTTP)
+    cluster = stage.new_cluster(**HTTP)
     cluster.untrusted = True
     with trial_on(cluster, note) as trial:
         trial.load.stop()
@@ -47,7 +46,7 @@ def three_sites(stage, note):
 @scenario(durability=(), root=True, bare="its link could not carry the lived-in load as well")
 def uplink_is_full(stage, note):
     """the primary's uplink has 10 Mbit/s with a queue of 1 s: a load and a clone cost it neither its role nor its lease"""
-    cluster = Cluster(stage.new_place(), stage.build, debug=stage.debug)
+    cluster = stage.new_cluster()
     cluster.untrusted = True
     with trial_on(cluster, note) as trial:
         trial.load.stop()

@@ -10,7 +10,7 @@ from scenarios.majority import code_of, rejoin
 from shell import Failure, now_us, wait_for, write_file
 from streamed import BarmanBackup, StreamedBackup
 from trial import Trial, scenario
-from wal import PATIENT, is_well, new_cluster, switch_to
+from wal import is_well, new_cluster, switch_to
 
 BARE = "it has an archive and a backup of its own"
 TWIN_BARE = "its server by hand would write into the archive"
@@ -37,7 +37,7 @@ def change_primary(trial, fault=None):
     trial.writes_again()
 
 
-@scenario(data=3, witnesses=0, fresh=True, root=True, program="barman", bare=BARE, **PATIENT)
+@scenario(data=3, witnesses=0, fresh=True, root=True, program="barman", bare=BARE)
 def barman_streams(trial):
     """with PostGIS and a streaming Barman, the backup from before five changes of the primary restores every row"""
     cluster = trial.cluster
@@ -84,7 +84,7 @@ def lose_winner(trial):
     return moment
 
 
-@scenario(data=3, witnesses=0, fresh=True, root=True, bare=BARE, **PATIENT)
+@scenario(data=3, witnesses=0, fresh=True, root=True, bare=BARE)
 def skipped_numbers_streamed(trial):
     """pg_receivewal gets the numbers of a lost winner and of a promotion by hand too, from any node"""
     cluster = trial.cluster
@@ -112,7 +112,7 @@ def skipped_numbers_streamed(trial):
     is_well(trial.primary)
 
 
-@scenario(fresh=True, root=True, bare=BARE, **PATIENT)
+@scenario(fresh=True, root=True, bare=BARE)
 def gap_after_promote(trial):
     """standby promote skips many numbers: status names the streamed archive, and one command repairs it over ssh"""
     cluster, survivor = trial.cluster, trial.standbys[0]
@@ -182,13 +182,13 @@ def twin_comes_back(trial, same_position):
         raise Failure(f"what {twin.name} wrote on its own timeline {given} was not kept")
 
 
-@scenario(data=3, witnesses=2, root=True, bare=TWIN_BARE, unfenced=TWIN_UNFENCED, **PATIENT)
+@scenario(data=3, witnesses=2, root=True, bare=TWIN_BARE, unfenced=TWIN_UNFENCED)
 def twin_timeline(trial):
     """a standby is promoted by hand to the winner's number at the same position, unseen: it is rewound all the same"""
     twin_comes_back(trial, same_position=True)
 
 
-@scenario(data=3, witnesses=2, root=True, bare=TWIN_BARE, unfenced=TWIN_UNFENCED, **PATIENT)
+@scenario(data=3, witnesses=2, root=True, bare=TWIN_BARE, unfenced=TWIN_UNFENCED)
 def twin_number(trial):
     """the same at an earlier position"""
     twin_comes_back(trial, same_position=False)

@@ -8,7 +8,7 @@ from scenarios.archives import Archive
 from scenarios.hands import actions
 from shell import Failure, stays, wait_for
 from trial import FAILOVER_S, scenario, variant
-from wal import BARE, PATIENT, SmallWalCluster, new_cluster
+from wal import BARE, SmallWalCluster, new_cluster
 
 SEGMENT = 1 << 20
 PAGE = 8192
@@ -60,7 +60,7 @@ def check_never_copied(*nodes):
 
 
 def found(stage, data=3, witnesses=0, **settings):
-    cluster = SmallWalCluster(stage.new_place(), stage.build, data, witnesses, **{**PATIENT, **settings})
+    cluster = stage.new_cluster(data, witnesses, kind=SmallWalCluster, **settings)
     cluster.conf = CONF
     cluster.found()
     return cluster
@@ -80,7 +80,7 @@ def second_failover(cluster, primary, sound):
 @scenario(quick=True, durability=None, root=True, bare=BARE)
 def torn_record(stage, note):
     """a record is torn at the end of a segment: the next failover still keeps each acknowledged row"""
-    cluster = found(stage, failure_timeout="2s", lease_ttl="3s")
+    cluster = found(stage)
     first, *standbys = cluster.nodes
     tear(first, standbys)
     first.kill_postmaster()

@@ -13,7 +13,7 @@ from scenarios.settings import first_line, named, not_named
 from scenarios.several_clusters import Machine
 from shell import Failure, run, stays, wait_for
 from trial import scenario
-from wal import PATIENT, switch_to
+from wal import switch_to
 
 ROLE = "o'$(touch ran)'"
 WAIT_S = 40
@@ -90,7 +90,7 @@ class Logical(Cluster):
 @scenario(durability=(), bare="it writes its own rules, and publishes the schema")
 def words_can_be_trusted(stage, note):
     """advice with odd names is pasted; pgaudit, a publication, logical slots and a shared password are told of"""
-    cluster = Logical(stage.new_place(), stage.build, 2, 1, stage.debug, **PATIENT)
+    cluster = stage.new_cluster(kind=Logical)
     first, second = cluster.data_nodes
     cluster.found()
     wait_for("a note of the audit log", lambda: "ALTER ROLE repmgr SET pgaudit.log = none" in first.status_text(), SURVEY_S, 0.5)
@@ -106,7 +106,7 @@ def words_can_be_trusted(stage, note):
 @scenario(durability=(), root=True, bare="it follows a first user")
 def init_keeps_options(stage, _note):
     """each -c of the server's command line is in force after rmctl init, also a list, and one that a role hides"""
-    machine = Machine(Cluster(stage.new_place(), stage.build, 1, 0, stage.debug).nodes[0])
+    machine = Machine(stage.new_cluster(1, 0).nodes[0])
     host, bindir = machine.host, pg_bindir()
 
     def as_owner(*words):
@@ -134,7 +134,7 @@ def first_steps_are_brief(stage, _note):
     def lines_of(text):
         return re.findall(r"^(?:INFO|NOTICE|DETAIL|HINT)\b", text, re.MULTILINE)
 
-    cluster = Cluster(stage.new_place(), stage.build, 2, 0, stage.debug)
+    cluster = stage.new_cluster(2, 0)
     first, second = cluster.data_nodes
     machine = Machine(second)
     second.host.run([f"{pg_bindir()}/initdb", "--no-sync", "--wal-segsize=1", "-A", "trust", "-D", "shop"])

@@ -23,7 +23,7 @@ def reload_until(node, what, condition):
 @scenario(durability=None, bare="it has a single node")
 def typed_configuration(stage, _note):
     """a reload follows the link anew; a member starts with a doubtful file and status says so; a new node does not"""
-    cluster = stage.new_cluster(data=1, witnesses=0, lease_ttl="10s", failure_timeout="5s")
+    cluster = stage.new_cluster(data=1, witnesses=0)
     cluster.claim_tested = True
     node = cluster.nodes[0]
     node.configure()

@@ -2,6 +2,7 @@
 
 import signal
 
+from patience import Patience
 from shell import Failure, ms, now_us, wait_for
 from trial import LEASE_S, scenario
 
@@ -32,7 +33,8 @@ def unguarded(trial):
 
 
 @scenario(root=True, data=3, witnesses=2, unfenced="the module would silence the server that the daemon has to stop",
-          raft_election_timeout="2s", failure_timeout="3s", lease_ttl=f"{LONG_LEASE_S}s")
+          patient=Patience("the Raft leader must accept the pause after it was cut off",
+                           raft_election_timeout="2s", failure_timeout="3s", lease_ttl=f"{LONG_LEASE_S}s"))
 def unguarded_pause_not_agreed(trial):
     """the same, and its Raft log ends with a pause that only a minority has: the server is stopped all the same"""
     cluster, primary = trial.cluster, trial.primary

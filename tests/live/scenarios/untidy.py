@@ -40,9 +40,8 @@ def restart_with(cluster, what, rules):
     cluster.wait_settled()
 
 
-def found_patient_cluster(stage):
-    """No failover hides a slow restart."""
-    cluster = stage.new_cluster(data=2, witnesses=1, lease_ttl="30s", failure_timeout="15s")
+def found_cluster(stage):
+    cluster = stage.new_cluster(data=2, witnesses=1)
     cluster.claim_tested = True
     cluster.found()
     return cluster
@@ -51,7 +50,7 @@ def found_patient_cluster(stage):
 @scenario(durability=None, bare="it replaces pg_hba.conf")
 def untidy_rules(stage, note):
     """a restart of the primary does not depend on how pg_hba.conf is written, and an error in it locks nobody out"""
-    cluster = found_patient_cluster(stage)
+    cluster = found_cluster(stage)
     primary = cluster.primary()
     primary.sql('CREATE ROLE "OnCall"; GRANT "OnCall" TO repmgr')
     write_file(os.path.join(primary.data, "admins"), "postgres # and\nrepmgr\n", 0o600, cluster.place.owner)
@@ -114,8 +113,7 @@ class UntidyHosts(FreshHosts):
 @scenario(durability=(), bare="its configuration lies where Debian puts it")
 def untidy_clone(stage, _note):
     """a clone brings all that the configuration includes, however it is written, and names what it cannot bring"""
-    cluster = UntidyHosts(stage.new_place(), stage.build, data=2, witnesses=0, debug=stage.debug,
-                          lease_ttl="30s", failure_timeout="15s")
+    cluster = stage.new_cluster(data=2, witnesses=0, kind=UntidyHosts)
     cluster.claim_tested = True
     first, second = cluster.data_nodes
     cluster.found()

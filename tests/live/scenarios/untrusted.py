@@ -9,12 +9,13 @@ import shutil
 import signal
 import struct
 
-from scenarios.keys import (DAEMONS_ONLY, REGISTER_S, TOLD_S, Impostor, expect, give_secret, invite, keys_of, lose_state,
-                            member_of, read, register, start_stranger, wait_event)
+from checks import expect
+from patience import Patience
+from scenarios.keys import (DAEMONS_ONLY, REGISTER_S, TOLD_S, Impostor, give_secret, invite, keys_of, lose_state, member_of,
+                            read, register, start_stranger, wait_event)
 from shell import Failure, now_us, wait_for
 from trial import scenario
 
-CALM = {"fresh": True, "bare": DAEMONS_ONLY, "failure_timeout": "3s", "lease_ttl": "6s"}
 HARMLESS = ("hello", "key", "file_values")
 APPEND, RESULT, VOTE, SNAPSHOT, TIMEOUT_NOW = 1, 2, 3, 5, 6
 HANDED_BACK = 2**64 - 1
@@ -71,7 +72,7 @@ def unsuspected(cluster):
             raise Failure(f"{node.name} suspects an honest witness: {node.status_text()}")
 
 
-@scenario(quick=True, witnesses=0, **CALM)
+@scenario(quick=True, witnesses=0, fresh=True, bare=DAEMONS_ONLY)
 def untrusted_invited(trial):
     """it joins by its invitation, learns no secret, shows the status, changes nothing, and stays untrusted"""
     cluster, primary = trial.cluster, trial.primary
@@ -92,7 +93,7 @@ def untrusted_invited(trial):
     trial.no_failover()
 
 
-@scenario(**CALM)
+@scenario(fresh=True, bare=DAEMONS_ONLY)
 def untrusted_by_member_set(trial):
     """the leading witness becomes untrusted: its secret and the invitations end, and no way of joining brings trust back"""
     cluster, primary, witness = trial.cluster, trial.primary, trial.cluster.witnesses[0]
@@ -132,7 +133,7 @@ def untrusted_by_member_set(trial):
     trial.no_failover()
 
 
-@scenario(**CALM)
+@scenario(fresh=True, bare=DAEMONS_ONLY)
 def untrusted_hands_back(trial):
     """only the witness has the newest entries when the primary is lost: the standby gets them with their secrets"""
     cluster, primary, standby = trial.cluster, trial.primary, trial.standbys[0]
@@ -150,7 +151,7 @@ def untrusted_hands_back(trial):
     unsuspected(cluster)
 
 
-@scenario(root=True, **CALM)
+@scenario(root=True, fresh=True, bare=DAEMONS_ONLY)
 def untrusted_sees_both(trial):
     """the leading standby is cut off from the primary, and may not replace it: it gives way, and commits go on"""
     cluster, standby = trial.cluster, trial.standbys[0]
@@ -223,7 +224,9 @@ def try_as_follower(hostile, callee, attempt):
     expect(attempt(callee, "to admit a node", "request", sends=json.dumps(asks).encode()), "does not know this secret")
 
 
-@scenario(root=True, raft_election_timeout="2s", **CALM)
+@scenario(root=True, fresh=True, bare=DAEMONS_ONLY,
+          patient=Patience("no election may come between two of the forged messages",
+                           raft_election_timeout="2s", failure_timeout="3s", lease_ttl="6s"))
 def untrusted_hostile(trial):
     """it tries all that a trusted witness can do, as a follower and as the leader: each is refused, and status tells"""
     cluster, primary, standby, witness = trial.cluster, trial.primary, trial.standbys[0], trial.cluster.witnesses[0]
@@ -273,7 +276,7 @@ def untrusted_hostile(trial):
 @scenario(durability=None, root=True, bare=DAEMONS_ONLY)
 def untrusted_breaks_its_vote(stage, _note):
     """it denies that the primary has committed alone, and lets the standby win: the primary keeps these commits"""
-    cluster = stage.new_cluster(failure_timeout="3s", lease_ttl="6s", rejoin="clone")
+    cluster = stage.new_cluster(rejoin="clone")
     cluster.untrusted = True
     cluster.found()
     primary, standby, witness = cluster.nodes

@@ -3,7 +3,7 @@
 import os
 import shutil
 
-from cluster import Cluster, bindirs, server_major
+from cluster import bindirs, server_major
 from shell import Failure, write_file
 from trial import scenario
 
@@ -67,7 +67,7 @@ def found_again(cluster, first):
 def major_upgrade(stage, note):
     """pg_upgrade to the next major version of PostgreSQL that is here; a new cluster takes the server over"""
     old, new = choose_majors()
-    cluster = stage.cluster = Cluster(stage.new_place(), stage.build, debug=stage.debug)
+    cluster = stage.cluster = stage.new_cluster()
     cluster.pg = bindirs()[old]
     cluster.found()
     cluster.primary().sql(f"INSERT INTO live_rows SELECT i, 0, '' FROM generate_series(1, {ROWS}) i", database="app")

@@ -15,13 +15,14 @@ import gates
 import majors
 import restoring
 from acks import Load, longest_gap, lost_rows, wait_caught_up
+from checks import expect, hold
 from cluster import bindir_of_major
 from lived.neighbours import has_slot
 from restoring import BARE, ArchivingCluster, mark
-from scenarios.major_upgrade import expect, needs
+from scenarios.major_upgrade import needs
 from shell import Failure, ms, now_us, wait_for, write_file
 from trial import scenario
-from wal import PATIENT, SmallWalCluster, says
+from wal import SmallWalCluster, says
 
 WAIT_S = 120
 SLOW_CONSUMER_S = 4  # longer than a switchover waits for one
@@ -51,11 +52,6 @@ class Cases:
             raise Failure("\n  ".join([*self.failures, *([str(error)] if error else [])]))
 
 
-def hold(what, true):
-    if not true:
-        raise Failure(f"this should hold: {what}")
-
-
 class GatedArchive(ArchivingCluster):
     """The archive takes two seconds for a file while `slow` exists, and fails while `down` does."""
 
@@ -71,7 +67,7 @@ class GatedArchive(ArchivingCluster):
 
 def found(stage, major, kind=SmallWalCluster, conf="", data=2, witnesses=1):
     """A cluster whose tasks can be held at gates."""
-    cluster = kind(stage.new_place(), stage.build, data, witnesses, stage.debug, **PATIENT)
+    cluster = stage.new_cluster(data, witnesses, kind=kind)
     cluster.pg = bindir_of_major(major)
     cluster.conf += conf
     gates.install(cluster)

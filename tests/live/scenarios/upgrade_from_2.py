@@ -1,8 +1,10 @@
 """Upgrades of clusters of format 2, with their fence module and the timelines that they have skipped."""
 
+from checks import wait_says
+from patience import EARLY_RELEASE
 from releases import FORMAT_2, NEWEST, PATIENCE_S, TODAY, MixedCluster, agreed_facts, check_kept
-from scenarios.from_releases import (OLD_PROGRAMS, PATIENT, check_no_gap, check_same_servers, join_witness,
-                                     replace_and_settle, wait_format, wait_logs, wait_says)
+from scenarios.from_releases import (OLD_PROGRAMS, check_no_gap, check_same_servers, join_witness, replace_and_settle,
+                                     wait_format, wait_logs)
 from shell import Failure, now_us, stays, wait_for
 from streamed import BarmanBackup, StreamedBackup
 from trial import scenario
@@ -12,7 +14,7 @@ GAP = "rmctl archive repair"
 
 
 def found(stage, release=FORMAT_2, **shape):
-    cluster = stage.cluster = MixedCluster(stage.new_place(), release, fence_module="on", **PATIENT, **shape)
+    cluster = stage.cluster = stage.new_cluster(kind=MixedCluster, release=release, fence_module="on", **shape)
     cluster.found()
     cluster.start_load()
     return cluster
@@ -77,7 +79,7 @@ def load_new_module(cluster):
     wait_for("a status without a problem", lambda: all(node.rmctl("status") for node in cluster.nodes), PATIENCE_S, 0.5)
 
 
-@scenario(long=True, durability=None, root=True, bare=OLD_PROGRAMS)
+@scenario(long=True, durability=None, root=True, bare=OLD_PROGRAMS, patient=EARLY_RELEASE)
 def upgrade_2_rolling(stage, note):
     """from format 2 host by host under load, with a step back; then the new module, and a whole streamed archive"""
     cluster = found(stage, data=3, witnesses=0)
@@ -94,7 +96,7 @@ def upgrade_2_rolling(stage, note):
     check_restore(cluster, backup, note)
 
 
-@scenario(long=True, durability=None, root=True, program="barman", bare=OLD_PROGRAMS)
+@scenario(long=True, durability=None, root=True, program="barman", bare=OLD_PROGRAMS, patient=EARLY_RELEASE)
 def upgrade_2_barman(stage, note):
     """one command fills the gaps that format 2 has left in the archive of a streaming Barman"""
     cluster = found(stage)
@@ -109,7 +111,7 @@ def upgrade_2_barman(stage, note):
     backup.barman("check", "main")
 
 
-@scenario(long=True, durability=None, root=True, bare=OLD_PROGRAMS)
+@scenario(long=True, durability=None, root=True, bare=OLD_PROGRAMS, patient=EARLY_RELEASE)
 def upgrade_2_mixed(stage, note):
     """formats 2 and 3 side by side: failovers and joins work, format_max holds, and format 3 shuts the old program out"""
     cluster = found(stage)

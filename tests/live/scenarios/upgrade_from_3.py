@@ -1,5 +1,6 @@
 """Upgrades of clusters of release 0.3.0."""
 
+from patience import EARLY_RELEASE
 from releases import FORMAT_3, TODAY, MixedCluster, agreed_facts, check_kept
 from scenarios.from_releases import OLD_PROGRAMS, join_witness, replace_and_settle, wait_format
 from scenarios.kept_commits import check_keeps
@@ -8,7 +9,7 @@ from scenarios.upgrade_from_2 import begin_backup, check_restore, found, load_ne
 from shell import Failure, wait_for
 from streamed import StreamedBackup
 from trial import FAILOVER_S, scenario
-from wal import PATIENT, SmallWalCluster
+from wal import SmallWalCluster
 
 
 def there_and_back(cluster, change):
@@ -21,7 +22,7 @@ def there_and_back(cluster, change):
         cluster.writes_go_on()
 
 
-@scenario(long=True, durability=None, root=True, bare=OLD_PROGRAMS)
+@scenario(long=True, durability=None, root=True, bare=OLD_PROGRAMS, patient=EARLY_RELEASE)
 def upgrade_3_rolling(stage, note):
     """from 0.3.0 host by host under load, with a step back; then a failover, the new module, and a whole streamed archive"""
     cluster = found(stage, FORMAT_3, data=3, witnesses=0)
@@ -32,7 +33,7 @@ def upgrade_3_rolling(stage, note):
     check_restore(cluster, backup, note)
 
 
-@scenario(long=True, durability=None, root=True, bare=OLD_PROGRAMS)
+@scenario(long=True, durability=None, root=True, bare=OLD_PROGRAMS, patient=EARLY_RELEASE)
 def upgrade_3_mixed(stage, note):
     """0.3.0 beside today's programs: failovers and switchovers in both directions, under either witness; joins; a step back"""
     cluster = found(stage, FORMAT_3)
@@ -60,7 +61,7 @@ class MixedSmallWalCluster(MixedCluster, SmallWalCluster):
 
 def stall_old_standby(stage, witness_release):
     """After a failover, n3 of 0.3.0 waits for the rest of a torn record. n1 has today's programs, and confirms rows."""
-    cluster = MixedSmallWalCluster(stage.new_place(), FORMAT_3, 3, 2, **PATIENT)
+    cluster = stage.new_cluster(3, 2, kind=MixedSmallWalCluster, release=FORMAT_3)
     first, second, third = cluster.data_nodes
     for witness in cluster.witnesses:
         cluster.install(witness, witness_release)
@@ -81,7 +82,7 @@ def stall_old_standby(stage, witness_release):
     return cluster
 
 
-@scenario(long=True, durability=None, root=True, bare=OLD_PROGRAMS)
+@scenario(long=True, durability=None, root=True, bare=OLD_PROGRAMS, patient=EARLY_RELEASE)
 def upgrade_3_torn(stage, _note):
     """an old standby reports a timeline of which it has no byte: today's Raft leader does not believe it"""
     cluster = stall_old_standby(stage, TODAY)
@@ -90,7 +91,7 @@ def upgrade_3_torn(stage, _note):
         raise Failure(f"the new primary has {count} of {ROWS} acknowledged rows")
 
 
-@scenario(long=True, durability=None, root=True, bare=OLD_PROGRAMS)
+@scenario(long=True, durability=None, root=True, bare=OLD_PROGRAMS, patient=EARLY_RELEASE)
 def upgrade_3_torn_elected(stage, _note):
     """an old Raft leader elects that standby: the upgraded one keeps the lost commits, and says so"""
     cluster = stall_old_standby(stage, FORMAT_3)
@@ -100,7 +101,7 @@ def upgrade_3_torn_elected(stage, _note):
     check_keeps(first, first)
 
 
-@scenario(long=True, durability=None, root=True, bare=OLD_PROGRAMS)
+@scenario(long=True, durability=None, root=True, bare=OLD_PROGRAMS, patient=EARLY_RELEASE)
 def upgrade_3_torn_repaired(stage, _note):
     """the upgrade of that standby makes it stream"""
     cluster = stall_old_standby(stage, FORMAT_3)

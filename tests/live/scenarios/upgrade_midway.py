@@ -3,6 +3,7 @@
 import glob
 import shutil
 
+from patience import EARLY_RELEASE
 from place import alive
 from releases import FORMAT_0, FORMAT_1, PATIENCE_S, TODAY, MixedCluster
 from scenarios.clones import Backups
@@ -12,12 +13,11 @@ from shell import Failure, stays, wait_for
 from trial import scenario, variant
 
 BARE = "it is founded by an earlier release"
-WIDE = {"failure_timeout": "4s", "lease_ttl": "8s"}
 
 
 def found(stage, release, replaced):
     """A cluster of this release under load, with one program of PostgreSQL replaced."""
-    cluster = stage.cluster = MixedCluster(stage.new_place(), release, **WIDE)
+    cluster = stage.cluster = stage.new_cluster(kind=MixedCluster, release=release)
     programs = replaced(cluster)
     for node in cluster.data_nodes:
         node.settings.update(pg_bindir=programs.directory, rejoin="clone")
@@ -38,15 +38,14 @@ def upgrade_all(cluster, release, first):
 
 
 @variant("upgrade-0-in-rewind", "from 02c6a0d: the node may be cloned", given={"release": FORMAT_0})
-@scenario(durability=(), root=True, long=True, bare=BARE, unfenced="the earlier release has no module")
+@scenario(durability=(), root=True, long=True, bare=BARE, unfenced="the earlier release has no module", patient=EARLY_RELEASE)
 def upgrade_1_in_rewind(stage, note, release=FORMAT_1):
     """33cd4d1 is replaced in the middle of a rewind: the node is rewound again"""
     # pg_rewind has changed the data, and its daemon does not know it yet.
     cluster, programs = found(stage, release, Rewinds)
     node = cluster.primary()
     programs.hold()
-    node.host.cut([other.host for other in cluster.others(node)])
-    node.sql("SET synchronous_commit = local; CREATE TABLE own AS SELECT 1", database="app")
+    node.write_alone("CREATE TABLE own AS SELECT 1", database="app")
     node.host.kill()
     cluster.wait_primary(not_node=node, deadline_s=PATIENCE_S)
     node.host.heal()
@@ -83,7 +82,7 @@ def end_clone(cluster, node, note):
     note(cluster.check_rows())
 
 
-@scenario(durability=(), root=True, long=True, bare=BARE, unfenced="the earlier release has no module")
+@scenario(durability=(), root=True, long=True, bare=BARE, unfenced="the earlier release has no module", patient=EARLY_RELEASE)
 def upgrade_1_in_clone(stage, note):
     """33cd4d1 is replaced in the middle of a clone, and comes back in the middle of the next one"""
     cluster, programs, node = begin_clone(stage, FORMAT_1)
@@ -96,7 +95,7 @@ def upgrade_1_in_clone(stage, note):
     end_clone(cluster, node, note)
 
 
-@scenario(durability=(), root=True, long=True, bare=BARE, unfenced="the earlier release has no module")
+@scenario(durability=(), root=True, long=True, bare=BARE, unfenced="the earlier release has no module", patient=EARLY_RELEASE)
 def upgrade_0_in_clone(stage, note):
     """02c6a0d is replaced in the middle of a clone: the clone begins anew"""
     cluster, programs, node = begin_clone(stage, FORMAT_0)
@@ -105,10 +104,10 @@ def upgrade_0_in_clone(stage, note):
     end_clone(cluster, node, note)
 
 
-@scenario(durability=(), root=True, long=True, bare=BARE, unfenced="the earlier release has no module")
+@scenario(durability=(), root=True, long=True, bare=BARE, unfenced="the earlier release has no module", patient=EARLY_RELEASE)
 def upgrade_1_slow_way_back(stage, note):
     """the primary alone is upgraded, and takes 10 s to go back to 33cd4d1: its guard is replaced, its server is not"""
-    cluster = stage.cluster = MixedCluster(stage.new_place(), FORMAT_1, **WIDE)
+    cluster = stage.cluster = stage.new_cluster(kind=MixedCluster, release=FORMAT_1)
     cluster.found()
     cluster.start_load()
     primary = cluster.primary()
@@ -125,6 +124,6 @@ def upgrade_1_slow_way_back(stage, note):
     if cluster.wait_settled(PATIENCE_S) is not primary or cluster.postmasters() != servers:
         raise Failure("PostgreSQL was restarted")
     lease_ttl = primary.ask("config_show")["cluster"]["lease_ttl"]
-    if lease_ttl != WIDE["lease_ttl"] or not alive(guard[0]):
+    if lease_ttl != EARLY_RELEASE.timeouts["lease_ttl"] or not alive(guard[0]):
         raise Failure(f"lease_ttl is {lease_ttl}, or the guard {guard} has ended")
     note(cluster.check_rows())

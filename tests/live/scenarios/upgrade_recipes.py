@@ -7,14 +7,15 @@ import shutil
 
 import majors
 import restoring
+from checks import expect, hold
 from cluster import bindir_of_major
 from restoring import BARE, check_marks, mark
 from manual import section
-from scenarios.major_upgrade import expect, needs
-from scenarios.upgrade_differences import WAIT_S, Cases, begin, hold, switch_over
+from scenarios.major_upgrade import needs
+from scenarios.upgrade_differences import WAIT_S, Cases, begin, switch_over
 from shell import Failure, wait_for, write_file
 from trial import scenario
-from wal import PATIENT, SmallWalCluster
+from wal import SmallWalCluster
 
 OLD, NEW = 15, 17
 PGBACKREST = """[global]
@@ -46,7 +47,7 @@ def follow_manual(node, store):
 
 
 def found(stage, major):
-    cluster = SmallWalCluster(stage.new_place(), stage.build, 3, 0, stage.debug, **PATIENT)
+    cluster = stage.new_cluster(3, 0, kind=SmallWalCluster)
     cluster.pg = bindir_of_major(major) if major else cluster.pg
     cluster.conf = "archive_mode = on\narchive_command = 'pgbackrest --stanza=main archive-push %p'\n"
     store = cluster.place.host("store")
@@ -137,7 +138,7 @@ def clone_recipe(stage, _note):
 @scenario(durability=None, bare=BARE)
 def clone_from_useless_backup(stage, _note):
     """a backup of another system, one whose WAL is gone, and a command that keeps failing: each leads to a copy of the primary"""
-    cluster = restoring.ArchivingCluster(stage.new_place(), stage.build, 2, 1, stage.debug, **PATIENT)
+    cluster = stage.new_cluster(kind=restoring.ArchivingCluster)
     node, backup = cluster.data_nodes[1], cluster.store.path("nightly")
     cluster.found()
     primary = cluster.primary()

@@ -6,9 +6,9 @@ import re
 import shutil
 import signal
 
+from checks import hold
 from cluster import Cluster
 from scenarios.hands import log_lines
-from scenarios.places import hold
 from shell import Failure, run, wait_for, write_file
 from trial import scenario, variant
 
@@ -25,8 +25,8 @@ def volume(node, name="space"):
 class VolumesCluster(Cluster):
     """On each host, pg_wal and the tablespace of the table "kept" have directories outside the data directory."""
 
-    def __init__(self, stage, **settings):
-        super().__init__(stage.new_place(), stage.build, debug=stage.debug, **settings)
+    def __init__(self, *args, **kwargs):
+        super().__init__(*args, **kwargs)
         self.rows = 0
         for node, other in (self.data_nodes, reversed(self.data_nodes)):
             node.host.mkdir("volumes", 0o700)
@@ -109,7 +109,7 @@ def mount(node, name="space"):
 @scenario(**OWN_CLUSTER)
 def volume_is_late(stage, _note):
     """a standby does not start without its tablespace; when that is mounted, it takes over with every row"""
-    cluster = VolumesCluster(stage, rejoin="clone")
+    cluster = stage.new_cluster(kind=VolumesCluster, rejoin="clone")
     first, second = cluster.data_nodes
     before = identity(second)
     second.host.kill()
@@ -143,7 +143,7 @@ def copy_of(node, name, suffix):
 @scenario(**OWN_CLUSTER)
 def volume_is_wrong(stage, _note):
     """an emptied, unreadable, foreign, older or unlinked volume prevents the start, and the right one costs nothing"""
-    cluster = VolumesCluster(stage)
+    cluster = stage.new_cluster(kind=VolumesCluster)
     first, second = cluster.data_nodes
     before = identity(second)
     wait_for("the stamps", lambda: stamps(first) and stamps(second), PATIENCE_S)
@@ -180,7 +180,7 @@ def volume_is_wrong(stage, _note):
 @scenario(**OWN_CLUSTER)
 def volume_vanishes(stage, _note, exchanged=False):
     """a standby loses its tablespace just before a failover: it is not elected, not even with the volume, until a clone"""
-    cluster = VolumesCluster(stage)
+    cluster = stage.new_cluster(kind=VolumesCluster)
     first, second = cluster.data_nodes
     second.daemon.send_signal(signal.SIGSTOP)
     unmount(second, substitute=volume(second) if exchanged else None)
@@ -203,7 +203,7 @@ def volume_vanishes(stage, _note, exchanged=False):
 @scenario(**OWN_CLUSTER)
 def primary_loses_volume(stage, _note):
     """a primary that loses a volume is replaced, and a switchover to a standby that has just lost one promotes nothing"""
-    cluster = VolumesCluster(stage)
+    cluster = stage.new_cluster(kind=VolumesCluster)
     for name in ("space", "wal"):
         old = cluster.primary()
         wait_for("the stamp", lambda name=name, old=old: stamps(old, name), PATIENCE_S)
@@ -259,7 +259,7 @@ def pgbackrest_backup(node):
 @scenario(**OWN_CLUSTER)
 def backup_replaces_primary(stage, _note, index=0, reboots=True, back_up=base_backup):
     """a node's own backup is restored by hand: it gets a new identity, and the failover waits for the other node"""
-    cluster = VolumesCluster(stage)
+    cluster = stage.new_cluster(kind=VolumesCluster)
     node, other = cluster.data_nodes[index], cluster.data_nodes[1 - index]
     before, restore = identity(node), back_up(node)
     cluster.insert()
@@ -313,7 +313,7 @@ def move_volumes(node):
 @scenario(**OWN_CLUSTER)
 def stamps_disturb_nothing(stage, _note):
     """tablespaces are created, dropped and moved, and a node is rewound, without an alarm; a detach removes the stamps"""
-    cluster = VolumesCluster(stage)
+    cluster = stage.new_cluster(kind=VolumesCluster)
     first, second = cluster.data_nodes
     before = identity(second)
     create_and_drop(cluster)

@@ -5,12 +5,11 @@ import re
 import shlex
 import signal
 
-from cluster import Cluster
+from checks import hold
 from injectors import FaultyDisk, block_port, break_sessions, drop_large_packets, unsent_wal
 from scenarios.directories import trial_on
 from scenarios.logical import LogicalCluster
 from scenarios.overrides import told
-from scenarios.reinits import hold
 from scenarios.untrusted import distrust
 from session import Session
 from shell import Failure, ms, now_us, wait_for
@@ -71,7 +70,7 @@ def stayed_synchronous(trial):
 @contextlib.contextmanager
 def faulty_disk(stage, note):
     """Yields a trial and the disk of its primary, and repairs that disk afterwards."""
-    cluster = Cluster(stage.new_place(), stage.build, debug=stage.debug)
+    cluster = stage.new_cluster()
     disk = FaultyDisk(cluster.data_nodes[0])
     with trial_on(cluster, note) as trial, contextlib.ExitStack() as ending:
         ending.callback(disk.relieve)
@@ -192,7 +191,7 @@ def firewall_keeps_standby(trial):
 @scenario(durability=(), root=True, bare=NO_WRITES)
 def workers_are_no_clients(stage, note):
     """each new session fails, and only a subscription commits: a standby takes over"""
-    cluster = LogicalCluster(stage.new_place(), stage.build, debug=stage.debug)
+    cluster = stage.new_cluster(kind=LogicalCluster)
     with trial_on(cluster, note) as trial:
         old = trial.primary
         trial.load.stop()

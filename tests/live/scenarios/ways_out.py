@@ -4,7 +4,8 @@ import glob
 import os
 import signal
 
-from scenarios.reinits import COPY_S, hold, links, old_data, refused, restart_with
+from checks import hold
+from scenarios.reinits import COPY_S, links, old_data, refused, restart_with
 from shell import now_us, wait_for
 from trial import scenario
 

@@ -7,13 +7,13 @@ from unittest import mock
 
 import majors
 from cluster import bindir_of_major
+from patience import EARLY_RELEASE
 from releases import FORMAT_3, PATIENCE_S, TODAY, MixedCluster, programs_of
 from scenarios.major_upgrade import needs
 from scenarios.rewinds import Rewinds
 from shell import Failure, wait_for
 from trial import scenario
 
-WIDE = {"failure_timeout": "4s", "lease_ttl": "8s"}
 WORKER = "raftmgr-worker"
 OLD, NEW = 15, 17
 BARE = "it is founded by an earlier release"
@@ -33,8 +33,7 @@ def put_worker(node, release):
 def lose_primary(cluster):
     """Its host is lost with WAL of its own, and stays off."""
     node = cluster.wait_settled(PATIENCE_S)
-    node.host.cut([other.host for other in cluster.others(node)])
-    node.sql("SET synchronous_commit = local; CREATE TABLE own AS SELECT 1", database="app")
+    node.write_alone("CREATE TABLE own AS SELECT 1", database="app")
     node.host.kill()
     cluster.wait_primary(not_node=node, deadline_s=PATIENCE_S)
     node.host.heal()
@@ -56,10 +55,10 @@ def check_said(cluster, cause):
     return True
 
 
-@scenario(durability=(), root=True, long=True, bare=BARE)
+@scenario(durability=(), root=True, long=True, bare=BARE, patient=EARLY_RELEASE)
 def worker_of_another_release(stage, note):
     """the worker repeats a rewind that 0.3.0 has begun; without its worker, or with an earlier one, a daemon says so and waits"""
-    cluster = stage.cluster = MixedCluster(stage.new_place(), FORMAT_3, **WIDE)
+    cluster = stage.cluster = stage.new_cluster(kind=MixedCluster, release=FORMAT_3)
     programs = Rewinds(cluster)
     for node in cluster.data_nodes:
         node.settings.update(pg_bindir=programs.directory)
@@ -88,12 +87,12 @@ def worker_of_another_release(stage, note):
     note(cluster.check_rows())
 
 
-@scenario(durability=(), root=True, long=True, bare=BARE)
+@scenario(durability=(), root=True, long=True, bare=BARE, patient=EARLY_RELEASE)
 @needs(OLD, NEW)
 def worker_of_later_release(stage, note):
     """the daemons of 0.3.0 have today's worker: they clone a node, and take the cluster to a new major version"""
     with mock.patch.dict(os.environ, PG_BINDIR=bindir_of_major(OLD)):
-        cluster = stage.cluster = MixedCluster(stage.new_place(), FORMAT_3, **WIDE)
+        cluster = stage.cluster = stage.new_cluster(kind=MixedCluster, release=FORMAT_3)
     cluster.found()
     for node in cluster.nodes:
         put_worker(node, TODAY)

@@ -3,7 +3,7 @@
 import os
 
 from acks import wait_caught_up
-from cluster import Cluster, server_major
+from cluster import server_major
 from shell import ms, now_us, stays, wait_for, write_file
 from trial import Trial, scenario
 from scenarios.broken import SAY_S, control_value
@@ -26,7 +26,7 @@ def use_up_transaction_ids(node, left=XIDS_LEFT):
 @scenario(durability=(), bare="pg_resetwal breaks the archive and the slots")
 def transaction_ids_used_up(stage, note):
     """VACUUM was hindered until no transaction IDs are left: no failover, status says why, and VACUUM ends it"""
-    cluster = Cluster(stage.new_place(), stage.build, data=2, witnesses=1, debug=stage.debug)
+    cluster = stage.new_cluster()
     first = cluster.nodes[0]
     if server_major() < 14:
         note("left out: pg_resetwal of this version moves the oldest transaction, too")

@@ -98,7 +98,7 @@ class Survey:
         self.rmctl(old, "primary register", "--force")
         self.rmctl(new, "standby register", "--force")
         self.rmctl(witness, "witness register", "--force")
-        self.rmctl(old, "config set", "failure_timeout", "6s")
+        self.rmctl(old, "config set", "failure_timeout", "5s")
         if ("command config set", "--postgresql") in self.known:
             self.rmctl(old, "config set", "--postgresql", "work_mem", "5MB")
             self.rmctl(old, "config reset", "--postgresql", "work_mem")
