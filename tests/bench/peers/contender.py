@@ -84,6 +84,10 @@ class Contender(ABC):
     def boot(self, node: Node) -> None:
         """Starts what the host's init system would start."""
 
+    def replace(self, _old: Node, _fault: str) -> bool:
+        """Returns whether it has replaced the primary in this call. A manager does that by itself instead."""
+        return False
+
     def rejoin(self, node: Node, primary: Node) -> None:
         """What an operator must do after a failure of the node. primary: the node itself, if it was not replaced."""
 

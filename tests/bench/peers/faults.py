@@ -115,7 +115,8 @@ class Trial:
     def measure(self, result: Result) -> None:
         self.prepare()
         self.fault_us = repaired_us = self.strike()
-        has_primary = happens(self.has_primary, self.caps.outage)
+        scripted = self.contender.replace(self.old, self.fault)
+        has_primary = happens(self.all_served if scripted else self.has_primary, self.caps.outage)
         if has_primary:
             self.work.follow(self.probes.primary())
         if has_primary and self.fault in HOST_FAULTS:
@@ -124,8 +125,8 @@ class Trial:
         if self.fault in HOST_FAULTS:
             repaired_us = given_up_us
         self.repair()
-        whole = happens(lambda: self.contender.is_redundant(self.probes.primary()), self.caps.redundancy, 0.25)
-        if has_primary:
+        whole = scripted or happens(lambda: self.contender.is_redundant(self.probes.primary()), self.caps.redundancy, 0.25)
+        if has_primary and not scripted:
             result.redundancy = Time((now_us() - repaired_us) / 1e6, not whole)
         if has_primary and self.fault not in HOST_FAULTS:
             happens(self.all_served, self.caps.route)

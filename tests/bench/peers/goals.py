@@ -57,6 +57,11 @@ def goals(results: Results) -> Iterator[Goal]:
         for load in BUSY_LOADS:
             yield Goal(f"{load}, {FAULTS[fault]}: 1/3 of tuned Patroni", median(OURS, load, fault),
                        median("patroni-tuned", load, fault), 1 / 3)
+            yield Goal(f"{load}, {FAULTS[fault]}: 1.2 times a script", median(OURS, load, fault),
+                       median("script", load, fault), 1.2)
+    yield Goal("busy-8GB, switchover: no trial slower than tuned Patroni's median",
+               max(results.times(OURS, "busy-8GB", "switchover", "server"), default=None),
+               median("patroni-tuned", "busy-8GB", "switchover"))
     for fault, parts in (("killed", 3), ("lost", 2)):
         yield Goal(f"busy, {FAULTS[fault]}: full redundancy in 1/{parts} of tuned Patroni's time",
                    median(OURS, "busy", fault, "redundancy"), median("patroni-tuned", "busy", fault, "redundancy"), 1 / parts)

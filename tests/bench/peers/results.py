@@ -94,4 +94,4 @@ class Results:
 
 
 def is_peer(contender: str) -> bool:
-    return not contender.startswith(("raftmgr", "baseline"))
+    return not contender.startswith(("raftmgr", "baseline", "script"))
