@@ -12,8 +12,9 @@
 
 #define CONFIRM_EVERY_MS 5
 #define SESSION_EVERY_MS 20
-#define SESSION_FIRST_US 40000 /* a login costs more than the answers of an open session */
+#define SESSION_FIRST_US 250000 /* a login costs more than the answers of an open session */
 #define SESSION_FIRST_EVERY_MS 1
+#define SESSION_SLOWER 4 /* a pause grows by this part of the time so far, since the server needs the processor */
 #define FAILED_EVERY_MS 10
 /* After so many failures the cause will probably last, and so will a login that the server has refused before (a wrong
  * password, say). Each further attempt adds a line to the server's log, so attempts become rare. */
@@ -126,7 +127,8 @@ int step_confirm_settings(struct action *action, struct err *err)
         if (confirm_is_done(action))
             return 0;
         probe_refresh(action->probe);
-        return action_later(action, SESSION_FIRST_EVERY_MS, step_confirm_settings);
+        return action_later(action, SESSION_FIRST_EVERY_MS + (unsigned)(action_step_us(action) / 1000 / SESSION_SLOWER),
+                            step_confirm_settings);
     }
     if (probe_find_postmaster(action->probe)) {
         (void)action_connect(action, confirm_connected);

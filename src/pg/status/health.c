@@ -16,6 +16,7 @@
 #include "pg/status/listening.h"
 #include "pg/status/status.h"
 
+#define DISK_SEARCH_US 200000 /* between searches for a process that waits for the disk, which read all of /proc */
 #define MS INT64_C(1000)
 #define COMMIT_KEPT_MS (3600 * MS) /* a commit that returns after all shows that the server works again */
 #define LATE_US (400 * MS)
@@ -176,7 +177,7 @@ unsigned health_watch(struct probe *probe, int64_t now_us, unsigned every_ms)
 
     if (probe->conn)
         probe->disk_wait.pid = 0;
-    else
+    else if (probe->disk_wait.pid != 0 || now_us - probe->disk_wait.since_us >= DISK_SEARCH_US)
         disk_wait_look(&probe->disk_wait, probe->postmaster.pid, now_us);
     if (!probe->conn && probe->status.state == PG_PRIMARY)
         probe->status.clients_silent = !progress_sees_clients(&probe->progress, probe->postmaster.pid, now_us);

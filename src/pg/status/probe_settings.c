@@ -12,7 +12,7 @@
 #define WAKE_US (10 * INT64_C(1000000))
 #define WAKE_AFTER_US (1 * INT64_C(1000000))
 #define WAKE_EVERY_MS 15
-#define WAKE_SLOWER 8 /* a pause is this part of the time so far, if that is more: many standbys may call one host */
+#define WAKE_SLOWER 4 /* a pause is this part of the time so far, if that is more: many standbys may call one host */
 
 void probe_wake_startup(struct probe *probe)
 {
