@@ -9,6 +9,7 @@
 #include "core/leader/leader.h"
 #include "core/leader/upgrade.h"
 
+#define ATTACH_EACH_US 200000 /* for each standby to confirm commits of a new primary */
 #define PROPOSAL_PATIENCE_US 1000000
 
 void leader_because(struct leader_turn *turn, enum why why, const char *detail)
@@ -254,6 +255,10 @@ static bool requirement_can_wait(const struct leader_turn *turn, const struct re
         return sync_set_awaits_primary(turn->cluster, &turn->plan->members) || standby_is_excused(turn);
     for (uint32_t i = 0; i < wanted->count; i++)
         kept += requirement_names(newest, wanted->directories[i]);
+    /* Right after a promotion, a change that no commit needs would compete with the first commits. */
+    if (wanted->k == newest->k && kept >= wanted->k && turn->view->promoted_at_us != 0 &&
+        turn->now_us - turn->view->promoted_at_us < (int64_t)kept * ATTACH_EACH_US)
+        return true;
     return turn->cluster->policy.durability == DURABILITY_QUORUM && wanted->k == newest->k && kept > wanted->k &&
            kept == newest->count && turn->now_us - turn->view->requirement_since_us < leader_failure_us(turn);
 }

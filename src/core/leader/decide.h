@@ -108,6 +108,7 @@ struct leader_view {
     struct token trouble_token;
     int64_t down_since_us;        /* since when its server has not run as a primary; 0: it does */
     int64_t serves_since_us;      /* since when the primary runs, answers and has no trouble; 0: it does not */
+    int64_t promoted_at_us;       /* when the primary was promoted; 0: not since this daemon started */
     int64_t requirement_since_us; /* when the synchronous set last changed, or its primary was promoted */
     int64_t reconnect_until_us;   /* the primary has started in place, and its standbys have until then to connect */
     int64_t shorter_since_us;     /* since when the primary renews by the shorter lease; 0: it does not */

@@ -71,6 +71,8 @@ void leader_observe_state(struct leader_view *view, const struct cluster *cluste
         view->primary_seen_us = now_us;
     if (kind == COMMAND_PROMOTED || kind == COMMAND_ADD)
         view->requirement_since_us = now_us;
+    if (kind == COMMAND_PROMOTED)
+        view->promoted_at_us = now_us;
     /* With a witness that cannot lead, each change of the primary needs a transfer. That shows no fault. */
     if (kind == COMMAND_PROMOTED && cluster_find_untrusted(cluster))
         view->transfers = 0;

@@ -10,7 +10,7 @@
 
 #include "core/history.h"
 
-#define PROMOTION_FIRST_US 1500000    /* from the FENCE */
+#define PROMOTION_FIRST_US 1500000    /* from the election */
 #define VERSION_NUMBERS_A_MAJOR 10000 /* server_version_num 150018 is PostgreSQL 15 */
 #define BACKUP_TRIES 3
 
@@ -360,7 +360,7 @@ static bool standby_reads_first(const struct node_view *view)
 }
 
 /*
- * A crashed primary lets its successor go first, for a moment. Its start would compete with the sending of its tail,
+ * The old primary lets its successor go first, for a moment. Its start would compete with the promotion and the tail,
  * and is in vain if the new history asks for a rewind. But the first commits may need this node.
  */
 static bool standby_awaits_promotion(const struct node_turn *turn)
@@ -368,9 +368,9 @@ static bool standby_awaits_promotion(const struct node_turn *turn)
     const struct cluster *cluster = turn->cluster;
     const struct requirement *newest = cluster_requirement(cluster);
 
-    return cluster->operation.kind == OPERATION_FAILOVER && cluster->operation.from == turn->view->node_id &&
+    return cluster->operation.kind != OPERATION_NONE && cluster->operation.from == turn->view->node_id &&
            turn->view->pg.was_primary && newest && (newest->k == 0 || newest->count > newest->k) &&
-           turn->now_us - turn->view->operation_since_us < PROMOTION_FIRST_US;
+           (turn->view->elected_since_us == 0 || turn->now_us - turn->view->elected_since_us < PROMOTION_FIRST_US);
 }
 
 static void standby_start_server(struct node_turn *turn)
@@ -389,6 +389,10 @@ static void standby_start_server(struct node_turn *turn)
     /* A crashed primary waits for this end of WAL (in_place.c), and a replay would take longer to find it. */
     if (view->pg.stored.reading && view->primary && view->primary->pg_state == PG_STOPPED) {
         node_because(turn, WHY_STANDBY_START, "reads the end of its WAL from disk first");
+        return;
+    }
+    if (standby_awaits_promotion(turn)) {
+        node_because(turn, WHY_STANDBY_COMPARE, "waits for the promotion of the new primary");
         return;
     }
     bool rewound =
@@ -414,9 +418,6 @@ static void standby_start_server(struct node_turn *turn)
     } else if (standby_reads_first(view)) {
         (void)node_read_stopped(turn, WHY_STANDBY_COMPARE);
         node_because(turn, WHY_STANDBY_COMPARE, "reads the WAL of its crashed server from disk");
-        return;
-    } else if (standby_awaits_promotion(turn)) {
-        node_because(turn, WHY_STANDBY_COMPARE, "waits for the promotion of the new primary");
         return;
     } else {
         node_conf_detached(turn, &conf);
