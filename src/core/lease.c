@@ -22,10 +22,34 @@ void lease_voter_init(struct lease_voter *voter, int64_t now_us)
     *voter = (struct lease_voter){ .start_us = now_us };
 }
 
+bool lease_may_be_advanced(const struct cluster *cluster, int32_t node_id)
+{
+    const struct member *member = cluster_member(cluster, node_id);
+
+    return cluster->format >= 5 && cluster_fenced(cluster) && cluster->operation.kind == OPERATION_FAILOVER && member &&
+           member->kind == NODE_DATA && node_id != cluster->primary.node_id;
+}
+
+/* Returns the voter's memory with the grants in advance added, unless their election is still to come. */
+static struct lease_voter lease_voter_settle(struct lease_voter voter, const struct cluster *cluster)
+{
+    if (cluster_fenced(cluster) && token_is(cluster->token, voter.advance_token))
+        return voter;
+    if (voter.advance_until_us > voter.granted_until_us)
+        voter.granted_until_us = voter.advance_until_us;
+    if (voter.advance_at_us > voter.granted_at_us)
+        voter.granted_at_us = voter.advance_at_us;
+    voter.advance_until_us = voter.advance_at_us = 0;
+    return voter;
+}
+
 static bool may_grant(const struct cluster *cluster, bool hello, const struct lease_ask *ask)
 {
     if (!hello || ask->length_us <= 0 || ask->length_us > (int64_t)cluster->lease_max_ms * 1000)
         return false;
+    /* This voter may lag behind the election. It could not remember the new primary's position for the lag limit. */
+    if (lease_may_be_advanced(cluster, ask->node_id))
+        return token_is(cluster->token, ask->token) && ask->lsn.at == 0;
     return cluster->primary.phase != PRIMARY_NONE && cluster->primary.node_id == ask->node_id &&
            token_is(cluster->primary.token, ask->token) && token_is(cluster->token, ask->token);
 }
@@ -41,19 +65,24 @@ struct lease_reply lease_voter_answer(struct lease_voter *voter, const struct cl
         .token = cluster->token,
     };
 
-    if (reply.granted)
-        voter->granted_at_us = now_us;
-    if (reply.granted && now_us + ask->length_us > voter->granted_until_us)
-        voter->granted_until_us = now_us + ask->length_us;
+    if (!reply.granted)
+        return reply;
+    *voter = lease_voter_settle(*voter, cluster);
+    voter->advance_token = cluster->token;
+    voter->advance_at_us = now_us;
+    if (now_us + ask->length_us > voter->advance_until_us)
+        voter->advance_until_us = now_us + ask->length_us;
+    *voter = lease_voter_settle(*voter, cluster); /* an ordinary grant counts at once */
     return reply;
 }
 
 /* The end of the grants that this voter remembers. */
 static int64_t granted_end_us(const struct lease_voter *voter, const struct cluster *cluster)
 {
-    int64_t latest_us = voter->granted_at_us + (int64_t)cluster->lease_max_ms * 1000;
+    const struct lease_voter settled = lease_voter_settle(*voter, cluster);
+    int64_t latest_us = settled.granted_at_us + (int64_t)cluster->lease_max_ms * 1000;
 
-    return voter->granted_until_us < latest_us ? voter->granted_until_us : latest_us;
+    return settled.granted_until_us < latest_us ? settled.granted_until_us : latest_us;
 }
 
 int64_t lease_voter_over_at(const struct lease_voter *voter, const struct cluster *cluster)
@@ -136,7 +165,7 @@ static bool by_majority(const struct lease_holder *holder, const struct cluster 
 static bool lease_is_current(const struct lease_holder *holder, const struct cluster *cluster)
 {
     return token_is(holder->token, cluster->token) && holder->config_version == cluster->config_version &&
-           holder->length_us == lease_length_us(holder, cluster) &&
+           holder->in_advance == cluster_fenced(cluster) && holder->length_us == lease_length_us(holder, cluster) &&
            holder->kill_time_us == (int64_t)cluster->policy.guard_kill_time_ms * 1000;
 }
 
@@ -164,6 +193,7 @@ static void lease_begin(struct lease_holder *holder, const struct cluster *clust
     if (lease_length_us(holder, cluster) < holder->length_us)
         memset(holder->earlier, 0, sizeof holder->earlier);
     holder->round++;
+    holder->in_advance = cluster_fenced(cluster);
     holder->sent_us = now_us;
     holder->length_us = lease_length_us(holder, cluster);
     holder->kill_time_us = (int64_t)cluster->policy.guard_kill_time_ms * 1000;
@@ -174,11 +204,13 @@ static void lease_begin(struct lease_holder *holder, const struct cluster *clust
 void lease_renew(struct lease_holder *holder, const struct cluster *cluster, int32_t self_node_id, uint64_t start_no,
                  bool healthy, int64_t now_us, struct lease_ask *ret_ask)
 {
-    assert(cluster_is_primary(cluster, self_node_id));
+    assert(cluster_is_primary(cluster, self_node_id) || lease_may_be_advanced(cluster, self_node_id));
     if (!token_is(holder->token, cluster->token)) {
         lease_drop(holder);
         holder->token = cluster->token;
     }
+    if (cluster_fenced(cluster))
+        holder->candidate = self_node_id;
     if (lease_is_overdue(holder, cluster, now_us))
         holder->slow_at_us = now_us;
     if (!lease_is_current(holder, cluster) || by_majority(holder, cluster) ||
@@ -249,6 +281,8 @@ void lease_take(struct lease_holder *holder, const struct cluster *cluster, uint
 
 bool lease_valid(const struct lease_holder *holder, const struct cluster *cluster, int64_t now_us)
 {
+    if (holder->candidate != 0 && holder->candidate != cluster->primary.node_id)
+        return false;
     return holder->token.no != 0 && !holder->refused && token_is(holder->token, cluster->token) &&
            token_is(holder->token, cluster->primary.token) && now_us < holder->end_us;
 }

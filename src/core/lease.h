@@ -28,14 +28,24 @@ struct lease_voter {
     int64_t start_us;         /* when this daemon started */
     int64_t granted_until_us; /* latest end of all grants since this start; 0: none */
     int64_t granted_at_us;    /* its newest grant */
+    /* The same for grants in advance, which do not delay the election that they were made for. */
+    struct token advance_token;
+    int64_t advance_until_us, advance_at_us;
 };
+
+/*
+ * Returns whether this node may collect grants for the fenced token before the election (G1.14). They become a lease
+ * only if the node is elected, and then save it a round trip.
+ */
+bool lease_may_be_advanced(const struct cluster *cluster, int32_t node_id);
 
 void lease_voter_init(struct lease_voter *voter, int64_t now_us);
 
 /*
  * Answers one renewal. The voter grants it only if
  * - it has applied its own HELLO (`hello`),
- * - the asking node is the primary of the current token in its applied state, and this token is not fenced,
+ * - the asking node is the primary of the current token in its applied state, and this token is not fenced; or it
+ *   asks in advance for the token of the open fence,
  * - the length is at most lease_max.
  */
 struct lease_reply lease_voter_answer(struct lease_voter *voter, const struct cluster *cluster, int32_t self_node_id,
@@ -68,6 +78,8 @@ struct lease_round {
  */
 struct lease_holder {
     struct token token;      /* 0: has no lease, and asks for none */
+    int32_t candidate;       /* this node, if it has asked in advance: another one may be elected under the token */
+    bool in_advance;         /* the open renewal was begun before the election */
     uint64_t round;          /* number of the open renewal */
     uint64_t blank_round;    /* the last one that went out without a position (assess/lag_limit.h) */
     uint32_t tries;          /* how often renewals were sent under this token */

@@ -18,6 +18,7 @@
 #include "core/reach.h"
 #include "core/releases.h"
 #include "core/report_parts.h"
+#include "core/tail.h"
 #include "core/traits.h"
 #include "core/underway.h"
 #include "core/value_check.h"
@@ -152,6 +153,7 @@ enum message_kind {
     MESSAGE_FORWARD = 4,
     /* Goes before each report of format 1, which cannot name its program. Version 0.1.0 drops it without a word. */
     MESSAGE_RELEASE = 5,
+    MESSAGE_TAIL = 6, /* from format 5 on */
 };
 
 struct message {
@@ -166,6 +168,10 @@ struct message {
             uint64_t start_no;
             struct release release;
         } named;
+        struct {
+            struct tail_offer offer;
+            struct borrowed pages;
+        } tail;
     };
 };
 

@@ -75,6 +75,9 @@ bool untrusted_take(const struct member *sender, const struct message *message, 
     case MESSAGE_LEASE_ASK:
         (void)text_copy(ret_attempt, NAME_SIZE, "a request for the lease");
         break;
+    case MESSAGE_TAIL:
+        (void)text_copy(ret_attempt, NAME_SIZE, "an offer of WAL");
+        break;
     case MESSAGE_LEASE_REPLY:
         ret_taken->reply = message->reply;
         ret_taken->reply.token.no = 0; /* a newer one would stop the primary at once */

@@ -7,6 +7,7 @@
 
 #include "base/err.h"
 #include "core/archive.h"
+#include "core/tail.h"
 
 enum wal_list {
     LIST_NOTES,    /* each note other than NOTE_DONE */
@@ -43,6 +44,9 @@ struct wal_ports {
     enum archive_proof (*compare)(void *ctx, const char *name);
     /* Ends both questions, and their sessions. */
     void (*rest)(void *ctx);
+    /* Reads a tail, which stays valid until the next call. False: it is too long or unreadable. Both may be NULL. */
+    bool (*read_tail)(void *ctx, const struct tail_offer *offer, struct borrowed *ret_pages);
+    void (*keep_tail)(void *ctx, const struct tail_offer *offer, struct borrowed pages);
 };
 
 #endif

@@ -141,8 +141,8 @@ static void peer_message(void *ctx, const struct net_hello *from, const uint8_t 
         (void)unreadable_note(&daemon->unreadable, from->raft_id, err.text, clock_boot_us());
         return;
     }
-    /* libraft may be the one that waits. The proposer asks again. */
-    if (disk_calls_are_waiting() && message.kind == MESSAGE_FORWARD)
+    /* libraft may be the one that waits. The proposer asks again, and so does a node that needs a tail. */
+    if (disk_calls_are_waiting() && (message.kind == MESSAGE_FORWARD || message.kind == MESSAGE_TAIL))
         return;
     daemon->takes_message = true;
     manager_message(daemon->manager, from->raft_id, &message, clock_boot_us());

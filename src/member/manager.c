@@ -192,7 +192,11 @@ static void ask_lease(struct manager *manager, int64_t now_us)
     message.kind = MESSAGE_LEASE_ASK;
     lease_renew(&node->lease, cluster, node->node_id, node->start_no, manager->node_plan.healthy, now_us, &message.ask);
     manager->lease_spoken = true;
-    lease_add_position(&node->lease, lag_limit_report(&manager->lag, cluster, &node->pg, now_us), &message.ask);
+    /* A node that asks in advance has no position as a primary yet. */
+    struct lsn position = { 0 };
+    if (!cluster_fenced(cluster))
+        position = lag_limit_report(&manager->lag, cluster, &node->pg, now_us);
+    lease_add_position(&node->lease, position, &message.ask);
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         if (!cluster->members[i].voter)
             continue;
@@ -341,6 +345,7 @@ int64_t manager_turn(struct manager *manager, int64_t now_us)
     manager_test_contacts(manager, now_us);
     int64_t knock_at_us = manager_knock(manager, now_us);
     wake_at_us = manager_send_report(manager, now_us);
+    manager_offer_tails(manager);
     wake_at_us = knock_at_us < wake_at_us ? knock_at_us : wake_at_us;
     wake_at_us = care_at_us < wake_at_us ? care_at_us : wake_at_us;
     if (manager->node_plan.wake_at_us < wake_at_us)

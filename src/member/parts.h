@@ -49,6 +49,10 @@ void manager_build_report(struct manager *manager, int64_t now_us);
 /* Sends this member's report when it has changed or is due. Returns when it is due next. */
 int64_t manager_send_report(struct manager *manager, int64_t now_us);
 
+/* tails.c. The replaced primary sends each offer once, and a candidate keeps the newest one for its promotion. */
+void manager_offer_tails(struct manager *manager);
+void manager_take_tail(struct manager *manager, uint64_t from_raft_id, const struct message *message);
+
 /* contacts.c. Completes the leader's view of the members with their logs and links. */
 void manager_observe_contacts(struct manager *manager, int64_t now_us);
 /* Appends an empty log entry, and tries a server's port, when these are due. */

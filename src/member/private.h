@@ -80,9 +80,10 @@ struct manager {
     struct upstream_trials upstreams;
     struct port_trials port_trials;
     struct contacts contacts;
-    const struct login_rules *logins; /* NULL: not known */
-    const struct traits *traits;      /* likewise */
-    const struct in_force *in_force;  /* likewise */
+    struct tail_offer offered[MEMBERS_MAX]; /* by index of the member */
+    const struct login_rules *logins;       /* NULL: not known */
+    const struct traits *traits;            /* likewise */
+    const struct in_force *in_force;        /* likewise */
     struct value_check check;
     struct common_report common;
     struct password_report password;

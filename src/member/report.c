@@ -83,7 +83,7 @@ void manager_answer_lease(struct manager *manager, uint64_t from_raft_id, const 
         manager->node.hello && !alone_must_wait(&manager->lead.alone, &manager->cluster, manager->node.node_id, now_us);
     message.reply = lease_voter_answer(&manager->voter, &manager->cluster, manager->node.node_id, may, ask, now_us);
     manager->lease_spoken = true;
-    if (message.reply.granted) {
+    if (message.reply.granted && !cluster_fenced(&manager->cluster)) {
         lag_limit_granted(&manager->reported_lsn, ask);
         if (ask->healthy)
             leader_observe_lease(&manager->lead, now_us);
@@ -155,6 +155,9 @@ void manager_message(struct manager *manager, uint64_t from_raft_id, const struc
         break;
     case MESSAGE_FORWARD:
         take_forward(manager, from_raft_id, message, now_us);
+        break;
+    case MESSAGE_TAIL:
+        manager_take_tail(manager, from_raft_id, message);
         break;
     }
 }

@@ -41,6 +41,7 @@ static const char *trust_find_forgery(const struct member *sender, const struct 
     case MESSAGE_LEASE_REPLY:
         return message->reply.node_id == sender->node_id ? NULL : "a grant of a lease";
     case MESSAGE_RELEASE:
+    case MESSAGE_TAIL:
     case MESSAGE_FORWARD: /* manager_may_propose() looks into the command */
         return NULL;
     }

@@ -7,6 +7,7 @@
 #include "pg/files/archive_notes.h"
 #include "pg/files/wal.h"
 #include "pg/files/wal_folder.h"
+#include "pg/files/wal_tail.h"
 
 #define CONNECT_MS 2000
 #define QUERY_MS 2000
@@ -150,6 +151,34 @@ static void wal_ports_rest(void *ctx)
     wal_ports_end(ctx);
 }
 
+static struct buf *wal_ports_clear_tail(struct pg *pg)
+{
+    pg->probe.tail.offer = (struct tail_offer){ 0 };
+    buf_release(&pg->probe.tail.pages);
+    buf_init(&pg->probe.tail.pages, TAIL_OFFER_BYTES_MAX);
+    return &pg->probe.tail.pages;
+}
+
+static bool wal_ports_read_tail(void *ctx, const struct tail_offer *offer, struct borrowed *ret_pages)
+{
+    struct pg *pg = ctx;
+    struct buf *pages = wal_ports_clear_tail(pg);
+    int answer = wal_tail_read(pg->config.data_directory, offer->timeline, offer->from, pages, NULL);
+
+    *ret_pages = (struct borrowed){ .bytes = pages->bytes, .length = pages->length };
+    return answer == TAIL_WHOLE;
+}
+
+static void wal_ports_keep_tail(void *ctx, const struct tail_offer *offer, struct borrowed pages)
+{
+    struct pg *pg = ctx;
+    struct buf *kept = wal_ports_clear_tail(pg);
+
+    buf_put(kept, pages.bytes, pages.length);
+    if (!kept->failed)
+        pg->probe.tail.offer = *offer;
+}
+
 struct wal_ports pg_wal_ports(struct pg *pg)
 {
     return (struct wal_ports){
@@ -164,5 +193,7 @@ struct wal_ports pg_wal_ports(struct pg *pg)
         .ask_archiver = wal_ports_ask_archiver,
         .compare = wal_ports_compare,
         .rest = wal_ports_rest,
+        .read_tail = wal_ports_read_tail,
+        .keep_tail = wal_ports_keep_tail,
     };
 }

@@ -7,7 +7,9 @@
 
 static void seed_message(struct message *message)
 {
-    for (message->format = FORMAT_OLDEST; message->format <= FORMAT_NEWEST; message->format++) {
+    uint32_t oldest = message->kind == MESSAGE_TAIL ? 5 : FORMAT_OLDEST;
+
+    for (message->format = oldest; message->format <= FORMAT_NEWEST; message->format++) {
         AUTO(buf) bytes = { .max = MESSAGE_BYTES_MAX };
         message_encode(message, &bytes);
         fuzz_seed(bytes.bytes, bytes.length);
@@ -34,6 +36,7 @@ static void make_seeds(void)
     seed_message(&(struct message){ .kind = MESSAGE_LEASE_ASK });
     seed_message(&(struct message){ .kind = MESSAGE_LEASE_REPLY });
     seed_message(&(struct message){ .kind = MESSAGE_RELEASE, .named = { 1, release_this } });
+    seed_message(&(struct message){ .kind = MESSAGE_TAIL, .tail.pages = { "page", 4 } });
     struct command fence = agreed_fence(cluster);
     command_encode(&fence, &command);
     message = (struct message){ .kind = MESSAGE_FORWARD };

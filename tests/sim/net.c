@@ -47,6 +47,8 @@ static size_t net_message_size(const struct message *message)
         return offsetof(struct message, reply) + sizeof message->reply;
     case MESSAGE_FORWARD:
         return offsetof(struct message, forward) + sizeof message->forward;
+    case MESSAGE_TAIL:
+        break;
     }
     return sizeof *message;
 }

@@ -44,11 +44,52 @@ static void a_voter_grants_by_its_applied_state(void)
     agreed_do_fence(&cluster);
     CU_ASSERT(!voter_grants(&cluster, true, ask));
     CU_ASSERT(!voter_grants(&cluster, true, ask_of(&cluster, A)));
-    CU_ASSERT(!voter_grants(&cluster, true, ask_of(&cluster, B)));
+    CU_ASSERT_EQUAL(voter_grants(&cluster, true, ask_of(&cluster, B)), cluster.format >= 5); /* in advance */
     ACCEPTED(&cluster, agreed_elect(&cluster, B, REQUIREMENT(1, A, C)));
     CU_ASSERT(!voter_grants(&cluster, true, ask_of(&cluster, A))); /* R13: a grant is for {token, node} */
     CU_ASSERT(voter_grants(&cluster, true, ask_of(&cluster, B)));
     CU_ASSERT(!voter_grants(&(struct cluster){ 0 }, true, (struct lease_ask){ .length_us = 1 }));
+}
+
+static void collect_grants(struct lease_holder *holder, struct lease_voter *voter, const struct cluster *cluster,
+                           int32_t node_id, int64_t now_us)
+{
+    struct lease_ask ask;
+
+    lease_renew(holder, cluster, node_id, 1, false, now_us, &ask);
+    for (uint32_t i = 0; i < cluster->member_count; i++) {
+        struct lease_reply reply = lease_voter_answer(voter, cluster, cluster->members[i].node_id, true, &ask, now_us);
+        lease_take(holder, cluster, 1, &reply);
+    }
+}
+
+static void grants_in_advance_serve_only_the_winner(void)
+{
+    const int64_t now_us = 100 * SECOND;
+    struct lease_holder winner = { 0 }, loser = { 0 };
+    struct lease_voter voter;
+    struct cluster cluster;
+
+    agreed_four(&cluster, 1);
+    agreed_do_fence(&cluster);
+    cluster.format = 4;
+    CU_ASSERT(!voter_grants(&cluster, true, ask_of(&cluster, B)));
+    cluster.format = 5;
+    struct lease_ask of_a_primary = ask_of(&cluster, B);
+    of_a_primary.lsn.at = 1000;
+    CU_ASSERT(!voter_grants(&cluster, true, of_a_primary) && !voter_grants(&cluster, true, ask_of(&cluster, W)));
+    lease_voter_init(&voter, SECOND);
+    collect_grants(&winner, &voter, &cluster, B, now_us);
+    collect_grants(&loser, &voter, &cluster, C, now_us);
+    CU_ASSERT(!lease_valid(&winner, &cluster, now_us));
+    CU_ASSERT(lease_voter_over_at(&voter, &cluster) < now_us); /* they do not delay this election */
+    ACCEPTED(&cluster, agreed_elect(&cluster, B, REQUIREMENT(1, A, C)));
+    CU_ASSERT(lease_valid(&winner, &cluster, now_us) && !lease_valid(&loser, &cluster, now_us));
+    agreed_do_fence(&cluster);
+    CU_ASSERT(lease_voter_over_at(&voter, &cluster) >= winner.end_us); /* but the next one */
+    collect_grants(&loser, &voter, &cluster, C, now_us + SECOND);
+    CU_ASSERT(lease_voter_over_at(&voter, &cluster) >= winner.end_us);
+    CU_ASSERT(lease_voter_over_at(&voter, &cluster) < loser.end_us);
 }
 
 /* R21: SWITCHOVER only reserves, the old token stays renewed. */
@@ -578,6 +619,7 @@ static void clocks_beyond_the_allowance_break_it(void)
 
 static const struct unit_test tests[] = {
     { "a voter grants by its applied state", a_voter_grants_by_its_applied_state },
+    { "grants in advance serve only the winner", grants_in_advance_serve_only_the_winner },
     { "a switchover leaves the lease as it is", a_switchover_leaves_the_lease },
     { "no grant is longer than lease_max", no_grant_is_longer_than_lease_max },
     { "a voter remembers its longest grant", a_voter_remembers_its_longest_grant },

@@ -83,6 +83,35 @@ static void only_wal_that_continues_is_asked_for(void)
     NOT_ASKED(cluster.generation.timeline_before.no = AGREED_TIMELINE);
 }
 
+static struct node_view crashed;
+static struct report candidate;
+
+static void stop_crashed(void)
+{
+    elect();
+    cluster.format = 5;
+    crashed = (struct node_view){ .node_id = A, .fence = { .token = cluster.token, .stopped = true } };
+    crashed.pg.state = PG_STOPPED;
+    candidate = (struct report){ .node_id = B, .fence = { .token = cluster.token, .data = true, .end = { 1000 } } };
+}
+
+#define OFFERED(change) (stop_crashed(), (void)(change), node_offer_tail(&cluster, &crashed, &candidate).from.at)
+
+static void only_a_final_tail_is_offered(void)
+{
+    CU_ASSERT(OFFERED(0) == 1000);
+    CU_ASSERT(OFFERED((candidate.node_id = C, cluster.primary.token.no--)) == 1000); /* before the election */
+    CU_ASSERT(!OFFERED(candidate.node_id = C));
+    CU_ASSERT(!OFFERED(crashed.pg.state = PG_ORPHANS));
+    CU_ASSERT(!OFFERED(crashed.fence.stopped = false));
+    CU_ASSERT(!OFFERED(crashed.node_id = C));
+    CU_ASSERT(!OFFERED(candidate.fence.data = false));
+    CU_ASSERT(!OFFERED(candidate.fence.token.no--));
+    CU_ASSERT(!OFFERED(candidate.system_identifier++));
+    CU_ASSERT(!OFFERED(cluster.format = 4));
+    CU_ASSERT(!OFFERED(cluster.operation.kind = OPERATION_SWITCHOVER));
+}
+
 /* --- the pages --- */
 
 static struct pg_config config;
@@ -231,6 +260,7 @@ static void other_wal_is_refused(void)
 static const struct unit_test tests[] = {
     { "the wait is bounded", the_wait_is_bounded },
     { "only WAL that continues this node's is asked for", only_wal_that_continues_is_asked_for },
+    { "only a final tail is offered", only_a_final_tail_is_offered },
     { "a tail goes on in the next segment", a_tail_goes_on_in_the_next_segment },
     { "a switch brings its zeroes", a_switch_brings_its_zeroes },
     { "nothing new writes nothing", nothing_new_writes_nothing },

@@ -10,7 +10,7 @@
 #define COMMITS_WAIT "commits wait, because durability is strict"
 #define SAME_WAL_BYTES (1024u * 1024u) /* reports of standbys that receive at the same pace differ by less */
 #define PROMOTION_MS 200               /* from the election to the first commit, if there is nothing to replay */
-#define CRASH_ROUND_TRIPS 5            /* the report, FENCE, the answers, ELECT, the lease and the last WAL */
+#define CRASH_ROUND_TRIPS 4            /* the report, FENCE, the answers and ELECT */
 #define HOST_ROUND_TRIPS 4             /* the same without the old primary */
 
 struct outlook {

@@ -390,7 +390,7 @@ static void walk_lease_reply(struct walk *walk, struct lease_reply *reply)
 
 static void walk_message(struct walk *walk, struct message *message)
 {
-    WALK_ENUM(walk, &message->kind, MESSAGE_RELEASE);
+    WALK_ENUM(walk, &message->kind, walk->format >= 5 ? MESSAGE_TAIL : MESSAGE_RELEASE);
     switch (message->kind) {
     case MESSAGE_REPORT:
         walk_report(walk, &message->report);
@@ -407,6 +407,12 @@ static void walk_message(struct walk *walk, struct message *message)
     case MESSAGE_RELEASE:
         walk_u64(walk, &message->named.start_no);
         walk_release(walk, &message->named.release);
+        break;
+    case MESSAGE_TAIL:
+        walk_u64(walk, &message->tail.offer.token.no);
+        walk_u32(walk, &message->tail.offer.timeline.no);
+        walk_u64(walk, &message->tail.offer.from.at);
+        walk_borrowed(walk, &message->tail.pages, TAIL_OFFER_BYTES_MAX);
         break;
     }
 }

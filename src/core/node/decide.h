@@ -77,4 +77,7 @@ bool node_timeline_unknown(const struct cluster *cluster, const struct pg_status
 /* The node has to save the end of the cluster's trail as its mark, before it acts on this state. */
 bool node_moves_mark(const struct cluster *cluster, const struct node_view *view);
 
+/* Returns the tail that this node, as the replaced primary, offers to the member with this report (tail.c). */
+struct tail_offer node_offer_tail(const struct cluster *cluster, const struct node_view *view, const struct report *to);
+
 #endif

@@ -13,6 +13,7 @@
 
 #include "base/text.h"
 
+#define ADVANCE_MEMBERS_MAX 7
 #define DECODERS_US INT64_C(25000000)
 #define STOP_OVERTIME_US INT64_C(5000000) /* half of what the leader adds to a switchover's limit */
 
@@ -206,6 +207,17 @@ static void receive_on(struct node_turn *turn)
     node_because(turn, WHY_FENCED_RECEIVES, NULL);
 }
 
+/*
+ * Returns whether this standby asks for a lease before the election. In a large cluster, the requests of all standbys
+ * would cost more time than they save.
+ */
+static bool fenced_asks_in_advance(const struct node_turn *turn)
+{
+    return lease_may_be_advanced(turn->cluster, turn->view->node_id) &&
+           turn->cluster->member_count <= ADVANCE_MEMBERS_MAX && turn->view->pg.state == PG_STANDBY &&
+           member_may_be_elected(turn->self) == VERDICT_READY;
+}
+
 void node_fenced_standby(struct node_turn *turn)
 {
     const struct member *from = cluster_member(turn->cluster, turn->view->fetch_from);
@@ -218,6 +230,7 @@ void node_fenced_standby(struct node_turn *turn)
         return;
     }
     turn->plan->guard = WISH_STANDBY;
+    turn->plan->lease = fenced_asks_in_advance(turn);
     if (from && fenced_drops_torn_record(turn, from))
         return;
     if (from && turn->view->pg.state == PG_STANDBY && turn->view->pg.conf_present)

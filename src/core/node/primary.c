@@ -154,10 +154,7 @@ static void elected_standby(struct node_turn *turn)
     } else if (configured ? pg->end_hidden && !on_position(turn) : node_closed(turn)) {
         elected_closed(turn, &conf);
     } else if (!configured) {
-        struct pg_action *action = node_want(turn, detached ? ACT_CONFIGURE : ACT_DETACH, CONFIRM_TIMEOUT_US, &conf);
-        /* The tail is under way while the server loads its settings. Only the promotion writes it. */
-        if (detached && on_position(turn))
-            action->tail = node_find_tail(turn);
+        (void)node_want(turn, detached ? ACT_CONFIGURE : ACT_DETACH, CONFIRM_TIMEOUT_US, &conf);
         node_because(turn, WHY_ELECTED_CONFIGURE, NULL);
     } else if (!on_position(turn)) {
         turn->plan->query_status = true;

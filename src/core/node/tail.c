@@ -46,3 +46,18 @@ struct tail_wish node_find_tail(const struct node_turn *turn)
         patience_us /= 2;
     return (struct tail_wish){ old->node_id, pg->timeline, pg->end, patience_us };
 }
+
+struct tail_offer node_offer_tail(const struct cluster *cluster, const struct node_view *view, const struct report *to)
+{
+    bool replaced = cluster->format >= 5 && cluster->operation.kind == OPERATION_FAILOVER &&
+                    cluster->operation.from == view->node_id;
+    /* A process that still runs could write more WAL after the offer. */
+    bool stopped = token_is(view->fence.token, cluster->token) && view->fence.stopped && view->pg.state == PG_STOPPED;
+
+    if (!replaced || !stopped || !to || to->node_id == view->node_id || !token_is(to->fence.token, cluster->token) ||
+        !to->fence.data || to->system_identifier != view->pg.system_identifier)
+        return (struct tail_offer){ 0 };
+    if (!cluster_fenced(cluster) && cluster->primary.node_id != to->node_id)
+        return (struct tail_offer){ 0 };
+    return (struct tail_offer){ cluster->token, to->fence.timeline, to->fence.end };
+}

@@ -11,7 +11,6 @@
 
 #include "pg/actions/common_steps.h"
 #include "pg/actions/procedures.h"
-#include "pg/actions/promote.h"
 #include "pg/connections/postmaster.h"
 
 #define CHECK_EVERY_MS 2
@@ -47,13 +46,7 @@ static int configure_end_sessions(struct action *action, struct err *err)
     return action_later(action, SESSIONS_END_MS, step_load_settings);
 }
 
-static bool configure_has_tail(const struct action *action)
-{
-    return promote_wants_tail(action) || action->probe->early_tail.wish.node_id != 0;
-}
-
 static const struct step configure_steps[] = {
-    { "asking the old primary for its last WAL", promote_ask_tail_early, configure_has_tail },
     { "removing settings from postgresql.auto.conf", step_keep_auto_conf, ALWAYS },
     { "writing the settings file", configure_write_settings, ALWAYS },
     { "writing pg_hba.conf", configure_write_hba, ALWAYS },

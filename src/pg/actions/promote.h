@@ -48,8 +48,6 @@ int promote_ask_archive(struct action *action, const char *name, program_fn fn, 
 bool promote_wants_tail(const struct action *action);
 int promote_ask_tail(struct action *action, struct err *err);
 int promote_take_tail(struct action *action, struct err *err);
-/* A step of ACT_CONFIGURE: the elected node asks before it loads its settings. Any other question is dropped. */
-int promote_ask_tail_early(struct action *action, struct err *err);
 void promote_release_tail(struct promote_tail *tail);
 
 /* promote_verify.c: call it until it sets verify.done. It fails if the server cannot reach the elected position. */

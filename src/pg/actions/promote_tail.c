@@ -54,35 +54,11 @@ static int promote_send_question(const struct action *action, struct err *err)
     return fd;
 }
 
-/* Takes the early question away. Returns its connection if this action has the same one, and otherwise -1. */
-static int promote_take_question(struct action *action)
+static bool promote_has_offer(const struct action *action)
 {
-    const struct tail_wish *wish = &action->what.tail;
-    struct probe *probe = action->probe;
-    const struct tail_wish early = probe->early_tail.wish;
+    const struct tail_offer wanted = { action->what.token, action->what.tail.timeline, action->what.tail.from };
 
-    probe->early_tail.wish.node_id = 0;
-    if (early.node_id == 0)
-        return -1;
-    if (early.node_id == wish->node_id && early.timeline.no == wish->timeline.no && early.from.at == wish->from.at &&
-        token_is(probe->early_tail.token, action->what.token))
-        return probe->early_tail.fd;
-    (void)close(probe->early_tail.fd);
-    return -1;
-}
-
-int promote_ask_tail_early(struct action *action, struct err *err)
-{
-    int fd = promote_take_question(action);
-
-    if (fd < 0 && promote_wants_tail(action))
-        fd = promote_send_question(action, err);
-    if (fd < 0)
-        return 0;
-    action->probe->early_tail.wish = action->what.tail;
-    action->probe->early_tail.token = action->what.token;
-    action->probe->early_tail.fd = fd;
-    return 0;
+    return tail_offer_is(&action->probe->tail.offer, &wanted);
 }
 
 int promote_ask_tail(struct action *action, struct err *err)
@@ -91,9 +67,9 @@ int promote_ask_tail(struct action *action, struct err *err)
 
     tail->asked_us = clock_boot_us();
     buf_init(&tail->answer, LINE_BYTES_MAX + TAIL_HEADER_BYTES + TAIL_BYTES_MAX);
-    tail->fd = promote_take_question(action);
-    if (tail->fd < 0)
-        tail->fd = promote_send_question(action, err);
+    if (promote_has_offer(action))
+        return 0;
+    tail->fd = promote_send_question(action, err);
     tail->open = tail->fd >= 0;
     return tail->open ? 0 : promote_miss_tail(action, err->text);
 }
@@ -146,6 +122,11 @@ int promote_take_tail(struct action *action, struct err *err)
     bool more = promote_receive_tail(tail);
     bool complete = promote_parse_tail(&tail->answer, &pages, result->missed);
 
+    if (promote_has_offer(action)) {
+        pages = cursor_of(action->probe->tail.pages.bytes, action->probe->tail.pages.length);
+        result->missed[0] = '\0';
+        complete = true;
+    }
     if (!complete && more && clock_boot_us() < tail->asked_us + wish->patience_us)
         return action_later(action, CHECK_EVERY_MS, promote_take_tail);
     if (!complete && !result->missed[0])

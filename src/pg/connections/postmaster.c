@@ -1,14 +1,17 @@
 /* postmaster.c - postmaster.pid and the titles of its children. See postmaster.h. */
 #include "pg/connections/postmaster.h"
 
+#include <fcntl.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 
 #include "base/buf.h"
 #include "base/proc.h"
 #include "guard/process.h"
 
 #define LINES 8
+#define ALIVE_PIPE_FD_MAX 32
 #define TITLE_SIZE 256
 #define CHILDREN_BYTES_MAX (1 << 20)
 
@@ -342,4 +345,22 @@ bool postmaster_is_outdated(pid_t postmaster)
 
     return length > 0 && strcmp(program.text + length, deleted) == 0 &&
            file_exists(path_of("%.*s", length, program.text).text);
+}
+
+/* It is the first pipe of which the postmaster has both ends. PostgreSQL calls it postmaster_alive_fds. */
+int postmaster_open_alive_pipe(pid_t postmaster)
+{
+    ino_t before = 0;
+
+    for (int fd = 3; fd < ALIVE_PIPE_FD_MAX; fd++) {
+        const struct path path = path_of("/proc/%d/fd/%d", (int)postmaster, fd);
+        struct statx found;
+        if (statx(AT_FDCWD, path.text, AT_STATX_DONT_SYNC, STATX_TYPE | STATX_INO, &found) < 0 ||
+            !S_ISFIFO(found.stx_mode))
+            continue;
+        if (found.stx_ino == before)
+            return open(path.text, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+        before = found.stx_ino;
+    }
+    return -1;
 }

@@ -64,6 +64,8 @@ pid_t postmaster_find_archive_command(pid_t postmaster);
 bool postmaster_startup_runs_program(pid_t postmaster);
 /* The startup process waits, and neither for the disk nor for a program. */
 bool postmaster_startup_sleeps(pid_t postmaster);
+/* Opens the reading end of the pipe that the postmaster keeps open for as long as it lives. Returns -1 on failure. */
+int postmaster_open_alive_pipe(pid_t postmaster);
 /* Ends all sessions of clients. */
 void postmaster_end_sessions(pid_t postmaster);
 /* The same, if the startup process waits for one before it replays more WAL. */

@@ -290,6 +290,8 @@ static void probe_new_answered(void *ctx, const struct conn_answer *answer)
         probe_new_failed(probe, answer->problem[0] ? answer : &odd);
         return;
     }
+    if (!probe->postmaster.role_known)
+        probe_watch_alive_pipe(probe);
     probe->postmaster.role_known = true;
     probe->named.node_id = 0;
     rest_observe(&probe->rest, &probe->answer, &row, probe->new_asked_at_us);
@@ -458,8 +460,7 @@ void probe_begin(struct probe *probe)
 void probe_end(struct probe *probe)
 {
     probe->closed = true;
-    if (probe->early_tail.wish.node_id != 0)
-        (void)close(probe->early_tail.fd);
+    buf_release(&probe->tail.pages);
     probe_release_postmaster(probe);
     probe_drop_connections(probe);
     wal_end_forget(&probe->wal_end);

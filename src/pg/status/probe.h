@@ -26,9 +26,11 @@
 
 /* The running postmaster. */
 struct postmaster_process {
-    pid_t pid;           /* 0: there is none */
-    int pidfd;           /* -1: there is none */
-    uv_poll_t *death;    /* fires at its end */
+    pid_t pid;        /* 0: there is none */
+    int pidfd;        /* -1: there is none */
+    uv_poll_t *death; /* fires at its end */
+    uv_poll_t *alive; /* fires a moment earlier: see probe_watch_alive_pipe(). NULL: it is not watched */
+    int alive_fd;
     bool role_known;     /* a connection has reported the server's state since this postmaster was found */
     bool unopened;       /* see unopened.h */
     int64_t read_all_us; /* since when it has looked like that; 0: it does not */
@@ -81,6 +83,7 @@ struct probe {
     struct instance instance;
     struct server_address address;
     struct hba hba;
+    pid_t unreaped;          /* one that had not become a zombie yet when its end was noticed; 0: none */
     pid_t child;             /* a postmaster that this process started: libuv waits for its end. 0: none */
     bool launching;          /* that one runs, and has not written postmaster.pid yet */
     int64_t ending_until_us; /* see probe_let_server_end(); 0: processes of the instance count */
@@ -113,11 +116,10 @@ struct probe {
     pid_t archive_command;      /* which ran at the last check; 0: none did */
     int64_t archive_since_us;   /* and since which check */
     bool standby_silent;        /* by the last two queries: see health_standby_is_silent() */
-    struct {                    /* a question for a tail that the next promotion takes over (promote_tail.c) */
-        struct tail_wish wish;  /* node 0: none */
-        struct token token;
-        int fd;
-    } early_tail;
+    struct {                    /* the tail that the old primary has offered, for the next promotion */
+        struct tail_offer offer;
+        struct buf pages;
+    } tail;
     enum stall stall;
     struct progress progress;
     struct test_commits commits;

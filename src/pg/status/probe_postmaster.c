@@ -32,6 +32,10 @@ void probe_release_postmaster(struct probe *probe)
         (void)uv_poll_stop(postmaster->death);
         uv_close((uv_handle_t *)postmaster->death, probe_death_closed);
     }
+    if (postmaster->alive) {
+        uv_close((uv_handle_t *)postmaster->alive, probe_death_closed);
+        (void)close(postmaster->alive_fd);
+    }
     if (postmaster->pidfd >= 0)
         (void)close(postmaster->pidfd);
     *postmaster = (struct postmaster_process){ .pidfd = -1 };
@@ -49,12 +53,10 @@ void probe_drop_connections(struct probe *probe)
 
 /* This process may have started the postmaster before it executed itself anew. In that case libuv does not wait for the
  * postmaster's end. */
-static void probe_reap_postmaster(const struct probe *probe)
+static void probe_reap_postmaster(struct probe *probe)
 {
-    siginfo_t info;
-
-    if (probe->child != probe->postmaster.pid)
-        (void)waitid(P_PIDFD, (id_t)probe->postmaster.pidfd, &info, WEXITED | WNOHANG);
+    if (probe->unreaped != 0 && waitpid(probe->unreaped, NULL, WNOHANG) != 0)
+        probe->unreaped = 0;
 }
 
 static void probe_postmaster_died(uv_poll_t *handle, int status, int events)
@@ -65,10 +67,42 @@ static void probe_postmaster_died(uv_poll_t *handle, int status, int events)
     (void)events;
     if (probe->ending_until_us != 0)
         probe->ending_until_us = clock_boot_us() + LOGGER_US;
+    if (probe->child != probe->postmaster.pid)
+        probe->unreaped = probe->postmaster.pid;
     probe_reap_postmaster(probe);
     probe_release_postmaster(probe);
     probe_drop_connections(probe);
     probe_check_server(probe);
+}
+
+/* The pipe is only a hint. A process that has given up its memory no longer belongs to the instance. */
+static void probe_alive_pipe_closed(uv_poll_t *handle, int status, int events)
+{
+    struct probe *probe = handle->data;
+
+    (void)uv_poll_stop(handle);
+    if (!instance_has(&probe->instance, probe->postmaster.pid))
+        probe_postmaster_died(handle, status, events);
+}
+
+void probe_watch_alive_pipe(struct probe *probe)
+{
+    struct postmaster_process *postmaster = &probe->postmaster;
+    int fd = postmaster->pid && !postmaster->alive ? postmaster_open_alive_pipe(postmaster->pid) : -1;
+
+    if (fd < 0)
+        return;
+    uv_poll_t *alive = calloc(1, sizeof *alive);
+    if (!alive || uv_poll_init(probe->pool->loop, alive, fd) != 0) {
+        free(alive);
+        (void)close(fd);
+        return;
+    }
+    alive->data = probe;
+    pool_add(probe->pool);
+    postmaster->alive = alive;
+    postmaster->alive_fd = fd;
+    (void)uv_poll_start(alive, UV_READABLE, probe_alive_pipe_closed);
 }
 
 static bool probe_take_postmaster(struct probe *probe, pid_t pid)
@@ -111,6 +145,7 @@ static bool probe_take_postmaster(struct probe *probe, pid_t pid)
 
 bool probe_find_postmaster(struct probe *probe)
 {
+    probe_reap_postmaster(probe);
     if (probe->postmaster.pid)
         return true;
     pid_t pid = instance_postmaster_pid(&probe->instance);

@@ -7,6 +7,12 @@
 /* Looks at the server now, and sets the timer for the next look. */
 void probe_check_server(struct probe *probe);
 
+/*
+ * Watches the pipe by which the postmaster's children learn of its death. Hundreds of them then end at once, and can
+ * keep the postmaster from the processor for a quarter of a second before its own end becomes visible.
+ */
+void probe_watch_alive_pipe(struct probe *probe);
+
 /* Stops watching the postmaster, and forgets it. */
 void probe_release_postmaster(struct probe *probe);
 
