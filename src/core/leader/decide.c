@@ -241,6 +241,23 @@ static bool standby_is_excused(const struct leader_turn *turn)
 }
 
 /*
+ * Returns whether enough standbys are just switching to the timeline of a new primary. Their streams pause for that.
+ * A change of the synchronous set would compete with the first commits, or let them go on without a standby.
+ */
+static bool standbys_are_attaching(const struct leader_turn *turn, const struct requirement *newest)
+{
+    uint32_t following = 0;
+
+    for (uint32_t i = 0; i < turn->cluster->member_count; i++) {
+        const struct report *report = turn->plan->members.members[i].report;
+        following += report && report->pg_state == PG_STANDBY && report->following &&
+                     requirement_names(newest, report->directory);
+    }
+    return following >= newest->k && turn->view->promoted_at_us != 0 &&
+           turn->now_us - turn->view->promoted_at_us < (int64_t)following * ATTACH_EACH_US;
+}
+
+/*
  * After a failover, many standbys attach one by one, and each change makes all servers load their settings. So a set
  * that has more standbys than commits need gathers its newcomers. One that is lost leaves at once: the next failover
  * would wait for it. But k falls only for a primary that has outlived the loss. If both have failed together, a lower k
@@ -251,14 +268,12 @@ static bool requirement_can_wait(const struct leader_turn *turn, const struct re
     const struct requirement *newest = cluster_requirement(turn->cluster);
     uint32_t kept = 0;
 
+    if (wanted->k <= newest->k && standbys_are_attaching(turn, newest))
+        return true;
     if (wanted->k < newest->k)
         return sync_set_awaits_primary(turn->cluster, &turn->plan->members) || standby_is_excused(turn);
     for (uint32_t i = 0; i < wanted->count; i++)
         kept += requirement_names(newest, wanted->directories[i]);
-    /* Right after a promotion, a change that no commit needs would compete with the first commits. */
-    if (wanted->k == newest->k && kept >= wanted->k && turn->view->promoted_at_us != 0 &&
-        turn->now_us - turn->view->promoted_at_us < (int64_t)kept * ATTACH_EACH_US)
-        return true;
     return turn->cluster->policy.durability == DURABILITY_QUORUM && wanted->k == newest->k && kept > wanted->k &&
            kept == newest->count && turn->now_us - turn->view->requirement_since_us < leader_failure_us(turn);
 }
