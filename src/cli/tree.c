@@ -49,8 +49,9 @@ static const struct command member_commands[] = {
       .args_max = 3,
       .takes = TAKES_CONFIG | TAKES(TIMEOUT),
       .brief = "change a setting of a node for the whole cluster",
-      .more = "The settings are priority, failover, location, nosync, recovery_min_apply_delay,\n"
-              "upstream_node_id, vote (automatic, voter, learner) and address (peer_advertise).\n"
+      .more = "The settings are priority, failover, location, nosync, noloadbalance,\n"
+              "recovery_min_apply_delay, upstream_node_id, vote (automatic, voter, learner)\n"
+              "and address (peer_advertise). \"noloadbalance on\" takes a standby out of the read pool.\n"
               "The change is in effect at once. The node may be down. The address lasts until\n"
               "raftmgrd restarts there, and the other settings stay.\n"
               "\"untrusted yes\" leaves a witness only its vote, for good, and gives the cluster a new secret.",
@@ -270,11 +271,12 @@ static const struct command debug_commands[] = {
 static const struct command top_commands[] = {
     { .name = "status",
       .topic = TOPIC_LOOK,
-      .takes = TAKES_CONFIG | TAKES(WATCH) | TAKES(NAGIOS),
+      .takes = TAKES_CONFIG | TAKES(WATCH) | TAKES(NAGIOS) | TAKES(SURVIVABLE),
       .brief = "show the state of the cluster, its problems and what is in progress",
       .more =
           "The exit status is 0 if the cluster accepts writes, no operation is in progress and no node has a problem.\n"
-          "Otherwise it is 25. With --nagios it is that of a Nagios plugin: 0, 1, 2 or 3.",
+          "Otherwise it is 25. With --nagios it is that of a Nagios plugin: 0, 1, 2 or 3.\n"
+          "With --survivable, it is 25 also during a pause, and if one more failure is not survivable.",
       .run = run_status },
     { .name = "why",
       .topic = TOPIC_LOOK,

@@ -5,13 +5,10 @@ static const struct {
     const char *name;
     enum member_setting bit;
 } member_settings[] = {
-    { "priority", MEMBER_SET_PRIORITY },
-    { "failover", MEMBER_SET_FAILOVER },
-    { "location", MEMBER_SET_LOCATION },
-    { "nosync", MEMBER_SET_NOSYNC },
-    { "recovery_min_apply_delay", MEMBER_SET_APPLY_DELAY },
-    { "upstream_node_id", MEMBER_SET_UPSTREAM },
-    { "vote", MEMBER_SET_VOTE },
+    { "priority", MEMBER_SET_PRIORITY },           { "failover", MEMBER_SET_FAILOVER },
+    { "location", MEMBER_SET_LOCATION },           { "nosync", MEMBER_SET_NOSYNC },
+    { "noloadbalance", MEMBER_SET_NOLOADBALANCE }, { "recovery_min_apply_delay", MEMBER_SET_APPLY_DELAY },
+    { "upstream_node_id", MEMBER_SET_UPSTREAM },   { "vote", MEMBER_SET_VOTE },
     { "peer_advertise", MEMBER_SET_ADDRESS },
 };
 
@@ -21,6 +18,15 @@ static uint32_t member_settings_find(const char *name)
         if (strcmp(member_settings[i].name, name) == 0)
             return member_settings[i].bit;
     return 0;
+}
+
+static struct replication member_settings_replication(const struct settings *settings)
+{
+    return (struct replication){ .nosync = settings->nosync,
+                                 .noloadbalance = settings->noloadbalance,
+                                 .apply_delay_ms = settings->recovery_min_apply_delay,
+                                 .upstream = settings->upstream_node_id,
+                                 .vote = settings->vote };
 }
 
 int member_settings_read(const char *name, const char *value, struct command_member_set *ret, struct err *err)
@@ -42,8 +48,7 @@ int member_settings_read(const char *name, const char *value, struct command_mem
         return failed;
     ret->priority = settings.priority;
     ret->manual = settings.failover == FAILOVER_MANUAL;
-    ret->replication = (struct replication){ settings.nosync, settings.recovery_min_apply_delay,
-                                             settings.upstream_node_id, settings.vote };
+    ret->replication = member_settings_replication(&settings);
     (void)text_copy(ret->address, sizeof ret->address, settings.peer_advertise);
     (void)text_copy(ret->location, sizeof ret->location, settings.location);
     return 0;
@@ -54,6 +59,7 @@ void member_settings_get(const struct member *member, const char *name, char *re
     struct settings settings = { .priority = member->priority,
                                  .failover = member->manual ? FAILOVER_MANUAL : FAILOVER_AUTOMATIC,
                                  .nosync = member->replication.nosync,
+                                 .noloadbalance = member->replication.noloadbalance,
                                  .recovery_min_apply_delay = member->replication.apply_delay_ms,
                                  .upstream_node_id = member->replication.upstream,
                                  .vote = member->replication.vote };
@@ -79,7 +85,7 @@ struct member_values member_settings_of_file(const struct settings *file)
     struct member_values values = {
         .priority = file->priority,
         .manual = file->failover == FAILOVER_MANUAL,
-        .replication = { file->nosync, file->recovery_min_apply_delay, file->upstream_node_id, file->vote },
+        .replication = member_settings_replication(file),
     };
 
     (void)text_copy(values.location, sizeof values.location, file->location);

@@ -1,6 +1,7 @@
 /*
  * member_settings.h - the settings of a member that are in its file and that operators can also change for the whole
- * cluster: priority, failover, location, nosync, recovery_min_apply_delay, upstream_node_id, vote and peer_advertise.
+ * cluster: priority, failover, location, nosync, noloadbalance, recovery_min_apply_delay, upstream_node_id, vote and
+ * peer_advertise.
  */
 #ifndef RAFTMGR_CORE_MEMBER_SETTINGS_H
 #define RAFTMGR_CORE_MEMBER_SETTINGS_H

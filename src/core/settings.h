@@ -31,8 +31,8 @@ enum pre_demote_failure { PRE_DEMOTE_IGNORE, PRE_DEMOTE_REFUSE };
 enum failover_mode { FAILOVER_AUTOMATIC, FAILOVER_MANUAL };
 
 /* The node's settings, each under its name in the file. A choice is the index of its word (node_kind: enum node_kind,
- * rejoin: enum rejoin, log_level: enum log_level, start_latch, shutdown_switchover and nosync: bool, failover: enum
- * failover_mode, status_access: enum status_access, pre_demote_failure: enum pre_demote_failure). */
+ * rejoin: enum rejoin, log_level: enum log_level, start_latch, shutdown_switchover, nosync and noloadbalance: bool,
+ * failover: enum failover_mode, status_access: enum status_access, pre_demote_failure: enum pre_demote_failure). */
 struct settings {
 #define SETTING_FIELD_INT(name) int32_t name;
 #define SETTING_FIELD_DURATION(name) uint32_t name;

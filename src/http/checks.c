@@ -43,6 +43,7 @@ void check_node_make(const struct status_facts *facts, struct check_node *ret_no
             continue;
         ret_node->running = row->answering;
         ret_node->standby = row->answering && row->report->pg_state == PG_STANDBY && row->member->registered;
+        ret_node->drained = row->member->replication.noloadbalance;
         ret_node->streaming = row->streaming;
         ret_node->synchronous = row->synchronous;
         if (ret_node->standby)
@@ -154,13 +155,16 @@ static bool check_replication_state(const struct check_node *node, const char *w
     return !wanted || strcmp(wanted, node->streaming ? "streaming" : "in archive recovery") == 0;
 }
 
-/* The node as a request sees it. Only /readiness takes a mode, and only the others a state. */
+/*
+ * The node as a request sees it. Only /readiness takes a mode, and only the others a state. A drained standby stays
+ * ready, as with Patroni: an orchestrator waits for /readiness before it restarts the next node.
+ */
 static struct check_node check_seen_by(const struct check_node *node, const char *path, const struct check_query *query)
 {
     struct check_node seen = *node;
 
     if (strcmp(path, "/readiness") != 0)
-        seen.standby = node->standby && check_replication_state(node, query->replication_state);
+        seen.standby = node->standby && !node->drained && check_replication_state(node, query->replication_state);
     else if (query->mode && strcmp(query->mode, "write") == 0)
         seen.lag_bytes = seen.missing_bytes;
     return seen;

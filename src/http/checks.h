@@ -13,6 +13,7 @@ struct check_node {
     bool read_only; /* but clients cannot write by default */
     bool running;   /* its PostgreSQL accepts connections */
     bool standby;   /* it runs as a standby */
+    bool drained;   /* noloadbalance: as a standby, it is not offered for reads */
     bool streaming;
     bool synchronous;
     int64_t lag_bytes;          /* standby: not replayed yet of the WAL that the primary is known to have; NOT_KNOWN */

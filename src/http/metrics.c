@@ -131,6 +131,17 @@ static void metrics_put_synchronous(const struct metrics *metrics, const struct 
                           overview->members[i].member->name, overview->members[i].synchronous);
 }
 
+static void metrics_put_drained(const struct metrics *metrics, const struct cluster *cluster)
+{
+    static const char name[] = "raftmgr_noloadbalance";
+
+    metrics_describe(metrics, name, "Value is 1 if this member is out of the read pool while it is a standby.");
+    for (uint32_t i = 0; i < cluster->member_count; i++)
+        if (cluster->members[i].kind == NODE_DATA)
+            (void)fprintf(metrics->out, "%s{%s,member=\"%s\"} %d\n", name, metrics->labels, cluster->members[i].name,
+                          cluster->members[i].replication.noloadbalance);
+}
+
 static void metrics_put_phase(const struct metrics *metrics, const char *name, const char *phase, int64_t us)
 {
     int64_t ms = us > 0 ? us / 1000 : 0; /* the clocks of two hosts may differ */
@@ -198,6 +209,7 @@ static void metrics_put_cluster(const struct metrics *metrics, const struct over
                 "Value is 1 if this node is the Raft leader.");
     metrics_put(metrics, "raftmgr_raft_term", (int64_t)overview->raft.term, "Term of the Raft group.");
     metrics_put_synchronous(metrics, overview);
+    metrics_put_drained(metrics, overview->cluster);
     metrics_put_silences(metrics, overview);
     metrics_put_last_failover(metrics, overview->cluster);
     metrics_put_drills(metrics, &overview->cluster->drills);

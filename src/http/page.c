@@ -174,7 +174,8 @@ static void page_put_link(FILE *out, const struct status_facts *facts, const str
     (void)fputs("</a>", out);
 }
 
-static void page_put_member(FILE *out, const struct status_facts *facts, const struct overview_member *row)
+static void page_put_member(FILE *out, const struct status_facts *facts, const struct overview_member *row,
+                            bool location)
 {
     char lag[96] = "";
     char lease[48] = "";
@@ -187,6 +188,8 @@ static void page_put_member(FILE *out, const struct status_facts *facts, const s
     page_put_link(out, facts, row->member);
     (void)fprintf(out, "</th><td data-name=\"Role\">%s</td><td data-name=\"State\"%s>%s", row->role,
                   row->report ? "" : " class=\"bad-text\"", row->state);
+    if (row->member->replication.noloadbalance && strcmp(row->role, "primary") != 0)
+        (void)fputs(", drained (noloadbalance)", out);
     if (row->problems.count != 0) {
         (void)fputs("\n<div class=\"warn-text\">", out);
         page_put_list(out, &row->problems);
@@ -194,20 +197,32 @@ static void page_put_member(FILE *out, const struct status_facts *facts, const s
     }
     (void)fprintf(out,
                   "</td><td data-name=\"Receives WAL\">%s</td><td data-name=\"Behind\">%s</td>"
-                  "<td data-name=\"Lease\">%s%s</td></tr>\n",
+                  "<td data-name=\"Lease\">%s%s</td>",
                   page_receives(row), lag, lease, lease[0] ? " left" : "");
+    if (location) {
+        (void)fputs("<td data-name=\"Location\">", out);
+        page_put(out, row->member->location);
+        (void)fputs("</td>", out);
+    }
+    (void)fputs("</tr>\n", out);
 }
 
 static void page_put_members(FILE *out, const struct overview *overview)
 {
+    bool locations = false;
+
     if (overview->member_count == 0)
         return;
-    (void)fputs("<section><h2>Nodes</h2>\n<table>\n<thead><tr><th scope=\"col\">Node</th><th scope=\"col\">Role</th>"
+    for (uint32_t i = 1; i < overview->member_count; i++)
+        locations |= strcmp(overview->members[i].member->location, overview->members[0].member->location) != 0;
+    (void)fputs("<section class=\"nodes\"><h2>Nodes</h2>\n<table>\n<thead><tr><th scope=\"col\">Node</th><th "
+                "scope=\"col\">Role</th>"
                 "<th scope=\"col\">State</th><th scope=\"col\">Receives WAL</th><th scope=\"col\">Behind</th>"
-                "<th scope=\"col\">Lease</th></tr></thead>\n<tbody>\n",
+                "<th scope=\"col\">Lease</th>",
                 out);
+    (void)fprintf(out, "%s</tr></thead>\n<tbody>\n", locations ? "<th scope=\"col\">Location</th>" : "");
     for (uint32_t i = 0; i < overview->member_count; i++)
-        page_put_member(out, overview->facts, &overview->members[i]);
+        page_put_member(out, overview->facts, &overview->members[i], locations);
     (void)fputs("</tbody></table></section>\n", out);
 }
 

@@ -96,6 +96,8 @@ static json_t *patroni_make_tags(const struct cluster *cluster, const struct mem
         json_put_flag(tags, "nofailover", true);
     if (!member_may_confirm(member))
         json_put_flag(tags, "nosync", true);
+    if (member->replication.noloadbalance)
+        json_put_flag(tags, "noloadbalance", true);
     if (upstream)
         json_put_text(tags, "replicatefrom", upstream->name);
     if (member->location[0])

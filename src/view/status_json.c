@@ -158,6 +158,7 @@ static void put_registered(json_t *part, const struct overview_member *row)
     json_put_text(part, "location", member->location);
     json_put_number(part, "priority", witness ? 0 : member->priority);
     json_put_flag(part, "nosync", member->replication.nosync);
+    json_put_flag(part, "noloadbalance", member->replication.noloadbalance);
     json_put_number(part, "apply_delay_ms", member->replication.apply_delay_ms);
     json_put_text(part, "role", row->role);
     json_put_text(part, "raft", row->raft);

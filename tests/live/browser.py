@@ -45,12 +45,15 @@ class Browser:
         """What the page has written to the console since the last call."""
         return [entry["message"] for entry in self._call("POST", f"{self.session}/se/log", type="browser") or []]
 
+    def resize(self, width, height=900):
+        self._call("POST", f"{self.session}/window/rect", width=width, height=height)
+
     def look(self, name, width=1000, height=900):
         """Takes a picture in each colour scheme, if there is a directory for it."""
         directory = os.environ.get("SCREENSHOTS")
         if not directory:
             return
-        self._call("POST", f"{self.session}/window/rect", width=width, height=height)
+        self.resize(width, height)
         for scheme in ("light", "dark"):
             features = [{"name": "prefers-color-scheme", "value": scheme}]
             self._call("POST", f"{self.session}/goog/cdp/execute", cmd="Emulation.setEmulatedMedia",

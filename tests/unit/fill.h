@@ -93,6 +93,10 @@ static inline void fill_cluster(struct cluster *cluster, uint32_t members_max)
         FILL(cluster, members[i].kept);
     for (uint32_t i = 0; i < cluster->member_count && cluster->format >= 5; i++)
         FILL4(&cluster->members[i].preserved, directory, newest, confirmed, all);
+    if (cluster->format >= 5) {
+        cluster->members[0].replication.noloadbalance = number_to(1);
+        cluster->members[0].set_by_operator = number_to(MEMBER_SET_ALL);
+    }
     if (cluster->format >= 3) {
         fill_text(cluster->common.pgbouncer, sizeof cluster->common.pgbouncer);
         FILL2(&cluster->password, offered.id, current.id);
@@ -103,7 +107,7 @@ static inline void fill_cluster(struct cluster *cluster, uint32_t members_max)
         for (; cluster->trail.count < cluster->member_count; cluster->trail.count++)
             FILL(cluster, trail.stamps[cluster->trail.count]);
         for (uint32_t i = 0; i < cluster->member_count; i++)
-            cluster->members[i].given_back = number_to(MEMBER_SET_LASTING);
+            cluster->members[i].given_back = number_to(MEMBER_SET_LASTING & MEMBER_SET_ALL_OF_4);
         if (members_max > 2)
             fill_cluster_change(cluster);
     }

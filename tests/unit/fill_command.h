@@ -52,7 +52,7 @@ static inline void fill_change(struct command *command)
         break;
     case COMMAND_MEMBER_SET:
         FILL4(&command->member_set, node_id, raft_id, set_version, priority);
-        command->member_set.which = number_to(MEMBER_SET_ALL);
+        command->member_set.which = number_to(MEMBER_SET_ALL_OF_4);
         command->member_set.manual = number_to(1);
         fill_replication(&command->member_set.replication);
         fill_text(command->member_set.location, sizeof command->member_set.location);

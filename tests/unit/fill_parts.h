@@ -16,7 +16,7 @@ static inline void fill_common(struct common_settings *common)
 static inline void fill_values(struct member_values *values)
 {
     FILL2(values, raft_id, priority);
-    values->which = number_to(MEMBER_SET_LASTING);
+    values->which = number_to(MEMBER_SET_LASTING & MEMBER_SET_ALL_OF_4);
     values->manual = number_to(1);
     fill_replication(&values->replication);
     fill_text(values->location, sizeof values->location);

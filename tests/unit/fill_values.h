@@ -116,7 +116,7 @@ static inline void fill_member(struct member *member)
     member->being_removed = number_to(1);
     member->nominated = number_to(1);
     member->disconnected = number_to(1);
-    member->set_by_operator = number_to(MEMBER_SET_ALL);
+    member->set_by_operator = number_to(MEMBER_SET_ALL_OF_4);
     fill_text(member->name, sizeof member->name);
     fill_text(member->address, sizeof member->address);
     fill_text(member->conninfo, sizeof member->conninfo);

@@ -20,6 +20,9 @@
                                   "{\"node_id\":3,\"kind\":\"data\",\"registered\":false,\"conninfo\":\"host=db3\"}]"
 #define DELAYED                                                                                                        \
     "[" MEMBER("1", "data", "host=db1", "") "," MEMBER("2", "data", "host=db2", ",\"apply_delay_ms\":3600000") "]"
+#define DRAINED                                                                                                        \
+    "[" MEMBER("1", "data", "host=db1", ",\"role\":\"primary\",\"noloadbalance\":true") "," MEMBER(                    \
+        "2", "data", "host=db2", ",\"noloadbalance\":true") "]"
 #define LIMITS " connect_timeout=2 keepalives_idle=1 keepalives_interval=1 tcp_user_timeout=1000"
 #define URI "postgresql://db1:5432,db2:5432/?target_session_attrs=read-write"
 
@@ -35,6 +38,8 @@ static const struct row {
     { OTHER_PORTS, { 0 }, "host=db1,fd00::2 port=5433,5432 target_session_attrs=read-write" LIMITS },
     { DELAYED, { 0 }, "host=db1,db2 port=5432 target_session_attrs=read-write" LIMITS },
     { DELAYED, { .read_only = true }, "host=db1 port=5432 target_session_attrs=prefer-standby" LIMITS },
+    { DRAINED, { 0 }, "host=db1,db2 port=5432 target_session_attrs=read-write" LIMITS },
+    { DRAINED, { .read_only = true }, "host=db1 port=5432 target_session_attrs=prefer-standby" LIMITS },
     { TWO, { .uri = true }, URI },
     { TWO, { .driver = "asyncpg" }, URI },
     { TWO, { .driver = "pgx" }, URI "&connect_timeout=2" },

@@ -2,6 +2,7 @@
  * test_cli_status.c - the output of rmctl status. It is read at three in the morning. The files in tests/golden/status
  * hold it exactly for a healthy, a fenced, a waiting and an unfounded cluster.
  */
+#include "cli/show/status_nagios.h"
 #include "cli/show/status_text.h"
 #include "core/units.h"
 
@@ -120,6 +121,60 @@ static void exit_status(void)
     (void)json_array_clear(problems);
     (void)json_object_set_new(json_array_get(json_object_get(status, "members"), 2), "reachable", json_false());
     CU_ASSERT_EQUAL(status_exit(decoded(status)), 25);
+    json_decref(status);
+}
+
+static void expect_verdict(json_t *status, enum check_status nagios, int plain, const char *words)
+{
+    char line[1024] = "";
+    FILE *out = fmemopen(line, sizeof line, "w");
+
+    CU_ASSERT_PTR_NOT_NULL_FATAL(out);
+    CU_ASSERT_EQUAL(status_nagios(decoded(status), NULL, out), nagios);
+    CU_ASSERT_EQUAL(fclose(out), 0);
+    CU_ASSERT_PTR_NOT_NULL(strstr(line, words));
+    CU_ASSERT_EQUAL(status_exit(decoded(status)), plain);
+    CU_ASSERT_EQUAL(status_exit_survivable(decoded(status)), nagios == CHECK_OK ? 0 : 25);
+}
+
+static void one_verdict(void)
+{
+    static const struct {
+        const char *change;
+        enum check_status nagios;
+        int plain;
+        const char *words;
+    } rows[] = {
+        { "{}", CHECK_OK, 0, "is survivable" },
+        { "{\"paused\":true}", CHECK_WARNING, 0, "is paused" },
+        { "{\"survivable\":{\"one_more_failure\":false}}", CHECK_WARNING, 0, "does not survive" },
+        { "{\"survivable\":{\"one_more_failure\":false},\"problems\":[\"full\"]}", CHECK_WARNING, 25, "repair: full" },
+        { "{\"operation\":{\"kind\":\"switchover\"}}", CHECK_WARNING, 25, "a switchover is in progress" },
+        { "{\"members\":[{\"node_name\":\"db4\",\"reachable\":false}]}", CHECK_WARNING, 25, "db4 does not answer" },
+        { "{\"writable\":false}", CHECK_CRITICAL, 25, "accepts no writes" },
+        { "{\"writable\":null}", CHECK_CRITICAL, 25, "does not know" },
+    };
+
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        json_t *status = read_golden_status("healthy");
+        CU_ASSERT_EQUAL(json_object_update_new(status, json_loads(rows[i].change, 0, NULL)), 0);
+        expect_verdict(status, rows[i].nagios, rows[i].plain, rows[i].words);
+        json_decref(status);
+    }
+}
+
+static void locations_and_drained_standbys(void)
+{
+    json_t *status = read_golden_status("healthy");
+    json_t *standby = json_array_get(json_object_get(status, "members"), 1);
+
+    (void)json_object_set_new(standby, "location", json_string("south"));
+    (void)json_object_set_new(standby, "noloadbalance", json_true());
+    char *text = render_plain(status);
+    CU_ASSERT(strstr(text, "| Location\n") && strstr(text, "| south\n") && strstr(text, "| default\n"));
+    CU_ASSERT_PTR_NOT_NULL(strstr(text, "\nDrained: node2 (noloadbalance = on"));
+    CU_ASSERT_EQUAL(status_exit(decoded(status)), 0);
+    free(text);
     json_decref(status);
 }
 
@@ -271,6 +326,8 @@ static const struct unit_test tests[] = {
     { "a healthy, a fenced, a waiting and an unfounded cluster, word for word", golden_files },
     { "missing fields and fields of another type do not stop the output", anything_missing },
     { "25 for a problem or a lost member of a cluster that writes", exit_status },
+    { "the exit codes and Nagios have one verdict", one_verdict },
+    { "several locations and drained standbys are shown", locations_and_drained_standbys },
     { "a pause is shouted", paused },
     { "a node that does not reach the primary says so", primary_out_of_reach },
     { "a durability requirement that changes", changing_requirement },

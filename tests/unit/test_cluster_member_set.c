@@ -70,7 +70,47 @@ static void a_witness_has_a_location_only(void)
     CU_ASSERT_NOT_EQUAL(cluster_member(&cluster, W)->priority, 7);
 }
 
+static struct command drain(const struct cluster *cluster, int32_t node_id)
+{
+    struct command command = agreed_member_set(cluster, node_id, 0);
+
+    command.member_set.which = MEMBER_SET_NOLOADBALANCE;
+    command.member_set.replication.noloadbalance = true;
+    return command;
+}
+
+static void a_drain_lasts_and_changes_nothing_else(void)
+{
+    struct cluster cluster;
+
+    agreed_four(&cluster, 0);
+    REFUSED(&cluster, drain(&cluster, W));
+    ACCEPTED(&cluster, drain(&cluster, B));
+    restart(&cluster, B, 100, "here");
+    const struct member *b = cluster_member(&cluster, B);
+    CU_ASSERT(b->replication.noloadbalance && member_may_confirm(b) && b->priority == 100);
+}
+
+/* The value of the file is not lost: the member tells it when the cluster has reached format 5. */
+static void a_drain_needs_format_5(void)
+{
+    struct cluster cluster;
+
+    agreed_four(&cluster, 0);
+    cluster.format = 4;
+    REFUSED(&cluster, drain(&cluster, B));
+    struct command format = agreed_by(&cluster, A, COMMAND_FORMAT);
+    format.format = 5;
+    ACCEPTED(&cluster, format);
+    struct command file = agreed_by(&cluster, B, COMMAND_FILE_VALUES);
+    file.file_values = (struct member_values){ .priority = 1, .replication.noloadbalance = true };
+    ACCEPTED(&cluster, file);
+    CU_ASSERT(cluster_member(&cluster, B)->replication.noloadbalance && cluster_member(&cluster, B)->priority != 1);
+}
+
 static const struct unit_test tests[] = {
+    { "a drain lasts, and changes nothing else", a_drain_lasts_and_changes_nothing_else },
+    { "a drain needs format 5", a_drain_needs_format_5 },
     { "a restart does not undo it", a_restart_does_not_undo_it },
     { "a file with the same value counts again", a_file_with_the_same_value_counts_again },
     { "a late copy changes nothing", a_late_copy_changes_nothing },

@@ -93,6 +93,25 @@ static void tags_and_states_choose_standbys(void)
     CU_ASSERT_EQUAL(check_status(&primary, "/primary", &streaming), 200);
 }
 
+static void a_drained_standby_offers_no_reads(void)
+{
+    static const char *const reads[] = { "/replica", "/read-only", "/sync", "/quorum", "/read-only-sync", "/async" };
+    static const char *const others[] = { "/health", "/liveness", "/readiness" };
+    const struct check_query plain = { 0 };
+    struct check_node standby = synchronous;
+    struct check_node leader = primary;
+
+    standby.drained = leader.drained = true;
+    for (size_t i = 0; i < 2 * ARRAY_LEN(reads); i++) {
+        standby.synchronous = i % 2;
+        CU_ASSERT_EQUAL(check_status(&standby, reads[i / 2], &plain), 503);
+        CU_ASSERT_EQUAL(check_status(&leader, reads[i / 2], &plain), check_status(&primary, reads[i / 2], &plain));
+    }
+    for (size_t i = 0; i < ARRAY_LEN(others); i++)
+        CU_ASSERT_EQUAL(check_status(&standby, others[i], &plain), 200);
+    CU_ASSERT_EQUAL(check_status(&leader, "/primary", &plain), 200);
+}
+
 /* A standby whose replay is held has received everything, but its readers see old rows. */
 static void readiness_may_ignore_replay(void)
 {
@@ -260,6 +279,7 @@ static void a_read_only_primary_serves_readers_only(void)
 }
 
 static const struct unit_test tests[] = {
+    { "a drained standby offers no reads", a_drained_standby_offers_no_reads },
     { "a read-only primary serves readers only", a_read_only_primary_serves_readers_only },
     { "each path has its answer in each state", answers_each_path },
     { "a standby is chosen by its tags and its state", tags_and_states_choose_standbys },

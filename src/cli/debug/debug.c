@@ -4,6 +4,7 @@
 #include "cli/command.h"
 #include "cli/debug/reference_text.h"
 #include "cli/debug/settings_text.h"
+#include "cli/show/status_nagios.h"
 #include "cli/show/status_text.h"
 
 int run_debug_sample(struct cli *cli, struct err *err)

@@ -4,7 +4,8 @@
 #include "base/text.h"
 #include "cli/control.h"
 #include "cli/host/neighbours.h"
-#include "cli/show/status_text.h"
+#include "cli/show/page.h"
+#include "cli/show/status_nagios.h"
 #include "cli/table.h"
 #include "core/units.h"
 

@@ -29,10 +29,15 @@ struct dsn {
     struct conninfo_facts servers[MEMBERS_MAX];
 };
 
-/* A delayed standby shows old data, so it is left out for reads. */
+/*
+ * For reads, a delayed standby is left out because it shows old data, and a drained one because the operator wants
+ * that. The primary stays despite noloadbalance, since it serves the reads when no standby answers.
+ */
 static bool dsn_wants(const struct status_member *member, const struct options *options)
 {
-    return member->registered && member->is_data && !(options->read_only && member->apply_delay_ms > 0);
+    bool offers_reads = member->apply_delay_ms == 0 && (!member->noloadbalance || member->is_primary);
+
+    return member->registered && member->is_data && (offers_reads || !options->read_only);
 }
 
 static int dsn_find_servers(const struct status *status, const struct options *options, struct dsn *ret,

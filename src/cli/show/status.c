@@ -18,7 +18,7 @@ static int show_once(struct cli *cli, struct err *err)
     if (!cli->options.json)
         status_text(&status, cli->options.verbose,
                     &(struct page){ .out = stdout, .colour = page_wants_colour(stdout) });
-    return status_exit(&status);
+    return cli->options.survivable ? status_exit_survivable(&status) : status_exit(&status);
 }
 
 /* Monitoring gets a line in any case, also where the daemon or the configuration file cannot be read. */

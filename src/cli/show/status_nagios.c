@@ -1,11 +1,4 @@
-/*
- * status_nagios.c - the whole cluster as one line for Nagios. See status_nagios.h.
- *
- * CRITICAL: the cluster accepts no writes, its primary's daemon cannot write its files, or this daemon cannot say. Also
- * when commits are lost.
- * WARNING: it does, but the next failure may end that, or something needs repair. A daemon that does not answer is
- * CRITICAL, since its host has no part in a failover.
- */
+/* status_nagios.c - see status_nagios.h. */
 #include "cli/show/status_nagios.h"
 
 #include "base/host_cluster.h"
@@ -14,6 +7,13 @@
 #include "core/hindrance.h"
 #include "core/log/member.h"
 
+enum verdict_level {
+    LEVEL_WELL,
+    LEVEL_AT_RISK,  /* nothing needs repair, but failover is paused, or one more failure is not survivable */
+    LEVEL_TROUBLED, /* clients can commit, but there is a problem or an operation in progress */
+    LEVEL_CRITICAL, /* new clients cannot commit, commits are lost, or this node cannot tell */
+};
+
 /* The first problem that the status names, with its node; "": there is none. */
 static void first_problem(const struct status *status, char *text, size_t size)
 {
@@ -21,48 +21,81 @@ static void first_problem(const struct status *status, char *text, size_t size)
     EACH (member, status->members)
         if (!text[0] && member->problems.count)
             (void)text_print(text, size, "%s: %s", member->node_name, member->problems.at[0]);
+    EACH (member, status->members)
+        if (!text[0] && !member->reachable)
+            (void)text_print(text, size, "%s does not answer", member->node_name);
 }
 
-static enum check_status nagios_judge_status(const struct status *status, char *text, size_t size)
+/* Judges a cluster that accepts writes, and continues the sentence in `text`. */
+static enum verdict_level verdict_of_writable(const struct status *status, char *text, size_t size)
 {
     const struct status_survivable *survivable = &status->survivable;
+    char problem[TEXT_SIZE];
+
+    first_problem(status, problem, sizeof problem);
+    if (status->paused)
+        text_add(text, size, ", ", "but failover is paused");
+    else if (!survivable->one_more_failure)
+        text_add(text, size, ", ", "but does not survive one more failure: %s", survivable->why);
+    else if (problem[0])
+        text_add(text, size, ", ", "but needs repair: %s", problem);
+    else if (status->operation.given)
+        text_add(text, size, ", ", "but a %s is in progress", status->operation.kind);
+    else
+        text_add(text, size, ", ", "and one more failure is survivable");
+    bool at_risk = status->paused || !survivable->one_more_failure;
+    if (at_risk && problem[0])
+        text_add(text, size, ". ", "It also needs repair: %s", problem);
+    if (problem[0] || status->operation.given)
+        return LEVEL_TROUBLED;
+    return at_risk ? LEVEL_AT_RISK : LEVEL_WELL;
+}
+
+static enum verdict_level verdict_of(const struct status *status, char *text, size_t size)
+{
     const char *primary = status->primary.node_name;
 
     if (!status->cluster.given) {
         (void)text_print(text, size, "this node is not part of a cluster (%s)", status->state);
-        return CHECK_CRITICAL;
+        return LEVEL_CRITICAL;
     }
     EACH (member, status->members)
         if (member->problems.count && strstr(member->problems.at[0], COMMITS_LOST)) {
             (void)text_print(text, size, "%s %s", member->node_name, member->problems.at[0]);
-            return CHECK_CRITICAL;
+            return LEVEL_CRITICAL;
         }
     if (!status->has_writable) {
         (void)text_copy(text, size, "this node does not know whether the cluster accepts writes");
-        return CHECK_CRITICAL;
+        return LEVEL_CRITICAL;
     }
     if (!status->writable || status->hindrance[0]) {
         (void)text_print(text, size, "%s%s%s",
                          status->writable ? "clients still commit on " : "the cluster accepts no writes",
                          status->writable ? primary : "", hindrance_verdict(status->hindrance, status->writable));
-        return CHECK_CRITICAL;
+        return LEVEL_CRITICAL;
     }
     (void)text_print(text, size, "the cluster accepts writes on %s", primary);
-    if (status->paused)
-        (void)text_append(text, size, ", but failover is paused");
-    else if (!survivable->one_more_failure) {
-        (void)text_append(text, size, ", but does not survive one more failure: ");
-        (void)text_append(text, size, survivable->why);
-    } else {
-        char problem[TEXT_SIZE];
-        first_problem(status, problem, sizeof problem);
-        (void)text_append(text, size, problem[0] ? ", but needs repair: " : ", and one more failure is survivable");
-        (void)text_append(text, size, problem);
-        return problem[0] ? CHECK_WARNING : CHECK_OK;
-    }
-    return CHECK_WARNING;
+    return verdict_of_writable(status, text, size);
 }
 
+static int verdict_exit(const struct status *status, enum verdict_level tolerated)
+{
+    char text[4 * TEXT_SIZE];
+
+    return verdict_of(status, text, sizeof text) <= tolerated ? 0 : err_exit_status(ERR_NODE_STATUS);
+}
+
+int status_exit(const struct status *status)
+{
+    return verdict_exit(status, LEVEL_AT_RISK);
+}
+
+int status_exit_survivable(const struct status *status)
+{
+    return verdict_exit(status, LEVEL_WELL);
+}
+
+/* A daemon that does not answer is CRITICAL, since its host has no part in a failover. */
 enum check_status status_nagios(const struct status *status, const struct err *err, FILE *out)
 {
     enum check_status result;
@@ -71,7 +104,8 @@ enum check_status status_nagios(const struct status *status, const struct err *e
     size_t reachable = 0;
 
     if (status->given) {
-        result = nagios_judge_status(status, text, sizeof text);
+        enum verdict_level level = verdict_of(status, text, sizeof text);
+        result = level == LEVEL_WELL ? CHECK_OK : level == LEVEL_CRITICAL ? CHECK_CRITICAL : CHECK_WARNING;
     } else {
         result = check_daemon_is_down(err) ? CHECK_CRITICAL : CHECK_UNKNOWN;
         (void)text_copy(text, sizeof text, err->text);

@@ -4,7 +4,6 @@
  */
 #include "cli/show/status_text.h"
 
-#include "base/err.h"
 #include "base/text.h"
 #include "cli/control.h"
 #include "cli/show/status_parts.h"
@@ -259,9 +258,21 @@ static const char *receives_text(const struct status *status, const struct statu
     return member->streaming ? "yes" : "no";
 }
 
+static bool has_several_locations(const struct status *status)
+{
+    EACH (member, status->members)
+        if (strcmp(member->location, status->members.at[0].location) != 0)
+            return true;
+    return false;
+}
+
+/* The location comes last, so that the other columns have the same position in every cluster. */
 static void print_members(const struct status *status, const struct page *page)
 {
-    static const char *const headings[] = { "ID", "Node", "Role", "State", "Receives WAL", "Lag", NULL };
+    bool locations = has_several_locations(status);
+    const char *const headings[] = {
+        "ID", "Node", "Role", "State", "Receives WAL", "Lag", locations ? "Location" : NULL, NULL
+    };
     AUTO(table) table;
     char lag[96];
 
@@ -274,6 +285,8 @@ static void print_members(const struct status *status, const struct page *page)
         table_put(&table, "%s", member->reachable ? member->state : "UNREACHABLE");
         table_put(&table, "%s", receives_text(status, member));
         table_put(&table, "%s", lag);
+        if (locations)
+            table_put(&table, "%.24s", member->location);
     }
     if (!table.count)
         return;
@@ -371,6 +384,18 @@ static void print_synchronous(const struct status *status, const struct page *pa
     }
 }
 
+static void print_drained(const struct status *status, const struct page *page)
+{
+    char names[1024] = "";
+
+    EACH (member, status->members)
+        if (member->noloadbalance)
+            text_add(names, sizeof names, ", ", "%s%s", member->node_name,
+                     member->is_primary ? " when it is a standby again" : "");
+    if (names[0])
+        page_put(page, PAGE_PLAIN, "Drained: ", "%s (noloadbalance = on, so not in the read pool)", names);
+}
+
 /* Nothing while no node has asked for the module. */
 static void print_module(const struct status *status, const struct page *page)
 {
@@ -448,6 +473,7 @@ void status_text(const struct status *status, bool verbose, const struct page *p
         print_outlook(status, page);
         print_members(status, page);
         print_synchronous(status, page);
+        print_drained(status, page);
         print_candidates(status, page);
         print_silence(&status->silence, page);
         print_module(status, page);
@@ -461,14 +487,4 @@ void status_text(const struct status *status, bool verbose, const struct page *p
     }
     if (verbose)
         status_details(status, page);
-}
-
-int status_exit(const struct status *status)
-{
-    bool well = status->writable && !status->operation.given && !status->problems.count;
-
-    EACH (member, status->members) {
-        well = well && member->reachable && !member->problems.count;
-    }
-    return well ? 0 : err_exit_status(ERR_NODE_STATUS);
 }

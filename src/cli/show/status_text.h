@@ -1,5 +1,5 @@
 /*
- * status_text.h - the status object (docs/reference/status.md) as text for people, and as an exit status.
+ * status_text.h - the status object (docs/reference/status.md) as text for people.
  *
  * Pure: reads only the object. Missing members are left out or shown as "-", so that the status of an older or newer
  * daemon can be printed too.
@@ -15,8 +15,5 @@
  * Then comes a row for each node. verbose: adds lease, Raft, guard and events.
  */
 void status_text(const struct status *status, bool verbose, const struct page *page);
-
-/* 0: the cluster is writable, without an operation in progress or a problem. Otherwise ERR_NODE_STATUS's 25. */
-int status_exit(const struct status *status);
 
 #endif

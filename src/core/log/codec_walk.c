@@ -208,14 +208,16 @@ void walk_policy(struct walk *walk, struct policy *policy)
  */
 void walk_replication(struct walk *walk, bool *manual, struct replication *replication)
 {
-    enum { MANUAL = 1, NOSYNC = 2, DELAYED = 4, CASCADED = 8, VOTE = 16, ALL = 31 };
+    enum { MANUAL = 1, NOSYNC = 2, DELAYED = 4, CASCADED = 8, VOTE = 16, ALL_OF_4 = 31, DRAINED = 32, ALL = 63 };
     uint32_t bits = (*manual ? MANUAL : 0) | (replication->nosync ? NOSYNC : 0) |
                     (replication->apply_delay_ms != 0 ? DELAYED : 0) | (replication->upstream != 0 ? CASCADED : 0) |
-                    (replication->vote != VOTE_AUTOMATIC ? VOTE : 0);
+                    (replication->vote != VOTE_AUTOMATIC ? VOTE : 0) |
+                    (replication->noloadbalance && walk->format >= 5 ? DRAINED : 0);
 
-    walk_small(walk, &bits, ALL);
+    walk_small(walk, &bits, walk->format >= 5 ? ALL : ALL_OF_4);
     *manual = bits & MANUAL;
     replication->nosync = bits & NOSYNC;
+    replication->noloadbalance = bits & DRAINED;
     if (bits & DELAYED)
         walk_u32(walk, &replication->apply_delay_ms);
     if (bits & CASCADED)
@@ -228,6 +230,18 @@ void walk_replication(struct walk *walk, bool *manual, struct replication *repli
         walk_fail(walk, "a delay is out of range");
     if ((bits & CASCADED) && replication->upstream == 0)
         walk_fail(walk, "an upstream is 0");
+}
+
+/* The formats up to 4 have one byte for the set, and format 5 has a second one. */
+void walk_member_settings(struct walk *walk, uint32_t *which, uint32_t all)
+{
+    uint32_t low = *which & MEMBER_SET_ALL_OF_4;
+    uint32_t high = walk->format >= 5 ? *which >> 8 : 0;
+
+    walk_small(walk, &low, all & MEMBER_SET_ALL_OF_4);
+    if (walk->format >= 5)
+        walk_small(walk, &high, all >> 8);
+    *which = low | high << 8;
 }
 
 void walk_profile(struct walk *walk, struct node_profile *profile)
@@ -284,7 +298,7 @@ void walk_member(struct walk *walk, struct member *member)
     walk_directory(walk, &member->directory);
     walk_u64(walk, &member->start_no);
     walk_u64(walk, &member->slot_no);
-    walk_small(walk, &member->set_by_operator, MEMBER_SET_ALL);
+    walk_member_settings(walk, &member->set_by_operator, MEMBER_SET_ALL);
     walk_u64(walk, &member->set_version);
     if (walk->format < 2)
         return;
@@ -294,7 +308,7 @@ void walk_member(struct walk *walk, struct member *member)
     if (walk->format < 3)
         return;
     walk_reinit(walk, &member->reinit);
-    walk_small(walk, &member->given_back, MEMBER_SET_LASTING);
+    walk_member_settings(walk, &member->given_back, MEMBER_SET_LASTING);
     walk_part(walk, &member->part);
     walk_bool(walk, &member->keys.untrusted);
     if (walk->format >= 4)

@@ -76,6 +76,8 @@ void walk_left(struct walk *walk, struct left_nodes *left);
 void walk_common(struct walk *walk, struct common_settings *common);
 void walk_password_change(struct walk *walk, struct password_change *change);
 /* failover=manual, and how the node replicates. */
+/* A set of enum member_setting, of which `all` may occur. */
+void walk_member_settings(struct walk *walk, uint32_t *which, uint32_t all);
 void walk_replication(struct walk *walk, bool *manual, struct replication *replication);
 void walk_profile(struct walk *walk, struct node_profile *profile);
 void walk_reinit(struct walk *walk, struct reinit *order);

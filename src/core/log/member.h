@@ -14,6 +14,7 @@ enum vote_wish { VOTE_AUTOMATIC = 0, VOTE_VOTER = 1, VOTE_LEARNER = 2 }; /* the 
 /* What a member receives and confirms: of the WAL while it is a standby, and of the Raft log. */
 struct replication {
     bool nosync;             /* it never confirms commits */
+    bool noloadbalance;      /* format 5: as a standby, it is not offered to clients for reads */
     uint32_t apply_delay_ms; /* it replays commits so much later (recovery_min_apply_delay); 0: at once */
     int32_t upstream;        /* the standby that it streams from when that is possible; 0: always the primary */
     enum vote_wish vote;
@@ -41,7 +42,9 @@ enum member_setting {
     MEMBER_SET_UPSTREAM = 32,
     MEMBER_SET_VOTE = 64,
     MEMBER_SET_ADDRESS = 128,
-    MEMBER_SET_ALL = 255,
+    MEMBER_SET_ALL_OF_4 = 255, /* what the formats up to 4 can hold */
+    MEMBER_SET_NOLOADBALANCE = 256,
+    MEMBER_SET_ALL = 511,
     MEMBER_SET_LASTING = MEMBER_SET_ALL & ~MEMBER_SET_ADDRESS,
     MEMBER_SET_OF_WITNESS = MEMBER_SET_LOCATION | MEMBER_SET_VOTE | MEMBER_SET_ADDRESS,
 };

@@ -64,6 +64,9 @@ enum apply_result rules_take_policy(struct cluster *cluster, const struct policy
 
 /* rules_member_set.c: takes the settings of the member's file over, except those that an operator has set. */
 void rules_take_file(struct member *member, const struct node_profile *file);
+/* Refuses settings (enum member_setting, combined) that this member cannot have, or that the format cannot hold. */
+enum apply_result rules_check_settings(const struct cluster *cluster, const struct member *member, uint32_t which,
+                                       char *reason);
 
 /* rules_keys.c: JOIN uses its permit up. APPLY_REFUSED, and nothing is changed, if that has ended. */
 enum apply_result rules_use_permit(struct cluster *cluster, const struct command *command, char *reason);

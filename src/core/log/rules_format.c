@@ -25,6 +25,10 @@ enum apply_result rules_format(struct cluster *cluster, const struct command *co
         cluster->policy.compatibility = COMPATIBILITY_0_3;
         cluster->policy_version = cluster->version;
     }
+    /* An older HELLO could not report noloadbalance, so each data node now tells the value of its file. */
+    for (uint32_t i = 0; format >= 5 && cluster->format < 5 && i < cluster->member_count; i++)
+        if (cluster->members[i].kind == NODE_DATA)
+            cluster->members[i].given_back |= MEMBER_SET_NOLOADBALANCE;
     cluster->format = format;
     rules_record(cluster, command, 0, RECORD_FORMAT,
                  "all members run a version that has format %" PRIu32 ", and the cluster uses it", format);

@@ -16,7 +16,7 @@ void fields_member_set(struct walk *walk, struct command *command)
     walk_i32(walk, &set->node_id);
     walk_u64(walk, &set->raft_id);
     walk_u64(walk, &set->set_version);
-    walk_small(walk, &set->which, MEMBER_SET_ALL);
+    walk_member_settings(walk, &set->which, MEMBER_SET_ALL);
     walk_i32(walk, &set->priority);
     walk_replication(walk, &set->manual, &set->replication);
     walk_text(walk, set->location, sizeof set->location);
@@ -35,6 +35,8 @@ void member_take_set(struct member *member, const struct command_member_set *set
         (void)text_copy(member->location, sizeof member->location, set->location);
     if (set->which & MEMBER_SET_NOSYNC)
         member->replication.nosync = set->replication.nosync;
+    if (set->which & MEMBER_SET_NOLOADBALANCE)
+        member->replication.noloadbalance = set->replication.noloadbalance;
     if (set->which & MEMBER_SET_APPLY_DELAY)
         member->replication.apply_delay_ms = set->replication.apply_delay_ms;
     if (set->which & MEMBER_SET_UPSTREAM)
@@ -84,6 +86,8 @@ void rules_take_file(struct member *member, const struct node_profile *file)
         differ |= MEMBER_SET_LOCATION;
     if (file->replication.nosync != kept.replication.nosync)
         differ |= MEMBER_SET_NOSYNC;
+    if (file->replication.noloadbalance != kept.replication.noloadbalance)
+        differ |= MEMBER_SET_NOLOADBALANCE;
     if (file->replication.apply_delay_ms != kept.replication.apply_delay_ms)
         differ |= MEMBER_SET_APPLY_DELAY;
     if (file->replication.upstream != kept.replication.upstream)
@@ -97,6 +101,19 @@ void rules_take_file(struct member *member, const struct node_profile *file)
     member_take_set(member, &kept);
 }
 
+enum apply_result rules_check_settings(const struct cluster *cluster, const struct member *member, uint32_t which,
+                                       char *reason)
+{
+    if (member->kind == NODE_WITNESS && (which & ~(uint32_t)MEMBER_SET_OF_WITNESS))
+        return rules_refuse(reason, "node %d is a witness, which never becomes primary", member->node_id);
+    if ((which & MEMBER_SET_NOLOADBALANCE) && cluster->format < 5)
+        return rules_refuse(reason,
+                            "noloadbalance needs format 5, and the cluster still has format %" PRIu32
+                            ": upgrade raftmgr on all hosts first",
+                            cluster->format);
+    return APPLY_OK;
+}
+
 enum apply_result rules_member_set(struct cluster *cluster, const struct command *command, char *reason)
 {
     const struct command_member_set *set = &command->member_set;
@@ -107,8 +124,8 @@ enum apply_result rules_member_set(struct cluster *cluster, const struct command
     if (member->set_version != set->set_version)
         return rules_refuse(reason, "another operator has changed node %d at the same time: check it, and try again",
                             set->node_id);
-    if (member->kind == NODE_WITNESS && (set->which & ~(uint32_t)MEMBER_SET_OF_WITNESS))
-        return rules_refuse(reason, "node %d is a witness, which never becomes primary", set->node_id);
+    if (rules_check_settings(cluster, member, set->which, reason) != APPLY_OK)
+        return APPLY_REFUSED;
     member_take_set(member, set);
     member->set_by_operator |= set->which;
     member->set_version = cluster->version;

@@ -13,7 +13,7 @@
 void walk_values(struct walk *walk, struct member_values *values)
 {
     walk_u64(walk, &values->raft_id);
-    walk_small(walk, &values->which, MEMBER_SET_LASTING);
+    walk_member_settings(walk, &values->which, MEMBER_SET_LASTING);
     walk_i32(walk, &values->priority);
     walk_replication(walk, &values->manual, &values->replication);
     walk_text(walk, values->location, sizeof values->location);
@@ -79,8 +79,8 @@ enum apply_result rules_settings(struct cluster *cluster, const struct command *
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         const struct member_values *values = &settings->members[i];
         struct member *member = &cluster->members[i];
-        if (member->kind == NODE_WITNESS && (values->which & ~(uint32_t)MEMBER_SET_OF_WITNESS))
-            return rules_refuse(reason, "node %d is a witness, which never becomes primary", member->node_id);
+        if (rules_check_settings(cluster, member, values->which, reason) != APPLY_OK)
+            return APPLY_REFUSED;
         member_take_values(member, values);
         member->given_back = (member->given_back | member->set_by_operator) & MEMBER_SET_LASTING & ~values->which;
         member->set_by_operator = (member->set_by_operator & MEMBER_SET_ADDRESS) | values->which;

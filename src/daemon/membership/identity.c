@@ -307,6 +307,7 @@ void identity_describe(const struct identity *identity, struct member *ret_membe
     ret_member->manual = settings->failover == FAILOVER_MANUAL;
     if (ret_member->kind == NODE_DATA)
         ret_member->replication = (struct replication){ .nosync = settings->nosync,
+                                                        .noloadbalance = settings->noloadbalance,
                                                         .apply_delay_ms = settings->recovery_min_apply_delay,
                                                         .upstream = settings->upstream_node_id };
     ret_member->replication.vote = settings->vote;
