@@ -212,17 +212,29 @@ static bool one_at_a_time(const struct case_of *c)
     bool quiet = c->view->acting == ACT_NONE || c->plan->action.kind == ACT_NONE ||
                  (c->view->acted_at_us != 0 && plan_acts(c, ACT_KILL));
 
-    return quiet && (c->plan->why < WHY_COUNT) && why_text(c->plan->why)[0] != '\0' && c->plan->wake_at_us > NOW &&
-           (!c->plan->lease || c->primary);
+    return quiet && (c->plan->why < WHY_COUNT) && why_text(c->plan->why)[0] != '\0' && c->plan->wake_at_us > NOW;
+}
+
+/* G1.14: besides the primary, only a running standby of a failover asks for a lease. It has none before it is elected.
+ */
+static bool asks_rightly(const struct case_of *c)
+{
+    const struct cluster *cluster = c->cluster;
+
+    if (!c->plan->lease || c->primary)
+        return true;
+    return c->fenced && cluster->format >= 5 && cluster->operation.kind == OPERATION_FAILOVER &&
+           cluster->primary.node_id != c->view->node_id && c->view->pg.state == PG_STANDBY && !c->lease &&
+           c->plan->guard != WISH_PRIMARY;
 }
 
 static const struct {
     const char *what;
     bool (*holds)(const struct case_of *c);
 } rules[] = {
-    { "starts", starts_rightly },       { "stops", stops_rightly },     { "guards", guards_rightly },
-    { "reports", reports_rightly },     { "follows", follows_rightly }, { "proposes", proposes_rightly },
-    { "one at a time", one_at_a_time },
+    { "starts", starts_rightly },       { "stops", stops_rightly },           { "guards", guards_rightly },
+    { "reports", reports_rightly },     { "follows", follows_rightly },       { "proposes", proposes_rightly },
+    { "one at a time", one_at_a_time }, { "asks for a lease", asks_rightly },
 };
 
 /* One line for each rule and reason that broke it. */

@@ -18,25 +18,12 @@
 #include "pg/files/wal.h"
 #include "pg/status/crowd.h"
 #include "pg/status/disk_wait.h"
+#include "pg/status/postmaster_process.h"
 #include "pg/status/progress.h"
 #include "pg/status/rest.h"
 #include "pg/status/status_query.h"
 #include "pg/status/test_commits.h"
 #include "pg/status/wal_watch.h"
-
-/* The running postmaster. */
-struct postmaster_process {
-    pid_t pid;        /* 0: there is none */
-    int pidfd;        /* -1: there is none */
-    uv_poll_t *death; /* fires at its end */
-    uv_poll_t *alive; /* fires a moment earlier: see probe_watch_alive_pipe(). NULL: it is not watched */
-    int alive_fd;
-    bool role_known;     /* a connection has reported the server's state since this postmaster was found */
-    bool unopened;       /* see unopened.h */
-    int64_t read_all_us; /* since when it has looked like that; 0: it does not */
-    bool other_major;    /* the installed binaries are of another major version */
-    int64_t update_ns;   /* see update.h: when the files that were last compared with it were installed */
-};
 
 /* A search for the end of WAL with pg_waldump, and its result (wal_end.c). */
 struct wal_end {

@@ -200,7 +200,7 @@ def catch_up_from_standby(stage, _note):
 def catch_up_after_rewind(stage, _note):
     """a rewound server needs WAL to become consistent, and only the other standby has it"""
     cluster = new_cluster(stage, "wal_keep_size = 64MB\n", data=3, witnesses=0)
-    first, *standbys = cluster.data_nodes
+    first = cluster.data_nodes[0]
     cluster.found()
     write_segments(first, 1)
     wait_for("a failover to be possible", lambda: cluster.status()["survivable"]["one_more_failure"], SAID_S, 0.2)
