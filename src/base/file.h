@@ -36,6 +36,7 @@ enum file_how {
     FILE_LINK = 1 << 23,    /* a second name will do for a copy, where the file system can give one */
     FILE_SYSTEM = 1 << 24,  /* the whole file system */
     FILE_SPARSE = 1 << 25,  /* zeroes that take no room, so a full disk allows them */
+    FILE_LAST_OPTION = FILE_SPARSE,
 };
 
 /* AUTO_FD fd = open(...): it is closed on every way out of the scope, and errno stays. */

@@ -20,15 +20,17 @@
 
 /* More options for `how`. */
 enum tree_how {
-    TREE_INSIDE = 1 << 25,   /* only the entries of the top, which may be a link to a directory */
-    TREE_FOLLOW = 1 << 26,   /* follows the links that lead out of the tree */
-    TREE_READABLE = 1 << 27, /* leaves out what this user may not read */
-    TREE_KEEP = 1 << 28,     /* a copy replaces no file */
-    TREE_SMALL = 1 << 29,    /* ERR_TOO_BIG for a file above TREE_SMALL_BYTES_MAX */
-    TREE_ALL = 1 << 30,      /* a removal takes files of other users too, and fails at its end if anything stays */
+    TREE_INSIDE = 1 << 26,   /* only the entries of the top, which may be a link to a directory */
+    TREE_FOLLOW = 1 << 27,   /* follows the links that lead out of the tree */
+    TREE_READABLE = 1 << 28, /* leaves out what this user may not read */
+    TREE_KEEP = 1 << 29,     /* a copy replaces no file */
+    TREE_SMALL = 1 << 30,    /* ERR_TOO_BIG for a file above TREE_SMALL_BYTES_MAX */
     /* For a node's configuration and keys. */
     TREE_OWN_FILES = FILE_SYNC | FILE_IF_THERE | TREE_READABLE | TREE_KEEP | TREE_SMALL,
 };
+/* A removal takes files of other users too, and fails at its end if anything stays. This bit does not fit an enum. */
+#define TREE_ALL (1U << 31)
+static_assert((unsigned)TREE_INSIDE > (unsigned)FILE_LAST_OPTION, "file.h and tree.h must not share a bit of `how`");
 
 struct tree_entry {
     const char *path;
