@@ -2,6 +2,7 @@
 #include "agreed_members.h"
 #include "agreed_settings.h"
 #include "agreed_steps.h"
+#include "base/path.h"
 #include "core/manifest.h"
 #include "core/shared_rules.h"
 #include "core/skipped.h"
@@ -90,7 +91,73 @@ static void a_new_rule_goes_behind_many_imported_ones(void)
     CU_ASSERT_PTR_NOT_NULL(strstr(cluster.shared.text, "=host 99\n"));
 }
 
+static void an_export_is_read_back_unchanged(void)
+{
+    static const char whole[] = MANIFEST_HEAD "\n\ndurability = 'strict'\nformat_max = '5'\nhttp_listen = '*:8008'\n\n"
+                                              "member = 'a priority 7'\nmember = 'b location south'\n\n"
+                                              "postgresql.search_path = 'it''s \\\\ \\302\\240'\n\n"
+                                              "hba = 'host b b all trust'\nhba = 'host a a all trust'\n\n" END;
+    AUTO(buf) text = { 0 };
+
+    agreed_four(&cluster, 1);
+    (void)text_copy(cluster.members[0].name, NAME_SIZE, "b");
+    (void)text_copy(cluster.members[1].name, NAME_SIZE, "a");
+    CU_ASSERT_EQUAL(take(import_of(whole)), APPLY_OK);
+    manifest_of_cluster(&cluster, &manifest);
+    buf_init(&text, MANIFEST_BYTES_MAX);
+    manifest_write(&manifest, &text);
+    buf_put_u8(&text, 0);
+    CU_ASSERT_STRING_EQUAL((const char *)text.bytes, whole);
+}
+
+static void a_wrong_line_is_refused(void)
+{
+    static const char *const lines[] = {
+        "work_mem = 1MB\n",
+        "node_name = a\n",
+        "voters_max = 7\nvoters_max = 5\n",
+        "postgresql.jit = on\npostgresql.JIT = off\n",
+        "postgresql.jit = 'a\\nb'\n",
+        "format_max = 99\n",
+        "hba = ''\n",
+        "member = 'a'\n",
+        "member = 'a priority high'\n",
+        "member = 'a address 10.0.0.1:7654'\n",
+        "member = 'a priority 1'\nmember = 'a priority 2'\n",
+        END,
+    };
+
+    for (size_t i = 0; i < ARRAY_LEN(lines); i++)
+        CU_ASSERT_EQUAL(read_text(text_of("%s" END, lines[i]).text), -(int)ERR_CONFIG);
+}
+
+static void add_difference(void *context, char sign, const char *line, size_t length)
+{
+    text_add(context, TEXT_SIZE, " ", "%c%.*s", sign, (int)length, line);
+}
+
+static void a_comparison_names_each_changed_line(void)
+{
+    static const struct {
+        const char *before, *after, *told;
+        uint32_t count;
+    } rows[] = {
+        { "a\n\nb\n", "a\nb\n", "", 0 },          { "a\nc\n", "a\nb\nc\n", "+b", 1 },
+        { "a\nb\nc\n", "a\nc\n", "-b", 1 },       { "a\nb\nz\n", "a\nc\nz\n", "-b +c", 2 },
+        { "a\nb\nz\n", "b\na\nz\n", "-a +a", 2 },
+    };
+
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        char told[TEXT_SIZE] = "";
+        CU_ASSERT_EQUAL(manifest_compare(rows[i].before, rows[i].after, add_difference, told), rows[i].count);
+        CU_ASSERT_STRING_EQUAL(told, rows[i].told);
+    }
+}
+
 static const struct unit_test tests[] = {
+    { "an export is read back unchanged", an_export_is_read_back_unchanged },
+    { "a wrong line is refused", a_wrong_line_is_refused },
+    { "a comparison names each changed line", a_comparison_names_each_changed_line },
     { "every cut file is refused", every_cut_file_is_refused },
     { "a change in between refuses all of it", a_change_in_between_refuses_all_of_it },
     { "a value that is given back waits for the file", a_value_that_is_given_back_waits_for_the_file },
