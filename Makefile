@@ -45,12 +45,11 @@ LIB_PQ = $(call once,LIB_PQ,$(shell pkg-config --libs libpq))
 LIB_JSON = $(call once,LIB_JSON,$(shell pkg-config --libs jansson))
 LIB_HTTP = $(if $(filter no,$(HTTP)),,$(call once,LIB_HTTP,$(shell pkg-config --libs libmicrohttpd)))
 
-# A system's libraft where it is new enough (Debian 13), or else the one that `make deps` builds.
-# Both are linked statically: raftmgrd reads private fields, and the shared library does not tell its version.
+# `make deps` builds libraft, because a distribution's has no assertions. It is linked statically, because raftmgrd reads
+# private fields.
 RAFT_DIR := build/deps/libraft
-RAFT_SYSTEM = $(call once,RAFT_SYSTEM,$(shell pkg-config --exists 'raft >= 0.22.1' 'raft < 0.23' 2>/dev/null && echo yes))
-RAFT_CFLAGS = $(if $(RAFT_SYSTEM),,-isystem $(RAFT_DIR)/include)
-LIB_RAFT = $(if $(RAFT_SYSTEM),-l:libraft.a,$(RAFT_DIR)/lib/libraft.a)
+RAFT_CFLAGS := -isystem $(RAFT_DIR)/include
+LIB_RAFT := $(RAFT_DIR)/lib/libraft.a
 
 SAFETY := $(if $(SANITIZE),-fsanitize=$(SANITIZE) -fno-omit-frame-pointer -fno-sanitize-recover=all,$(HARDEN))
 CFLAGS_ALL = $(CSTD) $(WARN) $(OPT) $(SAFETY) -fPIE -DRAFTMGR_VERSION='"$(VERSION)"' \
@@ -58,7 +57,7 @@ CFLAGS_ALL = $(CSTD) $(WARN) $(OPT) $(SAFETY) -fPIE -DRAFTMGR_VERSION='"$(VERSIO
 # AddressSanitizer needs an address range where a kernel may put a position-independent program.
 PIE := $(if $(SANITIZE),-no-pie,-pie)
 # As shared libraries, gcc's sanitizers bear no preloaded library, and only one of them writes its reports to a file.
-SANITIZER_LIBS := -fsanitize=$(SANITIZE) $(if $(findstring clang,$(CC)),,-static-libasan -static-libubsan)
+SANITIZER_LIBS := -fsanitize=$(SANITIZE) $(if $(findstring clang,$(CC)),,-static-libasan -static-libubsan -static-libtsan)
 LDFLAGS_ALL = $(PIE) $(if $(SANITIZE),$(SANITIZER_LIBS),-Wl,-z,relro,-z,now) $(LDFLAGS)
 LIBS_ALL = $(LIB_RAFT) $(LIB_UV) $(LIB_LZ4) $(LIB_TLS) $(LIB_PQ) $(LIB_JSON) $(LIB_HTTP)
 
@@ -119,7 +118,7 @@ DOCUMENTS := $(sort $(wildcard *.md */*.md docs/*/*.md))
 .PHONY: all deps deps-all need-deps test test-all test-fresh check demo bench bench-peers install uninstall deb tarball test-hosts test-hosts-major dist clean help helpers FORCE
 .PHONY: layers circles observers one-way purity hardening hdr-check man-check rmctl-page references texts format format-check limits examples schemas monitoring commands agreements advice unit unit-bin sim sim-bin \
 	sim-many sim-fast sim-self-test stories live test-matrix pg13 pg14 pg15 pg16 pg17 pg18 pg19 \
-	sanitized unit-asan live-asan asan sim-asan clang cover
+	sanitized unit-asan live-asan live-tsan asan sim-asan clang cover
 
 include tools/fence.mk
 
@@ -128,7 +127,7 @@ all: $(BINS) ## build the programs and the fence module into build/bin
 help: ## list the targets
 	@awk -F':.*## ' '/^[a-z][a-z0-9 -]*:.*## /{printf "  %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
-deps: ## install what is missing with apt, and build libraft where the system has none that will do
+deps: ## install what is missing with apt, and build libraft
 	@tools/deps.sh
 
 deps-all: deps ## the same, and what only `make test-all` needs: Barman, Chromium, HAProxy, Java, promtool, vip-manager
@@ -136,7 +135,7 @@ deps-all: deps ## the same, and what only `make test-all` needs: Barman, Chromiu
 
 # Says what is missing instead of a compiler's error; asked before anything is compiled.
 need-deps:
-	@tools/need-deps.sh "$(if $(RAFT_SYSTEM),,$(RAFT_DIR)/lib/libraft.a)" $(PKGS)
+	@tools/need-deps.sh $(LIB_RAFT) $(PKGS)
 
 # Short lines for long commands; V=1 shows the commands.
 Q := $(if $(V),,@)
@@ -201,6 +200,12 @@ $(BUILD)/gen/http/page.inc: src/http/page.html
 	@sed 's/[\\"]/\\&/g; s/.*/"&\\n",/' $< >$@
 $(BUILD)/obj/http/page.o $(BUILD)/lint/src/http/page.c.tidy: $(BUILD)/gen/http/page.inc
 
+# Shell scripts that the programs run, as lines of C without the comments. As files of their own, shellcheck sees them.
+$(BUILD)/gen/%.sh.inc: src/%.sh
+	@mkdir -p $(@D)
+	@sed '/^ *#/d; s/[\\"]/\\&/g; s/.*/"&\\n"/' $< >$@
+$(COMMANDS): | $(patsubst src/%,$(BUILD)/gen/%.inc,$(wildcard src/*/*.sh src/*/*/*.sh))
+
 # The prototypes of rmctl's commands are read from its files, so that a new one needs no row in a header.
 $(COMMANDS): FORCE
 	@mkdir -p $(@D)
@@ -226,8 +231,8 @@ purity: $(CORE) ## core's objects may need nothing but what tests/lint/core-symb
 	@tools/purity.sh tests/lint/core-symbols.txt $(CORE)
 
 comma := ,
-hardening: $(BINS) ## the programs, and a libraft of our own build, have the compiler's protections
-	@$(if $(filter -O0,$(OPT)),echo "hardening: skipped$(comma) it needs optimization",tests/lint/hardening.sh $(BUILD) "$(if $(RAFT_SYSTEM),,$(LIB_RAFT))")
+hardening: $(BINS) ## the programs and libraft have the compiler's protections, and libraft its assertions
+	@$(if $(filter -O0,$(OPT)),echo "hardening: skipped$(comma) it needs optimization",tests/lint/hardening.sh $(BUILD) $(LIB_RAFT))
 
 hdr-check: $(patsubst %,$(BUILD)/lint/%.alone,$(filter-out $(FENCE_UNCHECKED),$(HEADERS))) ## every header compiles alone
 	@echo "hdr-check: $(words $(HEADERS)) headers compile alone"
@@ -270,7 +275,8 @@ schemas:
 monitoring commands:
 	@tests/lint/$@.py
 
-agreements: ## limits.md, the rpm and the nightly workflow agree with the source
+agreements: ## limits.md, the rpm, the nightly workflow and tests/live/folders.txt agree with the source
+	@tests/live/folders.py
 	@tests/lint/agreements.py
 
 advice: $(BUILD)/bin/rmctl ## each command that raftmgr advises can be pasted into a shell
@@ -369,7 +375,7 @@ $(BUILD)/bin/disk.so: tests/preload/disk.c src/base/base.h
 	$(call says,LD)
 	$(Q)$(CC) $(CSTD) $(WARN) -O1 -fPIC -shared -Isrc -o $@ $<
 
-live: all helpers ## run the live tests with real servers, or one of them (T=name), with one major (POSTGRES=13)
+live: all helpers ## run the live tests with real servers, one of them (T=name) or those of a folder (T=src/fence), with one major (POSTGRES=13)
 	tests/live/run $(if $(POSTGRES),--pg $(POSTGRES)) $(T)
 
 pg13 pg14 pg15 pg16 pg17 pg18 pg19: ## fetch that PostgreSQL for `make live POSTGRES=13`; the system's stays as it is
@@ -459,6 +465,12 @@ live-asan: ## a live failover, or another live test (T=name), with the sanitizer
 	+@$(MAKE) sanitized T=
 	BUILD=$(SANITIZED) tests/live/run --bare $(or $(T),daemon-stopped/quorum)
 
+# In these scenarios a disk is slow or frozen, so the lease thread works while the main thread waits (G1.15).
+THREAD_SCENARIOS := slow-syncs-on-primary slow-syncs-in-election state-frozen
+live-tsan: ## live tests of the daemon's threads, or others (T=name), with ThreadSanitizer
+	+@$(MAKE) $(PARALLEL) BUILD=$(BUILD)/tsan SANITIZE=thread OPT="-O0 -g1 -Wno-format-truncation" T= all helpers
+	BUILD=$(BUILD)/tsan tests/live/run --bare $(or $(T),$(THREAD_SCENARIOS))
+
 asan: ## unit tests, a live failover and some seeds with the sanitizers
 	+$(MAKE) unit-asan
 	+$(MAKE) live-asan
@@ -531,7 +543,7 @@ dist: ## pack the committed tree as build/raftmgr-VERSION.tar.gz
 	@echo $(BUILD)/raftmgr-$(VERSION).tar.gz
 
 clean: ## remove what was built, but for the fetched libraft
-	rm -rf $(addprefix $(BUILD)/,obj bin fence gen test lint log deb rpm image sanitized asan fast clang cover fuzz) $(wildcard $(BUILD)/raftmgr[-_]*)
+	rm -rf $(addprefix $(BUILD)/,obj bin fence gen test lint log deb rpm image sanitized asan tsan fast clang cover fuzz) $(wildcard $(BUILD)/raftmgr[-_]*)
 
 include tools/ansible.mk tools/stops.mk
 include tools/docs.mk tools/fuzz.mk tools/lint.mk tools/packages.mk tools/jepsen.mk tools/upgrade.mk tools/release.mk tools/soak.mk

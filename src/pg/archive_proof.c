@@ -34,7 +34,7 @@ static int archive_proof_compare(struct action *action, const struct conn_answer
     bool answered = !answer->problem[0] && PQntuples(answer->rows) == 1;
     struct archive_file file;
     const struct path own = path_of("pg_wal/%s", pg->proof.name);
-    const char *script = ARCHIVE_PROOF_SCRIPT;
+    const char *script = archive_compare_script;
     const char *argv[9 + ARCHIVE_PATHS_MAX] = { "sh",     "-c", script,      "sh", pg->config.data_directory,
                                                 own.text, COPY, file.restore };
 

@@ -32,10 +32,9 @@
 #define DATABASE_COLLATION_VERSION 150000 /* from this version on a database has a provider and a version */
 #define LOGICAL_ON_DEMAND_VERSION "190000"
 
-/* Only unlogged relations have a file with this ending. The directory's name is the database's number. */
 static const char unlogged_script[] =
-    "cd \"$1\" && find -L base pg_tblspc -name '*_init' | sed -n 's,.*/\\([0-9][0-9]*\\)/[^/]*$,\\1,p' | sort -u |"
-    " head -n 100 | paste -s -d , -";
+#include "pg/survey_unlogged.sh.inc"
+    ;
 #define UNLOGGED_SQL "SELECT datname FROM pg_database WHERE oid = ANY ('{%.*s}') ORDER BY 1"
 
 /* Those of a host, and those that raftmgr sets by the server's role. */

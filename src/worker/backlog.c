@@ -72,7 +72,7 @@ static int backlog_run(const struct backlog *backlog, const char *const *argv, i
 /* Only an equal copy proves that the archive has the file. ret_status: that of the script. */
 static bool backlog_is_archived(const struct backlog *backlog, const char *name, int *ret_status)
 {
-    static const char script[] = ARCHIVE_PROOF_SCRIPT;
+    const char *script = archive_compare_script;
     static struct archive_file file;
     const struct path own = path_of("%s/pg_wal/%s", backlog->directory, name);
     const struct path copy = path_of("%s/backlog-proof", backlog->work->home.text);

@@ -15,14 +15,14 @@
 
 #define NOTE "disabled-by-raftmgr"
 #define LINE_SIZE 8192
-/* A pattern finds only loaded units, and a disabled one that does not run is not loaded. */
-#define SHOW                                                                                                           \
-    "systemctl show -p Id,User,MainPID,ExecStart,Environment,RuntimeDirectory,UnitFileState,ActiveState -- "           \
-    "'*.service' $(systemctl list-unit-files --no-legend '*postgres*.service' 'pg*.service' | sed '/@[.]/d; s/ .*//')"
+
+static const char show_script[] =
+#include "cli/host/units_show.sh.inc"
+    ;
 
 char *units_show(struct buf *ret)
 {
-    const char *const argv[] = { "/bin/sh", "-c", SHOW, NULL };
+    const char *const argv[] = { "/bin/sh", "-c", show_script, NULL };
 
     return system_has_systemd() ? system_read(argv, ret) : NULL;
 }

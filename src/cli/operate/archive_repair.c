@@ -24,99 +24,18 @@
 /*
  * Each script gets the directory, the option's value, "yes" to write, the primary's history and the last skipped
  * number.
- *
- * A file for Barman goes into `streaming`, from where Barman takes it into `wals`. The value is the primary's
- * timeline here. It and its ancestors get their real history. A placeholder is never the newest one, which a restore
- * would follow.
  */
 static const char script[] =
-    "cd -- \"$1\" || exit 1\n"
-    "case $PWD in */streaming | */wals) [ -d ../streaming ] && [ -d ../wals ] && cd .. ;; esac\n"
-    "to=. from=.\n"
-    "[ -d streaming ] && [ -d wals ] && to=streaming from='streaming wals'\n"
-    "numbers=$(find $from -maxdepth 2 -name '[0-9A-F]*' | sed -n -e 's|.*/\\([0-9A-F]\\{8\\}\\)\\.history$|\\1|p' \\\n"
-    "    -e 's|.*/\\([0-9A-F]\\{8\\}\\)[0-9A-F]\\{16\\}[.a-z0-9]*$|\\1|p' | LC_ALL=C sort -u)\n"
-    "[ -n \"$numbers\" ] || { echo \"there is no WAL archive in $PWD\" >&2; exit 1; }\n"
-    "at=$((0x$(echo \"$numbers\" | head -n 1))) last=$((0x$(echo \"$numbers\" | tail -n 1)))\n"
-    "while [ $((at += 1)) -le $last ]; do\n"
-    "    name=$(printf %08X.history $at)\n"
-    "    find $from -maxdepth 1 -name \"$name*\" ! -name '*.tmp' | grep -q . && continue\n"
-    "    echo \"$PWD lacks $name\" >&2\n"
-    "    rows=$(printf %s \"$4\" | awk -v at=$at -v own=\"$2\" '$1 == at { real = 1 }\n"
-    "        $1 ~ /^[0-9]+$/ && $1 < at { rows = rows $0 \"\\n\" } END { if (real || own == at) printf \"%s\", rows "
-    "}')\n"
-    "    [ -n \"$rows\" ] || [ $at -lt $last ] || {\n"
-    "        echo \"the history of timeline $at is not known here: run this on the cluster's primary\" >&2; exit 1; }\n"
-    "    [ \"$3\" = yes ] || continue\n"
-    "    printf '%s\\n' \"${rows:-$(printf '1\\t0/28\\treserved')}\" >$to/$name.tmp && sync $to/$name.tmp &&\n"
-    "        mv $to/$name.tmp $to/$name && sync $to || exit 1\n"
-    "done\n"
-    "[ $last -gt \"$5\" ] || { echo \"$PWD ends at timeline $last: let its receiver catch up\" >&2; exit 1; }\n"
-    "[ $to = . ] || [ \"$3\" != yes ] || echo 'the next run of \"barman cron\" takes new files in' >&2\n";
-
-/* Each run gets a folder of its own, in which a file keeps its path. */
-#define SET_ASIDE                                                                                                      \
-    "cd -- \"$1\" || exit 1\n"                                                                                         \
-    "writes=$3 top=$PWD to=\n"                                                                                         \
-    "aside() {\n"                                                                                                      \
-    "    echo \"$PWD/${1#./} goes to $top.raftmgr-aside\" >&2\n"                                                       \
-    "    [ $writes = yes ] || return 0\n"                                                                              \
-    "    if [ -z \"$to\" ]; then\n"                                                                                    \
-    "        to=$top.raftmgr-aside\n"                                                                                  \
-    "        mkdir -p \"$to\" 2>/dev/null || { to=$top/raftmgr-aside; mkdir -p \"$to\"; echo \"it is in $to\" >&2; "   \
-    "}\n"                                                                                                              \
-    "        to=$(mktemp -d \"$to/$(date +%s)-XXXXXX\") || exit 1\n"                                                   \
-    "    fi\n"                                                                                                         \
-    "    mkdir -p \"$to/${1%/*}\" && mv -- \"$1\" \"$to/$1\" && sync \"$to/${1%/*}\" \"${1%/*}\" || exit 1\n"          \
-    "}\n"
-
-/*
- * The files of all clusters have the same names, so the directory must have only one archive. pgBackRest and Barman
- * divide theirs into folders. A base backup has such files too, in its pg_wal.
- *
- * A placeholder takes the place of a history file, unless that was the newest: a restore would stop at the gap.
- */
-static const char take_out_script[] = SET_ASIDE
-    "all=$(find . -name '*raftmgr-aside' -prune -o -name pg_wal -prune -o -type f -print |\n"
-    "    LC_ALL=C grep -E '/[0-9A-F]{8}([.]history|[0-9A-F]{16})[^/]*$')\n"
-    "archives=$(printf '%s\\n' \"$all\" | LC_ALL=C sed -E -e 's,/[^/]*$,,' -e 's,/[0-9A-F]{16}$,,' \\\n"
-    "    -e 's,/(wals|streaming|incoming|errors)$,,' | sort -u)\n"
-    "[ \"$(printf '%s\\n' \"$archives\" | wc -l)\" -le 1 ] || {\n"
-    "    printf '%s has several archives. Name the one of this cluster:\\n%s\\n' \"$PWD\" \"$archives\" >&2; exit 1; "
-    "}\n"
-    "files=$(printf '%s\\n' \"$all\" | grep \"/$2[^/]*\\$\" | grep -v '[.]backup[^/]*$')\n"
-    "[ -n \"$files\" ] || { echo \"there is no file $2 in $PWD\" >&2; exit 1; }\n"
-    "IFS='\n'\n"
-    "for file in $files; do\n"
-    "    newest=$(LC_ALL=C ls \"${file%/*}\" | grep '^[0-9A-F]*[.]history$' | tail -n 1)\n"
-    "    aside \"$file\"\n"
-    "    [ $writes = yes ] && [ \"${file##*/}\" = \"$2.history\" ] && [ \"$newest\" != \"$2.history\" ] || continue\n"
-    "    printf '1\\t0/28\\treserved\\n' >\"$file\" && sync \"$file\" || exit 1\n"
-    "done\n";
-
-/*
- * pg_receivewal begins at its highest segment, of whichever timeline. It fetches only the history of that timeline and
- * of the later ones that it streams. Each other number, up to the last skipped one ($5), gets the rows before it.
- */
-static const char resume_script[] = SET_ASIDE
-    "[ -d streaming ] && [ -d wals ] && cd streaming && top=$PWD\n"
-    "from=${2%:*} at=${2#*:}\n"
-    "for file in $(LC_ALL=C ls | LC_ALL=C awk -v from=\"x$from\" '/^[0-9A-F]+([.]|$)/ && !/history/ &&\n"
-    "    (\"x\" $0 >= from || \"x\" substr($0, 9) >= \"x\" substr(from, 10))'); do\n"
-    "    aside \"./$file\"\n"
-    "done\n"
-    "[ $writes = yes ] || exit 0\n"
-    "for number in $(printf %s \"$4\" | awk -v at=$((0x${at%????????????????})) -v skipped=\"$5\" '\n"
-    "    NR > 1 && $2 != end { while (++n < $1 && n <= skipped) print n }\n"
-    "    NR > 1 && $1 < at { print $1 }\n"
-    "    { n = $1; end = $2 }\n"
-    "    END { while (NR && ++n <= skipped) print n }'); do\n"
-    "    name=$(printf %08X.history \"$number\")\n"
-    "    [ -e $name ] || [ -e ../wals/$name ] && continue\n"
-    "    printf %s \"$4\" | awk -v last=\"$number\" '$1 < last' >$name.tmp && sync $name.tmp && mv $name.tmp $name ||\n"
-    "        exit 1\n"
-    "done\n"
-    ": >\"$at.partial\" && sync .\n";
+#include "cli/operate/archive_fill.sh.inc"
+    ;
+static const char take_out_script[] =
+#include "cli/operate/archive_aside.sh.inc"
+#include "cli/operate/archive_take_out.sh.inc"
+    ;
+static const char resume_script[] =
+#include "cli/operate/archive_aside.sh.inc"
+#include "cli/operate/archive_resume.sh.inc"
+    ;
 
 static int run_there(const char *place, size_t host_length, const char *const *words, struct err *err)
 {

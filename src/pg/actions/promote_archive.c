@@ -10,26 +10,23 @@
 #define ANSWER_US (1000 * INT64_C(1000))
 #define COPY "pg_wal/raftmgr-asked.tmp"
 
-/* Its arguments: the data directory, restore_command, and the paths. */
-static const char script[] = "cd \"$1\" || exit 1; restore=$2; shift 2\n"
-                             "for path; do [ -s \"$path\" ] && exit 0; done\n"
-                             "trap 'rm -f " COPY "' EXIT; rm -f " COPY "\n"
-                             "sh -c \"$restore\" && [ -s " COPY " ]";
+static const char script[] =
+#include "pg/actions/promote_archive.sh.inc"
+    ;
 
 int promote_ask_archive(struct action *action, const char *name, program_fn fn, struct err *err)
 {
     static const struct child_end unknown = { .problem = "there is no way to read the archive" };
     const struct promote *promote = action->state;
     struct archive_file file;
-    const char *argv[7 + ARCHIVE_PATHS_MAX] = {
-        "sh", "-c", script, "sh", action->config->data_directory, file.restore
-    };
+    const char *argv[8 + ARCHIVE_PATHS_MAX] = { "sh", "-c",        script, "sh", action->config->data_directory,
+                                                COPY, file.restore };
 
     archive_reader_find(&promote->archive, name, COPY, &file);
     if (!file.restore[0] && file.path_count == 0)
         return fn(action, &unknown, err);
     for (size_t i = 0; i < file.path_count; i++)
-        argv[6 + i] = file.paths[i];
+        argv[7 + i] = file.paths[i];
     action->run_limit_us = ANSWER_US;
     return action_run(action, argv, NULL, fn);
 }

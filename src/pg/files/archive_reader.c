@@ -8,6 +8,10 @@
 /* For %r, as from a server that needs all WAL. A command may remove what is older than this file. */
 #define NO_RESTART_POINT "000000000000000000000000"
 
+const char archive_compare_script[] =
+#include "pg/files/archive_compare.sh.inc"
+    ;
+
 void archive_reader_open(struct archive_reader *reader, const struct pg_config *config, const char *archive_command,
                          const char *restore_command)
 {

@@ -21,16 +21,7 @@
 /* Ends with 0 if the archive has an equal copy, and with ARCHIVE_DIFFERS if it has another one. Arguments: a directory,
  * the file, a place for a copy, and archive_file. */
 #define ARCHIVE_DIFFERS 3
-#define ARCHIVE_PROOF_SCRIPT                                                                                           \
-    "cd \"$1\" || exit 1; own=$2; copy=$3; restore=$4; status=1; shift 4\n"                                            \
-    "for path; do\n"                                                                                                   \
-    "    [ \"$path\" -ef \"$own\" ] && continue\n"                                                                     \
-    "    cmp -s \"$path\" \"$own\" || gzip -dc <\"$path\" | cmp -s - \"$own\" && exit 0\n"                             \
-    "    [ -r \"$path\" ] && status=3\n"                                                                               \
-    "done\n"                                                                                                           \
-    "trap 'rm -f \"$copy\"' EXIT; rm -f \"$copy\"\n"                                                                   \
-    "sh -c \"$restore\" && [ -f \"$copy\" ] || exit $status\n"                                                         \
-    "cmp -s \"$copy\" \"$own\" || exit 3"
+extern const char archive_compare_script[];
 
 struct archive_reader {
     char archive_command[CONNINFO_SIZE];

@@ -17,10 +17,9 @@
 
 #define SMALL_FILE_MAX 65536
 
-/* It gets the decompressor, the file, the room, the directory, and two files for what has gone wrong. */
 static const char extract_script[] =
-    "{ \"$1\" -dc <\"$2\" || echo >\"$5\"; } | { head -c \"$3\" && head -c 1 >\"$6\"; } |"
-    " { tar -xf - -C \"$4\" && cat >/dev/null; } && test ! -s \"$5\"";
+#include "worker/restore/plain_extract.sh.inc"
+    ;
 
 static const struct {
     const char *ending;
