@@ -28,14 +28,10 @@ raftmgr ($VERSION) unstable; urgency=medium
 LOG
 }
 
-# Debian 12 has no libraft that will do: the one that `make deps` builds is linked statically. It also brings
-# the server's headers.
+# `make deps` brings libraft and the server's headers.
 profile=--build-profiles=pkg.raftmgr.unpacked-headers
 unnamed=
 [ -n "${DEBEMAIL-}" ] || unnamed=--suppress-tags=bogus-mail-host,bogus-mail-host-in-debian-changelog
-if [ -e "$HERE/build/deps/libraft/version" ]; then
-    profile=$profile,pkg.raftmgr.bundled-libraft
-fi
 
 copy_tree
 [ ! -d "$HERE/build/deps" ] || ln -s "$HERE/build/deps" "$TREE/build/deps"

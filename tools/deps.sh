@@ -113,10 +113,7 @@ demo) wanted="$BUILD_PACKAGES $DEMO_PACKAGES" ;;
 package) wanted="$BUILD_PACKAGES $DEBIAN_PACKAGES" ;;
 *) die "'$1' is none of ansible, demo, package, routes and peers" ;;
 esac
-case $RELEASE in
-13) wanted="$wanted libraft-dev" ;;
-*) wanted="$wanted $LIBRAFT_PACKAGES" ;;
-esac
+wanted="$wanted $LIBRAFT_PACKAGES"
 # shellcheck disable=SC2086 # a list of words
 absent=$(missing $wanted)
 # shellcheck disable=SC2086

@@ -1,8 +1,8 @@
 #!/bin/sh
-# libraft.sh - builds Debian's libraft 0.22 into build/deps/libraft where the system has none.
+# libraft.sh - builds Debian's libraft 0.22 into build/deps/libraft.
 #
-# Debian 13 packages it. For Debian 12 this fetches the source package of Debian 13; debian.sh says how. Why no older
-# libraft is good enough: docs/decisions/0001-libraft.md.
+# It fetches the source package of Debian 13; debian.sh says how. Why neither an older libraft nor Debian's own build is
+# good enough: docs/decisions/0001-libraft.md.
 # With "unpacked VERSION" it builds the source in build/deps/src/tree, on any system.
 set -eu
 # What raftmgr's own make was told is not meant for libraft's.
@@ -68,18 +68,12 @@ if [ "${1-}" = unpacked ]; then
     build
     exit
 fi
-have=$(pkg-config --modversion raft 2>/dev/null || true)
-if [ -n "$have" ] && usable "$have"; then
-    say "libraft $have is installed"
-    exit 0
-fi
 if [ -r "$PREFIX/version" ]; then
     have=$(cat "$PREFIX/version")
     usable "$have" || refuse "$have"
     say "libraft $have is in build/deps/libraft"
     exit 0
 fi
-[ -z "$have" ] || say "libraft $have is installed, but older than $OLDEST: building one beside it"
 fetch
 build
 say "libraft $version is in build/deps/libraft"

@@ -5,7 +5,7 @@ shift
 for package in "$@"; do
     pkg-config --exists "$package" 2>/dev/null || absent="$absent $package"
 done
-[ -z "$libraft" ] || [ -e "$libraft" ] || absent="$absent libraft-0.22"
+[ -e "$libraft" ] || absent="$absent libraft-0.22"
 [ -z "$absent" ] || {
     echo "missing:$absent. Run 'make deps' to install what raftmgr needs." >&2
     exit 1

@@ -67,11 +67,11 @@ sed '1d; s/^#DEBHELPER#$/stop_units/; s/deb-systemd-invoke/systemctl/; s/%%/&&/g
 %build
 export PKG_CONFIG_PATH=%{_prefix}/pgsql-%{pgmajorversion}/lib/pkgconfig
 [ -e build/deps/libraft/version ] || tools/libraft.sh unpacked %{raft_version}
-%make_build all RAFT_SYSTEM=
+%make_build all
 
 %install
 export PKG_CONFIG_PATH=%{_prefix}/pgsql-%{pgmajorversion}/lib/pkgconfig
-%make_install PREFIX=%{_prefix} RAFT_SYSTEM=
+%make_install PREFIX=%{_prefix}
 chmod 755 %{buildroot}%{lib}/raftmgr/*.so
 %{!?_enable_debug_packages:strip %{buildroot}%{_bindir}/* %{buildroot}%{lib}/raftmgr/*.so}
 gzip -9n %{buildroot}%{_mandir}/man?/*

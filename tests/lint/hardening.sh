@@ -1,5 +1,5 @@
 #!/bin/sh
-# hardening.sh BUILD LIBRAFT - the programs, and a libraft that `make deps` has built, have the compiler's protections.
+# hardening.sh BUILD LIBRAFT - the programs and libraft have the compiler's protections, and libraft has its assertions.
 set -eu
 
 build=$1
@@ -34,9 +34,10 @@ for name in raftmgrd rmctl raftmgr-guard raftmgr-address raftmgr-worker; do
     has "$program" "_FORTIFY_SOURCE" '__v?snprintf_chk' --symbols
 done
 has_branch_protection "$build/obj/net/conn.o"
-if [ -n "$libraft" ] && [ ! -e "$(dirname "$libraft")/../options" ]; then
+has "$libraft" "its assertions" '__assert_fail' --symbols
+if [ ! -e "$(dirname "$libraft")/../options" ]; then
     echo "hardening: skipped, libraft is of an earlier build: remove build/deps/libraft, and run make deps"
-elif [ -n "$libraft" ]; then
+else
     has "$libraft" "stack canaries" '__stack_chk_fail' --symbols
     has "$libraft" "_FORTIFY_SOURCE" '__v?sn?printf_chk' --symbols
     has_branch_protection "$libraft"
