@@ -1,0 +1,39 @@
+#!/usr/bin/python3 -B
+"""Reads folders.txt, which leads from a folder of src/ to its scenarios. As a program, it checks that table."""
+
+import fnmatch
+import pathlib
+import sys
+
+HERE = pathlib.Path(__file__).resolve().parent
+TOP = HERE.parent.parent
+FILES = sorted(path.stem for path in (HERE / "scenarios").glob("[!_]*.py"))
+
+
+def table():
+    """Pairs of a folder and a pattern for the names of files."""
+    rows = [line.split() for line in (HERE / "folders.txt").read_text(encoding="utf-8").splitlines()]
+    return [(row[0], pattern) for row in rows if row and row[0] != "#" for pattern in row[1:]]
+
+
+def files_for(path):
+    """The scenario files for a folder and its subfolders, or for the folder of a source file."""
+    path = pathlib.PurePath(path)
+    if (TOP / path).is_file():
+        patterns = [pattern for folder, pattern in table() if folder == str(path.parent)]
+    else:
+        patterns = [pattern for folder, pattern in table() if pathlib.PurePath(folder).is_relative_to(path)]
+    return {name for pattern in patterns for name in fnmatch.filter(FILES, pattern)}
+
+
+def mistakes():
+    folders = {str(path.parent.relative_to(TOP)) for path in TOP.glob("src/**/*.c")}
+    listed = {folder for folder, _ in table()}
+    yield from (f"{folder} has no line" for folder in sorted(folders - listed))
+    yield from (f"there is no folder {folder}" for folder in sorted(listed - folders))
+    yield from (f"no file of scenarios/ matches {pattern}" for _, pattern in table() if not fnmatch.filter(FILES, pattern))
+    yield from (f"scenarios/{name}.py is in no line" for name in sorted(set(FILES) - files_for("src")))
+
+
+if __name__ == "__main__":
+    sys.exit("\n".join(f"tests/live/folders.txt: {mistake}" for mistake in mistakes()) or None)
