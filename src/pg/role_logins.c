@@ -96,8 +96,12 @@ static int role_write_file(const struct role_logins *logins, const struct buf *t
                         err);
 }
 
-/* A line with "*" has to change, since a node that joins later needs it. The file of `rmctl init` is the cluster's own.
- */
+/* The file that `rmctl init` writes is the cluster's own. Any other one may serve other servers too. */
+static bool role_shares_file(const struct role_logins *logins)
+{
+    return !path_is_within(logins->path, HOST_CLUSTER_ROOT);
+}
+
 int role_logins_check_file(const struct role_logins *logins, enum password_login which, char ret_remark[TEXT_SIZE],
                            struct err *err)
 {
@@ -105,11 +109,10 @@ int role_logins_check_file(const struct role_logins *logins, enum password_login
     AUTO(buf) text = { 0 };
 
     int failed = role_read_file(logins, &text, err);
-    if (!failed && !path_is_within(logins->path, HOST_CLUSTER_ROOT) &&
-        passfile_has_wildcard((const char *)text.bytes, user))
+    if (!failed && role_shares_file(logins) && passfile_has_wildcard((const char *)text.bytes, user))
         (void)text_print(ret_remark, TEXT_SIZE,
-                         "the line with \"*\" for %s in '%s' gets the new password too. If other servers have such a "
-                         "role, give them lines of their own above it",
+                         "the line with \"*\" for %s in '%s' keeps the old password, because other servers may "
+                         "need it. The nodes of this cluster get lines of their own above it",
                          user, logins->path);
     return failed ? failed : role_write_file(logins, &text, err);
 }
@@ -171,27 +174,68 @@ static size_t role_list_logins(const struct role_logins *logins, const char *tex
     return count;
 }
 
+/* Stores the text unless the file has it already. */
+static int role_store_file(const struct role_logins *logins, const struct buf *before, const struct buf *after,
+                           struct err *err)
+{
+    if (after->failed)
+        return err_set(err, ERR_TOO_BIG, "'%s' would be too large", logins->path);
+    return strcmp((const char *)before->bytes, (const char *)after->bytes) != 0 ? role_write_file(logins, after, err)
+                                                                                : 0;
+}
+
+/* `own` is borrowed. */
+static struct passfile_change role_describe_change(const struct role_logins *logins, const struct passfile_login *own)
+{
+    const struct passwords *passwords = logins->pool.passwords;
+
+    return (struct passfile_change){
+        .users = { passwords->users[PASSWORD_ROLE], passwords->users[PASSWORD_REPLICATION] },
+        .addresses = logins->settings->virtual_address,
+        .owner = role_shares_file(logins) ? logins->settings->state_directory : NULL,
+        .local_port = own->port,
+    };
+}
+
+int role_logins_add_servers(const struct role_logins *logins, const struct role_servers *servers, struct err *err)
+{
+    const struct passfile_login own = role_describe_server(logins, logins->settings->conninfo, PASSWORD_ROLE);
+    struct passfile_change change = role_describe_change(logins, &own);
+    struct passfile_login list[LOGINS_MAX];
+    AUTO(buf) before = { 0 };
+    AUTO(buf) after = { .max = PASSFILE_BYTES_MAX };
+
+    change.logins = list;
+    for (uint32_t i = 0; i <= servers->count; i++) {
+        const char *conninfo = i < servers->count ? servers->conninfos[i] : logins->settings->conninfo;
+        for (enum password_login which = 0; which < PASSWORD_LOGINS && conninfo[0]; which++)
+            list[change.count++] = role_describe_server(logins, conninfo, which);
+    }
+    int failed = role_read_file(logins, &before, err);
+    if (failed)
+        return failed;
+    passfile_extend((const char *)before.bytes, &change, &after);
+    return role_store_file(logins, &before, &after, err);
+}
+
 static int role_update_file(const struct role_logins *logins, bool altered, struct err *err)
 {
     const struct passwords *passwords = logins->pool.passwords;
     struct passfile_login list[LOGINS_MAX];
-    struct passfile_change change = { .addresses = logins->settings->virtual_address, .logins = list };
+    const struct passfile_login own = role_describe_server(logins, logins->settings->conninfo, PASSWORD_ROLE);
+    struct passfile_change change = role_describe_change(logins, &own);
     AUTO(buf) before = { 0 };
     AUTO(buf) after = { .max = PASSFILE_BYTES_MAX };
 
     int failed = role_read_file(logins, &before, err);
     if (failed)
         return failed;
-    for (enum password_login which = 0; which < PASSWORD_LOGINS; which++) {
-        change.users[which] = passwords->users[which];
+    for (enum password_login which = 0; which < PASSWORD_LOGINS; which++)
         change.passwords[which] = altered ? passwords->list[which] : "";
-    }
+    change.logins = list;
     change.count = role_list_logins(logins, (const char *)before.bytes, list);
     passfile_rewrite((const char *)before.bytes, &change, &after);
-    if (after.failed)
-        return err_set(err, ERR_TOO_BIG, "'%s' would be too large", logins->path);
-    return strcmp((const char *)before.bytes, (const char *)after.bytes) != 0 ? role_write_file(logins, &after, err)
-                                                                              : 0;
+    return role_store_file(logins, &before, &after, err);
 }
 
 /* -- the logins --------------------------------------------------------------------------------------------------- */

@@ -55,6 +55,9 @@ void role_logins_find(const struct role_logins *logins, const char *conninfo, en
 int role_logins_check_file(const struct role_logins *logins, enum password_login which, char ret_remark[TEXT_SIZE],
                            struct err *err);
 
+/* Gives servers that have joined or moved a line of their own, where the others have one (passfile_extend()). */
+int role_logins_add_servers(const struct role_logins *logins, const struct role_servers *servers, struct err *err);
+
 /* Tries the logins that are due, and writes what they have shown. *ret_behind: a bit for each server that has not been
  * seen to take the new passwords. An error is about the file. */
 int role_logins_turn(struct role_logins *logins, const struct role_servers *servers, int64_t now_us,

@@ -299,6 +299,28 @@ static void password_keep_role(struct password_keeper *keeper, int64_t now_us)
 
 /* -- the file ----------------------------------------------------------------------------------------------------- */
 
+/* Also long after a change: a line with "*" may have kept the former password, and a new server must not get that. */
+static void password_add_servers(struct password_keeper *keeper, int64_t now_us, struct err *err)
+{
+    const struct cluster *cluster = password_cluster(keeper);
+    struct role_servers servers = { .count = cluster->member_count };
+    bool same = keeper->listed;
+
+    for (uint32_t i = 0; i < MEMBERS_MAX; i++) {
+        bool has_server = i < cluster->member_count && cluster->members[i].kind == NODE_DATA;
+        servers.conninfos[i] = has_server ? cluster->members[i].conninfo : "";
+        same = same && strcmp(keeper->conninfos[i], servers.conninfos[i]) == 0;
+    }
+    if (!same && now_us >= keeper->list_at_us) {
+        for (uint32_t i = 0; i < MEMBERS_MAX; i++)
+            (void)text_copy(keeper->conninfos[i], CONNINFO_SIZE, servers.conninfos[i]);
+        keeper->list_error = (struct err){ 0 };
+        keeper->listed = role_logins_add_servers(password_logins(keeper), &servers, &keeper->list_error) == 0;
+        keeper->list_at_us = keeper->listed ? 0 : now_us + AGAIN_US;
+    }
+    *err = keeper->list_error;
+}
+
 /* Returns the pause between logins. */
 static int64_t password_keep_file(struct password_keeper *keeper, int64_t now_us, struct err *err)
 {
@@ -350,6 +372,7 @@ static int64_t password_turn_data(struct password_keeper *keeper, int64_t now_us
     if (keeper->alters != ALTERS_NOTHING && !role_logins_outcome(keeper->logins)->running)
         password_take_outcome(keeper, now_us);
     password_save(keeper, now_us, &unsaved);
+    password_add_servers(keeper, now_us, &unwritten);
     if (password_store_is_open(&keeper->store))
         pause_us = password_keep_file(keeper, now_us, &unwritten);
     if (hello) {

@@ -26,6 +26,11 @@ struct password_keeper {
     struct password_report report;
     bool checked_as_primary;
 
+    char conninfos[MEMBERS_MAX][CONNINFO_SIZE]; /* of the servers, when the password file was last compared with them */
+    bool listed;                                /* that has succeeded */
+    int64_t list_at_us;                         /* when it is tried again */
+    struct err list_error;
+
     bool fetching;
     int64_t fetch_at_us;
     uint32_t fetched_from; /* index of the member that was asked last */

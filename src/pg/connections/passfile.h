@@ -23,6 +23,13 @@ struct passfile_change {
     /* The logins at the cluster's servers, and behind them those at its poolers. Each must find its own password. */
     const struct passfile_login *logins;
     size_t count;
+    /*
+     * NULL: the file belongs to this cluster alone. Otherwise other servers may depend on its lines with "*" as host or
+     * port, so those stay. The cluster's servers get lines of their own, below a comment with this name, which tells
+     * them from the lines of another cluster on this host.
+     */
+    const char *owner;
+    const char *local_port; /* of this host's server */
 };
 
 /* The password that libpq would take for this login; "": none. */
@@ -36,5 +43,14 @@ bool passfile_has_wildcard(const char *text, const char *user);
  * other lines stay. A login that needs another password gets a marked line at the top, until the next call.
  */
 void passfile_rewrite(const char *text, const struct passfile_change *change, struct buf *ret);
+
+/*
+ * Appends the text and a zero. If the owner has lines in it, each server that still depends on a line with "*" gets one
+ * too, with the same password. That serves a node that has joined or moved since the password was changed.
+ */
+void passfile_extend(const char *text, const struct passfile_change *change, struct buf *ret);
+
+/* Appends the text and a zero, below a line with "*" for each password that the owner's lines have. For a new node. */
+void passfile_generalize(const char *text, const struct passfile_change *change, struct buf *ret);
 
 #endif

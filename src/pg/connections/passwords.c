@@ -3,6 +3,7 @@
 
 #include "base/file.h"
 #include "pg/connections/conninfo.h"
+#include "pg/connections/passfile.h"
 
 /* The user of a line of a password file: its fourth field, up to the next colon without a backslash before it. */
 static size_t passwords_find_user(const char *line, size_t length, const char **ret_user)
@@ -57,8 +58,15 @@ int passwords_read(const struct settings *settings, char ret_lines[PASSFILE_SIZE
         failed = conninfo_read(settings->conninfo, &server, err);
     if (failed)
         return failed;
-    passwords_keep_roles((char *)text.bytes, server.user, settings->replication_user);
-    if (!text_copy(ret_lines, PASSFILE_SIZE, (const char *)text.bytes))
+    const struct passfile_change change = {
+        .users = { server.user, settings->replication_user[0] ? settings->replication_user : server.user },
+        .owner = settings->state_directory,
+    };
+    AUTO(buf) lines = { .max = PASSFILE_BYTES_MAX };
+    passfile_generalize((const char *)text.bytes, &change, &lines);
+    if (!lines.failed)
+        passwords_keep_roles((char *)lines.bytes, server.user, settings->replication_user);
+    if (lines.failed || !text_copy(ret_lines, PASSFILE_SIZE, (const char *)lines.bytes))
         return err_set(err, ERR_TOO_BIG, "the lines of '%s' for raftmgr's roles and for * have more than %d bytes",
                        settings->passfile, PASSFILE_SIZE - 1);
     return 0;

@@ -17,6 +17,7 @@
 #include "pg/files/wal_folder.h"
 
 #define RESTORE_EVERY_US INT64_C(1000000)
+#define NEW_SESSION_US INT64_C(3000000)
 #define SWEEP_EVERY_US INT64_C(5000000)
 
 static bool upkeep_is_primary(const struct probe *probe)
@@ -172,14 +173,22 @@ static bool upkeep_hba_was_stale(const struct probe *probe)
     return probe->hba.stale_since_us != 0;
 }
 
-/* The postmaster signals its sessions before it reads the file. So a status from after the renewal shows each reload
- * that has read the stale copy. Without a session nobody knows, and the edit may be the one that lets raftmgrd in. */
+/*
+ * Repeats an operator's reload if it came after an edit, but before the copy had that edit. The postmaster signals its
+ * sessions before it reads the file, so a status from after the renewal shows each such reload.
+ *
+ * An idle session notes the time of a reload only at its next query. That may be after the edit although the reload was
+ * before it. So this waits for the new connection that follows each reload, which has the postmaster's own time.
+ * Without such a connection nobody knows, and the edit may be the one that lets raftmgrd in.
+ */
 static void upkeep_repeat_reload(struct probe *probe)
 {
     if (probe->conn && probe->status_at_us < probe->hba.renewed_at_us) {
         probe_refresh(probe);
         return;
     }
+    if (probe->conn && probe->status.reload_unchecked && clock_boot_us() - probe->hba.renewed_at_us < NEW_SESSION_US)
+        return;
     if (!probe->conn || probe->answer.loaded_us >= probe->hba.stale_since_us)
         (void)probe_signal_postmaster(probe, SIGHUP);
     probe->hba.stale_since_us = 0;

@@ -1,6 +1,7 @@
 """The password of raftmgr's role changes, and no failover fails by it."""
 
 import os
+import re
 import signal
 
 from cluster import server_major
@@ -17,6 +18,11 @@ OTHERS = "app1:6432:pgbouncer:repmgr:pool\n*:*:*:backrest:rest\nelsewhere:5432:*
 def passfile(node):
     with open(node.host.path("passfile"), encoding="utf-8") as file:
         return file.read()
+
+
+def own_passwords(text):
+    """The passwords of the role repmgr in the lines that raftmgrd has added, as they are written in the file."""
+    return set(re.findall(r"^# The raftmgrd of .*\n.*:repmgr:(.*)", text, re.M))
 
 
 def give_passfile(node, text):
@@ -40,9 +46,12 @@ def all_log_in(nodes, replication_user="repmgr"):
 
 
 def is_finished(nodes, former):
-    """All files are the same, and have neither the former password nor a line for a single server."""
-    wait_for("the files to be the same", lambda: len({passfile(node) for node in nodes}) == 1 and
-             passfile(nodes[0]) != former and "#" not in passfile(nodes[0]).replace("pä#ss", ""), WAIT_S, 0.2)
+    """All files have the same new password for the servers, and no line for a server that needs another one."""
+    def done():
+        found = set().union(*(own_passwords(passfile(node)) or {None} for node in nodes))
+        return (len(found) == 1 and found != {None} and found != own_passwords(former) and
+                not any("needs another password" in passfile(node) for node in nodes))
+    wait_for("the files to have the new password", done, WAIT_S, 0.2)
     all_log_in(nodes)
 
 
@@ -68,7 +77,8 @@ def password_changes(trial):
     all_log_in(nodes)
     late.sql("SELECT pg_wal_replay_resume()")
     is_finished(nodes, former)
-    same(passfile(late), OTHERS + "*:*:*:repmgr:n\\:e\\\\w 'pä#ss'\n")
+    same(own_passwords(passfile(late)), {"n\\:e\\\\w 'pä#ss'"})
+    has(passfile(late), former)
     wait_for("the nodes to forget it", lambda: check_nowhere(cluster, "pä#ss") is None, WAIT_S, 0.5)
     trial.no_failover()
     trial.note("a standby that replays late")
@@ -94,7 +104,39 @@ def password_changes(trial):
     trial.writes_again()
     primary.boot()
     is_finished(nodes, former)
-    cluster.password = passfile(primary).strip().rsplit(":", 1)[1]
+    cluster.password = own_passwords(passfile(primary)).pop()
+
+
+@scenario(durability=(), root=True, bare="it runs a second server on a host")
+def password_spares_wildcard(stage, _note):
+    """a second server on the host keeps its login by a line with *, and a node that joins later gets the new password"""
+    cluster = stage.new_cluster()
+    cluster.found()
+    first, former = cluster.primary(), cluster.password
+    other, port = first.host.path("other"), first.pg_port + 20
+    write_file(first.host.path("pwfile"), former, 0o600, cluster.place.owner)
+    first.host.run([os.path.join(cluster.pg, "initdb"), "-N", "-A", "scram-sha-256", "-U", "repmgr", "--pwfile",
+                    first.host.path("pwfile"), other])
+    write_file(os.path.join(other, "pg_hba.conf"), "host all all samenet scram-sha-256\n", owner=cluster.place.owner)
+    first.host.start([os.path.join(cluster.pg, "postgres"), "-D", other, "-p", str(port), "-h", first.host.address, "-k", ""],
+                     "other.log")
+
+    def other_works():
+        return first.host.run([os.path.join(cluster.pg, "psql"), "-Xwc", "",
+                               f"{first.conninfo} port={port} dbname=postgres passfile={first.host.path('passfile')}"])
+    wait_for("the second server", other_works, WAIT_S, 0.2)
+    change(first, "-", input="changed")
+    all_log_in(cluster.data_nodes)
+    other_works()
+
+    cluster.password = "changed"
+    late = cluster.stranger(4, "n4")
+    cluster.nodes.append(late)
+    late.configure(join=[first])
+    cluster.share_secret_with(late)
+    cluster.join(late)
+    all_log_in(cluster.data_nodes)
+    other_works()
 
 
 def problems_of(asked, node):
@@ -114,8 +156,8 @@ def password_repairs(stage, note):
     first.sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'repmgr'")
     for node in nodes:
         def named_once(node=node):
-            same(len(problems_of(witness, node)), 1)
-            has(problems_of(witness, node)[0], node.host.path("passfile"), "rmctl role password")
+            same(problems_of(witness, node)[1:], [])
+            has("".join(problems_of(witness, node)), node.host.path("passfile"), "rmctl role password")
             return True
         wait_for(f"one problem of {node.name}", named_once, WAIT_S, 0.5)
     refused(witness, ["role", "password", "--valid-until", "2021-01-01"], "has passed", "nothing has changed")
@@ -153,8 +195,7 @@ def password_repairs(stage, note):
     has(change(first), "-U streamer")
     has(passfile(second), ":streamer:stream\n")
     change(second, "-U", "streamer", "--valid-until", "2999-01-01")
-    same(("streamer:stream\n" in passfile(first),
-          first.value("SELECT rolvaliduntil::date FROM pg_roles WHERE rolname = 'streamer'")),
-         (False, "2999-01-01"))
+    same(first.value("SELECT rolvaliduntil::date FROM pg_roles WHERE rolname = 'streamer'"), "2999-01-01")
+    has(passfile(first), f"{first.host.address}:{first.pg_port}:*:streamer:")
     all_log_in(nodes, "streamer")
     switch_to(cluster, second)

@@ -2,9 +2,9 @@
 
 import os
 import signal
-import time
 
 import majors
+from checks import hold
 from restoring import BARE, look, mark, new_cluster, restore
 from scenarios.major_upgrade import needs
 from scenarios.proved_restores import overwrite
@@ -53,10 +53,12 @@ def restore_repairs_segment(stage, _note):
 @scenario(durability=(), bare="it edits pg_hba.conf")
 def edit_after_reload(stage, _note):
     """an edit just after a reload waits for the next reload, and one just before a reload takes effect"""
-    cluster = stage.new_cluster(1, 0)
+    cluster = stage.new_cluster()
     cluster.found()
     node = cluster.primary()
-    node.rmctl("restart")  # the server reads raftmgr's copy of the file now
+    node.rmctl("restart")  # only a primary that was started with synchronous standbys reads raftmgr's copy of the file
+    cluster.wait_settled()
+    hold("the server reads the copy", node.value("SHOW hba_file").endswith("raftmgr.pg_hba.conf"))
 
     def admit(role):
         with open(os.path.join(node.data, "pg_hba.conf"), "a", encoding="utf-8") as file:
@@ -68,11 +70,15 @@ def edit_after_reload(stage, _note):
     for number in range(5):
         late, early = f"late{number}", f"early{number}"
         node.sql(f"CREATE ROLE {late} LOGIN; CREATE ROLE {early} LOGIN")
-        time.sleep(2)  # raftmgrd has finished with the previous reload
+        before = node.value("SHOW work_mem")
+        reloaded = node.value("SELECT pg_conf_load_time()")
         os.kill(node.postmaster(), signal.SIGHUP)
-        time.sleep(0.1)  # long enough for the postmaster, but shorter than the interval of raftmgrd's queries
+        wait_for("the reload", lambda old=reloaded: node.value("SELECT pg_conf_load_time()") != old, 10, 0.001)
+        with open(os.path.join(node.data, "postgresql.conf"), "a", encoding="utf-8") as file:
+            file.write(f"work_mem = {number + 11}MB\n")
         admit(late)
-        stays("the edit without effect", lambda role=late: not logs_in(role), 3, 0.5)
+        stays("the edits without effect",
+              lambda role=late, old=before: not logs_in(role) and node.value("SHOW work_mem") == old, 2, 0.5)
         admit(early)
         node.sql("SELECT pg_reload_conf()")
         wait_for("the edit to take effect", lambda role=early: logs_in(role), 10, 0.2)
