@@ -206,6 +206,12 @@ $(BUILD)/gen/%.sh.inc: src/%.sh
 	@sed '/^ *#/d; s/[\\"]/\\&/g; s/.*/"&\\n"/' $< >$@
 $(COMMANDS): | $(patsubst src/%,$(BUILD)/gen/%.inc,$(wildcard src/*/*.sh src/*/*/*.sh))
 
+# The words that `rmctl report` lets pass.
+$(BUILD)/gen/cli/words.inc: tools/report-words.awk $(foreach kind,c h def,$(wildcard src/*/*.$(kind) src/*/*/*.$(kind)))
+	@mkdir -p $(@D)
+	@LC_ALL=C awk -f $^ >$@.words && LC_ALL=C sort $@.words >$@ && rm $@.words
+$(BUILD)/obj/cli/report/redact.o $(BUILD)/lint/src/cli/report/redact.c.tidy: $(BUILD)/gen/cli/words.inc
+
 # The prototypes of rmctl's commands are read from its files, so that a new one needs no row in a header.
 $(COMMANDS): FORCE
 	@mkdir -p $(@D)

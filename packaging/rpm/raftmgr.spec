@@ -38,7 +38,10 @@ BuildRequires:  pkgconfig
 BuildRequires:  postgresql%{pgmajorversion}-devel
 Requires:       coreutils
 Requires:       findutils
+Requires:       gzip
 Requires:       sed
+Requires:       tar
+Requires:       util-linux
 Requires(post): systemd
 Requires(preun): coreutils
 Requires(preun): grep

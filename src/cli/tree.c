@@ -292,6 +292,16 @@ static const struct command top_commands[] = {
           "The exit status is the worst of them: 0, 25 as for \"rmctl status\", or 27 if a daemon gives no status.\n"
           "The first problem of each follows the table; --verbose prints all.",
       .run = run_clusters },
+    { .name = "report",
+      .topic = TOPIC_LOOK,
+      .args = "[FILE]",
+      .args_max = 1,
+      .takes = TAKES(CONFIG_FILE) | TAKES(FORCE),
+      .brief = "write an archive for a bug report, without passwords, keys and SQL text",
+      .more = "It has this node's versions, settings, status, events and recent logs, and lists what could not be\n"
+              "collected. It needs neither a majority nor a running daemon. FILE is a .tar.gz; by default it gets a\n"
+              "new name in the current directory. --force replaces a file that exists.",
+      .run = run_report },
     { .name = "dsn",
       .topic = TOPIC_LOOK,
       .takes = TAKES(CONFIG_FILE) | TAKES(USERNAME) | TAKES(DBNAME) | TAKES(READ_ONLY) | TAKES(URI) | TAKES(JDBC) |
