@@ -85,5 +85,6 @@ int server_check_listening(const char *data_directory, const struct ip *ip, stru
         !server_runs(data_directory))
         return 0;
     return err_set(err, ERR_CONFIG,
-                   "PostgreSQL does not listen at %s: set listen_addresses = '*', and run \"rmctl restart\"", ip->text);
+                   "PostgreSQL does not listen at %s: set listen_addresses = '*', and run \"rmctl restart NODE\"",
+                   ip->text);
 }

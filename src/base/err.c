@@ -19,6 +19,7 @@ static const struct {
 static void err_fill(struct err *err, enum err_code code, const char *format, va_list args)
 {
     err->code = code;
+    err->advice.command[0] = '\0';
     (void)text_vprint(err->text, sizeof err->text, format, args);
 }
 
@@ -30,6 +31,17 @@ int err_set(struct err *err, enum err_code code, const char *format, ...)
         va_start(args, format);
         err_fill(err, code, format, args);
         va_end(args);
+    }
+    return -(int)code;
+}
+
+int err_advise(struct err *err, enum err_code code, struct advice advice, const char *format, ...)
+{
+    assert(code > ERR_OK && code < ERR_COUNT);
+    if (err) {
+        err->code = code;
+        err->advice = advice;
+        ADVICE_PRINT_ARGUMENTS(err->text, sizeof err->text, &advice, format);
     }
     return -(int)code;
 }
@@ -62,7 +74,7 @@ int err_wrap(struct err *err, const char *format, ...)
     assert(err->code > ERR_OK && err->code < ERR_COUNT);
     (void)text_copy(old, sizeof old, err->text);
     va_start(args, format);
-    err_fill(err, err->code, format, args);
+    (void)text_vprint(err->text, sizeof err->text, format, args);
     va_end(args);
     size_t used = strlen(err->text);
     (void)text_print(err->text + used, sizeof err->text - used, ": %s", old);

@@ -8,7 +8,7 @@
 #ifndef RAFTMGR_ERR_H
 #define RAFTMGR_ERR_H
 
-#include "base/base.h"
+#include "base/advice.h"
 
 #define ERR_TEXT_MAX 1024
 
@@ -23,12 +23,16 @@ enum err_code {
 struct err {
     enum err_code code;
     char text[ERR_TEXT_MAX];
+    struct advice advice; /* the next step, with which the text or its hint ends */
 };
 
 /* Fills *err (which may be NULL). Returns -code, which the caller can return as well. */
 int err_set(struct err *err, enum err_code code, const char *format, ...) PRINTF_LIKE(3, 4);
 
-/* The same, with ": " and the text of the system's error number appended. ENOSPC and EDQUOT become ERR_NO_SPACE. */
+/* The same, with the next step. The format ends with the word "run". */
+int err_advise(struct err *err, enum err_code code, struct advice advice, const char *format, ...) PRINTF_LIKE(4, 5);
+
+/* The same as err_set(), with ": " and the system's text appended. ENOSPC and EDQUOT become ERR_NO_SPACE. */
 int err_set_errno(struct err *err, int number, const char *format, ...) PRINTF_LIKE(3, 4);
 
 /* Puts "text: " before the text in *err. Keeps the code, and returns -err->code. */

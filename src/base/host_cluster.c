@@ -137,12 +137,12 @@ static bool host_cluster_begins(const char *text, const char *start)
 }
 
 /* The length of the command that begins here, up to the place for the name. 0: there is none. */
-static size_t host_cluster_find_command(const char *text, const char *at)
+static size_t host_cluster_find_command(const char *text, const char *at, bool is_command)
 {
     if (host_cluster_begins(at, "rmctl ")) {
         const char *word = at + strlen("rmctl ");
         bool quoted = at > text && strchr("\"';>", at[-1]); /* also in HTML */
-        bool told = (at - text >= 2 && host_cluster_begins(at - 2, ": ")) ||
+        bool told = (at == text && is_command) || (at - text >= 2 && host_cluster_begins(at - 2, ": ")) ||
                     (at - text >= 4 && host_cluster_begins(at - 4, "run "));
         bool other =
             !islower((unsigned char)*word) || host_cluster_begins(word, "as ") || host_cluster_begins(word, "clusters");
@@ -157,7 +157,7 @@ static size_t host_cluster_find_command(const char *text, const char *at)
     return *end == '@' ? 0 : (size_t)(end - at);
 }
 
-char *host_cluster_advise(const char *text)
+static char *host_cluster_name_in(const char *text, bool is_command)
 {
     char *advice = NULL;
     size_t size = 0;
@@ -166,7 +166,7 @@ char *host_cluster_advise(const char *text)
         return strdup(text);
     FILE *out = open_memstream(&advice, &size);
     for (const char *at = text; out && *at;) {
-        size_t length = host_cluster_find_command(text, at);
+        size_t length = host_cluster_find_command(text, at, is_command);
         if (length)
             (void)fprintf(out, "%.*s%s%s", (int)length, at, *at == 'r' ? " --cluster " : "@", used);
         else
@@ -177,6 +177,16 @@ char *host_cluster_advise(const char *text)
         return advice;
     free(advice);
     return NULL;
+}
+
+char *host_cluster_advise(const char *text)
+{
+    return host_cluster_name_in(text, false);
+}
+
+char *host_cluster_command(const char *command)
+{
+    return host_cluster_name_in(command, true);
 }
 
 void host_cluster_advise_in(char *text, size_t size)

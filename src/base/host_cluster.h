@@ -41,7 +41,9 @@ void host_cluster_use(const char *name);
 const char *host_cluster_used(void);
 /* A copy of the text, in which the commands for rmctl and systemctl name that cluster. NULL: out of memory. */
 char *host_cluster_advise(const char *text);
-/* The same in place. A text that would not fit stays as it is. */
+/* The same for a text that is one command. */
+char *host_cluster_command(const char *command);
+/* The same as host_cluster_advise(), in place. A text that would not fit stays as it is. */
 void host_cluster_advise_in(char *text, size_t size);
 
 #endif

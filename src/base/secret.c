@@ -92,8 +92,8 @@ static int check_file(int fd, const char *what, const char *path, mode_t closed_
     if (!S_ISREG(found.st_mode))
         return err_set(err, ERR_CONFIG, "%s '%s' is not a regular file", what, path);
     if (found.st_mode & (found.st_uid == 0 ? closed_to : 077))
-        return err_set(err, ERR_CONFIG, "other users can read %s '%s' (mode %04o); run: chmod 600 %s", what, path,
-                       (unsigned)found.st_mode & 07777, shell_word(path).text);
+        return err_advise(err, ERR_CONFIG, advice_here("chmod 600 %s", shell_word(path).text),
+                          "other users can read %s '%s' (mode %04o); run", what, path, (unsigned)found.st_mode & 07777);
     if (found.st_uid != user && found.st_uid != 0)
         return err_set(err, ERR_CONFIG,
                        "%s '%s' belongs to user %u: it must belong to the user of raftmgrd (%u) or to root", what, path,

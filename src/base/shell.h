@@ -1,9 +1,8 @@
 /*
  * shell.h - the one way to put a name into a command for the shell: for ssh, for PostgreSQL, and for people.
  *
- * A text gives the next step as its last words, behind "run: ", or behind "run" in double quotes. rmctl prints only
- * that command on a line of its own (cli/advice.h). Other commands stand in double quotes, or in single quotes if they
- * need more words. `make advice` pastes each complete one into a shell.
+ * A message passes its next step as a struct advice (base/advice.h). Commands that it only mentions stand in double
+ * quotes, or in single quotes if they need more words. `make advice` pastes each complete one into a shell.
  */
 #ifndef RAFTMGR_BASE_SHELL_H
 #define RAFTMGR_BASE_SHELL_H

@@ -1,6 +1,6 @@
 /*
  * text.h - formats texts for people in storage of a fixed size. A text that is too long is cut after a word and ends in
- * "...". If it ends with "run: rmctl" and a command, the words before that clause are cut instead.
+ * "...".
  */
 #ifndef RAFTMGR_TEXT_H
 #define RAFTMGR_TEXT_H

@@ -91,6 +91,7 @@ int cli_load_settings(struct cli *cli, struct err *err)
         print_notes(reader, cli->config_path);
     }
     free(reader);
+    say_name_node(failed ? "" : cli->settings.node_name);
     if (failed && access(cli->config_path, R_OK) < 0 && errno == EACCES) {
         err->code = ERR_CONFIG;
         (void)snprintf(cli->hint, sizeof cli->hint,
@@ -124,6 +125,12 @@ static int dump_config(struct cli *cli, struct err *err)
         printf("%s|%s\n", settings_row(i)->name, value);
     }
     return 0;
+}
+
+void cli_advise(struct cli *cli, struct advice advice, const char *sentence)
+{
+    cli->advice = advice;
+    advice_print(cli->hint, sizeof cli->hint, &advice, "%s", sentence);
 }
 
 /* The command line is wrong: the hint names the right command, if it is known, or else the help. */
@@ -181,8 +188,8 @@ int cli_main(int argc, char **argv)
         status = err_set_errno(&err, number, "could not write to standard output");
     if (status == -(int)ERR_USAGE && !cli.hint[0])
         return usage_failed(&cli, &err);
-    say(SAY_ERROR, "%s", err.text);
+    say_text(SAY_ERROR, err.text, &err.advice);
     if (cli.hint[0])
-        say(SAY_HINT, "%s", cli.hint);
+        say_text(SAY_HINT, cli.hint, cli.advice.command[0] ? &cli.advice : &err.advice);
     return err_exit_status((enum err_code) - status);
 }

@@ -76,7 +76,8 @@ struct cli {
     char cluster[NAME_SIZE];      /* choice.h */
     bool as_repmgr;               /* the program was called as repmgr */
     bool members_follow;          /* rmctl migrate knows of nodes that will join later */
-    char hint[HINT_SIZE];         /* advice, printed after an error */
+    char hint[HINT_SIZE];         /* what to do, printed after an error */
+    struct advice advice;         /* the next step, if the hint ends with it */
 };
 
 /* The headings of the general help, in their order. */
@@ -140,6 +141,9 @@ int cli_find_config(struct cli *cli, struct err *err);
  * takes its place.
  * Prints warnings. Does nothing if the settings are loaded already. ERR_CONFIG, ERR_NOT_FOUND. */
 int cli_load_settings(struct cli *cli, struct err *err);
+
+/* Sets the hint and its next step. `sentence` ends with the word "run". */
+void cli_advise(struct cli *cli, struct advice advice, const char *sentence);
 
 /* The commands. The Makefile reads their prototypes from the files of this folder: int run_...(...) on one line. */
 #include "cli/commands.inc"

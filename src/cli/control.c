@@ -170,13 +170,19 @@ static enum err_code code_of(const char *name)
     return ERR_INTERNAL;
 }
 
+static struct advice read_advice(const json_t *line)
+{
+    return advice_on(result_text(line, "run_on"), "%s", result_text(line, "command"));
+}
+
 static void print_progress(const json_t *line)
 {
+    const struct advice advice = read_advice(line);
     enum say_level level = SAY_INFO;
 
     (void)say_level_of(result_text(line, "level"), &level);
     if (!result_true(line, "passed") || say_shows_checks())
-        say(level, "%s", result_text(line, "progress"));
+        say_text(level, result_text(line, "progress"), &advice);
 }
 
 /* Reads lines up to the result or the error, and prints progress lines. */
@@ -201,6 +207,8 @@ static int read_answer(struct line_reader *reader, json_t **ret_result, char *re
             *ret_result = json_is_object(result) ? json_incref(result) : json_object();
         } else if (json_is_false(ok)) {
             failed = err_set(err, code_of(result_text(line, "code")), "%s", result_text(line, "error"));
+            if (err)
+                err->advice = read_advice(line);
             (void)text_copy(ret_hint, HINT_SIZE, result_text(line, "hint"));
             /* These are the answers to a request, a setting or a value that the daemon does not know. */
             if (failed == -(int)ERR_USAGE || failed == -(int)ERR_CONFIG)

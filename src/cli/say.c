@@ -6,7 +6,7 @@
 #include <strings.h>
 
 #include "base/host_cluster.h"
-#include "cli/advice.h"
+#include "base/text.h"
 #include "cli/printable.h"
 
 static const char *const names[] = {
@@ -22,7 +22,8 @@ static struct {
     bool rehearses;
     bool brief;
     bool shown;
-} terminal = { .least = SAY_INFO, .shown = true };
+    char here[64];
+} terminal = { .least = SAY_INFO, .shown = true, .here = ADVICE_HERE };
 
 void say_configure(enum say_level least, bool terse)
 {
@@ -52,11 +53,34 @@ void say_be_brief(bool on)
     terminal.shown = true;
 }
 
-void say(enum say_level level, const char *format, ...)
+void say_name_node(const char *node_name)
 {
-    va_list args;
-    char *text;
+    (void)text_copy(terminal.here, sizeof terminal.here, node_name[0] ? node_name : ADVICE_HERE);
+}
 
+char *say_format(enum say_level level, const char *text, const struct advice *advice)
+{
+    int length = advice_sentence_length(advice, text);
+    const char *host = !length ? "" : strcmp(advice->host, ADVICE_HERE) == 0 ? terminal.here : advice->host;
+    char *sentence = strndup(text, length ? (size_t)length : strlen(text));
+    char *named = sentence ? host_cluster_advise(sentence) : NULL;
+    char *command = host_cluster_command(length ? advice->command : "");
+    char *lines = NULL;
+
+    if (named && command &&
+        asprintf(&lines, "%s: %s%s%s%s%s\n", names[level], named, host[0] ? " on " : "", host,
+                 length ? ":\n" ADVICE_INDENT : "", command) < 0)
+        lines = NULL;
+    if (lines)
+        printable_make(lines, "\n\t");
+    free(command);
+    free(named);
+    free(sentence);
+    return lines;
+}
+
+void say_text(enum say_level level, const char *text, const struct advice *advice)
+{
     if (terminal.rehearses && level == SAY_ERROR)
         level = SAY_WARNING;
     if (level < SAY_DETAIL)
@@ -65,23 +89,30 @@ void say(enum say_level level, const char *format, ...)
     if (!terminal.shown || (level >= SAY_DETAIL && terminal.terse))
         return;
     (void)fflush(stdout);
+    char *lines = say_format(level, text, advice);
+    (void)fputs(lines ? lines : "ERROR: out of memory\n", stderr);
+    free(lines);
+}
+
+void say(enum say_level level, const char *format, ...)
+{
+    va_list args;
+    char *text;
+
     va_start(args, format);
-    int length = vasprintf(&text, format, args);
+    if (vasprintf(&text, format, args) < 0)
+        text = NULL;
     va_end(args);
-    if (length < 0) {
-        fprintf(stderr, "%s: out of memory\n", names[level]);
-        return;
-    }
-    printable_make(text, "\n\t");
-    char *named = host_cluster_advise(text);
-    struct advice advice;
-    if (named && advice_find(named, &advice))
-        fprintf(stderr, "%s: %.*s:\n" ADVICE_INDENT "%s\n", names[level], advice.sentence_length, named,
-                advice.command);
-    else
-        fprintf(stderr, "%s: %s\n", names[level], named ? named : text);
-    free(named);
+    say_text(level, text ? text : "out of memory", NULL);
     free(text);
+}
+
+void say_advice(enum say_level level, struct advice advice, const char *format, ...)
+{
+    char text[2 * sizeof advice.command];
+
+    ADVICE_PRINT_ARGUMENTS(text, sizeof text, &advice, format);
+    say_text(level, text, &advice);
 }
 
 bool say_level_of(const char *name, enum say_level *ret_level)

@@ -81,10 +81,9 @@ void common_values_tell_lacking(struct request *request)
     for (enum common_setting which = 0; which < COMMON_COUNT; which++) {
         const struct member *holder = common_values_find_holder(request, which);
         if (holder && !common_get(common, which)[0] && !(common_of_file(request->control->settings).named >> which & 1))
-            request_tell(
-                request, "WARNING",
-                "this node lacks %s, which node \"%s\" has only in its raftmgr.conf. To give it to all nodes, run: "
-                "rmctl config set %s VALUE",
-                common_name(which), holder->name, shell_word(common_name(which)).text);
+            request_tell(request, "WARNING",
+                         "this node lacks %s, which node \"%s\" has only in its raftmgr.conf. To give it to all nodes, "
+                         "run \"rmctl config set %s VALUE\"",
+                         common_name(which), holder->name, shell_word(common_name(which)).text);
     }
 }

@@ -39,6 +39,16 @@ void request_tell(struct request *request, const char *level, const char *format
     request_send(request, json_pack("{s:o, s:s}", "progress", json_make_text(text), "level", level));
 }
 
+void request_tell_advice(struct request *request, const char *level, struct advice advice, const char *format, ...)
+{
+    char text[LINE_TEXT_MAX];
+
+    ADVICE_PRINT_ARGUMENTS(text, sizeof text, &advice, format);
+    json_t *line = json_pack("{s:o, s:s}", "progress", json_make_text(text), "level", level);
+    (void)json_put_advice(line, text, &advice, request->control->settings->node_name);
+    request_send(request, line);
+}
+
 void request_tell_passed(struct request *request, const char *text)
 {
     request_send(request, json_pack("{s:o, s:s, s:b}", "progress", json_make_text(text), "level", "INFO", "passed", 1));
@@ -94,6 +104,8 @@ void request_fail(struct request *request, const struct err *err, const char *hi
     request->open = false;
     if (hint && hint[0])
         (void)json_object_set_new(line, "hint", json_make_text(hint));
+    if (!json_put_advice(line, err->text, &err->advice, request->control->settings->node_name) && hint)
+        (void)json_put_advice(line, hint, &err->advice, request->control->settings->node_name);
     request_send(request, line);
 }
 
@@ -103,6 +115,17 @@ void request_refuse(struct request *request, enum err_code code, const char *hin
 
     TEXT_PRINT_ARGUMENTS(err.text, sizeof err.text, format);
     request_fail(request, &err, hint);
+}
+
+void request_refuse_advice(struct request *request, enum err_code code, struct advice advice, const char *hint,
+                           const char *format, ...)
+{
+    struct err err = { .code = code, .advice = advice };
+    char whole[ERR_TEXT_MAX];
+
+    TEXT_PRINT_ARGUMENTS(err.text, sizeof err.text, format);
+    advice_print(whole, sizeof whole, &advice, "%s", hint);
+    request_fail(request, &err, whole);
 }
 
 void request_wait(struct request *request, const char *format, ...)
@@ -135,9 +158,10 @@ bool request_is_of_member(const struct request *request)
 static void request_wait_for_state(struct request *request)
 {
     char text[NOTE_SIZE];
+    struct advice advice;
 
     const struct status_facts facts = request_facts(request);
-    const char *waiting_for = overview_waiting_for(&facts, text);
+    const char *waiting_for = overview_waiting_for(&facts, text, &advice);
     request_wait(request, "%s", waiting_for ? waiting_for : "the state of the cluster");
 }
 

@@ -80,6 +80,11 @@ void request_tell_passed(struct request *request, const char *text);
 void request_answer(struct request *request, json_t *result); /* takes ownership of result */
 void request_refuse(struct request *request, enum err_code code, const char *hint, const char *format, ...)
     PRINTF_LIKE(4, 5); /* hint: what to do, or NULL */
+/* The same two, with the next step. The line of progress, or the hint, ends with the word "run". */
+void request_tell_advice(struct request *request, const char *level, struct advice advice, const char *format, ...)
+    PRINTF_LIKE(4, 5);
+void request_refuse_advice(struct request *request, enum err_code code, struct advice advice, const char *hint,
+                           const char *format, ...) PRINTF_LIKE(5, 6);
 void request_fail(struct request *request, const struct err *err, const char *hint);
 
 /* Sets what the request waits for. Progress lines and the error at the deadline name it. */

@@ -131,12 +131,12 @@ void in_force_list_problems(const struct in_force *own, const struct pg_status *
     /* A standby keeps some values as long as its primary has them. */
     if (own->on_command_line[0] && !strstr(pg->pending_restart, own->on_command_line) &&
         !strstr(pg->pending_parameters, own->on_command_line))
-        problems_add(problems, PROBLEM_OTHER, "its command line overrides the cluster's %s: run \"rmctl restart%s",
-                     own->on_command_line, pg->state == PG_STANDBY ? " --all\"" : "\" on that node");
+        problems_add(problems, PROBLEM_OTHER, "its command line overrides the cluster's %s: run \"rmctl restart %s\"",
+                     own->on_command_line, pg->state == PG_STANDBY ? "--all" : "NODE");
     if (own->in_files[0])
         problems_add(problems, PROBLEM_OTHER, "the cluster's %s is not in force: %s", own->in_files,
                      pg->config_error[0] ? "correct the error in its configuration, and reload"
-                                         : "run ALTER SYSTEM RESET for it there, or \"rmctl restart\"");
+                                         : "run ALTER SYSTEM RESET for it there, or \"rmctl restart NODE\"");
     if (notes && own->commit_overruled)
         problems_add(problems, PROBLEM_NOTE,
                      "synchronous_commit in its postgresql.conf has no effect, because a failover could lose commits: "

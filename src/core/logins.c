@@ -92,8 +92,8 @@ void logins_compare(const struct login_rules *own, bool primary, const struct lo
                      "%s lacks a rule of this node's pg_hba.conf%s: add it there, and reload: '%s'", other_name, more,
                      first->text);
     else /* the rule is shown whole: it has no password, and was not cut */
-        problems_add(problems, PROBLEM_HBA, "%s lacks a rule of this node's pg_hba.conf%s. Run: rmctl hba add %s",
-                     other_name, more, shell_word(first->text).text);
+        problems_advise(problems, PROBLEM_HBA, advice_anywhere("rmctl hba add %s", shell_word(first->text).text),
+                        "%s lacks a rule of this node's pg_hba.conf%s. Run", other_name, more);
     if (problems->count > before)
         problems->list[before].node_id = other_id;
 }

@@ -163,6 +163,7 @@ struct pg_status {
     char overridden[NAME_SIZE];         /* a setting of raftmgr that another program has changed; "": none */
     bool conf_loaded;                   /* a connection opened after the last write of that file has seen its values */
     bool reload_unchecked;              /* the server has reloaded, and no new connection has shown the result yet */
+    char config_culprit[NAME_SIZE];     /* the shared parameter that causes config_error; empty: none is known */
     char config_error[TEXT_SIZE];       /* an error in the configuration files of PostgreSQL; empty: none is known */
     bool config_kept;                   /* nevertheless the server loads settings of raftmgr */
     char pending_restart[TEXT_SIZE];    /* names of settings that wait for a restart, blank separated */

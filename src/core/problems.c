@@ -19,18 +19,50 @@ bool problem_decides(enum problem_kind kind)
            kind == PROBLEM_ROOM || kind == PROBLEM_UNARCHIVED;
 }
 
-void problems_add(struct problems *problems, enum problem_kind kind, const char *format, ...)
+/* Returns NULL if the problem is only counted. */
+static struct problem *problems_append(struct problems *problems, enum problem_kind kind)
 {
     bool reserved = kind == PROBLEM_UPSTREAM || !problems_find(problems, kind);
 
     if (problems->count >= (reserved ? PROBLEMS_MAX : PROBLEMS_MAX - PLACES_RESERVED)) {
         problems->unlisted++;
-        return;
+        return NULL;
     }
     struct problem *problem = &problems->list[problems->count++];
     problem->kind = kind;
     problem->node_id = 0;
-    TEXT_PRINT_ARGUMENTS(problem->text, sizeof problem->text, format);
+    problem->command_at = 0;
+    problem->runs_here = false;
+    return problem;
+}
+
+void problems_add(struct problems *problems, enum problem_kind kind, const char *format, ...)
+{
+    struct problem *problem = problems_append(problems, kind);
+
+    if (problem)
+        TEXT_PRINT_ARGUMENTS(problem->text, sizeof problem->text, format);
+}
+
+void problems_advise(struct problems *problems, enum problem_kind kind, struct advice advice, const char *format, ...)
+{
+    struct problem *problem = problems_append(problems, kind);
+
+    assert(!advice.host[0] || strcmp(advice.host, ADVICE_HERE) == 0);
+    if (!problem)
+        return;
+    ADVICE_PRINT_ARGUMENTS(problem->text, sizeof problem->text, &advice, format);
+    if (advice_sentence_length(&advice, problem->text) == 0)
+        return;
+    problem->command_at = (uint32_t)(strlen(problem->text) - strlen(advice.command));
+    problem->runs_here = advice.host[0] != '\0';
+}
+
+struct advice problem_advice(const struct problem *problem, const char *node_name)
+{
+    bool given = problem->command_at != 0 && problem->command_at < strlen(problem->text);
+
+    return advice_on(problem->runs_here ? node_name : "", "%s", given ? problem->text + problem->command_at : "");
 }
 
 const struct problem *problems_obstacle(const struct problems *problems)

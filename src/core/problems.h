@@ -7,6 +7,7 @@
 #ifndef RAFTMGR_CORE_PROBLEMS_H
 #define RAFTMGR_CORE_PROBLEMS_H
 
+#include "base/advice.h"
 #include "core/types.h"
 
 #define PROBLEMS_MAX 64
@@ -40,6 +41,9 @@ struct problem {
     enum problem_kind kind;
     int32_t node_id; /* UPSTREAM, HBA, UNLIKE, NOTE: the other node, if there is one */
     char text[TEXT_SIZE];
+    /* Format 5. The command is not stored twice, because reports are copied often. */
+    uint32_t command_at; /* where the next step begins in the text, which it ends; 0: there is none */
+    bool runs_here;      /* the command must run on the host of the member that reports it */
 };
 
 struct problems {
@@ -53,6 +57,11 @@ struct problems {
  * place. Others are only counted when the list is nearly full.
  */
 void problems_add(struct problems *problems, enum problem_kind kind, const char *format, ...) PRINTF_LIKE(3, 4);
+/* The same, with the next step on this member's host or on any. The format ends with the word "run". */
+void problems_advise(struct problems *problems, enum problem_kind kind, struct advice advice, const char *format, ...)
+    PRINTF_LIKE(4, 5);
+/* The next step of a problem that this node reports. Its command is empty if there is none. */
+struct advice problem_advice(const struct problem *problem, const char *node_name);
 /* A failover, or a check of a switchover, depends on problems of this kind. */
 bool problem_decides(enum problem_kind kind);
 

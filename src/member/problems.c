@@ -120,13 +120,18 @@ static void problems_of_sources(const struct manager *manager, struct problems *
 }
 
 /* What PostgreSQL's state would do to a failover, although nothing has failed yet. */
-static void problems_of_server(const struct pg_status *pg, struct problems *problems)
+static void problems_of_server(const struct pg_status *pg, const char *node_name, struct problems *problems)
 {
     /* Data checksums serve pg_rewind as well as wal_log_hints, so this restart has a problem of its own or is none. */
     bool hints_only = strcmp(pg->pending_restart, "wal_log_hints") == 0 && !pg->pending_parameters[0];
     bool known = (pg->state == PG_PRIMARY || pg->state == PG_STANDBY) && !pg->from_files;
 
-    if (pg->config_error[0] && pg->config_kept)
+    if (pg->config_error[0] && pg->config_culprit[0])
+        problems_advise(problems, PROBLEM_SETTINGS_KEPT,
+                        advice_anywhere("rmctl config reset %s", shell_word(pg->config_culprit).text),
+                        "PostgreSQL keeps its earlier configuration because of an error: %s; to undo it, run",
+                        pg->config_error);
+    else if (pg->config_error[0] && pg->config_kept)
         problems_add(problems, PROBLEM_SETTINGS_KEPT,
                      "PostgreSQL keeps its earlier configuration because of an error: %s", pg->config_error);
     else if (pg->config_error[0])
@@ -153,17 +158,18 @@ static void problems_of_server(const struct pg_status *pg, struct problems *prob
     if (pg->module.state == MODULE_FAILED)
         problems_add(problems, PROBLEM_OTHER, "%s", pg->module.problem);
     if (known && !pg->can_rewind)
-        problems_add(problems, PROBLEM_NO_REWIND,
-                     "could not be rewound after a failure: it has no data checksums, and wal_log_hints takes effect "
-                     "with a restart: run \"rmctl restart\" on that node");
+        problems_advise(
+            problems, PROBLEM_NO_REWIND, advice_anywhere("rmctl restart %s", shell_word(node_name).text),
+            "could not be rewound after a failure: it has no data checksums, and wal_log_hints takes effect "
+            "with a restart. Run");
     if (pg->inherited[0] && pg->state == PG_PRIMARY) {
         char name[NAME_SIZE];
         size_t length = text_print(name, sizeof name, "%.*s", (int)strcspn(pg->inherited, " "), pg->inherited);
-        problems_add(
+        const char *value = pg->inherited + length + (pg->inherited[length] == ' ');
+        problems_advise(
             problems, PROBLEM_OTHER,
-            "its files have a lower %s than it runs with, so a restart would lower that. To keep the value, run "
-            "\"rmctl config set --postgresql %s %s\"",
-            name, shell_word(name).text, shell_word(pg->inherited + length + (pg->inherited[length] == ' ')).text);
+            advice_anywhere("rmctl config set --postgresql %s %s", shell_word(name).text, shell_word(value).text),
+            "its files have a lower %s than it runs with, so a restart would lower that. To keep the value, run", name);
     }
     if (pg->broken_library[0])
         problems_add(problems, PROBLEM_RESTART,
@@ -221,7 +227,7 @@ static void problems_of_room(const struct manager *manager, struct problems *pro
     if (least < others)
         problems_add(problems, PROBLEM_ROOM,
                      "would have no room for all standbys, if it became the primary: raise %s by %" PRId32
-                     ", and run \"rmctl restart\" on that node",
+                     ", and run \"rmctl restart NODE\"",
                      least == room->slots ? "max_replication_slots" : "max_wal_senders", others - least);
 }
 
@@ -238,9 +244,9 @@ static void problems_of_membership(const struct manager *manager, struct problem
                      node->foreign_last.pid, node->foreign_last.address[0] ? node->foreign_last.address : "this host",
                      node->foreign_last.name);
     if (self && self->start_no > node->start_no)
-        problems_add(problems, PROBLEM_OTHER,
-                     "its state directory is an old copy: run \"rmctl %s register --force\" there",
-                     node->kind == NODE_WITNESS ? "witness" : "standby");
+        problems_advise(problems, PROBLEM_OTHER,
+                        advice_here("rmctl %s register --force", node->kind == NODE_WITNESS ? "witness" : "standby"),
+                        "its state directory is an old copy. To register the node again, run");
     if (self && strcmp(self->name, manager->config.self.name) != 0)
         problems_add(problems, PROBLEM_OTHER,
                      "node_name '%s' in its file is ignored: a node keeps the name with which it has joined",
@@ -252,6 +258,7 @@ void manager_list_problems(const struct manager *manager, struct problems *ret_p
     const struct pg_status *pg = &manager->node.pg;
     struct problems *problems = ret_problems;
     const struct member *self = cluster_member_by_raft(&manager->cluster, manager->node.raft_id);
+    const char *node_name = self ? self->name : manager->config.self.name;
 
     problems->count = problems->unlisted = 0;
     /* Once the log has it, each member's status names it from there. */
@@ -273,7 +280,8 @@ void manager_list_problems(const struct manager *manager, struct problems *ret_p
     if (pg->no_wal_reason[0])
         problems_add(problems, PROBLEM_OTHER, "receives no WAL: %s", pg->no_wal_reason);
     if (!pg->wal_gone && wal_report_shows_gone(&manager->node, pg))
-        problems_add(problems, PROBLEM_OTHER, "needs WAL that the primary no longer has: " RUN_REINIT);
+        problems_advise(problems, PROBLEM_OTHER, advice_anywhere("rmctl node reinit %s", shell_word(node_name).text),
+                        "needs WAL that the primary no longer has. To rebuild it, run");
     service_list_problems(&manager->node, &manager->cluster, problems);
     if (pg->unopened)
         problems_add(problems, PROBLEM_LOGIN,
@@ -298,7 +306,7 @@ void manager_list_problems(const struct manager *manager, struct problems *ret_p
     else if (pg->volumes != VOLUMES_COMPLETE)
         problems_add(problems, PROBLEM_OTHER, "%s", pg->volume_problem);
     else
-        problems_of_server(pg, problems);
+        problems_of_server(pg, node_name, problems);
     problems_of_room(manager, problems);
     wal_report_problems(&manager->cluster, &manager->node, problems);
     problems_of_membership(manager, problems);

@@ -43,3 +43,15 @@ void json_put_lsn(json_t *object, const char *name, struct lsn lsn)
     json_put_text(object, name,
                   lsn.at ? label_of("%" PRIX64 "/%" PRIX64, lsn.at >> 32, lsn.at & UINT32_MAX).text : NULL);
 }
+
+bool json_put_advice(json_t *object, const char *text, const struct advice *advice, const char *node_name)
+{
+    if (advice_sentence_length(advice, text) == 0)
+        return false;
+    json_put_text(object, "command", advice->command);
+    json_put_text(object, "run_on",
+                  strcmp(advice->host, ADVICE_HERE) == 0 ? node_name
+                  : advice->host[0]                      ? advice->host
+                                                         : NULL);
+    return true;
+}

@@ -8,16 +8,25 @@
 
 #define NOTE_SIZE 512
 #define NOTES_SIZE                                                                                                     \
-    (PROBLEMS_MAX * TEXT_SIZE + 16 * NOTE_SIZE) /* all that a member reports, and all that is said of it */
+    (PROBLEMS_MAX * TEXT_SIZE + 24 * NOTE_SIZE) /* all that a member reports, and all that is said of it */
 
 struct notes {
     uint32_t count;
     uint32_t used;
-    char bytes[NOTES_SIZE]; /* one text after the other, each with its terminator */
+    char bytes[NOTES_SIZE]; /* of each note the text, the host and the command, each with its terminator */
 };
 
 /* Appends a text. A long one is cut. A list that is full stays as it is. */
 void notes_add(struct notes *notes, const char *format, ...) PRINTF_LIKE(2, 3);
+
+/* The same, with the next step. The format ends with the word "run". */
+void notes_advise(struct notes *notes, struct advice advice, const char *format, ...) PRINTF_LIKE(3, 4);
+
+/* Appends a problem that a node reports, with its next step if it has one. The note begins with `first`. */
+void notes_add_problem(struct notes *notes, const char *first, const struct problem *problem, const char *node_name);
+
+/* The next step of a text that notes_next() has returned. Its command is empty if there is none. */
+struct advice notes_advice(const char *text);
 
 /* Copies a member's text into ret (size NOTE_SIZE), with its name for NODE in the commands that it names. */
 const char *notes_name_node(const char *text, const char *name, char *ret);

@@ -39,17 +39,16 @@ static bool overview_is_missing(const struct status_facts *facts, const struct m
 }
 
 /* A primary that still runs has all the data, so `rmctl standby promote` works only there. */
-static void overview_advise_takeover(const struct status_facts *facts, char ret_text[TEXT_SIZE])
+static struct advice overview_advise_takeover(const struct status_facts *facts)
 {
     const struct member *primary = cluster_member(status_cluster(facts), status_cluster(facts)->primary.node_id);
     const struct report *report = status_fresh(facts, primary);
 
-    ret_text[0] = '\0';
-    if (report && report->pg_state == PG_PRIMARY && primary->node_id != facts->settings->node_id)
-        (void)text_print(ret_text, TEXT_SIZE, "; if they are lost for good, then on %s, run: rmctl standby promote",
-                         primary->name);
-    else if (facts->settings->node_kind != NODE_WITNESS)
-        (void)text_copy(ret_text, TEXT_SIZE, "; if they are lost for good, run \"rmctl standby promote\"");
+    if (report && report->pg_state == PG_PRIMARY)
+        return advice_on(primary->name, "rmctl standby promote");
+    if (facts->settings->node_kind != NODE_WITNESS)
+        return advice_on(facts->settings->node_name, "rmctl standby promote");
+    return (struct advice){ .is_cut = false };
 }
 
 /* Another member leads Raft or holds the lease, so the cluster works without this node. */
@@ -70,11 +69,10 @@ static bool overview_is_left_behind(const struct status_facts *facts)
  * This member has started, and a majority is missing. The text names the members whose daemons do not answer. So an
  * operator sees that this node belongs to a cluster, and does not found a new one.
  */
-static void overview_wait_for_majority(const struct status_facts *facts, char *ret_text)
+static void overview_wait_for_majority(const struct status_facts *facts, char *ret_text, struct advice *ret_advice)
 {
     const struct cluster *cluster = status_cluster(facts);
     uint32_t missing = 0, named = 0;
-    char lost[TEXT_SIZE];
     char names[NOTE_SIZE / 2] = "";
 
     for (uint32_t i = 0; i < cluster->member_count; i++)
@@ -98,7 +96,8 @@ static void overview_wait_for_majority(const struct status_facts *facts, char *r
             "the newest data");
         return;
     }
-    overview_advise_takeover(facts, lost);
+    *ret_advice = overview_advise_takeover(facts);
+    const char *lost = ret_advice->command[0] ? "; if they are lost for good, run" : "";
     uint32_t needed = answering < cluster_majority(cluster) ? cluster_majority(cluster) - answering : 1;
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         if (!overview_is_missing(facts, &cluster->members[i]))
@@ -112,28 +111,39 @@ static void overview_wait_for_majority(const struct status_facts *facts, char *r
                  cluster->members[i].name);
     }
     if (needed == 1 || needed == missing)
-        (void)text_print(ret_text, NOTE_SIZE,
-                         "a majority of the members: start raftmgrd on %s, or repair the network%s", names, lost);
+        advice_print(ret_text, NOTE_SIZE, ret_advice,
+                     "a majority of the members: start raftmgrd on %s, or repair the network%s", names, lost);
     else
-        (void)text_print(ret_text, NOTE_SIZE,
-                         "a majority of the members: start raftmgrd on %" PRIu32 " of %s, or repair the network%s",
-                         needed, names, lost);
+        advice_print(ret_text, NOTE_SIZE, ret_advice,
+                     "a majority of the members: start raftmgrd on %" PRIu32 " of %s, or repair the network%s", needed,
+                     names, lost);
 }
 
-const char *overview_waiting_for(const struct status_facts *facts, char ret_text[NOTE_SIZE])
+/* What a node waits for that is in no cluster and has not tried to join one. */
+static const char *overview_wait_for_cluster(const struct status_facts *facts, char *ret_text,
+                                             struct advice *ret_advice)
+{
+    if (facts->member)
+        return "the founding of the cluster, which is being committed";
+    if (facts->settings->node_kind == NODE_WITNESS)
+        return "members to ask: set join to host:port of a member and restart raftmgrd";
+    *ret_advice = advice_on(facts->settings->node_name, "rmctl primary register");
+    advice_print(ret_text, NOTE_SIZE, ret_advice, "a cluster. To create one from the running server of this host, run");
+    return ret_text;
+}
+
+const char *overview_waiting_for(const struct status_facts *facts, char ret_text[NOTE_SIZE], struct advice *ret_advice)
 {
     enum standing standing = overview_standing(facts);
     bool known = standing == STANDING_REMOVED || manager_snapshot(facts->manager).node->hello;
 
+    ret_advice->command[0] = '\0';
     if (facts->down || (facts->member && !known && facts->raft_problem[0]))
         return facts->raft_problem;
     if (standing == STANDING_UNFOUNDED && !facts->member && facts->join_problem[0])
         return facts->join_problem;
     if (standing == STANDING_UNFOUNDED)
-        return facts->member ? "the founding of the cluster, which is being committed"
-               : facts->settings->node_kind == NODE_WITNESS
-                   ? "members to ask: set join to host:port of a member and restart raftmgrd"
-                   : "a cluster. To create one from the running server of this host, run: rmctl primary register";
+        return overview_wait_for_cluster(facts, ret_text, ret_advice);
     if (standing != STANDING_REMOVED && status_cluster(facts)->origin == ORIGIN_FORMAT0_OPEN)
         return status_cluster(facts)->pause == PAUSE_ON
                    ? "the upgrade from format 0: the other hosts run an older raftmgr, or none. Install this version "
@@ -156,7 +166,7 @@ const char *overview_waiting_for(const struct status_facts *facts, char ret_text
             ret_text, NOTE_SIZE,
             "a Raft leader: the untrusted witness %s has entries of the Raft log that the other nodes here "
             "lack, and cannot get from it. Start raftmgrd on a node with data that is missing. If these are "
-            "lost for good, go to the best one that is left, and run: rmctl standby promote",
+            "lost for good, run \"rmctl standby promote\" on the best one that is left",
             blocker->name);
         return ret_text;
     }
@@ -164,7 +174,7 @@ const char *overview_waiting_for(const struct status_facts *facts, char ret_text
         cluster_member_by_raft(status_cluster(facts), manager_snapshot(facts->manager).node->raft_id);
     if (status_cut_off_us(facts) == 0 || !self || (self->voter && cluster_voters(status_cluster(facts)) == 1))
         return "a Raft leader, to take part after its start";
-    overview_wait_for_majority(facts, ret_text);
+    overview_wait_for_majority(facts, ret_text, ret_advice);
     return ret_text;
 }
 
@@ -294,10 +304,11 @@ static void overview_add_risks(struct overview *overview)
     const struct member *primary = cluster_member(cluster, cluster->primary.node_id);
 
     if (cluster->policy.start_alone == START_ALONE_YES)
-        notes_add(&overview->problems,
-                  "start_alone is yes: a node with the only vote starts as the primary after a boot, also if another "
-                  "node was promoted meanwhile. Then there are two primaries, and acknowledged commits are lost. To "
-                  "end this risk, run: rmctl config set start_alone ask");
+        notes_advise(
+            &overview->problems, advice_anywhere("rmctl config set start_alone ask"),
+            "start_alone is yes: a node with the only vote starts as the primary after a boot, also if another "
+            "node was promoted meanwhile. Then there are two primaries, and acknowledged commits are lost. To "
+            "end this risk, run");
     if (cluster->policy.durability == DURABILITY_STRICT && requirement && cluster->operation.kind == OPERATION_NONE &&
         requirement->k < cluster->policy.synchronous_count)
         notes_add(&overview->problems,
@@ -325,11 +336,11 @@ static void overview_add_returned(struct overview *overview)
         (void)text_append(names, sizeof names, row->name);
     }
     if (names[0])
-        notes_add(&overview->problems,
-                  "hosts have returned since the forced promotion, and wait (%s). 'rmctl member remove' forgets one "
-                  "that is gone for good. To see what they would give up, and "
-                  "take them back, run: rmctl member take-back",
-                  names);
+        notes_advise(&overview->problems, advice_anywhere("rmctl member take-back"),
+                     "hosts have returned since the forced promotion, and wait (%s). 'rmctl member remove' forgets one "
+                     "that is gone for good. To see what they would give up, and "
+                     "take them back, run",
+                     names);
 }
 
 static void overview_add_problems(struct overview *overview, const struct leader_plan *plan)
@@ -347,7 +358,8 @@ static void overview_add_problems(struct overview *overview, const struct leader
         notes_add(problems, "this node knows no Raft leader: until there is one, no failover is possible");
     const struct sight sight = status_sight(facts);
     overview->raft.blocked = survivor_find_blocker(&sight) != NULL;
-    if (facts->member && status_cut_off_us(facts) > LOST_CLUSTER_US && !overview->raft.blocked)
+    if (facts->member && status_cut_off_us(facts) > LOST_CLUSTER_US && !overview->raft.blocked &&
+        !facts->join_problem[0])
         notes_add(&overview->notes,
                   "if the cluster has gone on without this node, run \"rmctl %s register --force --join\" here",
                   facts->settings->node_kind == NODE_WITNESS ? "witness" : "standby");
@@ -374,10 +386,9 @@ static void overview_add_problems(struct overview *overview, const struct leader
         !status_runs_unheard(facts, cluster_member(cluster, cluster->primary.node_id)))
         notes_add(problems, "%s: start raftmgrd there", why_text(plan->why));
     if (plan->why == WHY_ALONE && plan->waiting[0])
-        notes_add(problems,
-                  "%s: start raftmgrd on %s. If %s is lost, and you did not promote it, run: rmctl failover "
-                  "start-alone",
-                  why_text(plan->why), plan->waiting, plan->waiting);
+        notes_advise(problems, advice_on(facts->settings->node_name, "rmctl failover start-alone"),
+                     "%s: start raftmgrd on %s. If %s is lost, and you did not promote it, run", why_text(plan->why),
+                     plan->waiting, plan->waiting);
     overview_add_returned(overview);
     overview_add_risks(overview);
 }
@@ -385,7 +396,6 @@ static void overview_add_problems(struct overview *overview, const struct leader
 static void overview_add_notes(struct overview *overview)
 {
     const struct record *failure = jobs_find_failure(overview->cluster, overview->facts->wall_us);
-    char named[NOTE_SIZE];
 
     if (failure)
         notes_add(&overview->notes, "%s: %s", moment_text(failure->wall_us).text, failure->text);
@@ -400,8 +410,8 @@ static void overview_add_notes(struct overview *overview)
                       row->member->name);
         for (uint32_t at = 0; at < count; at++)
             if (row->last->problems.list[at].kind == PROBLEM_NOTE)
-                notes_add(&overview->notes, "%s: %s", row->member->name,
-                          notes_name_node(row->last->problems.list[at].text, row->member->name, named));
+                notes_add_problem(&overview->notes, label_of("%s: ", row->member->name).text,
+                                  &row->last->problems.list[at], row->member->name);
     }
 }
 
@@ -439,7 +449,7 @@ void overview_make(const struct status_facts *facts, struct overview *ret)
     ret->facts = facts;
     ret->cluster = cluster;
     ret->standing = overview_standing(facts);
-    ret->waiting_for = overview_waiting_for(facts, ret->waiting_text);
+    ret->waiting_for = overview_waiting_for(facts, ret->waiting_text, &ret->waiting_advice);
     ret->founded = facts->member && cluster->cluster_id != 0;
     overview_add_raft(ret);
     overview_add_problems(ret, &plan);

@@ -135,6 +135,7 @@ struct overview {
     enum standing standing;
     const char *waiting_for; /* what this node itself waits for */
     char waiting_text[NOTE_SIZE];
+    struct advice waiting_advice;
     bool founded; /* without it, only this node's own parts are filled in */
     enum writes writes;
     struct write_verdict verdict;
@@ -169,7 +170,7 @@ struct overview {
 
 void overview_make(const struct status_facts *facts, struct overview *ret);
 /* What this node itself waits for, and the way out; NULL: nothing. The text may be in ret_text. */
-const char *overview_waiting_for(const struct status_facts *facts, char ret_text[NOTE_SIZE]);
+const char *overview_waiting_for(const struct status_facts *facts, char ret_text[NOTE_SIZE], struct advice *ret_advice);
 
 /* Node id of the standby that would be elected if the primary were lost now. With a location: of the best standby
  * there. NULL: at any location. 0: none. */

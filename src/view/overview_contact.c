@@ -97,10 +97,10 @@ static bool contact_blame_upstream(const struct status_facts *facts, const struc
             "%s is down, hangs or cannot be reached. %s reconnects by itself when that node is repaired or replaced",
             upstream->name, member->name);
     else if (report->service.shut_out)
-        notes_add(list,
-                  NO_STREAM "its connections do not reach PostgreSQL on %s. Correct the firewalls (\"nft list "
-                            "ruleset\"). If it does not reconnect then, run: rmctl restart %s",
-                  upstream->name, shell_word(member->name).text);
+        notes_advise(list, advice_anywhere("rmctl restart %s", shell_word(member->name).text),
+                     NO_STREAM "its connections do not reach PostgreSQL on %s. Correct the firewalls (\"nft list "
+                               "ruleset\"). If it does not reconnect then, run",
+                     upstream->name);
     else
         return false;
     return true;
@@ -110,6 +110,7 @@ void overview_add_no_stream(const struct status_facts *facts, const struct membe
                             struct notes *list)
 {
     bool needs_clone = contact_has_problem(report, "rmctl node reinit") || report->pg_state != PG_STANDBY;
+    const struct advice restart = advice_anywhere("rmctl restart %s", shell_word(member->name).text);
     char named[NOTE_SIZE];
     char cause[NOTE_SIZE];
 
@@ -125,15 +126,12 @@ void overview_add_no_stream(const struct status_facts *facts, const struct membe
         report->binaries == BINARIES_INCOMPATIBLE)
         notes_add(list, NO_STREAM "%s", cause);
     else if (status_cluster(facts)->pause == PAUSE_ON && report->pg_state == PG_STOPPED)
-        notes_add(list,
-                  NO_STREAM "its PostgreSQL is stopped, and failover is paused. To start it, run: rmctl restart %s",
-                  shell_word(member->name).text);
+        notes_advise(list, restart, NO_STREAM "its PostgreSQL is stopped, and failover is paused. To start it, run");
     else if (needs_clone)
-        notes_add(list, NO_STREAM "%s. If this lasts, rebuild it. Run: rmctl node reinit %s", cause,
-                  shell_word(member->name).text);
+        notes_advise(list, advice_anywhere("rmctl node reinit %s", shell_word(member->name).text),
+                     NO_STREAM "%s. If this lasts, rebuild it. Run", cause);
     else
-        notes_add(list,
-                  NO_STREAM
-                  "%s. If this lasts, try a restart before \"rmctl node reinit %s\". To restart, run: rmctl restart %s",
-                  cause, shell_word(member->name).text, shell_word(member->name).text);
+        notes_advise(list, restart,
+                     NO_STREAM "%s. If this lasts, try a restart before \"rmctl node reinit %s\". To restart, run",
+                     cause, shell_word(member->name).text);
 }

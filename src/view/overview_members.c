@@ -154,20 +154,24 @@ static void members_add_restart(const struct status_facts *facts, const struct m
         waiting += report && report->restart_need != RESTART_NOT_NEEDED;
     }
     if (waiting > 1)
-        notes_add(list, "%s. %s, run: rmctl restart --pending", text, when);
+        notes_advise(list, advice_anywhere("rmctl restart --pending"), "%s. %s, run", text, when);
     else
-        notes_add(list, "%s. %s, run: rmctl restart %s", text, when, shell_word(member->name).text);
+        notes_advise(list, advice_anywhere("rmctl restart %s", shell_word(member->name).text), "%s. %s, run", text,
+                     when);
 }
 
 /* outdated: the report is from before the last change of the settings, so its advice may have been followed already. */
-static void members_add_reported(const struct status_facts *facts, struct notes *list, const char *text, bool outdated)
+static void members_add_reported(const struct status_facts *facts, const struct member *member, struct notes *list,
+                                 const struct problem *problem, bool outdated)
 {
+    const char *text = problem->text;
+
     if (strstr(text, "rmctl config set durability") && status_isolated_us(facts) != 0)
         notes_add(list, "commits wait for a synchronous standby, which cannot be changed without a majority");
     else if (outdated && strstr(text, "rmctl config set durability"))
         notes_add(list, "commits wait, and it has not reported since the cluster's settings have changed");
     else
-        notes_add(list, "%s", text);
+        notes_add_problem(list, "", problem, member->name);
 }
 
 static void member_problems(const struct status_facts *facts, const struct member *member, const struct report *report,
@@ -204,7 +208,7 @@ static void member_problems(const struct status_facts *facts, const struct membe
                                 notes_name_node(report->problems.list[i].text, member->name, named));
         else if (report->problems.list[i].kind != PROBLEM_NOTE &&
                  !(password && members_follows_from_password(&report->problems.list[i])))
-            members_add_reported(facts, list, notes_name_node(report->problems.list[i].text, member->name, named),
+            members_add_reported(facts, member, list, &report->problems.list[i],
                                  report->applied < cluster->policy_version);
     if (report->problems.unlisted > 0)
         notes_add(list, "%" PRIu32 " further problems are shown when these are repaired", report->problems.unlisted);
@@ -227,11 +231,10 @@ static void member_problems(const struct status_facts *facts, const struct membe
     else if (!primary && report->upstream == cluster->primary.node_id &&
              manager_snapshot(facts->manager).members->members[member - cluster->members].unseen_us >
                  assess_current_us(cluster))
-        notes_add(
-            list,
+        notes_advise(
+            list, advice_anywhere("rmctl restart %s", shell_word(member->name).text),
             "the primary does not see it stream: its disk or its WAL receiver hangs, the link stalls on large packets "
-            "(path MTU), or it is catching up. If this lasts, repair the disk or the link, or run: rmctl restart %s",
-            shell_word(member->name).text);
+            "(path MTU), or it is catching up. If this lasts, repair the disk or the link, or run");
     if (primary && report->pg_state == PG_PRIMARY && !report->pg_answering && !explained &&
         !(report->service.hindered & (HINDERED(LOGIN) | HINDERED(OWN_LOGIN) | HINDERED(STALL))))
         notes_add(list, "its PostgreSQL does not answer raftmgrd, but clients may still write");

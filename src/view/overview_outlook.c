@@ -91,11 +91,11 @@ static void say_barred_standby(struct notes *list, const struct status_facts *fa
     if (plan->why != WHY_COPY_WAL_FIRST || !permit.setting ||
         (plan->fetch.node_id != 0 && report && report->pg_state == PG_STANDBY))
         return;
-    notes_add(list, "no other node can copy the WAL of %s; to let it become primary, run: rmctl member set %s %s %s",
+    notes_add(list, "no other node can copy the WAL of %s; to let it become primary, run \"rmctl member set %s %s %s\"",
               furthest->name, shell_word(furthest->name).text, shell_word(permit.setting).text,
               shell_word(permit.value).text);
     if (furthest->replication.apply_delay_ms == 0)
-        notes_add(list, "or, for this failover only, go to the standby of your choice, and run: rmctl standby promote");
+        notes_add(list, "or, for this failover only, run \"rmctl standby promote\" on the standby of your choice");
 }
 
 /* The node answers, but its data will not let the election go on. */
@@ -122,19 +122,20 @@ static void say_ways_out(struct notes *list, const struct status_facts *facts, c
     if (!cluster_fenced(cluster))
         return;
     if (plan->why == WHY_WRITER_LIVE && cluster->pause != PAUSE_OFF && from && !status_fresh(facts, from)) {
-        notes_add(list,
-                  "failover was paused, so only %s itself can report that it has stopped; if its host is off for "
-                  "sure, run: rmctl failover host-off %s",
-                  from->name, shell_word(from->name).text);
+        notes_advise(list, advice_anywhere("rmctl failover host-off %s", shell_word(from->name).text),
+                     "failover was paused, so only %s itself can report that it has stopped; if its host is off for "
+                     "sure, run",
+                     from->name);
         notes_add(list, "if %s was detached, and its PostgreSQL goes on, run \"rmctl detach\" on each other node",
                   from->name);
     }
     if (!has_data && cluster->format >= 3 && !change_is_open(&cluster->change) && !overview_change_pauses(cluster))
-        notes_add(list, "if the data of all nodes is lost, run: rmctl restore --to latest");
+        notes_advise(list, advice_anywhere("rmctl restore --to latest"), "if the data of all nodes is lost, run");
     if (plan->why == WHY_LESS_THAN_AGREED || plan->wait.kind == WAIT_NOMINEE_BEHIND ||
         (plan->why == WHY_REQUIREMENTS_UNMET && (away || !plan->waiting[0] || plan->wait.kind != WAIT_REPORTS)))
-        notes_add(list, "if the missing nodes are lost for good, run \"rmctl failover accept-loss\" or \"rmctl "
-                        "failover write-off NODE\": both first print what would be lost");
+        notes_advise(
+            list, advice_anywhere("rmctl failover accept-loss"),
+            "if the missing nodes are permanently lost, you can accept the loss. To see first what would be lost, run");
 }
 
 /* Returns whether it has named a way out. */

@@ -39,17 +39,17 @@ static void silences_add_note(struct notes *notes, const char *what, uint32_t si
                               int64_t limit_us)
 {
     uint32_t value_s = silences_find_value_s(name, silent_ms);
-    char advice[96] = "";
+    struct advice advice = { .is_cut = false };
 
     if (silent_ms * INT64_C(1000) * 100 < limit_us * NEAR_PERCENT)
         return;
     if (value_s * INT64_C(1000000) < limit_us + 1000000 && value_s != 0)
         value_s = silences_find_value_s(name, (uint32_t)(limit_us / 1000));
     if (value_s * INT64_C(1000000) > limit_us)
-        (void)text_print(advice, sizeof advice, ". For more patience, run: rmctl config set %s %" PRIu32 "s",
-                         shell_word(name).text, value_s);
-    notes_add(notes, "%s for %s, and came back by itself. After %s (%s) a failover ends all sessions%s", what,
-              status_duration(silent_ms * INT64_C(1000)).text, name, status_duration(limit_us).text, advice);
+        advice = advice_anywhere("rmctl config set %s %" PRIu32 "s", shell_word(name).text, value_s);
+    notes_advise(notes, advice, "%s for %s, and came back by itself. After %s (%s) a failover ends all sessions%s",
+                 what, status_duration(silent_ms * INT64_C(1000)).text, name, status_duration(limit_us).text,
+                 advice.command[0] ? ". To tolerate longer pauses, run" : "");
 }
 
 void silences_add_notes(const struct status_facts *facts, struct notes *notes)

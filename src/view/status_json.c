@@ -421,6 +421,35 @@ static json_t *json_keys(const struct overview_keys *keys)
     return part;
 }
 
+static void append_advice(json_t *list, const struct overview *overview, const char *text, struct advice advice)
+{
+    json_auto_t *part = json_object();
+
+    json_put_text(part, "text", text);
+    if (text && json_put_advice(part, text, &advice, overview->facts->settings->node_name))
+        (void)json_array_append(list, part);
+}
+
+static void append_advice_of(json_t *list, const struct overview *overview, const struct notes *notes)
+{
+    for (const char *text = notes_next(notes, NULL); text; text = notes_next(notes, text))
+        append_advice(list, overview, text, notes_advice(text));
+}
+
+/* The next steps of all texts in the status. */
+static json_t *json_advice(const struct overview *overview)
+{
+    json_t *list = json_array();
+
+    for (uint32_t i = 0; i < overview->member_count; i++)
+        append_advice_of(list, overview, &overview->members[i].problems);
+    append_advice_of(list, overview, &overview->problems);
+    append_advice(list, overview, overview->waiting_for, overview->waiting_advice);
+    append_advice_of(list, overview, &overview->operation.why);
+    append_advice_of(list, overview, &overview->notes);
+    return list;
+}
+
 json_t *status_json(const struct status_facts *facts)
 {
     struct overview overview;
@@ -445,6 +474,7 @@ json_t *status_json(const struct status_facts *facts)
     json_put_number(status, "seen_by", founded ? facts->settings->node_id : 0);
     put_notes(status, "problems", &overview.problems);
     put_notes(status, "notes", &overview.notes);
+    json_put(status, "advice", json_advice(&overview));
     json_put(status, "cluster", founded ? json_cluster(overview.cluster) : NULL);
     json_put(status, "format", founded ? json_format(&overview) : NULL);
     json_put(status, "keys", overview.takes_part ? json_keys(&overview.keys) : NULL);

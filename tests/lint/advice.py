@@ -1,7 +1,7 @@
 #!/usr/bin/python3 -B
 """Pastes each command that the source advises into a shell, with a name that has quotes and $() for each of its texts.
 
-src/base/shell.h says how a text advises a command. A text that does not come through shell_word() is put in as it is,
+src/base/advice.h says how a text advises a command. A text that does not come through shell_word() is put in as it is,
 as the program would do it. The shell has to run nothing else, and rmctl has to know the command and its options.
 """
 
@@ -20,13 +20,15 @@ PROGRAMS = ("rmctl", "systemctl", "sudo", "runuser", "chmod", "pg_ctlcluster", "
 STRING = r'"(?:\\.|[^"\\])*"'
 TOKEN = re.compile(rf"/\*.*?\*/|'(?:\\.|[^'\\])'|((?:{STRING}(?:\s|\\\n|PRI\w+)*)+)", re.S)
 ANY = "|".join(PROGRAMS)
-COMMAND = re.compile(rf'"((?:{ANY}) [^"]*)"|[Rr]un: ((?:{ANY}) [^"\n]*)$')
-UNMARKED = re.compile(r"(\b[Rr]un '?|(?<![Rr]un): )rmctl (?!as )[a-z]")
+MENTIONED = re.compile(rf'"((?:{ANY}) [^"]*)"')
+PASSED = re.compile(rf"^((?:{ANY}) .*)$")
+PASSES = re.compile(r"\badvice_(anywhere\(|here\(|on\([^,]*,)\s*$")
+UNMARKED = re.compile(rf"(\b[Rr]un '?|: )rmctl (?!as )[a-z]|\b[Rr]un: ({ANY}) ")
 PLACE = re.compile(r"%[-0-9]*(\.\*|\.[0-9]+)?[lz]*([a-zA-Z%])")
 CHOICE = re.compile(rf'.*\? {STRING} : {STRING}$|{STRING}$', re.S)
 QUOTED = re.compile(r'([^?]*\? )?shell_word\(.*\)\.text( : "")?$', re.S)
 # They print comments of files and pages of the manual.
-NO_ADVICE = ("cli/debug/", "cli/tree", "core/settings.def", "base/host_cluster.c", "base/text.c", "cli/advice.c")
+NO_ADVICE = ("cli/debug/", "cli/tree", "core/settings.def", "base/host_cluster.c")
 
 
 def arguments_after(source, at):
@@ -54,7 +56,8 @@ def commands_of(source):
             continue
         if UNMARKED.search(text) and not re.search(r"'rmctl [^']*' with", text):
             yield line, None, []
-        for match in COMMAND.finditer(text):
+        is_passed = PASSES.search(source, max(0, token.start() - 200), token.start())
+        for match in (PASSED if is_passed else MENTIONED).finditer(text):
             arguments = arguments_after(source, token.end())
             spans = []
             for place in reversed([one for one in PLACE.finditer(text) if one.group(2) != "%"]):
@@ -63,7 +66,7 @@ def commands_of(source):
                     arguments.pop()
                 if match.start() <= place.start() < match.end():
                     spans.insert(0, span)
-            yield line, match.group(1) or match.group(2), spans
+            yield line, match.group(1), spans
 
 
 def fill(command, arguments):
@@ -96,7 +99,7 @@ def fault_of(command, names, directory):
     if done.returncode or sum(word.count(NAME) for word in words) != names:
         return "the shell does not pass its words on"
     if not re.fullmatch(r"[\w@+=:,./ -]*", re.sub(r"'[^']*'", "", command.replace(shlex.quote(NAME), ""))):
-        return "it has signs that rmctl does not print on a line of their own"
+        return "it has signs that need quotes"
     if command.startswith("rmctl"):
         asked = subprocess.run([RMCTL, "--help", *(word.replace(NAME, "1") for word in words)], capture_output=True,
                                text=True, check=False)
@@ -116,7 +119,7 @@ def main():
                 source = file.read()
             for line, command, spans in commands_of(source):
                 if not command:
-                    faults.append(f"{path}:{line}: put the command in double quotes, or at the end behind 'run: '")
+                    faults.append(f"{path}:{line}: pass the command as a struct advice, or mention it in double quotes")
                     continue
                 filled = fill(command, [" ".join(source[span[0]:span[1]].split()) if span else "" for span in spans])
                 if filled not in tried:

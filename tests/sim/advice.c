@@ -19,9 +19,9 @@
 
 void advice_draw(struct world *world)
 {
-    struct advice *advice = &world->advice;
+    struct reader *advice = &world->advice;
 
-    *advice = (struct advice){ .acts = false };
+    *advice = (struct reader){ .acts = false };
     rand_seed(&advice->rand, world->seed * 0x9e3779b97f4a7c15U + 11);
     /* The other operators break the rules on purpose. */
     if (world->story || world->anew.errs || world->misuse.acts || world->planned.quiet)
@@ -142,7 +142,7 @@ static void advice_switch_off(struct host *host, int64_t from_us, int64_t to_us)
 /* In turn: the power fails everywhere and the primary's host returns first, and the primary's host is lost. */
 static void advice_cause_fault(struct world *world)
 {
-    struct advice *advice = &world->advice;
+    struct reader *advice = &world->advice;
     struct host *primary = world_host(world, world->check.reference.primary.node_id);
 
     check_disturbed(world);
@@ -161,7 +161,7 @@ static void advice_cause_fault(struct world *world)
 
 void advice_moment(struct world *world)
 {
-    struct advice *advice = &world->advice;
+    struct reader *advice = &world->advice;
     char why[128];
 
     if (!advice->acts || !world->complete || world->healed)

@@ -15,7 +15,7 @@ struct host;
 struct overview;
 struct world;
 
-struct advice {
+struct reader {
     struct rand rand;
     bool acts;
     int64_t patience_us; /* for which the cluster has to be unwell first */

@@ -105,13 +105,6 @@ static bool run_accept_loss(const struct advised *advised, const struct argument
            override_give_up_data(advised->host, COMMAND_ACCEPT_LOSS);
 }
 
-static bool run_write_off(const struct advised *advised, const struct arguments *arguments)
-{
-    (void)arguments;
-    return advised->host->epoch == advised->host->world->check.epoch &&
-           override_give_up_data(advised->host, COMMAND_WRITE_OFF);
-}
-
 static bool run_host_off(const struct advised *advised, const struct arguments *arguments)
 {
     (void)arguments;
@@ -168,7 +161,6 @@ static const struct {
 } commands[] = {
     { "failover start-alone", run_start_alone },
     { "failover accept-loss", run_accept_loss },
-    { "failover write-off", run_write_off },
     { "failover host-off", run_host_off },
     { "config set", run_config_set },
     { "member set", run_member_set },

@@ -144,7 +144,7 @@ struct world {
     struct anew anew;
     struct misuse misuse;
     struct planned planned;
-    struct advice advice;
+    struct reader advice;
     struct versions versions;
     struct archives archives;
     struct changes changes;

@@ -27,7 +27,7 @@ ASKED_S = 6
 POLL_S = 0.5
 CLAIM_LOOKS = 2
 # The commands that end an outage. Status also names others, which only inform or which repair the fault.
-REMEDY = re.compile(r"(?:on (\w+), run: )?rmctl (standby promote|failover accept-loss|switchover(?: --to=\w+)?"
+REMEDY = re.compile(r"(?:run on (\w+): )?rmctl (standby promote|failover accept-loss|switchover(?: --to=\w+)?"
                     r"|config set durability \w+)")
 CONFIRMATION = re.compile(r"rmctl ([a-z -]+ --confirm=[\w-]+)")
 

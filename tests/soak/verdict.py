@@ -19,8 +19,8 @@ LIMIT_S = 30        # without a new remedy
 REGISTER_S = 15     # a member that is not admitted anew learns the reason only at the end of this time limit
 TRIES = 3           # of one command
 COMMIT = "SELECT pg_logical_emit_message(true, 'soak', 'a commit') WHERE NOT pg_is_in_recovery()"
-# The two forms in which a text advises a command (src/base/shell.h).
-ADVISED = re.compile(r'"rmctl ([^"]+)"|run: rmctl (.+)$', re.M)
+# The two forms in which a text advises a command (src/base/advice.h).
+ADVISED = re.compile(r'"rmctl ([^"]+)"|[Rr]un(?: on \w+)?: rmctl (.+)$', re.M)
 # The commands that repair a node and give up no commit.
 REPAIRS = re.compile(r"node reinit (?!.*--cancel)|(standby|witness) register --force|restart \w|member invite --replace")
 
@@ -173,7 +173,7 @@ class Verdict:
         The rows of the cell precede that WAL, so they must still be there. Returns whether the command has run.
         """
         said, asked = self.texts(statuses), self.cluster.others(self.victim)[0]
-        spread = self.may_spread and '"rmctl failover accept-loss"' in said and \
+        spread = self.may_spread and "rmctl failover accept-loss" in said and \
             re.search(rf"^{asked.name}: its WAL is damaged", said, re.M)
         if not self.has_lasted("spread", spread, ADVICE_S) or self.followed.count("failover accept-loss") >= TRIES:
             return False

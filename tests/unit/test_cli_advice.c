@@ -1,18 +1,24 @@
-/* test_cli_advice.c - what rmctl prints of a text that advises commands. */
+/* test_cli_advice.c - rmctl offers the command that comes with a message as data, and no other one. */
 #include <stdlib.h>
 
+#include "base/host_cluster.h"
+#include "cli/say.h"
 #include "cli/show/page.h"
+#include "view/notes.h"
 
 #include "unit.h"
 
-static void expect_printed(const char *text, const char *expected)
+/* Prints the text `times` times on one page. */
+static void expect_printed(const char *text, const struct advice *advice, int times, const char *expected)
 {
     char *printed = NULL;
     size_t size = 0;
-    const struct page page = { .out = open_memstream(&printed, &size) };
+    AUTO(buf) advised = { .max = 1024 };
+    const struct page page = { .out = open_memstream(&printed, &size), .advised = &advised };
 
     CU_ASSERT_PTR_NOT_NULL_FATAL(page.out);
-    page_put(&page, PAGE_PLAIN, "n: ", "%s", text);
+    for (int i = 0; i < times; i++)
+        page_advise(&page, "n: ", text, advice);
     (void)fclose(page.out);
     if (strcmp(printed, expected) != 0)
         fprintf(stderr, "printed:\n%s", printed);
@@ -20,71 +26,103 @@ static void expect_printed(const char *text, const char *expected)
     free(printed);
 }
 
-static void the_last_command_moves(void)
+static void once_and_with_its_host(void)
 {
-    expect_printed("paused: run \"rmctl unpause\"", "n: paused: run:\n       rmctl unpause\n");
-    expect_printed("Run: rmctl hba add 'local \"o'\\''$(x)\" all peer'",
-                   "n: Run:\n       rmctl hba add 'local \"o'\\''$(x)\" all peer'\n");
+    const struct advice advice = advice_on("db2", "chmod 600 f");
+    char text[TEXT_SIZE];
+
+    advice_print(text, sizeof text, &advice, "to hide it, run");
+    CU_ASSERT_STRING_EQUAL(text, "to hide it, run on db2: chmod 600 f");
+    expect_printed(text, &advice, 2,
+                   "n: to hide it, run on db2:\n       chmod 600 f\nn: to hide it, run \"chmod 600 f\" on db2\n");
 }
 
-static void others_stay_in_their_sentence(void)
+static void names_node_and_cluster(void)
 {
-    expect_printed("run \"rmctl pause\", then \"rmctl node reinit '$a\"'\"",
-                   "n: run \"rmctl pause\", then \"rmctl node reinit '$a\"'\"\n");
-    expect_printed("\"rmctl --cluster a status\" says why", "n: \"rmctl --cluster a status\" says why\n");
+    struct err err;
+
+    (void)err_advise(&err, ERR_REFUSED, advice_here("rmctl standby register"), "run");
+    (void)err_wrap(&err, "see \"rmctl why\"");
+    CU_ASSERT_STRING_EQUAL(err.text, "see \"rmctl why\": run: rmctl standby register");
+    host_cluster_use("shop");
+    say_name_node("db2");
+    char *lines = say_format(SAY_ERROR, err.text, &err.advice);
+    CU_ASSERT_STRING_EQUAL(
+        lines, "ERROR: see \"rmctl --cluster shop why\": run on db2:\n    rmctl --cluster shop standby register\n");
+    free(lines);
+    expect_printed(err.text + strlen("see \"rmctl why\": "), &err.advice, 1,
+                   "n: run on this host:\n       rmctl --cluster shop standby register\n");
+    host_cluster_use("");
+    say_name_node("");
+    (void)err_set(&err, ERR_REFUSED, "run: rmctl standby register");
+    CU_ASSERT_EQUAL(advice_sentence_length(&err.advice, err.text), 0);
+}
+
+static void nothing_is_guessed(void)
+{
+    static const char *const texts[] = { "paused: run \"rmctl unpause\"", "role x; run: rmctl pause",
+                                         "run: rmctl restart db2 --force" };
+    const struct advice other = advice_anywhere("rmctl restart db2");
+    char expected[128];
+
+    for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
+        (void)snprintf(expected, sizeof expected, "n: %s\n", texts[i]);
+        expect_printed(texts[i], NULL, 1, expected);
+        expect_printed(texts[i], &other, 1, expected);
+    }
 }
 
 static void no_command_is_broken(void)
 {
     expect_printed(
-        "data from before a clone takes room in a directory: \"rmctl --cluster shop node cleanup db2\" helps",
-        "n: data from before a clone takes room in a directory:\n"
+        "data from before a clone uses space in a directory: \"rmctl --cluster shop node cleanup db2\" helps", NULL, 1,
+        "n: data from before a clone uses space in a directory:\n"
         "   \"rmctl --cluster shop node cleanup db2\" helps\n");
 }
 
-static void nothing_doubtful_is_offered(void)
+static void a_cut_spares_the_command(void)
 {
-    static const char *const texts[] = { "run: rmctl hba add 'host all...",
-                                         "run: rmctl member set db1...",
-                                         "role \"rmctl pause; reboot\" is unknown",
-                                         "run: rmctl restart $(x)",
-                                         "do not use 'rmctl unpause'",
-                                         "failed: sudo wants a password",
-                                         "run: rmctl restart NODE",
-                                         "run \"rmctl node forget\" there",
-                                         "it stays until \"rmctl restore --finish\"" };
-    char expected[128];
+    struct advice advice = advice_anywhere("rmctl pause");
+    char text[4096];
 
-    for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
-        (void)snprintf(expected, sizeof expected, "n: %s\n", texts[i]);
-        expect_printed(texts[i], expected);
-    }
+    advice_print(text, 56, &advice, "one two three four five six seven eight nine ten; to undo it, run");
+    CU_ASSERT_STRING_EQUAL(text, "one two three four five six seven... Run: rmctl pause");
+    CU_ASSERT(advice_sentence_length(&advice, text) > 0);
+    advice = advice_anywhere("rmctl hba add %2000s", "x");
+    advice_print(text, sizeof text, &advice, "run");
+    CU_ASSERT_EQUAL(advice_sentence_length(&advice, text), 0);
 }
 
-static void once_or_with_its_host(void)
+static void a_report_names_its_host(void)
 {
-    char *printed = NULL;
-    size_t size = 0;
-    AUTO(buf) advised = { .max = 1024 };
-    struct page page = { .out = open_memstream(&printed, &size), .advised = &advised };
+    static struct problems problems;
+    static struct notes notes;
 
-    for (int i = 0; i < 2; i++) {
-        page.node = i ? "b" : "a";
-        page_put(&page, PAGE_PLAIN, "", "run: rmctl --cluster c restart --pending");
-        page_put(&page, PAGE_PLAIN, "", "run: chmod 600 f");
+    problems_advise(&problems, PROBLEM_OTHER, advice_here("rmctl standby register --force"), "old state. Run");
+    problems_add(&problems, PROBLEM_OTHER, "of an older release: run \"rmctl restart\" on that node");
+    problems_add(&problems, PROBLEM_OTHER, "short");
+    problems.list[2].command_at = TEXT_SIZE - 1;
+    for (uint32_t i = 0; i < problems.count; i++)
+        notes_add_problem(&notes, "", &problems.list[i], "db2");
+    const char *text = notes_next(&notes, NULL);
+    CU_ASSERT_STRING_EQUAL(text, "old state. Run on db2: rmctl standby register --force");
+    CU_ASSERT_STRING_EQUAL(notes_advice(text).host, "db2");
+    CU_ASSERT_STRING_EQUAL(notes_advice(text).command, "rmctl standby register --force");
+    for (uint32_t i = 1; i < problems.count; i++) {
+        text = notes_next(&notes, text);
+        CU_ASSERT_STRING_EQUAL(text, problems.list[i].text);
+        CU_ASSERT_STRING_EQUAL(notes_advice(text).command, "");
     }
-    (void)fclose(page.out);
-    CU_ASSERT_STRING_EQUAL(printed, "run:\n    rmctl --cluster c restart --pending\nrun on a:\n    chmod 600 f\n"
-                                    "run: rmctl --cluster c restart --pending\nrun on b:\n    chmod 600 f\n");
-    free(printed);
+    CU_ASSERT_PTR_NULL(notes_next(&notes, text));
 }
 
 static const struct unit_test tests[] = {
-    { "a command at the end moves to a line of its own", the_last_command_moves },
-    { "a command within a sentence is not offered", others_stay_in_their_sentence },
-    { "a command is printed once, or with its host", once_or_with_its_host },
+    { "a command is offered once, and with its host", once_and_with_its_host },
+    { "an error keeps its command, which names node and cluster", names_node_and_cluster },
+    { "a command that stands only in the text is not offered", nothing_is_guessed },
     { "no command is broken over lines", no_command_is_broken },
-    { "what is cut, not quoted or only mentioned is not offered", nothing_doubtful_is_offered },
+    { "a long text is cut before its command, and a cut command is not offered", a_cut_spares_the_command },
+    { "the command of a member's problem gets that member's name", a_report_names_its_host },
 };
 
 const struct unit_suite suite_cli_advice = UNIT_SUITE("cli_advice", tests);

@@ -92,6 +92,7 @@ static void the_daemon_writes_each_key(void)
     (void)text_copy(cluster->members[1].location, NAME_SIZE, "south");
     cluster->schedule = (struct schedule){ .count = 1, .jobs = { { .at_us = 1 } } };
     cluster->change = (struct change){ .at = 1, .phase = PHASE_CANCELED, .notes = "a note" };
+    cluster->policy.start_alone = START_ALONE_YES; /* a problem with a next step */
     cluster->drills = (struct drills){ .ended_us = 1, .proved_us = 1, .took_us = 1000 };
     cluster->members[1].reinit = (struct reinit){ .at = 1, .step = REINIT_ORDERED };
     cluster->members[2].reinit = (struct reinit){ .at = 1, .step = REINIT_FAILED, .failure = "no room" };

@@ -440,7 +440,7 @@ static void names_the_mode_of_a_passfile(void)
     unit_path(passfile, sizeof passfile, "passfile");
     CU_ASSERT_EQUAL_FATAL(file_replace(passfile, "", 0, 0644, NULL), 0);
     login_explain(problem, passfile, text, sizeof text);
-    CU_ASSERT_PTR_NOT_NULL(strstr(text, "Run: chmod 600 /"));
+    CU_ASSERT_PTR_NOT_NULL(strstr(text, "Run \"chmod 600 /"));
     CU_ASSERT_EQUAL(chmod(passfile, 0600), 0);
     login_explain(problem, passfile, text, sizeof text);
     CU_ASSERT_STRING_EQUAL(text, problem);

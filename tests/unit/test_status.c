@@ -273,7 +273,7 @@ static void names_the_commands_that_can_end_it(void)
     world_link(&world);
     json_t *status = status_json(&world.facts);
     char *why = json_dumps(at(at(status, "operation"), "why"), 0);
-    CU_ASSERT(strstr(why, "rmctl failover accept-loss") && strstr(why, "rmctl failover write-off"));
+    CU_ASSERT_PTR_NOT_NULL(strstr(why, "rmctl failover accept-loss"));
     CU_ASSERT(!strstr(why, "host-off") && !strstr(why, "standby promote"));
     free(why);
     json_decref(status);
@@ -287,7 +287,7 @@ static void names_the_commands_that_can_end_it(void)
     world_link(&world);
     status = status_json(&world.facts);
     why = json_dumps(at(at(status, "operation"), "why"), 0);
-    CU_ASSERT(strstr(why, "rmctl failover accept-loss") && strstr(why, "rmctl failover write-off"));
+    CU_ASSERT_PTR_NOT_NULL(strstr(why, "rmctl failover accept-loss"));
     free(why);
     json_decref(status);
 

@@ -40,22 +40,7 @@ static void long_word(void)
     CU_ASSERT_STRING_EQUAL(text, "elfbuchstab...");
 }
 
-static void an_advised_command_is_not_cut(void)
-{
-    const char *cause = "one two three four five six seven eight nine ten eleven twelve thirteen";
-    char text[80];
-
-    size_t length = text_print(text, sizeof text, "%s; to undo it, run: rmctl reset %s", cause, "name");
-    CU_ASSERT_STRING_EQUAL(text, "one two three four five six seven eight...; to undo it, run: rmctl reset name");
-    CU_ASSERT_EQUAL(length, strlen(text));
-    (void)text_print(text, sizeof text, "%s. Then run: rmctl x", cause);
-    CU_ASSERT(strstr(text, "ten... Then run: rmctl x") || strstr(text, "eleven... Then run: rmctl x"));
-    (void)text_print(text, sizeof text, "short; run: rmctl %s", cause); /* it would leave no room for the cause */
-    CU_ASSERT(strncmp(text, "short; run: rmctl one", 21) == 0 && strcmp(text + strlen(text) - 3, "...") == 0);
-}
-
 static const struct unit_test tests[] = {
-    { "an advised command is not cut", an_advised_command_is_not_cut },
     { "a text that fits is as it is", fits },
     { "a text that is cut ends at a word", ends_at_a_word },
     { "a long word is cut between two characters", long_word },

@@ -53,8 +53,10 @@ static int clone_settings_set(void *context, const struct ini_entry *entry, stru
     if (control_ask(cli->settings.control_socket, "member_set", arguments, CONTROL_WAIT_MS, &result, hint, err) < 0) {
         say(SAY_WARNING, "%s = %s, as given to 'rmctl standby clone', is not set: %s", entry->name, entry->value,
             err->text);
-        say(SAY_HINT, "later, run: rmctl member set %s %s %s", shell_word(node).text, shell_word(entry->name).text,
-            shell_word(entry->value).text);
+        say_advice(SAY_HINT,
+                   advice_anywhere("rmctl member set %s %s %s", shell_word(node).text, shell_word(entry->name).text,
+                                   shell_word(entry->value).text),
+                   "later, run");
         return 0;
     }
     say(SAY_INFO, "%s = %s is set, as given to 'rmctl standby clone'", entry->name, entry->value);

@@ -33,7 +33,7 @@ static void standby_clone_tell_next(const struct clone_call *call)
     }
     say(SAY_HINT, "after the clone, start raftmgrd, which starts PostgreSQL: %s",
         system_start_command(call->cli->config_path, start));
-    say(SAY_HINT, "then, to register this standby, run: rmctl standby register");
+    say_advice(SAY_HINT, advice_here("rmctl standby register"), "then, to register this standby, run");
 }
 
 static int standby_clone_dry_run(struct clone_call *call, struct err *err)

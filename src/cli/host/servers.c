@@ -344,15 +344,13 @@ int servers_control(const struct host_server *server, const char *action, struct
     return failed;
 }
 
-void servers_name_start(const struct host_server *server, char *ret)
+struct advice servers_advise_start(const struct host_server *server)
 {
     if (server->is_debian)
-        (void)text_print(ret, HINT_SIZE, "to start it, run: pg_ctlcluster %s %s start",
-                         shell_word(server->debian.version).text, shell_word(server->debian.name).text);
-    else if (server->unit.name[0])
-        (void)text_print(ret, HINT_SIZE, "to start it, run: systemctl start %s", shell_word(server->unit.name).text);
-    else
-        (void)text_print(ret, HINT_SIZE, "to start it, run: runuser -u %s -- %s/pg_ctl start -D %s",
-                         shell_word(server->owner.name).text, shell_word(server->bindir).text,
-                         shell_word(server->data_directory).text);
+        return advice_here("pg_ctlcluster %s %s start", shell_word(server->debian.version).text,
+                           shell_word(server->debian.name).text);
+    if (server->unit.name[0])
+        return advice_here("systemctl start %s", shell_word(server->unit.name).text);
+    return advice_here("runuser -u %s -- %s/pg_ctl start -D %s", shell_word(server->owner.name).text,
+                       shell_word(server->bindir).text, shell_word(server->data_directory).text);
 }

@@ -25,7 +25,7 @@ int servers_find(struct cli *cli, struct host_server *ret, struct err *err);
 
 /* Runs "stop", "restart" or "reload" by what has started the server: Debian's tool, its unit, or pg_ctl. */
 int servers_control(const struct host_server *server, const char *action, struct err *err);
-/* The command by which root starts it. Size HINT_SIZE. */
-void servers_name_start(const struct host_server *server, char *ret);
+/* The command by which root starts it. */
+struct advice servers_advise_start(const struct host_server *server);
 
 #endif

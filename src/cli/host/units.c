@@ -157,6 +157,6 @@ void units_give_back(const char *data_directory)
     globfree(&notes);
     /* That of a host which has joined, or of a newer major version, may never have been enabled. */
     if (left.name[0] || (data_directory[0] && units_find(data_directory, &left) && !left.enabled))
-        say(SAY_WARNING, "nothing starts PostgreSQL at a boot: as root, run \"systemctl enable %s\"",
-            shell_word(left.name).text);
+        say_advice(SAY_WARNING, advice_here("systemctl enable %s", shell_word(left.name).text),
+                   "nothing starts PostgreSQL at a boot: as root, run");
 }

@@ -208,9 +208,13 @@ static int change_order(struct cli *cli, enum change_kind kind, int64_t *ret_num
     else if (*ret_number == 0)
         say(SAY_NOTICE, "there is no old data");
     if (result_has(result, "confirm"))
-        say(SAY_HINT, "to confirm, run: rmctl restore --commit%s%s%s --confirm=%s",
-            options->accept_incomplete ? " --accept-incomplete" : "", options->without ? " --without=" : "",
-            options->without ? shell_word(options->without).text : "", shell_word(result_text(result, "confirm")).text);
+        say_advice(SAY_HINT,
+                   advice_here("rmctl restore --commit%s%s%s --confirm=%s",
+                               options->accept_incomplete ? " --accept-incomplete" : "",
+                               options->without ? " --without=" : "",
+                               options->without ? shell_word(options->without).text : "",
+                               shell_word(result_text(result, "confirm")).text),
+                   "to confirm, run");
     return 0;
 }
 

@@ -27,9 +27,11 @@ static void failover_print_code(const struct cli *cli, const json_t *result)
     command_path(cli->command, path, sizeof path);
     say(SAY_NOTICE, "%s",
         result_true(result, "begun") ? "the failover has begun, and no data was given up yet" : "nothing was changed");
-    say(SAY_HINT, "to confirm, run: %s%s%s --confirm=%s", path, cli->options.argument_count > 0 ? " " : "",
-        cli->options.argument_count > 0 ? cli->options.arguments[0] : "",
-        result_text(result, result_has(result, "confirm") ? "confirm" : "word"));
+    say_advice(SAY_HINT,
+               advice_here("%s%s%s --confirm=%s", path, cli->options.argument_count > 0 ? " " : "",
+                           cli->options.argument_count > 0 ? shell_word(cli->options.arguments[0]).text : "",
+                           shell_word(result_text(result, result_has(result, "confirm") ? "confirm" : "word")).text),
+               "to confirm, run");
 }
 
 static int run_override(struct cli *cli, const char *name, const char *done, struct err *err)
@@ -140,11 +142,12 @@ int run_start_alone(struct cli *cli, struct err *err)
         say(SAY_HINT, "\"rmctl status --watch\" shows the progress");
     } else if (options->dry_run) {
         say(SAY_INFO, "this node would go on without node \"%s\"", name);
-        say(SAY_HINT, "to confirm, run: rmctl failover start-alone --confirm=%s", shell_word(code).text);
+        say_advice(SAY_HINT, advice_here("rmctl failover start-alone --confirm=%s", shell_word(code).text),
+                   "to confirm, run");
     } else {
         failed =
-            err_set(err, ERR_REFUSED, "nothing was changed. To confirm, run: rmctl failover start-alone --confirm=%s",
-                    shell_word(code).text);
+            err_advise(err, ERR_REFUSED, advice_here("rmctl failover start-alone --confirm=%s", shell_word(code).text),
+                       "nothing was changed. To confirm, run");
     }
     return failed;
 }

@@ -2,11 +2,11 @@
 #include "cli/operate/interrupted.h"
 
 #include <signal.h>
+#include <stdlib.h>
 #include <unistd.h>
 
-#include "base/host_cluster.h"
 #include "base/text.h"
-#include "cli/advice.h"
+#include "cli/say.h"
 
 #define TEXTS 2 /* the signal may come while the next text is being written */
 
@@ -25,28 +25,36 @@ static void interrupted_by(int number)
     (void)raise(number);
 }
 
-void interrupted_say(const char *format, ...)
+static void interrupted_set(const char *what, const struct advice *advice)
 {
     static unsigned next;
     struct sigaction action = { .sa_handler = interrupted_by, .sa_flags = (int)SA_RESETHAND };
     char *text = texts[next++ % TEXTS];
+    char *lines = what[0] ? say_format(SAY_WARNING, what, advice) : NULL;
 
-    text[0] = '\0';
-    if (format) {
-        char what[sizeof texts[0] / 2];
-        struct advice advice;
-        TEXT_PRINT_ARGUMENTS(what, sizeof what, format);
-        host_cluster_advise_in(what, sizeof what);
-        if (advice_find(what, &advice))
-            (void)text_print(text, sizeof texts[0], "WARNING: %.*s:\n" ADVICE_INDENT "%s\n", advice.sentence_length,
-                             what, advice.command);
-        else
-            (void)text_print(text, sizeof texts[0], "WARNING: %s\n", what);
-    }
+    (void)text_copy(text, sizeof texts[0], lines ? lines : "");
+    free(lines);
     current = text;
     (void)sigaction(SIGINT, &action, NULL);
     (void)sigaction(SIGTERM, &action, NULL);
     (void)sigaction(SIGHUP, &action, NULL);
+}
+
+void interrupted_say(const char *format, ...)
+{
+    char what[sizeof texts[0] / 2] = "";
+
+    if (format)
+        TEXT_PRINT_ARGUMENTS(what, sizeof what, format);
+    interrupted_set(what, NULL);
+}
+
+void interrupted_advise(struct advice advice, const char *format, ...)
+{
+    char what[sizeof texts[0] / 2];
+
+    ADVICE_PRINT_ARGUMENTS(what, sizeof what, &advice, format);
+    interrupted_set(what, &advice);
 }
 
 void interrupted_tell(void)

@@ -153,10 +153,10 @@ static void restart_note_rest(const struct interval *interval, bool begun)
     for (size_t i = rolling->next + begun; i < rolling->count && used < sizeof names; i++)
         used += (size_t)snprintf(names + used, sizeof names - used, "%s\"%s\"", used ? ", " : "",
                                  interval_name(interval, rolling->order[i]));
-    interrupted_say(!names[0]        ? NULL
-                    : rolling->every ? "not restarted: %s. \"rmctl restart NODE\" restarts one of them"
-                                     : "not restarted: %s. To continue, run: rmctl restart --pending",
-                    names);
+    if (names[0] && !rolling->every)
+        interrupted_advise(advice_anywhere("rmctl restart --pending"), "not restarted: %s. To continue, run", names);
+    else
+        interrupted_say(names[0] ? "not restarted: %s. \"rmctl restart NODE\" restarts one of them" : NULL, names);
 }
 
 static int restart_next(struct cli *cli, const struct interval *interval, struct err *err)
@@ -168,9 +168,8 @@ static int restart_next(struct cli *cli, const struct interval *interval, struct
     cli->options.to = NULL;
     int failed = run_switchover(cli, err);
     if (failed)
-        (void)text_print(cli->hint, sizeof cli->hint,
-                         "to restart the primary without a switchover, run: rmctl restart %s",
-                         shell_word(node_name).text);
+        cli_advise(cli, advice_anywhere("rmctl restart %s", shell_word(node_name).text),
+                   "to restart the primary without a switchover, run");
     return failed;
 }
 

@@ -58,8 +58,10 @@ static void password_tell(const json_t *result)
     }
     say(SAY_NOTICE, "role \"%s\" has a new password, which is in the password files of the nodes", user);
     if (result_has(result, "replication_user"))
-        say(SAY_HINT, "the replication user keeps its password. To change it, run: rmctl role password -U %s",
-            shell_word(result_text(result, "replication_user")).text);
+        say_advice(
+            SAY_HINT,
+            advice_anywhere("rmctl role password -U %s", shell_word(result_text(result, "replication_user")).text),
+            "the replication user keeps its password. To change it, run");
     say(SAY_HINT, "other programs that log in as this role need it too");
 }
 

@@ -44,7 +44,7 @@ static int promote_wait(struct cli *cli, bool alone, int64_t staying, struct err
         if (alone && !await_status(cli, cli->options.timeout_s, promote_is_followed, &staying))
             say(SAY_WARNING, "not all members that have answered follow it yet: status here and there says why");
         if (alone)
-            say(SAY_HINT, "when the missing hosts have returned, run: rmctl member take-back");
+            say(SAY_HINT, "when the missing hosts have returned, \"rmctl member take-back\" rejoins them");
         return 0;
     }
     (void)text_copy(cli->hint, sizeof cli->hint, "\"rmctl status\" says what it waits for; it goes on by itself");
@@ -60,10 +60,11 @@ static int promote_tell_code(const struct cli *cli, const char *code, bool alone
     const char *condition = alone ? "all missing servers are certainly stopped" : "you accept this loss";
 
     if (!cli->options.dry_run)
-        return err_set(err, ERR_PROMOTE, "this node was not promoted. If %s, run: rmctl standby promote --confirm=%s",
-                       condition, shell_word(code).text);
+        return err_advise(err, ERR_PROMOTE, advice_here("rmctl standby promote --confirm=%s", shell_word(code).text),
+                          "this node was not promoted. If %s, run", condition);
     say(SAY_NOTICE, "nothing was changed");
-    say(SAY_HINT, "if %s, run: rmctl standby promote --confirm=%s", condition, shell_word(code).text);
+    say_advice(SAY_HINT, advice_here("rmctl standby promote --confirm=%s", shell_word(code).text), "if %s, run",
+               condition);
     return 0;
 }
 
@@ -107,10 +108,10 @@ int run_member_take_back(struct cli *cli, struct err *err)
     else if (!code[0])
         say(SAY_NOTICE, "no host waits to be taken back. One that is missing has to run raftmgrd, and reach a member");
     else if (options->dry_run)
-        say(SAY_NOTICE, "nothing was changed. To confirm, run: rmctl member take-back --confirm=%s",
-            shell_word(code).text);
+        say_advice(SAY_NOTICE, advice_here("rmctl member take-back --confirm=%s", shell_word(code).text),
+                   "nothing was changed. To confirm, run");
     else
-        failed = err_set(err, ERR_REFUSED, "nothing was changed. To confirm, run: rmctl member take-back --confirm=%s",
-                         shell_word(code).text);
+        failed = err_advise(err, ERR_REFUSED, advice_here("rmctl member take-back --confirm=%s", shell_word(code).text),
+                            "nothing was changed. To confirm, run");
     return failed;
 }

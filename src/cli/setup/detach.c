@@ -36,8 +36,6 @@
 #include "pg/files/settings_text.h"
 #include "pg/repmgr/repmgr_cluster.h"
 
-#define STOPS "to stop raftmgrd, run: sudo systemctl disable --now raftmgrd"
-
 /* Takes the lock of raftmgrd until this process ends. False: raftmgrd runs. */
 static bool detach_lock(struct cli *cli)
 {
@@ -277,7 +275,7 @@ static int detach_node(struct cli *cli, struct err *err)
         (void)text_copy(cli->hint, sizeof cli->hint, "stop it, then run \"rmctl detach\" again");
         return err_set(err, ERR_COMMAND, "this node is not detached: raftmgrd still runs after \"systemctl stop\"");
     }
-    say(SAY_HINT, STOPS);
+    say_advice(SAY_HINT, advice_here("sudo systemctl disable --now raftmgrd"), "to stop raftmgrd, run");
     say(SAY_HINT, "then run \"rmctl detach\" again");
     return 0;
 }
@@ -341,8 +339,8 @@ static int detach_configure_copy(const struct settings *settings, const char *di
         say(SAY_NOTICE, "these lines of its postgresql.auto.conf are comments now: %s", copy.suspended);
     if (!copy.has_parameters)
         say(SAY_WARNING, "its control file cannot be read: set max_connections and the like as on the primary");
-    say(SAY_HINT, "to connect to it, run: psql -h %s -p %s", shell_word(directory).text,
-        shell_word(COPY_CONFIG_PORT).text);
+    say_advice(SAY_HINT, advice_here("psql -h %s -p %s", shell_word(directory).text, shell_word(COPY_CONFIG_PORT).text),
+               "to connect to it, run");
     return 0;
 }
 

@@ -14,7 +14,7 @@ void first_restart(struct cli *cli)
     if (!cli->settings.fence_module)
         return;
     if (!other_server_is_unused(&cli->settings, cli->settings.conninfo)) {
-        say(SAY_HINT, "PostgreSQL is in use: \"rmctl restart\" loads the fence module, when it suits you");
+        say(SAY_HINT, "PostgreSQL is in use: \"rmctl restart\" on this host loads the fence module, when it suits you");
         return;
     }
     json_t *arguments = json_pack("{s:s, s:i}", "node_name", "", "timeout_ms", wait_ms);

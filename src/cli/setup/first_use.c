@@ -31,7 +31,7 @@ static int first_use_check_server(struct migration *migration, struct err *err)
         return 0;
     if (failed)
         return failed;
-    (void)text_print(migration->cli->hint, HINT_SIZE, "run \"rmctl migrate %s\"", shell_word(migration->source).text);
+    cli_advise(migration->cli, advice_here("rmctl migrate %s", shell_word(migration->source).text), "run");
     return err_set(err, ERR_REFUSED, "the server of this node belongs to a repmgr cluster");
 }
 

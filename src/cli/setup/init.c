@@ -265,7 +265,7 @@ static int init_look_at_server(struct init *init, struct err *err)
         if (failed)
             return failed;
     } else if (!joins) {
-        servers_name_start(&init->server, init->cli->hint);
+        cli_advise(init->cli, servers_advise_start(&init->server), "to start it, run");
         return err_set(err, ERR_REFUSED, "PostgreSQL does not run: its data becomes the cluster's");
     }
     if (!joins && init->facts.is_standby)
@@ -492,12 +492,14 @@ static void init_say_next(const struct init *init)
     say(SAY_NOTICE, "this host is ready as node \"%s\" (ID: %d), at the address %s", init->node_name,
         (int)init->node_id, init->address);
     if (options->witness)
-        say(SAY_HINT, "next, run: rmctl witness register%s", init->invitation.replaces ? " --force" : "");
+        say_advice(SAY_HINT, advice_here("rmctl witness register%s", init->invitation.replaces ? " --force" : ""),
+                   "next, run");
     else if (options->join)
-        say(SAY_HINT, "next, copy the data, and then use \"rmctl standby register%s\". To copy it, run: %s",
-            init->invitation.replaces ? " --force" : "", invitation_clone_command(&init->invitation, command));
+        say_advice(SAY_HINT, advice_here("%s", invitation_clone_command(&init->invitation, command)),
+                   "next, copy the data, and then use \"rmctl standby register%s\". To copy it, run",
+                   init->invitation.replaces ? " --force" : "");
     else
-        say(SAY_HINT, "next, run: rmctl primary register");
+        say_advice(SAY_HINT, advice_here("rmctl primary register"), "next, run");
 }
 
 /* Changes nothing. */

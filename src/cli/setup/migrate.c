@@ -145,7 +145,8 @@ static int migrate_stop_repmgrd(struct migration *migration, struct err *err)
     int failed = is_repmgrd(pid) ? migrate_end_repmgrd(pid, err) : 0;
 
     if (!failed && !migrate_disable_repmgrd(migration))
-        say(SAY_HINT, "to keep repmgrd from starting at the next boot, run: sudo systemctl disable --now repmgrd");
+        say_advice(SAY_HINT, advice_here("sudo systemctl disable --now repmgrd"),
+                   "to keep repmgrd from starting at the next boot, run");
     return failed;
 }
 
@@ -167,7 +168,7 @@ static int migrate_pause_all(struct migration *migration, struct err *err)
 
 static void migrate_print_start(const struct migration *migration)
 {
-    say(SAY_HINT, "to start raftmgrd, run: sudo systemctl enable --now raftmgrd");
+    say_advice(SAY_HINT, advice_here("sudo systemctl enable --now raftmgrd"), "to start raftmgrd, run");
     say(SAY_HINT, "then repeat 'rmctl migrate' here, with the same arguments");
     say(SAY_HINT, "the way back: stop and disable raftmgrd, and remove '%s'", migration->target);
 }

@@ -47,10 +47,10 @@ static void register_name_start(struct cli *cli)
                         "raftmgrd makes the other checks. Without --dry-run, this command starts it");
     else if (!file_exists(cli->config_path))
         (void)text_print(cli->hint, sizeof cli->hint,
-                         "raftmgrd makes the other checks. Without --dry-run, this command asks you to run: %s", start);
-    else
-        (void)text_print(cli->hint, sizeof cli->hint, "start raftmgrd, then repeat this command. To start it: %s",
+                         "raftmgrd makes the other checks. Without --dry-run, this command asks you to run \"%s\"",
                          start);
+    else
+        cli_advise(cli, advice_here("%s", start), "start raftmgrd, then repeat this command. To start it, run");
 }
 
 /* The daemon may refuse to start, because its state is damaged. This file lets it set that state aside. */

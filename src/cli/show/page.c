@@ -7,7 +7,7 @@
 
 #include "base/host_cluster.h"
 #include "base/text.h"
-#include "cli/advice.h"
+
 #include "cli/printable.h"
 
 #define INDENT_MAX 20
@@ -33,7 +33,8 @@ static const char *colour_code(enum page_colour colour)
     return codes[colour];
 }
 
-/* How many bytes of the text fit into a line. A command counts as one word. A longer word gets its own line. */
+/* How many bytes of the text fit into a line. Words in double quotes, such as a command, count as one.
+ * A longer word gets its own line. */
 static size_t line_length(const char *text, size_t columns)
 {
     size_t fits = 0;
@@ -41,9 +42,8 @@ static size_t line_length(const char *text, size_t columns)
     if (printable_columns(text, strlen(text)) <= columns)
         return strlen(text);
     for (size_t i = 0; text[i]; i++) {
-        i += advice_length(text, text + i);
-        if (!text[i])
-            break;
+        const char *close = text[i] == '"' ? strchr(text + i + 1, '"') : NULL;
+        i = close ? (size_t)(close - text) : i;
         if (text[i] != ' ')
             continue;
         if (printable_columns(text, i) > columns && fits)
@@ -55,36 +55,12 @@ static size_t line_length(const char *text, size_t columns)
     return fits ? fits : strlen(text);
 }
 
-/* Takes the next step out of the text, and adds its host where that matters. Returns whether to print the command. */
-static bool page_take_advice(const struct page *page, char text[TEXT_MAX], struct advice *ret)
-{
-    char line[TEXT_MAX + 2];
-
-    if (!advice_find(text, ret))
-        return false;
-    char *end = text + ret->sentence_length;
-    size_t room = TEXT_MAX - (size_t)ret->sentence_length;
-    if (page->node && !advice_suits_any_host(ret)) {
-        (void)text_print(end, room, " on %s:", page->node);
-        printable_make(end, "");
-        return true;
-    }
-    size_t length = text_print(line, sizeof line, "\n%s\n", ret->command);
-    if (page->advised && page->advised->length > 0 && memmem(page->advised->bytes, page->advised->length, line, length))
-        return false;
-    if (page->advised)
-        buf_add(page->advised, line);
-    (void)text_copy(end, room, ":");
-    return true;
-}
-
 void page_put(const struct page *page, enum page_colour colour, const char *first, const char *format, ...)
 {
     size_t indent = printable_columns(first, strlen(first));
     bool coloured = page->colour && colour != PAGE_PLAIN;
     char label[TEXT_MAX];
     char text[TEXT_MAX];
-    struct advice advice;
     va_list args;
 
     va_start(args, format);
@@ -92,7 +68,6 @@ void page_put(const struct page *page, enum page_colour colour, const char *firs
     va_end(args);
     host_cluster_advise_in(text, sizeof text);
     printable_make(text, "\n\t");
-    bool advises = page_take_advice(page, text, &advice);
     (void)text_copy(label, sizeof label, first);
     printable_make(label, "");
     fprintf(page->out, "%s%s", coloured ? colour_code(colour) : "", label);
@@ -110,6 +85,41 @@ void page_put(const struct page *page, enum page_colour colour, const char *firs
         used = indent;
     }
     fprintf(page->out, "%s\n", coloured ? "\033[0m" : "");
-    if (advises)
-        fprintf(page->out, "%*s" ADVICE_INDENT "%s\n", (int)indent, "", advice.command);
+}
+
+/* Returns false if this page has offered the command for this host before. */
+static bool page_note_advice(const struct page *page, const struct advice *advice)
+{
+    char line[sizeof *advice + 4];
+    size_t length = text_print(line, sizeof line, "\n%s %s\n", advice->host, advice->command);
+
+    if (!page->advised)
+        return true;
+    if (page->advised->length > 0 && memmem(page->advised->bytes, page->advised->length, line, length))
+        return false;
+    buf_add(page->advised, line);
+    return true;
+}
+
+void page_advise(const struct page *page, const char *first, const char *text, const struct advice *advice)
+{
+    int length = advice_sentence_length(advice, text);
+    size_t indent = printable_columns(first, strlen(first));
+    const char *on = length && advice->host[0] ? " on " : "";
+
+    if (!length) {
+        page_put(page, PAGE_PLAIN, first, "%s", text);
+        return;
+    }
+    if (!page_note_advice(page, advice)) {
+        page_put(page, PAGE_PLAIN, first, "%.*s \"%s\"%s%s", length, text, advice->command, on, advice->host);
+        return;
+    }
+    page_put(page, PAGE_PLAIN, first, "%.*s%s%s:", length, text, on, advice->host);
+    char *command = host_cluster_command(advice->command);
+    if (command)
+        printable_make(command, "");
+    fprintf(page->out, "%*s" ADVICE_INDENT "%s\n", (int)(indent < INDENT_MAX ? indent : INDENT_MAX), "",
+            command ? command : "(out of memory)");
+    free(command);
 }

@@ -133,18 +133,44 @@ static void print_verdict(const struct status *status, const struct page *page)
         page_put(page, PAGE_WARNING, "", "FAILOVER IS PAUSED. \"rmctl unpause\" ends the pause.");
 }
 
-static void print_list(const struct reply_texts *texts, const char *first, const struct page *page)
+static struct advice status_find_advice(const struct status *status, const char *text)
+{
+    EACH (advice, status->advice)
+        if (strcmp(advice->text, text) == 0)
+            return advice_on(advice->run_on, "%s", advice->command);
+    return (struct advice){ .is_cut = false };
+}
+
+static void print_text(const struct status *status, const char *text, const char *first, const struct page *page)
+{
+    const struct advice advice = status_find_advice(status, text);
+
+    page_advise(page, first, text, &advice);
+}
+
+static void print_list(const struct status *status, const struct reply_texts *texts, const char *first,
+                       const struct page *page)
 {
     EACH (text, *texts)
-        page_put(page, PAGE_PLAIN, first, "%s", *text);
+        print_text(status, *text, first, page);
+}
+
+/* A wait that offers a command has the one next step, so other ways to end the operation are left out. */
+static void print_reasons(const struct status *status, const struct page *page)
+{
+    bool offered = false;
+
+    EACH (wait, status->waits)
+        offered = offered || wait->has_command;
+    EACH (text, status->operation.why)
+        if (!offered || !status_find_advice(status, *text).command[0])
+            print_text(status, *text, "  - ", page);
 }
 
 static void print_problems(const struct status *status, const struct page *page)
 {
     char first[NODE_TEXT_SIZE];
     size_t count = status->problems.count;
-    AUTO(buf) advised = { .max = UINT16_MAX };
-    struct page list = { .out = page->out, .colour = page->colour, .advised = &advised };
 
     EACH (member, status->members)
         count += member->problems.count;
@@ -153,11 +179,9 @@ static void print_problems(const struct status *status, const struct page *page)
     page_put(page, PAGE_WARNING, "", "Problems:");
     EACH (member, status->members) {
         (void)snprintf(first, sizeof first, "  %s: ", member->node_name);
-        list.node = member->node_name;
-        print_list(&member->problems, first, &list);
+        print_list(status, &member->problems, first, page);
     }
-    list.node = NULL;
-    print_list(&status->problems, "  ", &list);
+    print_list(status, &status->problems, "  ", page);
 }
 
 static void print_operation(const struct status *status, const struct page *page)
@@ -182,7 +206,7 @@ static void print_operation(const struct status *status, const struct page *page
                  to ? status_node_name(status, to).text : "", operation->phase, left, age.text);
     if (operation->has_waiting_for)
         page_put(page, PAGE_PLAIN, "  Now: ", "%s", operation->waiting_for);
-    print_list(&operation->why, "  - ", page);
+    print_reasons(status, page);
 }
 
 static void print_schedule(const struct status *status, const struct page *page)
@@ -402,7 +426,7 @@ static void print_module(const struct status *status, const struct page *page)
     static const struct {
         const char *state, *words;
     } rows[] = { { "on", "in force on" },
-                 { "pending", "after 'rmctl restart' on" },
+                 { "pending", "after a restart on" },
                  { "failed", "NOT LOADED on" },
                  { "off", "off on" },
                  { "", "not known of" } };
@@ -458,13 +482,15 @@ static void print_upgrade(const struct status *status, const struct page *page)
                  "each change of the primary skips a timeline, which the archive of pg_receivewal or Barman lacks.");
 }
 
-void status_text(const struct status *status, bool verbose, const struct page *page)
+void status_text(const struct status *status, bool verbose, const struct page *to)
 {
+    AUTO(buf) advised = { .max = UINT16_MAX };
+    const struct page *page = &(struct page){ .out = to->out, .colour = to->colour, .advised = &advised };
+
     print_verdict(status, page);
     print_problems(status, page);
     if (status->has_waiting_for)
-        page_put(page, PAGE_PLAIN, status->is_removed ? "Reason: " : "This node waits for: ", "%s",
-                 status->waiting_for);
+        print_text(status, status->waiting_for, status->is_removed ? "Reason: " : "This node waits for: ", page);
     if (status->cluster.given) {
         print_operation(status, page);
         status_waits(status, page);
@@ -483,7 +509,7 @@ void status_text(const struct status *status, bool verbose, const struct page *p
             page_put(page, PAGE_PLAIN, "Keys: ", "%s", status->keys.weakness);
         if (status->notes.count)
             page_put(page, PAGE_PLAIN, "", "Notes:");
-        print_list(&status->notes, "  ", page);
+        print_list(status, &status->notes, "  ", page);
     }
     if (verbose)
         status_details(status, page);

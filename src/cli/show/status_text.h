@@ -14,6 +14,6 @@
  * Prints the overall state, the problems, the operation in progress, and whether the cluster survives one more failure.
  * Then comes a row for each node. verbose: adds lease, Raft, guard and events.
  */
-void status_text(const struct status *status, bool verbose, const struct page *page);
+void status_text(const struct status *status, bool verbose, const struct page *to);
 
 #endif

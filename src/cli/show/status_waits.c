@@ -14,6 +14,15 @@ static void status_print_limit(const struct status_wait *wait, const struct page
         page_put(page, PAGE_PLAIN, "  An operator is needed: ", "%s", wait->then);
 }
 
+static void status_print_command(const struct status_wait *wait, const struct page *page)
+{
+    const struct advice advice = advice_on(wait->run_on, "%s", wait->command);
+    char text[2 * sizeof advice.command];
+
+    advice_print(text, sizeof text, &advice, "run");
+    page_advise(page, wait->needs_operator ? "  To end it: " : "  To end it sooner: ", text, &advice);
+}
+
 void status_waits(const struct status *status, const struct page *page)
 {
     EACH (wait, status->waits) {
@@ -23,8 +32,6 @@ void status_waits(const struct status *status, const struct page *page)
                      wait->text);
         status_print_limit(wait, page);
         if (wait->has_command)
-            page_put(page, PAGE_PLAIN,
-                     wait->needs_operator ? "  To end it: " : "  To end it sooner: ", "on %s, run: %s",
-                     wait->has_run_on ? wait->run_on : "any data node", wait->command);
+            status_print_command(wait, page);
     }
 }

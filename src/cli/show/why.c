@@ -87,7 +87,7 @@ static void print_loss(const struct why_loss *loss, const char *name, const stru
         page_put(page, PAGE_WARNING, first, "does not answer now");
     else if (loss->promote_on.given && !loss->node.given)
         page_put(page, PAGE_WARNING, first,
-                 "clients cannot write: %s. %s can go on%s. For that, on that node, run: rmctl standby promote",
+                 "clients cannot write: %s. %s can go on%s. That needs \"rmctl standby promote\" on that node",
                  loss->problem, loss->promote_on.node_name, data);
     else if (loss->has_problem)
         page_put(page, PAGE_WARNING, first, "clients cannot write: %s", loss->problem);

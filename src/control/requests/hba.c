@@ -56,7 +56,7 @@ static void hba_begin(struct request *request, const struct cluster *cluster)
     const char *wrong = shared_tidy_rule(set->rule, set->row.value);
 
     if (wrong) {
-        request_refuse(request, ERR_CONFIG, "for example, run: rmctl hba add 'host shop app samenet scram-sha-256'",
+        request_refuse(request, ERR_CONFIG, "an example of a rule is 'host shop app samenet scram-sha-256'",
                        "this is no rule of pg_hba.conf: %s", wrong);
         return;
     }
@@ -161,10 +161,8 @@ static void hba_tell_earlier_rules(struct request *request)
     if (control->settings->node_kind == NODE_WITNESS || control->inheritance(control->ctx, &found, NULL) < 0)
         return;
     for (const char *at = shared_next_rule(found.shared.text, &row); at; at = shared_next_rule(at, &row))
-        request_tell(
-            request, "WARNING",
-            "pg_hba.conf of this node has a rule of an earlier cluster. To take it over, run: rmctl hba add %s",
-            shell_word(row.value).text);
+        request_tell_advice(request, "WARNING", advice_anywhere("rmctl hba add %s", shell_word(row.value).text),
+                            "pg_hba.conf of this node has a rule of an earlier cluster. To take it over, run");
 }
 
 static void hba_list_step(struct request *request)

@@ -245,11 +245,11 @@ static void secret_rotate_step(struct request *request)
     }
     for (uint32_t i = 0; i < admissions->permit_count && !task->dry_run; i++)
         if (permit_admits(&admissions->permits[i], clock_wall_us()))
-            request_tell(request, "WARNING",
-                         "node %d was left behind, and its former key still admits it. To end that, run: rmctl member "
-                         "withdraw %s",
-                         admissions->permits[i].node_id,
-                         shell_word(key_id(&admissions->permits[i].pass.key).text).text);
+            request_tell_advice(request, "WARNING",
+                                advice_anywhere("rmctl member withdraw %s",
+                                                shell_word(key_id(&admissions->permits[i].pass.key).text).text),
+                                "node %d was left behind, and its former key still admits it. To end that, run",
+                                admissions->permits[i].node_id);
     request_answer(request, json_pack("{s:s, s:i}", "secret", key_id(secret).text, "withdrawn", (int)task->count));
 }
 

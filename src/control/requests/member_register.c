@@ -7,6 +7,7 @@
  */
 #include "control/request.h"
 
+#include "base/shell.h"
 #include "base/text.h"
 #include "control/common_values.h"
 #include "control/inherited.h"
@@ -145,12 +146,16 @@ static void member_register_await_streaming(struct request *request)
     if (control->settings->node_kind == NODE_WITNESS || member_register_streams(request))
         task->step = MEMBER_REGISTER_VOTE;
     else if (pg->wal_gone && control->settings->rejoin != REJOIN_CLONE)
-        request_refuse(request, ERR_REFUSED, RUN_REINIT,
-                       "this node cannot stream: the primary has removed WAL that it needs");
+        request_refuse_advice(request, ERR_REFUSED,
+                              advice_anywhere("rmctl node reinit %s", shell_word(control->settings->node_name).text),
+                              "to rebuild it, run",
+                              "this node cannot stream: the primary has removed WAL that it needs");
     else if (pg->state == PG_ABSENT &&
              manager_snapshot(manager).node->acting == ACT_NONE) /* a rewind and a clone move it for a while */
-        request_refuse(request, ERR_REFUSED, RUN_REINIT, "there is no data directory at '%s'",
-                       control->settings->data_directory);
+        request_refuse_advice(request, ERR_REFUSED,
+                              advice_anywhere("rmctl node reinit %s", shell_word(control->settings->node_name).text),
+                              "to rebuild it, run", "there is no data directory at '%s'",
+                              control->settings->data_directory);
     else
         request_wait(request, "the server to stream from the primary; it is %s%s%s", pg_state_name(pg->state),
                      problem[0] ? ", " : "", problem);

@@ -44,14 +44,14 @@ static void member_remove_tell_ways_back(struct request *request)
          permit++)
         if (permit->node_id == 0 && permit_admits(permit, clock_wall_us()) &&
             !cluster_permit_is_held(cluster, permit, task->node_id))
-            request_tell(request, "WARNING",
-                         "an open invitation would admit node \"%s\" again. To end it, run: rmctl member withdraw %s",
-                         task->name, shell_word(key_id(&permit->pass.key).text).text);
+            request_tell_advice(
+                request, "WARNING",
+                advice_anywhere("rmctl member withdraw %s", shell_word(key_id(&permit->pass.key).text).text),
+                "an open invitation would admit node \"%s\" again. To end it, run", task->name);
     if (key_is_set(&task->secret) && key_is(&task->secret, &admissions->secret.key))
-        request_tell(
-            request, "WARNING",
-            "node \"%s\" has the cluster's secret, which would admit it again. To end that, run: rmctl secret rotate",
-            task->name);
+        request_tell_advice(request, "WARNING", advice_anywhere("rmctl secret rotate"),
+                            "node \"%s\" has the cluster's secret, which would admit it again. To end that, run",
+                            task->name);
 }
 
 static void member_remove_answer(struct request *request)

@@ -102,8 +102,8 @@ static void primary_register_found(struct request *request)
     struct err err = { 0 };
 
     if (manager_snapshot(control->manager).node->removed) {
-        request_refuse(request, ERR_REFUSED, "run \"rmctl standby register --force\"",
-                       "this node cannot found a cluster, because it was removed from one");
+        request_refuse_advice(request, ERR_REFUSED, advice_here("rmctl standby register --force"), "run",
+                              "this node cannot found a cluster, because it was removed from one");
         return;
     }
     if (control->settings->join[0]) {

@@ -99,13 +99,13 @@ static void promote_by_majority(struct request *request, const struct status_fac
         request_refuse(request, ERR_REFUSED, "look at \"rmctl status\"", "this node is not a member of the cluster");
         return;
     }
-    const struct path switchover = text_of("run \"rmctl switchover --to=%s\"", shell_word(self->name).text);
+    const struct advice switchover = advice_anywhere("rmctl switchover --to=%s", shell_word(self->name).text);
     if (!task->joined && cluster->primary.phase == PRIMARY_ACTIVE)
         task->replaces = cluster->primary.token;
     task->joined = task->joined || cluster->operation.kind == OPERATION_FAILOVER;
     if (cluster->operation.kind == OPERATION_NONE && !token_is(task->replaces, cluster->token) && primary != self) {
-        request_refuse(request, ERR_REFUSED, switchover.text, "the failover has ended with node \"%s\" as the primary",
-                       primary->name);
+        request_refuse_advice(request, ERR_REFUSED, switchover, "to make this node the primary, run",
+                              "the failover has ended with node \"%s\" as the primary", primary->name);
         return;
     }
     status_plan(facts, &plan);
@@ -129,8 +129,8 @@ static void promote_by_majority(struct request *request, const struct status_fac
             request_refuse(request, ERR_REFUSED, NULL, "this node is the primary already");
         break;
     case REPLACE_NEEDLESS:
-        request_refuse(request, ERR_REFUSED, switchover.text, "node \"%s\" is the primary and accepts writes",
-                       primary->name);
+        request_refuse_advice(request, ERR_REFUSED, switchover, "to make this node the primary, run",
+                              "node \"%s\" is the primary and accepts writes", primary->name);
         break;
     case REPLACE_PAUSED:
         request_refuse(request, ERR_REFUSED, "run \"rmctl unpause\": then the failover begins",

@@ -84,6 +84,10 @@ static void walk_problem(struct walk *walk, struct problem *problem)
     WALK_GROWN_ENUM(walk, &problem->kind, PROBLEM_ROOM, PROBLEM_OTHER, PROBLEM_KINDS - 1);
     walk_i32(walk, &problem->node_id);
     walk_text(walk, problem->text, sizeof problem->text);
+    if (walk->format < 5)
+        return;
+    walk_small(walk, &problem->command_at, TEXT_SIZE - 1);
+    walk_bool(walk, &problem->runs_here);
 }
 
 /* Format 1 has room for a few problems only. Those on which decisions depend come first. */

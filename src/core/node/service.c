@@ -43,7 +43,7 @@ static uint32_t service_find_network(struct service *service, const struct node_
     if (fault == LISTENING_NOT)
         (void)text_print(text, TEXT_SIZE,
                          "no client can connect to %s, because PostgreSQL does not listen there%s: check "
-                         "listen_addresses and port, and run \"rmctl restart\" on that node",
+                         "listen_addresses and port, and run \"rmctl restart NODE\"",
                          view->pg.listening_at, view->listening.restarted ? ", even after a restart" : "");
     else
         (void)text_print(text, TEXT_SIZE, "no client can connect to %s, because %s", view->pg.listening_at,
@@ -58,7 +58,7 @@ static uint32_t service_find_login(struct service *service, const struct pg_stat
 {
     if (pg->login == LOGIN_BROKEN || pg->login == LOGIN_NO_SHARED)
         return service_find(service, HINDRANCE_SESSION,
-                            "no new session can begin: repair this host, and run \"rmctl restart\" there. ",
+                            "no new session can begin: repair this host, and run \"rmctl restart NODE\".  ",
                             pg->login_error);
     if (pg->login == LOGIN_LACKS)
         return service_find(service, HINDRANCE_SESSION, "no new session can begin: install or repair what it needs. ",
@@ -470,10 +470,11 @@ void service_list_problems(const struct node_view *view, const struct cluster *c
     if (!(shown & view->service.held & ~hindrances_with_remedy(REMEDY_NONE)))
         return;
     const struct member *target = service_find_manual_target(view, cluster);
-    problems_add(problems, PROBLEM_NOTE,
-                 "stays the primary in spite of its fault, because %s. To move it, run: rmctl switchover%s%s",
-                 shown & view->service.accepted ? "an operator has chosen it" : "its clients can commit",
-                 target ? " --to=" : "", target ? shell_word(target->name).text : "");
+    problems_advise(
+        problems, PROBLEM_NOTE,
+        advice_anywhere("rmctl switchover%s%s", target ? " --to=" : "", target ? shell_word(target->name).text : ""),
+        "stays the primary in spite of its fault, because %s. To move it, run",
+        shown & view->service.accepted ? "an operator has chosen it" : "its clients can commit");
 }
 
 /* -- remedies ----------------------------------------------------------------------------------------------------- */

@@ -339,9 +339,8 @@ static void wal_report_archive(const struct cluster *cluster, const struct node_
     if (pg->state != PG_STANDBY || mark->wal.at == 0)
         return;
     if (archive->mode == ARCHIVE_OFF)
-        problems_add(
-            problems, PROBLEM_OTHER,
-            "would not archive WAL as the primary does: set archive_mode, and run \"rmctl restart\" on that node");
+        problems_add(problems, PROBLEM_OTHER,
+                     "would not archive WAL as the primary does: set archive_mode, and run \"rmctl restart NODE\"");
     else if (archive->lacks_since_us != 0 && pg->at_us - archive->lacks_since_us >= LACKS_US)
         problems_add(problems, PROBLEM_UNARCHIVED,
                      "lacks WAL that the primary has not archived yet, so its promotion would leave a gap in the "

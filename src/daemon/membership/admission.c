@@ -156,8 +156,8 @@ static bool admission_holds_back(const struct admission *admission, struct net_r
         returning_list(seen.cluster, list);
     (void)text_print(text, sizeof text,
                      "the cluster has gone on without this node. \"rmctl %s register --force\" here would take it back "
-                     "without a question. To see first what the hosts that have returned would give up, go to %s, and "
-                     "run: rmctl member take-back",
+                     "without a question. To see first what the hosts that have returned would give up, run \"rmctl "
+                     "member take-back\" on %s",
                      wanted->kind == NODE_DATA ? "standby" : "witness",
                      wanted->untrusted ? "a node with data" : "any node");
     admission_reply(reply, &(struct join_answer){ .error = text,

@@ -226,8 +226,10 @@ static int clone_places_check_access(const char *directory, struct err *err)
     if (errno != EACCES)
         return err_set(err, ERR_REFUSED, "could not write in directory '%s': %s", existing.text, strerror(errno));
     const struct passwd *user = getpwuid(geteuid());
-    return err_set(err, ERR_REFUSED, "no permission for a directory. As root, run: mkdir -p %s && chown %s: %s",
-                   shell_word(directory).text, user ? user->pw_name : "postgres", shell_word(directory).text);
+    return err_advise(err, ERR_REFUSED,
+                      advice_here("mkdir -p %s && chown %s: %s", shell_word(directory).text,
+                                  shell_word(user ? user->pw_name : "postgres").text, shell_word(directory).text),
+                      "no permission for a directory. As root, run");
 }
 
 int clone_places_check(const struct clone_places *places, const struct pg_config *config, struct err *err)

@@ -80,7 +80,7 @@ enum module_state fence_module_judge(const struct pg_config *config, bool in_for
     if (file_read_start(AT_FDCWD, fence_module_error_path(config).text, error, sizeof error) <= 0)
         return MODULE_PENDING;
     (void)text_print(ret_problem, TEXT_SIZE,
-                     "runs without the fence module: %s; install raftmgr again, and run \"rmctl restart\"", error);
+                     "runs without the fence module: %s; install raftmgr again, and run \"rmctl restart NODE\"", error);
     return MODULE_FAILED;
 }
 

@@ -133,6 +133,7 @@ static void config_check_note(struct probe *probe, const char *error, bool kept)
     struct pg_status *status = &probe->status;
 
     (void)text_print(status->config_error, sizeof status->config_error, "%s", error);
+    status->config_culprit[0] = '\0';
     status->config_kept = kept;
 }
 
@@ -141,7 +142,6 @@ static void config_check_note_with_remedy(struct probe *probe, const char *error
 {
     char name[NAME_SIZE] = "";
     char value[PATH_SIZE] = "";
-    char text[TEXT_SIZE];
     AUTO(buf) shared = { 0 };
 
     const struct path path = path_of("%s/" SHARED_FILE, probe->config->data_directory);
@@ -150,8 +150,8 @@ static void config_check_note_with_remedy(struct probe *probe, const char *error
         (void)snprintf(name, sizeof name, "%.*s", (int)strcspn(at, " "), at);
         settings_text_find((const char *)shared.bytes, name, value, sizeof value);
     }
-    (void)text_print(text, sizeof text, "%s; to undo it, run: rmctl config reset %s", error, shell_word(name).text);
-    config_check_note(probe, value[0] ? text : error, true);
+    config_check_note(probe, error, true);
+    (void)text_copy(probe->status.config_culprit, sizeof probe->status.config_culprit, value[0] ? name : "");
 }
 
 void config_check_note_start(struct probe *probe, const char *error)

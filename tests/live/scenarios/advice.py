@@ -35,7 +35,7 @@ def follow_start_advice(node):
     """Runs the command that status names for a node that waits for the other one."""
     def advised():
         problems = " ".join(text + "\n" for text in (node.status() or {}).get("problems", []))
-        return re.search(r"you did not promote it, run: rmctl (.*)", problems)
+        return re.search(r"you did not promote it, run on \w+: rmctl (.*)", problems)
     node.rmctl(*wait_for("a status that names the way out", advised, TOLD_S).group(1).split())
 
 
@@ -113,6 +113,56 @@ def strict_after_promote(trial):
     wait_for("the end of the problem", lambda: "strict is suspended" not in survivor.status_text(), TOLD_S)
     if not survivor.value("SHOW synchronous_standby_names"):
         raise Failure("commits wait for no standby")
+
+
+def offered(done):
+    """The commands that rmctl has printed on lines of their own, ready to paste."""
+    return re.findall(r"^ +(rmctl .*)", done.stdout + done.stderr, re.M)
+
+
+def expect_offers(cases):
+    """Each case has a name, what rmctl has printed, and a pattern for all the commands that it may offer."""
+    wrong = [f"{name} offers {offered(done)}" for name, done, pattern in cases
+             if not re.fullmatch(pattern, "\n".join(offered(done)))]
+    if wrong:
+        raise Failure("; ".join(wrong))
+
+
+@scenario(durability=(), data=2, witnesses=0, bare="it reads what the first commands print")
+def routine_offers_next_step(stage, _note):
+    """standby register and config set offer no command, and status offers one restart for all nodes"""
+    cluster = stage.new_cluster(data=2, witnesses=0)
+    cluster.found()
+    primary, standby = cluster.data_nodes
+    registered = standby.rmctl("standby", "register", "--force", timeout_s=REGISTER_S)
+    changed = primary.rmctl("config", "set", "--postgresql", "work_mem", "8MB")
+    primary.rmctl("config", "set", "--postgresql", "shared_buffers", "20MB")
+    wait_for("both nodes to need a restart", lambda: primary.status_text().count("needs a restart") == 2, TOLD_S)
+    expect_offers([("standby register", registered, ""), ("config set", changed, ""),
+                   ("status", primary.rmctl("status", check=False), "rmctl restart --pending")])
+    if {(one["command"], one["run_on"]) for one in primary.status()["advice"]} != {("rmctl restart --pending", None)}:
+        raise Failure(f"the JSON has other advice: {primary.status()['advice']}")
+
+
+@scenario(root=True, data=2, witnesses=0)
+def promotion_offers_next_step(trial):
+    """standby promote offers only its confirmation, with its host; a host that has returned is offered no way past the question"""
+    cluster, old, survivor = trial.cluster, trial.primary, trial.standbys[0]
+    wait_votes(cluster, old)
+    trial.fault(old.host.kill())
+    wait_for("the survivor to miss the majority", lambda: "This node waits for" in survivor.status_text(), TOLD_S)
+    asked = survivor.rmctl("standby", "promote", check=False)
+    survivor.rmctl("standby", "promote", f"--confirm={code_of(survivor, trial)}", timeout_s=PROMOTE_S)
+    trial.failover()
+    old.boot()
+    wait_for("the host to learn its fate", lambda: "member take-back" in old.status_text(), TOLD_S)
+    wait_for("the survivor to see it", lambda: "member take-back" in survivor.status_text(), TOLD_S)
+    expect_offers([("standby promote", asked, r"rmctl standby promote --confirm=\w+"),
+                   ("the returned host", old.rmctl("status", check=False), "(rmctl member take-back)?"),
+                   ("the survivor", survivor.rmctl("status", check=False), "rmctl member take-back")])
+    if f"run on {survivor.name}:" not in asked.stderr:
+        raise Failure(f"the confirmation does not name its host: {asked.stderr}")
+    rejoin(old)
 
 
 def detach(node):

@@ -178,7 +178,7 @@ def cut_off_promises_nothing(trial):
             raise Failure(shown)
     for witness in cluster.witnesses:
         witness.host.link(False)
-    all_say([near], "cut off from the cluster", f"on {primary.name}, run: rmctl standby promote")
+    all_say([near], "cut off from the cluster", f"run on {primary.name}: rmctl standby promote")
     never_says([near, primary], "rmctl config set", 3)
     refused = near.rmctl("standby", "promote", check=False)
     if f'"{primary.name}"' not in refused.stderr or "run this command there" not in refused.stderr:

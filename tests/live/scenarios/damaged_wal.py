@@ -61,11 +61,11 @@ class Commits:
 
     def check_waits(self, *texts):
         """No server becomes writable, and status says why."""
-        wait_for("a decision", lambda: self.cluster.writable_nodes() or "accept-loss" in self.witness.status_text(),
+        wait_for("a decision", lambda: self.cluster.writable_nodes() or "accept-loss" in str(self.witness.status()),
                  WAIT_S, 0.3)
         for node in self.cluster.writable_nodes():
             self.check(node)
-        says(self.witness, "rmctl failover accept-loss", *texts)
+        says(self.witness, *texts)
         stays("the wait", lambda: not self.cluster.writable_nodes(), 2, 0.3)
 
     def check_whole(self):

@@ -78,7 +78,7 @@ def refused(node, words):
         if node.postmaster():
             raise Failure(f"{node.name} runs PostgreSQL: {node.status_text()}")
         shown = node.status_text()
-        advice = re.search(rf"{words}.*?run: rmctl (node reinit {node.name}( --\S+)*)", shown)
+        advice = re.search(rf"{words}.*?rmctl (node reinit {node.name}( --[\w-]+)*)", shown)
         if not advice or "failure: survivable" in shown:
             raise Failure(shown)
         return advice.group(1).split()
@@ -87,8 +87,7 @@ def refused(node, words):
 
 def waits_for_data(cluster):
     def told():
-        shown = cluster.witnesses[0].status_text()
-        return cluster.writable_nodes() or "failover accept-loss" in shown
+        return cluster.writable_nodes() or "failover accept-loss" in str(cluster.witnesses[0].status())
     wait_for("the failover to wait", told, PATIENCE_S, 0.2)
     hold("no server accepts writes without the acknowledged rows", not cluster.writable_nodes())
 

@@ -37,7 +37,7 @@ def paste(cluster, row, needs_code):
     """Runs the row's command, and then the one with a confirmation code if it asks for that."""
     node = cluster.node(row["run_on"])
     done = node.rmctl(*shlex.split(row["command"])[1:], check=False, timeout_s=COMMAND_S)
-    asked = re.search(r"run:\s+rmctl (.*--confirm=\w+)", done.stderr)
+    asked = re.search(r"run on \w+:\s+rmctl (.*--confirm=\w+)", done.stderr)
     hold(f"a code is needed: {needs_code}. {done.stderr}", bool(asked) == needs_code == (done.returncode != 0))
     if asked:
         hold("a wrong code is refused", node.rmctl("standby", "promote", "--confirm=00000000", check=False).returncode)
