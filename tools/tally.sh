@@ -3,10 +3,11 @@
 #
 # A step that counts says so in its last line of the form "N passed, N failed" or "N passed, N failed, N skipped". Any other
 # step is one test, which is skipped if it prints a line "NAME: skipped, WHY". A step that fails without having counted a
-# failure is one failure. What a step printed is kept in LOGS/NAME.log.
+# failure is one failure. Each step gets one line, and one more for each reason to skip a test. What it printed is kept in
+# LOGS/NAME.log, and the end of that is shown if the step has failed.
 #
 # A row of steps NAME&=COMMAND runs one by one beside the steps that follow, with the processor time that these leave. The
-# word "wait", or the end, waits for them and shows them. That is for steps that compute, and have no time limit.
+# word "wait", or the end, waits for them and counts them. That is for steps that compute, and have no time limit.
 set -u
 
 logs=$1
@@ -28,7 +29,6 @@ count() {
     left=${left:-0}
     if [ "$status" -ne 0 ] && [ "$bad" -eq 0 ]; then
         bad=1
-        echo "== $name failed with status $status" >&2
     elif [ "$status" -eq 0 ] && [ -z "$counted" ]; then
         if grep -qE '^[a-z-]+: skipped, ' "$logs/$name.log"; then left=1; else good=1; fi
     fi
@@ -37,6 +37,7 @@ count() {
     failed=$((failed + bad))
     skipped=$((skipped + left))
     echo "== $name: $good passed, $bad failed, $left skipped, $seconds s"
+    [ "$left" -eq 0 ] || grep -E 'skipped[,:] [a-z]|left out: ' "$logs/$name.log" | sed 's/^/    /'
 }
 
 # run_idle LOGS STEP... - in a session of its own, since Linux may share the processors out by session first.
@@ -76,8 +77,6 @@ show_beside() {
     wait
     groups=()
     for name in "${beside[@]}"; do
-        echo "== $name"
-        cat "$logs/$name.log"
         read -r status seconds <"$logs/$name.end" || status=1 seconds=0
         count "$name" "$status" "$seconds"
     done
@@ -86,6 +85,7 @@ show_beside() {
 
 trap '[ ${#groups[@]} -eq 0 ] || kill -- "${groups[@]}" 2>/dev/null' EXIT
 trap 'exit 130' INT
+echo "The output of each step is in $logs."
 for step in "$@" wait; do
     name=${step%%=*}
     if [ "$name" != "${name%&}" ]; then
@@ -99,14 +99,14 @@ for step in "$@" wait; do
         show_beside
         continue
     fi
-    echo "== $name"
+    [ ! -t 1 ] || printf '== %s\r' "$name"
     began=$SECONDS
-    bash -c "${step#*=}" 2>&1 | tee "$logs/$name.log"
-    count "$name" "${PIPESTATUS[0]}" $((SECONDS - began))
+    bash -c "${step#*=}" >"$logs/$name.log" 2>&1
+    count "$name" $? $((SECONDS - began))
 done
 for name in $culprits; do
     echo "== $name has failed; the end of $logs/$name.log:"
-    tail -n 25 "$logs/$name.log" | sed 's/^/    /'
+    tail -n 100 "$logs/$name.log" | sed 's/^/    /'
 done
 echo "$passed passed, $failed failed, $skipped skipped"
 [ "$failed" -eq 0 ]
