@@ -5,6 +5,7 @@
 
 #include "base/host_cluster.h"
 #include "http/checks.h"
+#include "view/change.h"
 #include "view/last_failover.h"
 #include "view/patroni_json.h"
 #include "view/silences.h"
@@ -212,6 +213,8 @@ static void metrics_put_cluster(const struct metrics *metrics, const struct over
     metrics_put_drained(metrics, overview->cluster);
     metrics_put_silences(metrics, overview);
     metrics_put_last_failover(metrics, overview->cluster);
+    metrics_put(metrics, "raftmgr_wal_archiving", overview_archives(overview),
+                "Value is 1 if the primary has archive_mode on.");
     metrics_put_drills(metrics, &overview->cluster->drills);
 }
 

@@ -12,6 +12,8 @@ const char *overview_change_text(const struct cluster *cluster, char ret_text[NO
 const char *overview_generation_text(const struct cluster *cluster, char ret_text[NOTE_SIZE]);
 /* The open switchover or failover is a part of it. */
 bool overview_change_pauses(const struct cluster *cluster);
+/* Whether archive_mode is on, according to the primary's last report. */
+bool overview_archives(const struct overview *overview);
 /* Its problems and notes. */
 void overview_add_change(struct overview *overview);
 

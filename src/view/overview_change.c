@@ -79,6 +79,16 @@ bool overview_change_pauses(const struct cluster *cluster)
            (cluster->operation.kind == OPERATION_FAILOVER && token_is(change->token, cluster->token));
 }
 
+bool overview_archives(const struct overview *overview)
+{
+    for (uint32_t i = 0; i < overview->member_count; i++) {
+        const struct overview_member *row = &overview->members[i];
+        if (row->member->node_id == overview->cluster->primary.node_id)
+            return row->last && row->last->wal.archives;
+    }
+    return false;
+}
+
 void overview_add_change(struct overview *overview)
 {
     const struct cluster *cluster = overview->cluster;
@@ -88,7 +98,8 @@ void overview_add_change(struct overview *overview)
 
     if (cluster->drills.failure[0])
         notes_add(&overview->problems,
-                  "the last restore drill has failed, %s. Repair that, and run \"rmctl restore --drill\"",
+                  "the last restore drill has failed, %s. Correct the cause. If WAL or a backup is missing or damaged, "
+                  "take a new base backup. Then run \"rmctl restore --drill\"",
                   cluster->drills.failure);
     if (change_is_open(&cluster->change) && !overview_change_pauses(cluster))
         notes_add(&overview->notes, "%s", overview_change_text(cluster, text));

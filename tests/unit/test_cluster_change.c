@@ -387,6 +387,33 @@ static void a_drill_leaves_its_verdict(void)
     CU_ASSERT(!cluster.drills.failure[0] && cluster.drills.proved_us == passed_us + 3);
 }
 
+static struct command part_without_backups(void)
+{
+    struct command part = failed_part(B, WORK_FETCH);
+
+    (void)text_copy(part.part.result.refusals, sizeof part.part.result.refusals, "no backup is known here\n");
+    return part;
+}
+
+static void a_drill_without_backups_leaves_no_verdict(void)
+{
+    begin(drill, 0, PHASE_FETCHING);
+    int64_t now_us = cluster.change.since_us;
+    end_drill(part_without_backups(), now_us + 1);
+    CU_ASSERT(cluster.change.failure[0] && cluster.drills.ended_us == 0 && !cluster.drills.failure[0]);
+
+    ACCEPTED(&cluster, agreed_open(&cluster, drill, 0));
+    end_drill(agreed_part(&cluster, B, WORK_FETCH), now_us + 2);
+    ACCEPTED(&cluster, agreed_open(&cluster, drill, 0));
+    end_drill(part_without_backups(), now_us + 3);
+    CU_ASSERT(cluster.drills.ended_us == now_us + 3 && cluster.drills.failure[0]);
+
+    begin(drill, 0, PHASE_FETCHING);
+    cluster.format = 4;
+    end_drill(part_without_backups(), now_us + 4);
+    CU_ASSERT(cluster.drills.failure[0]);
+}
+
 static void a_drill_gives_way(void)
 {
     begin(drill, 0, PHASE_FETCHING);
@@ -400,6 +427,7 @@ static void a_drill_gives_way(void)
 
 static const struct unit_test tests[] = {
     { "a drill has one node, and leaves its verdict until the next one", a_drill_leaves_its_verdict },
+    { "a drill without backups fails only after one has passed", a_drill_without_backups_leaves_no_verdict },
     { "a drill gives way to a restore, and never takes its place", a_drill_gives_way },
     { "the notes of MAKE are added, and go with what it has made", notes_of_make_are_added },
     { "COMMIT replaces system and directories, and timelines go on", commit_replaces_the_data },

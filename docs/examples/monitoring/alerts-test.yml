@@ -56,3 +56,24 @@ tests:
             exp_annotations:
               summary: "No node knows whether PostgreSQL accepts writes"
               description: "The nodes that answer are cut off from the others. Look at the network, and at the hosts that are silent."
+
+  # Three clusters: one passed a restore test almost eight days ago, one has an untested archive, and one has no archive.
+  - interval: 5m
+    input_series:
+      - { series: 'raftmgr_wal_archiving{scope="old",name="db1"}', values: "1x50" }
+      - { series: 'raftmgr_restore_proved_timestamp_seconds{scope="old",name="db1"}', values: "-684000x50" }
+      - { series: 'raftmgr_wal_archiving{scope="never",name="db1"}', values: "1x30" }
+      - { series: 'raftmgr_wal_archiving{scope="none",name="db1"}', values: "0x50" }
+    alert_rule_test:
+      - eval_time: 2h
+        alertname: RestoreDrillOverdue
+        exp_alerts:
+          - exp_labels: { scope: never, severity: warning }
+            exp_annotations: &overdue
+              summary: "No restore test has passed in the last eight days"
+              description: "Run `rmctl restore --drill`, and check that raftmgr-drill.timer is enabled on each data node."
+      - eval_time: 3h10m
+        alertname: RestoreDrillOverdue
+        exp_alerts:
+          - exp_labels: { scope: old, severity: warning }
+            exp_annotations: *overdue

@@ -80,6 +80,18 @@ groups:
           summary: "The newest backup could not be restored"
           description: "`rmctl status` says why."
 
+      # The timer runs weekly. The second condition covers a cluster whose backups have never passed a test.
+      - alert: RestoreDrillOverdue
+        expr: >-
+          time() - max by (scope) (raftmgr_restore_proved_timestamp_seconds) > 8 * 86400
+          or (max by (scope) (raftmgr_wal_archiving) > 0 unless max by (scope) (raftmgr_restore_proved_timestamp_seconds))
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: "No restore test has passed in the last eight days"
+          description: "Run `rmctl restore --drill`, and check that raftmgr-drill.timer is enabled on each data node."
+
       - alert: FailoverHappened
         expr: time() - max by (scope) (raftmgr_last_failover_timestamp_seconds) < 600
         labels:

@@ -236,7 +236,8 @@ static int watch_say_end(struct cli *cli, const struct watch *watch, const struc
         return watch_say_refusals(cli, watch, change, err);
     if (change->incomplete[0] && !options->cancel &&
         (change->drill || strcmp(change->error, change->incomplete) == 0)) {
-        (void)text_print(cli->hint, sizeof cli->hint, "%s; the cluster has its data as before", change->text);
+        (void)text_print(cli->hint, sizeof cli->hint, "%s; the cluster has its data as before%s", change->text,
+                         change->drill ? ". If the missing WAL cannot be recovered, take a new base backup" : "");
         return err_set(err, ERR_REFUSED, "on %s: %s", status_member_by_id(status, change->maker)->node_name,
                        change->incomplete);
     }

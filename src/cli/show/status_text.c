@@ -455,6 +455,8 @@ static void print_drill(const struct status *status, const struct page *page)
     if (status->drill.has_proved)
         page_put(page, PAGE_PLAIN, "Restore last proved: ", "%.19s UTC, by a drill of %s", status->drill.proved,
                  duration_text(status->drill.duration_ms).text);
+    else if (status->archiving && !status->drill.given)
+        page_put(page, PAGE_PLAIN, "Backups: ", "never tested. \"rmctl restore --drill\" tests a restore");
 }
 
 /* Only while the members differ, or the format is not the newest. --verbose always shows the versions. */

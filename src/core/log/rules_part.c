@@ -34,6 +34,14 @@ static void part_end_checks(struct cluster *cluster, const struct command *comma
         rules_change_enter(cluster, PHASE_CHECKING);
 }
 
+/* Format 5: a drill that finds no backups to test leaves no result. Once a drill has passed, it fails instead, because
+ * the backups have disappeared. */
+static bool part_is_untested(const struct cluster *cluster, const struct command_part *part)
+{
+    return cluster->format >= 5 && wish_is_drill(&cluster->change.wish) && part->result.refusals[0] &&
+           cluster->drills.proved_us == 0;
+}
+
 static bool part_is_due(const struct cluster *cluster, const struct member *member, const struct command_part *part)
 {
     const struct change *change = &cluster->change;
@@ -109,7 +117,10 @@ static enum apply_result part_of_change(struct cluster *cluster, const struct co
         part_end_checks(cluster, command);
     } else if (part->failed) {
         part_explain(member, text);
-        rules_change_give_up(cluster, command, text);
+        if (part_is_untested(cluster, part))
+            rules_change_cancel(cluster, command, text);
+        else
+            rules_change_give_up(cluster, command, text);
     } else if (change_only_tries(cluster, &change->wish)) {
         rules_change_judge_drill(cluster, command, NULL);
         rules_change_end(cluster, PHASE_REHEARSED);

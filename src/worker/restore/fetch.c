@@ -336,9 +336,10 @@ static int fetch_search(struct restore *restore, const struct copy *earlier, str
         return err_set(err, ERR_REFUSED,
                        "all backups are from before the last upgrade or restore, and cannot reach the target: name an "
                        "earlier time, or a newer backup by --backup");
-    if (order->wish.drill && !supply_knows_archive(&restore->copy.archive))
-        return err_set(err, ERR_REFUSED,
-                       "no way to the WAL archive is known here: set restore_command in raftmgr.conf");
+    if (order->wish.drill && !supply_knows_archive(&restore->copy.archive)) {
+        (void)err_set(err, ERR_REFUSED, "no way to the WAL archive is known here: set restore_command in raftmgr.conf");
+        return source_lacks_backups(restore, err);
+    }
     /* The archiver has its time while the backup is unpacked. */
     if (order->wish.drill && (search.present = reach_mark_present(restore->work, true)).at == 0)
         return err_set(err, ERR_REFUSED, "the primary takes no commit from this node: see \"rmctl status\"");

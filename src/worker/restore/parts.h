@@ -96,6 +96,8 @@ extern const struct source source_delayed, source_command, source_plain, source_
 
 /* Sets `source` and `backups`, newest first. */
 int source_find(struct restore *restore, struct err *err);
+/* Marks `err` as the lack of any backup or archive, so that a drill can be refused without a result. ERR_REFUSED. */
+int source_lacks_backups(const struct restore *restore, const struct err *err);
 void source_add(struct restore *restore, const struct backup *backup);
 /* Empties the candidate, and fills it from copy.backup. Its WAL is in the scratch folder then, as "wal". */
 int source_unpack(struct restore *restore, struct err *err);

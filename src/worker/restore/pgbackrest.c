@@ -244,16 +244,21 @@ static int pgbackrest_list(struct restore *restore, struct err *err)
     const json_t *stanza = pgbackrest_find_stanza(&restore->work->order, info);
     if (!stanza && !named)
         return -ERR_NOT_FOUND;
-    if (!stanza)
-        return info ? err_set(err, ERR_REFUSED, "pgBackRest has no stanza of this cluster: name one in restore_command")
-                    : -(int)err->code;
+    if (!info)
+        return -(int)err->code;
+    if (!stanza) {
+        (void)err_set(err, ERR_REFUSED, "pgBackRest has no stanza of this cluster: name one in restore_command");
+        return source_lacks_backups(restore, err);
+    }
     const json_t *items = json_object_get(stanza, "backup");
     for (size_t i = 0; i < json_array_size(items); i++)
         pgbackrest_add(restore, stanza, json_array_get(items, i));
-    if (json_array_size(items) == 0)
-        return err_set(err, ERR_REFUSED, "pgBackRest has no backup in stanza '%s' (%.100s): name one by --backup PATH",
-                       json_text(json_object_get(stanza, "name")),
-                       json_text(pgbackrest_get(stanza, "status", "message")));
+    if (json_array_size(items) == 0) {
+        (void)err_set(err, ERR_REFUSED, "pgBackRest has no backup in stanza '%s' (%.100s): name one by --backup PATH",
+                      json_text(json_object_get(stanza, "name")),
+                      json_text(pgbackrest_get(stanza, "status", "message")));
+        return source_lacks_backups(restore, err);
+    }
     const json_t *archives = json_object_get(stanza, "archive");
     (void)text_copy(restore->newest_wal, sizeof restore->newest_wal,
                     json_text(json_object_get(json_array_get(archives, json_array_size(archives) - 1), "max")));

@@ -173,16 +173,22 @@ static int plain_list(struct restore *restore, struct err *err)
 
     if (wanted[0] != '/')
         return -ERR_NOT_FOUND;
-    if (folder_open(&folder, path.text, err) < 0)
-        return err_set(err, ERR_REFUSED, "the backup '%.100s' cannot be read here: %s", wanted,
-                       access(path.text, R_OK) < 0 ? strerror(errno) : "it is no directory");
+    if (folder_open(&folder, path.text, err) < 0) {
+        (void)err_set(err, ERR_REFUSED, "the backup '%.100s' cannot be read here: %s", wanted,
+                      access(path.text, R_OK) < 0 ? strerror(errno) : "it is no directory");
+        return source_lacks_backups(restore, err);
+    }
     (void)err_set(err, ERR_REFUSED,
                   "'%.100s' has no base backup: name what pg_basebackup has written, or a folder of such", wanted);
+    const struct err empty = *err; /* a backup that cannot be read replaces it */
     if (plain_is_backup(path.text))
         (void)plain_add(restore, path.text, err);
     else if (plain_add_all(restore, &folder, err) < 0)
         return -ERR_REFUSED;
-    return restore->backup_count > 0 ? 0 : -(int)(err->code = ERR_REFUSED);
+    if (restore->backup_count > 0)
+        return 0;
+    err->code = ERR_REFUSED;
+    return strcmp(err->text, empty.text) == 0 ? source_lacks_backups(restore, err) : -ERR_REFUSED;
 }
 
 /* Only a manifest says how large compressed files will be. */

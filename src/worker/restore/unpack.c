@@ -10,6 +10,13 @@
 static const struct source *const sources[] = { &source_delayed, &source_plain, &source_command, &source_barman,
                                                 &source_pgbackrest };
 
+int source_lacks_backups(const struct restore *restore, const struct err *err)
+{
+    if (restore->work->order.wish.drill)
+        work_refuse(restore->work, "%s", err->text);
+    return -ERR_REFUSED;
+}
+
 int source_find(struct restore *restore, struct err *err)
 {
     const char *wanted = restore->work->order.wish.backup;
@@ -20,16 +27,19 @@ int source_find(struct restore *restore, struct err *err)
         int failed = sources[i]->list(restore, err);
         if (failed == -ERR_NOT_FOUND)
             continue;
-        if (!failed && restore->backup_count == 0 && wanted[0])
-            return err_set(err, ERR_REFUSED, "%s has no backup '%s': name a label of its list, or an absolute path",
-                           sources[i]->name, wanted);
-        if (!failed && restore->backup_count == 0)
-            return err_set(err, ERR_REFUSED, "%s has no backup: name another one by --backup PATH", sources[i]->name);
-        return failed;
+        if (failed || restore->backup_count > 0)
+            return failed;
+        if (wanted[0])
+            (void)err_set(err, ERR_REFUSED, "%s has no backup '%s': name a label of its list, or an absolute path",
+                          sources[i]->name, wanted);
+        else
+            (void)err_set(err, ERR_REFUSED, "%s has no backup: name another one by --backup PATH", sources[i]->name);
+        return source_lacks_backups(restore, err);
     }
-    return err_set(err, ERR_REFUSED,
-                   "no backup is known here: name a base backup by --backup and its absolute path, or set barman_host, "
-                   "restore_backup_command, or pgBackRest's restore_command in raftmgr.conf");
+    (void)err_set(err, ERR_REFUSED,
+                  "no backup is known here: name a base backup by --backup and its absolute path, or set barman_host, "
+                  "restore_backup_command, or pgBackRest's restore_command in raftmgr.conf");
+    return source_lacks_backups(restore, err);
 }
 
 /* A backup may have been made read-only, or open to others. */

@@ -406,7 +406,8 @@ def restore_drill(stage, note):
     def hole_that_the_node_could_fill():
         with Harm(cluster, segment):
             os.unlink(segment)
-            fails("lacks at least", os.path.basename(segment))
+            fails("lacks at least", os.path.basename(segment), "take a new base backup")
+            expect(" ".join(primary.status_text().split()), "take a new base backup")
 
     def damaged_newest():
         with Harm(cluster, os.path.join(backup, table_file(primary, "by_name"))) as (path,):
@@ -422,6 +423,18 @@ def restore_drill(stage, note):
         finally:
             primary.sql("REINDEX INDEX by_name", database="app")
 
+    def untested():
+        for options in ((), ("--backup", os.path.join(cluster.backups, "none")),
+                        ("--backup", cluster.archive)):
+            refused = restore(primary, "--drill", *options, check=False)
+            if primary.status()["drill"] or "has failed" in refused or not re.search("wal_archiving.* 1", metrics()):
+                raise Failure(f"a drill without backups has left a result, or the archive does not show: {refused}")
+            expect(refused, "ERROR", "backup")
+        expect(primary.rmctl("status").stdout, "never tested")
+
+    def backups_are_gone():
+        fails("cannot be read here", options=("--backup", os.path.join(cluster.backups, "none")))
+
     def gives_way():
         expect(restore(standby, *drill, "--if-primary"), "nothing is done")
         restore(primary, *drill, "--no-wait")
@@ -429,4 +442,5 @@ def restore_drill(stage, note):
         sees(primary, "a unindexed")
         expect(restore(primary, *drill, check=False), "is open")
         expect(primary.status_text(), PROBLEM)
-    each_case(primary, note, passes, hole_that_the_node_could_fill, damaged_newest, wrong_index, gives_way, passes)
+    each_case(primary, note, untested, passes, backups_are_gone, hole_that_the_node_could_fill, damaged_newest, wrong_index,
+              gives_way, passes)
