@@ -263,7 +263,7 @@ rmctl-page: $(BUILD)/bin/rmctl ## rmctl(1) has each command and option of `rmctl
 
 references: ## what comments and documents refer to exists: rules (R9), functions, tests, links, also in the installed manual
 	@awk -f tests/lint/references.awk $(C_FILES) $(HEADERS) $(sort $(wildcard src/*/*.def tests/live/scenarios/*.py)) \
-		$(DOCUMENTS)
+		$(sort $(DOCUMENTS) packaging/ansible/README.md)
 	@rm -rf $(BUILD)/lint/doc && tools/install-docs.sh $(BUILD)/lint/doc
 	@awk -v links_only=1 -f tests/lint/references.awk $$(find $(BUILD)/lint/doc -name '*.md')
 
@@ -513,6 +513,7 @@ INSTALLED := $(foreach bin,$(BINS),$(bin):bin/$(notdir $(bin)):755) \
 	docs/examples/monitoring/prometheus.yml:share/doc/raftmgr/examples/prometheus.yml:644 \
 	docs/examples/monitoring/alerts.yml:share/doc/raftmgr/examples/alerts.yml:644 \
 	docs/examples/monitoring/grafana-dashboard.json:share/doc/raftmgr/examples/grafana-dashboard.json:644 \
+	packaging/drill-all:lib/raftmgr/drill-all:755 \
 	packaging/rmctl.bash:share/bash-completion/completions/rmctl:644 \
 	packaging/rmctl.zsh:share/zsh/site-functions/_rmctl:644 \
 	packaging/raftmgr.sysusers:lib/sysusers.d/raftmgr.conf:644 \
@@ -522,7 +523,7 @@ INSTALLED := $(foreach bin,$(BINS),$(bin):bin/$(notdir $(bin)):755) \
 install: all ## install programs, unit, manual and completion below $(DESTDIR)$(PREFIX)
 	@$(foreach file,$(INSTALLED),install -D -m $(call part,3) $(call part,1) $(INSTALL_ROOT)/$(call part,2) &&) :
 	@tools/install-docs.sh $(INSTALL_ROOT)/share/doc/raftmgr
-	@sed -i 's,/usr/local/bin,$(PREFIX)/bin,' $(UNITS:%=$(INSTALL_ROOT)/lib/systemd/system/%)
+	@sed -i 's,/usr/local/,$(PREFIX)/,g' $(UNITS:%=$(INSTALL_ROOT)/lib/systemd/system/%)
 	@echo "installed below $(INSTALL_ROOT)"
 
 uninstall: ## remove what install has put there
@@ -537,7 +538,7 @@ tarball: ## build programs for other distributions with glibc 2.31 or newer, in 
 	@tools/tarball.sh $(VERSION)
 
 test-hosts: current-deb ## run the manual's commands for three hosts on new hosts, which HOSTS=PROGRAM lends (docs/internals/testing.md)
-	for script in $(or $(T),run quick-start sites clusters); do \
+	for script in $(or $(T),run quick-start sites clusters drill-timer); do \
 		HOSTS="$(HOSTS)" tests/packages/$$script $(BUILD)/raftmgr_$(VERSION)_*.deb || exit; done
 
 test-hosts-major: current-deb ## a major upgrade and a restore on such hosts, whose apt has both versions (FROM=13 TO=15)

@@ -116,6 +116,7 @@ fi
 stop_units() {
     [ ! -d /run/systemd/system ] || systemctl stop %{units} || :
     systemctl --quiet --no-reload disable raftmgrd.service || :
+    rm -f /etc/systemd/system/timers.target.wants/raftmgr-drill*.timer
 }
 # The rest is the script of the Debian package: it hands each primary over, stops the units, and warns of what is left.
 set -- remove

@@ -1,0 +1,111 @@
+# shellcheck shell=bash
+# What several tests on hosts share. HOSTS lends the hosts: see the head of tests/packages/run.
+
+: "${HOSTS:?HOSTS names no program that lends hosts; the head of tests/packages/run describes it}"
+HERE=$(cd "$(dirname "$0")/../.." && pwd)
+PATIENCE_S=180
+hosts=()
+passed=0
+scratch=$(mktemp -d)
+
+passes() {
+    passed=$((passed + 1))
+    echo "ok: $*"
+}
+
+on() {
+    $HOSTS run "$1" sh -ec "cd /root; $2"
+}
+
+remove_hosts() {
+    for host in "${hosts[@]}"; do
+        $HOSTS down "$host" >/dev/null 2>&1 || true
+    done
+    hosts=()
+}
+
+# The hosts are db1 to db9.
+new_hosts() {
+    remove_hosts
+    for host in "$@"; do
+        $HOSTS up "$host" "10.0.0.1${host#db}"
+        hosts+=("$host")
+    done
+}
+
+finish() {
+    local status=$?
+    [ $status = 0 ] || echo "failed: $BASH_COMMAND" >&2
+    for host in "${hosts[@]}"; do
+        [ $status = 0 ] || on "$host" "hostname; journalctl -u 'raftmgr*' -n 25 --no-pager; rmctl status" >&2 || true
+    done
+    remove_hosts
+    rm -rf "$scratch"
+    echo "$passed passed, $((status != 0)) failed"
+}
+trap finish EXIT
+
+# Repeats a command until it succeeds.
+await() {
+    local end=$((SECONDS + PATIENCE_S))
+    until "$@" >"$scratch/output" 2>&1; do
+        if [ $SECONDS -gt $end ]; then
+            echo "waited in vain for: $*" | cat - "$scratch/output" >&2
+            return 1
+        fi
+        sleep 1
+    done
+}
+
+# fails TEXT COMMAND...: the command fails, and prints this text.
+fails() {
+    if "${@:2}" >"$scratch/output" 2>&1 || ! grep -- "$1" "$scratch/output"; then
+        echo "expected a failure with \"$1\" of: ${*:2}" | cat - "$scratch/output" >&2
+        return 1
+    fi
+}
+
+sql() {
+    on "$1" "cd /; runuser -u postgres -- psql -XAtq -v ON_ERROR_STOP=1" <<<"$2"
+}
+
+# Runs the rmctl commands of docs/install.md on db1, db2 and db3, which have the packages.
+make_cluster() {
+    local host command invitation=
+    while read -r -u 3 host command; do
+        case $command in
+        *invite*) invitation=$(on "${host%#}" "$command" </dev/null) ;;
+        *status) ;;
+        *) on "${host%#}" "$command" <<<"$invitation" >"$scratch/output" 2>&1 || { cat "$scratch/output" >&2; return 1; } ;;
+        esac
+    done 3< <(grep -E '^    db[123]# rmctl ' "$HERE/docs/install.md")
+    await on db3 "rmctl status && rmctl status | grep 'failure: survivable'"
+}
+
+# A client on db3 inserts rows. Each insert fires a trigger in PL/pgSQL.
+start_writer() {
+    on db1 "rmctl hba add 'host postgres writer samenet trust'" >/dev/null
+    sql db1 "CREATE ROLE writer LOGIN; CREATE TABLE live_rows (id bigint PRIMARY KEY, sent_us bigint, host text);
+        ALTER TABLE live_rows OWNER TO writer;
+        CREATE FUNCTION pass() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END';
+        CREATE TRIGGER pass BEFORE INSERT ON live_rows FOR EACH ROW EXECUTE FUNCTION pass()"
+    on db3 "cat >writer; chmod +x writer" <"$HERE/${BUILD:-build}/bin/writer"
+    on db3 "systemd-run -q -u writer /root/writer --out /root/acks --pause-ms 50 --limit-ms 2000 \
+        --host 'db1=host=db1 user=writer dbname=postgres' --host 'db2=host=db2 user=writer dbname=postgres'"
+    await on db3 "grep -q ' ok ' acks"
+}
+
+# The writer still commits, and this primary has each row that was acknowledged.
+no_row_is_lost() {
+    await on db3 "[ \$(grep -c ' ok ' acks) -gt $(on db3 "grep -c ' ok ' acks") ]"
+    on db3 "cat acks" | awk '$4 == "ok" { print $1 }' | sort >"$scratch/acknowledged"
+    sql "$1" "SELECT id FROM live_rows" | sort >"$scratch/stored"
+    [ -z "$(comm -23 "$scratch/acknowledged" "$scratch/stored")" ]
+    echo "$1 has all $(wc -l <"$scratch/acknowledged") acknowledged rows"
+}
+
+# events HOST NAME: how often the cluster has recorded this event.
+events() {
+    sql "$1" "\\c repmgr
+        SELECT count(*) FROM repmgr.events WHERE event = '$2'"
+}
