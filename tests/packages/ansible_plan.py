@@ -39,6 +39,24 @@ def plan(*states, older=False, **more):
                                    for host, state in hosts.items() if state != "unseen"})
 
 
+def backup_plan(states, system="7", major="15", generation=0, foreign="", repository=True, **more):
+    """The repository host r has a stanza of this system, without a backup."""
+    clusters = {"shop": {"postgresql": 15, "nodes": NODES, "backup": {"host": "r"}, **more}}
+    stanza = {"configured": True, "foreign": foreign, "servers": {"a": "/known"}, "system": system, "major": major, "backups": 0,
+              "timers": []}
+    looks = {}
+    for host, state in {**dict(zip(NODES, states)), "r": "repository" if repository else "unseen"}.items():
+        if state == "unseen":
+            continue
+        asked = PLAN["request"](clusters, host, "", False)
+        nodes = {"shop": seen(host, state, []) | {"archives_to": None, "archives_always": False}} if asked["nodes"] else {}
+        if state == "member":
+            nodes["shop"]["status"] |= {"generation": generation, "archiving": False}
+        looks[host] = json.dumps({"layout": asked["layout"], "packages": {}, "nodes": nodes, "pgbackrest": {
+            "key": f"key of {host}", "host_key": "x", "stanzas": dict.fromkeys(asked["stanzas"], stanza)}})
+    return PLAN["plan"](clusters, looks)
+
+
 def all_plans():
     witness = ("unseen", "empty", "invited", "member", "stopped", "stranger")
     data = (*witness, "data", "old disk", "invited with data")
@@ -103,6 +121,58 @@ class Plan(unittest.TestCase):
     def test_errors_have_no_values(self):
         cluster = {"nodes": NODES, "hba": ['host all all all ldap ldapbindpasswd="a$b#c"'], "parameters": {"x": "longsecret"}}
         self.assertEqual(TEXT["hide"]('rule "a$b#c", x = longsec...', cluster), 'rule "***", x = ***...')
+
+
+class Backups(unittest.TestCase):
+    ALL = ("member", "member", "member")
+
+    def test_archives_only_to_a_stanza_of_this_system(self):
+        for facts, command, refused in (({"system": ""}, "stanza-create", False),
+                                        ({"system": "6", "major": "13", "generation": 1}, "stanza-upgrade", False),
+                                        ({"system": "6", "major": "13"}, None, True),
+                                        ({"system": "6", "generation": 1}, None, True),
+                                        ({"foreign": "/etc/pgbackrest.conf"}, None, True)):
+            made = backup_plan(self.ALL, **facts)
+            self.assertEqual((made["stanza"].get("r", [{}])[0].get("command"), bool(made["refused"])), (command, refused))
+            self.assertFalse(made["archive"] or made["schedule"] or made["drill"])
+        made = backup_plan(self.ALL)
+        self.assertEqual([list(made[step]) for step in ("stanza", "archive", "schedule", "drill")],
+                         [[], ["b"], ["r"], ["a", "b"]])
+        self.assertFalse(made["manage"]["b"][0]["imports"])
+
+    def test_the_witness_gets_no_access(self):
+        made = backup_plan(self.ALL)
+        self.assertEqual({host: [peer["host"] for peer in steps[0]["peers"]] for host, steps in made["access"].items()},
+                         {"r": ["a", "b"], "a": ["r"], "b": ["r"]})
+
+    def test_a_host_that_is_down_stays_in_the_stanza_and_a_removed_one_goes(self):
+        step = backup_plan(("unseen", "member", "member"))["access"]["r"][0]
+        self.assertEqual([server["path"] for server in step["servers"]], ["/known", "/data"])
+        step = backup_plan(self.ALL, nodes={**NODES, "a": {"id": 1, "state": "absent"}})["access"]["r"][0]
+        self.assertEqual(([server["address"] for server in step["servers"]], step["revoked"]), (["b"], ["a"]))
+
+    def test_without_the_repository_host_nodes_keep_restore_command_and_none_joins(self):
+        made = backup_plan(self.ALL, repository=False)
+        self.assertIn("archive-get", made["configure"]["a"][0]["defaults"]["restore_command"])
+        self.assertFalse(made["refused"] or made["access"] or made["archive"])
+        made = backup_plan(("empty", "member", "member"), repository=False)
+        self.assertTrue(made["refused"] and not made["join"])
+
+    def test_only_the_repository_host_gets_its_secrets(self):
+        cluster = {"backup": {"host": "r", "options": {"repo1-cipher-pass": "word", "delta": True}}}
+        made = backup_plan(self.ALL, **cluster)
+        self.assertNotIn("word", json.dumps(made))
+        texts = {host: TEXT["pgbackrest_lines"](cluster, steps[0]) for host, steps in made["access"].items()}
+        self.assertEqual([host for host, text in texts.items() if "word" in text], ["r"])
+        self.assertIn("delta=y\n", texts["a"])
+
+    def test_mistakes_in_the_variables(self):
+        for wrong, words in (({"backup": {}}, "needs host"), ({"backup": {"host": "a"}}, "choose another"),
+                             ({"backup": {"host": "r", "path": "here"}}, "absolute"),
+                             ({"backup": {"host": "r", "options": {"pg1-path": "/"}}}, "set by the role"),
+                             ({"parameters": {"archive_command": "true"}}, "remove archive_mode")):
+            with self.assertRaisesRegex(ValueError, words):
+                backup_plan(self.ALL, **wrong)
 
 
 if __name__ == "__main__":

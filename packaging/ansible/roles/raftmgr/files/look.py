@@ -17,6 +17,7 @@ Json = dict[str, Any]
 SETTLE_S = 20  # for a daemon that starts, or a failover under way
 FIRST_USER_OID = 16384
 MEMBER_KEYS = ("node_id", "node_name", "kind", "role", "registered", "reachable", "restart")
+PGBACKREST = Path("/etc/pgbackrest")
 DURABILITY = ("durability", "synchronous_count", "synchronous_locations")
 
 
@@ -90,6 +91,8 @@ def status(node: Json) -> Json:
         "serves": serves,
         "paused": whole.get("paused"),
         "changing": (whole.get("change") or {}).get("open"),
+        "generation": (whole.get("change") or {}).get("generation"),
+        "archiving": whole.get("archiving"),
         "system": (whole.get("cluster") or {}).get("system_identifier"),
         "survivable": (whole.get("survivable") or {}).get("one_more_failure"),
         "members": [{key: row.get(key) for key in MEMBER_KEYS} for row in whole.get("members") or []],
@@ -107,6 +110,8 @@ def instance(node: Json) -> Json:
     member = pairs(read(state / "member"), " ")
     active = unit.get("ActiveState") in ("active", "activating", "reloading")
     started = unit.get("ExecMainStartTimestamp", "").lstrip("@")
+    mode = exported.get("postgresql.archive_mode", "").strip("'")
+    pushes = re.fullmatch(r"'pgbackrest --stanza=([\w-]+) archive-push %p'", exported.get("postgresql.archive_command", ""))
     return {
         "configured": config.exists(),
         "identity": [int(settings["node_id"]), settings["node_name"], settings["node_kind"]] if settings else None,
@@ -120,19 +125,54 @@ def instance(node: Json) -> Json:
         "enabled": unit.get("UnitFileState") == "enabled",
         "stale": active and started.isdigit() and int(config.stat().st_mtime) > int(started),
         "durability": {name: exported.get(name, "").strip("'") or None for name in DURABILITY},
+        "archives_to": pushes[1] if pushes and mode in ("on", "always") else None,
+        "archives_always": mode == "always",
         "status": status(node) if active else {},
         "server": {} if node["witness"] else server(node, settings.get("data_directory", "")),
     }
 
 
+def stanza(name: str, is_repository: bool) -> Json:
+    """`system` and `major` are those of the stanza's newest server, and `backups` counts only the backups of that."""
+    own = PGBACKREST / "conf.d" / f"{name}.conf"
+    files = [Path("/etc/pgbackrest.conf"), PGBACKREST / "pgbackrest.conf", *sorted(PGBACKREST.glob("conf.d/*.conf"))]
+    is_own = read(own).startswith("# Written by the Ansible role")
+    options = pairs(read(own), "=")
+    info: Json = {}
+    if is_repository and is_own:
+        said = output("runuser", "-u", "postgres", "--", "pgbackrest", f"--stanza={name}", "--output=json", "info")
+        info = json.loads(said)[0] if said.startswith("[{") else {}
+    history: list[Json] = [row for row in info.get("db", []) if row["repo-key"] == 1]
+    newest = max(history, key=lambda row: int(row["id"])) if history else {}
+    return {
+        "configured": is_own,
+        "foreign": next((str(path) for path in files if f"[{name}]" in read(path).split() and not (is_own and path == own)), ""),
+        "servers": {value: options.get(key.replace("host", "path")) for key, value in options.items()
+                    if re.fullmatch(r"pg\d+-host", key)},
+        "timers": [path.stem.partition("@")[2] for path in Path("/etc/systemd/system").glob(f"pgbackrest-{name}@*.timer")],
+        "system": str(newest.get("system-id", "")),
+        "major": newest.get("version"),
+        "backups": sum(row["database"]["id"] == newest.get("id") for row in info.get("backup", [])),
+    }
+
+
+def public_key(*paths: Path) -> str:
+    return " ".join("".join(map(read, paths)).split()[:2])
+
+
 def main() -> None:
     request = json.loads(sys.argv[1])
-    if request["nodes"] and not shutil.which("apt-get"):
+    if (request["nodes"] or request["stanzas"]) and not shutil.which("apt-get"):
         sys.exit("the role raftmgr needs Debian, and this host has no apt-get")
     print(json.dumps({
         "layout": request["layout"],
         "packages": {name: package(name, wanted) | {"wanted": wanted} for name, wanted in request["packages"].items()},
         "nodes": {node["cluster"]: instance(node) for node in request["nodes"]},
+        "pgbackrest": {
+            "key": public_key(PGBACKREST / "raftmgr/key.pub"),
+            "host_key": public_key(*(Path(f"/etc/ssh/ssh_host_{kind}_key.pub") for kind in ("ed25519", "ecdsa", "rsa"))),
+            "stanzas": {name: stanza(name, is_repository) for name, is_repository in request["stanzas"].items()},
+        },
     }))
 
 

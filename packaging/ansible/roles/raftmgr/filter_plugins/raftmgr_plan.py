@@ -10,9 +10,14 @@ from typing import Any
 
 Json = dict[str, Any]
 
-STEPS = ("install", "start", "found", "prepare", "join", "remove", "retire", "configure", "manage", "report")
+STEPS = ("install", "start", "found", "prepare", "join", "remove", "retire", "configure", "manage", "report",
+         "access", "stanza", "archive", "schedule", "drill")
 CLUSTER_KEYS: Json = {"postgresql": (int, str), "port": int, "peer_port": int, "nodes": dict, "node_settings": dict,
-                      "settings": dict, "parameters": dict, "hba": list}
+                      "settings": dict, "parameters": dict, "hba": list, "backup": dict}
+BACKUP_KEYS: Json = {"host": str, "address": str, "path": str, "retention": int, "full": str, "differential": str,
+                     "drill": bool, "options": dict}
+BACKUP_DEFAULTS: Json = {"path": "/var/lib/pgbackrest", "retention": 2, "full": "Sun 01:00", "differential": "Mon..Sat 01:00",
+                         "drill": True}
 NODE_KEYS: Json = {"id": int, "witness": bool, "state": str, "name": str, "address": str, "data_directory": str,
                    "settings": dict}
 DEFAULT_PRIORITY = 100
@@ -91,8 +96,33 @@ def read_nodes(clusters: Json) -> list[Json]:
     return nodes
 
 
-def digest(nodes: list[Json]) -> str:
-    return hashlib.sha256(json.dumps(nodes).encode()).hexdigest()[:16]
+def read_backup(name: str, cluster: Json, nodes: list[Json]) -> Json:
+    """Everything but the options, which may be secrets."""
+    where, given = f"raftmgr_clusters.{name}.backup", cluster["backup"]
+    check_keys(where, given, BACKUP_KEYS, ("host",))
+    require(not any(node["host"] == given["host"] and not node["witness"] and not node["absent"] for node in nodes),
+            f"{where}.host has a node with data of this cluster, and would lose the backups together with it: choose another")
+    require(not {"archive_mode", "archive_command", "archive_library"} & set(cluster.get("parameters", {})),
+            f"{where} sets up archiving: remove archive_mode, archive_command and archive_library from parameters")
+    for key, value in given.get("options", {}).items():
+        require(re.fullmatch(r"[a-z0-9-]+", str(key)) and "\n" not in str(value), f"{where}.options.{key} is not a valid option")
+        require(not re.fullmatch(r"pg\d+-(host|path|port)|repo1-(host|path|retention-full)|cmd-ssh", key),
+                f"{where}.options.{key} is set by the role: use host, path and retention")
+    backup = {**BACKUP_DEFAULTS, "address": given["host"], **{key: given[key] for key in given if key != "options"}}
+    require(backup["path"].startswith("/") and backup["full"], f"{where} needs an absolute path, and a time for full")
+    stanza = "main" if name == "default" else name
+    return {**backup, "stanza": stanza, "archive_command": f"pgbackrest --stanza={stanza} archive-push %p"}
+
+
+def read_backups(clusters: Json, nodes: list[Json]) -> Json:
+    backups = {name: read_backup(name, cluster, [node for node in nodes if node["cluster"] == name])
+               for name, cluster in clusters.items() if "backup" in cluster}
+    require(not {"default", "main"} <= set(backups), "the clusters default and main would both have the stanza main")
+    return backups
+
+
+def digest(nodes: list[Json], backups: Json) -> str:
+    return hashlib.sha256(json.dumps([nodes, backups]).encode()).hexdigest()[:16]
 
 
 def request(clusters: Json, host: str, raftmgr: str, newest: bool) -> Json:
@@ -107,8 +137,14 @@ def request(clusters: Json, host: str, raftmgr: str, newest: bool) -> Json:
         if not node["witness"]:
             require(packages.setdefault(f"postgresql-{node['major']}", node["minor"]) == node["minor"],
                     f"the clusters on {host} ask for different minor versions of PostgreSQL {node['major']}")
-    return {"layout": digest(nodes), "nodes": own,
-            "packages": {name: wanted or ("newest" if newest else "") for name, wanted in packages.items()}}
+    packages = {name: wanted or ("newest" if newest else "") for name, wanted in packages.items()}
+    backups = read_backups(clusters, nodes)
+    with_data = [node["cluster"] for node in own if not node["witness"] and not node["absent"]]
+    stanzas = {backup["stanza"]: backup["host"] == host for name, backup in backups.items()
+               if backup["host"] == host or name in with_data}
+    # All hosts need the same version of pgBackRest, so an update of one host at a time would interrupt archiving.
+    return {"layout": digest(nodes, backups), "nodes": own, "stanzas": stanzas,
+            "packages": packages | ({"pgbackrest": ""} if stanzas else {})}
 
 
 # -- one cluster --------------------------------------------------------------------------------------------------------------
@@ -119,6 +155,7 @@ class Cluster:
     nodes: list[Json]
     unseen: list[Json]
     imports: bool
+    backup: Json
     status: Json = field(default_factory=dict)
     steps: list[Json] = field(default_factory=list)
     notes: list[str] = field(default_factory=list)
@@ -127,7 +164,12 @@ class Cluster:
     def add(self, step: str, node: Json, text: str = "", **more: Any) -> None:
         kept = {key: node[key] for key in ("cluster", "host", "rmctl", "unit", "config", "witness")}
         kept["configures"] = node["has_settings"] or node["has_block"]
-        self.steps.append({"step": step, "text": text and f"{node['cluster']}: {text}", **kept, **more})
+        self.steps.append({"step": step, "text": text and f"{node['cluster']}: {text}", "defaults": {}, **kept, **more})
+
+    def add_on(self, step: str, host: str, text: str = "", **more: Any) -> None:
+        """For a host that need not have a node."""
+        name = (self.nodes + self.unseen)[0]["cluster"]
+        self.steps.append({"step": step, "text": text and f"{name}: {text}", "cluster": name, "host": host, **more})
 
     def member(self, node: Json) -> Json:
         return next((row for row in self.status.get("members", []) if row["node_id"] == node["id"]), {})
@@ -284,8 +326,8 @@ def plan_contact(cluster: Cluster, contact: Json) -> None:
     if contact["server"]["debian_starts"] and cluster.member(contact)["role"] == "primary":
         cluster.add("found", contact, f"finish the founding on {contact['host']}", start=[], **setup(contact))
     # A new node may need a rule of pg_hba.conf, and a removal a lower durability. A higher one needs the new nodes first.
-    if cluster.imports and steps & {"join", "remove"}:
-        cluster.add("prepare", contact, kept=contact["durability"] if "join" in steps else {},
+    if (cluster.imports or cluster.backup) and steps & {"join", "remove"}:
+        cluster.add("prepare", contact, imports=cluster.imports, kept=contact["durability"] if "join" in steps else {},
                     alone=len(cluster.status["members"]) == 1)
     lacking = any(not cluster.member(node).get("registered") for node in cluster.nodes + cluster.unseen
                   if not node["absent"] and not node["witness"])
@@ -298,7 +340,96 @@ def plan_contact(cluster: Cluster, contact: Json) -> None:
         cluster.notes.append("the durability does not change until all nodes with data have joined")
 
 
-def plan_cluster(cluster: Cluster) -> None:
+# -- backups ------------------------------------------------------------------------------------------------------------------
+
+def address(node: Json) -> str:
+    return str(node["address"] or node["host"])
+
+
+def plan_access(cluster: Cluster, hosts: Json) -> None:
+    """The repository host logs in to each node with data, and each of these logs in to it."""
+    backup = cluster.backup
+    nodes = [node for node in cluster.nodes + cluster.unseen if not node["witness"]]
+    known = hosts[backup["host"]]["stanzas"][backup["stanza"]]["servers"]
+    servers = [{"address": address(node), "port": node["port"],
+                "path": node["server"]["directory"] if "server" in node else known[address(node)]}
+               for node in sorted(nodes, key=lambda node: int(node["id"]))
+               if not node["absent"] and ("server" in node or address(node) in known)]
+
+    def add(host: str, peers: dict[str, str], **more: Any) -> None:
+        text = "" if hosts[host]["stanzas"][backup["stanza"]]["configured"] else f"set up pgBackRest on {host}"
+        cluster.add_on("access", host, text, backup=backup, has_key=bool(hosts[host]["key"]), **more,
+                       peers=[{"host": peer, "address": at, "key": hosts[peer]["key"], "host_key": hosts[peer]["host_key"]}
+                              for peer, at in peers.items() if hosts[peer]["key"]])
+
+    reached = [node for node in cluster.present() if not node["witness"]]
+    add(backup["host"], {node["host"]: address(node) for node in reached}, servers=servers,
+        revoked=[node["host"] for node in nodes if node["absent"]])
+    for node in reached:
+        add(node["host"], {backup["host"]: backup["address"]}, revoked=[],
+            servers=[{"port": node["port"], "path": node["server"]["directory"]}])
+
+
+def plan_stanza(cluster: Cluster, stanza: Json) -> bool:
+    """Returns whether the stanza accepts this cluster's WAL."""
+    host, name = cluster.backup["host"], cluster.backup["stanza"]
+    if stanza["system"] == cluster.status["system"]:
+        return True
+    if not stanza["system"]:
+        cluster.add_on("stanza", host, f"create the stanza {name}, and take a backup", stanza=name, command="stanza-create")
+    elif cluster.status["generation"] and stanza["major"] != cluster.nodes[0]["major"]:
+        cluster.add_on("stanza", host, f"upgrade the stanza {name}, and take a backup", stanza=name, command="stanza-upgrade")
+    else:
+        cluster.refused.append(f"the stanza {name} on {host} belongs to another PostgreSQL system, so this cluster is not backed"
+                               " up. Restore from it with rmctl restore, or choose another backup.path")
+    return False
+
+
+def plan_archiving(cluster: Cluster, contact: Json, stanza: Json) -> None:
+    """The stanza exists. The first backup needs archive_mode, and so the restart of the step `manage`."""
+    backup = cluster.backup
+    wanted = {"archive_command": backup["archive_command"], "archive_mode": "always" if contact["archives_always"] else "on"}
+    for step in cluster.steps:
+        if step["step"] in ("prepare", "manage"):
+            step["kept"] = step["kept"] | {f"postgresql.{name}": value for name, value in wanted.items()}
+    if contact["archives_to"] != backup["stanza"]:
+        cluster.add("archive", contact, "turn archiving on", parameters=wanted)
+    if not stanza:
+        return
+    cluster.add_on("schedule", backup["host"], "" if stanza["backups"] else "take the first backup", backup=backup,
+                   first=not stanza["backups"], timers=stanza["timers"],
+                   archiving=cluster.status["archiving"], complete=cluster.is_complete())
+    for node in cluster.nodes:
+        if node["cluster_id"] and not node["witness"]:
+            cluster.add("drill", node, timer=node["unit"].replace("raftmgrd", "raftmgr-drill", 1) + ".timer",
+                        on=backup["drill"] and not node["absent"])
+
+
+def plan_backup(cluster: Cluster, hosts: Json) -> None:
+    """hosts: what look.py has seen of pgBackRest on each."""
+    host, name = cluster.backup["host"], cluster.backup["stanza"]
+    stanzas = {each: seen["stanzas"][name] for each, seen in hosts.items() if name in seen["stanzas"]}
+    for each, stanza in stanzas.items():
+        require(not stanza["foreign"], f"{stanza['foreign']} on {each} already has the stanza {name}: remove that section, or"
+                                       " the key backup")
+        require(hosts[each]["host_key"], f"{each} has no SSH host key in /etc/ssh for pgBackRest: install openssh-server")
+    with_data = [step for step in cluster.steps if not step["witness"]]
+    if host in hosts:
+        plan_access(cluster, hosts)
+    else:
+        require(not any(step["step"] in ("found", "join") for step in with_data),
+                f"a new node with data needs the repository host {host} in the run")
+        cluster.notes.append(f"the repository host {host} is not in this run, so the backups are not checked")
+    for step in with_data:
+        if host in hosts or stanzas.get(step["host"], {}).get("configured"):
+            step.update(configures=True, defaults={"restore_command": f'pgbackrest --stanza={name} archive-get %f "%p"'})
+    manager = next((step["host"] for step in with_data if step["step"] == "manage"), None)
+    contact = next((node for node in cluster.nodes if node["host"] == manager), None)
+    if contact and (plan_stanza(cluster, stanzas[host]) if host in hosts else contact["archives_to"] == name):
+        plan_archiving(cluster, contact, stanzas.get(host, {}))
+
+
+def plan_cluster(cluster: Cluster, looks: Json) -> None:
     try:
         for node in cluster.nodes:
             check_host(node)
@@ -306,6 +437,8 @@ def plan_cluster(cluster: Cluster) -> None:
             plan_existing(cluster)
         elif cluster.present():
             plan_founding(cluster)
+        if cluster.backup and cluster.steps:
+            plan_backup(cluster, {host: look["pgbackrest"] for host, look in looks.items()})
     except Refused as refusal:
         cluster.steps, cluster.status = [], {}
         cluster.refused.append(str(refusal))
@@ -333,8 +466,8 @@ def plan_host(host: str, packages: Json, clusters: list[Cluster], result: Json) 
     members = [(cluster, node) for cluster, node in own if is_admitted(node)]
     due = {name: row for name, row in packages.items() if not row["present"] or (row["older"] and not members)}
     unfinished = any(row["unfinished"] for row in packages.values())
-    if unfinished or (due and any(step["host"] == host for cluster, _ in own for step in cluster.steps)):
-        result["install"][host] = {"apt": apt_arguments(due), "postgresql": bool(set(due) - {"raftmgr"}),
+    if unfinished or (due and any(step["host"] == host for cluster in clusters for step in cluster.steps)):
+        result["install"][host] = {"apt": apt_arguments(due), "postgresql": bool(set(due) - {"raftmgr", "pgbackrest"}),
                                    "unfinished": unfinished}
         result["todo"].append(f"{host}: install {', '.join(due or packages)}")
     older = {name: row for name, row in packages.items() if row["older"]}
@@ -370,15 +503,17 @@ def plan(variable: Json, outputs: dict[str, str]) -> Json:
     """For each of STEPS, the work by host. "update" has hosts in their order; "todo", "notes" and "refused" are texts."""
     nodes = read_nodes(variable)
     looks = {host: harmless(json.loads(text)) for host, text in outputs.items()}
-    require({look["layout"] for look in looks.values()} <= {digest(nodes)}, "raftmgr_clusters is not the same for all hosts")
+    backups = read_backups(variable, nodes)
+    require({look["layout"] for look in looks.values()} <= {digest(nodes, backups)},
+            "raftmgr_clusters is not the same for all hosts")
     result: Json = {**{step: {} for step in STEPS}, "update": [], "todo": [], "notes": [], "refused": []}
     clusters = {}
     for name, given in variable.items():
         own = [node for node in nodes if node["cluster"] == name]
         clusters[name] = Cluster([looks[node["host"]]["nodes"][name] | node for node in own if node["host"] in looks],
                                  [node for node in own if node["host"] not in looks],
-                                 imports=bool({"settings", "parameters", "hba"} & set(given)))
-        plan_cluster(clusters[name])
+                                 imports=bool({"settings", "parameters", "hba"} & set(given)), backup=backups.get(name, {}))
+        plan_cluster(clusters[name], looks)
     for host, look in looks.items():
         plan_host(host, look["packages"], list(clusters.values()), result)
     result["update"].sort(key=lambda turn: turn["rank"])

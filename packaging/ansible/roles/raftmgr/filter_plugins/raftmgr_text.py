@@ -26,8 +26,25 @@ def manifest(cluster: Json, kept: Json) -> str:
     return lines({"hba": cluster.get("hba")}) + lines({**cluster.get("settings", {}), **kept, **parameters, "end": "of settings"})
 
 
-def node_lines(cluster: Json, host: str) -> str:
-    return lines({**cluster.get("node_settings", {}), **cluster["nodes"][host].get("settings", {})})
+def node_lines(cluster: Json, host: str, defaults: Json) -> str:
+    return lines({**defaults, **cluster.get("node_settings", {}), **cluster["nodes"][host].get("settings", {})})
+
+
+def pgbackrest_lines(cluster: Json, step: Json) -> str:
+    """The section of a stanza. Only the repository host gets the options of the repository, such as its passwords."""
+    backup = step["backup"]
+    options = {"cmd-ssh": "/etc/pgbackrest/raftmgr/ssh", "start-fast": True, "repo1-path": backup["path"],
+               "repo1-retention-full": backup["retention"], **cluster["backup"].get("options", {})}
+    if step["host"] != backup["host"]:
+        options = {name: value for name, value in options.items() if not name.startswith("repo") or name == "repo1-path"}
+        options |= {"repo1-host": backup["address"], "repo1-host-user": "postgres"}
+    for number, server in enumerate(step["servers"], 1):
+        options |= {f"pg{number}-host": server.get("address"), f"pg{number}-path": server["path"],
+                    f"pg{number}-port": server["port"]}
+    text = f"# Written by the Ansible role raftmgr.\n[{backup['stanza']}]\n"
+    for name, value in options.items():
+        text += "".join(f"{name}={word}\n" for word in words(("y" if value else "n") if isinstance(value, bool) else value))
+    return text
 
 
 def changes(result: Json) -> list[str]:
@@ -45,6 +62,7 @@ def hide(text: str, cluster: Json) -> str:
     """A message may quote a value, a word of it, or a part that was cut."""
     tables = [cluster.get(key, {}) for key in ("settings", "parameters", "node_settings")]
     tables += [node.get("settings", {}) for node in cluster["nodes"].values()]
+    tables.append(cluster.get("backup", {}).get("options", {}))
     values = " ".join([word for table in tables for value in table.values() for word in words(value)] +
                       [rule.partition("=")[2] for rule in words(cluster.get("hba"))])
     for piece in sorted(re.findall(r"[^\s'\"=,\\]{3,}", values), key=len, reverse=True):
@@ -57,7 +75,7 @@ def errors(result: Json, clusters: Json) -> list[str]:
     said = []
     for each in result.get("results", []):
         if each.get("failed"):
-            name = each["item"]["cluster"]
+            name = (each["item"][0] if isinstance(each["item"], list) else each["item"])["cluster"]
             said += [f"{name}: {line}" for line in hide(each.get("stderr") or each["msg"], clusters[name]).splitlines() if line]
     return said or ["see the task that has failed above"]
 
@@ -65,4 +83,4 @@ def errors(result: Json, clusters: Json) -> list[str]:
 class FilterModule:
     def filters(self) -> Json:
         return {"raftmgr_manifest": manifest, "raftmgr_node_lines": node_lines, "raftmgr_changes": changes,
-                "raftmgr_kept": staying, "raftmgr_errors": errors}
+                "raftmgr_kept": staying, "raftmgr_errors": errors, "raftmgr_pgbackrest_lines": pgbackrest_lines}

@@ -3,7 +3,7 @@
   ansible.builtin.blockinfile:
     path: "{{ item.config }}"
     marker: "# {mark} Ansible"
-    block: "{{ raftmgr_clusters[item.cluster] | raftmgr_node_lines(inventory_hostname) }}"
+    block: "{{ raftmgr_clusters[item.cluster] | raftmgr_node_lines(inventory_hostname, item.defaults) }}"
     validate: sh -c 'rmctl config check "$0" >&2' %s
   loop: "{{ raftmgr_steps }}"
   loop_control:

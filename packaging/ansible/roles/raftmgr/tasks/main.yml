@@ -6,7 +6,7 @@
     src: "{{ raftmgr_package_file }}"
     dest: "{{ raftmgr_package_copy }}"
     mode: "0644"
-  when: raftmgr_request.packages | length > 0 and raftmgr_package_file | length > 0
+  when: raftmgr_package_file | length > 0 and "raftmgr" in raftmgr_request.packages
 
 - name: Fetch the lists of packages
   ansible.builtin.apt:
@@ -23,13 +23,18 @@
   changed_when: ansible_check_mode and raftmgr_plan.todo | length > 0
   when: inventory_hostname == ansible_play_batch[0] and (raftmgr_plan.todo + raftmgr_plan.notes) | length > 0
 
+- name: Install
+  ansible.builtin.include_tasks: install.yml
+  when: not ansible_check_mode and raftmgr_plan.install | length > 0
+
+# A new standby uses restore_command from its first start.
+- name: Connect the nodes and their repository hosts
+  ansible.builtin.include_tasks: backup_access.yml
+  when: raftmgr_plan.access | length > 0
+
 - name: Change the members
   when: not ansible_check_mode
   block:
-    - name: Install
-      ansible.builtin.include_tasks: install.yml
-      when: raftmgr_plan.install | length > 0
-
     - name: Start
       ansible.builtin.include_tasks: start.yml
       when: raftmgr_plan.start | length > 0
@@ -38,10 +43,23 @@
       ansible.builtin.include_tasks: found.yml
       when: raftmgr_plan.found | length > 0
 
+    - name: Prepare the stanzas
+      ansible.builtin.include_tasks: backup_stanza.yml
+      when: raftmgr_plan.stanza | length > 0
+
+    - name: Turn archiving on
+      ansible.builtin.command:
+        argv: "{{ item.0.rmctl + ['config', 'set', '--postgresql', item.1, item.0.parameters[item.1]] }}"
+      loop: "{{ raftmgr_plan.archive[inventory_hostname] | default([]) | product(['archive_command', 'archive_mode']) | list }}"
+      loop_control:
+        label: "{{ item.0.cluster }}: {{ item.1 }}"
+      register: raftmgr_archiving
+      changed_when: true
+
     - name: Import the settings that a change of the members needs
       ansible.builtin.include_tasks: import.yml
       vars:
-        raftmgr_steps: "{{ raftmgr_plan.prepare[inventory_hostname] | default([]) }}"
+        raftmgr_steps: "{{ raftmgr_plan.prepare[inventory_hostname] | default([]) | selectattr('imports') | list }}"
       when: raftmgr_plan.prepare | length > 0
 
     # Later a restart would be a switchover.
@@ -97,10 +115,14 @@
     label: "{{ item.cluster }}"
   when:
     - raftmgr_restart | bool and item.complete
-    - item.pending or (not ansible_check_mode and raftmgr_imported is changed)
+    - item.pending or (not ansible_check_mode and (raftmgr_imported is changed or raftmgr_archiving is changed))
   check_mode: false
   register: raftmgr_restarted
   changed_when: "'no node waits for a restart' not in raftmgr_restarted.stderr"
+
+- name: Take the first backups, and schedule backups and restore tests
+  ansible.builtin.include_tasks: backup_schedule.yml
+  when: raftmgr_plan.schedule | length > 0
 
 - name: Ask for the problems of the clusters
   ansible.builtin.command:

@@ -1,0 +1,12 @@
+---
+- name: Create or upgrade the stanza
+  ansible.builtin.command:
+    argv: [runuser, -u, postgres, --, pgbackrest, "--stanza={{ item.stanza }}", "{{ item.command }}"]
+  loop: "{{ raftmgr_plan.stanza[inventory_hostname] | default([]) }}"
+  loop_control:
+    label: "{{ item.cluster }}"
+  changed_when: true
+
+# Archiving is turned on only for a stanza that this look finds.
+- name: Look
+  ansible.builtin.import_tasks: look.yml
