@@ -1,6 +1,6 @@
 # The upgrade from earlier releases. They are built from the git history, each in a directory of its own.
 
-.PHONY: releases test-upgrade test-upgrade-hosts test-patch-day
+.PHONY: releases test-upgrade test-upgrade-hosts test-patch-day test-patch-day-hosts
 
 # The commits of the formats 0 to 4.
 RELEASES := 02c6a0d 33cd4d1 aa441fe e1b0a56 a03d0e2
@@ -57,6 +57,9 @@ test-patch-day: all helpers ## update PostgreSQL under a cluster, from Debian's 
 	tools/minors.sh $(BUILD)/minors
 	tests/live/run patch-day patch-day-strict patch-day-by-hand patch-day-harmless patch-day-other-major
 
-test-upgrade-hosts: current-deb $(BUILD)/bin/writer ## the same with Debian packages on new hosts, which HOSTS=PROGRAM lends
+test-patch-day-hosts: current-deb $(BUILD)/bin/writer ## the same by apt, on new hosts, which HOSTS=PROGRAM lends
+	HOSTS="$(HOSTS)" tests/packages/patch-day $(BUILD)/raftmgr_$(VERSION)_*.deb
+
+test-upgrade-hosts: current-deb $(BUILD)/bin/writer ## upgrade Debian packages of the earlier releases on new hosts, which HOSTS=PROGRAM lends
 	+@$(MAKE) $(PARALLEL) releases
 	HOSTS="$(HOSTS)" tests/packages/upgrade $(BUILD)/raftmgr_$(VERSION)_*.deb $(RELEASES_DIR)
