@@ -1,8 +1,8 @@
-# The rpm, and the tests of the packages and of the container image.
+# The files of a release, the rpm, and the tests of the packages and of the container image.
 
-.PHONY: current-deb rpm test-hosts-rpm test-image
+.PHONY: current-deb release rpm test-hosts-repository test-hosts-rpm test-image
 
-deb rpm test-hosts-rpm: $(if $(REUSE),all)
+deb release rpm test-hosts-rpm: $(if $(REUSE),all)
 
 # In `make -j2 pg18 deb`, the package waits for the headers.
 deb: $(filter pg1%,$(MAKECMDGOALS))
@@ -12,6 +12,17 @@ BUILT_DEB = $(firstword $(wildcard build/raftmgr_$(VERSION)_*.deb))
 DEB_SOURCES = Makefile src docs packaging tools $(wildcard *.md build/deps/postgresql-* build/deps/headers-*)
 current-deb:
 	+@[ -n "$(BUILT_DEB)" ] && [ -z "$$(find $(DEB_SOURCES) -newer $(BUILT_DEB) -print -quit)" ] || $(MAKE) deb
+
+RELEASE_DIR ?= build/release
+RELEASE_MAJORS ?= 13 14 15 16 17 18 19
+# Between two releases, VERSION is still that of the last one, and apt would not upgrade to a package with it.
+IS_SNAPSHOT = $(and $(filter file,$(origin VERSION)),$(shell grep -x '.. Unreleased' CHANGELOG.md))
+release: ## build a signed apt repository, the source and checksums in build/release (SIGNING_KEY=a key of gpg)
+	@tools/release.sh "$(SIGNING_KEY)" "$(VERSION)$(if $(IS_SNAPSHOT),+git$(shell date -u +%Y%m%d%H%M%S))" "$(RELEASE_DIR)" $(RELEASE_MAJORS)
+
+test-hosts-repository: $(BUILD)/bin/writer ## install from that repository, and upgrade from 0.4.0, on new hosts, which HOSTS=PROGRAM lends
+	+@$(MAKE) $(PARALLEL) $(RELEASES_DIR)/a03d0e2/built
+	HOSTS="$(HOSTS)" tests/packages/repository $(RELEASES_DIR)/a03d0e2
 
 rpm: ## build an rpm in build/, for Rocky Linux 9 with PGDG (PG_MAJOR=17); installs what that needs
 	@tools/rpm.sh $(VERSION) $(RPM_RELEASE)
