@@ -105,9 +105,9 @@ def recipes_of_backups(stage, note):
     def timer():
         by_hand, enable = manual.blocks("Test the backups")[0]
         expect(cluster.shell(first, by_hand), "has passed", "pgBackRest")
-        unit = manual.read("packaging", enable.split()[-1].replace(".timer", ".service"))
+        unit = manual.read("packaging", enable.split()[-1].replace(".timer", "@.service"))  # what the timer runs per cluster
         command = re.search(r"^ExecStart=/usr/local/bin/(.*)$", unit, re.M).group(1)
-        said = [cluster.shell(node, command, {"-f /etc/raftmgr/raftmgr.conf ": ""}) for node in (first, second)]
+        said = [cluster.shell(node, command, {"-f /etc/raftmgr/%i/raftmgr.conf ": ""}) for node in (first, second)]
         expect(said[0], "has passed")
         expect(said[1], "nothing is done")
 
