@@ -112,7 +112,8 @@ static int holder_check_link(const struct ip *ip, struct err *err)
 
     if (interface_find(ip, &interface, NULL) < 0 || !if_indextoname(interface.index, name) || !link_is_lost(name))
         return 0;
-    return err_set(err, ERR_SYSTEM, "%s, the card of %s, has no link: check cable and switch (\"ip link\")", name,
+    return err_set(err, ERR_SYSTEM,
+                   "%s, the network interface of %s, has no link: check cable and switch (\"ip link\")", name,
                    ip->text);
 }
 

@@ -17,11 +17,12 @@ int host_cluster_check_name(const char *name, struct err *err)
 {
     if (!isalnum((unsigned char)name[0]) || name[strspn(name, NAME_LETTERS)] || strlen(name) >= HOST_CLUSTER_SIZE)
         return err_set(err, ERR_USAGE,
-                       "'%.64s' is no name for a cluster: use up to %d letters, digits, \"_\" and \"-\", and begin "
+                       "'%.64s' is not a valid cluster name: use up to %d letters, digits, \"_\" and \"-\", and begin "
                        "with a letter or a digit",
                        name, HOST_CLUSTER_SIZE - 1);
     if (strcmp(name, "secret") == 0 || strcmp(name, "pgpass") == 0)
-        return err_set(err, ERR_USAGE, "'%s' is no name for a cluster: a file in " HOST_CLUSTER_ROOT " has it", name);
+        return err_set(err, ERR_USAGE, "'%s' is not a valid cluster name: a file in " HOST_CLUSTER_ROOT " has it",
+                       name);
     return 0;
 }
 

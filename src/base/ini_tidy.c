@@ -82,7 +82,7 @@ static int typed_name(struct typed_line *line, struct err *err)
     size_t length = (size_t)(line->at - from);
     (void)snprintf(name, sizeof name, "%.*s", (int)length, from);
     if (memchr(from, '-', length))
-        return err_set(err, ERR_CONFIG, "%s:%u: \"%s\" is no name of a parameter: write _ in place of -", line->file,
+        return err_set(err, ERR_CONFIG, "%s:%u: \"%s\" is not a parameter name: write _ in place of -", line->file,
                        line->number, name);
     uint32_t next = typed_peek(line);
     if (next && next != '=' && next != '#' && !typed_is_blank(next) && !utf8_quote_kind(next))

@@ -114,7 +114,7 @@ int moment_read(const char *text, int64_t now_us, int64_t *ret_us, struct err *e
 
     tzset();
     if (!moment_take(text, &written))
-        return err_set(err, ERR_USAGE, "'%.64s' is no time: write 03:00, 2026-01-31T03:00 or 2026-01-31T03:00+01:00",
+        return err_set(err, ERR_USAGE, "'%.64s' is not a time: write 03:00, 2026-01-31T03:00 or 2026-01-31T03:00+01:00",
                        text);
     if (!written.has_date)
         moment_add_date(&written, (time_t)(now_us / SECOND_US));

@@ -85,7 +85,8 @@ int choice_make(struct cli *cli, struct err *err)
     }
     if (count > 1) {
         (void)text_copy(cli->hint, sizeof cli->hint,
-                        "name one with --cluster NAME or " HOST_CLUSTER_VARIABLE "; \"rmctl clusters\" shows them all");
+                        "specify one with --cluster NAME or " HOST_CLUSTER_VARIABLE
+                        "; \"rmctl clusters\" shows them all");
         return err_set(err, ERR_USAGE, "this host has %u clusters: %s", count, names);
     }
     if (!file_exists("/etc/raftmgr.conf"))

@@ -291,7 +291,7 @@ static int refuse_extra_word(struct cli *cli, const char *word, struct err *err)
     uint32_t first = *word ? utf8_next(&rest, word + strlen(word)) : 0;
 
     if ((first >= 0x2010 && first <= 0x2015) || first == 0x2212)
-        return err_set(err, ERR_USAGE, "'%s' begins with a dash that is no hyphen: type -- for an option", word);
+        return err_set(err, ERR_USAGE, "'%s' begins with a dash that is not a hyphen: type -- for an option", word);
     for (int id = 0; id < OPTION_COUNT; id++)
         if (cli->options.given & (option_set)1 << id &&
             (option_rows[id].kind == MAYBE || option_rows[id].kind == MAYBE_TEXT))
@@ -432,7 +432,7 @@ static const struct {
 } own_texts[] = {
     { run_cluster_event, OPTION_ALL, "all events" },
     { run_init, OPTION_FORCE, "do not ask before clients of PostgreSQL are disturbed" },
-    { run_init, OPTION_NEW_BINDIR, "directory of PostgreSQL's programs" },
+    { run_init, OPTION_NEW_BINDIR, "directory of PostgreSQL's binaries" },
     { run_init, OPTION_PORT, "port of PostgreSQL on a host that joins" },
     { run_member_withdraw, OPTION_ALL, "all invitations" },
     { run_node_cleanup, OPTION_ALL, "also the WAL that rewinds have saved" },
@@ -443,7 +443,7 @@ static const struct {
     { run_restore, OPTION_DBNAME, "the database for --look" },
     { run_restore, OPTION_TIMEOUT, "stop watching after so many seconds (no limit)" },
     { run_restore, OPTION_TO, "a time, an LSN, the name of a restore point, or \"latest\"" },
-    { run_role_password, OPTION_FORCE, "go on although a node is away" },
+    { run_role_password, OPTION_FORCE, "continue although a node is unreachable" },
     { run_role_password, OPTION_USERNAME, "the replication user, in the place of raftmgr's role" },
     { run_upgrade, OPTION_DBNAME, "the database for --look" },
     { run_upgrade, OPTION_FORCE, "accept what the checks name as lost" },

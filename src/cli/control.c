@@ -84,7 +84,7 @@ static int control_connect(const char *path, char *ret_hint, struct err *err)
                            "run rmctl as the user of the daemon, or as root. Other users may only ask for the status, "
                            "if the setting status_access allows it and they can enter the directory of this socket");
         else if (number == EAGAIN)
-            (void)snprintf(ret_hint, HINT_SIZE, "the daemon runs but takes no connection: look at its log");
+            (void)snprintf(ret_hint, HINT_SIZE, "raftmgrd is running, but accepts no connection: look at its log");
         else
             (void)snprintf(ret_hint, HINT_SIZE,
                            "is raftmgrd running on this host, with the same configuration? Start it with \"sudo "
@@ -343,7 +343,7 @@ void control_settle(const struct cli *cli, int64_t begun_us, bool done)
                           &err);
     }
     if (result_has(result, "waits_for"))
-        say(SAY_WARNING, "this is done, but has waited in vain for %s: see \"rmctl status\"",
+        say(SAY_WARNING, "the command has succeeded, but timed out while waiting for %s: see \"rmctl status\"",
             result_text(result, "waits_for"));
     json_decref(before);
     before = NULL;

@@ -5,15 +5,15 @@ static const struct command member_commands[] = {
     { .name = "invite",
       .takes = TAKES(CONFIG_FILE) | TAKES(EXPIRES) | TAKES(ONCE) | TAKES(WITNESS) | TAKES(UNTRUSTED) | TAKES(REPLACE),
       .brief = "print what a new host needs to join the cluster",
-      .more = "It is one line, for \"rmctl init --join\": keep it secret. With any of these options it ends, by "
+      .more = "It is one line, for \"rmctl init --join\": keep it secret. With any of these options it expires, by "
               "default after 1h.\n"
-              "Without them it never ends, and contains the cluster's secret and the password of the role repmgr.",
+              "Without them it never expires, and contains the cluster's secret and the password of the role repmgr.",
       .run = run_member_invite },
     { .name = "withdraw",
       .args = "[INVITATION]",
       .args_max = 1,
       .takes = TAKES_CONFIG | TAKES(ALL),
-      .brief = "end an invitation now",
+      .brief = "revoke an invitation",
       .more = "\"rmctl member keys\" lists the invitations. Nodes that have joined stay members.",
       .run = run_member_withdraw },
     { .name = "keys",
@@ -25,14 +25,14 @@ static const struct command member_commands[] = {
       .topic = TOPIC_KEYS,
       .takes = TAKES_CONFIG,
       .brief = "give this node a new key, and revoke its former one",
-      .more = "The cluster goes on meanwhile. A member that is down accepts the new key when it returns.",
+      .more = "The cluster keeps running meanwhile. A member that is down accepts the new key when it returns.",
       .run = run_member_new_key },
     { .name = "remove",
       .args = "NODE",
       .args_min = 1,
       .args_max = 1,
       .takes = TAKES_CONFIG | TAKES(DRY_RUN) | TAKES(TIMEOUT),
-      .brief = "remove a node from the cluster, whether it is up, down or lost for good",
+      .brief = "remove a node from the cluster, whether it is up, down or permanently lost",
       .more = "Refused for the primary: switch over first. A removed node that runs, or returns later, stops its "
               "PostgreSQL\n"
               "and keeps its data. To let it join again, run \"rmctl standby register --force --join\" on it.",
@@ -40,8 +40,9 @@ static const struct command member_commands[] = {
     { .name = "take-back",
       .topic = TOPIC_REPAIR,
       .takes = TAKES_CONFIG | TAKES(CONFIRM) | TAKES(DRY_RUN) | TAKES(TIMEOUT),
-      .brief = "take back the hosts that have returned after \"standby promote\"",
-      .more = "Without --confirm, it changes nothing, and prints what each host would give up, and the code.",
+      .brief = "rejoin the hosts that have returned after \"standby promote\"",
+      .more = "Without --confirm, it changes nothing, and prints which data each host would lose, and the confirmation "
+              "code.",
       .run = run_member_take_back },
     { .name = "set",
       .args = "NODE NAME VALUE",
@@ -54,7 +55,7 @@ static const struct command member_commands[] = {
               "and address (peer_advertise). \"noloadbalance on\" takes a standby out of the read pool.\n"
               "The change is in effect at once. The node may be down. The address lasts until\n"
               "raftmgrd restarts there, and the other settings stay.\n"
-              "\"untrusted yes\" leaves a witness only its vote, for good, and gives the cluster a new secret.",
+              "\"untrusted yes\" leaves a witness only its vote, permanently, and gives the cluster a new secret.",
       .run = run_member_set },
     END,
 };
@@ -88,13 +89,14 @@ static const struct command failover_commands[] = {
       .brief = "confirm that the host of the old primary is off, so that the failover does not wait for it",
       .more = "Without --confirm, it changes nothing, and prints the code. It is refused while raftmgrd or PostgreSQL "
               "answers there.\n"
-              "If PostgreSQL still runs on that host, there will be two primaries.",
+              "If PostgreSQL still runs on that host, there will be two primaries (split brain).",
       .run = run_host_off },
     { .name = "start-alone",
       .takes = TAKES_CONFIG | TAKES(CONFIRM) | TAKES(DRY_RUN) | TAKES(TIMEOUT),
       .brief = "confirm that the other data node was not promoted, so that this one starts as the primary",
-      .more = "It counts for this start only. If the other node was promoted, there will be two primaries.\n"
-              "At a terminal it first prints a code for --confirm.",
+      .more =
+          "It counts for this start only. If the other node was promoted, there will be two primaries (split brain).\n"
+          "At a terminal it first prints a code for --confirm.",
       .run = run_start_alone },
     END,
 };
@@ -106,7 +108,7 @@ static const struct command archive_commands[] = {
       .args_max = 1,
       .takes = TAKES_CONFIG | TAKES(DRY_RUN),
       .brief = "confirm a new base backup, which ends the warning of a gap or a refused file in the archive",
-      .more = "Run it on the primary, with the position that \"rmctl status\" names. The backup must begin there or "
+      .more = "Run it on the primary, with the position that \"rmctl status\" reports. The backup must begin there or "
               "later.\n"
               "The nodes then give up their copies of the refused files.",
       .run = run_confirm_backup },
@@ -118,8 +120,8 @@ static const struct command archive_commands[] = {
       .more = "A restore stops at the first number without a history file. DIRECTORY is that of pg_receivewal, or\n"
               "Barman's for this server. Another host is reached by ssh, and needs no raftmgr.\n"
               "--force without DIRECTORY only ends the warning of \"rmctl status\".\n"
-              "--take-out and --resume keep the files in DIRECTORY.raftmgr-aside. Unless status names them, they need "
-              "--force.",
+              "--take-out and --resume keep the files in DIRECTORY.raftmgr-aside. Unless status reports them, they "
+              "need --force.",
       .run = run_archive_repair },
     END,
 };
@@ -206,7 +208,7 @@ static const struct command role_commands[] = {
                TAKES(TIMEOUT),
       .brief = "give raftmgr's role a new password, in PostgreSQL and in all password files",
       .more = "It makes one, or takes the one in FILE; - is standard input. Failovers work meanwhile. -U names the\n"
-              "replication user, if that is another role. --force goes on although a node is away.",
+              "replication user, if that is another role. --force continues although a node is unreachable.",
       .run = run_role_password },
     END,
 };
@@ -216,7 +218,7 @@ static const struct command secret_commands[] = {
       .args = "[FILE]",
       .args_max = 1,
       .takes = TAKES(CONFIG_FILE),
-      .brief = "make the cluster's secret in a new file",
+      .brief = "create the cluster's secret in a new file",
       .more = "Without FILE, it uses secret_file of raftmgr.conf. It must have mode 0600 and belong to the user of\n"
               "raftmgrd. A node that joins by an invitation needs no copy of the cluster's secret.",
       .run = run_secret_create },
@@ -326,19 +328,21 @@ static const struct command top_commands[] = {
       CHANGE(TAKES(HOLD) | TAKES(MAX_PAUSE) | TAKES(ACCEPT) | TAKES(FORCE) | TAKES(UPDATE_EXTENSIONS)),
       .brief = "upgrade all nodes to another major version of PostgreSQL",
       .more = "--to 18 --dry-run checks each node, and says for how long writes will pause. The daemons do the work,\n"
-              "and go on if this command ends: without an option it watches again. --accept takes what the checks\n"
-              "name as lost. After the commit, only a restore goes back. Without --timeout, it waits until the end.",
+              "and continue if this command ends: without an option it watches again. --accept takes what the checks\n"
+              "name as lost. After the commit, only a restore can undo it. Without --timeout, it waits until the end.",
       .run = run_upgrade },
     { .name = "restore",
       .topic = TOPIC_REPAIR,
       CHANGE(TAKES(ON) | TAKES(FROM) | TAKES(BACKUP) | TAKES(TIMELINE) | TAKES(CONFIRM) | TAKES(ACCEPT_INCOMPLETE) |
              TAKES(IMPORT) | TAKES(DRILL) | TAKES(AMCHECK) | TAKES(IF_PRIMARY)),
-      .brief = "bring the cluster's data back to an earlier point",
-      .more =
-          "--to takes a time, an LSN, the name of a restore point, or \"latest\". It makes a copy while the cluster\n"
-          "goes on. --look opens that, and another --to moves it. --commit gives it to all nodes. The daemons do\n"
-          "the work, and go on if this command ends: without an option it watches again.\n"
-          "--drill restores the newest backup on a standby, checks the copy, and removes it.",
+      .brief = "restore the cluster's data to an earlier point in time (PITR)",
+      .more = "--to takes a time, an LSN, the name of a restore point, or \"latest\". It recovers a separate copy, and "
+              "does not\n"
+              "touch production. --look queries the copy, and another --to changes its target. --commit replaces the "
+              "data of\n"
+              "all nodes with it. The daemons do the work,\n"
+              "and continue if this command ends: without an option it watches again.\n"
+              "--drill restores the newest backup on a standby, checks the copy, and removes it.",
       .run = run_restore },
     { .name = "restart",
       .topic = TOPIC_PLAN,
@@ -348,12 +352,12 @@ static const struct command top_commands[] = {
                TAKES(TIMEOUT),
       .brief = "restart PostgreSQL on a node, for settings that need it",
       .more =
-          "Without NODE, it is this node. The primary stays the primary if it is back within 10 s. "
-          "Otherwise\n"
+          "Without NODE, it is this node. The primary stays the primary if it is back within 10 s. Otherwise\n"
           "a standby takes over. With --all, the nodes restart one after the other, the primary last: a standby takes\n"
           "its role over first. If max_connections or the like was lowered, the primary restarts first instead.\n"
           "If some nodes wait for a restart by \"rmctl status\", --all leaves the others out, except with --force. So\n"
-          "the same command goes on after an interruption. --pending is for scripts: if none waits, it restarts none.",
+          "the same command resumes after an interruption. --pending restarts only the nodes that need it, which may "
+          "be none.",
       .run = run_restart },
     { .name = "pause",
       .topic = TOPIC_PLAN,
@@ -382,7 +386,7 @@ static const struct command top_commands[] = {
     { .name = "primary",
       .topic = TOPIC_REPMGR,
       .alias = "master",
-      .brief = "found a cluster, or remove a former primary",
+      .brief = "create a cluster, or remove a former primary",
       .children = primary_commands },
     { .name = "standby",
       .topic = TOPIC_REPMGR,
@@ -399,13 +403,13 @@ static const struct command top_commands[] = {
       .args_max = 1,
       .takes =
           TAKES(CONFIG_FILE) | TAKES(DRY_RUN) | TAKES(FORCE) | TAKES(TIMEOUT) | TAKES(SUPERUSER) | TAKES(PEER_PORT),
-      .brief = "move this node from repmgr to raftmgr, while PostgreSQL goes on",
+      .brief = "move this node from repmgr to raftmgr, while PostgreSQL keeps running",
       .more = "FILE is the repmgr.conf of this node (/etc/repmgr.conf). Run it as root, on the primary first. It "
               "checks the\n"
               "cluster, writes raftmgr.conf, starts raftmgrd, stops repmgrd and registers the node. The other nodes "
               "ask for\n"
               "an invitation. The owner of PostgreSQL may run it too: then start raftmgrd yourself, and run it again.\n"
-              "--force goes on although a node of repmgr does not answer. On the primary, --superuser gives the\n"
+              "--force continues although a node of repmgr does not answer. On the primary, --superuser gives the\n"
               "role of conninfo the rights that it lacks.",
       .run = run_migrate },
     { .name = "detach",
@@ -427,17 +431,14 @@ static const struct command top_commands[] = {
       .children = role_commands },
     { .name = "secret",
       .topic = TOPIC_KEYS,
-      .brief = "make and change the cluster's secret",
+      .brief = "create and change the cluster's secret",
       .children = secret_commands },
     { .name = "node", .topic = TOPIC_REPMGR, .brief = "show, check and restart this node", .children = node_commands },
     { .name = "failover",
       .topic = TOPIC_REPAIR,
       .brief = "show a failover that waits, and let it continue",
       .children = failover_commands },
-    { .name = "archive",
-      .topic = TOPIC_REPAIR,
-      .brief = "deal with damage in the WAL archive",
-      .children = archive_commands },
+    { .name = "archive", .topic = TOPIC_REPAIR, .brief = "repair the WAL archive", .children = archive_commands },
     { .name = "cluster",
       .topic = TOPIC_REPMGR,
       .brief = "show nodes and events like repmgr",

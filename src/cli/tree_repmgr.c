@@ -31,10 +31,10 @@ const struct command primary_commands[] = {
       .topic = TOPIC_NODES,
       .takes = TAKES_CONFIG | TAKES(FORCE) | TAKES(DRY_RUN) | TAKES(SUPERUSER),
       .unneeded = TAKES(REPLUSER),
-      .brief = "found a cluster; the running PostgreSQL of this host becomes its primary",
+      .brief = "create a cluster; the running PostgreSQL of this host becomes its primary",
       .more =
           "The daemon of this host must run, with an empty state directory and without \"join\" in its configuration.\n"
-          "PostgreSQL goes on running. --force writes the record of a registered primary again. --superuser\n"
+          "PostgreSQL keeps running. --force writes the record of a registered primary again. --superuser\n"
           "gives the role of conninfo the rights that it lacks.",
       .run = run_primary_register },
     { .name = "unregister",
@@ -84,7 +84,7 @@ const struct command standby_commands[] = {
       .more = "While a majority of the members answers, the cluster fails over by itself. A standby with\n"
               "failover = manual or priority 0 takes part in a failover only by this command.\n"
               "Without a majority it prints what may be lost and a confirmation code, and fails with exit status 8.\n"
-              "With --confirm=CODE this node goes on alone, and all other nodes have to be registered again.",
+              "With --confirm=CODE this node is promoted, and the missing nodes have to rejoin later.",
       .run = run_standby_promote },
     { .name = "follow",
       .takes = TAKES_CONFIG | TAKES(DRY_RUN) | TAKES(WAIT) | TAKES(TIMEOUT) | TAKES(UPSTREAM_ID),
@@ -92,7 +92,7 @@ const struct command standby_commands[] = {
       .brief = "wait until this standby streams from its upstream",
       .more =
           "raftmgrd connects the standby by itself. The command shows what it does. --upstream-node-id changes the\n"
-          "upstream for good: the number of another standby, or that of the primary.",
+          "upstream permanently: the number of another standby, or that of the primary.",
       .run = run_standby_follow },
     { .name = "switchover",
       .takes = TAKES_CONFIG | TAKES(DRY_RUN) | TAKES(TIMEOUT) | TAKES(FORCE_UNPAUSE),
@@ -121,7 +121,7 @@ const struct command standby_commands[] = {
     {                                                                                                                  \
         .name = "status", .takes = TAKES_CONFIG | TAKES(CSV) | TAKES(COMPACT) | TAKES(DETAIL),                         \
         .brief = "show the daemon of each node, as repmgr does",                                                       \
-        .more = "The exit status is 0 also if a node has a problem. \"rmctl status\" says more.",                      \
+        .more = "The exit status is 0 even if a node has a problem. \"rmctl status\" says more.",                      \
         .run = run_service_status                                                                                      \
     }
 #define SERVICE_PAUSE                                                                                                  \
@@ -154,7 +154,7 @@ const struct command daemon_commands[] = {
       .run = run_daemon_start },
     { .name = "stop",
       .takes = TAKES_DAEMON | TAKES(FORCE),
-      .brief = "stop raftmgrd on this host; PostgreSQL goes on",
+      .brief = "stop raftmgrd on this host; PostgreSQL keeps running",
       .more =
           "Refused if another node would take over, or if the primary would be stopped: run \"rmctl service pause\" "
           "first.\n"
@@ -197,10 +197,10 @@ const struct command node_commands[] = {
       .args_max = 1,
       .takes = TAKES_CONFIG | TAKES(DRY_RUN) | TAKES(NO_WAIT) | TAKES(TIMEOUT) | TAKES(FORCE) | TAKES(CANCEL) |
                TAKES(DISCARD) | TAKES(SET_ASIDE) | TAKES(FORGET_MOUNTS),
-      .brief = "clone a standby anew, from any host",
+      .brief = "rebuild a standby from a new base backup, on any host",
       .more =
-          "The node's raftmgrd does it, in each state of its data, and goes on if this command ends. The node\n"
-          "keeps its configuration and its paths. Its present data is kept until \"rmctl node cleanup\".\n"
+          "The node's raftmgrd does it, in each state of its data, and continues if this command ends. The node\n"
+          "keeps its configuration and its paths. Its current data is kept until \"rmctl node cleanup\".\n"
           "--force accepts that commits wait (durability = strict), or that commits of this node alone are deleted.\n"
           "Without --timeout, it waits until the copy streams.",
       .run = run_node_reinit },
@@ -216,9 +216,9 @@ const struct command node_commands[] = {
     { .name = "forget",
       .topic = TOPIC_REPAIR,
       .takes = TAKES(CONFIG_FILE) | TAKES(FORCE),
-      .brief = "set this node's state aside, so that it can join or found a cluster",
+      .brief = "set this node's state aside, so that it can join or create a cluster",
       .more = "raftmgrd must be stopped. The data stays. The node loses its vote and its key, and needs an invitation\n"
-              "or the secret to join. --force goes on after an unfinished clone or rewind.",
+              "or the secret to join. --force continues after an unfinished clone or rewind.",
       .run = run_node_forget },
     { .name = "rejoin",
       .takes =

@@ -240,6 +240,6 @@ int consensus_bootstrap(const char *directory, uint64_t id, const char *address,
 int consensus_recover(const char *directory, uint64_t id, const char *address, struct err *err)
 {
     return store_make_alone(directory, id, address, raft_recover, err)
-               ? err_wrap(err, "could not go on with the raft log alone")
+               ? err_wrap(err, "could not continue with the raft log alone")
                : 0;
 }

@@ -18,7 +18,7 @@ int arguments_read_number(const json_t *line, const char *name, int64_t min, int
 static int arguments_read_text(const struct argument *argument, const json_t *value, char *text, struct err *err)
 {
     if (!json_is_string(value))
-        return err_set(err, ERR_USAGE, "'%s' must be a text", argument->name);
+        return err_set(err, ERR_USAGE, "'%s' must be a string", argument->name);
     const char *given = json_string_value(value);
     if (strlen(given) != json_string_length(value) || !text_copy(text, argument->size, given))
         return err_set(err, ERR_USAGE, "'%s' is longer than %zu bytes, or is not plain text", argument->name,

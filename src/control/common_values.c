@@ -35,8 +35,9 @@ int common_values_check(const struct request *request, const struct common_setti
     for (const struct member *member = cluster->members; member < cluster->members + cluster->member_count; member++) {
         const char *peer_port = strrchr(member->address, ':');
         if (port && peer_port && strcmp(port, peer_port) == 0)
-            return err_set(err, ERR_CONFIG, "raftmgrd of node \"%s\" has port %s already: name another, such as 8008",
-                           member->name, port + 1);
+            return err_set(err, ERR_CONFIG,
+                           "raftmgrd of node \"%s\" has port %s already: specify another, such as 8008", member->name,
+                           port + 1);
         for (const struct ip *ip = addresses.at; ip < addresses.at + addresses.count; ip++)
             if (common_values_is_in(member->address, ip) || common_values_is_in(member->conninfo, ip))
                 return err_set(err, ERR_CONFIG, "%s is the address of node \"%s\": choose one that no host has",

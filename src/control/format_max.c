@@ -41,8 +41,8 @@ void format_max_step(struct request *request, const char *value, const char *old
         request_refuse(request, ERR_CONFIG, NULL, FORMAT_MAX_SETTING " must be none, or a format from %u to %u",
                        FORMAT_OLDEST, FORMAT_NEWEST);
     else if (!none && format < cluster->format)
-        request_refuse(request, ERR_REFUSED, NULL, "the cluster has format %" PRIu32 " already, and cannot go back",
-                       cluster->format);
+        request_refuse(request, ERR_REFUSED, NULL,
+                       "the cluster has format %" PRIu32 " already, and cannot be downgraded", cluster->format);
     else if (format != upgrade_held_at(cluster))
         format_max_propose(request, cluster, format);
     else

@@ -43,7 +43,7 @@ static void inherited_tell_common(struct request *request, const struct common_s
             request_tell_advice(request, "WARNING",
                                 advice_anywhere("rmctl config set %s %s", shell_word(name).text,
                                                 shell_word(common_get(common, which)).text),
-                                "not taken over, because it would lead the earlier cluster's clients here. If that "
+                                "not taken over, because it would redirect the earlier cluster's clients here. If that "
                                 "cluster is gone, run");
         else
             request_tell(request, "NOTICE", "taken over from an earlier cluster: the setting %s = %s", name,
@@ -73,8 +73,9 @@ void inherited_tell_taken(struct request *request, const struct inheritance *fou
         shared_find(&found->overridden, "archive_library", &row))
         request_tell(request, "WARNING", "set the earlier cluster's archive only if that cluster is gone");
     else if (shared_find(&found->shared, "archive_command", &row))
-        request_tell_advice(request, "WARNING", advice_anywhere("rmctl config set --postgresql archive_command true"),
-                            "this server writes to the earlier cluster's archive. If that cluster goes on, run");
+        request_tell_advice(
+            request, "WARNING", advice_anywhere("rmctl config set --postgresql archive_command true"),
+            "this server writes to the earlier cluster's archive. If that cluster is still running, run");
     inherited_tell_settings(request, found);
     inherited_tell_common(request, &found->common);
 }

@@ -82,8 +82,8 @@ void request_warn_no_rewind(struct request *request)
     if (!manager_snapshot(request->control->manager).node->pg.can_rewind)
         request_tell(request, "WARNING",
                      "this node has no data checksums, and wal_log_hints takes effect with the next restart of "
-                     "PostgreSQL. Until then, pg_rewind cannot repair the node after a failure. \"rmctl status\" names "
-                     "the command for a restart");
+                     "PostgreSQL. Until then, pg_rewind cannot repair the node after a failure. \"rmctl status\" "
+                     "reports the command for a restart");
 }
 
 void request_answer(struct request *request, json_t *result)

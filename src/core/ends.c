@@ -21,10 +21,10 @@ static const struct {
     const char *label, *what, *remedy;
 } kinds[END_KINDS] = {
     [END_SERVER_CERTIFICATE] = { "server_certificate", "PostgreSQL's certificate", RELOAD },
-    [END_SERVER_AUTHORITY] = { "server_authority", "an authority in PostgreSQL's ssl_ca_file", RELOAD },
+    [END_SERVER_AUTHORITY] = { "server_authority", "a CA certificate in PostgreSQL's ssl_ca_file", RELOAD },
     [END_SERVER_LIST] = { "server_revocation_list", "PostgreSQL's revocation list", RELOAD },
     [END_CLIENT_CERTIFICATE] = { "client_certificate", "raftmgr's client certificate", RECONNECT },
-    [END_CLIENT_AUTHORITY] = { "client_authority", "an authority in raftmgr's sslrootcert", RECONNECT },
+    [END_CLIENT_AUTHORITY] = { "client_authority", "a CA certificate in raftmgr's sslrootcert", RECONNECT },
     [END_CLIENT_LIST] = { "client_revocation_list", "the revocation list of raftmgr's connections", RECONNECT },
     /* The daemon names these two itself, since it verifies the chain. */
     [END_MEMBER_CERTIFICATE] = { "member_certificate", NULL, NULL },

@@ -134,7 +134,7 @@ void in_force_list_problems(const struct in_force *own, const struct pg_status *
         problems_add(problems, PROBLEM_OTHER, "its command line overrides the cluster's %s: run \"rmctl restart %s\"",
                      own->on_command_line, pg->state == PG_STANDBY ? "--all" : "NODE");
     if (own->in_files[0])
-        problems_add(problems, PROBLEM_OTHER, "the cluster's %s is not in force: %s", own->in_files,
+        problems_add(problems, PROBLEM_OTHER, "the cluster's %s is not active: %s", own->in_files,
                      pg->config_error[0] ? "correct the error in its configuration, and reload"
                                          : "run ALTER SYSTEM RESET for it there, or \"rmctl restart NODE\"");
     if (notes && own->commit_overruled)

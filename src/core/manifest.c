@@ -165,7 +165,7 @@ static int manifest_take_parameter(struct manifest *manifest, const struct ini_e
 {
     if (!shared_name_is_valid(row->name) || shared_is_rule(row->name) || !strcmp(row->name, FORMAT_MAX_PARAMETER) ||
         !strcmp(row->name, SKIPPED_REPAIRED_PARAMETER))
-        return err_set(err, ERR_CONFIG, "'%s' is no name of a parameter", entry->name);
+        return err_set(err, ERR_CONFIG, "'%s' is not a parameter name", entry->name);
     if (!shared_value_is_valid(entry->value))
         return err_set(err, ERR_CONFIG, "the value of %s has a control character, or more than %d bytes", row->name,
                        SHARED_VALUE_SIZE - 1);
@@ -178,7 +178,7 @@ static int manifest_take_rule(struct manifest *manifest, const char *value, stru
     const char *wrong = shared_tidy_rule(value, row.value);
 
     if (wrong)
-        return err_set(err, ERR_CONFIG, "this is no rule of pg_hba.conf: %s", wrong);
+        return err_set(err, ERR_CONFIG, "this is not a rule of pg_hba.conf: %s", wrong);
     (void)shared_find_rule(&manifest->shared, &row);
     return manifest_put_shared(manifest, &row, "this rule", err);
 }

@@ -118,8 +118,8 @@ static void traits_tell(enum trait_kind kind, const char *names, const char *oth
         break;
     case TRAIT_LOGICAL:
         problems_add(problems, PROBLEM_UNLIKE,
-                     "%s could not serve logical slots as the primary: set wal_level = logical there, and run \"rmctl "
-                     "restart %s\"",
+                     "%s could not provide logical slots as the primary: set wal_level = logical there, and run "
+                     "\"rmctl restart %s\"",
                      other, shell_word(other).text);
         break;
     }
@@ -189,11 +189,11 @@ void traits_list_own(const struct traits *own, bool primary, bool synchronous, s
                      own->unconfirmed);
     if (synchronous && own->subscriptions[0])
         problems_add(problems, PROBLEM_NOTE,
-                     "a failover can lose rows of the subscription %s for good: run \"ALTER SUBSCRIPTION ... SET "
+                     "a failover can permanently lose rows of the subscription %s: run \"ALTER SUBSCRIPTION ... SET "
                      "(synchronous_commit = on)\"",
                      own->subscriptions);
     if (own->unanalyzed)
         problems_add(problems, PROBLEM_NOTE,
-                     "autovacuum does not know the changes from before the promotion: run \"vacuumdb --all "
+                     "the statistics that trigger autovacuum were reset by the promotion: run \"vacuumdb --all "
                      "--analyze-only\" as postgres, with this server's port");
 }

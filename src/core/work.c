@@ -104,7 +104,7 @@ int work_order_read(struct work_order *order, const char *word, struct err *err)
         for (size_t i = 0; i < ARRAY_LEN(numbers) && at && (i < 3 || *at == ':'); i++)
             at = *at ? fields_read_number(at + 1, &numbers[i]) : NULL;
         if (!at || order->branch_count == ARRAY_LEN(order->branches))
-            return err_set(err, ERR_USAGE, "'%s' is no list of SYSTEM:TIMELINE:ENDED[:END]", word);
+            return err_set(err, ERR_USAGE, "'%s' is not a list of SYSTEM:TIMELINE:ENDED[:END]", word);
         order->branches[order->branch_count] =
             (struct past_branch){ numbers[0], { (uint32_t)numbers[1] }, (int64_t)numbers[2], { numbers[3] } };
     }

@@ -62,7 +62,7 @@ static int control_found(void *ctx, struct err *err)
     int failed = founding_begin(&daemon->founding, err);
 
     if (!failed && daemon_become_member(daemon, err) < 0)
-        failed = err_wrap(err, "could not found the cluster");
+        failed = err_wrap(err, "could not create the cluster");
     return failed;
 }
 

@@ -78,7 +78,8 @@ static bool live_admit_peer(void *ctx, const struct net_hello *hello, char *ret_
         (void)snprintf(ret_reason, size, "node %d is not a member of a cluster yet", daemon->settings.node_id);
         break;
     case ADMIT_EPOCH_BEHIND:
-        (void)snprintf(ret_reason, size, "the cluster has begun anew without this member (epoch %" PRIu32 ")",
+        (void)snprintf(ret_reason, size,
+                       "the cluster has had a forced promotion without this member (epoch %" PRIu32 ")",
                        epoch_count(daemon->identity.epoch));
         if (answer.stays)
             (void)text_copy(ret_reason, size, STAYS_TEXT);

@@ -16,7 +16,7 @@ static bool member_has_data(const struct member *member)
 
 static void relays_take_call(uv_poll_t *poll, int status, int events)
 {
-    static const char refusal[] = "it is no other data node of this cluster\n";
+    static const char refusal[] = "it is not another data node of this cluster\n";
     const struct relays *relays = poll->data;
     const struct cluster *cluster = manager_known_cluster(relays->manager);
     int32_t node_id;

@@ -107,14 +107,14 @@ void _PG_init(void)
     if (!process_shared_preload_libraries_in_progress || !IsPostmasterEnvironment || *loaded)
         return;
     *loaded = &fence_shared;
-    DefineCustomStringVariable(FENCE_STATE_SETTING, "Whether raftmgr's fence is in force.", NULL, &state_setting, "off",
+    DefineCustomStringVariable(FENCE_STATE_SETTING, "Whether raftmgr's fence is active.", NULL, &state_setting, "off",
                                PGC_INTERNAL, GUC_DISALLOW_IN_FILE, NULL, NULL, show_state);
     DefineCustomStringVariable("raftmgr.written", "Number of the present version of raftmgr's settings file.", NULL,
                                &written_setting, "", PGC_SIGHUP, 0, NULL, assign_written, NULL);
     restore_libraries();
     const char *runtime_directory = getenv(FENCE_DIRECTORY_VARIABLE);
     if (!runtime_directory || !open_fence(runtime_directory)) {
-        ereport(LOG, (errmsg("raftmgr's fence is not in force"),
+        ereport(LOG, (errmsg("raftmgr's fence is not active"),
                       errdetail("raftmgrd has not started this server, or its guard was not found.")));
         return;
     }
@@ -131,5 +131,5 @@ void _PG_init(void)
     fence_commit_begin();
     fence_standby_begin();
     fence_port_begin(runtime_directory);
-    ereport(LOG, (errmsg("raftmgr's fence is in force")));
+    ereport(LOG, (errmsg("raftmgr's fence is active")));
 }

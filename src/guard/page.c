@@ -124,7 +124,7 @@ static int page_map_version(int fd, uint32_t version, struct guard_page **ret_pa
 
     int seals = fcntl(fd, F_GET_SEALS);
     if (seals < 0 || (seals & PAGE_SEALS) != PAGE_SEALS || fstat(fd, &found) < 0 || found.st_size < GUARD_PAGE_BYTES)
-        return err_set(err, ERR_CORRUPT, "this is no sealed page of a guard");
+        return err_set(err, ERR_CORRUPT, "this is not a sealed page of a guard");
     struct guard_page *page = page_map_memory(fd);
     if (!page)
         return err_set_errno(err, errno, "could not map the page of the guard");

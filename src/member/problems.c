@@ -158,10 +158,9 @@ static void problems_of_server(const struct pg_status *pg, const char *node_name
     if (pg->module.state == MODULE_FAILED)
         problems_add(problems, PROBLEM_OTHER, "%s", pg->module.problem);
     if (known && !pg->can_rewind)
-        problems_advise(
-            problems, PROBLEM_NO_REWIND, advice_anywhere("rmctl restart %s", shell_word(node_name).text),
-            "could not be rewound after a failure: it has no data checksums, and wal_log_hints takes effect "
-            "with a restart. Run");
+        problems_advise(problems, PROBLEM_NO_REWIND, advice_anywhere("rmctl restart %s", shell_word(node_name).text),
+                        "pg_rewind could not repair it after a failover, because it has no data checksums and "
+                        "wal_log_hints is not active yet. To activate that, run");
     if (pg->inherited[0] && pg->state == PG_PRIMARY) {
         char name[NAME_SIZE];
         size_t length = text_print(name, sizeof name, "%.*s", (int)strcspn(pg->inherited, " "), pg->inherited);
@@ -169,7 +168,9 @@ static void problems_of_server(const struct pg_status *pg, const char *node_name
         problems_advise(
             problems, PROBLEM_OTHER,
             advice_anywhere("rmctl config set --postgresql %s %s", shell_word(name).text, shell_word(value).text),
-            "its files have a lower %s than it runs with, so a restart would lower that. To keep the value, run", name);
+            "its configuration files set a lower %s than the running server uses, so a restart would lower it. To keep "
+            "the value, run",
+            name);
     }
     if (pg->broken_library[0])
         problems_add(problems, PROBLEM_RESTART,
@@ -226,7 +227,7 @@ static void problems_of_room(const struct manager *manager, struct problems *pro
     }
     if (least < others)
         problems_add(problems, PROBLEM_ROOM,
-                     "would have no room for all standbys, if it became the primary: raise %s by %" PRId32
+                     "could not accept all standbys if it became the primary: raise %s by %" PRId32
                      ", and run \"rmctl restart NODE\"",
                      least == room->slots ? "max_replication_slots" : "max_wal_senders", others - least);
 }

@@ -89,11 +89,12 @@ static int trust_check_proposal(const struct manager *manager, const struct comm
     const struct member *sender = cluster_member_by_raft(&manager->cluster, proposer_raft_id);
 
     if (command->kind == COMMAND_BEGIN_ANEW && !leads_alone(manager, proposer_raft_id))
-        return err_set(err, ERR_REFUSED, "only a member that is its group's only voter begins the cluster anew");
+        return err_set(err, ERR_REFUSED, "only a member that is its group's only voter may force a promotion");
     int failed = proposal_check(&manager->cluster, command, proposer_raft_id, err);
     if (failed || proposer_raft_id == manager->node.raft_id)
         return failed;
-    return sender ? proposal_check_sender(sender, command, err) : err_set(err, ERR_REFUSED, "the sender is no member");
+    return sender ? proposal_check_sender(sender, command, err)
+                  : err_set(err, ERR_REFUSED, "the sender is not a member");
 }
 
 bool manager_may_propose(struct manager *manager, const struct command *command, uint64_t proposer_raft_id,

@@ -27,7 +27,7 @@ static int certificate_explain(X509_STORE_CTX *check, const char *file, struct e
     (void)ASN1_TIME_to_tm(X509_get0_notAfter(X509_STORE_CTX_get_current_cert(check)), &end);
     (void)strftime(day, sizeof day, "%Y-%m-%d", &end);
     return err_set(err, ERR_CONFIG, "%s '%s' is valid only until %s",
-                   own ? "the TLS certificate" : "the authority of the TLS certificate", file, day);
+                   own ? "the TLS certificate" : "the CA of the TLS certificate", file, day);
 }
 
 /* purpose: "ssl_client" or "ssl_server". A member is both. */

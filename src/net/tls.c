@@ -170,7 +170,7 @@ int tls_init(struct tls *tls, const struct net_config *config, struct err *err)
     if (by_secret && any_file)
         return err_set(err, ERR_CONFIG, "a secret and certificates cannot be used together; choose one");
     if (!by_secret && !all_files)
-        return err_set(err, ERR_CONFIG, "either a secret, or a certificate with its key and authority, is needed");
+        return err_set(err, ERR_CONFIG, "either a secret, or a certificate with its key and CA certificate, is needed");
     tls->dialler = common_ctx(TLS_client_method());
     tls->acceptor = common_ctx(TLS_server_method());
     if (!tls->dialler || !tls->acceptor)

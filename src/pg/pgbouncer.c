@@ -409,7 +409,7 @@ static void pgbouncer_opened(void *ctx, const struct conn_answer *answer)
         (void)setsockopt(PQsocket(conn_pq(bouncer->conn)), SOL_SOCKET, SO_LINGER, &reset, sizeof reset);
     (void)text_copy(bouncer->problem, sizeof bouncer->problem, answer->problem);
     if (answer->login == LOGIN_HANGS || strstr(answer->problem, "Connection refused"))
-        bouncer->blocked = "it takes no connections: start or restart it";
+        bouncer->blocked = "it accepts no connections: start or restart it";
     pgbouncer_end(bouncer);
 }
 

@@ -39,8 +39,8 @@ static void role_alter_fail(struct role_alter *alter)
                          alter->refusal);
     else
         (void)text_print(alter->outcome.said, TEXT_SIZE,
-                         "neither a superuser at its socket nor role \"%s\" can log in: name one with --superuser, or "
-                         "run this command on a node whose password file is right",
+                         "neither a superuser at its socket nor role \"%s\" can log in: specify one with --superuser, "
+                         "or run this command on a node whose password file is right",
                          alter->order.user);
     role_alter_finish(alter, true);
 }
@@ -105,13 +105,13 @@ static void role_alter_have_end(void *ctx, const struct conn_answer *answer)
         return;
     }
     if (removes)
-        (void)text_print(alter->outcome.said, TEXT_SIZE,
-                         "the former password was valid until %s, and the new one has no end: --valid-until sets one",
-                         end);
+        (void)text_print(
+            alter->outcome.said, TEXT_SIZE,
+            "the former password was valid until %s, and the new one does not expire: --valid-until sets one", end);
     else if (end[0])
         (void)text_print(alter->outcome.said, TEXT_SIZE,
                          "the new password ends at %s too, because no superuser can log in at the server's socket: "
-                         "name one with --superuser",
+                         "specify one with --superuser",
                          end);
     role_alter_send(alter, removes ? "infinity" : order->valid_until);
 }

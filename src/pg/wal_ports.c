@@ -48,7 +48,7 @@ static int wal_ports_sync(void *ctx, struct err *err)
 static int wal_ports_spare(const struct pg *pg, const char *path, const char *spares, const char *name, struct err *err)
 {
     if (file_room(pg->config.state_directory, 0) < pg->probe.status.wal.room.segment_bytes + SPARE_ROOM_BYTES)
-        return err_set(err, ERR_NO_SPACE, "the state directory has no room for a copy of %s", name);
+        return err_set(err, ERR_NO_SPACE, "the state directory has no free space for a copy of %s", name);
     int failed = file_make_directory(spares, 0700, err);
     return failed ? failed : wal_folder_copy(path, spares, name, err);
 }

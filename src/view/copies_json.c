@@ -21,11 +21,11 @@ static void copies_describe(const struct copy_row *row, char *text, size_t size)
     if (!progress->step[0])
         (void)text_print(text, size, "%s", row->waiting);
     else if (progress->wait == COPY_WAITS_CHECKPOINT)
-        (void)text_print(text, size, "waits for a checkpoint of %s", source);
+        (void)text_print(text, size, "waiting for a checkpoint on %s", source);
     else if (progress->wait == COPY_WAITS_RECOVERY)
-        (void)text_print(text, size, "waits for the crash recovery of its own server");
+        (void)text_print(text, size, "waiting for the crash recovery of its own server");
     else if (progress->wait == COPY_WAITS_SOURCE)
-        (void)text_print(text, size, "waits for its source, %s", source);
+        (void)text_print(text, size, "waiting for its source, %s", source);
     else
         (void)text_print(text, size, "%s", progress->step);
     if (progress->total_bytes > 0)
@@ -80,7 +80,7 @@ static const char *copies_waiting(const struct overview *overview, const struct 
     if (overview->cluster->operation.kind != OPERATION_NONE)
         return "waits for the next primary";
     if (row->member->reinit.step == REINIT_ORDERED && reinit_clones(&row->member->reinit))
-        return "checks the source, and the room for the copy";
+        return "checking the source and the free disk space";
     return notes_name_node(row->report->waiting, row->member->name, text);
 }
 

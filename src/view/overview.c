@@ -86,7 +86,7 @@ static void overview_wait_for_majority(const struct status_facts *facts, char *r
         return;
     }
     if (survivor_has_majority(&sight)) {
-        (void)text_print(ret_text, NOTE_SIZE, "a Raft leader: a majority of the members answers, and elects one");
+        (void)text_print(ret_text, NOTE_SIZE, "a Raft leader: a majority of the members answers, and is electing one");
         return;
     }
     if (missing == 0) {
@@ -97,7 +97,7 @@ static void overview_wait_for_majority(const struct status_facts *facts, char *r
         return;
     }
     *ret_advice = overview_advise_takeover(facts);
-    const char *lost = ret_advice->command[0] ? "; if they are lost for good, run" : "";
+    const char *lost = ret_advice->command[0] ? "; if they are permanently lost, run" : "";
     uint32_t needed = answering < cluster_majority(cluster) ? cluster_majority(cluster) - answering : 1;
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         if (!overview_is_missing(facts, &cluster->members[i]))
@@ -124,9 +124,9 @@ static const char *overview_wait_for_cluster(const struct status_facts *facts, c
                                              struct advice *ret_advice)
 {
     if (facts->member)
-        return "the founding of the cluster, which is being committed";
+        return "the creation of the cluster, which is being committed";
     if (facts->settings->node_kind == NODE_WITNESS)
-        return "members to ask: set join to host:port of a member and restart raftmgrd";
+        return "the address of a member: set join to host:port of a member and restart raftmgrd";
     *ret_advice = advice_on(facts->settings->node_name, "rmctl primary register");
     advice_print(ret_text, NOTE_SIZE, ret_advice, "a cluster. To create one from the running server of this host, run");
     return ret_text;
@@ -155,25 +155,24 @@ const char *overview_waiting_for(const struct status_facts *facts, char ret_text
                : manager_snapshot(facts->manager).node->stays ? "its admission by the node that was promoted by force"
                : status_cut_off_us(facts) == 0                ? "its admission by the members"
                : facts->settings->node_kind == NODE_WITNESS
-                   ? "its admission by the members. If this lasts, run \"rmctl witness register --force\""
-                   : "its admission by the members. If this lasts, run \"rmctl standby register --force\"";
+                   ? "its admission by the members. If this persists, run \"rmctl witness register --force\""
+                   : "its admission by the members. If this persists, run \"rmctl standby register --force\"";
     if (manager_snapshot(facts->manager).node->hello && status_cut_off_us(facts) == 0)
         return NULL;
     const struct sight sight = status_sight(facts);
     const struct member *blocker = survivor_find_blocker(&sight);
     if (blocker) {
-        (void)text_print(
-            ret_text, NOTE_SIZE,
-            "a Raft leader: the untrusted witness %s has entries of the Raft log that the other nodes here "
-            "lack, and cannot get from it. Start raftmgrd on a node with data that is missing. If these are "
-            "lost for good, run \"rmctl standby promote\" on the best one that is left",
-            blocker->name);
+        (void)text_print(ret_text, NOTE_SIZE,
+                         "a Raft leader: the untrusted witness %s has entries of the Raft log that the other nodes "
+                         "here lack, and cannot get from it. Start raftmgrd on a node with data that is missing. If "
+                         "these are permanently lost, run \"rmctl standby promote\" on the best one that is left",
+                         blocker->name);
         return ret_text;
     }
     const struct member *self =
         cluster_member_by_raft(status_cluster(facts), manager_snapshot(facts->manager).node->raft_id);
     if (status_cut_off_us(facts) == 0 || !self || (self->voter && cluster_voters(status_cluster(facts)) == 1))
-        return "a Raft leader, to take part after its start";
+        return "a Raft leader, which it needs after each start";
     overview_wait_for_majority(facts, ret_text, ret_advice);
     return ret_text;
 }
@@ -189,7 +188,9 @@ static void overview_add_guard(struct overview *overview)
     guard->kill_in_ms = guard->armed && node->guard_kill_at_us > facts->now_us
                             ? (node->guard_kill_at_us - facts->now_us) / 1000
                             : NOT_KNOWN;
-    guard->problem = facts->guard_attached ? NULL : "the guard is not running, so this node may not hold the lease";
+    guard->problem = facts->guard_attached
+                         ? NULL
+                         : "the watchdog process (raftmgr-guard) is not running, so this node may not hold the lease";
 }
 
 /* -- the cluster -------------------------------------------------------------------------------------------------- */
@@ -304,22 +305,22 @@ static void overview_add_risks(struct overview *overview)
     const struct member *primary = cluster_member(cluster, cluster->primary.node_id);
 
     if (cluster->policy.start_alone == START_ALONE_YES)
-        notes_advise(
-            &overview->problems, advice_anywhere("rmctl config set start_alone ask"),
-            "start_alone is yes: a node with the only vote starts as the primary after a boot, also if another "
-            "node was promoted meanwhile. Then there are two primaries, and acknowledged commits are lost. To "
-            "end this risk, run");
+        notes_advise(&overview->problems, advice_anywhere("rmctl config set start_alone ask"),
+                     "start_alone is yes: a node with the only vote starts as the primary after a boot, even if "
+                     "another node was promoted meanwhile. Then there are two primaries (split brain), and "
+                     "acknowledged commits are lost. To remove this risk, run");
     if (cluster->policy.durability == DURABILITY_STRICT && requirement && cluster->operation.kind == OPERATION_NONE &&
         requirement->k < cluster->policy.synchronous_count)
         notes_add(&overview->problems,
-                  "durability = strict is suspended: commits wait for %" PRIu32 " standbys instead of %" PRIu32
-                  ", so the loss of the primary could lose them. It applies again when enough standbys are registered",
+                  "durability = strict is suspended: too few standbys confirm each commit (%" PRIu32
+                  " instead of %" PRIu32
+                  "), so commits could be lost with the primary. It applies again when enough standbys are registered",
                   requirement->k, cluster->policy.synchronous_count);
     if (cluster->pause == PAUSE_ON && primary && primary->detached)
         notes_add(&overview->problems,
                   status_fresh(overview->facts, primary)
                       ? "%s, the primary, is being detached: only its own host can end the pause"
-                      : "%s, the primary, was detached, and its PostgreSQL goes on without raftmgr: run \"rmctl "
+                      : "%s, the primary, was detached, and its PostgreSQL keeps running without raftmgr: run \"rmctl "
                         "detach\" on each other node",
                   primary->name);
 }
@@ -336,11 +337,23 @@ static void overview_add_returned(struct overview *overview)
         (void)text_append(names, sizeof names, row->name);
     }
     if (names[0])
-        notes_advise(&overview->problems, advice_anywhere("rmctl member take-back"),
-                     "hosts have returned since the forced promotion, and wait (%s). 'rmctl member remove' forgets one "
-                     "that is gone for good. To see what they would give up, and "
-                     "take them back, run",
-                     names);
+        notes_advise(
+            &overview->problems, advice_anywhere("rmctl member take-back"),
+            "these hosts have returned since the forced promotion, and are waiting to rejoin: %s. 'rmctl member "
+            "remove' forgets one that is permanently gone. To see which data they would lose, and to rejoin them, run",
+            names);
+}
+
+static void overview_add_too_few(struct notes *problems, uint32_t confirming, uint32_t wanted)
+{
+    if (confirming == 0)
+        notes_add(problems, "there is no synchronous standby, so new commits may exist only on the primary. This ends "
+                            "when a standby streams again");
+    else
+        notes_add(problems,
+                  "too few synchronous standbys confirm each commit (%" PRIu32 " instead of %" PRIu32
+                  "). This ends when more standbys stream",
+                  confirming, wanted);
 }
 
 static void overview_add_problems(struct overview *overview, const struct leader_plan *plan)
@@ -361,14 +374,13 @@ static void overview_add_problems(struct overview *overview, const struct leader
     if (facts->member && status_cut_off_us(facts) > LOST_CLUSTER_US && !overview->raft.blocked &&
         !facts->join_problem[0])
         notes_add(&overview->notes,
-                  "if the cluster has gone on without this node, run \"rmctl %s register --force --join\" here",
+                  "if the cluster has continued without this node, run \"rmctl %s register --force --join\" here",
                   facts->settings->node_kind == NODE_WITNESS ? "witness" : "standby");
     if (cluster->cluster_id == 0)
         return;
     if (cluster->policy.durability != DURABILITY_ASYNC && requirement && requirement->k < wanted &&
         cluster->operation.kind == OPERATION_NONE)
-        notes_add(problems, "only %" PRIu32 " synchronous standbys confirm commits, instead of %" PRIu32,
-                  requirement->k, wanted);
+        overview_add_too_few(problems, requirement->k, wanted);
     if (cluster->policy.durability != DURABILITY_ASYNC && cluster->operation.kind == OPERATION_NONE &&
         sync_set_names_near(cluster))
         notes_add(problems,
@@ -377,9 +389,9 @@ static void overview_add_problems(struct overview *overview, const struct leader
     if (cluster->pause == PAUSE_ENDING)
         notes_add(problems, "the pause ends as soon as the primary reports that its guard is armed");
     if (sight.node->hello && sight_cut_off_us(&sight) == 0 && survivor_is_cut_off(&sight))
-        notes_add(problems, "no majority of the voters answers, so no node may accept writes: bring the missing nodes "
-                            "back. If they are lost for good, run \"rmctl standby promote\" on the best node that is "
-                            "left");
+        notes_add(problems,
+                  "no majority of the voters answers, so no node may accept writes: bring the missing nodes back. If "
+                  "they are permanently lost, run \"rmctl standby promote\" on the best node that is left");
     if (plan->why == WHY_NO_STANDBY_READY)
         notes_add(problems, "%s (%s)", why_text(plan->why), plan->waiting);
     if (plan->why == WHY_PRIMARY_STALLS &&

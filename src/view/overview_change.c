@@ -13,7 +13,7 @@ static void change_name(const struct change_wish *wish, char text[TEXT_SIZE])
         (void)text_print(text, TEXT_SIZE, "%s to PostgreSQL %" PRIu32,
                          wish->dry_run ? "the dry run of an upgrade" : "the upgrade", wish->major);
     else if (wish_is_drill(wish))
-        (void)text_copy(text, TEXT_SIZE, "the restore drill");
+        (void)text_copy(text, TEXT_SIZE, "the restore test");
     else
         (void)text_print(text, TEXT_SIZE, "%s to %s", wish->dry_run ? "the dry run of a restore" : "the restore",
                          wish->target_kind == TARGET_LSN    ? lsn_to_text(wish->target_lsn).text
@@ -25,20 +25,20 @@ static void change_name(const struct change_wish *wish, char text[TEXT_SIZE])
 static const char *change_doing(const struct cluster *cluster)
 {
     static const char *const texts[][2] = {
-        [PHASE_CHECKING] = { "checks the nodes" },
-        [PHASE_FETCHING] = { NULL, "makes its copy" },
-        [PHASE_MAKING] = { "runs pg_upgrade", "ends its copy at the target" },
-        [PHASE_BUILDING] = { "builds the standbys", "is copied to the other nodes" },
-        [PHASE_STOPPING] = { "stops the primary", "stops the primary" },
+        [PHASE_CHECKING] = { "is checking the nodes" },
+        [PHASE_FETCHING] = { NULL, "is recovering a separate copy" },
+        [PHASE_MAKING] = { "is running pg_upgrade", "is ending the recovery of the copy" },
+        [PHASE_BUILDING] = { "is upgrading the standbys", "is being copied to the other nodes" },
+        [PHASE_STOPPING] = { "is stopping the primary", "is stopping the primary" },
         [PHASE_COMMITTED] = { "is committed", "is committed" },
-        [PHASE_CANCELED] = { "was called off", "was called off" },
+        [PHASE_CANCELED] = { "was canceled", "was canceled" },
         [PHASE_REHEARSED] = { "has passed", "has passed" },
     };
     const struct change *change = &cluster->change;
     const struct member *maker = cluster_member(cluster, change->maker);
 
     if (change->phase == PHASE_FETCHING && change->wish.dry_run)
-        return "chooses the backup";
+        return "is choosing the backup";
     if (change->phase == PHASE_CANCELED && wish_is_drill(&change->wish) &&
         strcmp(change->failure, cluster->drills.failure) == 0)
         return "has failed";
@@ -49,7 +49,8 @@ static const char *change_doing(const struct cluster *cluster)
                "--accept-incomplete";
     if (change_is_held(cluster))
         return change->wish.kind == CHANGE_UPGRADE ? "is held: run 'rmctl upgrade' with --look, --commit or --cancel"
-                                                   : "waits: run 'rmctl restore' with --look, --commit or --cancel";
+                                                   : "is ready: run 'rmctl restore' with --look to query the copy, "
+                                                     "--commit to replace the cluster's data with it, or --cancel";
     return texts[change->phase][change->wish.kind] ? texts[change->phase][change->wish.kind] : "is open";
 }
 
@@ -98,7 +99,7 @@ void overview_add_change(struct overview *overview)
 
     if (cluster->drills.failure[0])
         notes_add(&overview->problems,
-                  "the last restore drill has failed, %s. Correct the cause. If WAL or a backup is missing or damaged, "
+                  "the last restore test has failed, %s. Correct the cause. If WAL or a backup is missing or damaged, "
                   "take a new base backup. Then run \"rmctl restore --drill\"",
                   cluster->drills.failure);
     if (change_is_open(&cluster->change) && !overview_change_pauses(cluster))
@@ -110,11 +111,12 @@ void overview_add_change(struct overview *overview)
         if (member->part.data == DATA_LATE)
             notes_add(&overview->notes, "%s: %s", member->name, why_text(WHY_CHANGE_LATE));
         if (member->part.data == DATA_LEFT)
-            notes_add(&overview->notes, "%s: it has missed the %s, and is cloned anew when its raftmgrd runs",
-                      member->name, last);
+            notes_add(&overview->notes, "%s: it has missed the %s, and is rebuilt when its raftmgrd runs", member->name,
+                      last);
     }
     if (kept && !late && !change_is_open(&cluster->change))
         notes_add(&overview->notes,
-                  "the nodes keep their data from before the %s. Take a new backup, and then run \"rmctl %s --finish\"",
+                  "the nodes still keep their data from before the %s, which uses disk space. Take a new backup, and "
+                  "then run \"rmctl %s --finish\"",
                   last, shell_word(last).text);
 }

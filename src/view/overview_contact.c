@@ -129,9 +129,9 @@ void overview_add_no_stream(const struct status_facts *facts, const struct membe
         notes_advise(list, restart, NO_STREAM "its PostgreSQL is stopped, and failover is paused. To start it, run");
     else if (needs_clone)
         notes_advise(list, advice_anywhere("rmctl node reinit %s", shell_word(member->name).text),
-                     NO_STREAM "%s. If this lasts, rebuild it. Run", cause);
+                     NO_STREAM "%s. If this persists, rebuild it. Run", cause);
     else
         notes_advise(list, restart,
-                     NO_STREAM "%s. If this lasts, try a restart before \"rmctl node reinit %s\". To restart, run",
+                     NO_STREAM "%s. If this persists, try a restart before \"rmctl node reinit %s\". To restart, run",
                      cause, shell_word(member->name).text);
 }

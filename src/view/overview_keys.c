@@ -29,8 +29,8 @@ void overview_add_keys(struct overview *overview)
     if (keys->lacking.count == 0)
         return;
     bool one = keys->lacking.count == 1;
-    (void)text_print(keys->weakness, sizeof keys->weakness, "%s %s known only by %s can pose as %s. %s", names,
+    (void)text_print(keys->weakness, sizeof keys->weakness, "%s %s known only by %s can impersonate %s. %s", names,
                      one ? "is" : "are",
-                     keys->certificates ? "a certificate, so each holder of one" : "the secret, so each holder of it",
+                     keys->certificates ? "a certificate, so anyone who has one" : "the secret, so anyone who has it",
                      one ? "that member" : "them", keys_find_remedy(overview));
 }

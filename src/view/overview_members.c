@@ -8,6 +8,8 @@
 #include "core/operate/updates.h"
 #include "view/repmgr_rows.h"
 
+#define CHECK_HOST "Check its host, its raftmgrd and the network"
+
 /* The index of this member's walsender in the primary's report; -1: there is none. */
 static int walsender_of(const struct report *primary, int32_t node_id)
 {
@@ -110,8 +112,8 @@ static const char *trouble_text(enum trouble trouble)
     case TROUBLE_NO_SPACE:
         return "no disk space is left in its data directory";
     case TROUBLE_NO_XIDS:
-        return "PostgreSQL refuses to write, because its transaction IDs are used up: end old transactions, and run "
-               "\"vacuumdb --all\"";
+        return "PostgreSQL refuses to write, because its transaction IDs are about to wrap around: end old "
+               "transactions, and run \"vacuumdb --all\"";
     case TROUBLE_UNHEARD: /* its problem says more */
     case TROUBLE_NONE:
         break;
@@ -145,7 +147,7 @@ static void members_add_restart(const struct status_facts *facts, const struct m
 {
     const struct cluster *cluster = status_cluster(facts);
     const char *when = updates_cover(cluster, status_fresh(facts, member))
-                           ? "raftmgr restarts it automatically. If this lasts"
+                           ? "raftmgr restarts it automatically. If this persists"
                            : "To restart";
     uint32_t waiting = 0;
 
@@ -184,11 +186,11 @@ static void member_problems(const struct status_facts *facts, const struct membe
     if (member_keeps_commits(member))
         notes_add(list, "%s", notes_name_node(KEEPS_COMMITS, member->name, named));
     if (!report) {
-        notes_add(list, "no sign of its daemon since the local daemon started");
+        notes_add(list, "no heartbeat from its raftmgrd since the local raftmgrd started. " CHECK_HOST);
         return;
     }
     if (!status_fresh(facts, member)) {
-        notes_add(list, "no sign of its daemon for %s", status_duration(age_us).text);
+        notes_add(list, "no heartbeat from its raftmgrd for %s. " CHECK_HOST, status_duration(age_us).text);
         return;
     }
     /* The problem of a hindrance says more. */
@@ -211,7 +213,8 @@ static void member_problems(const struct status_facts *facts, const struct membe
             members_add_reported(facts, member, list, &report->problems.list[i],
                                  report->applied < cluster->policy_version);
     if (report->problems.unlisted > 0)
-        notes_add(list, "%" PRIu32 " further problems are shown when these are repaired", report->problems.unlisted);
+        notes_add(list, "has more problems (%" PRIu32 "), which are shown when these are repaired",
+                  report->problems.unlisted);
     if (!report->hello)
         return;
     if (report->timeline_unknown)
@@ -231,22 +234,22 @@ static void member_problems(const struct status_facts *facts, const struct membe
     else if (!primary && report->upstream == cluster->primary.node_id &&
              manager_snapshot(facts->manager).members->members[member - cluster->members].unseen_us >
                  assess_current_us(cluster))
-        notes_advise(
-            list, advice_anywhere("rmctl restart %s", shell_word(member->name).text),
-            "the primary does not see it stream: its disk or its WAL receiver hangs, the link stalls on large packets "
-            "(path MTU), or it is catching up. If this lasts, repair the disk or the link, or run");
+        notes_advise(list, advice_anywhere("rmctl restart %s", shell_word(member->name).text),
+                     "the primary does not see it stream: its disk or its WAL receiver hangs, the link stalls on large "
+                     "packets (path MTU), or it is catching up. If this persists, repair the disk or the link, or run");
     if (primary && report->pg_state == PG_PRIMARY && !report->pg_answering && !explained &&
         !(report->service.hindered & (HINDERED(LOGIN) | HINDERED(OWN_LOGIN) | HINDERED(STALL))))
         notes_add(list, "its PostgreSQL does not answer raftmgrd, but clients may still write");
     if (primary && member->raft_id == manager_snapshot(facts->manager).node->raft_id &&
         status_refuses_clients(facts->manager) && !assess_is_unheard(report))
         notes_add(list,
-                  "refuses clients until enough synchronous standbys have the WAL that it recovered. If this "
-                  "lasts, bring a standby back%s",
+                  "is up, but refuses clients until enough synchronous standbys have the WAL that it recovered. If "
+                  "this persists, bring a standby back%s",
                   cluster->policy.durability == DURABILITY_STRICT ? ", or run \"rmctl config set durability quorum\""
                                                                   : "");
     if (primary && cluster->pause == PAUSE_OFF && !status_leased(facts, NULL))
-        notes_add(list, "has no valid lease");
+        notes_add(list,
+                  "has no valid lease, so it may not accept writes. Check that it reaches a majority of the members");
 }
 
 /* Bytes behind the primary's last reported position. The walsender's position comes from the same report. */

@@ -123,10 +123,10 @@ static void say_ways_out(struct notes *list, const struct status_facts *facts, c
         return;
     if (plan->why == WHY_WRITER_LIVE && cluster->pause != PAUSE_OFF && from && !status_fresh(facts, from)) {
         notes_advise(list, advice_anywhere("rmctl failover host-off %s", shell_word(from->name).text),
-                     "failover was paused, so only %s itself can report that it has stopped; if its host is off for "
-                     "sure, run",
+                     "failover was paused, so only %s itself can report that it has stopped; if you are certain that "
+                     "its host is off, run",
                      from->name);
-        notes_add(list, "if %s was detached, and its PostgreSQL goes on, run \"rmctl detach\" on each other node",
+        notes_add(list, "if %s was detached, and its PostgreSQL keeps running, run \"rmctl detach\" on each other node",
                   from->name);
     }
     if (!has_data && cluster->format >= 3 && !change_is_open(&cluster->change) && !overview_change_pauses(cluster))
@@ -161,9 +161,9 @@ static bool outlook_list_reasons(const struct overview *overview, const struct l
         notes_add(list, "reason: %s", cluster->operation.reason);
     if (cluster_fenced(cluster) && plan->ranked && !plan->ranking.covered && requirement && requirement->k == 0)
         notes_add(list,
-                  "there was no synchronous standby (requirement %" PRIu64
-                  "): only the data directory of %s is sure to have every acknowledged commit",
-                  requirement->version, from ? from->name : "the old primary");
+                  "there was no synchronous standby, so only the data directory of %s is sure to have every "
+                  "acknowledged commit",
+                  from ? from->name : "the old primary");
     for (uint32_t i = 0; i < overview->member_count; i++)
         say_member(list, facts, overview->members[i].member, plan);
     uint32_t reasons = list->count;
@@ -204,7 +204,7 @@ static const char *outlook_find_obstacle(const struct assessed *row)
     if (row->verdict != VERDICT_READY)
         return verdict_text(row->verdict);
     if (!assess_is_fit(row->report))
-        return "its disk takes no more writes";
+        return "its disk is full or failing";
     if (row->lacks_log)
         return "does not store the Raft log";
     if (assess_is_unheard(row->report))

@@ -28,9 +28,9 @@ static void upgrade_add_reasons(struct overview *overview)
 
     if (upgrade->held_at != 0 && upgrade->held_at < upgrade->wanted)
         (void)text_print(text, size,
-                         "\"rmctl config set " FORMAT_MAX_SETTING " none\", after which no host can go back");
+                         "\"rmctl config set " FORMAT_MAX_SETTING " none\", after which no host can be downgraded");
     upgrade_name_members(overview, upgrade->older, "the upgrade of raftmgr on ", "");
-    upgrade_name_members(overview, upgrade->unheard, "a sign of raftmgrd on ",
+    upgrade_name_members(overview, upgrade->unheard, "a heartbeat from raftmgrd on ",
                          " (start it, or run \"rmctl member remove NODE\")");
     if (!text[0])
         (void)text_copy(text, size,

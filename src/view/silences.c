@@ -47,8 +47,9 @@ static void silences_add_note(struct notes *notes, const char *what, uint32_t si
         value_s = silences_find_value_s(name, (uint32_t)(limit_us / 1000));
     if (value_s * INT64_C(1000000) > limit_us)
         advice = advice_anywhere("rmctl config set %s %" PRIu32 "s", shell_word(name).text, value_s);
-    notes_advise(notes, advice, "%s for %s, and came back by itself. After %s (%s) a failover ends all sessions%s",
-                 what, status_duration(silent_ms * INT64_C(1000)).text, name, status_duration(limit_us).text,
+    notes_advise(notes, advice,
+                 "%s for %s, and recovered by itself. After %s (%s), a failover would have ended all sessions%s", what,
+                 status_duration(silent_ms * INT64_C(1000)).text, name, status_duration(limit_us).text,
                  advice.command[0] ? ". To tolerate longer pauses, run" : "");
 }
 
@@ -57,9 +58,9 @@ void silences_add_notes(const struct status_facts *facts, struct notes *notes)
     const struct cluster *cluster = status_cluster(facts);
     struct silence_record longest = silences_find(facts);
 
-    silences_add_note(notes, "the primary's host was silent", longest.host_ms, "failure_timeout",
+    silences_add_note(notes, "the primary's host sent no heartbeat", longest.host_ms, "failure_timeout",
                       assess_current_us(cluster));
-    silences_add_note(notes, "the primary's raftmgrd was silent", longest.daemon_ms, "stall_timeout",
+    silences_add_note(notes, "the primary's raftmgrd sent no heartbeat", longest.daemon_ms, "stall_timeout",
                       policy_stall_us(&cluster->policy));
 }
 

@@ -174,7 +174,7 @@ int backlog_archive(const struct work *work, const char *directory, struct err *
     for (size_t i = 0; i < count && !failed; i++) {
         bool owed = !backlog_is_beyond_seal(&backlog, files[i].name);
         if (owed) {
-            work_progress("archives the last WAL of the old data: %zu files are left", count - i);
+            work_progress("archiving the last WAL of the old data (files left: %zu)", count - i);
             failed = backlog_hand_over(&backlog, files[i].name, err);
         }
         /* Until the commit, the old server may go on from its WAL beyond the seal. */

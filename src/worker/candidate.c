@@ -133,7 +133,11 @@ static int candidate_await(const struct places *places, pid_t pid, bool child, s
             continue;
         tell_at_us = now_us + TELL_EVERY_US;
         (void)postmaster_read_segment(postmaster_find_startup(pid), segment, sizeof segment);
-        work_progress("%s%s", segment[0] ? "replays " : "starts the candidate", segment);
+        /* Before the replay begins, the title of the process ends with another word. */
+        if (segment[0] && !segment[strspn(segment, "0123456789ABCDEF")])
+            work_progress("replaying WAL segment %s", segment);
+        else
+            work_progress("starting a server on the new data");
         (void)file_read_end(candidate_log(places).text, 0, log, sizeof log);
         if (strcmp(segment, before) != 0 || (!segment[0] && !strstr(log, "entering standby mode")))
             moved_at_us = now_us;

@@ -205,7 +205,7 @@ static int prove_keep_from_archive(const struct places *places, struct wal_point
 
 int candidate_prove(struct work *work, const struct places *places, struct wal_point *ret_end, struct err *err)
 {
-    work_progress("starts the new data as a test");
+    work_progress("test-starting a server on the new data");
     int failed = candidate_stop(work, places, err);
     if (!failed)
         failed = candidate_start(work, places, NULL, err);

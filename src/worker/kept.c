@@ -130,7 +130,7 @@ static int kept_remove(const struct work *work, const char *path, struct err *er
         return 0;
     if (server_signal(path, 0, NULL) > 0)
         return err_set(err, ERR_REFUSED, "a PostgreSQL server runs in the old data '%s': stop it first", path);
-    work_progress("removes %s", path);
+    work_progress("removing %s", path);
     const char *ending = strrchr(path, '-');
     if (!kept_is_in_use(work, real))
         return ending && strcmp(ending, "-parcel") == 0 ? data_place_remove_own(path, err)

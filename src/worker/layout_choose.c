@@ -77,10 +77,10 @@ static int choose_programs(const struct work *work, struct layout *layout, struc
     }
     if (given[0])
         return err_set(err, ERR_REFUSED,
-                       "'%s' does not have the programs of PostgreSQL %" PRIu64 ": install them there", given,
+                       "'%s' does not have the binaries of PostgreSQL %" PRIu64 ": install them there", given,
                        layout->major);
     return err_set(err, ERR_REFUSED,
-                   "the programs of PostgreSQL %" PRIu64
+                   "the binaries of PostgreSQL %" PRIu64
                    " were not found: install them, or name their directory by --bindir",
                    layout->major);
 }

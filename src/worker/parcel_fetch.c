@@ -195,7 +195,7 @@ static int receiver_run(struct receiver *receiver, int fd, struct err *err)
         kind = parcel_stream_get(&stream, &from, err);
         failed = kind < 0 ? kind : receiver_take(receiver, kind, &from, err);
         if (receiver->sized && clock_boot_us() >= receiver->progress_at_us) {
-            work_progress("receives files: %.0f MB of %.0f MB",
+            work_progress("receiving files: %.0f MB of %.0f MB",
                           (double)(receiver->done_bytes + receiver->file_bytes) / MB, (double)receiver->bytes / MB);
             receiver->progress_at_us = clock_boot_us() + PROGRESS_US;
         }

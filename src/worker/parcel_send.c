@@ -60,7 +60,7 @@ int parcel_offer(struct work *work, uint64_t id, const char *directory, const ch
     AUTO(buf) text = { .max = OFFER_BYTES_MAX };
 
     if (directory[0] != '/' || strchr(directory, '\n'))
-        return err_set(err, ERR_CONFIG, "'%s' is no absolute path in one line", directory);
+        return err_set(err, ERR_CONFIG, "'%s' is not an absolute path in one line", directory);
     buf_add(&text, directory);
     for (; left_out && *left_out; left_out++) {
         buf_put(&text, "\n/", 2);

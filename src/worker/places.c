@@ -147,7 +147,7 @@ int places_complete(struct work *work, const struct places *places, const struct
     dev_t synced = 0;
 
     (void)places;
-    work_progress("syncs the candidate");
+    work_progress("flushing the new data to disk");
     int failed = layout_read(work, &layout, err);
     for (uint64_t i = 0; !failed && i < layout->count; i++) {
         if (stat(layout->places[i].candidate.text, &found) < 0 || (i > 0 && found.st_dev == synced))

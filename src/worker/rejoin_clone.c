@@ -259,7 +259,7 @@ static int clone_copy(struct clone *clone, struct err *err)
     const struct pg_action *what = clone->what;
     const struct path suffix = text_of("%" PRIu64, what->token.no);
 
-    rejoin_step(clone->task, "making room for the copy");
+    rejoin_step(clone->task, "freeing disk space for the copy");
     int failed = clone_check_directory(clone, suffix.text, err);
     if (failed)
         return failed;
@@ -326,7 +326,7 @@ int rejoin_clone(struct rejoin_task *task, struct err *err)
     if (failed || !unfit)
         return failed;
     assert(!task->order.what.no_backup);
-    rejoin_step(task, "going on with a copy of the source");
+    rejoin_step(task, "continuing with a copy of the source");
     task->order.what.no_backup = true;
     return clone_try(task, &unfit, err);
 }

@@ -439,7 +439,7 @@ class Cluster:
             self.join(node)
         self.wait_settled()
         if self.has_module and (lacking := [node.name for node in self.data_nodes if not node.runs_module()]):
-            raise Failure(f"the fence module is not in force on {', '.join(lacking)}: {first.status_text()}")
+            raise Failure(f"the fence module is not active on {', '.join(lacking)}: {first.status_text()}")
 
     def begin(self, first):
         """A node with a server becomes the first member. Returns what rmctl said."""

@@ -51,11 +51,11 @@ static bool run_config_set(const struct advised *advised, const struct arguments
     if (strcmp(arguments->words[0], FORMAT_MAX_SETTING) == 0)
         return false; /* versions.c ends the upgrade */
     if (settings_policy_set(&command.policy.policy, arguments->words[0], arguments->words[1], &err) < 0)
-        check_fail(host->world, "ADVICE", "status names a setting that is refused: %s", err.text);
+        check_fail(host->world, "ADVICE", "status reports a setting that is refused: %s", err.text);
     bool waives =
         command.policy.policy.start_alone == START_ALONE_YES && cluster->policy.start_alone != START_ALONE_YES;
     if (!settings_policy_diff(&cluster->policy, &command.policy.policy, command.policy.change, TEXT_SIZE))
-        check_fail(host->world, "ADVICE", "status names a setting that has this value already: %s", advised->text);
+        check_fail(host->world, "ADVICE", "status reports a setting that has this value already: %s", advised->text);
     return (!waives || advised_may_start_alone(advised)) && operator_submit(host, &command);
 }
 
@@ -65,7 +65,7 @@ static bool run_member_set(const struct advised *advised, const struct arguments
     struct command command = { .kind = COMMAND_MEMBER_SET };
 
     if (!member || member_settings_read(arguments->words[1], arguments->words[2], &command.member_set, NULL) < 0) {
-        check_fail(advised->host->world, "ADVICE", "status names a command that is refused: %s", advised->text);
+        check_fail(advised->host->world, "ADVICE", "status reports a command that is refused: %s", advised->text);
         return false;
     }
     command.member_set.node_id = member->node_id;
@@ -207,7 +207,7 @@ bool advice_run(const struct advised *advised)
         return true;
     }
     if (advised->text)
-        check_fail(advised->host->world, "ADVICE", "status names a command that is not known: rmctl %.60s",
+        check_fail(advised->host->world, "ADVICE", "status reports a command that is not known: rmctl %.60s",
                    advised->text);
     return false;
 }

@@ -114,7 +114,7 @@ static void archives_confirm(struct host *primary, const char *text)
 
     (void)snprintf(position, sizeof position, "%.*s", (int)strcspn(text, "\""), text);
     if (!lsn_from_text(position, &begin))
-        check_fail(world, "ADVICE", "status names the position %s", position);
+        check_fail(world, "ADVICE", "status reports the position %s", position);
     if (begin.at > primary->server.wal.end || archive_is_unclaimed(&primary->manager.node.pg))
         return;
     if (world->plant != PLANT_CLONE_IS_BACKUP) {

@@ -75,7 +75,7 @@
     PLANT(ENDLESS_REWIND, "endless-rewind", "LIVE", "a rewind fails each time, and is tried for ever")                 \
     PLANT(VAIN_CLAIM, "vain-claim", "CLAIM", "one more failure passes for survivable, whatever has happened")          \
     PLANT(NO_CLAIM, "no-claim", "CLAIM", "one more failure never passes for survivable")                               \
-    PLANT(NO_WAY_OUT, "no-way-out", "OUTAGE", "status names no command while a failover is left to the operator")      \
+    PLANT(NO_WAY_OUT, "no-way-out", "OUTAGE", "status reports no command while a failover is left to the operator")    \
     PLANT(VAIN_PROMISE, "vain-promise", "TRUTH", "status always says that the cluster accepts writes")                 \
     PLANT(STATE_DIFFERS, "state-differs", "STATE", "one node applies an entry in its own way")                         \
     PLANT(NOT_OFF, "host-is-not-off", "G1", "an operator says of a host that runs that it is off (R17)")               \
@@ -83,7 +83,7 @@
     PLANT(WIDE_WORD, "word-too-wide", "G3", "who writes one member off gives all up (R30)")                            \
     PLANT(HASTY_FORMAT, "hasty-format", "FORMAT", "a program that does not name itself passes for a new one")          \
     PLANT(LASTING_ADVICE, "lasting-advice", "G1 G2 G3", "status advises start_alone = yes, and then is silent (R51)")  \
-    PLANT(UNKNOWN_ADVICE, "unknown-advice", "ADVICE", "status names a command that rmctl does not have")               \
+    PLANT(UNKNOWN_ADVICE, "unknown-advice", "ADVICE", "status reports a command that rmctl does not have")             \
     PLANT(ROLL_UNSEEN, "restart-unseen", "ROLL", "status does not show that a restarted standby is attached")          \
     PLANT(NO_SIGNS, "no-signs", "CALM", "voters forget that the primary has renewed its lease")                        \
     PLANT(RESTLESS_TIMER, "restless-timer", "CIRCLE", "a daemon's timer fires at once, again and again")               \

@@ -110,7 +110,7 @@ class Change(ABC):
 
     def may_fail(self, answer):
         """Holds that a command has had a reason to fail."""
-        if "became silent" in answer.said:  # a needless failover, which a busy machine can cause
+        if "stopped sending heartbeats" in answer.said:  # a needless failover, which a busy machine can cause
             self.play.watch.complaints.append(str(answer))
         elif self.fault.kind in SOUND:
             raise Failure(f"the archive is {self.fault.kind}, but {answer}")

@@ -125,8 +125,9 @@ static void switches_over(void)
                    "\"ends_pause\":false,\"timeout_ms\":5000}");
     CU_ASSERT_STRING_EQUAL(run.errors, "INFO: node2 is within 0 B\n"
                                        "INFO: prerequisites for executing STANDBY SWITCHOVER are met\n");
-    RMCTL("{\"ok\":false,\"code\":\"REFUSED\",\"error\":\"node2 is away\"}\n", "propose-switchover", "--dry-run");
-    SAYS("ERROR: prerequisites for executing STANDBY SWITCHOVER are *not* met: node2 is away\n");
+    RMCTL("{\"ok\":false,\"code\":\"REFUSED\",\"error\":\"node2 is unreachable\"}\n", "propose-switchover",
+          "--dry-run");
+    SAYS("ERROR: prerequisites for executing STANDBY SWITCHOVER are *not* met: node2 is unreachable\n");
     CU_ASSERT_EQUAL(run.status, 1);
     rmctl(
         (const char *const[]){
@@ -137,7 +138,7 @@ static void switches_over(void)
         (const char *const[]){ "propose-switchover", "--to-location", "north", NULL });
     expect_request("{\"command\":\"switchover\",\"protocol\":1,\"to\":\"\",\"to_location\":\"north\",\"dry_run\":false,"
                    "\"ends_pause\":false,\"timeout_ms\":60000}");
-    SAYS("NOTICE: node \"node2\" (ID: 2) is primary now: token 5, timeline 2\n");
+    SAYS("NOTICE: node \"node2\" (ID: 2) is primary now: fencing token 5, timeline 2\n");
     SAYS("DETAIL: there was no primary for 412 ms\n");
     SAYS("NOTICE: STANDBY SWITCHOVER has completed successfully\n");
     CU_ASSERT_EQUAL(run.status, 0);
@@ -155,7 +156,7 @@ static void switches_over_during_a_pause(void)
     static const char armed[] = "{\"ok\":true,\"result\":{\"primary\":{\"node_id\":1},\"members\":[{\"node_id\":1,"
                                 "\"guard_armed\":true}]}}\n";
     static const char failed[] = "{\"ok\":false,\"code\":\"SWITCHOVER\",\"error\":\"no\"}\n";
-    static const char refused[] = "{\"ok\":false,\"code\":\"REFUSED\",\"error\":\"node1 is away\"}\n";
+    static const char refused[] = "{\"ok\":false,\"code\":\"REFUSED\",\"error\":\"node1 is unreachable\"}\n";
     static const char *const plain[] = { "standby", "switchover", NULL };
     static const char *const unpaused[] = { "standby", "switchover", "--repmgrd-force-unpause", NULL };
 
@@ -175,8 +176,8 @@ static void switches_over_during_a_pause(void)
     SAYS("NOTICE: failover is paused again");
     CU_ASSERT_EQUAL(run.status, 18);
     rmctl((const char *const[]){ paused, done, done, armed, done, refused, NULL }, plain);
-    SAYS(
-        "ERROR: this node is the primary, but failover is not paused any more: node1 is away\nHINT: run \"rmctl pause");
+    SAYS("ERROR: this node is the primary, but failover is not paused any more: node1 is unreachable\nHINT: run "
+         "\"rmctl pause");
     CU_ASSERT_EQUAL(run.status, 22);
 }
 

@@ -30,7 +30,7 @@ static void restarts_all(void)
 
     write_config("data");
     rmctl(answers, (const char *const[]){ "restart", "--all", NULL });
-    SAYS("NOTICE: node \"node2\" (ID: 2) is primary now: token 5, timeline 2\n");
+    SAYS("NOTICE: node \"node2\" (ID: 2) is primary now: fencing token 5, timeline 2\n");
     CU_ASSERT_PTR_NULL(strstr(run.errors, "left out"));
     CU_ASSERT_EQUAL(run.status, 0);
 }
@@ -68,10 +68,10 @@ static void restarts_all_again(void)
     rmctl(answers, (const char *const[]){ "restart", "--all", NULL });
     CU_ASSERT_STRING_EQUAL(run.errors,
                            "NOTICE: the restarts begin again: the primary has to restart before the standbys\n"
-                           "NOTICE: PostgreSQL on node \"node1\" was restarted, and was away for 0 ms\n"
+                           "NOTICE: PostgreSQL on node \"node1\" was restarted, and was unavailable for 0 ms\n"
                            "NOTICE: the restarts begin again: another node has become primary\n"
-                           "NOTICE: PostgreSQL on node \"node2\" was restarted, and was away for 0 ms\n"
-                           "NOTICE: PostgreSQL on node \"node1\" was restarted, and was away for 0 ms\n"
+                           "NOTICE: PostgreSQL on node \"node2\" was restarted, and was unavailable for 0 ms\n"
+                           "NOTICE: PostgreSQL on node \"node1\" was restarted, and was unavailable for 0 ms\n"
                            "ERROR: all nodes are restarted, but a failover or another command has changed the primary\n"
                            "HINT: \"rmctl why\" says what has happened\n");
     CU_ASSERT_EQUAL(run.status, 5);

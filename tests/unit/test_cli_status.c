@@ -197,11 +197,11 @@ static void primary_out_of_reach(void)
 
     (void)json_object_set_new(status, "writable", json_null());
     char *text = rendered_with(status, false, false);
-    CU_ASSERT_PTR_EQUAL(strstr(text, "This node accepts no writes, and does not reach the other one."), text);
+    CU_ASSERT_PTR_EQUAL(strstr(text, "This node accepts no writes, and cannot reach the other node,"), text);
     free(text);
     (void)json_object_set_new(json_object_get(status, "node"), "node_id", json_integer(2));
     text = rendered_with(status, false, false);
-    CU_ASSERT_PTR_EQUAL(strstr(text, "This node does not reach the primary, node1."), text);
+    CU_ASSERT_PTR_EQUAL(strstr(text, "This node cannot reach the primary, node1."), text);
     free(text);
     json_decref(status);
 }
@@ -291,7 +291,7 @@ static void changing_requirement(void)
     char *text = render_plain(status);
     const char *next = strstr(text, "Synchronous standbys: node2 (1 must confirm each commit; not in effect yet)\n");
     CU_ASSERT_PTR_NOT_NULL_FATAL(next);
-    CU_ASSERT_PTR_NOT_NULL(strstr(next, "  until now: none (the primary alone confirms commits)\n"));
+    CU_ASSERT_PTR_NOT_NULL(strstr(next, "  previously: none (the primary alone confirms commits)\n"));
     free(text);
     json_decref(status);
 }

@@ -22,7 +22,7 @@ static void options(void)
     RMCTL(NULL, "status", "-vZq");
     SAYS("unknown option '-Z'\n");
     RMCTL(NULL, "status", "–json");
-    SAYS("'–json' begins with a dash that is no hyphen");
+    SAYS("'–json' begins with a dash that is not a hyphen");
     RMCTL(NULL, "status", "--watch", "5");
     SAYS("'5' is left over");
     SAYS("--watch=5");

@@ -145,7 +145,7 @@ static void cancel_leaves_the_data(void)
     struct command old = agreed_change(&cluster, CHANGE_CANCEL);
     ACCEPTED(&cluster, old);
     ACCEPTED(&cluster, agreed_open(&cluster, restore, 0));
-    expect_refusal(old, "has gone on");
+    expect_refusal(old, "has advanced");
 }
 
 static void checks_decide_first(void)

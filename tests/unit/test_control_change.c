@@ -43,7 +43,7 @@ static void an_upgrade_needs_each_node_or_the_word_to_do_without(void)
     refuses(fd, "{\"command\":\"upgrade\",\"step\":\"open\",\"major\":9}\n", "that version of PostgreSQL already");
     refuses(fd, UPGRADE(",\"without\":\"node1\""), "has to take part");
     refuses(fd, UPGRADE(",\"without\":\"node2,nobody\""), "there is no data node 'nobody'");
-    refuses(fd, STEP("upgrade", "cancel", ""), "no upgrade is open");
+    refuses(fd, STEP("upgrade", "cancel", ""), "no upgrade is in progress");
     refuses(fd, STEP("upgrade", "later", ""), "step must be");
     silence(C);
     refuses(fd, UPGRADE(""), "does not answer");
@@ -51,7 +51,7 @@ static void an_upgrade_needs_each_node_or_the_word_to_do_without(void)
     expect(fd, "");
     CU_ASSERT(cluster_member(cluster, B)->part.work == PART_ASKED &&
               cluster_member(cluster, C)->part.work == PART_NONE);
-    refuses(fd, RESTORE("\"target\":\"latest\""), "the upgrade is still open");
+    refuses(fd, RESTORE("\"target\":\"latest\""), "the upgrade is still in progress");
     refuses(fd, STEP("upgrade", "commit", ""), "does not wait for --commit");
     refuses(fd, STEP("upgrade", "finish", ""), "is not committed");
     say(fd, STEP("upgrade", "cancel", ""));
@@ -87,7 +87,8 @@ static void each_kind_of_target_is_told_apart(void)
         const struct change_wish *wish = &served.manager.cluster.change.wish;
         refuses(fd, RESTORE("\"target\":\"2999-01-01 00:00Z\""), "has not come yet");
         refuses(fd, RESTORE("\"target\":\"2001-02-30 00:00Z\""), "there is no time");
-        refuses(fd, RESTORE("\"target\":\"latest\",\"node_name\":\"2\",\"from_delayed\":true"), "no delayed standby");
+        refuses(fd, RESTORE("\"target\":\"latest\",\"node_name\":\"2\",\"from_delayed\":true"),
+                "not a delayed standby");
         say(fd, rows[i].request);
         expect(fd, "");
         CU_ASSERT_EQUAL(wish->target_kind, rows[i].kind);
@@ -156,8 +157,8 @@ static void a_drill_runs_on_a_standby_that_answers(void)
     say(fd, RESTORE("\"drill\":true"));
     expect(fd, "");
     CU_ASSERT(wish_is_drill(&cluster->change.wish) && cluster->change.maker == C);
-    refuses(fd, RESTORE("\"drill\":true"), "a restore drill is running");
-    refuses(fd, STEP("restore", "commit", ""), "a restore drill is running");
+    refuses(fd, RESTORE("\"drill\":true"), "a restore test is running");
+    refuses(fd, STEP("restore", "commit", ""), "a restore test is running");
     close_leads(fd);
 }
 

@@ -28,7 +28,7 @@ static void a_removal_that_waits_says_what_helps(void)
     expect_late_removal(fd, 0, "rmctl standby promote");
     expect_late_removal(fd, 6, "the primary \"node1\"");
     expect_late_removal(fd, 3, "rmctl config set durability quorum");
-    expect_late_removal(fd, 7, "goes on by itself");
+    expect_late_removal(fd, 7, "continues by itself");
     close_leads(fd);
 }
 

@@ -82,7 +82,7 @@ static void unclear_ones(void)
         { "a = \"x\" \"y\"", "f:1: the double quote in column 9" },
         { "a = 'host=h" NO_BREAK "user=u'", "f:1: the no-break space (U+00A0) in column 12" },
         { "a = east\b", "f:1: the control character (U+0008) in column 9" },
-        { "log-level=INFO", "f:1: \"log-level\" is no name of a parameter" },
+        { "log-level=INFO", "f:1: \"log-level\" is not a parameter name" },
         { "a =", "f:1: the value is missing" },
     };
     struct err err;

@@ -269,7 +269,7 @@ static void a_clone_that_cannot_begin_leaves_the_old_data(void)
     host_begin("act-no-source");
     host_make_data();
     clone_is_refused("#!/bin/sh\nexit 2\n", -ERR_DB_CONN, "the source does not answer: ERROR:  not today");
-    clone_is_refused("#!/bin/sh\necho 9000000000000000000\n", -ERR_NO_SPACE, "make room there");
+    clone_is_refused("#!/bin/sh\necho 9000000000000000000\n", -ERR_NO_SPACE, "free some space there");
     host_end();
 }
 

@@ -101,7 +101,7 @@ static void a_refused_base_backup_leaves_the_data_to_pg_rewind(void)
     action.may_copy = true;
     struct pg *pg = host_open();
     host_run(pg, &action);
-    CU_ASSERT_PTR_NOT_NULL(strstr(host.steps, "going on with a base backup\n"));
+    CU_ASSERT_PTR_NOT_NULL(strstr(host.steps, "continuing with a base backup\n"));
     CU_ASSERT_TRUE(host.result.code != 0 && host.result.unchanged);
     host_run(pg, &action);
     CU_ASSERT_STRING_EQUAL(host.result.text, "");

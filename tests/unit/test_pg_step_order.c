@@ -54,8 +54,7 @@ static const struct {
                 "killing what is left of the server\n"
                 "reading the control file\n"
                 "finding the end of the WAL on disk\n" },
-    { ACT_CONFIGURE, "asking the old primary for its last WAL\n"
-                     "removing settings from postgresql.auto.conf\n"
+    { ACT_CONFIGURE, "removing settings from postgresql.auto.conf\n"
                      "writing the settings file\n"
                      "writing pg_hba.conf\n"
                      "loading the settings\n"
@@ -100,7 +99,7 @@ static const struct {
                  "releasing WAL\n"
                  "making the slots\n"
                  "keeping WAL for a rewind of this node\n"
-                 "replacing the former slots of nodes that were admitted anew\n"
+                 "replacing the former slots of nodes that were admitted again\n"
                  "dropping the slots of removed nodes\n"
                  "dropping logical slots from this node's time as the primary\n"
                  "ending a foreign walsender\n"

@@ -496,7 +496,7 @@ static void programs_are_of_the_datas_version(void)
     CU_ASSERT_EQUAL_FATAL(file_replace(path, "13\n", 3, 0600, &err), 0);
     CU_ASSERT_EQUAL(programs_match(directory, "/bin/13", 13, &err), 0);
     CU_ASSERT_EQUAL(programs_match(directory, "/bin/17", 17, &err), -ERR_CONFIG);
-    CU_ASSERT_PTR_NOT_NULL(strstr(err.text, "is of PostgreSQL 13, but the programs in '/bin/17' are of PostgreSQL 17"));
+    CU_ASSERT_PTR_NOT_NULL(strstr(err.text, "is of PostgreSQL 13, but the binaries in '/bin/17' are of PostgreSQL 17"));
     CU_ASSERT_EQUAL(unlink(path), 0);
     CU_ASSERT_EQUAL(rmdir(directory), 0);
 }

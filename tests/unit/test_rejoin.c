@@ -30,7 +30,7 @@
     "noting when the data files were changed\n"
 #define REWIND                                                                                                         \
     "saving the WAL that the server starts from\n"                                                                     \
-    "checking the room on the disk\n"                                                                                  \
+    "checking the free disk space\n"                                                                                   \
     "saving this node's own files\n"                                                                                   \
     "writing what is saved to disk\n"                                                                                  \
     "marking the data directory as unfinished\n"                                                                       \
@@ -47,7 +47,7 @@
     "asking the source for its size\n"                                                                                 \
     "asking the source for its addresses\n"
 #define COPY                                                                                                           \
-    "making room for the copy\n"                                                                                       \
+    "freeing disk space for the copy\n"                                                                                \
     "removing the data that is not kept\n"                                                                             \
     "marking the copy as unfinished\n"                                                                                 \
     "copying\n"
@@ -103,7 +103,7 @@ static void steps_of_rewinds(void)
     expect(pg, action, 0,
            CHECK SETTINGS "asking the source whether a base backup is faster\n"
                           "saving the diverged WAL before a base backup\n"
-                          "going on with a base backup\n" ASK COPY STANDBY);
+                          "continuing with a base backup\n" ASK COPY STANDBY);
     CU_ASSERT_FALSE(host_has("data.old-7"));
     host_close(pg);
 }
@@ -124,7 +124,7 @@ static void steps_of_clones(void)
     expect(pg, action, 0,
            ASK "asking the source for its history\n" COPY
                "removing a backup that does not fit the cluster, or cannot be had\n"
-               "going on with a copy of the source\n" ASK COPY STANDBY);
+               "continuing with a copy of the source\n" ASK COPY STANDBY);
     CU_ASSERT_FALSE(host.result.from_backup);
     CU_ASSERT_TRUE(host_has("data.old-7/global") && host_has("data.old-7.2"));
     expect(pg, host_action(ACT_REMOVE_OLD), 0, "removing old data\n");

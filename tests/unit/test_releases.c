@@ -120,7 +120,7 @@ static void the_format_waits_for_every_member(void)
     upgrade_all();
     (void)world_hear(&world, C, 60000000);
     CU_ASSERT_EQUAL(next_format(), 0);
-    expect_waiting_for("a sign of raftmgrd on node3 (start it, or run \"rmctl member remove NODE\")");
+    expect_waiting_for("a heartbeat from raftmgrd on node3 (start it, or run \"rmctl member remove NODE\")");
     (void)world_hear(&world, C, 0);
     CU_ASSERT_EQUAL(next_format(), FORMAT_NEWEST);
     struct command format = agreed_by(&world.manager.cluster, W, COMMAND_FORMAT);
@@ -137,7 +137,7 @@ static void the_setting_holds_the_format(void)
     upgrade_all();
     CU_ASSERT(shared_set(&world.manager.cluster.shared, FORMAT_MAX_PARAMETER, "1"));
     CU_ASSERT_EQUAL(next_format(), 0);
-    expect_waiting_for("\"rmctl config set format_max none\", after which no host can go back");
+    expect_waiting_for("\"rmctl config set format_max none\", after which no host can be downgraded");
 }
 
 /* Its HELLO would come before FORMAT in the log, while the report of its earlier start is still current. */

@@ -133,10 +133,10 @@ static void times_as_people_write_them(void)
         { "2027-03-28 02:30", "there is no time" },
         { "2027-02-29 03:00Z", "there is no time" },
         { "24:00", "there is no time" },
-        { "2027-01-31", "is no time" },
-        { "03:00 CET", "is no time" },
-        { "3:00pm", "is no time" },
-        { "", "is no time" },
+        { "2027-01-31", "is not a time" },
+        { "03:00 CET", "is not a time" },
+        { "3:00pm", "is not a time" },
+        { "", "is not a time" },
     };
 
     CU_ASSERT_EQUAL(setenv("TZ", "CET-1CEST,M3.5.0,M10.5.0/3", 1), 0);

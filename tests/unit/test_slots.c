@@ -206,7 +206,7 @@ static void a_lost_slot_holds_wal_again_when_its_node_reports(void)
     slot->lost = true;
     CU_ASSERT(is_ordered(SLOT_OF_C, SLOT_EMPTY, 0));
     *slot = (struct slot_status){ .name = SLOT_OF_C, .idle_since_us = NOW - SLOT_IDLE_US };
-    CU_ASSERT(is_ordered(SLOT_OF_C, SLOT_KEEP, 0) && says("has given up the WAL"));
+    CU_ASSERT(is_ordered(SLOT_OF_C, SLOT_KEEP, 0) && says("has removed the WAL"));
     view.reports[place_of(C)] = &primary;
     CU_ASSERT(is_ordered(SLOT_OF_C, SLOT_RENEW, 0));
 }
@@ -461,7 +461,7 @@ static void a_doubt_that_grows_needs_new_spare_copies(void)
 
 static const struct unit_test tests[] = {
     { "a doubt that grows needs new spare copies", a_doubt_that_grows_needs_new_spare_copies },
-    { "status names a slot that is unused since the promotion",
+    { "status reports a slot that is unused since the promotion",
       status_names_a_slot_that_is_unused_since_the_promotion },
     { "status names more slots than standbys copy", status_names_more_slots_than_are_copied },
     { "a standby keeps WAL for nodes that are away", a_standby_keeps_wal_for_nodes_that_are_away },

@@ -170,7 +170,8 @@ static void an_old_report_means_unreachable(void)
     CU_ASSERT_STRING_EQUAL(text(a, "state"), "unreachable");
     CU_ASSERT_STRING_EQUAL(text(a, "pg"), "unknown");
     CU_ASSERT_STRING_EQUAL(text(a, "lsn"), "0/5000148"); /* the last one known */
-    CU_ASSERT_STRING_EQUAL(json_string_value(json_array_get(at(a, "problems"), 0)), "no sign of its daemon for 4.2 s");
+    CU_ASSERT_STRING_EQUAL(json_string_value(json_array_get(at(a, "problems"), 0)),
+                           "no heartbeat from its raftmgrd for 4.2 s. Check its host, its raftmgrd and the network");
     CU_ASSERT_STRING_EQUAL(text(of_node(at(status, "candidates"), A), "why"), "is unreachable"); /* no failover yet */
     json_decref(status);
 }
@@ -195,11 +196,12 @@ static void lists_problems_with_their_member(void)
     CU_ASSERT(json_is_null(at(of_node(members, B), "attached")));
     CU_ASSERT(!is_true(of_node(members, B), "streaming"));
     CU_ASSERT_STRING_EQUAL(json_string_value(json_array_get(at(of_node(members, B), "problems"), 0)),
-                           "does not stream from the primary: its WAL diverged. If this lasts, try a restart before "
+                           "does not stream from the primary: its WAL diverged. If this persists, try a restart before "
                            "\"rmctl node reinit node2\". To restart, run: rmctl restart node2");
     CU_ASSERT(json_is_null(at(of_node(members, C), "age_ms")));
     CU_ASSERT_STRING_EQUAL(json_string_value(json_array_get(at(of_node(members, C), "problems"), 0)),
-                           "no sign of its daemon since the local daemon started");
+                           "no heartbeat from its raftmgrd since the local raftmgrd started. Check its host, its "
+                           "raftmgrd and the network");
     CU_ASSERT_STRING_EQUAL(json_string_value(json_array_get(at(of_node(members, A), "problems"), 0)),
                            "needs a restart");
     CU_ASSERT_EQUAL(number(of_node(at(status, "candidates"), B), "rank"), 0);

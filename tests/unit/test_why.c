@@ -79,7 +79,7 @@ static void a_failover_waits(void)
     open_leads();
     struct cluster *cluster = &served.manager.cluster;
     struct command fence = agreed_fence(cluster);
-    (void)text_copy(fence.fence.reason, sizeof fence.fence.reason, "no sign of a healthy primary for 2 s");
+    (void)text_copy(fence.fence.reason, sizeof fence.fence.reason, "no heartbeat from a healthy primary for 2 s");
     ACCEPTED(cluster, fence);
     served.manager.peers[0].at_us = 0;
     answer_is("failover");

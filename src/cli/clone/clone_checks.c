@@ -54,7 +54,7 @@ int clone_call_check_directory(struct clone_call *call, struct err *err)
         if (unfinished_read(&call->config, what, &token)) /* its data was being set aside */
             break;
         (void)snprintf(cli->hint, sizeof cli->hint, "empty it, or set data_directory to another one");
-        return err_set(err, ERR_REFUSED, "directory \"%s\" is not empty, and is no data directory of PostgreSQL",
+        return err_set(err, ERR_REFUSED, "directory \"%s\" is not empty, and is not a data directory of PostgreSQL",
                        directory);
     case CLONE_DIRECTORY_POSTGRES:
         break;
@@ -145,9 +145,9 @@ static int clone_checks_major(struct clone_call *call, struct err *err)
     if (failed || ours == source)
         return failed;
     (void)snprintf(call->cli->hint, sizeof call->cli->hint,
-                   "install PostgreSQL %u on this host, or name its programs by pg_bindir", source);
+                   "install PostgreSQL %u on this host, or set pg_bindir to its binaries", source);
     return err_set(err, ERR_REFUSED,
-                   "the source node runs PostgreSQL %u, and the programs in \"%s\" are of PostgreSQL %u: physical "
+                   "the source node runs PostgreSQL %u, and the binaries in \"%s\" are of PostgreSQL %u: physical "
                    "replication is within one major version",
                    source, bindir, ours);
 }

@@ -14,7 +14,7 @@
 
 static int clone_options_refuse_no_host(struct cli *cli, struct err *err)
 {
-    (void)snprintf(cli->hint, sizeof cli->hint, "name the server to clone: -h HOST, and -p, -U and -d where needed");
+    (void)snprintf(cli->hint, sizeof cli->hint, "specify the server to clone: -h HOST, and -p, -U and -d where needed");
     return err_set(err, ERR_USAGE, "host name of the source node must be provided");
 }
 

@@ -33,7 +33,7 @@ static const char *daemon_find_harm(const struct status *status)
     if (status->primary.node_id == self)
         return "this node is the primary: without raftmgrd, its PostgreSQL is stopped and another node takes over";
     if (!daemon_has_majority_without(status, self))
-        return "the other nodes that answer are no majority: the primary would be stopped";
+        return "the other nodes that answer are not a majority: the primary would be stopped";
     return NULL;
 }
 
@@ -175,7 +175,7 @@ static int daemon_order(struct cli *cli, bool up, struct err *err)
     }
     /* `node service` stops PostgreSQL next. */
     say(SAY_NOTICE, "raftmgrd was %s%s", up ? "started" : "stopped",
-        up || options->action ? "" : "; PostgreSQL goes on");
+        up || options->action ? "" : "; PostgreSQL keeps running");
     return 0;
 }
 

@@ -71,7 +71,7 @@ int node_claim_server(const char *data_directory, struct err *err)
         failed = node_claim_stop_unit(unit, err);
     int lost = as_root ? 0 : system_act_as(&owner, failed ? NULL : err);
     if (!failed && active)
-        say(SAY_INFO, "PostgreSQL goes on outside of %s, so an upgrade of its package does not stop it", unit);
+        say(SAY_INFO, "PostgreSQL keeps running outside of %s, so an upgrade of its package does not stop it", unit);
     return failed ? failed : lost;
 }
 
@@ -83,6 +83,6 @@ int run_node_claim(struct cli *cli, struct err *err)
     if (cli->settings.node_kind == NODE_WITNESS)
         return err_set(err, ERR_REFUSED, "a witness has no PostgreSQL");
     if (!file_exists(path_of("%s/member", cli->settings.state_directory).text))
-        return err_set(err, ERR_REFUSED, "this node is no member of a cluster: register it first");
+        return err_set(err, ERR_REFUSED, "this node is not a member of a cluster: register it first");
     return node_claim_server(cli->settings.data_directory, err);
 }

@@ -224,11 +224,11 @@ static int servers_ask_programs(struct cli *cli, struct host_server *server, str
         return err_set(err, ERR_REFUSED, "user %s cannot reach '%s'", server->owner.name, server->data_directory);
     int failed = programs_find(given ? given : guess.text, server->data_directory, server->bindir, err);
     if (failed && !given && !guess.text[0])
-        (void)err_set(err, ERR_CONFIG, "PostgreSQL's programs were not found");
+        (void)err_set(err, ERR_CONFIG, "PostgreSQL's binaries were not found");
     if (!failed)
         failed = programs_version(server->bindir, &server->major, err);
     if (!failed && of_data && of_data != server->major)
-        failed = err_set(err, ERR_CONFIG, "'%s' is of PostgreSQL %u, but the programs in '%s' are of PostgreSQL %u",
+        failed = err_set(err, ERR_CONFIG, "'%s' is of PostgreSQL %u, but the binaries in '%s' are of PostgreSQL %u",
                          server->data_directory, of_data, server->bindir, server->major);
     if (failed)
         (void)text_print(cli->hint, sizeof cli->hint,

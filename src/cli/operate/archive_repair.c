@@ -116,7 +116,7 @@ static int follow_advice(struct cli *cli, const char *place, struct err *err)
     json_int_t skipped = 0;
 
     if (!place || (options->resume && options->take_out) || !is_advice(value, options->resume))
-        return err_set(err, ERR_USAGE, "name the archive's directory, and one option as \"rmctl status\" prints it");
+        return err_set(err, ERR_USAGE, "specify the archive's directory, and one option as \"rmctl status\" prints it");
     (void)text_print(advice, sizeof advice, "--%s %s\"", options->resume ? "resume" : "take-out", value);
     int failed =
         control_command(cli, "archive_repair", json_pack("{s:s}", "advice", advice), CONTROL_WAIT_MS, &result, err);
@@ -172,7 +172,8 @@ int run_archive_repair(struct cli *cli, struct err *err)
     if (cli->options.take_out || cli->options.resume)
         return follow_advice(cli, place, err);
     if (!place && !cli->options.force)
-        return err_set(err, ERR_USAGE, "name the archive's directory, or give --force if no archive needs the repair");
+        return err_set(err, ERR_USAGE,
+                       "specify the archive's directory, or give --force if no archive needs the repair");
     bool asked = ask_cluster(cli, 0, &skipped, place ? &unasked : err) == 0;
     if (!place && !asked)
         return -(int)err->code;

@@ -46,7 +46,7 @@ static int change_check_options(const struct cli *cli, struct err *err)
     if ((options->code && !options->commit) || (options->without && !options->to && !options->commit))
         return err_set(err, ERR_USAGE, "--confirm needs --commit, and --without needs that or --to");
     if (options->argument_count > 0 && !options->look)
-        return err_set(err, ERR_USAGE, "name the target with --to. Only --look takes an argument: a query");
+        return err_set(err, ERR_USAGE, "specify the target with --to. Only --look takes an argument: a query");
     if ((options->on || options->backup) && options->from)
         return err_set(err, ERR_USAGE,
                        "--from makes the copy on that node, from its own data: leave out --on and --backup");
@@ -66,8 +66,8 @@ static int change_look(struct cli *cli, enum change_kind kind, struct err *err)
         return failed;
     const struct status_change *change = &status.change;
     if (!change->is_held || strcmp(change->kind, change_kind_name(kind)) != 0)
-        return err_set(err, ERR_REFUSED, "no %s waits for a look%s%s", change_kind_name(kind), change->open ? ": " : "",
-                       change->open ? change->text : "");
+        return err_set(err, ERR_REFUSED, "no %s is ready for --look%s%s", change_kind_name(kind),
+                       change->open ? ": " : "", change->open ? change->text : "");
     if (change->maker != cli->settings.node_id)
         return err_set(err, ERR_REFUSED, "the copy is on node \"%s\": run this command there",
                        status_member_by_id(&status, change->maker)->node_name);
@@ -160,8 +160,8 @@ static void restore_warn_of_finish(struct cli *cli)
     EACH (node, status.change.nodes)
         kept = kept || node->keeps_old_data;
     if (kept && strcmp(status.drill.proved, status.change.since) < 0)
-        say(SAY_WARNING, "without the old data, only backups and the archive lead back. No drill has proved them since "
-                         "the restore: take a new backup, and run \"rmctl restore --drill\"");
+        say(SAY_WARNING, "without the old data, you depend on your backups and the WAL archive, and no restore test "
+                         "has verified them since the restore: take a new backup, and run \"rmctl restore --drill\"");
 }
 
 /* *ret_skips: another node is the primary. */
@@ -244,7 +244,7 @@ static int change_run(struct cli *cli, enum change_kind kind, struct err *err)
         return failed;
     if (!options->no_wait)
         return change_watch(cli, kind, number, err);
-    say(SAY_NOTICE, "it is ordered: \"rmctl %s\" shows how it goes on", change_kind_name(kind));
+    say(SAY_NOTICE, "the request is accepted: \"rmctl %s\" shows the progress", change_kind_name(kind));
     return 0;
 }
 

@@ -185,11 +185,12 @@ static void watch_say_committed(const struct watch *watch, const struct status *
         const struct status_member *member = status_member_by_id(status, node->node_id);
         kept = kept || node->keeps_old_data;
         if (node->is_delayed)
-            say(SAY_NOTICE, "node \"%s\" keeps its delay, and is upgraded when it has come so far", node->node_name);
+            say(SAY_NOTICE, "node \"%s\" keeps its delay, and is upgraded when its replay reaches the upgrade",
+                node->node_name);
         else if (!node->is_done && !member->reachable)
             say(SAY_WARNING, "node \"%s\" does not answer: it does its part when it is back", node->node_name);
         else if (member->order.is_open)
-            say(SAY_NOTICE, "node \"%s\" is being cloned anew", node->node_name);
+            say(SAY_NOTICE, "node \"%s\" is being rebuilt", node->node_name);
     }
     if (watch->cli->options.finish) {
         say(SAY_NOTICE, kept ? "the nodes that answer have removed their old data" : "the old data is removed");
@@ -204,8 +205,8 @@ static void watch_say_committed(const struct watch *watch, const struct status *
 static const char *watch_data_text(const struct watch *watch, const struct status_change *change)
 {
     return watch->kind == CHANGE_UPGRADE && change->stopped_primary
-               ? "the cluster has its data as before, but unlogged tables are empty, as after a switchover"
-               : "the cluster has its data as before";
+               ? "the cluster's data is unchanged, but unlogged tables are empty, as after a switchover"
+               : "the cluster's data is unchanged";
 }
 
 static int watch_say_refusals(struct cli *cli, const struct watch *watch, const struct status_change *change,
@@ -236,7 +237,7 @@ static int watch_say_end(struct cli *cli, const struct watch *watch, const struc
         return watch_say_refusals(cli, watch, change, err);
     if (change->incomplete[0] && !options->cancel &&
         (change->drill || strcmp(change->error, change->incomplete) == 0)) {
-        (void)text_print(cli->hint, sizeof cli->hint, "%s; the cluster has its data as before%s", change->text,
+        (void)text_print(cli->hint, sizeof cli->hint, "%s; the cluster's data is unchanged%s", change->text,
                          change->drill ? ". If the missing WAL cannot be recovered, take a new base backup" : "");
         return err_set(err, ERR_REFUSED, "on %s: %s", status_member_by_id(status, change->maker)->node_name,
                        change->incomplete);
@@ -296,7 +297,7 @@ int change_watch(struct cli *cli, enum change_kind kind, int64_t number, struct 
     case ENDED:
         return watching.failed;
     case NONE_TO_WATCH:
-        say(SAY_NOTICE, "no %s is open: --to begins one", name);
+        say(SAY_NOTICE, "no %s is in progress: --to begins one", name);
         return 0;
     case REPLACED:
         return err_set(err, ERR_STALE, "another upgrade or restore has begun since: see \"rmctl cluster event\"");
@@ -305,7 +306,8 @@ int change_watch(struct cli *cli, enum change_kind kind, int64_t number, struct 
         return err_set(err, ERR_COMMAND, "%s", watch->error);
     default:
         (void)text_print(cli->hint, sizeof cli->hint,
-                         "the daemons go on without this command: \"rmctl %s\" watches again", shell_word(name).text);
+                         "the daemons continue without this command: \"rmctl %s\" watches again",
+                         shell_word(name).text);
         if (clock_boot_us() - watch->answered_us >= RETURN_US)
             return err_set(err, ERR_DAEMON, "raftmgrd on this host does not answer, or reaches no majority");
         return err_set(err, ERR_TIMEOUT, "it has not ended yet: %s", watch->text);

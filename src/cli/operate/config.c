@@ -75,7 +75,7 @@ static int set_untrusted(struct cli *cli, struct err *err)
     if (!spoiled)
         return 0;
     say(SAY_WARNING, "it keeps what it has read. Change the passwords in shared parameters and rules, and run \"rmctl "
-                     "role password\" if its invitation had no end");
+                     "role password\" if its invitation had no expiry");
     cli->options.arguments[0] = NULL;
     cli->options.json = false;
     return run_secret_rotate(cli, err);
@@ -118,7 +118,7 @@ static int set_parameter(struct cli *cli, const char *value, struct err *err)
         (void)text_append(nodes, sizeof nodes, json_string_value(json_array_get(lacking, i)));
     }
     if (nodes[0])
-        say(SAY_NOTICE, "the cluster's %s is %s, but it may not be in force yet on %s", result_text(result, "name"),
+        say(SAY_NOTICE, "the cluster's %s is %s, but it may not be active yet on %s", result_text(result, "name"),
             result_text(result, "value"), nodes);
     else if (value)
         say(SAY_NOTICE, "%s is %s in PostgreSQL on all nodes", result_text(result, "name"),
@@ -163,7 +163,7 @@ static int set_setting(struct cli *cli, const char *value, struct err *err)
     say(SAY_NOTICE, "%s is %s on all %snodes (was %s)", result_text(result, "name"), now[0] ? now : unset,
         result_number(result, "nodes_with_own_value", 0) > 0 ? "other " : "", old[0] ? old : unset);
     if (now[0] && common_find(name) != COMMON_COUNT)
-        say(SAY_HINT, "\"rmctl status\" names a node that cannot use it");
+        say(SAY_HINT, "\"rmctl status\" reports a node that cannot use it");
     return 0;
 }
 

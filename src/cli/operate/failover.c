@@ -65,9 +65,8 @@ int run_failover_status(struct cli *cli, struct err *err)
     if (!result_true(result, "open"))
         say(SAY_NOTICE, "no failover is waiting");
     else if (result_text(result, "loss")[0])
-        say(SAY_HINT,
-            "start raftmgrd on the missing nodes; if they are lost for good, run \"rmctl failover accept-loss\" "
-            "or \"rmctl failover write-off NODE\"");
+        say(SAY_HINT, "start raftmgrd on the missing nodes; if they are permanently lost, run \"rmctl failover "
+                      "accept-loss\" or \"rmctl failover write-off NODE\"");
     return 0;
 }
 
@@ -138,10 +137,10 @@ int run_start_alone(struct cli *cli, struct err *err)
     const char *name = result_text(json_object_get(result, "without"), "node_name");
     const char *code = result_has(result, "confirm") ? result_text(result, "confirm") : "yes"; /* an older daemon's */
     if (result_true(result, "begun")) {
-        say(SAY_NOTICE, "this node goes on without node \"%s\"; after its next boot it waits again", name);
+        say(SAY_NOTICE, "this node starts without node \"%s\"; after its next boot it waits again", name);
         say(SAY_HINT, "\"rmctl status --watch\" shows the progress");
     } else if (options->dry_run) {
-        say(SAY_INFO, "this node would go on without node \"%s\"", name);
+        say(SAY_INFO, "this node would start without node \"%s\"", name);
         say_advice(SAY_HINT, advice_here("rmctl failover start-alone --confirm=%s", shell_word(code).text),
                    "to confirm, run");
     } else {

@@ -64,7 +64,7 @@ int run_member_keys(struct cli *cli, struct err *err)
         (void)fflush(stdout);
         if (!result_true(result, "in_force"))
             say(SAY_WARNING,
-                "a member that is known by \"secret\" or \"certificate\" can be posed as by each holder of one");
+                "a member that is known by \"secret\" or \"certificate\" can be impersonated by anyone who has one");
     }
     return failed;
 }

@@ -61,7 +61,7 @@ static bool order_has_ended(const struct status *status, void *ctx)
     watch->answered_us = clock_boot_us();
     watch->ended = row->order.number != watch->number || !row->order.is_open;
     if (row->order.number != watch->number)
-        (void)text_copy(watch->error, sizeof watch->error, "it has got another order, or has left the cluster");
+        (void)text_copy(watch->error, sizeof watch->error, "it has received another request, or has left the cluster");
     else if (watch->ended)
         (void)text_copy(watch->error, sizeof watch->error, row->order.error);
     else
@@ -92,7 +92,7 @@ static int order_give(struct cli *cli, const char *request, json_t *arguments, s
     if (watch->ended)
         return watch->error[0] ? err_set(err, ERR_REFUSED, "node \"%s\": %s", watch->name, watch->error) : 0;
     (void)text_copy(cli->hint, sizeof cli->hint,
-                    "it goes on: \"rmctl status\" shows the progress, and so does the same command");
+                    "it continues: \"rmctl status\" shows the progress, and so does the same command");
     return err_set(err, ERR_TIMEOUT, "node \"%s\" is not ready yet%s%s", watch->name, watch->shown[0] ? ": " : "",
                    watch->shown);
 }
@@ -112,13 +112,14 @@ int run_node_reinit(struct cli *cli, struct err *err)
         return failed;
     if (options->dry_run)
         say(SAY_INFO, "nothing was changed%s",
-            watch.ended ? ", and all checks have passed" : ". The node is busy, so its room was not checked");
+            watch.ended ? ", and all checks have passed"
+                        : ". The node is busy, so its free disk space was not checked");
     else if (options->cancel)
-        say(SAY_NOTICE, "the order is called off. If the copy had begun, node \"%s\" has no data now", watch.name);
+        say(SAY_NOTICE, "the request is canceled. If the copy had begun, node \"%s\" has no data now", watch.name);
     else if (options->no_wait)
-        say(SAY_NOTICE, "node \"%s\" is being cloned anew: \"rmctl status\" shows the progress", watch.name);
+        say(SAY_NOTICE, "node \"%s\" is being rebuilt: \"rmctl status\" shows the progress", watch.name);
     else
-        say(SAY_NOTICE, "node \"%s\" was cloned anew, and streams", watch.name);
+        say(SAY_NOTICE, "node \"%s\" was rebuilt, and is streaming", watch.name);
     return 0;
 }
 

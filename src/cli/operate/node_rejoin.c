@@ -69,7 +69,7 @@ static int rejoin_wait(struct cli *cli, int32_t wait_s, enum err_code code, stru
     control_expect_effect();
     if (over)
         return 0;
-    (void)text_copy(cli->hint, sizeof cli->hint, "raftmgrd goes on by itself: \"rmctl status\" shows the progress");
+    (void)text_copy(cli->hint, sizeof cli->hint, "raftmgrd continues by itself: \"rmctl status\" shows the progress");
     return err_set(err, code, "this node does not stream after %d s%s%s", (int)wait_s, ret_wait->shown[0] ? ": " : "",
                    ret_wait->shown);
 }

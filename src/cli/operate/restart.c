@@ -43,7 +43,7 @@ static int restart_node(struct cli *cli, const char *node_name, struct err *err)
     if (cli->options.dry_run)
         say(SAY_INFO, "PostgreSQL on node \"%s\" can be restarted; it is a %s", name, result_text(result, "role"));
     else
-        say(SAY_NOTICE, "PostgreSQL on node \"%s\" was restarted, and was away for %s", name,
+        say(SAY_NOTICE, "PostgreSQL on node \"%s\" was restarted, and was unavailable for %s", name,
             duration_text(result_number(result, "outage_ms", 0)).text);
     failed = restart_check_result(cli, result, err);
     return failed;
@@ -241,7 +241,7 @@ static int restart_all(struct cli *cli, struct err *err)
         if (failed || !interval.again)
             return failed ? failed : restart_check_end(cli, &interval, err);
     }
-    (void)text_copy(cli->hint, sizeof cli->hint, "\"rmctl status\" names the nodes that wait for a restart");
+    (void)text_copy(cli->hint, sizeof cli->hint, "\"rmctl status\" reports the nodes that wait for a restart");
     return err_set(err, ERR_REFUSED, "not all nodes are restarted: %s", interval.again);
 }
 

@@ -87,8 +87,8 @@ static int time_read_plain(const char *text, const char *zone, struct server_tim
         *ret_us = server.at_us;
         return server.at_us > 0
                    ? 0
-                   : err_set(err, ERR_USAGE, "'%.64s' is no time%s: write its zone as an offset, such as +01:00", text,
-                             server.zone[0] ? "" : " that can be read without a server");
+                   : err_set(err, ERR_USAGE, "'%.64s' is not a time%s: write its zone as an offset, such as +01:00",
+                             text, server.zone[0] ? "" : " that can be read without a server");
     }
     if (offset)
         (void)text_append(plain.text, sizeof plain.text, offset);
@@ -157,7 +157,7 @@ int restore_time_read(struct cli *cli, const char *text, int64_t *ret_us, struct
     if (!is_plain && server.at_us > 0)
         *ret_us = server.at_us;
     else if (!is_plain && time_begins_with_date(text))
-        return err_set(err, ERR_USAGE, "'%.64s' is no time: write it as 2026-01-31 12:00:00+01:00", text);
+        return err_set(err, ERR_USAGE, "'%.64s' is not a time: write it as 2026-01-31 12:00:00+01:00", text);
     if (!failed && *ret_us != 0)
         say(SAY_NOTICE, "the target is %s%s", moment_exact_text(*ret_us, exact),
             zone[0] ? "" : text_of(", by the server's time zone %s", server.zone).text);

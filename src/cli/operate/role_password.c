@@ -38,7 +38,7 @@ static int password_read(const char *path, char text[TEXT_BYTES], struct err *er
         (void)fclose(file);
     text[length] = '\0';
     if (strlen(text) != length)
-        return err_set(err, ERR_USAGE, "the password is no text, or is in UTF-16: save it as UTF-8");
+        return err_set(err, ERR_USAGE, "the password is not text, or is in UTF-16: save it as UTF-8");
     while (length > 0 && strchr("\r\n", text[length - 1]))
         text[--length] = '\0';
     if (strncmp(text, BYTE_ORDER_MARK, strlen(BYTE_ORDER_MARK)) == 0)

@@ -23,7 +23,7 @@ static int schedule_read_time(const struct options *options, char *ret_text, str
     } else if (settings_read_duration(options->at + 1, &ms) && ms >= 1000) {
         at_us = now_us + (ms <= AHEAD_MAX_US / 1000 ? (int64_t)ms * 1000 : 2 * AHEAD_MAX_US);
     } else {
-        return err_set(err, ERR_USAGE, "--at: '%.64s' is no time: write +90s, +30min, +2h or +1d", options->at);
+        return err_set(err, ERR_USAGE, "--at: '%.64s' is not a time: write +90s, +30min, +2h or +1d", options->at);
     }
     (void)text_copy(ret_text, MOMENT_TEXT_SIZE, moment_text(at_us).text);
     if (at_us <= now_us && !options->cancel)
@@ -60,7 +60,7 @@ static void schedule_print(const struct options *options, const char *work, json
     schedule_reply_read(result, &reply);
     EACH (job, reply.jobs) {
         if (options->cancel)
-            say(SAY_NOTICE, "the %s at %.19s UTC %s called off", job->text, job->at,
+            say(SAY_NOTICE, "the %s at %.19s UTC %s canceled", job->text, job->at,
                 options->dry_run ? "would be" : "is");
         else
             say(SAY_NOTICE, "the %s %s scheduled for %.19s UTC, in %s", job->text, options->dry_run ? "would be" : "is",
@@ -69,7 +69,7 @@ static void schedule_print(const struct options *options, const char *work, json
     if (reply.jobs.count == 0)
         say(SAY_NOTICE, "no such %s is scheduled", work);
     else if (!options->cancel && !options->dry_run)
-        say(SAY_HINT, "\"rmctl status\" shows it, and \"rmctl %s --cancel\" calls it off", shell_word(work).text);
+        say(SAY_HINT, "\"rmctl status\" shows it, and \"rmctl %s --cancel\" cancels it", shell_word(work).text);
 }
 
 int schedule_command(struct cli *cli, const char *work, const char *node_name, int (*now)(struct cli *, struct err *),

@@ -47,7 +47,7 @@ static int promote_wait(struct cli *cli, bool alone, int64_t staying, struct err
             say(SAY_HINT, "when the missing hosts have returned, \"rmctl member take-back\" rejoins them");
         return 0;
     }
-    (void)text_copy(cli->hint, sizeof cli->hint, "\"rmctl status\" says what it waits for; it goes on by itself");
+    (void)text_copy(cli->hint, sizeof cli->hint, "\"rmctl status\" says what it waits for; it continues by itself");
     return err_set(err, ERR_TIMEOUT, "this node is not the primary after %d s", cli->options.timeout_s);
 }
 

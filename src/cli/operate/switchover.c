@@ -10,7 +10,7 @@ static void print_done(json_t *result)
     AUTO(switchover_reply) done = { 0 };
 
     switchover_reply_read(result, &done);
-    say(SAY_NOTICE, "node \"%s\" (ID: %" PRId64 ") is primary now: token %" PRId64 ", timeline %" PRId64,
+    say(SAY_NOTICE, "node \"%s\" (ID: %" PRId64 ") is primary now: fencing token %" PRId64 ", timeline %" PRId64,
         done.to.node_name, done.to.node_id, done.token, done.timeline);
     if (done.from.has_node_name)
         say(SAY_DETAIL, "node \"%s\" (ID: %" PRId64 ") is its standby", done.from.node_name, done.from.node_id);

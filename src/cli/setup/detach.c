@@ -200,7 +200,8 @@ static int detach_server(const struct settings *settings, const char *note, bool
         failed = debian_let_start(settings->config_directory, err);
     if (failed)
         return failed;
-    say(SAY_NOTICE, "raftmgr does not manage this %s any more; PostgreSQL goes on", standby ? "standby" : "primary");
+    say(SAY_NOTICE, "raftmgr does not manage this %s any more; PostgreSQL keeps running",
+        standby ? "standby" : "primary");
     if (!standby) {
         say(SAY_HINT, "commits wait for no standby from now on, unless you set synchronous_standby_names");
         detach_print_inheritance(settings);
@@ -246,7 +247,7 @@ static int detach_finish(struct cli *cli, const struct system_user *acted, struc
         return failed;
     detach_set_config_aside(cli->config_path);
     if (witness)
-        say(SAY_HINT, "on the way back to repmgr, run on the primary: \"repmgr witness unregister --node-id=%d\"",
+        say(SAY_HINT, "to return to repmgr, run on the primary: \"repmgr witness unregister --node-id=%d\"",
             (int)settings->node_id);
     return 0;
 }
@@ -311,7 +312,7 @@ static void detach_warn_of_archive(const char *directory)
         (strstr((const char *)text.bytes, "\narchive_command") ||
          strstr((const char *)text.bytes, "\narchive_library")))
         say(SAY_WARNING,
-            "this server will write to the archive of its cluster. If that cluster goes on, first put "
+            "this server will write to the archive of its cluster. If that cluster is still running, first put "
             "'archive_mode = off' at the end of '%s/postgresql.auto.conf'",
             directory);
 }

@@ -48,7 +48,7 @@ static int first_use_find_member(struct migration *migration, struct err *err)
     *member = (struct repmgr_node){ .active = true };
     migration->old.count = 1;
     if (!host[0] || !text_copy(member->host, sizeof member->host, host))
-        return err_set(err, ERR_USAGE, "name the host of the primary with -h");
+        return err_set(err, ERR_USAGE, "specify the host of the primary with -h");
     return 0;
 }
 

@@ -120,10 +120,11 @@ static int init_find_names(struct init *init, struct err *err)
     if (address && host_address_read(address, init->address, sizeof init->address, err) < 0)
         return -(int)ERR_USAGE;
     if (!address && !host_address_find(host, init->address, sizeof init->address))
-        return err_set(err, ERR_USAGE, "this host has no address that other hosts could use: name one with --address");
+        return err_set(err, ERR_USAGE,
+                       "this host has no address that other hosts could use: specify one with --address");
     host[strcspn(host, ".")] = '\0';
     if (!text_copy(init->node_name, sizeof init->node_name, options->node_name ? options->node_name : host))
-        return err_set(err, ERR_USAGE, "the name of a node has at most %d bytes: name another with --node-name",
+        return err_set(err, ERR_USAGE, "the name of a node has at most %d bytes: specify another with --node-name",
                        NAME_SIZE - 1);
     size_t length = strlen(host);
     while (length > 0 && host[length - 1] >= '0' && host[length - 1] <= '9')
@@ -134,7 +135,7 @@ static int init_find_names(struct init *init, struct err *err)
     if (init->node_id <= 0 && isatty(STDIN_FILENO) &&
         init_ask("Number of this node, unique in the cluster", answer, sizeof answer))
         init->node_id = (int32_t)strtol(answer, NULL, 10);
-    return init->node_id > 0 ? 0 : err_set(err, ERR_USAGE, "name the number of this node with --node-id");
+    return init->node_id > 0 ? 0 : err_set(err, ERR_USAGE, "specify the number of this node with --node-id");
 }
 
 static int init_find_witness_user(struct init *init, struct err *err)
@@ -187,7 +188,7 @@ static int init_choose_peer_port(struct init *init, struct err *err)
     init->peer_port = cli->options.peer_port ? cli->options.peer_port
                                              : neighbours_find_port(cli->cluster, wish, PEER_PORT_DEFAULT + 1, err);
     if (init->peer_port == init->port)
-        return err_set(err, ERR_REFUSED, "PostgreSQL has port %d: name another with --peer-port", init->port);
+        return err_set(err, ERR_REFUSED, "PostgreSQL has port %d: specify another with --peer-port", init->port);
     return init->peer_port < 0 ? init->peer_port : neighbours_check_free_port(cli->cluster, init->peer_port, err);
 }
 
@@ -215,7 +216,7 @@ static int init_confirm(struct init *init, const char *consequence, struct err *
     say(SAY_DETAIL, "%s", consequence);
     if (isatty(STDIN_FILENO) && init_ask("Go on? (yes/no)", answer, sizeof answer) && !strcmp(answer, "yes"))
         return 0;
-    (void)snprintf(init->cli->hint, sizeof init->cli->hint, "--force goes on all the same");
+    (void)snprintf(init->cli->hint, sizeof init->cli->hint, "--force continues anyway");
     return err_set(err, ERR_REFUSED, "nothing was changed");
 }
 

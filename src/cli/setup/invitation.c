@@ -92,8 +92,7 @@ int invitation_read(const char *line, struct invitation *ret, struct err *err)
                                                     : "the secret or the password in this invitation");
     return whole ? 0
                  : err_set(err, ERR_USAGE,
-                           "this is no invitation: it is the whole line that 'rmctl member invite' "
-                           "prints");
+                           "this is not an invitation: it is the whole line that 'rmctl member invite' prints");
 }
 
 /* Appends a line without its end. An invitation is printed in ASCII: other quotes and blanks were made on its way. */

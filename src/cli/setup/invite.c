@@ -45,7 +45,7 @@ static int invite_for_ever(struct cli *cli, struct invitation *invitation, struc
         return failed;
     say(SAY_HINT, GIVE_TEXT);
     say(SAY_HINT,
-        "it has the cluster's secret, and never ends. \"rmctl member invite --expires 1h\" prints one that does");
+        "it has the cluster's secret, and never expires. \"rmctl member invite --expires 1h\" prints one that does");
     return 0;
 }
 
@@ -109,12 +109,13 @@ int run_member_withdraw(struct cli *cli, struct err *err)
     json_auto_t *result = NULL;
 
     if (!id == !cli->options.all)
-        return err_set(err, ERR_USAGE, "name one invitation of \"rmctl member keys\", or use --all");
+        return err_set(err, ERR_USAGE, "specify one invitation of \"rmctl member keys\", or use --all");
     int failed = control_command(cli, "member_withdraw", json_pack("{s:s*, s:b}", "id", id, "all", cli->options.all),
                                  CONTROL_WAIT_MS, &result, err);
     int64_t count = result_number(result, "withdrawn", 0);
     if (!failed && count == 0)
-        say(SAY_NOTICE, "%s", id ? "this invitation has ended already" : "no invitation is open");
+        say(SAY_NOTICE, "%s",
+            id ? "this invitation has already expired, or was used or revoked" : "no invitation is open");
     else if (!failed)
         say(SAY_NOTICE, "%" PRId64 " invitation%s withdrawn; nodes that have joined stay members", count,
             count == 1 ? "" : "s");

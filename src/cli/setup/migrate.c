@@ -170,7 +170,7 @@ static void migrate_print_start(const struct migration *migration)
 {
     say_advice(SAY_HINT, advice_here("sudo systemctl enable --now raftmgrd"), "to start raftmgrd, run");
     say(SAY_HINT, "then repeat 'rmctl migrate' here, with the same arguments");
-    say(SAY_HINT, "the way back: stop and disable raftmgrd, and remove '%s'", migration->target);
+    say(SAY_HINT, "to roll back: stop and disable raftmgrd, and remove '%s'", migration->target);
 }
 
 /* Only new files: nothing else changes yet. */

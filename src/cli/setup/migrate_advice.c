@@ -57,7 +57,7 @@ void migrate_print_failed(const struct migration *migration)
     say(SAY_WARNING, "this node is not registered, and its repmgrd may have been stopped or paused already");
     say(SAY_HINT, "run this command again. Do not start repmgrd while raftmgrd runs");
     say(SAY_HINT,
-        "the way back: \"rmctl pause\", then \"rmctl detach\". If this node has not joined the cluster, stop and "
+        "to roll back: \"rmctl pause\", then \"rmctl detach\". If this node has not joined the cluster, stop and "
         "disable raftmgrd instead, and remove '%s'",
         migration->target);
 }
@@ -119,5 +119,5 @@ void migrate_print_next(const struct migration *migration)
         "do not remove the packages repmgr and postgresql-%d-repmgr yet: PostgreSQL does not start without them while "
         "shared_preload_libraries contains repmgr",
         migration->self.version / 10000);
-    say(SAY_HINT, MIGRATING_PAGE " has the order in which to remove them, and the way back to repmgr");
+    say(SAY_HINT, MIGRATING_PAGE " has the order in which to remove them, and how to return to repmgr");
 }

@@ -90,10 +90,9 @@ int migrate_check_others(const struct migration *migration, struct err *err)
     }
     if (!silent || migration->self.role != REPMGR_ROLE_PRIMARY || cli->options.force)
         return migrate_check_slots(migration, err);
-    (void)snprintf(
-        cli->hint, sizeof cli->hint,
-        "start node \"%s\". If it is gone for good, remove its record: \"repmgr %s unregister --node-id=%d\". "
-        "With --force, rmctl goes on: stop repmgrd there yourself then",
-        silent->name, migrate_role_name(silent->role), silent->node_id);
+    (void)snprintf(cli->hint, sizeof cli->hint,
+                   "start node \"%s\". If it is permanently gone, remove its record: \"repmgr %s unregister "
+                   "--node-id=%d\". With --force, rmctl continues: stop repmgrd there yourself then",
+                   silent->name, migrate_role_name(silent->role), silent->node_id);
     return err_set(err, ERR_REFUSED, "a repmgrd that cannot be paused could promote its standby");
 }

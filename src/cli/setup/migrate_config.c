@@ -284,7 +284,7 @@ int migrate_write_config(struct migration *migration, struct err *err)
         return failed;
     const char *host = facts.hostaddr[0] ? facts.hostaddr : facts.host;
     if (!host[0] || host[0] == '/')
-        return err_set(err, ERR_CONFIG, "conninfo in '%s' does not name the host of this node", migration->source);
+        return err_set(err, ERR_CONFIG, "conninfo in '%s' does not specify the host of this node", migration->source);
     migrate_choose_module(migration);
     migrate_put_text(migration, host, &text);
     if (text.failed)

@@ -22,7 +22,7 @@ int run_secret_create(struct cli *cli, struct err *err)
         path = cli->settings.secret_file;
     }
     if (!*path)
-        return err_set(err, ERR_USAGE, "name the file to make: '%s' does not set secret_file", cli->config_path);
+        return err_set(err, ERR_USAGE, "specify the file to create: '%s' does not set secret_file", cli->config_path);
     int failed = secret_create(path, err);
     if (failed == -(int)ERR_REFUSED)
         (void)snprintf(cli->hint, sizeof cli->hint,

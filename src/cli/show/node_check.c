@@ -125,7 +125,7 @@ int run_node_check(struct cli *cli, struct err *err)
         return check_one(cli, wanted, err);
     if (options->nagios || options->optformat) {
         (void)snprintf(cli->hint, sizeof cli->hint,
-                       "name one check, such as --role; \"rmctl status --nagios\" checks the whole cluster");
+                       "specify one check, such as --role; \"rmctl status --nagios\" checks the whole cluster");
         return err_set(err, ERR_USAGE, "--%s needs one check", options->nagios ? "nagios" : "optformat");
     }
     return check_all(cli, err);

@@ -56,7 +56,7 @@ static void print_raft(const struct status *status, FILE *out)
     if (status->format.given)
         fprintf(out, LABEL "%" PRId64 "\n", "Format:", status->format.agreed);
     if (status->keys.given)
-        fprintf(out, LABEL "%s\n", "Keys:", status->keys.in_force ? "in force" : "not in force");
+        fprintf(out, LABEL "%s\n", "Keys:", status->keys.in_force ? "active" : "not active");
 }
 
 static void print_here(const struct status *status, FILE *out)

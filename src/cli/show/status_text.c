@@ -47,36 +47,35 @@ static void print_unknown(const struct status *status, const struct page *page)
                  age.text);
     else if (primary == status->node.node_id)
         page_put(page, PAGE_BAD, "",
-                 "This node accepts no writes, and does not reach the other one. That one may have been promoted.");
+                 "This node accepts no writes, and cannot reach the other node, which may have been promoted.");
     else if (member->reachable && member->problems.count > 0)
         page_put(page, PAGE_WARNING, "",
                  "The raftmgrd of the primary, %s, waits for a disk. Whether clients can commit is not known.",
                  name.text);
     else if (status->pause_ending)
         page_put(page, PAGE_BAD, "",
-                 "The primary's raftmgrd does not answer. Its PostgreSQL may go on, because failover was paused: start "
-                 "raftmgrd on %s.",
+                 "The primary's raftmgrd does not answer. Its PostgreSQL may still accept writes, because failover was "
+                 "paused: start raftmgrd on %s.",
                  name.text);
     else if (!status->paused && member->daemon_ended && member->has_lease_left_ms)
         page_put(page, PAGE_WARNING, "",
-                 "The primary's raftmgrd is stopped. Its PostgreSQL may go on, but a failover follows in %s: start "
-                 "raftmgrd on %s.",
+                 "The primary's raftmgrd is stopped. Its PostgreSQL may still accept writes, but a failover follows in "
+                 "%s: start raftmgrd on %s.",
                  duration_text(member->lease_left_ms).text, name.text);
     else if (!status->paused &&
              (status->cut_off_since[0] || !status->raft.leader || status->raft.leader == status->node.node_id))
-        page_put(
-            page, PAGE_WARNING, "",
-            "This node does not reach the primary, %s. It may accept writes: run \"rmctl status\" on another node.",
-            name.text);
+        page_put(page, PAGE_WARNING, "",
+                 "This node cannot reach the primary, %s. It may accept writes: run \"rmctl status\" on another node.",
+                 name.text);
     else if (!status->paused)
         page_put(page, PAGE_WARNING, "",
-                 "This node does not reach the primary, %s. No failover has begun, so it may accept writes: run "
-                 "\"rmctl status\" on %s, the Raft leader.",
+                 "This node cannot reach the primary, %s. No failover has begun, so it may accept writes: run \"rmctl "
+                 "status\" on %s, the Raft leader.",
                  name.text, status_node_name(status, status->raft.leader).text);
     else
         page_put(page, PAGE_WARNING, "",
-                 "The primary's raftmgrd does not answer. Its PostgreSQL may go on, because failover is paused: start "
-                 "raftmgrd on %s.",
+                 "The primary's raftmgrd does not answer. Its PostgreSQL may still accept writes, because failover is "
+                 "paused: start raftmgrd on %s.",
                  name.text);
     if (primary && (cut_off || started))
         page_put(page, PAGE_PLAIN, "Last known primary: ", "%s", name.text);
@@ -278,7 +277,7 @@ static const char *receives_text(const struct status *status, const struct statu
     if (!member->is_standby || status->has_cut_off_ms)
         return "";
     if (member->synchronous)
-        return member->streaming ? "synchronous" : expected ? "no" : "NOT NOW";
+        return member->streaming ? "synchronous" : expected ? "no" : "DISCONNECTED";
     return member->streaming ? "yes" : "no";
 }
 
@@ -354,7 +353,7 @@ static void print_silence(const struct status_silence *silence, const struct pag
     if (silence->longest_stall_ms > 0)
         (void)text_print(stall, sizeof stall, "; of raftmgrd alone %s (stall_timeout: %s)",
                          duration_text(silence->longest_stall_ms).text, duration_text(silence->stall_limit_ms).text);
-    page_put(page, PAGE_PLAIN, "Longest silence: ", "%s (failure_timeout: %s)%s",
+    page_put(page, PAGE_PLAIN, "Longest heartbeat gap: ", "%s (failure_timeout: %s)%s",
              duration_text(silence->longest_ms).text, duration_text(silence->limit_ms).text, stall);
 }
 
@@ -399,7 +398,7 @@ static void print_synchronous(const struct status *status, const struct page *pa
     for (const struct status_requirement *requirement = newest; requirement->given; requirement++) {
         int64_t k = requirement->k;
         const char *state = status->outdated ? "; as last known" : requirement->in_effect ? "" : "; not in effect yet";
-        const char *label = requirement == newest ? "Synchronous standbys: " : "  until now: ";
+        const char *label = requirement == newest ? "Synchronous standbys: " : "  previously: ";
         names_of(status, &requirement->members, names, sizeof names);
         if (k)
             page_put(page, PAGE_PLAIN, label, "%s (%" PRId64 " must confirm each commit%s)", names, k, state);
@@ -426,10 +425,10 @@ static void print_module(const struct status *status, const struct page *page)
     static const struct {
         const char *state, *words;
     } rows[] = { { "on", "in force on" },
-                 { "pending", "after a restart on" },
+                 { "pending", "waits for a restart on" },
                  { "failed", "NOT LOADED on" },
                  { "off", "off on" },
-                 { "", "not known of" } };
+                 { "", "unknown on" } };
     char text[2048] = "";
     size_t used = 0;
     bool wanted = false;
@@ -453,7 +452,7 @@ static void print_module(const struct status *status, const struct page *page)
 static void print_drill(const struct status *status, const struct page *page)
 {
     if (status->drill.has_proved)
-        page_put(page, PAGE_PLAIN, "Restore last proved: ", "%.19s UTC, by a drill of %s", status->drill.proved,
+        page_put(page, PAGE_PLAIN, "Last successful restore test: ", "%.19s UTC (it took %s)", status->drill.proved,
                  duration_text(status->drill.duration_ms).text);
     else if (status->archiving && !status->drill.given)
         page_put(page, PAGE_PLAIN, "Backups: ", "never tested. \"rmctl restore --drill\" tests a restore");

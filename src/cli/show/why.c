@@ -17,12 +17,13 @@ static void print_changes(const struct why_reply *answer, const struct status *s
         page_put(page, PAGE_WARNING, "", "There is no primary.");
     else if (status->outdated)
         page_put(page, PAGE_PLAIN, "",
-                 "%s is the last known primary. How it came about:", status_node_name(status, primary).text);
+                 "%s is the last known primary. The events that led to this:", status_node_name(status, primary).text);
     else if (status->operation.given)
-        page_put(page, PAGE_WARNING, "", "A %s %s. How it came about:", status->operation.kind,
+        page_put(page, PAGE_WARNING, "", "A %s %s. The events that led to this:", status->operation.kind,
                  status->operation.needs_operator ? "waits for an operator" : "is in progress");
     else
-        page_put(page, PAGE_PLAIN, "", "%s is the primary. How it came about:", status_node_name(status, primary).text);
+        page_put(page, PAGE_PLAIN, "",
+                 "%s is the primary. The events that led to this:", status_node_name(status, primary).text);
     EACH (change, answer->changes) {
         (void)snprintf(first, sizeof first, "  %.19s  ", change->at);
         page_put(page, PAGE_PLAIN, first, "%s", change->text);
@@ -87,12 +88,12 @@ static void print_loss(const struct why_loss *loss, const char *name, const stru
         page_put(page, PAGE_WARNING, first, "does not answer now");
     else if (loss->promote_on.given && !loss->node.given)
         page_put(page, PAGE_WARNING, first,
-                 "clients cannot write: %s. %s can go on%s. That needs \"rmctl standby promote\" on that node",
+                 "clients cannot write: %s. %s can be promoted%s, by \"rmctl standby promote\" on that node",
                  loss->problem, loss->promote_on.node_name, data);
     else if (loss->has_problem)
         page_put(page, PAGE_WARNING, first, "clients cannot write: %s", loss->problem);
     else if (loss->primary_stays)
-        page_put(page, PAGE_PLAIN, first, "writes go on");
+        page_put(page, PAGE_PLAIN, first, "writes continue");
     else if (loss->new_primary.given)
         page_put(page, PAGE_PLAIN, first, "%s takes over%s", loss->new_primary.node_name, data);
     else

@@ -66,16 +66,15 @@ static const struct argument restore_arguments[] = {
 static const struct {
     const char *text, *hint;
 } obstacles[] = {
-    [CHANGE_NODE_SILENT] = { "does not answer",
-                             "start raftmgrd there. Or accept that its copy of the data is lacking until it is "
-                             "cloned anew, with --without" },
-    [CHANGE_NODE_NO_STANDBY] = { "is no running standby of the primary",
-                                 "\"rmctl status\" says why. Or have it cloned anew afterwards, with --without" },
-    [CHANGE_NODE_NO_PRIMARY] = { "is the primary, and does not serve", "\"rmctl status\" says why" },
+    [CHANGE_NODE_SILENT] = { "does not answer", "start raftmgrd there. Or accept that its copy of the data is lacking "
+                                                "until it is rebuilt, with --without" },
+    [CHANGE_NODE_NO_STANDBY] = { "is not a running standby of the primary",
+                                 "\"rmctl status\" says why. Or have it rebuilt afterwards, with --without" },
+    [CHANGE_NODE_NO_PRIMARY] = { "is the primary, but does not accept writes", "\"rmctl status\" says why" },
     [CHANGE_NODE_HAS_VERSION] = { "runs that version of PostgreSQL already, or a later one",
                                   "for a minor version, install the packages and run \"rmctl restart --all\"" },
-    [CHANGE_NODE_NOT_DELAYED] = { "is no delayed standby", "leave out --from to restore a backup" },
-    [CHANGE_NODE_WITNESS] = { "is a witness, and has no data", "name a node with data by --on" },
+    [CHANGE_NODE_NOT_DELAYED] = { "is not a delayed standby", "leave out --from to restore a backup" },
+    [CHANGE_NODE_WITNESS] = { "is a witness, and has no data", "specify a data node with --on" },
 };
 
 static const struct cluster *change_cluster(const struct request *request)
@@ -116,7 +115,7 @@ static bool change_read_target(struct request *request, const struct status_fact
         if (moment_read_past(text, facts->wall_us, &wish->target_us, &err) < 0)
             request_fail(request, &err, NULL);
     } else if (!text[0] || !text_copy(wish->target_name, sizeof wish->target_name, text)) {
-        request_refuse(request, ERR_USAGE, NULL, "'%s' is no time, no position of the WAL, and no restore point", text);
+        request_refuse(request, ERR_USAGE, NULL, "'%s' is not a time, a WAL position or a restore point", text);
     } else {
         wish->target_kind = TARGET_NAME;
     }
@@ -142,7 +141,7 @@ static bool change_read_wish(struct request *request, const struct status_facts 
             wish->max_pause_ms = POOLER_PAUSE_MS;
         struct err err = { 0 };
         if (task->major > MAJOR_MOST)
-            request_refuse(request, ERR_USAGE, NULL, "%" PRId32 " is no major version of PostgreSQL", task->major);
+            request_refuse(request, ERR_USAGE, NULL, "%" PRId32 " is not a major version of PostgreSQL", task->major);
         else if (losses_read(task->accept, &wish->accepted, &err) < 0)
             request_fail(request, &err, NULL);
         else if (wish->accepted != 0 && cluster->format < 4)
@@ -168,7 +167,7 @@ static bool change_read_wish(struct request *request, const struct status_facts 
         wish->amcheck = task->amcheck;
         if (cluster->format < 4)
             request_refuse(request, ERR_REFUSED, "\"rmctl status\" shows what the upgrade waits for",
-                           "a drill needs format 4, and the cluster still has format %" PRIu32, cluster->format);
+                           "a restore test needs format 4, and the cluster still has format %" PRIu32, cluster->format);
         return request->open;
     }
     /* A source that has failed is not kept. The maker knows of which backup its copy is. */
@@ -182,6 +181,7 @@ static bool change_read_wish(struct request *request, const struct status_facts 
 static void change_tell_loss(struct request *request, const struct status_facts *facts,
                              const struct command_change *wanted)
 {
+    char exact[MOMENT_TEXT_SIZE];
     const struct cluster *cluster = change_cluster(request);
     const struct change *change = &cluster->change;
     int64_t kept_us = change->last_commit_us != 0 ? change->last_commit_us : change->wish.target_us;
@@ -196,19 +196,19 @@ static void change_tell_loss(struct request *request, const struct status_facts 
     if (kept_us != 0)
         request_tell(
             request, "WARNING",
-            "all commits after %s are given up: those of the last %s, and all that come until the primary stops",
-            moment_text(kept_us).text, status_duration(facts->wall_us > kept_us ? facts->wall_us - kept_us : 0).text);
+            "all commits after %s will be lost: those of the last %s, and any that follow until the primary stops",
+            moment_exact_text(kept_us, exact),
+            status_duration(facts->wall_us > kept_us ? facts->wall_us - kept_us : 0).text);
     else
         request_tell(request, "WARNING",
-                     "all commits after the target are given up, and all that come until the primary stops");
+                     "all commits after the target will be lost, including any that follow until the primary stops");
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         const struct member *member = &cluster->members[i];
         if (member->kind == NODE_DATA &&
             (!part_takes_part(&member->part) || change_is_without(wanted, member->node_id)))
-            request_tell(request, "WARNING", "node \"%s\" gets no copy now, and is cloned anew afterwards",
-                         member->name);
+            request_tell(request, "WARNING", "node \"%s\" gets no copy now, and is rebuilt afterwards", member->name);
     }
-    request_tell(request, "INFO", "each node keeps its present data until \"rmctl restore --finish\"");
+    request_tell(request, "INFO", "each node keeps its current data until \"rmctl restore --finish\"");
 }
 
 /* A restore gives commits up, so it needs the code that was printed with what is lost. */
@@ -221,9 +221,10 @@ static bool change_is_confirmed(struct request *request, const struct status_fac
     char code[CONFIRM_SIZE];
 
     if (shortfall && !task->accept_incomplete) {
-        request_refuse(request, ERR_REFUSED,
-                       "repair the archive and repeat --to. Or give that data up, with --commit --accept-incomplete",
-                       "%.*s", (int)strcspn(shortfall, "\n"), shortfall);
+        request_refuse(
+            request, ERR_REFUSED,
+            "repair the archive and repeat --to. Or accept the loss of that data with --commit --accept-incomplete",
+            "%.*s", (int)strcspn(shortfall, "\n"), shortfall);
         return false;
     }
     for (uint32_t i = 0; i < wanted->without_count; i++)
@@ -233,7 +234,7 @@ static bool change_is_confirmed(struct request *request, const struct status_fac
         change_tell_loss(request, facts, wanted);
         request_answer(request, json_pack("{s:b, s:s}", "committed", false, "confirm", code));
     } else if (strcmp(task->confirm, code) != 0) {
-        request_refuse(request, ERR_STALE, "run it without --confirm, and read what it says now",
+        request_refuse(request, ERR_STALE, "run it without --confirm, and read its new output",
                        "the confirmation code '%s' belongs to another restore, or to other nodes", task->confirm);
     }
     return request->open;
@@ -257,15 +258,15 @@ static bool change_is_of_kind(struct request *request, const struct command_chan
 
     if (!change_is_open(change) && (wanted->step == CHANGE_GO || wanted->step == CHANGE_CANCEL))
         request_refuse(request, ERR_REFUSED,
-                       change->phase == PHASE_COMMITTED ? "the last one is committed: only 'rmctl restore' goes back"
+                       change->phase == PHASE_COMMITTED ? "the last one is committed: only 'rmctl restore' can undo it"
                                                         : NULL,
-                       "no %s is open", change_kind_name(wanted->wish.kind));
+                       "no %s is in progress", change_kind_name(wanted->wish.kind));
     else if (tries && (wanted->step == CHANGE_GO || (wanted->step == CHANGE_OPEN && (task->drill || task->dry_run))))
-        request_refuse(request, ERR_REFUSED, "'rmctl restore' shows it, and --cancel calls it off", "%s is running",
-                       change->wish.drill ? "a restore drill" : "the dry run of a restore");
+        request_refuse(request, ERR_REFUSED, "'rmctl restore' shows it, and --cancel cancels it", "%s is running",
+                       change->wish.drill ? "a restore test" : "the dry run of a restore");
     else if (change_is_open(change) && change->wish.kind != wanted->wish.kind &&
              (!tries || wanted->step == CHANGE_CANCEL))
-        request_refuse(request, ERR_REFUSED, NULL, "the %s is still open: \"rmctl %s\" shows it", other,
+        request_refuse(request, ERR_REFUSED, NULL, "the %s is still in progress: \"rmctl %s\" shows it", other,
                        shell_word(other).text);
     else if ((!change_is_open(change) || tries) && wanted->step == CHANGE_FINISH && last != wanted->wish.kind &&
              change_keeps_old_data(change_cluster(request)))
@@ -342,7 +343,7 @@ static void change_step(struct request *request, enum change_kind kind)
                        json_pack("{s:b, s:I}", "committed", !only_asks, "number", (json_int_t)cluster->change.at));
         return;
     }
-    request_wait(request, "the order to be committed");
+    request_wait(request, "the request to be committed");
     (void)request_propose(request, &task->command);
 }
 

@@ -259,7 +259,7 @@ static int import_check_value(struct request *request, const struct ini_entry *e
     if (strcmp(entry->name, MANIFEST_MEMBER) == 0)
         return import_check_upstream(request, entry->value, err);
     if (strcmp(entry->name, FORMAT_MAX_SETTING) == 0 && entry->value[0] < '0' + (int)cluster->format)
-        return err_set(err, ERR_REFUSED, "the cluster has format %" PRIu32 " already, and cannot go back",
+        return err_set(err, ERR_REFUSED, "the cluster has format %" PRIu32 " already, and cannot be downgraded",
                        cluster->format);
     return common_values_check(request, &import->manifest.common, common_find(entry->name), err);
 }

@@ -31,7 +31,7 @@ static bool confirm_backup_is_primary(struct request *request)
                        primary->name);
         return false;
     }
-    request_wait(request, "this node to serve as the primary, and to take over the archive");
+    request_wait(request, "this node to run as the primary, and to take over the archive");
     return manager_serves_writes(request->control->manager, request->now_us) && !seen.node->pg.from_files &&
            !archive_is_unclaimed(&seen.node->pg);
 }
@@ -43,8 +43,8 @@ static void confirm_backup_step(struct request *request)
     struct lsn begin;
 
     if (!lsn_from_text(task->position, &begin)) {
-        request_refuse(request, ERR_USAGE, "\"rmctl status\" names the position",
-                       "the argument is no position in the WAL, such as 0/5000000");
+        request_refuse(request, ERR_USAGE, "\"rmctl status\" reports the position",
+                       "the argument is not a position in the WAL, such as 0/5000000");
         return;
     }
     if (!request_knows_cluster(request) || !confirm_backup_is_primary(request))

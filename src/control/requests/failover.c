@@ -98,7 +98,7 @@ static void inquiry_tell_missing(const struct inquiry *inquiry, const struct mem
     else
         request_tell(inquiry->request, "WARNING", "missing: node \"%s\" (ID: %d), %s: no report for %s; %s",
                      member->name, member->node_id, role,
-                     report ? status_duration(age_us).text : "as long as this daemon runs", last);
+                     report ? status_duration(age_us).text : "as long as this raftmgrd has been running", last);
 }
 
 static void inquiry_tell(const struct inquiry *inquiry)
@@ -109,7 +109,7 @@ static void inquiry_tell(const struct inquiry *inquiry)
     int64_t open_us = inquiry->facts.wall_us - cluster->operation.since_us;
     char loss[LOSS_SIZE];
 
-    request_tell(inquiry->request, "INFO", "the failover with token %" PRIu64 " began %s ago: %s%s%s%s",
+    request_tell(inquiry->request, "INFO", "the failover with fencing token %" PRIu64 " began %s ago: %s%s%s%s",
                  cluster->token.no, status_duration(open_us > 0 ? open_us : 0).text, why_text(plan->why),
                  plan->waiting[0] ? " (" : "", plan->waiting, plan->waiting[0] ? ")" : "");
     for (uint32_t i = 0; i < cluster->member_count; i++)
@@ -239,8 +239,8 @@ static bool override_make_command(const struct inquiry *inquiry, enum command_ki
     }
     if (kind == COMMAND_HOST_OFF) {
         request_tell(inquiry->request, "WARNING",
-                     "if PostgreSQL runs on the host of node \"%s\" after all, there will be two primaries, and what "
-                     "the old one acknowledges is lost",
+                     "if PostgreSQL runs on the host of node \"%s\" after all, there will be two primaries (split "
+                     "brain), and what the old one acknowledges is lost",
                      target->name);
         return true;
     }
@@ -317,9 +317,8 @@ static void failover_consider(struct request *request, enum command_kind kind)
     if (!failover->confirm[0] || failover->dry_run) {
         failover_answer_situation(&inquiry, code);
     } else if (strcmp(failover->confirm, code) != 0) {
-        request_refuse(request, ERR_STALE, "run it without --confirm, and read what it says now",
-                       "the situation has changed: the confirmation code '%s' belongs to another one",
-                       failover->confirm);
+        request_refuse(request, ERR_STALE, "run it without --confirm, and read its new output",
+                       "the situation has changed: the confirmation code '%s' is no longer valid", failover->confirm);
     } else {
         failover->token = inquiry.situation.cluster->token;
         failover->records_before = inquiry.situation.cluster->record_count;

@@ -43,8 +43,8 @@ static int hba_tell_equal_lines(struct request *request, const char *rule, bool 
             continue;
         nodes++;
         request_tell(request, "WARNING",
-                     "pg_hba.conf of node \"%s\" has an equal line of its own, which stays in force until you remove "
-                     "it there and reload: '%s'",
+                     "pg_hba.conf of node \"%s\" has an equal line of its own, which stays active until you remove it "
+                     "there and reload: '%s'",
                      cluster->members[i].name, rule);
     }
     return nodes;
@@ -57,7 +57,7 @@ static void hba_begin(struct request *request, const struct cluster *cluster)
 
     if (wrong) {
         request_refuse(request, ERR_CONFIG, "an example of a rule is 'host shop app samenet scram-sha-256'",
-                       "this is no rule of pg_hba.conf: %s", wrong);
+                       "this is not a rule of pg_hba.conf: %s", wrong);
         return;
     }
     bool kept = shared_find_rule(&cluster->shared, &set->row);

@@ -32,7 +32,7 @@ static const struct cluster *keys_cluster(const struct request *request)
 static bool keys_are_used(struct request *request)
 {
     if (request->control->settings->tls_cert_file[0]) {
-        request_refuse(request, ERR_REFUSED, "its authority gives out certificates, and revokes them",
+        request_refuse(request, ERR_REFUSED, "its certificate authority (CA) issues certificates, and revokes them",
                        "this cluster has certificates in place of keys and a secret");
         return false;
     }
@@ -125,7 +125,7 @@ static bool member_invite_begin(struct request *request)
     const struct member *replaced = task->replace[0] ? request_find_node(request, task->replace) : NULL;
 
     if (task->replace[0] && !replaced) {
-        request_refuse(request, ERR_REFUSED, "a node that is no member needs an invitation without --replace",
+        request_refuse(request, ERR_REFUSED, "a node that is not a member needs an invitation without --replace",
                        "the cluster has no node \"%s\"", task->replace);
         return false;
     }
@@ -219,7 +219,7 @@ static void member_new_key_step(struct request *request)
     if (key_is(&self->keys.key, &task->new_key))
         request_answer(request, json_pack("{s:s}", "key", key_id(&task->new_key).text));
     else
-        request_wait(request, "the new key to be committed; raftmgrd goes on with that by itself");
+        request_wait(request, "the new key to be committed; raftmgrd completes that by itself");
 }
 
 static void secret_rotate_step(struct request *request)
@@ -248,7 +248,7 @@ static void secret_rotate_step(struct request *request)
             request_tell_advice(request, "WARNING",
                                 advice_anywhere("rmctl member withdraw %s",
                                                 shell_word(key_id(&admissions->permits[i].pass.key).text).text),
-                                "node %d was left behind, and its former key still admits it. To end that, run",
+                                "node %d was left behind, and its former key still admits it. To revoke the key, run",
                                 admissions->permits[i].node_id);
     request_answer(request, json_pack("{s:s, s:i}", "secret", key_id(secret).text, "withdrawn", (int)task->count));
 }

@@ -274,7 +274,7 @@ static bool member_register_anew(struct request *request)
         return true;
     }
     const struct status_facts facts = request_facts(request);
-    request_wait(request, "a Raft leader, or a member that admits this node anew%s%s",
+    request_wait(request, "a Raft leader, or a member that admits this node again%s%s",
                  facts.join_problem[0] ? ": " : "", facts.join_problem);
     (void)text_copy(request->helps, sizeof request->helps,
                     "if the members that this node knew are lost, give --join an invitation of one that runs");
@@ -308,7 +308,8 @@ static void standby_register_step(struct request *request)
 static void witness_register_step(struct request *request)
 {
     if (request->control->settings->node_kind != NODE_WITNESS)
-        request_refuse(request, ERR_REFUSED, "use \"rmctl standby register\"", "this node has data: it is no witness");
+        request_refuse(request, ERR_REFUSED, "use \"rmctl standby register\"",
+                       "this node has data: it is not a witness");
     else
         member_register_next(request);
 }

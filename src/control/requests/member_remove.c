@@ -47,11 +47,11 @@ static void member_remove_tell_ways_back(struct request *request)
             request_tell_advice(
                 request, "WARNING",
                 advice_anywhere("rmctl member withdraw %s", shell_word(key_id(&permit->pass.key).text).text),
-                "an open invitation would admit node \"%s\" again. To end it, run", task->name);
+                "an open invitation would admit node \"%s\" again. To revoke it, run", task->name);
     if (key_is_set(&task->secret) && key_is(&task->secret, &admissions->secret.key))
-        request_tell_advice(request, "WARNING", advice_anywhere("rmctl secret rotate"),
-                            "node \"%s\" has the cluster's secret, which would admit it again. To end that, run",
-                            task->name);
+        request_tell_advice(
+            request, "WARNING", advice_anywhere("rmctl secret rotate"),
+            "node \"%s\" has the cluster's secret, which would admit it again. To replace the secret, run", task->name);
 }
 
 static void member_remove_answer(struct request *request)
@@ -90,7 +90,7 @@ static bool member_remove_spares_readers(struct request *request, const struct m
 
     if (!task->spare_readers || !report || report->pg_state != PG_STANDBY || !report->pg_answering)
         return true;
-    request_refuse(request, ERR_REFUSED, "lead its clients to another node, then add --force",
+    request_refuse(request, ERR_REFUSED, "move its clients to another node, then add --force",
                    "PostgreSQL of node \"%s\" (ID: %d) accepts connections, and raftmgrd would stop it", member->name,
                    member->node_id);
     return false;
@@ -171,21 +171,21 @@ static void member_remove_advise(struct request *request, const struct member *m
             silent = other->name;
     if (reporting < cluster_majority(cluster))
         (void)text_print(text, TEXT_SIZE,
-                         "a majority of the voters must run: start raftmgrd on node \"%s\". If they are lost for good, "
-                         "run \"rmctl standby promote\"",
+                         "a majority of the voters must run: start raftmgrd on node \"%s\". If they are permanently "
+                         "lost, run \"rmctl standby promote\"",
                          silent);
     else if (!member->being_removed)
         text[0] = '\0';
     else if (primary && (!report || report->pg_state != PG_PRIMARY))
         (void)text_print(text, TEXT_SIZE,
-                         "the removal goes on when the primary \"%s\" runs, or another node has its place: %s",
+                         "the removal continues when the primary \"%s\" runs, or another node has its place: %s",
                          primary->name, cluster->pause == PAUSE_ON ? "run \"rmctl unpause\"" : "see \"rmctl status\"");
     else if (cluster_requires(cluster, member) && cluster->policy.durability == DURABILITY_STRICT)
         (void)text_copy(text, TEXT_SIZE,
-                        "the removal goes on by itself when other standbys confirm commits: start them, or run "
+                        "the removal continues by itself when other standbys confirm commits: start them, or run "
                         "\"rmctl config set durability quorum\"");
     else
-        (void)text_copy(text, TEXT_SIZE, "the removal goes on by itself: look at \"rmctl status\"");
+        (void)text_copy(text, TEXT_SIZE, "the removal continues by itself: look at \"rmctl status\"");
 }
 
 /* Says which of its duties the member still has. */

@@ -12,7 +12,7 @@
 #include "view/notes.h"
 
 #define JOIN_PATIENCE_US INT64_C(120000000)
-#define TAKE_BACK_AGAIN "run the command again without --confirm, and read what it says now"
+#define TAKE_BACK_AGAIN "run the command again without --confirm, and read its new output"
 
 struct member_take_back {
     char confirm[NAME_SIZE]; /* "": not given */
@@ -33,7 +33,7 @@ static void take_back_ask(struct request *request, const char *list, uint64_t ve
 
     confirm_text(confirm_add(CONFIRM_BEGIN, version), code);
     if (!list[0] && manager_snapshot(request->control->manager).cluster->format < command_since(COMMAND_TAKE_BACK)) {
-        request_refuse(request, ERR_REFUSED, "on each host that has returned, status names what lets it join",
+        request_refuse(request, ERR_REFUSED, "on each host that has returned, status reports what lets it join",
                        "this needs format 4, and the cluster still has an older one");
     } else if (!list[0]) {
         request_answer(request, json_pack("{s:b, s:n}", "taken", 0, "confirm"));
@@ -41,12 +41,12 @@ static void take_back_ask(struct request *request, const char *list, uint64_t ve
         for (const char *line = list, *end; (end = strchr(line, '\n')) != NULL; line = end + 1)
             request_tell(request, "NOTICE", "%.*s", (int)(end - line), line);
         request_tell(request, "WARNING",
-                     "commits in such WAL do not come back. Each node saves it in diverged/ of its state directory "
-                     "before it is rewound, and keeps its whole data directory if it is cloned");
+                     "any commits in WAL that the primary lacks will be lost. Each node saves such WAL in diverged/ of "
+                     "its state directory before it is rewound, and keeps its whole data directory if it is cloned");
         request_answer(request, json_pack("{s:b, s:s}", "taken", 0, "confirm", code));
     } else if (strcmp(task->confirm, code) != 0) {
         request_refuse(request, ERR_STALE, TAKE_BACK_AGAIN,
-                       "the situation has changed: the confirmation code '%s' belongs to another one", task->confirm);
+                       "the situation has changed: the confirmation code '%s' is no longer valid", task->confirm);
     } else {
         task->version = version;
     }
@@ -68,11 +68,12 @@ static void take_back_await(struct request *request, const struct left_nodes *le
             request_refuse(request, ERR_REJOIN, NULL, "node \"%s\" is a member again, but cannot follow: %s", row->name,
                            notes_name_node(report->waiting, row->name, named));
         else if (!report && request->now_us - request->begun_us > JOIN_PATIENCE_US)
-            request_refuse(request, ERR_TIMEOUT, "start its raftmgrd, or remove the node if it is gone for good",
+            request_refuse(request, ERR_TIMEOUT, "start its raftmgrd, or remove the node if it is permanently gone",
                            "node \"%s\" has not joined", row->name);
         request_wait(request, "node \"%s\" to come back: %s", row->name,
                      report ? report->waiting : "it has not joined");
-        (void)text_copy(request->helps, sizeof request->helps, "that goes on by itself, and status shows the progress");
+        (void)text_copy(request->helps, sizeof request->helps,
+                        "that continues by itself, and status shows the progress");
         return;
     }
     if (waiting)

@@ -37,7 +37,7 @@ static const struct {
 } refusals[] = {
     [REINIT_IS_WITNESS] = { "is a witness, and has no data", NULL },
     [REINIT_IS_PRIMARY] = { "is the primary", "run \"rmctl switchover\" first" },
-    [REINIT_NO_PRIMARY] = { "may hold the only copy of acknowledged commits, because no primary serves now",
+    [REINIT_NO_PRIMARY] = { "may hold the only copy of acknowledged commits, because no primary accepts writes now",
                             "wait until \"rmctl status\" shows a primary, and no failover or switchover" },
     [REINIT_IS_SILENT] = { "does not answer", "start raftmgrd there" },
     [REINIT_STOPS_COMMITS] = { "is needed for durability = strict: all commits would wait until it is cloned",
@@ -62,13 +62,13 @@ static void reinit_warn(struct request *request, const struct sight *sight, cons
     const struct requirement *newest = cluster_requirement(cluster);
 
     if (reinit_clones(&member->reinit))
-        request_tell(request, "NOTICE", "node \"%s\" is being cloned anew already", member->name);
+        request_tell(request, "NOTICE", "node \"%s\" is already being rebuilt", member->name);
     else if (task->discard)
-        request_tell(request, "WARNING", "the present data of node \"%s\" is deleted before the copy begins",
+        request_tell(request, "WARNING", "the current data of node \"%s\" is deleted before the copy begins",
                      member->name);
     else
         request_tell(request, "INFO",
-                     "the present data of node \"%s\" is kept beside the copy, until \"rmctl node cleanup %s\"",
+                     "the current data of node \"%s\" is kept beside the copy, until \"rmctl node cleanup %s\"",
                      member->name, shell_word(member->name).text);
     if (reinit_has_own_wal(cluster, sight_recent(sight, member), primary))
         request_tell(request, "WARNING", "that data may have commits that the primary lacks");
@@ -91,13 +91,12 @@ static bool reinit_make_command(struct request *request, const struct member *me
                                        (task->forget_mounts ? REINIT_UNMOUNTED : 0) };
 
     if (task->cancel && !reinit_is_open(&member->reinit)) {
-        request_refuse(request, ERR_REFUSED, NULL, "node \"%s\" is not being cloned anew", member->name);
+        request_refuse(request, ERR_REFUSED, NULL, "node \"%s\" is not being rebuilt", member->name);
         return false;
     }
     if (task->cancel) {
-        order = (struct reinit){ .at = member->reinit.at,
-                                 .step = REINIT_FAILED,
-                                 .failure = "an operator has called it off" };
+        order =
+            (struct reinit){ .at = member->reinit.at, .step = REINIT_FAILED, .failure = "an operator has canceled it" };
         task->command =
             (struct command){ .kind = COMMAND_REINIT, .reinit = { member->node_id, member->raft_id, order } };
         return true;
@@ -153,7 +152,7 @@ static void reinit_step(struct request *request, enum reinit_task kind)
     } else if (reinit_is_logged(&task->command.reinit.order, &member->reinit)) {
         reinit_answer(request, member, true);
     } else {
-        request_wait(request, "the order to be committed");
+        request_wait(request, "the request to be committed");
         (void)request_propose(request, &task->command);
     }
 }

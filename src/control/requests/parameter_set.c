@@ -38,7 +38,7 @@ static bool parameter_begin(struct request *request)
         row->name[i] = text_lower_letter(set->name[i]);
     (void)text_copy(row->value, sizeof row->value, set->value);
     if (!shared_name_is_valid(row->name) || shared_is_rule(row->name) || !shared_value_is_valid(row->value)) {
-        request_refuse(request, ERR_CONFIG, NULL, "'%s' is no name of a parameter, or its value has a line break",
+        request_refuse(request, ERR_CONFIG, NULL, "'%s' is not a parameter name, or its value has a line break",
                        set->name);
         return false;
     }

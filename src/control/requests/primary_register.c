@@ -37,8 +37,8 @@ static bool primary_register_server_fits(struct request *request)
         return true;
     if (status->state == PG_STANDBY) {
         request_refuse(request, ERR_REFUSED,
-                       "register it with \"rmctl standby register\", or found the cluster on its primary",
-                       "the server is in recovery: it is a standby, and a cluster is founded on a primary");
+                       "register it with \"rmctl standby register\", or create the cluster on its primary",
+                       "the server is in recovery: it is a standby, and a cluster is created from a primary");
     } else if (status->state == PG_UNKNOWN || status->state == PG_STARTING || (status->state == PG_PRIMARY && young)) {
         request_wait(request, "the PostgreSQL server of this host to answer");
     } else if (status->state == PG_PRIMARY) {
@@ -68,7 +68,7 @@ static bool primary_register_history_fits(struct request *request)
         request, ERR_REFUSED,
         "copy that file from the archive, or correct it. If it is lost, write the line \"1 0/28 lost\" into it",
         "no standby could follow this server: pg_wal/%08" PRIX32
-        ".history in its data directory is missing, or is no timeline history",
+        ".history in its data directory is missing, or is not a timeline history",
         status->timeline.no);
     return false;
 }
@@ -87,11 +87,12 @@ static void primary_register_tell_standbys(struct request *request, const struct
                      kept.sync_count == 0 ? "none of those standbys is connected" : "durability is async");
         return;
     }
-    request_tell(request, kept.sync_count > 1 || kept.sync_count < seen->conf.sync_count ? "WARNING" : "NOTICE",
-                 "commits go on waiting for %" PRIu32 " of the synchronous standbys that are connected now. When a "
-                 "standby is registered, only registered ones count, by the settings synchronous_count (%" PRIu32
-                 ") and durability. With quorum, commits go on when the last of them is lost; with strict, they wait",
-                 kept.sync_count, policy->synchronous_count);
+    request_tell(
+        request, kept.sync_count > 1 || kept.sync_count < seen->conf.sync_count ? "WARNING" : "NOTICE",
+        "commits keep waiting for %" PRIu32 " of the synchronous standbys that are connected now. When a "
+        "standby is registered, only registered ones count, by the settings synchronous_count (%" PRIu32
+        ") and durability. With quorum, commits continue when the last of them is lost; with strict, they wait",
+        kept.sync_count, policy->synchronous_count);
 }
 
 static void primary_register_found(struct request *request)
@@ -103,13 +104,13 @@ static void primary_register_found(struct request *request)
 
     if (manager_snapshot(control->manager).node->removed) {
         request_refuse_advice(request, ERR_REFUSED, advice_here("rmctl standby register --force"), "run",
-                              "this node cannot found a cluster, because it was removed from one");
+                              "this node cannot create a cluster, because it was removed from one");
         return;
     }
     if (control->settings->join[0]) {
         request_refuse(
             request, ERR_REFUSED, "run \"rmctl standby register\"; or remove join from the file, and restart raftmgrd",
-            "this node cannot found a cluster, because it has members to join ('%s')", control->settings->join);
+            "this node cannot create a cluster, because it has members to join ('%s')", control->settings->join);
         return;
     }
     if (!primary_register_server_fits(request) || !primary_register_history_fits(request))
@@ -129,7 +130,7 @@ static void primary_register_found(struct request *request)
         return;
     }
     task->step = PRIMARY_REGISTER_FOUNDED;
-    request_wait(request, "the founding to be committed");
+    request_wait(request, "the creation of the cluster to be committed");
     control->wake(control->ctx);
 }
 

@@ -112,7 +112,7 @@ static void restart_begin(struct request *request)
         return;
     }
     if (report->trouble != TROUBLE_NONE && report->trouble != TROUBLE_UNHEARD) {
-        request_refuse(request, ERR_REFUSED, "\"rmctl status\" names it",
+        request_refuse(request, ERR_REFUSED, "\"rmctl status\" reports it",
                        "PostgreSQL has a problem, and is not restarted");
         return;
     }
@@ -198,7 +198,7 @@ static void restart_await(struct request *request)
         (void)restart_order(request);
         return;
     }
-    request_wait(request, "PostgreSQL to serve again; it is %s%s%s",
+    request_wait(request, "PostgreSQL to accept clients again (state: %s%s%s)",
                  report ? pg_state_name(report->pg_state) : "not known", report ? ", " : "",
                  report ? report->waiting : "");
     bool primary = runs && report->pg_state == PG_PRIMARY &&

@@ -57,7 +57,7 @@ static bool role_nodes_are_here(struct request *request)
             continue;
         request_refuse(request, ERR_REFUSED,
                        primary ? NOTHING ": try again when the cluster has a primary" : FORCE_HINT,
-                       "node \"%s\" is away", member->name);
+                       "node \"%s\" is unreachable", member->name);
         return false;
     }
     return true;
@@ -154,7 +154,8 @@ static void role_spread(struct request *request)
         if (report && report->password.said[0])
             request_tell(request, "WARNING", "node \"%s\": %s", member->name, report->password.said);
     }
-    (void)text_copy(request->helps, sizeof request->helps, "the nodes go on by themselves: look at \"rmctl status\"");
+    (void)text_copy(request->helps, sizeof request->helps,
+                    "the nodes continue by themselves: look at \"rmctl status\"");
     task->step = ROLE_START;
 }
 

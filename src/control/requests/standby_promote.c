@@ -32,8 +32,8 @@ static const struct argument standby_promote_arguments[] = {
 
 static void promote_refuse_code(struct request *request, const char *code)
 {
-    request_refuse(request, ERR_STALE, "run it without --confirm, and read what it says now",
-                   "the situation has changed: the confirmation code '%s' belongs to another one", code);
+    request_refuse(request, ERR_STALE, "run it without --confirm, and read its new output",
+                   "the situation has changed: the confirmation code '%s' is no longer valid", code);
 }
 
 /* Shows the loss with its confirmation code, or proposes the loss that the operator has confirmed. */
@@ -140,7 +140,7 @@ static void promote_by_majority(struct request *request, const struct status_fac
         request_refuse(request, ERR_REFUSED, "look at \"rmctl status\"", "a switchover is in progress");
         break;
     case REPLACE_UNFIT:
-        request_refuse(request, ERR_REFUSED, "\"rmctl status\" names the node on which to run this command",
+        request_refuse(request, ERR_REFUSED, "\"rmctl status\" reports the node on which to run this command",
                        "this node cannot become primary: %s", verdict_text(replace_judge_node(&sight, self)));
         break;
     }
@@ -173,7 +173,7 @@ static bool promote_may_go_on(struct request *request, const struct survivor *su
                                 "raftmgrd of the members" },
         [SURVIVOR_MORE_DATA] = { "has more data, or was the last primary",
                                  "run this command there. If its PostgreSQL cannot run any more, stop its raftmgrd. "
-                                 "Then this node can go on, without the commits that it lacks" },
+                                 "Then this node can be promoted, without the commits that it lacks" },
         [SURVIVOR_WRITER] = { "may still accept writes",
                               "run this command there, or stop all processes of its PostgreSQL" },
         [SURVIVOR_MAJORITY] = { "a majority of the members answers, and elects a Raft leader by itself",
@@ -187,7 +187,7 @@ static bool promote_may_go_on(struct request *request, const struct survivor *su
                      (survivor->other ? survivor->other : survivor->self)->name);
         (void)text_copy(request->helps, sizeof request->helps,
                         "it is delayed or still replays, and may have the most data: run this command again later. To "
-                        "go on without the other node's data, stop its raftmgrd");
+                        "continue without the other node's data, stop its raftmgrd");
         return false;
     }
     const char *text = refusals[obstacle].text;
@@ -214,7 +214,7 @@ static void promote_tell_present(struct request *request, const struct survivor 
     if (member->kind == NODE_DATA && survivor_shows_too_little(report))
         request_tell(request, "WARNING",
                      "node \"%s\" (ID: %d) may have more data than this node: it cannot tell where its WAL ends. "
-                     "Repair what \"rmctl status\" names there, and run this command again",
+                     "Repair what \"rmctl status\" reports there, and run this command again",
                      member->name, member->node_id);
 }
 
@@ -224,9 +224,10 @@ static void promote_tell_missing(struct request *request, const struct status_fa
     int64_t age_us = 0;
     const struct report *report = status_report(facts, member, &age_us);
 
-    request_tell(request, "WARNING", "missing: node \"%s\" (ID: %d)%s: no sign of its daemon %s%s", member->name,
-                 member->node_id, member->node_id == cluster->primary.node_id ? ", the last known primary" : "",
-                 report ? "for " : "since the local daemon started", report ? status_duration(age_us).text : "");
+    request_tell(request, "WARNING", "missing: node \"%s\" (ID: %d)%s: no heartbeat from its raftmgrd %s%s",
+                 member->name, member->node_id,
+                 member->node_id == cluster->primary.node_id ? ", the last known primary" : "",
+                 report ? "for " : "since the local raftmgrd started", report ? status_duration(age_us).text : "");
 }
 
 /* The restore and the settings whose promise the promotion breaks. */
@@ -236,8 +237,8 @@ static void promote_tell_risks(struct request *request, const struct survivor *s
 
     if (survivor->undoes_restore)
         request_tell(request, "WARNING",
-                     "the data of this node %s from before the last restore. Going on with such data undoes the "
-                     "restore: what it has taken back returns, and all commits since are lost",
+                     "the data of this node %s from before the last restore. Promoting such data undoes the restore: "
+                     "the changes that it removed return, and all commits since are lost",
                      survivor->wal.timeline.no != 0 ? "is" : "may be");
     if (policy->durability == DURABILITY_STRICT)
         request_tell(request, "WARNING",
@@ -263,15 +264,14 @@ static void promote_tell(struct request *request, const struct status_facts *fac
         else
             promote_tell_missing(request, facts, member);
     }
-    request_tell(
-        request, "WARNING",
-        "on each missing host raftmgrd and PostgreSQL must be stopped, or the host must be off. A host that is "
-        "only cut off could go on with the others, and then there are two primaries");
     request_tell(request, "WARNING",
-                 "that holds also for hosts that have joined while this node was away: it cannot list them");
+                 "on each missing host, raftmgrd and PostgreSQL must be stopped, or the host must be off. Hosts that "
+                 "are only cut off could keep accepting writes, and then there are two primaries (split brain)");
+    request_tell(request, "WARNING",
+                 "this also applies to hosts that joined while this node was down, which it cannot list");
     request_tell(request, "INFO",
-                 "keep raftmgrd off on a host that comes back until it can reach this node. Then status "
-                 "names the command that takes it back");
+                 "keep raftmgrd off on a host that comes back until it can reach this node. Then \"rmctl status\" "
+                 "shows how to rejoin it");
     request_tell(
         request, "INFO",
         "if you have promoted a missing node before, run \"rmctl node forget\" there before its raftmgrd starts. "
@@ -279,16 +279,16 @@ static void promote_tell(struct request *request, const struct status_facts *fac
     promote_tell_risks(request, survivor);
     if (survivor->wal.timeline.no == 0)
         request_tell(request, "WARNING",
-                     "where the data of this node ends is not known, because its PostgreSQL takes no login: later "
-                     "commits are lost, also if clients were told that they succeeded");
+                     "where the data of this node ends is not known, because its PostgreSQL accepts no login: later "
+                     "commits are lost, even if clients were told that they succeeded");
     else if (survivor->wal.wrote)
         request_tell(request, "WARNING",
                      "this node was the primary, and keeps all that it wrote. If a missing node took over from it, the "
-                     "later commits are lost, also if clients were told that they succeeded");
+                     "later commits are lost, even if clients were told that they succeeded");
     else
         request_tell(request, "WARNING",
                      "the data of this node ends at %" PRIX64 "/%" PRIX64 " of timeline %" PRIu32
-                     ": later commits are lost, also if clients were told that they succeeded",
+                     ": later commits are lost, even if clients were told that they succeeded",
                      survivor->wal.end.at >> 32, survivor->wal.end.at & UINT32_MAX, survivor->wal.timeline.no);
 }
 

@@ -36,13 +36,13 @@ static void start_alone_step(struct request *request)
                              awaited->raft_id),
                  code);
     if (task->confirm[0] && strcmp(task->confirm, code) != 0) {
-        request_refuse(request, ERR_STALE, "run it with --dry-run, and read what it says now",
-                       "the situation has changed: the confirmation code '%s' belongs to another one", task->confirm);
+        request_refuse(request, ERR_STALE, "run it with --dry-run, and read its new output",
+                       "the situation has changed: the confirmation code '%s' is no longer valid", task->confirm);
         return;
     }
     request_tell(request, "WARNING",
-                 "if node \"%s\" was promoted after all, there will be two primaries, and what this node acknowledges "
-                 "from now on is lost",
+                 "if node \"%s\" was promoted after all, there will be two primaries (split brain), and what this node "
+                 "acknowledges from now on is lost",
                  awaited->name);
     if (!task->dry_run) {
         manager_start_alone(request->control->manager, request->now_us);

@@ -142,7 +142,7 @@ static void switchover_warn_of_slots(struct request *request, const struct membe
     if (names[0] || primary->lost_slot[0])
         request_tell(request, "WARNING",
                      "logical slots are left behind, since node \"%s\" has no copy of them: %s. Their consumers have "
-                     "to begin anew",
+                     "to be initialized again",
                      to->name, names[0] ? names : primary->lost_slot);
 }
 
@@ -171,7 +171,7 @@ static bool switchover_check_location(struct request *request, const char *locat
         request_refuse(request, ERR_NOT_FOUND, "\"rmctl cluster show\" lists the locations",
                        "no node has the location '%s'", location);
     else if (primary && strcmp(primary->location, location) == 0)
-        request_refuse(request, ERR_REFUSED, "for another node of that location, name it with --to",
+        request_refuse(request, ERR_REFUSED, "for another node of that location, specify it with --to",
                        "the primary \"%s\" is at location '%s' already", primary->name, location);
     return request->open;
 }
@@ -260,7 +260,8 @@ static void switchover_check(struct request *request)
     if (!request->open)
         return;
     if (to == from) {
-        request_refuse(request, ERR_SWITCHOVER, "\"rmctl switchover NODE\" names the standby that shall become primary",
+        request_refuse(request, ERR_SWITCHOVER,
+                       "\"rmctl switchover NODE\" specifies the standby that should become primary",
                        "node \"%s\" (ID: %d) is the primary already", to->name, to->node_id);
         return;
     }
@@ -330,7 +331,7 @@ static void switchover_propose(struct request *request)
         .switchover = conditions_make_command(switchover->to_id, switchover->token, request->timeout_ms),
     };
     (void)text_copy(command.switchover.reason, sizeof command.switchover.reason,
-                    switchover->hurry ? "the primary's host shuts down" : "");
+                    switchover->hurry ? "the primary's host is shutting down" : "");
     request_wait(request, "the switchover to be committed");
     (void)request_propose(request, &command);
 }
@@ -347,7 +348,7 @@ static void switchover_watch(struct request *request)
 
     if (switchover->shown < SHOWN_OPEN) {
         switchover->shown = SHOWN_OPEN;
-        request_tell(request, "NOTICE", "node \"%s\" writes a checkpoint and stops", from ? from->name : "");
+        request_tell(request, "NOTICE", "node \"%s\" is writing a checkpoint and stopping", from ? from->name : "");
         request_wait(request, "the old primary to stop and the target to receive its last record");
     }
     if (request_tell_held_stop(request, switchover->from_id, &switchover->held_no))
@@ -358,7 +359,7 @@ static void switchover_watch(struct request *request)
     }
     if (switchover->shown < SHOWN_ELECTED && elected) {
         switchover->shown = SHOWN_ELECTED;
-        request_tell(request, "NOTICE", "node \"%s\" is elected under token %" PRIu64 " and promotes",
+        request_tell(request, "NOTICE", "node \"%s\" is elected with fencing token %" PRIu64 " and promotes",
                      to ? to->name : "", cluster->primary.token.no);
         request_wait(request, "the promotion");
     }
@@ -379,7 +380,7 @@ static void switchover_run(struct request *request)
         return;
     if (switchover->failover) {
         request_refuse(request, ERR_SWITCHOVER, "look at \"rmctl status\" and \"rmctl cluster event\"",
-                       "a failover has taken over: node \"%s\" is primary under token %" PRIu64, name,
+                       "a failover has taken over: node \"%s\" is primary with fencing token %" PRIu64, name,
                        primary->token.no);
     } else if (refused) {
         request_refuse(request, ERR_REFUSED, "the server was not stopped: solve the problem, then try again", "%s",

@@ -73,7 +73,7 @@ static bool gives_up_on_absent(struct leader_turn *turn)
                    : builds && change_needs(cluster, member) && (member->part.work != PART_BUILT || member == maker);
         if (due && is_absent(turn, i, change->sealed ? ABSENT_SEALED_US : ABSENT_US))
             return give_up(turn, member,
-                           tries ? "does not answer: start it, or name another node by --on"
+                           tries ? "does not answer: start it, or specify another node with --on"
                                  : "does not answer: start it, or leave it out with --without");
     }
     return false;

@@ -96,13 +96,13 @@ static const char *trouble_text(const struct report *report)
         [TROUBLE_READ_ONLY] = "its PostgreSQL cannot write",
         [TROUBLE_GIVING_UP] = "no majority renews its lease",
         [TROUBLE_FAILED] = "its promotion failed",
-        [TROUBLE_NO_SPACE] = "its disk takes no more writes",
-        [TROUBLE_NO_XIDS] = "its transaction IDs are used up",
+        [TROUBLE_NO_SPACE] = "its disk is full or failing",
+        [TROUBLE_NO_XIDS] = "its transaction IDs are about to wrap around",
         [TROUBLE_UNHEARD] = "a fault of its host keeps clients from committing",
     };
 
     assert((size_t)report->trouble < ARRAY_LEN(texts));
-    return report->host_stops ? "its host shuts down" : texts[report->trouble];
+    return report->host_stops ? "its host is shutting down" : texts[report->trouble];
 }
 
 static void restart_in_place(struct leader_turn *turn, const struct report *report)
@@ -118,7 +118,7 @@ static void restart_in_place(struct leader_turn *turn, const struct report *repo
     (void)text_copy(restart->reason, sizeof restart->reason,
                     !report->restarts         ? trouble_text(report)
                     : report->service.repairs ? "no new client could use its PostgreSQL"
-                                              : "an operator restarts it");
+                                              : "an operator has requested a restart");
     leader_because(turn, WHY_RESTART_IN_PLACE, NULL);
 }
 

@@ -455,7 +455,7 @@ static void operation_watch_winner(struct leader_turn *turn)
     if (winner && token_is(winner->token, cluster->token) && winner->trouble == TROUBLE_FAILED)
         leader_fence(turn, WHY_WINNER_FAILED, "the promotion of the elected node failed");
     else if (!winner && waited_us > patience_us && !leader_was_away(turn))
-        leader_fence(turn, WHY_WINNER_FAILED, "the elected node is silent");
+        leader_fence(turn, WHY_WINNER_FAILED, "the elected node sends no heartbeat");
     else if (winner && waited_us > 5 * patience_us + 10000000 && !winner->lease_valid)
         leader_fence(turn, WHY_WINNER_FAILED, "the elected node got no lease");
     else if (!leader_wait(turn, wait_since(WAIT_PROMOTION, &cluster->policy, advanced_us)))
@@ -522,7 +522,8 @@ void leader_switchover(struct leader_turn *turn)
     turn->plan->wake_at_us = turn->now_us + 100000;
     if (!old) {
         if (waited_us > leader_failure_us(turn) && !leader_was_away(turn))
-            leader_fence(turn, WHY_SWITCHOVER_SILENT, "the old primary became silent during the switchover");
+            leader_fence(turn, WHY_SWITCHOVER_SILENT,
+                         "the old primary stopped sending heartbeats during the switchover");
         else
             leader_because(turn, WHY_SWITCHOVER_STOPPING, NULL);
         return;
@@ -549,7 +550,7 @@ void leader_switchover(struct leader_turn *turn)
     } else if (change_stops_primary(cluster)) {
         leader_seal(turn, old);
     } else if (operation->to == operation->from) {
-        elect_back(turn, old, "the upgrade or restore was called off");
+        elect_back(turn, old, "the upgrade or restore was canceled");
     } else if (target && wal_check_is_damaged(target->wal_check)) {
         elect_back(turn, old, "the target's WAL is damaged");
     } else if (old->fence.data && target && to && target->pg_state == PG_STANDBY && !target->timeline_unknown &&

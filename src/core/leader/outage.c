@@ -6,7 +6,7 @@
 #define STATUS_AGE_US INT64_C(100000) /* a report shows the server as it was up to so long before */
 
 const struct outage_step_row outage_steps[OUTAGE_STEPS] = {
-    [OUTAGE_DETECT] = { "detect", "from the last sign of a healthy primary until the failover began" },
+    [OUTAGE_DETECT] = { "detect", "from the last heartbeat of a healthy primary until the failover began" },
     [OUTAGE_STOP] = { "stop", "until the old primary had stopped, or its lease had expired" },
     [OUTAGE_ELECT] = { "elect", "until the standbys had reported their WAL, and one was elected" },
     [OUTAGE_LEASE] = { "lease", "until the elected node had its lease" },

@@ -213,8 +213,8 @@ bool leader_watch_signs(struct leader_turn *turn, const struct report *report)
         int64_t silent_us = primary_silent_us(turn);
         if (report && report->hello && report->trouble == TROUBLE_NONE && report->lease_valid &&
             !turn->plan->replaceable)
-            leader_because(turn, WHY_NO_STANDBY_READY, "no sign of the primary");
-        else if (!fence_silent(turn, sign_us > silent_us ? sign_us : silent_us, "no sign of a healthy primary"))
+            leader_because(turn, WHY_NO_STANDBY_READY, "no heartbeat from the primary");
+        else if (!fence_silent(turn, sign_us > silent_us ? sign_us : silent_us, "no heartbeat from a healthy primary"))
             leader_because(turn, leader_explain_signs(turn), NULL);
         return true;
     }

@@ -32,7 +32,7 @@ static enum apply_result apply_run_rule(struct cluster *cluster, const struct co
     if (!rule)
         return rules_refuse(reason, "unknown command");
     if (cluster->cluster_id == 0 && command->kind != COMMAND_FOUND)
-        return rules_refuse(reason, "the cluster is not founded");
+        return rules_refuse(reason, "the cluster has not been created yet");
     /* BEGIN_ANEW comes before HELLO. Sent twice, it has no effect the second time. */
     bool first =
         command->kind == COMMAND_FOUND || command->kind == COMMAND_HELLO || command->kind == COMMAND_BEGIN_ANEW;

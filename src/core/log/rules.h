@@ -36,6 +36,11 @@ struct member *rules_member(struct cluster *cluster, int32_t node_id);
 enum apply_result rules_refuse(char *reason, const char *format, ...) PRINTF_LIKE(2, 3);
 void rules_record(struct cluster *cluster, const struct command *command, int32_t node_id, enum record_kind kind,
                   const char *format, ...) PRINTF_LIKE(5, 6);
+/* The texts of records are part of the agreed state, so a new wording applies only from format 5 on. */
+static inline const char *rules_wording(const struct cluster *cluster, const char *earlier, const char *present)
+{
+    return cluster->format >= 5 ? present : earlier;
+}
 /* For a record: 'node "db1" (ID: 1)'. Before format 3, and for a node that is no member, it is "node 1". */
 struct node_words {
     char text[NAME_SIZE + 32];

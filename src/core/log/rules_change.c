@@ -46,7 +46,7 @@ void rules_change_cancel(struct cluster *cluster, const struct command *command,
     (void)text_copy(cluster->change.failure, sizeof cluster->change.failure, why);
     rules_change_end(cluster, PHASE_CANCELED);
     if (!cluster->change.wish.dry_run && !wish_is_drill(&cluster->change.wish))
-        rules_change_record(cluster, command, false, "is called off", why);
+        rules_change_record(cluster, command, false, rules_wording(cluster, "is called off", "is canceled"), why);
 }
 
 void rules_change_judge_drill(struct cluster *cluster, const struct command *command, const char *failure)
@@ -59,8 +59,8 @@ void rules_change_judge_drill(struct cluster *cluster, const struct command *com
     drills->ended_us = command->wall_us;
     drills->node_id = change->maker;
     (void)text_copy(drills->failure, sizeof drills->failure, !failure ? "" : failure[0] ? failure : "no reason");
-    rules_record(cluster, command, change->maker, RECORD_RESTORE_DRILL, "the restore drill has %s%s",
-                 failure ? "failed: " : "passed", drills->failure);
+    rules_record(cluster, command, change->maker, RECORD_RESTORE_DRILL, "the restore %s has %s%s",
+                 rules_wording(cluster, "drill", "test"), failure ? "failed: " : "passed", drills->failure);
     rules_last_record(cluster)->successful = !failure;
     if (failure)
         return;
@@ -183,7 +183,7 @@ static enum apply_result change_retarget(struct cluster *cluster, const struct c
 
     if (change->phase != PHASE_HELD || wanted->wish.kind != CHANGE_RESTORE || wanted->maker != change->maker ||
         change_only_tries(cluster, &wanted->wish) || !maker || !part_takes_part(&maker->part))
-        return rules_refuse(reason, "%s %s is open: \"rmctl %s\" shows it, and \"rmctl %s --cancel\" calls it off",
+        return rules_refuse(reason, "%s %s is open: \"rmctl %s\" shows it, and \"rmctl %s --cancel\" cancels it",
                             change->wish.kind == CHANGE_UPGRADE ? "an" : "a", name, shell_word(name).text,
                             shell_word(name).text);
     maker->part.work = PART_ASKED;
@@ -233,7 +233,7 @@ enum apply_result rules_change(struct cluster *cluster, const struct command *co
         return APPLY_OK;
     }
     if (wanted->phase_at != change->phase_at)
-        return rules_refuse(reason, "the %s has gone on meanwhile", change_kind_name(change->wish.kind));
+        return rules_refuse(reason, "the %s has advanced meanwhile", change_kind_name(change->wish.kind));
     switch (wanted->step) {
     case CHANGE_OPEN:
         if (change_gives_way(cluster, &wanted->wish))
@@ -311,7 +311,7 @@ enum apply_result rules_advance(struct cluster *cluster, const struct command *c
 
     if (!change_is_open(&cluster->change) || advance->phase_at != cluster->change.phase_at ||
         !token_is(advance->token, cluster->token))
-        return rules_refuse(reason, "the %s has gone on meanwhile", change_kind_name(cluster->change.wish.kind));
+        return rules_refuse(reason, "the %s has advanced meanwhile", change_kind_name(cluster->change.wish.kind));
     switch (advance->step) {
     case ADVANCE_STOP:
         return advance_stop(cluster, command, reason);

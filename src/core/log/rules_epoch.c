@@ -40,7 +40,7 @@ static enum apply_result begin_anew_refused(const struct cluster *cluster, const
         return rules_refuse(reason, "epoch %" PRIu32 " is not newer than epoch %" PRIu32, epoch_count(begin->epoch),
                             epoch_count(cluster->epoch));
     if (!self || self->kind != NODE_DATA || !self->registered || begin->directory.no == 0)
-        return rules_refuse(reason, "only a registered node with data can begin the cluster anew");
+        return rules_refuse(reason, "only a registered node with data can be promoted by force");
     return APPLY_OK;
 }
 
@@ -129,9 +129,11 @@ enum apply_result rules_begin_anew(struct cluster *cluster, const struct command
         .since_us = command->wall_us,
         .overrides = { .accepted = true },
     };
-    (void)text_copy(cluster->operation.reason, sizeof cluster->operation.reason, "the majority was lost for good");
+    (void)text_copy(cluster->operation.reason, sizeof cluster->operation.reason,
+                    rules_wording(cluster, "the majority was lost for good", "the majority was permanently lost"));
     rules_record(cluster, command, self->node_id, RECORD_BEGIN_ANEW,
-                 "an operator let node \"%s\" (ID: %d) go on alone, because the majority was lost for good", self->name,
-                 self->node_id);
+                 "an operator %s node \"%s\" (ID: %d)%s, because %s",
+                 rules_wording(cluster, "let", "forced the promotion of"), self->name, self->node_id,
+                 rules_wording(cluster, " go on alone", ""), cluster->operation.reason);
     return APPLY_OK;
 }

@@ -123,8 +123,8 @@ enum apply_result rules_generation_commit(struct cluster *cluster, const struct 
     commit_fence(cluster, command, first);
     change->sealed = false;
     rules_change_enter(cluster, PHASE_COMMITTED);
-    (void)text_print(detail, sizeof detail, "PostgreSQL %" PRIu32 " goes on from " LSN_FORMAT, change->made.major,
-                     LSN_PARTS(change->made.base.lsn));
+    (void)text_print(detail, sizeof detail, "PostgreSQL %" PRIu32 " %s from " LSN_FORMAT, change->made.major,
+                     rules_wording(cluster, "goes on", "continues"), LSN_PARTS(change->made.base.lsn));
     rules_change_record(cluster, command, true, "is committed", detail);
     return APPLY_OK;
 }

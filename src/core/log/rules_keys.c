@@ -139,7 +139,7 @@ static enum apply_result permit_invite(struct cluster *cluster, const struct com
         open += !permit->left_behind && permit_admits(permit, command->wall_us);
     }
     if (open >= INVITATIONS_MAX)
-        return rules_refuse(reason, "%d invitations are open already: end some with 'rmctl member withdraw'",
+        return rules_refuse(reason, "%d invitations are open already: revoke some with 'rmctl member withdraw'",
                             INVITATIONS_MAX);
     struct permit given = *wanted;
     given.holder_count = 0;

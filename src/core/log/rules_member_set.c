@@ -120,7 +120,7 @@ enum apply_result rules_member_set(struct cluster *cluster, const struct command
     struct member *member = rules_member(cluster, set->node_id);
 
     if (!member || member->raft_id != set->raft_id)
-        return rules_refuse(reason, "node %d is not a member, or was admitted anew", set->node_id);
+        return rules_refuse(reason, "node %d is not a member, or was admitted again", set->node_id);
     if (member->set_version != set->set_version)
         return rules_refuse(reason, "another operator has changed node %d at the same time: check it, and try again",
                             set->node_id);

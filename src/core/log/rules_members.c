@@ -48,7 +48,7 @@ enum apply_result rules_found(struct cluster *cluster, const struct command *com
     const struct command_found *found = &command->found;
 
     if (cluster->cluster_id != 0)
-        return rules_refuse(reason, "the cluster is founded already");
+        return rules_refuse(reason, "the cluster exists already");
 
     uint64_t version = cluster->version;
     *cluster = (struct cluster){
@@ -88,8 +88,8 @@ enum apply_result rules_found(struct cluster *cluster, const struct command *com
         .permitted_at = version,
         .since_us = command->wall_us,
     };
-    rules_record(cluster, command, found->node_id, RECORD_CLUSTER_CREATED, "cluster founded by node \"%s\" (ID: %d)",
-                 found->name, found->node_id);
+    rules_record(cluster, command, found->node_id, RECORD_CLUSTER_CREATED, "cluster %s by node \"%s\" (ID: %d)",
+                 rules_wording(cluster, "founded", "created"), found->name, found->node_id);
     rules_record(cluster, command, found->node_id, RECORD_PRIMARY_REGISTER, "%s", "");
     return APPLY_OK;
 }

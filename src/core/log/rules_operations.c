@@ -37,8 +37,9 @@ enum apply_result rules_fence(struct cluster *cluster, const struct command *com
     cluster->operation.overrides = kept;
     (void)text_copy(cluster->operation.reason, sizeof cluster->operation.reason, fence->reason);
     cluster->token.no++;
-    rules_record(cluster, command, from, RECORD_FENCE, "a failover begins (token %" PRIu64 "); %s is replaced: %s",
-                 cluster->token.no, rules_node(cluster, from).text, fence->reason);
+    rules_record(cluster, command, from, RECORD_FENCE, "a failover begins (%s %" PRIu64 "); %s is replaced: %s",
+                 rules_wording(cluster, "token", "fencing token"), cluster->token.no, rules_node(cluster, from).text,
+                 fence->reason);
     rules_change_disturb(cluster, command, fence->reason);
     return APPLY_OK;
 }
@@ -136,8 +137,8 @@ enum apply_result rules_elect(struct cluster *cluster, const struct command *com
     cluster->requirements[0].token = cluster->token;
     cluster->pause = PAUSE_OFF; /* only the old primary's lease had no end, and it is over; the winner's lease ends */
     rules_record(cluster, command, elect->node_id, RECORD_ELECT,
-                 "%s elected under token %" PRIu64 " for timeline %" PRIu32, rules_node(cluster, elect->node_id).text,
-                 cluster->token.no, cluster->primary.timeline.no);
+                 "%s elected %s token %" PRIu64 " for timeline %" PRIu32, rules_node(cluster, elect->node_id).text,
+                 rules_wording(cluster, "under", "with fencing"), cluster->token.no, cluster->primary.timeline.no);
     rules_change_disturb(cluster, command, "the primary was elected again");
     return APPLY_OK;
 }
@@ -225,8 +226,9 @@ enum apply_result rules_restart(struct cluster *cluster, const struct command *c
     if (restart->permitted_at != primary->permitted_at || restart->start_no != member->start_no)
         return rules_refuse(reason, "the restart was permitted already, or the daemon has restarted since");
     primary->permitted_at = cluster->version;
-    rules_record(cluster, command, member->node_id, RECORD_RESTART,
-                 "PostgreSQL on node \"%s\" (ID: %d) is started again: %s", member->name, member->node_id,
+    rules_record(cluster, command, member->node_id, RECORD_RESTART, "PostgreSQL on node \"%s\" (ID: %d) %s: %s",
+                 member->name, member->node_id,
+                 rules_wording(cluster, "is started again", "may restart as the primary; cause of its stop"),
                  restart->reason);
     return APPLY_OK;
 }
@@ -255,7 +257,7 @@ enum apply_result rules_switchover(struct cluster *cluster, const struct command
         target->directory.no == 0 || target->node_id == cluster->primary.node_id)
         return rules_refuse(reason, "node %d cannot become primary", wanted->node_id);
     if (reinit_clones(&target->reinit))
-        return rules_refuse(reason, "node \"%s\" is being cloned anew", target->name);
+        return rules_refuse(reason, "node \"%s\" is being rebuilt", target->name);
     cluster->operation = (struct operation){
         .kind = OPERATION_SWITCHOVER,
         .from = cluster->primary.node_id,
@@ -331,7 +333,7 @@ enum apply_result rules_pause(struct cluster *cluster, const struct command *com
         if (primary->detached && proposer != primary)
             return rules_refuse(reason,
                                 "node %d, the primary, was detached: run \"rmctl detach\" on each other node. If its "
-                                "raftmgrd still runs, \"rmctl unpause\" there calls that off",
+                                "raftmgrd still runs, \"rmctl unpause\" there cancels that",
                                 primary->node_id);
         cluster->pause = PAUSE_ENDING;
         cluster->pause_version = cluster->version;

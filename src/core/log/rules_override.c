@@ -26,7 +26,7 @@ static enum apply_result override_check_open(const struct cluster *cluster, stru
     if (cluster->operation.kind != OPERATION_FAILOVER || !cluster_fenced(cluster) || !token_is(token, cluster->token))
         return rules_refuse(reason, "the failover with token %" PRIu64 " is not waiting any more", token.no);
     if (cluster->change.sealed)
-        return rules_refuse(reason, "the election waits for the %s: \"rmctl %s --cancel\" lets it go on",
+        return rules_refuse(reason, "the election waits for the %s: \"rmctl %s --cancel\" lets it continue",
                             change_kind_name(cluster->change.wish.kind), change_kind_name(cluster->change.wish.kind));
     return APPLY_OK;
 }

@@ -146,8 +146,9 @@ static void part_switch(struct cluster *cluster, const struct command *command, 
     if (reinit_clones(&member->reinit))
         return;
     member->reinit = (struct reinit){ .at = cluster->version, .task = REINIT_CLONE, .step = REINIT_ORDERED };
-    rules_record(cluster, command, member->node_id, RECORD_REINIT, "%s has missed the %s, and is cloned anew",
-                 rules_node(cluster, member->node_id).text, change_kind_name(cluster->generation.wish.kind));
+    rules_record(cluster, command, member->node_id, RECORD_REINIT, "%s has missed the %s, and is %s",
+                 rules_node(cluster, member->node_id).text, change_kind_name(cluster->generation.wish.kind),
+                 rules_wording(cluster, "cloned anew", "rebuilt"));
 }
 
 /* These tasks are repeated until they succeed. False: this one is not due. */

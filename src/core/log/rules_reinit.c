@@ -17,8 +17,9 @@ void rules_end_reinit(struct cluster *cluster, const struct command *command, st
     (void)text_copy(member->reinit.failure, sizeof member->reinit.failure, failure ? failure : "");
     if (!cloned)
         return;
-    rules_record(cluster, command, member->node_id, RECORD_REINIT, "node \"%s\" (ID: %d) was %scloned anew%s%s",
-                 member->name, member->node_id, failure ? "not " : "", failure ? ": " : "", member->reinit.failure);
+    rules_record(cluster, command, member->node_id, RECORD_REINIT, "node \"%s\" (ID: %d) was %s%s%s%s", member->name,
+                 member->node_id, failure ? "not " : "", rules_wording(cluster, "cloned anew", "rebuilt"),
+                 failure ? ": " : "", member->reinit.failure);
     rules_last_record(cluster)->successful = !failure;
 }
 
@@ -33,7 +34,7 @@ static enum apply_result reinit_begin(struct cluster *cluster, const struct comm
     if (cluster->operation.kind != OPERATION_NONE)
         return rules_refuse(reason, "a failover or switchover is in progress");
     if (reinit_clones(order) && wanted->task != REINIT_CLONE)
-        return rules_refuse(reason, "node \"%s\" is being cloned anew", member->name);
+        return rules_refuse(reason, "node \"%s\" is being rebuilt", member->name);
     if (reinit_clones(order)) {
         uint32_t before = order->permits;
         order->permits |= wanted->permits;
@@ -44,8 +45,9 @@ static enum apply_result reinit_begin(struct cluster *cluster, const struct comm
     };
     if (order->task == REINIT_CLONE)
         rules_record(cluster, command, member->node_id, RECORD_REINIT,
-                     "an operator has node \"%s\" (ID: %d) cloned anew; its present data is %s", member->name,
-                     member->node_id, order->permits & REINIT_DISCARD ? "deleted" : "kept");
+                     "an operator has node \"%s\" (ID: %d) %s data is %s", member->name, member->node_id,
+                     rules_wording(cluster, "cloned anew; its present", "rebuilt; its current"),
+                     order->permits & REINIT_DISCARD ? "deleted" : "kept");
     return APPLY_OK;
 }
 
@@ -55,7 +57,8 @@ enum apply_result rules_reinit(struct cluster *cluster, const struct command *co
     struct member *member = rules_member(cluster, command->reinit.node_id);
 
     if (!member || member->raft_id != command->reinit.raft_id || member->kind != NODE_DATA)
-        return rules_refuse(reason, "node %d is not a member with data, or was admitted anew", command->reinit.node_id);
+        return rules_refuse(reason, "node %d is not a member with data, or was admitted again",
+                            command->reinit.node_id);
     /* So an order that was sent twice makes one clone. */
     if (wanted->at != member->reinit.at)
         return rules_refuse(reason, "node \"%s\" has got another order meanwhile", member->name);

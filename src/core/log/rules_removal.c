@@ -111,7 +111,7 @@ enum apply_result rules_remove(struct cluster *cluster, const struct command *co
         return APPLY_OK;
     }
     if (!member || member->raft_id != remove->raft_id)
-        return rules_refuse(reason, "node %d is not a member, or was admitted anew", remove->node_id);
+        return rules_refuse(reason, "node %d is not a member, or was admitted again", remove->node_id);
     if (!remove->finish && cluster->operation.kind != OPERATION_NONE)
         return rules_refuse(reason, "a failover or switchover is in progress: wait until it has ended");
     if (cluster->primary.node_id == member->node_id)

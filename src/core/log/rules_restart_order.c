@@ -22,7 +22,7 @@ enum apply_result rules_restart_order(struct cluster *cluster, const struct comm
     const struct member *member = cluster_member(cluster, order->node_id);
 
     if (!member || member->raft_id != order->raft_id || member->kind != NODE_DATA)
-        return rules_refuse(reason, "node %d is not a member with data, or was admitted anew", order->node_id);
+        return rules_refuse(reason, "node %d is not a member with data, or was admitted again", order->node_id);
     if (!token_is(order->token, cluster->token) || cluster->operation.kind != OPERATION_NONE)
         return rules_refuse(reason, "a failover or switchover has begun");
     if (cluster_find_record(cluster, order->node_id, RECORD_RESTART_ORDER, order->record_count))

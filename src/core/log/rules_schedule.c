@@ -80,7 +80,7 @@ static enum apply_result schedule_add(struct cluster *cluster, const struct comm
     if (job.at_us <= 0 || job.timeout_s == 0 || job.timeout_s > SWITCHOVER_MS_MAX / 1000 || !text_is_line(job.location))
         return rules_refuse(reason, "its time or its time limit is out of range");
     if ((job.node_id != 0 || job.kind == JOB_RESTART) && (!member || member->kind != NODE_DATA))
-        return rules_refuse(reason, "%s is no member with PostgreSQL", rules_node(cluster, job.node_id).text);
+        return rules_refuse(reason, "%s is not a member with PostgreSQL", rules_node(cluster, job.node_id).text);
     if (schedule->count == JOBS_MAX)
         return rules_refuse(reason, "%d jobs are scheduled already, which is the limit", JOBS_MAX);
     job.id = schedule->version = cluster->version;
@@ -137,7 +137,8 @@ enum apply_result rules_schedule(struct cluster *cluster, const struct command *
     if (change->step == SCHEDULE_CANCEL && job->runner != 0)
         return rules_refuse(reason, "the %s has begun already", text);
     if (change->step == SCHEDULE_CANCEL) {
-        rules_record(cluster, command, job->node_id, RECORD_SCHEDULE, "the scheduled %s is called off", text);
+        rules_record(cluster, command, job->node_id, RECORD_SCHEDULE, "the scheduled %s is %s", text,
+                     rules_wording(cluster, "called off", "canceled"));
     } else {
         rules_record(cluster, command, job->node_id, RECORD_SCHEDULE_END, "the scheduled %s %s", text, change->text);
         rules_last_record(cluster)->successful = change->successful;

@@ -60,7 +60,7 @@ enum apply_result rules_distrust(struct cluster *cluster, const struct command *
     const struct member *member = cluster_member_by_raft(cluster, command->distrust.raft_id);
 
     if (!member)
-        return rules_refuse(reason, "that node is not a member, or was admitted anew");
+        return rules_refuse(reason, "that node is not a member, or was admitted again");
     if (member->kind != NODE_WITNESS)
         return rules_refuse(reason, "node %d has data: only a witness can be untrusted", member->node_id);
     if (member->keys.untrusted)

@@ -33,6 +33,6 @@ bool node_read_stopped(struct node_turn *turn, enum why why)
     stop->read_end = true;
     node_because(turn, why,
                  pg->end_hidden ? "its server has not seen all its WAL: stops it and reads that from disk"
-                                : "its server takes no connection: stops it and reads its WAL from disk");
+                                : "its server accepts no connection: stops it and reads its WAL from disk");
     return false;
 }

@@ -141,8 +141,8 @@ static void order_replace_data(struct node_turn *turn, bool discard)
         node_because(
             turn, WHY_REINIT,
             turn->cluster->policy.durability == DURABILITY_STRICT
-                ? "waits until commits do not depend on it any more. If that lasts, repeat the order with --force"
-                : "waits until commits do not depend on it any more");
+                ? "waiting until commits no longer depend on it. If that persists, repeat the command with --force"
+                : "waiting until commits no longer depend on it");
     } else if (node_pg_runs(&turn->view->pg) && !node_acts(turn->view, ACT_CLONE)) {
         order_drop_action(turn);
         node_want(turn, ACT_STOP, STOP_TIMEOUT_US, NULL)->stop_fast_us = ORDER_STOP_FAST_US;

@@ -49,7 +49,7 @@ static uint32_t service_find_network(struct service *service, const struct node_
         (void)text_print(text, TEXT_SIZE, "no client can connect to %s, because %s", view->pg.listening_at,
                          fault == LISTENING_BLOCKED ? "something blocks it: check the firewall (\"nft list ruleset\")"
                          : fault == LISTENING_NO_LINK
-                             ? "its network card has no link: check cable and switch (\"ip link\")"
+                             ? "its network interface has no link: check cable and switch (\"ip link\")"
                              : "this host does not have that address: bring the address back, or correct conninfo");
     return HINDERED(NETWORK);
 }
@@ -67,8 +67,8 @@ static uint32_t service_find_login(struct service *service, const struct pg_stat
         return 0;
     if (pg->full || pg->login == LOGIN_FULL)
         return service_find(service, HINDRANCE_LOGIN,
-                            "all connections are taken: end sessions with pg_terminate_backend(), or raise the limit "
-                            "with \"rmctl config set --postgresql max_connections NUMBER\"",
+                            "all connection slots are in use: end sessions with pg_terminate_backend(), or raise the "
+                            "limit with \"rmctl config set --postgresql max_connections NUMBER\"",
                             "");
     if (pg->login == LOGIN_NO_FORK)
         return service_find(service, HINDRANCE_LOGIN,
@@ -77,7 +77,7 @@ static uint32_t service_find_login(struct service *service, const struct pg_stat
                             "");
     if (pg->login == LOGIN_USED_UP)
         return service_find(service, HINDRANCE_LOGIN,
-                            "clients have used up locks, memory or open files: end the session that holds them "
+                            "clients have exhausted locks, memory or open files: end the session that holds them "
                             "(pg_locks), or raise the limit. ",
                             pg->login_error);
     if (pg->login == LOGIN_HANGS)
@@ -133,8 +133,8 @@ static uint32_t service_find_commit(struct service *service, const struct pg_sta
 {
     if (pg->no_xids)
         return service_find(service, HINDRANCE_COMMIT,
-                            "PostgreSQL refuses to write, because its transaction IDs are used up: end old "
-                            "transactions, and run \"vacuumdb --all\"",
+                            "PostgreSQL refuses to write, because its transaction IDs are about to wrap around: end "
+                            "old transactions, and run \"vacuumdb --all\"",
                             "");
     if (pg->read_only)
         return service_find(service, HINDRANCE_COMMIT,
@@ -211,7 +211,7 @@ static uint32_t service_find_waiting(struct service *service, const struct node_
         remedy = " until this server has loaded durability = async, which raftmgrd is about to do";
     else if (sync_set_is_inherited(cluster))
         remedy = " for the standbys that this server had before raftmgr, and too few of them stream. Bring them back, "
-                 "or register a standby. To go on without one, run \"rmctl config set durability async\"";
+                 "or register a standby. To accept writes without one, run \"rmctl config set durability async\"";
     else if (cluster->policy.durability == DURABILITY_STRICT && service->confirmed.at < view->pg.end.at)
         remedy = ": with durability = strict, synchronous standbys must confirm them, and too few do. Bring a standby "
                  "back, or run \"rmctl config set durability quorum\"";

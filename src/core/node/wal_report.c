@@ -262,12 +262,13 @@ static void wal_report_slot(const struct cluster *cluster, const struct node_vie
     if (primary && idle && view->pg.wal.room.segment_bytes != 0 && wal_report_is_stranded(cluster, view, slot))
         wal_report_stranded(&view->pg, slot, problems);
     if (member && primary && idle && (slot->lost || slot->from.at == 0))
-        problems_add(problems, PROBLEM_OTHER,
-                     "has given up the WAL for %s: without an archive, that node needs \"rmctl node reinit %s\"",
-                     member->name, shell_word(member->name).text);
+        problems_add(
+            problems, PROBLEM_OTHER,
+            "has removed the WAL that it kept for %s: without an archive, that node needs \"rmctl node reinit %s\"",
+            member->name, shell_word(member->name).text);
     else if (foreign && slot->lost && (primary || !(slot->shared || slot->synced)))
         problems_add(problems, PROBLEM_OTHER,
-                     "PostgreSQL has invalidated the slot %s: drop it, and set its client up anew", slot->name);
+                     "PostgreSQL has invalidated the slot %s: drop it, and set its client up again", slot->name);
     else if (slot->lost || wal_report_much_wal(cluster, view, slot, problems))
         return;
     else if (slot->kind == SLOT_LOGICAL && !primary && !slot->synced && !slot->used && idle)
@@ -286,12 +287,12 @@ static void wal_report_archiver(const struct pg_status *pg, struct problems *pro
         problems_add(problems, PROBLEM_OTHER, "cannot archive the WAL of earlier primaries: %s", archive->error);
     if (archive->failed[0] && stalled_us >= FAILING_US)
         problems_add(problems, PROBLEM_OTHER,
-                     "archiving of WAL keeps failing, at file %s; files that wait: %" PRIu32
+                     "archiving of WAL keeps failing, at file %s; pending files: %" PRIu32
                      ". The server's log has the error of archive_command or archive_library",
                      archive->failed, archive->waiting);
     else if (stalled_us >= STALLED_US && !pg->archive_hangs)
         problems_add(problems, PROBLEM_OTHER,
-                     "archiving of WAL does not get on; files that wait: %" PRIu32
+                     "archiving of WAL makes no progress; pending files: %" PRIu32
                      ". Check archive_command or archive_library, and the server's log",
                      archive->waiting);
 }
@@ -304,7 +305,7 @@ static void wal_report_damage(const struct archive_mark *mark, const struct memb
                      shell_word(lsn_to_text(archive_is_sound_from(mark)).text).text);
     if (mark->gap_to.at != 0 && holder)
         problems_add(problems, PROBLEM_OTHER,
-                     "the archive has a gap between %s and %s, and %s has WAL for it. To give that up, take %s",
+                     "the archive has a gap between %s and %s, and %s has WAL for it. To do without that WAL, take %s",
                      lsn_to_text(mark->gap_from).text, lsn_to_text(mark->gap_to).text, holder->name, backup);
     else if (mark->gap_to.at != 0)
         problems_add(problems, PROBLEM_OTHER,
@@ -353,11 +354,10 @@ void wal_report_problems(const struct cluster *cluster, const struct node_view *
     uint32_t physical = 0;
 
     if (held->to.at != 0 && view->pg.state != PG_PRIMARY)
-        problems_add(
-            problems, PROBLEM_OTHER,
-            "keeps WAL between %s and %s that the archive lacks. The primary fetches it while this server runs "
-            "and its own disk has room. Otherwise copy these segments into the primary's pg_wal",
-            lsn_to_text(held->from).text, lsn_to_text(held->to).text);
+        problems_add(problems, PROBLEM_OTHER,
+                     "keeps WAL between %s and %s that the archive lacks. The primary fetches it while this server "
+                     "runs and its own disk has free space. Otherwise copy these segments into the primary's pg_wal",
+                     lsn_to_text(held->from).text, lsn_to_text(held->to).text);
     if (!slots_are_known(&view->pg))
         return;
     wal_report_archive(cluster, view, problems);

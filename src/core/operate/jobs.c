@@ -23,7 +23,7 @@ static bool jobs_give_up(const struct cluster *cluster, const struct job *job, i
     if (wall_us - job->at_us > JOB_LATE_US)
         jobs_end(plan, job, false, "has not run: it could not begin within 10 minutes of its time");
     else if (job->node_id != 0 && !cluster_member(cluster, job->node_id))
-        jobs_end(plan, job, false, "has not run: that node is no member any more");
+        jobs_end(plan, job, false, "has not run: that node is no longer a member");
     else if (switches &&
              (job->node_id == primary->node_id || (job->location[0] && !strcmp(job->location, primary->location))))
         jobs_end(plan, job, true, "is not needed: the primary is there already");

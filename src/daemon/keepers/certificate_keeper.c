@@ -57,11 +57,10 @@ static void certificate_keeper_note_name(struct certificate_keeper *keeper, cons
     char text[TEXT_SIZE] = "";
 
     if (self && !net_certificate_has_name(net_own_certificate(net), self->name))
-        (void)text_print(
-            text, sizeof text,
-            "its TLS certificate is not for \"%s\", so each holder of a certificate can pose as this node: get "
-            "one with this common name or DNS name, and run 'systemctl reload raftmgrd'",
-            self->name);
+        (void)text_print(text, sizeof text,
+                         "its TLS certificate is not for \"%s\", so each holder of a certificate can impersonate this "
+                         "node: get one with this common name or DNS name, and run 'systemctl reload raftmgrd'",
+                         self->name);
     manager_problem(keeper->manager, SOURCE_NAME, text);
 }
 

@@ -65,9 +65,10 @@ static void data_keeper_tell_old_data(const struct data_keeper *keeper, const st
     if (old.large > 1)
         (void)text_print(more, sizeof more, " and %u more", old.large - 1);
     if (old.large > 0)
-        (void)text_print(text, sizeof text,
-                         "data from before a clone takes room in '%.130s'%s: \"rmctl node cleanup NODE\" removes it",
-                         old.paths[0], more);
+        (void)text_print(
+            text, sizeof text,
+            "data from before a clone uses disk space in '%.130s'%s: \"rmctl node cleanup NODE\" removes it",
+            old.paths[0], more);
     manager_problem(keeper->manager, SOURCE_OLD_DATA, text);
 }
 

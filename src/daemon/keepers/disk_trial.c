@@ -139,7 +139,8 @@ static void disk_trial_tell(struct manager *manager, enum hindrance kind, const 
     char reason[128];
 
     if (error == ENOSPC)
-        (void)text_print(text, sizeof text, "%s: no disk space is left in %s. Make room (\"df -h\")", whose, path);
+        (void)text_print(text, sizeof text, "%s: no disk space is left in %s. Free some space (\"df -h\")", whose,
+                         path);
     else if (error == NO_FILES)
         (void)text_print(text, sizeof text, "%s: the file system of %s takes no more files. Remove some (\"df -i\")",
                          whose, path);

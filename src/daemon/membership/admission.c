@@ -154,12 +154,11 @@ static bool admission_holds_back(const struct admission *admission, struct net_r
         (void)manager_submit(admission->manager, &command, clock_boot_us(), NULL);
     if (may_order)
         returning_list(seen.cluster, list);
-    (void)text_print(text, sizeof text,
-                     "the cluster has gone on without this node. \"rmctl %s register --force\" here would take it back "
-                     "without a question. To see first what the hosts that have returned would give up, run \"rmctl "
-                     "member take-back\" on %s",
-                     wanted->kind == NODE_DATA ? "standby" : "witness",
-                     wanted->untrusted ? "a node with data" : "any node");
+    (void)text_print(
+        text, sizeof text,
+        "the cluster has continued without this node. \"rmctl %s register --force\" here would rejoin it without "
+        "asking. To see first which data the returned hosts would lose, run \"rmctl member take-back\" on %s",
+        wanted->kind == NODE_DATA ? "standby" : "witness", wanted->untrusted ? "a node with data" : "any node");
     admission_reply(reply, &(struct join_answer){ .error = text,
                                                   .returned = verdict == RETURNING_LATER ? NULL : list,
                                                   .returned_version = seen.cluster->left.version });

@@ -29,9 +29,8 @@ static int founding_check_directory(const struct founding *founding, struct err 
         return failed;
     return err_set(err, ERR_REFUSED,
                    "the data directory belongs to cluster %016" PRIx64
-                   " already: set join to its members and run \"rmctl "
-                   "standby register --force\"; or, if that cluster is gone for good, remove raftmgr.id from the data "
-                   "directory",
+                   " already: set join to its members and run \"rmctl standby register --force\"; or, if that cluster "
+                   "is permanently gone, remove raftmgr.id from the data directory",
                    cluster_id);
 }
 
@@ -79,7 +78,7 @@ int founding_begin(struct founding *founding, struct err *err)
 
     if (!failed && identity.cluster_id == 0) {
         if (founding->pg_status->system_identifier == 0)
-            return err_set(err, ERR_REFUSED, "could not found the cluster: the system identifier is not known yet");
+            return err_set(err, ERR_REFUSED, "could not create the cluster: the system identifier is not known yet");
         identity.cluster_id = rand_identity();
         identity.raft_id = 1;
         identity.epoch = 0;
@@ -87,7 +86,7 @@ int founding_begin(struct founding *founding, struct err *err)
         identity.founder = true;
         failed = identity_save(founding->identity, &identity, err);
     }
-    return failed ? err_wrap(err, "could not found the cluster") : 0;
+    return failed ? err_wrap(err, "could not create the cluster") : 0;
 }
 
 void founding_turn(struct founding *founding, int64_t now_us)

@@ -10,12 +10,12 @@ int new_epoch_begin(struct identity *identity, const struct stays *stays, struct
     struct identity next = *identity;
 
     if (epoch_count(next.epoch) == EPOCH_COUNT_MAX)
-        return err_set(err, ERR_REFUSED, "this cluster has begun anew too often");
+        return err_set(err, ERR_REFUSED, "this cluster has had too many forced promotions");
     next.epoch = epoch_next(next.epoch, epoch_draw_bits(identity->settings->node_id, rand_identity()));
     next.alone = true;
     next.stays = *stays;
     int failed = identity_save(identity, &next, err);
-    return failed ? err_wrap(err, "could not begin the cluster anew") : 0;
+    return failed ? err_wrap(err, "could not force the promotion") : 0;
 }
 
 int new_epoch_open_log(struct identity *identity, const char *directory, struct err *err)

@@ -36,7 +36,7 @@ static int grant_read(PGconn *connection, const char *role, struct rights *ret, 
 int grant_in_session(PGconn *connection, const char *role, const char *first, struct rights *ret_given, struct err *err)
 {
     if (!rights_is_superuser(connection))
-        return err_set(err, ERR_REFUSED, "role \"%s\" is no superuser", PQuser(connection));
+        return err_set(err, ERR_REFUSED, "role \"%s\" is not a superuser", PQuser(connection));
     int failed = grant_run(connection, "BEGIN", err);
     if (!failed && first)
         failed = grant_run(connection, first, err);

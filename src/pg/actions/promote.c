@@ -274,7 +274,7 @@ static int promote_check_timeline(struct action *action, struct err *err)
         (void)end_command_limit(action->config, "", NULL);
     if (promote->end_command_late)
         (void)text_print(action->result.held_by, sizeof action->result.held_by,
-                         "recovery_end_command has used up its %d s. Give long work to the setting post_promote",
+                         "recovery_end_command has exceeded its %d s. Give long work to the setting post_promote",
                          END_COMMAND_S);
     if (promote->summaries_off)
         upkeep_restore_summaries(action->probe);

@@ -255,7 +255,7 @@ static const struct step slots_steps[] = {
     { "releasing WAL", slot_orders_run, ALWAYS },
     { "making the slots", slots_make, ALWAYS },
     { "keeping WAL for a rewind of this node", slots_keep_for_rewind, ALWAYS },
-    { "replacing the former slots of nodes that were admitted anew", slots_replace_former, ALWAYS },
+    { "replacing the former slots of nodes that were admitted again", slots_replace_former, ALWAYS },
     { "dropping the slots of removed nodes", slots_drop_removed, slots_any_removed },
     { "dropping logical slots from this node's time as the primary", slots_drop_former_logical, slots_are_copied },
     { "ending a foreign walsender", slots_end_foreign_walsender, slots_has_foreign_walsender },

@@ -104,7 +104,7 @@ static int clone_fit_point(const char *copy, struct timeline own, struct lsn at,
     if (!history_contains(&history, source->timeline, own, at))
         return err_set(err, ERR_STALE,
                        "the backup is from %" PRIX32 "/%" PRIX32 " on timeline %" PRIu32
-                       ", which is no part of the cluster's history",
+                       ", which is not part of the cluster's history",
                        (uint32_t)(at.at >> 32), (uint32_t)at.at, own.no);
     return clone_fit_write_history(copy, own, source, err);
 }

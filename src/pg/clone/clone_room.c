@@ -50,5 +50,5 @@ int clone_places_check_room(const struct clone_places *places, const char *direc
     return err_set(err, ERR_NO_SPACE, "a copy of the primary needs %" PRIu64 " MB in '%.80s', where %" PRIu64 " MB %s",
                    needed >> 20, path, bytes >> 20,
                    places->discard ? "fit at most: enlarge that file system"
-                                   : "are free: make room there, or delete the present data by " DISCARD_COMMAND);
+                                   : "are free: free some space there, or delete the current data by " DISCARD_COMMAND);
 }

@@ -69,7 +69,7 @@ int programs_find(const char *given, const char *data_directory, char *ret_bindi
     if (!given[0]) {
         (void)snprintf(found, sizeof found, DEBIAN "/%u/bin", major ? major : programs_newest_of_debian());
         if (!programs_has_pg_ctl(found) && !programs_find_in_path(found))
-            return err_set(err, ERR_CONFIG, "PostgreSQL's programs were not found: set pg_bindir");
+            return err_set(err, ERR_CONFIG, "PostgreSQL's binaries were not found: set pg_bindir");
     }
     (void)text_copy(ret_bindir, PATH_SIZE, found);
     return 0;
@@ -102,6 +102,6 @@ int programs_match(const char *data_directory, const char *bindir, unsigned majo
         return 0;
     return err_set(
         err, ERR_CONFIG,
-        "data directory '%s' is of PostgreSQL %u, but the programs in '%s' are of PostgreSQL %u: set pg_bindir",
+        "data directory '%s' is of PostgreSQL %u, but the binaries in '%s' are of PostgreSQL %u: set pg_bindir",
         data_directory, of_data, bindir, major);
 }

@@ -29,11 +29,11 @@ static const struct {
     { "listen_addresses", NULL, HOSTS },
     { "port", NULL, HOSTS },
     { "unix_socket_directories", NULL, HOSTS },
-    { "raftmgr.format_max", NULL, "it is no parameter: use 'rmctl config set format_max'" },
-    { SKIPPED_REPAIRED_PARAMETER, NULL, "it is no parameter: use 'rmctl archive repair'" },
-    { "include", NULL, "it is no parameter" },
-    { "include_dir", NULL, "it is no parameter" },
-    { "include_if_exists", NULL, "it is no parameter" },
+    { "raftmgr.format_max", NULL, "it is not a parameter: use 'rmctl config set format_max'" },
+    { SKIPPED_REPAIRED_PARAMETER, NULL, "it is not a parameter: use 'rmctl archive repair'" },
+    { "include", NULL, "it is not a parameter" },
+    { "include_dir", NULL, "it is not a parameter" },
+    { "include_if_exists", NULL, "it is not a parameter" },
     { "archive_cleanup_command", NULL, "set it in raftmgr.conf" },
     { "default_transaction_read_only", NULL, "no node would accept writes: set it for a database or a role" },
     { "local_preload_libraries", NULL, LIBRARIES },
@@ -52,7 +52,7 @@ static const struct {
 const char *shared_file_refusal(const char *name, const char *value)
 {
     if (shared_is_rule(name))
-        return "it is no parameter: use 'rmctl hba'";
+        return "it is not a parameter: use 'rmctl hba'";
     if (settings_text_owns(name))
         return "raftmgr sets it: see raftmgr.conf(5)";
     for (size_t i = 0; i < ARRAY_LEN(refused); i++)

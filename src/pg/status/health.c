@@ -52,7 +52,7 @@ void health_judge(struct probe *probe)
     if (hung)
         (void)text_copy(status->problem, sizeof status->problem,
                         commit_hangs             ? "a commit does not return"
-                        : disk_hangs             ? "one of its processes waits for the disk and does not get on"
+                        : disk_hangs             ? "one of its processes waits for the disk and makes no progress"
                         : probe->greeting_failed ? "the postmaster does not answer"
                                                  : "neither an open session nor a new one answers");
 }

@@ -43,7 +43,7 @@ static int delayed_pause(struct work *work, PGconn *session, struct err *err)
     int failed = state_file_write(delayed_mark(work).text, "", NULL, err);
     if (failed || session_ask(session, "SELECT true FROM pg_wal_replay_pause()", answer)[0])
         return failed;
-    work_note(work, "The delayed standby goes on replaying: no superuser can log in at its socket to pause it.");
+    work_note(work, "The delayed standby keeps replaying: no superuser can log in at its socket to pause it.");
     return file_remove(delayed_mark(work).text, err);
 }
 
@@ -63,7 +63,7 @@ static int delayed_list(struct restore *restore, struct err *err)
     if (!rows || control_read(work->config.data_directory, &control, err) < 0)
         return -(int)(err->code = ERR_REFUSED);
     if (PQntuples(rows) == 0)
-        return err_set(err, ERR_REFUSED, "this node is no standby: restore from a backup, without --from");
+        return err_set(err, ERR_REFUSED, "this node is not a standby: restore from a backup, without --from");
     backup.end = lsn_behind(PQgetvalue(rows, 0, 0), "");
     backup.ended_us = strtoll(PQgetvalue(rows, 0, 1), NULL, 10);
     backup.begun_us = backup.ended_us;

@@ -34,7 +34,7 @@ static int drill_open(struct restore *restore, struct err *err)
     struct control control;
     AUTO(buf) output = { .max = OUTPUT_BYTES_MAX };
 
-    work_progress("ends the recovery of the copy");
+    work_progress("ending the recovery of the copy");
     int failed = copy_stop(restore, err);
     if (!failed)
         failed = control_read_whole(places->data.text, &control, err);
@@ -79,7 +79,7 @@ static int drill_amcheck(struct restore *restore, struct err *err)
         PQuser(session),
         NULL
     };
-    work_progress("runs pg_amcheck");
+    work_progress("running pg_amcheck");
     int failed = source_run_check(restore, argv, &output, err);
     if (!failed)
         work_note(restore->work, "pg_amcheck has found no fault in any table or index.");

@@ -366,7 +366,7 @@ static void fetch_inherit_backup(struct restore *restore)
 
     if (!wish->backup[0] && !wish->from_delayed &&
         file_read_start(AT_FDCWD, copy_scratch(restore, "named").text, wish->backup, sizeof wish->backup) > 0)
-        work_note(restore->work, "The last --backup goes on: %s. --cancel forgets it.", wish->backup);
+        work_note(restore->work, "The last --backup still applies: %s. --cancel forgets it.", wish->backup);
 }
 
 static int fetch_end(struct restore *restore, struct err *err)

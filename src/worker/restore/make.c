@@ -83,7 +83,7 @@ static int make_prove(struct work *work, const struct places *places, const stru
 {
     struct wal_point end;
 
-    work_progress("starts the copy as a standby");
+    work_progress("starting the copy as a standby");
     int failed = candidate_prove(work, places, &end, err);
     if (!failed && (end.lsn.at != made->base.lsn.at || end.timeline.no != made->base.timeline.no))
         return err_set(err, ERR_CORRUPT,
@@ -126,7 +126,7 @@ int restore_make(struct work *work, struct err *err)
                        "the copy has not reached its target: run \"rmctl restore --to TARGET\" again");
     if (!failed)
         failed = copy_withdraw(&restore, err);
-    work_progress("ends the WAL of the copy at the target");
+    work_progress("ending the WAL of the copy at the target");
     if (!failed)
         failed = make_stop(&restore, err);
     copy->parcel = rand_identity();

@@ -25,10 +25,10 @@ static void notes_name_locks(struct restore *restore, PGconn *session)
     for (int i = 0; i < PQntuples(databases) && i < DATABASES_MAX; i++) {
         AUTO_CONNECTION other = session_of_candidate(restore, PQgetvalue(databases, i, 0), NULL);
         if (session_ask(other, LOCKED_TABLES_SQL, tables)[0])
-            work_note(restore->work,
-                      "Locked at the target in database %s: %s. --look cannot read them. "
-                      "After --commit they are whole.",
-                      PQgetvalue(databases, i, 0), tables);
+            work_note(
+                restore->work,
+                "Locked at the target in database %s: %s. --look cannot read them. After --commit they are intact.",
+                PQgetvalue(databases, i, 0), tables);
     }
 }
 
@@ -38,10 +38,13 @@ static void notes_name_readers(struct work *work)
     char names[TEXT_SIZE];
 
     if (session_ask(primary, SLOTS_SQL("logical"), names)[0])
-        work_note(work, "These logical slots will be gone, and their subscribers are ahead: %s. Subscribe anew.",
-                  names);
+        work_note(
+            work,
+            "These logical slots will be gone, and their subscribers are ahead: %s. Create the subscriptions again.",
+            names);
     if (session_ask(primary, SLOTS_SQL("physical"), names)[0])
-        work_note(work, "The programs of these physical slots will be ahead: %s. Status then names the remedy.", names);
+        work_note(work, "The clients of these physical slots will be ahead: %s. Status then reports the remedy.",
+                  names);
 }
 
 /* The new primary will have the rules of this node, and the roles of the copy. */
@@ -95,10 +98,10 @@ void notes_write(struct restore *restore)
 
     if (restore->shortfall[0])
         notes_put_shortfall(restore);
-    work_note(work, "The copy comes from %s%s, and stands at " LSN_FORMAT " on timeline %" PRIu32 ".", copy->source,
-              copy->backup.name, LSN_PARTS(copy->base.lsn), copy->base.timeline.no);
+    work_note(work, "The copy comes from %s%s, and was recovered to " LSN_FORMAT " on timeline %" PRIu32 ".",
+              copy->source, copy->backup.name, LSN_PARTS(copy->base.lsn), copy->base.timeline.no);
     if (work->result.last_commit_us)
-        work_note(work, "Its last commit is of %s.", clock_wall_text(work->result.last_commit_us).text);
+        work_note(work, "Its last commit was at %s.", clock_wall_text(work->result.last_commit_us).text);
     if (!copy->verified)
         work_note(work, "The backup has no manifest, so its files are not verified.");
     if (!session || work->order.wish.drill)

@@ -98,7 +98,8 @@ static int plain_describe(const struct restore *restore, const char *path, struc
         failed = plain_take_control(&bytes, backup, &control, err);
     if (!failed && !labeled && control.state != CONTROL_SHUT_DOWN && control.state != CONTROL_SHUT_DOWN_IN_RECOVERY)
         return err_set(err, ERR_REFUSED,
-                       "'%.100s' is no base backup: it has no backup_label, and its server was running", backup->name);
+                       "'%.100s' is not a base backup: it has no backup_label, and its server was running",
+                       backup->name);
     return failed;
 }
 
@@ -175,7 +176,7 @@ static int plain_list(struct restore *restore, struct err *err)
         return -ERR_NOT_FOUND;
     if (folder_open(&folder, path.text, err) < 0) {
         (void)err_set(err, ERR_REFUSED, "the backup '%.100s' cannot be read here: %s", wanted,
-                      access(path.text, R_OK) < 0 ? strerror(errno) : "it is no directory");
+                      access(path.text, R_OK) < 0 ? strerror(errno) : "it is not a directory");
         return source_lacks_backups(restore, err);
     }
     (void)err_set(err, ERR_REFUSED,
@@ -215,7 +216,7 @@ static int plain_decompress(struct restore *restore, const char *tool, const cha
     (void)file_drop(more.text, NULL);
     int failed = source_run(restore, argv, NULL, err);
     if (file_size(more.text) > 0)
-        return err_set(err, ERR_NO_SPACE, "the copy has nearly filled the disk of '%.120s': make room there", to);
+        return err_set(err, ERR_NO_SPACE, "the copy has nearly filled the disk of '%.120s': free some space there", to);
     return failed;
 }
 

@@ -264,7 +264,7 @@ int reach_judge_end(struct restore *restore, struct lsn replayed, struct err *er
 
     if (restore->present.at != 0 && replayed.at >= restore->present.at)
         return wants_all ? 0 : reach_refuse_target(restore, replayed, err);
-    work_progress("looks whether the WAL ends at " LSN_FORMAT, LSN_PARTS(replayed));
+    work_progress("checking whether the WAL ends at " LSN_FORMAT, LSN_PARTS(replayed));
     struct ending ending = reach_find_ending(restore, replayed);
     bool has_ended = branch && branch->ended_us != 0;
     bool has_all = has_ended && branch->end.at != 0 && ending.at.at >= ending.needed.at;
@@ -307,5 +307,5 @@ void reach_judge_system(struct restore *restore)
     if (has_archived)
         (void)text_copy(restore->shortfall, sizeof restore->shortfall, text);
     else
-        work_note(restore->work, CHANGE_WARNING "%s. That is right if it was founded for this restore.", text);
+        work_note(restore->work, CHANGE_WARNING "%s. That is right if it was created for this restore.", text);
 }

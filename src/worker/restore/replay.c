@@ -135,7 +135,7 @@ static int replay_await(struct restore *restore, struct standing *now, struct er
         if (failed || (now->paused && !moved))
             return failed;
         if (looks % (SECOND_US / LOOK_US) == 0)
-            work_progress("replays WAL: at " LSN_FORMAT ", last commit: %s", LSN_PARTS(now->replayed),
+            work_progress("replaying WAL: at " LSN_FORMAT ", last commit: %s", LSN_PARTS(now->replayed),
                           replay_time(now->commit_us, time));
         if (moved || starved_at_us == 0)
             starved_at_us = now->starved ? clock_boot_us() : 0;

@@ -56,7 +56,8 @@ int source_check_full(const struct places *places, struct err *err)
     (void)folder_open(&spaces, path_of("%s/pg_tblspc", places->data.text).text, NULL);
     for (; path; path = folder_next(&spaces) ? spaces.path.text : NULL)
         if (file_exists(path) && file_room(path, 0) < SPARE_BYTES / 2)
-            return err_set(err, ERR_NO_SPACE, "the copy has nearly filled the disk of '%.120s': make room there", path);
+            return err_set(err, ERR_NO_SPACE, "the copy has nearly filled the disk of '%.120s': free some space there",
+                           path);
     return 0;
 }
 
@@ -92,7 +93,7 @@ static int source_watch_copy(void *ctx, struct err *err)
     copying->tell_at_us = clock_boot_us() + SECOND_US;
     if (backup->bytes)
         (void)text_print(whole, sizeof whole, " of %" PRIu64 " MB", backup->bytes >> 20);
-    work_progress("copies %s: about %" PRIu64 " MB%s", backup->name,
+    work_progress("copying %s: about %" PRIu64 " MB%s", backup->name,
                   (backup->bytes && copied > backup->bytes ? backup->bytes : copied) >> 20, whole);
     return 0;
 }
@@ -180,7 +181,7 @@ int source_check_room(const struct work *work, const struct places *places, uint
         return 0;
     return err_set(err, ERR_NO_SPACE,
                    "the restored copy needs %" PRIu64 " MB beside the present data, and %" PRIu64
-                   " MB are free: make room in '%.80s'",
+                   " MB are free: free some space in '%.80s'",
                    (bytes + SPARE_BYTES) >> 20, room >> 20, path_parent(places->data.text).text);
 }
 

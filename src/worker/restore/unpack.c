@@ -150,7 +150,7 @@ int source_unpack(struct restore *restore, struct err *err)
     static const char *const notes[] = { "wal", "spaces", "backup", "screened", "prepared" };
     struct stat data = { 0 };
 
-    work_progress("copies %s", restore->copy.backup.name);
+    work_progress("copying %s", restore->copy.backup.name);
     int failed = copy_save(restore, COPY_NONE, err);
     if (!failed)
         failed = places_clear(restore->work, &restore->places, err);

@@ -73,7 +73,7 @@ int verify_backup(struct restore *restore, const char *manifest, struct err *err
                              file_exists(path_of("%s/backup_label", restore->places.data.text).text);
     if (!restore->copy.verified)
         return 0;
-    work_progress("verifies %s", restore->copy.backup.name);
+    work_progress("verifying %s", restore->copy.backup.name);
     int failed = source_run_check(restore, argv, &output, err);
     if (!failed || output.length == 0 || output.failed)
         return failed;

@@ -196,7 +196,7 @@ static void rewind_steps(struct rewind *rewind)
             step(rewind, "asking the source whether a base backup is faster", rewind_whole_ask);
         if (rewind->whole_pays) {
             step(rewind, "saving the diverged WAL before a base backup", save_diverged_wal);
-            step(rewind, "going on with a base backup", rewind_whole);
+            step(rewind, "continuing with a base backup", rewind_whole);
         }
         rewind->crashed = rewind->unclean; /* pg/actions/rewind.c has the steps between the two runs */
     }
@@ -230,7 +230,7 @@ static void rewind_steps(struct rewind *rewind)
     }
     if (rewind->fork == REWIND_FORK_FOUND) {
         step(rewind, "saving the WAL that the server starts from", preserve_wal_save);
-        step(rewind, "checking the room on the disk", rewind_room_check);
+        step(rewind, "checking the free disk space", rewind_room_check);
         step(rewind, "saving this node's own files", rewind_save_own_files);
         step(rewind, "writing what is saved to disk", rewind_again_sync);
         step(rewind, "marking the data directory as unfinished", rewind_mark);

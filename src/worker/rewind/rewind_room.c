@@ -23,6 +23,6 @@ int rewind_room_check(struct rewind *rewind, struct err *err)
     uint64_t room_bytes = tree_size(data_directory) + free_bytes;
     if (room_bytes >= rewind->source_bytes)
         return 0;
-    return err_set(err, ERR_NO_SPACE, "pg_rewind needs at least %" PRIu64 " MB more in '%s': make room there",
+    return err_set(err, ERR_NO_SPACE, "pg_rewind needs at least %" PRIu64 " MB more in '%s': free some space there",
                    ((rewind->source_bytes - room_bytes) >> 20) + 1, data_directory);
 }

@@ -113,7 +113,7 @@ static int build_link(const struct upgrade *upgrade, struct err *err)
     for (char *rest = (char *)list.bytes, *new; !failed && (new = strsep(&rest, "\n")) && new[0];) {
         const char *old = strsep(&new, " ");
         if (++count % PROGRESS_RELATIONS == 0)
-            work_progress("links its tables: %u are done", count);
+            work_progress("linking its tables (%u done)", count);
         failed = build_is_relation(old) && build_is_relation(new)
                      ? build_link_relation(upgrade, old, new, err)
                      : err_set(err, ERR_CORRUPT, "line %u of the parcel's list is damaged", count);

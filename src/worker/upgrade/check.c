@@ -79,7 +79,7 @@ static int check_room_in(const char *directory, uint64_t bytes, struct err *err)
     if (free_bytes >= bytes)
         return 0;
     return err_set(err, ERR_NO_SPACE,
-                   "the upgrade needs %" PRIu64 " MB in '%s', and %" PRIu64 " MB are free: make room", bytes / MB,
+                   "the upgrade needs %" PRIu64 " MB in '%s', and %" PRIu64 " MB are free: free some space", bytes / MB,
                    path_parent(directory).text, free_bytes / MB);
 }
 
@@ -113,7 +113,7 @@ static int check_links(struct upgrade *upgrade, struct err *err)
     int failed = folder_open(&spaces, path_of("%s/pg_tblspc", upgrade->old_data).text, err);
     while (!failed && folder_next(&spaces)) {
         if (spaces.type != DT_LNK)
-            return err_set(err, ERR_REFUSED, "'%s' is no link: move its tables to a tablespace with a location",
+            return err_set(err, ERR_REFUSED, "'%s' is not a link: move its tables to a tablespace with a location",
                            spaces.path.text);
         failed = places_tablespace(upgrade->work, &upgrade->places, (uint32_t)strtoul(spaces.name, NULL, 10), NULL,
                                    &location, err);
@@ -136,8 +136,8 @@ static int check_fence_module(struct work *work, struct err *err)
     }
     const struct err cause = *err;
     return err_set(err, ERR_REFUSED,
-                   "the fence module %s: install a raftmgr that was built with the headers of PostgreSQL %u "
-                   "(Debian: \"make pg%u deb\"), or go on without the module (%s)",
+                   "the fence module %s: install a raftmgr that was built with the headers of PostgreSQL %u (Debian: "
+                   "\"make pg%u deb\"), or continue without the module (%s)",
                    cause.text, major, major, work->order.all_compare ? "--accept module" : "--force");
 }
 
@@ -167,7 +167,7 @@ static int check_archive(struct check *check, struct err *err)
         first = first ? first : count;
         (void)text_copy(newest, sizeof newest, count ? first_value(rows, 1) : "~");
         if (count > 0) {
-            work_progress("waits for the archive: %s files", first_value(rows, 0));
+            work_progress("waiting for the archive (pending files: %s)", first_value(rows, 0));
             (void)sleep(1);
         }
     }
@@ -240,7 +240,7 @@ static bool check_new_server(struct check *check, struct err *err)
 {
     struct upgrade *upgrade = &check->upgrade;
 
-    work_progress("loads the libraries into PostgreSQL %u", upgrade->places.major);
+    work_progress("loading the libraries into PostgreSQL %u", upgrade->places.major);
     if (!check_passes(check, private_start(upgrade, PRIVATE_NEW_WITH_KEYS, &check->fresh, err), err) &&
         !check_passes(check, private_start(upgrade, PRIVATE_NEW, &check->fresh, err), err))
         return false;
@@ -263,7 +263,7 @@ static void check_rehearse(struct check *check, struct err *err)
     struct upgrade *upgrade = &check->upgrade;
     int64_t begun_us = clock_boot_us();
 
-    work_progress("runs pg_upgrade --check");
+    work_progress("running pg_upgrade --check");
     (void)check_passes(check, pg_upgrade_run(upgrade, &check->old, err), err);
     if (!check->lacking && check_passes(check, private_start(upgrade, PRIVATE_NEW, &check->fresh, err), err))
         (void)check_passes(check, rehearsal_run(upgrade, &check->old, &check->fresh, err), err);

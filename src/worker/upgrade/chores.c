@@ -164,11 +164,11 @@ static int chores_rebuild(struct chores *chores, PGconn *database, const PGresul
     if (file_room(chores->work->config.data_directory, UINT64_MAX) / INDEX_COPIES <
         strtoull(PQgetvalue(rows, row, 3), NULL, 10)) {
         (void)err_set(&chores->first, ERR_NO_SPACE,
-                      "the index %s in database %s may miss rows, and there is no room to rebuild it", name,
+                      "the index %s in database %s may miss rows, and there is no disk space to rebuild it", name,
                       PQdb(database));
         return 0;
     }
-    work_progress("rebuilds the index %s in database %s", name, PQdb(database));
+    work_progress("rebuilding the index %s in database %s", name, PQdb(database));
     chores_drop_remains(chores, database, name);
     if (!chores_run(chores, database, name,
                     text_of("REINDEX INDEX %s %s", value_is_true(rows, row, 2) ? "" : "CONCURRENTLY", name).text)) {
@@ -213,8 +213,8 @@ int chores_foretell(const struct upgrade *upgrade, const struct local_login *old
     int failed = login_visit_databases(old, chores_name_stale, &chores, err);
     if (chores.stale.text[0])
         work_note(upgrade->work,
-                  "The new version treats some letters otherwise. These indexes are rebuilt afterwards, and may miss "
-                  "rows until then: %s",
+                  "The new version treats some characters differently. These indexes are rebuilt afterwards, and may "
+                  "miss rows until then: %s",
                   chores.stale.text);
     return failed;
 }

@@ -79,7 +79,7 @@ int differences_of_followers(struct upgrade *upgrade, PGconn *old, struct err *e
         failed = names_ask(&idle, old, idle_sql, err);
     if (idle.text[0])
         work_note(upgrade->work,
-                  "These unused physical slots begin anew, and no standby of the old version can use them: %s",
+                  "These unused physical slots are recreated, and no standby of the old version can use them: %s",
                   idle.text);
     return failed;
 }

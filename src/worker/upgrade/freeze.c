@@ -192,7 +192,7 @@ int freeze_candidate(const struct upgrade *upgrade, const struct made *made, str
 {
     struct freeze freeze = { .upgrade = upgrade, .old.max = RELATIONS_BYTES_MAX, .list.max = RELATIONS_BYTES_MAX };
 
-    work_progress("packs the new files for the standbys");
+    work_progress("packing the new files for the standbys");
     int failed = freeze_with(&freeze, made, err);
     buf_release(&freeze.old);
     buf_release(&freeze.list);

@@ -118,7 +118,7 @@ int upgrade_make(struct work *work, struct err *err)
         failed = make_take_timeline(&upgrade, err);
     if (failed)
         return failed;
-    work_progress("runs pg_upgrade");
+    work_progress("running pg_upgrade");
     failed = work_verdict(work, old_directory_upgrade(&upgrade, err), err);
     if (!failed && keeps_timeline)
         failed = make_take_history(&upgrade, err);

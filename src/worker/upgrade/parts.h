@@ -8,7 +8,7 @@
 #include "worker/places.h"
 
 #define UPGRADE_NO_CHECKSUMS                                                                                           \
-    "this standby has no data checksums, and the primary has: clone it anew by 'rmctl node reinit', or name it in "    \
+    "this standby has no data checksums, and the primary has: rebuild it by 'rmctl node reinit', or name it in "       \
     "--without"
 #define UPGRADE_PORT "50432" /* of the private servers: it is only a part of a socket's name */
 #define NAMES_SIZE 240

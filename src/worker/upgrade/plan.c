@@ -124,7 +124,7 @@ int plan_make_candidate(struct upgrade *upgrade, bool durable, struct err *err)
         argv[count++] = "--waldir";
         argv[count] = places->wal.text;
     }
-    work_progress("makes an empty PostgreSQL %u", places->major);
+    work_progress("running initdb of PostgreSQL %u", places->major);
     int failed = places_clear(upgrade->work, places, err);
     if (!failed)
         failed = private_run(upgrade->work, argv, NULL, err);

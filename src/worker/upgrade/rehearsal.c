@@ -103,7 +103,7 @@ int rehearsal_run(const struct upgrade *upgrade, const struct local_login *old, 
         failed = rehearsal_explain(upgrade, "the roles", err);
     for (int i = 0; !failed && i < PQntuples(names); i++) {
         const char *name = PQgetvalue(names, i, 0);
-        work_progress("rehearses the schema of database %s: %d of %d", name, i + 1, PQntuples(names));
+        work_progress("test-restoring the schema of database %s: %d of %d", name, i + 1, PQntuples(names));
         if (rehearsal_move_database(&rehearsal, name, err) == 0)
             continue;
         failed = rehearsal_explain(upgrade, text_of("the schema of database %s", name).text, err);

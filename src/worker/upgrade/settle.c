@@ -36,7 +36,7 @@ static int settle_run_hook(struct work *work, struct err *err)
     (void)setenv("RAFTMGR_NEW_MAJOR", text_of("%" PRIu32, work->order.wish.major).text, 1);
     (void)setenv("RAFTMGR_NEW_DATA_DIRECTORY", data, 1);
     (void)setenv("RAFTMGR_NEW_BINDIR", bindir, 1);
-    work_progress("runs post_upgrade");
+    work_progress("running post_upgrade");
     /* The hook may need the variables of the archive. */
     environment_of_program(&environment, settings_file_environment_path(&work->config).text);
     if (work_run(work, &(struct program){ .argv = argv, .env = (const char *const *)environment.pairs }, err) == 0)

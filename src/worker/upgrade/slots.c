@@ -85,7 +85,7 @@ int slots_judge(struct upgrade *upgrade, const struct local_login *old, PGconn *
     const char *loss =
         sealed  ? "logical slots are lost, since their consumers had not confirmed all changes"
         : moves ? "logical slots without a consumer are lost"
-                : "logical slots are lost, and made anew only if their consumers confirm all changes at the stop";
+                : "logical slots are lost, and recreated only if their consumers confirm all changes at the stop";
     differences_tell(upgrade, LOSS_SLOTS, loss, &lost, moves ? "start their consumers, drop them" : "drop them");
     return failed;
 }
@@ -148,7 +148,7 @@ int slots_complete(struct upgrade *upgrade, struct err *err)
             names_add(file_exists(slot_file_path(upgrade->places.data.text, name).text) ? &there : &missing, name);
     }
     if (anew && there.text[0])
-        work_note(upgrade->work, "These logical slots are made anew, and miss no change: %s", there.text);
+        work_note(upgrade->work, "These logical slots are recreated, and miss no change: %s", there.text);
     differences_tell(upgrade, LOSS_SLOTS, "logical slots are missing in the new version", &missing,
                      "install their plugins");
     return failed;

@@ -87,7 +87,7 @@ class WalReceiver:
         """What the manual says for a program that has more WAL than the new primary, if status names the slot."""
         found = re.search(rf"has used the slot {self.SLOT} .*? --resume (\w{{24}}:\w{{24}})", primary.status_text())
         if not found:
-            raise Failure("status names no remedy")
+            raise Failure("status reports no remedy")
         self.stop()
         primary.rmctl("archive", "repair", self.directory, "--resume", found.group(1))
         self.start(primary)

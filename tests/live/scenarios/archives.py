@@ -78,7 +78,7 @@ class Archive:
         """Runs the command that status names."""
         named = re.search(r'"rmctl archive confirm-backup (\w+/\w+)"', primary.status_text())
         if not named:
-            raise Failure(f"status names no command: {primary.status_text()}")
+            raise Failure(f"status reports no command: {primary.status_text()}")
         primary.rmctl(*manual.rmctl_words("The WAL archive needs a repair", {"0/1A000000": named.group(1)}, "emergencies.md"))
 
     def check_restore(self, primary):

@@ -16,7 +16,7 @@ def is_safe_after(node, *words, synchronous=None):
     status = node.ask("status")
     problems = status["problems"] + [text for row in status["members"] for text in row["problems"]]
     named = sorted(row["node_name"] for row in status["members"] if row.get("synchronous"))
-    if (problems or "in vain" in said or not status["survivable"]["one_more_failure"]
+    if (problems or "timed out while waiting" in said or not status["survivable"]["one_more_failure"]
             or not status["requirements"][0]["in_effect"]
             or (synchronous is not None and named != synchronous) or "other values" in str(status["notes"])):
         raise Failure(f"after rmctl {' '.join(words)}: {said}; synchronous: {named}; {problems}; {status['survivable']}; "

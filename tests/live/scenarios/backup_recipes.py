@@ -127,7 +127,7 @@ def recipes_of_backups(stage, note):
         restore(first, "--to", given_up)  # from a backup that the highest timeline does not have
         sees(first, "a accident b")
         restore(first, "--cancel")
-        expect(cluster.shell(first, commands[4]), "No drill has proved")
+        expect(cluster.shell(first, commands[4]), "no restore test has verified")
 
     def take_out_of_one_stanza():
         shutil.copytree(f"{cluster.repository}/archive/main", f"{cluster.repository}/archive/shop")

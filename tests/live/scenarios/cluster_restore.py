@@ -336,7 +336,7 @@ def restore_from_delayed(stage, note):
     restore(first, "--to", target, "--from", delayed.name)
     sees(delayed, "a b held c")
     if not pauses():
-        raise Failure("the delayed standby goes on replaying")
+        raise Failure("the delayed standby keeps replaying")
     restore(first, "--cancel")
     wait_for("the replay to go on", lambda: not pauses(), RESTORE_S, 0.2)
     note("called off")
@@ -479,7 +479,7 @@ def restore_on_new_hosts(stage, note):
     note("restored")
     check_marks(cluster, "a b")
     if [node.value("SHOW work_mem") for node in cluster.data_nodes] != ["7MB", "7MB"]:
-        raise Failure("the imported parameter is not in force")
+        raise Failure("the imported parameter is not active")
     mark(cluster, "c")
     check_archive(cluster, before, backup, "a b c")
 

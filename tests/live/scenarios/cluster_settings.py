@@ -146,7 +146,7 @@ def check_wrong_files(node, text):
                         ("format_max = 9", "a format"), ("pgbouncer = 'hots=a'", "hots"), ("<html>", "name")):
         refused(node, ["config", "import", "-"], line, part, input=f"{body}{wrong}\n{END}")
     for wrong, part in (("", "no settings"), (body, "may have been cut"), (text[:-5], "quote"), (text + text, "behind"),
-                        (text.replace("format_max = '4'", "format_max = 2"), "cannot go back")):
+                        (text.replace("format_max = '4'", "format_max = 2"), "cannot be downgraded")):
         refused(node, ["config", "import", "-"], "standard input:", part, input=wrong)
     same(export(node), text)
 

@@ -229,7 +229,7 @@ def rewind_without_room(stage, note):
         source = lose_with_wal_of_its_own(trial)
         source.host.run(["truncate", f"--size={DATA_MB}M", "data/large"])
         node.boot()
-        named(cluster, node, "pg_rewind needs at least", "make room there", deadline_s=SETTLE_S)
+        named(cluster, node, "pg_rewind needs at least", "free some space there", deadline_s=SETTLE_S)
         if os.path.exists(node.host.path("state", "unfinished")):
             raise Failure("the rewind has begun to change the data directory")
         os.unlink(os.path.join(source.data, "large"))

@@ -125,7 +125,7 @@ def odd_data_directory(stage, note):
         cluster.wait_settled()
     expect(first, "SELECT count(*) FROM carts", "1")
     if server_major() < IN_PLACE_MAJOR:
-        named(cluster, first, "could not be rewound", "pg_tblspc", deadline_s=WAIT_S)
+        named(cluster, first, "pg_rewind could not repair it", "pg_tblspc", deadline_s=WAIT_S)
         first.sql("ALTER TABLE placed SET TABLESPACE pg_default", database="app")
         first.sql("DROP TABLESPACE inside", timeout_s=WAIT_S)
     first.sql("BEGIN; INSERT INTO placed VALUES (1); PREPARE TRANSACTION 'open'", database="app")

@@ -136,7 +136,7 @@ def address_not_served(trial):
 
     for node in cluster.data_nodes:
         plug(node, "down")
-    denied(trial, "eth1, the card of", "200", problems=3, first=f"{NO_WRITES} at its virtual address")
+    denied(trial, "eth1, the network interface of", "200", problems=3, first=f"{NO_WRITES} at its virtual address")
     nothing_moves(trial)
     plug(third, "up")
     wait_for("the end of the time in which an operator sets the address up", lambda: cluster.primary() is third, 90, 0.3)
@@ -179,7 +179,7 @@ def conninfo_without_link(trial):
     old = trial.primary
     trial.fault(now_us())
     plug(old, "down")
-    denied(trial, "its network card has no link", "503")
+    denied(trial, "its network interface has no link", "503")
     moves(trial, other_one(trial), orderly=False)
     plug(old, "up")
 

@@ -307,7 +307,7 @@ def rotate_as_root(node):
             run(node.host.wrap([node.cluster.program("rmctl"), "-f", node.conf, "secret", verb, name], as_root=root),
                 cwd=node.host.directory)
         if keys_of(node)["secret"] == before:
-            raise Failure(f"the secret {name} is not in force")
+            raise Failure(f"the secret {name} is not active")
 
 
 def join_at_inviter(witness, inviter):

@@ -97,7 +97,7 @@ def clients_use_up_the_host(trial):
 
         release = use_up_locks(primary)
         is_offered(trial, 15)
-        named(trial.cluster, primary, "have used up locks")
+        named(trial.cluster, primary, "have exhausted locks")
         release()
         wait_for("the locks to be free", lambda: primary.sql("SELECT FROM live_rows LIMIT 1", "app") is not None, SHOWN_S)
     trial.begin_load()

@@ -130,7 +130,7 @@ def move(node):
     if "this standby streams from" in said:
         raise Failure(f"{node.name} streams from the primary, and rmctl warns of a cascade: {said}")
     expect(said, "repmgrd is stopped", "paused on all nodes" if first else "successfully registered",
-           "the way back" if node.is_data else "a witness of raftmgr has no PostgreSQL",
+           "to roll back" if node.is_data else "a witness of raftmgr has no PostgreSQL",
            "do not remove the packages" if node.is_data else "", "does not pause failover" if node.is_data else "",
            'the tables of the installed "repmgr" extension are used' if first else "")
     shown = node.host.run([node.cluster.program("rmctl"), "-f", Old.conf(node), "cluster", "show"], check=False)
@@ -246,7 +246,7 @@ def synchronous_from_repmgr(stage, _note):
     first.rmctl("member", "invite")  # it has made a secret
     if not synchronous():
         raise Failure("the move of the primary has ended synchronous replication")
-    expect(said, "commits go on waiting for 1")
+    expect(said, "commits keep waiting for 1")
     second.pg_ctl("stop", "-m", "fast")
     first.rmctl("restart", timeout_s=FORWARD_S)
     wait_for("status to say why commits wait", lambda: "before raftmgr" in first.status_text(), FORWARD_S)

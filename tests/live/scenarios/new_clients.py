@@ -113,7 +113,7 @@ def no_new_client(trial):
     primary = trial.primary
     trial.load.stop()
     sessions = take_connections(primary)
-    denied(trial, "all connections are taken", "200")
+    denied(trial, "all connection slots are in use", "200")
     nothing_moves(trial)
     for session in sessions:
         session.close()
@@ -160,7 +160,7 @@ def pooler_lets_nobody_through(trial):
     console("ENABLE app")
     promised(trial)
     pooler.process.kill()
-    denied(trial, f":{PORT}: it takes no connections", "200", problems=2)
+    denied(trial, f":{PORT}: it accepts no connections", "200", problems=2)
     pooler.close()
     promised(trial)
     trial.fault(now_us())

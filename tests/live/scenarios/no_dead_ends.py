@@ -83,7 +83,7 @@ def reinit_below_root(trial):
     trial.fault(now_us())
     os.chown(parent, 0, 0)
     os.chmod(parent, 0o755)
-    if "in vain" in (said := primary.rmctl("node", "reinit", node.name, timeout_s=60).stderr):
+    if "timed out while waiting" in (said := primary.rmctl("node", "reinit", node.name, timeout_s=60).stderr):
         raise Failure(said)
     node.host.kill()
     shutil.rmtree(node.data)

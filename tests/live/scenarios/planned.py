@@ -109,7 +109,7 @@ def switchover_without_slots(trial):
     if refused.returncode == 0 or "max_replication_slots" not in refused.stderr:
         raise Failure(f"the switchover was not refused: {refused.stderr}")
     target.sql("SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots")
-    not_named(trial.cluster, target, "no room for all standbys")
+    not_named(trial.cluster, target, "could not accept all standbys")
     trial.no_failover()
 
 

@@ -167,8 +167,8 @@ def pooled_switchovers(trial):
     busy = is_busy()
     waited_us = longest_wait(trial, switch_all)
     for node in trial.cluster.data_nodes:
-        if node.host.count_in("leads its clients to", "daemon.log") != \
-                node.host.count_in(f"leads its clients to {node.name} now", "daemon.log"):
+        if node.host.count_in("points its clients at", "daemon.log") != \
+                node.host.count_in(f"points its clients at {node.name} now", "daemon.log"):
             raise Failure(f"the log of {node.name} says that it has led the pooler to another node")
     if waited_us >= PAUSE_MAX_US:
         if not busy:

@@ -21,7 +21,7 @@ from trial import scenario
 from wal import is_well, mounted, switch_to
 
 MB = 1 << 20
-PROBLEM = "the last restore drill has failed"
+PROBLEM = "the last restore test has failed"
 ZONE = "America/New_York"
 
 
@@ -244,7 +244,7 @@ def restore_checks_backup(stage, note):
         restore(primary, "--to", target, "--backup", newer)
         restore(primary, "--to", "latest", "--backup", "/nonexistent", check=False)
         looked = restore(primary, "--look", "SELECT 1")
-        expect(restore(primary, "--to", "latest"), f"The last --backup goes on: {newer}")
+        expect(restore(primary, "--to", "latest"), f"The last --backup still applies: {newer}")
         expect(looked, "earlier --to")
 
     def foreign():
@@ -312,7 +312,7 @@ def restore_is_usable(stage, note):
         for form in ("%Y-%m-%d %H:%M:%S.%f %Z", f"%Y-%m-%d %H:%M:%S.%f {ZONE}", "%m/%d/%Y %H:%M:%S.%f", "%Y-%m-%d %H:%M:%S.%f"):
             expect(restore(primary, "--to", local.strftime(form), *source, "--dry-run"), target.replace("+00", " UTC"))
         expect(restore(primary, "--to", "2025-11-02 01:30", *source, check=False), "comes twice")
-        expect(restore(primary, "--to", "31/31/2025 01:30", *source, check=False), "is no time")
+        expect(restore(primary, "--to", "31/31/2025 01:30", *source, check=False), "is not a time")
     each_case(primary, note, dropped_database, what_remains, lock_in_earlier_segment, typed_times)
 
 
@@ -395,7 +395,7 @@ def restore_drill(stage, note):
         shown = cluster.witnesses[0].ask("status")["drill"]
         if not (shown["passed"] and shown["proved"] and shown["duration_ms"] > 0 and shown["node_id"] == standby.number):
             raise Failure(f"status shows {shown}")
-        expect(primary.status_text(), "Restore last proved")
+        expect(primary.status_text(), "Last successful restore test")
         expect(metrics(), "raftmgr_restore_proved_timestamp_seconds{", "raftmgr_restore_proved_duration_seconds{")
         now = checksums(cluster.archive)
         if set(os.listdir(standby.host.directory)) != entries or not before.items() <= now.items() or \

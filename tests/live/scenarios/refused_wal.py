@@ -84,8 +84,8 @@ def archive_unreadable(stage, note):
 
 def refuse_words(primary, standby):
     """Each of these leaves the warning as it is."""
-    for node, words, said in ((primary, ["0/1"], "begins at"), (primary, ["now"], "no position"),
-                              (primary, ["0/1/2"], "no position"), (standby, ["FF/0"], f'"{primary.name}" is the primary'),
+    for node, words, said in ((primary, ["0/1"], "begins at"), (primary, ["now"], "not a position"),
+                              (primary, ["0/1/2"], "not a position"), (standby, ["FF/0"], f'"{primary.name}" is the primary'),
                               (primary, ["FF/0", "--dry-run"], "would give up")):
         done = node.rmctl("archive", "confirm-backup", *words, check=False)
         if said not in done.stderr or (done.returncode == 0) != ("--dry-run" in words):

@@ -75,7 +75,7 @@ def reinit(trial):
     primary.host.kill()
     trial.failover()
     said = witness.rmctl("node", "reinit", node.name, timeout_s=COPY_S).stderr
-    hold(f"the same command follows the clone: {said}", "already" in said and "was cloned anew" in said)
+    hold(f"the same command follows the clone: {said}", "already" in said and "was rebuilt" in said)
     hold(f"the old data is kept once: {old_data(node)}", len(old_data(node)) == 1)
     hold(f"WAL and tablespaces stay at {paths}, not {links(node)}", links(node) == paths)
 
@@ -203,8 +203,8 @@ def copy_progress(trial):
                            "clone.log")
     for asked in cluster.nodes:
         wait_for("the clone in status", lambda asked=asked: copy_of(asked, new).get("waiting_for") == "checkpoint", 30, 0.2)
-    hold("the text says so", f"waits for a checkpoint of {primary.name}" in witness.status_text())
-    hold("rmctl says so", new.host.count_in("waits for a checkpoint", "clone.log") == 1)
+    hold("the text says so", f"waiting for a checkpoint on {primary.name}" in witness.status_text())
+    hold("rmctl says so", new.host.count_in("waiting for a checkpoint", "clone.log") == 1)
     primary.sql("CHECKPOINT", timeout_s=60)
     hold("the clone ends", clone.wait(COPY_S) == 0)
     wait_for("the end in status", lambda: not copy_of(witness, new), 30)
@@ -219,6 +219,6 @@ def copy_progress(trial):
     primary.host.kill()
     primary.configure(join=[standby], pg_bindir=programs.directory)
     primary.boot()
-    wait_for("the rewind in status", lambda: f"rewind of {primary.name} from {standby.name}: waits for its source, "
+    wait_for("the rewind in status", lambda: f"rewind of {primary.name} from {standby.name}: waiting for its source, "
              f"{standby.name}, 25%" in witness.status_text(), COPY_S, 0.5)
     witness.rmctl("node", "reinit", primary.name, timeout_s=COPY_S)

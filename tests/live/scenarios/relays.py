@@ -40,7 +40,7 @@ def parcel_stalls(trial):
                cluster.place.owner)
     stream, line = call(taker, cluster.witnesses[0])
     stream.close()
-    if "no other data node" not in line:
+    if "not another data node" not in line:
         raise Failure(f"a stream to a witness is answered by {line!r}")
     before = [resident_megabytes(node) for node in (source, taker)]
     stream, line = call(taker, source)

@@ -122,7 +122,7 @@ def archive_over_replaced_file(stage, note):
     primary, archive = cluster.primary(), cluster.primary().host.mkdir("archive")
     said = share(cluster, "archive_command", f"cp %p {archive}/%f")
     if "on all nodes" not in said:
-        raise Failure(f"the value is in force, but rmctl says: {said}")
+        raise Failure(f"the value is active, but rmctl says: {said}")
     watch, segments = Watch(cluster.data_nodes, ["archive_command"]), []
     for number in range(3):
         for node in cluster.data_nodes:
@@ -313,16 +313,16 @@ def shared_not_in_force(stage, _note):
         if words not in said:
             raise Failure(f"'{words}' is missing in: {said}")
     expect(says("work_mem", "3072kB"), "on all nodes")
-    expect(says("work_mem", "5MB"), f"not be in force yet on {first.name}, {second.name}")
+    expect(says("work_mem", "5MB"), f"not be active yet on {first.name}, {second.name}")
     expect(first.status_text(), "command line overrides the cluster's work_mem")
     if first.rmctl("status", check=False).returncode == 0 or not log_lines(first, "setting=work_mem"):
         raise Failure("status ends with 0, or the override is not logged")
     expect(says("datestyle", "iso, dmy"), "on all nodes")
-    expect(says("shared_buffers", "40MB"), "not be in force yet")
+    expect(says("shared_buffers", "40MB"), "not be active yet")
     text = read(main_file(second))
     put(second, text + "no_such_setting = 1\n")
-    expect(says("jit", "false"), f"not be in force yet on {second.name}")
-    expect(first.status_text(), "the cluster's jit is not in force")
+    expect(says("jit", "false"), f"not be active yet on {second.name}")
+    expect(first.status_text(), "the cluster's jit is not active")
     put(second, text)
     first.rmctl("restart", "--all", timeout_s=120)
     cluster.wait_settled()

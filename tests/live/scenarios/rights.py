@@ -171,7 +171,7 @@ def only_reserve_left(trial):
     cluster.wait_settled()
     sessions = take_connections(trial.primary, "writer")
     try:
-        named(cluster, trial.primary, "all connections are taken", deadline_s=SURVEY_S)
+        named(cluster, trial.primary, "all connection slots are in use", deadline_s=SURVEY_S)
         sessions += take_connections(trial.primary, "writer")
         before = trial.primary.value("SELECT checkpoint_lsn FROM pg_control_checkpoint()")
         cluster.config_set("durability", "quorum")

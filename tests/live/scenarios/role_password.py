@@ -85,7 +85,7 @@ def password_changes(trial):
 
     former = passfile(primary)
     late.host.kill()
-    wait_for("the refusal", lambda: refused(witness, ["role", "password", "--dry-run"], "is away", "--force") is None,
+    wait_for("the refusal", lambda: refused(witness, ["role", "password", "--dry-run"], "is unreachable", "--force") is None,
              WAIT_S, 0.5)
     change(primary, "--force")
     late.boot()

@@ -25,7 +25,7 @@ def major_partitioned(stage, _note):
     primary = cluster.primary()
     primary.sql(PARTITIONED, database="app")
     said = primary.rmctl(*majors.words(17, "--hold", "--force"), timeout_s=majors.UPGRADE_S).stderr
-    if "in vain" in said:
+    if "timed out while waiting" in said:
         raise Failure(f"--hold warns of the pause that was requested: {said}")
     primary.rmctl("upgrade", "--commit", timeout_s=majors.UPGRADE_S)
     majors.take_over(cluster, 17)

@@ -36,17 +36,17 @@ def scheduled_work(trial):
     """a switchover and restarts run at their time, also after the Raft leader's death; or they are called off"""
     cluster, first, second, witness = trial.cluster, trial.primary, trial.standbys[0], trial.cluster.witnesses[0]
     must_have(said(witness, "switchover", second.name, "--dry-run"), "its lease is valid")
-    for words, error in ((["--at", "2001-01-01 03:00"], "has passed"), (["--at", "soon"], "is no time")):
+    for words, error in ((["--at", "2001-01-01 03:00"], "has passed"), (["--at", "soon"], "is not a time")):
         must_have(said(first, "switchover", *words, status=1), error)
     must_have(first.rmctl("switchover", "nobody", "--at", "+1h", check=False).stderr, "ERROR: ", "no node 'nobody'")
-    must_have(first.rmctl("restart", witness.name, "--at", "+1h", check=False).stderr, "ERROR: ", "no member with PostgreSQL")
+    must_have(first.rmctl("restart", witness.name, "--at", "+1h", check=False).stderr, "ERROR: ", "not a member with PostgreSQL")
     must_have(said(first, "restart", "--at", "+1h", "--dry-run"), "would be scheduled")
     said(first, "restart", "--at", "+1h")
     must_have(said(second, "switchover", first.name, "--at", "+2h"), "WARNING", "is the primary already", "is scheduled")
     wait_for("both jobs on the witness", lambda: len(witness.status()["schedule"]) == 2, 10)
     must_have(said(witness, "status"), f"Scheduled: restart of {first.name} at", f"Scheduled: switchover to {first.name} at")
-    must_have(said(witness, "restart", "--cancel"), f"restart of {first.name}", "is called off")
-    must_have(said(witness, "switchover", "--cancel"), "is called off")
+    must_have(said(witness, "restart", "--cancel"), f"restart of {first.name}", "is canceled")
+    must_have(said(witness, "switchover", "--cancel"), "is canceled")
     must_have(said(witness, "switchover", "--cancel"), "no such switchover")
 
     trial.fault(now_us())

@@ -192,7 +192,7 @@ def found_without_checksums(stage):
     said = " ".join(cluster.begin(first).split())
     if "pg_rewind cannot repair the node" not in said:
         raise Failure(f"primary register does not warn: {said}")
-    named(cluster, first, "could not be rewound")
+    named(cluster, first, "pg_rewind could not repair it")
     if not first.status()["members"][0]["restart"]:
         raise Failure('"rmctl restart --all" would leave out a node whose problem asks for a restart')
     for node in cluster.nodes[1:]:
@@ -208,7 +208,7 @@ def no_checksums(stage, note):
     trial = Trial(cluster, "quorum", note)
     try:
         node = trial.primary
-        named(cluster, node, "could not be rewound", "rmctl restart")
+        named(cluster, node, "pg_rewind could not repair it", "rmctl restart")
         node.write_alone("CREATE TABLE own AS SELECT 1", database="app")
         trial.fault(node.host.kill())
         trial.failover()

@@ -163,7 +163,7 @@ def silence_is_told(trial):
         primary.host.freeze()
         lasts(trial, primary.host.thaw, 1.9)
     for node in (primary, witness):
-        wait_says(node, "status", "the primary's host was silent for ")
+        wait_says(node, "status", "the primary's host sent no heartbeat for ")
     silence = primary.ask("status")["silence"]
     if not 1900 <= silence["longest_ms"] < silence["limit_ms"] == 3000:
         raise Failure(f"status shows {silence}")

@@ -68,7 +68,7 @@ def other_site_away(trial):
         raise Failure(f"status does not warn: {near.status_text()}")
     refused = near.rmctl("propose-switchover", "--to-location", "south", check=False)
     if refused.returncode == 0 or far[0].name not in refused.stderr:
-        raise Failure(f"a switchover to a site that is away was to be refused: {refused}")
+        raise Failure(f"a switchover to a site that is unreachable was to be refused: {refused}")
     for node in far:
         node.host.link(True)
     wait_confirmed_by(trial.cluster, far)

@@ -71,7 +71,7 @@ def invalid_slots(stage, note):
     cluster.found()
     wait_for("the standby's slots", lambda: position(second, "repmgr_slot_3"), MOVE_S)
     third.host.kill()
-    says(second, "n3: no sign of its daemon")
+    says(second, "n3: no heartbeat from its raftmgrd")
     wait_for("the end of its stream", lambda: first.value("SELECT count(*) FROM pg_stat_replication") == "1", MOVE_S, 0.5)
     setting = "idle_replication_slot_timeout = '1s'" if idle else "max_slot_wal_keep_size = '2MB'"
     second.sql(f"ALTER SYSTEM SET {setting}")

@@ -32,7 +32,7 @@ def place_at_sites(cluster, south):
     primary.rmctl("member", "set", south[1].name, "priority", "7")
     cluster.config_set("synchronous_locations", "other")
     wait_for("the south to have each commit", lambda: loss_of(primary, "north")["keeps_commits"], 30)
-    expect(words_of(primary, "why"), "south: writes go on", f"{south[0].name} can go on, with every acknowledged commit",
+    expect(words_of(primary, "why"), "south: writes continue", f"{south[0].name} can be promoted, with every acknowledged commit",
            "rmctl standby promote")
 
 
@@ -90,7 +90,7 @@ def site_taken_over(trial):
         wait_for(f"{node.name} to name the command", lambda node=node: "rmctl member take-back" in node.status_text(), 30)
     if not re.search(rf'"{writer.name}" \(ID: \d\) has [\d.]+ [kM]B of WAL that', words_of(promoted, "member", "take-back")):
         raise Failure(f"the WAL of {writer.name} is not named: {words_of(promoted, 'member', 'take-back')}")
-    expect(words_of(promoted, "member", "take-back", "--confirm=00000000"), "belongs to another one")
+    expect(words_of(promoted, "member", "take-back", "--confirm=00000000"), "is no longer valid")
     if writer.postmaster() or len(promoted.status()["members"]) != len(south):
         raise Failure("a host has come back without the code")
     wait_for("the same code on a host that has returned", lambda: code in words_of(writer, "member", "take-back"), 30)
@@ -123,7 +123,7 @@ def planned_changes_are_calm(trial):
                 raise Failure(f"{node.name} has logged {text}")
     second.stop_daemon(signal.SIGPWR)
     cluster.wait_primary(not_node=second)
-    expect(words_of(first, "why"), "host shuts down")
+    expect(words_of(first, "why"), "host is shutting down")
     second.start_daemon()
 
 

@@ -464,7 +464,7 @@ def old_data_blocks_rewind(stage, _note):
     subprocess.run(["mount", "--bind", standby.data, standby.data], check=True)
     try:
         cluster.primary().rmctl("node", "reinit", standby.name, timeout_s=WAIT_S)
-        says(standby, "could not be rewound after a failure", f"rmctl node cleanup {standby.name}")
+        says(standby, "pg_rewind could not repair it", f"rmctl node cleanup {standby.name}")
         hold("status ends with an error", standby.rmctl("status", check=False).returncode != 0)
         standby.rmctl("node", "cleanup", standby.name, "--force", timeout_s=WAIT_S)
         wait_caught_up(cluster, [standby])

@@ -131,7 +131,7 @@ def clone_recipe(stage, _note):
             cluster.wait_settled()
             hold("it has copied the primary", made_by(node) == "raftmgr")
         with case("the same by rmctl"):
-            expect(clone_by_hand(cluster, node, "raftmgr"), "no part of the cluster's history", "using pg_basebackup")
+            expect(clone_by_hand(cluster, node, "raftmgr"), "not part of the cluster's history", "using pg_basebackup")
             check_marks(cluster, "kept")
 
 

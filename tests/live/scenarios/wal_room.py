@@ -72,7 +72,7 @@ def standby_lost_for_long(stage, note):
         cluster.wait_settled(nodes=[first, second])
         if second.in_recovery() or position(second, "repmgr_slot_9") or position(first, "repmgr_slot_3"):
             raise Failure("the primary has changed, or a slot still holds WAL")
-        says(first, "has given up the WAL for n3")
+        says(first, "has removed the WAL that it kept for n3")
         note(f"given up, {free_megabytes(second)} MB free")
 
         third.boot()

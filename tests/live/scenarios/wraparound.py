@@ -51,7 +51,7 @@ def transaction_ids_used_up(stage, note):
     first.sql("ALTER SYSTEM SET autovacuum_naptime = '1s'")
     first.sql("SELECT pg_reload_conf()")
     wait_for("autovacuum to end the outage", lambda: "accepts writes" in first.status_text(), SAY_S)
-    note(f"writes go on {ms(now_us() - begun_us)} after status has named the cause")
+    note(f"writes continue {ms(now_us() - begun_us)} after status has named the cause")
     trial = Trial(cluster, "quorum", note)  # PostgreSQL warned its clients before, so that no commit counted
     try:
         trial.fault(now_us())
