@@ -4,7 +4,9 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
+#include "base/path.h"
 #include "core/units.h"
+#include "core/update_words.h"
 
 #define PLOT_HEIGHT 100
 #define COLOURS 4
@@ -73,6 +75,18 @@ static void page_put_outlook(FILE *out, const struct overview *overview)
     (void)fputs(" replaces it.</p>\n", out);
 }
 
+static void page_put_broken_libraries(FILE *out, const struct overview *overview)
+{
+    for (const struct overview_member *row = overview->members; row < overview->members + overview->member_count;
+         row++) {
+        if (!row->report || row->report->binaries != BINARIES_INCOMPATIBLE)
+            continue;
+        (void)fputs("<p class=\"warn-text\">", out);
+        page_put(out, text_of(LIBRARIES_FAIL, row->member->name).text);
+        (void)fputs("</p>\n", out);
+    }
+}
+
 static void page_put_verdict(FILE *out, const struct overview *overview)
 {
     const struct operation *operation = overview->operation.agreed;
@@ -101,6 +115,7 @@ static void page_put_verdict(FILE *out, const struct overview *overview)
                       : operation->kind == OPERATION_SWITCHOVER ? ": a switchover is in progress"
                                                                 : ": a failover is in progress");
     }
+    page_put_broken_libraries(out, overview);
     if (overview->waiting_for) {
         (void)fputs("<p>This node waits for: ", out);
         page_put(out, overview->waiting_for);

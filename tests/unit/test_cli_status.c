@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #include "base/file.h"
+#include "base/path.h"
 #include "decoded.h"
 #include "unit.h"
 
@@ -159,6 +160,24 @@ static void one_verdict(void)
         json_t *status = read_golden_status("healthy");
         CU_ASSERT_EQUAL(json_object_update_new(status, json_loads(rows[i].change, 0, NULL)), 0);
         expect_verdict(status, rows[i].nagios, rows[i].plain, rows[i].words);
+        json_decref(status);
+    }
+}
+
+static void a_broken_library_is_beside_the_verdict(void)
+{
+    for (size_t i = 0; i < 2; i++) {
+        json_t *status = read_golden_status("healthy");
+        json_t *member = json_array_get(json_object_get(status, "members"), i);
+        const struct path lines =
+            text_of("writes on node1.\nTriggers and functions can fail in new sessions on node%zu", i + 1);
+
+        (void)json_object_set_new(member, "binaries", json_string("incompatible"));
+        (void)json_object_set_new(member, "problems", json_pack("[s]", "needs a restart"));
+        char *text = render_plain(status);
+        CU_ASSERT_PTR_NOT_NULL(strstr(text, lines.text));
+        expect_verdict(status, i == 0 ? CHECK_CRITICAL : CHECK_WARNING, 25, i == 0 ? "Triggers" : "needs a restart");
+        free(text);
         json_decref(status);
     }
 }
@@ -321,6 +340,7 @@ static void a_weakness_of_keys_is_shown(void)
 }
 
 static const struct unit_test tests[] = {
+    { "a broken library is reported beside the verdict", a_broken_library_is_beside_the_verdict },
     { "a weakness of the keys is shown", a_weakness_of_keys_is_shown },
     { "colour needs a terminal, and NO_COLOR forbids it", colour_needs_a_terminal },
     { "a healthy, a fenced, a waiting and an unfounded cluster, word for word", golden_files },

@@ -6,12 +6,13 @@
 #include "cli/control.h"
 #include "core/hindrance.h"
 #include "core/log/member.h"
+#include "core/update_words.h"
 
 enum verdict_level {
     LEVEL_WELL,
     LEVEL_AT_RISK,  /* nothing needs repair, but failover is paused, or one more failure is not survivable */
     LEVEL_TROUBLED, /* clients can commit, but there is a problem or an operation in progress */
-    LEVEL_CRITICAL, /* new clients cannot commit, commits are lost, or this node cannot tell */
+    LEVEL_CRITICAL, /* new clients cannot commit or run triggers, commits are lost, or this node cannot tell */
 };
 
 /* The first problem that the status names, with its node; "": there is none. */
@@ -75,7 +76,10 @@ static enum verdict_level verdict_of(const struct status *status, char *text, si
         return LEVEL_CRITICAL;
     }
     (void)text_print(text, size, "the cluster accepts writes on %s", primary);
-    return verdict_of_writable(status, text, size);
+    if (!status_member_by_id(status, status->primary.node_id)->cannot_load)
+        return verdict_of_writable(status, text, size);
+    text_add(text, size, ". ", LIBRARIES_FAIL " \"rmctl status\" shows the next step", primary);
+    return LEVEL_CRITICAL;
 }
 
 static int verdict_exit(const struct status *status, enum verdict_level tolerated)

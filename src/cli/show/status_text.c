@@ -10,6 +10,7 @@
 #include "cli/table.h"
 #include "core/hindrance.h"
 #include "core/units.h"
+#include "core/update_words.h"
 
 struct label status_node_name(const struct status *status, int64_t node_id)
 {
@@ -95,6 +96,14 @@ void status_print_cut_off(const struct status *status, const struct page *page)
                  status->cut_off_since);
 }
 
+/* A plain commit still works on such a server, so the verdict alone would hide what its clients see. */
+static void print_broken_libraries(const struct status *status, const struct page *page)
+{
+    EACH (member, status->members)
+        if (member->cannot_load)
+            page_put(page, member->is_primary ? PAGE_BAD : PAGE_WARNING, "", LIBRARIES_FAIL, member->node_name);
+}
+
 static void print_verdict(const struct status *status, const struct page *page)
 {
     const struct status_primary *primary = &status->primary;
@@ -127,6 +136,7 @@ static void print_verdict(const struct status *status, const struct page *page)
         page_put(page, PAGE_BAD, "", "THE CLUSTER ACCEPTS NO WRITES: a %s is in progress.", operation->kind);
     else
         page_put(page, PAGE_BAD, "", "THE CLUSTER ACCEPTS NO WRITES%s.", hindrance_verdict(status->hindrance, false));
+    print_broken_libraries(status, page);
     status_print_cut_off(status, page);
     if (status->paused)
         page_put(page, PAGE_WARNING, "", "FAILOVER IS PAUSED. \"rmctl unpause\" ends the pause.");

@@ -7,6 +7,7 @@ import shutil
 from pathlib import Path
 
 from acks import Load, lost_rows
+from checks import expect, hold
 from cluster import Cluster
 from shell import Failure, build_directory, now_us, stays, wait_for
 from trial import scenario, variant
@@ -61,6 +62,15 @@ def strand_standby(cluster):
     cluster.primary().sql("SELECT pg_terminate_backend(pid) FROM pg_stat_replication")
 
 
+def check_status(primary):
+    """Status says what fails right below its verdict, and monitoring raises an alarm."""
+    shown, nagios = (primary.rmctl("status", *options, check=False) for options in ((), ("--nagios",)))
+    fails = f"Triggers and functions can fail in new sessions on {primary.name}"
+    expect(shown.stdout, f"The cluster accepts writes on {primary.name}. {fails}")
+    expect(nagios.stdout, "CRITICAL", fails)
+    hold("the exit codes are 25 and 2", (shown.returncode, nagios.returncode) == (25, 2))
+
+
 def check_end(cluster, load, note):
     """Both servers work, one switchover has happened, and no row is lost."""
     first, second = cluster.data_nodes
@@ -94,6 +104,7 @@ def patch_day_by_hand(stage, note):
     primary, servers = cluster.primary(), postmasters(cluster)
     update_all(cluster)
     wait_for("status to report the library", lambda: primary.status_text().count("plpgsql.so") == 2, WAIT_S, 0.5)
+    check_status(primary)
     strand_standby(cluster)
     stays("the same servers", lambda: postmasters(cluster) == servers, QUIET_S, 0.5)
     shown = primary.rmctl("status", check=False).stdout

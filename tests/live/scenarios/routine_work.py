@@ -25,11 +25,17 @@ def major_partitioned(stage, _note):
     primary = cluster.primary()
     primary.sql(PARTITIONED, database="app")
     said = primary.rmctl(*majors.words(17, "--hold", "--force"), timeout_s=majors.UPGRADE_S).stderr
-    if "timed out while waiting" in said:
-        raise Failure(f"--hold warns of the pause that was requested: {said}")
+    warns = "timed out while waiting" in said or "in vain" in said  # the latter are the words of 0.4.0
+    faults = [f"--hold warns of the pause that was requested: {said}"] if warns else []
     primary.rmctl("upgrade", "--commit", timeout_s=majors.UPGRADE_S)
     majors.take_over(cluster, 17)
-    wait_for("statistics of the parent", lambda: primary.sql("SELECT 1 FROM pg_stats WHERE tablename = 'parent'", "app"), 60, 1)
+    try:
+        wait_for("statistics of the parent",
+                 lambda: primary.sql("SELECT 1 FROM pg_stats WHERE tablename = 'parent'", "app"), 60, 1)
+    except Failure as failure:
+        faults.append(str(failure))
+    if faults:
+        raise Failure("\n".join(faults))
 
 
 @scenario(durability=(), bare=BARE)
