@@ -4,8 +4,9 @@
 # "listen_addresses = '*'", because PostgreSQL does not know the address when it starts.
 #
 # vip-manager removes the address at the first failed check, also while raftmgrd only restarts or stalls. That closes no
-# connection: sessions wait until the address is back, unless their own tcp_user_timeout or keepalives expire first.
-# The short interval brings it back quickly. raftmgr's own setting virtual_address keeps it during a restart.
+# connection: sessions wait until the address is back, if they use the connection string of
+# "rmctl dsn --host 10.0.0.100". The short interval brings it back quickly. raftmgr's own setting virtual_address keeps
+# it during a restart.
 
 dcs-type: patroni
 dcs-endpoints:

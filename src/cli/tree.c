@@ -307,11 +307,12 @@ static const struct command top_commands[] = {
     { .name = "dsn",
       .topic = TOPIC_LOOK,
       .takes = TAKES(CONFIG_FILE) | TAKES(USERNAME) | TAKES(DBNAME) | TAKES(READ_ONLY) | TAKES(URI) | TAKES(JDBC) |
-               TAKES(DRIVER) | TAKES(SILENCE),
+               TAKES(DRIVER) | TAKES(SILENCE) | TAKES(HOST) | TAKES(PORT),
       .brief = "print the connection string with which clients find the primary",
       .more = "It names all PostgreSQL nodes, and is the same on each node, witnesses included. With --read-only, "
               "clients\n"
-              "find a standby. It contains no password. Every user of this host may run it.",
+              "find a standby. It contains no password. Every user of this host may run it.\n"
+              "With --host, it has that address in place of the nodes: a virtual IP or a load balancer.",
       .run = run_dsn },
     { .name = "switchover",
       .topic = TOPIC_PLAN,

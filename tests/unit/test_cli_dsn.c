@@ -40,6 +40,18 @@ static const struct row {
     { DELAYED, { .read_only = true }, "host=db1 port=5432 target_session_attrs=prefer-standby" LIMITS },
     { DRAINED, { 0 }, "host=db1,db2 port=5432 target_session_attrs=read-write" LIMITS },
     { DRAINED, { .read_only = true }, "host=db1 port=5432 target_session_attrs=prefer-standby" LIMITS },
+    { TWO,
+      { .host = "10.0.0.100" },
+      "host=10.0.0.100 port=5432 target_session_attrs=read-write connect_timeout=2 keepalives_idle=1 "
+      "keepalives_interval=1 tcp_user_timeout=30000" },
+    { OTHER_PORTS,
+      { .host = "db", .port = "5000", .silence_s = 1 },
+      "host=db port=5000 target_session_attrs=read-write" LIMITS },
+    { TWO, { .host = "fd00::9", .uri = true }, "postgresql://[fd00::9]:5432/?target_session_attrs=read-write" },
+    { OTHER_PORTS, { .host = "db" }, NULL },
+    { TWO, { .host = "10.0.0.100/24" }, NULL },
+    { TWO, { .host = "db", .port = "70000" }, NULL },
+    { TWO, { .port = "5000" }, NULL },
     { TWO, { .uri = true }, URI },
     { TWO, { .driver = "asyncpg" }, URI },
     { TWO, { .driver = "pgx" }, URI "&connect_timeout=2" },
@@ -106,7 +118,8 @@ static void each_format(void)
         AUTO(buf) text;
 
         buf_init(&text, 4096);
-        CU_ASSERT_EQUAL(dsn_make(decoded(status), &row->options, &text, &err), row->text ? 0 : -ERR_CONFIG);
+        int refusal = row->options.host || row->options.port ? -ERR_USAGE : -ERR_CONFIG;
+        CU_ASSERT_EQUAL(dsn_make(decoded(status), &row->options, &text, &err), row->text ? 0 : refusal);
         if (row->text) {
             CU_ASSERT_STRING_EQUAL((const char *)text.bytes, row->text);
             if (!row->options.jdbc && row->text[0] != 'H')

@@ -158,8 +158,8 @@ const char *migrate_difference(const char *name)
     return strcmp(name, "event_notification_command") != 0
                ? NULL
                : "only the Raft leader runs the command, and repmgr ran it on the promoted node. To act on the "
-                 "host of the primary, set post_promote or on_role_change. To move a virtual IP address, use "
-                 "vip-manager";
+                 "host of the primary, set post_promote or on_role_change. To move a virtual IP address, set "
+                 "virtual_address";
 }
 
 /* Copies the settings that repmgr.conf changes. */

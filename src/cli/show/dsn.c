@@ -17,7 +17,9 @@
 #define PORT_DEFAULT "5432"
 #define SILENCE_MIN_MS 1000     /* TCP repeats the first packet of a connection after a second */
 #define SILENCE_UNKNOWN_MS 5000 /* an older daemon does not name failure_timeout */
-#define CONNECT_MIN_S 2         /* libpq takes no less */
+/* An address is absent for up to stall_timeout without a failover. After one, its new host resets the session. */
+#define SILENCE_ONE_HOST_MS 30000
+#define CONNECT_MIN_S 2 /* libpq takes no less */
 
 #define KEEPALIVE_PAIRS 3 /* the last words of libpq's string */
 
@@ -61,6 +63,37 @@ static int dsn_find_servers(const struct status *status, const struct options *o
     return ret->count ? 0 : err_set(err, ERR_CONFIG, "no PostgreSQL node is registered");
 }
 
+/* libpq takes a single port for all hosts. */
+static bool dsn_has_one_port(const struct dsn *dsn)
+{
+    for (size_t i = 1; i < dsn->count; i++)
+        if (strcmp(dsn->servers[i].port, dsn->servers[0].port) != 0)
+            return false;
+    return true;
+}
+
+/* Replaces the nodes by the address of --host, which leads to one of them. */
+static int dsn_take_host(struct dsn *dsn, struct err *err)
+{
+    const struct options *options = dsn->options;
+    struct conninfo_facts *server = &dsn->servers[0];
+    long port = options->port ? strtol(options->port, NULL, 10) : 0;
+
+    if (!options->host)
+        return options->port ? err_set(err, ERR_USAGE, "--port needs --host") : 0;
+    if (!options->host[0] || strpbrk(options->host, ",/ \t\n") ||
+        !text_copy(server->host, sizeof server->host, options->host))
+        return err_set(err, ERR_USAGE, "--host needs one host name or IP address without a prefix length, not '%s'",
+                       options->host);
+    if (!options->port && !dsn_has_one_port(dsn))
+        return err_set(err, ERR_USAGE, "the nodes use different ports, so specify one with --port");
+    if (options->port && (options->port[strspn(options->port, "0123456789")] || port < 1 || port > UINT16_MAX ||
+                          !text_copy(server->port, sizeof server->port, options->port)))
+        return err_set(err, ERR_USAGE, "--port needs a number from 1 to 65535, not '%s'", options->port);
+    dsn->count = 1;
+    return 0;
+}
+
 /* A client that gives up sooner than the cluster gains nothing, and one that waits longer adds that twice: for its
  * session, and for the lost host in the list. */
 static void dsn_find_timeouts(const struct status *status, struct dsn *dsn)
@@ -68,6 +101,8 @@ static void dsn_find_timeouts(const struct status *status, struct dsn *dsn)
     int64_t failure_ms = status->cluster.failure_timeout_ms ? status->cluster.failure_timeout_ms : SILENCE_UNKNOWN_MS;
 
     dsn->silence_ms = failure_ms > SILENCE_MIN_MS ? failure_ms : SILENCE_MIN_MS;
+    if (dsn->options->host && dsn->silence_ms < SILENCE_ONE_HOST_MS)
+        dsn->silence_ms = SILENCE_ONE_HOST_MS;
     if (dsn->options->silence_s)
         dsn->silence_ms = dsn->options->silence_s * INT64_C(1000);
     dsn->connect_s = (status->cluster.failure_timeout_ms + 999) / 1000;
@@ -81,21 +116,19 @@ static int64_t dsn_idle_s(const struct dsn *dsn)
     return (dsn->silence_ms + 1999) / 2000;
 }
 
+/* The new host of a virtual IP resets a session at its next probe, so these begin early. tcp_user_timeout keeps the
+ * session open however many of them are lost. */
+static int64_t dsn_libpq_idle_s(const struct dsn *dsn)
+{
+    return dsn->options->host ? 1 : dsn_idle_s(dsn);
+}
+
 static const char *dsn_target(const struct dsn *dsn)
 {
     return dsn->options->read_only ? "prefer-standby" : "read-write";
 }
 
 /* -- libpq -------------------------------------------------------------------------------------------------------- */
-
-/* libpq takes a single port for all hosts. */
-static bool dsn_has_one_port(const struct dsn *dsn)
-{
-    for (size_t i = 1; i < dsn->count; i++)
-        if (strcmp(dsn->servers[i].port, dsn->servers[0].port) != 0)
-            return false;
-    return true;
-}
 
 static int dsn_put_conninfo(const struct dsn *dsn, bool keepalives, struct buf *ret, struct err *err)
 {
@@ -110,7 +143,7 @@ static int dsn_put_conninfo(const struct dsn *dsn, bool keepalives, struct buf *
             (void)snprintf(ports + used, sizeof ports - used, "%s%s", i ? "," : "", dsn->servers[i].port);
     }
     const struct label connect = label_of("%" PRId64, dsn->connect_s);
-    const struct label idle = label_of("%" PRId64, dsn_idle_s(dsn));
+    const struct label idle = label_of("%" PRId64, dsn_libpq_idle_s(dsn));
     const struct label silence = label_of("%" PRId64, dsn->silence_ms);
     const struct conninfo_pair pairs[] = {
         { "host", hosts },
@@ -199,7 +232,7 @@ static void dsn_put_pgx(const struct dsn *dsn, struct buf *ret)
 static void dsn_put_libpq_uri(const struct dsn *dsn, struct buf *ret)
 {
     dsn_put_pgx(dsn, ret);
-    dsn_put_number(ret, "&keepalives_idle=", dsn_idle_s(dsn));
+    dsn_put_number(ret, "&keepalives_idle=", dsn_libpq_idle_s(dsn));
     dsn_put_number(ret, "&keepalives_interval=1&tcp_user_timeout=", dsn->silence_ms);
 }
 
@@ -303,6 +336,8 @@ int dsn_make(const struct status *status, const struct options *options, struct 
     int failed = dsn_find_driver(options, &driver, err);
     if (!failed)
         failed = dsn_find_servers(status, options, &dsn, err);
+    if (!failed)
+        failed = dsn_take_host(&dsn, err);
     if (failed)
         return failed;
     dsn_find_timeouts(status, &dsn);

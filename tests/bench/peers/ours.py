@@ -5,8 +5,8 @@ import os
 from cluster import Node
 from peers.contender import PLAIN, Contender
 from scenarios.poolers import Pooler
-from scenarios.routes import HAPROXY, HTTP_PORT, VIRTUAL, example_text
-from scenarios.virtual_address import KEEPALIVES, start_holder
+from scenarios.routes import HAPROXY, HTTP_PORT, VIRTUAL, address_string, example_text
+from scenarios.virtual_address import start_holder
 
 TUNED_WITH_MODULE = {"failure_timeout": "300ms", "guard_kill_time": "50ms"}
 TUNED_WITHOUT_MODULE = {"failure_timeout": "500ms", "lease_ttl": "1s"}
@@ -63,7 +63,7 @@ class Raftmgr(Contender):
         return self.nodes[0].rmctl("dsn", "-U", "writer", "-d", "app").stdout.strip()
 
     def open_routes(self) -> dict[str, str]:
-        routes = {"address": f"host={VIRTUAL} {PLAIN} {KEEPALIVES}"} if self.has_address else {}
+        routes = {"address": address_string(VIRTUAL)} if self.has_address else {}
         return {**routes, "pgbouncer": f"{Pooler(self.cluster).conninfo} {PLAIN}",
                 "haproxy": self.start_haproxy(example_text(self.cluster, "haproxy.cfg"))}
 

@@ -4,6 +4,7 @@ import os
 import re
 import shutil
 
+import manual
 from acks import Client, longest_gap, lost_rows
 from scenarios.planned import SWITCHOVER_S
 from shell import Failure, ms, now_us, wait_for, write_file
@@ -71,6 +72,24 @@ def dsn(trial, *words):
     return trial.cluster.witnesses[0].rmctl("dsn", "-U", "writer", "-d", "app", *words).stdout.strip()
 
 
+def address_example(number, address):
+    """An example of the manual's section on the virtual IP, with the names of the test."""
+    return manual.with_places(manual.blocks("Virtual IP", "clients.md")[number][0],
+                              {"10.0.0.100": address, "app": "writer", "shop": "app"})
+
+
+def address_string(address):
+    return address_example(2, address)
+
+
+def address_dsn(trial, address=VIRTUAL):
+    """The manual's connection string for a virtual IP. The manual's command must print exactly that."""
+    printed = trial.cluster.witnesses[0].rmctl(*address_example(1, address).split()[1:]).stdout.strip()
+    if printed != address_string(address):
+        raise Failure(f"the manual shows '{address_string(address)}', but rmctl prints '{printed}'")
+    return printed
+
+
 def expect_standby(trial, conninfo):
     """Holds that this connection string leads to a standby."""
     def reads():
@@ -113,11 +132,15 @@ def use_haproxy(trial):
         lambda: expect_standby(trial, f"{target} port=5001")
 
 
-def use_address(trial):
+def start_vip_managers(trial):
     for node in trial.cluster.data_nodes:
         path = example(trial, "vip-manager.yml", node.host.directory)
         node.host.start([VIP_MANAGER, "--config", path], "vip-manager.log", as_root=True)
-    return [Application(trial, "address").write_to(f"host={VIRTUAL} user=writer dbname=app connect_timeout=2")], lambda: None
+
+
+def use_address(trial):
+    start_vip_managers(trial)
+    return [Application(trial, "address").write_to(address_dsn(trial))], lambda: None
 
 
 WAYS = ((use_libpq, "libpq", lambda: True),

@@ -1,17 +1,16 @@
-"""The address that moves with the primary. Its clients know nothing else, and send keepalives."""
+"""The address that moves with the primary. Its clients use the manual's connection string for it."""
 
 import os
 import signal
 
 from acks import longest_gap, lost_rows
 from scenarios.planned import SWITCHOVER_S
-from scenarios.routes import VIRTUAL, Application, listen_everywhere
+from scenarios.routes import VIRTUAL, Application, address_dsn, listen_everywhere
 from shell import Failure, ms, now_us, stays, wait_for
 from trial import scenario
 
 VIRTUAL_6 = "fd79::200"
 BOTH = f"{VIRTUAL}, {VIRTUAL_6}/64"
-KEEPALIVES = "keepalives_idle=1 keepalives_interval=1"
 MOVE_S = 20
 CAPABILITIES = "0000000000003000"   # CAP_NET_ADMIN and CAP_NET_RAW
 
@@ -58,7 +57,7 @@ def prepare(trial):
     listen_everywhere(trial)
     holders = {node: start_holder(node) for node in cluster.data_nodes}
     wait_for("the addresses", lambda: only_on(cluster, trial.primary), MOVE_S, 0.1)
-    applications = [Application(trial, name).write_to(f"host={address} user=writer dbname=app {KEEPALIVES}")
+    applications = [Application(trial, name).write_to(address_dsn(trial, address))
                     for name, address in (("ipv4", VIRTUAL), ("ipv6", VIRTUAL_6))]
     for application in applications:
         application.wait_acks(5)
