@@ -37,3 +37,12 @@ def with_places(text, places):
 def rmctl_words(heading, places=None, page="backups.md"):
     """The arguments of the last command of a section."""
     return [with_places(word, places) for word in shlex.split(blocks(heading, page)[-1][-1])[1:]]
+
+
+def steps(heading, page):
+    """The examples of a section, also those in lists: for each its lines as (host of the prompt or None, text)."""
+    found = [[re.fullmatch(r" +(?:(db\d)# )?(.*?)(?:  +#.*)?", line).groups() for line in block.splitlines()]
+             for block in re.findall(r"(?<=\n\n)(?:    .*\n)+", section(page, heading) + "\n")]
+    if not found:
+        raise Failure(f"docs/{page} has no example under '{heading}'")
+    return found

@@ -69,7 +69,9 @@ static void observe_foreign(struct node_view *view, const struct cluster *cluste
     view->foreign_walsender_again =
         foreign->pid == view->foreign_walsender.pid && foreign->started_us == view->foreign_walsender.started_us;
     view->foreign_walsender = (struct connection_id){ foreign->pid, foreign->started_us };
-    if (view->foreign_walsender_again) {
+    /* A running standby that registers still has its former connection. That is ended too, but is no problem. */
+    const struct member *named = cluster_member_by_name(cluster, foreign->name);
+    if (view->foreign_walsender_again && named->registered) {
         view->foreign_last = *foreign;
         view->foreign_last_us = seen->at_us;
     }

@@ -171,6 +171,7 @@ int prepare_server(int port, const char *user, const char *password, prepare_tol
  * pg_settings shows a session's own value, or its role's, in place of the command line's. So each `-c` is read from
  * postmaster.opts, which has each word in double quotes. The options of an earlier raftmgrd are not the operator's.
  * ALTER SYSTEM wants each item of these lists as a value of its own, and cannot write an empty list.
+ * A value that the files have too, as under Patroni, is left there: ALTER SYSTEM would override later edits.
  */
 static const char prepare_options_sql[] =
     "WITH words AS (SELECT n, word, lag(word) OVER (ORDER BY n) AS before FROM unnest(string_to_array(substring("
@@ -183,14 +184,16 @@ static const char prepare_options_sql[] =
     "  AND setting <> regexp_replace(current_setting('config_file'), '[^/]*$', 'pg_' || replace(name, '_file', "
     "'.conf'))"
     "  AND name NOT IN (SELECT f.name FROM pg_file_settings f))"
-    " SELECT DISTINCT ON (name) name, 'ALTER SYSTEM SET ' || CASE WHEN name ~ '[.]' THEN quote_ident(name) ELSE name "
+    " SELECT name, 'ALTER SYSTEM SET ' || CASE WHEN name ~ '[.]' THEN quote_ident(name) ELSE name "
     "END || ' = ' || CASE"
     "  WHEN name !~ '(_libraries|_directories|_tablespaces|^search_path)$' THEN quote_literal(value)"
     "  ELSE (SELECT string_agg(quote_literal(CASE WHEN item[1] IS NOT NULL THEN replace(item[1], '\"\"', '\"')"
     "   WHEN name ~ '(_tablespaces|_path)$' THEN lower(trim(item[2])) ELSE trim(item[2]) END), ', ')"
     "   FROM regexp_matches(value, '\"((?:[^\"]|\"\")*)\"|([^,\" ][^,]*)', 'g') AS item) END"
-    " FROM (TABLE given UNION ALL TABLE shown) AS o WHERE current_setting('config_file') ~ '/postgresql[.]conf$'"
-    " ORDER BY name, n DESC";
+    " FROM (SELECT DISTINCT ON (name) * FROM (TABLE given UNION ALL TABLE shown) AS u ORDER BY name, n DESC) AS o"
+    " WHERE current_setting('config_file') ~ '/postgresql[.]conf$' AND value IS DISTINCT FROM"
+    "  (SELECT f.setting FROM pg_file_settings f WHERE lower(f.name) = o.name ORDER BY f.seqno DESC LIMIT 1)"
+    " ORDER BY name";
 
 int prepare_keep_options(int port, const char *user, prepare_told_fn *told, prepare_told_fn *lost, struct err *err)
 {
