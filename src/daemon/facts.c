@@ -4,6 +4,18 @@
 #include "base/clock.h"
 #include "base/text.h"
 
+static void facts_add_failed_calls(const struct daemon *daemon, struct status_facts *facts)
+{
+    const struct cluster *cluster = manager_known_cluster(daemon->manager);
+
+    for (uint32_t i = 0; i < cluster->member_count; i++) {
+        const struct net_call call = net_peer_call(daemon->net, cluster->members[i].raft_id);
+        if (call.failure[0])
+            facts->failed_calls[facts->failed_call_count++] =
+                (struct failed_call){ cluster->members[i].node_id, call.address, call.failure };
+    }
+}
+
 void daemon_facts(const struct daemon *daemon, int64_t now_us, struct status_facts *ret_facts)
 {
     struct guard_state guard;
@@ -30,6 +42,8 @@ void daemon_facts(const struct daemon *daemon, int64_t now_us, struct status_fac
         ret_facts->applied_index = raft.applied_index;
         (void)text_copy(ret_facts->raft_problem, sizeof ret_facts->raft_problem, raft.problem);
     }
+    if (daemon->consensus && daemon->net)
+        facts_add_failed_calls(daemon, ret_facts);
     if (!ret_facts->raft_problem[0] && daemon->net && net_distrust(daemon->net)[0])
         (void)text_print(ret_facts->raft_problem, sizeof ret_facts->raft_problem,
                          "the other members to accept this node: %s", net_distrust(daemon->net));

@@ -201,6 +201,25 @@ static void peer_reached(void *ctx, const char *address, const char *number)
     addresses_reached(&daemon->addresses, address, number);
 }
 
+/* Tries the addresses of the setting `join`, and then asks the members that are connected. */
+static bool live_guess_address(void *ctx, uint64_t raft_id, unsigned index, char ret_address[NET_ADDRESS_MAX])
+{
+    const struct daemon *daemon = ctx;
+    const struct cluster *cluster = manager_known_cluster(daemon->manager);
+
+    if (!cluster_member_by_raft(cluster, raft_id))
+        return false;
+    for (const char *at = daemon->settings.join; settings_next_address(&at, ret_address, NET_ADDRESS_MAX);)
+        if (strcmp(ret_address, daemon->settings.peer_advertise) != 0 && index-- == 0)
+            return true;
+    for (uint32_t i = 0; i < cluster->member_count; i++) {
+        const struct net_call call = net_peer_call(daemon->net, cluster->members[i].raft_id);
+        if (call.up && index-- == 0)
+            return text_copy(ret_address, NET_ADDRESS_MAX, call.address);
+    }
+    return false;
+}
+
 static void peer_state(void *ctx, uint64_t raft_id, bool up, const char *reason)
 {
     struct daemon *daemon = ctx;
@@ -229,6 +248,7 @@ struct net_callbacks live_net_callbacks(struct daemon *daemon)
         .request = live_take_request,
         .peer_state = peer_state,
         .peer_reached = peer_reached,
+        .guess_address = live_guess_address,
     };
 }
 

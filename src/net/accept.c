@@ -9,6 +9,7 @@
 #include "net/hello.h"
 #include "net/private.h"
 #include "net/proof.h"
+#include "net/seek.h"
 
 #include <errno.h>
 #include <netinet/in.h>
@@ -25,7 +26,12 @@ static const char *accept_check_hello(struct conn *conn, uint64_t wanted_id, cha
     const struct net *net = conn->net;
 
     if (wanted_id && wanted_id != net->self.raft_id) {
-        (void)snprintf(reason, size, "this is raft member %" PRIu64 ", not %" PRIu64, net->self.raft_id, wanted_id);
+        /* Only a member of this epoch learns where another member is. */
+        const struct net_call wanted = net_peer_call(net, wanted_id);
+        bool hint = wanted.up && conn->kind == NET_PEER && !conn->hello.doubt &&
+                    conn->hello.cluster_id == net->self.cluster_id && conn->hello.epoch == net->self.epoch;
+        (void)snprintf(reason, size, "this is raft member %" PRIu64 ", not %" PRIu64 "%s%s", net->self.raft_id,
+                       wanted_id, hint ? SEEK_HINT : "", hint ? wanted.address : "");
         return reason;
     }
     reason[0] = '\0';

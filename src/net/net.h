@@ -84,6 +84,9 @@ struct net_callbacks { /* bytes and hello are borrowed until return */
     void (*peer_state)(void *ctx, uint64_t raft_id, bool up, const char *reason);
     /* A peer was reached at this address. number is the same address with a number in place of a name. May be NULL. */
     void (*peer_reached)(void *ctx, const char *address, const char *number);
+    /* Gives the index-th further address at which to look for a peer that does not answer (seek.h). False: there are
+     * no more. May be NULL. */
+    bool (*guess_address)(void *ctx, uint64_t raft_id, unsigned index, char ret_address[NET_ADDRESS_MAX]);
 };
 
 /*
@@ -125,6 +128,12 @@ void net_recall(struct net *net, const char *address, const char *number);
 /* Keeps an outgoing connection to this peer, with 100 ms to 1 s between attempts. A new address for a known id
  * starts a new connection. */
 void net_peer_set(struct net *net, uint64_t raft_id, const char *address);
+/* The outgoing connection to a peer. The texts are valid until the loop runs, and empty if there is nothing to say. */
+struct net_call {
+    const char *address, *failure;
+    bool up;
+};
+struct net_call net_peer_call(const struct net *net, uint64_t raft_id);
 /* Ends the connections to and from this peer, without a call of peer_state. Unknown ids are ignored. */
 void net_peer_drop(struct net *net, uint64_t raft_id);
 

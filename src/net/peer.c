@@ -8,6 +8,7 @@
 #include "base/memory.h"
 #include "net/address.h"
 #include "net/private.h"
+#include "net/seek.h"
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -27,6 +28,7 @@ struct peer {
     struct conn *conn;   /* NULL: waiting for the timer */
     struct conn *spare;  /* is being dialled, because conn stalls; NULL: none */
     uint64_t owed_since; /* uv_now() of a message after which the peer's host has acknowledged nothing */
+    struct seek seek;
     uv_timer_t timer;
     unsigned retry_ms;
     uint64_t up_at; /* uv_now(); 0: it is not up */
@@ -78,6 +80,7 @@ static void peer_up(struct conn *conn)
         peer->conn = conn;
         peer->spare = NULL;
     }
+    seek_end(&peer->seek);
     peer->up_at = uv_now(conn->net->loop);
     peer->told_up = true;
     peer->told_reason[0] = '\0';
@@ -104,6 +107,7 @@ static void peer_down(struct conn *conn)
     peer->up_at = 0;
     (void)uv_timer_start(&peer->timer, peer_retry, peer->retry_ms, 0);
     peer->retry_ms = 2 * peer->retry_ms < RETRY_MAX_MS ? 2 * peer->retry_ms : RETRY_MAX_MS;
+    seek_continue(&peer->seek, conn, peer->address);
     if (!peer->told_up && strcmp(peer->told_reason, conn->why.text) == 0)
         return;
     peer->told_up = false;
@@ -152,11 +156,20 @@ void net_peer_set(struct net *net, uint64_t raft_id, const char *address)
         net_handle_opened(net);
     }
     (void)text_copy(peer->address, sizeof peer->address, address);
+    seek_end(&peer->seek);
     peer->retry_ms = RETRY_MIN_MS;
     if (peer->conn)
         peer_hang_up(peer, ERR_STALE, "the address has changed");
     else
         (void)uv_timer_start(&peer->timer, peer_retry, 0, 0);
+}
+
+struct net_call net_peer_call(const struct net *net, uint64_t raft_id)
+{
+    const struct peer *peer = peer_find(net, raft_id);
+
+    return peer ? (struct net_call){ .address = peer->address, .up = peer->told_up, .failure = peer->told_reason }
+                : (struct net_call){ .address = "", .failure = "" };
 }
 
 static void peer_free(uv_handle_t *handle)
@@ -179,6 +192,7 @@ void net_peer_drop(struct net *net, uint64_t raft_id)
         return;
     *link = peer->next;
     conn_close_from(net, raft_id);
+    seek_end(&peer->seek);
     if (peer->conn)
         peer->conn->owner = NULL;
     peer_hang_up(peer, ERR_CANCELED, "the node is not a member any more");

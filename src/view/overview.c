@@ -112,11 +112,11 @@ static void overview_wait_for_majority(const struct status_facts *facts, char *r
     }
     if (needed == 1 || needed == missing)
         advice_print(ret_text, NOTE_SIZE, ret_advice,
-                     "a majority of the members: start raftmgrd on %s, or repair the network%s", names, lost);
+                     "a majority of the members: check that raftmgrd runs on %s, and can be reached%s", names, lost);
     else
         advice_print(ret_text, NOTE_SIZE, ret_advice,
-                     "a majority of the members: start raftmgrd on %" PRIu32 " of %s, or repair the network%s", needed,
-                     names, lost);
+                     "a majority of the members: check that raftmgrd runs on %" PRIu32 " of %s, and can be reached%s",
+                     needed, names, lost);
 }
 
 /* What a node waits for that is in no cluster and has not tried to join one. */
@@ -369,6 +369,7 @@ static void overview_add_problems(struct overview *overview, const struct leader
         notes_add(problems, "Raft on this node: %s", facts->raft_problem);
     if (facts->member && manager_snapshot(facts->manager).raft->leader_id == 0)
         notes_add(problems, "this node knows no Raft leader: until there is one, no failover is possible");
+    overview_add_failed_calls(facts, problems);
     const struct sight sight = status_sight(facts);
     overview->raft.blocked = survivor_find_blocker(&sight) != NULL;
     if (facts->member && status_cut_off_us(facts) > LOST_CLUSTER_US && !overview->raft.blocked &&

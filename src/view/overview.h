@@ -188,6 +188,8 @@ void overview_add_candidates(struct overview *overview, const struct leader_plan
 void overview_add_contact(const struct status_facts *facts, const struct member *member, struct notes *list);
 void overview_add_no_stream(const struct status_facts *facts, const struct member *member, const struct report *report,
                             struct notes *list);
+/* Without a majority: the addresses at which this node calls the missing members, and how to correct them. */
+void overview_add_failed_calls(const struct status_facts *facts, struct notes *list);
 /* overview_keys.c */
 void overview_add_keys(struct overview *overview);
 /* overview_upgrade.c */

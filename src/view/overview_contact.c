@@ -47,6 +47,26 @@ void overview_add_contact(const struct status_facts *facts, const struct member 
                         "PostgreSQL. Check the firewalls of both hosts (\"nft list ruleset\")");
 }
 
+void overview_add_failed_calls(const struct status_facts *facts, struct notes *list)
+{
+    bool missing = false;
+
+    for (uint32_t i = 0; i < facts->failed_call_count && status_isolated_us(facts) != 0; i++) {
+        const struct failed_call *call = &facts->failed_calls[i];
+        const struct member *member = cluster_member(status_cluster(facts), call->node_id);
+        if (!member)
+            continue;
+        notes_add(list, "this node calls %s at %s without success: %s", member->name, call->address, call->failure);
+        missing = true;
+    }
+    if (missing)
+        notes_add(list,
+                  "if raftmgrd runs on those hosts, check the firewalls and the addresses. After a change of address, "
+                  "each raftmgr.conf needs its host's new address in \"peer_advertise\", and those of the other "
+                  "members in \"join\" (here: '%s'). Restart raftmgrd after you have corrected them",
+                  facts->settings->join);
+}
+
 static bool contact_has_problem(const struct report *report, const char *words)
 {
     for (uint32_t i = 0; i < report->problems.count; i++)

@@ -33,6 +33,11 @@ struct status_facts {
     char raft_problem[512]; /* "" where there is none */
     const char *join_problem;
     const struct ends *member_ends; /* of the certificates between the members; may be NULL */
+    uint32_t failed_call_count;
+    struct failed_call { /* a member's daemon that this one calls in vain */
+        int32_t node_id;
+        const char *address, *failure;
+    } failed_calls[MEMBERS_MAX];
     bool guard_attached, guard_armed;
     int32_t guard_pid;
     int64_t now_us;

@@ -454,8 +454,8 @@ static void a_member_that_starts_alone_says_so(void)
     CU_ASSERT_EQUAL(number(at(status, "primary"), "node_id"), A);
     CU_ASSERT_EQUAL(json_array_size(at(status, "members")), 4);
     CU_ASSERT_STRING_EQUAL(text(status, "waiting_for"),
-                           "a majority of the members: start raftmgrd on 2 of node1, node2 and node3, or repair the "
-                           "network");
+                           "a majority of the members: check that raftmgrd runs on 2 of node1, node2 and node3, and "
+                           "can be reached");
     json_decref(status);
 
     /* All hosts have come back, and yet no leader is elected. */
@@ -473,7 +473,7 @@ static void a_member_that_starts_alone_says_so(void)
     world.manager.peers[0].at_us = WORLD_NOW_US;
     status = status_json(&world.facts);
     CU_ASSERT_STRING_EQUAL(text(status, "waiting_for"),
-                           "a majority of the members: start raftmgrd on node1 or node3, or repair the network");
+                           "a majority of the members: check that raftmgrd runs on node1 or node3, and can be reached");
     json_decref(status);
 }
 

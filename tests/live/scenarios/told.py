@@ -23,7 +23,7 @@ def started_alone(trial):
     alone.boot()
     others = [node.name for node in trial.cluster.others(alone)]
     wait_told(alone, "This node is a member of the cluster.", f"Last known primary: {trial.primary.name}",
-              f"start raftmgrd on {others[0]} or {others[1]}")
+              f"raftmgrd runs on {others[0]} or {others[1]}")
     shown = alone.rmctl("cluster", "show", check=False)
     if not all(name in shown.stdout for name in others) or "primary register" in shown.stderr:
         raise Failure(f"cluster show does not name the members:\n{shown.stdout}{shown.stderr}")
