@@ -286,7 +286,7 @@ static void shows(void)
     RMCTL("{\"ok\":true,\"result\":{\"members\":[{\"node_id\":1,\"role\":\"primary\",\"registered\":true}]}}\n",
           "cluster", "show", "--csv", "-h", "x", "-U", "x", "-R", "x", "-b", "/x");
     CU_ASSERT_STRING_EQUAL(run.errors, ""); /* cron would mail it */
-    RMCTL("{\"ok\":true,\"result\":{\"writable\":true,\"members\":[]}}\n", "status", "--json");
+    RMCTL("{\"ok\":true,\"result\":{\"cluster\":{},\"writable\":true,\"members\":[]}}\n", "status", "--json");
     json_t *printed = json_loads(run.out, 0, NULL);
     CU_ASSERT(result_true(printed, "writable"));
     json_decref(printed);
