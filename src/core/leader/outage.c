@@ -1,6 +1,8 @@
 /* outage.c - see outage.h. */
 #include "core/leader/outage.h"
 
+#include "core/assess/writer.h"
+
 /* A member that has had no turn for longer has been away, and cannot know the times. */
 #define AWAY_US INT64_C(5000000)
 #define STATUS_AGE_US INT64_C(100000) /* a report shows the server as it was up to so long before */
@@ -8,7 +10,7 @@
 const struct outage_step_row outage_steps[OUTAGE_STEPS] = {
     [OUTAGE_DETECT] = { "detect", "from the last heartbeat of a healthy primary until the failover began" },
     [OUTAGE_STOP] = { "stop", "until the old primary had stopped, or its lease had expired" },
-    [OUTAGE_ELECT] = { "elect", "until the standbys had reported their WAL, and one was elected" },
+    [OUTAGE_ELECT] = { "elect", "until a standby was elected, after all reports or an operator's decision" },
     [OUTAGE_LEASE] = { "lease", "until the elected node had its lease" },
     [OUTAGE_PROMOTE] = { "promote", "until it had replayed its WAL and was promoted" },
     [OUTAGE_CONFIRM] = { "confirm", "until commits were confirmed as durability requires" },
@@ -31,15 +33,23 @@ static bool outage_commits_are_confirmed(const struct cluster *cluster, const st
     return !newest || confirming >= newest->k;
 }
 
+static bool outage_writer_has_stopped(const struct cluster *cluster, const struct peer_report *peers)
+{
+    struct assessment members;
+
+    assess(cluster, peers, &members);
+    return writer_has_stopped(cluster, &members);
+}
+
 /* Returns the step that the cluster is in, or OUTAGE_STEPS if its primary serves. */
 static enum outage_step outage_find_step(const struct outage *outage, const struct cluster *cluster,
-                                         const struct report *primary)
+                                         const struct peer_report *peers, const struct report *primary)
 {
     bool current = primary && token_is(primary->token, cluster->token);
     bool in_progress = outage->counted_to_us != 0;
 
     if (cluster_fenced(cluster))
-        return current && primary->fence.stopped ? OUTAGE_ELECT : OUTAGE_STOP;
+        return outage_writer_has_stopped(cluster, peers) ? OUTAGE_ELECT : OUTAGE_STOP;
     if (cluster->primary.phase == PRIMARY_ELECTED)
         return current && primary->lease_valid ? OUTAGE_PROMOTE : OUTAGE_LEASE;
     if (cluster->operation.kind == OPERATION_SWITCHOVER && current && primary->fence.stopped)
@@ -72,7 +82,7 @@ bool outage_observe(struct outage *outage, const struct cluster *cluster, const 
                     int64_t now_us)
 {
     const struct report *primary = outage_primary_report(cluster, peers);
-    enum outage_step step = outage_find_step(outage, cluster, primary);
+    enum outage_step step = outage_find_step(outage, cluster, peers, primary);
 
     if (outage->counted_to_us == 0 && step == OUTAGE_STEPS) {
         outage_note_signs(outage, cluster, peers, now_us);

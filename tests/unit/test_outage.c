@@ -1,0 +1,36 @@
+/* test_outage.c - each part of an outage is counted for the step that has really taken the time. */
+#include "core/leader/outage.h"
+#include "leader_views.h"
+
+static struct bench bench;
+static struct outage outage;
+static int64_t now_us;
+
+/* The members other than the lost primary A report for so many seconds. */
+static void pass(int seconds, bool grants_over)
+{
+    const int32_t others[] = { B, C, W };
+
+    for (size_t i = 0; i < ARRAY_LEN(others); i++)
+        report(&bench, others[i])->fence =
+            (struct fence_report){ .token = bench.cluster.token, .grants_over = grants_over };
+    for (int i = 0; i < seconds; i++, now_us += SECOND)
+        CU_ASSERT(!outage_observe(&outage, &bench.cluster, bench.view.peers, now_us));
+}
+
+static void a_wait_for_an_operator_is_not_counted_as_fencing(void)
+{
+    now_us = NOW;
+    agreed_four(&bench.cluster, 1);
+    pass(1, false);
+    agreed_do_fence(&bench.cluster);
+    pass(2, false);
+    pass(31, true);
+    CU_ASSERT_EQUAL(outage.step_us[OUTAGE_STOP], 2 * SECOND);
+    CU_ASSERT_EQUAL(outage.step_us[OUTAGE_ELECT], 30 * SECOND);
+}
+
+static const struct unit_test tests[] = {
+    { "a wait for an operator is not counted as fencing", a_wait_for_an_operator_is_not_counted_as_fencing },
+};
+const struct unit_suite suite_outage = UNIT_SUITE("outage", tests);
