@@ -150,7 +150,17 @@ static void renewals_in_vain_are_no_signs_of_health_for_ever(void)
     CU_ASSERT(ask.healthy);
 }
 
+static void another_members_word_ends_no_measured_silence(void)
+{
+    begin(60000);
+    pass(700, 1U << STANDBY, false);
+    reports[STANDBY].primary_seen_us = 0;
+    pass(50, 1U << STANDBY, false);
+    CU_ASSERT(silence.heard_at_us == now_us && silence.record.host_ms < 100);
+}
+
 static const struct unit_test tests[] = {
+    { "another member's word ends no measured silence", another_members_word_ends_no_measured_silence },
     { "answers speak for a server while its guard lets it run",
       answers_speak_for_a_server_while_its_guard_lets_it_run },
     { "the answer to another member counts", the_answer_to_another_member_counts },

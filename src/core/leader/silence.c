@@ -202,7 +202,11 @@ void silence_observe(struct silence *silence, const struct cluster *cluster,
     silence->answered_at_us = later_us(answered_at_us, silence->own_answer_at_us);
     silence_observe_signs(silence, cluster, peers, seen_at_us, now_us);
     silence_observe_wal(silence, cluster, peers, now_us);
-    if (watched && silence->watched && heard_at_us > silence->excused_until_us)
+    /* Only a member that hears the primary itself measures a gap. One that has just replayed its log reports an old
+     * promotion as a sign of life, although the primary may be dead. */
+    bool hearsay =
+        watched && silence->heard_at_us > later_us(heard_at_us, later_us(seen_at_us, now_us - primary->age_us));
+    if (watched && silence->watched && heard_at_us > silence->excused_until_us && !hearsay)
         silence_measure(silence, cluster, heard_at_us, answered_at_us, now_us);
     silence_observe_return(silence, cluster, peers, now_us);
     silence->watched = watched;
