@@ -101,9 +101,11 @@ def switchover_without_slots(trial):
     """other programs have all replication slots of the target: status says so, and the switchover is refused"""
     target = trial.standbys[0]
     trial.fault(now_us())
-    target.sql("SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots;"
-               " SELECT pg_create_physical_replication_slot('other_' || n)"
-               " FROM generate_series(1, current_setting('max_replication_slots')::int) AS n")
+    # raftmgrd makes its slots again at any moment, and may win the race for a free one.
+    target.sql("DO $$ DECLARE n int := 0; BEGIN WHILE n < current_setting('max_replication_slots')::int LOOP BEGIN"
+               " PERFORM pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name !~ '^other_';"
+               " PERFORM pg_create_physical_replication_slot('other_' || n); n := n + 1;"
+               " EXCEPTION WHEN configuration_limit_exceeded OR object_in_use THEN NULL; END; END LOOP; END $$")
     named(trial.cluster, target, "raise max_replication_slots by 1")
     refused = target.rmctl("propose-switchover", "--to", target.name, check=False, timeout_s=SWITCHOVER_S)
     if refused.returncode == 0 or "max_replication_slots" not in refused.stderr:
