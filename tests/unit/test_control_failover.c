@@ -128,7 +128,7 @@ static void a_loss_is_accepted_by_its_code(void)
     const struct record *record =
         &served.manager.cluster.records[(served.manager.cluster.record_count - 1) % RECORDS_MAX];
     CU_ASSERT_STRING_EQUAL(record_name(record->kind), "raftmgr_accept_loss");
-    CU_ASSERT(strstr(record->text, "kept to 0/5000100 by node2") && strstr(record->text, "72 bytes"));
+    CU_ASSERT(strstr(record->text, "kept up to 0/5000100 on node2") && strstr(record->text, "72 bytes"));
     say_code(fd, "accept_loss", "", code, "REFUSED");
     CU_ASSERT_EQUAL(proposed, 1);
     close_leads(fd);

@@ -208,9 +208,9 @@ static void print_operation(const struct status *status, const struct page *page
         (void)text_print(left, sizeof left, "%s left, ", duration_text(operation->deadline_ms).text);
     }
     if (operation->part_of[0])
-        page_put(page, PAGE_WARNING, label, "%s (running for %s)", status->change.text, age.text);
+        page_put(page, PAGE_WARNING, label, "%s (begun %s ago)", status->change.text, age.text);
     else
-        page_put(page, PAGE_WARNING, label, "%s%s%s%s%s (%s, %srunning for %s)", operation->kind, from ? " from " : "",
+        page_put(page, PAGE_WARNING, label, "%s%s%s%s%s (%s, %sbegun %s ago)", operation->kind, from ? " from " : "",
                  from ? status_node_name(status, from).text : "", to ? " to " : "",
                  to ? status_node_name(status, to).text : "", operation->phase, left, age.text);
     if (operation->has_waiting_for)

@@ -19,8 +19,8 @@ static void status_print_command(const struct status_wait *wait, const struct pa
     const struct advice advice = advice_on(wait->run_on, "%s", wait->command);
     char text[2 * sizeof advice.command];
 
-    advice_print(text, sizeof text, &advice, "run");
-    page_advise(page, wait->needs_operator ? "  To end it: " : "  To end it sooner: ", text, &advice);
+    advice_print(text, sizeof text, &advice, "To end the wait%s, run", wait->needs_operator ? "" : " sooner");
+    page_advise(page, "  ", text, &advice);
 }
 
 void status_waits(const struct status *status, const struct page *page)

@@ -63,20 +63,17 @@ static void inquiry_loss_text(const struct inquiry *inquiry, char *text, size_t 
     int64_t age_us = 0;
 
     if (situation->from && status_report(&inquiry->facts, situation->from, &age_us))
-        (void)text_print(last, sizeof last, ", %s ago", status_duration(age_us).text);
+        (void)text_print(last, sizeof last, "; it was last heard %s ago", status_duration(age_us).text);
     const struct label from = lsn_to_text(situation->lsn);
     if (situation->timeline.no != cluster->primary.timeline.no)
         (void)snprintf(text, size,
                        "everything that %s wrote on timeline %" PRIu32 ", and on timeline %" PRIu32 " after %s", name,
                        cluster->primary.timeline.no, situation->timeline.no, from.text);
     else if (lsn_cmp(known, situation->lsn) > 0)
-        (void)snprintf(text, size,
-                       "%" PRIu64
-                       " bytes of WAL that are known of, %s to %s, and what %s wrote after its last report%s",
+        (void)snprintf(text, size, "at least %" PRIu64 " bytes of WAL (%s to %s), and anything that %s wrote later%s",
                        known.at - situation->lsn.at, from.text, lsn_to_text(known).text, name, last);
     else
-        (void)snprintf(text, size, "what %s wrote after %s, which no other member knows of; its last report came%s",
-                       name, from.text, last[0] ? last + 1 : " before this daemon started");
+        (void)snprintf(text, size, "anything that %s wrote after %s (the amount is unknown)%s", name, from.text, last);
 }
 
 static void inquiry_tell_missing(const struct inquiry *inquiry, const struct member *member)
@@ -86,7 +83,7 @@ static void inquiry_tell_missing(const struct inquiry *inquiry, const struct mem
     const char *role = member == situation->from ? "the old primary" : "may hold acknowledged commits";
     int64_t age_us = 0;
     const struct report *report = status_report(&inquiry->facts, member, &age_us);
-    char last[TEXT_SIZE] = "its WAL position is unknown";
+    char last[TEXT_SIZE] = "this node does not know its WAL position";
 
     if (report && report->end.at != 0)
         (void)snprintf(last, sizeof last, "its WAL reached %s of timeline %" PRIu32 " when last seen",
@@ -248,7 +245,7 @@ static bool override_make_command(const struct inquiry *inquiry, enum command_ki
         request_tell(inquiry->request, "WARNING", "the daemon of node \"%s\" answers: it may still report",
                      target->name);
     inquiry_loss_text(inquiry, loss, sizeof loss);
-    (void)text_print(command->override.loss, sizeof command->override.loss, "kept to %s by %s; lost: %s",
+    (void)text_print(command->override.loss, sizeof command->override.loss, "WAL is kept up to %s on %s; lost: %s",
                      lsn_to_text(situation->lsn).text, situation->best->name, loss);
     return true;
 }

@@ -86,7 +86,7 @@ void node_keep_standby(struct node_turn *turn)
         node_because(turn, WHY_STANDBY, NULL); /* all that follows needs a session */
     } else if (!level || !pg->conf_loaded) {
         (void)node_want(turn, ACT_CONFIGURE, RELOAD_TIMEOUT_US, &conf);
-        node_because(turn, WHY_STANDBY_FOLLOW, "loads new settings");
+        node_because(turn, WHY_STANDBY_FOLLOW, "updating its replication settings");
     } else if (standby_query_holds_commits(turn)) {
         node_want(turn, ACT_CONFIGURE, RELOAD_TIMEOUT_US, &conf)->ends_sessions = true;
         node_because(turn, WHY_STANDBY_FOLLOW, "ends its queries, which hold up the primary's commits");

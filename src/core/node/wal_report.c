@@ -288,7 +288,8 @@ static void wal_report_archiver(const struct pg_status *pg, struct problems *pro
     if (archive->failed[0] && stalled_us >= FAILING_US)
         problems_add(problems, PROBLEM_OTHER,
                      "archiving of WAL keeps failing, at file %s; pending files: %" PRIu32
-                     ". The server's log has the error of archive_command or archive_library",
+                     ". The error of archive_command or archive_library is in PostgreSQL's log on that host "
+                     "(on Debian, in /var/log/postgresql)",
                      archive->failed, archive->waiting);
     else if (stalled_us >= STALLED_US && !pg->archive_hangs)
         problems_add(problems, PROBLEM_OTHER,
