@@ -337,12 +337,10 @@ static const struct command top_commands[] = {
       CHANGE(TAKES(ON) | TAKES(FROM) | TAKES(BACKUP) | TAKES(TIMELINE) | TAKES(CONFIRM) | TAKES(ACCEPT_INCOMPLETE) |
              TAKES(IMPORT) | TAKES(DRILL) | TAKES(AMCHECK) | TAKES(IF_PRIMARY)),
       .brief = "restore the cluster's data to an earlier point in time (PITR)",
-      .more = "--to takes a time, an LSN, the name of a restore point, or \"latest\". It recovers a separate copy, and "
-              "does not\n"
-              "touch production. --look queries the copy, and another --to changes its target. --commit replaces the "
-              "data of\n"
-              "all nodes with it. The daemons do the work,\n"
-              "and continue if this command ends: without an option it watches again.\n"
+      .more = "--to takes a time, an LSN, the name of a restore point, or \"latest\". It recovers a separate copy,\n"
+              "and does not touch production. --look queries the copy, and another --to changes its target.\n"
+              "--commit replaces the data of all nodes with it. The daemons do the work, and continue if this\n"
+              "command ends: without an option it watches again.\n"
               "--drill restores the newest backup on a standby, checks the copy, and removes it.",
       .run = run_restore },
     { .name = "restart",

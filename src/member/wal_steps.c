@@ -473,7 +473,7 @@ static const struct {
     [CARE_SAVE_MARK] = { "saving the mark", step_save_mark },
     [CARE_FIND_HELD] = { "looking for WAL that the archive lacks", step_find_held },
     [CARE_SPARE] = { "keeping spare copies of doubted segments", step_spare },
-    [CARE_MAKE_ROOM] = { "making room", step_make_room },
+    [CARE_MAKE_ROOM] = { "freeing disk space", step_make_room },
     [CARE_OFFER_DEBT] = { "offering WAL that is not archived", step_offer_debt },
     [CARE_CLAIM] = { "taking over WAL that is not archived", step_claim },
     [CARE_FILL_GAP] = { "filling the gap", step_fill_gap },

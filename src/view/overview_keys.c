@@ -6,7 +6,8 @@
 static const char *keys_find_remedy(const struct overview *overview)
 {
     if (overview->cluster->format < command_since(COMMAND_KEY))
-        return "This ends with format 2: upgrade all hosts, and run \"rmctl config set " FORMAT_MAX_SETTING " none\"";
+        return "This weakness disappears in format 2: upgrade all hosts, and run \"rmctl config set " FORMAT_MAX_SETTING
+               " none\"";
     if (overview->keys.certificates)
         return "Give each a certificate with its node_name, and run \"systemctl reload raftmgrd\" there";
     return "A member records its own key as soon as its raftmgrd runs: start that, or run \"rmctl member remove NODE\"";

@@ -214,7 +214,7 @@ static int init_confirm(struct init *init, const char *consequence, struct err *
     say(SAY_WARNING, "the PostgreSQL server of this host is in use: it has %u clients and %u databases of its users",
         init->facts.clients, init->facts.databases);
     say(SAY_DETAIL, "%s", consequence);
-    if (isatty(STDIN_FILENO) && init_ask("Go on? (yes/no)", answer, sizeof answer) && !strcmp(answer, "yes"))
+    if (isatty(STDIN_FILENO) && init_ask("Continue? (yes/no)", answer, sizeof answer) && !strcmp(answer, "yes"))
         return 0;
     (void)snprintf(init->cli->hint, sizeof init->cli->hint, "--force continues anyway");
     return err_set(err, ERR_REFUSED, "nothing was changed");

@@ -70,10 +70,9 @@ static int migrate_check_slots(const struct migration *migration, struct err *er
         return 0;
     (void)snprintf(migration->cli->hint, HINT_SIZE,
                    "drop unused slots there, or increase \"max_replication_slots\" and restart that server");
-    return err_set(
-        err, ERR_REFUSED,
-        "the primary \"%s\" has too few free replication slots: its standbys need %u, and there is room for %u",
-        primary->name, (unsigned)needed, (unsigned)primary->slots_max);
+    return err_set(err, ERR_REFUSED,
+                   "the primary \"%s\" has too few free replication slots: its standbys need %u, and only %u are free",
+                   primary->name, (unsigned)needed, (unsigned)primary->slots_max);
 }
 
 int migrate_check_others(const struct migration *migration, struct err *err)

@@ -434,7 +434,7 @@ static void print_module(const struct status *status, const struct page *page)
 {
     static const struct {
         const char *state, *words;
-    } rows[] = { { "on", "in force on" },
+    } rows[] = { { "on", "active on" },
                  { "pending", "waits for a restart on" },
                  { "failed", "NOT LOADED on" },
                  { "off", "off on" },

@@ -122,7 +122,7 @@ static void inquiry_tell(const struct inquiry *inquiry)
                  situation->timeline.no);
     if (!plan->ranking.covered) {
         inquiry_loss_text(inquiry, loss, sizeof loss);
-        request_tell(inquiry->request, "WARNING", "lost without the missing nodes: %s", loss);
+        request_tell(inquiry->request, "WARNING", "without the missing nodes, you would lose: %s", loss);
     }
 }
 

@@ -145,6 +145,21 @@ static bool restart_serves(const struct request *request, const struct report *r
     return report->pg_answering && serves && report->server_started_us != restart->started_us;
 }
 
+static void restart_tell_wait(struct request *request, const struct report *report, bool primary)
+{
+    if (!report)
+        request_wait(request, "a heartbeat from the raftmgrd of that node");
+    else if (primary && !report->lease_valid)
+        request_wait(request, "the primary to get its lease from a majority of the members");
+    else if (primary && restart_is_local(request) && status_refuses_clients(request->control->manager))
+        request_wait(request, "a synchronous standby to connect. The primary is up, but refuses clients until then");
+    else if (report->pg_state == PG_STANDBY && !report_receives(report))
+        request_wait(request, "the standby to stream again. It is up, but receives no WAL");
+    else
+        request_wait(request, "PostgreSQL to accept clients again (state: %s)%s%s", pg_state_name(report->pg_state),
+                     primary ? "" : ": ", primary ? "" : report->waiting);
+}
+
 /* False: the request has been refused. */
 static bool restart_order(struct request *request)
 {
@@ -198,11 +213,9 @@ static void restart_await(struct request *request)
         (void)restart_order(request);
         return;
     }
-    request_wait(request, "PostgreSQL to accept clients again (state: %s%s%s)",
-                 report ? pg_state_name(report->pg_state) : "not known", report ? ", " : "",
-                 report ? report->waiting : "");
     bool primary = runs && report->pg_state == PG_PRIMARY &&
                    cluster_is_primary(manager_snapshot(manager).cluster, restart->node_id);
+    restart_tell_wait(request, report, primary);
     const struct problem *unheard = runs ? problems_find(&report->problems, PROBLEM_UNHEARD) : NULL;
     if (unheard) {
         request_refuse(request, ERR_CONFIG, NULL, "PostgreSQL was restarted, but %s", unheard->text);

@@ -359,7 +359,7 @@ static void switchover_watch(struct request *request)
     }
     if (switchover->shown < SHOWN_ELECTED && elected) {
         switchover->shown = SHOWN_ELECTED;
-        request_tell(request, "NOTICE", "node \"%s\" is elected with fencing token %" PRIu64 " and promotes",
+        request_tell(request, "NOTICE", "node \"%s\" is elected with fencing token %" PRIu64 ", and is being promoted",
                      to ? to->name : "", cluster->primary.token.no);
         request_wait(request, "the promotion");
     }

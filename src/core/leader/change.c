@@ -65,7 +65,7 @@ static bool gives_up_on_absent(struct leader_turn *turn)
     bool builds = (change->phase == PHASE_MAKING || change->phase == PHASE_BUILDING) && change_find_unbuilt(cluster);
 
     if (!maker || !part_takes_part(&maker->part) || change_count_parts(cluster) != change->part_count)
-        return give_up(turn, NULL, "a node that took part was removed, or has joined anew");
+        return give_up(turn, NULL, "a node that took part was removed, or has joined again");
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         const struct member *member = &cluster->members[i];
         bool due =

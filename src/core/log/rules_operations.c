@@ -228,7 +228,7 @@ enum apply_result rules_restart(struct cluster *cluster, const struct command *c
     primary->permitted_at = cluster->version;
     rules_record(cluster, command, member->node_id, RECORD_RESTART, "PostgreSQL on node \"%s\" (ID: %d) %s: %s",
                  member->name, member->node_id,
-                 rules_wording(cluster, "is started again", "may restart as the primary; cause of its stop"),
+                 rules_wording(cluster, "is started again", "is starting again. The reason for its stop was"),
                  restart->reason);
     return APPLY_OK;
 }

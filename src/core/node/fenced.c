@@ -97,7 +97,7 @@ static void reveal_end(struct node_turn *turn)
         /* A start that is failing reports its reason first, so that status can name it. */
         if (turn->view->acting != ACT_START_STANDBY)
             (void)node_want(turn, ACT_KILL, STOP_TIMEOUT_US, NULL);
-        node_because(turn, WHY_FENCED_DETACH, "stops the remaining processes of the old server");
+        node_because(turn, WHY_FENCED_DETACH, "stopping the remaining processes of the old server");
     } else if (pg->state == PG_STARTING && names_no_upstream(turn)) {
         turn->plan->query_status = true;
         node_because(turn, WHY_FENCED_END, "it does not accept connections yet");

@@ -126,7 +126,7 @@ int branches_refuse(const struct restore *restore, struct wal_point other, struc
     return err_set(err, ERR_REFUSED,
                    "the archive has two histories: timeline %" PRIu32 " has WAL after " LSN_FORMAT
                    " that timeline %" PRIu32
-                   " lacks. One may be of a test, or was given up: specify one with --timeline",
+                   " lacks. One may come from a test, or have been abandoned: specify one with --timeline",
                    other.timeline.no, LSN_PARTS(fork.at != 0 ? fork : other.lsn), descent->timeline.no);
 }
 

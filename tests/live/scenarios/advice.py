@@ -146,7 +146,7 @@ def routine_offers_next_step(stage, _note):
 
 @scenario(root=True, data=2, witnesses=0)
 def promotion_offers_next_step(trial):
-    """standby promote offers only its confirmation, with its host; a host that has returned is offered no way past the question"""
+    """standby promote offers only its confirmation, with its host; a returned host is offered no way past the question"""
     cluster, old, survivor = trial.cluster, trial.primary, trial.standbys[0]
     wait_votes(cluster, old)
     trial.fault(old.host.kill())

@@ -54,7 +54,8 @@ def changes(result: Json) -> list[str]:
 
 def staying(result: Json) -> list[str]:
     """The safeguards that `rmctl config import` has left in force, although the variables lack them."""
-    return [f"{result['item']['cluster']}: {name} stays. Name it in the variables, with its value or with the one that ends it"
+    return [f"{result['item']['cluster']}: {name} stays as it is, although your inventory lacks it. "
+            "Add it there, with its current value to keep it, or with another value to change it"
             for name in re.findall(r"^WARNING: ([\w.]+) stays,", result.get("stderr", ""), re.MULTILINE)]
 
 
