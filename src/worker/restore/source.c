@@ -192,3 +192,10 @@ int source_link_tablespace(struct restore *restore, uint32_t oid, const char *hi
 
     return failed ? failed : file_symlink(ret->text, link.text, FILE_SYNC, err);
 }
+
+int source_lacks_backups(const struct restore *restore, const struct err *err)
+{
+    if (restore->work->order.wish.drill)
+        work_refuse(restore->work, "%s", err->text);
+    return -ERR_REFUSED;
+}

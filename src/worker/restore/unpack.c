@@ -10,13 +10,6 @@
 static const struct source *const sources[] = { &source_delayed, &source_plain, &source_command, &source_barman,
                                                 &source_pgbackrest };
 
-int source_lacks_backups(const struct restore *restore, const struct err *err)
-{
-    if (restore->work->order.wish.drill)
-        work_refuse(restore->work, "%s", err->text);
-    return -ERR_REFUSED;
-}
-
 int source_find(struct restore *restore, struct err *err)
 {
     const char *wanted = restore->work->order.wish.backup;
