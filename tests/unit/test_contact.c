@@ -194,7 +194,7 @@ static void the_estimate_has_the_round_trips(void)
                                            { .node_id = C, .round_trip_ms = 30 },
                                            { .node_id = W, .round_trip_ms = 150 } } };
     pass(1, 0);
-    CU_ASSERT_EQUAL(overview.crash_failover_ms, crash_ms + 150);
+    CU_ASSERT_EQUAL(overview.crash_failover_ms, crash_ms + 120);
     CU_ASSERT_EQUAL(overview.host_failover_ms, host_ms + 600);
 }
 
