@@ -65,7 +65,7 @@ static void print_candidates(const struct status *status, const struct page *pag
     if (next)
         page_put(page, PAGE_PLAIN, "", "The next primary would be %s.", status_node_name(status, next).text);
     else
-        page_put(page, PAGE_WARNING, "", "No other node could become primary.");
+        page_put(page, PAGE_WARNING, "", "No other node can become primary now.");
     EACH (candidate, status->candidates) {
         int64_t node_id = candidate->node_id;
         if (node_id == next || (node_id == primary && !status->operation.given))

@@ -17,8 +17,7 @@ static const struct {
     const char *pattern;
 } rows[] = {
     { EVENT_DAEMON_START, "", "raftmgrd {version} has started on {@}" },
-    { EVENT_DAEMON_STOP, "",
-      "raftmgrd on {@} is stopping; if that node is the primary, it accepts writes until its lease expires" },
+    { EVENT_DAEMON_STOP, "", "raftmgrd on {@} is stopping" },
     { EVENT_DAEMON_RESTART, "planned=yes", "the membership of {@} has changed, so its raftmgrd starts again" },
     { EVENT_HOST_STOP, "", "{@} is shutting down: a primary hands its role over, and PostgreSQL stops" },
     { EVENT_RAFT_ROLE, "leader=0", "{@} knows no Raft leader" },
