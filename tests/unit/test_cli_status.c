@@ -308,8 +308,7 @@ static void changing_requirement(void)
                               json_pack("[{s:i,s:[i],s:b},{s:i,s:[],s:b}]", "k", 1, "members", 2, "in_effect", 0, "k",
                                         0, "members", "in_effect", 1));
     char *text = render_plain(status);
-    const char *next =
-        strstr(text, "Synchronous standbys: node2 (1 must confirm each commit; unconfirmed by the primary)\n");
+    const char *next = strstr(text, "Synchronous standbys: node2 (1 must confirm each commit; not yet active)\n");
     CU_ASSERT_PTR_NOT_NULL_FATAL(next);
     CU_ASSERT_PTR_NOT_NULL(strstr(next, "  previously: none (the primary alone confirms commits)\n"));
     free(text);

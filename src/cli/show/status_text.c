@@ -407,9 +407,7 @@ static void print_synchronous(const struct status *status, const struct page *pa
 
     for (const struct status_requirement *requirement = newest; requirement->given; requirement++) {
         int64_t k = requirement->k;
-        const char *state = status->outdated         ? "; as last known"
-                            : requirement->in_effect ? ""
-                                                     : "; unconfirmed by the primary";
+        const char *state = status->outdated ? "; as last known" : requirement->in_effect ? "" : "; not yet active";
         const char *label = requirement == newest ? "Synchronous standbys: " : "  previously: ";
         names_of(status, &requirement->members, names, sizeof names);
         if (k)
