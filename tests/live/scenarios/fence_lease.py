@@ -95,7 +95,7 @@ def short_lease(trial):
     wait_lease(node, short=True)
     restart(node, "off", libraries)
     ask_for_module(node, "on")
-    wait_says(node, f"after 'rmctl restart' on {node.name}")
+    wait_says(node, f"waits for a restart on {node.name}")
     wait_lease(node, short=False)
     restart(node, "on", libraries)
     wait_lease(node, short=True)

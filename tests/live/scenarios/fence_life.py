@@ -63,7 +63,7 @@ def fence_loading(stage, note):
     primary, standby = cluster.data_nodes
     wait_module(standby, "off")
     ask_for_module(standby, "on")
-    wait_says(primary, f"Fence module: after 'rmctl restart' on {standby.name}; off on {primary.name}")
+    wait_says(primary, f"Fence module: waits for a restart on {standby.name}; off on {primary.name}")
     restart(standby, "on", "")
     check_operators_libraries(standby)
 
