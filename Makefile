@@ -186,6 +186,12 @@ $(BUILD)/bin/raftmgr-address: $(call objects,address) $(CORE) $(BASE)
 	$(call says,LD)
 	$(Q)$(CC) $(LDFLAGS_ALL) -o $@ $^
 
+# A new VERSION rebuilds only the objects that contain it.
+$(BUILD)/gen/version: FORCE
+	@mkdir -p $(@D)
+	@echo '$(VERSION)' | cmp -s - $@ || echo '$(VERSION)' >$@
+$(patsubst src/%.c,$(BUILD)/obj/%.o,$(shell grep -l RAFTMGR_VERSION $(call sources,*))): $(BUILD)/gen/version
+
 # The requests of operators are found by their files, so that a new one touches no table.
 REQUESTS := $(sort $(basename $(notdir $(wildcard src/control/requests/*.c))))
 $(BUILD)/gen/control/requests.inc: FORCE
