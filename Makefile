@@ -1,6 +1,6 @@
 # raftmgr: one Makefile, not recursive. `make help` lists the targets.
 
-VERSION := 0.4.0
+VERSION := 0.5.0
 PREFIX ?= /usr/local
 ifeq ($(origin CC),default)
 CC := gcc

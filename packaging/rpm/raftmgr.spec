@@ -14,7 +14,7 @@
 %global __provides_exclude_from ^%{lib}/raftmgr/
 
 Name:           raftmgr
-Version:        0.4.0
+Version:        0.5.0
 Release:        1%{?dist}
 Summary:        Failover manager for PostgreSQL streaming replication
 Group:          Applications/Databases
@@ -142,6 +142,9 @@ set -- remove
 %{_mandir}/man[158]/*
 
 %changelog
+* Thu Dec 31 2026 The raftmgr developers - 0.5.0-1
+- CHANGELOG.md lists the changes.
+
 * Wed Dec 30 2026 The raftmgr developers - 0.4.0-1
 - CHANGELOG.md lists the changes.
 
