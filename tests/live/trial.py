@@ -171,6 +171,7 @@ class Trial:
 
         Without the second part, standbys receive everything up to the guard's signal, and mostly nothing is to be rewound.
         The session is open before, since the fence module leaves it less than a second.
+        Returns the process IDs of the WAL senders, which stay suspended.
         """
         primary = self.primary
         senders = " ".join(pid for pid, in primary.sql("SELECT pid FROM pg_stat_replication"))
@@ -178,6 +179,7 @@ class Trial:
         primary.host.run([*primary.psql("repmgr"), "-c", f"\\! kill -KILL {primary.daemon.pid}; kill -STOP {senders}", "-c",
                           "SET synchronous_commit = local; SELECT pg_logical_emit_message(true, 'live', 'lost')"])
         primary.daemon.wait(FAILOVER_S)
+        return senders.split()
 
     def failover(self, deadline_s=FAILOVER_S):
         """Waits until the writer is acknowledged by another node than the old primary; returns that node."""
@@ -260,7 +262,7 @@ class Trial:
         self.cluster.wait_settled(SETTLE_S)
         settled_s = (now_us() - healed_us) / 1e6
         self.writes_again()
-        self.note(f"outage {ms(longest_gap(self.main.rows(), self.fault_us, now_us())[0])}")
+        self.note(f"outage {ms(longest_gap(self.main.rows(), self.fault_us or None, now_us())[0])}")
         self.note(f"settled {settled_s:.1f} s after")
         if next_failure:
             self.check_claim()

@@ -97,9 +97,11 @@ def rewound_far_back(trial):
     # The standby's slots hold WAL from about now on: raftmgrd moves them along, from time to time.
     trial.standbys[0].sql("SELECT pg_replication_slot_advance(slot_name, pg_last_wal_replay_lsn())"
                           " FROM pg_replication_slots WHERE restart_lsn IS NOT NULL")
-    trial.diverge()
+    senders = trial.diverge()
     winner = trial.failover()
     trial.fenced(old)
+    # A suspended sender cannot disconnect pg_receivewal, whose slot would then hold the segment on the new primary.
+    old.host.run(["sh", "-c", "kill -CONT " + " ".join(senders)], check=False)
 
     def recycled():
         winner.sql("CHECKPOINT")
