@@ -37,7 +37,8 @@ $(RELEASES_DIR)/e1b0a56/built $(RELEASES_DIR)/a03d0e2/built: $(RELEASES_DIR)/%/b
 .PRECIOUS: $(RELEASES_DIR)/%/Makefile $(RELEASES_DIR)/%/build/recorder.o
 
 # The recorder for this tree, which has the newest format.
-RECORDED_SUITES := cluster_settings cluster_keys cluster_change manifest node_confirmed reinit returning schedule untrusted
+RECORDED_SUITES := cluster_settings cluster_keys cluster_change manifest node_confirmed reinit returning schedule untrusted \
+	cluster_member_set lapse releases safeguards
 LINK_RECORDED = $(CC) $(LDFLAGS_ALL) -Wl,--wrap=cluster_apply $(BUILD)/test/upgrade/recorder.o
 
 .PHONY: recorders

@@ -5,16 +5,19 @@
  */
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/state_file.h"
 #include "base/text.h"
 #include "consensus/consensus.h"
 #include "core/log/apply.h"
 #include "core/log/check.h"
 #include "core/log/codec.h"
 #include "core/log/format0.h"
+#include "daemon/high_water_file.h"
 #include "daemon/membership/distrust.h"
 #include "daemon/membership/identity.h"
 #include "daemon/membership/key_files.h"
 #include "pg/files/generation_file.h"
+#include "pg/files/volume_stamps.h"
 #include "pg/files/wal_records.h"
 #include "unit.h"
 #include "worker/kept.h"
@@ -147,6 +150,9 @@ static void put_trust_and_change(void)
     for (uint32_t i = 0; i < cluster.member_count; i++)
         if (cluster.members[i].keys.untrusted)
             put("untrusted %d\n", cluster.members[i].node_id);
+    for (uint32_t i = 0; i < cluster.member_count; i++)
+        if (cluster.members[i].replication.noloadbalance)
+            put("drained %d\n", cluster.members[i].node_id);
     if (change->at != 0)
         put("change %" PRIu64 " %s held %d maker %d generation %" PRIu32 "\n", change->at,
             change->wish.kind == CHANGE_RESTORE ? "restore" : "upgrade", change->phase == PHASE_HELD, change->maker,
@@ -235,6 +241,41 @@ static void check_notes(const struct identity *identity, const char *stored)
         CU_ASSERT(layout_read(&work, &layout, NULL) == 0 && layout->change == cluster.change.at);
 }
 
+/* A damaged mark or record counts as missing, so only its content shows that it was read. */
+static void check_wal_marks(void)
+{
+    const struct member *self = cluster_member(&cluster, settings.node_id);
+    const struct high_water mark = high_water_file_read(settings.state_directory);
+    struct volume_scan scan = { .node_id = settings.node_id };
+
+    CU_ASSERT(self && directory_is(mark.directory, self->directory));
+    CU_ASSERT(mark.end.timeline.no == cluster.primary.timeline.no && mark.end.lsn.at > cluster.primary.position.at);
+    (void)text_copy(scan.data_directory, sizeof scan.data_directory, settings.data_directory);
+    volume_stamps_scan(&scan);
+    CU_ASSERT(scan.valid && scan.count == 1 && scan.volumes[0].oid == 0 && scan.volumes[0].record.count > 0);
+    volume_scan_release(&scan);
+}
+
+static void check_committed(const char *stored)
+{
+    AUTO(buf) text = { 0 };
+    uint64_t index = 0;
+
+    CU_ASSERT_EQUAL(state_file_read(path_of("%s/state/raft/committed", stored).text, &text, NULL), 0);
+    CU_ASSERT(state_file_number(&text, "index", &index) && index > 0);
+}
+
+/* What the last election has recorded. Status does not show it, so expected.txt lacks it. */
+static void check_election(void)
+{
+    const struct known_timeline *newest = &cluster.known_timelines[cluster.known_timeline_count - 1];
+    const struct member *winner = cluster_member(&cluster, cluster.primary.node_id);
+
+    CU_ASSERT(newest->floor.at > 0 && newest->floor.at <= newest->begin.at);
+    CU_ASSERT(winner && directory_is(winner->preserved.directory, winner->directory));
+    CU_ASSERT(winner && winner->preserved.newest.no == newest->parent.no && winner->preserved.confirmed != 0);
+}
+
 static void check_keyring(void)
 {
     static struct keyring ring;
@@ -274,6 +315,12 @@ static void open_stored(uint32_t format, const char *name)
         check_keyring();
     if (format >= 3 && file_exists(settings.data_directory))
         check_notes(&identity, stored);
+    if (format >= 5) {
+        check_committed(stored);
+        check_election();
+        if (file_exists(settings.data_directory))
+            check_wal_marks();
+    }
     (void)close(identity.lock_fd);
 }
 
@@ -313,6 +360,11 @@ static void format_3_opens(void)
 static void format_4_opens(void)
 {
     open_with_witness(4);
+}
+
+static void format_5_opens(void)
+{
+    open_with_witness(5);
 }
 
 static enum apply_result apply_today(enum command_kind kind, uint32_t format)
@@ -370,6 +422,7 @@ static const struct unit_test tests[] = {
     { "the files of format 2 lead to the state that its daemon showed", format_2_opens },
     { "the files of format 3 lead to the state that its daemons showed", format_3_opens },
     { "the files of format 4 lead to the state that its daemons showed", format_4_opens },
+    { "the files of format 5 lead to the state that its daemons showed", format_5_opens },
     { "a log of format 0 takes no newer command before FORMAT, and all after it", only_format_ends_format_0 },
 };
 
