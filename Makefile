@@ -455,7 +455,7 @@ test: deps ## what a change must pass: lint, unit tests, fuzz targets, stories, 
 test-all: deps-all ## the same with the simulator's planted bugs and all live tests
 	+@tools/tally.sh $(BUILD)/log $(TEST_STEPS) "plants&=$(MAKE) sim-self-test" "live=tests/live/run --jobs $(CLUSTERS)"
 
-test-fresh: ## the README's commands, each in a new Debian (root); T="demo test deb install" picks some, SUITE=trixie a release
+test-fresh: ## the README's commands, each in a new Debian (root); T="demo test deb install" picks some, SUITE=trixie a release, LOGIN=name a user with sudo
 	@tools/fresh.sh $(T)
 
 check: ## before a commit: lint, a build with clang, unit tests, stories, 200 seeds
