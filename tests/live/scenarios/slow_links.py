@@ -65,11 +65,11 @@ def renewals_are_slow(trial):
 
 @scenario(root=True)
 def estimate_knows_distance(trial):
-    """the standby is 150 ms away: the estimate of a failover grows by several round trips"""
+    """the standby is 150 ms away: the estimate of a failover grows from 200 ms by four round trips"""
     trial.fault(now_us())
     trial.standbys[0].host.move_away(ONE_WAY_MS)
     wait_for("a longer estimate",
-             lambda: 900 <= (trial.primary.status()["survivable"]["crash_failover_ms"] or 0) <= 1500, SHOWN_S / 2, 0.5)
+             lambda: 700 <= (trial.primary.status()["survivable"]["crash_failover_ms"] or 0) <= 1100, SHOWN_S / 2, 0.5)
 
 
 @scenario(fresh=True, root=True, program=HAPROXY, bare=IDLE, **HTTP)
