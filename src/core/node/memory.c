@@ -287,9 +287,9 @@ void node_observe_plan(struct node_view *view, const struct cluster *cluster, co
     if (view->operation_seen != cluster->operation.at)
         view->operation_since_us = now_us;
     view->operation_seen = cluster->operation.at;
-    if (cluster->primary.phase != PRIMARY_ELECTED)
+    if (cluster->primary.phase != PRIMARY_ELECTED && cluster->operation.kind != OPERATION_NONE)
         view->elected_since_us = 0;
-    else if (view->elected_since_us == 0)
+    else if (cluster->primary.phase == PRIMARY_ELECTED && view->elected_since_us == 0)
         view->elected_since_us = now_us;
     observe_remedy(view, plan, now_us);
     if (node_guard_is_due(view, cluster, now_us))

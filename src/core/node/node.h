@@ -106,6 +106,8 @@ bool node_replaces_damaged(struct node_turn *turn);
 bool node_restarts_stuck(struct node_turn *turn);
 /* The elected node has not shown yet that its WAL is sound, so this standby does not connect to it. */
 bool node_awaits_replay(struct node_turn *turn);
+/* stagger.c: returns true while this detached standby lets others connect to the elected node first. */
+bool node_awaits_other_standbys(struct node_turn *turn);
 /* in_place.c: the WAL of the stopped primary is complete. Otherwise the plan checks it, or asks for a failover. */
 bool node_may_start_in_place(struct node_turn *turn);
 /* catch_up.c: completes the plan of a standby that needs WAL which the primary lacks. */

@@ -450,7 +450,7 @@ static void follow_or_rework(struct node_turn *turn)
 
     switch (node_follows_predecessor(turn) ? COMPARE_FOLLOW : standby_compare_wal(turn)) {
     case COMPARE_FOLLOW:
-        if (standby_awaits_identity(turn) || node_awaits_replay(turn))
+        if (standby_awaits_identity(turn) || node_awaits_replay(turn) || node_awaits_other_standbys(turn))
             break;
         node_conf_follow(turn, &conf);
         (void)node_want(turn, ACT_CONFIGURE, RELOAD_TIMEOUT_US, &conf);

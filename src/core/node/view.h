@@ -101,7 +101,7 @@ struct node_view {
     struct work_memory work;
     struct token acting_token;  /* under which it was begun, */
     uint64_t acting_in;         /* and in which operation: its `at` */
-    int64_t elected_since_us;   /* since when a node is elected, and not promoted yet; 0: none is */
+    int64_t elected_since_us;   /* when this daemon saw the election of the last operation; 0: it has not */
     int64_t operation_since_us; /* when this node first saw the open operation, */
     uint64_t operation_seen;    /* which has this `at` */
     uint64_t acting_slots;      /* node_slots() at that time */
