@@ -11,6 +11,7 @@
 #include "core/untrusted.h"
 
 #define REPORTS_PER_TIMEOUT 4
+#define SMALL_CLUSTER 5 /* up to so many members, each change of a report goes to all of them at once */
 #define RENEWAL_LATE 16 /* a report waits one such part of its interval for the next renewal */
 
 const struct cluster *manager_known_cluster(const struct manager *manager)
@@ -509,6 +510,19 @@ static int64_t report_due_us(const struct manager *manager, int64_t every_us)
 }
 
 /*
+ * Returns whether changes from and to this member are sent at once. In a large cluster that holds only for the Raft
+ * leader and the primary, whose decisions wait for them. The others learn of each other by the regular reports, because
+ * the messages of a failover would otherwise grow with the square of the number of members.
+ */
+static bool report_is_urgent_for(const struct manager *manager, const struct cluster *cluster, uint64_t raft_id)
+{
+    const struct member *primary = cluster_member(cluster, cluster->primary.node_id);
+
+    return cluster->member_count <= SMALL_CLUSTER || manager->lead.raft.leader_id == 0 ||
+           raft_id == manager->lead.raft.leader_id || (primary && raft_id == primary->raft_id);
+}
+
+/*
  * A member that has started alone reports, too. If the majority is lost for good, the operator has to know which
  * members are left, and which of them has the most data.
  */
@@ -528,13 +542,17 @@ int64_t manager_send_report(struct manager *manager, int64_t now_us)
     if (cluster->operation.kind == OPERATION_SWITCHOVER)
         message.report.end = manager->report.end;
     int64_t due_us = report_due_us(manager, every_us);
-    bool rides = report_rides(manager, every_us, now_us);
-    if (!report_has_changed(manager, &message) && !rides && now_us < due_us)
+    bool regular = report_rides(manager, every_us, now_us) || now_us >= due_us;
+    if (!report_has_changed(manager, &message) && !regular)
         return due_us;
-    manager->reported_at_us = now_us;
+    bool to_all = regular || report_is_urgent_for(manager, cluster, manager->node.raft_id);
+    if (to_all)
+        manager->reported_at_us = now_us;
     memcpy(&message.report, &manager->report, report_size(&manager->report));
-    for (uint32_t i = 0; i < cluster->member_count; i++)
-        if (cluster->members[i].raft_id != manager->node.raft_id)
-            manager_send(manager, cluster->members[i].raft_id, &message);
+    for (uint32_t i = 0; i < cluster->member_count; i++) {
+        uint64_t raft_id = cluster->members[i].raft_id;
+        if (raft_id != manager->node.raft_id && (to_all || report_is_urgent_for(manager, cluster, raft_id)))
+            manager_send(manager, raft_id, &message);
+    }
     return report_due_us(manager, every_us);
 }
