@@ -77,6 +77,8 @@ static int detach_end_receiver(struct action *action, struct err *err)
         action->tries = 0;
     else
         action->tries++;
+    if (action->tries == CHECKS_WITHOUT_RECEIVER / 2)
+        probe_refresh(action->probe); /* the session can confirm the settings during the remaining checks */
     return action->tries >= CHECKS_WITHOUT_RECEIVER ? 0 : action_later(action, CHECK_EVERY_MS, detach_end_receiver);
 }
 

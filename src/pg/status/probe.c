@@ -102,8 +102,9 @@ static void probe_query_status(struct probe *probe, struct conn *conn, bool full
     char sql[STATUS_QUERY_SIZE];
     bool named = !full && name.node_id == probe->named.node_id && name.upstream == probe->named.upstream &&
                  name.paused == probe->named.paused;
+    enum status_form form = probe->named.node_id == 0 ? STATUS_PREPARE : STATUS_EXECUTE;
 
-    status_query_write(named ? NULL : &name, full, sql);
+    status_query_write(named ? NULL : &name, full ? STATUS_FULL : form, sql);
     if (!full)
         probe->named = name;
     conn_query(conn, sql, probe_attempt_ms(probe), answered, probe);

@@ -137,22 +137,27 @@ enum {
     COLUMN_WAL,
 };
 
-/* The server needs longer to plan the statement than to run it. So a session prepares it when it gets its name. */
-void status_query_write(const struct daemon_name *name, bool full, char ret_sql[STATUS_QUERY_SIZE])
+void status_query_write(const struct daemon_name *name, enum status_form form, char ret_sql[STATUS_QUERY_SIZE])
 {
-    if (!name) {
-        (void)text_copy(ret_sql, STATUS_QUERY_SIZE, "EXECUTE " STATUS_NAME);
+    const bool full = form == STATUS_FULL;
+    int length = 0;
+
+    if (name)
+        length = snprintf(ret_sql, STATUS_QUERY_SIZE,
+                          "SET lock_timeout = '500ms'; SET application_name = '" DAEMON_NAME_FORMAT "'; ", getpid(),
+                          name->node_id, name->upstream, name->paused ? " paused" : "");
+    const size_t room = STATUS_QUERY_SIZE - (size_t)length;
+    if (form == STATUS_EXECUTE) {
+        (void)text_copy(ret_sql + length, room, "EXECUTE " STATUS_NAME);
         return;
     }
-    int length = snprintf(ret_sql, STATUS_QUERY_SIZE,
-                          "SET lock_timeout = '500ms'; SET application_name = '" DAEMON_NAME_FORMAT "'; %s%s%s%s%s%s%s",
-                          getpid(), name->node_id, name->upstream, name->paused ? " paused" : "",
-                          full ? "" : "DEALLOCATE ALL; PREPARE " STATUS_NAME " AS ",
-                          STATUS_SQL ", " STATUS_ROOM ", " STATUS_READ_ONLY ", ", full ? STATUS_WRITERS : "NULL",
-                          ", " STATUS_MODULE ", " STATUS_XID ", " STATUS_BACKUPS ", " STATUS_CLIENTS ", " STATUS_LOADED
-                          ", " STATUS_SUMMARIZER,
-                          full ? ", (" STATUS_PENDING ")" : ", NULL",
-                          ", " WAL_WATCH_SQL " FROM pg_is_in_recovery() AS r", full ? "" : "; EXECUTE " STATUS_NAME);
+    length +=
+        snprintf(ret_sql + length, room, "%s%s%s%s%s%s%s", full ? "" : "DEALLOCATE ALL; PREPARE " STATUS_NAME " AS ",
+                 STATUS_SQL ", " STATUS_ROOM ", " STATUS_READ_ONLY ", ", full ? STATUS_WRITERS : "NULL",
+                 ", " STATUS_MODULE ", " STATUS_XID ", " STATUS_BACKUPS ", " STATUS_CLIENTS ", " STATUS_LOADED
+                 ", " STATUS_SUMMARIZER,
+                 full ? ", (" STATUS_PENDING ")" : ", NULL", ", " WAL_WATCH_SQL " FROM pg_is_in_recovery() AS r",
+                 full ? "" : "; EXECUTE " STATUS_NAME);
     assert(length < STATUS_QUERY_SIZE);
 }
 

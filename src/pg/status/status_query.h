@@ -76,11 +76,16 @@ struct status_answer {
     struct copy_status copy; /* only its backups */
 };
 
-/* Writes the statement, which with a name also sets the session up and renames it. A full one also asks for the
- * settings that wait for a restart, which costs a millisecond more. One without a name may follow only one that had a
- * name and was not full. */
+/* The server takes longer to plan the statement than to run it, so each session prepares it once. */
+enum status_form {
+    STATUS_FULL,    /* not prepared; it also asks for the settings that wait for a restart */
+    STATUS_PREPARE, /* prepares the statement and runs it */
+    STATUS_EXECUTE, /* runs what STATUS_PREPARE has prepared */
+};
+
+/* Writes the statement. If a name is given, the statement also sets the session up and renames it. */
 #define STATUS_QUERY_SIZE 8192
-void status_query_write(const struct daemon_name *name, bool full, char ret_sql[STATUS_QUERY_SIZE]);
+void status_query_write(const struct daemon_name *name, enum status_form form, char ret_sql[STATUS_QUERY_SIZE]);
 
 /* False when the row is not as expected. */
 bool status_query_parse(const PGresult *rows, struct status_answer *ret);
