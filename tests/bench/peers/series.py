@@ -1,4 +1,4 @@
-"""All trials of one contender under one load. They share a cluster for as long as it becomes whole again."""
+"""The trials of one contender in one round. They share a cluster for as long as it becomes whole again."""
 
 import os
 import shutil
