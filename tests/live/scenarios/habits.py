@@ -264,7 +264,7 @@ def cluster_as_subscriber(stage, note):
     subscribe(cluster, publisher, "safe", "WITH (synchronous_commit = on)")
     wait_for("the first rows", lambda: second.value("SELECT count(*) FROM pg_subscription_rel WHERE srsubstate = 'r'",
                                                     database="app") == "2", WAIT_S, 0.2)
-    says(first, "rows of the subscription loose for good", "One more failure: survivable")
+    says(first, "permanently lose rows of the subscription loose", "One more failure: survivable")
 
     first.host.cut([other.host for other in cluster.others(first)])
     end = publisher.value("INSERT INTO loose VALUES (2); INSERT INTO safe VALUES (2); SELECT pg_current_wal_insert_lsn()",
