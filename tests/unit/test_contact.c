@@ -161,6 +161,31 @@ static void a_standby_that_hangs_does_not_count(void)
     CU_ASSERT(!overview.survives_one_more);
 }
 
+static const char *problem_without(uint32_t lost)
+{
+    return outlook_lose(&world.manager.cluster, &world.manager.leader_plan.members, lost).problem;
+}
+
+static void strict_needs_a_standby_that_streams(void)
+{
+    world_make(&world);
+    world.manager.cluster.policy.durability = DURABILITY_STRICT;
+    pass(5, 0);
+    CU_ASSERT(!problem_without(0x2));
+    world.manager.peers[0].report.walsender_count = 1; /* only node2 streams */
+    pass(5, 0);
+    CU_ASSERT(problem_without(0x2) && !problem_without(0x4));
+}
+
+static void the_primary_needs_its_own_majority(void)
+{
+    world_make(&world);
+    pass(1, 0);
+    CU_ASSERT(!problem_without(0x2));
+    world.manager.leader_plan.members.members[0].misses = 0x4;
+    CU_ASSERT(problem_without(0x2) && !problem_without(0x4));
+}
+
 static bool is_shut_out_after(enum port_state found, unsigned seconds)
 {
     manager_tried_port(&world.manager, found, world.facts.now_us);
@@ -208,6 +233,8 @@ static const struct unit_test tests[] = {
     { "a standby without a stream has a command", a_standby_without_a_stream_has_a_command },
     { "no rebuild for a fault of the primary", no_rebuild_for_a_fault_of_the_primary },
     { "a standby that hangs does not count", a_standby_that_hangs_does_not_count },
+    { "strict needs a standby that streams", strict_needs_a_standby_that_streams },
+    { "the primary needs its own majority", the_primary_needs_its_own_majority },
     { "a witness must have connected before", a_witness_must_have_connected_before },
     { "the estimate has the round trips", the_estimate_has_the_round_trips },
 };

@@ -192,6 +192,12 @@ static void a_silent_learner_does_not_become_a_voter(void)
     bench.view.raft.servers[index_of(&bench, C)].role = RAFT_ROLE_VOTER;
     (void)proposes_nothing();
     CU_ASSERT(bench.plan.raft_change == raft_id && bench.plan.raft_role == RAFT_ROLE_VOTER);
+    /* The same holds for a learner that only the primary does not hear, or that does not store the log. */
+    bench.view.peers[index_of(&bench, A)].misses = 1U << index_of(&bench, D);
+    CU_ASSERT(proposes_nothing() && bench.plan.raft_change == 0);
+    bench.view.peers[index_of(&bench, A)].misses = 0;
+    bench.view.peers[index_of(&bench, D)].lacks_log = true;
+    CU_ASSERT(proposes_nothing() && bench.plan.raft_change == 0);
 }
 
 /* R50: C has lost its vote in the members table, and leads Raft. */

@@ -106,4 +106,10 @@ const char *verdict_text(enum verdict verdict);
 /* How many bytes of its WAL a standby has to replay before a promotion; 0 also where that is not known. */
 uint64_t assess_unreplayed(const struct report *report);
 
+/* Returns false if the link between these two members, given by index, is known to be broken in either direction. */
+static inline bool assessment_has_link(const struct assessment *assessment, uint32_t one, uint32_t other)
+{
+    return !(assessment->members[one].misses >> other & 1) && !(assessment->members[other].misses >> one & 1);
+}
+
 #endif

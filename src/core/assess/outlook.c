@@ -35,12 +35,6 @@ static bool outlook_takes_part(const struct assessed *row)
            !(row->report->service.hindered & HINDERED(OWN_FILES));
 }
 
-static bool outlook_are_linked(const struct outlook *outlook, uint32_t one, uint32_t other)
-{
-    return !(outlook->members->members[one].misses >> other & 1) &&
-           !(outlook->members->members[other].misses >> one & 1);
-}
-
 /* This member reaches a majority of the voters. `lost` is a set of members here: bits by index in cluster->members. */
 static bool outlook_reaches_majority(const struct outlook *outlook, uint32_t index, uint32_t lost)
 {
@@ -48,7 +42,7 @@ static bool outlook_reaches_majority(const struct outlook *outlook, uint32_t ind
 
     for (uint32_t i = 0; i < outlook->members->count; i++)
         left += !(lost >> i & 1) && outlook->cluster->members[i].voter &&
-                outlook_takes_part(&outlook->members->members[i]) && outlook_are_linked(outlook, index, i);
+                outlook_takes_part(&outlook->members->members[i]) && assessment_has_link(outlook->members, index, i);
     return left >= cluster_majority(outlook->cluster);
 }
 
@@ -171,6 +165,7 @@ static bool outlook_knows_position(const struct outlook *outlook, uint32_t lost)
 static bool outlook_winner_commits(const struct outlook *outlook, const struct assessment *left, int32_t winner)
 {
     const struct requirement *requirement = cluster_requirement(outlook->cluster);
+    const uint32_t winner_index = (uint32_t)(assessment_member(left, winner) - left->members);
     uint32_t following = 0;
 
     if (!requirement || outlook->cluster->policy.durability != DURABILITY_STRICT)
@@ -180,7 +175,7 @@ static bool outlook_winner_commits(const struct outlook *outlook, const struct a
     for (uint32_t i = 0; i < left->count; i++) {
         const struct assessed *row = &left->members[i];
         following += row->report && row->holds_data && row->member->node_id != winner &&
-                     member_may_confirm(row->member) &&
+                     member_may_confirm(row->member) && assessment_has_link(left, winner_index, i) &&
                      sync_set_strict_counts(outlook->cluster, cluster_member(outlook->cluster, winner), row->member) &&
                      !problems_obstacle(&row->report->problems) && !problems_upstream(&row->report->problems, winner);
     }
@@ -290,7 +285,7 @@ static const char *outlook_try_election(const struct outlook *outlook, uint32_t 
                            : "no standby is sure to have every acknowledged commit";
 }
 
-/* Strict: commits wait when too few of the synchronous standbys are left. */
+/* Strict: commits wait when too few of the synchronous standbys are left. The set also names those without a stream. */
 static bool commits_without(const struct outlook *outlook, uint32_t lost)
 {
     const struct requirement *requirement = cluster_requirement(outlook->cluster);
@@ -300,6 +295,7 @@ static bool commits_without(const struct outlook *outlook, uint32_t lost)
         return true;
     for (uint32_t i = 0; i < outlook->members->count; i++)
         left += !(lost >> i & 1) && outlook->members->members[i].holds_data &&
+                !sync_set_is_silent(outlook->cluster, &outlook->members->members[i]) &&
                 requirement_names(requirement, outlook->cluster->members[i].directory);
     return left >= requirement->k;
 }
@@ -315,6 +311,14 @@ static bool primary_stays(const struct outlook *outlook, uint32_t lost)
            primary->report->pg_state == PG_PRIMARY;
 }
 
+/* The primary needs its own links to a majority for its lease, even if the Raft leader has one. */
+static bool outlook_primary_renews(const struct outlook *outlook, uint32_t lost)
+{
+    const struct assessed *primary = assessment_member(outlook->members, outlook->cluster->primary.node_id);
+
+    return outlook_reaches_majority(outlook, (uint32_t)(primary - outlook->members->members), lost);
+}
+
 static struct outlook_loss outlook_without(const struct outlook *outlook, uint32_t lost)
 {
     struct outlook_loss loss = { .primary_stays = primary_stays(outlook, lost) };
@@ -325,6 +329,8 @@ static struct outlook_loss outlook_without(const struct outlook *outlook, uint32
         loss.problem = "no majority is left, because a vote is moving";
     else if (!loss.primary_stays)
         loss.problem = outlook_try_election(outlook, lost, &loss.winner);
+    else if (!outlook_primary_renews(outlook, lost))
+        loss.problem = "the primary cannot reach a majority";
     else if (!commits_without(outlook, lost))
         loss.problem = COMMITS_WAIT;
     return loss;

@@ -44,6 +44,19 @@ static bool removal_needs_vote(const struct leader_turn *turn, const struct memb
     return well <= others / 2;
 }
 
+/*
+ * Returns whether a vote of this learner would count for the log and for the primary's lease. Otherwise it would only
+ * raise the majority, and could put it out of reach.
+ */
+static bool learner_could_vote(const struct leader_turn *turn, uint32_t index)
+{
+    const struct assessment *members = &turn->plan->members;
+    const struct assessed *primary = assessment_member(members, turn->cluster->primary.node_id);
+
+    return !members->members[index].lacks_log &&
+           (!primary || assessment_has_link(members, index, (uint32_t)(primary - members->members)));
+}
+
 static struct votes_change find_vote_change(const struct leader_turn *turn)
 {
     const struct cluster *cluster = turn->cluster;
@@ -52,7 +65,7 @@ static struct votes_change find_vote_change(const struct leader_turn *turn)
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         const struct report *report = turn->plan->members.members[i].report;
         int64_t since_us = turn->view->absent_since_us[i];
-        here |= (uint32_t)(report && report->hello) << i;
+        here |= (uint32_t)(report && report->hello && (cluster->members[i].voter || learner_could_vote(turn, i))) << i;
         gone |= (uint32_t)(since_us != 0 &&
                            turn->now_us - since_us >= (int64_t)cluster->policy.voter_replace_after_ms * 1000)
                 << i;
