@@ -130,7 +130,7 @@ def move(node):
     if "this standby streams from" in said:
         raise Failure(f"{node.name} streams from the primary, and rmctl warns of a cascade: {said}")
     expect(said, "repmgrd is stopped", "paused on all nodes" if first else "successfully registered",
-           "to roll back" if node.is_data else "a witness of raftmgr has no PostgreSQL",
+           "how to return to repmgr" if node.is_data else "a witness of raftmgr has no PostgreSQL",
            "do not remove the packages" if node.is_data else "", "does not pause failover" if node.is_data else "",
            'the tables of the installed "repmgr" extension are used' if first else "")
     shown = node.host.run([node.cluster.program("rmctl"), "-f", Old.conf(node), "cluster", "show"], check=False)
