@@ -99,9 +99,17 @@ static void lasting_step(struct lasting_run *run)
     lasting_judge_status(run);
 }
 
-/* The operator runs only the command of the block "Waiting". */
-static bool lasting_follow_status(struct host *host)
+/*
+ * The operator runs only the command of the block "Waiting". Behind a broken link, status may not know whether the
+ * cluster accepts writes, and refers to another node. The operator then asks at the other end of that link.
+ */
+static bool lasting_follow_status(const struct lasting_run *run, struct host *host)
 {
+    const struct overview *overview = advice_ask_status(host);
+
+    if (overview && overview->writes == WRITES_UNKNOWN && run->on_links && advice_ask_status(run->victim) &&
+        advice_read_wait(run->victim, WAY_QUORUM))
+        return true;
     return advice_ask_status(host) && (advice_read_wait(host, WAY_PROMOTE) || advice_read_wait(host, WAY_QUORUM));
 }
 
@@ -121,7 +129,7 @@ static bool lasting_operate(const struct lasting_run *run)
     if (world->plant == PLANT_NO_WAY_OUT || !(none_elected || none_confirms || lag_unknown))
         return false;
     for (uint32_t i = 0; i < profile->data; i++)
-        if (i != run->victim->index && lasting_follow_status(&world->hosts[i]))
+        if (i != run->victim->index && lasting_follow_status(run, &world->hosts[i]))
             return true;
     return false;
 }
