@@ -375,8 +375,9 @@ def tiny_state_directory(stage, note):
         said = done.stdout + done.stderr
         if done.returncode == 0 or "KiB free" not in said:
             raise Failure(f"rmctl does not say that there is no room: {said}")
-        status = witness.status() or {}
-        if "KiB free" not in f"{status.get('waiting_for')} {status.get('problems')}":
+        status = " ".join(witness.status_text().split())
+        # Raft names the reason until the member's own report does.
+        if "KiB free" not in status and f"no disk space is left in {witness.host.path('state')}" not in status:
             raise Failure(f"the status does not say that there is no room: {status}")
         note("said by rmctl and status")
         os.unlink(filler)
