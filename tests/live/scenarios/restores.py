@@ -298,7 +298,7 @@ def check_rules(cluster, first, second):
 @scenario(durability=(), bare="it has an archive and a backup of its own")
 def debian_cluster_restored(stage, note):
     """a cluster is founded on a restore to a time before a switchover: parameters, rules and settings stay, the target goes"""
-    cluster = stage.new_cluster(kind=RestorableDebian)
+    cluster = stage.new_cluster(kind=RestorableDebian, stall_timeout="18s")  # raftmgr.conf overrides the restored value
     first, second, _ = cluster.nodes
     cluster.found_first()
     for node in cluster.others(first):
