@@ -324,7 +324,8 @@ def debian_cluster_restored(stage, note):
     note("restored")
     shown = first.ask("config_show")
     left = first.sql("SELECT sourcefile FROM pg_file_settings WHERE name ~ '^recovery_target' AND sourcefile !~ 'raftmgr.post'")
-    if (rows(second), shown["cluster"]["durability"], second.value("SHOW max_connections"), left) != (wanted, "strict", "150", []):
+    found = rows(second), shown["cluster"]["durability"], second.value("SHOW max_connections"), left
+    if found != (wanted, "strict", "150", []):
         raise Failure(f"{rows(second)} of {wanted} rows; a target in {left}; {shown}")
     check_rules(cluster, first, second)
     switch_over(cluster, second)
