@@ -392,20 +392,23 @@ static void is_replaced_when_it_dies(void)
 static void there_is_one_only(void)
 {
     struct fake fake;
+    struct fake moved;
     struct guard guard = { 0 };
     struct guard other = { 0 };
     struct err err = { 0 };
 
     fake_init(&fake, "guard-one");
+    fake_init(&moved, "guard-one-moved");
     attach_guard(&guard, &fake, false);
     pid_t server = fake_server(&fake);
-    CU_ASSERT_EQUAL(guard_attach(&other, guard_binary(), fake.runtime, "/tmp", KILL_TIME_US, NULL, &err), -ERR_REFUSED);
+    CU_ASSERT_EQUAL(guard_attach(&other, guard_binary(), fake.runtime, moved.data, KILL_TIME_US, NULL, &err),
+                    -ERR_REFUSED);
     CU_ASSERT_PTR_NOT_NULL(strstr(err.text, fake.data));
     CU_ASSERT_PTR_NULL(other.page);
     CU_ASSERT_TRUE(guard_alive(&guard));
     /* A guard that has no server left gives way: an upgrade has moved the node to another directory. */
     fake_end(server);
-    CU_ASSERT_EQUAL(guard_attach(&other, guard_binary(), fake.runtime, "/tmp", KILL_TIME_US, NULL, &err), 0);
+    CU_ASSERT_EQUAL(guard_attach(&other, guard_binary(), fake.runtime, moved.data, KILL_TIME_US, NULL, &err), 0);
     CU_ASSERT_FALSE(guard_alive(&guard));
     end_guard(&other);
     CU_ASSERT_EQUAL(guard_set(&other, GUARD_STANDBY, 0, 0, &err), -ERR_NOT_FOUND);
