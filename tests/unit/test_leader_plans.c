@@ -251,6 +251,15 @@ static void silence_counts_from_settings_and_pause(void)
         bool fences = bench.plan.command_count == 1 && bench.plan.commands[0].kind == COMMAND_FENCE;
         CU_ASSERT_EQUAL(fences, !new_settings);
     }
+    /* Only a change of failure_timeout restarts the primary's time. */
+    bench.cluster.policy.failure_timeout_ms++;
+    leader_observe_state(&bench.view, &bench.cluster, true, COMMAND_SETTINGS, NOW - 9 * SECOND);
+    bench.cluster.policy_version++;
+    leader_observe_state(&bench.view, &bench.cluster, true, COMMAND_SETTINGS, NOW - 8 * SECOND);
+    CU_ASSERT_EQUAL(bench.view.policy_since_us, NOW - 9 * SECOND);
+    bench.cluster.policy.failure_timeout_ms--;
+    leader_observe_state(&bench.view, &bench.cluster, true, COMMAND_SETTINGS, NOW - 7 * SECOND);
+    CU_ASSERT_EQUAL(bench.view.policy_since_us, NOW - 7 * SECOND);
     /* An operator starts the primary's daemon, and ends the pause before the leader has heard that daemon. */
     bench.cluster.pause = PAUSE_ENDING;
     bench.view.policy_since_us = 0;

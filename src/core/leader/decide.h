@@ -99,7 +99,8 @@ struct leader_view {
     int64_t transfer_at_us;  /* last attempt to hand the leadership over */
     uint32_t transfers;      /* recent attempts, up to TRANSFERS_MAX: each one doubles the pause before the next */
     uint64_t policy_version; /* version of the settings in force */
-    int64_t policy_since_us; /* since when they are in force; or the end of the last pause, if that came later */
+    uint32_t failure_ms;     /* their failure_timeout */
+    int64_t policy_since_us; /* since when that is in force; or the end of the last pause, if that came later */
     struct silence silence;
     struct asked_change asked;
     uint64_t primary_applied; /* newest version that the primary's daemon has applied */

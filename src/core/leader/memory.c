@@ -60,8 +60,12 @@ void leader_observe_state(struct leader_view *view, const struct cluster *cluste
     view->hello = hello;
     if (cluster->policy_version != view->policy_version) {
         view->policy_version = cluster->policy_version;
-        view->policy_since_us = now_us;
         view->shorter_since_us = 0;
+    }
+    /* Only failure_timeout sets the pace of the heartbeats. Changes of other settings must not put a failover off. */
+    if (cluster->policy.failure_timeout_ms != view->failure_ms) {
+        view->failure_ms = cluster->policy.failure_timeout_ms;
+        view->policy_since_us = now_us;
     }
     /* The primary may have been silent during a pause. */
     if (kind == COMMAND_PAUSE && cluster->pause == PAUSE_ENDING)
