@@ -17,8 +17,9 @@ struct promote_tail {
 struct promote_verify {
     bool done;           /* the server has the elected position */
     bool waited;         /* it did not have it at the first look */
+    bool slept;          /* the startup process was seen asleep since replay last moved */
     struct lsn replayed; /* by the newest status query */
-    int64_t moved_at_us; /* when a status query last showed that replay was not waiting for WAL */
+    int64_t moved_at_us; /* the last status query before replay was known to wait for WAL */
     struct wal_end read; /* of the WAL that is not replayed yet */
 };
 

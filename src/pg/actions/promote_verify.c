@@ -53,6 +53,22 @@ static bool promote_verify_without_session(const struct action *action)
            (segment.at == 0 || segment.at + bytes >= action->what.position.at);
 }
 
+/*
+ * Whether replay has looked for more WAL and found none. A startup process that is suspended, swapped out or without a
+ * CPU keeps its last wait event. So the time counts only after the process was woken and has gone to sleep again.
+ */
+static bool promote_verify_has_ended(const struct probe *probe, struct promote_verify *verify)
+{
+    const struct pg_status *status = &probe->status;
+    const bool stands = lsn_cmp(probe->answer.replayed, verify->replayed) == 0 && status->replay_starved;
+
+    if (!stands || !verify->slept)
+        verify->moved_at_us = status->at_us;
+    verify->slept = stands && (verify->slept || postmaster_startup_sleeps(probe->postmaster.pid));
+    verify->replayed = probe->answer.replayed;
+    return status->at_us - verify->moved_at_us > PATIENCE_US;
+}
+
 int promote_verify(struct action *action, struct err *err)
 {
     struct promote_verify *verify = &((struct promote *)action->state)->verify;
@@ -69,8 +85,5 @@ int promote_verify(struct action *action, struct err *err)
     }
     if (verify->read.probe || status->replay_paused || status->from_files || silent)
         return promote_verify_on_disk(action, verify, err);
-    if (lsn_cmp(replayed, verify->replayed) != 0 || !status->replay_starved)
-        verify->moved_at_us = status->at_us;
-    verify->replayed = replayed;
-    return status->at_us - verify->moved_at_us > PATIENCE_US ? promote_fall_short(action, replayed, err) : 0;
+    return promote_verify_has_ended(action->probe, verify) ? promote_fall_short(action, replayed, err) : 0;
 }

@@ -115,6 +115,24 @@ def flipped_bit_switchover(stage, _note):
         raise Failure(f"the promotion should have failed: {done.stdout}{done.stderr}")
 
 
+@scenario(durability=(), root=True, bare=BARE)
+def stalled_replay(stage, _note):
+    """the elected node's startup process does not run for a while: its WAL is not taken for damaged"""
+    commits = Commits(stage)
+    standby = commits.standby
+    idle = "SELECT pid FROM pg_stat_activity WHERE wait_event = 'RecoveryWalStream'"
+    startup = int(wait_for("replay to wait for WAL", lambda: standby.sql(idle), WAIT_S)[0][0])
+    os.kill(startup, signal.SIGSTOP)
+    commits.write()
+    commits.primary.host.kill()
+    wait_for("the promotion to begin", lambda: standby.host.count_in('action="promote"', "daemon.log"), WAIT_S)
+    stays("the promotion", lambda: "before the elected position" not in standby.log_tail(500), 3, 0.3)
+    os.kill(startup, signal.SIGCONT)
+    commits.check(commits.cluster.wait_primary(deadline_s=WAIT_S))
+    commits.primary.boot()
+    commits.check_whole()
+
+
 @scenario(durability=(), bare=BARE)
 def flipped_bit_heals(stage, _note):
     """without any other failure, the standby receives the damaged WAL again"""
