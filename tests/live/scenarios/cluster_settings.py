@@ -1,6 +1,7 @@
 """Settings that are made once for all nodes, and the file that has all of them."""
 
 import os
+import re
 import signal
 
 from scenarios.poolers import PROGRAM, Pooler
@@ -146,7 +147,7 @@ def check_wrong_files(node, text):
                         ("format_max = 9", "a format"), ("pgbouncer = 'hots=a'", "hots"), ("<html>", "name")):
         refused(node, ["config", "import", "-"], line, part, input=f"{body}{wrong}\n{END}")
     for wrong, part in (("", "no settings"), (body, "may have been cut"), (text[:-5], "quote"), (text + text, "behind"),
-                        (text.replace("format_max = '4'", "format_max = 2"), "cannot be downgraded")):
+                        (re.sub("format_max = .*", "format_max = 2", text), "cannot be downgraded")):
         refused(node, ["config", "import", "-"], "standard input:", part, input=wrong)
     same(export(node), text)
 
@@ -191,7 +192,9 @@ def settings_as_a_file(stage, note):
         first.rmctl("config", "set", "--postgresql", name, value)
     for rule in RULES:
         first.rmctl("hba", "add", rule)
-    for words in (("voters_max", "7"), ("format_max", "4"), ("pgbouncer", "host=/nowhere/a user='x y'", "host=/nowhere/b")):
+    newest = str(first.status()["format"]["newest"])
+    for words in (("voters_max", "7"), ("format_max", newest),
+                  ("pgbouncer", "host=/nowhere/a user='x y'", "host=/nowhere/b")):
         first.rmctl("config", "set", *words)
     for words in ((second.name, "priority", "7"), (second.name, "location", "Köln 'süd' #2"), (witness.name, "vote", "voter")):
         first.rmctl("member", "set", *words)
