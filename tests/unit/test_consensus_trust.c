@@ -121,6 +121,7 @@ static void a_forged_copy_is_refused(void)
 
 static void a_leader_gives_way(void)
 {
+    group_election_ms = 1000; /* so that a slow fsync() causes no election before the transfer */
     begin(3);
     RUN_UNTIL(!status_of(FIRST).changing);
     CU_ASSERT_EQUAL(consensus_transfer(FIRST->consensus, 3, NULL), 0);
