@@ -337,13 +337,14 @@ static bool start_failed_by_module(const struct action *action, const char *reas
 }
 
 /* Prepared transactions need the room that they had. An operator who has asked for less learns that it is not in
- * effect.
+ * effect. The last check of the files may be older than that change. Then its copy has the former value, so the second
+ * try fails too.
  */
 static int start_keep_parameters(struct action *action, const char *setting, const char *reason, struct err *err)
 {
     struct start *start = action->state;
 
-    if (strstr(action->probe->upkeep->config_check.pending, setting))
+    if (start->kept || strstr(action->probe->upkeep->config_check.pending, setting))
         config_check_note_start(action->probe, reason);
     start->raised = start->kept;
     start->kept = true;

@@ -49,6 +49,11 @@ def restart_with_too_little(stage, _note):
     says(second, "needs a restart", "max_locks_per_transaction")
     order(second, "restart", status=1, names=["not in effect", "max_locks_per_transaction is too low"])
     stays_primary(cluster, second, "max_locks_per_transaction", "1000")
+    set_in_file(second, max_locks_per_transaction=1000, wal_level="logical")
+    is_well(second)
+    order(second, "restart")
+    set_in_file(second, wal_level="logical")  # the restart comes before raftmgrd's next check of the files
+    order(second, "restart", status=1, names=["not in effect", "max_locks_per_transaction is too low"])
     second.sql("COMMIT PREPARED 'locks'")
 
     second.sql("SELECT pg_create_logical_replication_slot('kept', 'pgoutput')", timeout_s=WAIT_S)
