@@ -108,6 +108,26 @@ static void a_start_in_place_hides_unconfirmed_commits(void)
     CU_ASSERT(decide_at(NOW) == ACT_START_PRIMARY && !plan.action.conf.agent_only);
 }
 
+/* A status shows the end of the WAL before the action that has read it reports its result. */
+static void the_wait_for_standbys_begins_after_the_read(void)
+{
+    const int64_t long_ago_us = NOW - 60 * SECOND;
+
+    in_order();
+    stop_with_complete_wal();
+    cluster.format = 5;
+    view.pg.clean = false;
+    view.wal.read_at_us = long_ago_us;
+    view.acting = ACT_STOP;
+    view.acting_since_us = NOW;
+    CU_ASSERT(decide_at(NOW) == ACT_NONE && plan.why == WHY_PRIMARY_RESTART && plan.trouble != TROUBLE_FAILED);
+    view.acting = ACT_NONE;
+    view.wal.read_at_us = NOW;
+    CU_ASSERT(decide_at(NOW) == ACT_NONE && plan.why == WHY_PRIMARY_RESTART);
+    view.wal.read_at_us = long_ago_us;
+    CU_ASSERT(decide_at(NOW) == ACT_NONE && plan.why == WHY_PRIMARY_UNVERIFIED);
+}
+
 /* The server died before its standbys had caught up. The next one starts as a standby, and cannot be closed. */
 static void a_promoted_server_was_not_started_in_place(void)
 {
@@ -221,6 +241,7 @@ static const struct unit_test tests[] = {
     { "a start is permitted after the stop", a_start_is_permitted_after_the_stop },
     { "a smart shutdown becomes a fast one", a_smart_shutdown_becomes_a_fast_one },
     { "a start in place hides commits until standbys have them", a_start_in_place_hides_unconfirmed_commits },
+    { "the wait for standbys begins after the WAL is read", the_wait_for_standbys_begins_after_the_read },
     { "a promoted server was not started in place", a_promoted_server_was_not_started_in_place },
     { "checkpoints are written when sessions or rewinds need them", checkpoints_are_written_when_needed },
     { "a newer token stops the server at once", a_newer_token_stops_the_server },

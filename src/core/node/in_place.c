@@ -69,7 +69,9 @@ bool node_may_start_in_place(struct node_turn *turn)
     }
     if (!in_place_awaits_standbys(turn))
         return true;
-    if (turn->now_us - view->wal.read_at_us < assess_current_us(turn->cluster) + CHECK_PATIENCE_US) {
+    /* A status can show the end of the WAL before the result of the read arrives, which sets read_at_us. */
+    if (view->acting == ACT_STOP ||
+        turn->now_us - view->wal.read_at_us < assess_current_us(turn->cluster) + CHECK_PATIENCE_US) {
         turn->plan->healthy = true;
         node_because(turn, WHY_PRIMARY_RESTART, "waits for its standbys to tell where their WAL ends");
         return false;
