@@ -104,7 +104,8 @@ static void note_held_stop(struct manager *manager, const struct pg_result *resu
     struct held_stop *held = &manager->held_stop;
     bool crashed = result->kind == ACT_STOP && result->code != -(int)ERR_CANCELED && !result->clean;
 
-    if (!result->held_by[0] && !(crashed && manager->node.restart != RESTART_NONE))
+    /* The check of the WAL before a start is an ACT_STOP too, but its server has stopped earlier. */
+    if (!result->held_by[0] && !(crashed && !result->read_wal && manager->node.restart != RESTART_NONE))
         return;
     *held = (struct held_stop){ .no = (uint64_t)now_us, .crashed = crashed };
     (void)text_copy(held->by, sizeof held->by, result->held_by[0] ? result->held_by : "its time was up");

@@ -50,7 +50,7 @@ static const struct {
     { EVENT_PG_STEP_DONE, "", "{@} has spent {ms} ms {step}" },
     { EVENT_PG_DONE, "", "{@} has completed {!action}, in {ms} ms" },
     { EVENT_PG_FAILED, "", "{!action} on {@} has failed, and is tried again" },
-    { EVENT_PG_HELD_UP, "", "{by} has held up {!action} on {@}" },
+    { EVENT_PG_HELD_UP, "", "{!action} on {@} was held up: {by}" },
     { EVENT_PG_OVERRIDDEN, "", "another program has changed {setting} on {@}, and raftmgrd restores it" },
     { EVENT_PG_RESTORED, "", "{setting} on {@} has raftmgr's value again" },
     { EVENT_PG_CONFIG_ERROR, "error=\"\"", "the configuration of PostgreSQL on {@} has no error any more" },
