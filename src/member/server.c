@@ -102,7 +102,10 @@ void manager_pg_status(struct manager *manager, const struct pg_status *seen, in
 static void note_held_stop(struct manager *manager, const struct pg_result *result, int64_t now_us)
 {
     struct held_stop *held = &manager->held_stop;
-    bool crashed = result->kind == ACT_STOP && result->code != -(int)ERR_CANCELED && !result->clean;
+    const struct pg_status *pg = &manager->node.pg;
+    /* A kill cancels the stop when a status shows orphans. Then only that status says how the postmaster has ended. */
+    bool unclean = result->code == -(int)ERR_CANCELED ? pg->state == PG_ORPHANS && !pg->clean : !result->clean;
+    bool crashed = result->kind == ACT_STOP && unclean;
 
     /* The check of the WAL before a start is an ACT_STOP too, but its server has stopped earlier. */
     if (!result->held_by[0] && !(crashed && !result->read_wal && manager->node.restart != RESTART_NONE))
