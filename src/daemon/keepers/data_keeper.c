@@ -80,7 +80,7 @@ static void data_keeper_tell_old_inside(const struct data_keeper *keeper)
 
     if (!change_is_open(&cluster->change) || change_is_held(cluster))
         (void)clone_paths_check_rewind(keeper->settings->data_directory, &obstacle);
-    data_keeper_tell(keeper, SOURCE_OLD_INSIDE, "could not be rewound after a failure", obstacle.text);
+    data_keeper_tell(keeper, SOURCE_OLD_INSIDE, "pg_rewind could not repair it after a failover", obstacle.text);
 }
 
 static void data_keeper_look(const struct data_keeper *keeper, bool has_data)
@@ -106,7 +106,7 @@ static void data_keeper_look(const struct data_keeper *keeper, bool has_data)
     data_keeper_tell_old_inside(keeper);
     (void)environment_check_file(settings_file_environment_path(&config).text, &environment);
     data_keeper_tell(keeper, SOURCE_WAL_FOLDER, "PostgreSQL cannot run", wal.text);
-    data_keeper_tell(keeper, SOURCE_REWIND, "could not be rewound after a failure", files.obstacle);
+    data_keeper_tell(keeper, SOURCE_REWIND, "pg_rewind could not repair it after a failover", files.obstacle);
     data_keeper_tell(keeper, SOURCE_UNREADABLE, "no node could be rewound or cloned from it", files.unreadable);
     data_keeper_tell(keeper, SOURCE_NO_BACKUP, "a base backup of it would fail", files.no_backup);
     data_keeper_tell(keeper, SOURCE_CONTROL, "a failover, a rewind or a restore may fail",
