@@ -324,7 +324,17 @@ static void links_and_directories(void)
     CU_ASSERT(file_drop_directory(at("l/d").text, &err) == 0 && file_set_mode(at("l/d").text, 0700, &err) < 0);
 }
 
+static void failed_read_names_its_step(void)
+{
+    struct err err = { 0 };
+    char byte;
+
+    CU_ASSERT(file_read_at("/dev/null/below", 0, &byte, 1, &err) < 0 && strstr(err.text, "could not open"));
+    CU_ASSERT(file_read_at(".", 0, &byte, 1, &err) < 0 && strstr(err.text, "could not read"));
+}
+
 static const struct unit_test tests[] = {
+    { "a failed read at an offset names the step that failed", failed_read_names_its_step },
     { "a file is written, extended and cut in place", writes_in_place },
     { "a copy is a new file, and whole or not there", copy_is_a_new_and_whole_file },
     { "a durable rename syncs both directories, also if it is repeated", rename_syncs_both_directories },

@@ -156,7 +156,21 @@ static void a_winner_with_other_data_is_not_started(void)
     CU_ASSERT(plan.action.kind == ACT_NONE && plan.trouble == TROUBLE_FAILED);
 }
 
+static void damaged_wal_is_not_read_again(void)
+{
+    static struct cluster cluster;
+    static struct node_view view;
+    static struct node_plan plan;
+
+    fenced(&cluster);
+    look_closed(&cluster, PG_STOPPED, &view);
+    view.wal = (struct wal_memory){ .directory = view.directory, .broken = true, .read_at_us = NOW };
+    node_decide(&cluster, &view, NOW, &plan);
+    CU_ASSERT(plan.action.kind == ACT_NONE && plan.why == WHY_WAL_DAMAGED && !plan.fence.data);
+}
+
 static const struct unit_test tests[] = {
+    { "WAL that is known to be damaged is not read again", damaged_wal_is_not_read_again },
     { "a winner with other data is not started", a_winner_with_other_data_is_not_started },
     { "a fenced server is stopped, and its WAL is read", a_fenced_server_is_stopped_and_its_wal_is_read },
     { "a late answer counts", a_late_answer_counts },

@@ -102,7 +102,19 @@ static void a_name_conflict_is_told_for_minutes(void)
     CU_ASSERT_FALSE(tells_of(manager, "application_name"));
 }
 
+static void advice_may_be_empty_or_surplus(void)
+{
+    static struct problems problems;
+
+    problems_advise(&problems, PROBLEM_OTHER, (struct advice){ .host = ADVICE_HERE }, "the disk is slow");
+    CU_ASSERT(problems.count == 1 && problems.list[0].command_at == 0 && !problems.list[0].runs_here);
+    for (uint32_t i = 0; i < PROBLEMS_MAX; i++)
+        problems_advise(&problems, PROBLEM_OTHER, advice_here("rmctl status"), "the disk is slow");
+    CU_ASSERT(problems.unlisted > 0 && problems.count + problems.unlisted == PROBLEMS_MAX + 1);
+}
+
 static const struct unit_test tests[] = {
+    { "empty advice marks no command, and surplus advice is only counted", advice_may_be_empty_or_surplus },
     { "a name conflict is told for minutes", a_name_conflict_is_told_for_minutes },
     { "a closed fence is told with its cause", a_closed_fence_is_told_with_its_cause },
     { "the seventh problem is kept", the_seventh_problem_is_kept },
