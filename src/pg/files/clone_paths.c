@@ -64,7 +64,7 @@ int clone_paths_check_rewind(const char *data_directory, struct err *err)
 {
     if (clone_paths_has_old(data_directory))
         return err_set(err, ERR_REJOIN,
-                       CLONE_OLD " in its data directory holds data from before a clone, which pg_rewind would delete: "
+                       CLONE_OLD " in its data directory holds old data, which pg_rewind would delete: "
                                  "look at it, then run \"rmctl node cleanup NODE --force\". After an upgrade or a "
                                  "restore, use its --finish");
     if (clone_paths_has_old_outside(data_directory))
