@@ -7,7 +7,6 @@ from checks import expect
 from scenarios.copies import ArchivedCluster, rows
 from scenarios.layout import went_well
 from scenarios.restores import history, restores_all, switch_over
-from scenarios.settings import named
 from shell import Failure, wait_for, write_file
 from trial import scenario
 from wal import switch_to
@@ -157,7 +156,7 @@ def archive_is_ahead(stage, note):
 
 @scenario(durability=(), bare="it damages the history of its server")
 def history_is_lost(stage, _note):
-    """a server without its history is not registered, the remedy of the hint works, and status names a damaged history"""
+    """a server without its history is not registered, the remedy of the hint works, and a damaged history is restored"""
     cluster = stage.new_cluster(kind=ArchivedCluster)
     first, second, witness = cluster.nodes[0], cluster.nodes[1], cluster.nodes[2]
     cluster.configure()
@@ -180,5 +179,6 @@ def history_is_lost(stage, _note):
 
     path, text = history_of(second)
     write_file(path, text + "two\"\n", 0o600, cluster.place.owner)
-    named(cluster, second, os.path.basename(path), "damaged", deadline_s=WAIT_S)
-    write_file(path, text, 0o600, cluster.place.owner)
+    wait_for("the history to be restored", lambda: second.host.count_in("pg.history_restored", "daemon.log"), WAIT_S, 0.2)
+    if history_of(second)[1] != text:
+        raise Failure(f"the restored history is {history_of(second)[1]!r}, not {text!r}")

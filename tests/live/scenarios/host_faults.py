@@ -191,16 +191,18 @@ def block_port(node, which):
 
 @scenario(root=True, fresh=True, bare=OUTAGE, **HTTP)
 def firewall_blocks_the_port(trial):
-    """a firewall refuses the primary's port: to all, and a standby takes over; to other hosts, and status says so"""
+    """a firewall refuses the primary's port to all, then only to other hosts: a standby takes over, and status names it"""
     old = trial.primary
     trial.load.stop()
     block_port(old, "")
     moves(trial, other_one(trial), orderly=False)
     old.host.heal()
     trial.cluster.wait_settled()
-    block_port(trial.primary, "iif eth0")
-    denied(trial, "check its firewall", "200", problems=None)
-    trial.primary.host.heal()
+    blocked = trial.primary
+    block_port(blocked, "iif eth0")
+    moves(trial, old, orderly=False)
+    named(trial.cluster, blocked, "Check its firewall")
+    blocked.host.heal()
     promised(trial)
     begin_anew(trial)
 
