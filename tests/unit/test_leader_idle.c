@@ -283,7 +283,22 @@ static void changes_of_a_large_set_are_gathered(void)
     CU_ASSERT_TRUE(set_changes(3, NOW - 1000, true)); /* one of three is lost */
 }
 
+/* B and C have reported their WAL in the failover, and are not connected to the new primary yet. */
+static void standbys_that_wait_their_turn_stay_synchronous(void)
+{
+    begin_healthy();
+    for (int32_t node_id = B; node_id <= C; node_id++) {
+        has_data(report_of(node_id), &bench.cluster, HELD);
+        report_of(node_id)->following = report_of(node_id)->receiver_streaming = false;
+    }
+    bench.view.promoted_at_us = NOW - SECOND / 4;
+    CU_ASSERT(proposes_nothing());
+    bench.view.promoted_at_us = NOW - SECOND / 2;
+    CU_ASSERT(leader_proposes(COMMAND_ADD) && bench.plan.commands[0].add.requirement.k == 0);
+}
+
 static const struct unit_test tests[] = {
+    { "standbys that wait their turn stay synchronous", standbys_that_wait_their_turn_stay_synchronous },
     { "one voter's sign is enough", one_voters_sign_is_enough },
     { "a FENCE needs a standby that can take over", a_fence_needs_a_ready_standby },
     { "a server that last ran as a standby is not restarted", a_former_standby_is_not_restarted },

@@ -243,6 +243,7 @@ static bool standby_is_excused(const struct leader_turn *turn)
 /*
  * Returns whether enough standbys are just switching to the timeline of a new primary. Their streams pause for that.
  * A change of the synchronous set would compete with the first commits, or let them go on without a standby.
+ * A standby that has reported its WAL in this failover counts too, because it may wait its turn (node/stagger.c).
  */
 static bool standbys_are_attaching(const struct leader_turn *turn, const struct requirement *newest)
 {
@@ -250,8 +251,9 @@ static bool standbys_are_attaching(const struct leader_turn *turn, const struct 
 
     for (uint32_t i = 0; i < turn->cluster->member_count; i++) {
         const struct report *report = turn->plan->members.members[i].report;
-        following += report && report->pg_state == PG_STANDBY && report->following &&
-                     requirement_names(newest, report->directory);
+        if (report && report->pg_state == PG_STANDBY && requirement_names(newest, report->directory))
+            following +=
+                report->following || (report->fence.data && token_is(report->fence.token, turn->cluster->token));
     }
     return following >= newest->k && turn->view->promoted_at_us != 0 &&
            turn->now_us - turn->view->promoted_at_us < (int64_t)following * ATTACH_EACH_US;
