@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "guard/process.h"
 #include "pg/connections/postmaster.h"
 #include "pg/files/fence_module.h"
 #include "pg/files/received.h"
@@ -443,6 +444,21 @@ static void pg_status_watch_summarizer(struct probe *probe, const struct status_
         status->summarizer_fails_since_us = status->summarizer_failed_at_us;
 }
 
+/*
+ * Whether replay has found no more WAL. A startup process that is suspended, swapped out or without a CPU keeps its
+ * last wait event although WAL has arrived. So the event counts only once the process was seen asleep at this position.
+ */
+static bool pg_status_is_starved(const struct pg_status *before, const struct status_answer *answer)
+{
+    struct process startup;
+
+    if (!answer->waiting || answer->receiver_streaming)
+        return false;
+    if (before->replay_starved && lsn_cmp(before->replayed, answer->replayed) == 0)
+        return true;
+    return !process_look(answer->startup, &startup) || startup.state == 'S';
+}
+
 void pg_status_from_answer(struct probe *probe, const struct status_answer *answer, bool new_conn)
 {
     struct pg_status *status = &probe->status;
@@ -458,12 +474,12 @@ void pg_status_from_answer(struct probe *probe, const struct status_answer *answ
     status->wal_broken = status->unopened = false;
     status->unstarted_copy = false;
     status->postmaster_started_us = answer->postmaster_started_us;
+    status->replay_starved = pg_status_is_starved(status, answer);
     status->replayed = answer->in_recovery ? answer->replayed : answer->flushed;
     pg_status_set_paused(probe, answer);
     status->replay_delayed = answer->delayed;
     status->replay_blocked = answer->blocked;
     pg_status_watch_summarizer(probe, answer);
-    status->replay_starved = answer->waiting && !answer->receiver_streaming;
     status->replay_lag_us = answer->replay_lag_us;
     status->receiver = answer->receiver;
     status->receiver_streaming = answer->receiver_streaming;

@@ -115,14 +115,33 @@ def flipped_bit_switchover(stage, _note):
         raise Failure(f"the promotion should have failed: {done.stdout}{done.stderr}")
 
 
+def suspend_replay(standby):
+    """Suspends the startup process while it waits for WAL, and returns its pid."""
+    idle = "SELECT pid FROM pg_stat_activity WHERE wait_event = 'RecoveryWalStream'"
+    startup = int(wait_for("replay to wait for WAL", lambda: standby.sql(idle), WAIT_S)[0][0])
+    os.kill(startup, signal.SIGSTOP)
+    return startup
+
+
+@scenario(durability=(), root=True, bare=BARE)
+def stalled_replay_of_standby(stage, _note):
+    """a standby loses its stream while its startup process does not run: it is not restarted for damaged WAL"""
+    commits = Commits(stage)
+    standby = commits.standby
+    startup = suspend_replay(standby)
+    commits.write()
+    os.kill(int(standby.value("SELECT pid FROM pg_stat_wal_receiver")), signal.SIGTERM)
+    stays("the trust in its WAL", lambda: not standby.host.count_in("WAL_DAMAGED", "daemon.log"), 6, 0.3)
+    os.kill(startup, signal.SIGCONT)
+    commits.check_whole()
+
+
 @scenario(durability=(), root=True, bare=BARE)
 def stalled_replay(stage, _note):
     """the elected node's startup process does not run for a while: its WAL is not taken for damaged"""
     commits = Commits(stage)
     standby = commits.standby
-    idle = "SELECT pid FROM pg_stat_activity WHERE wait_event = 'RecoveryWalStream'"
-    startup = int(wait_for("replay to wait for WAL", lambda: standby.sql(idle), WAIT_S)[0][0])
-    os.kill(startup, signal.SIGSTOP)
+    startup = suspend_replay(standby)
     commits.write()
     commits.primary.host.kill()
     wait_for("the promotion to begin", lambda: standby.host.count_in('action="promote"', "daemon.log"), WAIT_S)
