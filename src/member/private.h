@@ -70,6 +70,7 @@ struct manager {
     uint8_t reported[REPORT_BYTES_MAX]; /* and its encoding: they show changes */
     size_t reported_length;
     int64_t reported_at_us;
+    uint64_t reported_only_to;              /* the Raft leader that got the last change; 0: all members got it */
     bool lease_spoken;                      /* a renewal or an answer was sent since the last turn, */
     int64_t rode_at_us;                     /* and when a report last went with one */
     char overridden[NAME_SIZE];             /* the setting that another program has changed; "": none */

@@ -543,9 +543,11 @@ int64_t manager_send_report(struct manager *manager, int64_t now_us)
         message.report.end = manager->report.end;
     int64_t due_us = report_due_us(manager, every_us);
     bool regular = report_rides(manager, every_us, now_us) || now_us >= due_us;
-    if (!report_has_changed(manager, &message) && !regular)
+    bool missed = manager->reported_only_to != 0 && manager->reported_only_to != manager->lead.raft.leader_id;
+    if (!report_has_changed(manager, &message) && !regular && !missed)
         return due_us;
     bool to_all = regular || report_is_urgent_for(manager, cluster, manager->node.raft_id);
+    manager->reported_only_to = to_all ? 0 : manager->lead.raft.leader_id;
     if (to_all)
         manager->reported_at_us = now_us;
     memcpy(&message.report, &manager->report, report_size(&manager->report));

@@ -62,10 +62,29 @@ static void all_hear_a_leader_and_a_member_without_one(void)
     CU_ASSERT_EQUAL(change_after(2000), all);
 }
 
+/* Returns who gets the unchanged report when this node has become the leader. */
+static uint32_t hand_over_to(int32_t node_id)
+{
+    receivers = 0;
+    world.manager.lead.raft.leader_id = cluster_member(&world.manager.cluster, node_id)->raft_id;
+    (void)manager_send_report(&world.manager, WORLD_NOW_US + 1000);
+    return receivers;
+}
+
+static void a_new_leader_gets_the_change_that_it_missed(void)
+{
+    (void)begin(7);
+    CU_ASSERT_EQUAL(hand_over_to(C), 0);
+    CU_ASSERT_EQUAL(change_after(1000), 1U << A | 1U << C);
+    CU_ASSERT_EQUAL(hand_over_to(B), 1U << A | 1U << B);
+    CU_ASSERT_EQUAL(hand_over_to(B), 0);
+}
+
 static const struct unit_test tests[] = {
     { "a small cluster hears each change", a_small_cluster_hears_each_change },
     { "changes do not put the regular report off", changes_do_not_put_the_regular_report_off },
     { "all hear a leader, and a member without one", all_hear_a_leader_and_a_member_without_one },
+    { "a new leader gets the change that it missed", a_new_leader_gets_the_change_that_it_missed },
 };
 
 const struct unit_suite suite_manager_reports = UNIT_SUITE("manager_reports", tests);
