@@ -305,6 +305,8 @@ static void decide_node(struct manager *manager, int64_t now_us)
 
     node->grants_end_us = lease_voter_over_at(&manager->voter, &manager->cluster);
     node->holder_guard_us = lease_voter_guard_at(&manager->voter, &manager->cluster);
+    node->cut_off = manager->lead.leaderless_since_us != 0 &&
+                    now_us - manager->lead.leaderless_since_us > assess_current_us(&manager->cluster);
     if (node->kind == NODE_DATA)
         service_observe(node, &manager->cluster, now_us);
     else

@@ -51,20 +51,6 @@ static struct advice overview_advise_takeover(const struct status_facts *facts)
     return (struct advice){ .is_cut = false };
 }
 
-/* Another member leads Raft or holds the lease, so the cluster works without this node. */
-static bool overview_is_left_behind(const struct status_facts *facts)
-{
-    const struct cluster *cluster = status_cluster(facts);
-
-    for (uint32_t i = 0; i < cluster->member_count; i++) {
-        const struct report *report = status_fresh(facts, &cluster->members[i]);
-        if (report && report->node_id != facts->settings->node_id && (report->leads || report->lease_valid) &&
-            !report->leaderless)
-            return true;
-    }
-    return false;
-}
-
 /*
  * This member has started, and a majority is missing. The text names the members whose daemons do not answer. So an
  * operator sees that this node belongs to a cluster, and does not found a new one.
@@ -79,10 +65,12 @@ static void overview_wait_for_majority(const struct status_facts *facts, char *r
         missing += overview_is_missing(facts, &cluster->members[i]);
     uint32_t answering = cluster_voters(cluster) - missing;
     const struct sight sight = status_sight(facts);
-    if (overview_is_left_behind(facts)) {
-        (void)text_copy(ret_text, NOTE_SIZE,
-                        "the Raft log: the other members have a leader, but its messages do not arrive here. Check the "
-                        "firewalls, and whether large packets pass (path MTU)");
+    const struct member *informed = survivor_find_informed(&sight);
+    if (informed) {
+        *ret_advice = advice_on(informed->name, "rmctl status");
+        advice_print(ret_text, NOTE_SIZE, ret_advice,
+                     "the Raft log: the other members have a leader, but its messages do not arrive here. Check the "
+                     "firewalls, and whether large packets pass (path MTU). To see the state of the cluster, run");
         return;
     }
     if (survivor_has_majority(&sight)) {

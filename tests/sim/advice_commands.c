@@ -177,6 +177,7 @@ static const struct {
     { "primary register", NULL },
     { "switchover", NULL }, /* planned.c */
     { "detach", NULL },
+    { "status", NULL }, /* lasting.c */
 };
 
 static struct arguments advice_split(const char *text)

@@ -59,6 +59,19 @@ static void lasting_play(struct lasting_run *run, int64_t for_us)
         continue;
 }
 
+/* No change of a setting reaches a primary without a Raft leader. */
+static void lasting_judge_remedy(struct host *host, const struct overview *overview)
+{
+    for (uint32_t i = 0; i < overview->member_count && overview->cut_off_ms > DENIAL_US / MS; i++) {
+        const struct notes *problems = &overview->members[i].problems;
+        if (overview->members[i].member->node_id != host->node_id)
+            continue;
+        for (const char *text = notes_next(problems, NULL); text; text = notes_next(problems, text))
+            if (strstr(text, "commits wait") && strstr(text, "rmctl config set"))
+                check_fail(host->world, "ADVICE", "%s has no Raft leader, and says: %s", host->name, text);
+    }
+}
+
 /* Compares the first line of status on each host with the clients. */
 static void lasting_judge_status(struct lasting_run *run)
 {
@@ -70,6 +83,8 @@ static void lasting_judge_status(struct lasting_run *run)
         bool commit = run->commits_since_us != 0;
         bool there =
             commit && overview && overview->cluster->primary.node_id == (int32_t)world->check.last_ack_host + 1;
+        if (overview)
+            lasting_judge_remedy(&world->hosts[i], overview);
         if (world->plant == PLANT_VAIN_PROMISE && overview)
             writes = WRITES_YES;
         run->promised_us[i] = writes == WRITES_YES && !there ? run->promised_us[i] + STEP_US : 0;
@@ -101,13 +116,19 @@ static void lasting_step(struct lasting_run *run)
 
 /*
  * The operator runs only the command of the block "Waiting". Behind a broken link, status may not know whether the
- * cluster accepts writes, and refers to another node. The operator then asks at the other end of that link.
+ * cluster accepts writes, and refers to another node. The operator then asks at the other end of that link. If
+ * status names the node on which to ask, the operator goes there.
  */
 static bool lasting_follow_status(const struct lasting_run *run, struct host *host)
 {
     const struct overview *overview = advice_ask_status(host);
 
-    if (overview && overview->writes == WRITES_UNKNOWN && run->on_links && advice_ask_status(run->victim) &&
+    if (!overview)
+        return false;
+    if (strcmp(overview->waiting_advice.command, "rmctl status") == 0)
+        host =
+            world_host(run->world, cluster_member_by_name(overview->cluster, overview->waiting_advice.host)->node_id);
+    if (overview->writes == WRITES_UNKNOWN && run->on_links && advice_ask_status(run->victim) &&
         advice_read_wait(run->victim, WAY_QUORUM))
         return true;
     return advice_ask_status(host) && (advice_read_wait(host, WAY_PROMOTE) || advice_read_wait(host, WAY_QUORUM));

@@ -7,6 +7,7 @@
 #include "core/leader/memory.h"
 #include "core/operate/outage.h"
 #include "core/operate/replace.h"
+#include "core/operate/survivor.h"
 #include "member/sight.h"
 #include "status_world.h"
 
@@ -241,6 +242,26 @@ static void nothing_is_lost_without_a_confirmation(void)
     }
 }
 
+/* This member hears only B, and knows no leader. */
+static void a_broken_link_is_no_lost_majority(void)
+{
+    begin();
+    memset(sight.peers, 0, sizeof sight.peers);
+    sight.peers[cluster_member(cluster, B) - cluster->members].report = report_of(B);
+    sight.leaderless_since_us = now_us - 10 * SECOND;
+    report_of(B)->leads = false;
+    report_of(B)->contact = (struct contact_report){ .count = 2, .rows = { { .node_id = A }, { .node_id = B } } };
+    CU_ASSERT_EQUAL(outage_find(&sight, &plan).wait.kind, WAIT_LEADER_UNHEARD);
+    CU_ASSERT_PTR_EQUAL(survivor_find_informed(&sight), cluster_member(cluster, A));
+    report_of(B)->leaderless = true;
+    CU_ASSERT_EQUAL(outage_find(&sight, &plan).wait.kind, WAIT_NO_MAJORITY);
+    report_of(B)->leaderless = false;
+    report_of(B)->contact.rows[0].silent = true;
+    CU_ASSERT_EQUAL(outage_find(&sight, &plan).wait.kind, WAIT_NO_MAJORITY);
+    report_of(B)->leads = true;
+    CU_ASSERT_PTR_EQUAL(survivor_find_informed(&sight), cluster_member(cluster, B));
+}
+
 static void each_row_has_its_own_name_and_a_limit_in_words(void)
 {
     char text[TEXT_SIZE];
@@ -262,6 +283,7 @@ static const struct unit_test tests[] = {
     { "only a primary without commits is replaced", only_a_primary_without_commits_is_replaced },
     { "the chosen standby copies while it advances", the_chosen_standby_copies_while_it_advances },
     { "nothing is lost without a confirmation", nothing_is_lost_without_a_confirmation },
+    { "a broken link is no lost majority", a_broken_link_is_no_lost_majority },
     { "each row has its own name, and a limit in words", each_row_has_its_own_name_and_a_limit_in_words },
 };
 

@@ -209,6 +209,9 @@ static uint32_t service_find_waiting(struct service *service, const struct node_
         return 0;
     if (cluster->policy.durability == DURABILITY_ASYNC)
         remedy = " until this server has loaded durability = async, which raftmgrd is about to do";
+    else if (view->cut_off)
+        remedy = ": their synchronous standbys do not confirm them, and no change of durability can reach this node "
+                 "without a Raft leader. Check its network";
     else if (sync_set_is_inherited(cluster))
         remedy = " for the standbys that this server had before raftmgr, and too few of them stream. Bring them back, "
                  "or register a standby. To accept writes without one, run \"rmctl config set durability async\"";

@@ -161,6 +161,7 @@ struct node_view {
     char refusal[TEXT_SIZE];  /* why */
     uint64_t preparing_for;   /* likewise, for which it has begun */
     int64_t preparing_since_us;
+    bool cut_off;           /* this node has known no Raft leader for failure_timeout */
     bool want_primary_data; /* the leader asks the replaced primary for its end of WAL */
     int32_t fetch_from;     /* the leader asks this fenced standby to copy WAL from that fenced node; 0: it does not */
     const struct report *primary;              /* newest report of the present primary; NULL: no current one */

@@ -34,7 +34,7 @@ static struct wait outage_find_wait(const struct sight *sight, const struct lead
         return (struct wait){ .kind = cluster->pause == PAUSE_ON ? WAIT_PAUSED : WAIT_SOME_COMMIT };
     }
     if (survivor_is_cut_off(sight))
-        return (struct wait){ .kind = WAIT_NO_MAJORITY };
+        return (struct wait){ .kind = survivor_find_informed(sight) ? WAIT_LEADER_UNHEARD : WAIT_NO_MAJORITY };
     if (cluster->operation.kind != OPERATION_NONE || wait.kind == WAIT_ALONE)
         return wait;
     if (wait.kind == WAIT_PRIMARY_UNREACHED && !sight->raft->leader && !report)

@@ -25,6 +25,43 @@ bool survivor_is_leaderless(int64_t leaderless_since_us, int64_t now_us)
     return leaderless_since_us != 0 && now_us - leaderless_since_us > ELECTION_MAX_US;
 }
 
+/* Returns a possible leader that is silent here, if the sender hears it and a majority without this member. */
+static const struct member *survivor_find_hidden(const struct sight *sight, const struct report *report)
+{
+    const struct cluster *cluster = sight->cluster;
+    const struct member *hidden = NULL;
+    uint32_t heard = 0;
+
+    for (const struct member *voter = cluster->members; voter < cluster->members + cluster->member_count; voter++) {
+        const struct contact_row row = contact_report_find(&report->contact, voter->node_id);
+        if (!voter->voter || voter->node_id == sight->node->node_id || row.node_id == 0 || row.silent)
+            continue;
+        heard++;
+        if (member_may_lead(voter) && !sight_recent(sight, voter))
+            hidden = voter;
+    }
+    return report->hello && heard >= cluster_majority(cluster) ? hidden : NULL;
+}
+
+const struct member *survivor_find_informed(const struct sight *sight)
+{
+    const struct cluster *cluster = sight->cluster;
+    const struct member *informed = NULL;
+
+    if (sight_cut_off_us(sight) == 0)
+        return NULL;
+    for (const struct member *other = cluster->members; other < cluster->members + cluster->member_count; other++) {
+        const struct report *report = sight_recent(sight, other);
+        if (!report || report->leaderless || other->node_id == sight->node->node_id)
+            continue;
+        if (report->leads)
+            return other;
+        if (!informed)
+            informed = report->lease_valid ? other : survivor_find_hidden(sight, report);
+    }
+    return informed;
+}
+
 /* The voters are those of the witness: the others may have missed the entry that gave them a vote. */
 const struct member *survivor_find_blocker(const struct sight *sight)
 {

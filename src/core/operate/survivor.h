@@ -44,6 +44,11 @@ bool survivor_is_leaderless(int64_t leaderless_since_us, int64_t now_us);
  * lack and cannot get from it, so it gives them no vote, and it cannot lead itself (decision 0025).
  */
 const struct member *survivor_find_blocker(const struct sight *sight);
+/*
+ * If this member is cut off while the others are seen to work without it, returns the member whose status knows most:
+ * the Raft leader, if that can be told. Otherwise returns NULL.
+ */
+const struct member *survivor_find_informed(const struct sight *sight);
 /* The member may have more data than its report shows. */
 bool survivor_shows_too_little(const struct report *report);
 /*
