@@ -2,6 +2,7 @@
 #include "control/switchover.h"
 
 #include "base/text.h"
+#include "view/notes.h"
 
 #define LINE_SIZE (2 * (size_t)TEXT_SIZE)
 
@@ -109,12 +110,14 @@ void switchover_tell_conditions(struct request *request, const struct conditions
     for (uint32_t i = 0; i < conditions->count; i++) {
         const struct condition *condition = &conditions->list[i];
         const char *text = condition->met ? plain[condition->kind].met : plain[condition->kind].failed;
-        char line[LINE_SIZE] = "";
-        if (!text)
+        char line[LINE_SIZE] = "", named[NOTE_SIZE];
+        if (!text) {
             say_condition(cluster, condition, line);
+            text = condition->member ? notes_name_node(line, condition->member->name, named) : line;
+        }
         if (condition->met)
-            request_tell_passed(request, text ? text : line);
+            request_tell_passed(request, text);
         else
-            request_tell(request, "ERROR", "%s", text ? text : line);
+            request_tell(request, "ERROR", "%s", text);
     }
 }

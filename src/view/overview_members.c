@@ -198,7 +198,7 @@ static void member_problems(const struct status_facts *facts, const struct membe
     bool vague = report->trouble == TROUBLE_READ_ONLY || report->trouble == TROUBLE_NO_SPACE ||
                  report->trouble == TROUBLE_NO_XIDS;
     if (report->trouble == TROUBLE_FAILED && report->pg_state == PG_STOPPED && report->pg_was_primary)
-        notes_add(list, "PostgreSQL is not started: %s", report->waiting);
+        notes_add(list, "PostgreSQL is not started: %s", notes_name_node(report->waiting, member->name, named));
     else if (trouble_text(report->trouble) && !(explained && vague))
         notes_add(list, "%s", trouble_text(report->trouble));
     const char *password = members_find_refused_password(&report->problems);

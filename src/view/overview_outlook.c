@@ -34,6 +34,7 @@ static void say_member(struct notes *list, const struct status_facts *facts, con
     const struct report *report = status_fresh(facts, member);
     uint32_t index = (uint32_t)(member - cluster->members);
     int64_t age_us = 0;
+    char named[NOTE_SIZE];
 
     if (!report) {
         if (status_report(facts, member, &age_us))
@@ -50,7 +51,8 @@ static void say_member(struct notes *list, const struct status_facts *facts, con
         notes_add(list, "%s has reported %" PRIX64 "/%" PRIX64 " on timeline %" PRIu32, member->name,
                   report->fence.end.at >> 32, report->fence.end.at & UINT32_MAX, report->fence.timeline.no);
     else if (member->kind == NODE_DATA && plan->ranked)
-        notes_add(list, "%s %s (%s)", member->name, verdict_text(plan->ranking.verdicts[index]), report->waiting);
+        notes_add(list, "%s %s (%s)", member->name, verdict_text(plan->ranking.verdicts[index]),
+                  notes_name_node(report->waiting, member->name, named));
     if (plan->ranked && plan->ranking.verdicts[index] == VERDICT_LAG_LIMIT)
         notes_add(list, "%s %s", member->name, verdict_text(VERDICT_LAG_LIMIT));
     if (plan->ranked && plan->ranking.verdicts[index] == VERDICT_DAMAGED)

@@ -228,6 +228,7 @@ static void tells_what_a_failover_waits_for(void)
                                            .end = report->end };
     report = world_hear(&world, C, 0);
     report->following = report->receiver_streaming = false;
+    (void)text_copy(report->waiting, sizeof report->waiting, RUN_REINIT);
     world_link(&world);
     json_t *status = status_json(&world.facts);
     const json_t *operation = at(status, "operation");
@@ -243,6 +244,7 @@ static void tells_what_a_failover_waits_for(void)
     CU_ASSERT_PTR_NOT_NULL(strstr(text(operation, "waiting_for"), "(1.3 s left)"));
     CU_ASSERT_PTR_NOT_NULL(strstr(why, "node2 has reported 0/5000148 on timeline 3"));
     CU_ASSERT_PTR_NOT_NULL(strstr(why, "node1 has not answered for 5.0 s"));
+    CU_ASSERT_PTR_NOT_NULL(strstr(why, "rmctl node reinit node3"));
     CU_ASSERT_STRING_EQUAL(text(of_node(at(status, "members"), B), "state"), "fenced");
     CU_ASSERT_EQUAL(number(of_node(at(status, "candidates"), C), "rank"), 0);
     free(why);

@@ -5,6 +5,7 @@
  * ends early. Another node gets the order by the log. The request waits until the server does its work again.
  */
 #include "control/request.h"
+#include "view/notes.h"
 
 struct restart {
     char node_name[NAME_SIZE]; /* name or number; "": this node */
@@ -145,8 +146,19 @@ static bool restart_serves(const struct request *request, const struct report *r
     return report->pg_answering && serves && report->server_started_us != restart->started_us;
 }
 
+/* Puts the name of the restarted node into a text from its report. ret has the size NOTE_SIZE. */
+static const char *restart_name_node(const struct request *request, const char *text, char *ret)
+{
+    const struct restart *restart = request->task;
+    const struct member *member = cluster_member(manager_snapshot(request->control->manager).cluster, restart->node_id);
+
+    return member ? notes_name_node(text, member->name, ret) : text;
+}
+
 static void restart_tell_wait(struct request *request, const struct report *report, bool primary)
 {
+    char named[NOTE_SIZE];
+
     if (!report)
         request_wait(request, "a heartbeat from the raftmgrd of that node");
     else if (primary && !report->lease_valid)
@@ -157,7 +169,7 @@ static void restart_tell_wait(struct request *request, const struct report *repo
         request_wait(request, "the standby to stream again. It is up, but receives no WAL");
     else
         request_wait(request, "PostgreSQL to accept clients again (state: %s)%s%s", pg_state_name(report->pg_state),
-                     primary ? "" : ": ", primary ? "" : report->waiting);
+                     primary ? "" : ": ", primary ? "" : restart_name_node(request, report->waiting, named));
 }
 
 /* False: the request has been refused. */
@@ -218,7 +230,9 @@ static void restart_await(struct request *request)
     restart_tell_wait(request, report, primary);
     const struct problem *unheard = runs ? problems_find(&report->problems, PROBLEM_UNHEARD) : NULL;
     if (unheard) {
-        request_refuse(request, ERR_CONFIG, NULL, "PostgreSQL was restarted, but %s", unheard->text);
+        char named[NOTE_SIZE];
+        request_refuse(request, ERR_CONFIG, NULL, "PostgreSQL was restarted, but %s",
+                       restart_name_node(request, unheard->text, named));
         return;
     }
     if (!runs || !restart_serves(request, report, primary) ||

@@ -421,8 +421,12 @@ static void switchover_follow(struct request *request)
         request_answer(request, result);
         return;
     }
-    if (old)
-        request_wait(request, "the old primary to stream from the new one; %s", old->waiting);
+    const struct member *from =
+        cluster_member(manager_snapshot(request->control->manager).cluster, switchover->from_id);
+    char named[NOTE_SIZE];
+    if (old && from)
+        request_wait(request, "the old primary to stream from the new one; %s",
+                     notes_name_node(old->waiting, from->name, named));
     if (request_is_late(request))
         request_refuse(request, ERR_INCOMPLETE, "raftmgrd keeps trying; \"rmctl status\" shows the progress",
                        "the switchover succeeded, but the old primary is not a streaming standby yet; it waits for %s",
