@@ -169,7 +169,9 @@ def lost_wal_in_archive(stage, _note):
                     "INSERT INTO public.marks VALUES (2)", "-c", "SELECT pg_switch_wal()"])
     startup = int(standbys[1].value("SELECT pid FROM pg_stat_activity WHERE backend_type = 'startup'"))
     first.host.kill()
+    standbys[0].daemon.send_signal(signal.SIGSTOP)  # Without a majority, the failover cannot come first.
     wait_for("the standby to rest between two tries", lambda: rests(standbys[1], startup), FAILOVER_S)
+    standbys[0].daemon.send_signal(signal.SIGCONT)
     second = cluster.wait_primary(first)
     put_into_archive(archive, first, position)
     wait_for("the standby to follow", lambda: standbys[1].value("SELECT current_setting('primary_conninfo') <> ''") == "t",
