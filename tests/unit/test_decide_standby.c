@@ -294,8 +294,24 @@ static void a_start_that_fails_is_not_cancelled(void)
     CU_ASSERT_EQUAL(bench.plan.action.kind, ACT_KILL);
 }
 
+/* The orphans of a primary could still commit, so only those are killed at once. */
+static void orphans_do_not_cancel_a_standbys_stop(void)
+{
+    static struct bench bench;
+
+    for (int was_primary = 0; was_primary < 2; was_primary++) {
+        begin_rewound(&bench);
+        bench.view.pg.state = PG_ORPHANS;
+        bench.view.pg.was_primary = was_primary;
+        bench.view.acting = ACT_STOP;
+        node_decide(&bench.cluster, &bench.view, NOW, &bench.plan);
+        CU_ASSERT_EQUAL(bench.plan.cancel, was_primary);
+    }
+}
+
 static const struct unit_test tests[] = {
     { "a start that fails is not cancelled", a_start_that_fails_is_not_cancelled },
+    { "orphans do not cancel a standby's stop", orphans_do_not_cancel_a_standbys_stop },
     { "a standby whose WAL is gone is cloned", a_standby_whose_wal_is_gone_is_cloned },
     { "a crashed primary is read before it is started", a_crashed_primary_is_read_before_it_is_started },
     { "only rejoin = clone lets a rewind choose a copy", only_rejoin_clone_lets_a_rewind_choose_a_copy },

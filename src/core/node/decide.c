@@ -57,6 +57,20 @@ void node_kill(struct node_turn *turn, enum why why)
     node_because(turn, why, NULL);
 }
 
+/*
+ * A kill would cancel the running action, and so discard its result. A failed start reports the reason that decides on
+ * a repair. A standby's stop ends the remaining processes itself, and may then read the end of WAL. The logging
+ * collector always outlives the postmaster, so on a slow host every attempt would be canceled.
+ */
+void node_end_orphans(struct node_turn *turn, enum why why)
+{
+    const struct node_view *view = turn->view;
+
+    if (view->acting != ACT_START_STANDBY && (view->acting != ACT_STOP || view->pg.was_primary))
+        (void)node_want(turn, ACT_KILL, STOP_TIMEOUT_US, NULL);
+    node_because(turn, why, "stopping the remaining processes of the old server");
+}
+
 void node_conf_detached(const struct node_turn *turn, struct pg_conf *conf)
 {
     *conf = (struct pg_conf){ .token = turn->cluster->token };

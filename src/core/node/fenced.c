@@ -94,10 +94,7 @@ static void reveal_end(struct node_turn *turn)
         node_want(turn, ACT_START_STANDBY, REPLAY_TIMEOUT_US, &conf)->confirm_us = CONFIRM_TIMEOUT_US;
         node_because(turn, WHY_FENCED_DETACH, "starts without a connection to a primary");
     } else if (pg->state == PG_ORPHANS) {
-        /* A start that is failing reports its reason first, so that status can name it. */
-        if (turn->view->acting != ACT_START_STANDBY)
-            (void)node_want(turn, ACT_KILL, STOP_TIMEOUT_US, NULL);
-        node_because(turn, WHY_FENCED_DETACH, "stopping the remaining processes of the old server");
+        node_end_orphans(turn, WHY_FENCED_DETACH);
     } else if (pg->state == PG_STARTING && names_no_upstream(turn)) {
         turn->plan->query_status = true;
         node_because(turn, WHY_FENCED_END, "it does not accept connections yet");

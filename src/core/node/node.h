@@ -42,6 +42,8 @@ void node_observe_volumes(struct node_view *view, const struct cluster *cluster)
 bool node_stops_without_volume(struct node_turn *turn);
 /* From now on both the guard and the daemon stop PostgreSQL. */
 void node_kill(struct node_turn *turn, enum why why);
+/* Ends the processes that have outlived the postmaster of a node that is to be a standby. */
+void node_end_orphans(struct node_turn *turn, enum why why);
 /* Settings of a server without upstream, under the current token. */
 void node_conf_detached(const struct node_turn *turn, struct pg_conf *conf);
 /* Points the settings at this member's server, as the log describes both ends. */

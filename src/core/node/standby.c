@@ -569,10 +569,7 @@ void node_standby(struct node_turn *turn)
         standby_start_server(turn);
         break;
     case PG_ORPHANS:
-        /* If the server has just ended in its start, that action reports the reason, which decides on a repair. */
-        if (view->acting != ACT_START_STANDBY)
-            (void)node_want(turn, ACT_KILL, STOP_TIMEOUT_US, NULL);
-        node_because(turn, WHY_STANDBY_START, "stopping the remaining processes of the old server");
+        node_end_orphans(turn, WHY_STANDBY_START);
         break;
     case PG_STANDBY:
         if (node_restart_for_parameters(turn))

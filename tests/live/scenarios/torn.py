@@ -2,6 +2,7 @@
 
 import os
 import signal
+from contextlib import ExitStack
 
 from place import send
 from scenarios.archives import Archive
@@ -109,6 +110,25 @@ def torn_strict(stage, _note, unit=SEGMENT):
     first.boot()
     await_rows(first)
     check_never_copied(*standbys)
+
+
+@scenario(durability=None, root=True, bare=BARE)
+def torn_with_late_logger(stage, _note):
+    """the logging collector outlives the postmaster of a standby with a torn record: one restart is enough"""
+    cluster = found(stage)
+    first, *standbys = cluster.nodes
+    tear(first, standbys)
+    starts = {node: actions(node, "start as standby") for node in standbys}
+    first.host.kill()
+    with ExitStack() as pipes:
+        for node in standbys:   # The collector ends when the last writer has closed its pipe.
+            pipes.enter_context(open(f"/proc/{node.postmaster()}/fd/2", "wb"))
+        second = cluster.wait_primary(first)
+        commit_rows(second)
+        other, = cluster.others(first, second)
+        await_rows(other)
+    if (count := actions(other, "start as standby") - starts[other]) != 1:
+        raise Failure(f"{other.name} was started {count} times")
 
 
 def archiving(stage):
