@@ -432,6 +432,7 @@ int manager_apply(struct manager *manager, const uint8_t *bytes, size_t length, 
     if (result == APPLY_OK) {
         state_moved(manager, command->kind, now_us);
         leave_observe(&manager->node, &manager->cluster, command);
+        service_observe_command(&manager->node.service, command);
         note_vote(manager, command);
         obey_restart_order(manager, command, now_us);
     }

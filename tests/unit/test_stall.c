@@ -256,7 +256,10 @@ static void a_switchover_by_hand_is_not_undone(void)
         serve();
         cluster.records[cluster.record_count++ % RECORDS_MAX] =
             (struct record){ .kind = RECORD_STANDBY_SWITCHOVER, .node_id = A, .former_primary = B };
-        view.service.unchosen = !by_hand;
+        struct command command = { .kind = COMMAND_SWITCHOVER, .switchover.reason = "its host has a fault (address)" };
+        if (by_hand)
+            command.switchover.reason[0] = '\0';
+        service_observe_command(&view.service, &command);
         view.primary_since_us = NOW;
         bring(HINDRANCE_ADDRESS, LOGIN_WORKS);
         CU_ASSERT_EQUAL(pass(5 * LIMIT, NOTHING), !by_hand);

@@ -305,17 +305,18 @@ static bool service_follows_switchover(const struct cluster *cluster, int32_t no
     return false;
 }
 
+void service_observe_command(struct service *service, const struct command *command)
+{
+    if (command->kind == COMMAND_SWITCHOVER)
+        service->unchosen = command->switchover.reason[0] != '\0';
+}
+
 /* An operator's switchover accepts the lesser faults of its target. A new daemon takes those that it finds for them. */
 static void service_observe_choice(struct node_view *view, const struct cluster *cluster, uint32_t found,
                                    int64_t now_us)
 {
     struct service *service = &view->service;
 
-    for (uint32_t i = 0; i < MEMBERS_MAX; i++)
-        if (view->reports[i] && view->reports[i]->service.asks != 0)
-            service->asked_us = now_us;
-    if (cluster->operation.kind != OPERATION_NONE && view->operation_seen != cluster->operation.at)
-        service->unchosen = service->asked_us != 0 && now_us - service->asked_us < FLICKER_US;
     if (!cluster_is_primary(cluster, view->node_id))
         service->accepted = 0;
     else if (view->primary_since_us != 0 && now_us - view->primary_since_us < ACCEPTS_US && !service->unchosen &&
@@ -349,6 +350,21 @@ static void service_spare_clients(struct node_view *view, const struct cluster *
     }
 }
 
+/*
+ * Returns the faults that this report proves not to follow the primary's role from host to host. A primary that has to
+ * hand over itself proves nothing, because two different faults could otherwise pass the role back and forth.
+ */
+static uint32_t service_list_local(const struct report *other)
+{
+    uint32_t moving = hindrances_with_remedy(REMEDY_HANDOVER) | hindrances_with_remedy(REMEDY_FAILOVER);
+
+    if (!other || other->service.unsure)
+        return 0;
+    if (other->pg_state == PG_STANDBY)
+        return other->service.hindered;
+    return other->pg_state == PG_PRIMARY && other->lease_valid && !(other->service.hindered & moving) ? moving : 0;
+}
+
 /* Notes what has become of the wish to hand over. */
 static void service_observe_handover(struct node_view *view, const struct cluster *cluster, uint32_t found,
                                      int64_t now_us)
@@ -372,8 +388,7 @@ static void service_observe_handover(struct node_view *view, const struct cluste
     if (!service->report.unsure)
         service->tried &= primary ? found : ~found;
     for (uint32_t i = 0; i < MEMBERS_MAX; i++)
-        if (view->reports[i] && view->reports[i]->pg_state == PG_STANDBY && !view->reports[i]->service.unsure)
-            service->tried &= ~view->reports[i]->service.hindered;
+        service->tried &= ~service_list_local(view->reports[i]);
     service->spent &= service->tried;
 }
 

@@ -7,8 +7,8 @@
  * whose sessions fail is restarted: a standby at once, a primary if no standby takes over and none has the same fault.
  *
  * The leader hands over only to a standby without the fault, so a fault that standbys can see makes no circle. One that
- * only a primary shows would. So a node asks again only after a standby has shown the fault, or it has served without
- * it, and not more often than HANDOVERS_MAX times in a row.
+ * only a primary shows would. So a node asks again only after a standby has shown the fault, or a primary has served
+ * without it, and not more often than HANDOVERS_MAX times in a row.
  */
 #ifndef RAFTMGR_CORE_NODE_SERVICE_H
 #define RAFTMGR_CORE_NODE_SERVICE_H
@@ -19,6 +19,7 @@
 
 #define HANDOVERS_MAX 3
 
+struct command;
 struct node_view;
 
 struct finding {
@@ -37,8 +38,7 @@ struct service {
     uint32_t tried, spent;        /* a switchover has begun for these; it has succeeded, or a failover has begun */
     uint32_t held;                /* no session is ended for these: clients commit, or that is not known yet */
     uint32_t accepted;            /* an operator has made this node the primary in spite of these */
-    int64_t asked_us;             /* when another node last asked to hand over */
-    bool unchosen;                /* the newest operation was no operator's */
+    bool unchosen;                /* no operator has asked for the newest switchover */
     int64_t no_address_us;        /* when this primary saw last that no member has a virtual address */
     bool restarted;               /* for failing sessions, and no login has worked since */
     int64_t restarted_us;
@@ -52,6 +52,8 @@ struct service {
 
 /* A part of the daemon has tried something that the server's status does not show. text "": it has worked. */
 void service_tell(struct service *service, enum hindrance kind, const char *text);
+/* Notes from an applied command whether an operator has chosen the next primary. */
+void service_observe_command(struct service *service, const struct command *command);
 /* Brings the findings up to date. Call it before each node_decide(). */
 void service_observe(struct node_view *view, const struct cluster *cluster, int64_t now_us);
 /* As far as this primary can tell, a failover would elect a standby without an operator. */
