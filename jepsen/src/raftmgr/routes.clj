@@ -25,11 +25,11 @@
 (defn- start-haproxy!
   "With the example that the package has."
   [data-hosts]
-  (let [servers (str/join (for [host data-hosts] (str "    server " host " " host ":5432 check port 8008\n")))]
+  (let [servers (str/join (for [host data-hosts] (str "    server " host " " host "$1\n")))]
     (hosts/write! "/etc/haproxy/haproxy.cfg"
                   (-> (c/exec :cat "/usr/share/doc/raftmgr/examples/haproxy.cfg")
                       (str "\n")
-                      (str/replace #"(?m)(^ +server db.*\n)+" servers))))
+                      (str/replace #"(?m)(?:^ +server db\d db\d(.*)\n)+" servers))))
   (c/exec :systemctl :enable :haproxy)
   (c/exec :systemctl :restart :haproxy))
 
