@@ -367,7 +367,8 @@ def pin_over_releases(stage, _note):
     wait_pin(primary)
     wait_for("the start file", lambda: "shared" in read(os.path.join(cluster.data_nodes[1].data, "raftmgr.start.conf")),
              PATIENCE_S)
-    watch = Watch(cluster.data_nodes)
+    # A cluster from 0.3.0 has compatibility = 0.3, with which postgresql.conf may set synchronous_commit.
+    watch = Watch(cluster.data_nodes, tuple(name for name in KEPT if name != "synchronous_commit"))
     for node in cluster.data_nodes:
         put(node, template(node) + HOSTILE)
         reload(node)
