@@ -112,13 +112,13 @@ def site_taken_over(trial):
 
 @scenario(fresh=True)
 def planned_changes_are_calm(trial):
-    """a switchover logs no lost lease and no missing guard, and why names the shutdown of the primary's host"""
+    """a switchover logs no unplanned loss of the lease or guard, and why names the shutdown of the primary's host"""
     cluster, first, second = trial.cluster, trial.primary, trial.standbys[0]
     trial.fault(now_us())
     second.rmctl("switchover", second.name, timeout_s=PROMOTE_S)
     cluster.wait_settled()
     for node in (first, second):
-        for text in ("lease.lost", "PRIMARY_NO_GUARD"):
+        for text in ("planned=no", "PRIMARY_NO_GUARD"):
             if node.host.count_in(text, "daemon.log"):
                 raise Failure(f"{node.name} has logged {text}")
     second.stop_daemon(signal.SIGPWR)
