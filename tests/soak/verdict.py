@@ -146,10 +146,10 @@ class Verdict:
     def repair(self, said):
         """Follows one piece of advice. Returns whether there was one."""
         advised = self.repairs_in(said)
-        # A message that names the file and the refused permission needs no command of rmctl.
+        # A message that names the file and the refused permission, or its chmod, needs no command of rmctl.
         name = self.damage.path.rpartition("/")[2]
         denied = self.damage.how == "unreadable" and "chmod" not in self.followed and \
-            re.search(rf"{re.escape(name)}\b.*[Pp]ermission", said)
+            re.search(rf"{re.escape(name)}\b.*[Pp]ermission|chmod u\+rwx {re.escape(self.damage.path)}$", said, re.M)
         if self.refusal and not self.victim.status():    # the command has asked for a running daemon
             advised = []
         if not self.has_lasted("advice", advised or denied, 0 if self.last_words or self.refusal else ADVICE_S):

@@ -225,6 +225,10 @@ static int clone_places_check_access(const char *directory, struct err *err)
         return 0;
     if (errno != EACCES)
         return err_set(err, ERR_REFUSED, "could not write in directory '%s': %s", existing.text, strerror(errno));
+    struct stat found;
+    if (stat(existing.text, &found) == 0 && found.st_uid == geteuid())
+        return err_advise(err, ERR_REFUSED, advice_here("chmod u+rwx %s", shell_word(existing.text).text),
+                          "no permission for a directory. To correct its mode, run");
     const struct passwd *user = getpwuid(geteuid());
     return err_advise(err, ERR_REFUSED,
                       advice_here("mkdir -p %s && chown %s: %s", shell_word(directory).text,
