@@ -1,6 +1,7 @@
 """The steps of repmgr's quick start that need no service manager. tests/packages has the others."""
 
 import os
+import pwd
 import shlex
 
 from shell import Failure, wait_for
@@ -15,7 +16,7 @@ def refuse_a_foreign_directory(cluster, node):
     os.mkdir(node.data, 0o755)
     if os.geteuid() != cluster.place.owner[0]:
         refused = cluster.clone(node, cluster.nodes[0], "--dry-run", check=False)
-        if refused.returncode == 0 or f"chown {cluster.place.owner[0]}:" not in refused.stderr:
+        if refused.returncode == 0 or f"chown {pwd.getpwuid(cluster.place.owner[0]).pw_name}:" not in refused.stderr:
             raise Failure(f"a dry run passes a directory of root: {refused.stderr}")
     os.chown(node.data, *cluster.place.owner)
 
