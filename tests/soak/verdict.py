@@ -23,6 +23,8 @@ COMMIT = "SELECT pg_logical_emit_message(true, 'soak', 'a commit') WHERE NOT pg_
 ADVISED = re.compile(r'"rmctl ([^"]+)"|[Rr]un(?: on \w+)?: rmctl (.+)$', re.M)
 # The commands that repair a node and give up no commit.
 REPAIRS = re.compile(r"node reinit (?!.*--cancel)|(standby|witness) register --force|restart \w|member invite --replace")
+# The refusals that ask for the same command again. The second comes if the previous cell has just let this node join.
+REPEAT = re.compile(r"then repeat this command|if you have just restarted this one, try again")
 
 
 class Loss(Failure):
@@ -131,7 +133,7 @@ class Verdict:
             tell(self.cluster, f"{self.command.outcome()}: {said}")
             # rmctl prints an advised command on a line of its own.
             self.refusal = re.sub(r"(?m)^ +(rmctl .*)$", r'"\1"', said) if self.command.process.returncode else ""
-            if "then repeat this command" in said:
+            if REPEAT.search(said):
                 self.refusal += f'"rmctl {self.followed[-1]}"'
             self.command = None
         return bool(self.command)
@@ -145,7 +147,7 @@ class Verdict:
 
     def repair(self, said):
         """Follows one piece of advice. Returns whether there was one."""
-        advised = self.repairs_in(said)
+        advised = REPEAT.search(self.refusal) and self.repairs_in(self.refusal) or self.repairs_in(said)
         # A message that names the file and the refused permission, or its chmod, needs no command of rmctl.
         name = self.damage.path.rpartition("/")[2]
         denied = self.damage.how == "unreadable" and "chmod" not in self.followed and \
