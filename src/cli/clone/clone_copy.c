@@ -89,7 +89,7 @@ static bool clone_copy_show_line(void *context, const char *line)
     char text[CLONE_PROGRESS_SIZE];
 
     if (strcmp(line, CLONE_WAITS_LINE) == 0 && !call->options.fast_checkpoint)
-        say(SAY_NOTICE, "waits for a checkpoint of the source, which may take minutes; with -c the copy begins sooner");
+        say(SAY_NOTICE, "waiting for a checkpoint on the source, which may take minutes; -c requests a fast one");
     if (call->cli->options.verbose) {
         fprintf(stderr, "%s\n", line);
         return true;
