@@ -275,6 +275,19 @@ bool world_next(struct world *world, int64_t until_us)
     return true;
 }
 
+/* With strict, commits may wait for a delayed standby that takes no login. Returns that standby, or NULL. */
+static const struct host *world_find_delaying(const struct world *world)
+{
+    const struct cluster *reference = &world->check.reference;
+
+    for (const struct host *host = world->hosts; host < world->hosts + world->profile.data; host++)
+        if (reference->policy.durability == DURABILITY_STRICT && host->server.closed &&
+            host->server.delayed_until_us > world->now_us && world->check.last_ack_us + 2 * SEC < world->now_us &&
+            requirement_names(cluster_requirement(reference), host->directory))
+            return host;
+    return NULL;
+}
+
 /* A repair that begins late, such as a clone, may last beyond the planned end. */
 static void world_settle(struct world *world)
 {
@@ -287,6 +300,11 @@ static void world_settle(struct world *world)
         continue;
     /* While the primary serves, an upgrade waits just as long for a standby, counted from the last Raft election. */
     world->end_us += world->check.reference.change.phase == PHASE_CHECKING ? SETTLED_US / 4 : 0;
+    const struct host *delaying = world_find_delaying(world);
+    if (delaying) {
+        check_excuse(delaying, GAP_DELAYED);
+        world->end_us = delaying->server.delayed_until_us + SETTLED_US / 4;
+    }
     while (world_next(world, world->end_us))
         continue;
 }
