@@ -66,9 +66,8 @@ void absence_knock(void *ctx, const char *conninfo, int64_t timeout_us)
     world_put(host, AT_KNOCKED, answered ? takes_us : timeout_us, answered, 0);
 }
 
-void absence_try_port(void *ctx, const char *conninfo, int64_t timeout_us)
+static void absence_connect(struct host *host, const char *conninfo, int64_t timeout_us, enum moment_kind result)
 {
-    struct host *host = ctx;
     struct world *world = host->world;
     const struct host *other = world->hosts;
 
@@ -77,6 +76,17 @@ void absence_try_port(void *ctx, const char *conninfo, int64_t timeout_us)
     bool open = other->up && server_runs(&other->server) && server_listening(other) == LISTENING_YES &&
                 net_open(world, host->index, other->index, TRAFFIC_WAL) &&
                 net_open(world, other->index, host->index, TRAFFIC_WAL);
-    world_put(host, AT_TRIED_PORT, open ? MS + 2 * world->profile.distance_us[host->index][other->index] : timeout_us,
-              open, 0);
+    world_put(host, result, open ? MS + 2 * world->profile.distance_us[host->index][other->index] : timeout_us, open,
+              0);
+}
+
+void absence_try_port(void *ctx, const char *conninfo, int64_t timeout_us)
+{
+    absence_connect(ctx, conninfo, timeout_us, AT_TRIED_PORT);
+}
+
+/* The time limit is the connect_timeout of conninfo_for_program(). */
+void absence_try_upstream(void *ctx, const char *conninfo)
+{
+    absence_connect(ctx, conninfo, 5 * SEC, AT_TRIED_WAL);
 }

@@ -27,7 +27,8 @@ bool absence_waits_for_disk(const struct host *host);
 bool absence_handles(const struct host *host, const struct moment *moment);
 /* The port `knock` of this host. It takes the way of WAL. */
 void absence_knock(void *ctx, const char *conninfo, int64_t timeout_us);
-/* Likewise the port `try_port`. */
+/* Likewise the ports `try_port` and `try_upstream`. Only runs with a lasting fault have the second. */
 void absence_try_port(void *ctx, const char *conninfo, int64_t timeout_us);
+void absence_try_upstream(void *ctx, const char *conninfo);
 
 #endif

@@ -54,6 +54,7 @@ enum moment_kind {
     AT_PART,       /* a primary flushes more of a long record. a: its run */
     AT_KNOCKED,    /* the result of a knock reaches the manager; a: it was answered */
     AT_TRIED_PORT, /* likewise that of a trial connection; a: it was accepted */
+    AT_TRIED_WAL,  /* the same for a replication connection */
     AT_KIND_COUNT
 };
 

@@ -150,6 +150,7 @@ static struct ports ports_of(struct host *host)
         .work_cancel = worker_cancel,
         .knock = absence_knock,
         .try_port = absence_try_port,
+        .try_upstream = profile_has(host->world, FAMILY_LASTING, false) ? absence_try_upstream : NULL,
         .query_status = port_query_status,
         .guard = port_guard,
         .note_pause = port_note_pause,
@@ -538,6 +539,9 @@ void host_moment(struct host *host, const struct moment *moment)
         break;
     case AT_TRIED_PORT:
         manager_tried_port(&host->manager, moment->a ? PORT_OPEN : PORT_BLOCKED, clock_of(host));
+        break;
+    case AT_TRIED_WAL:
+        manager_tried_upstream(&host->manager, moment->a ? "" : "timeout expired", clock_of(host));
         break;
     case AT_KNOCKED:
         manager_knocked(&host->manager, moment->a != 0, clock_of(host));

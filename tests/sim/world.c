@@ -57,6 +57,7 @@ static const struct {
     [AT_WORK] = { SCOPE_DAEMON, worker_step },
     [AT_WORKED] = { SCOPE_DAEMON, host_moment },
     [AT_TRIED_PORT] = { SCOPE_DAEMON, host_moment },
+    [AT_TRIED_WAL] = { SCOPE_DAEMON, host_moment },
     [AT_KNOCKED] = { SCOPE_DAEMON, host_moment },
     [AT_PART] = { SCOPE_HOST, torn_go_on },
 };
