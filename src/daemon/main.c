@@ -207,8 +207,9 @@ static int main_run_daemon(struct daemon *daemon, char *const *argv)
     disk_calls_begin(daemon);
     if (daemon_open(daemon, &err) < 0) {
         bool lost = err.code == ERR_CORRUPT && strstr(err.text, CONSENSUS_LOST);
-        daemon->again = restart_after_start(daemon->restart_count, err.code) ||
-                        (lost && state_aside_after_start(daemon->settings.state_directory, true));
+        bool retries = restart_after_start(daemon->restart_count, err.code);
+        daemon->planned = !retries && lost && state_aside_after_start(daemon->settings.state_directory, true);
+        daemon->again = retries || daemon->planned;
         daemon_fail(daemon, &err);
     } else {
         (void)state_aside_after_start(daemon->settings.state_directory, false);
