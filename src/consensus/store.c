@@ -20,8 +20,9 @@
 #define METADATA_BYTES 32 /* format, version, term, vote: four u64 (uv_metadata.c) */
 
 struct inventory { /* libraft's files in a directory */
-    unsigned metadata, segments, snapshots;
-    bool voted; /* the metadata show a vote, or a term after the first */
+    unsigned segments, snapshots;
+    uint64_t version, term; /* of the newer metadata file, which libraft uses; 0: there is none */
+    bool voted;             /* the metadata show a vote, or a term after the first */
 };
 
 /* libraft creates open segments in advance, full of zeros: before the first entry, and even before the first term. */
@@ -51,10 +52,13 @@ static void inventory_read_metadata(const char *path, struct inventory *inventor
         return; /* written halfway: libraft does not count it either */
     struct cursor cursor = cursor_of(text.bytes, text.length);
     (void)cursor_u64(&cursor);
-    (void)cursor_u64(&cursor);
+    uint64_t version = cursor_u64(&cursor);
     uint64_t term = cursor_u64(&cursor);
     uint64_t vote = cursor_u64(&cursor);
-    inventory->metadata++;
+    if (version >= inventory->version) {
+        inventory->version = version;
+        inventory->term = term;
+    }
     inventory->voted |= term > 1 || vote != 0;
 }
 
@@ -123,10 +127,9 @@ int store_check(const char *directory, struct err *err)
     for (AUTO(folder) files = folder_of(directory); folder_next(&files);)
         if (strncmp(files.name, "snapshot-", 9) == 0 && access(files.path.text, R_OK) < 0)
             return err_set_errno(err, errno, "could not read '%s'", files.path.text);
-    if ((inventory.segments || inventory.snapshots) && !inventory.metadata)
-        return consensus_set_lost(err, directory,
-                                  "the raft log in '%s' has lost its metadata files, and with them this member's votes",
-                                  directory);
+    if ((inventory.segments || inventory.snapshots) && inventory.term == 0)
+        return consensus_set_lost(
+            err, directory, "the raft log in '%s' has lost its metadata, and with it this member's votes", directory);
     return open_segments_check(directory, err);
 }
 

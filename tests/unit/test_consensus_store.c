@@ -99,6 +99,10 @@ static void damage_is_refused_with_advice(void)
     RUN_UNTIL(leads(&members[0]));
     close_consensus(&members[0]);
     (void)snprintf(path, sizeof path, "%s/metadata1", members[0].directory);
+    const uint8_t zeroed[32] = { [0] = 1, [8] = 99 }; /* format 1, the newest version, no term */
+    CU_ASSERT_EQUAL(file_replace(path, zeroed, sizeof zeroed, 0600, &err), 0);
+    CU_ASSERT_EQUAL(open_consensus(&members[0], &err), -ERR_CORRUPT);
+    CU_ASSERT_PTR_NOT_NULL(strstr(err.text, "metadata"));
     (void)unlink(path);
     (void)snprintf(path, sizeof path, "%s/metadata2", members[0].directory);
     (void)unlink(path);
