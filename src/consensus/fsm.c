@@ -196,6 +196,12 @@ static int fsm_load(struct raft_io *io, raft_term *term, raft_id *voted_for, str
                        consensus->committed.index);
         return RAFT_CORRUPT;
     }
+    /* Without a snapshot, a log begins with the members in entry 1. libraft would abort on any other one. */
+    if (!*snapshot && *n_entries > 0 && (*start_index != 1 || (*entries)[0].type != RAFT_CHANGE)) {
+        fsm_free_loaded(NULL, *entries, *n_entries);
+        (void)snprintf(io->errmsg, sizeof io->errmsg, "its first entries are missing");
+        return RAFT_CORRUPT;
+    }
     copies_keep(consensus, *start_index, *entries, *n_entries);
     fsm_keep(consensus, *start_index, *entries, *n_entries);
     if (!consensus->callbacks.logged)

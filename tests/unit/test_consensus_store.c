@@ -206,6 +206,22 @@ static void a_shorter_log_is_refused(void)
     end_all();
 }
 
+/* An open segment has no index in its name, so libraft takes it for the beginning of the log. */
+static void a_log_without_its_beginning_is_refused(void)
+{
+    AUTO(buf) bytes = { .max = 1U << 21 };
+
+    open_group(1);
+    propose_many(&members[0], 20, "g");
+    close_consensus(&members[0]);
+    (void)reopen_segment(members[0].directory, &bytes);
+    (void)unlink(path_of("%s/committed", members[0].directory).text);
+    CU_ASSERT_EQUAL(unlink(path_of("%s/0000000000000001-0000000000000001", members[0].directory).text), 0);
+    CU_ASSERT_EQUAL(open_with_segment("open-1", &bytes), -ERR_CORRUPT);
+    members[0].consensus = NULL;
+    end_all();
+}
+
 static unsigned count_snapshots(const struct member *member, bool removes)
 {
     unsigned count = 0;
@@ -398,6 +414,7 @@ static const struct unit_test tests[] = {
     { "a damaged log is refused with advice", damage_is_refused_with_advice },
     { "a damaged open segment is refused, and a torn end is cut off", only_a_torn_end_is_cut_off },
     { "a log that has become shorter is refused", a_shorter_log_is_refused },
+    { "a log without its first segment is refused", a_log_without_its_beginning_is_refused },
     { "a snapshot has the members that were applied", a_snapshot_has_the_applied_members },
     { "a failing disk ends a member in order, with a reason", a_failing_disk_ends_it_in_order },
     { "a vote that cannot be written is not cast", a_vote_that_cannot_be_written_is_not_cast },
