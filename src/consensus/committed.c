@@ -60,9 +60,8 @@ void committed_keep(struct consensus *consensus)
     struct committed *mark = &consensus->committed;
     uint64_t index = raft->commit_index < raft->last_stored ? raft->commit_index : raft->last_stored;
 
-    /* The empty entries of an idle cluster decide nothing, so they are not worth a write of their own. */
-    if (index <= mark->index || mark->save ||
-        (mark->needed <= mark->index && raft->trail.snapshot.index <= mark->index))
+    /* Empty entries count too: after a crash, libraft would number them in the place of a lost segment. */
+    if (index <= mark->index || mark->save)
         return;
     if (mark->due_at == 0)
         mark->due_at = uv_now(consensus->loop) + SAVE_AFTER_MS;

@@ -134,8 +134,6 @@ void fsm_keep(struct consensus *consensus, raft_index first, const struct raft_e
     }
     for (size_t i = 0; i < count; i++) {
         bool command = entries[i].type == RAFT_COMMAND && fsm_decode(&entries[i].buf, &bytes, &length, NULL) == 0;
-        if (!command || length > 0)
-            consensus->committed.needed = first + i;
         if (!command || length == 0)
             continue;
         *end = memory_new(sizeof **end + length);

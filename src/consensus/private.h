@@ -55,7 +55,6 @@ enum problem_kind { PROBLEM_NONE, PROBLEM_SLOW_WRITE, PROBLEM_FAR_TERM }; /* pro
 
 struct committed {               /* committed.c */
     uint64_t index;              /* the newest one that was read from the file, or given to it */
-    uint64_t needed;             /* the newest entry that is not empty */
     uint64_t due_at;             /* uv_now() of the next save; 0: none is due */
     struct committed_save *save; /* the one in progress, or NULL */
 };

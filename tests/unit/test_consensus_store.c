@@ -222,6 +222,31 @@ static void a_log_without_its_beginning_is_refused(void)
     end_all();
 }
 
+/* libraft would give the indexes of the lost segment to the empty entries that an idle cluster has added. */
+static void empty_entries_hide_no_lost_segment(void)
+{
+    struct member *member = &members[0];
+    struct err err;
+    AUTO(buf) newest = { .max = 1U << 21 };
+    AUTO(buf) lost = { .max = 1U << 21 };
+
+    open_group(1);
+    propose_many(member, 5, "g");
+    close_consensus(member);
+    RUN_UNTIL(open_consensus(member, &err) == 0);
+    RUN_UNTIL(leads(member) && saved_commit_index(member) > 5);
+    uint64_t saved = saved_commit_index(member);
+    for (unsigned i = 0; i < 10; i++)
+        consensus_propose(member->consensus, NULL, 0, NULL, NULL);
+    RUN_UNTIL(saved_commit_index(member) >= saved + 10);
+    close_consensus(member);
+    (void)reopen_segment(member->directory, &newest);
+    (void)reopen_segment(member->directory, &lost);
+    CU_ASSERT_EQUAL_FATAL(open_with_segment("open-1", &newest), -ERR_CORRUPT);
+    member->consensus = NULL;
+    end_all();
+}
+
 static unsigned count_snapshots(const struct member *member, bool removes)
 {
     unsigned count = 0;
@@ -415,6 +440,7 @@ static const struct unit_test tests[] = {
     { "a damaged open segment is refused, and a torn end is cut off", only_a_torn_end_is_cut_off },
     { "a log that has become shorter is refused", a_shorter_log_is_refused },
     { "a log without its first segment is refused", a_log_without_its_beginning_is_refused },
+    { "empty entries do not hide the loss of a segment", empty_entries_hide_no_lost_segment },
     { "a snapshot has the members that were applied", a_snapshot_has_the_applied_members },
     { "a failing disk ends a member in order, with a reason", a_failing_disk_ends_it_in_order },
     { "a vote that cannot be written is not cast", a_vote_that_cannot_be_written_is_not_cast },
