@@ -107,12 +107,13 @@ static void the_log_must_reach_the_primary(void)
 }
 
 /* The primary's reports stop while it has a long lease. Returns for how long it is left alone. */
-static int64_t congest_link(bool wal_arrives)
+static int64_t congest_link(bool wal_arrives, int64_t known_left_us)
 {
     begin();
     int64_t begun_us = now_us;
     report_of(A)->silence.grace_ms = 3600000;
-    report_of(A)->lease_length_us = report_of(A)->lease_left_us = 5 * SECOND;
+    report_of(A)->lease_length_us = 5 * SECOND;
+    report_of(A)->lease_left_us = known_left_us;
     report_of(B)->primary_seen_us = report_of(C)->primary_seen_us = -1;
     world.manager.lead.primary_seen_us = now_us;
     first_heard = B;
@@ -123,8 +124,13 @@ static int64_t congest_link(bool wal_arrives)
 
 static void a_primary_whose_wal_arrives_gets_stall_timeout(void)
 {
-    CU_ASSERT_EQUAL(congest_link(false) / SECOND, 4);
-    CU_ASSERT_EQUAL((congest_link(true) + SECOND / 2) / SECOND, 20);
+    CU_ASSERT_EQUAL(congest_link(false, 5 * SECOND) / SECOND, 4);
+    CU_ASSERT_EQUAL((congest_link(true, 5 * SECOND) + SECOND / 2) / SECOND, 20);
+}
+
+static void a_long_lease_counts_from_its_last_grant(void)
+{
+    CU_ASSERT_EQUAL(congest_link(false, SECOND), congest_link(false, 5 * SECOND));
 }
 
 static void stop_primary(void)
@@ -279,6 +285,7 @@ static const struct unit_test tests[] = {
     { "a primary at fault keeps its standbys", a_primary_at_fault_keeps_its_standbys },
     { "the log must reach the primary", the_log_must_reach_the_primary },
     { "a primary whose WAL arrives gets stall_timeout", a_primary_whose_wal_arrives_gets_stall_timeout },
+    { "a long lease counts from its last grant", a_long_lease_counts_from_its_last_grant },
     { "starts in place have a limit", starts_in_place_have_a_limit },
     { "only a primary without commits is replaced", only_a_primary_without_commits_is_replaced },
     { "the chosen standby copies while it advances", the_chosen_standby_copies_while_it_advances },

@@ -76,6 +76,16 @@ static void silence_observe_absence(struct silence *silence, const struct cluste
 
 /* -- the primary -------------------------------------------------------------------------------------------------- */
 
+/*
+ * Returns the end of the primary's lease as the voters count it, because no node can be elected before that. On a
+ * congested link, the primary's report is seconds behind the renewal that this member has granted last.
+ */
+static int64_t silence_find_lease_end(const struct report *primary, int64_t reported_at_us, int64_t granted_at_us)
+{
+    return later_us(reported_at_us + sooner_us(primary->lease_left_us, LEASE_MS_MAX * MS),
+                    sooner_us(granted_at_us, reported_at_us) + sooner_us(primary->lease_length_us, LEASE_MS_MAX * MS));
+}
+
 static void silence_observe_signs(struct silence *silence, const struct cluster *cluster,
                                   const struct peer_report peers[MEMBERS_MAX], int64_t seen_at_us, int64_t now_us)
 {
@@ -106,7 +116,7 @@ static void silence_observe_signs(struct silence *silence, const struct cluster 
     silence->graced = last->silence.grace_ms > 0;
     if (silence->graced && !last->leaving && last->pg_state == PG_PRIMARY && last->trouble == TROUBLE_NONE &&
         last->lease_length_us > assess_current_us(cluster))
-        silence->long_lease_us = now_us - primary->age_us + sooner_us(last->lease_left_us, LEASE_MS_MAX * MS);
+        silence->long_lease_us = silence_find_lease_end(last, now_us - primary->age_us, seen_at_us);
     silence->stops_at_us = now_us - primary->age_us + sooner_us(last->lease_left_us, LEASE_MS_MAX * MS) +
                            ((int64_t)last->silence.grace_ms - cluster->policy.guard_kill_time_ms) * MS;
 }
