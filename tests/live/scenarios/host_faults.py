@@ -248,7 +248,8 @@ def file_systems_refuse(stage, note):
     """a tablespace is full, or read-only, the data disk has no inodes: a standby takes over. Not for the state's disk"""
     cluster = stage.new_cluster(**HTTP)
     nodes, owner = cluster.nodes[:2], cluster.place.owner
-    disks = [SmallDisks(nodes, owner, "data", DATA_MB), SmallDisks(nodes, owner, "space", 8), SmallDisks(nodes, owner)]
+    disks = [SmallDisks(nodes, owner, "data", DATA_MB), SmallDisks(nodes, owner, "space", 8),
+             SmallDisks(nodes, owner, "state", DATA_MB)]    # A rewind saves the diverged WAL there.
     with trial_on(cluster, note, *disks) as trial:
         trial.load.stop()
         add_tablespace(trial)

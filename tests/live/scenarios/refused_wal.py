@@ -181,6 +181,7 @@ def archive_by_barman(stage, note):
     write_file(script, PUT_WAL.format(down=archive.host.path("down"), bin=tools, conf=barman.conf), 0o755, cluster.place.owner)
     cluster.conf += f"archive_command = '{script} %p'\n"
     cluster.found()
+    barman.run("archive-wal", "main")   # The first restart may have ended an archive_command that had delivered its file.
     write_segments(first, 1)
     archive.await_all(first)
     archive.set("down")
