@@ -59,17 +59,15 @@ static void lasting_play(struct lasting_run *run, int64_t for_us)
         continue;
 }
 
-/* No change of a setting reaches a primary without a Raft leader. */
+/* No change of a setting reaches a primary without a Raft leader, and other members print what it reports. */
 static void lasting_judge_remedy(struct host *host, const struct overview *overview)
 {
-    for (uint32_t i = 0; i < overview->member_count && overview->cut_off_ms > DENIAL_US / MS; i++) {
-        const struct notes *problems = &overview->members[i].problems;
-        if (overview->members[i].member->node_id != host->node_id)
-            continue;
-        for (const char *text = notes_next(problems, NULL); text; text = notes_next(problems, text))
-            if (strstr(text, "commits wait") && strstr(text, "rmctl config set"))
-                check_fail(host->world, "ADVICE", "%s has no Raft leader, and says: %s", host->name, text);
-    }
+    const struct problems *problems = &host->manager.report.problems;
+
+    for (uint32_t i = 0; i < problems->count && overview->cut_off_ms > DENIAL_US / MS; i++)
+        if (strstr(problems->list[i].text, "rmctl config set durability"))
+            check_fail(host->world, "ADVICE", "%s has no Raft leader, and reports: %s", host->name,
+                       problems->list[i].text);
 }
 
 /* Compares the first line of status on each host with the clients. */
