@@ -157,7 +157,7 @@ static void step_count_held(void *ctx, const char *name, enum archive_note note)
 
 static void step_find_held(struct work *work)
 {
-    work->archive->searched = gap_find(&work->manager->node);
+    work->archive->searched = gap_find_searchable(&work->manager->node);
     work->archive->held = (struct wal_range){ 0 };
     work->care->search_at_us = work->now_us + REGULAR_US;
     work->care->searched_in = work->pg->state;

@@ -28,9 +28,24 @@ struct wal_range gap_find(const struct node_view *view)
     return (struct wal_range){ mark->gap_from, mark->gap_to };
 }
 
-bool gap_is_searched(const struct node_view *view)
+/* A server that has just started does not know the end of its WAL yet, so a search may miss segments. */
+static bool gap_awaits_replay(const struct node_view *view)
+{
+    const struct pg_status *pg = &view->pg;
+
+    return pg->end.at < gap_find(view).to.at && pg->timeline.no < pg->wal.archive.mark.timeline.no;
+}
+
+struct wal_range gap_find_searchable(const struct node_view *view)
 {
     const struct wal_range gap = gap_find(view);
+
+    return (struct wal_range){ gap.from, gap_awaits_replay(view) ? lsn_max(gap.from, view->pg.end) : gap.to };
+}
+
+bool gap_is_searched(const struct node_view *view)
+{
+    const struct wal_range gap = gap_find_searchable(view);
     const struct wal_range *searched = &view->pg.wal.archive.searched;
 
     return gap.from.at == searched->from.at && gap.to.at == searched->to.at;
@@ -87,9 +102,7 @@ bool gap_keeps_wal(const struct node_view *view)
         return false;
     if (pg->state == PG_STANDBY && gap_awaits_mark(view))
         return true;
-    /* A server that has just started does not know the end of its WAL yet, so the search may have missed segments. */
-    bool replays = pg->end.at < gap.to.at && pg->timeline.no < pg->wal.archive.mark.timeline.no;
-    return gap.to.at != 0 && (pg->wal.archive.held.to.at != 0 || !gap_is_searched(view) || replays);
+    return gap.to.at != 0 && (pg->wal.archive.held.to.at != 0 || !gap_is_searched(view) || gap_awaits_replay(view));
 }
 
 void gap_protect(const struct node_view *view, struct pg_action *action)

@@ -11,7 +11,9 @@
 
 /* Returns the gap that the primary reports, or else the last one that this node has heard of. */
 struct wal_range gap_find(const struct node_view *view);
-/* Returns whether pg_wal has been searched for the current gap. */
+/* The part of the gap that a search covers now. It grows while a server that has just started replays its WAL. */
+struct wal_range gap_find_searchable(const struct node_view *view);
+/* Returns whether pg_wal has been searched for that part. */
 bool gap_is_searched(const struct node_view *view);
 /* Extends *held by this file of pg_wal, if it is a complete segment of the gap. */
 void gap_count_segment(const struct node_view *view, const char *name, struct wal_range *held);
