@@ -180,9 +180,11 @@ static bool override_data_is_lost(struct world *world, int32_t node_id)
 
     if (!member || !host)
         return false;
-    /* A file system that was mounted late has covered restored data with that of an earlier system. */
+    /* A file system that was mounted late has covered restored data with that of an earlier system or generation. */
+    bool covered = host->aside.system != 0 && host->server.wal.branch == host->aside.wal.branch &&
+                   world->changes.made != 0 && !check_is_current(world, host->server.wal);
     if (world->healed && host->server.present && !host->aside.present && !part_is_behind(&member->part) &&
-        host->server.system != world->check.reference.system_identifier)
+        (covered || host->server.system != world->check.reference.system_identifier))
         return true;
     return host->wiped_raft_id == member->raft_id ||
            (host->server.present && host->server.system == SYSTEM_OTHER && !host->aside.present);
