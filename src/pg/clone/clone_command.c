@@ -96,8 +96,10 @@ static int clone_command_make_basebackup(struct clone_command *ret, const struct
     char bindir[PATH_SIZE];
     char program[PROGRAM_PATH_SIZE];
     char waldir[PATH_SIZE];
-    const char *const fixed[] = { program,  "-l", UNFINISHED_CLONE_LABEL, "-D", copy, "-X",
-                                  "stream", "-P", "--no-password" };
+    /* The default status interval equals our wal_sender_timeout, and on a full link the request for one comes late. */
+    const char *const fixed[] = {
+        program, "-l", UNFINISHED_CLONE_LABEL, "-D", copy, "-X", "stream", "-P", "--no-password", "--status-interval=1"
+    };
     const struct {
         const char *name;
         const char *value;
