@@ -4,11 +4,6 @@
 /* How soon the first renewal under a token is repeated. Doubled each time, because replies take time. */
 #define FIRST_AGAIN_US ((int64_t)10000)
 #define TRIES_SOON 4
-/*
- * A renewal without a majority is repeated until it is one part in REPEATED_FOR of the lease old, and then a new one
- * begins. With the earlier ones that still count, these cover the whole lease.
- */
-#define REPEATED_FOR LEASE_EARLIER
 /* A renewal is overdue after so many eighths of failure_timeout. A short lease could not absorb much more. */
 #define OVERDUE_EIGHTHS 3
 /*
@@ -201,6 +196,25 @@ static void lease_begin(struct lease_holder *holder, const struct cluster *clust
     holder->grant_count = 0;
 }
 
+static int64_t lease_interval_us(const struct cluster *cluster)
+{
+    int64_t every_us = (int64_t)cluster->policy.lease_ttl_ms * 1000 / LEASE_RENEWALS;
+    int64_t sign_us = (int64_t)cluster->policy.failure_timeout_ms * 1000 / LEASE_SIGNS;
+
+    return sign_us < every_us ? sign_us : every_us;
+}
+
+/*
+ * Returns how long a renewal without a majority is repeated before a new one begins. A grant counts from the first try,
+ * so a slow link loses this much of the lease. The earlier renewals that still count must cover the whole lease.
+ */
+static int64_t lease_repeated_for_us(const struct lease_holder *holder, const struct cluster *cluster)
+{
+    int64_t covering_us = holder->length_us / LEASE_EARLIER;
+
+    return covering_us > lease_interval_us(cluster) ? covering_us : lease_interval_us(cluster);
+}
+
 void lease_renew(struct lease_holder *holder, const struct cluster *cluster, int32_t self_node_id, uint64_t start_no,
                  bool healthy, int64_t now_us, struct lease_ask *ret_ask)
 {
@@ -214,7 +228,7 @@ void lease_renew(struct lease_holder *holder, const struct cluster *cluster, int
     if (lease_is_overdue(holder, cluster, now_us))
         holder->slow_at_us = now_us;
     if (!lease_is_current(holder, cluster) || by_majority(holder, cluster) ||
-        now_us - holder->sent_us >= holder->length_us / REPEATED_FOR)
+        now_us - holder->sent_us >= lease_repeated_for_us(holder, cluster))
         lease_begin(holder, cluster, now_us);
     holder->tries++;
     holder->vain_tries++;
@@ -292,9 +306,7 @@ int64_t lease_due_us(const struct lease_holder *holder, const struct cluster *cl
     if (!lease_is_current(holder, cluster))
         return 0;
     /* A renewal without a majority yet is repeated sooner: one lost message must not cost a fifth of the lease. */
-    int64_t every_us = (int64_t)cluster->policy.lease_ttl_ms * 1000 / LEASE_RENEWALS;
-    int64_t sign_us = (int64_t)cluster->policy.failure_timeout_ms * 1000 / LEASE_SIGNS;
-    every_us = sign_us < every_us ? sign_us : every_us;
+    int64_t every_us = lease_interval_us(cluster);
     if (by_majority(holder, cluster))
         return holder->sent_us + every_us;
     /* A promotion waits for the first lease under its token, and some voters may apply the election a moment later. */

@@ -59,7 +59,7 @@ int64_t lease_voter_over_at(const struct lease_voter *voter, const struct cluste
  */
 int64_t lease_voter_guard_at(const struct lease_voter *voter, const struct cluster *cluster);
 
-#define LEASE_EARLIER 4
+#define LEASE_EARLIER 10
 
 /* A renewal that a newer one has followed. The fields are those of struct lease_holder. */
 struct lease_round {

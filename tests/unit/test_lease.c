@@ -213,17 +213,41 @@ static void voters_far_away_count(void)
     take_reply(&holder, &cluster, reply_of(A, &first, true));
     while ((now_us = lease_due_us(&holder, &cluster)) < 11 * SECOND) {
         lease_renew(&holder, &cluster, A, 1, true, now_us, &ask);
-        CU_ASSERT_EQUAL(ask.round, first.round);
+        CU_ASSERT_EQUAL(ask.round == first.round, now_us < 10 * SECOND + SECOND / 2);
     }
     take_reply(&holder, &cluster, reply_of(B, &first, true));
     take_reply(&holder, &cluster, reply_of(C, &first, true));
     CU_ASSERT(lease_valid(&holder, &cluster, 11 * SECOND));
     CU_ASSERT_EQUAL(holder.end_us, 10 * SECOND + 5 * SECOND - 5 * SECOND / LEASE_DRIFT);
-    CU_ASSERT(lease_due_us(&holder, &cluster) <= 11 * SECOND);
+    CU_ASSERT(lease_due_us(&holder, &cluster) < 11 * SECOND + SECOND / 4);
     lease_renew(&holder, &cluster, A, 1, true, 11 * SECOND, &ask);
     CU_ASSERT(ask.round > first.round);
     lease_renew(&holder, &cluster, A, 1, true, 14 * SECOND, &first); /* no answer for half of the lease */
     CU_ASSERT(first.round > ask.round);
+}
+
+/* With the default settings, each answer takes 2.1 s: a full queue of about 1 s, and one retransmission through it. */
+static void a_lease_outlasts_a_congested_link(void)
+{
+    struct cluster cluster;
+    struct lease_holder holder = { 0 };
+    static struct lease_ask sent[2000]; /* by the step in which each was sent */
+    const int64_t step_us = SECOND / 100;
+    const size_t delay = 210;
+    uint32_t lapsed = 0;
+
+    agreed_four(&cluster, 1);
+    cluster.policy.lease_ttl_ms = 2500;
+    cluster.policy.failure_timeout_ms = 1000;
+    for (size_t step = 0; step < ARRAY_LEN(sent); step++) {
+        int64_t now_us = SECOND + (int64_t)step * step_us;
+        if (now_us >= lease_due_us(&holder, &cluster))
+            lease_renew(&holder, &cluster, A, 1, true, now_us, &sent[step]);
+        for (int32_t voter = A; voter <= C && step >= delay && sent[step - delay].round != 0; voter++)
+            take_reply(&holder, &cluster, reply_of(voter, &sent[step - delay], true));
+        lapsed += step >= delay && !lease_valid(&holder, &cluster, now_us);
+    }
+    CU_ASSERT_EQUAL(lapsed, 0);
 }
 
 static void granted_by_all(struct lease_holder *holder, const struct cluster *cluster, int64_t now_us)
@@ -440,6 +464,7 @@ static const struct unit_test tests[] = {
     { "a restarted voter assumes the longest lease", a_restarted_voter_assumes_the_longest },
     { "a lease needs a majority in one renewal", a_lease_needs_a_majority_in_one_renewal },
     { "voters that are far away count", voters_far_away_count },
+    { "a lease outlasts a congested link", a_lease_outlasts_a_congested_link },
     { "a newer token ends the lease at once", a_newer_token_ends_the_lease_at_once },
     { "a new token begins from nothing", a_new_token_begins_from_nothing },
     { "a short renewal does not settle the voters", a_short_renewal_does_not_settle_the_voters },
