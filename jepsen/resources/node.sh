@@ -92,6 +92,7 @@ configure() {
 
 collect-logs() {
     journalctl --no-pager --output short-precise --since "@$(<"$HERE/began")" --unit 'raftmgr*' >"$HERE/raftmgrd.log"
+    journalctl --no-pager --output short-precise --since "@$(<"$HERE/began")" --unit pgbouncer >"$HERE/pgbouncer.log"
     cat /dev/null /var/log/postgresql/postgresql-*.log >"$HERE/postgresql.log"
 }
 

@@ -161,4 +161,4 @@
   db/LogFiles
   (log-files [_ _ _]
     (hosts/node! :collect-logs)
-    (into {} (for [file ["raftmgrd.log" "postgresql.log"]] [(str hosts/directory "/" file) file]))))
+    (into {} (for [file ["raftmgrd.log" "postgresql.log" "pgbouncer.log"]] [(str hosts/directory "/" file) file]))))

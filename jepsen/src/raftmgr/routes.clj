@@ -46,12 +46,24 @@
   (c/exec :systemctl :enable :pgbouncer)
   (c/exec :systemctl :restart :pgbouncer))
 
+(defn- supervise-pgbouncer!
+  "Lets systemd restart PgBouncer if the clients cancel, because cancel requests can crash versions 1.18 to 1.20.
+  In the other workloads, a PgBouncer that has crashed stays down, and rmctl status reports it."
+  [test]
+  (let [directory "/etc/systemd/system/pgbouncer.service.d"]
+    (c/exec :mkdir :-p directory)
+    (hosts/write! (str directory "/jepsen.conf")
+                  (str "[Service]\nRestart=" (if (= :repeat (:workload test)) "on-failure" "no") "\n")))
+  (c/exec :systemctl :daemon-reload))
+
 (defn start-proxies! [test]
   (let [used?      (set (:routes test))
         data-hosts (plan/data-hosts (:members test))]
     (hosts/on test (proxy-host test)
       (when (used? :haproxy) (start-haproxy! data-hosts))
-      (when (used? :pgbouncer) (start-pgbouncer! data-hosts)))))
+      (when (used? :pgbouncer)
+        (supervise-pgbouncer! test)
+        (start-pgbouncer! data-hosts)))))
 
 (defn allow-console!
   "Gives this host's raftmgrd the password for PgBouncer's console."
