@@ -51,7 +51,7 @@ keep_witness_from_passwords() {
     fi
     for variable in $(env | sed -n -E 's/^((REPMGR|POSTGRESQL)_[A-Z_]*PASSWORD(_FILE)?)=.*/\1/p'); do
         say "a witness needs no password of the database: remove $variable here," \
-            "once 'rmctl status --verbose' shows 'Keys: in force'"
+            "once 'rmctl status --verbose' shows 'Keys: active'"
         unset "$variable"
     done
 }
