@@ -180,7 +180,7 @@ void node_follow_order(struct node_turn *turn)
     const struct reinit *order = &turn->self->reinit;
     const struct order_memory *memory = view->order.at == order->at ? &view->order : &nothing;
     enum act_kind planned = turn->plan->action.kind;
-    bool copied = view->pg.state != PG_ABSENT && view->pg.conf_present && view->pg.conf.cloned_for == order->at;
+    bool copied = view->pg.conf_present && view->pg.conf.cloned_for == order->at;
 
     if (!reinit_is_open(order) || view->pg.state == PG_UNKNOWN || planned == ACT_KILL)
         return;
@@ -193,7 +193,10 @@ void node_follow_order(struct node_turn *turn)
         order_report(turn, REINIT_FAILED, memory->failure);
     } else if (order->step == REINIT_ORDERED) {
         order_run_errand(turn, memory);
-    } else if (copied) {
+    } else if (copied && view->pg.volumes != VOLUMES_COMPLETE) {
+        /* The volume may only be mounted late, so a second clone needs a new order. */
+        order_report(turn, REINIT_FAILED, "the copy was made, but lacks a volume now: \"rmctl status\" says which");
+    } else if (copied && view->pg.state != PG_ABSENT) {
         order_await_stream(turn);
     } else {
         order_replace_data(turn, false);
