@@ -132,6 +132,13 @@ static void a_switchover_needs_a_sound_cluster_and_primary(void)
     CU_ASSERT(fails_by(B, CONDITION_NO_PAUSE));
     world_hear(&world, A, 0)->trouble = TROUBLE_HUNG;
     CU_ASSERT(fails_by(B, CONDITION_WRITES));
+    for (int spared = 0; spared < 2; spared++) {
+        struct report *primary = world_hear(&world, A, 0);
+        primary->pg_answering = false;
+        primary->service.hindered = HINDERED(NETWORK);
+        primary->service.spared = spared ? HINDERED(NETWORK) : 0;
+        CU_ASSERT(fails_by(B, spared ? CONDITION_KINDS : CONDITION_WRITES));
+    }
     world_hear(&world, A, 0)->lease_valid = false;
     CU_ASSERT(fails_by(B, CONDITION_LEASE));
     world_hear(&world, A, 0)->guard_armed = false;
