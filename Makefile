@@ -90,7 +90,7 @@ COMMANDS := $(BUILD)/gen/cli/commands.inc
 BINS := $(addprefix $(BUILD)/bin/,raftmgrd rmctl raftmgr-guard raftmgr-address raftmgr-worker)
 
 # What unit tests may link; a suite of the inner layers runs alone with fewer (UNIT_DIRS="base core" T=lease).
-UNIT_DIRS ?= base core member consensus net pg guard view control http daemon cli worker
+UNIT_DIRS ?= base core member consensus net pg guard view control http daemon cli worker address
 UNIT_OBJECTS = $(filter-out %/main.o $(DAEMON_MAIN),$(foreach dir,$(UNIT_DIRS),$(call objects,$(dir))))
 UNIT_NAMES := $(if $(T),$(T),$(sort $(patsubst tests/unit/test_%.c,%,$(wildcard tests/unit/test_*.c))))
 UNIT_DIR := $(BUILD)/test/unit$(if $(T),-$(T))

@@ -3,10 +3,12 @@
 
 #include <limits.h>
 #include <netinet/in.h>
+#include <poll.h>
 #include <stdlib.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "base/linux.h"
 
 enum { LINE_PID = 1, LINE_PORT = 4, LINE_ADDRESS = 6, LINE_STATUS = 8 };
@@ -50,11 +52,11 @@ int server_open_postmaster(const char *data_directory)
 
 bool server_runs(const char *data_directory)
 {
-    int postmaster = server_open_postmaster(data_directory); /* the file may be left from a crash */
+    AUTO_FD postmaster = server_open_postmaster(data_directory); /* the file may be left from a crash */
+    struct pollfd ended = { .fd = postmaster, .events = POLLIN };
 
-    if (postmaster >= 0)
-        (void)close(postmaster);
-    return postmaster >= 0;
+    /* Check whether the process has exited, because it keeps its pid until its parent has waited for it. */
+    return postmaster >= 0 && poll(&ended, 1, 0) <= 0;
 }
 
 /* With SO_REUSEADDR, only a listener stands in the way of this socket, and it stands in nobody's way. */
