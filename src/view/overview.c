@@ -394,6 +394,23 @@ static void overview_add_problems(struct overview *overview, const struct leader
     overview_add_risks(overview);
 }
 
+/*
+ * Names the registration once nothing is wrong with the member, because only then is it the next step. It is a note
+ * rather than a problem, since a script may wait for a clean status before it registers the node. A node that an
+ * emergency promotion has left behind registers by itself.
+ */
+static void overview_note_unregistered(struct overview *overview, const struct overview_member *row)
+{
+    const struct member *member = row->member;
+
+    if (member->registered || member->being_removed || left_find(&overview->cluster->left, member->node_id) ||
+        row->problems.count > 0 || !row->report || !row->report->hello)
+        return;
+    notes_advise(&overview->notes,
+                 advice_on(member->name, "rmctl %s register", member->kind == NODE_WITNESS ? "witness" : "standby"),
+                 "%s is not registered, so it has no vote. To register it, run", member->name);
+}
+
 static void overview_add_notes(struct overview *overview)
 {
     const struct record *failure = jobs_find_failure(overview->cluster, overview->facts->wall_us);
@@ -403,6 +420,7 @@ static void overview_add_notes(struct overview *overview)
     silences_add_notes(overview->facts, &overview->notes);
     for (uint32_t i = 0; i < overview->member_count; i++) {
         const struct overview_member *row = &overview->members[i];
+        overview_note_unregistered(overview, row);
         uint32_t count = row->last && status_fresh(overview->facts, row->member) ? row->last->problems.count : 0;
         if (row->report && row->report->module == MODULE_OFF)
             notes_add(&overview->notes,

@@ -44,12 +44,17 @@ static void pass(unsigned seconds, uint32_t storing)
     overview_make(&world.facts, &overview);
 }
 
-static bool names(uint32_t index, const char *words)
+static bool has(const struct notes *notes, const char *words)
 {
-    for (const char *text = NULL; (text = notes_next(&overview.members[index].problems, text));)
+    for (const char *text = NULL; (text = notes_next(notes, text));)
         if (strstr(text, words))
             return true;
     return false;
+}
+
+static bool names(uint32_t index, const char *words)
+{
+    return has(&overview.members[index].problems, words);
 }
 
 static void lead(void)
@@ -223,7 +228,24 @@ static void the_estimate_has_the_round_trips(void)
     CU_ASSERT_EQUAL(overview.host_failover_ms, host_ms + 600);
 }
 
+static void an_unregistered_member_has_a_command(void)
+{
+    world_make(&world);
+    pass(1, 0);
+    CU_ASSERT(!has(&overview.notes, "register"));
+    world.manager.cluster.members[2].registered = world.manager.cluster.members[3].registered = false;
+    pass(1, 0);
+    CU_ASSERT(has(&overview.notes, "run on node3: rmctl standby register") && overview.members[2].problems.count == 0);
+    CU_ASSERT(has(&overview.notes, "rmctl witness register"));
+    /* The command would not help a node that is away, or one that is being removed. */
+    (void)world_hear(&world, C, 60 * SECOND_US);
+    world.manager.cluster.members[3].being_removed = true;
+    pass(1, 0);
+    CU_ASSERT(!has(&overview.notes, "register"));
+}
+
 static const struct unit_test tests[] = {
+    { "an unregistered member has a command", an_unregistered_member_has_a_command },
     { "an idle leader tests the voters", an_idle_leader_tests_the_voters },
     { "a finding outlasts its leader", a_finding_outlasts_its_leader },
     { "a voter that applies nothing does not count", a_voter_that_applies_nothing_does_not_count },
