@@ -29,6 +29,7 @@ CLAIM_LOOKS = 2
 # The commands that end an outage. Status also names others, which only inform or which repair the fault.
 REMEDY = re.compile(r"(?:run on (\w+): )?rmctl (standby promote|failover accept-loss|switchover(?: --to=\w+)?"
                     r"|config set durability \w+)")
+REFERRAL = re.compile(r"run on (\w+): rmctl status")
 CONFIRMATION = re.compile(r"rmctl ([a-z -]+ --confirm=[\w-]+)")
 
 
@@ -100,19 +101,20 @@ class Lasting:
     def operate(self, outage_s):
         """Runs the command that status prints, if a rule leaves the outage to the operator. Returns whether it has."""
         rules = list(self.operators_rules()) if outage_s >= ASKED_S else []
-        said = self.clients.looks[self.console][-1].text
-        if not rules or not REMEDY.search(said):
+        referral = REFERRAL.search(self.clients.looks[self.console][-1].text)
+        console = self.cluster.node(referral[1]) if referral else self.console
+        if not rules or not REMEDY.search(self.clients.looks[console][-1].text):
             return False
-        wait = ((self.console.status() or {}).get("waits") or [{}])[0]
+        wait = ((console.status() or {}).get("waits") or [{}])[0]
         if outage_s < OPERATOR_S and not wait.get("needs_operator"):
             return False
-        said = ask_status(self.console)     # the last look may be older than the request for an operator
+        said = ask_status(console)    # the last look may be older than the request for an operator
         for host, line in REMEDY.findall(said.partition("Waiting:")[2]) or REMEDY.findall(said):
             rule = next((rule for rule, commands in rules if line.startswith(commands)), None)
             if rule and line not in self.followed:
                 self.followed.append(line)
                 self.outcomes.append(f"left to the operator, because {rule}")
-                self.paste(self.cluster.node(host) or self.console, line)
+                self.paste(self.cluster.node(host) or console, line)
                 return True
         return False
 
