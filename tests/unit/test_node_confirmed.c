@@ -101,6 +101,7 @@ static void what_k_standbys_had_is_kept(void)
         for (int32_t node_id = A; node_id <= C; node_id += C - A) {
             begin(node_id, node_id == A ? 1 : 2);
             other = (struct report){ .pg_state = PG_STANDBY,
+                                     .hello = true,
                                      .directory = agreed_directory(B),
                                      .timeline = cluster.primary.timeline,
                                      .replayed = { replayed } };
@@ -109,6 +110,31 @@ static void what_k_standbys_had_is_kept(void)
             fail_over(B);
             CU_ASSERT_EQUAL(keeps(), replayed > FORK);
         }
+}
+
+/* A gets reports, but no log entries. B is elected, adds A's tail, and is lost. C wins without that tail. */
+static void a_tail_confirms_nothing(void)
+{
+    static const struct {
+        int ahead;
+        bool hello, keeps;
+    } cases[] = { { 1, true, false }, { -1, false, false }, { 0, true, true }, { -1, true, true } };
+    static struct report other;
+
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        begin(A, 1);
+        apply(agreed_fence(&cluster));
+        other = (struct report){ .pg_state = PG_STANDBY,
+                                 .hello = cases[i].hello,
+                                 .applied = cluster.version + (uint64_t)cases[i].ahead,
+                                 .directory = agreed_directory(B),
+                                 .timeline = cluster.primary.timeline,
+                                 .replayed = { END } };
+        view.reports[cluster_member(&cluster, B) - cluster.members] = &other;
+        confirmed_observe_reports(&view, &cluster);
+        elect(C);
+        CU_ASSERT_EQUAL(keeps(), cases[i].keeps);
+    }
 }
 
 static struct timeline elect_from(int32_t winner, struct timeline timeline)
@@ -267,6 +293,7 @@ static void a_server_that_does_not_start_is_not_replaced(void)
 static const struct unit_test tests[] = {
     { "only a standby that the election needed keeps all", only_a_standby_that_the_election_needed_keeps_all },
     { "what k standbys had is kept", what_k_standbys_had_is_kept },
+    { "a tail confirms nothing", a_tail_confirms_nothing },
     { "what a lost rival has sent is not kept", what_a_lost_rival_has_sent_is_not_kept },
     { "an accepted loss is none", an_accepted_loss_is_none },
     { "the finding outlasts its evidence", the_finding_outlasts_its_evidence },

@@ -130,7 +130,11 @@ void confirmed_observe_status(struct node_view *view, const struct cluster *clus
     confirmed_settle(view);
 }
 
-/* Returns how far a standby has replayed the primary's timeline. Unlike `end`, that is never within a record. */
+/*
+ * Returns how far a standby has replayed the primary's timeline. Unlike `end`, that is never within a record.
+ * A standby that may have applied more entries than this node does not count. It may have received a tail or a winner's
+ * WAL after an election, and the next election need not preserve that.
+ */
 static struct lsn confirmed_find_replayed(const struct node_view *view, const struct cluster *cluster, uint32_t index)
 {
     const struct member *member = &cluster->members[index];
@@ -139,7 +143,9 @@ static struct lsn confirmed_find_replayed(const struct node_view *view, const st
 
     if (member->raft_id == view->raft_id && view->pg.state == PG_STANDBY && !view->pg.from_files)
         return view->pg.replayed;
-    if (report && report->pg_state == PG_STANDBY && !report->pg_from_files && report->timeline.no == timeline.no &&
+    if (!report || !report->hello || report->applied > cluster->version)
+        return (struct lsn){ 0 };
+    if (report->pg_state == PG_STANDBY && !report->pg_from_files && report->timeline.no == timeline.no &&
         directory_is(report->directory, member->directory) && cluster_owns_wal(cluster, &report->history, timeline))
         return report->replayed;
     return (struct lsn){ 0 };
