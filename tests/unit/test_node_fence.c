@@ -132,6 +132,24 @@ static void a_standby_disconnects_when_nothing_more_comes(void)
     }
 }
 
+/* The winner B has its position, its settings, a lease and an armed guard. */
+static void ready_to_promote(const struct cluster *cluster, struct node_view *view)
+{
+    choose_view(0, cluster, B, view);
+    view->pg.state = PG_STANDBY;
+    view->pg.end_final = true;
+    view->pg.end = cluster->primary.position;
+    view->pg.timeline = cluster->primary.from_timeline;
+    view->directory = agreed_directory(B);
+    view->pg.conf_present = view->pg.conf_loaded = true;
+    view->pg.conf.token = cluster->token;
+    view->lease.token = cluster->token;
+    view->lease.end_us = NOW + 4 * SECOND;
+    view->guard_alive = true;
+    view->guard_mode = WISH_PRIMARY;
+    view->guard_kill_at_us = NOW + 3 * SECOND;
+}
+
 /* The winner was receiving until now. It cuts itself off before it promotes, whatever upstream its settings name. */
 static void no_winner_promotes_with_a_receiver(void)
 {
@@ -140,24 +158,55 @@ static void no_winner_promotes_with_a_receiver(void)
     static struct node_plan plan;
 
     elected_b(&cluster);
-    choose_view(0, &cluster, B, &view);
-    view.pg.state = PG_STANDBY;
-    view.pg.end_final = true;
-    view.pg.end = cluster.primary.position;
-    view.pg.timeline = cluster.primary.from_timeline;
-    view.directory = agreed_directory(B);
-    view.pg.conf_present = view.pg.conf_loaded = true;
-    view.pg.conf.token = cluster.token;
-    view.lease.token = cluster.token;
-    view.lease.end_us = NOW + 4 * SECOND;
-    view.guard_alive = true;
-    view.guard_mode = WISH_PRIMARY;
-    view.guard_kill_at_us = NOW + 3 * SECOND;
+    ready_to_promote(&cluster, &view);
     node_decide(&cluster, &view, NOW, &plan);
     CU_ASSERT_EQUAL(plan.action.kind, ACT_PROMOTE);
     view.pg.receiver = true;
     node_decide(&cluster, &view, NOW, &plan);
     CU_ASSERT_EQUAL(plan.action.kind, ACT_DETACH);
+}
+
+/* B goes on from timeline 3 in the segment at 0x2000, and skips timeline 4 of a lost winner (G8.4). */
+static void no_bridge_hides_a_fork_in_an_earlier_segment(void)
+{
+    static const struct {
+        uint64_t floors[3]; /* of the timelines 2, 3 and 4. The first two are children of timeline 1 */
+        uint32_t parent;    /* of timeline 4 */
+        bool bridges;
+    } cases[] = {
+        { { 0x1e00, 0x1f00, 0x2400 }, 2, false },
+        { { 0x1e00, 0x2010, 0x2400 }, 2, false },
+        { { 0x2010, 0x1f00, 0x2400 }, 1, false },
+        { { 0x2000, 0x2010, 0x2400 }, 2, true },
+        { { 0x1e00, 0x1f00, 0x2000 }, 3, true },
+        { { 0x1e00, 0x1f00, 0x1ff8 }, 3, false },
+        { { 0 }, 2, false },
+        { { 0 }, 3, true },
+    };
+    static struct cluster cluster;
+    static struct node_view view;
+    static struct node_plan plan;
+
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        const struct known_timeline known[] = {
+            { .timeline = { 1 }, .node_id = A },
+            { .timeline = { 2 }, .node_id = C, .parent = { 1 }, .floor = { cases[i].floors[0] } },
+            { .timeline = { 3 }, .node_id = A, .parent = { 1 }, .floor = { cases[i].floors[1] } },
+            { .timeline = { 4 }, .node_id = C, .parent = { cases[i].parent }, .floor = { cases[i].floors[2] } },
+            { .timeline = { 5 }, .node_id = B, .parent = { 3 }, .floor = { 0x2100 } },
+        };
+        elected_b(&cluster);
+        memcpy(cluster.known_timelines, known, sizeof known);
+        cluster.known_timeline_count = ARRAY_LEN(known);
+        cluster.timeline_max.no = cluster.primary.timeline.no = 5;
+        cluster.primary.from_timeline.no = 3;
+        cluster.primary.position.at = 0x2100;
+        ready_to_promote(&cluster, &view);
+        view.pg.wal.room.segment_bytes = 0x1000;
+        node_decide(&cluster, &view, NOW, &plan);
+        CU_ASSERT_EQUAL(plan.action.kind, ACT_PROMOTE);
+        CU_ASSERT_EQUAL(plan.action.no_bridge, !cases[i].bridges);
+    }
 }
 
 /* A server writes the first record of its new timeline while it still answers as a standby. */
@@ -259,6 +308,7 @@ static const struct unit_test tests[] = {
     { "a standby receives until the guard strikes", a_standby_receives_until_the_guard_strikes },
     { "a standby disconnects when nothing more comes", a_standby_disconnects_when_nothing_more_comes },
     { "no winner promotes with a receiver", no_winner_promotes_with_a_receiver },
+    { "no bridge hides a fork in an earlier segment", no_bridge_hides_a_fork_in_an_earlier_segment },
     { "a slow promotion has not failed", a_slow_promotion_has_not_failed },
     { "a switchover's end of WAL is of one directory", a_switchovers_end_is_of_one_directory },
     { "an earlier stop does not count for a switchover", an_earlier_stop_does_not_count_for_a_switchover },

@@ -75,13 +75,35 @@ static void elected_because_promote(struct node_turn *turn)
 }
 
 /*
- * pg_receivewal may have followed a lost winner that began in an earlier segment. A bridge with that number would let
- * it go on without the segments between. Without one it fails, and status names the repair.
+ * Returns a position up to which all skipped timelines have the winner's WAL: the lowest election since their common
+ * ancestor. Before format 5 the log lacks these positions, and the node knows only those on its own timeline.
  */
-static bool elected_has_passed_rival(const struct node_view *view, const struct primary *primary)
+static struct lsn elected_find_common_end(const struct node_view *view, const struct cluster *cluster)
 {
-    return view->rival.timeline.no == primary->from_timeline.no && view->pg.wal.room.segment_bytes != 0 &&
-           view->rival.lsn.at < wal_segment_of(&view->pg.wal.room, primary->position).at;
+    const uint32_t from = cluster->primary.from_timeline.no;
+    struct lsn end = view->rival.timeline.no == from ? view->rival.lsn : cluster->primary.position;
+    uint32_t ancestor = from;
+
+    for (uint32_t i = cluster->known_timeline_count; i-- > 0;) {
+        const struct known_timeline *known = &cluster->known_timelines[i];
+        if (known->timeline.no <= ancestor || known->parent.no == 0)
+            break;
+        if (known->parent.no < ancestor)
+            ancestor = known->parent.no;
+        if ((known->floor.at != 0 || ancestor != from) && lsn_cmp(known->floor, end) < 0)
+            end = known->floor;
+    }
+    return end;
+}
+
+/*
+ * pg_receivewal may have followed a lost winner whose WAL forks off in an earlier segment. A bridge with that number
+ * would let it go on without the segments between. Without one it fails, and status names the repair.
+ */
+static bool elected_has_passed_rival(const struct node_view *view, const struct cluster *cluster)
+{
+    return view->pg.wal.room.segment_bytes != 0 &&
+           elected_find_common_end(view, cluster).at < wal_segment_of(&view->pg.wal.room, cluster->primary.position).at;
 }
 
 /* The server has its settings and the position. It becomes the primary with a lease and an armed guard. */
@@ -101,7 +123,7 @@ static void elected_promote(struct node_turn *turn, const struct pg_conf *conf, 
         promote->timeline = primary->timeline;
         promote->position = primary->position;
         promote->consecutive = turn->cluster->format >= 3;
-        promote->no_bridge = generation_begins(turn->cluster) || elected_has_passed_rival(turn->view, primary);
+        promote->no_bridge = generation_begins(turn->cluster) || elected_has_passed_rival(turn->view, turn->cluster);
         promote->stopped = stopped;
         promote->tail = node_find_tail(turn);
         elected_because_promote(turn);
