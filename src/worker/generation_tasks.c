@@ -122,6 +122,21 @@ static int switch_prepare(struct work *work, struct layout **ret, struct err *er
     return failed;
 }
 
+/*
+ * After a completed switch, the data is the candidate only if it has the candidate's identity. A late mount may have
+ * put the former data in its place, and an election of that data would undo a restore (G9.5).
+ */
+static int switch_recognize_candidate(struct work *work, struct err *err)
+{
+    AUTO(buf) text = { 0 };
+    uint64_t directory = 0;
+
+    int failed = state_file_read(path_of("%s/raftmgr.id", work->config.data_directory).text, &text, err);
+    work->result.has_candidate =
+        !failed && state_file_number(&text, "directory", &directory) && directory == work->order.directory.no;
+    return failed == -ERR_NOT_FOUND ? 0 : failed;
+}
+
 int generation_switch(struct work *work, struct err *err)
 {
     static struct generation_file file;
@@ -135,9 +150,8 @@ int generation_switch(struct work *work, struct err *err)
     if (failed)
         return failed;
     if (file.no == work->order.generation && file.made == work->order.made.id) {
-        work->result.has_candidate = file.has_data && programs_major(work->config.data_directory) != 0;
-        bool named = work->result.has_candidate && work->order.directory.no != 0;
-        return named ? switch_write_identity(work, work->config.data_directory, err) : 0;
+        bool has_data = file.has_data && programs_major(work->config.data_directory) != 0;
+        return has_data ? switch_recognize_candidate(work, err) : 0;
     }
     if (server_signal(work->config.data_directory, 0, NULL) > 0)
         return err_set(err, ERR_REFUSED, "PostgreSQL still runs in '%s': stop it", work->config.data_directory);

@@ -104,11 +104,11 @@ static int64_t task_switch(struct host *host)
     const struct work_order *order = &worker->order;
 
     if (worker->made == order->made.id) {
-        worker->result.has_candidate = worker->has_data && host->server.present;
-        if (worker->result.has_candidate && order->directory.no != 0) {
-            host->directory = order->directory;
-            check_directory(host, host->directory);
-        }
+        bool has_data = worker->has_data && host->server.present;
+        worker->result.has_candidate = has_data && directory_is(host->directory, order->directory);
+        /* A mount has covered the candidate, and a forced promotion may have given up the other copies since. */
+        if (has_data && !worker->result.has_candidate)
+            changes_note_mount(host->world);
         return DONE;
     }
     if (server_runs(&host->server) || host->server.orphans)

@@ -268,6 +268,18 @@ static void killed_restore(void)
     switch_goes_on(PLAIN, "", restore);
 }
 
+/* Other data takes the candidate's place before the log has learned of the switch, as by a late mount. */
+static void repeated_switch_adopts_no_other_data(void)
+{
+    host(PLAIN, "echo 'directory c0' >>$D/raftmgr.id; cp -a $D mounted");
+    CU_ASSERT(run(build, restore) && run(generation_switch, restore));
+    CU_ASSERT(sh("mv srv/data covered; mv mounted srv/data"));
+    CU_ASSERT(run(generation_switch, restore) && sh("grep -qx none said; grep -qx 'directory c0' srv/data/raftmgr.id"));
+    CU_ASSERT(sh("rm srv/data/raftmgr.id") && run(generation_switch, restore) && sh("grep -qx none said"));
+    CU_ASSERT(sh("mv srv/data mounted; mv covered srv/data"));
+    CU_ASSERT(run(generation_switch, restore) && sh("grep -qx candidate said"));
+}
+
 static void killed_in_fixed_directories(void)
 {
     switch_goes_on(PLAIN, FIXED, restore);
@@ -445,6 +457,7 @@ static const struct unit_test tests[] = {
     { "an upgrade moves each place to the next version's name", upgrade_takes_the_major },
     { "a switch of an upgrade goes on after a kill", killed_upgrade },
     { "a switch of a restore goes on after a kill, and keeps the paths", killed_restore },
+    { "a repeated switch adopts no other data", repeated_switch_adopts_no_other_data },
     { "so does one in directories that cannot be renamed", killed_in_fixed_directories },
     { "old data lies in a tablespace as the last resort, and a restore's then keeps rewinds off",
       old_data_stays_out_of_tablespaces },
