@@ -135,6 +135,17 @@ static bool changes_step(struct host *through, enum change_step step)
     return step == CHANGE_GO ? changes_ask_without(through, wanted) : changes_ask(through, wanted);
 }
 
+/* The refusal of --commit advises that. A node that was left out, or has joined since the beginning, takes no part. */
+static bool changes_must_begin_again(const struct cluster *cluster)
+{
+    bool leads = false;
+
+    for (const struct member *member = cluster->members; member < cluster->members + cluster->member_count; member++)
+        leads = leads || (part_takes_part(&member->part) && member->replication.apply_delay_ms == 0);
+    return !leads || (cluster->policy.durability == DURABILITY_STRICT &&
+                      change_count_parts(cluster) <= cluster_requirement(cluster)->k);
+}
+
 /* After the repairs the operator comes to an end: a commit, if the data is gone. */
 static bool changes_answer_hold(struct host *through)
 {
@@ -148,9 +159,7 @@ static bool changes_answer_hold(struct host *through)
          (!world->healed && changes_permille(world, 150))) &&
         changes_permille(world, 800))
         return changes_restore(through, maker->node_id);
-    /* As the refusal advises: a node that has joined since the beginning takes no part. */
-    if (world->healed && restore && cluster->policy.durability == DURABILITY_STRICT &&
-        change_count_parts(cluster) <= cluster_requirement(cluster)->k)
+    if (world->healed && restore && changes_must_begin_again(cluster))
         return changes_step(through, CHANGE_CANCEL);
     return changes_step(through,
                         changes_permille(world, world->changes.data_gone ? 950 : 800) ? CHANGE_GO : CHANGE_CANCEL);
