@@ -66,13 +66,28 @@ static bool volumes_may_damage(struct world *world)
     return check_at_rest(world, why, sizeof why) && log->requirement_count == 1 && log->requirements[0].k > 0;
 }
 
+/*
+ * This host is the primary, and the requirement still names k data directories that were rewound or replaced. A
+ * failover then needs the primary's own data (G3.4).
+ */
+static bool volumes_is_only_holder(const struct host *host)
+{
+    const struct cluster *log = &host->world->check.reference;
+    const struct requirement *requirement = cluster_requirement(log);
+    uint32_t gone = requirement->count;
+
+    for (uint32_t i = 0; i < log->member_count; i++)
+        gone -= requirement_names(requirement, log->members[i].directory);
+    return host->node_id == log->primary.node_id && gone >= requirement->k;
+}
+
 static void volumes_cause_fault(struct host *host)
 {
     struct world *world = host->world;
     struct volume_fake *volume = &host->volume;
     uint64_t draw = rand_below(&world->rand, 3);
 
-    if (draw == 0) {
+    if (draw == 0 || volumes_is_only_holder(host)) {
         fault_lose_hosts(world, 1U << host->index, true);
         volumes_take_away(host, true);
     } else if (draw == 1) {
