@@ -176,6 +176,22 @@ static void members_add_reported(const struct status_facts *facts, const struct 
         notes_add_problem(list, "", problem, member->name);
 }
 
+/* The standby says that it streams from the primary, which may not agree. */
+static void members_add_unseen(const struct status_facts *facts, const struct member *member, struct notes *list)
+{
+    const struct cluster *cluster = status_cluster(facts);
+    const struct assessed *row = &manager_snapshot(facts->manager).members->members[member - cluster->members];
+
+    if (row->unseen_us <= assess_current_us(cluster))
+        return;
+    if (row->catches_up)
+        notes_add(list, "is catching up with the primary. If its lag does not fall, its link or its disk is too slow");
+    else
+        notes_advise(list, advice_anywhere("rmctl restart %s", shell_word(member->name).text),
+                     "the primary does not see it stream: its disk or its WAL receiver hangs, or the link stalls on "
+                     "large packets (path MTU). If this persists, repair the disk or the link, or run");
+}
+
 static void member_problems(const struct status_facts *facts, const struct member *member, const struct report *report,
                             int64_t age_us, struct notes *list)
 {
@@ -231,12 +247,8 @@ static void member_problems(const struct status_facts *facts, const struct membe
         return;
     if (!primary && !(report->pg_state == PG_STANDBY && report->following && report_receives(report)))
         overview_add_no_stream(facts, member, report, list);
-    else if (!primary && report->upstream == cluster->primary.node_id &&
-             manager_snapshot(facts->manager).members->members[member - cluster->members].unseen_us >
-                 assess_current_us(cluster))
-        notes_advise(list, advice_anywhere("rmctl restart %s", shell_word(member->name).text),
-                     "the primary does not see it stream: its disk or its WAL receiver hangs, the link stalls on large "
-                     "packets (path MTU), or it is catching up. If this persists, repair the disk or the link, or run");
+    else if (!primary && report->upstream == cluster->primary.node_id)
+        members_add_unseen(facts, member, list);
     if (primary && report->pg_state == PG_PRIMARY && !report->pg_answering && !explained &&
         !(report->service.hindered & (HINDERED(LOGIN) | HINDERED(OWN_LOGIN) | HINDERED(STALL))))
         notes_add(list, "its PostgreSQL does not answer raftmgrd, but clients may still write");

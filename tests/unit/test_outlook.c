@@ -302,11 +302,38 @@ static void a_standby_that_has_just_connected_is_not_blamed(void)
     }
 }
 
+static bool standby_problem_has(const char *text)
+{
+    static struct overview overview;
+
+    world_link(&world);
+    overview_make(&world.facts, &overview);
+    return overview.members[1].problems.count == 1 && strstr(overview.members[1].problems.bytes, text);
+}
+
+static void a_standby_that_catches_up_needs_no_restart(void)
+{
+    struct leader_view *view = &world.manager.lead;
+
+    world_make(&world);
+    struct report *primary = world_hear(&world, A, 0);
+    world_link(&world);
+    primary->walsenders[0].streaming = false;
+    view->detached_since_us[1] = view->unseen_since_us[1] = WORLD_NOW_US - 9000000;
+    CU_ASSERT(standby_problem_has("rmctl restart"));
+    primary->walsenders[0].flushed.at += 8192;
+    CU_ASSERT(standby_problem_has("is catching up with the primary"));
+    CU_ASSERT(!standby_problem_has("rmctl restart"));
+    view->advanced_at_us[1] -= 6000000;
+    CU_ASSERT(standby_problem_has("rmctl restart"));
+}
+
 static const struct unit_test tests[] = {
     { "it counts what is only proposed", counts_what_is_only_proposed },
     { "between equals, the standby with less to replay goes first", less_to_replay_goes_first },
     { "a failover takes the lease or the replay", a_failover_takes_the_lease_or_the_replay },
     { "a standby that has just connected is not blamed", a_standby_that_has_just_connected_is_not_blamed },
+    { "a standby that catches up needs no restart", a_standby_that_catches_up_needs_no_restart },
     { "a standby without disk space cannot take over", a_standby_without_space_cannot_take_over },
     { "a problem of the next primary counts for the outlook", obstacles_count },
     { "the next primary is at the primary's location", the_next_primary_is_at_the_location },

@@ -128,6 +128,7 @@ static void assess_member(const struct cluster *cluster, const struct member *me
     row->detached_us = peer->detached_us;
     row->unseen_us = peer->unseen_us;
     row->unfit_us = peer->unfit_us;
+    row->catches_up = peer->catches_up;
     row->on_probation = peer->on_probation;
     row->lacks_log = peer->lacks_log;
     row->misses = peer->misses;

@@ -18,6 +18,7 @@ struct peer_report {
     int64_t detached_us; /* how long its server has not streamed from the primary, as the primary sees it; 0: it does */
     int64_t unseen_us;   /* for how much of that time it has said that it does stream */
     int64_t unfit_us;    /* how long it has not been fit for a failover (assess_is_fit()); 0: it is */
+    bool catches_up;     /* it is unseen, but keeps confirming more WAL to the primary */
     bool on_probation;   /* commits have waited for it, and it has not proved itself since (leader/flaps.h) */
     bool lacks_log;      /* it has not stored or applied recent entries of the Raft log (contact.h) */
     uint32_t misses;     /* the running members whose reports do not reach it, as bits by index */
@@ -55,9 +56,10 @@ struct assessed {
     bool primary;                /* the log names it as primary, also while it is being replaced */
     bool holds_data;             /* its WAL counts if the primary is replaced now */
     bool streams;                /* its server receives WAL from the primary */
-    int64_t detached_us;         /* this and the next five: see struct peer_report */
+    int64_t detached_us;         /* this and the next six: see struct peer_report */
     int64_t unseen_us;
     int64_t unfit_us;
+    bool catches_up;
     bool on_probation;
     bool lacks_log;
     uint32_t misses;

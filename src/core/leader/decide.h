@@ -113,9 +113,11 @@ struct leader_view {
     int64_t requirement_since_us; /* when the synchronous set last changed, or its primary was promoted */
     int64_t reconnect_until_us;   /* the primary has started in place, and its standbys have until then to connect */
     int64_t shorter_since_us;     /* since when the primary renews by the shorter lease; 0: it does not */
-    uint64_t places[MEMBERS_MAX]; /* raft ids of the members in the next four arrays: a removal moves members */
+    uint64_t places[MEMBERS_MAX]; /* raft ids of the members in the next arrays: a removal moves members */
     int64_t detached_since_us[MEMBERS_MAX]; /* since when the primary does not see this member stream; 0: it does */
     int64_t unseen_since_us[MEMBERS_MAX];   /* the same, although the member says that it streams */
+    struct lsn flushed[MEMBERS_MAX];        /* what this member has confirmed to the primary */
+    int64_t advanced_at_us[MEMBERS_MAX];    /* when that last grew while it was unseen; 0: it has not */
     int64_t absent_since_us[MEMBERS_MAX];   /* since when this member's daemon does not report; 0: it does */
     int64_t unfit_since_us[MEMBERS_MAX];    /* since when this member is not fit for a failover; 0: it is */
     int64_t changed_since_us[MEMBERS_MAX];  /* since when `disconnected` of this member is untrue; 0: it is true */

@@ -2,6 +2,7 @@
 #include "core/leader/memory.h"
 
 #define WINNER_ANEW_US 60000000
+#define CATCH_UP_PAUSE_US 5000000 /* a standby that catches up may flush only at the end of each segment */
 #define TRANSFERS_MAX 8
 #define TRANSFERS_FORGOTTEN_US (3600 * INT64_C(1000000))
 
@@ -244,6 +245,25 @@ static void observe_unseen(struct leader_view *view, uint32_t index, int64_t wai
     view->peers[index].unseen_us = *since_us ? now_us - *since_us : 0;
 }
 
+/* A walsender does not count as streaming until its standby has caught up. Only progress tells that from a hang. */
+static void observe_catch_up(struct leader_view *view, const struct cluster *cluster, const struct report *primary,
+                             uint32_t index, int64_t now_us)
+{
+    int64_t *at_us = &view->advanced_at_us[index];
+
+    for (uint32_t i = 0; primary && i < primary->walsender_count; i++) {
+        if (primary->walsenders[i].node_id != cluster->members[index].node_id)
+            continue;
+        if (!primary->walsenders[i].hangs && lsn_cmp(primary->walsenders[i].flushed, view->flushed[index]) > 0)
+            *at_us = now_us;
+        view->flushed[index] = primary->walsenders[i].flushed;
+        break;
+    }
+    if (view->unseen_since_us[index] == 0)
+        *at_us = 0;
+    view->peers[index].catches_up = *at_us != 0 && now_us - *at_us <= CATCH_UP_PAUSE_US;
+}
+
 static void observe_walsenders(struct leader_view *view, const struct cluster *cluster, const struct report *primary,
                                int64_t now_us)
 {
@@ -262,6 +282,7 @@ static void observe_walsenders(struct leader_view *view, const struct cluster *c
         view->peers[i].detached_us = view->detached_since_us[i] ? now_us - view->detached_since_us[i] : 0;
         view->peers[i].on_probation = flaps_observe(&view->flaps[i], cluster, &cluster->members[i], primary, now_us);
         observe_unseen(view, i, known ? observed_wait_us(cluster, primary, i) : 0, now_us);
+        observe_catch_up(view, cluster, primary, i, now_us);
         if (!known || observed_connection(view, cluster, i) != cluster->members[i].disconnected)
             view->changed_since_us[i] = 0;
         else if (view->changed_since_us[i] == 0)
@@ -365,7 +386,7 @@ static void observe_places(struct leader_view *view, const struct cluster *clust
         if (view->places[i] == cluster->members[i].raft_id)
             continue;
         view->places[i] = cluster->members[i].raft_id;
-        view->unseen_since_us[i] = 0;
+        view->unseen_since_us[i] = view->advanced_at_us[i] = 0;
         view->detached_since_us[i] = view->absent_since_us[i] = view->unfit_since_us[i] = view->changed_since_us[i] = 0;
     }
 }
