@@ -257,6 +257,27 @@ static void a_twin_is_cloned_when_it_joins(void)
     CU_ASSERT_EQUAL(decide_action(), ACT_CLONE);
 }
 
+/* Both histories have the number that the epoch has adopted. In one of them it may be a bridge, which has no WAL. */
+static void a_bridge_is_no_twin(void)
+{
+    static const uint64_t ends[][2] = { { 1000, 1100 }, { 1100, 1000 }, { 1100, 1200 } };
+
+    for (size_t i = 0; i < ARRAY_LEN(ends); i++) {
+        begin_after_new_epoch();
+        becomes_a_standby();
+        view.directory = agreed_directory(C);
+        view.pg.history =
+            (struct history){ 2, { { { AGREED_TIMELINE }, { 1000 }, 0 }, { view.pg.timeline, { ends[i][0] }, 0 } } };
+        primary.history = view.pg.history;
+        primary.history.rows[1].end.at = ends[i][1];
+        cluster.timeline_old.no = ++view.pg.timeline.no;
+        cluster.timeline_max.no = cluster.primary.timeline.no = ++primary.timeline.no;
+        cluster.known_timelines[0].timeline = primary.timeline;
+        expect_stop();
+        CU_ASSERT_EQUAL(decide_action(), ends[i][0] == 1000 || ends[i][1] == 1000 ? ACT_REWIND : ACT_CLONE);
+    }
+}
+
 /* C has ended as a primary on B's number while its daemon was away. B's timeline has the stamp 7. */
 static void begin_stopped_twin(uint64_t begin, uint64_t stamp)
 {
@@ -320,6 +341,7 @@ static const struct unit_test tests[] = {
     { "a forgotten timeline number is no permission", a_forgotten_number_is_no_permission },
     { "the first node of an epoch is not marked", the_first_node_of_an_epoch_is_not_marked },
     { "a twin of the first node of an epoch is cloned when it joins", a_twin_is_cloned_when_it_joins },
+    { "a bridge is no twin", a_bridge_is_no_twin },
     { "the log never knows it", the_log_never_knows_it },
     { "one that is down is started alone", one_that_is_down_is_started_alone },
     { "WAL under the primary's timeline number needs a clone", the_primarys_timeline_number_needs_a_clone },

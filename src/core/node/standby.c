@@ -77,6 +77,15 @@ static struct fork standby_fork_from(const struct pg_status *pg, const struct re
                         (struct lineage){ &primary->history, primary->timeline, primary->end });
 }
 
+/* Moves the fork back over timelines that have no WAL in this history, such as bridges. */
+static struct fork standby_skip_empty(const struct history *history, struct fork fork)
+{
+    for (uint32_t i = history->count; i-- > 1;)
+        if (history->rows[i].timeline.no == fork.timeline.no && history->rows[i].end.at == history->rows[i - 1].end.at)
+            fork.timeline = history->rows[i - 1].timeline;
+    return fork;
+}
+
 /*
  * Two standbys that are promoted by hand at the same position get equal histories for different WAL. If one of them has
  * begun a new epoch, no comparison shows the difference when the other one joins. And a new epoch forgets the stamps
@@ -89,7 +98,8 @@ static bool standby_may_be_twin(const struct node_turn *turn)
 
     if (!primary || pg->needs_wal)
         return false;
-    struct fork fork = standby_fork_from(pg, primary);
+    struct fork fork = standby_skip_empty(&pg->history, standby_fork_from(pg, primary));
+    fork = standby_skip_empty(&primary->history, fork);
     return cluster_adopted_timeline(turn->cluster, fork.timeline) ||
            (cluster_owns_wal(turn->cluster, &pg->history, pg->timeline) &&
             history_stamps_differ(&pg->history, &primary->history, fork.at));
