@@ -289,6 +289,15 @@ static const struct host *world_find_delaying(const struct world *world)
     return NULL;
 }
 
+static bool world_awaits_nominee(const struct world *world)
+{
+    for (const struct host *host = world->hosts; host < world->hosts + world->profile.hosts; host++)
+        if (host->daemon_up && host->manager.lead.raft.leader &&
+            host->manager.leader_plan.wait.kind == WAIT_NOMINEE_BEHIND)
+            return true;
+    return false;
+}
+
 /* A repair that begins late, such as a clone, may last beyond the planned end. */
 static void world_settle(struct world *world)
 {
@@ -297,6 +306,8 @@ static void world_settle(struct world *world)
     if (world->check.failed || world->end_us >= world->heal_us + SETTLED_US || check_at_rest(world, why, sizeof why))
         return;
     world->end_us = world->heal_us + SETTLED_US;
+    /* A failover that an operator has begun may wait 50 s for a confirmation, and a clone begins only after it. */
+    world->end_us += world_awaits_nominee(world) ? SETTLED_US / 4 : 0;
     while (world_next(world, world->end_us))
         continue;
     /* While the primary serves, an upgrade waits just as long for a standby, counted from the last Raft election. */
