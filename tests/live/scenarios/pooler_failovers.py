@@ -83,6 +83,29 @@ def pooled_silent_host(trial):
     pooler.close()
 
 
+@scenario(witnesses=0, fresh=True, root=True, program="pgbouncer")
+def pooled_power_cut(trial):
+    """the primary comes back from a power cut without a failover: PgBouncer's keepalives end a statement that was in flight"""
+    host = trial.primary.host
+    pooler = ManyDatabases(trial.cluster)
+    pooler.wait_led(trial.primary)
+    trial.fault(host.freeze())
+    stuck = trial.cluster.client.start(pooler.psql("app", "SELECT 1"), "stuck.log")
+
+    def arrived():
+        unread = host.inside(["ss", "-Htn", "sport", "5432", "dst", pooler.host.address]).stdout
+        unacknowledged = pooler.host.inside(["ss", "-Htn", "dport", "5432"]).stdout
+        return any(int(line.split()[1]) for line in unread.splitlines()) and \
+            not any(int(line.split()[2]) for line in unacknowledged.splitlines())
+    wait_for("the frozen host to acknowledge the statement", arrived, LED_S)
+    host.cut([pooler.host])  # a socket with unread data sends a single reset, which is lost
+    host.kill()
+    trial.heal()
+    wait_for("the end of the statement", lambda: stuck.poll() is not None, 2 * LED_S)
+    pooler.wait_led(trial.cluster.wait_settled(), 2 * LED_S)
+    pooler.close()
+
+
 @scenario(fresh=True, root=True, program="pgbouncer")
 def pooled_half_kill(trial):
     """a daemon that ends between KILL and RESUME leaves no database paused; an operator's pause of a database stays"""

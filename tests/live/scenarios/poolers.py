@@ -26,6 +26,9 @@ auth_type = trust
 auth_file = {users}
 admin_users = raftmgr
 pool_mode = transaction
+tcp_user_timeout = 5000
+tcp_keepidle = 2
+tcp_keepintvl = 1
 [databases]
 app = host={first}
 """
