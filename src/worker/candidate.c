@@ -63,10 +63,13 @@ int candidate_stop(struct work *work, const struct places *places, struct err *e
 
 int candidate_explain(const struct places *places, const char *what, struct err *err)
 {
-    char log[LOG_TAIL_BYTES];
+    const struct path kept = path_of("%s.log", places->config.text);
+    char log[LOG_TAIL_BYTES] = "";
     const char *reason = "its log is empty";
 
+    /* Keeps the end of the log, because a failed candidate is removed with its directory. */
     (void)file_read_end(candidate_log(places).text, 0, log, sizeof log);
+    (void)file_write(kept.text, log, strlen(log), 0600, NULL);
     for (char *rest = log, *line; (line = strsep(&rest, "\n"));) {
         const char *fatal = strstr(line, "FATAL:  ");
         fatal = fatal ? fatal : strstr(line, "PANIC:  ");
@@ -76,7 +79,7 @@ int candidate_explain(const struct places *places, const char *what, struct err 
             break;
         }
     }
-    return err_set(err, ERR_COMMAND, "the candidate %s: %s (see '%s')", what, reason, candidate_log(places).text);
+    return err_set(err, ERR_COMMAND, "the candidate %s: %s (see '%s')", what, reason, kept.text);
 }
 
 static int candidate_launch(struct work *work, const struct places *places, const struct parameters *required,

@@ -101,6 +101,9 @@ class Change(ABC):
         if not ended:
             process.kill()
             raise Failure(f"rmctl {answer.words} has not ended within {COMMAND_S} s: {answer.said[-600:]}")
+        for path in re.findall(r"\(see '([^']+)'\)", answer.said):
+            if not os.path.exists(path):
+                raise Failure(f"a message refers to a file that is missing: {answer}")
         return answer
 
     def must(self, *words):
