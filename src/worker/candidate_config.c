@@ -20,6 +20,7 @@
 #define OUTPUT_BYTES_MAX (1U << 20)
 #define NO_TRIGGER_FILE_MAJOR 16
 #define NO_STATS_FILES_MAJOR 15
+#define SUMMARIES_MAJOR 17
 
 /* These go on the command line, where they also win over ALTER SYSTEM. */
 static const char *const alone[] = {
@@ -244,6 +245,9 @@ static int arguments_add_all(const struct work *work, const struct places *place
         failed = arguments_add(words, "stats_temp_directory=pg_stat_tmp", err);
     if (!failed && places->major < NO_TRIGGER_FILE_MAJOR)
         failed = arguments_add(words, "promote_trigger_file=", err);
+    /* A recovery skips an old timeline's last segment. The summarizer would fail there, and retain all later WAL. */
+    if (!failed && places->major >= SUMMARIES_MAJOR)
+        failed = arguments_add(words, "summarize_wal=off", err);
     return failed;
 }
 
