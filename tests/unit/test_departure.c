@@ -70,8 +70,8 @@ static struct departure open_pair(struct manager *manager, struct crank *crank)
     manager->peers[0] = (struct received_report){ .raft_id = cluster_member(cluster, B)->raft_id, .at_us = NOW };
     manager->lead.raft = (struct raft_status){
         .server_count = 2,
-        .servers = { { cluster_member(cluster, A)->raft_id, RAFT_ROLE_VOTER },
-                     { cluster_member(cluster, B)->raft_id, RAFT_ROLE_LEARNER } },
+        .servers = { { .raft_id = cluster_member(cluster, A)->raft_id, .role = RAFT_ROLE_VOTER },
+                     { .raft_id = cluster_member(cluster, B)->raft_id, .role = RAFT_ROLE_LEARNER } },
     };
     return (struct departure){
         .settings = &settings, .manager = manager, .crank = crank, .step = DEPARTURE_VOTE, .since_us = NOW

@@ -517,7 +517,7 @@ static void a_new_epoch_begins_before_hello(void)
     manager->node.directory = agreed_directory(B);
     manager->lead.raft = (struct raft_status){ .leader = true,
                                                .server_count = 1,
-                                               .servers = { { manager->node.raft_id, RAFT_ROLE_VOTER } } };
+                                               .servers = { { manager->node.raft_id, RAFT_ROLE_VOTER, 0 } } };
     manager->cluster.system_identifier = 4;
     manager->node.pg = (struct pg_status){ .state = PG_STOPPED, .system_identifier = 5 };
     (void)manager_turn(manager, WORLD_NOW_US);

@@ -40,7 +40,7 @@ static void it_begins_anew_with_its_candidate(void)
     manager->node.node_id = manager->lead.node_id = self->node_id;
     manager->node.raft_id = manager->lead.raft_id = self->raft_id;
     manager->lead.raft =
-        (struct raft_status){ .leader = true, .server_count = 1, .servers = { { self->raft_id, RAFT_ROLE_VOTER } } };
+        (struct raft_status){ .leader = true, .server_count = 1, .servers = { { self->raft_id, RAFT_ROLE_VOTER, 0 } } };
     manager->node.directory = self->directory;
     manager->node.pg = (struct pg_status){ .state = PG_STOPPED, .system_identifier = 4 };
     manager->cluster.system_identifier = 5;
