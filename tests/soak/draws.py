@@ -191,6 +191,9 @@ def fit(values):
         plain("untrusted")
     hosts = int(case["nodes"]) + (case["witness"] == "yes") if case["links"] == "yes" else 0
     plain(*list(LINKS)[hosts * len(LINK):])
+    padding_mbit = 8 * int(case["segment_mb"]) * int(case["nodes"]) / 3     # each switch sends a whole segment
+    if case["pg.archive_timeout"] == "3s" and any(0 < int(case[f"link{n + 1}.mbit"]) < 2 * padding_mbit for n in range(hosts)):
+        plain("pg.archive_timeout")                         # a standby could not catch up
     if case["slot"] == "logical":
         case["pg.wal_level"] = "logical"
     if case["load"] == "none":
