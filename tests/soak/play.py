@@ -27,7 +27,8 @@ ADVICE_S = 20       # so long a cluster may try by itself
 CUES = {"fence": r"command=(fence|switchover) ", "elect": r"command=elect ", "promotion": r'pg\.action .*action="promote"',
         "rejoin": r'pg\.action .*action="(rewind|clone|start as standby)'}
 # The commands of status that an operator runs without thinking twice. None gives data up.
-ADVICE = re.compile(r"rmctl (node reinit n\d|restart n\d|failover start-alone)")
+# A restart that only activates a setting repairs nothing, and status names it on a whole cluster too.
+ADVICE = re.compile(r"(?<!To activate that, run: )rmctl (node reinit n\d|restart n\d|failover start-alone)")
 
 
 def tell(cluster, text):
