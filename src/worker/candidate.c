@@ -19,6 +19,7 @@
 #define POLL_US 5000
 #define TELL_EVERY_US INT64_C(1000000)
 #define STALL_US (300 * INT64_C(1000000)) /* for one segment */
+#define UNOPENED_LOOKS 2
 #define STOP_US (600 * INT64_C(1000000))
 #define QUIT_US (5 * INT64_C(1000000))
 #define KILL_US (60 * INT64_C(1000000))
@@ -117,6 +118,18 @@ static int candidate_launch(struct work *work, const struct places *places, cons
     return *ret_pid < 0 ? err_wrap(err, "could not start the candidate") : 0;
 }
 
+static struct path candidate_lines(const struct places *places)
+{
+    return path_of("%s/lines.conf", places->config.text);
+}
+
+/* It is consistent, and waits for WAL without a source. See pg/status/unopened.h. */
+static bool candidate_has_read_all(const struct places *places, pid_t pid, const char *log)
+{
+    return !file_exists(candidate_lines(places).text) && strstr(log, "consistent recovery state reached") &&
+           postmaster_startup_sleeps(pid);
+}
+
 /* A standby waits for missing WAL for ever. Before it replays, it may sync its files for a long time. */
 static int candidate_await(const struct places *places, pid_t pid, bool child, struct err *err)
 {
@@ -126,6 +139,7 @@ static int candidate_await(const struct places *places, pid_t pid, bool child, s
     char before[WAL_NAME_SIZE] = "";
     char log[LOG_TAIL_BYTES] = "";
     struct postmaster_file file;
+    unsigned idle_looks = 0;
 
     while (!postmaster_read(places->data.text, &file) || file.pid != pid || file.status != POSTMASTER_READY) {
         if (child ? waitpid(pid, NULL, WNOHANG) != 0 : server_postmaster(places->data.text) != pid)
@@ -142,6 +156,9 @@ static int candidate_await(const struct places *places, pid_t pid, bool child, s
         else
             work_progress("starting a server on the new data");
         (void)file_read_end(candidate_log(places).text, 0, log, sizeof log);
+        idle_looks = candidate_has_read_all(places, pid, log) ? idle_looks + 1 : 0;
+        if (idle_looks == UNOPENED_LOOKS)
+            return 0;
         if (strcmp(segment, before) != 0 || (!segment[0] && !strstr(log, "entering standby mode")))
             moved_at_us = now_us;
         (void)text_copy(before, sizeof before, segment);
@@ -176,7 +193,7 @@ int candidate_resume(struct work *work, const struct places *places, struct err 
 
 int candidate_start(struct work *work, const struct places *places, const char *lines, struct err *err)
 {
-    const struct path path = path_of("%s/lines.conf", places->config.text);
+    const struct path path = candidate_lines(places);
 
     int failed = file_make_directory(places->config.text, 0700, err);
     if (!failed && lines)

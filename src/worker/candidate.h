@@ -14,6 +14,7 @@
  * Starts it, unless it runs, and waits until it accepts connections, with progress. `lines`: more lines of settings,
  * such as a recovery target; may be NULL. If the server ends, the error has the reason from its log. Each start raises
  * the limits to what pg_control asks for: a replay that has paused for a higher one goes on after a stop and a start.
+ * Without lines, the wait also ends when the server has read all its WAL and stays unopened (pg/status/unopened.h).
  */
 int candidate_start(struct work *work, const struct places *places, const char *lines, struct err *err);
 /* The same with the lines of the last call, for `rmctl --look`. */
@@ -33,12 +34,15 @@ int candidate_conninfo(const struct work *work, const struct places *places, cha
 
 /*
  * Starts it without any source of WAL, and gives where its WAL ends. Makes the physical slots of order.slots and those
- * that the present directory has, and stops it, so that its next start is short.
+ * that the present directory has, and stops it, so that its next start is short. A server that stays unopened gets no
+ * slots, and its rules are not checked.
  */
 int candidate_prove(struct work *work, const struct places *places, struct wal_point *ret_end, struct err *err);
 
 /* ERR_CONFIG names a rule of this node's pg_hba.conf that the running candidate refuses. A part of the above. */
 int candidate_check_rules(const struct work *work, const struct places *places, PGconn *connection, struct err *err);
+/* Makes those of the above slots that are missing. */
+int candidate_make_slots(const struct work *work, PGconn *connection, struct err *err);
 
 /* Between the files of the candidate. */
 struct path candidate_socket_directory(const struct work *work);

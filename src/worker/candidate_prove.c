@@ -7,7 +7,9 @@
 #include "base/file.h"
 #include "pg/connections/client.h"
 #include "pg/connections/conninfo.h"
+#include "pg/connections/postmaster.h"
 #include "pg/connections/programs.h"
+#include "pg/files/control.h"
 #include "pg/files/hba.h"
 #include "pg/files/named_paths.h"
 #include "pg/files/settings_file.h"
@@ -158,7 +160,7 @@ static int prove_make_slot(PGconn *connection, const char *name, struct err *err
     return rows ? 0 : -ERR_DB_QUERY;
 }
 
-static int prove_make_slots(const struct work *work, PGconn *connection, struct err *err)
+int candidate_make_slots(const struct work *work, PGconn *connection, struct err *err)
 {
     char names[sizeof work->order.slots];
     struct slot_file slot;
@@ -174,6 +176,29 @@ static int prove_make_slots(const struct work *work, PGconn *connection, struct 
     return failed;
 }
 
+static bool prove_is_unopened(const struct places *places)
+{
+    struct postmaster_file file;
+
+    return postmaster_read(places->data.text, &file) && file.status == POSTMASTER_STARTING;
+}
+
+/* The shutdown notes where the replay stands, since the maker has left no restartpoint to be made. */
+static int prove_read_end(struct work *work, const struct places *places, struct wal_point *ret_end, struct err *err)
+{
+    struct control control;
+
+    int failed = candidate_stop(work, places, err);
+    if (!failed)
+        failed = control_read_whole(places->data.text, &control, err);
+    if (failed)
+        return failed;
+    if (control.state != CONTROL_SHUT_DOWN_IN_RECOVERY)
+        return candidate_explain(places, "has ended", err);
+    *ret_end = (struct wal_point){ control.minimum_timeline, control.minimum };
+    return 0;
+}
+
 static int prove_ask(struct work *work, const struct places *places, struct wal_point *ret_end, struct err *err)
 {
     char conninfo[CONNINFO_SIZE];
@@ -181,12 +206,14 @@ static int prove_ask(struct work *work, const struct places *places, struct wal_
         candidate_conninfo(work, places, conninfo, err) == 0 ? prove_connect(conninfo, "", err) : NULL;
 
     *ret_end = (struct wal_point){ 0 };
+    if (!connection && prove_is_unopened(places))
+        return prove_read_end(work, places, ret_end, err);
     int failed = connection ? prove_await_end(connection, &ret_end->lsn, err) : -ERR_DB_CONN;
     if (!failed)
         failed = prove_read_timeline(conninfo, &ret_end->timeline, err);
     if (!failed)
         failed = candidate_check_rules(work, places, connection, err);
-    return failed ? failed : prove_make_slots(work, connection, err);
+    return failed ? failed : candidate_make_slots(work, connection, err);
 }
 
 /* Without this note, the promotion would archive the last segment as a partial one of an earlier generation's timeline.

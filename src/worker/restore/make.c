@@ -66,11 +66,27 @@ static int make_cut(const struct restore *restore, uint64_t segment_bytes, struc
     return failed ? failed : file_sync_dir(wal.text, err);
 }
 
+/*
+ * Makes the slots while the copy is open, because it may stay unopened after its next start. Otherwise that start
+ * reports any failure. The restartpoint comes first, so that the slots retain no older WAL.
+ */
+static void make_slots(struct restore *restore)
+{
+    AUTO_CONNECTION session = candidate_runs(&restore->places) ? session_of_candidate(restore, NULL, NULL) : NULL;
+    char answer[TEXT_SIZE];
+
+    if (!session)
+        return;
+    (void)session_ask(session, "SET statement_timeout = 0; CHECKPOINT", answer);
+    (void)candidate_make_slots(restore->work, session, NULL);
+}
+
 /* By --look, somebody may have let the copy go on. A restartpoint makes each later start short. */
 static int make_stop(struct restore *restore, struct err *err)
 {
     struct control control;
 
+    make_slots(restore);
     int failed = copy_stop(restore, err);
     if (!failed)
         failed = control_read(restore->places.data.text, &control, err);

@@ -148,6 +148,26 @@ def restore_overwriting_archive(stage, note):
 
 
 @scenario(durability=(), bare=BARE)
+def restore_amid_savepoints(stage, _note):
+    """the target lies in a transaction with 100 savepoints and a checkpoint, so the copy accepts no connections after a restart"""
+    cluster = new_cluster(stage)
+    primary = cluster.primary()
+    primary.sql("SELECT pg_create_physical_replication_slot('other')")
+    cluster.back_up()
+    mark(cluster, "a")
+    primary.sql("BEGIN" + "; SAVEPOINT s; INSERT INTO marks (name) VALUES ('never')" * 100
+                + "; CHECKPOINT; SELECT pg_create_restore_point('amid'); COMMIT", database="app")
+    restore(primary, "--to", "amid", "--backup", cluster.backups)
+    commit(cluster, primary)
+    mark(cluster, "b")
+    check_marks(cluster, "a b")
+    cluster.primary().sql("SELECT pg_drop_replication_slot('other')")  # it fails if the slot is missing
+    switch_to(cluster, cluster.data_nodes[1])
+    check_marks(cluster, "a b")
+    is_well(cluster.primary())
+
+
+@scenario(durability=(), bare=BARE)
 def restore_looked_at(stage, note):
     """--look shows each kind of target; a later one goes on, one out of reach is refused, and --cancel leaves nothing"""
     cluster = new_cluster(stage)
