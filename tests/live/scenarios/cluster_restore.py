@@ -149,7 +149,7 @@ def restore_overwriting_archive(stage, note):
 
 @scenario(durability=(), bare=BARE)
 def restore_amid_savepoints(stage, _note):
-    """the target lies in a transaction with 100 savepoints and a checkpoint, so the copy accepts no connections after a restart"""
+    """the target lies in a transaction with 100 savepoints and a checkpoint, so a restarted copy accepts no connections"""
     cluster = new_cluster(stage)
     primary = cluster.primary()
     primary.sql("SELECT pg_create_physical_replication_slot('other')")
