@@ -172,8 +172,10 @@ class Script(Archive):
             left = primary.sql("SELECT name FROM pg_ls_archive_statusdir() WHERE name ~ '(ready|queued|aside|doubted)$'"
                                f" AND name COLLATE \"C\" <= '{segment}.ready' ORDER BY 1")
             if left:
-                if left[0][0].endswith("aside"):
-                    end_segment(primary)    # raftmgrd judges a refused file when the archive has taken later ones
+                # raftmgrd judges a refused file when none is queued, and the archive has taken later ones.
+                # New segments go before the queued files, so a switch at each look would hold these up.
+                if left[0][0].endswith("aside") and not any(name.endswith("queued") for name, in left):
+                    end_segment(primary)
                 if advised and time.monotonic() > quiet_until:
                     self.follow_advice(primary)
                 raise Failure(f"{len(left)} files are left, the first is {left[0][0]}")
