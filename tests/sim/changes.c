@@ -96,7 +96,7 @@ static bool changes_ask_without(struct host *through, struct command_change want
         wanted.without[wanted.without_count++] = other;
     for (member = sight.cluster->members; member < sight.cluster->members + sight.cluster->member_count; member++)
         if (member->kind == NODE_DATA && member->being_removed && !change_is_without(&wanted, member->node_id) &&
-            changes_permille(world, 500))
+            (changes_permille(world, 500) || (world->healed && wanted.step == CHANGE_OPEN)))
             wanted.without[wanted.without_count++] = member->node_id;
     while (!world->healed && change_find_obstacle(&sight, &wanted, &member) != CHANGE_MAY_BEGIN &&
            !change_is_without(&wanted, member->node_id) && changes_permille(world, 500))
@@ -172,6 +172,14 @@ bool changes_follow_advice(struct host *through)
     return change_is_held(cluster) && changes_answer_hold(through);
 }
 
+/* After the repairs the operator names no maker that would be refused. */
+static bool changes_may_make(const struct cluster *cluster, int32_t node_id)
+{
+    const struct member *member = cluster_member(cluster, node_id);
+
+    return member && member->registered && !member->being_removed;
+}
+
 static bool changes_act(struct host *through)
 {
     struct world *world = through->world;
@@ -185,7 +193,7 @@ static bool changes_act(struct host *through)
     if (change_is_open(&cluster->change))
         return !world->healed && changes_permille(world, 25) && changes_step(through, CHANGE_CANCEL);
     if (world->changes.data_gone)
-        return changes_restore(through, maker);
+        return (!world->healed || changes_may_make(cluster, maker)) && changes_restore(through, maker);
     if (world->healed)
         return false;
     if (cluster->generation.no != 0 && changes_permille(world, 300))
