@@ -175,10 +175,10 @@ def fit(values):
     major = int(case["major"])
     plain(*(f"pg.{name}" for name, (since, *_) in parameters.DRAWN.items() if major < since))
     fit_lasting(case, plain)
-    fit_change(case, plain)
-    fit_disturbances(case, plain)
     if case["archive"] == "pgbackrest" and major + (case["change"] == "upgrade") > BACKUP_NEWEST:
         case["archive"] = "script"
+    fit_change(case, plain)
+    fit_disturbances(case, plain)
     if case["archive"] in ("none", "streamed"):
         plain("archive_set_by", "restore_command")
     if case["archive"] == "careful-script":                 # docs/backups.md asks for it
