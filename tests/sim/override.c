@@ -190,10 +190,20 @@ static bool override_data_is_lost(struct world *world, int32_t node_id)
            (host->server.present && host->server.system == SYSTEM_OTHER && !host->aside.present);
 }
 
+/* The node was elected with a clone that lay in the place of an unmounted file system, and that is mounted again. */
+static bool override_clone_is_covered(struct world *world)
+{
+    const struct primary *primary = &world->check.reference.primary;
+    const struct host *host = world_host(world, primary->node_id);
+
+    return world->healed && host && host->aside.system != 0 && !host->aside.present &&
+           directory_is(host->directory, host->aside_directory) && !directory_is(host->directory, primary->directory);
+}
+
 /* The primary's data is lost for good, so the failover waits for it until an operator gives an override. */
 static bool override_is_needed(struct world *world)
 {
-    return override_data_is_lost(world, world->check.reference.primary.node_id);
+    return override_data_is_lost(world, world->check.reference.primary.node_id) || override_clone_is_covered(world);
 }
 
 /* The node whose data the operator agreed to keep has lost it since, and the leader asks for another override. */
