@@ -5,6 +5,7 @@
 #include "agreed_steps.h"
 #include "core/log/codec.h"
 #include "core/node/memory.h"
+#include "core/node/node.h"
 #include "standby_view.h"
 
 #define NOW INT64_C(1000000000)
@@ -161,6 +162,22 @@ static void what_a_lost_rival_has_sent_is_not_kept(void)
     }
 }
 
+/* The status of a starting server has a timeline, but no end of WAL. */
+static void an_unknown_end_is_not_beyond_the_fork(void)
+{
+    begin(C, 1);
+    fail_over(B);
+    const struct pg_status started = view.pg;
+    view.pg.state = PG_STARTING;
+    view.pg.end.at = 0;
+    view.pg.end_final = false;
+    memset(&plan, 0, sizeof plan);
+    struct node_turn turn = { .cluster = &cluster, .view = &view, .plan = &plan, .self = cluster_member(&cluster, C) };
+    CU_ASSERT_FALSE(node_keeps_commits(&turn));
+    view.pg = started;
+    CU_ASSERT(keeps());
+}
+
 static void an_accepted_loss_is_none(void)
 {
     begin(C, 1);
@@ -295,6 +312,7 @@ static const struct unit_test tests[] = {
     { "what k standbys had is kept", what_k_standbys_had_is_kept },
     { "a tail confirms nothing", a_tail_confirms_nothing },
     { "what a lost rival has sent is not kept", what_a_lost_rival_has_sent_is_not_kept },
+    { "an unknown end is not beyond the fork", an_unknown_end_is_not_beyond_the_fork },
     { "an accepted loss is none", an_accepted_loss_is_none },
     { "the finding outlasts its evidence", the_finding_outlasts_its_evidence },
     { "the old primary keeps what it has acknowledged", the_old_primary_keeps_what_it_has_acknowledged },

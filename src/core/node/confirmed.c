@@ -224,7 +224,9 @@ static bool confirmed_end_is_lost(const struct node_turn *turn, const struct rep
     if (pg->needs_wal || pg->unstarted_copy || pg->timeline.no >= primary->timeline.no ||
         directory_is_unpermitted(turn->view->directory) || !cluster_owns_wal(turn->cluster, &pg->history, pg->timeline))
         return false;
-    struct fork fork = history_fork((struct lineage){ &pg->history, pg->timeline, pg->end },
+    /* A starting server shows the end 0, which history_fork() takes for unlimited. Only its history counts then. */
+    const struct lsn end = lsn_max(pg->end, (struct lsn){ 1 });
+    struct fork fork = history_fork((struct lineage){ &pg->history, pg->timeline, end },
                                     (struct lineage){ &primary->history, primary->timeline, primary->end });
     return fork.diverged && fork.timeline.no != 0 && confirmed_had_to_preserve(turn, pg->timeline, PRESERVES_ALL);
 }
