@@ -72,6 +72,20 @@ static void one_copy_is_enough(void)
     CU_ASSERT_EQUAL(next_fetcher(&bench, NOW + 10 * SECOND), W); /* C never reports */
 }
 
+/* B's report comes after the proposal to elect C. */
+static void no_fetch_begins_beside_an_election(void)
+{
+    static struct bench bench;
+
+    furthest_may_not(&bench);
+    bench.view.proposed_kind = COMMAND_ELECT;
+    bench.view.proposed_version = bench.cluster.version;
+    bench.view.proposed_at_us = NOW - 1;
+    CU_ASSERT_EQUAL(next_fetcher(&bench, NOW), 0);
+    bench.cluster.version++; /* it was refused */
+    CU_ASSERT_EQUAL(next_fetcher(&bench, NOW), C);
+}
+
 static void a_hindered_standby_copies_last(void)
 {
     static struct bench bench;
@@ -223,6 +237,7 @@ static void a_diverged_standby_does_not_fetch(void)
 static const struct unit_test tests[] = {
     { "the winner fetches before it is elected", the_winner_fetches_before_it_is_elected },
     { "one copy is enough", one_copy_is_enough },
+    { "no fetch begins beside an election", no_fetch_begins_beside_an_election },
     { "a hindered standby copies last", a_hindered_standby_copies_last },
     { "a fetch ends", a_fetch_ends },
     { "a fetch ends when its source may lead", a_fetch_ends_when_its_source_may_lead },
