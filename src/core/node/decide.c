@@ -101,7 +101,7 @@ void node_conf_from(const struct node_turn *turn, const struct member *from, str
     (void)text_copy(conf->name, sizeof conf->name, turn->self->name);
     conf->source = mix_text(mix_text(14695981039346656037u, conf->upstream_conninfo), conf->name);
     (void)text_copy(conf->slot, NAME_SIZE, member_slot(turn->self).text);
-    conf->no_archive = node_shuns_archive(turn);
+    conf->no_archive = node_shuns_archive(turn) || turn->view->slow_archive.bypassed;
     /* Releases up to 0.4.0 add 0 and do not wrap restore_command, so their settings file is written again. */
     conf->source += conf->no_archive ? 1 : 2;
 }

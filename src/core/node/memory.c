@@ -206,6 +206,7 @@ void node_observe_status(struct node_view *view, const struct cluster *cluster, 
     if (!seen->stopping && seen->at_us > view->guard_due_us)
         view->guard_due_us = 0;
     catch_up_observe(view, cluster, seen, now_us);
+    slow_archive_observe(&view->slow_archive, seen, node_follows(cluster, seen) ? view->primary : NULL, now_us);
     /* The rewind has helped. So another one may follow under this token, if somebody promotes the server by hand. */
     if (seen->receiver_streaming && seen->timeline.no == cluster->primary.timeline.no && node_follows(cluster, seen) &&
         cluster_owns_wal(cluster, &seen->history, seen->timeline))

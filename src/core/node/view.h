@@ -13,6 +13,7 @@
 #include "core/node/listening.h"
 #include "core/node/repair.h"
 #include "core/node/service.h"
+#include "core/node/slow_archive.h"
 #include "core/node/stall.h"
 #include "core/report.h"
 #include "core/settings.h"
@@ -121,6 +122,7 @@ struct node_view {
     struct wal_point rival;      /* the earliest point of a timeline from which another node was elected */
     struct token closed_under;   /* no session has confirmed the server's settings in time under this token */
     struct catch_up catch_up;
+    struct slow_archive slow_archive;
     struct listening_memory listening;
     struct service service;
     struct stall_memory stall;

@@ -1,0 +1,25 @@
+/*
+ * slow_archive.h - makes a standby stream when its restore_command is too slow to catch up, or hangs (G7.15).
+ *
+ * PostgreSQL connects to its upstream only after restore_command has failed. As long as the primary archives faster
+ * than that command delivers, it never fails, and the standby confirms no commit. So the command is turned off until
+ * the server has tried to stream.
+ */
+#ifndef RAFTMGR_CORE_NODE_SLOW_ARCHIVE_H
+#define RAFTMGR_CORE_NODE_SLOW_ARCHIVE_H
+
+#include "core/pg_status.h"
+#include "core/report.h"
+
+struct slow_archive {
+    bool bypassed;       /* restore_command is to be off */
+    uint32_t bypasses;   /* since the server last streamed */
+    int64_t since_us;    /* when the current period of observation began; 0: there is none */
+    uint64_t lag_before; /* the bytes that replay was behind the primary at that moment */
+};
+
+/* Takes a new status of the local server. `primary` is the report of the primary that it follows, or NULL. */
+void slow_archive_observe(struct slow_archive *slow, const struct pg_status *seen, const struct report *primary,
+                          int64_t now_us);
+
+#endif

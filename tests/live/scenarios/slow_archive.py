@@ -1,0 +1,76 @@
+"""A slow or hanging restore_command does not keep a standby from streaming, and stays in use where it is needed."""
+
+from pathlib import Path
+
+from cluster import server_major
+from scenarios.archive_copies import NO_ARCHIVE, await_command
+from scenarios.archives import ARCHIVE_S, COUNT, Archive
+from shell import Failure, wait_for, write_file
+from trial import scenario, variant
+from wal import BARE, SAID_S, write_segments
+
+STREAMS = "SELECT count(*) FROM pg_stat_wal_receiver WHERE status = 'streaming'"
+# The command sleeps for the seconds in the file `delay`, and only if the archive has the segment.
+COMMAND = "restore_command = 'test -f {0}/%f && sleep $(cat {1}) && cp {0}/%f %p'\n"
+
+
+def fall_behind(archive, delay_s, segments):
+    """Ends the standby's stream, and archives so many segments. Returns a function that allows streaming again."""
+    cluster = archive.cluster
+    delay = archive.host.path("delay")
+    write_file(delay, "0", 0o644)
+    cluster.conf += COMMAND.format(archive.folder, delay)
+    archive.found()
+    primary, standby = cluster.data_nodes
+    await_command(standby, archive.folder)
+    write_file(delay, str(delay_s), 0o644)
+    hba = Path(primary.value("SHOW hba_file"))
+    rules = hba.read_bytes()
+
+    def load(content):
+        hba.write_bytes(content)
+        primary.sql("SELECT pg_reload_conf()")
+
+    load(b"host replication all all reject\n" + rules)
+    primary.sql("SELECT pg_sleep(0.5), pg_terminate_backend(pid) FROM pg_stat_replication")
+    write_segments(primary, segments)
+    return lambda: load(rules)
+
+
+@variant("hanging-archive-is-bypassed", "that never returns", given={"delay_s": 600})
+@scenario(durability=(), bare=BARE)
+def slow_archive_is_bypassed(stage, note, delay_s=1):
+    """a standby of a busy primary streams again in spite of a slow restore_command"""
+    archive = Archive(stage)
+    if server_major(archive.cluster.pg) < 14:
+        note(NO_ARCHIVE)
+        return
+    allow_streaming = fall_behind(archive, delay_s, 8)
+    primary, standby = archive.cluster.data_nodes
+    started = standby.value("SELECT pg_postmaster_start_time()")
+    primary.sql("SELECT pg_sleep(1.5)")  # The standby asks the archive twice a second.
+    allow_streaming()
+
+    def streams_under_load():
+        write_segments(primary, 2)
+        return standby.value(STREAMS) == "1"
+    wait_for("the standby to stream", streams_under_load, SAID_S, 0.3)
+    wait_for("the standby to show all rows", lambda: standby.value(COUNT) == primary.value(COUNT), SAID_S, 0.2)
+    await_command(standby, archive.folder)
+    if standby.value("SELECT pg_postmaster_start_time()") != started:
+        raise Failure("the standby was restarted")
+
+
+@scenario(durability=(), bare=BARE)
+def slow_archive_is_needed(stage, note):
+    """a standby that may not stream gets its WAL by a restore_command that takes 8 s"""
+    archive = Archive(stage)
+    if server_major(archive.cluster.pg) < 14:
+        note(NO_ARCHIVE)
+        return
+    allow_streaming = fall_behind(archive, 8, 2)
+    primary, standby = archive.cluster.data_nodes
+    wait_for("the standby to show all rows", lambda: standby.value(COUNT) == primary.value(COUNT), ARCHIVE_S, 0.5)
+    if standby.value(STREAMS) != "0":
+        raise Failure("the standby streams, so the archive was not tested")
+    allow_streaming()
