@@ -103,6 +103,7 @@ static void what_k_standbys_had_is_kept(void)
             begin(node_id, node_id == A ? 1 : 2);
             other = (struct report){ .pg_state = PG_STANDBY,
                                      .hello = true,
+                                     .following = true,
                                      .directory = agreed_directory(B),
                                      .timeline = cluster.primary.timeline,
                                      .replayed = { replayed } };
@@ -118,8 +119,12 @@ static void a_tail_confirms_nothing(void)
 {
     static const struct {
         int ahead;
-        bool hello, keeps;
-    } cases[] = { { 1, true, false }, { -1, false, false }, { 0, true, true }, { -1, true, true } };
+        bool hello, following, keeps;
+    } cases[] = {
+        { 1, true, true, false },  { -1, false, true, false },
+        { 0, true, false, false }, /* B is detached, and may have copied that WAL from another standby */
+        { 0, true, true, true },   { -1, true, true, true },
+    };
     static struct report other;
 
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
@@ -127,6 +132,7 @@ static void a_tail_confirms_nothing(void)
         apply(agreed_fence(&cluster));
         other = (struct report){ .pg_state = PG_STANDBY,
                                  .hello = cases[i].hello,
+                                 .following = cases[i].following,
                                  .applied = cluster.version + (uint64_t)cases[i].ahead,
                                  .directory = agreed_directory(B),
                                  .timeline = cluster.primary.timeline,
@@ -136,6 +142,52 @@ static void a_tail_confirms_nothing(void)
         elect(C);
         CU_ASSERT_EQUAL(keeps(), cases[i].keeps);
     }
+}
+
+/* Under a fence, the node's WAL grows from `reported` to END. `source`: the leader has ordered a copy from that node.
+ */
+static void grow_under_fence(uint64_t reported, int32_t source)
+{
+    apply(agreed_fence(&cluster));
+    view.fetch_from = source;
+    view.pg.end.at = view.pg.replayed.at = reported;
+    confirmed_observe_reports(&view, &cluster);
+    view.pg.end.at = view.pg.replayed.at = END;
+    confirmed_observe_reports(&view, &cluster);
+    view.fetch_from = 0;
+    confirmed_observe_reports(&view, &cluster);
+}
+
+/* The election of B rests on C's first report, and is committed late. */
+static void copied_wal_is_not_kept(void)
+{
+    static const struct {
+        uint64_t reported;
+        int32_t source;
+        bool keeps;
+    } cases[] = { { FORK, A, false }, { FORK + 8, A, true }, { FORK, 0, true } };
+
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        begin(C, 1);
+        cluster.format = 5;
+        grow_under_fence(cases[i].reported, cases[i].source);
+        elect(B);
+        confirmed_observe_state(&view, &cluster, COMMAND_COUNT);
+        CU_ASSERT_EQUAL(keeps(), cases[i].keeps);
+    }
+}
+
+static void a_copy_hides_no_loss_on_a_later_timeline(void)
+{
+    begin(C, 1);
+    const struct timeline first = cluster.primary.timeline;
+    grow_under_fence(FORK, A);
+    elect(B);
+    view.pg.timeline = cluster.primary.timeline;
+    view.pg.history = primary.history;
+    fail_over(B);
+    primary.history = (struct history){ 2, { { first, { FORK }, 0 }, { view.pg.timeline, { FORK }, 0 } } };
+    CU_ASSERT(keeps());
 }
 
 static struct timeline elect_from(int32_t winner, struct timeline timeline)
@@ -311,6 +363,8 @@ static const struct unit_test tests[] = {
     { "only a standby that the election needed keeps all", only_a_standby_that_the_election_needed_keeps_all },
     { "what k standbys had is kept", what_k_standbys_had_is_kept },
     { "a tail confirms nothing", a_tail_confirms_nothing },
+    { "copied WAL is not kept", copied_wal_is_not_kept },
+    { "a copy hides no loss on a later timeline", a_copy_hides_no_loss_on_a_later_timeline },
     { "what a lost rival has sent is not kept", what_a_lost_rival_has_sent_is_not_kept },
     { "an unknown end is not beyond the fork", an_unknown_end_is_not_beyond_the_fork },
     { "an accepted loss is none", an_accepted_loss_is_none },

@@ -519,7 +519,7 @@ void leader_decide(const struct cluster *cluster, const struct leader_view *view
     if (cluster->operation.kind == OPERATION_NONE)
         leader_record_connections(&turn);
     if (proposal_open(&turn)) {
-        /* A standby that copied WAL beyond the elected position would take it for lost commits (G3.16). */
+        /* A standby that copied WAL beyond the elected position would need a rewind (see also G3.16). */
         if (view->proposed_kind == COMMAND_ELECT)
             plan->fetch = (struct fetch){ 0 };
         plan->command_count = 0;

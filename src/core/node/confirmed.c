@@ -30,7 +30,7 @@ void confirmed_observe_state(struct node_view *view, const struct cluster *clust
     struct confirmed *memory = &view->confirmed;
 
     if (kind == COMMAND_COUNT || !self)
-        *memory = (struct confirmed){ .missed = memory->missed };
+        *memory = (struct confirmed){ .missed = memory->missed, .copied = memory->copied };
     if (!self)
         return;
     /* Before an END, this node may have counted standbys that had left already. */
@@ -130,10 +130,30 @@ void confirmed_observe_status(struct node_view *view, const struct cluster *clus
     confirmed_settle(view);
 }
 
+static bool confirmed_ends_with_copy(const struct node_view *view)
+{
+    const struct copied_wal *copied = &view->confirmed.copied;
+
+    return copied->directory.no != 0 && directory_is(view->directory, copied->directory) &&
+           view->pg.timeline.no <= copied->last.no;
+}
+
+/* Notes the end of WAL before the first copy begins, because an election may still rest on the report of that end. */
+static void confirmed_observe_copy(struct node_view *view, const struct cluster *cluster)
+{
+    struct copied_wal *copied = &view->confirmed.copied;
+
+    if (view->fetch_from == 0 || !cluster_fenced(cluster))
+        return;
+    if (!confirmed_ends_with_copy(view))
+        *copied = (struct copied_wal){ .directory = view->directory, .from = { view->pg.timeline, view->pg.end } };
+    copied->last = cluster->primary.timeline;
+}
+
 /*
  * Returns how far a standby has replayed the primary's timeline. Unlike `end`, that is never within a record.
- * A standby that may have applied more entries than this node does not count. It may have received a tail or a winner's
- * WAL after an election, and the next election need not preserve that.
+ * Only WAL that this primary has streamed counts. So another standby must still follow it, and not the winner of an
+ * election that this node has not applied. Once it has detached, it may have added a copy or a tail.
  */
 static struct lsn confirmed_find_replayed(const struct node_view *view, const struct cluster *cluster, uint32_t index)
 {
@@ -142,8 +162,8 @@ static struct lsn confirmed_find_replayed(const struct node_view *view, const st
     const struct timeline timeline = cluster->primary.timeline;
 
     if (member->raft_id == view->raft_id && view->pg.state == PG_STANDBY && !view->pg.from_files)
-        return view->pg.replayed;
-    if (!report || !report->hello || report->applied > cluster->version)
+        return confirmed_ends_with_copy(view) ? (struct lsn){ 0 } : view->pg.replayed;
+    if (!report || !report->hello || !report->following || report->applied > cluster->version)
         return (struct lsn){ 0 };
     if (report->pg_state == PG_STANDBY && !report->pg_from_files && report->timeline.no == timeline.no &&
         directory_is(report->directory, member->directory) && cluster_owns_wal(cluster, &report->history, timeline))
@@ -170,6 +190,7 @@ void confirmed_observe_reports(struct node_view *view, const struct cluster *clu
 {
     struct lsn replayed[MEMBERS_MAX];
 
+    confirmed_observe_copy(view, cluster);
     if (cluster->primary.phase != PRIMARY_ACTIVE || !confirmed_is_on_timeline(view, cluster, &view->pg))
         return;
     confirmed_settle_by_primary(view, cluster); /* under load, the new position is often ahead of the report */
@@ -215,7 +236,7 @@ static bool confirmed_position_is_lost(const struct node_turn *turn, const struc
 
 /*
  * The primary lacks some of this node's WAL, although the elections had to preserve all of it. WAL of a promotion by
- * hand does not count, nor does a copy that is not consistent yet.
+ * hand does not count, nor does a clone that is not consistent yet, nor WAL that was copied under a fence.
  */
 static bool confirmed_end_is_lost(const struct node_turn *turn, const struct report *primary)
 {
@@ -223,6 +244,9 @@ static bool confirmed_end_is_lost(const struct node_turn *turn, const struct rep
 
     if (pg->needs_wal || pg->unstarted_copy || pg->timeline.no >= primary->timeline.no ||
         directory_is_unpermitted(turn->view->directory) || !cluster_owns_wal(turn->cluster, &pg->history, pg->timeline))
+        return false;
+    if (confirmed_ends_with_copy(turn->view) &&
+        !confirmed_is_left_out(&primary->history, primary->timeline, turn->view->confirmed.copied.from))
         return false;
     /* A starting server shows the end 0, which history_fork() takes for unlimited. Only its history counts then. */
     const struct lsn end = lsn_max(pg->end, (struct lsn){ 1 });

@@ -13,10 +13,18 @@
 
 #include "core/log/command.h"
 
+/* WAL that this node has copied from another fenced node. It confirms no commit, so no election has to preserve it. */
+struct copied_wal {
+    struct directory_id directory; /* 0: there is none */
+    struct wal_point from;         /* the node's end of WAL before the copy */
+    struct timeline last;          /* the fenced primary's timeline; no later one was copied */
+};
+
 struct confirmed {
     /* k standbys have this node's WAL up to here, by a requirement that may have ended; 0: not known */
     struct wal_point observed;
     struct directory_id missed; /* this data directory was found to have such WAL beyond the fork; 0: none was */
+    struct copied_wal copied;
     /* The agreed state does not record elections before format 5, so the node records those that it applies. */
     struct preserved preserved;
     struct election_terms terms;
