@@ -6,7 +6,6 @@
 #include "planned.h"
 
 #include "core/assess/outlook.h"
-#include "core/assess/sync_set.h"
 #include "core/operate/conditions.h"
 #include "member/sight.h"
 #include "world.h"
@@ -188,19 +187,6 @@ static struct rolling_view planned_view(const struct sight *sight)
     return view;
 }
 
-/*
- * An election makes the old primary synchronous, even if it is to be a cascaded standby. With durability = strict, one
- * more failure may be survivable only until it has left the set. A command that began before then rightly gives up.
- */
-static bool planned_set_shrinks(const struct sight *sight)
-{
-    struct requirement wanted;
-
-    return sight->cluster->policy.durability == DURABILITY_STRICT &&
-           sync_set_wanted(sight->cluster, sight->members, &wanted) &&
-           wanted.count < cluster_requirement(sight->cluster)->count;
-}
-
 bool planned_restart_all(struct host *through)
 {
     struct world *world = through->world;
@@ -215,7 +201,6 @@ bool planned_restart_all(struct host *through)
     *roll = (struct roll){ .through = through,
                            .life = through->life,
                            .rolling = { .every = true, .survives = view.survivable },
-                           .shrinks = view.survivable && planned_set_shrinks(&sight),
                            .since_us = world->now_us };
     rolling_begin(&roll->rolling, &view);
     planned_keep_stepping(world);
@@ -296,8 +281,7 @@ static bool planned_roll(struct roll *roll)
     enum rolling_step step = rolling_decide(rolling, &view);
     if (step == ROLLING_RESTART || step == ROLLING_SWITCHOVER)
         return planned_restart_next(roll, &sight, step);
-    bool may_give_up = step == ROLLING_WAIT_SURVIVAL && roll->shrinks;
-    if (planned_is_undisturbed(world) && !may_give_up && (late || !rolling_waits(step)))
+    if (planned_is_undisturbed(world) && (late || !rolling_waits(step)))
         check_fail(world, "ROLL", "restart --all does not get past n%d: reason %d", rolling->order[rolling->next],
                    step);
     if (rolling_waits(step))

@@ -28,7 +28,6 @@ struct planned {
         struct rolling rolling;
         uint32_t attempts;
         bool restarting;    /* the next node was told to; otherwise it is waited for */
-        bool shrinks;       /* at its start, a standby was about to leave the synchronous set */
         int64_t since_us;   /* of that */
         int64_t started_us; /* of its server before */
     } roll;

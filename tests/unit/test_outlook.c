@@ -146,7 +146,34 @@ static void strict_commits_wait_for_another_location(void)
     CU_ASSERT(!survives(why));
     CU_ASSERT_STRING_EQUAL(why, "if node1 fails, commits wait, because durability is strict");
     (void)text_copy(world.manager.cluster.members[1].location, NAME_SIZE, "elsewhere");
+    CU_ASSERT(!survives(why)); /* B is about to leave the set */
+    CU_ASSERT_STRING_EQUAL(why, "if node3 fails, commits wait, because durability is strict");
+    (void)text_copy(world.manager.cluster.members[1].location, NAME_SIZE, "third");
     CU_ASSERT(survives(why));
+}
+
+/* C streams from B. The answer is the same before and after C has left the synchronous set. */
+static void strict_counts_a_cascaded_standby(void)
+{
+    struct cluster *cluster = &world.manager.cluster;
+    char why[OUTLOOK_WHY_SIZE];
+
+    world_make(&world);
+    cluster->policy.durability = DURABILITY_STRICT;
+    cluster->members[2].replication.upstream = B;
+    CU_ASSERT(survives(why));
+    cluster->requirements[0].count = 1;
+    cluster->requirements[0].directories[0] = cluster->members[1].directory;
+    world_hear(&world, C, 0)->upstream = B;
+    CU_ASSERT(survives(why));
+
+    world_hear(&world, C, 0)->receiver_streaming = false;
+    CU_ASSERT(!survives(why));
+    struct problems *problems = &world_hear(&world, C, 0)->problems;
+    problems_add(problems, PROBLEM_UPSTREAM, "could not stream from node1");
+    problems->list[0].node_id = A;
+    CU_ASSERT(!survives(why));
+    CU_ASSERT_STRING_EQUAL(why, "if node2 fails, commits wait, because durability is strict");
 }
 
 /* A and B are at one location. Commits wait for C, which is elsewhere. The two forecasts name the same node. */
@@ -342,6 +369,7 @@ static const struct unit_test tests[] = {
     { "with async, an older report is no lag", an_older_report_is_no_lag },
     { "one more failure: majority, data and eligible standbys", counts_majority_and_data },
     { "one more failure: strict commits wait for k", strict_commits_wait },
+    { "strict counts a cascaded standby", strict_counts_a_cascaded_standby },
     { "one more failure: strict commits wait for another location", strict_commits_wait_for_another_location },
 };
 const struct unit_suite suite_outlook = UNIT_SUITE("outlook", tests);

@@ -285,18 +285,40 @@ static const char *outlook_try_election(const struct outlook *outlook, uint32_t 
                            : "no standby is sure to have every acknowledged commit";
 }
 
-/* Strict: commits wait when too few of the synchronous standbys are left. The set also names those without a stream. */
+/* Strict: this cascaded or nosync standby becomes synchronous when too few others confirm commits (sync_set.c). */
+static bool outlook_steps_in(const struct outlook *outlook, uint32_t index, const struct member *primary)
+{
+    const struct assessed *row = &outlook->members->members[index];
+    const struct replication *replication = &row->member->replication;
+
+    if ((replication->upstream == 0 && !replication->nosync) || replication->apply_delay_ms != 0 ||
+        !row->member->registered || row->member->being_removed)
+        return false;
+    return row->streams && outlook_takes_part(row) && assess_is_fit(row->report) && !outlook_hangs(outlook, row) &&
+           assessment_has_link(outlook->members, (uint32_t)(primary - outlook->cluster->members), index) &&
+           !problems_obstacle(&row->report->problems) && !problems_upstream(&row->report->problems, primary->node_id);
+}
+
+/*
+ * Strict: commits wait when too few standbys are left that can confirm them. The synchronous set alone does not show
+ * that. It also names standbys without a stream, and for a moment after an election, those that are about to leave it.
+ */
 static bool commits_without(const struct outlook *outlook, uint32_t lost)
 {
     const struct requirement *requirement = cluster_requirement(outlook->cluster);
+    const struct member *primary = cluster_member(outlook->cluster, outlook->cluster->primary.node_id);
     uint32_t left = 0;
 
     if (!requirement || outlook->cluster->policy.durability != DURABILITY_STRICT)
         return true;
-    for (uint32_t i = 0; i < outlook->members->count; i++)
-        left += !(lost >> i & 1) && outlook->members->members[i].holds_data &&
-                !sync_set_is_silent(outlook->cluster, &outlook->members->members[i]) &&
-                requirement_names(requirement, outlook->cluster->members[i].directory);
+    for (uint32_t i = 0; i < outlook->members->count; i++) {
+        const struct assessed *row = &outlook->members->members[i];
+        if (lost >> i & 1 || !row->holds_data || !sync_set_strict_counts(outlook->cluster, primary, row->member))
+            continue;
+        left +=
+            (requirement_names(requirement, row->member->directory) && !sync_set_is_silent(outlook->cluster, row)) ||
+            outlook_steps_in(outlook, i, primary);
+    }
     return left >= requirement->k;
 }
 
