@@ -133,6 +133,7 @@ struct pg_status {
     bool wal_broken;          /* STOPPED, after a STOP with read_end: the WAL ends before the data is consistent */
     bool unopened;            /* STANDBY from_files: it has read all its WAL, and still accepts no connections */
     bool needs_wal;           /* STARTING, STOPPED: a rewound or restored server needs WAL to become consistent */
+    bool restore_hangs;       /* STARTING: one call of restore_command has run for a long time */
     bool can_rewind_again;    /* ABSENT: a rewind was interrupted, and another one can follow */
     struct stored_wal stored; /* STOPPED, unless was_primary or needs_wal; STANDBY, unless it knows its end */
     struct lsn replayed;

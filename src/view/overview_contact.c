@@ -140,10 +140,10 @@ void overview_add_no_stream(const struct status_facts *facts, const struct membe
     if (!cause[0] || strcmp(cause, why_text(WHY_STANDBY)) == 0 || strcmp(cause, why_text(WHY_STANDBY_SLOTS)) == 0)
         needs_clone = contact_explain_receiver(facts, report, cause) || needs_clone;
     /* Both commands need a majority. A node that keeps commits or was updated has its own advice, and a running copy
-     * needs none. */
-    if (strstr(cause, "rmctl ") || member_keeps_commits(member) || status_isolated_us(facts) != 0 ||
-        report->acting == ACT_CLONE || report->acting == ACT_REWIND || report->host_stops ||
-        report->binaries == BINARIES_INCOMPATIBLE)
+     * needs none. A new copy would wait for the same restore_command. */
+    if (strstr(cause, "rmctl ") || strstr(cause, "restore_command") || member_keeps_commits(member) ||
+        status_isolated_us(facts) != 0 || report->acting == ACT_CLONE || report->acting == ACT_REWIND ||
+        report->host_stops || report->binaries == BINARIES_INCOMPATIBLE)
         notes_add(list, NO_STREAM "%s", cause);
     else if (status_cluster(facts)->pause == PAUSE_ON && report->pg_state == PG_STOPPED)
         notes_advise(list, restart, NO_STREAM "its PostgreSQL is stopped, and failover is paused. To start it, run");

@@ -76,7 +76,23 @@ static void a_failed_stream_doubles_the_period(void)
     CU_ASSERT_EQUAL(seconds_until_bypass(1, 0), 5);
 }
 
+static void a_start_that_hangs(void)
+{
+    begin();
+    standby.state = PG_STARTING;
+    CU_ASSERT_EQUAL(seconds_until_bypass(1, 0), -1);
+    standby.restore_hangs = true;
+    CU_ASSERT_EQUAL(seconds_until_bypass(1, 0), 0);
+    standby = (struct pg_status){ .state = PG_STOPPED };
+    CU_ASSERT_EQUAL(seconds_until_bypass(1, 0), 0);
+    standby = (struct pg_status){ .state = PG_STARTING, .restore_hangs = true, .needs_wal = true };
+    CU_ASSERT_EQUAL(seconds_until_bypass(1, 0), -1);
+    standby = (struct pg_status){ .state = PG_STARTING, .restore_hangs = true, .unstarted_copy = true };
+    CU_ASSERT_EQUAL(seconds_until_bypass(1, 0), -1);
+}
+
 static const struct unit_test tests[] = {
+    { "a start does without a hanging archive, unless its data may need that", a_start_that_hangs },
     { "only an archive that does not reduce the lag is bypassed", only_an_archive_that_gains_nothing },
     { "the archive stays in use if streaming cannot help", not_if_streaming_cannot_help },
     { "each failed attempt to stream doubles the period", a_failed_stream_doubles_the_period },

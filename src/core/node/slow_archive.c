@@ -23,6 +23,12 @@ static bool slow_archive_could_stream(const struct pg_status *seen, const struct
 void slow_archive_observe(struct slow_archive *slow, const struct pg_status *seen, const struct report *primary,
                           int64_t now_us)
 {
+    /* Until the server is up, a bypass lasts unless its data needs WAL that only the archive may have. */
+    if (seen->state == PG_STARTING || seen->state == PG_STOPPED || seen->state == PG_ORPHANS) {
+        slow->bypassed = (slow->bypassed || seen->restore_hangs) && !seen->needs_wal && !seen->unstarted_copy;
+        slow->since_us = 0;
+        return;
+    }
     if (!slow_archive_could_stream(seen, primary)) {
         *slow = (struct slow_archive){ .bypasses = seen->receiver_streaming ? 0 : slow->bypasses };
         return;

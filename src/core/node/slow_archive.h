@@ -3,7 +3,7 @@
  *
  * PostgreSQL connects to its upstream only after restore_command has failed. As long as the primary archives faster
  * than that command delivers, it never fails, and the standby confirms no commit. So the command is turned off until
- * the server has tried to stream.
+ * the server has tried to stream. A server that is starting cannot confirm new settings, so it is restarted for that.
  */
 #ifndef RAFTMGR_CORE_NODE_SLOW_ARCHIVE_H
 #define RAFTMGR_CORE_NODE_SLOW_ARCHIVE_H

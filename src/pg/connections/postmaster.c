@@ -294,11 +294,11 @@ pid_t postmaster_find_archive_command(pid_t postmaster)
     return archiver > 0 ? postmaster_find_children(archiver, NULL, 0).last : 0;
 }
 
-bool postmaster_startup_runs_program(pid_t postmaster)
+pid_t postmaster_startup_runs_program(pid_t postmaster)
 {
     pid_t startup = postmaster_find_startup(postmaster);
 
-    return startup > 0 && postmaster_find_children(startup, NULL, 0).last > 0;
+    return startup > 0 ? postmaster_find_children(startup, NULL, 0).last : 0;
 }
 
 bool postmaster_startup_sleeps(pid_t postmaster)

@@ -60,8 +60,8 @@ void postmaster_rest_archiver(pid_t postmaster);
 bool postmaster_read_segment(pid_t startup, char *ret_name, size_t size);
 /* The archive_command that runs at present; 0: none does. */
 pid_t postmaster_find_archive_command(pid_t postmaster);
-/* The startup process waits for a program of the operator, such as restore_command. */
-bool postmaster_startup_runs_program(pid_t postmaster);
+/* Returns the program of the operator that the startup process waits for, such as restore_command, or 0. */
+pid_t postmaster_startup_runs_program(pid_t postmaster);
 /* The startup process waits, and neither for the disk nor for a program. */
 bool postmaster_startup_sleeps(pid_t postmaster);
 /* Opens the reading end of the pipe that the postmaster keeps open for as long as it lives. Returns -1 on failure. */

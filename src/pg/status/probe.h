@@ -102,8 +102,10 @@ struct probe {
     struct disk_wait disk_wait; /* looked for while there is no session */
     pid_t archive_command;      /* which ran at the last check; 0: none did */
     int64_t archive_since_us;   /* and since which check */
-    bool standby_silent;        /* by the last two queries: see health_standby_is_silent() */
-    struct {                    /* the tail that the old primary has offered, for the next promotion */
+    pid_t restore_command;      /* the same two for a server that is starting */
+    int64_t restore_since_us;
+    bool standby_silent; /* by the last two queries: see health_standby_is_silent() */
+    struct {             /* the tail that the old primary has offered, for the next promotion */
         struct tail_offer offer;
         struct buf pages;
     } tail;

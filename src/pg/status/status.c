@@ -23,6 +23,7 @@
 #include "pg/status/update.h"
 #include "pg/status/wal_end.h"
 
+#define RESTORE_HANGS_US (20 * INT64_C(1000000))
 #define OLD_MODULE_GRACE_MS 20000
 #define NO_WAL_US 10000000      /* after so long without WAL the reason is searched in the log, */
 #define NO_WAL_EVERY_US 5000000 /* and again after so long */
@@ -236,6 +237,16 @@ static void pg_status_find_replayed(struct probe *probe)
     probe->status.replayed = lsn_max(probe->status.replayed, at);
 }
 
+static bool pg_status_restore_hangs(struct probe *probe)
+{
+    const pid_t command = postmaster_startup_runs_program(probe->postmaster.pid);
+
+    if (command != probe->restore_command)
+        probe->restore_since_us = probe->status_at_us;
+    probe->restore_command = command;
+    return command != 0 && probe->status_at_us - probe->restore_since_us >= RESTORE_HANGS_US;
+}
+
 void pg_status_from_files(struct probe *probe)
 {
     struct postmaster_file file;
@@ -260,6 +271,7 @@ void pg_status_from_files(struct probe *probe)
     status->stopping = there && file.status == POSTMASTER_STOPPING;
     if (!there || file.status != POSTMASTER_READY) {
         pg_status_check_rewound(probe, &control);
+        status->restore_hangs = pg_status_restore_hangs(probe);
         status->unopened = there && !status->stopping && unopened_observe(probe, &control);
         if (!status->unopened)
             return;
@@ -280,6 +292,7 @@ static void pg_status_clear_running(struct pg_status *status)
     status->stopping = false;
     status->write_failed = status->no_xids = status->commit_refused = false;
     status->archive_hangs = 0;
+    status->restore_hangs = false;
     status->summarizer_fails_since_us = status->summarizer_failed_at_us = 0;
     status->end_final = false;
     status->torn_end.at = 0;

@@ -7,7 +7,7 @@ from scenarios.archive_copies import NO_ARCHIVE, await_command
 from scenarios.archives import ARCHIVE_S, COUNT, Archive
 from shell import Failure, wait_for, write_file
 from trial import scenario, variant
-from wal import BARE, SAID_S, write_segments
+from wal import BARE, SAID_S, says, write_segments
 
 STREAMS = "SELECT count(*) FROM pg_stat_wal_receiver WHERE status = 'streaming'"
 # The command sleeps for the seconds in the file `delay`, and only if the archive has the segment.
@@ -74,3 +74,28 @@ def slow_archive_is_needed(stage, note):
     if standby.value(STREAMS) != "0":
         raise Failure("the standby streams, so the archive was not tested")
     allow_streaming()
+
+
+@scenario(durability=(), bare=BARE)
+def archive_hangs_at_start(stage, note):
+    """a standby whose host boots streams again, although its restore_command never returns; a new clone names it"""
+    archive = Archive(stage)
+    if server_major(archive.cluster.pg) < 14:
+        note(NO_ARCHIVE)
+        return
+    allow_streaming = fall_behind(archive, 600, 2)
+    primary, standby = archive.cluster.data_nodes
+    standby.host.kill()
+    allow_streaming()
+    standby.boot()
+    wait_for("the standby to stream", lambda: standby.value(STREAMS) == "1", SAID_S, 0.3)
+    await_command(standby, archive.folder)
+
+    # A copy that has never run may need the archive, so it waits for the operator.
+    standby.write_local_conf(f"restore_command = 'sleep $(cat {archive.host.path('delay')}); false %f %p'\n")
+    primary.rmctl("node", "reinit", standby.name, "--no-wait")
+    says(primary, "its restore_command does not return")
+    write_file(archive.host.path("delay"), "0", 0o644)
+    standby.stop_daemon()
+    standby.start_daemon()
+    wait_for("the clone to stream", lambda: standby.value(STREAMS) == "1", SAID_S, 0.3)
