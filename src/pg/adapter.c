@@ -175,6 +175,8 @@ int pg_open(struct pg **ret, uv_loop_t *loop, const struct pg_config *config, co
     if (!failed)
         failed = stale_programs_end_all(pg->action.mark, err);
     if (!failed)
+        server_end_stale_launch(&pg->probe);
+    if (!failed)
         failed = pg_repair_files(pg, err);
     if (!failed)
         failed = server_address_begin(&pg->probe.address, pg->config.conninfo, pg->config.passfile, err);

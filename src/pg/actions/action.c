@@ -11,6 +11,7 @@
 
 #include "base/clock.h"
 #include "base/memory.h"
+#include "pg/actions/server.h"
 #include "pg/connections/conninfo.h"
 #include "pg/connections/postmaster.h"
 #include "pg/connections/programs.h"
@@ -32,6 +33,7 @@ static void action_release(struct action *action)
     (void)uv_timer_stop(&action->timer);
     conn_drop(action->conn);
     child_kill(action->child);
+    server_end_launch(action);
     action->conn = NULL;
     action->child = NULL;
     action->on_timer = NULL;

@@ -3,6 +3,9 @@
  *
  * raftmgrd starts it directly and not through pg_ctl. So raftmgrd knows its process number at once, and notices its end
  * at once. The server gets the OOM score of an ordinary process, whatever the score of raftmgrd is.
+ *
+ * Only a server that has written postmaster.pid outlives the action that has launched it. Until then it may be
+ * invisible to instance_count(), and would come up in a data directory that the next action changes (R54).
  */
 #include "pg/actions/server.h"
 
@@ -12,8 +15,10 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/state_file.h"
 #include "base/text.h"
 #include "fence/protocol.h"
+#include "guard/process.h"
 #include "pg/actions/stale_locks.h"
 #include "pg/connections/environment.h"
 #include "pg/connections/programs.h"
@@ -27,6 +32,7 @@ struct server {
     uv_process_t process;
     struct pool *pool;
     struct probe *probe; /* NULL after server_forget() */
+    bool released;       /* the action that launched it has ended */
     bool exited;
     int status;
 };
@@ -78,6 +84,59 @@ int server_status(const struct action *action)
     return action->server->status;
 }
 
+static struct path server_launch_path(const struct pg_config *config)
+{
+    return path_of("%s/launch-%" PRId32, config->runtime_directory, config->node_id);
+}
+
+/* Names the process for the next daemon. The file is not synced, because no process outlives a boot. */
+static void server_note_launch(const struct probe *probe)
+{
+    struct process process;
+
+    if (!process_look(probe->child, &process))
+        return;
+    const struct path text =
+        text_of("pid %x\nstarted %" PRIx64 "\n" STATE_FILE_VERSION_LINE, (unsigned)process.pid, process.started);
+    (void)file_write(server_launch_path(probe->config).text, text.text, strlen(text.text), 0600, NULL);
+}
+
+/* Kills the whole process group, because a wrapper may run the server as its child. Nothing waits for the end: a
+ * process that has got SIGKILL runs no more code of its own. */
+static void server_kill_if_unseen(struct probe *probe, pid_t pid)
+{
+    if (pid <= 1 || instance_postmaster_pid(&probe->instance) > 0)
+        return;
+    (void)kill(-pid, SIGKILL);
+    probe->launching = false;
+}
+
+void server_end_launch(struct action *action)
+{
+    if (!action->server || action->server->released)
+        return;
+    action->server->released = true;
+    if (action->probe->launching)
+        server_kill_if_unseen(action->probe, server_pid(action));
+    (void)file_drop(server_launch_path(action->config).text, NULL);
+}
+
+void server_end_stale_launch(struct probe *probe)
+{
+    const struct path path = server_launch_path(probe->config);
+    AUTO(buf) text = { 0 };
+    struct process process;
+    uint64_t pid;
+    uint64_t started;
+
+    if (state_file_read(path.text, &text, NULL) < 0)
+        return;
+    if (state_file_number(&text, "pid", &pid) && state_file_number(&text, "started", &started) &&
+        process_look((pid_t)pid, &process) && process.started == started)
+        server_kill_if_unseen(probe, process.pid);
+    (void)file_drop(path.text, NULL);
+}
+
 static struct server *server_spawn(struct action *action, char **args, int log, int *ret_failed)
 {
     char variable[sizeof FENCE_DIRECTORY_VARIABLE + PATH_SIZE];
@@ -92,7 +151,7 @@ static struct server *server_spawn(struct action *action, char **args, int log, 
         .exit_cb = server_exited,
         .file = args[0],
         .args = args,
-        .cwd = "/",
+        .cwd = action->config->data_directory, /* so the guard and rmctl find it before it has read its configuration */
         .flags = UV_PROCESS_DETACHED,
         .stdio_count = 3,
         .stdio = stdio,
@@ -164,6 +223,7 @@ int server_start(struct action *action, const char *const *extra, struct err *er
     uv_unref((uv_handle_t *)&action->server->process);
     action->probe->child = action->server->process.pid;
     action->probe->launching = true;
+    server_note_launch(action->probe);
     /* If this fails, the server keeps the score of raftmgrd. It can run with that. */
     (void)file_write(path_of("/proc/%d/oom_score_adj", action->server->process.pid).text, "0", 1, 0, NULL);
     return 0;

@@ -1,0 +1,74 @@
+"""Servers that have been launched, and have not written postmaster.pid yet (R54)."""
+
+import os
+import signal
+
+from checks import hold
+from place import alive
+from programs import Programs
+from shell import wait_for
+from trial import scenario, variant
+
+BARE = "it has programs of its own"
+WAIT_S = 60
+END_S = 10
+# Each waits until the FIFO is opened for writing: the server in its dynamic loader, the wrapper in a child process.
+IN_LOADER = 'echo $$ >{pid}; LD_PRELOAD={fifo} exec {real} "$@"'
+IN_WRAPPER = '(: <{fifo}; exec {real} "$@") & echo $! >{pid}; wait $!; exit'
+
+
+def hold_start(stage, how):
+    """Founds a cluster, and holds the next start of its standby. Returns that node and the process that waits."""
+    cluster = stage.new_cluster()
+    node = cluster.data_nodes[1]
+    programs = Programs(cluster, "postgres")
+    node.settings.update(pg_bindir=programs.directory)
+    cluster.found()
+    pid, fifo = node.host.path("held.pid"), node.host.path("held")
+    node.host.run(["mkfifo", fifo])
+    held = how.format(pid=pid, fifo=fifo, real=programs.real)
+    programs.write(f'case "$*" in *" -C "*) ;; -D*) [ -e {pid} ] || {{ {held}; }} ;; esac\nexec {programs.real} "$@"')
+    node.kill_postmaster(signal.SIGINT)
+    wait_for("the launch", lambda: os.path.exists(pid) and os.path.getsize(pid), WAIT_S)
+    cluster.wait_control(node)  # the daemon has finished the turn of the launch
+    with open(pid, encoding="ascii") as file:
+        return node, int(file.read())
+
+
+@variant("reinit_during_wrapper", "with a slow wrapper around postgres", given={"how": IN_WRAPPER})
+@scenario(durability=(), bare=BARE)
+def reinit_during_launch(stage, _note, how=IN_LOADER):
+    """node reinit cancels a start whose server has no postmaster.pid yet: that server cannot come up in the clone"""
+    node, held = hold_start(stage, how)
+    node.rmctl("node", "reinit", node.name, timeout_s=WAIT_S)
+    hold("the server of the canceled start has ended", not alive(held))
+    hold("no server is taken for a primary", not node.host.count_in("UNPERMITTED_PRIMARY", "daemon.log"))
+    node.cluster.wait_settled()
+
+
+@variant("daemon_stopped_during_launch", "with SIGTERM", given={"number": signal.SIGTERM})
+@scenario(durability=(), bare=BARE)
+def daemon_killed_during_launch(stage, _note, number=signal.SIGKILL):
+    """a server that an earlier daemon has launched cannot come up behind the back of the next one"""
+    node, held = hold_start(stage, IN_WRAPPER)
+    node.stop_daemon(number)
+    node.start_daemon()
+    node.cluster.wait_control(node)
+    wait_for("the end of the earlier daemon's server", lambda: not alive(held), END_S)
+    node.cluster.wait_settled()
+
+
+@scenario(durability=(), bare=BARE)
+def launch_ends_without_daemon(stage, _note):
+    """rmctl clones nothing over a server that a dead daemon has launched, and the next daemon keeps it once it is up"""
+    node, held = hold_start(stage, IN_LOADER)
+    primary = node.cluster.data_nodes[0]
+    node.stop_daemon(signal.SIGKILL)
+    wait_for("the server's program", lambda: os.readlink(f"/proc/{held}/exe").endswith("/postgres"), WAIT_S)
+    done = node.rmctl("standby", "clone", "-d", primary.conninfo, "--force", "--fast-checkpoint", check=False, timeout_s=WAIT_S)
+    hold(f"the clone is refused: {done.stderr}", done.returncode != 0 and "that server first" in done.stderr)
+    os.close(os.open(node.host.path("held"), os.O_WRONLY | os.O_NONBLOCK))
+    wait_for("the standby", node.in_recovery, WAIT_S)
+    node.start_daemon()
+    node.cluster.wait_settled()
+    hold("the same server runs", node.postmaster() == held)
