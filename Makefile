@@ -130,7 +130,7 @@ help: ## list the targets
 deps: ## install what is missing with apt, and build libraft
 	@tools/deps.sh
 
-deps-all: deps ## the same, and what only `make test-all` needs: Barman, Chromium, HAProxy, Java, promtool, vip-manager
+deps-all: deps ## the same, and what only `make test-all` needs: Barman, Chromium, HAProxy, Java, pgx, promtool, vip-manager
 	@tools/deps.sh routes
 
 # Says what is missing instead of a compiler's error; asked before anything is compiled.

@@ -88,6 +88,7 @@ if [ "${1-}" = routes ]; then
     # shellcheck disable=SC2086
     [ -z "$absent" ] || install $absent
     install_stopped prometheus # for promtool, which checks metrics, alerts and queries
+    "$HERE/tools/pgx.sh"
     exec "$HERE/tools/vip-manager.sh"
 fi
 

@@ -14,8 +14,9 @@ from shell import Failure, build_directory, now_us, run
 from trial import scenario
 
 BUILD_S = 600
-GO = os.environ.get("LIVE_GO", "go")
-GOPATH = os.environ.get("LIVE_GOPATH", "/usr/share/gocode")
+FETCHED = os.path.join(TOP, "build", "deps", "pgx")  # by tools/pgx.sh
+GO = os.environ.get("LIVE_GO", f"{FETCHED}/bin/go" if os.path.isdir(FETCHED) else "go")
+GOPATH = os.environ.get("LIVE_GOPATH", f"{FETCHED}/share/gocode" if os.path.isdir(FETCHED) else "/usr/share/gocode")
 NODE = os.environ.get("LIVE_NODE", "node")
 PYTHON = ["env", f"PYTHONPATH={os.environ.get('LIVE_PYTHONPATH', '')}", "/usr/bin/python3", "-B"]
 STATEMENT_LIMIT_S = 3
