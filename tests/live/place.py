@@ -10,6 +10,7 @@ Loopback (anybody): the hosts share 127.0.0.1 and differ by their ports. What ru
 directory, its arguments and a mark in its environment.
 """
 
+import contextlib
 import ctypes
 import fcntl
 import os
@@ -23,7 +24,7 @@ import tempfile
 import time
 
 from cgroups import Cgroup
-from shell import Failure, now_us, run, wait_for
+from shell import Failure, now_us, run, wait_for, write_file
 
 MARK = "RAFTMGR_LIVE_HOST"
 KILL_S = 10
@@ -85,6 +86,19 @@ def remove_shared_memory(shared):
             os.unlink(path)
 
 
+def remove_listed_segments(listing):
+    """Removes what the test's servers have created in /dev/shm (tests/preload/disk.c).
+
+    Device and inode must match, because a server of somebody else may have taken the name since.
+    """
+    with contextlib.suppress(FileNotFoundError), open(listing, encoding="ascii", errors="replace") as file:
+        for name, device, inode in re.findall(r"^/(PostgreSQL\.\d+) (\d+) (\d+)\n", file.read(), re.M):
+            with contextlib.suppress(FileNotFoundError):
+                found = os.stat(f"/dev/shm/{name}")
+                if (found.st_dev, found.st_ino) == (int(device), int(inode)):
+                    os.unlink(f"/dev/shm/{name}")
+
+
 class Host:
     """One machine of a test. Subclasses say how a program gets onto it and what can befall it."""
 
@@ -120,7 +134,7 @@ class Host:
         return {"PATH": "/usr/local/bin:/usr/bin:/bin:/usr/sbin:/sbin", "HOME": self.place.home, "LANG": "C.UTF-8",
                 "USER": self.place.user, "TZ": "UTC", MARK: self.directory,
                 "LD_PRELOAD": os.path.join(self.place.directory, "bin", "disk.so"),
-                "RAFTMGR_LIVE_DISK": self.path("disk"), **self.variables}
+                "RAFTMGR_LIVE_DISK": self.path("disk"), "RAFTMGR_LIVE_SEGMENTS": self.place.segments, **self.variables}
 
     def hang_disk(self):
         """From now on no write and no sync of PostgreSQL returns on this host (tests/preload/disk.c)."""
@@ -178,6 +192,7 @@ class Host:
 
 class NamespaceHost(Host):
     cable = None
+    with_names = ()     # see use_hosts_file()
 
     def __init__(self, place, name, address):
         super().__init__(place, name, address)
@@ -201,7 +216,14 @@ class NamespaceHost(Host):
                                    "--init-groups", "--"]
         if user and os.path.basename(argv[0]) == "raftmgrd" and may_raise_priority():  # as its unit does
             user[1:1] = ["--inh-caps=+sys_nice", "--ambient-caps=+sys_nice"]
-        return ["sh", "-c", join, "sh", "nsenter", f"--net=/run/netns/{self.namespace}", *user, *argv]
+        return ["sh", "-c", join, "sh", "nsenter", f"--net=/run/netns/{self.namespace}", *self.with_names, *user, *argv]
+
+    def use_hosts_file(self, text):
+        """Programs that start from now on see this text as /etc/hosts, each in a private mount namespace."""
+        write_file(self.path("hosts"), text)
+        self.variables["RESOLV_MULTI"] = "on"   # all addresses of a name, whatever /etc/host.conf says
+        self.with_names = ["unshare", "--mount", "--propagation=private", "sh", "-c",
+                           'mount --bind "$0" /etc/hosts && exec "$@"', self.path("hosts")]
 
     def inside(self, argv, **kwargs):
         """Runs a command of the network's administration in the namespace, as root."""
@@ -366,6 +388,8 @@ class Place:
         self.directory = tempfile.mkdtemp(prefix=f"{prefix}-", dir=os.environ.get("TMPDIR", "/tmp"))
         os.chmod(self.directory, 0o755)
         self.prefix = os.path.basename(self.directory).replace("raftmgr-", "")
+        self.segments = os.path.join(self.directory, "shm-segments")
+        write_file(self.segments, "", owner=self.owner)
 
     def host(self, name):
         """A new host."""
@@ -399,6 +423,7 @@ class Place:
         for host in self.hosts:
             host.close()
         remove_shared_memory(shared)
+        remove_listed_segments(self.segments)
         self.hosts = []
         self.close_network()
         if not keep:

@@ -7,6 +7,9 @@
  *
  * While a file of that name with ".slow" exists, each sync of raftmgrd takes as many milliseconds as the file has
  * bytes. With RAFTMGR_LIVE_NO_SYNC set, syncs do nothing: for a host whose files are thrown away after one use.
+ *
+ * Each shared memory segment that a server creates is listed in the file RAFTMGR_LIVE_SEGMENTS. A killed server leaves
+ * its segments in /dev/shm, where nothing else shows to which test they belong.
  */
 #include <dlfcn.h>
 #include <errno.h>
@@ -14,6 +17,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/file.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -83,6 +87,24 @@ static void *disk_next(const char *name)
     if (!found)
         abort();
     return found;
+}
+
+__attribute__((visibility("default"))) int shm_open(const char *name, int flags, mode_t mode)
+{
+    int (*next)(const char *, int, mode_t);
+    const char *listing = getenv("RAFTMGR_LIVE_SEGMENTS");
+    struct stat made;
+
+    *(void **)&next = disk_next("shm_open");
+    int fd = next(name, flags, mode);
+    if (fd < 0 || !disk || !listing || !(flags & O_EXCL) || fstat(fd, &made) < 0)
+        return fd;
+    int list = open(listing, O_WRONLY | O_APPEND | O_CLOEXEC);
+    if (list >= 0) {
+        (void)dprintf(list, "%s %" PRIu64 " %" PRIu64 "\n", name, (uint64_t)made.st_dev, (uint64_t)made.st_ino);
+        (void)close(list);
+    }
+    return fd;
 }
 
 #define DISK_CALL(wait, skip, type, name, parameters, arguments)                                                       \

@@ -4,7 +4,6 @@ import glob
 import os
 import shutil
 import signal
-import socket
 
 from shell import Failure, stays, wait_for, write_file
 from trial import scenario
@@ -75,16 +74,18 @@ def own_certificate_paths(stage, note):
 @scenario(durability=None, root=True, bare=BARE)
 def second_address_of_a_name(stage, note):
     """conninfo names localhost, and the server listens only at the second address of that name"""
-    addresses = [entry[4][0] for entry in socket.getaddrinfo("localhost", None, type=socket.SOCK_STREAM)]
-    if len(set(addresses)) < 2:
-        note("left out: localhost has only one address here")
-        return
+    cluster = stage.new_cluster(1, 0)
+    host = cluster.nodes[0].host
+    host.use_hosts_file("127.0.0.1 localhost\n127.0.0.2 localhost\n")
+    addresses = [line.split()[0] for line in host.run(["getent", "ahosts", "localhost"]).stdout.splitlines()]
+    if addresses[0] == addresses[-1]:
+        raise Failure(f"localhost should have two addresses: {addresses}")
 
     def prepare(node):
         node.write_local_conf(f"listen_addresses = '{addresses[-1]}'\n")
         with open(os.path.join(node.data, "pg_hba.conf"), "a", encoding="utf-8") as file:
             file.write("host all repmgr samehost scram-sha-256\n")
-    node = begin_alone(stage.new_cluster(1, 0), prepare, conninfo="host=localhost user=repmgr dbname=repmgr")
+    node = begin_alone(cluster, prepare, conninfo="host=localhost user=repmgr dbname=repmgr")
     wait_for("the daemon's session", lambda: node.sql(
         "SELECT 1 FROM pg_stat_activity WHERE application_name LIKE 'raftmgrd %'"), PATIENCE_S)
     note(f"reached at {addresses[-1]}")
