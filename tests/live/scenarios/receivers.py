@@ -125,12 +125,18 @@ def lose_at_boundary(cluster, receiver, primary):
     standby.sql(f"SELECT pg_replication_slot_advance('{SLOT}', '0/0'::pg_lsn + {end})")
 
 
+def wait_for_copies(cluster):
+    """Waits until a failover is possible and keeps the slot. "Survivable" alone says nothing of slots."""
+    wait_for("the copies of the slot", lambda: all(position(node, SLOT) for node in cluster.data_nodes), WAIT_S, 0.2)
+    wait_for("a failover to be possible", lambda: cluster.status()["survivable"]["one_more_failure"], WAIT_S, 0.2)
+
+
 def strand(cluster, receiver, lose):
     """Returns the primary with which the program cannot go on. A record may come between the switch and the loss."""
     for _ in range(TRIES):
         old = cluster.primary()
         write_segments(old, 2)
-        wait_for("a failover to be possible", lambda: cluster.status()["survivable"]["one_more_failure"], WAIT_S, 0.2)
+        wait_for_copies(cluster)
         lose(cluster, receiver, old)
         primary = cluster.wait_primary(not_node=old, deadline_s=WAIT_S)
         receiver.process.wait(WAIT_S)
