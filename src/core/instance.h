@@ -50,7 +50,7 @@ struct pg_action {
     struct timeline seen;                /* the server's own, in the status that the action was decided on */
     struct lsn position;                 /* PROMOTE: replay must have reached this before the order to promote */
     bool consecutive;                    /* PROMOTE: it asks the archive for that number, and bridges skipped ones */
-    bool no_bridge;                      /* PROMOTE: unless those may have other WAL */
+    struct lsn bridge_below;             /* PROMOTE: but only if its WAL, with the tail, ends below this position */
     struct tail_wish tail;               /* PROMOTE */
     struct token token;                  /* names the directory for a diverged tail: diverged/<token>/ */
     char source_conninfo[CONNINFO_SIZE]; /* REWIND, CLONE: the primary, */

@@ -233,9 +233,10 @@ static int64_t step_promote(struct host *host)
         damage_reveal(host);
         if (server->wal.end < act->action.position.at)
             return act_fail(host, ERR_PROMOTE, "replay ends before the elected position");
-        world->archives.unbridged = world->archives.unbridged || act->action.no_bridge;
+        bool may_bridge = server->wal.end < act->action.bridge_below.at;
+        world->archives.unbridged = world->archives.unbridged || !may_bridge;
         server->bridged =
-            act->action.consecutive && !act->action.no_bridge && world->plant != PLANT_NO_BRIDGE &&
+            act->action.consecutive && may_bridge && world->plant != PLANT_NO_BRIDGE &&
             history_may_bridge((struct timeline){ wal_timeline(world, server->wal) }, act->action.timeline);
         for (uint32_t timeline = 2; timeline < act->action.timeline.no; timeline++)
             if (world->plant != PLANT_NO_PLACEHOLDERS)

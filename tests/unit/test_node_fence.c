@@ -205,7 +205,44 @@ static void no_bridge_hides_a_fork_in_an_earlier_segment(void)
         view.pg.wal.room.segment_bytes = 0x1000;
         node_decide(&cluster, &view, NOW, &plan);
         CU_ASSERT_EQUAL(plan.action.kind, ACT_PROMOTE);
-        CU_ASSERT_EQUAL(plan.action.no_bridge, !cases[i].bridges);
+        CU_ASSERT_EQUAL(plan.action.position.at < plan.action.bridge_below.at, cases[i].bridges);
+    }
+}
+
+/* B is elected at 0x2100 and skips timeline 2. A tail may move its fork into a later segment. */
+static void only_a_lost_winner_limits_the_bridge(void)
+{
+    static const struct {
+        struct known_timeline skipped;
+        uint64_t rival, limit;
+    } cases[] = {
+        { { .node_id = C, .floor = { 0x2100 } }, 0, 0x3000 },
+        { { .node_id = C, .floor = { 0x3000 } }, 0, 0x4000 },
+        { { .node_id = C }, 0x2100, 0x3000 },                     /* before format 5 */
+        { { .node_id = B, .floor = { 0x2100 } }, 0, UINT64_MAX }, /* the archive had that number */
+        { { .node_id = B, .floor = { 0x2100 }, .begin = { 0x2100 } }, 0, 0x3000 },
+        { { .node_id = B, .floor = { 0x1f00 } }, 0, 0x2000 },
+    };
+    static struct cluster cluster;
+    static struct node_view view;
+    static struct node_plan plan;
+
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        struct known_timeline *known = cluster.known_timelines;
+        elected_b(&cluster);
+        known[0] = (struct known_timeline){ .timeline = { 1 }, .node_id = A };
+        known[1] = cases[i].skipped;
+        known[1].timeline.no = 2;
+        known[1].parent.no = cluster.primary.from_timeline.no = 1;
+        known[2] = (struct known_timeline){ .timeline = { 3 }, .node_id = B, .parent = { 1 }, .floor = { 0x2100 } };
+        cluster.known_timeline_count = cluster.timeline_max.no = cluster.primary.timeline.no = 3;
+        cluster.primary.position.at = 0x2100;
+        ready_to_promote(&cluster, &view);
+        view.pg.wal.room.segment_bytes = 0x1000;
+        view.rival = (struct wal_point){ .timeline = { cases[i].rival != 0 }, .lsn = { cases[i].rival } };
+        node_decide(&cluster, &view, NOW, &plan);
+        CU_ASSERT_EQUAL(plan.action.kind, ACT_PROMOTE);
+        CU_ASSERT_EQUAL(plan.action.bridge_below.at, cases[i].limit);
     }
 }
 
@@ -309,6 +346,7 @@ static const struct unit_test tests[] = {
     { "a standby disconnects when nothing more comes", a_standby_disconnects_when_nothing_more_comes },
     { "no winner promotes with a receiver", no_winner_promotes_with_a_receiver },
     { "no bridge hides a fork in an earlier segment", no_bridge_hides_a_fork_in_an_earlier_segment },
+    { "only a lost winner limits the bridge", only_a_lost_winner_limits_the_bridge },
     { "a slow promotion has not failed", a_slow_promotion_has_not_failed },
     { "a switchover's end of WAL is of one directory", a_switchovers_end_is_of_one_directory },
     { "an earlier stop does not count for a switchover", an_earlier_stop_does_not_count_for_a_switchover },

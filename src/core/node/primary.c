@@ -74,20 +74,30 @@ static void elected_because_promote(struct node_turn *turn)
     node_because(turn, WHY_ELECTED_PROMOTE, text);
 }
 
+/* Returns whether the winner got this number at its present position, as before a RESERVE. It has no WAL of it then. */
+static bool elected_has_not_used(const struct primary *primary, const struct known_timeline *known)
+{
+    return known->node_id == primary->node_id && known->parent.no == primary->from_timeline.no &&
+           known->begin.at == 0 && lsn_cmp(known->floor, primary->position) == 0;
+}
+
 /*
  * Returns a position up to which all skipped timelines have the winner's WAL: the lowest election since their common
  * ancestor. Before format 5 the log lacks these positions, and the node knows only those on its own timeline.
+ * Returns UINT64_MAX if there was no other election.
  */
 static struct lsn elected_find_common_end(const struct node_view *view, const struct cluster *cluster)
 {
     const uint32_t from = cluster->primary.from_timeline.no;
-    struct lsn end = view->rival.timeline.no == from ? view->rival.lsn : cluster->primary.position;
+    struct lsn end = view->rival.timeline.no == from ? view->rival.lsn : (struct lsn){ UINT64_MAX };
     uint32_t ancestor = from;
 
     for (uint32_t i = cluster->known_timeline_count; i-- > 0;) {
         const struct known_timeline *known = &cluster->known_timelines[i];
         if (known->timeline.no <= ancestor || known->parent.no == 0)
             break;
+        if (elected_has_not_used(&cluster->primary, known))
+            continue;
         if (known->parent.no < ancestor)
             ancestor = known->parent.no;
         if ((known->floor.at != 0 || ancestor != from) && lsn_cmp(known->floor, end) < 0)
@@ -97,13 +107,21 @@ static struct lsn elected_find_common_end(const struct node_view *view, const st
 }
 
 /*
- * pg_receivewal may have followed a lost winner whose WAL forks off in an earlier segment. A bridge with that number
- * would let it go on without the segments between. Without one it fails, and status names the repair.
+ * Returns the position below which the new timeline must begin to get a bridge. pg_receivewal may have followed a lost
+ * winner whose WAL forks off in an earlier segment. A bridge with that number would let it go on without the segments
+ * between. Without one it fails, and status names the repair. The elected position cannot decide this, because the
+ * promotion may replay more WAL, such as a tail.
  */
-static bool elected_has_passed_rival(const struct node_view *view, const struct cluster *cluster)
+static struct lsn elected_find_bridge_limit(const struct node_view *view, const struct cluster *cluster)
 {
-    return view->pg.wal.room.segment_bytes != 0 &&
-           elected_find_common_end(view, cluster).at < wal_segment_of(&view->pg.wal.room, cluster->primary.position).at;
+    const struct wal_room *room = &view->pg.wal.room;
+    const struct lsn end = elected_find_common_end(view, cluster);
+
+    if (generation_begins(cluster))
+        return (struct lsn){ 0 };
+    if (room->segment_bytes == 0 || end.at == UINT64_MAX)
+        return (struct lsn){ UINT64_MAX };
+    return (struct lsn){ wal_segment_of(room, end).at + room->segment_bytes };
 }
 
 /* The server has its settings and the position. It becomes the primary with a lease and an armed guard. */
@@ -123,7 +141,7 @@ static void elected_promote(struct node_turn *turn, const struct pg_conf *conf, 
         promote->timeline = primary->timeline;
         promote->position = primary->position;
         promote->consecutive = turn->cluster->format >= 3;
-        promote->no_bridge = generation_begins(turn->cluster) || elected_has_passed_rival(turn->view, turn->cluster);
+        promote->bridge_below = elected_find_bridge_limit(turn->view, turn->cluster);
         promote->stopped = stopped;
         promote->tail = node_find_tail(turn);
         elected_because_promote(turn);

@@ -20,8 +20,8 @@
 
 bool promote_may_bridge(const struct action *action)
 {
-    return action->what.consecutive && !action->what.no_bridge && action->result.taken.no == 0 &&
-           history_may_bridge(probe_timeline(action->probe), action->what.timeline);
+    return action->what.consecutive && lsn_cmp(action->what.position, action->what.bridge_below) < 0 &&
+           action->result.taken.no == 0 && history_may_bridge(probe_timeline(action->probe), action->what.timeline);
 }
 
 static int promote_await_reading(struct action *action, struct err *err)
@@ -79,7 +79,7 @@ static int promote_have_replay(struct action *action, const struct conn_answer *
         promote->replayed_us = action_step_us(action);
         action_watch_replay(action);
     } else if (replayed.at != 0 && PQgetvalue(answer->rows, 0, 1)[0] == 't') {
-        return promote_ask_next(action, NULL, err);
+        return lsn_cmp(replayed, action->what.bridge_below) < 0 ? promote_ask_next(action, NULL, err) : 0;
     } else if (held_us > PATIENCE_US) {
         return 0;
     } else if (held_us > HELD_US) {

@@ -3,10 +3,11 @@
 import glob
 import os
 import re
+import signal
 
 import manual
 from patience import WRITES_ALONE
-from scenarios.archives import check_copy
+from scenarios.archives import COUNT, check_copy
 from shell import Failure, wait_for, write_file
 from trial import scenario
 from wal import BARE, is_well, new_cluster, position, says, write_segments
@@ -131,6 +132,16 @@ def wait_for_copies(cluster):
     wait_for("a failover to be possible", lambda: cluster.status()["survivable"]["one_more_failure"], WAIT_S, 0.2)
 
 
+def goes_on(receiver, primary):
+    """Starts the program, and returns whether it can stream from this primary."""
+    receiver.lead_to(primary)
+    write_segments(primary, 1)
+    end = int(primary.value("SELECT pg_current_wal_lsn() - '0/0'")) - SEGMENT_BYTES
+    wait_for("the program to end or to go on",
+             lambda: receiver.process.poll() is not None or position(primary, SLOT) > end, WAIT_S, 0.2)
+    return receiver.process.poll() is None
+
+
 def strand(cluster, receiver, lose):
     """Returns the primary with which the program cannot go on. A record may come between the switch and the loss."""
     for _ in range(TRIES):
@@ -143,17 +154,13 @@ def strand(cluster, receiver, lose):
         receiver.tidy()
         old.boot()
         cluster.wait_settled(90)
-        receiver.lead_to(primary)
-        write_segments(primary, 1)
-        end = int(primary.value("SELECT pg_current_wal_lsn() - '0/0'")) - SEGMENT_BYTES
-        wait_for("the program to end or to go on",
-                 lambda node=primary, end=end: receiver.process.poll() is not None or position(node, SLOT) > end, WAIT_S, 0.2)
-        if receiver.process.poll() is not None:
+        if not goes_on(receiver, primary):
             return primary
     raise Failure(f"the program has gone on after each of {TRIES} failovers")
 
 
-def follow_remedy(receiver, primary):
+def resume(receiver, primary):
+    """Runs the repair that status names, and returns its arguments."""
     says(primary, f"no program has used the slot {SLOT}")
     status = " ".join(primary.status_text().split())
     repair = manual.rmctl_words("Barman or pg_receivewal is stuck",
@@ -161,13 +168,18 @@ def follow_remedy(receiver, primary):
     repair[-1] = re.search(r"--resume (\w{24}:\w{24})", status).group(1)
     primary.rmctl(*repair)
     receiver.lead_to(primary)
+    return repair
+
+
+def follow_remedy(receiver, primary):
+    repair = resume(receiver, primary)
     is_well(primary)
     if primary.rmctl(*repair, check=False).returncode == 0:
         raise Failure("a second repair would take good WAL out of the archive")
 
 
-def strand_twice(stage, note, kind):
-    cluster = new_cluster(stage)
+def found_with_backup(cluster, kind):
+    """Returns the program, which streams from the first node."""
     first = cluster.nodes[0]
     cluster.found()
     first.rmctl("hba", "add", f"host all,replication postgres {cluster.client.address}/32 trust")
@@ -178,14 +190,24 @@ def strand_twice(stage, note, kind):
              == "t", WAIT_S, 0.2)
     pass_segment(first, receiver)
     receiver.back_up(first)
-    for lose in (lose_beyond, lose_at_boundary):
-        primary = strand(cluster, receiver, lose)
-        follow_remedy(receiver, primary)
-        note(lose.__name__)
+    return receiver
+
+
+def check_restore(cluster, receiver, primary):
     write_segments(primary, 1)
     pass_segment(primary, receiver)
     copy = cluster.stranger(11, "copy")
     check_copy(cluster, copy, primary, receiver.restore(copy))
+
+
+def strand_twice(stage, note, kind):
+    cluster = new_cluster(stage)
+    receiver = found_with_backup(cluster, kind)
+    for lose in (lose_beyond, lose_at_boundary):
+        primary = strand(cluster, receiver, lose)
+        follow_remedy(receiver, primary)
+        note(lose.__name__)
+    check_restore(cluster, receiver, primary)
 
 
 @scenario(durability=(), root=True, bare=BARE, patient=WRITES_ALONE)
@@ -198,3 +220,64 @@ def receivewal_stranded(stage, note):
 def barman_stranded(stage, note):
     """the same with Barman, which has moved the complete segments out of its folder"""
     strand_twice(stage, note, Barman)
+
+
+def refuse(node, sources, port):
+    """Refuses new connections from these nodes to a port of the node."""
+    addresses = ", ".join(source.host.address for source in sources)
+    node.host.inside(["nft", "add table inet rival; add chain inet rival in { type filter hook input priority 0; };"
+                      f" add rule inet rival in ip saddr {{ {addresses} }} tcp dport {port} tcp flags syn reject with tcp reset"])
+
+
+def follow_lost_winner(cluster, receiver):
+    """The first node crashes with a tail into the next segment. The second is promoted without it, and never reports that."""
+    old, rival, last = cluster.data_nodes
+    rival.sql(f"ALTER SYSTEM SET recovery_end_command = 'kill -STOP {rival.daemon.pid}'")
+    rival.sql("SELECT pg_reload_conf()")
+    write_segments(old, 1)
+    old.sql("INSERT INTO public.marks VALUES (1)")
+    wait_for("the standbys to have that row", lambda: len({node.value(COUNT) for node in cluster.nodes}) == 1, WAIT_S)
+    wait_for_copies(cluster)
+    refuse(old, [rival], old.peer_port)
+    refuse(rival, [old, last], rival.pg_port)
+    senders = " ".join(pid for pid, in old.sql("SELECT pid FROM pg_stat_replication ORDER BY application_name DESC"))
+    commands = [f"\\! kill -STOP {senders}", f"SELECT pg_logical_emit_message(true, 'live', repeat('x', {SEGMENT_BYTES}))",
+                "INSERT INTO public.marks VALUES (2)", f"\\! kill -KILL {old.postmaster()}"]
+    old.host.run([*old.psql("repmgr"), *(word for command in commands for word in ("-c", command))])
+    wait_for("the promotion of the first winner", lambda: rival.in_recovery() is False, WAIT_S)
+    receiver.process.wait(WAIT_S)
+    receiver.lead_to(rival)
+    switch_wal(rival, receiver)
+    rival.host.kill()
+    receiver.process.wait(WAIT_S)
+
+
+@scenario(durability=(), root=True, bare=BARE, patient=WRITES_ALONE)
+def receivewal_follows_lost_winner(stage, _note):
+    """pg_receivewal has a whole segment of a lost winner, and the next winner's tail ends in the following one"""
+    # wal_keep_size keeps the WAL for the rewind of the lost winner (docs/internals/gaps.md).
+    cluster = new_cluster(stage, "wal_keep_size = 32MB\n", data=3, witnesses=0)
+    old, rival, last = cluster.data_nodes
+    cluster.settings.update(durability="async", maximum_lag_on_failover="1GB")  # no election needs the old primary
+    rival.settings["priority"] = 200
+    receiver = found_with_backup(cluster, Receivewal)
+    follow_lost_winner(cluster, receiver)
+    # The old primary would win the second election if it could report its end of WAL.
+    wait_for("the start of the old primary", old.in_recovery, WAIT_S)
+    postmaster = old.postmaster()
+    old.host.signal(postmaster, signal.SIGSTOP)
+    primary = cluster.wait_primary(not_node=rival, deadline_s=WAIT_S)
+    if primary is not last or not last.sql("SELECT n FROM public.marks WHERE n = 2"):
+        raise Failure(f"{last.name} was to be promoted with the tail:\n{last.log_tail(40)}")
+    old.host.signal(postmaster, signal.SIGCONT)
+    for node in (old, rival):
+        node.host.inside(["nft", "delete table inet rival"])
+    rival.boot()
+    cluster.wait_settled(90)
+    if not goes_on(receiver, last):
+        says(last, "lacks the skipped timeline 2")
+        resume(receiver, last)
+        pass_segment(last, receiver)
+        last.rmctl("archive", "repair", receiver.folder)
+    is_well(last)
+    check_restore(cluster, receiver, last)
