@@ -329,7 +329,8 @@ static void report_postgres(struct manager *manager, struct report *report)
     report->stored = pg->stored;
     report->wal_check = high_water_check(&manager->node);
     report->replayed = pg->replayed;
-    report->receiver_streaming = pg->receiver && pg->receiver_streaming;
+    /* A WAL receiver that asks for removed WAL calls itself streaming for a moment at each attempt. */
+    report->receiver_streaming = pg->receiver && pg->receiver_streaming && manager->node.wal_gone_under.no == 0;
     report->upstream = pg->conf_present ? pg->conf.upstream : 0;
     report->replay_lag_us = pg->replay_lag_us;
     report->timeline_unknown = node_timeline_unknown(cluster, pg);

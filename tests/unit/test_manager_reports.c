@@ -5,12 +5,15 @@
 
 static struct world world;
 static uint32_t receivers; /* one bit for each node ID */
+static bool said_streaming;
 
 static void note_receiver(void *ctx, uint64_t raft_id, const struct message *message)
 {
     (void)ctx;
-    if (message->kind == MESSAGE_REPORT)
-        receivers |= 1U << cluster_member_by_raft(&world.manager.cluster, raft_id)->node_id;
+    if (message->kind != MESSAGE_REPORT)
+        return;
+    said_streaming = message->report.receiver_streaming;
+    receivers |= 1U << cluster_member_by_raft(&world.manager.cluster, raft_id)->node_id;
 }
 
 /* Changes the witness's report, and returns who gets it. */
@@ -80,7 +83,21 @@ static void a_new_leader_gets_the_change_that_it_missed(void)
     CU_ASSERT_EQUAL(hand_over_to(B), 0);
 }
 
+static void a_request_for_removed_wal_is_no_stream(void)
+{
+    struct node_view *node = &world.manager.node;
+
+    (void)begin(4);
+    node->pg = (struct pg_status){ .state = PG_STANDBY, .receiver = true, .receiver_streaming = true };
+    (void)change_after(INTERVAL_US);
+    CU_ASSERT_TRUE(said_streaming);
+    node->wal_gone_under = world.manager.cluster.primary.token;
+    (void)change_after(INT64_C(2) * INTERVAL_US);
+    CU_ASSERT_FALSE(said_streaming);
+}
+
 static const struct unit_test tests[] = {
+    { "a request for removed WAL is not reported as a stream", a_request_for_removed_wal_is_no_stream },
     { "a small cluster hears each change", a_small_cluster_hears_each_change },
     { "changes do not put the regular report off", changes_do_not_put_the_regular_report_off },
     { "all hear a leader, and a member without one", all_hear_a_leader_and_a_member_without_one },
