@@ -7,7 +7,6 @@
 #include "pg/files/settings_text.h"
 
 #define HEAD "# Written by raftmgrd, from the free room for WAL. Set your own value in postgresql.conf.\n"
-#define KEEP_ALL "2097151MB" /* the largest value that every platform accepts */
 #define MEGABYTE (UINT64_C(1) << 20)
 
 static bool limit_file_is_named(const void *ctx, const char *name)
@@ -43,5 +42,5 @@ int limit_file_limit_slots(const char *data_directory, uint64_t bytes, struct er
 
 int limit_file_keep_all(const char *data_directory, bool keeps, struct err *err)
 {
-    return limit_file_set(data_directory, "wal_keep_size", keeps ? KEEP_ALL : "", err);
+    return limit_file_set(data_directory, "wal_keep_size", keeps ? WAL_KEEP_ALL : "", err);
 }

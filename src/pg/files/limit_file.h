@@ -9,6 +9,8 @@
 
 #include "base/err.h"
 
+#define WAL_KEEP_ALL "2097151MB" /* the largest wal_keep_size that every platform accepts */
+
 /* Sets max_slot_wal_keep_size. With 0 bytes, the operator's value applies. */
 int limit_file_limit_slots(const char *data_directory, uint64_t bytes, struct err *err);
 /* Makes the server keep all WAL, or ends that. Unlike a slot, wal_keep_size is in effect from the start of the server,

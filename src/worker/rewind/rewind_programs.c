@@ -6,6 +6,7 @@
 #include "pg/connections/environment.h"
 #include "pg/connections/programs.h"
 #include "pg/files/data_sync.h"
+#include "pg/files/limit_file.h"
 #include "pg/files/rewound.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/signal_files.h"
@@ -122,6 +123,9 @@ int rewind_run_alone(struct rewind *rewind, bool promotes, const char *const *op
         "postgres", "--single", "-D", data_directory, "-c", option.text, "--logging_collector=off"
     };
     size_t used = 7;
+    /* Its checkpoints must not remove WAL that pg_rewind reads. A server that was just promoted has no slot for that.
+     */
+    argv[used++] = "--wal_keep_size=" WAL_KEEP_ALL;
     for (; *options; options++) {
         assert(used + 2 < WORDS_MOST);
         argv[used++] = *options;

@@ -232,8 +232,10 @@ def refuse(node, sources, port):
 def follow_lost_winner(cluster, receiver):
     """The first node crashes with a tail into the next segment. The second is promoted without it, and never reports that."""
     old, rival, last = cluster.data_nodes
-    rival.sql(f"ALTER SYSTEM SET recovery_end_command = 'kill -STOP {rival.daemon.pid}'")
+    checkpointer = rival.value("SELECT pid FROM pg_stat_activity WHERE backend_type = 'checkpointer'")
+    rival.sql(f"ALTER SYSTEM SET recovery_end_command = 'kill -STOP {rival.daemon.pid} {checkpointer}'")
     rival.sql("SELECT pg_reload_conf()")
+    old.sql("CHECKPOINT")
     write_segments(old, 1)
     old.sql("INSERT INTO public.marks VALUES (1)")
     wait_for("the standbys to have that row", lambda: len({node.value(COUNT) for node in cluster.nodes}) == 1, WAIT_S)
@@ -248,6 +250,8 @@ def follow_lost_winner(cluster, receiver):
     receiver.process.wait(WAIT_S)
     receiver.lead_to(rival)
     switch_wal(rival, receiver)
+    # Its rewind has to write the first checkpoint, and must keep the earlier WAL even without a slot.
+    rival.sql("SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE NOT active")
     rival.host.kill()
     receiver.process.wait(WAIT_S)
 
@@ -255,8 +259,7 @@ def follow_lost_winner(cluster, receiver):
 @scenario(durability=(), root=True, bare=BARE, patient=WRITES_ALONE)
 def receivewal_follows_lost_winner(stage, _note):
     """pg_receivewal has a whole segment of a lost winner, and the next winner's tail ends in the following one"""
-    # wal_keep_size keeps the WAL for the rewind of the lost winner (docs/internals/gaps.md).
-    cluster = new_cluster(stage, "wal_keep_size = 32MB\n", data=3, witnesses=0)
+    cluster = new_cluster(stage, data=3, witnesses=0)
     old, rival, last = cluster.data_nodes
     cluster.settings.update(durability="async", maximum_lag_on_failover="1GB")  # no election needs the old primary
     rival.settings["priority"] = 200
