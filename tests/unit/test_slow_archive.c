@@ -1,6 +1,7 @@
 /* test_slow_archive.c - when a standby's restore_command is turned off, so that the server streams. */
 #include "core/node/slow_archive.h"
 
+#include "core/node/node.h"
 #include "unit.h"
 
 static struct slow_archive slow;
@@ -91,7 +92,27 @@ static void a_start_that_hangs(void)
     CU_ASSERT_EQUAL(seconds_until_bypass(1, 0), -1);
 }
 
+static void a_start_ends_only_for_a_bypass(void)
+{
+    static struct cluster cluster;
+    static struct node_view view = { .pg = { .state = PG_STARTING, .restore_hangs = true } };
+    static struct node_plan plan;
+    struct node_turn turn = { .cluster = &cluster, .view = &view, .plan = &plan };
+
+    node_free_start(&turn);
+    CU_ASSERT_EQUAL(plan.action.kind, ACT_NONE);
+    CU_ASSERT_PTR_NOT_NULL(strstr(plan.waiting, "Repair the archive"));
+    view.slow_archive.bypassed = true;
+    view.pg.restore_hangs = false;
+    node_free_start(&turn);
+    CU_ASSERT_EQUAL(plan.action.kind, ACT_NONE);
+    view.pg.restore_hangs = true;
+    node_free_start(&turn);
+    CU_ASSERT_EQUAL(plan.action.kind, ACT_STOP);
+}
+
 static const struct unit_test tests[] = {
+    { "a hanging start is ended only if the next one bypasses the archive", a_start_ends_only_for_a_bypass },
     { "a start does without a hanging archive, unless its data may need that", a_start_that_hangs },
     { "only an archive that does not reduce the lag is bypassed", only_an_archive_that_gains_nothing },
     { "the archive stays in use if streaming cannot help", not_if_streaming_cannot_help },

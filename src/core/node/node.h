@@ -100,6 +100,8 @@ bool node_drops_torn_record(struct node_turn *turn, const struct history *source
 void node_conf_await_torn(const struct node_turn *turn, struct pg_conf *conf);
 /* It must not use restore_command yet, since the archive may have WAL that the primary's history has left. */
 bool node_shuns_archive(const struct node_turn *turn);
+/* slow_archive.c: stops a starting server whose restore_command hangs, or names that cause if it has to wait. */
+void node_free_start(struct node_turn *turn);
 /* high_water.c: reads damaged WAL again from time to time, because an operator may have put the files back. */
 void node_read_damaged_again(struct node_turn *turn);
 /* Only a clone can repair this standby's WAL. Returns true if the plan does that, or names the command. */

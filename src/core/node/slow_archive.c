@@ -1,6 +1,7 @@
 /* slow_archive.c - see slow_archive.h. */
 #include "core/node/slow_archive.h"
 
+#include "core/node/node.h"
 #include "core/node/wal_report.h"
 
 /*
@@ -9,6 +10,7 @@
  */
 #define PERIOD_US INT64_C(5000000)
 #define DOUBLINGS_MAX 6
+#define STOP_FAST_US INT64_C(10000000)
 
 /* Returns whether recovery is occupied with files, although the primary has the WAL that it needs next. */
 static bool slow_archive_could_stream(const struct pg_status *seen, const struct report *primary)
@@ -42,4 +44,20 @@ void slow_archive_observe(struct slow_archive *slow, const struct pg_status *see
         slow->bypasses++;
     slow->since_us = now_us;
     slow->lag_before = lag;
+}
+
+void node_free_start(struct node_turn *turn)
+{
+    const struct node_view *view = turn->view;
+
+    if (view->pg.state != PG_STARTING || !view->pg.restore_hangs || turn->plan->action.kind != ACT_NONE)
+        return;
+    if (view->slow_archive.bypassed) {
+        node_want(turn, ACT_STOP, STOP_TIMEOUT_US, NULL)->stop_fast_us = STOP_FAST_US;
+        node_because(turn, WHY_STANDBY_START, "starts again without restore_command, which does not return");
+    } else {
+        node_because(turn, WHY_STANDBY_START,
+                     "its restore_command does not return. Repair the archive or remove that setting, and then "
+                     "restart raftmgrd on that host");
+    }
 }

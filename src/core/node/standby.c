@@ -319,10 +319,6 @@ static void standby_explain_start(struct node_turn *turn)
 
     if (broken)
         node_because(turn, WHY_STANDBY_BROKEN, standby_advise_repair(turn->view));
-    else if (turn->view->pg.restore_hangs)
-        node_because(turn, WHY_STANDBY_START,
-                     "its restore_command does not return. Repair the archive or remove that setting, and then "
-                     "restart raftmgrd on that host");
     else if (turn->view->failed_kind == ACT_START_STANDBY && turn->view->failed_count > REPAIR_TRIES)
         node_because(turn, WHY_STANDBY_START,
                      "its server does not start: correct the cause. If its data is damaged, " RUN_REINIT);
@@ -448,11 +444,6 @@ static void standby_await_start(struct node_turn *turn)
 {
     const struct node_view *view = turn->view;
 
-    if (view->pg.state == PG_STARTING && view->pg.restore_hangs && view->slow_archive.bypassed) {
-        node_want(turn, ACT_STOP, STOP_TIMEOUT_US, NULL)->stop_fast_us = 10000000;
-        node_because(turn, WHY_STANDBY_START, "starts again without restore_command, which does not return");
-        return;
-    }
     if (view->pg.state != PG_STARTING || !view->pg.needs_wal || standby_is_attached(turn) ||
         standby_compare_wal(turn) == COMPARE_UNKNOWN) {
         standby_explain_start(turn);
@@ -602,6 +593,7 @@ void node_standby(struct node_turn *turn)
     case PG_PRIMARY:
     case PG_UNKNOWN:
         standby_await_start(turn);
+        node_free_start(turn);
         break;
     }
     node_catch_up(turn);
