@@ -22,6 +22,8 @@
 #include "pg/files/wal_pages.h"
 
 #define QUIET_US INT64_C(3000000) /* most standbys have a receiver again by then */
+/* pg_waldump gets as long as a start that makes no progress, because a slow read is no sign of damaged WAL. */
+#define READ_LIMIT_MS INT64_C(3600000)
 
 bool wal_end_parse(const char *errors, struct lsn *ret_record)
 {
@@ -164,7 +166,7 @@ static void wal_end_run_waldump(struct wal_end *run, struct timeline timeline, s
                            first.text,
                            last.text,
                            NULL };
-    struct child_spec spec = { .argv = argv, .env = { "LC_ALL=C" }, .timeout_ms = 60000 };
+    struct child_spec spec = { .argv = argv, .env = { "LC_ALL=C" }, .timeout_ms = READ_LIMIT_MS };
     run->waldump = child_run(probe->pool, &spec, wal_end_waldump_ended, run);
 }
 
