@@ -294,13 +294,23 @@ static struct outlook_time failover_time(void)
     return outlook_time(&world.manager.cluster, &world.manager.leader_plan.members);
 }
 
+static void lease_of_primary(int64_t length_ms, int64_t left_ms)
+{
+    struct report *report = world_hear(&world, A, 0);
+
+    report->lease_length_us = length_ms * 1000;
+    report->lease_left_us = left_ms * 1000;
+}
+
 static void a_failover_takes_the_lease_or_the_replay(void)
 {
     world_make(&world);
     world.manager.cluster.policy.failure_timeout_ms = 1000;
-    world_hear(&world, A, 0)->lease_length_us = 2500000;
+    lease_of_primary(2500, 2400);
     CU_ASSERT(failover_time().crash_ms == 200 && failover_time().host_ms == 2700 && failover_time().replay_bytes == 0);
-    world_hear(&world, A, 0)->lease_length_us = 1000000;
+    lease_of_primary(1000, 2100); /* the renewals are short again, but the last long one still counts */
+    CU_ASSERT_EQUAL(failover_time().host_ms, 2300);
+    lease_of_primary(1000, 900);
     CU_ASSERT_EQUAL(failover_time().host_ms, 1200);
     unreplayed(B, 40 * MB)->replay_lag_us = unreplayed(C, 40 * MB)->replay_lag_us = 8000000;
     CU_ASSERT(failover_time().crash_ms == 8200 && failover_time().host_ms == 8200);

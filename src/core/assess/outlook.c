@@ -436,6 +436,15 @@ static int64_t outlook_round_trip_ms(const struct outlook *outlook, const struct
     return majority_ms > needed_ms ? majority_ms : needed_ms;
 }
 
+/* How long the voters would wait for the lease. A shorter renewal does not end an earlier, longer one (G1.12). */
+static int64_t outlook_lease_ms(const struct assessed *primary)
+{
+    int64_t length_ms = primary->report->lease_length_us / 1000;
+    int64_t left_ms = primary->report->lease_left_us / 1000;
+
+    return left_ms > length_ms ? left_ms : length_ms;
+}
+
 /* A standby needs about as long for what it has not replayed as it is behind in time. */
 struct outlook_time outlook_time(const struct cluster *cluster, const struct assessment *members)
 {
@@ -455,8 +464,8 @@ struct outlook_time outlook_time(const struct cluster *cluster, const struct ass
     int64_t replay_ms = time.replay_bytes && next->replay_lag_us > 0 ? next->replay_lag_us / 1000 : 0;
     int64_t wait_ms = cluster->policy.failure_timeout_ms;
     bool waits_for_lease = cluster->policy.fence_wait == FENCE_WAIT_LEASE || cluster_is_async(cluster);
-    if (waits_for_lease && primary->report->lease_length_us / 1000 > wait_ms)
-        wait_ms = primary->report->lease_length_us / 1000;
+    if (waits_for_lease && outlook_lease_ms(primary) > wait_ms)
+        wait_ms = outlook_lease_ms(primary);
     time.crash_ms =
         PROMOTION_MS + replay_ms + CRASH_ROUND_TRIPS * outlook_round_trip_ms(&outlook, primary->report, winner, 0);
     /* The replay goes on during that wait. */
