@@ -201,8 +201,9 @@ static void page_put_member(FILE *out, const struct status_facts *facts, const s
         (void)text_copy(lease, sizeof lease, duration_text(row->lease_left_ms).text);
     (void)fputs("<tr><th scope=\"row\">", out);
     page_put_link(out, facts, row->member);
-    (void)fprintf(out, "</th><td data-name=\"Role\">%s</td><td data-name=\"State\"%s>%s", row->role,
-                  row->report ? "" : " class=\"bad-text\"", row->state);
+    (void)fprintf(out, "</th><td data-name=\"Role\">%s</td><td data-name=\"State\"%s>%s",
+                  row->former_primary ? "former primary" : row->role, row->report ? "" : " class=\"bad-text\"",
+                  row->state);
     if (row->member->replication.noloadbalance && strcmp(row->role, "primary") != 0)
         (void)fputs(", drained (noloadbalance)", out);
     if (row->problems.count != 0) {

@@ -65,7 +65,8 @@ struct overview_member {
     const struct report *report; /* `last` while it is current */
     int64_t age_ms;
     const char *role;
-    const char *state; /* for people */
+    bool former_primary; /* a standby by its role, but it is unreachable, and was last heard of as a primary */
+    const char *state;   /* for people */
     const char *raft;
     bool active; /* as in the repmgr schema */
     char conninfo[CONNINFO_SIZE];

@@ -310,7 +310,9 @@ static void member_add_replication(const struct overview *overview, struct overv
     const struct report *above = status_fresh(overview->facts, upstream);
     int walsender = walsender_of(above, row->member->node_id);
 
-    if (row->last)
+    /* The position of a replaced primary may be on an abandoned timeline, so its distance is no lag. */
+    row->former_primary = !row->report && row->last && row->last->pg_was_primary;
+    if (row->last && !row->former_primary)
         row->lag_bytes = lag_bytes(last, row->last, row->cascaded ? -1 : walsender);
     if (row->report) {
         row->upstream = row->report->upstream;

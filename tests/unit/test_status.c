@@ -176,6 +176,26 @@ static void an_old_report_means_unreachable(void)
     json_decref(status);
 }
 
+/* B and C are silent. B's last report is that of a primary, as after a failover, and C's that of a standby. */
+static void a_lost_primary_has_no_lag(void)
+{
+    world_make(&world);
+    struct report *last = world_hear(&world, B, 4200000);
+    last->pg_state = PG_PRIMARY;
+    last->pg_was_primary = true;
+    (void)world_hear(&world, C, 4200000);
+    world_link(&world);
+    json_t *status = status_json(&world.facts);
+    const json_t *b = of_node(at(status, "members"), B);
+    const json_t *c = of_node(at(status, "members"), C);
+
+    CU_ASSERT(json_is_null(at(b, "lag_bytes")));
+    CU_ASSERT(json_is_true(json_object_get(b, "former_primary")));
+    CU_ASSERT_STRING_EQUAL(text(b, "role"), "standby"); /* programs know only three roles */
+    CU_ASSERT(json_is_integer(at(c, "lag_bytes")) && !json_object_get(c, "former_primary"));
+    json_decref(status);
+}
+
 /* C is silent, and B has fallen behind. */
 static void lists_problems_with_their_member(void)
 {
@@ -549,6 +569,7 @@ static const struct unit_test tests[] = {
     { "a primary that refuses logins is writable", a_primary_that_refuses_logins_is_writable },
     { "a healthy cluster is described member by member", tells_of_a_healthy_cluster },
     { "a node with an old report is unreachable, and its lease has run out", an_old_report_means_unreachable },
+    { "a lost primary is not shown as a standby with a lag", a_lost_primary_has_no_lag },
     { "each problem is listed with its member", lists_problems_with_their_member },
     { "a standby that hangs is named, with the command that helps", names_a_standby_that_hangs },
     { "an open failover shows its missing reports, on any node", tells_what_a_failover_waits_for },

@@ -314,7 +314,7 @@ static void print_members(const struct status *status, const struct page *page)
         lag_text(member, lag, sizeof lag);
         table_put(&table, "%" PRId64, member->node_id);
         table_put(&table, "%.24s", member->node_name);
-        table_put(&table, "%s", member->role);
+        table_put(&table, "%s", member->former_primary ? "former primary" : member->role);
         table_put(&table, "%s", member->reachable ? member->state : "UNREACHABLE");
         table_put(&table, "%s", receives_text(status, member));
         table_put(&table, "%s", lag);
