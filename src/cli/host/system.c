@@ -100,7 +100,7 @@ int system_write_beside_unit(const char *unit, const char *name, const char *tex
 {
     const struct path folder = path_of(SYSTEM_UNITS "/%s.d", unit);
 
-    int failed = file_make_directory(folder.text, 0755, err);
+    int failed = file_make_directory(folder.text, 0755 | FILE_EXACT, err);
     return failed ? failed : file_replace(path_of("%s/%s", folder.text, name).text, text, strlen(text), 0644, err);
 }
 
