@@ -8,6 +8,7 @@ import shutil
 import signal
 import socket
 
+from machine import pg_bindir, process_link, system_bindirs
 from place import alive, process_state, send
 from session import Session
 from shell import Failure, Hopeless, now_us, run, wait_for, write_file
@@ -47,12 +48,8 @@ password_encryption = 'scram-sha-256'
 def bindirs():
     """The programs of each major version: the system's, or those that `make pgN` has fetched."""
     top = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-    found = {}
-    for pattern in (f"{top}/build/deps/postgresql-*/bin/postgres", "/usr/lib/postgresql/*/bin/postgres"):
-        for path in glob.glob(pattern):
-            directory = os.path.dirname(os.path.realpath(path))
-            found[server_major(directory)] = directory
-    return found
+    fetched = map(os.path.dirname, glob.glob(f"{top}/build/deps/postgresql-*/bin/postgres"))
+    return {server_major(directory): os.path.realpath(directory) for directory in (*fetched, *system_bindirs())}
 
 
 def bindir_of_major(major):
@@ -60,15 +57,6 @@ def bindir_of_major(major):
     if not found:
         raise Failure(f"there is no PostgreSQL {major} here: run 'make pg{major}', or set PG_BINDIR")
     return found
-
-
-def pg_bindir():
-    """The newest PostgreSQL of this machine, or what PG_BINDIR says."""
-    found = sorted(glob.glob("/usr/lib/postgresql/*/bin/postgres"), key=lambda path: int(path.split("/")[4]))
-    directory = os.environ.get("PG_BINDIR") or (os.path.dirname(found[-1]) if found else None)
-    if not directory:
-        raise Failure("there is no PostgreSQL server under /usr/lib/postgresql: run 'make deps', or set PG_BINDIR")
-    return directory
 
 
 def repmgr_client():
@@ -275,7 +263,7 @@ class Node:
         try:
             with open(os.path.join(self.data, "postmaster.pid"), encoding="ascii") as file:
                 pid = int(file.readline())
-            return pid if alive(pid) and os.readlink(f"/proc/{pid}/cwd") == self.data else None
+            return pid if alive(pid) and process_link(pid, "cwd") == self.data else None
         except (OSError, ValueError):
             return None
 
@@ -284,8 +272,8 @@ class Node:
         found = []
         for pid in self.host.pids():
             try:
-                if os.readlink(f"/proc/{pid}/cwd") == self.data and \
-                        os.path.basename(os.readlink(f"/proc/{pid}/exe")) == "postgres" and alive(pid):
+                if process_link(pid, "cwd") == self.data and \
+                        os.path.basename(process_link(pid, "exe")) == "postgres" and alive(pid):
                     found.append(pid)
             except OSError:
                 pass
@@ -295,7 +283,7 @@ class Node:
         found = []
         for pid in self.host.pids():
             try:
-                if os.path.basename(os.readlink(f"/proc/{pid}/exe")) == "raftmgr-guard" and alive(pid):
+                if os.path.basename(process_link(pid, "exe")) == "raftmgr-guard" and alive(pid):
                     found.append(pid)
             except OSError:
                 pass

@@ -2,7 +2,7 @@
 
 A place gives hosts: each runs programs as an ordinary user, and all that runs on it can be killed at once. Two kinds:
 
-Namespaces (root): each host is a network namespace on a bridge that no other network reaches, with a cgroup
+Namespaces (root with all its rights): each host is a network namespace on a bridge that no other network reaches, with a cgroup
 that holds everything it runs. So a host can lose its link, be cut off from others in one direction, be frozen and be
 killed as a whole.
 
@@ -11,7 +11,6 @@ directory, its arguments and a mark in its environment.
 """
 
 import contextlib
-import ctypes
 import fcntl
 import os
 import pwd
@@ -24,26 +23,16 @@ import tempfile
 import time
 
 from cgroups import Cgroup
-from shell import Failure, now_us, run, wait_for, write_file
+from machine import account, lacking, namespaces_need, process_file, process_link, run_as_account, temporary_directory
+from shell import Failure, now_us, run, uninterrupted, wait_for, write_file
 
 MARK = "RAFTMGR_LIVE_HOST"
 KILL_S = 10
-CAP_SYS_NICE = 23
-IPC_RMID = 0
-
-
-def account():
-    """(uid, gid, home) under which programs of a test run: postgres for root, else the caller's."""
-    if os.geteuid() != 0:
-        return os.geteuid(), os.getegid(), os.path.expanduser("~")
-    entry = pwd.getpwnam("postgres")
-    return entry.pw_uid, entry.pw_gid, entry.pw_dir
 
 
 def may_raise_priority():
     """This process has CAP_SYS_NICE."""
-    with open("/proc/self/status", encoding="ascii") as file:
-        return bool(int(file.read().split("CapEff:")[1].split()[0], 16) >> CAP_SYS_NICE & 1)
+    return not lacking("SYS_NICE")
 
 
 def process_state(pid):
@@ -71,8 +60,8 @@ def send(pid, number):
 def shared_memory(pid):
     """(path, number) of what a process of PostgreSQL has mapped."""
     try:
-        with open(f"/proc/{pid}/maps", encoding="utf-8", errors="replace") as file:
-            return [(path, number) for number, path in re.findall(r" (\d+) +(/SYSV|/dev/shm/PostgreSQL\.\d+)", file.read())]
+        maps = process_file(pid, "maps").decode(errors="replace")
+        return [(path, number) for number, path in re.findall(r" (\d+) +(/SYSV|/dev/shm/PostgreSQL\.\d+)", maps)]
     except OSError:
         return []
 
@@ -81,7 +70,7 @@ def remove_shared_memory(shared):
     """A server that is killed leaves it behind, and the system has a limit."""
     for path, number in shared:
         if path.startswith("/SYSV"):
-            ctypes.CDLL(None).shmctl(int(number), IPC_RMID, None)
+            run_as_account(["ipcrm", "--shmem-id", number])    # root would need CAP_SYS_ADMIN
         elif os.path.exists(path):
             os.unlink(path)
 
@@ -334,12 +323,10 @@ class LoopbackHost(Host):
     def _is_mine(self, pid):
         """PostgreSQL overwrites its environment and arguments, but works in its data directory."""
         try:
-            if os.readlink(f"/proc/{pid}/cwd").startswith(self.path("data")):
+            if process_link(pid, "cwd").startswith(self.path("data")):
                 return True
-            with open(f"/proc/{pid}/environ", "rb") as file:
-                marked = f"{MARK}={self.directory}".encode() in file.read().split(b"\0")
-            with open(f"/proc/{pid}/cmdline", "rb") as file:
-                words = file.read().split(b"\0")
+            marked = f"{MARK}={self.directory}".encode() in process_file(pid, "environ").split(b"\0")
+            words = process_file(pid, "cmdline").split(b"\0")
             # The guard keeps no environment: it shows the data directory that it guards as its argument.
             guard = words[0].startswith(b"raftmgr-guard") and f"{self.directory}/".encode() in b" ".join(words)
             return guard or (marked and b"writer" not in os.path.basename(words[0]))
@@ -385,7 +372,7 @@ class Place:
         self.settings = {}      # of each cluster on them, unless that has its own value
         self.check_settings = lambda settings: None     # the live tests refuse some: patience.py
         self.count = 0
-        self.directory = tempfile.mkdtemp(prefix=f"{prefix}-", dir=os.environ.get("TMPDIR", "/tmp"))
+        self.directory = tempfile.mkdtemp(prefix=f"{prefix}-", dir=temporary_directory())
         os.chmod(self.directory, 0o755)
         self.prefix = os.path.basename(self.directory).replace("raftmgr-", "")
         self.segments = os.path.join(self.directory, "shm-segments")
@@ -415,8 +402,10 @@ class Place:
         for name in ("raftmgr-address", "raftmgr-worker"):
             if os.path.exists(os.path.join(build, "bin", name)):  # earlier releases lack it
                 shutil.copy2(os.path.join(build, "bin", name), directory)
+                os.chmod(os.path.join(directory, name), 0o755)
         return directory
 
+    @uninterrupted()
     def close(self, keep=False):
         """Ends everything that runs, and removes the directory unless it is to be kept."""
         shared = {each for host in self.hosts for pid in host.pids() for each in shared_memory(pid)}
@@ -438,9 +427,9 @@ class Namespaces(Place):
     several_addresses = True
 
     def __init__(self, prefix="raftmgr-live"):
+        if need := namespaces_need():
+            raise Failure(f"hosts with their own networks need {need}")
         super().__init__(prefix)
-        if os.geteuid() != 0:
-            raise Failure("network namespaces need root")
         self.switch = f"{self.prefix}-switch"
         self.cgroup = Cgroup(self.prefix)
         run(["ip", "netns", "add", self.switch])
@@ -463,3 +452,8 @@ class Loopback(Place):
     @staticmethod
     def address(_number):
         return "127.0.0.1"
+
+
+def best_place():
+    """Namespaces where this machine permits them, and otherwise loopback."""
+    return Loopback() if namespaces_need() else Namespaces()

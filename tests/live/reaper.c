@@ -5,6 +5,8 @@
  * still looks alive: PostgreSQL refuses to start. The first process of a container may take seconds to wait, or never
  * do it. Tests that restart servers run under this program, so that their times do not depend on that.
  *
+ * When the command has ended, whatever it has left running is killed. So even a test that crashes leaves no server.
+ *
  * Usage: reaper COMMAND [ARGUMENT...]. Exit status: the command's; 128 + its signal.
  */
 #include <errno.h>
@@ -15,6 +17,10 @@
 #include <unistd.h>
 
 #include "base/base.h"
+#include "base/proc.h"
+
+#define SWEEPS_MAX 500 /* a frozen process does not end, and must not keep this program for ever */
+#define SWEEP_PAUSE_US 10000
 
 static volatile pid_t command;
 
@@ -36,6 +42,27 @@ static int reap(void)
         if (pid < 0 && errno != EINTR)
             return 1 << 8;
     }
+}
+
+/* Kills the children of this process until none is left. Their own children come to it when they die. */
+static void end_orphans(void)
+{
+    for (int sweep = 0; sweep < SWEEPS_MAX; sweep++) {
+        char list[4096] = "";
+        char *end = list;
+        pid_t pid;
+
+        while ((pid = waitpid(-1, NULL, WNOHANG)) > 0)
+            continue;
+        if (pid < 0)
+            return;
+        (void)proc_read(getpid(), path_of("task/%d/children", (int)getpid()).text, list, sizeof list);
+        /* A space follows each number, unless the buffer has cut it short. */
+        while ((pid = (pid_t)strtol(end, &end, 10)) > 0 && *end == ' ')
+            (void)kill(pid, SIGKILL);
+        (void)usleep(SWEEP_PAUSE_US);
+    }
+    (void)fprintf(stderr, "reaper: some processes of the command do not end\n");
 }
 
 int main(int argc, char **argv)
@@ -60,5 +87,7 @@ int main(int argc, char **argv)
         _exit(127);
     }
     status = command > 0 ? reap() : 1 << 8;
+    command = 0;
+    end_orphans();
     return WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
 }

@@ -29,7 +29,8 @@ def mistakes(name, value):
     """What is wrong with the value, one text each."""
     with open(os.path.join(SCHEMAS, f"{name}.schema.json"), encoding="utf-8") as file:
         schema = without_others(json.load(file))
-    validator = jsonschema.Draft202012Validator(schema)
+    # Ubuntu 22.04 has jsonschema 3.2, which knows no later draft than 7.
+    validator = getattr(jsonschema, "Draft202012Validator", jsonschema.Draft7Validator)(schema)
     validator.check_schema(schema)
     return [f"{'.'.join(str(part) for part in error.absolute_path) or 'all of it'}: {error.message}"
             for error in validator.iter_errors(value)]

@@ -1,10 +1,12 @@
 """Small things that every part of the live tests needs: a clock, waiting with a deadline, running a command."""
 
+import contextlib
 import os
 import re
 import signal
 import subprocess
 import sys
+import threading
 import time
 
 POLL_S = 0.05
@@ -99,6 +101,21 @@ def build_directory():
     return os.path.join(top, os.environ.get("BUILD") or "build")
 
 
+@contextlib.contextmanager
+def uninterrupted():
+    """Puts off Ctrl-C, SIGTERM and SIGHUP until the end of the block, so that a cleanup is never left half done."""
+    numbers = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP) if threading.current_thread() is threading.main_thread() else ()
+    received = []
+    handlers = {number: signal.signal(number, lambda number, _: received.append(number)) for number in numbers}
+    try:
+        yield
+    finally:
+        for number, handler in handlers.items():
+            signal.signal(number, handler)
+        if received:
+            signal.raise_signal(received[0])
+
+
 def under_reaper():
     """Starts this program again below `reaper`, so that killed servers do not stay zombies.
 
@@ -114,4 +131,5 @@ def under_reaper():
         os.execve(reaper, [reaper, sys.executable, "-B"] + sys.argv, {**os.environ, "RAFTMGR_LIVE_REAPER": reaper})
     for number in (signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, signal.default_int_handler)
+    os.umask(0o022)     # the servers' user must be able to read what root writes for it
     return build

@@ -117,6 +117,7 @@ int main(int argc, char *argv[])
 {
     if (CU_initialize_registry() != CUE_SUCCESS || !mkdtemp(directory))
         return 1;
+    (void)umask(022); /* tests check the modes of their files, and some use them as another user */
     (void)atexit(remove_directory);
     (void)signal(SIGABRT, on_crash);
 #ifndef __SANITIZE_ADDRESS__ /* which reports it better */

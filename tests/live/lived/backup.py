@@ -9,6 +9,7 @@ import shutil
 from concurrent.futures import ThreadPoolExecutor
 
 from cluster import pg_bindir, server_major
+from machine import system_bindirs
 from shell import Failure, wait_for, write_file
 from streamed import end_segment
 
@@ -33,7 +34,7 @@ ssl = off
 
 def knows_the_server():
     """The system's pgBackRest knows no PostgreSQL that is newer than the system's. `make pg18` brings one that does."""
-    packaged = max((int(path.split("/")[4]) for path in glob.glob("/usr/lib/postgresql/*/bin/postgres")), default=0)
+    packaged = max(map(server_major, system_bindirs()), default=0)
     return os.path.exists(os.path.join(pg_bindir(), "pgbackrest")) or server_major() <= packaged
 
 
