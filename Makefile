@@ -1,5 +1,12 @@
 # raftmgr: one Makefile, not recursive. `make help` lists the targets.
 
+# make splits paths at spaces, and neither PostgreSQL's makefiles nor libtool quote them for the shell.
+UNQUOTED := " ' ` \ $$ & ; : | < > ( ) [ ] * ? % = \#
+ifneq ($(strip $(word 2,$(CURDIR)/$(BUILD)) $(foreach sign,$(UNQUOTED),$(findstring $(sign),$(CURDIR)/$(BUILD)))),)
+$(error raftmgr cannot be built in "$(CURDIR)"$(if $(BUILD), with BUILD="$(BUILD)"): the makefiles of PostgreSQL and libraft \
+	fail if a path contains a space or one of $(UNQUOTED). Move or rename the directory)
+endif
+
 VERSION := 0.5.0
 PREFIX ?= /usr/local
 ifeq ($(origin CC),default)
@@ -115,7 +122,7 @@ DOCUMENTS := $(sort $(wildcard *.md */*.md docs/*/*.md))
 .DEFAULT_GOAL := all
 .DELETE_ON_ERROR:
 .SUFFIXES:
-.PHONY: all deps deps-all need-deps test test-all test-fresh check demo bench bench-peers install uninstall deb tarball test-hosts test-hosts-major dist clean help helpers FORCE
+.PHONY: all deps deps-strict deps-all need-deps test test-strict test-both test-all test-fresh check demo bench bench-peers install uninstall deb tarball test-hosts test-hosts-major dist clean help helpers FORCE
 .PHONY: layers circles observers one-way purity hardening hdr-check man-check rmctl-page references texts format format-check limits examples schemas monitoring commands agreements advice unit unit-bin sim sim-bin \
 	sim-many sim-fast sim-self-test stories live test-matrix pg13 pg14 pg15 pg16 pg17 pg18 pg19 \
 	sanitized unit-asan live-asan live-tsan asan sim-asan clang cover
@@ -130,11 +137,14 @@ help: ## list the targets
 deps: ## install what is missing with apt, and build libraft
 	@tools/deps.sh
 
-deps-all: deps ## the same, and what only `make test-all` needs: Barman, Chromium, HAProxy, Java, pgx, promtool, vip-manager
+deps-strict: ## the same, and what `make check` and `make test-strict` need: clang, the linters, Clojure
+	@tools/deps.sh strict
+
+deps-all: deps-strict ## the same, and what only `make test-all` needs: Barman, Chromium, HAProxy, Java, pgx, promtool, vip-manager
 	@tools/deps.sh routes
 
-# Says what is missing instead of a compiler's error; asked before anything is compiled.
-need-deps:
+# Says what is missing instead of a compiler's error, and builds libraft; asked before anything is compiled.
+need-deps: $(filter deps,$(MAKECMDGOALS))
 	@tools/need-deps.sh $(LIB_RAFT) $(PKGS)
 
 # Short lines for long commands; V=1 shows the commands.
@@ -403,8 +413,9 @@ test-matrix: deps ## the short live tests with each PostgreSQL of MAJORS="13 15 
 
 demo: ## a cluster on this machine that loses its primary before your eyes; sets up what it needs
 	@tools/deps.sh demo
-	+@$(MAKE) $(PARALLEL) all helpers
-	tests/demo/demo
+	@tests/live/machine.py
+	+@tools/progress.sh $(MAKE) $(PARALLEL) all helpers
+	@tests/demo/demo
 
 bench: deps $(if $(ARGS),,pg15 pg17) ## measure failover, switchover, the lease, an upgrade and a restore (ARGS=--help)
 	+@$(MAKE) $(PARALLEL) all helpers
@@ -418,14 +429,14 @@ bench-peers: deps ## measure raftmgr beside Patroni, repmgr and pg_auto_failover
 # --- everything ------------------------------------------------------------------------------------------------------
 
 PARALLEL = $(if $(filter -j%,$(MAKEFLAGS)),,-j$(JOBS))
-test test-all check clang: export WERROR := -Werror
+test-strict test-both test-all check clang: export WERROR := -Werror
 # layers first: it is the quickest to fail.
 BUILD_STEPS = "layers=$(MAKE) layers" "build=$(MAKE) $(PARALLEL) all helpers sim-bin"
 LINT_GOALS = purity circles observers one-way hardening hdr-check format-check limits man-check references texts schemas monitoring \
 	commands advice rmctl-page agreements formats $(LINTERS)
-# $(call idle_steps,SEEDS) have no time limits, and use the processors while the later steps wait (tools/tally.sh).
-idle_steps = $(foreach goal,$(LINT_GOALS) stories jepsen-check,"$(goal)&=$(MAKE) --keep-going $(PARALLEL) $(goal)") \
-	"sim&=$(MAKE) sim-many N=$(1)"
+# Steps with "&" have no time limits, and use the processors while the later steps wait (tools/tally.sh).
+LINT_STEPS = $(foreach goal,$(LINT_GOALS) jepsen-check,"$(goal)&=$(MAKE) --keep-going $(PARALLEL) $(goal)")
+SIM_STEPS = "stories&=$(MAKE) $(PARALLEL) stories" "sim&=$(MAKE) sim-many N=200"
 # One suite of unit tests takes only a sample with sanitizers, and so runs without them, too.
 WALK_STEP = "unit-walk&=$(MAKE) unit T=decide_node"
 # Meanwhile no other make may read or write their build directory.
@@ -438,28 +449,44 @@ PURE_SUITES = $(filter cluster_% decide_% node_% sync_set% manager% codec lag_li
 # These of them try all combinations, which takes ten times as long with the sanitizers. `make check` has the time.
 WALKING_SUITES := cluster_check cluster_override cluster_settings cluster_timelines decide_leader lag_limit lease
 RUN_SUITES = BUILD=$(SANITIZED) tools/sanitized.sh $(SANITIZED) unit
-TEST_STEPS = "layers=$(MAKE) layers" "build-asan&=$(MAKE_BESIDE) sanitized" $(FETCH_STEP) wait \
+WAITING_SUITES = $(filter-out $(PURE_SUITES),$(UNIT_NAMES))
+# $(call strict_steps,STEP) runs that step while the first build goes on.
+strict_steps = "layers=$(MAKE) layers" "build-asan&=$(MAKE_BESIDE) sanitized" $(1) wait \
 	"build&=$(MAKE) $(PARALLEL) all helpers sim-bin" "fuzz=$(MAKE_BESIDE) fuzz-seeded" \
-	"live-asan=$(MAKE_BESIDE) live-asan" "unit-pure&=$(RUN_SUITES) $(filter-out $(WALKING_SUITES),$(PURE_SUITES))" \
-	"unit=$(RUN_SUITES) $(filter-out $(PURE_SUITES),$(UNIT_NAMES))" "runners=tests/release/self-test" wait \
-	"draws=tests/soak/self-test" $(call idle_steps,200) "stops&=$(MAKE) stops-seeded" \
-	$(foreach suite,$(WALKING_SUITES),"unit-$(suite)&=$(MAKE) unit T=$(suite)")
-# `make test` has 20 minutes on two cores. It runs the first of these short live tests with the sanitizers.
+	"live-asan=$(MAKE_BESIDE) live-asan" "unit-pure-asan&=$(RUN_SUITES) $(filter-out $(WALKING_SUITES),$(PURE_SUITES))" \
+	"unit-asan=$(RUN_SUITES) $(WAITING_SUITES)" "runners=tests/release/self-test" wait \
+	"setup=tests/fresh/self-test" "draws=tests/soak/self-test" $(LINT_STEPS) "stops&=$(MAKE) stops-seeded"
+# Only `make test-matrix` runs all short live tests. `make test-strict` runs the first of these with the sanitizers.
 NOT_IN_TEST := daemon-stopped daemon-restarted standby-hung settings-overridden stopped-smartly partitioned-unfenced tail-taken untrusted-invited \
 	stale-read register-and-clone postmaster-killed
+SHORT_LIVE_STEPS = "live-upgrade=tests/live/run major-15-to-17" "live=tests/live/run --quick $(addprefix --without=,$(NOT_IN_TEST))"
+# The reaper ends the guards and servers of a unit test that is interrupted.
+RUN_PLAIN = $(BUILD)/bin/reaper $(UNIT_BIN)
+# $(call test_steps,LIVE STEPS)
+test_steps = "build-tests&=$(MAKE) $(PARALLEL) unit-bin sim-bin" "unit-pure&=$(RUN_PLAIN) $(PURE_SUITES)" $(SIM_STEPS) $(1) wait \
+	"unit=$(RUN_PLAIN) $(WAITING_SUITES)"
 
-test: deps ## what a change must pass: lint, unit tests, fuzz targets, stories, 200 seeds, the short live tests
-	+@tools/tally.sh $(BUILD)/log $(TEST_STEPS) "live-upgrade=tests/live/run major-15-to-17" \
-		"live=tests/live/run --quick $(addprefix --without=,$(NOT_IN_TEST))"
+test: ## the unit tests, the simulator and the short live tests; sets up what they need
+	@tools/deps.sh test
+	@tests/live/machine.py
+	+@tools/progress.sh $(MAKE) $(PARALLEL) all helpers
+	+@tools/tally.sh $(BUILD)/log $(call test_steps,$(SHORT_LIVE_STEPS))
+
+test-strict: deps-strict ## the linters, the fuzz targets, and tests with the sanitizers; a warning is an error
+	+@tools/tally.sh $(BUILD)/log $(call strict_steps)
+
+test-both: deps-strict ## what a change must pass: test and test-strict side by side, with a second PostgreSQL
+	+@tools/tally.sh $(BUILD)/log $(call strict_steps,$(FETCH_STEP)) $(call test_steps,$(SHORT_LIVE_STEPS))
 
 test-all: deps-all ## the same with the simulator's planted bugs and all live tests
-	+@tools/tally.sh $(BUILD)/log $(TEST_STEPS) "plants&=$(MAKE) sim-self-test" "live=tests/live/run --jobs $(CLUSTERS)"
+	+@tools/tally.sh $(BUILD)/log $(call strict_steps,$(FETCH_STEP)) \
+		$(call test_steps,"plants&=$(MAKE) sim-self-test" "live=tests/live/run --jobs $(CLUSTERS)")
 
-test-fresh: ## the README's commands, each in a new Debian (root); T="demo test deb install" picks some, SUITE=trixie a release, LOGIN=name a user with sudo
+test-fresh: ## the README's commands on new systems of several kinds (root); T="deb cloud container:test" picks some
 	@tools/fresh.sh $(T)
 
 check: ## before a commit: lint, a build with clang, unit tests, stories, 200 seeds
-	+@tools/tally.sh $(BUILD)/log $(BUILD_STEPS) $(call idle_steps,200) $(WALK_STEP) $(UNIT_STEPS) wait "clang=$(MAKE) $(PARALLEL) clang"
+	+@tools/tally.sh $(BUILD)/log $(BUILD_STEPS) $(LINT_STEPS) $(SIM_STEPS) $(WALK_STEP) $(UNIT_STEPS) wait "clang=$(MAKE) $(PARALLEL) clang"
 
 # Without optimization: it compiles in half the time, and no faulty access is optimized away.
 SANITIZED := $(BUILD)/sanitized
@@ -550,10 +577,8 @@ test-hosts: current-deb ## run the manual's commands for three hosts on new host
 test-hosts-major: current-deb ## a major upgrade and a restore on such hosts, whose apt has both versions (FROM=13 TO=15)
 	HOSTS="$(HOSTS)" tests/packages/major $(BUILD)/raftmgr_$(VERSION)_*.deb $(FROM) $(TO)
 
-dist: ## pack the committed tree as build/raftmgr-VERSION.tar.gz
-	@mkdir -p $(BUILD)
-	git archive --format=tar.gz --prefix=raftmgr-$(VERSION)/ -o $(BUILD)/raftmgr-$(VERSION).tar.gz HEAD
-	@echo $(BUILD)/raftmgr-$(VERSION).tar.gz
+dist: ## pack the committed tree and the source of libraft as build/raftmgr-VERSION.tar.gz
+	@tools/dist.sh $(VERSION) $(BUILD)
 
 clean: ## remove what was built, but for the fetched libraft
 	rm -rf $(addprefix $(BUILD)/,obj bin fence gen test lint log deb rpm image sanitized asan tsan fast clang cover fuzz) $(wildcard $(BUILD)/raftmgr[-_]*)

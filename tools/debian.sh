@@ -34,29 +34,56 @@ missing() {
     done
 }
 
+# Ubuntu's needrestart would restart the services of this host afterwards.
 apt_install() {
-    as_root env DEBIAN_FRONTEND=noninteractive apt-get -o DPkg::Lock::Timeout=300 install -y -q \
+    as_root env DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1 apt-get -o DPkg::Lock::Timeout=300 install -y -q \
         --no-install-recommends "$@"
 }
 
 # Installs "$@", from the lists that are there, or from new ones where those are too old.
 install() {
     say "installing $*"
-    apt_install "$@" && return
-    say "reading the package lists again"
-    as_root apt-get update -q
-    apt_install "$@" || die "could not install $*"
+    apt_said=$(apt_install "$@" 2>&1) && return
+    # One source that cannot be reached fails the update, although the others may have all that is needed.
+    apt_said=$( (as_root apt-get update -q || :; apt_install "$@") 2>&1) && return
+    echo "$apt_said" | tail -n 30 >&2
+    die "could not install $*"
 }
 
-# The mirror that the system's own sources name for the main archive: one-line format, or deb822.
+# archives [OPTION | 'FIELD: VALUE']...: the addresses of the sources whose package lists apt has, in apt's order.
+archives() {
+    # shellcheck disable=SC2016 # apt's own variable
+    apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' "$@" 2>/dev/null | awk '!/^cdrom:/ && !seen[$0]++'
+}
+
+# Prints apt's address of Debian's main archive, or fails. The archive is known by its release file, whatever its
+# address is. If some lists were never read, as in a container image, they are read into a temporary directory.
+debian_archive() {
+    command -v apt-get >/dev/null || die "this system has no apt"
+    set -- 'Origin: Debian' 'Label: Debian'
+    found=$(archives "$@")
+    if [ -z "$found" ] && [ "$(archives)" != "$(archives --no-release-info)" ]; then
+        lists=$(mktemp -d) || exit 1
+        chmod 755 "$lists"
+        mkdir -p "$lists/lists/partial"
+        printf '%s\n' "Dir::State::lists \"$lists/lists\";" "Dir::Cache \"$lists\";" '#clear APT::Update;' >"$lists/conf"
+        apt-get -c "$lists/conf" -q=2 update >&2 || :
+        found=$(archives -c "$lists/conf" "$@")
+        rm -rf "$lists"
+    fi
+    [ -n "$found" ] || die "none of apt's sources is an archive of Debian"
+    echo "$found" | sed 's,/*$,,; q'
+}
+
+# The same as a plain URL, for programs such as debootstrap. Of a list of mirrors, that is the first.
 mirror() {
-    found=$(sed -n 's/^deb\(-src\)\{0,1\} \{1,\}\(\[[^]]*\] *\)\{0,1\}\(http[^ ]*\) .*/\3/p' \
-        /etc/apt/sources.list /etc/apt/sources.list.d/*.list 2>/dev/null |
-        grep '/debian/*$' | head -n 1) || found=
-    [ -n "$found" ] || found=$(sed -n 's/^URIs:[[:space:]]*//p' /etc/apt/sources.list.d/*.sources 2>/dev/null |
-        tr -s ' \t' '\n\n' | grep '^http.*/debian/*$' | head -n 1) || found=
-    [ -n "$found" ] || die "found no Debian mirror in the system's apt sources: name one there"
-    echo "$found"
+    found=$(debian_archive) || exit 1
+    case $found in
+    mirror+file:*) cat "${found#*:}" ;;
+    mirror+*) curl -fsSL "${found#*+}" ;;
+    mirror:*) curl -fsSL "http:${found#*:}" ;;
+    *) echo "$found" ;;
+    esac | awk '/^[a-z]/ && !found++ { print $1 } END { exit !found }' || die "$found lists no mirror"
 }
 
 # apt with a state of its own; proxies and the like are still taken from the system's configuration.
@@ -68,8 +95,8 @@ private_apt() {
 
 # configure_apt TYPE SUITE...: reads the package lists of these releases. TYPE is deb or deb-src.
 configure_apt() {
+    MIRROR=$(debian_archive) || exit 1
     [ -r "$KEYS" ] || die "$KEYS is missing: install debian-archive-keyring"
-    MIRROR=$(mirror) || exit 1
     mkdir -p "$ROOT/apt/lists/partial" "$ROOT/apt/cache/archives/partial"
     : >"$ROOT/apt/status"
     type=$1

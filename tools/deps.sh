@@ -1,44 +1,73 @@
 #!/bin/sh
-# deps.sh [ansible|demo|package|routes|peers] - installs what building and testing needs, with apt, and has libraft built. Quick when nothing
-# is missing. With "demo", only what the demonstration needs. With "package", only what building a package needs. With "routes",
-# only promtool, Barman, Chromium, and the programs by which clients find the primary in a live test: they are large, so only
-# `make test-all` installs them. With "peers", only the other failover managers and what else `make bench-peers` needs.
+# deps.sh [PURPOSE] - installs with apt what a purpose needs. Quick when nothing is missing.
+#
+#   demo     the build with libraft, and a PostgreSQL server
+#   test     the same, and what `make test` needs
+#   (none)   the same, and repmgr's client for further live tests
+#   strict   the same, and clang, the linters and Clojure
+#   package  the build with libraft, and Debian's packaging tools
+#   routes   only promtool, Barman, Chromium, and the programs by which clients find the primary: they are large
+#   peers    only the other failover managers, and what else `make bench-peers` needs
+#   ansible  only Ansible and its linter
+#
+# Without apt, it names what the build and `make test` lack, and installs nothing.
 #
 # Debian's server package would create a cluster "main" and start it. A setting forbids that for as long as the
 # installation takes, so that this machine is left with no PostgreSQL server of ours; clusters that exist are not touched.
 set -eu
+umask 022
 
 NAME=deps
 HERE=$(cd "$(dirname "$0")/.." && pwd)
 CREATECLUSTER=/etc/postgresql-common/createcluster.conf
-RELEASE=$(sed -n 's/^VERSION_ID="\{0,1\}\([0-9]*\).*/\1/p' /etc/os-release)
+OLDEST_MAJOR=13
 BUILD_PACKAGES="gcc libc6-dev make pkg-config libuv1-dev libjansson-dev libssl-dev liblz4-dev libpq-dev libmicrohttpd-dev libkrb5-dev"
-LIBRAFT_PACKAGES="dpkg-dev autoconf automake libtool ca-certificates debian-archive-keyring"
+LIBRAFT_PACKAGES="autoconf automake libtool ca-certificates curl"
 DEMO_PACKAGES="postgresql-common python3 util-linux"
-TEST_PACKAGES="libcunit1-dev iproute2 nftables procps python3-jsonschema mandoc curl openssl pgbackrest e2fsprogs"
-CHECK_PACKAGES="clang libclang-rt-dev clang-format clang-tidy pylint mypy shellcheck clojure"
+TEST_PACKAGES="libcunit1-dev iproute2 nftables procps python3-jsonschema openssl pgbackrest e2fsprogs"
+CHECK_PACKAGES="clang clang-format clang-tidy mandoc pylint mypy shellcheck clojure"
 ROUTES_PACKAGES="haproxy libpostgresql-jdbc-java python3-asyncpg barman barman-cli postgresql-postgis chromium chromium-driver"
 DEBIAN_PACKAGES="build-essential debhelper dpkg-dev fakeroot lintian"
 
 # shellcheck source=tools/debian.sh
 . "$HERE/tools/debian.sh"
 
-# The newest server that Debian offers on this release, unless one that raftmgr manages is there already.
-server_package() {
+# The newest installed server, or 0. With PGDG's packages, a newer version may have only its client here.
+newest_major() {
     for bin in /usr/lib/postgresql/*/bin/initdb; do
-        if [ -x "$bin" ]; then
-            return
-        fi
-    done
-    case $RELEASE in
-    12) echo postgresql-15 ;;
-    13) echo postgresql-17 ;;
-    *) echo postgresql ;;
-    esac
+        [ ! -x "$bin" ] || echo "$bin"
+    done | awk -F / 'int($5) > newest { newest = int($5) } END { print newest + 0 }'
 }
 
-newest_major() {
-    find /usr/lib/postgresql -mindepth 1 -maxdepth 1 -printf '%f\n' | sort -n | tail -1
+# The server that apt's sources recommend, unless one that raftmgr manages is there already. The package "postgresql"
+# itself is avoided, because it would bring each later major version to this host.
+server_package() {
+    [ -z "${PG_BINDIR-}" ] && [ "$(newest_major)" -lt $OLDEST_MAJOR ] || return 0
+    apt-cache depends postgresql 2>/dev/null | grep -m 1 -oE 'postgresql-[0-9]+$' || echo postgresql
+}
+
+# check_without_apt PURPOSE
+check_without_apt() {
+    modules="libuv jansson openssl liblz4 libpq"
+    [ "${HTTP-}" = no ] || modules="$modules libmicrohttpd"
+    case $1 in
+    "" | demo) ;;
+    test | strict) modules="$modules cunit" ;;
+    *) die "this target needs a system with apt" ;;
+    esac
+    # shellcheck disable=SC2086 # a list of words
+    "$HERE/tools/need-deps.sh" "$HERE/build/deps/libraft/lib/libraft.a" $modules
+    [ -n "$("$HERE/tools/server-headers.sh" find ${PG_BINDIR:+"$PG_BINDIR/pg_config"})" ] ||
+        say "there will be no fence module: install pg_config and the headers of PostgreSQL's server and of Kerberos"
+    [ -n "$1" ] || return 0
+    [ -x /usr/bin/python3 ] || die "install Python 3, and run make again"
+    [ "$1" != demo ] || return 0
+    absent=
+    /usr/bin/python3 -c 'import jsonschema' 2>/dev/null || absent=" python3-jsonschema"
+    for program in curl openssl pgbackrest pgrep; do
+        command -v $program >/dev/null || absent="$absent $program"
+    done
+    [ -z "$absent" ] || die "install these for the tests, and run make again:$absent"
 }
 
 # The client of repmgr for the newest server, unless it is there or Debian has none. A live test compares it with rmctl. The
@@ -78,7 +107,10 @@ install_server() {
     restore_createcluster
 }
 
-command -v apt-get >/dev/null || die "there is no apt-get: install by hand what docs/internals/testing.md names"
+if ! command -v apt-get >/dev/null; then
+    check_without_apt "${1-}"
+    exit
+fi
 restore_createcluster
 
 if [ "${1-}" = routes ]; then
@@ -109,10 +141,11 @@ if [ "${1-}" = peers ]; then
 fi
 
 case ${1-} in
-"") wanted="$BUILD_PACKAGES $DEMO_PACKAGES $TEST_PACKAGES $CHECK_PACKAGES" ;;
+"" | test) wanted="$BUILD_PACKAGES $DEMO_PACKAGES $TEST_PACKAGES" ;;
+strict) wanted="$BUILD_PACKAGES $DEMO_PACKAGES $TEST_PACKAGES $CHECK_PACKAGES" ;;
 demo) wanted="$BUILD_PACKAGES $DEMO_PACKAGES" ;;
 package) wanted="$BUILD_PACKAGES $DEBIAN_PACKAGES" ;;
-*) die "'$1' is none of ansible, demo, package, routes and peers" ;;
+*) die "'$1' is none of demo, test, strict, package, routes, peers and ansible" ;;
 esac
 wanted="$wanted $LIBRAFT_PACKAGES"
 # shellcheck disable=SC2086 # a list of words
@@ -126,10 +159,14 @@ elif ! ls /usr/lib/postgresql/*/bin/pg_config >/dev/null 2>&1; then
     install postgresql-client # it has PGXS, which builds the fence
 fi
 "$HERE/tools/server-headers.sh" fetch
-if [ -z "${1-}" ]; then
+case ${1-} in "" | test | strict) install_stopped pgbouncer ;; esac
+if [ "${1:-strict}" = strict ]; then
     client=$(client_package)
     [ -z "$client" ] || install "$client"
-    install_stopped pgbouncer
+fi
+# Where clang comes with libFuzzer, as on Ubuntu 22.04, this package may not exist.
+if [ "${1-}" = strict ] && [ -z "$(find "$(clang -print-resource-dir)/" -name 'libclang_rt.fuzzer*')" ]; then
+    install libclang-rt-dev
 fi
 "$HERE/tools/libraft.sh"
 say "everything is there"

@@ -17,7 +17,7 @@ helpers: $(FENCES) $(subst /raftmgr-fence-,/guest-,$(FENCES))
 FENCE_CFLAGS = -fno-strict-aliasing -fwrapv $(CSTD) -Wall -Wextra -Wshadow -Wvla $(OPT) $(subst =3,=2,$(HARDEN)) $(CFLAGS) $(WERROR)
 
 FENCE_SERVER = $(firstword $(filter $*:%,$(FENCE_SERVERS)))
-$(BUILD)/bin/raftmgr-fence-%.so: $(wildcard src/fence/*) src/guard/page_layout.h src/guard/fds.h
+$(BUILD)/bin/raftmgr-fence-%.so: $(wildcard src/fence/*) src/guard/page_layout.h src/guard/fds.h | need-deps
 	@mkdir -p $(@D) $(BUILD)/fence/$*
 	$(call says,PGXS)
 	$(Q)$(MAKE) $(if $(V),,-s) --no-print-directory -C $(BUILD)/fence/$* -f $(CURDIR)/src/fence/Makefile \

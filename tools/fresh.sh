@@ -1,22 +1,26 @@
 #!/bin/bash
-# fresh.sh [NAME | COMMAND]... - runs the README's commands on the committed tree, each in a new Debian of its own.
+# fresh.sh [ROW]... - runs the README's commands on the committed tree, each in a new system of its own.
 #
-# NAME is demo, test, deb or install; without arguments, all of them run. Anything with a space is a command for the shell.
-# SUITE names another release than this host's. The new system has make, and this host's mirror, proxy and name service.
-# It has its own mounts, processes and control group, and is removed at the end. The output stays in $BUILD/log.
-# LOGIN=NAME runs the commands as a new user with sudo instead of root.
-# KEEP=DIRECTORY keeps one system there for all commands. Later runs with the same SUITE and LOGIN use it again.
+# A ROW is MACHINE:COMMAND. tests/fresh/machines.sh has the machines, and the default is "debian". COMMAND is demo (the
+# default), test, deb, install, or a command for the shell that contains a space. Without arguments, all ROWS below run.
+# The new system has make, and this host's mirror, proxy and name service. It has its own mounts, processes and control
+# group, and is removed at the end. A command fails if it leaves a process behind. The output stays in $BUILD/log.
+#
+# SUITE names another release than this host's, and LOGIN a new user with sudo, unless the machine has its own.
+# KEEP=DIRECTORY keeps one system of each machine there for all commands. Later runs use it again.
+# VARIABLES="OPT=-O0 JOBS=1" adds to the environment of the commands.
 set -eu
+umask 022
 
 NAME=fresh
-LOGIN=${LOGIN:-root}
 KEEP=${KEEP-}
-SOURCE=/usr/src/raftmgr
-[ "$LOGIN" = root ] || SOURCE=/home/$LOGIN/raftmgr
+ROWS=(demo test deb install cloud cloud:test container container:test ubuntu-22.04 ubuntu-24.04 pgdg no-apt)
 HERE=$(cd "$(dirname "$0")/.." && pwd)
 LOGS=${BUILD:-build}/log
 # shellcheck source=tools/debian.sh
 . "$HERE/tools/debian.sh"
+# shellcheck source=tests/fresh/machines.sh
+. "$HERE/tests/fresh/machines.sh"
 cd "$HERE"
 
 # The README's words for a name, and then a proof that what they have made runs.
@@ -28,7 +32,7 @@ readme_command() {
     install) found=$(git show HEAD:README.md | sed -n 's/^    make .*# .*or: \(make .* install\)$/\1/p') ;;
     *) found=$(git show HEAD:README.md | sed -n "s/^    \(make $1\) *#.*/\1/p") ;;
     esac
-    [ -n "$found" ] || die "README.md has no command for '$1': say demo, test, deb or install"
+    [ -n "$found" ] || die "README.md has no command for '$1': say demo, test, deb or install, or one of ${MACHINES[*]}"
     case $1 in
     deb) proof=" && ${sudo}apt-get install -y -q ./build/raftmgr_*.deb && rmctl --version && raftmgrd --version" ;;
     install) proof=' && rmctl --version && raftmgrd --version' ;;
@@ -36,30 +40,34 @@ readme_command() {
     echo "$found$proof"
 }
 
+# choose MACHINE: sets its traits, the directory of its system, and the paths in there.
+choose() {
+    MACHINE=$1
+    describe_machine "$MACHINE"
+    SYSTEM=$WORK/$MACHINE.$SUITE.$LOGIN
+    USER_HOME=/root
+    [ "$LOGIN" = root ] || USER_HOME=/home/$LOGIN
+    SOURCE=$USER_HOME/raftmgr
+}
+
 make_base() {
-    local base=$WORK/base suite proxy='' source packages=make
-    [ "$LOGIN" = root ] || packages=make,sudo
-    suite=${SUITE:-$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release)}
-    source=$(mirror)
+    local base=$WORK/new
     command -v debootstrap >/dev/null || install debootstrap
-    eval "$(apt-config shell proxy Acquire::http::Proxy)"
     rm -rf --one-file-system "$base"
-    say "installing Debian $suite into $base"
-    http_proxy=${proxy:-${http_proxy-}} unshare --mount --pid --fork --kill-child \
-        debootstrap --variant=minbase --include="$packages" "$suite" "$base" "$source" >"$WORK/log" 2>&1 || {
+    say "installing Debian $SUITE"
+    http_proxy=$PROXY unshare --mount --pid --fork --kill-child \
+        debootstrap --variant=minbase --include=make "$SUITE" "$base" "$MIRROR" >"$WORK/log" 2>&1 || {
         tail -n 20 "$WORK/log" >&2
         die "debootstrap has failed"
     }
     apt-config dump Acquire::http Acquire::https >"$base/etc/apt/apt.conf.d/90proxy"
     cp -L --remove-destination /etc/hosts /etc/resolv.conf "$base/etc"
-    # As in Debian's images, there are no package lists yet. No service may start: the network is this host's.
-    find "$base/var/lib/apt/lists" -type f -delete
+    echo 'Acquire::http::Proxy::127.0.0.1 "DIRECT";' >>"$base/etc/apt/apt.conf.d/90proxy"
+    echo force-unsafe-io >"$base/etc/dpkg/dpkg.cfg.d/fresh"
+    # No service may start: the network is this host's.
     printf '#!/bin/sh\nexit 101\n' >"$base/usr/sbin/policy-rc.d"
     chmod 755 "$base/usr/sbin/policy-rc.d"
-    if [ "$LOGIN" != root ]; then
-        chroot "$base" useradd --create-home --shell /bin/bash "$LOGIN"
-        echo "$LOGIN ALL=(ALL:ALL) NOPASSWD: ALL" >"$base/etc/sudoers.d/fresh"
-    fi
+    mv "$base" "$WORK/base.$SUITE"
 }
 
 # Where tests/live/cgroups.py would make its groups.
@@ -67,48 +75,91 @@ hierarchy() {
     { findmnt -n -o TARGET -t cgroup2 -O rw || findmnt -n -o TARGET -t cgroup -O rw,freezer; } | head -n 1
 }
 
-# enter COMMAND: this is the first process of new namespaces.
+# Fails if any process but this one runs in the system.
+nothing_is_left() {
+    local folder status=0
+    for folder in /proc/[0-9]*; do
+        if [ "$folder" != /proc/1 ] && [ -e "$folder/exe" ]; then
+            say "left behind: $(tr '\0' ' ' <"$folder/cmdline")"
+            status=1
+        fi
+    done
+    return $status
+}
+
+# enter COMMAND: this is the first process of new namespaces, so it collects the orphans.
 enter() {
-    local root=$WORK/system home=/root path=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin become=()
+    local root=$SYSTEM path=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin become=() variables status=0
     mount --bind "$root" "$root"
     mount -t proc proc "$root/proc"
     mount -t sysfs sysfs "$root/sys"
-    [ -z "$GROUP" ] || mount --bind "$GROUP" "$root/sys/fs/cgroup"
+    [ -z "$GROUP" ] || mount --bind ${CAPABILITIES:+-o ro} "$GROUP" "$root/sys/fs/cgroup"
     mount --rbind /dev "$root/dev"
-    mount -t tmpfs tmpfs "$root/dev/shm"
+    mount -t tmpfs ${CAPABILITIES:+-o size=64m,noexec} tmpfs "$root/dev/shm"
     cd "$root"
     pivot_root . mnt
     hash -r
     umount --lazy /mnt
     cd "$SOURCE"
-    if [ "$LOGIN" != root ]; then
-        chown -R "$LOGIN:" .
-        # As after a login on Debian, the user's PATH has no sbin.
-        home=/home/$LOGIN path=/usr/local/bin:/usr/bin:/bin
-        become=(setpriv --reuid "$LOGIN" --regid "$LOGIN" --init-groups --pdeathsig keep)
+    if [ ! -e /etc/raftmgr-fresh ]; then
+        PATH=$path TMPDIR=/tmp MAKEFLAGS='' prepare_machine "$MACHINE"
+        touch /etc/raftmgr-fresh
     fi
-    # The shell stays the first process, and collects the orphans.
-    exec "${become[@]}" env -i HOME="$home" LANG=C.UTF-8 PATH="$path" \
-        ${http_proxy:+"http_proxy=$http_proxy"} ${https_proxy:+"https_proxy=$https_proxy"} bash -c "$1; exit \$?" </dev/null
+    write_sources "$MACHINE"
+    if [ "$LOGIN" != root ]; then
+        chown -R "$LOGIN:" "$USER_HOME"
+        chmod 750 "$USER_HOME"
+        # As after a login on Debian, the user's PATH has no sbin.
+        path=/usr/local/bin:/usr/bin:/bin
+        become=(--reuid "$LOGIN" --regid "$LOGIN" --init-groups)
+    fi
+    read -ra variables <<<"${VARIABLES-}"
+    umask "$MASK"
+    setpriv "${become[@]}" ${CAPABILITIES:+"--bounding-set=$CAPABILITIES"} env -i HOME="$USER_HOME" LANG=C.UTF-8 PATH="$path" \
+        ${http_proxy:+"http_proxy=$http_proxy"} ${https_proxy:+"https_proxy=$https_proxy"} no_proxy=127.0.0.1 \
+        LIBRAFT_URL="$(libraft_url "$MACHINE")" "${variables[@]}" bash -c "$1" </dev/null || status=$?
+    nothing_is_left
+    exit $status
 }
 
 # Writes only the files that differ from the commit, so that make in a kept system does not build everything again.
-check_out() {
-    local -x GIT_INDEX_FILE=$WORK/system/var/cache/raftmgr.index GIT_WORK_TREE=$WORK/system$SOURCE
-    mkdir -p "$GIT_WORK_TREE"
-    git update-index -q --refresh
-    git read-tree --reset -u "$COMMIT"
-}
+# The machine without apt gets the source archive of a release instead.
+check_out() (
+    umask "$MASK"
+    mkdir -p "$SYSTEM$SOURCE"
+    if [ "$MACHINE" = no-apt ]; then
+        tar -xzf "$(tools/dist.sh fresh "$WORK")" -C "$SYSTEM$SOURCE" --strip-components=1 --no-same-permissions
+    else
+        export GIT_INDEX_FILE=$SYSTEM/var/cache/raftmgr.index GIT_WORK_TREE=$SYSTEM$SOURCE
+        git update-index -q --refresh
+        git read-tree --reset -u "$COMMIT"
+    fi
+)
 
 # step COMMAND: in a copy of the base, so that no command profits from what another has installed.
 step() {
-    local command=$1
-    [ -n "$KEEP" ] || rm -rf "$WORK/system"
-    [ -d "$WORK/system" ] || cp -a "$WORK/base" "$WORK/system"
+    local command=$1 status=0
+    [ -d "$WORK/base.$SUITE" ] || make_base
+    if [ ! -e "$SYSTEM/etc/raftmgr-fresh" ]; then
+        rm -rf --one-file-system "$SYSTEM"
+        cp -a "$WORK/base.$SUITE" "$SYSTEM"
+    fi
     check_out
     say "$command"
     [[ $LOGIN != root || $command != *sudo* ]] || command="apt-get update -q && apt-get install -y -q sudo && $command"
-    exec unshare --mount --pid --ipc --fork --kill-child "$HERE/tools/fresh.sh" --enter "$command"
+    unshare --mount --pid --ipc --fork --kill-child "$HERE/tools/fresh.sh" --enter "$MACHINE" "$command" || status=$?
+    [ -n "$KEEP" ] || rm -rf --one-file-system "$SYSTEM"
+    exit $status
+}
+
+start_archives() {
+    local libraft
+    libraft=$(tools/libraft-source.sh build/deps)
+    [ -x /usr/bin/python3 ] || install python3
+    exec 3< <(http_proxy=$PROXY exec tests/fresh/archives "$MIRROR" "$libraft" 2>"$WORK/archives.log")
+    archives_pid=$!
+    read -r ARCHIVES <&3 || die "tests/fresh/archives has failed: $(cat "$WORK/archives.log")"
+    exec 3<&-
 }
 
 remove_groups() {
@@ -120,6 +171,7 @@ remove_groups() {
 clean_up() {
     trap '' INT TERM HUP
     [ -z "${tally-}" ] || kill -KILL -- "-$tally" 2>/dev/null || :
+    [ -z "${archives_pid-}" ] || kill "$archives_pid" 2>/dev/null || :
     for _ in $(seq 100); do
         if [ ! -d "$GROUP" ] || remove_groups 2>/dev/null; then break; fi
         sleep 0.1
@@ -128,32 +180,40 @@ clean_up() {
 }
 
 case ${1-} in
---enter) enter "$2" ;;
---step) step "$2" ;;
+--enter) choose "$2" && enter "$3" ;;
+--step) choose "$2" && step "$3" ;;
 esac
 
 [ "$(id -u)" -eq 0 ] || die "this needs root, to change into the other system"
-[ $# -gt 0 ] || set -- demo test deb install
+[ $# -gt 0 ] || set -- "${ROWS[@]}"
 COMMIT=$(git rev-parse HEAD)
+MIRROR=$(mirror)
+PROXY=${http_proxy-}
+eval "$(apt-config shell PROXY Acquire::http::Proxy)"
 if [ -n "$KEEP" ]; then
-    WORK=$(realpath -m "$KEEP")/raftmgr-fresh.${SUITE:+$SUITE.}$LOGIN
+    WORK=$(realpath -m "$KEEP")/raftmgr-fresh
     (umask 077 && mkdir -p "$WORK")
 else
     WORK=$(mktemp -d "${TMPDIR:-/var/tmp}/raftmgr-fresh.XXXXXX")
 fi
 GROUP=$(hierarchy)
 GROUP=${GROUP:+$GROUP/${WORK##*/}.$$}
-export WORK GROUP COMMIT
+export WORK GROUP COMMIT MIRROR PROXY ARCHIVES
 trap clean_up EXIT
 trap 'exit 1' INT TERM HUP
 [ -z "$GROUP" ] || mkdir "$GROUP"
 steps=()
 for name in "$@"; do
-    command=$(readme_command "$name")
+    machine=debian
+    if [[ " ${MACHINES[*]} " == *" ${name%%:*} "* ]]; then
+        [[ $name == *:* ]] || name+=:demo
+        machine=${name%%:*} name=${name#*:}
+    fi
+    command=$(choose "$machine" && readme_command "$name")
     [[ $name != *' '* ]] || name=${#steps[@]}
-    steps+=("fresh-$name=tools/fresh.sh --step $(printf %q "$command")")
+    steps+=("fresh-$machine-$name=tools/fresh.sh --step $machine $(printf %q "$command")")
 done
-[ -d "$WORK/system" ] || make_base
+start_archives
 # In a process group of its own, which an interruption ends as a whole.
 set -m
 tools/tally.sh "$LOGS" "${steps[@]}" &

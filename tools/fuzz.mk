@@ -1,5 +1,5 @@
 # Fuzzing: one program has all targets of tests/fuzz. `make fuzz` builds it with clang, whose objects show libFuzzer what an
-# input reaches. `make test` links the sanitized objects that it has anyway, and only varies the seeds.
+# input reaches. `make test-strict` links the sanitized objects that it has anyway, and only varies the seeds.
 
 .PHONY: fuzz fuzz-seeded fuzz-bin
 
@@ -9,9 +9,9 @@ FUZZ_OPT ?= -O1 -g
 FUZZ_NAMES := $(sort $(patsubst tests/fuzz/fuzz_%.c,%,$(wildcard tests/fuzz/fuzz_*.c)))
 FUZZ_WANTED = $(if $(filter-out $(FUZZ_NAMES),$(T)),$(error T is one of: $(FUZZ_NAMES)),$(or $(T),$(FUZZ_NAMES)))
 LIB_FUZZER = $(or $(firstword $(wildcard $(addprefix $(shell $(CLANG) -print-resource-dir)/lib/,\
-	linux/libclang_rt.fuzzer-$(shell uname -m).a $(shell uname -m)-*/libclang_rt.fuzzer.a))),$(error no libFuzzer: run make deps))
+	linux/libclang_rt.fuzzer-$(shell uname -m).a $(shell uname -m)-*/libclang_rt.fuzzer.a))),$(error no libFuzzer: run make deps-strict))
 
-fuzz: deps ## fuzz each parser, or one (T=config), for TIME=60 seconds
+fuzz: deps-strict ## fuzz each parser, or one (T=config), for TIME=60 seconds
 	@: $(FUZZ_WANTED)
 	+@$(MAKE) $(PARALLEL) T= BUILD=$(BUILD)/fuzz CC=$(CLANG) SANITIZE=address,undefined OPT="$(FUZZ_OPT)" \
 		CFLAGS=-fsanitize=fuzzer-no-link fuzz-bin

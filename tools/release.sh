@@ -53,7 +53,7 @@ pack_source() {
         return
     fi
     [ -z "$(git -C "$HERE" status --porcelain)" ] || say "WARNING: the package has uncommitted changes, which the source lacks"
-    git -C "$HERE" archive --format=tar.gz --prefix="raftmgr-$VERSION/" -o "$DIRECTORY/raftmgr-$VERSION.tar.gz" HEAD
+    "$HERE/tools/dist.sh" "$VERSION" "$DIRECTORY" >/dev/null
 }
 
 index_suite() {

@@ -15,8 +15,6 @@ NAME=rpm
 HERE=$(cd "$(dirname "$0")/.." && pwd)
 ROOT=$HERE/build/rpm
 SPEC=$ROOT/raftmgr.spec
-# Of the files in libraft's archive, which Debian and its authors may compress differently.
-RAFT_SHA256=0f8e1255c825bc59aa7f8cc949c5c3db6dc85b963de044355a85f0e610d26513
 # shellcheck source=tools/debian.sh
 . "$HERE/tools/debian.sh"
 
@@ -67,23 +65,10 @@ lint() {
     fi
 }
 
-fetch_libraft() {
-    url=$(with_macros rpmspec --parse "$SPEC" | sed -n 's/^Source1: *//p')
-    archive=$ROOT/SOURCES/${url##*/}
-    if [ ! -e "$archive" ] && is_debian; then
-        fetch_source trixie raft
-        mv "$ROOT"/src/raft_*.orig.tar.gz "$archive"
-    elif [ ! -e "$archive" ]; then
-        curl -fsSL -o "$archive.new" "$url" || die "could not fetch $url: put it into $ROOT/SOURCES"
-        mv "$archive.new" "$archive"
-    fi
-    [ "$(tar -xzOf "$archive" | sha256sum)" = "$RAFT_SHA256  -" ] || die "$archive has other files than expected: remove it"
-}
-
 install_tools
 pack_tree
 write_spec 1
-fetch_libraft
+"$HERE/tools/libraft-source.sh" "$ROOT/SOURCES" >/dev/null
 if is_debian; then
     # rpm does not know what dpkg has installed.
     set -- --nodeps --define "dist .debian"

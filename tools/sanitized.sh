@@ -14,6 +14,7 @@ trap 'exit 1' INT TERM HUP
 chmod 755 "$copy"
 mkdir -m 1777 "$copy/sanitizers"
 cp -R "$build/bin" "$(dirname "$0")/../tests/lint/lsan.supp" "$copy"
+chmod -R a+rX "$copy"
 
 status=0
 LSAN_OPTIONS="suppressions=$copy/lsan.supp:print_suppressions=0" "$copy/bin/$program" "$@" || status=$?

@@ -49,10 +49,11 @@ fetch() {
     [ "$(id -u)" -ne 0 ] || chown _apt "$ROOT/packages"
     say "fetching the headers of PostgreSQL $1"
     # The mirror may not have the installed version any more, or the lists may be old.
-    if (cd "$ROOT/packages" && { apt-get -q=2 download "$package=$version" 2>/dev/null || apt-get -q=2 download "$package" ||
-        { as_root apt-get -q=2 update && apt-get -q=2 download "$package"; }; }); then
+    if said=$(exec 2>&1 && cd "$ROOT/packages" && { apt-get -q=2 download "$package=$version" || apt-get -q=2 download "$package" ||
+        { as_root apt-get -q=2 update; apt-get -q=2 download "$package"; }; }); then
         dpkg-deb -x "$ROOT/packages"/*.deb "$ROOT"
     else
+        echo "$said" >&2
         say "could not fetch $package: there will be no fence for PostgreSQL $1"
     fi
     rm -rf "$ROOT/packages"

@@ -8,7 +8,12 @@
 #
 # A row of steps NAME&=COMMAND runs one by one beside the steps that follow, with the processor time that these leave. The
 # word "wait", or the end, waits for them and counts them. That is for steps that compute, and have no time limit.
+#
+# PERMITTED_SKIPS may name files with one text on each line. A skip whose reason contains none of them is then a failure.
 set -u
+
+read -ra permits <<<"${PERMITTED_SKIPS-}"
+unset PERMITTED_SKIPS
 
 logs=$1
 shift
@@ -21,9 +26,23 @@ queued=()
 beside=()
 groups=()
 
+# reasons NAME - the lines in which a step says why it has skipped a test.
+reasons() {
+    grep -aE 'skipped[,:] [^0-9]|left out: ' "$logs/$1.log"
+}
+
+# forbidden_skips NAME SKIPPED - how many of a step's skips are not permitted. One without a reason is not.
+forbidden_skips() {
+    local given others
+    given=$(reasons "$1" | wc -l)
+    others=$(reasons "$1" | grep -cvFf <(grep -hv '^#\|^ *$' "${permits[@]}"))
+    others=$((others + (given < $2 ? $2 - given : 0)))
+    echo $((others < $2 ? others : $2))
+}
+
 # count NAME STATUS SECONDS
 count() {
-    local name=$1 status=$2 seconds=$3 counted good bad left
+    local name=$1 status=$2 seconds=$3 counted good bad left forbidden=0
     counted=$(grep -oE '[0-9]+ passed, [0-9]+ failed(, [0-9]+ skipped)?' "$logs/$name.log" | tail -n 1)
     read -r good _ bad _ left _ <<<"${counted:-0 passed, 0 failed}"
     left=${left:-0}
@@ -32,12 +51,16 @@ count() {
     elif [ "$status" -eq 0 ] && [ -z "$counted" ]; then
         if grep -qE '^[a-z-]+: skipped, ' "$logs/$name.log"; then left=1; else good=1; fi
     fi
+    [ ${#permits[@]} -eq 0 ] || forbidden=$(forbidden_skips "$name" "$left")
+    bad=$((bad + forbidden))
+    left=$((left - forbidden))
     [ "$bad" -eq 0 ] || culprits="$culprits $name"
     passed=$((passed + good))
     failed=$((failed + bad))
     skipped=$((skipped + left))
     echo "== $name: $good passed, $bad failed, $left skipped, $seconds s"
-    [ "$left" -eq 0 ] || grep -E 'skipped[,:] [a-z]|left out: ' "$logs/$name.log" | sed 's/^/    /'
+    [ $((left + forbidden)) -eq 0 ] || reasons "$name" | sed 's/^/    /'
+    [ "$forbidden" -eq 0 ] || echo "    A skip counts as a failure unless its reason is in ${permits[*]}."
 }
 
 # run_idle LOGS STEP... - in a session of its own, since Linux may share the processors out by session first.

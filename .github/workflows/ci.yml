@@ -42,6 +42,6 @@ jobs:
       - name: git and make
         run: apt-get update -q && apt-get install -y -q --no-install-recommends git ca-certificates make
       - uses: actions/checkout@v4
-      - run: make deps
+      - run: make deps-strict
       - run: make sim-asan N=50
       - run: make clang

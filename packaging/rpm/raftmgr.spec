@@ -69,7 +69,7 @@ sed '1d; s/^#DEBHELPER#$/stop_units/; s/deb-systemd-invoke/systemctl/; s/%%/&&/g
 
 %build
 export PKG_CONFIG_PATH=%{_prefix}/pgsql-%{pgmajorversion}/lib/pkgconfig
-[ -e build/deps/libraft/version ] || tools/libraft.sh unpacked %{raft_version}
+LIBRAFT_SOURCE=%{SOURCE1} tools/libraft.sh
 %make_build all
 
 %install

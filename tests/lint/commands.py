@@ -62,7 +62,7 @@ def main():
     if shutil.which("shellcheck"):
         subprocess.run(["shellcheck", *(os.path.join(EXAMPLES, script) for script in scripts)], check=True)
     else:
-        print("commands: skipped, shellcheck is missing (make deps). The examples are only run")
+        print("commands: skipped, shellcheck is missing (make deps-strict). The examples are only run")
     for words, environment, texts, lines in RUNS:
         found = calls(words, environment)
         missing = [text for text in texts if text not in found]
