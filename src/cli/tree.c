@@ -68,8 +68,8 @@ static const struct command failover_commands[] = {
     { .name = "accept-loss",
       .takes = TAKES_CONFIG | TAKES(CONFIRM) | TAKES(DRY_RUN) | TAKES(TIMEOUT),
       .brief = "promote the most advanced reachable node, although acknowledged commits may be lost",
-      .more = "Without --confirm, it gives up no data. It prints what would be lost, and a code that confirms exactly\n"
-              "this loss. If no client can commit, it first begins the failover, unless you add --dry-run.",
+      .more = "Without --confirm, it changes nothing. It prints what would be lost, and a code that confirms exactly\n"
+              "this loss. With compatibility = 0.5, it may first begin a failover, unless you add --dry-run.",
       .run = run_accept_loss },
     { .name = "write-off",
       .args = "NODE",

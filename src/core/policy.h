@@ -16,7 +16,14 @@ enum start_alone { START_ALONE_ASK = 0, START_ALONE_YES = 1 };
 enum synchronous_locations { SYNCHRONOUS_ANY = 0, SYNCHRONOUS_OTHER = 1 };
 enum fence_wait { FENCE_WAIT_LEASE = 0, FENCE_WAIT_NONE = 1 };
 enum restart_after_update { UPDATE_RESTART_NEEDED = 0, UPDATE_RESTART_ALWAYS = 1, UPDATE_RESTART_OFF = 2 };
-enum compatibility { COMPATIBILITY_0_4 = 0, COMPATIBILITY_0_3 = 1 };
+/* See compatibility.h. Format 5 has only the first two. */
+enum compatibility {
+    COMPATIBILITY_0_4 = 0,
+    COMPATIBILITY_0_3 = 1,
+    COMPATIBILITY_0_5 = 2,
+    COMPATIBILITY_0_3_AND_0_5 = 3, /* what 0.5.0 did with the value 0.3 */
+    COMPATIBILITY_0_6 = 4,
+};
 
 struct policy {
     uint32_t failure_timeout_ms;
@@ -38,12 +45,6 @@ struct policy {
     uint32_t restart_after_update; /* enum restart_after_update */
     uint32_t compatibility;        /* enum compatibility */
 };
-
-/* Whether the meanings of release 0.3.0 apply. A cluster that still has the format of that release keeps them. */
-static inline bool policy_follows_0_3(const struct policy *policy, uint32_t format)
-{
-    return policy->compatibility == COMPATIBILITY_0_3 || (format != 0 && format < 4);
-}
 
 /* So long a server or daemon may stall on a host that answers. It gets no less time than a silent host. */
 static inline int64_t policy_stall_us(const struct policy *policy)

@@ -2,6 +2,7 @@
 #include "core/safeguards.h"
 
 #include "base/text.h"
+#include "core/compatibility.h"
 
 /* As the file has it, or else as the cluster has it. Without either, postgresql.conf may turn it on. */
 static bool safeguards_archive_is_off(const struct manifest *manifest, const struct cluster *cluster)
@@ -83,7 +84,7 @@ void safeguards_keep(struct manifest *manifest, const struct cluster *cluster,
 
 bool safeguards_apply(const char *text, const struct cluster *cluster)
 {
-    return !strstr(text, MANIFEST_HEAD) && !policy_follows_0_3(&cluster->policy, cluster->format);
+    return !compatibility_means(cluster, strstr(text, MANIFEST_HEAD) ? MEANING_EXPORT_RESETS : MEANING_FILE_RESETS);
 }
 
 void safeguards_keep_compatibility(struct manifest *manifest, const struct cluster *cluster)

@@ -2,7 +2,7 @@
  * safeguards.h - what an import keeps although its file lacks it: archiving, and durability above the default.
  *
  * Such settings are often made by hand, beside a file that a tool manages. Their loss shows only when data is needed.
- * So they are turned down only by a file that names them, or by an export, which describes a complete state.
+ * So they are turned down only by a file that names them, unless `compatibility` says otherwise.
  */
 #ifndef RAFTMGR_CORE_SAFEGUARDS_H
 #define RAFTMGR_CORE_SAFEGUARDS_H

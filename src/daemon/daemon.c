@@ -74,8 +74,11 @@ static void note_policy(struct daemon *daemon)
     if (cluster->cluster_id == 0 || cluster->policy_version == daemon->policy_compared)
         return;
     daemon->policy_compared = cluster->policy_version;
-    if (!settings_policy_diff(&cluster->policy, &daemon->settings.policy, text, sizeof text) ||
-        strcmp(text, daemon->policy_notice) == 0)
+    struct policy file = daemon->settings.policy;
+    /* An upgrade sets this value, so it differs from the default without any operator's doing. */
+    if (!settings_in_file(&daemon->settings, settings_find("compatibility")))
+        file.compatibility = cluster->policy.compatibility;
+    if (!settings_policy_diff(&cluster->policy, &file, text, sizeof text) || strcmp(text, daemon->policy_notice) == 0)
         return;
     (void)text_copy(daemon->policy_notice, sizeof daemon->policy_notice, text);
     event_log(EVENT_CONFIG_NOTICE,

@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "base/path.h"
+#include "core/compatibility.h"
 #include "core/units.h"
 #include "core/update_words.h"
 
@@ -92,7 +93,9 @@ static void page_put_verdict(FILE *out, const struct overview *overview)
     const struct operation *operation = overview->operation.agreed;
     enum writes writes = overview->writes;
     const struct hindrance_row *row = overview->verdict.hindrance;
-    const char *hindrance = row ? hindrance_verdict(row->name, writes == WRITES_YES) : "";
+    const char *hindrance = row ? hindrance_verdict(row->name, writes == WRITES_YES,
+                                                    compatibility_name(compatibility_of(overview->cluster)))
+                                : "";
 
     if (!overview->founded) {
         (void)fputs("<header class=\"warn\"><h1>This node is not part of a cluster yet.</h1>\n", out);

@@ -9,6 +9,7 @@
 #include "member/parts.h"
 
 #include "base/memory.h"
+#include "core/compatibility.h"
 #include "core/epoch.h"
 #include "core/leader/memory.h"
 #include "core/log/apply.h"
@@ -178,7 +179,7 @@ static void note_lease(struct manager *manager, int64_t now_us)
     if (valid || planned)
         manager_event(manager, valid ? EVENT_LEASE_GAINED : EVENT_LEASE_RELEASED, "node=%d token=%" PRIu64,
                       manager->node.node_id, manager->cluster.token.no);
-    if (!valid)
+    if (!valid && (!planned || compatibility_means(&manager->cluster, MEANING_PLANNED_LEASE_LOST)))
         manager_event(manager, EVENT_LEASE_LOST, "node=%d token=%" PRIu64 " planned=%s", manager->node.node_id,
                       manager->cluster.token.no, planned ? "yes" : "no");
 }

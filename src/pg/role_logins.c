@@ -42,6 +42,7 @@ struct role_logins {
     struct role_alter alter;
     uint64_t round;
     bool unwritten, closing;
+    bool changes_wildcards;
     int64_t write_at_us;
     struct err write_error;
 };
@@ -102,6 +103,11 @@ static bool role_shares_file(const struct role_logins *logins)
     return !path_is_within(logins->path, HOST_CLUSTER_ROOT);
 }
 
+void role_logins_change_wildcards(struct role_logins *logins, bool changes)
+{
+    logins->changes_wildcards = changes;
+}
+
 int role_logins_check_file(const struct role_logins *logins, enum password_login which, char ret_remark[TEXT_SIZE],
                            struct err *err)
 {
@@ -110,10 +116,12 @@ int role_logins_check_file(const struct role_logins *logins, enum password_login
 
     int failed = role_read_file(logins, &text, err);
     if (!failed && role_shares_file(logins) && passfile_has_wildcard((const char *)text.bytes, user))
-        (void)text_print(ret_remark, TEXT_SIZE,
-                         "the line with \"*\" for %s in '%s' keeps the old password, because other servers may "
-                         "need it. The nodes of this cluster get lines of their own above it",
-                         user, logins->path);
+        (void)text_print(
+            ret_remark, TEXT_SIZE, "the line with \"*\" for %s in '%s' %s", user, logins->path,
+            logins->changes_wildcards
+                ? "gets the new password too. If other servers have such a role, give them lines of their own above it"
+                : "keeps the old password, because other servers may need it. The nodes of this cluster get lines of "
+                  "their own above it");
     return failed ? failed : role_write_file(logins, &text, err);
 }
 
@@ -193,6 +201,7 @@ static struct passfile_change role_describe_change(const struct role_logins *log
         .users = { passwords->users[PASSWORD_ROLE], passwords->users[PASSWORD_REPLICATION] },
         .addresses = logins->settings->virtual_address,
         .owner = role_shares_file(logins) ? logins->settings->state_directory : NULL,
+        .changes_wildcards = logins->changes_wildcards,
         .local_port = own->port,
     };
 }

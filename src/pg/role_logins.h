@@ -55,6 +55,9 @@ void role_logins_find(const struct role_logins *logins, const char *conninfo, en
 int role_logins_check_file(const struct role_logins *logins, enum password_login which, char ret_remark[TEXT_SIZE],
                            struct err *err);
 
+/* Chooses whether a new password also goes into the lines with "*" of a file that other servers may share. */
+void role_logins_change_wildcards(struct role_logins *logins, bool changes);
+
 /* Gives servers that have joined or moved a line of their own, where the others have one (passfile_extend()). */
 int role_logins_add_servers(const struct role_logins *logins, const struct role_servers *servers, struct err *err);
 

@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/moment.h"
+#include "core/compatibility.h"
 #include "core/control_protocol.h"
 #include "view/change.h"
 #include "view/copies_json.h"
@@ -494,6 +495,7 @@ json_t *status_json(const struct status_facts *facts)
              schedule_json(overview.cluster, overview.cluster->schedule.jobs, overview.cluster->schedule.count,
                            facts->wall_us));
     json_put(status, "change", founded ? change_json(&overview) : NULL);
+    json_put_text(status, "compatibility", founded ? compatibility_name(compatibility_of(overview.cluster)) : NULL);
     json_put_flag(status, "archiving", founded && overview_archives(&overview));
     json_put(status, "drill", founded ? change_json_drill(overview.cluster) : NULL);
     json_put(status, "copies", copies_json(&overview));

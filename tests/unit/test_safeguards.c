@@ -93,9 +93,13 @@ static void an_import_keeps_what_protects_data(void)
     }
 }
 
-static void an_export_and_old_scripts_get_no_safeguards(void)
+static void only_old_scripts_get_no_safeguards(void)
 {
+    make_cluster("");
+    CU_ASSERT(safeguards_apply(MANIFEST_HEAD "\n" END, &cluster));
     make_cluster("compatibility = 0.4\n");
+    CU_ASSERT(safeguards_apply(MANIFEST_HEAD "\n" END, &cluster));
+    make_cluster("compatibility = 0.5\n");
     CU_ASSERT(safeguards_apply(END, &cluster) && !safeguards_apply(MANIFEST_HEAD "\n" END, &cluster));
     make_cluster("compatibility = 0.3\n");
     read_lines("");
@@ -125,7 +129,7 @@ static void a_new_cluster_inherits_only_what_was_set(void)
 
 static const struct unit_test tests[] = {
     { "an import keeps what protects data", an_import_keeps_what_protects_data },
-    { "an export and old scripts get no safeguards", an_export_and_old_scripts_get_no_safeguards },
+    { "an export and old scripts get no safeguards", only_old_scripts_get_no_safeguards },
     { "a new cluster inherits only what was set", a_new_cluster_inherits_only_what_was_set },
 };
 const struct unit_suite suite_safeguards = UNIT_SUITE("safeguards", tests);

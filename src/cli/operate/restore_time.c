@@ -18,6 +18,7 @@
 #include "cli/control.h"
 #include "cli/host/system.h"
 #include "cli/say.h"
+#include "core/compatibility.h"
 #include "pg/connections/conninfo.h"
 #include "pg/connections/server_time.h"
 
@@ -105,14 +106,14 @@ static bool time_follows_host(const struct cli *cli)
     const char *socket = cli->settings.control_socket;
     json_auto_t *status = NULL;
     json_auto_t *config = NULL;
-    struct policy policy = { 0 };
     char hint[HINT_SIZE];
 
     (void)control_ask(socket, "status", NULL, CONTROL_WAIT_MS, &status, hint, NULL);
     (void)control_ask(socket, "config_show", NULL, CONTROL_WAIT_MS, &config, hint, NULL);
-    if (strcmp(result_text(json_object_get(config, "cluster"), "compatibility"), "0.3") == 0)
-        policy.compatibility = COMPATIBILITY_0_3;
-    return policy_follows_0_3(&policy, (uint32_t)result_number(json_object_get(status, "format"), "agreed", 0));
+    const char *stored = result_text(json_object_get(config, "cluster"), "compatibility");
+    uint32_t format = (uint32_t)result_number(json_object_get(status, "format"), "agreed", 0);
+    return compatibility_has(compatibility_find(compatibility_read(stored, COMPATIBILITY_0_4), format),
+                             MEANING_HOST_TIME_ZONE);
 }
 
 /* Reads a time without a zone both as this host and as the server would, and warns if the results differ. */

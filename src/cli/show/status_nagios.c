@@ -72,7 +72,8 @@ static enum verdict_level verdict_of(const struct status *status, char *text, si
     if (!status->writable || status->hindrance[0]) {
         (void)text_print(text, size, "%s%s%s",
                          status->writable ? "clients still commit on " : "the cluster accepts no writes",
-                         status->writable ? primary : "", hindrance_verdict(status->hindrance, status->writable));
+                         status->writable ? primary : "",
+                         hindrance_verdict(status->hindrance, status->writable, status->compatibility));
         return LEVEL_CRITICAL;
     }
     (void)text_print(text, size, "the cluster accepts writes on %s", primary);

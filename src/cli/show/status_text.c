@@ -122,7 +122,7 @@ static void print_verdict(const struct status *status, const struct page *page)
                  status_node_name(status, primary->node_id).text);
     else if (status->writable && status->hindrance[0])
         page_put(page, PAGE_BAD, "", "Clients still commit on %s%s.", status_node_name(status, primary->node_id).text,
-                 hindrance_verdict(status->hindrance, true));
+                 hindrance_verdict(status->hindrance, true, status->compatibility));
     else if (status->writable)
         page_put(page, PAGE_GOOD, "", "The cluster accepts writes on %s.",
                  status_node_name(status, primary->node_id).text);
@@ -135,7 +135,8 @@ static void print_verdict(const struct status *status, const struct page *page)
     else if (status->operation.given)
         page_put(page, PAGE_BAD, "", "THE CLUSTER ACCEPTS NO WRITES: a %s is in progress.", operation->kind);
     else
-        page_put(page, PAGE_BAD, "", "THE CLUSTER ACCEPTS NO WRITES%s.", hindrance_verdict(status->hindrance, false));
+        page_put(page, PAGE_BAD, "", "THE CLUSTER ACCEPTS NO WRITES%s.",
+                 hindrance_verdict(status->hindrance, false, status->compatibility));
     print_broken_libraries(status, page);
     status_print_cut_off(status, page);
     if (status->paused)

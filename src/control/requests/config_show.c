@@ -99,7 +99,8 @@ static void config_show_step(struct request *request)
         if (!founded || settings_policy_get(&cluster->policy, row->name, text, sizeof text) < 0)
             (void)text_copy(text, sizeof text, own);
         (void)json_object_set_new(agreed, row->name, json_string(text));
-        if (strcmp(own, text) != 0)
+        bool by_upgrade = row == settings_find("compatibility") && !settings_in_file(settings, row);
+        if (strcmp(own, text) != 0 && !by_upgrade)
             (void)json_object_set_new(differs, row->name, json_string(own));
     }
     (void)json_object_set_new(agreed, FORMAT_MAX_SETTING, json_string(format_max_text(cluster, text)));

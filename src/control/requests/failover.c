@@ -7,12 +7,12 @@
  * override is refused twice: here, because the code is different now, and by the log, because the command names the
  * situation.
  *
- * If no client can commit and no failover is open, accept-loss first begins one: the loss is known only after the
- * fence.
+ * Only for scripts of 0.5.0 (core/compatibility.h), accept-loss first begins a failover if no client can commit.
  */
 #include "control/loss.h"
 
 #include "base/text.h"
+#include "core/compatibility.h"
 #include "core/operate/replace.h"
 #include "core/operate/situation.h"
 #include "core/operate/verdict.h"
@@ -380,7 +380,8 @@ static bool accept_loss_begin_failover(struct request *request)
     struct leader_plan plan;
     struct command command;
 
-    if (failover->confirm[0] || (!failover->began && cluster->operation.kind != OPERATION_NONE))
+    if (!compatibility_means(cluster, MEANING_UNCONFIRMED_FENCE) || failover->confirm[0] ||
+        (!failover->began && cluster->operation.kind != OPERATION_NONE))
         return false;
     if (failover->began && !token_is(cluster->primary.token, failover->token)) {
         request_answer(request, json_pack("{s:b, s:o}", "begun", 1, "elected",

@@ -58,6 +58,29 @@ static void promote_accept_loss(struct request *request)
     (void)request_propose(request, &task->loss);
 }
 
+/* Takes the confirmation code for stopping the primary. False: the request has been answered. */
+static bool promote_confirm_fence(struct request *request, const struct cluster *cluster)
+{
+    struct standby_promote *task = request->task;
+    char code[CONFIRM_SIZE];
+
+    confirm_text(confirm_add(confirm_add(CONFIRM_BEGIN, cluster->cluster_id), cluster->token.no), code);
+    if (!task->confirm[0] || task->dry_run) {
+        request_tell(request, "WARNING",
+                     "a failover would end all sessions of the primary, empty unlogged tables, and leave logical slots "
+                     "behind. \"rmctl status\" shows why clients cannot commit, and whether that would help");
+        request_answer(request, json_pack("{s:b, s:b, s:b, s:s}", "begun", 0, "by_election", 1, "would_begin", 1,
+                                          "confirm", code));
+        return false;
+    }
+    if (strcmp(task->confirm, code) != 0) {
+        promote_refuse_code(request, task->confirm);
+        return false;
+    }
+    task->confirm[0] = '\0'; /* a loss of commits needs a code of its own */
+    return true;
+}
+
 /* command: the REPLACE or NOMINATE that is due; NULL: the failover only needs time. */
 static void promote_advance(struct request *request, const struct cluster *cluster, struct command *command)
 {
@@ -114,6 +137,9 @@ static void promote_by_majority(struct request *request, const struct status_fac
     if (task->joined || (status_fresh(facts, primary) && cluster->format >= command_since(COMMAND_REPLACE)))
         request_allow_time(request);
     enum replace_step step = replace_next_step(&sight, &plan, self, &command);
+    if (step == REPLACE_PROPOSE && !task->joined && replace_needs_code(&sight) &&
+        !promote_confirm_fence(request, cluster))
+        return;
     switch (step) {
     case REPLACE_PROPOSE:
     case REPLACE_WAIT:

@@ -172,12 +172,15 @@ static bool proposal_needs_format_4(const struct command *command)
     return command->kind == COMMAND_POLICY && command->policy.policy.stall_timeout_ms != STALL_MS_DEFAULT;
 }
 
-static bool proposal_needs_format_5(const struct command *command)
+/* Returns the first format that can store restart_after_update and compatibility as this command sets them, or 0. */
+static uint32_t proposal_find_policy_format(const struct command *command)
 {
     if (command->kind != COMMAND_SETTINGS && command->kind != COMMAND_POLICY)
-        return false;
+        return 0;
     const struct policy *policy = command->kind == COMMAND_POLICY ? &command->policy.policy : &command->settings.policy;
-    return policy->restart_after_update != UPDATE_RESTART_NEEDED || policy->compatibility != COMPATIBILITY_0_4;
+    if (policy->compatibility > COMPATIBILITY_0_3)
+        return 6;
+    return policy->restart_after_update != UPDATE_RESTART_NEEDED || policy->compatibility != COMPATIBILITY_0_4 ? 5 : 0;
 }
 
 int proposal_check_format(const struct cluster *cluster, const struct command *command, struct err *err)
@@ -186,8 +189,8 @@ int proposal_check_format(const struct cluster *cluster, const struct command *c
 
     if (needed < 4 && proposal_needs_format_4(command))
         needed = 4;
-    if (needed < 5 && proposal_needs_format_5(command))
-        needed = 5;
+    if (needed < proposal_find_policy_format(command))
+        needed = proposal_find_policy_format(command);
     if (command->kind == COMMAND_FOUND || command->kind == COMMAND_FORMAT ||
         needed <= format_or_newest(cluster->format))
         return 0;

@@ -6,6 +6,8 @@
  */
 #include "core/log/rules.h"
 
+#include "core/compatibility.h"
+
 void fields_format(struct walk *walk, struct command *command)
 {
     (void)walk;
@@ -20,9 +22,10 @@ enum apply_result rules_format(struct cluster *cluster, const struct command *co
     (void)reason;
     if (format <= cluster->format)
         return APPLY_NOTHING;
-    /* The new version refuses a change of the settings that was prepared before, which would undo this one. */
-    if (format >= 5 && cluster->format < 4) {
-        cluster->policy.compatibility = COMPATIBILITY_0_3;
+    /* Stores the meanings that the old format implied. The new version refuses a change of the settings that was
+     * prepared before, which would undo this one. */
+    if (format >= 5 && (cluster->format < 4 || cluster->format == 5)) {
+        cluster->policy.compatibility = compatibility_of(cluster);
         cluster->policy_version = cluster->version;
     }
     /* An older HELLO could not report noloadbalance, so each data node now tells the value of its file. */

@@ -1,4 +1,5 @@
 /* rules_part.c - PART: a data node says how a task of a change has ended. See change.h and core/work.h. */
+#include "core/compatibility.h"
 #include "core/log/generation.h"
 #include "core/log/rules.h"
 
@@ -34,12 +35,12 @@ static void part_end_checks(struct cluster *cluster, const struct command *comma
         rules_change_enter(cluster, PHASE_CHECKING);
 }
 
-/* Format 5: a drill that finds no backups to test leaves no result. Once a drill has passed, it fails instead, because
+/* A drill that finds no backups to test leaves no result. Once a drill has passed, it fails instead, because
  * the backups have disappeared. */
 static bool part_is_untested(const struct cluster *cluster, const struct command_part *part)
 {
-    return cluster->format >= 5 && wish_is_drill(&cluster->change.wish) && part->result.refusals[0] &&
-           cluster->drills.proved_us == 0;
+    return !compatibility_means(cluster, MEANING_NO_BACKUP_FAILS) && wish_is_drill(&cluster->change.wish) &&
+           part->result.refusals[0] && cluster->drills.proved_us == 0;
 }
 
 static bool part_is_due(const struct cluster *cluster, const struct member *member, const struct command_part *part)

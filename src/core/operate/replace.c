@@ -1,6 +1,7 @@
 /* replace.c - see replace.h. */
 #include "core/operate/replace.h"
 
+#include "core/compatibility.h"
 #include "core/operate/situation.h"
 #include "core/operate/verdict.h"
 #include "core/wal_held.h"
@@ -28,6 +29,16 @@ bool replace_is_needless(const struct sight *sight)
     /* Some clients commit. A failover is worth that only for a fault of this host, and if no switchover is possible. */
     return strcmp(report->wait.name, wait_row(WAIT_CLIENTS_REFUSED)->name) == 0 ||
            replace_can_switch_over(sight, report);
+}
+
+bool replace_needs_code(const struct sight *sight)
+{
+    const struct cluster *cluster = sight->cluster;
+    const struct report *report = sight_recent(sight, cluster_member(cluster, cluster->primary.node_id));
+    bool by_setting = report && wait_find(report->wait.name) == WAIT_CLIENTS_REFUSED;
+
+    return compatibility_means(cluster, MEANING_PROMOTE_ASKS) ||
+           (by_setting && !compatibility_means(cluster, MEANING_UNCONFIRMED_FENCE));
 }
 
 static enum verdict replace_judge_data(const struct sight *sight, const struct member *member)

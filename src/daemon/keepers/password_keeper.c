@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "core/compatibility.h"
 #include "net/net_trust.h"
 
 #define REQUEST "passwords"
@@ -32,6 +33,9 @@ static struct role_logins *password_logins(struct password_keeper *keeper)
     if (!keeper->logins)
         keeper->logins =
             role_logins_new(keeper->loop, keeper->settings, &keeper->store.passwords, password_wake, keeper);
+    const struct cluster *cluster = password_cluster(keeper);
+    role_logins_change_wildcards(keeper->logins,
+                                 cluster->cluster_id != 0 && compatibility_means(cluster, MEANING_WILDCARD_CHANGES));
     return keeper->logins;
 }
 

@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/rand.h"
 #include "base/text.h"
+#include "core/compatibility.h"
 #include "core/shared_rules.h"
 #include "daemon/common/event_log.h"
 #include "daemon/common/frozen.h"
@@ -162,7 +163,7 @@ void sharer_turn(struct sharer *sharer, int64_t now_us)
     if (sharer->check.asked != 0)
         sharer_await_answer(sharer, now_us);
     if (sharer->pg && manager_snapshot(sharer->manager).node->hello) /* before that, the state may be an old one */
-        pg_allow_local_commit(sharer->pg, policy_follows_0_3(&cluster->policy, cluster->format));
+        pg_allow_local_commit(sharer->pg, compatibility_means(cluster, MEANING_LOCAL_COMMIT));
     if (sharer->pg) {
         sharer_answer(sharer, now_us);
         manager_traits(sharer->manager, sharer_traits(sharer));

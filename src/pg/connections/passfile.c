@@ -226,6 +226,11 @@ void passfile_generalize(const char *text, const struct passfile_change *change,
 
 /* -- a new password ----------------------------------------------------------------------------------------------- */
 
+static bool passfile_keeps_wildcards(const struct passfile_change *change)
+{
+    return change->owner && !change->changes_wildcards;
+}
+
 /* Returns a bit for each user that has a line for the servers. */
 static unsigned passfile_replace(const char *text, const struct passfile_change *change, struct buf *ret)
 {
@@ -237,8 +242,8 @@ static unsigned passfile_replace(const char *text, const struct passfile_change 
         passfile_read_line(text, &line);
         enum password_login which = passfile_find_user(&line, change);
         bool dropped = marked && which != PASSWORD_LOGINS;
-        bool ours =
-            owned || (passfile_is_for_servers(&line, change) && !(change->owner && passfile_is_wildcard(&line)));
+        bool ours = owned || (passfile_is_for_servers(&line, change) &&
+                              !(passfile_keeps_wildcards(change) && passfile_is_wildcard(&line)));
         marked = strncmp(text, MARK, strlen(MARK)) == 0;
         owned = strncmp(text, owners_mark.text, strlen(owners_mark.text)) == 0;
         if (marked || dropped)
@@ -262,7 +267,7 @@ void passfile_rewrite(const char *text, const struct passfile_change *change, st
     char password[PASSWORD_SIZE];
 
     for (enum password_login which = 0; which < passfile_count_users(change) && !ret->failed; which++) {
-        if (change->passwords[which][0] && change->owner)
+        if (change->passwords[which][0] && passfile_keeps_wildcards(change))
             passfile_own_all(ret, change, which, change->passwords[which]);
         else if (change->passwords[which][0] && !(found >> which & 1))
             passfile_prepend(ret, "",

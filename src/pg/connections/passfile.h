@@ -29,6 +29,7 @@ struct passfile_change {
      * them from the lines of another cluster on this host.
      */
     const char *owner;
+    bool changes_wildcards; /* the lines with "*" get the new password even if there is an owner */
     const char *local_port; /* of this host's server */
 };
 
