@@ -2,7 +2,6 @@
  */
 #include "core/operate/updates.h"
 
-#include "base/text.h"
 #include "status_world.h"
 #include "unit.h"
 
@@ -51,7 +50,7 @@ static void standbys_go_first(void)
     reports[2]->receiver_streaming = true;
     CU_ASSERT_STRING_EQUAL(job_within(5), "restart of node2");
     reports[1]->binaries = BINARIES_SAME;
-    CU_ASSERT_STRING_EQUAL(job_within(5), "switchover to node2");
+    CU_ASSERT_STRING_EQUAL(job_within(5), "restart of node1");
 }
 
 static void the_operator_decides(void)
@@ -75,24 +74,20 @@ static void a_server_that_stays_down_stops_the_restarts(void)
     CU_ASSERT_STRING_EQUAL(job_within(1000), "");
 }
 
-static void a_primary_without_a_successor_restarts_in_place(void)
+static void a_primary_waits_for_its_standbys(void)
 {
     begin(BINARIES_INCOMPATIBLE, BINARIES_SAME);
     reports[1]->receiver_streaming = reports[2]->receiver_streaming = false;
     CU_ASSERT_STRING_EQUAL(job_within(30), "");
-    CU_ASSERT_STRING_EQUAL(job_within(5), "restart of node1");
-    begin(BINARIES_INCOMPATIBLE, BINARIES_SAME);
-    cluster->members[1].manual = true;
-    (void)text_copy(cluster->members[2].location, NAME_SIZE, "far");
     CU_ASSERT_STRING_EQUAL(job_within(5), "restart of node1");
 }
 
 static void failures_are_repeated_less_often(void)
 {
     begin(BINARIES_INCOMPATIBLE, BINARIES_SAME);
-    CU_ASSERT_STRING_EQUAL(job_within(5), "switchover to node2");
+    CU_ASSERT_STRING_EQUAL(job_within(5), "restart of node1");
     CU_ASSERT_STRING_EQUAL(job_within(29), "");
-    CU_ASSERT_STRING_EQUAL(job_within(5), "switchover to node2");
+    CU_ASSERT_STRING_EQUAL(job_within(5), "restart of node1");
     CU_ASSERT_STRING_EQUAL(job_within(59), "");
     CU_ASSERT_STRING_EQUAL(job_within(5), "restart of node1");
 }
@@ -101,7 +96,7 @@ static const struct unit_test tests[] = {
     { "standbys go first", standbys_go_first },
     { "the setting and a pause are respected", the_operator_decides },
     { "a server that stays down stops the restarts", a_server_that_stays_down_stops_the_restarts },
-    { "a primary without a successor restarts in place", a_primary_without_a_successor_restarts_in_place },
+    { "a broken primary waits a limited time for its standbys", a_primary_waits_for_its_standbys },
     { "failures are repeated less often", failures_are_repeated_less_often },
 };
 const struct unit_suite suite_updates = UNIT_SUITE("updates", tests);

@@ -3,7 +3,6 @@
 
 #include "base/text.h"
 #include "core/log/generation.h"
-#include "core/operate/conditions.h"
 
 #define TIMEOUT_S 120
 #define DOUBLINGS_MAX 7
@@ -65,29 +64,6 @@ static bool updates_can_spare(const struct assessment *members, const struct ass
     return true;
 }
 
-/*
- * Chooses the next primary; NULL: none is ready. An update moves the primary neither to another site nor to a node
- * that only an operator may promote. *ret_possible: there is a standby that could become ready.
- */
-static const struct member *updates_find_target(const struct sight *sight, const struct member *primary,
-                                                bool *ret_possible)
-{
-    const struct cluster *cluster = sight->applied;
-    const struct member *best = NULL;
-    struct conditions conditions;
-
-    for (const struct member *member = cluster->members; member < cluster->members + cluster->member_count; member++) {
-        if (member->node_id == primary->node_id || member_may_be_primary(member) != VERDICT_READY || member->manual ||
-            member->priority <= 0 || strcmp(member->location, primary->location) != 0)
-            continue;
-        *ret_possible = true;
-        conditions_check(sight, member, false, &conditions);
-        if (conditions.failed == 0 && (!best || member->priority > best->priority))
-            best = member;
-    }
-    return best;
-}
-
 static bool updates_are_held(const struct sight *sight, int64_t wall_us)
 {
     const struct cluster *cluster = sight->applied;
@@ -115,8 +91,6 @@ bool updates_decide(struct updates_memory *memory, const struct sight *sight, in
                     struct command_schedule *ret_add)
 {
     const struct assessed *next = updates_find_next(sight->applied, sight->members);
-    const struct member *target = NULL;
-    bool replaceable = false;
 
     if (!next || updates_are_held(sight, wall_us)) {
         memory->since_us = 0;
@@ -127,17 +101,11 @@ bool updates_decide(struct updates_memory *memory, const struct sight *sight, in
     bool overdue = broken && due_us >= UPDATES_PATIENCE_US;
     if (due_us < 0 || !(updates_is_stranded(next->report) || updates_can_spare(sight->members, next, overdue)))
         return false;
-    /* After two switchovers without effect, a broken primary restarts in place. */
-    if (next->member->node_id == sight->applied->primary.node_id && !(broken && memory->attempts >= 2))
-        target = updates_find_target(sight, next->member, &replaceable);
-    if (replaceable && !target && !overdue)
-        return false;
-    *ret_add = (struct command_schedule){ .step = SCHEDULE_ADD,
-                                          .version = sight->applied->schedule.version,
-                                          .job = { .kind = target ? JOB_SWITCHOVER : JOB_RESTART,
-                                                   .node_id = (target ? target : next->member)->node_id,
-                                                   .at_us = wall_us,
-                                                   .timeout_s = TIMEOUT_S } };
+    *ret_add = (struct command_schedule){
+        .step = SCHEDULE_ADD,
+        .version = sight->applied->schedule.version,
+        .job = { .kind = JOB_RESTART, .node_id = next->member->node_id, .at_us = wall_us, .timeout_s = TIMEOUT_S }
+    };
     (void)text_print(ret_add->text, sizeof ret_add->text, "now, because PostgreSQL was updated on %s%s",
                      next->member->name, broken ? " and cannot load its libraries" : "");
     memory->attempts += memory->attempts <= DOUBLINGS_MAX;

@@ -1,8 +1,9 @@
 /*
  * updates.h - the automatic rolling restart after an update of PostgreSQL's binaries (restart_after_update).
  *
- * The Raft leader schedules one job at a time (jobs.h): a restart for each standby, and then a switchover. Each step
- * follows from the current reports, so the next leader continues where this one has stopped.
+ * The Raft leader schedules one job at a time (jobs.h): a restart for each standby, and then one for the primary. That
+ * stays in place, because a switchover would lose its logical slots and the rows of unlogged tables. Each step follows
+ * from the current reports, so the next leader continues where this one has stopped.
  */
 #ifndef RAFTMGR_CORE_OPERATE_UPDATES_H
 #define RAFTMGR_CORE_OPERATE_UPDATES_H

@@ -7,10 +7,14 @@
 #include "base/file.h"
 #include "base/symbols.h"
 #include "base/text.h"
+#include "pg/connections/family.h"
 #include "pg/connections/postmaster.h"
 #include "pg/connections/programs.h"
 
 #define PLPGSQL "plpgsql.so"
+#define RECEIVER "libpqwalreceiver.so"
+#define MAPS_BYTES_MAX (1U << 20)
+#define PROCESSES_MAX 200 /* that are examined, because the daemon's loop waits meanwhile */
 #define VERSION_PREFIX "postgres (PostgreSQL) "
 #define BINARY_BYTES_MAX (128U << 20)
 
@@ -43,18 +47,60 @@ static bool update_breaks(const char *library, const struct symbols *running, co
     return false;
 }
 
-/* Of several broken libraries, PL/pgSQL is reported, because users see its error first. */
-static void update_find_broken(const char *old, const char *new, const char *libraries, char ret_name[NAME_SIZE])
+static bool update_is_loaded(pid_t pid, const char *name)
+{
+    AUTO(buf) maps = { 0 };
+
+    return file_read_text(path_of("/proc/%d/maps", (int)pid).text, MAPS_BYTES_MAX, &maps, NULL) == 0 &&
+           strstr((const char *)maps.bytes, path_of("/%s", name).text);
+}
+
+/*
+ * Returns whether new processes are known to load this library. Every database has PL/pgSQL, and every standby needs
+ * the WAL receiver's library. Any other one counts if a session has loaded it. A preloaded library never counts,
+ * because new processes inherit the postmaster's working copy.
+ */
+static bool update_is_used(const struct probe *probe, const char *name)
+{
+    AUTO(family) family = { 0 };
+
+    if (update_is_loaded(probe->postmaster.pid, name))
+        return false;
+    if (strcmp(name, PLPGSQL) == 0 || (strcmp(name, RECEIVER) == 0 && probe->status.state != PG_PRIMARY))
+        return true;
+    family_read(&family, probe->postmaster.pid);
+    for (size_t i = 0; i < family.count && i < PROCESSES_MAX; i++)
+        if (update_is_loaded(family.list[i].pid, name))
+            return true;
+    return false;
+}
+
+/* Notes this library if it is broken, unless one that is in use has been found already. */
+static void update_judge(struct probe *probe, const char *libraries, const char *name, const struct symbols *running,
+                         const struct symbols *installed)
+{
+    struct pg_status *status = &probe->status;
+
+    if (status->library_used || running->count == 0 ||
+        !update_breaks(path_of("%s/%s", libraries, name).text, running, installed))
+        return;
+    status->library_used = update_is_used(probe, name);
+    (void)text_copy(status->broken_library, sizeof status->broken_library, name);
+}
+
+/* PL/pgSQL comes first, because users see its error first. */
+static void update_find_broken(struct probe *probe, const char *old, const char *new, const char *libraries)
 {
     AUTO(symbols) running = symbols_read(old, SYMBOLS_DEFINED);
     AUTO(symbols) installed = symbols_read(new, SYMBOLS_DEFINED);
 
-    ret_name[0] = '\0';
-    for (AUTO(folder) folder = folder_of(libraries); running.count > 0 && folder_next(&folder);) {
+    probe->status.broken_library[0] = '\0';
+    probe->status.library_used = false;
+    update_judge(probe, libraries, PLPGSQL, &running, &installed);
+    for (AUTO(folder) folder = folder_of(libraries); folder_next(&folder);) {
         const char *suffix = strrchr(folder.name, '.');
-        if (suffix && strcmp(suffix, ".so") == 0 && (!ret_name[0] || strcmp(folder.name, PLPGSQL) == 0) &&
-            update_breaks(path_of("%s/%s", libraries, folder.name).text, &running, &installed))
-            (void)text_copy(ret_name, NAME_SIZE, folder.name);
+        if (suffix && strcmp(suffix, ".so") == 0)
+            update_judge(probe, libraries, folder.name, &running, &installed);
     }
 }
 
@@ -87,7 +133,7 @@ void update_check(struct probe *probe)
     changed_ns = update_changed_ns(path_of("%s/" PLPGSQL, libraries.text).text, changed_ns);
     if (!known || changed_ns != probe->postmaster.update_ns) {
         probe->postmaster.other_major = update_is_other_major(installed.text, probe->config->data_directory);
-        update_find_broken(running.text, installed.text, libraries.text, status->broken_library);
+        update_find_broken(probe, running.text, installed.text, libraries.text);
     }
     probe->postmaster.update_ns = changed_ns;
     if (probe->postmaster.other_major) {
