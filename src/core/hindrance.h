@@ -27,7 +27,7 @@ enum harm {
 
 enum remedy {
     REMEDY_NONE,     /* the cause moves with the primary, or an operator may mean it */
-    REMEDY_OPERATOR, /* a fault of the host that clients do not feel: only an operator ends their sessions for it */
+    REMEDY_OPERATOR, /* a fault of the host that clients may not feel: only an operator ends their sessions for it */
     REMEDY_HANDOVER, /* a fault of the host: a switchover, unless clients still commit */
     REMEDY_FAILOVER, /* likewise, but the server could not stop in good order, or not send its last WAL */
 };

@@ -105,6 +105,7 @@ struct pg_status {
     bool clients_silent;     /* PRIMARY: no client backend has just been active, and none waits for a standby */
     int64_t stands_since_us; /* hung: since when the postmaster itself has neither answered nor run; 0: it does */
     int64_t committed_at_us; /* PRIMARY: a client has committed after this moment; 0: none was seen to */
+    int64_t failing_at_us;   /* PRIMARY: when writing transactions were last seen to abort repeatedly; 0: never */
     uint32_t login_ms;       /* so long raftmgrd's last login took, if that is unusual; else 0 */
     enum login login;
     char login_error[TEXT_SIZE]; /* in the words of the server or of libpq */

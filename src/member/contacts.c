@@ -70,6 +70,18 @@ void manager_test_contacts(struct manager *manager, int64_t now_us)
     manager->ports.try_port(manager->ports.ctx, cluster->members[due - trials->members].conninfo, TRY_FOR_US);
 }
 
+/* Only a connection that succeeds after the standby's complaint shows that the firewall has spared the standby. */
+static void contacts_note_open(struct manager *manager, uint32_t index, enum port_state found, int64_t now_us)
+{
+    const struct cluster *cluster = &manager->cluster;
+    const struct report *report =
+        index < cluster->member_count ? manager_recent_report(manager, &cluster->members[index], now_us) : NULL;
+
+    manager->node.service.open_standbys &= ~(1U << index);
+    if (found == PORT_OPEN && report && report->service.shut_out)
+        manager->node.service.open_standbys |= 1U << index;
+}
+
 /* A witness does not need access to PostgreSQL, so its failures count only if it has connected before. */
 void manager_tried_port(struct manager *manager, enum port_state found, int64_t now_us)
 {
@@ -80,6 +92,7 @@ void manager_tried_port(struct manager *manager, enum port_state found, int64_t 
         if (!trial->awaited)
             continue;
         trial->awaited = false;
+        contacts_note_open(manager, (uint32_t)(trial - trials->members), found, now_us);
         trial->was_open = trial->was_open || found == PORT_OPEN;
         trial->failures = found == PORT_BLOCKED ? trial->failures + 1 : 0;
         if (!trial->was_open && manager->node.kind == NODE_WITNESS) {

@@ -76,6 +76,8 @@ class Lasting:
         on_link = FAULTS[case["lasting"]].on == "link"
         if case["lasting.failover"] != "automatic" and (self.victim is self.serving() or on_link):
             yield "no standby may be elected", replace
+        if case["lasting"] == "new-remote-connections-refused" and self.victim is self.serving():
+            yield "a firewall may still admit clients", replace
         if case["durability"] == "strict" and self.victim.is_data and (case["nodes"] == "2" or on_link):
             yield "strict durability lacks a standby", ("config set durability",)
         if self.victim is self.serving() and any(now_us() - last < GAP_S * 1e6 and last - first > GAP_S * 1e6

@@ -14,7 +14,7 @@ static struct report standby;
 static int64_t now_us;
 
 /* What happens in each second. */
-enum { NOTHING, CLIENTS_COMMIT = 1, DISK_WORKS = 2, WAL_FLOWS = 4, SLOW_COMMITS = 8 };
+enum { NOTHING, CLIENTS_COMMIT = 1, DISK_WORKS = 2, WAL_FLOWS = 4, SLOW_COMMITS = 8, WRITES_FAIL = 16 };
 
 static void serve(void)
 {
@@ -47,6 +47,7 @@ static bool pass(int64_t duration_us, unsigned each_second)
         view.pg.committed_at_us = each_second & CLIENTS_COMMIT ? now_us : view.pg.committed_at_us;
         now_us += SECOND;
         view.pg.got_on_at_us = each_second & DISK_WORKS ? now_us : view.pg.got_on_at_us;
+        view.pg.failing_at_us = each_second & WRITES_FAIL ? now_us : view.pg.failing_at_us;
         standby.end.at += each_second & WAL_FLOWS ? 100 : 0;
         view.pg.end.at += each_second & SLOW_COMMITS ? 100 : 0;
         view.pg.next_xid += each_second & SLOW_COMMITS ? 1 : 0;
@@ -230,11 +231,11 @@ static void nothing_ends_sessions_that_commit(void)
         enum login login;
         bool while_they_commit, afterwards;
     } rows[] = {
-        { HINDRANCE_DISK, LOGIN_WORKS, false, true },        { HINDRANCE_NETWORK, LOGIN_WORKS, false, true },
-        { HINDRANCE_SESSION, LOGIN_LACKS, false, true },     { HINDRANCE_SESSION, LOGIN_BROKEN, false, true },
-        { HINDRANCE_SESSION, LOGIN_NO_SHARED, true, true },  { HINDRANCE_LOGIN, LOGIN_NO_FORK, false, false },
-        { HINDRANCE_LOGIN, LOGIN_USED_UP, false, false },    { HINDRANCE_ADDRESS, LOGIN_WORKS, false, true },
-        { HINDRANCE_CERTIFICATE, LOGIN_WORKS, false, true }, { HINDRANCE_TABLESPACE, LOGIN_WORKS, false, true },
+        { HINDRANCE_DISK, LOGIN_WORKS, false, true },         { HINDRANCE_NETWORK, LOGIN_WORKS, false, true },
+        { HINDRANCE_SESSION, LOGIN_LACKS, false, true },      { HINDRANCE_SESSION, LOGIN_BROKEN, false, true },
+        { HINDRANCE_SESSION, LOGIN_NO_SHARED, true, true },   { HINDRANCE_LOGIN, LOGIN_NO_FORK, false, false },
+        { HINDRANCE_LOGIN, LOGIN_USED_UP, false, false },     { HINDRANCE_ADDRESS, LOGIN_WORKS, false, true },
+        { HINDRANCE_CERTIFICATE, LOGIN_WORKS, false, false }, { HINDRANCE_TABLESPACE, LOGIN_WORKS, false, false },
         { HINDRANCE_OWN_FILES, LOGIN_WORKS, false, false },
     };
 
@@ -264,7 +265,7 @@ static void a_switchover_by_hand_is_not_undone(void)
         bring(HINDRANCE_ADDRESS, LOGIN_WORKS);
         CU_ASSERT_EQUAL(pass(5 * LIMIT, NOTHING), !by_hand);
         bring(HINDRANCE_TABLESPACE, LOGIN_WORKS);
-        CU_ASSERT_TRUE(pass(2 * LIMIT, NOTHING));
+        CU_ASSERT_TRUE(pass(2 * LIMIT, WRITES_FAIL));
     }
 }
 

@@ -86,6 +86,22 @@ static bool standby_is_better(const struct leader_turn *turn, const struct repor
     return false;
 }
 
+/*
+ * Returns whether the disk of every electable standby fails too, as when shared storage pauses. One that has only just
+ * recovered still counts, because the primary's recovery may be reported a moment later.
+ */
+static bool standbys_hang(const struct leader_turn *turn)
+{
+    const struct assessment *members = &turn->plan->members;
+
+    for (const struct assessed *row = members->members; row < members->members + members->count; row++)
+        if (row->verdict == VERDICT_READY && row->report && !row->report->contact.held_up &&
+            !(row->report->service.hindered & HINDERED(DISK)) &&
+            !(row->report->service.unsure && row->report->pg_state == PG_STANDBY))
+            return false;
+    return true;
+}
+
 static const char *trouble_text(const struct report *report)
 {
     static const char *const texts[] = {
@@ -183,7 +199,8 @@ static bool primary_in_trouble(struct leader_turn *turn, const struct report *re
         return true;
     }
     bool works = report->trouble == TROUBLE_NO_SPACE || report->trouble == TROUBLE_UNHEARD;
-    if (leader_can_replace(turn) && (!works || standby_is_better(turn, report))) {
+    bool futile = works ? !standby_is_better(turn, report) : report->trouble == TROUBLE_HUNG && standbys_hang(turn);
+    if (leader_can_replace(turn) && !futile) {
         leader_fence(turn, WHY_SUSPECT_REPORT, trouble_text(report));
         return true;
     }

@@ -10,6 +10,10 @@ bool leader_finds_better(const struct report *primary, const struct assessed *ro
 {
     if (row->verdict != VERDICT_READY || !assess_is_fit(row->report) || assess_is_unheard(row->report))
         return false;
+    /* A primary without a network reaches no standby, so its failed connections then say nothing about this one. */
+    if (!(primary->service.asks & HINDERED(NETWORK)) &&
+        contact_report_find(&primary->contact, row->member->node_id).port == PORT_BLOCKED)
+        return false;
     return primary->service.asks == 0 || hindrances_would_end(&primary->service, &row->report->service);
 }
 

@@ -29,8 +29,10 @@ static bool kept_is_shut_out(const struct leader_turn *turn, const struct assess
 static bool kept_blames_primary(const struct leader_turn *turn, const struct report *primary,
                                 const struct assessed *row)
 {
+    bool blocked_too = contact_report_find(&primary->contact, row->member->node_id).port == PORT_BLOCKED;
+
     return primary->wait.doubt == DOUBT_SENDING ||
-           (primary->wait.doubt == DOUBT_UNVISITED && kept_is_shut_out(turn, row));
+           (primary->wait.doubt == DOUBT_UNVISITED && !blocked_too && kept_is_shut_out(turn, row));
 }
 
 /*

@@ -5,6 +5,17 @@
 #define ADDRESS_PATIENCE_US INT64_C(10000000)
 #define LINK_PATIENCE_US INT64_C(3000000) /* a card negotiates its link for so long */
 
+/*
+ * Returns whether the failed connections of this member point to a fault of this host. While a standby streams, they do
+ * so only if its own port is open. Otherwise the same firewall rule may have reached both hosts.
+ */
+static bool listening_shuts_out(const struct node_view *view, uint32_t index)
+{
+    const struct report *report = view->reports[index];
+
+    return report->service.shut_out && (!report->receiver_streaming || view->service.open_standbys >> index & 1);
+}
+
 /* Standbys use the same `conninfo`. If one of them comes in, the address only means something else on this host. A
  * stream does not count if the standby's new connections fail. */
 static bool listening_is_heard(const struct node_view *view)
@@ -12,7 +23,7 @@ static bool listening_is_heard(const struct node_view *view)
     for (uint32_t i = 0; i < MEMBERS_MAX; i++) {
         const struct report *report = view->reports[i];
         if (report && report->upstream == view->node_id && report->receiver_streaming && !report->pg_from_files &&
-            (!report->service.shut_out || view->pg.hung))
+            (!listening_shuts_out(view, i) || view->pg.hung))
             return true;
     }
     return false;
@@ -32,18 +43,20 @@ static bool listening_is_sought(const struct node_view *view)
 uint32_t listening_count_shut_out(const struct node_view *view)
 {
     uint32_t count = 0;
+    bool standby = false;
 
     for (uint32_t i = 0; i < MEMBERS_MAX; i++) {
         const struct report *report = view->reports[i];
         if (!report)
             continue;
-        if (report->service.shut_out)
+        standby = standby || report->pg_state == PG_STANDBY;
+        if (listening_shuts_out(view, i))
             count++;
         else if (report->pg_state == PG_STANDBY ||
                  contact_report_find(&report->contact, view->node_id).port == PORT_OPEN)
             return 0;
     }
-    return view->pg.hung ? 0 : count;
+    return view->pg.hung || !standby ? 0 : count;
 }
 
 void listening_observe(struct node_view *view, const struct pg_status *seen, bool ended, int64_t now_us)
@@ -51,8 +64,7 @@ void listening_observe(struct node_view *view, const struct pg_status *seen, boo
     struct listening_memory *memory = &view->listening;
     bool serves = seen->state == PG_PRIMARY || seen->state == PG_STANDBY;
     bool sought = listening_is_sought(view) || (seen->state == PG_PRIMARY && listening_count_shut_out(view) > 0);
-    bool blocked =
-        seen->listening == LISTENING_YES && ((seen->login == LOGIN_UNREACHED && sought) || view->service.walled_in);
+    bool blocked = seen->listening == LISTENING_YES && seen->login == LOGIN_UNREACHED && sought;
     enum listening found = blocked ? LISTENING_BLOCKED : seen->listening;
 
     if (ended)

@@ -22,7 +22,8 @@ struct listening_memory {
 /* Takes in a status query. ended: the server of the status before has ended. */
 void listening_observe(struct node_view *view, const struct pg_status *seen, bool ended, int64_t now_us);
 
-/* Returns how many members cannot open a new connection to this primary's server; 0 if any other one can. */
+/* Returns how many members cannot open a new connection to this primary's server; 0 if any other one can, or if
+ * no standby is among them, because a witness needs no access. */
 uint32_t listening_count_shut_out(const struct node_view *view);
 /* Why no client reaches the running server: LISTENING_UNKNOWN if nothing is known against it. */
 enum listening listening_fault(const struct listening_memory *memory);

@@ -111,17 +111,12 @@ bool service_has_successor(const struct node_view *view, const struct cluster *c
 }
 
 /*
- * Finds a firewall that spares the host's own connections. One member alone may be cut off while clients write. Two
- * make it a fault of this host, but only while a failover is possible. Otherwise a load balancer should keep the
- * server, because the firewall may still admit clients.
+ * Finds a firewall that spares the host's own connections. One standby alone may be cut off while clients write. The
+ * finding is only reported, because members cannot see whether the firewall admits clients.
  */
-static uint32_t service_find_blocked(struct service *service, const struct node_view *view,
-                                     const struct cluster *cluster)
+static uint32_t service_find_blocked(struct service *service, const struct node_view *view)
 {
-    uint32_t shut_out = listening_count_shut_out(view);
-
-    service->walled_in = shut_out >= 2 && service_has_successor(view, cluster);
-    if (shut_out < (view->pg.resting ? 1 : 2))
+    if (listening_count_shut_out(view) < (view->pg.resting ? 1 : 2))
         return 0;
     return service_find(service, HINDRANCE_LOGIN,
                         "no other node can connect to its PostgreSQL: check its firewall (\"nft list ruleset\") and "
@@ -252,6 +247,8 @@ static uint32_t service_find_address(struct service *service, const struct node_
     }
     if (!offered && all_heard && view->pg.state == PG_PRIMARY)
         service->no_address_us = now_us;
+    service->address_by_hand = view->pg.state == PG_PRIMARY &&
+                               (service->address_by_hand || service->report.has_address || (!offered && all_heard));
     return offered && !service->report.has_address ? service_find(service, HINDRANCE_ADDRESS, "", "") : 0;
 }
 
@@ -261,7 +258,6 @@ static uint32_t service_find_all(struct node_view *view, const struct cluster *c
     const struct pg_status *pg = &view->pg;
     uint32_t found = service->told | service_find_address(service, view, cluster, now_us);
 
-    service->walled_in = false;
     found |= service_find_network(service, view);
     if ((pg->state == PG_PRIMARY || pg->state == PG_STANDBY) && !pg->stopping && !(found & HINDERED(NETWORK)))
         found |= service_find_login(service, pg);
@@ -273,7 +269,7 @@ static uint32_t service_find_all(struct node_view *view, const struct cluster *c
     if (service_find_stall(service, view, cluster, now_us))
         return (found & ~(HINDERED(LOGIN) | HINDERED(OWN_LOGIN))) | HINDERED(STALL);
     if (!(found & HINDERED(LOGIN)))
-        found |= service_find_blocked(service, view, cluster);
+        found |= service_find_blocked(service, view);
     return found | service_find_commit(service, pg) | service_find_waiting(service, view, cluster);
 }
 
@@ -325,6 +321,19 @@ static void service_observe_choice(struct node_view *view, const struct cluster 
 }
 
 /*
+ * Returns the lesser faults from which no client is known to suffer. A tablespace may be unused, so transactions must
+ * keep failing. An operator adds or removes virtual_address on one host after the other.
+ */
+static uint32_t service_list_unfelt(const struct node_view *view, int64_t now_us)
+{
+    const struct service *service = &view->service;
+    bool writes_fail = view->pg.failing_at_us != 0 && now_us - view->pg.failing_at_us < 2 * QUIET_US;
+
+    return (writes_fail ? 0 : HINDERED(TABLESPACE)) |
+           (service->address_by_hand && !service->report.has_address ? HINDERED(ADDRESS) : 0);
+}
+
+/*
  * Holds the primary's findings against the commits of its clients. Without a link or without shared memory, the open
  * sessions are the last ones, and no standby can attach. A grave finding waits until it is known whether clients
  * commit.
@@ -344,6 +353,7 @@ static void service_spare_clients(struct node_view *view, const struct cluster *
     service->held = service->report.spared | service->accepted | hindrances_with_remedy(REMEDY_OPERATOR);
     if (stall_clients_commit(view, cluster, 0, now_us))
         service->held |= service_list_lesser();
+    service->held |= service_list_unfelt(view, now_us);
     if (stall_clients_commit(view, cluster, now_us - QUIET_US, now_us)) {
         service->held |= grave;
         service->report.hindered &= ~grave | service->report.spared | HINDERED(NETWORK);
@@ -492,7 +502,7 @@ void service_list_problems(const struct node_view *view, const struct cluster *c
         problems, PROBLEM_NOTE,
         advice_anywhere("rmctl switchover%s%s", target ? " --to=" : "", target ? shell_word(target->name).text : ""),
         "stays the primary in spite of its fault, because %s. To move it, run",
-        shown & view->service.accepted ? "an operator has chosen it" : "its clients can commit");
+        shown & view->service.accepted ? "an operator has chosen it" : "its clients may not be affected");
 }
 
 /* -- remedies ----------------------------------------------------------------------------------------------------- */
@@ -519,18 +529,25 @@ static uint32_t service_list_due(const struct node_turn *turn, int64_t patience_
     return due;
 }
 
-/* A restart ends the sessions that still work. It is in vain if a standby has kept the fault through its own,
- * and needless if one can take over in a moment. */
+/*
+ * Decides on a restart for failing sessions. It comes before a handover where it is known to help, because it keeps
+ * logical slots and unlogged rows: it creates shared memory anew, and it runs the binary that an updated library needs.
+ * Otherwise it is in vain if a standby has kept the fault through its own, and needless if one can take over in a
+ * moment.
+ */
 static bool service_needs_restart(const struct node_turn *turn, int64_t patience_us)
 {
     const struct service *service = &turn->view->service;
     int64_t lasts_us = turn->now_us - service->findings[HINDRANCE_SESSION].since_us;
+    const struct pg_status *pg = &turn->view->pg;
+    bool cures = pg->state == PG_PRIMARY &&
+                 (pg->login == LOGIN_NO_SHARED || (pg->login == LOGIN_LACKS && pg->broken_library[0]));
 
     if ((service->report.hindered & (HINDERED(SESSION) | HINDERED(DISK))) != HINDERED(SESSION) || service->restarted ||
-        service->held & HINDERED(SESSION) || turn->view->pg.login == LOGIN_LACKS ||
+        service->held & HINDERED(SESSION) || (pg->login == LOGIN_LACKS && !cures) ||
         (service->restarted_us != 0 && turn->now_us - service->restarted_us < RESTART_EVERY_US))
         return false;
-    if (turn->view->pg.state != PG_PRIMARY)
+    if (pg->state != PG_PRIMARY || cures)
         return lasts_us >= assess_current_us(turn->cluster) + FLICKER_US;
     for (uint32_t i = 0; i < MEMBERS_MAX; i++) {
         const struct report *other = turn->view->reports[i];

@@ -4,7 +4,8 @@
  * A primary whose clients commit only names them. So does one that an operator has chosen in spite of a lesser fault.
  *
  * Any other primary asks to hand over. If a switchover has left it the primary, it asks for a failover, once. A server
- * whose sessions fail is restarted: a standby at once, a primary if no standby takes over and none has the same fault.
+ * whose sessions fail is restarted: a standby at once, a primary if that is known to help, or if no standby takes
+ * over and none has the same fault.
  *
  * The leader hands over only to a standby without the fault, so a fault that standbys can see makes no circle. One that
  * only a primary shows would. So a node asks again only after a standby has shown the fault, or a primary has served
@@ -42,7 +43,8 @@ struct service {
     int64_t no_address_us;        /* when this primary saw last that no member has a virtual address */
     bool restarted;               /* for failing sessions, and no login has worked since */
     int64_t restarted_us;
-    bool walled_in;         /* primary: no other host can connect to it, and a standby can still take over */
+    bool address_by_hand;   /* as the primary, it has had virtual_address, or has seen that no member had it */
+    uint32_t open_standbys; /* a bit for each member that this primary has connected to while that one was shut out */
     int64_t level_at_us;    /* when the synchronous standbys last had no backlog */
     int64_t advanced_at_us; /* when they last reduced one */
     bool behind;            /* they have had one for a while, and advance */

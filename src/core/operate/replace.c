@@ -35,10 +35,11 @@ bool replace_needs_code(const struct sight *sight)
 {
     const struct cluster *cluster = sight->cluster;
     const struct report *report = sight_recent(sight, cluster_member(cluster, cluster->primary.node_id));
-    bool by_setting = report && wait_find(report->wait.name) == WAIT_CLIENTS_REFUSED;
+    enum wait_kind kind = report ? wait_find(report->wait.name) : WAIT_NONE;
+    bool doubtful = kind == WAIT_CLIENTS_REFUSED || kind == WAIT_LESSER_FAULT;
 
     return compatibility_means(cluster, MEANING_PROMOTE_ASKS) ||
-           (by_setting && !compatibility_means(cluster, MEANING_UNCONFIRMED_FENCE));
+           (doubtful && !compatibility_means(cluster, MEANING_UNCONFIRMED_FENCE));
 }
 
 static enum verdict replace_judge_data(const struct sight *sight, const struct member *member)

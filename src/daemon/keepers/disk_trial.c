@@ -153,8 +153,11 @@ static void disk_trial_tell(struct manager *manager, enum hindrance kind, const 
     manager_hindrance(manager, kind, text);
 }
 
-/* A disk that completes writes is only slow. */
-static bool disk_trial_hangs(struct disk_trial *trial, const struct cluster *cluster, int64_t now_us)
+/*
+ * A disk that completes writes is only slow. A standby reports after half of the time, so that the leader knows of it
+ * before it replaces a primary whose disk has stopped at the same moment.
+ */
+static bool disk_trial_hangs(struct disk_trial *trial, const struct cluster *cluster, bool standby, int64_t now_us)
 {
     int64_t limit_us = cluster->cluster_id != 0 ? policy_stall_us(&cluster->policy) : STALL_MS_DEFAULT * INT64_C(1000);
 
@@ -163,7 +166,7 @@ static bool disk_trial_hangs(struct disk_trial *trial, const struct cluster *clu
         if (disk_counters_move(&trial->counters, trial->results->device, now_us))
             trial->moved_us = now_us;
     }
-    return now_us - trial->moved_us > limit_us;
+    return now_us - trial->moved_us > (standby ? limit_us / 2 : limit_us);
 }
 
 bool disk_trial_turn(struct disk_trial *trial, const struct settings *settings, struct manager *manager, bool with_data,
@@ -175,7 +178,7 @@ bool disk_trial_turn(struct disk_trial *trial, const struct settings *settings, 
 
     if (trial->child != 0) {
         bool ended = waitpid(trial->child, NULL, WNOHANG) != 0;
-        bool hangs = !ended && disk_trial_hangs(trial, manager_snapshot(manager).cluster, now_us);
+        bool hangs = !ended && disk_trial_hangs(trial, manager_snapshot(manager).cluster, state == PG_STANDBY, now_us);
         for (size_t i = 0; i < ARRAY_LEN(kinds) && (ended || hangs); i++)
             disk_trial_tell(manager, kinds[i], results->places[kinds[i]].path,
                             hangs && results->at == kinds[i] ? NO_ANSWER : results->places[kinds[i]].error);

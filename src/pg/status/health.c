@@ -110,6 +110,7 @@ static void health_committed(void *ctx, const struct conn_answer *answer)
     health_judge_commit(status, answer->sqlstate);
     status->answered_at_us = clock_boot_us();
     test_commits_take(&probe->commits, answer->rows, &status->committed_at_us);
+    status->failing_at_us = probe->commits.failing_at_us;
     probe_query_if_owed(probe);
     pg_status_report(probe);
 }

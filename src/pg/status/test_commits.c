@@ -8,12 +8,13 @@
 #include "pg/status/status_query.h"
 
 #define IDS_LOOKED_AT "64"
+#define ABORTS_APART_US INT64_C(10000000)
 #define WORKER_RUNS_SQL                                                                                                \
     "EXISTS (SELECT FROM pg_stat_get_activity(NULL) WHERE datid IS NOT NULL"                                           \
     " AND backend_type NOT IN ('client backend', 'walsender', 'parallel worker'))"
 #define MODULE_XID_SQL "current_setting('" FENCE_CLIENT_XID_SETTING "', true)"
 
-enum { COLUMN_MESSAGE, COLUMN_OWN, COLUMN_OTHER, COLUMN_MODULE, COLUMN_CLIENT, COLUMNS };
+enum { COLUMN_MESSAGE, COLUMN_OWN, COLUMN_OTHER, COLUMN_MODULE, COLUMN_CLIENT, COLUMN_ABORTED, COLUMNS };
 
 void test_commits_ask(struct test_commits *commits, int64_t now_us, char ret_sql[TEST_COMMIT_SQL_SIZE])
 {
@@ -31,10 +32,23 @@ void test_commits_ask(struct test_commits *commits, int64_t now_us, char ret_sql
     for (uint32_t i = 0; i < commits->count; i++)
         text_add(own, sizeof own, "", "%s%" PRIu64, i > 0 ? "," : "", commits->own[i]);
     (void)text_print(ret_sql, TEST_COMMIT_SQL_SIZE,
-                     "SELECT pg_logical_emit_message(true, 'raftmgr', ''), x, (SELECT max(id) FROM generate_series("
-                     "greatest(%" PRIu64 ", x - " IDS_LOOKED_AT "), x - 1) id WHERE id <> ALL ('{%s}')"
-                     " AND txid_status(id) = 'committed'), " MODULE_XID_SQL ", %s FROM txid_current() x",
-                     commits->count > 0 ? commits->own[commits->count - 1] : (uint64_t)INT64_MAX, own, client);
+                     "SELECT pg_logical_emit_message(true, 'raftmgr', ''), x, done, " MODULE_XID_SQL ", %s, aborted"
+                     " FROM txid_current() x, LATERAL (SELECT max(id) FILTER (WHERE s = 'committed') AS done,"
+                     " max(id) FILTER (WHERE s = 'aborted') AS aborted FROM generate_series("
+                     "greatest(%" PRIu64 ", x - " IDS_LOOKED_AT
+                     "), x - 1) id, txid_status(id) s WHERE id <> ALL ('{%s}')) o",
+                     client, commits->count > 0 ? commits->own[commits->count - 1] : (uint64_t)INT64_MAX, own);
+}
+
+/* A single abort may be an ordinary ROLLBACK, so only one that soon follows another counts. */
+static void test_commits_note_abort(struct test_commits *commits, uint64_t id, int64_t now_us)
+{
+    if (id <= commits->newest_aborted)
+        return;
+    if (commits->newest_aborted != 0 && now_us - commits->aborted_at_us < ABORTS_APART_US)
+        commits->failing_at_us = now_us;
+    commits->newest_aborted = id;
+    commits->aborted_at_us = now_us;
 }
 
 void test_commits_take(struct test_commits *commits, const PGresult *rows, int64_t *committed_at_us)
@@ -53,6 +67,7 @@ void test_commits_take(struct test_commits *commits, const PGresult *rows, int64
         *committed_at_us = commits->known_at_us;
     if (is_new)
         commits->newest_other = other;
+    test_commits_note_abort(commits, strtoull(PQgetvalue(rows, 0, COLUMN_ABORTED), NULL, 10), asked_at_us);
     commits->by_module = by_module;
     commits->known_at_us = asked_at_us;
     if (commits->others_write)

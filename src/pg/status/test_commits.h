@@ -21,13 +21,16 @@
 struct test_commits {
     uint64_t own[TEST_COMMITS_KEPT]; /* their transaction IDs, the newest first. No other one since is raftmgrd's */
     uint32_t count;
-    uint64_t newest_other; /* the greatest ID of a client that was seen committed */
-    int64_t asked_at_us;   /* of the open statement; 0: none is open */
-    int64_t known_at_us;   /* of the last one that was answered */
-    uint64_t by_module;    /* the last value of FENCE_CLIENT_XID_SETTING */
-    bool has_module;       /* the server has this setting */
-    bool no_logins;        /* each new session fails */
-    bool others_write;     /* another session of raftmgrd may do so */
+    uint64_t newest_other;   /* the greatest ID of a client that was seen committed */
+    uint64_t newest_aborted; /* the greatest ID that was seen aborted, */
+    int64_t aborted_at_us;   /* and when */
+    int64_t failing_at_us;   /* see struct pg_status */
+    int64_t asked_at_us;     /* of the open statement; 0: none is open */
+    int64_t known_at_us;     /* of the last one that was answered */
+    uint64_t by_module;      /* the last value of FENCE_CLIENT_XID_SETTING */
+    bool has_module;         /* the server has this setting */
+    bool no_logins;          /* each new session fails */
+    bool others_write;       /* another session of raftmgrd may do so */
 };
 
 void test_commits_ask(struct test_commits *commits, int64_t now_us, char ret_sql[TEST_COMMIT_SQL_SIZE]);

@@ -118,16 +118,21 @@ def link_stalls(stage, note, size=520):
             trial.no_failover()
 
 
-@variant("firewall_for_other_hosts", "but it spares the host's own connections", given={"local": False})
+@variant("firewall_for_other_hosts", "but it spares the host's own connections, so the operator decides", given={"local": False})
 @scenario(fresh=True, root=True, bare=IDLE, **HTTP)
 def firewall_for_new_connections(trial, local=True):
     """a firewall spares open connections: on the standby no failure is survivable, and the primary is replaced"""
     primary, standby = trial.primary, trial.standbys[0]
     trial.load.stop()
     repair = block_port(primary.host, primary.pg_port, local=local)
-    all_say([standby], "no client can connect to the primary", "firewall")
-    if primary_check(primary) != "503":
-        raise Failure("/primary promises what no new client gets")
+    if local:
+        all_say([standby], "no client can connect to the primary", "firewall")
+        if primary_check(primary) != "503":
+            raise Failure("/primary promises what no new client gets")
+    else:
+        all_say([standby], "no other node can connect", "firewall", "rmctl standby promote")
+        stays("/primary with 200", lambda: primary_check(primary) == "200", 10, 0.5)
+        standby.rmctl("standby", "promote", timeout_s=SHOWN_S)
     wait_for("a new client to commit", lambda: new_client_commits(standby), SHOWN_S, 0.5)
     all_say(trial.cluster.nodes, "new connections may not reach the next primary")
     repair()

@@ -70,12 +70,12 @@ def remove_shared_memory(node):
 
 @scenario(root=True, fresh=True, bare=OUTAGE, **HTTP)
 def sessions_fail(trial):
-    """shared memory is removed, a library is missing: a handover, or a restart"""
+    """shared memory is removed, a library is missing: a restart, or a handover"""
     cluster = trial.cluster
     trial.load.stop()
     remove_shared_memory(trial.primary)
     denied(trial, "could not open shared memory segment", "503")
-    moves(trial, other_one(trial))
+    promised(trial)
     cluster.wait_settled()
 
     for node in cluster.data_nodes:
@@ -156,6 +156,7 @@ def address_not_served(trial):
 
     reload_with(second, None)
     denied(trial, "", "200", problems=None, first=f"{NO_WRITES} at its virtual address")
+    third.rmctl("switchover", timeout_s=MOVED_S)
     moves(trial, third)
     wait_for("a client of the address", lambda: commits(cluster, VIRTUAL), SHOWN_S, 0.2)
     reload_with(third, None)
@@ -219,7 +220,7 @@ def serve_certificate(node, authority, days):
 
 @scenario(root=True, fresh=True, bare="it gives the servers its own certificates", **HTTP)
 def server_certificate_expired(trial):
-    """the certificates of both servers have expired: status says so, and the first one with a new one takes over"""
+    """the certificates of both servers have expired: status says so, and a switchover to a renewed one helps"""
     authority = Authority(trial.cluster.place)
     trial.load.stop()
     for node in (*trial.standbys, trial.primary):
@@ -229,6 +230,7 @@ def server_certificate_expired(trial):
     old = trial.primary
     trial.fault(now_us())
     serve_certificate(other_one(trial), authority, 90)
+    other_one(trial).rmctl("switchover", timeout_s=MOVED_S)
     moves(trial, other_one(trial))
     serve_certificate(old, authority, 90)
     begin_anew(trial)
@@ -236,6 +238,15 @@ def server_certificate_expired(trial):
 
 def remount(path, options):
     run(["mount", "-o", f"remount,{options}", path])
+
+
+def write_in_vain(trial):
+    """A client keeps trying to write in the tablespace, until the standby has taken over."""
+    def replaced():
+        with suppress(Failure):
+            trial.primary.sql("CREATE TABLE in_vain TABLESPACE space AS SELECT generate_series(1, 100000)", "app")
+        return not other_one(trial).in_recovery()
+    wait_for("a handover", replaced, MOVED_S, 1)
 
 
 def use_up_inodes(path):
@@ -259,6 +270,7 @@ def file_systems_refuse(stage, note):
         nothing_moves(trial)
         old = trial.primary
         os.unlink(other_one(trial).host.path("space", "filler"))
+        write_in_vain(trial)
         moves(trial, other_one(trial))
         os.unlink(old.host.path("space", "filler"))
         cluster.wait_settled()
@@ -279,6 +291,7 @@ def file_systems_refuse(stage, note):
 
         old = trial.primary
         remount(old.host.path("space"), "ro")
+        write_in_vain(trial)
         moves(trial, other_one(trial))
         named(cluster, old, "Read-only file system")
         remount(old.host.path("space"), "rw")
