@@ -8,8 +8,9 @@ from acks import Load, lost_rows, overlap_us
 from cluster import Cluster
 from shell import Failure, build_directory, now_us, wait_for, write_file
 
-FORMAT_0, FORMAT_1, FORMAT_2, FORMAT_3, FORMAT_4, TODAY = "02c6a0d", "33cd4d1", "aa441fe", "e1b0a56", "a03d0e2", "today"
-NEWEST = 5                  # the format of TODAY
+FORMAT_0, FORMAT_1, FORMAT_2, FORMAT_3, FORMAT_4, FORMAT_5 = "02c6a0d", "33cd4d1", "aa441fe", "e1b0a56", "a03d0e2", "31aa709"
+TODAY = "today"
+NEWEST = 6                  # the format of TODAY
 PROGRAMS = ("raftmgrd", "rmctl", "raftmgr-guard")
 LATER_PROGRAMS = ("raftmgr-worker", "raftmgr-fence-*.so")  # not each release has them
 SNAPSHOT_ENTRIES = 1024     # after so many entries a member takes a snapshot
@@ -137,6 +138,8 @@ def check_kept(before, node):
     """The node knows all that was known before. Settings and events may have been added."""
     now = agreed_facts(node)
     now["settings"] = {name: now["settings"].get(name) for name in before["settings"]}
+    if (before["settings"].get("compatibility"), now["settings"].get("compatibility")) == ("0.4", "0.5"):
+        now["settings"]["compatibility"] = "0.4"  # the name that 0.5.0 has for its own meanings
     newest = before["events"][0]
     if newest not in now["events"]:
         raise Failure(f"{node.name} has lost the event {newest}: {now['events']}")

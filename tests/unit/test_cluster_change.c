@@ -399,6 +399,7 @@ static void a_drill_without_backups_leaves_no_verdict(void)
 {
     begin(drill, 0, PHASE_FETCHING);
     int64_t now_us = cluster.change.since_us;
+    cluster.policy.compatibility = COMPATIBILITY_0_6;
     end_drill(part_without_backups(), now_us + 1);
     CU_ASSERT(cluster.change.failure[0] && cluster.drills.ended_us == 0 && !cluster.drills.failure[0]);
 

@@ -25,9 +25,8 @@ static void lines_are_rewritten(void)
 
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         struct passfile_login logins[] = { { "db2", "5432", "d", "r", "" }, { "app", "6432", "pgbouncer", "r", "" } };
-        const struct passfile_change change = {
-            { "r", "r" }, { "n:w", "n:w" }, "10.0.0.9/24", logins, 2, NULL, "5432"
-        };
+        const struct passfile_change change = { { "r", "r" }, { "n:w", "n:w" }, "10.0.0.9/24", logins, 2, NULL, false,
+                                                "5432" };
         AUTO(buf) text = { .max = 4096 };
         (void)text_copy(logins[0].password, PASSWORD_SIZE, rows[i].of_db2);
         (void)text_copy(logins[1].password, PASSWORD_SIZE, rows[i].of_pooler);
@@ -52,7 +51,8 @@ static void wildcards_of_a_shared_file_stay(void)
     const struct passfile_login logins[] = { { "db1", "5432", "d", "r", "new" }, { "db3", "5432", "d", "r", "" } };
 
     for (size_t i = 0; i < ARRAY_LEN(files); i++) {
-        struct passfile_change change = { { "r", "r" }, { "new", "new" }, "10.0.0.9/24", logins, 1, "/one", "5432" };
+        struct passfile_change change = { { "r", "r" }, { "new", "new" }, "10.0.0.9/24", logins, 1, "/one", false,
+                                          "5432" };
         AUTO(buf) text = { .max = 4096 };
         AUTO(buf) again = { .max = 4096 };
         AUTO(buf) joined = { .max = 4096 };

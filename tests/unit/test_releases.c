@@ -6,6 +6,8 @@
 #include "core/log/proposal.h"
 #include "view/status_json.h"
 
+#include "core/compatibility.h"
+#include "core/settings.h"
 #include "status_world.h"
 
 static struct world world;
@@ -131,6 +133,35 @@ static void the_format_waits_for_every_member(void)
     expect_waiting_for("");
 }
 
+static void an_upgrade_keeps_the_meanings(void)
+{
+    static const struct {
+        uint32_t format;
+        enum compatibility stored;
+        const char *kept;
+    } rows[] = {
+        { 3, COMPATIBILITY_0_4, "0.3" },
+        { 4, COMPATIBILITY_0_4, "0.4" },
+        { 5, COMPATIBILITY_0_4, "0.5" },
+        { 5, COMPATIBILITY_0_3, "0.3+0.5" },
+    };
+    struct cluster *cluster = &world.manager.cluster;
+    char shown[SETTING_TEXT_SIZE];
+
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        world_make(&world);
+        cluster->format = rows[i].format;
+        cluster->policy.compatibility = rows[i].stored;
+        CU_ASSERT_STRING_EQUAL(compatibility_name(compatibility_of(cluster)), rows[i].kept);
+        struct command format = agreed_by(cluster, W, COMMAND_FORMAT);
+        format.format = FORMAT_NEWEST;
+        CU_ASSERT_EQUAL(agreed_apply(cluster, &format), APPLY_OK);
+        CU_ASSERT_STRING_EQUAL(compatibility_name(compatibility_of(cluster)), rows[i].kept);
+        CU_ASSERT_EQUAL(settings_policy_get(&cluster->policy, "compatibility", shown, sizeof shown), 0);
+        CU_ASSERT_STRING_EQUAL(shown, rows[i].kept);
+    }
+}
+
 static void the_setting_holds_the_format(void)
 {
     begin_roll();
@@ -192,6 +223,7 @@ static void events_of_format_1_get_their_fields(void)
 }
 
 static const struct unit_test tests[] = {
+    { "an upgrade keeps the meanings", an_upgrade_keeps_the_meanings },
     { "a member gets the format that it has", a_member_gets_the_format_that_it_has },
     { "the format waits for every member", the_format_waits_for_every_member },
     { "the setting holds the format", the_setting_holds_the_format },

@@ -129,7 +129,7 @@ static void a_new_cluster_inherits_only_what_was_set(void)
 
 static const struct unit_test tests[] = {
     { "an import keeps what protects data", an_import_keeps_what_protects_data },
-    { "an export and old scripts get no safeguards", only_old_scripts_get_no_safeguards },
+    { "only old scripts get no safeguards", only_old_scripts_get_no_safeguards },
     { "a new cluster inherits only what was set", a_new_cluster_inherits_only_what_was_set },
 };
 const struct unit_suite suite_safeguards = UNIT_SUITE("safeguards", tests);

@@ -4,9 +4,11 @@ import os
 import time
 
 from patience import DEFAULTS, EARLY_RELEASE
-from releases import FORMAT_3, FORMAT_4, NEWEST, PATIENCE_S, TODAY, MixedCluster
+from releases import FORMAT_3, FORMAT_4, FORMAT_5, NEWEST, PATIENCE_S, TODAY, MixedCluster
 from restoring import MARKS, RESTORE_S, make_marks, mark
 from scenarios.from_releases import OLD_PROGRAMS, replace_and_settle, wait_format
+from scenarios.new_clients import set_parameter
+from scenarios.role_password import passfile
 from shell import Failure, now_us, wait_for
 from streamed import end_segment
 from trial import scenario, variant
@@ -80,11 +82,42 @@ def switchover_events(cluster):
     return [name for name, count in before.items() if node.host.count_in(name, "daemon.log") > count]
 
 
-SCRIPTS = (import_export, import_own_file, commit_locally, restore_to_host_time, switchover_events)
-# Here the meanings do not conflict, so every cluster serves the scripts of both releases.
-FOR_BOTH = {"import_export": (0, "quorum"), "switchover_events": ["lease.lost", "lease.released"]}
+def commands_in_freeze(cluster):
+    """Returns the exit codes of two commands without a code while writes are frozen, and whether the primary has stayed."""
+    found = []
+    for words in (("failover", "accept-loss"), ("standby", "promote")):
+        node = cluster.wait_settled(PATIENCE_S)
+        set_parameter(node, "default_transaction_read_only = on")
+        time.sleep(2 * RELOAD_S)
+        code = cluster.others(node)[0].rmctl(*words, check=False, timeout_s=PATIENCE_S).returncode
+        found.append((code, cluster.wait_settled(PATIENCE_S) is node))
+        set_parameter(node, "default_transaction_read_only = off")
+    return found
 
 
+def wildcard_after_password(cluster):
+    """Returns whether the line with * has got the new password."""
+    node = cluster.primary()
+    cluster.password = f"p{now_us()}"
+    node.rmctl("role", "password", "-", input=cluster.password, timeout_s=PATIENCE_S)
+    return f"*:*:*:repmgr:{cluster.password}" in passfile(node)
+
+
+def drill_without_backup(cluster):
+    """Returns the exit code, and whether this restore test has left a result."""
+    node = cluster.primary()
+    before = node.status()["drill"]
+    code = node.rmctl("restore", "--drill", check=False, timeout_s=RESTORE_S).returncode
+    return code, node.status()["drill"] != before
+
+
+SCRIPTS = (import_export, import_own_file, commit_locally, restore_to_host_time, switchover_events, commands_in_freeze,
+           wildcard_after_password)
+# 0.3.0 lacks the event lease.released, and restore tests.
+ADDED_TO_3 = {"switchover_events": ["lease.lost", "lease.released"]}
+
+
+@variant("upgrade-5-scripts", "for 0.5.0", {"release": FORMAT_5, "other": ("0.3+0.5", "local")}, patient=None)
 @variant("upgrade-4-scripts", "for 0.4.0", {"release": FORMAT_4, "other": ("0.3", "local")}, patient=None)
 @scenario(long=True, durability=None, root=True, bare=OLD_PROGRAMS, patient=EARLY_RELEASE)
 def upgrade_3_scripts(stage, note, release=FORMAT_3, other=("0.4", "on")):
@@ -92,13 +125,14 @@ def upgrade_3_scripts(stage, note, release=FORMAT_3, other=("0.4", "on")):
     cluster = stage.cluster = stage.new_cluster(kind=ScriptedCluster, release=release, fence_module="on")
     cluster.found()
     make_marks(cluster)
-    before = {script.__name__: script(cluster) for script in SCRIPTS}
+    scripts = SCRIPTS if release == FORMAT_3 else (*SCRIPTS, drill_without_backup)
+    before = {script.__name__: script(cluster) for script in scripts}
     note(str(before))
     for node in cluster.nodes:
         replace_and_settle(cluster, node, TODAY)
     wait_format(cluster, NEWEST)
-    after = {script.__name__: script(cluster) for script in SCRIPTS}
-    if after != {**before, **FOR_BOTH}:
+    after = {script.__name__: script(cluster) for script in scripts}
+    if after != {**before, **(ADDED_TO_3 if release == FORMAT_3 else {})}:
         raise Failure(f"before the upgrade: {before}; after it: {after}")
     cluster.primary().rmctl("config", "set", "compatibility", other[0])
     wait_for("the other meaning", lambda: cluster.primary().value("SHOW synchronous_commit") == other[1], PATIENCE_S, 0.5)

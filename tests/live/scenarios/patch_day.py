@@ -8,7 +8,8 @@ from pathlib import Path
 
 from acks import Load, lost_rows
 from checks import expect, hold
-from cluster import Cluster
+from disturbances import client_session
+from scenarios.logical import LogicalCluster
 from shell import Failure, build_directory, now_us, stays, wait_for
 from trial import scenario, variant
 
@@ -33,7 +34,7 @@ def install(node, version):
 
 def begin(stage, **settings):
     """Returns a cluster of the old version, and a writer whose table has a trigger."""
-    cluster = stage.new_cluster(kind=Cluster, **settings)
+    cluster = stage.new_cluster(kind=LogicalCluster, **settings)
     for node in reversed(cluster.data_nodes):
         cluster.pg = node.settings["pg_bindir"] = install(node, "old")
     cluster.found()
@@ -71,8 +72,8 @@ def check_status(primary):
     hold("the exit codes are 25 and 2", (shown.returncode, nagios.returncode) == (25, 2))
 
 
-def check_end(cluster, load, note):
-    """Both servers work, one switchover has happened, and no row is lost."""
+def check_end(cluster, load, note, moved=False):
+    """Both servers work, and no row is lost. moved: an operator's command has switched over."""
     first, second = cluster.data_nodes
     wait_for("PL/pgSQL to work on all nodes", lambda: runs_functions(first) and runs_functions(second), WAIT_S, 1)
     wait_for("status to exit with 0", lambda: first.rmctl("status", check=False).returncode == 0, WAIT_S, 1)
@@ -81,19 +82,50 @@ def check_end(cluster, load, note):
     load.main.wait_acks(5, now_us(), WAIT_S)
     load.stop()
     events = [event["event"] for event in first.ask("cluster_event", limit=0)["events"]]
-    if cluster.primary() is not second or any("failover" in event for event in events) or lost_rows(cluster, load):
-        raise Failure(f"expected one switchover and no lost rows: {events}")
+    if cluster.primary() is not (second if moved else first) or any("failover" in event for event in events) or lost_rows(cluster, load):
+        raise Failure(f"the wrong node is the primary, or rows are lost: {events}")
     note(f"longest pause of writes: {load.outage_us() / 1e6:.1f} s")
 
 
 @variant("patch-day-strict", "with durability = strict, and a standby that cannot reconnect", {"strict": True})
 @scenario(**OPTIONS)
 def patch_day(stage, note, strict=False):
-    """an update breaks the libraries of all servers, and the cluster restarts them by itself"""
+    """an update breaks the libraries of all servers, and the cluster restarts them in place"""
     cluster, load = begin(stage, durability="strict" if strict else "quorum")
+    primary, servers = cluster.primary(), postmasters(cluster)
+    primary.sql("SELECT pg_create_logical_replication_slot('capture', 'pgoutput')")
+    primary.sql("CREATE UNLOGGED TABLE cache AS SELECT generate_series(1, 1000)")
     update_all(cluster)
     if strict:
         strand_standby(cluster)
+    wait_for("all servers to restart", lambda: not postmasters(cluster) & {None, *servers}, WAIT_S, 0.5)
+    primary = cluster.wait_settled()
+    hold("the unlogged rows are there", primary.value("SELECT count(*) FROM cache") == "1000")
+    primary.sql("SELECT pg_drop_replication_slot('capture')")
+    check_end(cluster, load, note)
+
+
+def break_library(node, name):
+    """Installs the new binary with the old libraries, except for one that needs the new binary."""
+    root = Path(node.settings["pg_bindir"]).parent
+    for source, target in (("lib/plpgsql.so", f"lib/{name}.so"), ("bin/postgres", "bin/postgres")):
+        os.replace(shutil.copy(Path(NEW_POSTGRES).parents[1] / source, root / "new"), root / target)
+
+
+@scenario(**OPTIONS)
+def patch_day_unused_library(stage, note):
+    """a broken library that no session uses is only reported, and one that a session has loaded causes a restart"""
+    cluster, load = begin(stage)
+    primary, servers = cluster.primary(), postmasters(cluster)
+    primary.sql("CREATE EXTENSION hstore", database="app")
+    break_library(primary, "amcheck")
+    wait_for("status to report the library", lambda: "amcheck.so" in primary.status_text(), WAIT_S, 0.5)
+    hold("no failure of triggers is claimed", "can fail" not in primary.status_text())
+    stays("the same servers", lambda: postmasters(cluster) == servers, QUIET_S, 0.5)
+    with client_session(primary, "user of hstore") as session:
+        session.sql("SELECT 'a=>1'::hstore")
+        break_library(primary, "hstore")
+        wait_for("a restart", lambda: primary.postmaster() not in {None, *servers}, WAIT_S, 0.5)
     check_end(cluster, load, note)
 
 
@@ -112,7 +144,7 @@ def patch_day_by_hand(stage, note):
     if commands != ["restart --pending"]:
         raise Failure(f"status should advise one rolling restart: {shown}")
     primary.rmctl(*commands[0].split(), timeout_s=WAIT_S)
-    check_end(cluster, load, note)
+    check_end(cluster, load, note, moved=True)
 
 
 @scenario(**OPTIONS)

@@ -1,28 +1,30 @@
-"""Upgrades of clusters of release 0.4.0."""
+"""Upgrades of clusters of the releases 0.4.0 and 0.5.0."""
 
-from releases import FORMAT_4, NEWEST, TODAY, agreed_facts, check_kept
+from releases import FORMAT_4, FORMAT_5, NEWEST, TODAY, agreed_facts, check_kept
 from scenarios.from_releases import OLD_PROGRAMS, join_witness, replace_and_settle, wait_format
 from scenarios.upgrade_from_2 import begin_backup, check_restore, found, load_new_module, roll
 from scenarios.upgrade_from_3 import there_and_back
 from streamed import StreamedBackup
-from trial import scenario
+from trial import scenario, variant
 
 
+@variant("upgrade-5-rolling", "but from 0.5.0", {"release": FORMAT_5})
 @scenario(long=True, durability=None, root=True, bare=OLD_PROGRAMS)
-def upgrade_4_rolling(stage, note):
+def upgrade_4_rolling(stage, note, release=FORMAT_4):
     """from 0.4.0 host by host under load, with a downgrade; then a failover, the new module, and a restore"""
-    cluster = found(stage, FORMAT_4, data=3, witnesses=0)
+    cluster = found(stage, release, data=3, witnesses=0)
     backup = begin_backup(cluster, StreamedBackup)
-    roll(cluster, FORMAT_4, note)
+    roll(cluster, release, note)
     cluster.fail_over()  # to a server with the old module
     load_new_module(cluster)
     check_restore(cluster, backup, note)
 
 
+@variant("upgrade-5-mixed", "but with 0.5.0", {"release": FORMAT_5})
 @scenario(long=True, durability=None, root=True, bare=OLD_PROGRAMS)
-def upgrade_4_mixed(stage, note):
+def upgrade_4_mixed(stage, note, release=FORMAT_4):
     """0.4.0 beside today's programs: failovers and switchovers in both directions, joins, a downgrade, the upgrade"""
-    cluster = found(stage, FORMAT_4)
+    cluster = found(stage, release)
     old = cluster.primary()
     new, witness = cluster.others(old)
     old_settings = agreed_facts(new)["settings"]
@@ -31,16 +33,16 @@ def upgrade_4_mixed(stage, note):
         there_and_back(cluster, cluster.fail_over)
         there_and_back(cluster, cluster.switch_over)
     join_witness(cluster, TODAY)
-    old_witness = join_witness(cluster, FORMAT_4)
+    old_witness = join_witness(cluster, release)
 
     cluster.fill_log()  # the old program has to read a snapshot that today's has written
     facts = agreed_facts(cluster.leader())
     facts["settings"] = {name: facts["settings"][name] for name in old_settings}
-    replace_and_settle(cluster, new, FORMAT_4)
-    wait_format(cluster, 4)
+    replace_and_settle(cluster, new, release)
+    wait_format(cluster, 4 if release == FORMAT_4 else 5)
     check_kept(facts, new)
 
-    # 0.4.0 does not update the files that today's program has left in the state directory.
+    # The old release does not update the files that today's program has left in the state directory.
     there_and_back(cluster, cluster.fail_over)
     for node in (new, old, old_witness):
         replace_and_settle(cluster, node, TODAY)
