@@ -216,3 +216,12 @@ enum twin history_twin(struct lineage server, struct lineage target, struct lsn 
             return lsn_cmp(row_at(target, i - 1).end, own.end) == 0 ? TWIN_POSITION : TWIN_NUMBER;
     return server.timeline.no == target.timeline.no ? TWIN_NUMBER : TWIN_NO;
 }
+
+struct timeline history_timeline_at(const struct history *history, struct timeline timeline, struct lsn end)
+{
+    for (uint32_t i = 0; i < history->count; i++) {
+        if (end.at <= history->rows[i].end.at)
+            return history->rows[i].timeline;
+    }
+    return timeline;
+}

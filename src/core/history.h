@@ -45,6 +45,9 @@ bool history_leaves_before(const struct history *history, struct timeline timeli
 bool history_contains(const struct history *target, struct timeline target_timeline, struct timeline timeline,
                       struct lsn end);
 
+/* The timeline of the record that ends at `end`, in a log that follows `history` up to `timeline`. */
+struct timeline history_timeline_at(const struct history *history, struct timeline timeline, struct lsn end);
+
 /* All WAL of a server, from its first timeline to its end. `history` is borrowed. An end of 0 means: without limit. */
 struct lineage {
     const struct history *history;

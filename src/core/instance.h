@@ -77,6 +77,8 @@ struct pg_action {
     bool strange;       /* CLONE: the old data belongs to another PostgreSQL system: its settings files are not kept */
     bool cut_wal;       /* START_STANDBY: if pg_status.needs_wal, the WAL from `end` on is removed before the start */
     struct lsn torn_at; /* START_STANDBY: the torn record at this end of WAL is removed before the start; 0: none */
+    bool new_segment;   /* CHECKPOINT: the current segment may be damaged, so the checkpoint goes into the next one */
+    struct directory_id directory; /* START_STANDBY: WAL that was saved for this data is put back before the start */
     bool once; /* CLONE: refused (ERR_REJOIN) while data set aside by an earlier clone under this token still exists */
 };
 

@@ -131,6 +131,7 @@ struct pg_status {
     bool end_final;           /* STANDBY without receiver and startup waiting for more WAL: `end` is the end of WAL on
                                  disk. STOPPED: likewise, after a clean shutdown of a primary or a STOP with read_end */
     struct lsn flushed;       /* the server has flushed whole records so far, whatever its files show; 0: not known */
+    struct lsn unrecoverable; /* PRIMARY: a crash recovery would need WAL here that pg_wal lacks; 0: none is known */
     bool wal_broken;          /* STOPPED, after a STOP with read_end: the WAL ends before the data is consistent */
     bool unopened;            /* STANDBY from_files: it has read all its WAL, and still accepts no connections */
     bool needs_wal;           /* STARTING, STOPPED: a rewound or restored server needs WAL to become consistent */

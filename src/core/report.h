@@ -22,6 +22,7 @@
 #include "core/traits.h"
 #include "core/underway.h"
 #include "core/value_check.h"
+#include "core/wal_record.h"
 
 struct report {
     int32_t node_id;
@@ -108,12 +109,13 @@ struct report {
     struct silence_report silence; /* format 4 */
     struct timeline archived_on;   /* format 4: the furthest archive mark of this timeline that it has heard of */
     struct lsn archived;
-    bool leaderless;               /* format 4: survivor_is_leaderless() */
-    bool host_stops;               /* format 4: its host shuts down */
-    struct wal_check wal_check;    /* format 5 */
-    struct contact_report contact; /* format 5 */
-    struct wait_report wait;       /* format 5 */
-    struct problems problems;      /* the last field: see report_size() */
+    bool leaderless;                     /* format 4: survivor_is_leaderless() */
+    bool host_stops;                     /* format 4: its host shuts down */
+    struct wal_check wal_check;          /* format 5 */
+    struct contact_report contact;       /* format 5 */
+    struct wait_report wait;             /* format 5 */
+    struct comparison_report comparison; /* format 6 */
+    struct problems problems;            /* the last field: see report_size() */
 };
 
 /* How many bytes of a report are in use. Most of the list of problems is not, and is neither cleared nor copied. */

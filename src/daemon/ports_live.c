@@ -226,6 +226,16 @@ static bool port_save_trail(void *ctx, const struct trail_mark *mark)
     return distrust_write_mark(&daemon->identity, mark);
 }
 
+static struct wal_lookup port_find_record(void *ctx, struct wal_point end)
+{
+    return pg_find_record(((const struct daemon *)ctx)->pg, end);
+}
+
+static int port_save_wal(void *ctx, struct directory_id directory, struct wal_point end, struct err *err)
+{
+    return pg_save_wal(((const struct daemon *)ctx)->pg, directory, end, err);
+}
+
 static void port_save_high_water(void *ctx, const struct high_water *mark)
 {
     struct daemon *daemon = ctx;
@@ -294,6 +304,8 @@ struct ports live_ports(struct daemon *daemon)
         .save_directory = port_save_directory,
         .save_trail = port_save_trail,
         .save_high_water = port_save_high_water,
+        .find_record = port_find_record,
+        .save_wal = port_save_wal,
         .identity = port_identity,
         .wall_us = port_wall,
         .event = port_event,

@@ -315,6 +315,7 @@ static void decide_node(struct manager *manager, int64_t now_us)
     node_observe_seal(node, &manager->cluster);
     node_observe_marks(node, &manager->cluster);
     confirmed_observe_reports(node, &manager->cluster);
+    manager_compare_wal(manager, now_us);
     high_water_observe_others(node, &manager->cluster);
     node_decide(&manager->cluster, node, now_us, &manager->node_plan);
     unguarded_decide(manager_known_cluster(manager), node, manager->started_us, now_us, &manager->node_plan);

@@ -82,4 +82,9 @@ void manager_tell_why(struct manager *manager);
 /* Measures an outage, and logs its steps when it has ended. */
 void manager_tell_outage(struct manager *manager, int64_t now_us);
 
+/* wal_comparison.c: before the view takes this status, reads the records by which the high-water mark judges it. */
+void manager_read_marks(struct manager *manager, const struct pg_status *seen);
+/* Before each decision: names this node's last record, and answers the questions of the other members. */
+void manager_compare_wal(struct manager *manager, int64_t now_us);
+
 #endif

@@ -61,6 +61,10 @@ struct ports {
     bool (*save_trail)(void *ctx, const struct trail_mark *mark);
     /* Begins to save the high-water mark, and does not wait for the disk. May be NULL. */
     void (*save_high_water)(void *ctx, const struct high_water *mark);
+    /* Reads the record that contains the last byte before this position. May be NULL. */
+    struct wal_lookup (*find_record)(void *ctx, struct wal_point end);
+    /* Saves the current segment up to this position, for the next start. Position 0 removes the copy. May be NULL. */
+    int (*save_wal)(void *ctx, struct directory_id directory, struct wal_point end, struct err *err);
     /* 64 unpredictable bits, never 0. */
     uint64_t (*identity)(void *ctx);
     int64_t (*wall_us)(void *ctx);

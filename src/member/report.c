@@ -328,6 +328,7 @@ static void report_postgres(struct manager *manager, struct report *report)
     report->end = manager->cluster.operation.kind == OPERATION_FAILOVER ? lsn_max(pg->end, pg->torn_end) : pg->end;
     report->stored = pg->stored;
     report->wal_check = high_water_check(&manager->node);
+    comparison_report(&manager->node, cluster, &report->comparison);
     report->replayed = pg->replayed;
     /* A WAL receiver that asks for removed WAL calls itself streaming for a moment at each attempt. */
     report->receiver_streaming = pg->receiver && pg->receiver_streaming && manager->node.wal_gone_under.no == 0;
@@ -464,6 +465,7 @@ static void report_copy_essence(const struct report *report, struct report *ret_
     if (report->pg_state == PG_PRIMARY || report->receiver_streaming) {
         ret_essence->end = (struct lsn){ 0 };
         ret_essence->replayed = (struct lsn){ 0 };
+        ret_essence->comparison.last = (struct wal_record){ 0 };
     }
     for (uint32_t i = 0; i < MEMBERS_MAX; i++) {
         ret_essence->walsenders[i].flushed = (struct lsn){ 0 };

@@ -75,7 +75,8 @@ static void note_high_water(struct manager *manager)
     if (node->high_water_unsaved && manager->ports.save_high_water)
         manager->ports.save_high_water(manager->ports.ctx, &node->high_water);
     node->high_water_unsaved = false;
-    if (high_water_describe(node, damage) && !manager_problem_text(manager, SOURCE_WAL_DAMAGE)[0])
+    if ((high_water_describe(node, damage) || comparison_describe(node, damage)) &&
+        !manager_problem_text(manager, SOURCE_WAL_DAMAGE)[0])
         manager_event(manager, EVENT_PG_WAL_DAMAGED, "node=%d reason=%s", node->node_id, log_quoted(damage).text);
     manager_problem(manager, SOURCE_WAL_DAMAGE, damage);
 }
@@ -90,6 +91,7 @@ void manager_pg_status(struct manager *manager, const struct pg_status *seen, in
     note_backups(manager, EVENT_BACKUP_END, &manager->node.pg.copy, &seen->copy);
     note_backups(manager, EVENT_BACKUP_BEGIN, &seen->copy, &manager->node.pg.copy);
     confirmed_observe_status(&manager->node, &manager->cluster, seen);
+    manager_read_marks(manager, seen);
     node_observe_status(&manager->node, &manager->cluster, seen, now_us);
     note_high_water(manager);
     if (manager->node.foreign_walsender_again && !foreign_before)

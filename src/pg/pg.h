@@ -20,6 +20,7 @@
 #include "core/shared_parameters.h"
 #include "core/traits.h"
 #include "core/wal_ports.h"
+#include "core/wal_record.h"
 #include "pg/files/config.h"
 #include "pg/repmgr/schema.h"
 
@@ -111,6 +112,9 @@ void pg_details(struct pg *pg, bool with_size);
 
 /* pg_wal and the archive, for the plan of core/node/wal_care.h. They are valid until pg_close(). pg may be NULL. */
 struct wal_ports pg_wal_ports(struct pg *pg);
+/* The ports find_record() and save_wal() of member/ports.h. */
+struct wal_lookup pg_find_record(const struct pg *pg, struct wal_point end);
+int pg_save_wal(const struct pg *pg, struct directory_id directory, struct wal_point end, struct err *err);
 
 /* Writes the parameters that all nodes share into this server's configuration, and has it load them. Costs little if
  * nothing has changed. *ret_changed: something had. Must not be called during an action. */

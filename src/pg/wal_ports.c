@@ -5,8 +5,10 @@
 #include "pg/adapter.h"
 #include "pg/connections/postmaster.h"
 #include "pg/files/archive_notes.h"
+#include "pg/files/saved_wal.h"
 #include "pg/files/wal.h"
 #include "pg/files/wal_folder.h"
+#include "pg/files/wal_lookup.h"
 #include "pg/files/wal_tail.h"
 
 #define CONNECT_MS 2000
@@ -177,6 +179,33 @@ static void wal_ports_keep_tail(void *ctx, const struct tail_offer *offer, struc
     buf_put(kept, pages.bytes, pages.length);
     if (!kept->failed)
         pg->probe.tail.offer = *offer;
+}
+
+static struct segments wal_ports_segments(const struct pg *pg, struct timeline timeline)
+{
+    struct segments segments = { pg->config.data_directory, timeline, pg->probe.answer.segment_bytes };
+    struct control control;
+
+    if (segments.bytes == 0 || pg->probe.postmaster.pid == 0)
+        segments.bytes = control_read_whole(segments.data_directory, &control, NULL) == 0 ? control.segment_bytes : 0;
+    return segments;
+}
+
+struct wal_lookup pg_find_record(const struct pg *pg, struct wal_point end)
+{
+    const struct segments segments = wal_ports_segments(pg, end.timeline);
+
+    return wal_lookup_record(&segments, end.lsn);
+}
+
+int pg_save_wal(const struct pg *pg, struct directory_id directory, struct wal_point end, struct err *err)
+{
+    const struct segments segments = wal_ports_segments(pg, end.timeline);
+
+    if (end.lsn.at == 0)
+        return saved_wal_drop(segments.data_directory, err);
+    return segments.bytes != 0 ? saved_wal_write(&segments, directory, end.lsn, err)
+                               : err_set(err, ERR_CORRUPT, CONTROL_UNKNOWN);
 }
 
 struct wal_ports pg_wal_ports(struct pg *pg)

@@ -65,6 +65,7 @@ EQUAL(PAGE_CONTINUED, offsetof(XLogPageHeaderData, xlp_rem_len));
 EQUAL(PAGE_HEADER_BYTES, SizeOfXLogShortPHD);
 EQUAL(PAGE_SYSTEM, offsetof(XLogLongPageHeaderData, xlp_sysid));
 EQUAL(PAGE_SEGMENT_BYTES, offsetof(XLogLongPageHeaderData, xlp_seg_size));
+EQUAL(PAGE_BLOCK_BYTES, offsetof(XLogLongPageHeaderData, xlp_xlog_blcksz));
 EQUAL(PAGE_HEADER_FIRST_BYTES, SizeOfXLogLongPHD);
 
 EQUAL(0, offsetof(XLogRecord, xl_tot_len));

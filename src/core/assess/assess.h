@@ -45,7 +45,7 @@ enum verdict {
     VERDICT_WRITTEN_OFF,      /* an operator wrote its data directory off */
     VERDICT_PRIMARY,          /* it is the primary */
     VERDICT_NO_STANDBY,       /* its PostgreSQL is not a running standby of the primary */
-    VERDICT_DAMAGED,          /* it has less WAL than it had flushed */
+    VERDICT_DAMAGED,          /* it has less WAL than it had flushed, or its WAL is disputed */
 };
 
 struct assessed {

@@ -52,6 +52,33 @@ static bool ranking_is_short(const struct cluster *cluster, const struct assesse
     return row->report->wal_check.is_short || elect_falls_short(cluster, row->member->directory, end);
 }
 
+static bool ranking_disagree(const struct report *left, const struct report *right)
+{
+    return wal_answer_find(&left->comparison, right->node_id, right->comparison.last) == MATCH_DIFFERENT ||
+           wal_answer_find(&right->comparison, left->node_id, left->comparison.last) == MATCH_DIFFERENT;
+}
+
+/*
+ * Takes out the standbys whose WAL differs from another member's, because their positions cannot be ranked (G3.22).
+ * Between two standbys, only one that was seen to stream stays. `by_primary` compares them with the replaced primary
+ * instead, which has written this timeline.
+ */
+static void ranking_drop_disputed(const struct cluster *cluster, const struct assessment *assessment, bool by_primary,
+                                  enum verdict verdicts[MEMBERS_MAX])
+{
+    for (uint32_t i = 0; i < cluster->member_count && !cluster->operation.overrides.accepted; i++) {
+        const struct assessed *row = &assessment->members[i];
+        if (row->primary || (verdicts[i] != VERDICT_READY && verdicts[i] != VERDICT_DELAYED) ||
+            (row->report->comparison.watched && !by_primary))
+            continue;
+        for (const struct assessed *other = assessment->members; other < assessment->members + assessment->count;
+             other++)
+            if (other->report && other->primary == by_primary && !other->member->written_off &&
+                !wal_check_is_damaged(other->report->wal_check) && ranking_disagree(row->report, other->report))
+                verdicts[i] = VERDICT_DAMAGED;
+    }
+}
+
 /*
  * The replaced winner has not served, so each acknowledged commit lies before the position that it was elected with.
  * Any member that has this position can take its place, although no requirement may name that member (G3.19).
@@ -323,7 +350,10 @@ void ranking_make(const struct cluster *cluster, const struct assessment *assess
                  !cluster->members[i].nominated)
             ranking.verdicts[i] = VERDICT_DELAYED;
     }
+    ranking_drop_disputed(cluster, assessment, false, ranking.verdicts);
     bool standbys_cover = ranking_check_standbys(cluster, assessment, ranking.verdicts, async_lsn.at != 0);
+    if (!standbys_cover)
+        ranking_drop_disputed(cluster, assessment, true, ranking.verdicts);
     ranking.covered = standbys_cover || async_lsn.at != 0 || ranking_passes_over_primary(cluster, &ranking);
     if (!ranking.covered) {
         ranking.want_primary_data = true;

@@ -306,6 +306,10 @@ static bool keep_requirements(struct leader_turn *turn)
     if (!primary || !token_is(primary->token, cluster->token) || primary->pg_state != PG_PRIMARY)
         return false;
     if (sync_set_wanted(cluster, &turn->plan->members, &wanted) && !requirement_can_wait(turn, &wanted)) {
+        /* A commit without a standby would be on no disk, until the primary has written its checkpoint (G3.23). */
+        if (primary->comparison.unrecoverable && wanted.k < cluster_requirement(cluster)->k &&
+            cluster->policy.durability != DURABILITY_ASYNC)
+            return false;
         if (leader_keeps_standby(turn, primary, &wanted))
             return turn->plan->command_count > 0;
         leader_propose(turn, COMMAND_ADD)->add = (struct command_add){ cluster->token, wanted };

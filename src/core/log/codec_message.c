@@ -290,6 +290,28 @@ static void walk_wal_check(struct walk *walk, struct wal_check *check)
     walk_bool(walk, &check->unopened);
 }
 
+static void walk_wal_record(struct walk *walk, struct wal_record *record)
+{
+    walk_timeline(walk, &record->timeline);
+    walk_lsn(walk, &record->end);
+    walk_u32(walk, &record->checksum);
+}
+
+static void walk_comparison(struct walk *walk, struct comparison_report *comparison)
+{
+    walk_wal_record(walk, &comparison->last);
+    walk_bool(walk, &comparison->stuck);
+    walk_bool(walk, &comparison->watched);
+    walk_bool(walk, &comparison->foreign);
+    walk_bool(walk, &comparison->unrecoverable);
+    walk_small(walk, &comparison->count, MEMBERS_MAX);
+    for (uint32_t i = 0; i < comparison->count; i++) {
+        walk_i32(walk, &comparison->answers[i].node_id);
+        WALK_ENUM(walk, &comparison->answers[i].match, MATCH_DAMAGED);
+        walk_wal_record(walk, &comparison->answers[i].record);
+    }
+}
+
 static void walk_contact(struct walk *walk, struct contact_report *contact)
 {
     walk_bool(walk, &contact->held_up);
@@ -370,6 +392,9 @@ static void walk_report(struct walk *walk, struct report *report)
     walk_contact(walk, &report->contact);
     walk_wait(walk, &report->wait);
     WALK_ENUM(walk, &report->binaries, BINARIES_INCOMPATIBLE);
+    if (walk->format < 6)
+        return;
+    walk_comparison(walk, &report->comparison);
 }
 
 static void walk_lease_ask(struct walk *walk, struct lease_ask *ask)

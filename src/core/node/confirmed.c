@@ -53,7 +53,8 @@ static bool confirmed_is_on_timeline(const struct node_view *view, const struct 
     const struct member *self = cluster_member_by_raft(cluster, view->raft_id);
 
     return view->hello && self && directory_is(view->directory, self->directory) && !node_other_system(cluster, pg) &&
-           pg->timeline.no == cluster->primary.timeline.no && cluster_owns_wal(cluster, &pg->history, pg->timeline);
+           !high_water_differs(view) && pg->timeline.no == cluster->primary.timeline.no &&
+           cluster_owns_wal(cluster, &pg->history, pg->timeline);
 }
 
 /*
@@ -163,7 +164,8 @@ static struct lsn confirmed_find_replayed(const struct node_view *view, const st
 
     if (member->raft_id == view->raft_id && view->pg.state == PG_STANDBY && !view->pg.from_files)
         return confirmed_ends_with_copy(view) ? (struct lsn){ 0 } : view->pg.replayed;
-    if (!report || !report->hello || !report->following || report->applied > cluster->version)
+    if (!report || !report->hello || !report->following || report->comparison.foreign ||
+        report->applied > cluster->version)
         return (struct lsn){ 0 };
     if (report->pg_state == PG_STANDBY && !report->pg_from_files && report->timeline.no == timeline.no &&
         directory_is(report->directory, member->directory) && cluster_owns_wal(cluster, &report->history, timeline))
@@ -242,8 +244,9 @@ static bool confirmed_end_is_lost(const struct node_turn *turn, const struct rep
 {
     const struct pg_status *pg = &turn->view->pg;
 
-    if (pg->needs_wal || pg->unstarted_copy || pg->timeline.no >= primary->timeline.no ||
-        directory_is_unpermitted(turn->view->directory) || !cluster_owns_wal(turn->cluster, &pg->history, pg->timeline))
+    if (pg->needs_wal || pg->unstarted_copy || high_water_differs(turn->view) ||
+        pg->timeline.no >= primary->timeline.no || directory_is_unpermitted(turn->view->directory) ||
+        !cluster_owns_wal(turn->cluster, &pg->history, pg->timeline))
         return false;
     if (confirmed_ends_with_copy(turn->view) &&
         !confirmed_is_left_out(&primary->history, primary->timeline, turn->view->confirmed.copied.from))
@@ -274,7 +277,7 @@ bool node_keeps_commits(struct node_turn *turn)
 
     if (self->written_off || !confirmed_has_directory(turn->view, self->directory))
         return false;
-    if (!member_keeps_commits(self) && !confirmed_are_missed(turn->view) &&
+    if (!member_keeps_commits(self) && !confirmed_are_missed(turn->view) && !turn->plan->forked &&
         !(primary && (confirmed_position_is_lost(turn, primary) || confirmed_end_is_lost(turn, primary))))
         return false;
     if (!member_keeps_commits(self) && turn->cluster->format >= 4 && !turn->plan->keeps_commits)

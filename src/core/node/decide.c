@@ -24,6 +24,7 @@ struct pg_action *node_want(struct node_turn *turn, enum act_kind kind, int64_t 
 
     *action = (struct pg_action){ .kind = kind, .timeout_us = timeout_us, .token = turn->cluster->token };
     action->seen = turn->view->pg.timeline;
+    action->directory = turn->view->directory;
     gap_protect(turn->view, action);
     if (conf)
         action->conf = *conf;
@@ -199,6 +200,8 @@ static bool unpermitted_primary(const struct node_turn *turn)
     bool was_standby =
         pg->conf_present && pg->conf.upstream != 0 && !cluster_known_timeline(turn->cluster, pg->timeline);
 
+    if (high_water_ran_as_primary(turn->view, turn->cluster))
+        return true;
     if (pg->signal_replaced && turn->view->directory.no != 0 && !directory_is_unpermitted(turn->view->directory) &&
         turn->cluster->primary.node_id != turn->view->node_id)
         return true;

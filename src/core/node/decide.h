@@ -37,6 +37,8 @@ struct node_plan {
     struct lsn diverged_at;      /* with this */
     bool foreign_shown;          /* likewise */
     bool keeps_commits;          /* likewise: see confirmed.h */
+    bool forked;                 /* likewise: see comparison.h */
+    bool awaits_answer;          /* likewise */
     bool new_identity;           /* the data directory has none and needs one */
     bool query_status;           /* query the status again soon: the plan waits for a change of it */
     bool work_begins;            /* the worker gets `work`, */

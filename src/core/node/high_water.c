@@ -21,14 +21,48 @@ static struct wal_memory high_water_recall(const struct node_view *view)
                                                               : (struct wal_memory){ .directory = view->directory };
 }
 
-/* A status query describes the data with the present identity only while nothing is replacing that data. */
-static bool high_water_may_observe(const struct node_view *view, const struct cluster *cluster)
+bool high_water_differs(const struct node_view *view)
+{
+    return high_water_recall(view).differs;
+}
+
+struct wal_record high_water_record(const struct node_view *view)
+{
+    const struct high_water mark = high_water_of(view);
+
+    return mark.record.end.at != 0 ? mark.record
+                                   : (struct wal_record){ .timeline = mark.end.timeline, .end = mark.end.lsn };
+}
+
+bool high_water_may_observe(const struct node_view *view, const struct cluster *cluster)
 {
     if (cluster->cluster_id == 0 || view->directory.no == 0 || directory_is_unpermitted(view->directory))
         return false;
     if (node_acts(view, ACT_REWIND) || node_acts(view, ACT_CLONE) || work_owns_data(&view->work))
         return false;
     return !node_other_system(cluster, &view->pg) && !view->pg.needs_wal && view->pg.volumes == VOLUMES_COMPLETE;
+}
+
+bool high_water_ran_as_primary(const struct node_view *view, const struct cluster *cluster)
+{
+    const struct pg_status *pg = &view->pg;
+    const struct high_water mark = high_water_of(view);
+
+    return pg->state == PG_STOPPED && pg->was_primary && !pg->unstarted_copy && !mark.wrote && mark.end.lsn.at != 0 &&
+           pg->timeline.no == mark.end.timeline.no && cluster->primary.node_id != view->node_id &&
+           !cluster_gave_to(cluster, view->node_id, pg->timeline) && high_water_may_observe(view, cluster);
+}
+
+/* A later timeline ends the finding, since only an accepted loss leads there. So does the return of the right files. */
+static void high_water_check_record(struct node_view *view)
+{
+    const struct wal_record record = high_water_record(view);
+    const enum wal_match match = wal_record_match(record, view->evidence.found);
+
+    if (view->pg.timeline.no > record.timeline.no)
+        view->wal.differs = false;
+    else if (wal_record_equals(record, view->evidence.expected) && match != MATCH_UNKNOWN)
+        view->wal.differs = match == MATCH_DIFFERENT;
 }
 
 /*
@@ -110,11 +144,25 @@ static void high_water_raise(struct node_view *view, struct lsn flushed)
 
 void high_water_observe_status(struct node_view *view, const struct cluster *cluster)
 {
-    if (!high_water_may_observe(view, cluster))
+    const struct wal_record newest = view->evidence.flushed;
+    struct high_water *mark = &view->high_water;
+
+    if (!high_water_may_observe(view, cluster) || high_water_ran_as_primary(view, cluster))
         return;
     view->wal = high_water_recall(view);
     high_water_compare(view);
+    high_water_check_record(view);
+    /* An operator has chosen this node's side of the fork. */
+    if (mark->forked && view->pg.state == PG_PRIMARY && cluster_is_primary(cluster, view->node_id))
+        mark->forked = false;
+    if (view->wal.differs || high_water_of(view).forked)
+        return;
     high_water_raise(view, view->pg.flushed);
+    if (newest.end.at != mark->record.end.at &&
+        wal_point_cmp((struct wal_point){ newest.timeline, newest.end }, high_water_of(view).end) == 0) {
+        mark->record = newest;
+        view->high_water_unsaved = true;
+    }
 }
 
 /* The furthest position on this timeline that an election has named, or that another member reports. */
@@ -130,6 +178,10 @@ static struct lsn high_water_of_others(const struct node_view *view, const struc
         const struct report *report = view->reports[i];
         if (!report || report->directory.no == 0 || !directory_is(report->directory, cluster->members[i].directory) ||
             !cluster_owns_wal(cluster, &report->history, report->timeline))
+            continue;
+        /* More WAL proves a loss only if it continues this node's. */
+        if (report->comparison.foreign || comparison_disagrees(view, i) ||
+            comparison_ask(view, report) == MATCH_PENDING)
             continue;
         if (report->wal_check.end.timeline.no == timeline.no)
             furthest = lsn_max(furthest, report->wal_check.end.lsn);
@@ -169,7 +221,7 @@ struct wal_check high_water_check(const struct node_view *view)
 
     return (struct wal_check){
         .end = memory.end,
-        .is_short = memory.short_at.at != 0,
+        .is_short = memory.short_at.at != 0 || memory.differs || high_water_of(view).forked,
         /* Either sign alone has harmless causes, such as a missing pg_waldump or a transaction with many savepoints. */
         .broken = memory.broken || (memory.unreadable && memory.unopened),
         .unstartable = repair_due(&view->repair),
@@ -184,7 +236,16 @@ bool high_water_describe(const struct node_view *view, char ret_text[TEXT_SIZE])
     ret_text[0] = '\0';
     if (check.broken)
         (void)text_copy(ret_text, TEXT_SIZE, "WAL that its recovery needs is damaged or missing in pg_wal");
-    else if (check.is_short)
+    else if (high_water_of(view).forked)
+        (void)text_copy(ret_text, TEXT_SIZE,
+                        "its WAL differs from the primary's on the same timeline: one of the two was reverted to a "
+                        "snapshot, reset, or written to by hand");
+    else if (high_water_differs(view))
+        (void)text_print(ret_text, TEXT_SIZE,
+                         "its WAL does not continue what the node had flushed up to " LSN_FORMAT
+                         ": it was replaced, for example by pg_resetwal",
+                         LSN_PARTS(view->high_water.end.lsn));
+    else if (check.is_short && comparison_ask(view, view->primary) != MATCH_DAMAGED)
         (void)text_print(ret_text, TEXT_SIZE,
                          "its WAL is damaged, missing or outdated: it ends at " LSN_FORMAT
                          ", but the node had flushed it up to " LSN_FORMAT,
@@ -209,8 +270,12 @@ bool node_replaces_damaged(struct node_turn *turn)
 {
     const struct node_view *view = turn->view;
     const struct wal_check check = high_water_check(view);
+    const struct high_water mark = high_water_of(view);
+    const enum wal_match match = comparison_ask(view, node_primary_report(turn));
+    /* If the primary lacks the marked record too, its stream has replaced that record, and the data is kept. */
+    const bool replaced = high_water_differs(view) && match != MATCH_PENDING && match != MATCH_DIFFERENT;
 
-    if (!(check.broken || (check.is_short && high_water_of(view).wrote)) ||
+    if (mark.forked || !(check.broken || replaced || (check.is_short && mark.wrote)) ||
         (view->pg.state != PG_STOPPED && view->pg.state != PG_STANDBY))
         return false;
     if (view->pg.state == PG_STANDBY) {
@@ -240,6 +305,8 @@ bool node_restarts_stuck(struct node_turn *turn)
             node_because(turn, WHY_WAL_DAMAGED, "a restart has not repaired its WAL: " RUN_REINIT);
         return true;
     }
+    if (node_awaits_comparison(turn))
+        return true;
     node_want(turn, ACT_STOP, STOP_TIMEOUT_US, NULL)->stop_fast_us = STOP_TIMEOUT_US / 2;
     node_because(turn, WHY_WAL_DAMAGED, "restarts, in order to receive the damaged WAL again");
     return true;

@@ -1,9 +1,10 @@
 /*
- * high_water.h - notices that a node's WAL has become shorter, whatever the cause (G3.21).
+ * high_water.h - notices that a node's WAL has become shorter or different, whatever the cause (G3.21, G3.22).
  *
  * The high-water mark is the furthest position that the node's server was seen to have flushed. It is kept outside the
  * data directory, and belongs to one identity of that directory, so a rewind or a clone begins a new mark. Whenever the
  * end of the WAL is known, it is compared with the mark. A node that has less is "short" until it has caught up.
+ * The mark also identifies a record, and rises only while pg_wal does not contradict that record.
  */
 #ifndef RAFTMGR_CORE_NODE_HIGH_WATER_H
 #define RAFTMGR_CORE_NODE_HIGH_WATER_H
@@ -18,6 +19,15 @@ struct high_water {
     bool wrote;                    /* the server wrote that record itself, as the primary */
     struct token unserved;         /* the node was elected under this token, and fenced before it could serve */
     struct wal_point confirmed;    /* the synchronous standbys have confirmed its WAL up to here (confirmed.h) */
+    struct wal_record record;      /* the one that ends at `end`, or an earlier one if that could not be read */
+    bool forked;                   /* a running primary had other WAL on this timeline (comparison.h) */
+};
+
+/* What was read from pg_wal together with the newest status. */
+struct mark_evidence {
+    struct wal_record expected; /* high_water_record() at that time, */
+    struct wal_lookup found;    /* and what is there now */
+    struct wal_record flushed;  /* the record at pg_status.flushed */
 };
 
 /* What this daemon has found out about the WAL of one data directory. */
@@ -25,6 +35,7 @@ struct wal_memory {
     struct directory_id directory;
     struct wal_point end; /* where the WAL ends; 0: not known, or the WAL is growing */
     struct lsn short_at;  /* the WAL ends here, below the mark; 0: the node is not short */
+    bool differs;         /* it does not continue the record of the mark */
     bool broken;          /* it ends before the data directory is consistent */
     bool unreadable;      /* pg_waldump could not read it */
     bool unopened;        /* the server has read all of it, and accepted no connections */
@@ -47,6 +58,14 @@ void high_water_observe_others(struct node_view *view, const struct cluster *clu
 /* Notes the result of an ACT_STOP, which may have read the WAL from disk. */
 void high_water_observe_stop(struct node_view *view, const struct pg_result *result, int64_t now_us);
 
+/* The newest status describes the data with the present identity, because nothing is replacing that data. */
+bool high_water_may_observe(const struct node_view *view, const struct cluster *cluster);
+/* The server was a standby at its mark, and has since run as a primary on a timeline that belongs to another node. */
+bool high_water_ran_as_primary(const struct node_view *view, const struct cluster *cluster);
+/* The WAL on disk contradicts the record of the mark. */
+bool high_water_differs(const struct node_view *view);
+/* The record that the WAL must contain. The mark of an earlier release has only a position. */
+struct wal_record high_water_record(const struct node_view *view);
 /* The mark of the present data directory; all zero if it has none. */
 struct high_water high_water_of(const struct node_view *view);
 /* What the node reports about its WAL. */

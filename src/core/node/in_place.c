@@ -15,7 +15,7 @@
 /*
  * The high-water mark may lack the last commits before a crash, but the synchronous standbys have them. So enough of
  * these must have told where their WAL ends, which raises the mark. After a clean shutdown, the control file names the
- * last record itself.
+ * last record itself. But if this daemon has not seen that shutdown, the host may have been reverted to a snapshot.
  */
 static bool in_place_awaits_standbys(const struct node_turn *turn)
 {
@@ -23,17 +23,30 @@ static bool in_place_awaits_standbys(const struct node_turn *turn)
     struct directory_id known[MEMBERS_MAX];
     uint32_t count = 0;
 
-    if (turn->view->pg.clean || cluster->format < 5)
+    if ((turn->view->pg.clean && turn->view->stop_watched) || cluster->format < 5)
         return false;
     for (uint32_t i = 0; i < cluster->requirement_count; i++)
         if (cluster->requirements[i].k == 0)
             return false;
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         const struct report *report = turn->view->reports[i];
-        if (report && report->wal_check.end.lsn.at != 0 && cluster->members[i].node_id != turn->view->node_id)
+        if (report && report->wal_check.end.lsn.at != 0 && cluster->members[i].node_id != turn->view->node_id &&
+            !report->comparison.foreign && comparison_ask(turn->view, report) != MATCH_PENDING)
             known[count++] = report->directory;
     }
     return !requirements_met(cluster, known, count);
+}
+
+/* Commits rest on a standby whose WAL differs from this node's. Only an election can tell which copy has them all. */
+static bool in_place_is_disputed(const struct node_turn *turn)
+{
+    const struct cluster *cluster = turn->cluster;
+
+    for (uint32_t i = 0; i < cluster->member_count; i++)
+        if (comparison_disagrees(turn->view, i) && !turn->view->reports[i]->comparison.foreign &&
+            cluster_requires(cluster, &cluster->members[i]))
+            return true;
+    return false;
 }
 
 static bool in_place_refuse(struct node_turn *turn, const char *reason)
@@ -67,10 +80,15 @@ bool node_may_start_in_place(struct node_turn *turn)
         node_because(turn, WHY_PRIMARY_RESTART, "checks its WAL on disk before the start");
         return false;
     }
+    if (in_place_is_disputed(turn))
+        return in_place_refuse(turn, "its WAL differs from that of a synchronous standby");
     if (!in_place_awaits_standbys(turn))
         return true;
+    /* A missing standby is no reason for a failover, which would empty the unlogged tables. It is compared later. */
+    if (view->pg.clean && !node_awaits_answer(turn, CHECK_PATIENCE_US))
+        return true;
     /* A status can show the end of the WAL before the result of the read arrives, which sets read_at_us. */
-    if (view->acting == ACT_STOP ||
+    if (view->pg.clean || view->acting == ACT_STOP ||
         turn->now_us - view->wal.read_at_us < assess_current_us(turn->cluster) + CHECK_PATIENCE_US) {
         turn->plan->healthy = true;
         node_because(turn, WHY_PRIMARY_RESTART, "waits for its standbys to tell where their WAL ends");

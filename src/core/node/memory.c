@@ -275,6 +275,17 @@ static void observe_remedy(struct node_view *view, const struct node_plan *plan,
     view->restart_until_us = now_us + RESTART_PATIENCE_US;
 }
 
+static void observe_comparison(struct node_view *view, const struct node_plan *plan, int64_t now_us)
+{
+    if (!plan->awaits_answer || view->comparison.waits_since_us == 0)
+        view->comparison.waits_since_us = plan->awaits_answer ? now_us : 0;
+    if (!plan->forked || high_water_of(view).forked)
+        return;
+    view->high_water = high_water_of(view);
+    view->high_water.directory = view->directory;
+    view->high_water.forked = view->high_water_unsaved = true;
+}
+
 void node_observe_plan(struct node_view *view, const struct cluster *cluster, const struct node_plan *plan,
                        int64_t now_us)
 {
@@ -293,6 +304,7 @@ void node_observe_plan(struct node_view *view, const struct cluster *cluster, co
     else if (cluster->primary.phase == PRIMARY_ELECTED && view->elected_since_us == 0)
         view->elected_since_us = now_us;
     observe_remedy(view, plan, now_us);
+    observe_comparison(view, plan, now_us);
     if (node_guard_is_due(view, cluster, now_us))
         view->guard_due_us = now_us;
     if (plan->prepare_stop && view->preparing_for != cluster->operation.at) {
@@ -422,6 +434,8 @@ static enum identity_change observe_effect(struct node_view *view, const struct 
         break;
     case ACT_CHECKPOINT:
         observe_checkpoint(view, cluster, result);
+        if (view->acting_why == WHY_PRIMARY_RESCUES && result->code != -(int)ERR_CANCELED)
+            view->comparison.rescued_at_us = now_us;
         /* A checkpoint that gave way to another action is written again. */
         if (view->restart == RESTART_CHECKPOINT && result->code != -(int)ERR_CANCELED)
             restart_go_on(view, view->prepares_stop ? RESTART_PREPARE : RESTART_STOP, now_us);

@@ -110,6 +110,16 @@ bool node_replaces_damaged(struct node_turn *turn);
 bool node_restarts_stuck(struct node_turn *turn);
 /* The elected node has not shown yet that its WAL is sound, so this standby does not connect to it. */
 bool node_awaits_replay(struct node_turn *turn);
+/* comparison.c: the running standby has replayed WAL from a stream while this daemon watched. */
+bool node_has_streamed(const struct node_view *view);
+/* disagreement.c: notes that the plan lacks an answer about its WAL. Returns false once it has waited for so long. */
+bool node_awaits_answer(struct node_turn *turn, int64_t patience_us);
+/* The primary has not confirmed this standby's last record yet, so the standby neither follows nor is rewound. */
+bool node_awaits_comparison(struct node_turn *turn);
+/* The primary's WAL is different or damaged. Returns true if the plan keeps the standby away from it. */
+bool node_keeps_own_wal(struct node_turn *turn);
+/* Plans a checkpoint, after which the running primary does not need the WAL that it has lost. False: none is due. */
+bool node_rescues_commits(struct node_turn *turn, const struct pg_conf *conf);
 /* stagger.c: returns true while this detached standby lets others connect to the elected node first. */
 bool node_awaits_other_standbys(struct node_turn *turn);
 /* in_place.c: the WAL of the stopped primary is complete. Otherwise the plan checks it, or asks for a failover. */

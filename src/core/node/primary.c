@@ -410,6 +410,8 @@ static void keep_primary(struct node_turn *turn)
     }
     node_conf_detached(turn, &conf);
     conf.agent_only = view->in_place && conf.sync_count > 0;
+    if (node_rescues_commits(turn, &conf))
+        return;
     if (!view->pg.conf_present) {
         (void)node_want(turn, ACT_ADOPT, START_TIMEOUT_US, &conf);
         node_because(turn, WHY_PRIMARY_ADOPT, NULL);

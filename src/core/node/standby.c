@@ -3,134 +3,17 @@
  *
  * A standby is pointed at a primary only once its own end of WAL lies on that primary's history. PostgreSQL compares
  * bare LSNs, so a diverged standby would confirm commits that it does not have (R6). The settings file names the
- * primary and the token under which the standby was pointed at it. While that token is current, the WAL is not compared
- * again, since streaming only extends it.
+ * primary and the token under which the standby was pointed at it. While that token is current, the histories are not
+ * compared again, since streaming only extends the WAL. Its last record is compared before each start (comparison.h).
  */
 #include "core/node/node.h"
 
 #include "core/history.h"
+#include "core/node/lineage.h"
 
 #define PROMOTION_FIRST_US 1500000    /* from the election */
 #define VERSION_NUMBERS_A_MAJOR 10000 /* server_version_num 150018 is PostgreSQL 15 */
 #define BACKUP_TRIES 3
-
-enum comparison { COMPARE_UNKNOWN, COMPARE_FOLLOW, COMPARE_DIVERGED };
-
-/*
- * An operator has written this data directory off. The node counts again after a rewind or clone has given it a new
- * identity.
- */
-static bool written_off(const struct node_turn *turn)
-{
-    return turn->self->written_off && directory_is(turn->view->directory, turn->self->directory);
-}
-
-static bool standby_is_attached(const struct node_turn *turn)
-{
-    const struct pg_status *pg = &turn->view->pg;
-    const struct report *primary = node_primary_report(turn);
-    /* It has followed before the promotion, or has used the archive. Only the primary's history shows the real fork. */
-    bool beyond = primary && pg->state == PG_STANDBY && !pg->from_files && pg->timeline.no != 0 &&
-                  history_leaves_before(&primary->history, pg->timeline, pg->end);
-    /* A server that was promoted by hand has WAL of its own, even if its settings name the primary. */
-    bool own_way = !cluster_owns_wal(turn->cluster, &pg->history, pg->timeline) ||
-                   pg->timeline.no > turn->cluster->primary.timeline.no || (pg->state == PG_STOPPED && pg->was_primary);
-
-    return !own_way && !beyond && !written_off(turn) && !directory_is_unpermitted(turn->view->directory) &&
-           node_follows(turn->cluster, pg);
-}
-
-/*
- * The election has already compared the WAL that this standby reported under the fence. But if it or the winner has a
- * torn record behind the elected position, only the promotion shows whether that stays torn.
- */
-static bool compared_by_election(const struct node_turn *turn)
-{
-    const struct fence_report *report = &turn->view->fence;
-    const struct primary *primary = &turn->cluster->primary;
-    const struct report *winner = turn->view->primary;
-    const struct pg_status *pg = &turn->view->pg;
-
-    if (winner && winner->pg_state == PG_STANDBY && lsn_cmp(winner->end, primary->position) > 0)
-        return false;
-    return token_is(report->token, primary->token) && report->data &&
-           directory_is(report->directory, turn->view->directory) && report->timeline.no == primary->from_timeline.no &&
-           lsn_cmp(report->end, primary->position) <= 0 && lsn_cmp(report->end, pg->end) == 0 &&
-           (pg->torn_end.at == 0 || lsn_cmp(pg->torn_end, primary->position) < 0);
-}
-
-const struct report *node_primary_report(const struct node_turn *turn)
-{
-    const struct report *report = turn->view->primary;
-    const struct primary *primary = &turn->cluster->primary;
-
-    if (!report || primary->phase != PRIMARY_ACTIVE || report->node_id != primary->node_id ||
-        !token_is(report->token, primary->token) || report->pg_state != PG_PRIMARY ||
-        report->timeline.no != primary->timeline.no)
-        return NULL;
-    return report;
-}
-
-static struct fork standby_fork_from(const struct pg_status *pg, const struct report *primary)
-{
-    return history_fork((struct lineage){ &pg->history, pg->timeline, pg->end },
-                        (struct lineage){ &primary->history, primary->timeline, primary->end });
-}
-
-/* Moves the fork back over timelines that have no WAL in this history, such as bridges. */
-static struct fork standby_skip_empty(const struct history *history, struct fork fork)
-{
-    for (uint32_t i = history->count; i-- > 1;)
-        if (history->rows[i].timeline.no == fork.timeline.no && history->rows[i].end.at == history->rows[i - 1].end.at)
-            fork.timeline = history->rows[i - 1].timeline;
-    return fork;
-}
-
-/*
- * Two standbys that are promoted by hand at the same position get equal histories for different WAL. If one of them has
- * begun a new epoch, no comparison shows the difference when the other one joins. And a new epoch forgets the stamps
- * of earlier winners, so only the primary's own WAL shows a twin of theirs.
- */
-static bool standby_may_be_twin(const struct node_turn *turn)
-{
-    const struct pg_status *pg = &turn->view->pg;
-    const struct report *primary = node_primary_report(turn);
-
-    if (!primary || pg->needs_wal)
-        return false;
-    struct fork fork = standby_skip_empty(&pg->history, standby_fork_from(pg, primary));
-    fork = standby_skip_empty(&primary->history, fork);
-    return cluster_adopted_timeline(turn->cluster, fork.timeline) ||
-           (cluster_owns_wal(turn->cluster, &pg->history, pg->timeline) &&
-            history_stamps_differ(&pg->history, &primary->history, fork.at));
-}
-
-static enum comparison standby_compare_wal(const struct node_turn *turn)
-{
-    const struct pg_status *pg = &turn->view->pg;
-    const struct report *primary = node_primary_report(turn);
-    /* While the settings name an upstream, a WAL receiver may start at any moment and move the end of WAL. */
-    bool held = pg->state != PG_STANDBY || (pg->conf_present && pg->conf.upstream == 0 && pg->conf_loaded);
-    /* After a rewind, `end` is no end of WAL. It says to which history the data belongs. */
-    bool final = pg->needs_wal || (pg->end_final && !pg->receiver && held);
-
-    if (token_is(turn->view->diverged_under, turn->cluster->primary.token) || written_off(turn))
-        return COMPARE_DIVERGED;
-    /*
-     * WAL of a promotion by hand. Its history may look like the cluster's, and the election did not count its report.
-     */
-    if (!cluster_owns_wal(turn->cluster, &pg->history, pg->timeline) ||
-        directory_is_unpermitted(turn->view->directory) || standby_may_be_twin(turn))
-        return final && primary ? COMPARE_DIVERGED : COMPARE_UNKNOWN;
-    if (final && compared_by_election(turn))
-        return COMPARE_FOLLOW;
-    if (!final || !primary)
-        return COMPARE_UNKNOWN;
-    if (pg->timeline.no == primary->timeline.no && lsn_cmp(pg->end, primary->end) > 0)
-        return COMPARE_UNKNOWN;
-    struct fork fork = standby_fork_from(pg, primary);
-    return fork.diverged || fork.timeline.no == 0 ? COMPARE_DIVERGED : COMPARE_FOLLOW;
-}
 
 /* A copy of the primary would not start with the programs of this host. */
 static bool other_major(const struct node_turn *turn, const struct report *primary)
@@ -149,7 +32,7 @@ static bool standby_fork_is_hidden(const struct node_turn *turn)
     const struct node_view *view = turn->view;
     bool shown = view->foreign_shown || !cluster_owns_wal(turn->cluster, &view->pg.history, view->pg.timeline);
 
-    return standby_may_be_twin(turn) || (directory_is_unpermitted(view->directory) && !shown);
+    return turn->plan->forked || standby_may_be_twin(turn) || (directory_is_unpermitted(view->directory) && !shown);
 }
 
 bool node_has_unproved_backup(const struct node_turn *turn)
@@ -235,7 +118,7 @@ static struct lsn standby_find_fork(const struct node_turn *turn)
 
     if (token_is(view->diverged_under, turn->cluster->primary.token))
         return view->diverged_at;
-    if (!primary || written_off(turn) || directory_is_unpermitted(view->directory) ||
+    if (!primary || standby_is_written_off(turn) || directory_is_unpermitted(view->directory) ||
         !cluster_owns_wal(turn->cluster, &pg->history, pg->timeline))
         return (struct lsn){ 0 };
     return standby_fork_from(pg, primary).at;
@@ -268,7 +151,7 @@ static void standby_rejoin_diverged(struct node_turn *turn)
 
     turn->plan->diverged_at = standby_find_fork(turn);
     turn->plan->diverged_under = turn->cluster->primary.token;
-    if (node_keeps_data(turn))
+    if (node_keeps_data(turn) || (!standby_fork_is_hidden(turn) && node_awaits_comparison(turn)))
         return;
     if (view->rejoin == REJOIN_FOLLOW) {
         node_because(turn, WHY_STANDBY_DIVERGED,
@@ -412,7 +295,7 @@ static void standby_start_server(struct node_turn *turn)
         node_because(turn, WHY_STANDBY_COMPARE, "needs WAL from a primary after its rewind");
         return;
     }
-    if (follow && node_awaits_replay(turn))
+    if (follow && (node_awaits_replay(turn) || node_awaits_comparison(turn)))
         return;
     if (follow) {
         node_conf_follow(turn, &conf);
@@ -460,7 +343,8 @@ static void follow_or_rework(struct node_turn *turn)
 
     switch (node_follows_predecessor(turn) ? COMPARE_FOLLOW : standby_compare_wal(turn)) {
     case COMPARE_FOLLOW:
-        if (standby_awaits_identity(turn) || node_awaits_replay(turn) || node_awaits_other_standbys(turn))
+        if (standby_awaits_identity(turn) || node_awaits_replay(turn) || node_awaits_comparison(turn) ||
+            node_awaits_other_standbys(turn))
             break;
         node_conf_follow(turn, &conf);
         (void)node_want(turn, ACT_CONFIGURE, RELOAD_TIMEOUT_US, &conf);
@@ -529,7 +413,8 @@ static bool standby_drops_torn_record(struct node_turn *turn)
         !(standby_is_attached(turn) || standby_compare_wal(turn) == COMPARE_FOLLOW))
         return false;
     node_conf_follow(turn, &conf);
-    return standby_awaits_identity(turn) || node_drops_torn_record(turn, &primary->history, &conf);
+    return standby_awaits_identity(turn) || (turn->view->pg.state == PG_STOPPED && node_awaits_comparison(turn)) ||
+           node_drops_torn_record(turn, &primary->history, &conf);
 }
 
 void node_standby(struct node_turn *turn)
@@ -569,7 +454,8 @@ void node_standby(struct node_turn *turn)
                          : "its timeline does not belong to the cluster: " RUN_REINIT);
         return;
     }
-    if (node_replaces_damaged(turn) || standby_replace_data(turn) || standby_drops_torn_record(turn))
+    if (node_replaces_damaged(turn) || (!standby_may_be_twin(turn) && node_keeps_own_wal(turn)) ||
+        standby_replace_data(turn) || standby_drops_torn_record(turn))
         return;
     switch (view->pg.state) {
     case PG_ABSENT:

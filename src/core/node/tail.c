@@ -20,7 +20,7 @@ static bool tail_continues_wal(const struct node_turn *turn, const struct member
 {
     const struct cluster *cluster = turn->cluster;
 
-    return token_is(report->token, cluster->token) && report->pg_state != PG_ABSENT &&
+    return token_is(report->token, cluster->token) && report->pg_state != PG_ABSENT && !report->comparison.foreign &&
            directory_is(report->directory, old->directory) && report->system_identifier == cluster->system_identifier &&
            report->timeline.no == turn->view->pg.timeline.no &&
            cluster_owns_wal(cluster, &report->history, report->timeline);

@@ -7,6 +7,7 @@
 #include "core/log/command.h"
 #include "core/node/catch_up.h"
 #include "core/node/change.h"
+#include "core/node/comparison.h"
 #include "core/node/confirmed.h"
 #include "core/node/high_water.h"
 #include "core/node/leave.h"
@@ -130,6 +131,8 @@ struct node_view {
     struct high_water high_water;
     bool high_water_unsaved;
     struct wal_memory wal;
+    struct mark_evidence evidence;
+    struct comparison_memory comparison;
     struct token seen_elected; /* of the newest election that this daemon has applied */
     struct token unpromoted;   /* it has seen this node elected under this token, and has seen no promotion since */
     struct sync_progress sync;

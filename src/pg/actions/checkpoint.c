@@ -98,6 +98,23 @@ static int checkpoint_mark_election(struct action *action, struct err *err)
     return action_query(action, sql.text, checkpoint_marked);
 }
 
+static bool checkpoint_needs_new_segment(const struct action *action)
+{
+    return action->what.new_segment;
+}
+
+static int checkpoint_filled(struct action *action, const struct conn_answer *answer, struct err *err)
+{
+    (void)action;
+    return answer->problem[0] ? err_set(err, ERR_DB_QUERY, "%s", answer->problem) : 0;
+}
+
+static int checkpoint_fill_segment(struct action *action, struct err *err)
+{
+    (void)err;
+    return action_query_patiently(action, RIGHTS_FILL_SEGMENT_SQL, checkpoint_filled);
+}
+
 static int checkpoint_run(struct action *action, struct err *err)
 {
     struct checkpoint *checkpoint = action->state;
@@ -235,6 +252,7 @@ static const struct step checkpoint_steps[] = {
     { "letting a WAL summarizer that fails end", checkpoint_rest_summarizer, checkpoint_rests_summarizer },
     { "connecting", action_connect_once, ALWAYS },
     { "marking the election in the WAL", checkpoint_mark_election, checkpoint_follows_election },
+    { "leaving a damaged WAL segment", checkpoint_fill_segment, checkpoint_needs_new_segment },
     { "running CHECKPOINT", checkpoint_run, ALWAYS },
     { "waiting for the target to replay", checkpoint_await_replay, checkpoint_hands_over },
     { "letting the archiver end its file", checkpoint_rest_archiver, checkpoint_rests_archiver },

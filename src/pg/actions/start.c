@@ -30,6 +30,7 @@
 #include "pg/files/received.h"
 #include "pg/files/restored.h"
 #include "pg/files/rewound.h"
+#include "pg/files/saved_wal.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/signal_files.h"
 #include "pg/files/start_file.h"
@@ -114,6 +115,11 @@ static int start_extend_segments(struct action *action, struct err *err)
         if (wal_file_is_segment(files.name) && file_size(files.path.text) < control.segment_bytes)
             (void)file_fill(files.path.text, FILE_WHOLE, control.segment_bytes, FILE_SYNC, NULL);
     return 0;
+}
+
+static int start_restore_saved_wal(struct action *action, struct err *err)
+{
+    return saved_wal_restore(action->config->data_directory, action->what.directory, err);
 }
 
 /* After its start as a standby, pg_control no longer shows that a server was promoted by hand (R36). */
@@ -487,6 +493,7 @@ static const struct step start_standby_steps[] = {
     { "removing WAL that the primary may not have", start_cut_wal, start_cuts_wal },
     { "removing a torn record", start_drop_torn_record, start_has_torn_record },
     { "extending truncated WAL segments", start_extend_segments, ALWAYS },
+    { "putting back WAL that was overwritten", start_restore_saved_wal, ALWAYS },
     { "making standby.signal", start_make_signal, ALWAYS },
     { "writing the settings file", start_write_settings, ALWAYS },
     { "writing pg_hba.conf for the agent only", start_write_hba, start_is_agent_only },

@@ -63,4 +63,10 @@ bool rights_is_superuser(const PGconn *connection);
 const char *rights_checkpoint_question(void);
 const char *rights_checkpoint_sql(const PGresult *answer);
 
+/* Fills the current WAL segment. Unlike pg_switch_wal(), this needs no privilege. */
+#define RIGHTS_FILL_SEGMENT_SQL                                                                                        \
+    "SELECT count(pg_logical_emit_message(false, 'raftmgr', repeat(' ', 8000))) FROM pg_settings, generate_series(0,"  \
+    " (setting::int8 - (pg_current_wal_insert_lsn() - '0/0')::int8 % setting::int8) / 8000)"                           \
+    " WHERE name = 'wal_segment_size'"
+
 #endif

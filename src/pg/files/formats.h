@@ -73,8 +73,9 @@ struct control_recovery {
 #define PAGE_ADDRESS 8    /* the position of the page in the WAL */
 #define PAGE_CONTINUED 16 /* what is left of a record that began on an earlier page */
 #define PAGE_HEADER_BYTES 24
-#define PAGE_SYSTEM 24 /* only the first page of a segment has these two */
+#define PAGE_SYSTEM 24 /* only the first page of a segment has these three */
 #define PAGE_SEGMENT_BYTES 32
+#define PAGE_BLOCK_BYTES 36
 #define PAGE_HEADER_FIRST_BYTES 40
 
 static inline bool page_is_known(const void *page)

@@ -73,15 +73,6 @@ void history_read_stamps(const char *data_directory, struct history *history, st
     }
 }
 
-struct timeline history_timeline_at(const struct history *history, struct timeline timeline, struct lsn end)
-{
-    for (uint32_t i = 0; i < history->count; i++) {
-        if (end.at <= history->rows[i].end.at)
-            return history->rows[i].timeline;
-    }
-    return timeline;
-}
-
 bool history_exists(const char *data_directory, struct timeline timeline)
 {
     return file_exists(history_path(data_directory, timeline).text);

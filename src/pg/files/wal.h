@@ -6,6 +6,7 @@
 #define RAFTMGR_PG_FILES_WAL_H
 
 #include "base/path.h"
+#include "core/history.h"
 #include "core/wal_files.h"
 #include "pg/files/control.h"
 
@@ -36,9 +37,6 @@ int history_read(const char *data_directory, struct timeline timeline, struct hi
  * before *from are left out; it moves behind each row that another call need not try again. */
 void history_read_stamps(const char *data_directory, struct history *history, struct timeline timeline, struct lsn end,
                          struct lsn *from);
-
-/* The timeline of the record that ends at `end`, in a log that follows `history` up to `timeline`. */
-struct timeline history_timeline_at(const struct history *history, struct timeline timeline, struct lsn end);
 
 /* Makes placeholder histories ("1<tab>0/28<tab>reserved"), durably, for the numbers between own and reserved that have
  * no history. The server then promotes to `reserved` (R9). ERR_REFUSED when that number cannot be next. */

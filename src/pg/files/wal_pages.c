@@ -111,6 +111,44 @@ struct lsn wal_pages_whole_end(const struct segments *segments, struct lsn from,
     return (struct lsn){ end == till.at ? end : 0 };
 }
 
+/* Walks the records that begin on this page, from the end of a record to the byte at `at`. Returns the last one, or 0.
+ */
+static uint64_t page_find_start(const struct segments *segments, const uint8_t *page, uint64_t end, uint64_t at)
+{
+    uint64_t start = 0;
+
+    while (end <= at && page_is_at(page, page_of(end))) {
+        const size_t offset = record_offset(segments, end);
+        if (u32_at(page, offset) < RECORD_HEADER_BYTES)
+            break;
+        start = page_of(end) + offset;
+        end = wal_record_end(end, record_aligned(u32_at(page, offset)), segments->bytes);
+    }
+    return start;
+}
+
+struct lsn wal_pages_record_start(const struct segments *segments, uint64_t at)
+{
+    uint8_t page[PAGE_BYTES];
+    uint64_t begin = page_of(at);
+    uint64_t end = page_open(segments, begin, page);
+
+    if (end == NO_WAL) {
+        begin = pages_find_row(segments, begin - begin % segments->bytes, begin, NO_WAL) - PAGE_BYTES;
+        end = page_open(segments, begin, page);
+    }
+    const uint64_t start = page_find_start(segments, page, end, at);
+    if (start != 0 || end == NO_WAL || end == begin)
+        return (struct lsn){ start };
+    /* The record begins on an earlier page. The search widens step by step, because most records are short. */
+    uint64_t step = PAGE_BYTES;
+    for (; step <= begin && page_open(segments, begin - step, page) == end; step *= 2)
+        begin -= step;
+    begin = pages_find_row(segments, step <= begin ? begin - step + PAGE_BYTES : 0, begin, end) - PAGE_BYTES;
+    end = page_open(segments, begin, page);
+    return (struct lsn){ page_find_start(segments, page, end, at) };
+}
+
 /* Behind the end of WAL, a page may still have the bytes of an old segment. They seldom point to the record before. */
 static bool record_may_follow(const uint8_t *page, size_t offset, struct lsn end)
 {

@@ -40,6 +40,12 @@ bool page_may_switch(const uint8_t *page, bool first);
 struct lsn wal_pages_whole_end(const struct segments *segments, struct lsn from, struct lsn till);
 
 /*
+ * Returns where the last record begins that may contain the byte at `at`, or 0 if the pages do not show that. The
+ * caller verifies the record. The zeroes after a switch belong to the switch record.
+ */
+struct lsn wal_pages_record_start(const struct segments *segments, uint64_t at);
+
+/*
  * The last whole record ends at `end`. If the next one is there up to a multiple of `unit`, which is the size of a page
  * or of a segment, and goes on behind it: that position. Otherwise 0.
  */

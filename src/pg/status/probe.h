@@ -140,7 +140,8 @@ struct probe {
     struct wal_end wal_end;    /* for pg_status.end */
     struct wal_end stored_end; /* for pg_status.stored */
     struct wal_watch wal_watch;
-    uv_timer_t wake_timer; /* wakes startup for a while after a change of its upstream */
+    struct lsn recoverable_at; /* the segment that recoverable_check() reads next */
+    uv_timer_t wake_timer;     /* wakes startup for a while after a change of its upstream */
     int64_t wake_since_us;
     struct timeline wake_timeline; /* of the server at that time */
     int64_t wake_until_us;

@@ -17,6 +17,7 @@
 #include "pg/files/wal_pages.h"
 #include "pg/files/wal_tail.h"
 #include "pg/status/health.h"
+#include "pg/status/recoverable.h"
 #include "pg/status/server_log.h"
 #include "pg/status/standby_end.h"
 #include "pg/status/unopened.h"
@@ -299,6 +300,7 @@ static void pg_status_clear_running(struct pg_status *status)
     status->stored = (struct stored_wal){ 0 };
     status->needs_wal = false;
     status->can_rewind_again = false;
+    status->unrecoverable.at = 0;
     status->flushed.at = 0;
     status->wal_broken = status->unopened = false;
     status->receiver = false;
@@ -519,6 +521,7 @@ void pg_status_from_answer(struct probe *probe, const struct status_answer *answ
         pg_status_set_timeline(probe, answer->inserting);
     }
     status->flushed = pg_status_find_flushed(probe, answer);
+    recoverable_check(probe, answer->segment_bytes);
     if (!status->conf_present && !answer->in_recovery)
         status->conf.sync_count = pg_status_count_awaited(answer->sync_names); /* for sync_set_inherit() */
     status->walsender_count = answer->walsender_count;

@@ -10,6 +10,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "core/units.h"
+#include "pg/connections/rights.h"
 #include "worker/restore/recovery.h"
 
 #define AWAITED_US (60 * SECOND_US)   /* for the archiver to take one more file */
@@ -23,11 +24,7 @@
 
 #define MARK_SQL "SELECT pg_logical_emit_message(true, 'raftmgr', 'restore')"
 #define SWITCH_SQL "SELECT pg_switch_wal() WHERE NOT pg_is_in_recovery()"
-/* Any role may do this: it fills the present segment. */
-#define FILL_SQL                                                                                                       \
-    "SELECT count(pg_logical_emit_message(false, 'raftmgr', repeat(' ', 8000))) FROM pg_settings, generate_series(0,"  \
-    " (setting::int8 - (pg_current_wal_insert_lsn() - '0/0')::int8 % setting::int8) / 8000)"                           \
-    " WHERE name = 'wal_segment_size'; " MARK_SQL
+#define FILL_SQL RIGHTS_FILL_SEGMENT_SQL "; " MARK_SQL
 #define ARCHIVED_SQL "SELECT last_archived_wal FROM pg_stat_archiver"
 
 /* Where the WAL breaks off, and why. */

@@ -1,0 +1,205 @@
+/* comparison.c - the questions and answers about records. See comparison.h; disagreement.c has the consequences. */
+#include "core/node/comparison.h"
+
+#include "core/node/node.h"
+
+#define SAVE_AFTER_US INT64_C(2000000) /* most interruptions of a stream are shorter */
+
+void comparison_observe(struct node_view *view, int64_t now_us)
+{
+    struct comparison_memory *memory = &view->comparison;
+    const struct pg_status *pg = &view->pg;
+    const bool advanced = lsn_cmp(pg->replayed, memory->replayed) != 0;
+
+    if (memory->directory.no != view->directory.no)
+        *memory = (struct comparison_memory){ .directory = view->directory };
+    /* Replay checks the link between two records, so only WAL that it has passed fits the upstream's. */
+    if (pg->state == PG_STANDBY && pg->receiver_streaming && advanced && memory->replayed.at != 0)
+        memory->streamed_by = pg->postmaster_started_us;
+    if (pg->state != PG_STANDBY || pg->receiver_streaming || advanced)
+        memory->idle_since_us = now_us;
+    memory->replayed = pg->state == PG_STANDBY && !pg->from_files ? pg->replayed : (struct lsn){ 0 };
+}
+
+/* WAL from a promotion by hand is recognized by its timeline, and is not compared (G3.9). */
+static bool comparison_is_possible(const struct node_view *view, const struct cluster *cluster)
+{
+    return high_water_may_observe(view, cluster) && view->pg.state != PG_ABSENT && view->pg.timeline.no != 0 &&
+           !view->pg.unstarted_copy && !high_water_ran_as_primary(view, cluster) &&
+           cluster_owns_wal(cluster, &view->pg.history, view->pg.timeline);
+}
+
+struct wal_record comparison_choose_last(const struct node_view *view, const struct cluster *cluster)
+{
+    const struct pg_status *pg = &view->pg;
+    const struct report *primary = view->primary;
+    const struct wal_record marked = high_water_of(view).record;
+    struct wal_point end = high_water_check(view).end;
+
+    if (pg->state == PG_PRIMARY || !comparison_is_possible(view, cluster))
+        return (struct wal_record){ 0 };
+    if (high_water_differs(view))
+        return marked; /* the answer shows whether this node or the primary has left the known WAL */
+    if (pg->state == PG_STANDBY && !pg->from_files && (pg->replay_starved || view->wal.stuck.lasts))
+        end = (struct wal_point){ history_timeline_at(&pg->history, pg->timeline, pg->replayed), pg->replayed };
+    else if (end.lsn.at == 0)
+        end = (struct wal_point){ marked.timeline, marked.end };
+    /* The primary cannot have what follows a fork. But pg_rewind relies on equal WAL up to there. */
+    for (uint32_t i = 0; primary && primary->pg_state == PG_PRIMARY && i < primary->history.count; i++)
+        if (primary->history.rows[i].timeline.no == end.timeline.no && primary->history.rows[i].end.at < end.lsn.at &&
+            history_timeline_at(&pg->history, end.timeline, primary->history.rows[i].end).no == end.timeline.no)
+            end.lsn = primary->history.rows[i].end;
+    const struct wal_record known[] = { marked, view->comparison.last };
+    for (size_t i = 0; i < ARRAY_LEN(known); i++)
+        if (known[i].timeline.no == end.timeline.no && known[i].end.at == end.lsn.at)
+            return known[i];
+    return (struct wal_record){ .timeline = end.timeline, .end = end.lsn };
+}
+
+bool comparison_take_question(struct node_view *view, const struct cluster *cluster, uint32_t index, int64_t now_us)
+{
+    struct wal_question *question = &view->comparison.questions[index];
+    const struct report *other = view->reports[index];
+    const struct pg_status *pg = &view->pg;
+
+    if (!other || other->comparison.last.end.at == 0 ||
+        (pg->receiver_streaming && other->node_id != cluster->primary.node_id)) {
+        question->answer.node_id = 0;
+        return false;
+    }
+    const struct wal_record record = other->comparison.last;
+    if (question->answer.node_id != other->node_id || !wal_record_equals(question->answer.record, record) ||
+        question->stuck != other->comparison.stuck)
+        *question = (struct wal_question){ .answer = { other->node_id, MATCH_PENDING, record },
+                                           .stuck = other->comparison.stuck,
+                                           .asked_at_us = now_us };
+    /* A sound stream names a new record in each report, so only one that stands still is worth the read. */
+    if (question->judged_at_us == pg->at_us ||
+        (other->receiver_streaming && (question->answer.match == MATCH_SAME || pg->at_us <= question->asked_at_us)))
+        return false;
+    question->judged_at_us = pg->at_us;
+    question->answer.match = MATCH_UNKNOWN;
+    return comparison_is_possible(view, cluster) && !high_water_differs(view) &&
+           other->system_identifier == pg->system_identifier &&
+           history_contains(&pg->history, pg->timeline, record.timeline, record.end) &&
+           history_timeline_at(&pg->history, pg->timeline, record.end).no == record.timeline.no;
+}
+
+/* A running primary has flushed all that it has ever sent, so it can also judge what it does not find. */
+static enum wal_match comparison_judge_as_primary(const struct pg_status *pg, const struct wal_question *question,
+                                                  struct wal_lookup at, struct wal_lookup next)
+{
+    const struct wal_record record = question->answer.record;
+    const enum wal_match match = wal_record_match(record, at);
+    const uint64_t segment_bytes = pg->wal.room.segment_bytes;
+
+    if (lsn_cmp(record.end, pg->end) > 0) {
+        if (pg->at_us > question->asked_at_us)
+            return MATCH_DIFFERENT;
+        return match == MATCH_UNKNOWN ? MATCH_PENDING : match; /* the status may be older than that record */
+    }
+    const bool sent_again = segment_bytes == 0 || record.end.at % segment_bytes != 0;
+    const bool damaged = (at.result == LOOKUP_INVALID && sent_again) ||
+                         (next.result == LOOKUP_INVALID && lsn_cmp(record.end, pg->flushed) < 0);
+    return damaged && match != MATCH_DIFFERENT ? MATCH_DAMAGED : match;
+}
+
+void comparison_answer(struct node_view *view, struct wal_question *question, struct wal_lookup at,
+                       struct wal_lookup next)
+{
+    const struct pg_status *pg = &view->pg;
+    struct wal_answer *answer = &question->answer;
+
+    answer->match = wal_record_match(answer->record, at);
+    if (answer->record.timeline.no != pg->timeline.no)
+        return;
+    if (pg->state == PG_PRIMARY && !pg->from_files)
+        answer->match = comparison_judge_as_primary(pg, question, at, next);
+    else if (answer->match == MATCH_UNKNOWN && node_acts(view, ACT_START_PRIMARY))
+        answer->match = MATCH_PENDING;
+}
+
+/* Each change of a report is sent at once. So an answer is left out unless it is bad, or the other member waits for it.
+ */
+void comparison_report(const struct node_view *view, const struct cluster *cluster, struct comparison_report *ret)
+{
+    const struct comparison_memory *memory = &view->comparison;
+    const struct pg_status *pg = &view->pg;
+    const int32_t primary = cluster->primary.node_id;
+
+    if (memory->last.checksum != 0)
+        ret->last = memory->last;
+    ret->stuck = pg->state == PG_STANDBY && lsn_cmp(pg->replayed, view->wal.stuck.at) == 0;
+    ret->watched = node_has_streamed(view);
+    ret->foreign = high_water_of(view).forked || high_water_differs(view);
+    ret->unrecoverable = pg->unrecoverable.at != 0;
+    for (uint32_t i = 0; i < cluster->member_count; i++) {
+        const struct wal_answer *answer = &memory->questions[i].answer;
+        const struct report *other = view->reports[i];
+        if (!other || answer->node_id != other->node_id || answer->match == MATCH_PENDING)
+            continue;
+        const bool awaited = primary == view->node_id ? !cluster_fenced(cluster) && !other->receiver_streaming
+                                                      : primary == other->node_id && other->pg_state == PG_STOPPED;
+        if (awaited || answer->match >= MATCH_DIFFERENT)
+            ret->answers[ret->count++] = *answer;
+    }
+}
+
+bool node_has_streamed(const struct node_view *view)
+{
+    return view->pg.state == PG_STANDBY && view->comparison.streamed_by != 0 &&
+           view->comparison.streamed_by == view->pg.postmaster_started_us;
+}
+
+enum wal_match comparison_ask(const struct node_view *view, const struct report *other)
+{
+    if (view->comparison.last.checksum == 0 || (other && other->release.format_max < 6))
+        return MATCH_UNKNOWN;
+    return other ? wal_answer_find(&other->comparison, view->node_id, view->comparison.last) : MATCH_PENDING;
+}
+
+bool comparison_disagrees(const struct node_view *view, uint32_t index)
+{
+    const struct wal_answer *own = &view->comparison.questions[index].answer;
+    const struct report *other = view->reports[index];
+
+    return other && ((own->node_id == other->node_id && own->match == MATCH_DIFFERENT) ||
+                     comparison_ask(view, other) == MATCH_DIFFERENT);
+}
+
+enum saving comparison_plan_saving(const struct node_view *view, const struct cluster *cluster, int64_t now_us)
+{
+    const struct comparison_memory *memory = &view->comparison;
+    const struct pg_status *pg = &view->pg;
+
+    if (cluster->operation.kind != OPERATION_NONE || !high_water_may_observe(view, cluster) ||
+        high_water_of(view).forked || high_water_differs(view))
+        return SAVING_NOTHING;
+    const bool passed = node_has_streamed(view) && pg->receiver_streaming && pg->replayed.at > memory->saved.at;
+    if (pg->state == PG_PRIMARY || passed)
+        return memory->tidy ? SAVING_NOTHING : SAVING_DROP;
+    if (memory->replayed.at == 0 || !pg->replay_starved || pg->conf.upstream == 0 ||
+        lsn_cmp(pg->replayed, memory->saved) == 0)
+        return SAVING_NOTHING;
+    const bool stuck = lsn_cmp(pg->replayed, view->wal.stuck.at) == 0;
+    return stuck || now_us - memory->idle_since_us >= SAVE_AFTER_US ? SAVING_WRITE : SAVING_NOTHING;
+}
+
+bool comparison_describe(const struct node_view *view, char ret_text[TEXT_SIZE])
+{
+    ret_text[0] = '\0';
+    for (uint32_t i = 0; i < MEMBERS_MAX; i++) {
+        const struct wal_answer *answer = &view->comparison.questions[i].answer;
+        if (answer->node_id != 0 && answer->match == MATCH_DAMAGED)
+            (void)text_print(ret_text, TEXT_SIZE,
+                             "its pg_wal is damaged at " LSN_FORMAT ", so no standby or restore can pass that "
+                             "position: take a new base backup",
+                             LSN_PARTS(answer->record.end));
+    }
+    if (view->pg.unrecoverable.at != 0)
+        (void)text_print(ret_text, TEXT_SIZE,
+                         "its pg_wal is damaged at " LSN_FORMAT ", or files were deleted there. It could not recover "
+                         "from a crash until a checkpoint has ended: do not stop it, and take a new base backup",
+                         LSN_PARTS(view->pg.unrecoverable));
+    return ret_text[0] != '\0';
+}

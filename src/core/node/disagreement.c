@@ -1,0 +1,100 @@
+/*
+ * disagreement.c - keeps both copies when the WAL of a standby and that of the primary differ (G3.22, G3.23).
+ *
+ * A WAL receiver would overwrite the standby's copy, and a rewind would discard it. Neither begins before the primary
+ * has answered. If the answer is bad, the standby runs without an upstream, so that an operator can read its data.
+ */
+#include "core/node/node.h"
+
+#define ANSWER_PATIENCE_US INT64_C(3000000)
+#define RESCUE_AGAIN_US INT64_C(10000000)
+#define ISOLATE_STOP_US INT64_C(10000000)
+
+bool node_awaits_answer(struct node_turn *turn, int64_t patience_us)
+{
+    const int64_t since_us = turn->view->comparison.waits_since_us;
+
+    turn->plan->awaits_answer = true;
+    return since_us == 0 || turn->now_us - since_us < patience_us;
+}
+
+bool node_awaits_comparison(struct node_turn *turn)
+{
+    const struct node_view *view = turn->view;
+    const struct report *primary = view->primary;
+    const enum wal_match match = comparison_ask(view, primary);
+    const bool reading = view->pg.state == PG_STOPPED && view->pg.stored.reading;
+
+    if (view->acting == ACT_START_STANDBY || view->acting == ACT_REWIND || view->acting == ACT_CLONE)
+        return false;
+    /* The first commits wait for a standby that has streamed until this election, which has compared it. */
+    if (node_has_streamed(view) && turn->cluster->operation.kind != OPERATION_NONE)
+        return false;
+    if ((match != MATCH_PENDING && !reading) ||
+        !node_awaits_answer(turn, assess_current_us(turn->cluster) + (primary ? ANSWER_PATIENCE_US : 0)))
+        return false;
+    node_because(turn, WHY_STANDBY_COMPARE, NULL);
+    return true;
+}
+
+/* The restart puts saved WAL back, in case a WAL receiver has been quicker than the comparison. */
+static void disagreement_isolate(struct node_turn *turn, bool restarts)
+{
+    const struct pg_status *pg = &turn->view->pg;
+    struct pg_conf conf;
+
+    node_conf_detached(turn, &conf);
+    if (pg->state == PG_STOPPED)
+        node_want(turn, ACT_START_STANDBY, REPLAY_TIMEOUT_US, &conf)->confirm_us = CONFIRM_TIMEOUT_US;
+    else if (pg->conf.upstream != 0 && restarts)
+        node_want(turn, ACT_STOP, STOP_TIMEOUT_US, NULL)->stop_fast_us = ISOLATE_STOP_US;
+    else if (pg->conf.upstream != 0)
+        (void)node_want(turn, ACT_DETACH, CONFIRM_TIMEOUT_US, &conf);
+}
+
+bool node_keeps_own_wal(struct node_turn *turn)
+{
+    const struct node_view *view = turn->view;
+    const struct report *primary = node_primary_report(turn);
+    const enum wal_match match = comparison_ask(view, primary);
+    const struct high_water mark = high_water_of(view);
+
+    if ((view->pg.state != PG_STOPPED && view->pg.state != PG_STARTING && view->pg.state != PG_STANDBY) ||
+        view->pg.needs_wal)
+        return false;
+    turn->plan->forked = mark.forked || match == MATCH_DIFFERENT;
+    if (turn->plan->forked) {
+        if (!node_keeps_commits(turn))
+            return false;
+        disagreement_isolate(turn, true);
+        return true;
+    }
+    /* Only the answer of a running primary is final, because an elected or stopped one may still be replaced. */
+    if (high_water_differs(view) || comparison_ask(view, view->primary) == MATCH_DIFFERENT ||
+        (view->primary && view->primary->comparison.foreign)) {
+        disagreement_isolate(turn, high_water_differs(view));
+        node_because(turn, WHY_STANDBY_COMPARE, NULL);
+        return true;
+    }
+    if (match != MATCH_DAMAGED || (view->pg.receiver_streaming && !view->wal.stuck.lasts))
+        return false;
+    disagreement_isolate(turn, false);
+    if (primary && primary->comparison.unrecoverable)
+        node_because(turn, WHY_UPSTREAM_DAMAGED, NULL);
+    else
+        node_because(
+            turn, WHY_UPSTREAM_DAMAGED,
+            "the WAL that it needs is damaged on the primary. The primary's tables are complete, so " RUN_REINIT);
+    return true;
+}
+
+bool node_rescues_commits(struct node_turn *turn, const struct pg_conf *conf)
+{
+    const int64_t last_us = turn->view->comparison.rescued_at_us;
+
+    if (turn->view->pg.unrecoverable.at == 0 || (last_us != 0 && turn->now_us - last_us < RESCUE_AGAIN_US))
+        return false;
+    node_want(turn, ACT_CHECKPOINT, CHECKPOINT_TIMEOUT_US, conf)->new_segment = true;
+    node_because(turn, WHY_PRIMARY_RESCUES, NULL);
+    return true;
+}

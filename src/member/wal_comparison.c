@@ -1,0 +1,89 @@
+/* wal_comparison.c - reads the records that core/node/comparison.h and the high-water mark ask for, and saves WAL. */
+#include "member/parts.h"
+
+static struct wal_lookup comparison_read(struct manager *manager, struct timeline timeline, struct lsn end)
+{
+    if (!manager->ports.find_record || end.at == 0)
+        return (struct wal_lookup){ .result = LOOKUP_UNKNOWN };
+    return manager->ports.find_record(manager->ports.ctx, (struct wal_point){ timeline, end });
+}
+
+/* A new timeline begins with a copy of the segment in which it forks. Only that copy is certain to be complete. */
+static struct wal_lookup comparison_read_history(struct manager *manager, struct wal_record wanted)
+{
+    const struct pg_status *pg = &manager->node.pg;
+    const uint64_t bytes = pg->wal.room.segment_bytes;
+    struct timeline timeline = wanted.timeline;
+
+    if (bytes != 0 && timeline.no < pg->timeline.no)
+        timeline = history_timeline_at(&pg->history, pg->timeline,
+                                       (struct lsn){ (wanted.end.at + bytes - 1) / bytes * bytes });
+    return comparison_read(manager, timeline, wanted.end);
+}
+
+void manager_read_marks(struct manager *manager, const struct pg_status *seen)
+{
+    struct mark_evidence *evidence = &manager->node.evidence;
+
+    evidence->expected = high_water_record(&manager->node);
+    /* The old record is read last: if a WAL receiver is replacing the segment, it comes to that record first. */
+    if (seen->flushed.at != manager->node.high_water.record.end.at)
+        evidence->flushed = comparison_read(manager, seen->timeline, seen->flushed).record;
+    evidence->found = comparison_read(manager, evidence->expected.timeline, evidence->expected.end);
+}
+
+static void comparison_name_last(struct manager *manager)
+{
+    struct comparison_memory *memory = &manager->node.comparison;
+    struct wal_record last = comparison_choose_last(&manager->node, &manager->cluster);
+
+    if (last.checksum == 0 && (last.end.at != memory->last.end.at || memory->read_at_us != manager->node.pg.at_us)) {
+        const struct wal_record found = comparison_read_history(manager, last).record;
+        last.checksum = found.end.at == last.end.at ? found.checksum : 0;
+        memory->read_at_us = manager->node.pg.at_us;
+    }
+    memory->last = last;
+}
+
+static void comparison_answer_member(struct manager *manager, struct wal_question *question)
+{
+    const struct wal_record record = question->answer.record;
+    const struct lsn next = { question->stuck ? record.end.at + 1 : 0 };
+
+    comparison_answer(&manager->node, question, comparison_read_history(manager, record),
+                      comparison_read(manager, record.timeline, next));
+    if (question->answer.match == MATCH_PENDING && manager->node.pg.at_us <= question->asked_at_us)
+        manager->ports.query_status(manager->ports.ctx);
+}
+
+static void comparison_save(struct manager *manager, int64_t now_us)
+{
+    const struct ports *ports = &manager->ports;
+    struct node_view *node = &manager->node;
+    const enum saving saving = comparison_plan_saving(node, &manager->cluster, now_us);
+    struct err err = { 0 };
+
+    if (saving == SAVING_NOTHING || !ports->save_wal ||
+        (ports->act_would_wait && ports->act_would_wait(ports->ctx, ACT_START_STANDBY)))
+        return;
+    const struct lsn end = { saving == SAVING_WRITE ? node->pg.replayed.at : 0 };
+    const struct timeline timeline = history_timeline_at(&node->pg.history, node->pg.timeline, end);
+    node->comparison.saved = end;
+    node->comparison.tidy = saving == SAVING_DROP;
+    if (ports->save_wal(ports->ctx, node->directory, (struct wal_point){ timeline, end }, &err) < 0)
+        manager_event(manager, EVENT_WAL_UNSAVED, "node=%d error=%s", node->node_id, log_quoted(err.text).text);
+}
+
+void manager_compare_wal(struct manager *manager, int64_t now_us)
+{
+    struct node_view *node = &manager->node;
+
+    if (node->kind != NODE_DATA)
+        return;
+    comparison_observe(node, now_us);
+    comparison_name_last(manager);
+    for (uint32_t i = 0; i < MEMBERS_MAX; i++)
+        if (comparison_take_question(node, &manager->cluster, i, now_us))
+            comparison_answer_member(manager, &node->comparison.questions[i]);
+    comparison_save(manager, now_us);
+}

@@ -1,0 +1,14 @@
+/* wal_lookup.h - finds and verifies the record at a position of the WAL, by reading a few pages (core/wal_record.h). */
+#ifndef RAFTMGR_PG_FILES_WAL_LOOKUP_H
+#define RAFTMGR_PG_FILES_WAL_LOOKUP_H
+
+#include "core/wal_record.h"
+#include "pg/files/wal_pages.h"
+
+/* Checks the header of the segment that contains this byte. Recovery reads nothing of a segment without it. */
+enum lookup_result wal_lookup_segment(const struct segments *segments, uint64_t at);
+
+/* Looks for the record that contains the last byte before `end`. */
+struct wal_lookup wal_lookup_record(const struct segments *segments, struct lsn end);
+
+#endif
