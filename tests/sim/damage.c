@@ -76,6 +76,19 @@ static void damage_hide(struct host *standby, struct host *primary)
         fault_lose_hosts(world, 1U << primary->index, true);
 }
 
+/* Replaces the lost WAL of a host that is off. In half of the cases, the new WAL has exactly the old length. */
+static void damage_rewrite(struct host *host)
+{
+    struct world *world = host->world;
+    struct wal *wal = &host->server.wal;
+
+    wal->branch = wal_branch(world, wal_timeline(world, *wal), wal->branch, wal->end);
+    wal->end = world->damage.had.end + (uint64_t)(world_chance(world, 0, 1) * world_chance(world, 1, LOST_BYTES_MAX));
+    world->branches[wal->branch].host = host->index;
+    world->damage.wrote = true;
+    world_trace(host, "fault: it has other WAL up to %" PRIu64, wal->end);
+}
+
 void damage_moment(struct world *world)
 {
     struct damage *damage = &world->damage;
@@ -95,10 +108,15 @@ void damage_moment(struct world *world)
     struct host *host = &world->hosts[rand_below(&world->rand, world->profile.data)];
     /* With quorum, the primary may have become the only node with the last commits. Then an operator has to decide. */
     bool replaceable = world->check.reference.policy.durability == DURABILITY_STRICT && rejoin_gets_clones(world);
+    const bool rewrites = profile_has(world, FAMILY_REWRITES, false);
+    if (rewrites && !replaceable)
+        return;
     if (world->check.async || (host == primary ? !replaceable : !host->server.receiver.running) || !damage_begin(host))
         return;
-    if (host != primary && world_permille(world, 600))
+    if (host != primary && !rewrites && world_permille(world, 600))
         damage_hide(host, primary);
     else
         fault_lose_hosts(world, world_permille(world, 700) ? UINT32_MAX : 1U << host->index, true);
+    if (rewrites && damage->hidden_at == 0)
+        damage_rewrite(host);
 }

@@ -4,6 +4,8 @@
  * A flipped bit, a missing or truncated segment and an older copy have the same effect: the WAL can be read only up to
  * some position. A running standby does not notice that before its replay gets there. The damage always begins below
  * the node's saved high-water mark, since the promise does not cover the time by which that mark is stale.
+ *
+ * With FAMILY_REWRITES, the node has other WAL from that position on, as after pg_resetwal (G3.22).
  */
 #ifndef RAFTMGR_TESTS_SIM_DAMAGE_H
 #define RAFTMGR_TESTS_SIM_DAMAGE_H
@@ -15,7 +17,7 @@ struct host;
 struct damage {
     struct host *host;             /* NULL: no node is damaged */
     struct directory_id directory; /* that it had then */
-    bool wrote;                    /* it was the primary */
+    bool wrote;                    /* it was the primary, or has written other WAL */
     uint64_t hidden_at;            /* its server has not tried to read this position yet; 0: it has */
     int64_t hidden_until_us;
     struct wal had;

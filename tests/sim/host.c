@@ -130,6 +130,13 @@ static bool port_save_trail(void *ctx, const struct trail_mark *mark)
     return true;
 }
 
+static struct wal_lookup port_find_record(void *ctx, struct wal_point end)
+{
+    const struct host *host = ctx;
+
+    return wal_find_record(host->world, host->server.wal, end);
+}
+
 static void port_save_high_water(void *ctx, const struct high_water *mark)
 {
     ((struct host *)ctx)->high_water = *mark;
@@ -157,6 +164,7 @@ static struct ports ports_of(struct host *host)
         .save_directory = port_save_directory,
         .save_trail = port_save_trail,
         .save_high_water = port_save_high_water,
+        .find_record = port_find_record,
         .identity = port_identity,
         .wall_us = port_wall_us,
         .event = port_event,

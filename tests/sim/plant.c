@@ -70,6 +70,7 @@ const struct named_profile *plant_profile(enum plant plant)
         [PLANT_FALSE_ALARM] = "forks",
         [PLANT_UNVERIFIED] = "damage",
         [PLANT_NO_HIGH_WATER] = "damage",
+        [PLANT_LENGTH_ONLY] = "rewrites",
         [PLANT_NO_WAY_OUT] = "lasting",
         [PLANT_VAIN_PROMISE] = "lasting",
         [PLANT_NOT_OFF] = "pauses",

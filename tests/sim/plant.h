@@ -34,6 +34,7 @@
           "a standby reports what it has received, on the timeline it asks for")                                       \
     PLANT(UNVERIFIED, "promotion-unverified", "G3 G5", "a promotion does not wait for the elected position")           \
     PLANT(NO_HIGH_WATER, "no-high-water", "G3 G7", "a node forgets how far it had flushed its WAL")                    \
+    PLANT(LENGTH_ONLY, "length-only", "G3 G7", "WAL of the same timeline and length passes for the same WAL")          \
     PLANT(NO_CHECKPOINT, "no-checkpoint", "G3",                                                                        \
           "a new primary claims a checkpoint that it lacks, a rewind that finds nothing counts (R6)")                  \
     PLANT(FORMER_PASSES, "former-passes", "G3", "who was left behind streams on as if it were its successor (R7)")     \

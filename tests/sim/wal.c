@@ -59,6 +59,20 @@ uint32_t wal_timeline(const struct world *world, struct wal wal)
     return at < 0 ? 0 : world->branches[at].timeline;
 }
 
+struct wal_lookup wal_find_record(const struct world *world, struct wal wal, struct wal_point end)
+{
+    const int32_t at = last_branch(world, (struct wal){ wal.branch, end.lsn.at });
+
+    if (at < 0 || end.lsn.at > wal.end || end.lsn.at <= world->branches[at].fork)
+        return (struct wal_lookup){ .result = LOOKUP_MISSING };
+    for (int32_t own = wal.branch; own != world->branches[at].parent; own = world->branches[own].parent)
+        if (world->branches[own].timeline == end.timeline.no)
+            return (struct wal_lookup){
+                LOOKUP_FOUND, { end.timeline, world->plant == PLANT_LENGTH_ONLY ? 1 : (uint32_t)at + 1, end.lsn }
+            };
+    return (struct wal_lookup){ .result = LOOKUP_MISSING };
+}
+
 void wal_history(const struct world *world, struct wal wal, struct history *ret_history)
 {
     struct history_row rows[HISTORY_MAX];

@@ -3,6 +3,7 @@
 #define RAFTMGR_SIM_WAL_H
 
 #include "core/instance.h"
+#include "core/wal_record.h"
 
 struct world;
 
@@ -36,6 +37,8 @@ void wal_history(const struct world *world, struct wal wal, struct history *ret_
 uint64_t wal_visible_fork(const struct world *world, struct wal wal, struct wal other);
 /* Up to which position, at most what.end, the holder has the same WAL as `what`. */
 uint64_t wal_common(const struct world *world, struct wal holder, struct wal what);
+/* The record that ends at this point. Each position ends one, and its checksum is made from its branch. */
+struct wal_lookup wal_find_record(const struct world *world, struct wal wal, struct wal_point end);
 /* The holder has every acknowledged commit. If not, *ret_lost is one that it lacks. */
 bool wal_holds_all_acked(const struct world *world, struct wal holder, struct wal *ret_lost);
 

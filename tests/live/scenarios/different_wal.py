@@ -1,0 +1,221 @@
+"""An operator's mistake gives two nodes different WAL on one timeline: the commits of the other node survive."""
+
+import glob
+import os
+import shutil
+import signal
+
+from scenarios.damaged_wal import BARE, WAIT_S, Commits
+from shell import Failure, run, stays, wait_for
+from trial import scenario, variant
+from wal import says
+
+KEEPS = "has confirmed commits that the primary lacks"
+ALARMS = ("pg.wal_damaged", "pg.commits_lost", "PRIMARY_RESCUES", "UPSTREAM_DAMAGED")
+
+
+def shut_down(*nodes):
+    """Stops the daemons first, so that nothing reacts, and then each server cleanly."""
+    for node in nodes:
+        node.stop_daemon(signal.SIGKILL)
+        for pid in node.guard_pids():
+            os.kill(pid, signal.SIGKILL)
+    for node in nodes:
+        if node.is_data:
+            node.pg_ctl("stop", "-m", "fast")
+        node.host.kill()
+
+
+def run_by_hand(node, *statements):
+    """Starts the stopped server without raftmgr's module, network and standbys, and stops it again."""
+    node.pg_ctl("start", "-l", node.host.path("by-hand.log"), "-o",
+                "-c listen_addresses= -c synchronous_standby_names= -c primary_conninfo=")
+    for statement in statements:
+        node.sql(statement, timeout_s=WAIT_S)
+    node.pg_ctl("stop", "-m", "fast")
+
+
+def write_by_hand(node, *statements):
+    signal_file = os.path.join(node.data, "standby.signal")
+    os.rename(signal_file, node.host.path("signal"))
+    run_by_hand(node, "CREATE TABLE public.by_hand AS SELECT generate_series(1, 50000)", *statements)
+    os.rename(node.host.path("signal"), signal_file)
+
+
+def run_program(node, program, *options):
+    node.host.run(["rm", "-f", os.path.join(node.data, "postmaster.pid")])
+    node.host.run([os.path.join(node.cluster.pg, program), *options, node.data])
+
+
+def boot(*nodes):
+    for node in nodes:
+        node.boot()
+
+
+def wait_rows(commits, node):
+    wait_for(f"the rows on {node.name}", lambda: commits.check(node) or True, WAIT_S, 0.3)
+
+
+def check_no_alarm(commits):
+    commits.check_whole()
+    for node in commits.cluster.data_nodes:
+        if raised := [alarm for alarm in ALARMS if node.host.count_in(alarm, "daemon.log")]:
+            raise Failure(f"{node.name} has logged {raised}: {node.log_tail(40)}")
+
+
+@variant("written-by-hand-returns", "and returns to the running primary, which then crashes", {"returns": True})
+@variant("written-by-hand-hidden", "and then as a standby, so that only its WAL shows it", {"hidden": True})
+@variant("written-by-hand-hidden-returns", "both", {"hidden": True, "returns": True})
+@scenario(durability=(), bare=BARE)
+def written_by_hand(stage, _note, hidden=False, returns=False):
+    """a standby has run without standby.signal, and has the longer WAL: it does not replace the primary's commits"""
+    commits = Commits(stage)
+    primary, standby = commits.primary, commits.standby
+    shut_down(standby)
+    commits.write()
+    write_by_hand(standby)
+    if hidden:
+        run_by_hand(standby)
+    if returns:
+        standby.boot()
+        says(commits.witness, KEEPS if hidden else "what it wrote as a primary")
+        primary.kill_postmaster()
+    else:
+        shut_down(commits.witness)
+        primary.host.kill()
+        boot(standby, commits.witness)
+        commits.check_waits()
+        primary.boot()
+    commits.check(commits.cluster.wait_primary(deadline_s=WAIT_S))
+    says(commits.witness, f"rmctl node reinit {standby.name}")
+    if primary.host.count_in("pg.wal_damaged", "daemon.log"):
+        raise Failure(f"the sound primary calls itself damaged: {primary.log_tail(40)}")
+
+
+@variant("wal-reset-and-started", "and the operator has tried it out", {"started": True})
+@variant("wal-reset-without-mark", "and its high-water mark is lost", {"mark": False})
+@variant("wal-reset-in-pause", "in a pause, which it does not end by itself", {"paused": True})
+@scenario(durability=(), bare=BARE)
+def wal_reset(stage, _note, started=False, mark=True, paused=False):
+    """pg_resetwal has run on the primary: the standby is elected with all rows"""
+    commits = Commits(stage)
+    primary = commits.primary
+    if paused:
+        primary.rmctl("pause")
+    primary.sql("CHECKPOINT")
+    commits.write()
+    commits.cut_power()
+    run_program(primary, "pg_resetwal", "-f")
+    if started:
+        write_by_hand(primary)
+    if not mark:
+        os.unlink(primary.host.path("state", "high-water"))
+    boot(*commits.cluster.nodes)
+    if paused:
+        says(commits.witness, "pg_resetwal", "rmctl unpause")
+        commits.standby.rmctl("unpause")
+    commits.check(commits.cluster.wait_primary(deadline_s=WAIT_S))
+    says(commits.witness, f"rmctl node reinit {primary.name}")
+
+
+@variant("wal-deleted-primary-lost", "or the standby with the earlier rows, if that host is lost", {"lost": True})
+@scenario(durability=(), bare=BARE)
+def wal_deleted(stage, _note, lost=False):
+    """the running primary's WAL is deleted: status blames the primary, and after a crash it serves all rows"""
+    commits = Commits(stage)
+    primary, standby = commits.primary, commits.standby
+    commits.write()
+    for path in glob.glob(os.path.join(primary.data, "pg_wal", "0*")):
+        os.unlink(path)
+    for number in range(20):
+        primary.sql(f"INSERT INTO public.held VALUES ({number})", timeout_s=WAIT_S)
+    says(commits.witness, "its pg_wal is damaged", "damaged on the primary", f"rmctl node reinit {standby.name}")
+    if lost:
+        primary.host.kill()
+        standby.host.kill()
+        standby.boot()
+        wait_rows(commits, standby)
+        return
+    primary.kill_postmaster()
+    commits.check(commits.cluster.wait_primary(deadline_s=WAIT_S))
+    standby.rmctl("node", "reinit", standby.name, timeout_s=120)
+    commits.check_whole()
+    if standby.value("SELECT count(*) FROM public.held") != "20":
+        raise Failure("rows from after the deletion are lost")
+
+
+@variant("primary-reverted-longer", "and has written more WAL than that", {"rows": 50000})
+@variant("primary-reverted-together", "or is elected, if it boots at the same time", {"standby": "early"})
+@variant("primary-reverted-cut-off", "also if its server reconnects first", {"standby": "running", "rows": 50000})
+@scenario(durability=(), root=True, bare=BARE)
+def primary_reverted(stage, _note, standby="late", rows=1):
+    """the primary's host is reverted to a cold snapshot: the standby keeps the lost rows, and status reports them"""
+    commits = Commits(stage)
+    cluster, primary, keeper = commits.cluster, commits.primary, commits.standby
+    folders = (primary.data, primary.host.path("state"))
+    primary.rmctl("pause")
+    shut_down(primary)
+    for folder in folders:
+        run(["cp", "-a", folder, f"{folder}.snapshot"])
+    primary.boot()
+    cluster.wait_settled()
+    primary.rmctl("unpause")
+    commits.write()
+    shut_down(commits.witness, primary, *([] if standby == "running" else [keeper]))
+    for folder in folders:
+        shutil.rmtree(folder)
+        os.rename(f"{folder}.snapshot", folder)
+    if standby == "early":
+        boot(*cluster.nodes)
+        commits.check(cluster.wait_primary(deadline_s=WAIT_S))
+        return
+    if standby == "running":
+        keeper.host.cut([primary.host, commits.witness.host])
+        wait_for("the saved WAL", lambda: glob.glob(f"{keeper.data}/pg_wal/raftmgr-saved/*[0-9A-F]"), WAIT_S)
+        keeper.stop_daemon()
+    boot(primary, commits.witness)
+    cluster.wait_primary(deadline_s=WAIT_S)
+    wait_for("a commit", lambda: primary.sql(f"INSERT INTO public.held SELECT generate_series(1, {rows})") or True, WAIT_S)
+    if standby == "running":
+        streams = keeper.host.count_in("started streaming", "log", "postgresql.log")
+        keeper.host.heal()
+        wait_for("the stream", lambda: keeper.host.count_in("started streaming", "log", "postgresql.log") > streams, WAIT_S)
+        keeper.start_daemon()
+    else:
+        keeper.boot()
+    says(commits.witness, KEEPS)
+    wait_rows(commits, keeper)
+    keeper.host.kill()
+    keeper.boot()
+    wait_rows(commits, keeper)
+    primary.kill_postmaster()
+    if cluster.wait_primary(deadline_s=WAIT_S) is not primary:
+        raise Failure("the standby was elected by the length of its WAL")
+
+
+@scenario(durability=(), bare="it stops and changes its servers by hand")
+def same_wal_is_left_alone(stage, _note):
+    """pg_checksums, recycled or cleaned-up WAL, long records, and a primary that has run by hand raise no alarm"""
+    commits = Commits(stage)
+    primary, standby = commits.primary, commits.standby
+    commits.write()
+    for last in ("SELECT pg_switch_wal()", "SELECT pg_logical_emit_message(true, 'live', repeat('x', 20000000))"):
+        primary.sql(last)
+        shut_down(standby)
+        run_program(standby, "pg_checksums", "--disable")
+        run_program(standby, "pg_checksums", "--enable")
+        primary.pass_wal(48)
+        primary.sql("CHECKPOINT")
+        standby.boot()
+        check_no_alarm(commits)
+    primary.sql("SELECT pg_switch_wal(); CHECKPOINT")
+    current = primary.value("SELECT redo_wal_file FROM pg_control_checkpoint()")
+    primary.sql("INSERT INTO public.held VALUES (1)")
+    for path in glob.glob(os.path.join(primary.data, "pg_wal", "0" + "?" * 23)):
+        if os.path.basename(path) != current:
+            os.unlink(path)
+    stays("the calm", lambda: check_no_alarm(commits) or True, 3, 0.5)
+    shut_down(commits.witness, primary, standby)
+    write_by_hand(primary, "SELECT pg_switch_wal()", "CHECKPOINT")
+    boot(*commits.cluster.nodes)
+    check_no_alarm(commits)
