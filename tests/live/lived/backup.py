@@ -123,7 +123,9 @@ class Repository:
         return int(primary.value("SELECT ((pg_current_wal_lsn() - '0/0') / 1048576)::bigint"))
 
     def back_up(self, primary):
-        primary.host.run(["pgbackrest", "backup", "--type=full", "--start-fast", "--repo1-bundle",
+        # Bundles only save time. Ubuntu 22.04 has pgBackRest 2.37, which lacks them.
+        bundle = ["--repo1-bundle"] if "--repo-bundle" in primary.host.run(["pgbackrest", "help", "backup"]).stdout else []
+        primary.host.run(["pgbackrest", "backup", "--type=full", "--start-fast", *bundle,
                           "--repo1-retention-full=1"], timeout_s=120)
         self.backup_segment = self.segment(primary)
 
