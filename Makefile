@@ -436,7 +436,7 @@ LINT_GOALS = purity circles observers one-way hardening hdr-check format-check l
 	commands advice rmctl-page agreements formats $(LINTERS)
 # Steps with "&" have no time limits, and use the processors while the later steps wait (tools/tally.sh).
 LINT_STEPS = $(foreach goal,$(LINT_GOALS) jepsen-check,"$(goal)&=$(MAKE) --keep-going $(PARALLEL) $(goal)")
-SIM_STEPS = "stories&=$(MAKE) $(PARALLEL) stories" "sim&=$(MAKE) sim-many N=200"
+SIM_STEPS = "stories&=tests/stories/run" "sim&=$(SIM_BIN) --many 200 --from $(SEED) $(SIM_FLAGS)"
 # One suite of unit tests takes only a sample with sanitizers, and so runs without them, too.
 WALK_STEP = "unit-walk&=$(MAKE) unit T=decide_node"
 # Meanwhile no other make may read or write their build directory.
@@ -459,28 +459,28 @@ strict_steps = "layers=$(MAKE) layers" "build-asan&=$(MAKE_BESIDE) sanitized" $(
 # Only `make test-matrix` runs all short live tests. `make test-strict` runs the first of these with the sanitizers.
 NOT_IN_TEST := daemon-stopped daemon-restarted standby-hung settings-overridden stopped-smartly partitioned-unfenced tail-taken untrusted-invited \
 	stale-read register-and-clone postmaster-killed
-SHORT_LIVE_STEPS = "live-upgrade=tests/live/run major-15-to-17" "live=tests/live/run --quick $(addprefix --without=,$(NOT_IN_TEST))"
+SHORT_LIVE_STEP = "live=tests/live/run --quick $(addprefix --without=,$(NOT_IN_TEST))"
 # The reaper ends the guards and servers of a unit test that is interrupted.
-RUN_PLAIN = $(BUILD)/bin/reaper $(UNIT_BIN)
-# $(call test_steps,LIVE STEPS)
-test_steps = "build-tests&=$(MAKE) $(PARALLEL) unit-bin sim-bin" "unit-pure&=$(RUN_PLAIN) $(PURE_SUITES)" $(SIM_STEPS) $(1) wait \
-	"unit=$(RUN_PLAIN) $(WAITING_SUITES)"
+RUN_PLAIN = UNIT_SAMPLE=1 $(BUILD)/bin/reaper $(UNIT_BIN)
+# $(call test_steps,LIVE STEPS). Two rows of steps compute beside the live tests, so only the first may call make.
+test_steps = "build-unit&=$(MAKE) $(PARALLEL) unit-bin" "unit-pure&=$(RUN_PLAIN) $(PURE_SUITES)" \
+	"live-upgrade=tests/live/run major-15-to-17" $(SIM_STEPS) $(1) wait "unit=$(RUN_PLAIN) $(WAITING_SUITES)"
 
 test: ## the unit tests, the simulator and the short live tests; sets up what they need
 	@tools/deps.sh test
 	@tests/live/machine.py
-	+@tools/progress.sh $(MAKE) $(PARALLEL) all helpers
-	+@tools/tally.sh $(BUILD)/log $(call test_steps,$(SHORT_LIVE_STEPS))
+	+@tools/progress.sh $(MAKE) $(PARALLEL) all helpers sim-bin
+	+@tools/tally.sh $(BUILD)/log $(call test_steps,$(SHORT_LIVE_STEP))
 
 test-strict: deps-strict ## the linters, the fuzz targets, and tests with the sanitizers; a warning is an error
 	+@tools/tally.sh $(BUILD)/log $(call strict_steps)
 
 test-both: deps-strict ## what a change must pass: test and test-strict side by side, with a second PostgreSQL
-	+@tools/tally.sh $(BUILD)/log $(call strict_steps,$(FETCH_STEP)) $(call test_steps,$(SHORT_LIVE_STEPS))
+	+@tools/tally.sh $(BUILD)/log $(call strict_steps,$(FETCH_STEP)) $(call test_steps,$(SHORT_LIVE_STEP))
 
 test-all: deps-all ## the same with the simulator's planted bugs and all live tests
 	+@tools/tally.sh $(BUILD)/log $(call strict_steps,$(FETCH_STEP)) \
-		$(call test_steps,"plants&=$(MAKE) sim-self-test" "live=tests/live/run --jobs $(CLUSTERS)")
+		$(call test_steps,"plants&=$(SIM_BIN) --self-test" "live=tests/live/run --jobs $(CLUSTERS) --without=major-15-to-17")
 
 test-fresh: ## the README's commands on new systems of several kinds (root); T="deb cloud container:test" picks some
 	@tools/fresh.sh $(T)

@@ -8,12 +8,12 @@
 
 /*
  * With sanitizers the whole walk takes minutes, so it takes a sample there. The stride shares no factor with VIEWS.
- * `make check` runs this suite without sanitizers, too.
+ * `make test` asks for the same sample with UNIT_SAMPLE, and `make check` takes the whole walk.
  */
 #ifdef __SANITIZE_ADDRESS__
 #define STRIDE 29
 #else
-#define STRIDE 1
+#define STRIDE (getenv("UNIT_SAMPLE") ? 29u : 1u)
 #endif
 
 static unsigned reached[WHY_COUNT];
