@@ -4,6 +4,8 @@
  * Every agreed state that matters is combined with every state of PostgreSQL, lease and guard that one member may see.
  * check_plan() lists the rules for each plan. Millions of cases take seconds.
  */
+#include <stdlib.h>
+
 #include "node_views.h"
 
 /*
