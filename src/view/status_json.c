@@ -162,8 +162,7 @@ static void put_registered(json_t *part, const struct overview_member *row)
     json_put_flag(part, "noloadbalance", member->replication.noloadbalance);
     json_put_number(part, "apply_delay_ms", member->replication.apply_delay_ms);
     json_put_text(part, "role", row->role);
-    if (row->former_primary)
-        json_put_flag(part, "former_primary", true);
+    json_put_flag(part, "former_primary", row->former_primary);
     json_put_text(part, "raft", row->raft);
     json_put_flag(part, "registered", member->registered);
     json_put_flag(part, "active", row->active);

@@ -192,7 +192,7 @@ static void a_lost_primary_has_no_lag(void)
     CU_ASSERT(json_is_null(at(b, "lag_bytes")));
     CU_ASSERT(json_is_true(json_object_get(b, "former_primary")));
     CU_ASSERT_STRING_EQUAL(text(b, "role"), "standby"); /* programs know only three roles */
-    CU_ASSERT(json_is_integer(at(c, "lag_bytes")) && !json_object_get(c, "former_primary"));
+    CU_ASSERT(json_is_integer(at(c, "lag_bytes")) && !is_true(c, "former_primary"));
     json_decref(status);
 }
 
