@@ -10,6 +10,7 @@
 #include <ftw.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -75,6 +76,8 @@ static void on_start(const CU_pTest test, const CU_pSuite suite)
         remove_directory();
         (void)mkdir(directory, 0700);
     }
+    /* A test that has changed its user leaves this process, and its forks, closed to root without CAP_SYS_PTRACE. */
+    (void)prctl(PR_SET_DUMPABLE, 1);
     last = suite;
     running = test->pName;
     skipped_because = NULL;

@@ -152,6 +152,7 @@ static pid_t run_unseen(const struct fake *fake, const char *option, const char 
 }
 
 #define STRANGERS 1000000u /* no user has a number above this one */
+#define NO_NAMESPACE 97
 
 /* What the server that may not be inspected shows of itself. */
 struct unseen {
@@ -171,7 +172,7 @@ static int among_the_unseen(const struct fake *fake, uid_t user, const struct un
     bool ours = !unseen->option && !unseen->contained;
 
     if (unseen->contained && unshare(CLONE_NEWPID) < 0)
-        return 97;
+        return errno == EPERM ? NO_NAMESPACE : 96;
     if (setgid((gid_t)user) < 0 || setuid(user) < 0)
         return 99;
     int wrong = instance_open(&instance, fake->data, NULL) != 0;
@@ -204,12 +205,19 @@ static void count_the_unseen(const char *name, const struct unseen *unseen)
     fake_path(path, name, "/shell");
     (void)chmod(path, 0711);
     (void)chmod(fake.parent, 0711);
-    CU_ASSERT_EQUAL(chown(fake.data, user, (gid_t)user), 0);
+    if (chown(fake.data, user, (gid_t)user) < 0) {
+        CU_ASSERT_EQUAL(errno, EINVAL);
+        unit_skip("this user namespace has too few users");
+        return;
+    }
     pid_t child = fork();
     if (child == 0)
         _exit(among_the_unseen(&fake, user, unseen));
     CU_ASSERT_EQUAL(waitpid(child, &status, 0), child);
-    CU_ASSERT(WIFEXITED(status) && WEXITSTATUS(status) == 0);
+    if (WIFEXITED(status) && WEXITSTATUS(status) == NO_NAMESPACE)
+        unit_skip("a namespace for processes needs CAP_SYS_ADMIN");
+    else
+        CU_ASSERT(WIFEXITED(status) && WEXITSTATUS(status) == 0);
 }
 
 /* A server with capabilities that this process lacks must not be missed (decision 3). */

@@ -352,7 +352,7 @@ static void wal_on_a_mount_point(void)
     }
     int status = await(pid);
     if (status == KILLED)
-        unit_skip("mounting needs root");
+        unit_skip("mounting needs root with CAP_SYS_ADMIN");
     else
         CU_ASSERT_EQUAL(status, 0);
 }
