@@ -6,10 +6,12 @@
  * it, and standby.c checks who they are. port.c and archiver.c make the server look stopped to other programs.
  *
  * raftmgrd names the module on the command line of the server, and no file does. So a copy of the data directory, a
- * start by hand and single-user mode know nothing of it. Nothing here may keep a server from starting.
+ * start by hand and single-user mode know nothing of it. Only "pg_ctl restart" repeats that command line.
+ * Nothing here may keep raftmgrd from starting a server.
  */
 #include "fence/parts.h"
 
+#include <common/controldata_utils.h>
 #include <fmgr.h>
 #include <miscadmin.h>
 #include <utils/guc.h>
@@ -19,6 +21,7 @@
 #include "fence/protocol.h"
 
 #define LIBRARIES "shared_preload_libraries"
+#define START_FILE "/raftmgr.start.conf"
 
 PG_MODULE_MAGIC;
 
@@ -36,21 +39,28 @@ static char *written_setting;
 
 /*
  * raftmgrd has added this library to the operator's list, in double quotes. If the list in effect differed from that of
- * the files, each reload would log an error and ask for a restart.
+ * the files, each reload would log an error and ask for a restart. Returns whether raftmgrd had added it.
+ *
+ * "pg_ctl restart" repeats raftmgrd's command line through a shell, which removes the quotes.
  */
-static void restore_libraries(void)
+static bool restore_libraries(void)
 {
     char *list = pstrdup(shared_preload_libraries_string);
     size_t length = strlen(list);
+    char *own = NULL;
 
-    if (length < 2 || list[length - 1] != '"')
-        return;
-    list[length - 1] = '\0';
-    char *own = strrchr(list, '"');
+    if (length >= 2 && list[length - 1] == '"') {
+        list[length - 1] = '\0';
+        own = strrchr(list, '"');
+    } else if (strstr(ConfigFileName, START_FILE)) {
+        char *comma = strrchr(list, ',');
+        own = comma ? comma + 1 : list;
+    }
     if (!own || !strstr(own, "/" FENCE_LIBRARY))
-        return;
+        return false;
     *(own > list ? own - 1 : own) = '\0';
     SetConfigOption(LIBRARIES, list, PGC_POSTMASTER, PGC_S_ARGV);
+    return true;
 }
 
 static const char *show_state(void)
@@ -99,6 +109,22 @@ static bool open_fence(const char *runtime_directory)
     return fence_shared->in_force;
 }
 
+/*
+ * Refuses the second half of "pg_ctl restart" on a primary. standby.signal would make the server a standby, which
+ * deletes the contents of its unlogged tables, and pg_ctl would report success.
+ */
+static void refuse_primary_by_hand(void)
+{
+    bool intact = false;
+    const DBState state = get_controlfile(DataDir, &intact)->state;
+
+    if (intact && state != DB_SHUTDOWNED_IN_RECOVERY && state != DB_IN_ARCHIVE_RECOVERY)
+        ereport(FATAL, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+                        errmsg("only raftmgrd can start the primary of its cluster"),
+                        errdetail("A running raftmgrd starts this server by itself."),
+                        errhint("Check \"rmctl status\", and use \"rmctl restart\" for the next restart.")));
+}
+
 void _PG_init(void)
 {
     /* The operator may name another copy of this library. */
@@ -111,8 +137,12 @@ void _PG_init(void)
                                PGC_INTERNAL, GUC_DISALLOW_IN_FILE, NULL, NULL, show_state);
     DefineCustomStringVariable("raftmgr.written", "Number of the present version of raftmgr's settings file.", NULL,
                                &written_setting, "", PGC_SIGHUP, 0, NULL, assign_written, NULL);
-    restore_libraries();
+    const bool added = restore_libraries();
     const char *runtime_directory = getenv(FENCE_DIRECTORY_VARIABLE);
+    if (runtime_directory)
+        fence_admission_begin();
+    else if (added && written_setting[0])
+        refuse_primary_by_hand();
     if (!runtime_directory || !open_fence(runtime_directory)) {
         ereport(LOG, (errmsg("raftmgr's fence is not active"),
                       errdetail("raftmgrd has not started this server, or its guard was not found.")));

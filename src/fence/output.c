@@ -249,20 +249,22 @@ static void admit_or_refuse(void)
     }
 }
 
-/*
- * Any client can take the name, so the role of the login counts too. A daemon of version 0.2.0 does not say which role
- * it has. It is one that may copy the whole server.
- */
-static bool is_daemon(const Port *port)
+/* A daemon of version 0.2.0 does not say which role it has. It is one that may copy the whole server. */
+bool fence_is_daemon_role(const char *name)
 {
     char role[NAMEDATALEN];
 
-    if (!port->application_name || strcmp(port->application_name, DAEMON_NAME) != 0)
-        return false;
     if (fence_read_role(role))
-        return strcmp(port->user_name, role) == 0;
-    Oid user = get_role_oid(port->user_name, true);
+        return strcmp(name, role) == 0;
+    Oid user = get_role_oid(name, true);
     return OidIsValid(user) && (superuser_arg(user) || has_rolreplication(user));
+}
+
+/* Any client can take the name, so the role of the login counts too. */
+static bool is_daemon(const Port *port)
+{
+    return port->application_name && strcmp(port->application_name, DAEMON_NAME) == 0 &&
+           fence_is_daemon_role(port->user_name);
 }
 
 static void authenticated(Port *port, int status)

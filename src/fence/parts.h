@@ -67,6 +67,9 @@ bool fence_server_shuts_down(void);
 
 void fence_output_begin(void);
 
+/* Whether raftmgrd connects with this role. */
+bool fence_is_daemon_role(const char *name);
+
 /* This process serves raftmgrd or a standby, which must work without a lease. */
 bool fence_output_is_exempt(void);
 
@@ -75,6 +78,10 @@ void fence_output_dismiss(void);
 
 /* Why clients get no answer now: one of the FENCE_CLOSED texts of protocol.h. NULL: they get answers. */
 const char *fence_output_closure(void);
+
+/* --- admission.c --- */
+
+void fence_admission_begin(void);
 
 /* --- port.c --- */
 

@@ -13,6 +13,9 @@
 /* In raftmgr's settings file: the name and the slot of each synchronous standby, as one list. */
 #define FENCE_SLOTS_SETTING "raftmgr.standby_slots"
 
+/* In raftmgr's settings file. "on": only raftmgr's role and standbys may connect. Modules up to 0.5.0 ignore it. */
+#define FENCE_AGENT_ONLY_SETTING "raftmgr.agent_only"
+
 /* What the module reports: "off", or FENCE_ON and the process id of the session. No settings file can say that. */
 #define FENCE_STATE_SETTING "raftmgr.fence"
 #define FENCE_ON "on in session "

@@ -66,7 +66,8 @@ int start_check_directory(struct action *action, struct err *err)
         return failed;
     if (restored_has_old_identity(action->config->data_directory))
         return err_set(err, ERR_REFUSED, "the data directory was restored from a backup, and has no new identity yet");
-    if (action->what.kind == ACT_START_PRIMARY &&
+    /* The action names a timeline if the core knows that such a standby has replayed only its own WAL. */
+    if (action->what.kind == ACT_START_PRIMARY && action->what.timeline.no == 0 &&
         (control.state == CONTROL_SHUT_DOWN_IN_RECOVERY || control.state == CONTROL_ARCHIVE_RECOVERY))
         return err_set(err, ERR_REFUSED, "it last ran as a standby, so only a promotion can make it a primary");
     return 0;
@@ -161,6 +162,15 @@ static bool start_is_agent_only(const struct action *action)
     return action->what.conf.agent_only;
 }
 
+/* Whether clients must be kept out by a copy of pg_hba.conf, because the fence module will not do it. */
+static bool start_needs_hba(const struct action *action)
+{
+    const struct start *start = action->state;
+
+    return start_is_agent_only(action) && !start->hba.args[0] &&
+           !(start->libraries[0] && fence_module_can_close(programs_major(action->config->data_directory)));
+}
+
 /*
  * PostgreSQL does not start with the operator's configuration files, for this reason. It may start with the last
  * configuration that it accepted, or else with that of its last start. False: both were in vain, or there is none.
@@ -183,8 +193,6 @@ static bool start_use_accepted(struct action *action, const char *reason)
     return true;
 }
 
-static int start_write_hba(struct action *action, struct err *err);
-
 static int start_have_hba_file(struct action *action, const struct child_end *end, struct err *err)
 {
     struct start *start = action->state;
@@ -194,16 +202,21 @@ static int start_have_hba_file(struct action *action, const struct child_end *en
     action_setting(end, path, sizeof path);
     config_check_reason(end->errors, reason, sizeof reason);
     if (path[0] != '/' && start_use_accepted(action, reason))
-        return start_write_hba(action, err);
+        return start_find_module(action, err);
     if (path[0] != '/')
         return err_set(err, ERR_COMMAND, "could not ask for hba_file: %s", end->problem[0] ? end->problem : path);
-    return hba_prepare(&action->probe->hba, path, &start->hba, err);
+    int failed = hba_prepare(&action->probe->hba, path, &start->hba, err);
+    return failed || !start->launched ? failed : start_again(action, err);
 }
 
-static int start_write_hba(struct action *action, struct err *err)
+/* Goes on once it is known whether the server gets the fence module. */
+static int start_have_module(struct action *action, struct err *err)
 {
-    (void)err;
-    return action_read_setting(action, "hba_file", start_have_hba_file);
+    const struct start *start = action->state;
+
+    if (start_needs_hba(action))
+        return action_read_setting(action, "hba_file", start_have_hba_file);
+    return start->launched ? start_again(action, err) : 0;
 }
 
 int start_read_parameters(struct action *action, struct err *err)
@@ -234,10 +247,11 @@ static int start_have_libraries(struct action *action, const struct child_end *e
         (void)fence_module_argument(libraries, path, start->libraries, &problem);
     }
     fence_module_note_error(action->config, problem.text);
-    return start->launched ? start_again(action, err) : 0;
+    return start_have_module(action, err);
 }
 
-/* After a start that has failed, this also starts the server again. */
+/* Also prepares pg_hba.conf for a server without the module. After a start that has failed, it starts the server again.
+ */
 int start_find_module(struct action *action, struct err *err)
 {
     struct start *start = action->state;
@@ -245,7 +259,7 @@ int start_find_module(struct action *action, struct err *err)
     start->libraries[0] = '\0';
     if (action->config->fence_module && !start->module_failed)
         return action_read_setting(action, FENCE_MODULE_SETTING, start_have_libraries);
-    return start->launched ? start_again(action, err) : 0;
+    return start_have_module(action, err);
 }
 
 /* --- the start --- */
@@ -411,7 +425,9 @@ static int start_server_ended(struct action *action, struct err *err)
     }
     if (low && strstr(PARAMETERS_SQL, low) && !start->raised)
         return start_keep_parameters(action, low, reason, err);
-    if ((low || start_ended_early(action)) && start_use_accepted(action, reason))
+    /* If another program has started the server first, the operator's configuration is not at fault. */
+    bool overtaken = strstr(reason, "postmaster.pid") != NULL;
+    if ((low || (start_ended_early(action) && !overtaken)) && start_use_accepted(action, reason))
         return start_find_module(action, err);
     if (!start->raised && action->what.kind != ACT_START_PRIMARY && server_log_names_parameter(action->probe)) {
         start->raised = true;
@@ -496,7 +512,6 @@ static const struct step start_standby_steps[] = {
     { "putting back WAL that was overwritten", start_restore_saved_wal, ALWAYS },
     { "making standby.signal", start_make_signal, ALWAYS },
     { "writing the settings file", start_write_settings, ALWAYS },
-    { "writing pg_hba.conf for the agent only", start_write_hba, start_is_agent_only },
     { "reading the primary's parameters", start_read_parameters, ALWAYS },
     { "looking for the fence module", start_find_module, ALWAYS },
     { "starting the server", start_launch, ALWAYS },
@@ -511,7 +526,6 @@ static const struct step start_primary_steps[] = {
     { "checking the data directory", start_check_directory, ALWAYS },
     { "writing the settings file", start_write_settings, ALWAYS },
     { "removing standby.signal", start_remove_signal, ALWAYS },
-    { "writing pg_hba.conf for the agent only", start_write_hba, start_is_agent_only },
     { "looking for the fence module", start_find_module, ALWAYS },
     { "starting the server", start_launch, ALWAYS },
     { "waiting for the server to accept connections", start_await_server, ALWAYS },

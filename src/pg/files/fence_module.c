@@ -14,6 +14,7 @@
 #include "pg/files/data_directory.h"
 
 #define QUOTE_SIZE 140 /* of PostgreSQL's error: the remedy behind it has to fit into a problem */
+#define LIBRARY_BYTES_MAX (4u << 20)
 #define CLOSED_COUNTS_US 2000000
 
 int fence_module_find(unsigned major, char *ret_path, struct err *err)
@@ -40,6 +41,16 @@ int fence_module_argument(const char *libraries, const char *path, char ret[FENC
         return 0;
     ret[0] = '\0';
     return err_set(err, ERR_TOO_BIG, "'%s' cannot be added to " FENCE_MODULE_SETTING, path);
+}
+
+/* A module of an earlier release may be left over from another installation, and would admit every client. */
+bool fence_module_can_close(unsigned major)
+{
+    char path[PATH_SIZE];
+    AUTO(buf) library = { .max = LIBRARY_BYTES_MAX };
+
+    return fence_module_find(major, path, NULL) == 0 && file_read(path, &library, NULL) == 0 && library.length > 0 &&
+           memmem(library.bytes, library.length, FENCE_AGENT_ONLY_SETTING, sizeof FENCE_AGENT_ONLY_SETTING);
 }
 
 bool fence_module_is_named(const char *error)

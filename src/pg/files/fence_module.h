@@ -41,4 +41,7 @@ enum module_output fence_module_parse_output(const char *text);
 /* Reads what the module says of a connection that it has refused. pid 0: there is none. */
 void fence_module_parse_refused(const char *text, struct walsender_status *ret);
 
+/* Whether the installed module can keep clients out after a start in place (FENCE_AGENT_ONLY_SETTING). */
+bool fence_module_can_close(unsigned major);
+
 #endif

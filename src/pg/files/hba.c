@@ -8,6 +8,7 @@
 #include "base/file.h"
 #include "base/proc.h"
 #include "base/text.h"
+#include "fence/protocol.h"
 #include "pg/connections/conninfo.h"
 #include "pg/connections/programs.h"
 #include "pg/connections/rights_functions.h"
@@ -293,19 +294,25 @@ int hba_prepare_accepted(struct hba *hba, bool agent_only, struct hba_args *ret,
     return failed;
 }
 
-/* True when the running server was started with raftmgr's file: its command line names the file. */
-static bool hba_is_in_use(pid_t postmaster)
+static bool hba_is_on_command_line(pid_t postmaster, const char *name)
 {
     char text[8192];
     ssize_t length = proc_read(postmaster, "cmdline", text, sizeof text);
 
-    return length > 0 && memmem(text, (size_t)length, HBA_FILE, strlen(HBA_FILE));
+    return length > 0 && memmem(text, (size_t)length, name, strlen(name));
+}
+
+bool hba_is_in_use(pid_t postmaster)
+{
+    return hba_is_on_command_line(postmaster, HBA_FILE);
 }
 
 int hba_rewrite(struct hba *hba, pid_t postmaster, bool agent_only, struct err *err)
 {
-    if (!hba_is_in_use(postmaster))
-        return agent_only ? err_set(err, ERR_REFUSED, "the server was not started for the agent only") : 0;
+    if (!hba_is_in_use(postmaster)) {
+        bool stays_open = agent_only && !hba_is_on_command_line(postmaster, "/" FENCE_LIBRARY);
+        return stays_open ? err_set(err, ERR_REFUSED, "the server was not started for the agent only") : 0;
+    }
     return hba_write(hba, agent_only, false, err);
 }
 

@@ -1,8 +1,8 @@
 /*
  * hba.h - decides which clients may connect: all that the operator's pg_hba.conf admits, or for a while the agent
- * alone.
+ * alone. A server with the fence module does that itself (fence/admission.c), and keeps the operator's file.
  *
- * The setting hba_file changes only at a start of the server, the file's content at each reload. So a server that is
+ * The setting hba_file changes only at a start of the server, the file's content at each reload. So any other server
  * started with agent_only gets a file of raftmgr's in the data directory (hba_file on the command line). At first this
  * file has the rules for the agent and for replication. Later it is a copy of the operator's file, renewed whenever
  * that file changes, and loaded when the operator reloads. While that file has an error, the last one without errors
@@ -56,8 +56,11 @@ bool hba_judged(struct hba *hba, pid_t postmaster, bool agent_only, char *ret_er
  * ERR_NOT_FOUND: there is no copy. */
 int hba_prepare_accepted(struct hba *hba, bool agent_only, struct hba_args *ret, struct err *err);
 
+/* Whether the server of this postmaster was started with raftmgr's file. */
+bool hba_is_in_use(pid_t postmaster);
+
 /* Rewrites raftmgr's file before a reload, if the server of this postmaster uses it. ERR_REFUSED: agent_only for a
- * server that was started without it. */
+ * server that was started with neither that file nor the fence module. */
 int hba_rewrite(struct hba *hba, pid_t postmaster, bool agent_only, struct err *err);
 
 /* Copies the operator's file again if it has changed and the server uses raftmgr's file. That causes no reload. */

@@ -175,6 +175,8 @@ void settings_text_write(const struct pg_conf *conf, const struct settings_extra
         settings_text_put_setting(text, "wal_sender_shutdown_timeout", SHUTDOWN_TIMEOUT);
     if (extra->fence_module)
         settings_text_put_slots(text, conf);
+    if (extra->fence_module || conf->agent_only)
+        settings_text_put_setting(text, FENCE_AGENT_ONLY_SETTING, conf->agent_only ? "on" : "off");
     settings_text_put_given(text, "synchronous_commit", extra->synchronous_commit);
     settings_text_sync_names(conf, value, sizeof value);
     settings_text_put_setting(text, "synchronous_standby_names", value);

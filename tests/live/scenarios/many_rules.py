@@ -80,7 +80,7 @@ def rule_is_removed(stage, _note):
     removal_is_quiet(cluster.data_nodes[0])
 
 
-@scenario(durability=(), bare=BARE)
+@scenario(durability=(), bare=BARE, unfenced="only a server without the module reads the copy")
 def edit_needs_reload(stage, _note):
     """on a server that reads raftmgr's copy of pg_hba.conf, an edit counts with the operator's reload, and no sooner"""
     cluster = stage.new_cluster(2, 0)

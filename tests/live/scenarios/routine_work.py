@@ -56,7 +56,7 @@ def restore_repairs_segment(stage, _note):
         raise Failure(f"the copy has {rows}: {said}")
 
 
-@scenario(durability=(), bare="it edits pg_hba.conf")
+@scenario(durability=(), bare="it edits pg_hba.conf", unfenced="only a server without the module reads the copy")
 def edit_after_reload(stage, _note):
     """an edit just after a reload waits for the next reload, and one just before a reload takes effect"""
     cluster = stage.new_cluster()
