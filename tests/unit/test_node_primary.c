@@ -50,7 +50,7 @@ static void another_timeline_is_stopped(void)
 static void stop_with_complete_wal(void)
 {
     view.pg.state = PG_STOPPED;
-    view.pg.clean = view.pg.end_final = true;
+    view.stop_watched = view.pg.was_primary = view.pg.clean = view.pg.end_final = true;
 }
 
 /* A permission from before the last stop belonged to the start that ended with this stop. */
@@ -63,6 +63,25 @@ static void a_start_is_permitted_after_the_stop(void)
     view.stopped_at = cluster.primary.permitted_at;
     CU_ASSERT_EQUAL(decide_at(NOW), ACT_NONE);
     CU_ASSERT_EQUAL(plan.why, WHY_PRIMARY_DOWN);
+}
+
+/* pg_ctl has started the server as a standby. Only one that cannot have received WAL may continue as the primary. */
+static void a_standby_of_its_own_wal_starts_in_place(void)
+{
+    enum { OWN_WAL, UPSTREAM, OLD_SETTINGS, OTHER_TIMELINE, BACKUP, CASES };
+
+    for (int kind = OWN_WAL; kind < CASES; kind++) {
+        in_order();
+        stop_with_complete_wal();
+        cluster.pause = PAUSE_ON;
+        view.guard_mode = WISH_PAUSED;
+        view.pg.was_primary = false;
+        view.pg.conf.upstream = kind == UPSTREAM ? B : 0;
+        view.pg.conf.token.no -= kind == OLD_SETTINGS;
+        view.pg.timeline.no += kind == OTHER_TIMELINE;
+        view.pg.unstarted_copy = kind == BACKUP;
+        CU_ASSERT_EQUAL(decide_at(NOW) == ACT_START_PRIMARY, kind == OWN_WAL);
+    }
 }
 
 /*
@@ -237,6 +256,7 @@ static void a_newer_token_stops_the_server(void)
 }
 
 static const struct unit_test tests[] = {
+    { "a standby of its own WAL starts in place", a_standby_of_its_own_wal_starts_in_place },
     { "a primary on another timeline is stopped", another_timeline_is_stopped },
     { "a start is permitted after the stop", a_start_is_permitted_after_the_stop },
     { "a smart shutdown becomes a fast one", a_smart_shutdown_becomes_a_fast_one },

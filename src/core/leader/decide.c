@@ -399,12 +399,15 @@ static bool raise_format(struct leader_turn *turn)
     return true;
 }
 
-/* During a pause the primary is not replaced. If its server has stopped, it may be started in place. */
+/*
+ * During a pause the primary is not replaced. If its server has stopped, it may be started in place. From format 6 on,
+ * the node itself judges a server that another program has started as a standby meanwhile (node/in_place.c).
+ */
 static bool paused_restart(struct leader_turn *turn)
 {
     const struct report *report = leader_report(turn, turn->cluster->primary.node_id);
 
-    if (!report || report->pg_state != PG_STOPPED || !report->pg_was_primary ||
+    if (!report || report->pg_state != PG_STOPPED || (!report->pg_was_primary && turn->cluster->format < 6) ||
         !token_is(report->token, turn->cluster->token) || report->applied < turn->cluster->primary.permitted_at ||
         (report->trouble != TROUBLE_STOPPED && report->trouble != TROUBLE_DOWN) ||
         !directory_is(report->directory, turn->cluster->primary.directory))

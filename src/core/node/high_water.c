@@ -196,14 +196,16 @@ void high_water_observe_others(struct node_view *view, const struct cluster *clu
 {
     const struct pg_status *pg = &view->pg;
     const struct known_timeline *own = cluster_known_timeline(cluster, pg->timeline);
+    const bool wrote = pg->was_primary || node_replayed_own_wal(view, cluster);
 
-    if (pg->state != PG_STOPPED || !pg->was_primary || !pg->end_final || pg->unstarted_copy ||
-        view->acting != ACT_NONE || !own || own->node_id != view->node_id || !high_water_may_observe(view, cluster))
+    if (pg->state != PG_STOPPED || !wrote || !pg->end_final || pg->unstarted_copy || view->acting != ACT_NONE || !own ||
+        own->node_id != view->node_id || !high_water_may_observe(view, cluster))
         return;
     const struct lsn sent = high_water_of_others(view, cluster, pg->timeline);
     if (lsn_cmp(sent, pg->end) <= 0)
         return;
     high_water_raise(view, sent);
+    view->high_water.wrote = true;
     high_water_observe_status(view, cluster);
 }
 

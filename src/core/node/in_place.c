@@ -23,7 +23,7 @@ static bool in_place_awaits_standbys(const struct node_turn *turn)
     struct directory_id known[MEMBERS_MAX];
     uint32_t count = 0;
 
-    if ((turn->view->pg.clean && turn->view->stop_watched) || cluster->format < 5)
+    if ((turn->view->pg.clean && turn->view->pg.was_primary && turn->view->stop_watched) || cluster->format < 5)
         return false;
     for (uint32_t i = 0; i < cluster->requirement_count; i++)
         if (cluster->requirements[i].k == 0)
@@ -60,10 +60,24 @@ static bool in_place_refuse(struct node_turn *turn, const char *reason)
     return false;
 }
 
+/*
+ * That is what "pg_ctl start" makes of a primary, because of standby.signal. Its settings name neither an upstream nor
+ * a restore_command, so its WAL is unchanged, and crash recovery can continue it.
+ */
+bool node_replayed_own_wal(const struct node_view *view, const struct cluster *cluster)
+{
+    const struct pg_status *pg = &view->pg;
+
+    return cluster_is_primary(cluster, view->node_id) && cluster->primary.phase == PRIMARY_ACTIVE && !pg->was_primary &&
+           !pg->needs_wal && pg->conf_present && pg->conf.upstream == 0 && token_is(pg->conf.token, cluster->token) &&
+           pg->timeline.no == cluster->primary.timeline.no;
+}
+
 bool node_may_start_in_place(struct node_turn *turn)
 {
     const struct node_view *view = turn->view;
     const bool paused = turn->cluster->pause == PAUSE_ON;
+    const bool clean = view->pg.clean && view->pg.was_primary;
     char damage[TEXT_SIZE];
 
     if (view->host_stops)
@@ -82,13 +96,15 @@ bool node_may_start_in_place(struct node_turn *turn)
     }
     if (in_place_is_disputed(turn))
         return in_place_refuse(turn, "its WAL differs from that of a synchronous standby");
+    if (view->pg.unstarted_copy || (!view->pg.was_primary && !node_replayed_own_wal(view, turn->cluster)))
+        return in_place_refuse(turn, "its data directory is that of a standby or a backup");
     if (!in_place_awaits_standbys(turn))
         return true;
     /* A missing standby is no reason for a failover, which would empty the unlogged tables. It is compared later. */
-    if (view->pg.clean && !node_awaits_answer(turn, CHECK_PATIENCE_US))
+    if (clean && !node_awaits_answer(turn, CHECK_PATIENCE_US))
         return true;
     /* A status can show the end of the WAL before the result of the read arrives, which sets read_at_us. */
-    if (view->pg.clean || view->acting == ACT_STOP ||
+    if (clean || view->acting == ACT_STOP ||
         turn->now_us - view->wal.read_at_us < assess_current_us(turn->cluster) + CHECK_PATIENCE_US) {
         turn->plan->healthy = true;
         node_because(turn, WHY_PRIMARY_RESTART, "waits for its standbys to tell where their WAL ends");

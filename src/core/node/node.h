@@ -124,6 +124,8 @@ bool node_rescues_commits(struct node_turn *turn, const struct pg_conf *conf);
 bool node_awaits_other_standbys(struct node_turn *turn);
 /* in_place.c: the WAL of the stopped primary is complete. Otherwise the plan checks it, or asks for a failover. */
 bool node_may_start_in_place(struct node_turn *turn);
+/* Whether the active primary's server has last run as a standby, but without any source of WAL. */
+bool node_replayed_own_wal(const struct node_view *view, const struct cluster *cluster);
 /* catch_up.c: completes the plan of a standby that needs WAL which the primary lacks. */
 void node_catch_up(struct node_turn *turn);
 /* attached.c */

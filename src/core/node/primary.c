@@ -543,7 +543,10 @@ static void primary_down(struct node_turn *turn)
     else if (!node_guard_armed(turn))
         node_await_guard(turn);
     else {
-        node_want(turn, ACT_START_PRIMARY, REPLAY_TIMEOUT_US, &conf)->confirm_us = RELOAD_TIMEOUT_US;
+        struct pg_action *start = node_want(turn, ACT_START_PRIMARY, REPLAY_TIMEOUT_US, &conf);
+        start->confirm_us = RELOAD_TIMEOUT_US;
+        if (node_replayed_own_wal(view, turn->cluster))
+            start->timeline = view->pg.timeline;
         node_because(turn, WHY_PRIMARY_RESTART, NULL);
     }
 }
