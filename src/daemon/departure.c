@@ -37,9 +37,7 @@ static void departure_take_answer(struct departure *departure, bool host_stops)
         return;
     }
     event_log(EVENT_HOST_STOP, "node=%d", departure->settings->node_id);
-    bool hands_over = departure->settings->shutdown_switchover &&
-                      switchover_begin_in_hurry(&departure->request, SHUTDOWN_SWITCHOVER_MS, clock_boot_us());
-    departure_next(departure, hands_over ? DEPARTURE_HAND_OVER : DEPARTURE_STOP);
+    departure_next(departure, DEPARTURE_LISTEN);
 }
 
 static void departure_question_ended(void *ctx, const struct child_end *end)
@@ -93,6 +91,14 @@ static bool departure_waits(const struct departure *departure, int64_t now_us)
     return shutdown_waits(&sight, departure->step, now_us - departure->since_us);
 }
 
+static void departure_begin_hand_over(struct departure *departure, int64_t now_us)
+{
+    bool hands_over = departure->settings->shutdown_switchover &&
+                      switchover_begin_in_hurry(&departure->request, SHUTDOWN_SWITCHOVER_MS, now_us);
+
+    departure_next(departure, hands_over ? DEPARTURE_HAND_OVER : DEPARTURE_STOP);
+}
+
 static void departure_hand_over(struct departure *departure, int64_t now_us)
 {
     if (departure_waits(departure, now_us))
@@ -107,6 +113,8 @@ void departure_turn(struct departure *departure, int64_t now_us)
 {
     if (departure->step == DEPARTURE_LEASE && manager_may_end(departure->manager, now_us))
         departure_finish(departure);
+    if (departure->step == DEPARTURE_LISTEN && !departure_waits(departure, now_us))
+        departure_begin_hand_over(departure, now_us);
     if (departure->step == DEPARTURE_HAND_OVER)
         departure_hand_over(departure, now_us);
     if (departure->step == DEPARTURE_STOP)

@@ -101,7 +101,7 @@ bool planned_shut_down(struct host *host)
         return false;
     world_trace(host, "operator: shuts the host down");
     check_disturbed(world);
-    *leaving = (struct leaving){ .step = DEPARTURE_HAND_OVER, .since_us = world->now_us, .life = host->life };
+    *leaving = (struct leaving){ .step = DEPARTURE_LISTEN, .since_us = world->now_us, .life = host->life };
     planned_keep_stepping(world);
     return true;
 }

@@ -184,6 +184,7 @@ static void each_step_of_a_shutdown_has_an_aim_and_a_limit(void)
 {
     struct manager *manager = world_be(&world, A);
 
+    CU_ASSERT(waits_in(DEPARTURE_LISTEN, 0) && !waits_in(DEPARTURE_LISTEN, SECOND));
     CU_ASSERT(waits_in(DEPARTURE_HAND_OVER, 0) && !waits_in(DEPARTURE_RELEASE, 0));
     manager->cluster.primary.phase = PRIMARY_ELECTED; /* the target shuts down too */
     CU_ASSERT_FALSE(waits_in(DEPARTURE_HAND_OVER, 0));
@@ -192,6 +193,7 @@ static void each_step_of_a_shutdown_has_an_aim_and_a_limit(void)
     CU_ASSERT_FALSE(waits_in(DEPARTURE_HAND_OVER, 0));
     manager = world_be(&world, B);
     CU_ASSERT_FALSE(waits_in(DEPARTURE_HAND_OVER, 0));
+    CU_ASSERT_FALSE(waits_in(DEPARTURE_LISTEN, 0));
     CU_ASSERT(waits_in(DEPARTURE_STOP, 60 * SECOND) && !waits_in(DEPARTURE_STOP, 61 * SECOND));
     manager->node.pg.state = PG_STOPPED;
     manager->node.acting = ACT_START_STANDBY;

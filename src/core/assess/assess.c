@@ -87,7 +87,8 @@ static enum verdict judge_data(const struct cluster *cluster, const struct asses
         return VERDICT_DAMAGED;
     if (row->primary)
         return cluster_fenced(cluster) ? VERDICT_READY : VERDICT_PRIMARY;
-    if (report->pg_state != PG_STANDBY || (!report->following && cluster->operation.kind == OPERATION_NONE))
+    if (report->pg_state != PG_STANDBY ||
+        ((!report->following || report->host_stops) && cluster->operation.kind == OPERATION_NONE))
         return VERDICT_NO_STANDBY;
     if (report->timeline_unknown)
         return VERDICT_TIMELINE_UNKNOWN;

@@ -387,6 +387,14 @@ static void observe_slots(struct node_view *view, bool done, int64_t now_us)
     view->slots_at_us = soon ? now_us - SLOTS_EVERY_US + SLOTS_AGAIN_US : now_us;
 }
 
+static bool target_shuts_down(const struct node_view *view, const struct cluster *cluster)
+{
+    for (uint32_t i = 0; i < cluster->member_count; i++)
+        if (view->reports[i] && view->reports[i]->node_id == cluster->operation.to)
+            return cluster->operation.to != view->node_id && view->reports[i]->host_stops;
+    return false;
+}
+
 static void observe_checkpoint(struct node_view *view, const struct cluster *cluster, const struct pg_result *result)
 {
     bool done = result->code == 0;
@@ -398,6 +406,10 @@ static void observe_checkpoint(struct node_view *view, const struct cluster *clu
         view->refused_for = view->acting_in;
         (void)text_copy(view->refusal, sizeof view->refusal,
                         "its checkpoint has taken half of the time limit: try again, or with a longer --timeout");
+    } else if (handing_over && target_shuts_down(view, cluster)) {
+        /* Once it has stopped, the primary returns only by a promotion, which empties its unlogged tables. */
+        view->refused_for = view->acting_in;
+        (void)text_copy(view->refusal, sizeof view->refusal, "the host of the target is shutting down");
     }
     /* A checkpoint that began before the settings were in force proves nothing about them. */
     if (view->acting_conf.requirement_version == view->sync.version)

@@ -123,7 +123,9 @@ static void checks_target(struct checks *checks, const struct report *primary)
     checks_add(checks, CONDITION_REACHABLE, report && report->hello);
     if (!report || !report->hello)
         return;
-    if (checks_add(checks, CONDITION_STANDBY, report->pg_state == PG_STANDBY && report->pg_answering)->met)
+    if (checks_add(checks, CONDITION_STANDBY,
+                   report->pg_state == PG_STANDBY && report->pg_answering && !report->host_stops)
+            ->met)
         checks_data(checks, primary);
 }
 

@@ -1,6 +1,7 @@
 /* shutdown.c - see shutdown.h. */
 #include "core/operate/shutdown.h"
 
+#define LISTEN_US 1000000
 #define STOP_MAX_US 60000000
 #define VOTE_MAX_US 15000000
 #define RELEASE_MAX_US 2000000
@@ -38,9 +39,27 @@ static bool shutdown_is_required(const struct sight *sight)
     return self && cluster_requires(sight->applied, self) && !shutdown_is_primary(sight);
 }
 
+/*
+ * Returns whether a standby would be promoted if this server stopped now. That empties the unlogged tables, and helps
+ * only if the standby's host stays up. Hosts that are shut down together do not get the order at the same instant.
+ */
+static bool shutdown_has_successor(const struct sight *sight)
+{
+    const struct cluster *cluster = sight->applied;
+
+    if (!shutdown_is_primary(sight) || cluster->pause != PAUSE_OFF || cluster->operation.kind != OPERATION_NONE)
+        return false;
+    for (uint32_t i = 0; i < sight->members->count; i++)
+        if (sight->members->members[i].verdict == VERDICT_READY)
+            return true;
+    return false;
+}
+
 bool shutdown_waits(const struct sight *sight, enum departure_step step, int64_t waited_us)
 {
-    assert(step >= DEPARTURE_HAND_OVER && step <= DEPARTURE_RELEASE);
+    assert(step >= DEPARTURE_LISTEN && step <= DEPARTURE_RELEASE);
+    if (step == DEPARTURE_LISTEN)
+        return shutdown_has_successor(sight) && waited_us < LISTEN_US;
     /* All hosts may be shutting down. Then no node takes over, and the server has to stop before its lease ends. A node
      * that is elected again would only be promoted to stop a moment later. */
     if (step == DEPARTURE_HAND_OVER)

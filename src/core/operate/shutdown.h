@@ -13,6 +13,7 @@ enum departure_step {
     DEPARTURE_NONE,      /* the daemon does not end */
     DEPARTURE_ASK,       /* asks systemd whether the host shuts down */
     DEPARTURE_LEASE,     /* it does not: the primary takes a long lease for the next daemon (core/node/leave.h) */
+    DEPARTURE_LISTEN,    /* the primary keeps serving, and learns whether its standbys shut down too */
     DEPARTURE_HAND_OVER, /* a switchover makes another node the primary */
     DEPARTURE_STOP,      /* PostgreSQL is being stopped */
     DEPARTURE_VOTE,      /* the other nodes get a majority without this one */
@@ -23,7 +24,7 @@ enum departure_step {
 #define SHUTDOWN_SWITCHOVER_MS 20000 /* the time limit of DEPARTURE_HAND_OVER */
 
 /*
- * Whether the daemon stays in this step, from DEPARTURE_HAND_OVER to DEPARTURE_RELEASE, in which it has been for
+ * Whether the daemon stays in this step, from DEPARTURE_LISTEN to DEPARTURE_RELEASE, in which it has been for
  * waited_us. Otherwise the next one follows. DEPARTURE_HAND_OVER also ends when its switchover has failed.
  */
 bool shutdown_waits(const struct sight *sight, enum departure_step step, int64_t waited_us);
