@@ -14,6 +14,7 @@ struct probe;
 struct child;
 
 struct config_check {
+    int64_t loaded_us;       /* the server's last reload that was noticed */
     int64_t checked_at_us;   /* when the last check began */
     bool refused;            /* raftmgrd's user may not see the configuration */
     struct child *program;   /* tests whether the operator's files are in order again */

@@ -220,6 +220,21 @@ static void upkeep_renew_restore(struct probe *probe)
         (void)probe_signal_postmaster(probe, SIGHUP);
 }
 
+static bool upkeep_may_be_corrected(const struct probe *probe)
+{
+    return probe->status.config_error[0] && probe->conn &&
+           probe->answer.loaded_us != probe->upkeep->config_check.loaded_us;
+}
+
+/* While the last accepted configuration is in effect, the operator's reload reaches a correction only by this check. */
+static void upkeep_check_config_now(struct probe *probe)
+{
+    struct config_check *check = &probe->upkeep->config_check;
+
+    check->loaded_us = probe->answer.loaded_us;
+    check->checked_at_us = check->tested_at_us = 0;
+}
+
 static const struct chore {
     const char *name;
     void (*run)(struct probe *probe);
@@ -233,6 +248,7 @@ static const struct chore {
     { "renewing the copy of pg_hba.conf", upkeep_renew_hba, upkeep_hba_may_differ },
     { "repeating a reload that has missed an edit", upkeep_repeat_reload, upkeep_hba_was_stale },
     { "following an edit of restore_command", upkeep_renew_restore, upkeep_restore_may_differ },
+    { "looking for the correction of a configuration error", upkeep_check_config_now, upkeep_may_be_corrected },
     { "giving summarize_wal back", upkeep_restore_summaries, upkeep_owes_summaries },
     { "removing segments past a fork", upkeep_sweep_forks, upkeep_summarizer_fails },
 };
