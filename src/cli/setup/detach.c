@@ -32,6 +32,8 @@
 #include "pg/files/cluster_file.h"
 #include "pg/files/copy_config.h"
 #include "pg/files/detached.h"
+#include "pg/files/hba.h"
+#include "pg/files/named_paths.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/settings_text.h"
 #include "pg/repmgr/repmgr_cluster.h"
@@ -210,10 +212,13 @@ static int detach_server(const struct settings *settings, const char *note, bool
     struct inheritance left = { 0 };
     (void)cluster_file_read(settings->data_directory, &left, NULL);
     if (!standby && (settings->virtual_address[0] || left.common.virtual_address[0])) {
-        say(SAY_WARNING, "the virtual address stays on this host until PostgreSQL stops, and then no host has it");
+        say(SAY_WARNING, "the virtual address stays on this host until PostgreSQL stops or raftmgr is uninstalled, and "
+                         "then no host has it");
         say(SAY_HINT, "give the clients another way; before another program moves the primary or the address, run "
                       "\"systemctl disable --now raftmgr-address\"");
     }
+    if (hba_is_in_use(postmaster))
+        say(SAY_WARNING, "this server reads a copy of pg_hba.conf: edits of the file take effect only after a restart");
     if (detach_is_started_by_daemon(postmaster))
         say(SAY_HINT,
             "raftmgrd has started this server, so systemd does not know it: \"systemctl stop\" leaves it running. "
@@ -292,49 +297,63 @@ static int detach_find_node(struct cli *cli, struct err *err)
     return 0;
 }
 
-/* The host has a configuration for this directory in another place. */
-static bool detach_is_configured(const struct settings *settings, const char *directory)
+/* Finds the files with which this directory will start. Returns whether the host keeps them in another place. */
+static bool detach_find_config(const struct settings *settings, const char *directory, struct pg_config *ret)
 {
     struct debian_server server;
-    struct pg_config config = { 0 };
 
-    pg_config_take(&config, settings);
-    return (file_is_same(settings->data_directory, directory) && settings_file_config_is_apart(&config)) ||
-           debian_find_server(directory, &server, NULL) == 0;
+    pg_config_take(ret, settings);
+    if (file_is_same(settings->data_directory, directory) && settings_file_config_is_apart(ret))
+        return true;
+    bool of_debian = debian_find_server(directory, &server, NULL) == 0;
+    (void)text_copy(ret->data_directory, sizeof ret->data_directory, directory);
+    (void)text_copy(ret->config_directory, sizeof ret->config_directory, of_debian ? server.config_directory : "");
+    return of_debian;
 }
 
-/* Its promotion already would put a history file into the archive of the live cluster. */
-static void detach_warn_of_archive(const char *directory)
-{
-    AUTO(buf) text = { 0 };
+/* Which of the settings for archiving are on, or not empty. */
+struct archiving {
+    bool mode, command, library;
+};
 
-    if (file_read_text(path_of("%s/" SHARED_FILE, directory).text, SETTINGS_BYTES_MAX, &text, NULL) == 0 &&
-        (strstr((const char *)text.bytes, "\narchive_command") ||
-         strstr((const char *)text.bytes, "\narchive_library")))
+static void detach_note_archiving(void *context, const char *file, const char *name, const char *value)
+{
+    struct archiving *archiving = context;
+
+    (void)file;
+    if (strcmp(name, "archive_mode") == 0)
+        archiving->mode = settings_read_flag(value) != 0;
+    else if (strcmp(name, "archive_command") == 0)
+        archiving->command = value[0] != '\0';
+    else if (strcmp(name, "archive_library") == 0)
+        archiving->library = value[0] != '\0';
+}
+
+/* Warns if the copy will archive. Even its promotion would put a history file into the archive of the live cluster. */
+static void detach_warn_of_archive(const struct pg_config *config)
+{
+    struct archiving archiving = { 0 };
+
+    named_paths_each_setting(config, detach_note_archiving, &archiving);
+    if (archiving.mode && (archiving.command || archiving.library))
         say(SAY_WARNING,
             "this server will write to the archive of its cluster. If that cluster is still running, first put "
             "'archive_mode = off' at the end of '%s/postgresql.auto.conf'",
-            directory);
+            config->data_directory);
 }
 
-static int detach_configure_copy(const struct settings *settings, const char *directory, struct err *err)
+static int detach_configure_copy(const char *directory, struct err *err)
 {
     struct copy_config copy;
 
-    if (detach_is_configured(settings, directory)) {
-        detach_warn_of_archive(directory);
-        return copy_config_remove(directory, err);
-    }
     int failed = copy_config_write(directory, &copy, err);
     if (failed)
         return failed;
     if (copy.other_data[0])
         say(SAY_WARNING, "its postgresql.conf sets data_directory to '%s': a start would use that directory",
             copy.other_data);
-    if (!copy.written) {
-        detach_warn_of_archive(directory);
+    if (!copy.written)
         return 0;
-    }
     say(SAY_NOTICE, "wrote a postgresql.conf for the copy: no network, no archiving, no subscriptions");
     if (copy.suspended[0])
         say(SAY_NOTICE, "these lines of its postgresql.auto.conf are comments now: %s", copy.suspended);
@@ -371,11 +390,14 @@ static int detach_copy(struct cli *cli, const char *directory, struct err *err)
         say(SAY_INFO, "would detach '%s'", directory);
         return 0;
     }
-    failed = detach_configure_copy(&cli->settings, directory, err);
+    struct pg_config config = { 0 };
+    failed = detach_find_config(&cli->settings, directory, &config) ? copy_config_remove(directory, err)
+                                                                    : detach_configure_copy(directory, err);
     if (!failed)
         failed = detached_write(directory, false, "", err);
     if (failed)
         return failed;
+    detach_warn_of_archive(&config);
     say(SAY_NOTICE, "'%s' does not belong to a cluster any more", directory);
     if (detached_is_replica(directory))
         say(SAY_HINT,
