@@ -546,6 +546,7 @@ INSTALLED := $(foreach bin,$(BINS),$(bin):bin/$(notdir $(bin)):755) \
 	docs/examples/monitoring/prometheus.yml:share/doc/raftmgr/examples/prometheus.yml:644 \
 	docs/examples/monitoring/alerts.yml:share/doc/raftmgr/examples/alerts.yml:644 \
 	docs/examples/monitoring/grafana-dashboard.json:share/doc/raftmgr/examples/grafana-dashboard.json:644 \
+	packaging/raftmgr-generator:lib/systemd/system-generators/raftmgr-generator:755 \
 	packaging/drill-all:lib/raftmgr/drill-all:755 \
 	packaging/rmctl.bash:share/bash-completion/completions/rmctl:644 \
 	packaging/rmctl.zsh:share/zsh/site-functions/_rmctl:644 \
@@ -571,7 +572,7 @@ tarball: ## build programs for other distributions with glibc 2.31 or newer, in 
 	@tools/tarball.sh $(VERSION)
 
 test-hosts: current-deb ## run the manual's commands for three hosts on new hosts, which HOSTS=PROGRAM lends (docs/internals/testing.md)
-	for script in $(or $(T),run quick-start sites clusters drill-timer); do \
+	for script in $(or $(T),run quick-start sites clusters drill-timer administration); do \
 		HOSTS="$(HOSTS)" tests/packages/$$script $(BUILD)/raftmgr_$(VERSION)_*.deb || exit; done
 
 test-hosts-major: current-deb ## a major upgrade and a restore on such hosts, whose apt has both versions (FROM=13 TO=15)

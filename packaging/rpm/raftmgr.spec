@@ -45,6 +45,7 @@ Requires:       util-linux
 Requires(post): systemd
 Requires(preun): coreutils
 Requires(preun): grep
+Requires(preun): hostname
 Requires(preun): sed
 Requires(preun): systemd
 Requires(postun): systemd
@@ -103,6 +104,10 @@ fi
 [ -d /run/systemd/system ] || exit 0
 systemctl daemon-reload || :
 if [ "$1" -gt 1 ]; then
+    # PostgreSQL's own unit refuses to start or stop the server of a member. The command refuses any other host.
+    for conf in %{_sysconfdir}/raftmgr/raftmgr.conf %{_sysconfdir}/raftmgr/*/raftmgr.conf; do
+        [ ! -f "$conf" ] || rmctl -f "$conf" node claim >/dev/null 2>&1 || :
+    done
     # Each daemon is back while its lease is valid: PostgreSQL goes on.
     systemctl try-restart %{units} || :
 else
@@ -135,6 +140,7 @@ set -- remove
 %{lib}/raftmgr
 %{lib}/systemd/system/raftmgr*.service
 %{lib}/systemd/system/raftmgr*.timer
+%{lib}/systemd/system-generators/raftmgr-generator
 %{lib}/sysusers.d/raftmgr.conf
 %{lib}/tmpfiles.d/raftmgr.conf
 %{_datadir}/bash-completion

@@ -64,8 +64,9 @@ static void debian_start(void)
     } cases[] = {
         { "# manual: by hand\n\nauto\n", "# raftmgrd starts this server.\nmanual\n", "auto\n" },
         { "auto", "# raftmgrd starts this server.\nmanual\n", "auto\n" },
-        { "# auto\nmanual\n", "# auto\nmanual\n", "# auto\nmanual\n" },
-        { "disabled\n", "disabled\n", "disabled\n" },
+        { "# auto\nmanual\n", "# raftmgrd starts this server, whatever follows.\n# auto\nmanual\n",
+          "# auto\nmanual\n" },
+        { "disabled\n", "# raftmgrd starts this server, whatever follows.\ndisabled\n", "disabled\n" },
     };
     char directory[PATH_SIZE];
     char path[PATH_SIZE];

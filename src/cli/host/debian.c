@@ -5,6 +5,7 @@
 #include "cli/host/system.h"
 
 #define START_MANUAL "# raftmgrd starts this server.\nmanual\n"
+#define START_NOTE "# raftmgrd starts this server, whatever follows.\n"
 #define START_BYTES_MAX 4096
 
 bool debian_read_line(const char *line, struct debian_server *ret)
@@ -95,9 +96,18 @@ int debian_keep_from_starting(const char *config_directory, struct err *err)
     if (!file_exists(path.text))
         return 0;
     int failed = file_read_text(path.text, START_BYTES_MAX, &text, err);
-    if (failed || debian_has_line((const char *)text.bytes, "manual") ||
-        debian_has_line((const char *)text.bytes, "disabled"))
+    if (failed)
         return failed;
+    const char *old = (const char *)text.bytes;
+    /* The operator's own choice stays. packaging/raftmgr-generator recognizes a member by the comment. */
+    if (debian_has_line(old, "manual") || debian_has_line(old, "disabled")) {
+        if (debian_has_line(old, "# raftmgrd starts"))
+            return 0;
+        AUTO(buf) noted = { .max = START_BYTES_MAX + sizeof START_NOTE };
+        buf_add(&noted, START_NOTE);
+        buf_add(&noted, old);
+        return file_replace(path.text, noted.bytes, noted.length, 0644, err);
+    }
     return file_replace(path.text, START_MANUAL, strlen(START_MANUAL), 0644, err);
 }
 
@@ -106,8 +116,12 @@ int debian_let_start(const char *config_directory, struct err *err)
     AUTO(buf) text = { 0 };
 
     const struct path path = path_of("%s/start.conf", config_directory);
-    if (file_read_text(path.text, START_BYTES_MAX, &text, NULL) < 0 ||
-        strcmp((const char *)text.bytes, START_MANUAL) != 0)
+    if (file_read_text(path.text, START_BYTES_MAX, &text, NULL) < 0)
+        return 0;
+    const char *old = (const char *)text.bytes;
+    if (strncmp(old, START_NOTE, strlen(START_NOTE)) == 0)
+        return file_replace(path.text, old + strlen(START_NOTE), strlen(old) - strlen(START_NOTE), 0644, err);
+    if (strcmp(old, START_MANUAL) != 0)
         return 0;
     return file_replace(path.text, "auto\n", strlen("auto\n"), 0644, err);
 }

@@ -11,6 +11,7 @@
 #include "base/file.h"
 #include "base/text.h"
 #include "cli/command.h"
+#include "cli/host/debian.h"
 #include "cli/host/system.h"
 #include "cli/host/units.h"
 #include "cli/say.h"
@@ -49,6 +50,23 @@ static bool node_claim_may_be_root(void)
     return getresuid(&real, &effective, &saved) == 0 && saved == 0;
 }
 
+int node_claim_start(const struct settings *settings, struct err *err)
+{
+    struct system_user owner;
+    bool root = geteuid() == 0;
+
+    if (!settings->config_directory[0])
+        return 0;
+    int failed = root ? system_find_owner(settings->data_directory, &owner, err) : 0;
+    if (!failed && root)
+        failed = system_act_as(&owner, err);
+    if (!failed)
+        failed = debian_keep_from_starting(settings->config_directory, err);
+    if (root)
+        system_act_as_root();
+    return failed;
+}
+
 int node_claim_server(const char *data_directory, struct err *err)
 {
     struct system_user owner;
@@ -57,7 +75,7 @@ int node_claim_server(const char *data_directory, struct err *err)
     bool as_root = geteuid() == 0;
 
     bool active = units_find(data_directory, &other) ? other.active : package_find_unit(data_directory, other.name);
-    if (!active && !other.enabled)
+    if (!active && !other.enabled && !node_claim_may_be_root())
         return 0;
     if (!node_claim_may_be_root())
         return err_set(err, ERR_REFUSED, "only root can take the server out of %s: run \"rmctl node claim\" as root",
@@ -69,6 +87,8 @@ int node_claim_server(const char *data_directory, struct err *err)
     failed = units_take(&other, data_directory, err);
     if (!failed && active)
         failed = node_claim_stop_unit(unit, err);
+    if (!failed)
+        failed = units_protect(data_directory, err);
     int lost = as_root ? 0 : system_act_as(&owner, failed ? NULL : err);
     if (!failed && active)
         say(SAY_INFO, "PostgreSQL keeps running outside of %s, so an upgrade of its package does not stop it", unit);
@@ -84,5 +104,8 @@ int run_node_claim(struct cli *cli, struct err *err)
         return err_set(err, ERR_REFUSED, "a witness has no PostgreSQL");
     if (!file_exists(path_of("%s/member", cli->settings.state_directory).text))
         return err_set(err, ERR_REFUSED, "this node is not a member of a cluster: register it first");
+    struct err problem = { 0 };
+    if (node_claim_start(&cli->settings, &problem) < 0)
+        say(SAY_WARNING, "could not update Debian's start.conf: %s", problem.text);
     return node_claim_server(cli->settings.data_directory, err);
 }

@@ -3,6 +3,10 @@
 #define RAFTMGR_CLI_HOST_NODE_CLAIM_H
 
 #include "base/err.h"
+#include "core/settings.h"
+
+/* Notes in Debian's start.conf that raftmgrd starts this server. Call it before node_claim_server(). */
+int node_claim_start(const struct settings *settings, struct err *err);
 
 /* Does nothing for a server in no such unit. ERR_REFUSED unless root runs rmctl, which may act as another user. */
 int node_claim_server(const char *data_directory, struct err *err);

@@ -9,11 +9,13 @@
 #include "base/file.h"
 #include "base/shell.h"
 #include "base/text.h"
+#include "cli/host/debian.h"
 #include "cli/host/system.h"
 #include "cli/say.h"
 #include "pg/connections/postmaster.h"
 
 #define NOTE "disabled-by-raftmgr"
+#define MEMBER_NOTE "run-by-raftmgr" /* for packaging/raftmgr-generator */
 #define LINE_SIZE 8192
 
 static const char show_script[] =
@@ -132,12 +134,45 @@ int units_take(const struct server_unit *unit, const char *data_directory, struc
     return failed;
 }
 
+int units_protect(const char *data_directory, struct err *err)
+{
+    struct server_unit unit;
+    struct debian_server server;
+    AUTO(buf) output = { 0 };
+
+    if (!system_has_systemd())
+        return 0;
+    int failed =
+        units_find(data_directory, &unit) ? system_write_beside_unit(unit.name, MEMBER_NOTE, data_directory, err) : 0;
+    /* Debian's package stops a failed unit at an upgrade, and would abort at the refusal. */
+    if (!failed && debian_find_server(data_directory, &server, NULL) == 0) {
+        const struct path name = text_of("postgresql@%s-%s.service", server.version, server.name);
+        const char *state = system_read((const char *const[]){ "systemctl", "is-failed", name.text, NULL }, &output);
+        if (state && strcmp(state, "failed\n") == 0)
+            failed = system_control("reset-failed", name.text, err);
+    }
+    return failed ? failed : system_control("daemon-reload", NULL, err);
+}
+
+/* Undoes units_protect(). The generator also ignores the note of a detached directory, which other users must leave. */
+static void units_release(const char *data_directory)
+{
+    struct server_unit unit;
+
+    if (!data_directory[0] || geteuid() != 0)
+        return;
+    if (units_find(data_directory, &unit))
+        (void)file_drop(path_of(SYSTEM_UNITS "/%s.d/" MEMBER_NOTE, unit.name).text, NULL);
+    (void)system_control("daemon-reload", NULL, NULL);
+}
+
 void units_give_back(const char *data_directory)
 {
     char noted[PATH_SIZE];
     struct server_unit left = { 0 };
     glob_t notes = { 0 };
 
+    units_release(data_directory);
     (void)glob(SYSTEM_UNITS "/*.service.d/" NOTE, 0, NULL, &notes);
     for (size_t i = 0; i < notes.gl_pathc; i++) {
         const struct path folder = path_parent(notes.gl_pathv[i]);

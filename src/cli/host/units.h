@@ -28,6 +28,9 @@ bool units_find(const char *data_directory, struct server_unit *ret);
 
 /* For root. Disables the unit, if it is enabled, and notes that for units_give_back(). */
 int units_take(const struct server_unit *unit, const char *data_directory, struct err *err);
+/* For root. Makes the unit of this directory, also Debian's, refuse a start or stop: see packaging/raftmgr-generator.
+ */
+int units_protect(const char *data_directory, struct err *err);
 /* Enables the units that were taken for this directory. Warns of one that stays disabled. */
 void units_give_back(const char *data_directory);
 

@@ -7,7 +7,6 @@
 #include "cli/await.h"
 #include "cli/clone/clone_settings.h"
 #include "cli/control.h"
-#include "cli/host/debian.h"
 #include "cli/host/node_claim.h"
 #include "cli/host/system.h"
 #include "cli/say.h"
@@ -122,22 +121,11 @@ static int register_send_request(struct cli *cli, const char *name, json_t **ret
 void register_take_server(const struct settings *settings)
 {
     struct err err = { .text = "" };
-    struct system_user owner;
-    bool root = geteuid() == 0;
 
+    if (node_claim_start(settings, &err) < 0)
+        say(SAY_WARNING, "Debian still starts PostgreSQL at a boot: %s", err.text);
     if (node_claim_server(settings->data_directory, &err) < 0)
         say(SAY_WARNING, "an upgrade of PostgreSQL's package would stop the server: %s", err.text);
-    if (!settings->config_directory[0])
-        return;
-    int failed = root ? system_find_owner(settings->data_directory, &owner, &err) : 0;
-    if (!failed && root)
-        failed = system_act_as(&owner, &err);
-    if (!failed)
-        failed = debian_keep_from_starting(settings->config_directory, &err);
-    if (root)
-        system_act_as_root();
-    if (failed)
-        say(SAY_WARNING, "Debian still starts PostgreSQL at a boot: %s", err.text);
 }
 
 int register_primary(struct cli *cli, bool may_restart, struct err *err)
