@@ -1,0 +1,1 @@
+"""Ordinary administration, done on a plain primary with a standby and on a raftmgr cluster, and then compared."""
