@@ -64,4 +64,10 @@ bool leader_awaits_first(const struct leader_turn *turn);
 void leader_failover(struct leader_turn *turn);
 void leader_switchover(struct leader_turn *turn);
 
+/*
+ * async.c: returns true while the election waits for a reachable node with more WAL than the winner. Ranks the old
+ * primary too, once that has reported such WAL. `last_lsn` is its position at the last renewal.
+ */
+bool leader_awaits_more_wal(struct leader_turn *turn, uint32_t avoid, struct lsn last_lsn);
+
 #endif

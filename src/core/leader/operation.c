@@ -404,6 +404,7 @@ static void operation_elect_or_wait(struct leader_turn *turn)
     ranking_make(cluster, &plan->members, cluster->token, change_prefers(cluster), avoid, async_lsn, &plan->ranking);
     plan->ranked = true;
     plan->writer_over = writer_over(turn);
+    bool more_wal = lag_rule && !blind && plan->writer_over && leader_awaits_more_wal(turn, avoid, async_lsn);
     plan->want_primary_data = plan->ranking.want_primary_data && reports_due_us(turn) >= STANDBYS_FIRST_US;
     plan->wake_at_us = turn->now_us + 100000;
     bool location_first = plan->ranking.covered && location_comes_first(turn);
@@ -417,7 +418,7 @@ static void operation_elect_or_wait(struct leader_turn *turn)
         leader_because(turn, WHY_COPY_WAL_FIRST, NULL);
     } else if (plan->ranking.less) {
         leader_because(turn, WHY_LESS_THAN_AGREED, NULL);
-    } else if (!plan->ranking.covered || (lag_rule && !blind && !async_ready(turn))) {
+    } else if (!plan->ranking.covered || more_wal || (lag_rule && !blind && !async_ready(turn))) {
         name_missing(turn, &plan->ranking, blind, missing);
         leader_because(turn, WHY_REQUIREMENTS_UNMET, missing);
     } else if (location_first) {
