@@ -1,6 +1,7 @@
 /* admit.c - see admit.h. */
 #include "core/admit.h"
 
+#include "core/assess/writer.h"
 #include "core/epoch.h"
 
 static bool admit_is_server(const struct raft_status *raft, uint64_t raft_id)
@@ -41,6 +42,14 @@ struct admit_answer admit_peer(const struct cluster *cluster, const struct raft_
     return (struct admit_answer){ .verdict = welcome ? ADMIT_WELCOME : ADMIT_NOT_KNOWN_YET };
 }
 
+bool admit_is_second_daemon(const struct cluster *cluster, const struct member *member, const struct peer_report *heard,
+                            uint64_t start_no)
+{
+    const struct report *report = assess_current(cluster, member, heard);
+
+    return report && report->hello && !report->leaving && start_no != report->start_no;
+}
+
 /* Two daemons with one node id would replace each other again and again. */
 static struct admit_entry admit_find_hold(const struct admit_desk *desk, int32_t node_id, uint64_t asker,
                                           int64_t now_us)
@@ -70,7 +79,9 @@ struct admit_entry admit_join(const struct admit_desk *desk, const struct comman
         return (struct admit_entry){ .verdict = JOINING_TOO_OLD };
     if (entry.verdict != JOINING_GRANTED)
         return entry;
-    if (wanted->force && !leader_voters_settled(desk->cluster, desk->members))
+    const bool awaited = cluster_readmits_in_failover(desk->cluster, cluster_member(desk->cluster, wanted->node_id)) &&
+                         writer_has_stopped(desk->cluster, desk->members);
+    if (wanted->force && !awaited && !leader_voters_settled(desk->cluster, desk->members))
         return (struct admit_entry){ .verdict = JOINING_UNSETTLED };
     for (uint32_t i = 0; i < desk->server_count; i++) {
         const struct member *other = cluster_member_by_raft(desk->cluster, desk->servers[i].raft_id);

@@ -87,4 +87,8 @@ struct admit_entry {
 struct admit_entry admit_join(const struct admit_desk *desk, const struct command_join *wanted,
                               struct admit_asker asker, int64_t now_us);
 
+/* The member's agreed daemon is still reporting, so a caller on another host with this start is not its successor. */
+bool admit_is_second_daemon(const struct cluster *cluster, const struct member *member, const struct peer_report *heard,
+                            uint64_t start_no);
+
 #endif

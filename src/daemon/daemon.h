@@ -36,6 +36,7 @@
 #include "daemon/keepers/work_keeper.h"
 #include "daemon/membership/addresses.h"
 #include "daemon/membership/admission.h"
+#include "daemon/membership/copies.h"
 #include "daemon/membership/founding.h"
 #include "daemon/membership/identity.h"
 #include "daemon/membership/join.h"
@@ -93,6 +94,7 @@ struct daemon {
     struct founding founding;
     struct join join;
     struct older_peers older_peers;
+    struct copies copies;
     struct admission admission;
     struct addresses addresses;
     uint64_t peers[ADDRESSES_MAX]; /* raft ids that have a peer connection */

@@ -71,6 +71,8 @@ static bool live_admit_peer(void *ctx, const struct net_hello *hello, char *ret_
     case ADMIT_WELCOME:
         if (hello->kind == NET_RELAY)
             return hello->doubt || relays_admit(&daemon->relays, hello->raft_id, ret_reason, size);
+        if (!hello->doubt && !copies_admit(&daemon->copies, daemon->manager, hello, clock_boot_us(), ret_reason, size))
+            return false;
         if (!hello->doubt && addresses_greeted(&daemon->addresses, hello))
             live_call_peers(daemon);
         return true;
@@ -279,6 +281,7 @@ void live_keep_peers(struct daemon *daemon)
     const struct addresses *addresses = &daemon->addresses;
     uint64_t peers[ADDRESSES_MAX] = { 0 };
 
+    copies_turn(&daemon->copies, daemon->manager, clock_boot_us());
     older_peers_turn(&daemon->older_peers, daemon->net, daemon->manager, clock_boot_us());
     if (daemon->peers_version == cluster->version || cluster->cluster_id == 0)
         return;

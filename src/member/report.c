@@ -64,7 +64,9 @@ static void take_report(struct manager *manager, uint64_t from_raft_id, const st
 
     if (!peer)
         return;
-    if (peer->at_us != 0 && peer->raft_id == from_raft_id && report->start_no < peer->report.start_no)
+    /* A later start that has fallen silent may have been that of a copy of the host, so the original counts again. */
+    if (peer->at_us != 0 && peer->raft_id == from_raft_id && report->start_no < peer->report.start_no &&
+        (peer->report.hello || assess_is_recent(manager_known_cluster(manager), now_us - peer->at_us)))
         return;
     report_note_stream(manager, peer, report);
     peer->raft_id = from_raft_id;

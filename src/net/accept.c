@@ -12,6 +12,7 @@
 #include "net/seek.h"
 
 #include <errno.h>
+#include <netdb.h>
 #include <netinet/in.h>
 #include <unistd.h>
 
@@ -19,6 +20,21 @@
 #define SILENT_WEIGHT 8 /* more than the connections that a member opens at once */
 #define ACCEPTS_PER_TURN 16
 #define ACCEPT_PAUSE_MS 100
+
+static void accept_find_hosts(struct conn *conn)
+{
+    struct net_hello *hello = &conn->hello;
+    struct sockaddr_storage from;
+    socklen_t length = sizeof from;
+
+    if (getpeername(conn->watch->fd, (struct sockaddr *)&from, &length) < 0 ||
+        getnameinfo((struct sockaddr *)&from, length, hello->host, sizeof hello->host, NULL, 0, NI_NUMERICHOST) != 0)
+        return;
+    for (const struct conn *other = conn->net->conns; other; other = other->next)
+        if (other->phase == CONN_UP && other->inbound && other->kind == NET_PEER && other->peer_id == hello->raft_id &&
+            strcmp(other->hello.host, hello->host) != 0)
+            (void)text_copy(hello->rival_host, sizeof hello->rival_host, other->hello.host);
+}
 
 /* Checks the hello. Returns a reason to refuse it, or NULL. */
 static const char *accept_check_hello(struct conn *conn, uint64_t wanted_id, char *reason, size_t size)
@@ -35,6 +51,7 @@ static const char *accept_check_hello(struct conn *conn, uint64_t wanted_id, cha
         return reason;
     }
     reason[0] = '\0';
+    accept_find_hosts(conn);
     if (net->callbacks.admit(net->callbacks.ctx, &conn->hello, reason, size))
         return NULL;
     return reason[0] ? reason : "refused";

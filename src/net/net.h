@@ -15,6 +15,7 @@
 
 #include <uv.h>
 
+#define NET_HOST_MAX 64
 #define NET_ADDRESS_MAX 128                 /* host:port, [v6]:port or name:port, with its terminator */
 #define NET_REASON_MAX 512                  /* text of a refusal, with its terminator */
 #define NET_MESSAGE_BYTES_MAX (256u << 10)  /* one peer message */
@@ -34,6 +35,8 @@ struct net_hello { /* the identity that a dialler sends */
     /* Not sent. For admit() and expels(): */
     const char *doubt; /* why believes() has refused the dialler; NULL: it has not */
     const struct key_proof *proof;
+    char host[NET_HOST_MAX];       /* the IP address from which it calls */
+    char rival_host[NET_HOST_MAX]; /* another one from which this member is connected; "": none */
 };
 
 struct net_claim { /* what the other side of a connection has to be */

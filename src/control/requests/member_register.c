@@ -102,7 +102,7 @@ static void member_register_begin(struct request *request)
                        "this node was removed from the cluster");
         return;
     }
-    if (cluster_is_primary(manager_snapshot(request->control->manager).cluster, self->node_id)) {
+    if (cluster_is_primary(manager_snapshot(request->control->manager).cluster, self->node_id) && !task->asked) {
         request_refuse(request, ERR_REFUSED, NULL, "node \"%s\" (ID: %d) is the primary", self->name, self->node_id);
         return;
     }
@@ -143,7 +143,9 @@ static void member_register_await_streaming(struct request *request)
     const char *failure = manager_problem_text(manager, SOURCE_ACTION);
     const char *problem = failure[0] ? failure : pg->problem[0] ? pg->problem : pg->no_wal_reason;
 
-    if (control->settings->node_kind == NODE_WITNESS || member_register_streams(request))
+    /* A failover that was waiting for this node may elect it. */
+    if (control->settings->node_kind == NODE_WITNESS || member_register_streams(request) ||
+        manager_serves_writes(manager, request->now_us))
         task->step = MEMBER_REGISTER_VOTE;
     else if (pg->wal_gone && control->settings->rejoin != REJOIN_CLONE)
         request_refuse_advice(request, ERR_REFUSED,

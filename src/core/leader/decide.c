@@ -535,6 +535,10 @@ void leader_decide(const struct cluster *cluster, const struct leader_view *view
         return;
     }
     plan->replaceable = leader_can_replace(&turn);
+    /* A node that has joined again during this failover can only report once Raft has a server for it. */
+    for (uint32_t i = 0; i < cluster->member_count; i++)
+        if (cluster->members[i].start_no == 0 && cluster_readmits_in_failover(cluster, &cluster->members[i]))
+            leader_keep_servers(&turn);
     if (!leader_change(&turn))
         leader_operate(&turn);
     /* A member that has left the Raft group never reports again, and a node with the only vote may wait for it. */

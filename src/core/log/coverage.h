@@ -38,4 +38,10 @@ bool elect_requirement_allowed(const struct cluster *cluster, struct directory_i
 /* From format 5 on: this directory has won the last election, and now ends before the position that it had then. */
 bool elect_falls_short(const struct cluster *cluster, struct directory_id directory, struct wal_point end);
 
+/*
+ * The open failover may need the data of this member, so it may join again after it has lost its Raft log. Its vote
+ * ends with that, which may happen once in a failover, and only after the old lease has ended (R11).
+ */
+bool cluster_readmits_in_failover(const struct cluster *cluster, const struct member *member);
+
 #endif

@@ -5,6 +5,8 @@
  * Each change names the configuration that it follows. Voters never change between a FENCE and the end of its operation
  * (R11). A node that lost its raft directory never gets its old raft id back (R19): every JOIN gives out a new one.
  */
+#include "core/log/coverage.h"
+#include "core/log/generation.h"
 #include "core/log/rules.h"
 
 void fields_found(struct walk *walk, struct command *command)
@@ -145,11 +147,21 @@ void fields_join(struct walk *walk, struct command *command)
         walk_bool(walk, &join->untrusted);
 }
 
+bool cluster_readmits_in_failover(const struct cluster *cluster, const struct member *member)
+{
+    return cluster->format >= 6 && member && cluster_fenced(cluster) && !change_is_open(&cluster->change) &&
+           !part_is_behind(&member->part) && !member->written_off && member->kind == NODE_DATA &&
+           (member->node_id == cluster->primary.node_id || cluster_requires(cluster, member) ||
+            (member->registered && member->start_no == 0)) &&
+           (!member->voter || cluster->config_version < cluster->operation.at);
+}
+
 static enum apply_result join_refused(const struct cluster *cluster, const struct command *command, char *reason)
 {
     const struct command_join *wanted = &command->join;
     const struct member *same = cluster_member(cluster, wanted->node_id);
     const struct member *namesake = cluster_member_by_name(cluster, wanted->name);
+    const bool awaited = cluster_readmits_in_failover(cluster, same);
 
     if (wanted->kind == NODE_DATA && wanted->system_identifier != cluster->system_identifier)
         return rules_refuse(reason,
@@ -174,10 +186,10 @@ static enum apply_result join_refused(const struct cluster *cluster, const struc
                             "node id %d belongs to member '%s' already; if that node lost its state directory, run "
                             "\"rmctl standby register --force\" (a witness: \"rmctl witness register --force\") on it",
                             wanted->node_id, same->name);
-    if (cluster->primary.node_id == wanted->node_id)
+    if (cluster->primary.node_id == wanted->node_id && !awaited)
         return rules_refuse(reason, "node %d is the primary: it can join again after another node has become primary",
                             wanted->node_id);
-    if (same->voter && (voters_frozen(cluster) || wanted->config_version != cluster->config_version))
+    if (same->voter && ((voters_frozen(cluster) && !awaited) || wanted->config_version != cluster->config_version))
         return rules_refuse(reason, "another change of the cluster is in progress: try again");
     if (same->voter && cluster_voters(cluster) == 1)
         return rules_refuse(reason, "node %d is the only voter", wanted->node_id);
@@ -206,6 +218,8 @@ enum apply_result rules_join(struct cluster *cluster, const struct command *comm
                 (member ? member->start_no != 0 || member->slot_no != 0 : left); /* perhaps it was this node */
     uint64_t raft_id = rules_next_raft_id(cluster);
     bool was_trusted = member && !member->keys.untrusted;
+    /* A node that a failover needs has no primary to stream from, so it could not register again. */
+    const bool registered = member && member->registered && cluster_readmits_in_failover(cluster, member);
     if (!member)
         member = &cluster->members[cluster->member_count++];
     else if (member->voter)
@@ -213,6 +227,7 @@ enum apply_result rules_join(struct cluster *cluster, const struct command *comm
     /* The member is not registered, does not vote, and has no directory yet. DIRECTORY sets the directory, because it
      * compares it with those of all other members (R20). */
     *member = (struct member){ .node_id = join->node_id, .kind = join->kind, .raft_id = raft_id };
+    member->registered = registered;
     member->slot_no = anew ? member->raft_id : 0;
     if (cluster->format >= 2)
         member->keys = (struct member_keys){ .key = join->key, .named = join->named };
