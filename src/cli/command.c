@@ -437,6 +437,8 @@ static const struct {
     { run_member_withdraw, OPTION_ALL, "all invitations" },
     { run_node_cleanup, OPTION_ALL, "also the WAL that rewinds have saved" },
     { run_node_cleanup, OPTION_FORCE, "also on a node that does not stream" },
+    { run_node_cleanup, OPTION_CONFIRM, "needed if the old data may be the only copy of commits" },
+    { run_node_reinit, OPTION_CONFIRM, "needed if the data may be the only copy of commits" },
     { run_node_reinit, OPTION_TIMEOUT, "stop watching after so many seconds (no limit)" },
     { run_restart, OPTION_ALL, "all nodes, one after the other" },
     { run_restart, OPTION_FORCE, "with --all: also nodes that need no restart" },

@@ -195,8 +195,8 @@ const struct command node_commands[] = {
       .args = "NODE",
       .args_min = 1,
       .args_max = 1,
-      .takes = TAKES_CONFIG | TAKES(DRY_RUN) | TAKES(NO_WAIT) | TAKES(TIMEOUT) | TAKES(FORCE) | TAKES(CANCEL) |
-               TAKES(DISCARD) | TAKES(SET_ASIDE) | TAKES(FORGET_MOUNTS),
+      .takes = TAKES(CONFIRM) | TAKES_CONFIG | TAKES(DRY_RUN) | TAKES(NO_WAIT) | TAKES(TIMEOUT) | TAKES(FORCE) |
+               TAKES(CANCEL) | TAKES(DISCARD) | TAKES(SET_ASIDE) | TAKES(FORGET_MOUNTS),
       .brief = "rebuild a standby from a new base backup, on any host",
       .more =
           "The node's raftmgrd does it, in each state of its data, and continues if this command ends. The node\n"
@@ -208,7 +208,7 @@ const struct command node_commands[] = {
       .topic = TOPIC_REPAIR,
       .args = "[NODE]",
       .args_max = 1,
-      .takes = TAKES_CONFIG | TAKES(DRY_RUN) | TAKES(TIMEOUT) | TAKES(FORCE) | TAKES(ALL),
+      .takes = TAKES(CONFIRM) | TAKES_CONFIG | TAKES(DRY_RUN) | TAKES(TIMEOUT) | TAKES(FORCE) | TAKES(ALL),
       .brief = "remove the old data that clones have kept",
       .more = "--all also removes the WAL that rewinds have saved: the only copy of commits that a failover lost.\n"
               "--force removes it from a node that does not stream; without NODE it then needs no raftmgrd.",

@@ -98,3 +98,12 @@ def mounted(cluster, disks):
         for node in cluster.nodes:
             node.host.kill()
         disks.close()
+
+
+def run_with_code(node, *words):
+    """Runs a command that must refuse to give up commits, and then the confirmed command that it prints."""
+    done = node.rmctl(*words, check=False, timeout_s=SAID_S)
+    advised = [line.split()[1:] for line in done.stderr.splitlines() if line.lstrip().startswith("rmctl ")]
+    if done.returncode == 0 or "only copy" not in " ".join(done.stderr.split()) or not advised:
+        raise Failure(f"rmctl {' '.join(words)} does not ask for a code: {done.stderr}")
+    node.rmctl(*advised[-1], timeout_s=SAID_S)

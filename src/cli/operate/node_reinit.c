@@ -76,7 +76,7 @@ static int order_give(struct cli *cli, const char *request, json_t *arguments, s
     const struct options *options = &cli->options;
     json_auto_t *result = NULL;
 
-    if (!arguments)
+    if (!arguments || (options->code && json_object_set_new(arguments, "confirm", json_string(options->code)) < 0))
         return err_set(err, ERR_USAGE, "the arguments are not valid text (UTF-8)");
     int failed = control_command(cli, request, arguments, CONTROL_WAIT_MS, &result, err);
     if (failed)

@@ -4,11 +4,15 @@
  * The request ends when the order is in the log. The status shows what becomes of it.
  */
 #include "base/shell.h"
+#include "control/confirm.h"
 #include "control/request.h"
 #include "core/operate/reinit.h"
 
+#define ONLY_COPY "the %s of node \"%s\" may be the only copy of acknowledged commits"
+
 struct node_reinit {
     char node_name[NAME_SIZE];
+    char confirm[NAME_SIZE];
     bool dry_run, force, cancel, discard, set_aside_foreign, forget_mounts, all;
     struct command command; /* kind 0: not made yet */
 };
@@ -21,6 +25,7 @@ static const struct argument node_reinit_arguments[] = {
     { ARGUMENT(node_reinit, discard, FLAG) },
     { ARGUMENT(node_reinit, set_aside_foreign, FLAG) },
     { ARGUMENT(node_reinit, forget_mounts, FLAG) },
+    { ARGUMENT(node_reinit, confirm, TEXT) },
     { .name = NULL },
 };
 
@@ -29,6 +34,7 @@ static const struct argument node_cleanup_arguments[] = {
     { ARGUMENT(node_reinit, dry_run, FLAG) },
     { ARGUMENT(node_reinit, force, FLAG) },
     { ARGUMENT(node_reinit, all, FLAG) },
+    { ARGUMENT(node_reinit, confirm, TEXT) },
     { .name = NULL },
 };
 
@@ -81,6 +87,32 @@ static void reinit_warn(struct request *request, const struct sight *sight, cons
         request_tell(request, "WARNING", "it is a delayed standby, and the copy has the present data");
 }
 
+/* Refuses the request unless it has the code for this data and these options. A dry run only warns. */
+static void reinit_check_code(struct request *request, const struct member *member, struct reinit order)
+{
+    const struct node_reinit *task = request->task;
+    const bool cleans = order.task == REINIT_CLEANUP;
+    const char *data = cleans ? "old data" : "data";
+    char options[TEXT_SIZE];
+    char code[CONFIRM_SIZE];
+
+    confirm_text(confirm_add(confirm_add(confirm_add(CONFIRM_BEGIN, member->directory.no), cleans), order.permits),
+                 code);
+    (void)text_print(options, sizeof options, "%s%s%s%s%s", task->force ? " --force" : "", task->all ? " --all" : "",
+                     task->discard ? " --discard-old-data" : "", task->set_aside_foreign ? " --set-aside-foreign" : "",
+                     task->forget_mounts ? " --forget-mounts" : "");
+    if (task->dry_run)
+        request_tell(request, "WARNING", ONLY_COPY ", so this needs --confirm=%s", data, member->name, code);
+    else if (strcmp(task->confirm, code) != 0)
+        request_refuse_advice(request, ERR_REFUSED,
+                              cleans ? advice_anywhere("rmctl node cleanup %s --confirm=%s%s",
+                                                       shell_word(member->name).text, shell_word(code).text, options)
+                                     : advice_anywhere("rmctl node reinit %s --confirm=%s%s",
+                                                       shell_word(member->name).text, shell_word(code).text, options),
+                              "nothing was changed. When you have saved these commits, run", ONLY_COPY, data,
+                              member->name);
+}
+
 /* Makes the command. False: the request has ended. */
 static bool reinit_make_command(struct request *request, const struct member *member, enum reinit_task kind)
 {
@@ -107,7 +139,9 @@ static bool reinit_make_command(struct request *request, const struct member *me
     if (obstacle != REINIT_MAY_BEGIN)
         request_refuse(request, ERR_REFUSED, refusals[obstacle].hint, "node \"%s\" %s", member->name,
                        refusals[obstacle].text);
-    else if (kind != REINIT_CLEANUP)
+    else if (reinit_needs_code(&sight, member, kind, task->force))
+        reinit_check_code(request, member, order);
+    if (request->open && kind != REINIT_CLEANUP)
         reinit_warn(request, &sight, member);
     return request->open;
 }

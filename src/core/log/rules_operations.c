@@ -126,7 +126,9 @@ enum apply_result rules_elect(struct cluster *cluster, const struct command *com
     /* A failover needs this node, so it stays. */
     struct member *winner = rules_member(cluster, elect->node_id);
     winner->being_removed = false;
-    winner->kept = (struct directory_id){ 0 };
+    /* From format 6 on, the log also remembers lost commits in data that a clone has set aside. */
+    if (cluster->format < 6 || directory_is(winner->kept, winner->directory))
+        winner->kept = (struct directory_id){ 0 };
     if (reinit_is_open(&winner->reinit) && winner->reinit.task != REINIT_CLEANUP)
         rules_end_reinit(cluster, command, winner, "a failover has needed its data, and has made it the primary");
     for (uint32_t i = 0; i < cluster->member_count && cluster->format >= 5; i++)

@@ -15,6 +15,9 @@ void rules_end_reinit(struct cluster *cluster, const struct command *command, st
 
     member->reinit.step = failure ? REINIT_FAILED : REINIT_DONE;
     (void)text_copy(member->reinit.failure, sizeof member->reinit.failure, failure ? failure : "");
+    if (cluster->format >= 6 && !failure && member->reinit.task == REINIT_CLEANUP &&
+        !directory_is(member->kept, member->directory))
+        member->kept.no = 0;
     if (!cloned)
         return;
     rules_record(cluster, command, member->node_id, RECORD_REINIT, "node \"%s\" (ID: %d) was %s%s%s%s", member->name,

@@ -1,6 +1,8 @@
 /* reinit.c - see reinit.h. */
 #include "core/operate/reinit.h"
 
+#include "core/compatibility.h"
+
 static bool reinit_streams(const struct report *report)
 {
     return report && report->pg_state == PG_STANDBY && report->following && report_receives(report);
@@ -10,11 +12,28 @@ bool reinit_has_own_wal(const struct cluster *cluster, const struct report *own,
 {
     if (reinit_streams(own) || own->timeline.no == 0 || own->pg_state == PG_ABSENT)
         return false;
-    return own->pg_was_primary || directory_is_unpermitted(own->directory) ||
+    return own->pg_was_primary || own->comparison.foreign || directory_is_unpermitted(own->directory) ||
            !cluster_owns_wal(cluster, &own->history, own->timeline) ||
            history_fork((struct lineage){ &own->history, own->timeline, own->end },
                         (struct lineage){ &primary->history, primary->timeline, primary->end })
                .diverged;
+}
+
+bool reinit_needs_code(const struct sight *sight, const struct member *member, enum reinit_task task, bool force)
+{
+    const struct cluster *cluster = sight->cluster;
+    const struct report *primary = sight_recent(sight, cluster_member(cluster, cluster->primary.node_id));
+    const bool always = compatibility_means(cluster, MEANING_REBUILD_ASKS);
+
+    if (task == REINIT_CLEANUP)
+        return always && member->kept.no != 0 && !directory_is(member->kept, member->directory);
+    if (reinit_clones(&member->reinit))
+        return false;
+    /* Earlier releases did not recognize these two cases, so no script can mean to give up these commits. */
+    if (primary->comparison.unrecoverable ||
+        (member_keeps_commits(member) && sight_recent(sight, member)->comparison.foreign))
+        return always || !force;
+    return always && member_keeps_commits(member);
 }
 
 /* Without this member, commits would wait. */

@@ -19,6 +19,9 @@ enum reinit_obstacle {
 /* The member's data has WAL that the primary lacks, or may have. Both arguments are current reports. */
 bool reinit_has_own_wal(const struct cluster *cluster, const struct report *own, const struct report *primary);
 
+/* The task gives up data that may be the only copy of acknowledged commits. reinit_prepare() must have allowed it. */
+bool reinit_needs_code(const struct sight *sight, const struct member *member, enum reinit_task task, bool force);
+
 /* Judges the order's task and permits, and makes its command. */
 enum reinit_obstacle reinit_prepare(const struct sight *sight, const struct member *member, struct reinit order,
                                     bool force, struct command *ret_command);

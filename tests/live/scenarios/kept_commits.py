@@ -10,7 +10,7 @@ from scenarios.hands import actions, log_lines
 from scenarios.torn import ROWS, commit_rows, found, rows_on
 from shell import Failure, run, wait_for
 from trial import FAILOVER_S, scenario
-from wal import BARE, SAID_S, is_well, says
+from wal import BARE, SAID_S, is_well, says, run_with_code
 
 KEEPS = "has confirmed commits that the primary lacks"
 CRITICAL = 2
@@ -68,7 +68,7 @@ def commits_kept(stage, _note):
     says(witness, KEEPS)
     second.boot()
     check_keeps(second, witness)
-    first.rmctl("node", "reinit", second.name, timeout_s=SAID_S)
+    run_with_code(first, "node", "reinit", second.name)
     cluster.wait_settled()
     is_well(first)
 

@@ -13,7 +13,7 @@ from scenarios.kept_commits import check_keeps, take_snapshot
 from scenarios.torn import ROWS, commit_rows, found, rows_on
 from shell import Failure, wait_for
 from trial import FAILOVER_S, scenario
-from wal import BARE, SAID_S, is_well
+from wal import BARE, SAID_S, is_well, run_with_code
 
 
 def flushed_on(primary):
@@ -81,7 +81,7 @@ def last_copy_reboot(stage, _note):
     first.pg_ctl("promote", "--no-wait")
     wait_for("the server to be replaced", lambda: first.postmaster() not in (None, postmaster), SAID_S)
     check_keeps(first, second)
-    second.rmctl("node", "reinit", first.name, timeout_s=SAID_S)
+    run_with_code(second, "node", "reinit", first.name)
     cluster.wait_settled()
     is_well(second)
 
