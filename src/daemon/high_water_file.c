@@ -42,6 +42,7 @@ struct high_water high_water_file_read(const char *state_directory)
     uint64_t record_timeline = 0;
     uint64_t record_crc = 0;
     uint64_t forked = 0;
+    uint64_t strayed = 0;
     AUTO(buf) text = { 0 };
 
     if (state_file_read(high_water_file_path(state_directory).text, &text, NULL) < 0 ||
@@ -61,9 +62,11 @@ struct high_water high_water_file_read(const char *state_directory)
     (void)state_file_number(&text, "record_end", &mark.record.end.at);
     (void)state_file_number(&text, "record_crc", &record_crc);
     (void)state_file_number(&text, "forked", &forked);
+    (void)state_file_number(&text, "strayed", &strayed);
     mark.record.timeline.no = (uint32_t)record_timeline;
     mark.record.checksum = (uint32_t)record_crc;
     mark.forked = forked != 0;
+    mark.strayed = strayed != 0;
     mark.confirmed.timeline.no = (uint32_t)confirmed_timeline;
     mark.end.timeline.no = (uint32_t)timeline;
     mark.wrote = wrote != 0;
@@ -76,10 +79,10 @@ int high_water_file_write(const char *state_directory, const struct high_water *
     const struct path fields =
         text_of("directory %016" PRIx64 "\ntimeline %08" PRIx32 "\nwal %016" PRIx64 "\nwrote %d\nunserved %016" PRIx64
                 "\nconfirmed_timeline %08" PRIx32 "\nconfirmed_wal %016" PRIx64 "\nrecord_timeline %08" PRIx32
-                "\nrecord_end %016" PRIx64 "\nrecord_crc %08" PRIx32 "\nforked %d\n",
+                "\nrecord_end %016" PRIx64 "\nrecord_crc %08" PRIx32 "\nforked %d\nstrayed %d\n",
                 mark->directory.no, mark->end.timeline.no, mark->end.lsn.at, mark->wrote, mark->unserved.no,
                 mark->confirmed.timeline.no, mark->confirmed.lsn.at, mark->record.timeline.no, mark->record.end.at,
-                mark->record.checksum, mark->forked);
+                mark->record.checksum, mark->forked, mark->strayed);
     const struct path text = text_of("%s" CHECKSUM_FIELD " %08" PRIx32 "\n" STATE_FILE_VERSION_LINE, fields.text,
                                      crc_of((const uint8_t *)fields.text, strlen(fields.text)));
     const size_t length = strlen(text.text);

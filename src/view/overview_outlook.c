@@ -107,6 +107,28 @@ static bool outlook_has_lost_data(const struct report *report, enum verdict verd
            verdict == VERDICT_DAMAGED;
 }
 
+/* No node has reported, so there is no loss to accept yet. Returns true if a node could report after pg_resetwal. */
+static bool say_last_resort(struct notes *list, const struct status_facts *facts)
+{
+    const struct cluster *cluster = status_cluster(facts);
+    const struct member *broken = NULL;
+
+    for (uint32_t i = 0; i < cluster->member_count; i++) {
+        const struct report *report = status_fresh(facts, &cluster->members[i]);
+        if (!report || cluster->members[i].kind != NODE_DATA || report->pg_state == PG_ABSENT)
+            continue;
+        if (!report->wal_check.broken)
+            return false;
+        broken = &cluster->members[i];
+    }
+    if (broken)
+        notes_add(list,
+                  "%s cannot start without its WAL. If no other node and no backup has that, see \"Start the last "
+                  "copy\" in the manual's page on emergencies",
+                  broken->name);
+    return broken != NULL;
+}
+
 /* A missing node may never come back. Suggests the commands by which an operator can confirm this (G6). */
 static void say_ways_out(struct notes *list, const struct status_facts *facts, const struct leader_plan *plan)
 {
@@ -133,6 +155,8 @@ static void say_ways_out(struct notes *list, const struct status_facts *facts, c
     }
     if (!has_data && cluster->format >= 3 && !change_is_open(&cluster->change) && !overview_change_pauses(cluster))
         notes_advise(list, advice_anywhere("rmctl restore --to latest"), "if the data of all nodes is lost, run");
+    if (say_last_resort(list, facts))
+        return;
     if (plan->why == WHY_LESS_THAN_AGREED || plan->wait.kind == WAIT_NOMINEE_BEHIND ||
         (plan->why == WHY_REQUIREMENTS_UNMET && (away || !plan->waiting[0] || plan->wait.kind != WAIT_REPORTS)))
         notes_advise(

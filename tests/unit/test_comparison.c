@@ -109,10 +109,11 @@ static void a_standby_that_ran_as_a_primary_is_marked(void)
 {
     begin_standby(PG_STOPPED);
     view.pg.was_primary = view.high_water.wrote = true; /* a cold copy of the primary, which has not run yet */
-    (void)decide();
-    CU_ASSERT_FALSE(plan.mark_unpermitted);
+    high_water_observe_status(&view, &bench.cluster);
+    CU_ASSERT_FALSE(high_water_differs(&view));
     view.high_water.wrote = false;
-    CU_ASSERT(decide() == ACT_NONE && plan.mark_unpermitted);
+    high_water_observe_status(&view, &bench.cluster);
+    CU_ASSERT(high_water_differs(&view) && decide() != ACT_START_STANDBY);
 }
 
 /* What a running primary with this end of WAL answers, by a status that is older or newer than the question. */

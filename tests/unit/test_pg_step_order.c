@@ -24,7 +24,7 @@ static const struct {
                          "removing WAL that the primary may not have\n"
                          "removing a torn record\n"
                          "extending truncated WAL segments\n"
-                         "putting back WAL that was overwritten\n"
+                         "preparing WAL that was overwritten or reset\n"
                          "making standby.signal\n"
                          "writing the settings file\n"
                          "reading the primary's parameters\n"
@@ -66,6 +66,7 @@ static const struct {
                   "ending the WAL receiver\n"
                   "confirming the settings\n" },
     { ACT_PROMOTE, "checking the data directory\n"
+                   "preparing WAL that was overwritten or reset\n"
                    "making standby.signal\n"
                    "writing the settings file\n"
                    "reading the primary's parameters\n"

@@ -52,6 +52,15 @@ static bool ranking_is_short(const struct cluster *cluster, const struct assesse
     return row->report->wal_check.is_short || elect_falls_short(cluster, row->member->directory, end);
 }
 
+/* An accepted loss lets damaged nodes rank. WAL of another origin ranks only if it is what the operator has chosen. */
+static bool ranking_is_accepted(const struct cluster *cluster, const struct assessed *row)
+{
+    const struct overrides *words = &cluster->operation.overrides;
+
+    return words->accepted && (!row->report->comparison.foreign ||
+                               (row->fence.timeline.no == words->timeline.no && row->fence.end.at == words->lsn.at));
+}
+
 static bool ranking_disagree(const struct report *left, const struct report *right)
 {
     return wal_answer_find(&left->comparison, right->node_id, right->comparison.last) == MATCH_DIFFERENT ||
@@ -341,7 +350,7 @@ void ranking_make(const struct cluster *cluster, const struct assessment *assess
 
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         ranking.verdicts[i] = judge_report(cluster, &assessment->members[i], fence_token);
-        if (ranking.verdicts[i] == VERDICT_READY && !cluster->operation.overrides.accepted &&
+        if (ranking.verdicts[i] == VERDICT_READY && !ranking_is_accepted(cluster, &assessment->members[i]) &&
             ranking_is_short(cluster, &assessment->members[i]))
             ranking.verdicts[i] = VERDICT_DAMAGED;
         else if (ranking.verdicts[i] == VERDICT_READY && cluster->members[i].node_id == cluster->primary.node_id)
@@ -391,14 +400,18 @@ int32_t ranking_most_advanced(const struct cluster *cluster, const struct assess
                               struct timeline *ret_timeline, struct lsn *ret_end)
 {
     enum verdict verdicts[MEMBERS_MAX] = { 0 };
-    int most;
+    static const enum verdict resorts[] = { VERDICT_READY, VERDICT_DAMAGED, VERDICT_WRITTEN_OFF };
+    int most = -1;
 
-    for (uint32_t i = 0; i < cluster->member_count; i++)
-        verdicts[i] = judge_report(cluster, &assessment->members[i], cluster->token);
-    most = find_furthest(cluster, assessment, verdicts);
-    if (most < 0) {
+    for (uint32_t i = 0; i < cluster->member_count; i++) {
+        const struct assessed *row = &assessment->members[i];
+        verdicts[i] = judge_report(cluster, row, cluster->token);
+        if (verdicts[i] == VERDICT_READY && row->report->comparison.foreign && !row->member->nominated)
+            verdicts[i] = VERDICT_DAMAGED;
+    }
+    for (size_t resort = 0; resort < ARRAY_LEN(resorts) && most < 0; resort++) {
         for (uint32_t i = 0; i < cluster->member_count; i++)
-            verdicts[i] = verdicts[i] == VERDICT_WRITTEN_OFF ? VERDICT_READY : verdicts[i];
+            verdicts[i] = verdicts[i] == resorts[resort] ? VERDICT_READY : verdicts[i];
         most = find_furthest(cluster, assessment, verdicts);
     }
     if (most < 0)

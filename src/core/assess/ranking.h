@@ -35,7 +35,8 @@ bool ranking_prefers(const struct cluster *cluster, const struct assessment *ass
 /*
  * The most advanced member of those that have reported under the current fence. The requirements do not matter here:
  * this is the member that an operator is shown before an override (override.h). Members that were written off count
- * only if no other member has reported. Returns the node id; 0: none.
+ * only if no other member has reported. So do those with WAL of another origin, unless they are nominated.
+ * Returns the node id; 0: none.
  */
 int32_t ranking_most_advanced(const struct cluster *cluster, const struct assessment *assessment,
                               struct timeline *ret_timeline, struct lsn *ret_end);

@@ -25,8 +25,7 @@ void comparison_observe(struct node_view *view, int64_t now_us)
 static bool comparison_is_possible(const struct node_view *view, const struct cluster *cluster)
 {
     return high_water_may_observe(view, cluster) && view->pg.state != PG_ABSENT && view->pg.timeline.no != 0 &&
-           !view->pg.unstarted_copy && !high_water_ran_as_primary(view, cluster) &&
-           cluster_owns_wal(cluster, &view->pg.history, view->pg.timeline);
+           !view->pg.unstarted_copy && cluster_owns_wal(cluster, &view->pg.history, view->pg.timeline);
 }
 
 struct wal_record comparison_choose_last(const struct node_view *view, const struct cluster *cluster)

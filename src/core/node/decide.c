@@ -25,6 +25,7 @@ struct pg_action *node_want(struct node_turn *turn, enum act_kind kind, int64_t 
     *action = (struct pg_action){ .kind = kind, .timeout_us = timeout_us, .token = turn->cluster->token };
     action->seen = turn->view->pg.timeline;
     action->directory = turn->view->directory;
+    action->may_be_reset = high_water_check(turn->view).is_short;
     gap_protect(turn->view, action);
     if (conf)
         action->conf = *conf;
@@ -200,10 +201,8 @@ static bool unpermitted_primary(const struct node_turn *turn)
     bool was_standby =
         pg->conf_present && pg->conf.upstream != 0 && !cluster_known_timeline(turn->cluster, pg->timeline);
 
-    if (high_water_ran_as_primary(turn->view, turn->cluster))
-        return true;
-    if (pg->signal_replaced && turn->view->directory.no != 0 && !directory_is_unpermitted(turn->view->directory) &&
-        turn->cluster->primary.node_id != turn->view->node_id)
+    if (pg->signal_replaced && !high_water_of(turn->view).strayed && turn->view->directory.no != 0 &&
+        !directory_is_unpermitted(turn->view->directory) && turn->cluster->primary.node_id != turn->view->node_id)
         return true;
     return (pg->state == PG_PRIMARY || ended_as_twin(turn)) && pg->timeline.no != 0 &&
            !cluster_is_primary(turn->cluster, turn->view->node_id) &&

@@ -23,7 +23,7 @@ static struct wal_memory high_water_recall(const struct node_view *view)
 
 bool high_water_differs(const struct node_view *view)
 {
-    return high_water_recall(view).differs;
+    return high_water_recall(view).differs || high_water_of(view).strayed;
 }
 
 struct wal_record high_water_record(const struct node_view *view)
@@ -43,14 +43,16 @@ bool high_water_may_observe(const struct node_view *view, const struct cluster *
     return !node_other_system(cluster, &view->pg) && !view->pg.needs_wal && view->pg.volumes == VOLUMES_COMPLETE;
 }
 
-bool high_water_ran_as_primary(const struct node_view *view, const struct cluster *cluster)
+/* The server was a standby at its mark, and has since been started without standby.signal. */
+static bool high_water_ran_as_primary(const struct node_view *view, const struct cluster *cluster)
 {
     const struct pg_status *pg = &view->pg;
     const struct high_water mark = high_water_of(view);
 
     return pg->state == PG_STOPPED && pg->was_primary && !pg->unstarted_copy && !mark.wrote && mark.end.lsn.at != 0 &&
-           pg->timeline.no == mark.end.timeline.no && cluster->primary.node_id != view->node_id &&
-           !cluster_gave_to(cluster, view->node_id, pg->timeline) && high_water_may_observe(view, cluster);
+           pg->timeline.no == mark.end.timeline.no &&
+           (!view->hello ||
+            (cluster->primary.node_id != view->node_id && !cluster_gave_to(cluster, view->node_id, pg->timeline)));
 }
 
 /* A later timeline ends the finding, since only an accepted loss leads there. So does the return of the right files. */
@@ -147,15 +149,21 @@ void high_water_observe_status(struct node_view *view, const struct cluster *clu
     const struct wal_record newest = view->evidence.flushed;
     struct high_water *mark = &view->high_water;
 
-    if (!high_water_may_observe(view, cluster) || high_water_ran_as_primary(view, cluster))
+    if (!high_water_may_observe(view, cluster))
         return;
+    /* The next start as a standby erases that trace from the control file, so the mark keeps it. */
+    if (high_water_ran_as_primary(view, cluster)) {
+        if (!view->hello)
+            return;
+        mark->strayed = mark->wrote = view->high_water_unsaved = true;
+    }
     view->wal = high_water_recall(view);
     high_water_compare(view);
     high_water_check_record(view);
     /* An operator has chosen this node's side of the fork. */
-    if (mark->forked && view->pg.state == PG_PRIMARY && cluster_is_primary(cluster, view->node_id))
-        mark->forked = false;
-    if (view->wal.differs || high_water_of(view).forked)
+    if (view->hello && view->pg.state == PG_PRIMARY && cluster_is_primary(cluster, view->node_id))
+        mark->forked = mark->strayed = false;
+    if (high_water_differs(view) || high_water_of(view).forked)
         return;
     high_water_raise(view, view->pg.flushed);
     if (newest.end.at != mark->record.end.at &&
@@ -223,7 +231,7 @@ struct wal_check high_water_check(const struct node_view *view)
 
     return (struct wal_check){
         .end = memory.end,
-        .is_short = memory.short_at.at != 0 || memory.differs || high_water_of(view).forked,
+        .is_short = memory.short_at.at != 0 || high_water_differs(view) || high_water_of(view).forked,
         /* Either sign alone has harmless causes, such as a missing pg_waldump or a transaction with many savepoints. */
         .broken = memory.broken || (memory.unreadable && memory.unopened),
         .unstartable = repair_due(&view->repair),
@@ -242,11 +250,14 @@ bool high_water_describe(const struct node_view *view, char ret_text[TEXT_SIZE])
         (void)text_copy(ret_text, TEXT_SIZE,
                         "its WAL differs from the primary's on the same timeline: one of the two was reverted to a "
                         "snapshot, reset, or written to by hand");
-    else if (high_water_differs(view))
+    else if (high_water_recall(view).differs)
         (void)text_print(ret_text, TEXT_SIZE,
                          "its WAL does not continue what the node had flushed up to " LSN_FORMAT
                          ": it was replaced, for example by pg_resetwal",
                          LSN_PARTS(view->high_water.end.lsn));
+    else if (high_water_of(view).strayed)
+        (void)text_copy(ret_text, TEXT_SIZE,
+                        "its server has run as a primary without standby.signal, so it has WAL of its own");
     else if (check.is_short && comparison_ask(view, view->primary) != MATCH_DAMAGED)
         (void)text_print(ret_text, TEXT_SIZE,
                          "its WAL is damaged, missing or outdated: it ends at " LSN_FORMAT

@@ -21,6 +21,7 @@ struct high_water {
     struct wal_point confirmed;    /* the synchronous standbys have confirmed its WAL up to here (confirmed.h) */
     struct wal_record record;      /* the one that ends at `end`, or an earlier one if that could not be read */
     bool forked;                   /* a running primary had other WAL on this timeline (comparison.h) */
+    bool strayed;                  /* the standby has run as a primary, on a timeline that belongs to another node */
 };
 
 /* What was read from pg_wal together with the newest status. */
@@ -60,9 +61,7 @@ void high_water_observe_stop(struct node_view *view, const struct pg_result *res
 
 /* The newest status describes the data with the present identity, because nothing is replacing that data. */
 bool high_water_may_observe(const struct node_view *view, const struct cluster *cluster);
-/* The server was a standby at its mark, and has since run as a primary on a timeline that belongs to another node. */
-bool high_water_ran_as_primary(const struct node_view *view, const struct cluster *cluster);
-/* The WAL on disk contradicts the record of the mark. */
+/* The WAL on disk contradicts the record of the mark, or continues it with WAL that the primary has not written. */
 bool high_water_differs(const struct node_view *view);
 /* The record that the WAL must contain. The mark of an earlier release has only a position. */
 struct wal_record high_water_record(const struct node_view *view);

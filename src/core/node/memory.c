@@ -40,11 +40,12 @@ void node_observe_state(struct node_view *view, const struct cluster *cluster)
     if (known && !view->directory_known && view->hello)
         view->directory_at = cluster->version;
     view->directory_known = known;
+    observe_election(view, cluster);
     if (hello && !view->hello) {
+        view->hello = true;
         view->stopped_at = cluster->version;
         high_water_observe_status(view, cluster); /* the status may have come before the cluster was known */
     }
-    observe_election(view, cluster);
     view->hello = hello;
     observe_rival(view, &cluster->primary);
     if (view->lease.token.no != 0 && !token_is(view->lease.token, cluster->token))

@@ -92,7 +92,8 @@ static bool survivor_has_less(const struct survivor *survivor, const struct memb
                                   .end = stored ? report->stored.end : report->end,
                                   .wrote = report->pg_was_primary };
 
-    if (!other->registered || report->pg_state == PG_ABSENT || report->pg_needs_wal || foreign)
+    if (!other->registered || report->pg_state == PG_ABSENT || report->pg_needs_wal || foreign ||
+        report->comparison.foreign)
         return false;
     if (generation_gave_up(survivor->cluster, other, report->directory, &report->history, wal) !=
         survivor->undoes_restore)

@@ -290,6 +290,7 @@ static int promote_check_timeline(struct action *action, struct err *err)
 
 static const struct step promote_steps[] = {
     { "checking the data directory", start_check_directory, promote_begins_stopped },
+    { "preparing WAL that was overwritten or reset", start_mend_wal, promote_begins_stopped },
     { "making standby.signal", start_make_signal, promote_begins_stopped },
     { "writing the settings file", start_write_settings, promote_begins_stopped },
     { "reading the primary's parameters", start_read_parameters, promote_begins_stopped },

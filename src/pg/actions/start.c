@@ -118,9 +118,11 @@ static int start_extend_segments(struct action *action, struct err *err)
     return 0;
 }
 
-static int start_restore_saved_wal(struct action *action, struct err *err)
+int start_mend_wal(struct action *action, struct err *err)
 {
-    return saved_wal_restore(action->config->data_directory, action->what.directory, err);
+    int failed = saved_wal_restore(action->config->data_directory, action->what.directory, err);
+
+    return failed || !action->what.may_be_reset ? failed : control_allow_recovery(action->config->data_directory, err);
 }
 
 /* After its start as a standby, pg_control no longer shows that a server was promoted by hand (R36). */
@@ -509,7 +511,7 @@ static const struct step start_standby_steps[] = {
     { "removing WAL that the primary may not have", start_cut_wal, start_cuts_wal },
     { "removing a torn record", start_drop_torn_record, start_has_torn_record },
     { "extending truncated WAL segments", start_extend_segments, ALWAYS },
-    { "putting back WAL that was overwritten", start_restore_saved_wal, ALWAYS },
+    { "preparing WAL that was overwritten or reset", start_mend_wal, ALWAYS },
     { "making standby.signal", start_make_signal, ALWAYS },
     { "writing the settings file", start_write_settings, ALWAYS },
     { "reading the primary's parameters", start_read_parameters, ALWAYS },

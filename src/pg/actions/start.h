@@ -31,6 +31,7 @@ void start_release(void *state);
 /* In this order. */
 int start_check_directory(struct action *action, struct err *err);
 int start_make_signal(struct action *action, struct err *err);
+int start_mend_wal(struct action *action, struct err *err);
 int start_write_settings(struct action *action, struct err *err);
 int start_read_parameters(struct action *action, struct err *err);
 int start_find_module(struct action *action, struct err *err);

@@ -122,24 +122,54 @@ int control_read_whole(const char *data_directory, struct control *ret, struct e
     return failed || ret->is_whole ? failed : err_set(err, ERR_CORRUPT, CONTROL_UNKNOWN);
 }
 
+/* Reads a control file whose layout is known, in order to change it. */
+static int control_load(const char *data_directory, struct buf *file, struct control *ret, struct err *err)
+{
+    int failed = file_read(control_path(data_directory).text, file, err);
+
+    if (!failed)
+        failed = control_parse(file->bytes, file->length, ret, err);
+    return failed || ret->is_whole ? failed : err_set(err, ERR_CORRUPT, CONTROL_UNKNOWN);
+}
+
+static int control_store(const char *data_directory, const struct control_layout *layout, struct buf *file,
+                         struct err *err)
+{
+    const uint32_t checksum = crc_of(file->bytes, layout->checksum);
+
+    memcpy(file->bytes + layout->checksum, &checksum, sizeof checksum);
+    return data_directory_write(data_directory, control_path(data_directory).text, file->bytes, file->length, err);
+}
+
 int control_note_recovered(const char *data_directory, struct lsn end, struct err *err)
 {
-    const struct path path = control_path(data_directory);
     const uint32_t state = CONTROL_SHUT_DOWN_IN_RECOVERY;
     struct control control = { 0 };
     AUTO(buf) file = { .max = CONTROL_BYTES_MAX };
 
-    int failed = file_read(path.text, &file, err);
-    if (!failed)
-        failed = control_parse(file.bytes, file.length, &control, err);
-    if (failed || !control.is_whole)
-        return failed ? failed : err_set(err, ERR_CORRUPT, CONTROL_UNKNOWN);
+    int failed = control_load(data_directory, &file, &control, err);
+    if (failed)
+        return failed;
     const struct control_layout *layout = control_find_layout(file.bytes);
     uint8_t *rest = file.bytes + layout->recovery;
     memcpy(file.bytes + offsetof(struct control_head, state), &state, sizeof state);
     memcpy(rest + offsetof(struct control_recovery, minimum), &end.at, sizeof end.at);
     memcpy(rest + offsetof(struct control_recovery, minimum_timeline), &control.timeline.no, sizeof(uint32_t));
-    uint32_t checksum = crc_of(file.bytes, layout->checksum);
-    memcpy(file.bytes + layout->checksum, &checksum, sizeof checksum);
-    return data_directory_write(data_directory, path.text, file.bytes, file.length, err);
+    return control_store(data_directory, layout, &file, err);
+}
+
+int control_allow_recovery(const char *data_directory, struct err *err)
+{
+    const uint32_t replica = 1;
+    struct control control = { 0 };
+    AUTO(buf) file = { .max = CONTROL_BYTES_MAX };
+
+    if (control_load(data_directory, &file, &control, NULL) != 0 || !control.wal_level ||
+        strcmp(control.wal_level, "minimal") != 0 || control.redo.at != control.checkpoint.at ||
+        control.minimum.at > control.checkpoint.at)
+        return 0;
+    const struct control_layout *layout = control_find_layout(file.bytes);
+    uint8_t *rest = file.bytes + layout->recovery;
+    memcpy(rest + offsetof(struct control_recovery, wal_level), &replica, sizeof replica);
+    return control_store(data_directory, layout, &file, err);
 }

@@ -55,6 +55,12 @@ int control_read_whole(const char *data_directory, struct control *ret, struct e
  * durably. ERR_CORRUPT: its version is not known, or its checksum is wrong. */
 int control_note_recovered(const char *data_directory, struct lsn end, struct err *err);
 
+/*
+ * pg_resetwal notes wal_level = minimal, with which a server refuses to start as a standby. This notes replica instead,
+ * if the server has replayed nothing after a shutdown checkpoint. Any other control file stays as it is.
+ */
+int control_allow_recovery(const char *data_directory, struct err *err);
+
 static inline bool control_was_primary(const struct control *control)
 {
     return control->state == CONTROL_SHUT_DOWN || control->state == CONTROL_SHUTTING_DOWN ||
