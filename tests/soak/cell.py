@@ -10,6 +10,7 @@ import matrix
 from damage import Damage, NotDone, files_below, is_readable, read
 from disturbances import suspend
 from events import signal_all
+from mistakes import Mistake
 from place import remove_shared_memory, shared_memory
 from play import CUES, Logs, tell
 from scenarios.directories import churn
@@ -53,6 +54,8 @@ class Cells:
             tell(self.cluster, f"--- {name}")
             self.verdict = Verdict(self.cluster, self.rows)
             cell = CellRun(self.verdict, matrix.CELLS[name])
+            if cell.cell.how in matrix.MISTAKES:
+                cell = Mistake(cell)
             cell.prepare()
             try:
                 cell.happen()

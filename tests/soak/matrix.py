@@ -9,6 +9,8 @@ import itertools
 import zlib
 
 HOW = ("missing", "empty", "truncated", "zeroed", "flipped", "unreadable", "older")
+# What an operator does to a whole data node. These cells are named node/MISTAKE/WHERE/THEN, and mistakes.py runs them.
+MISTAKES = ("reset", "written-by-hand", "deleted-while-running", "host-reverted")
 WHERE = ("primary", "standby", "witness")
 THEN = ("failover", "switchover", "reboot")
 BATCH = 14  # so many cells use one cluster in turn, because founding it costs as much as a cell
@@ -63,13 +65,15 @@ class Cell(collections.namedtuple("Cell", "what how where then")):
     @property
     def is_required(self):
         """Damage to WAL must pass with each follow-up, and other damage with one."""
+        if self.how in MISTAKES:
+            return True
         rotated = THEN[(zlib.crc32(self.what.encode()) + HOW.index(self.how) + WHERE.index(self.where)) % len(THEN)]
         return self.what in WAL or self.then == ("reboot" if self.what in VITAL else rotated)
 
     @property
     def ends_batch(self):
-        """This cell moves a member to another port, which outdates the setting join of the others."""
-        return (self.what, self.how) == ("state-addresses", "older")
+        """This cell moves a member to another port, which outdates the setting join of the others, or ends with a loss."""
+        return self.how in MISTAKES or (self.what, self.how) == ("state-addresses", "older")
 
     @property
     def draws(self):
@@ -77,11 +81,12 @@ class Cell(collections.namedtuple("Cell", "what how where then")):
         needs = {"wal-archived": {"archive": "script", "restore_command": "yes"}, "state-archive": {"archive": "script"},
                  "state-slots": {"slot": "physical"}, "state-trail": {"untrusted": "yes"},
                  **dict.fromkeys(("tablespace", "state-volumes", "state-links"), {"tablespace": "yes"})}
-        untrusted = (zlib.crc32(self.what.encode()) + HOW.index(self.how)) % 2
+        untrusted = (zlib.crc32(self.what.encode()) + (HOW + MISTAKES).index(self.how)) % 2
         return {"load": "none", "untrusted": "yes" if untrusted else "no", **needs.get(self.what, {})}
 
 
 COMBINATIONS = [Cell(*values) for values in itertools.product(WHAT, HOW, WHERE, THEN)]
+COMBINATIONS += [Cell("node", *values) for values in itertools.product(MISTAKES, WHERE[:2], THEN)]
 CELLS = {cell.name: cell for cell in COMBINATIONS if not cell.exclusion}
 
 
@@ -105,5 +110,6 @@ def counts():
     """Lines that say how large the matrix is, and what it leaves out."""
     reasons = collections.Counter(cell.exclusion for cell in COMBINATIONS if cell.then == THEN[0])
     meaningful = reasons.pop(None)
-    return [f"the matrix has {len(WHAT)} x {len(HOW)} x {len(WHERE)} combinations: {meaningful} are meaningful, and need "
+    return [f"the matrix has {len(WHAT)} x {len(HOW)} x {len(WHERE)} combinations and {len(MISTAKES)} x 2 mistakes: "
+            f"{meaningful} are meaningful, and need "
             f"{len(select(''))} of their {len(CELLS)} cells", *(f"    {count} excluded: {why}" for why, count in reasons.items())]

@@ -40,6 +40,7 @@ class Verdict:
         self.may_spread = False     # the primary has gone on running with damaged WAL
         self.limit_s = LIMIT_S
         self.followed = []
+        self.ending = None      # of a cell that does not lead to a whole cluster
         self.waited = False     # the cluster accepted no writes until the missing host was back
         self.command = None     # the one that runs
         self.since = {}         # when each present condition was first seen
@@ -49,6 +50,8 @@ class Verdict:
         self.sessions = {}      # they stay open, because a login costs more than all else in a round
 
     def outcome(self):
+        if self.ending:
+            return f"mistakes after which {self.ending}"
         return f"cells that {'waited for a host' if self.waited else 'went on'}, and became whole " + \
             ("by a repair that raftmgr named" if self.followed else "by themselves")
 

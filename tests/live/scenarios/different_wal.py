@@ -8,7 +8,7 @@ import signal
 from scenarios.damaged_wal import BARE, WAIT_S, Commits
 from shell import Failure, run, stays, wait_for
 from trial import scenario, variant
-from wal import says
+from wal import says, run_with_code
 
 KEEPS = "has confirmed commits that the primary lacks"
 ALARMS = ("pg.wal_damaged", "pg.commits_lost", "PRIMARY_RESCUES", "UPSTREAM_DAMAGED")
@@ -78,7 +78,7 @@ def written_by_hand(stage, _note, hidden=False, returns=False):
         run_by_hand(standby)
     if returns:
         standby.boot()
-        says(commits.witness, KEEPS if hidden else "what it wrote as a primary")
+        says(commits.witness, KEEPS if hidden else "without standby.signal")
         primary.kill_postmaster()
     else:
         shut_down(commits.witness)
@@ -191,6 +191,9 @@ def primary_reverted(stage, _note, standby="late", rows=1):
     primary.kill_postmaster()
     if cluster.wait_primary(deadline_s=WAIT_S) is not primary:
         raise Failure("the standby was elected by the length of its WAL")
+    run_with_code(primary, "node", "reinit", keeper.name)
+    run_with_code(primary, "node", "cleanup", keeper.name)
+    primary.rmctl("node", "cleanup", keeper.name)
 
 
 @scenario(durability=(), bare="it stops and changes its servers by hand")

@@ -1,0 +1,113 @@
+"""The cells of the damage matrix in which an operator makes a mistake on a whole data node."""
+
+import glob
+import os
+import shutil
+import time
+
+from play import tell
+from scenarios.different_wal import KEEPS, run_program, shut_down, write_by_hand
+from shell import Failure, run, wait_for
+from verdict import Loss
+
+WAIT_S = 60
+CALM_S = 4      # so long the outcome must last
+MARK_S = 1.2    # the high-water mark may be as old as one status query
+
+
+class Mistake:
+    """steps: the CellRun whose rows and power cuts this cell uses."""
+
+    def __init__(self, steps):
+        self.steps, self.cell, self.verdict, self.cluster = steps, steps.cell, steps.verdict, steps.cluster
+        steps.primary = self.cluster.primary()
+        steps.standby, = set(self.cluster.data_nodes) - {steps.primary}
+        self.victim = getattr(steps, self.cell.where)
+        self.folders = (self.victim.data, self.victim.host.path("state"))
+
+    def prepare(self):
+        if self.cell.how == "host-reverted":
+            self.victim.rmctl("pause")
+            shut_down(self.victim)
+            for folder in self.folders:
+                run(["cp", "-a", folder, f"{folder}.snapshot"])
+            self.victim.boot()
+            self.cluster.wait_settled()
+            self.victim.rmctl("unpause")
+            self.verdict.wait_whole()
+        self.steps.checkpoint()
+        self.steps.write(20)
+        time.sleep(MARK_S)
+
+    def make_mistake(self):
+        """Returns the hosts that are off afterwards."""
+        victim, how = self.victim, self.cell.how
+        off = list(self.cluster.nodes) if self.cell.then == "reboot" else [victim]
+        if how == "deleted-while-running":
+            for path in glob.glob(f"{victim.data}/pg_wal/{'?' * 24}"):
+                os.unlink(path)
+            self.steps.write(4)
+            time.sleep(MARK_S)
+            off = off if self.cell.then == "reboot" else []
+        elif how == "written-by-hand" and victim is self.steps.standby:
+            shut_down(victim)
+            self.steps.write(4)
+        self.steps.cut_power(*off)
+        if how == "reset":
+            run_program(victim, "pg_resetwal", "-f")
+        elif how == "written-by-hand":
+            write_by_hand(victim)
+        elif how == "host-reverted":
+            for folder in self.folders:
+                shutil.rmtree(folder)
+                os.rename(f"{folder}.snapshot", folder)
+        return off
+
+    def outcome(self, late):
+        """Returns what the cluster has come to, or None while that is open or unreported."""
+        statuses = {node: node.status() for node in self.cluster.others(late)}
+        self.verdict.restart_daemons(statuses)
+        try:
+            if self.verdict.serving_node():
+                return "the primary has every row"
+        except Loss:
+            return "status names the loss" if late or KEEPS in self.verdict.texts(statuses) else None
+        stuck = any((status["operation"] or {}).get("needs_operator") for status in statuses.values() if status)
+        return "status names the wait" if stuck or (late and self.verdict.waits_for(late, statuses)) else None
+
+    def settle(self, late=None):
+        self.verdict.since.clear()
+        return wait_for("all rows, or a status that names the loss or the wait",
+                        lambda: self.verdict.has_lasted("outcome", found := self.outcome(late), CALM_S) and found, WAIT_S, 0.3)
+
+    def complete_copy(self):
+        for node in self.cluster.data_nodes:
+            if node.in_recovery() is not None and \
+                    set(self.verdict.rows) <= {int(number) for number, in node.sql("SELECT id FROM live_rows")}:
+                return node
+        raise Failure("no server that opens has every row")
+
+    def happen(self):
+        late, = set(self.cluster.data_nodes) - {self.victim} if self.cell.then == "reboot" else [None]
+        for node in set(self.make_mistake()) - {late}:
+            node.boot()
+        self.settle(late)
+        if self.cell.then == "switchover":
+            target, = set(self.cluster.data_nodes) - {self.cluster.primary() or self.steps.primary}
+            tell(self.cluster, target.rmctl("switchover", target.name, "--timeout=10", check=False, timeout_s=WAIT_S).stderr)
+        elif self.cell.then == "failover":
+            late = self.cluster.primary() or self.steps.primary
+            self.steps.cut_power(late)
+            self.settle(late)
+        if late:
+            late.boot()
+        self.verdict.ending = self.settle()
+        if "status" in self.verdict.ending:
+            keeper = wait_for("a complete copy", self.complete_copy, WAIT_S, 0.5)
+            self.steps.cut_power(keeper)
+            keeper.boot()
+            wait_for("the complete copy to open again", self.complete_copy, WAIT_S, 0.5)
+
+    def clean_up(self):
+        while self.verdict.sessions:
+            self.verdict.sessions.popitem()[1].close()
