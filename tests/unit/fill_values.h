@@ -134,6 +134,21 @@ static inline void fill_requirement(struct requirement *requirement, uint32_t di
     fill_bytes(requirement->directories, requirement->count * sizeof requirement->directories[0]);
 }
 
+static inline void fill_comparison(struct comparison_report *comparison)
+{
+    FILL2(&comparison->last, timeline, end);
+    FILL(&comparison->last, checksum);
+    comparison->stuck = number_to(1);
+    comparison->watched = number_to(1);
+    comparison->foreign = number_to(1);
+    comparison->unrecoverable = number_to(1);
+    comparison->count = number_to(MEMBERS_MAX);
+    for (uint32_t i = 0; i < comparison->count; i++) {
+        FILL2(&comparison->answers[i], node_id, record);
+        comparison->answers[i].match = (enum wal_match)number_to(MATCH_DAMAGED);
+    }
+}
+
 static inline void fill_wal_check(struct wal_check *check)
 {
     FILL2(check, end.timeline, end.lsn);

@@ -245,8 +245,12 @@ static void the_primary_is_not_readmitted(void)
     join = agreed_rejoin(&cluster, A);
     REFUSED(&cluster, join);
     agreed_do_fence(&cluster);
-    join = agreed_rejoin(&cluster, A);
-    REFUSED(&cluster, join);
+    cluster.format = 5;
+    REFUSED(&cluster, agreed_rejoin(&cluster, A));
+    cluster.format = 6;
+    ACCEPTED(&cluster, agreed_rejoin(&cluster, A));
+    CU_ASSERT(cluster_member(&cluster, A)->registered && !cluster_member(&cluster, A)->voter);
+    REFUSED(&cluster, agreed_rejoin(&cluster, C)); /* a second vote would end */
 }
 
 /* R20: two members with one identity would stand for each other's commits. */
@@ -343,7 +347,7 @@ static void voters_stay_while_a_longer_lease_is_out(void)
     ACCEPTED(&cluster, agreed_voter(&cluster, C, false));
 }
 
-/* R11: the voters do not change between FENCE and the end of its operation, by any command. */
+/* R11: the voters do not change between FENCE and the end of its operation, unless it needs a node's data. */
 static void voters_stay_while_fenced(void)
 {
     struct cluster cluster;
@@ -356,7 +360,7 @@ static void voters_stay_while_fenced(void)
     for (int elected = 0; elected < 2; elected++) {
         REFUSED(&cluster, agreed_voter(&cluster, D, true));
         REFUSED(&cluster, agreed_voter(&cluster, C, false));
-        struct command join = agreed_rejoin(&cluster, C);
+        struct command join = agreed_rejoin(&cluster, elected ? C : W);
         REFUSED(&cluster, join);
         if (!elected)
             ACCEPTED(&cluster, agreed_elect(&cluster, B, REQUIREMENT(1, A, C)));
@@ -430,7 +434,7 @@ static const struct unit_test tests[] = {
     { "raft ids are never given out twice", raft_ids_are_never_given_twice },
     { "readmission by force begins from nothing", readmission_begins_from_nothing },
     { "a readmitted node has another slot", a_readmitted_node_has_another_slot },
-    { "the primary is not readmitted, fenced or not", the_primary_is_not_readmitted },
+    { "the primary is readmitted only while it is fenced", the_primary_is_not_readmitted },
     { "a directory's identity belongs to one member", an_identity_belongs_to_one_member },
     { "a member reports its own directory, the primary may not change its own", a_member_reports_its_own_directory },
     { "a replaced primary's promise is of its old directory", a_replaced_primary_keeps_its_old_promise },

@@ -196,6 +196,8 @@ static void fill_report(struct report *report, uint32_t format)
         fill_contact(&report->contact);
         report->binaries = number_to(BINARIES_INCOMPATIBLE);
     }
+    if (format >= 6)
+        fill_comparison(&report->comparison);
     report->underway.adding = number_to(1);
     if (report->underway.adding)
         fill_requirement(&report->underway.requirement, DIRECTORIES_MAX);
@@ -576,7 +578,7 @@ static void no_field_is_new(void)
     CU_ASSERT_EQUAL(sizeof(struct command_nominate), 16);
     CU_ASSERT_EQUAL(sizeof(struct command), 4496);
     CU_ASSERT_EQUAL(sizeof(struct fence_report), 48);
-    CU_ASSERT_EQUAL(sizeof(struct report), 27936); /* reported_lsn.voted_at is not sent */
+    CU_ASSERT_EQUAL(sizeof(struct report), 28344); /* reported_lsn.voted_at is not sent */
     CU_ASSERT_EQUAL(sizeof(struct lease_ask), 56);
     CU_ASSERT_EQUAL(sizeof(struct lease_reply), 40);
 }

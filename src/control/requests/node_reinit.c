@@ -87,28 +87,32 @@ static void reinit_warn(struct request *request, const struct sight *sight, cons
         request_tell(request, "WARNING", "it is a delayed standby, and the copy has the present data");
 }
 
+static struct advice reinit_advise_code(const struct node_reinit *task, const struct member *member, bool cleans,
+                                        const char *code)
+{
+    if (cleans)
+        return advice_anywhere("rmctl node cleanup %s --confirm=%s%s%s", shell_word(member->name).text,
+                               shell_word(code).text, task->force ? " --force" : "", task->all ? " --all" : "");
+    return advice_anywhere(
+        "rmctl node reinit %s --confirm=%s%s%s%s%s", shell_word(member->name).text, shell_word(code).text,
+        task->force ? " --force" : "", task->discard ? " --discard-old-data" : "",
+        task->set_aside_foreign ? " --set-aside-foreign" : "", task->forget_mounts ? " --forget-mounts" : "");
+}
+
 /* Refuses the request unless it has the code for this data and these options. A dry run only warns. */
 static void reinit_check_code(struct request *request, const struct member *member, struct reinit order)
 {
     const struct node_reinit *task = request->task;
     const bool cleans = order.task == REINIT_CLEANUP;
     const char *data = cleans ? "old data" : "data";
-    char options[TEXT_SIZE];
     char code[CONFIRM_SIZE];
 
     confirm_text(confirm_add(confirm_add(confirm_add(CONFIRM_BEGIN, member->directory.no), cleans), order.permits),
                  code);
-    (void)text_print(options, sizeof options, "%s%s%s%s%s", task->force ? " --force" : "", task->all ? " --all" : "",
-                     task->discard ? " --discard-old-data" : "", task->set_aside_foreign ? " --set-aside-foreign" : "",
-                     task->forget_mounts ? " --forget-mounts" : "");
     if (task->dry_run)
         request_tell(request, "WARNING", ONLY_COPY ", so this needs --confirm=%s", data, member->name, code);
     else if (strcmp(task->confirm, code) != 0)
-        request_refuse_advice(request, ERR_REFUSED,
-                              cleans ? advice_anywhere("rmctl node cleanup %s --confirm=%s%s",
-                                                       shell_word(member->name).text, shell_word(code).text, options)
-                                     : advice_anywhere("rmctl node reinit %s --confirm=%s%s",
-                                                       shell_word(member->name).text, shell_word(code).text, options),
+        request_refuse_advice(request, ERR_REFUSED, reinit_advise_code(task, member, cleans, code),
                               "nothing was changed. When you have saved these commits, run", ONLY_COPY, data,
                               member->name);
 }
