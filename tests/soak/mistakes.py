@@ -1,5 +1,6 @@
 """The cells of the damage matrix in which an operator makes a mistake on a whole data node."""
 
+import contextlib
 import glob
 import os
 import shutil
@@ -81,9 +82,10 @@ class Mistake:
                         lambda: self.verdict.has_lasted("outcome", found := self.outcome(late), CALM_S) and found, WAIT_S, 0.3)
 
     def complete_copy(self):
+        self.clean_up()
         for node in self.cluster.data_nodes:
-            if node.in_recovery() is not None and \
-                    set(self.verdict.rows) <= {int(number) for number, in node.sql("SELECT id FROM live_rows")}:
+            with contextlib.suppress(Failure):
+                self.verdict.check_rows(node)
                 return node
         raise Failure("no server that opens has every row")
 
