@@ -62,7 +62,7 @@ static void step_make_room(struct work *work)
 {
     (void)work->ports->each(work->ports->ctx, LIST_SEGMENTS, step_remove_one, work);
     work->care->removed_at_us = work->now_us + (work->changes ? 0 : REGULAR_US);
-    if (work->changes)
+    if (work->changes && work->plan.remove_from.at == 0)
         manager_event(work->manager, EVENT_WAL_REMOVED, "node=%d segments=%u", work->manager->node.node_id,
                       work->changes);
 }

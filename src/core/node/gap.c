@@ -105,6 +105,35 @@ bool gap_keeps_wal(const struct node_view *view)
     return gap.to.at != 0 && (pg->wal.archive.held.to.at != 0 || !gap_is_searched(view) || gap_awaits_replay(view));
 }
 
+static uint64_t gap_smaller(uint64_t left, uint64_t right)
+{
+    return left < right ? left : right;
+}
+
+struct wal_range gap_find_surplus(const struct node_view *view)
+{
+    const struct pg_status *pg = &view->pg;
+    const struct wal_status *wal = &pg->wal;
+    const struct wal_range none = { 0 };
+
+    if (pg->state != PG_STANDBY || !wal->known || wal->more_slots || wal->archive.own ||
+        wal->archive.mark.gap_to.at == 0 || !gap_keeps_wal(view))
+        return none;
+    /* pg_receivewal reads a little beyond the last segment that it fetches. */
+    const struct lsn from = { wal->archive.mark.gap_to.at + wal->room.segment_bytes };
+    const uint64_t held_bytes = from.at - gap_smaller(wal->room.oldest.at, from.at);
+    uint64_t keep_bytes = wal_limit(&wal->room) - gap_smaller(held_bytes, wal_limit(&wal->room));
+    if (wal->keep_bytes >= 0)
+        keep_bytes = gap_smaller(keep_bytes, (uint64_t)wal->keep_bytes);
+    struct lsn to = { pg->end.at - gap_smaller(keep_bytes, pg->end.at) };
+    to.at = gap_smaller(to.at, gap_smaller(wal->room.redo.at, wal->archive.mark.wal.at));
+    for (const struct slot_status *slot = wal->slots; slot < wal->slots + wal->slot_count; slot++)
+        if ((slot->kind == SLOT_PHYSICAL || slot->kind == SLOT_LOGICAL) && !slot->lost && slot->from.at != 0)
+            to.at = gap_smaller(to.at, slot->from.at);
+    to = wal_segment_of(&wal->room, to);
+    return to.at > lsn_max(from, wal->room.whole_from).at ? (struct wal_range){ from, to } : none;
+}
+
 void gap_protect(const struct node_view *view, struct pg_action *action)
 {
     const struct pg_status *pg = &view->pg;

@@ -2,7 +2,7 @@
  * gap.h - fills a gap in the WAL archive from whichever member has the missing segments (G8.5).
  *
  * A new primary reports the segments that neither it nor the archive has. A member that has some of them reports that,
- * and removes no WAL meanwhile. The primary fetches them into its own pg_wal, from where they go to its archiver.
+ * and keeps them meanwhile. The primary fetches them into its own pg_wal, from where they go to its archiver.
  */
 #ifndef RAFTMGR_CORE_NODE_GAP_H
 #define RAFTMGR_CORE_NODE_GAP_H
@@ -20,6 +20,11 @@ void gap_count_segment(const struct node_view *view, const char *name, struct wa
 
 /* Returns whether this running server may have WAL that neither the archive nor the primary has. */
 bool gap_keeps_wal(const struct node_view *view);
+/*
+ * Such a server removes no WAL at all. Returns the archived segments after the gap that exceed the limit for slots, and
+ * that raftmgrd therefore removes in its place.
+ */
+struct wal_range gap_find_surplus(const struct node_view *view);
 /* Tells a start or a rewind which WAL it has to keep. Other actions are not changed. */
 void gap_protect(const struct node_view *view, struct pg_action *action);
 

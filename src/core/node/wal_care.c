@@ -45,6 +45,12 @@ static void wal_care_decide_room(const struct node_view *view, const struct wal_
     if (pg->wal.room.foreign_from.at < plan->remove_before.at)
         plan->remove_before = pg->wal.room.foreign_from;
     plan->steps[CARE_MAKE_ROOM] = plan->remove_before.at > pg->wal.room.oldest.at;
+    if (plan->steps[CARE_MAKE_ROOM])
+        return;
+    const struct wal_range surplus = gap_find_surplus(view);
+    plan->remove_from = surplus.from;
+    plan->remove_before = surplus.to;
+    plan->steps[CARE_MAKE_ROOM] = surplus.to.at != 0;
 }
 
 static void wal_care_decide_primary(const struct pg_status *pg, const struct wal_care *care, struct care_plan *plan)
@@ -110,7 +116,7 @@ bool wal_care_may_remove(const struct pg_status *pg, const struct care_plan *pla
     struct lsn at;
 
     assert(plan->remove_before.at <= pg->wal.room.redo.at);
-    if (!wal_file_position(file->name, pg->wal.room.segment_bytes, &at) ||
+    if (!wal_file_position(file->name, pg->wal.room.segment_bytes, &at) || at.at < plan->remove_from.at ||
         at.at + pg->wal.room.segment_bytes > plan->remove_before.at || wal_file_is_pending(file) ||
         file->notes[NOTE_DOUBTED])
         return false;

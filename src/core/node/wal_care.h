@@ -24,7 +24,7 @@ enum care_step {
     CARE_SAVE_MARK,  /* write down the first mark of another primary */
     CARE_FIND_HELD,  /* pg_wal is searched for segments of the archive's gap */
     CARE_SPARE,      /* copies of doubted segments are made, and dropped */
-    CARE_MAKE_ROOM,  /* segments are removed in place of a server that has no room to do so */
+    CARE_MAKE_ROOM,  /* segments are removed in place of a server that cannot do so */
     CARE_OFFER_DEBT, /* a new primary gives its archiver the segments of its predecessors at once, before its own */
     CARE_CLAIM,      /* it takes over all that they have left, durably */
     CARE_FILL_GAP,   /* segments that were put into pg_wal go to the archiver */
@@ -63,9 +63,10 @@ struct wal_care {
 
 struct care_plan {
     bool steps[CARE_STEPS];
-    bool primary;             /* the server is the cluster's primary, and takes writes */
-    bool regular;             /* the regular steps were due */
-    struct lsn remove_before; /* MAKE_ROOM */
+    bool primary;           /* the server is the cluster's primary, and takes writes */
+    bool regular;           /* the regular steps were due */
+    struct lsn remove_from; /* MAKE_ROOM: 0 on a full disk; otherwise a gap's segments lie before it */
+    struct lsn remove_before;
 };
 
 /* One pass over the notes. */

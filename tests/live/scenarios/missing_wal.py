@@ -10,7 +10,7 @@ from scenarios.majority import PROMOTE_S, REGISTER_S, go_on_alone, take_back_cod
 from scenarios.takeover import words_of
 from scenarios.wal_room import WAL_MB, WalDiskCluster
 from shell import Failure, run, stays, wait_for
-from trial import scenario
+from trial import scenario, variant
 from wal import BARE, SAID_S, is_well, mounted, new_cluster, remove_unheld_wal, says, switch_to, write_segments
 
 GONE = "has removed WAL that this standby needs"
@@ -102,8 +102,23 @@ def lose_unarchived_wal(archive):
     return lost
 
 
+def check_later_wal_goes(archive, holder, primary):
+    """The holder of a gap obeys its limit for slots, but keeps the later WAL for as long as that is not archived."""
+    holder.sql("ALTER SYSTEM SET max_slot_wal_keep_size = '8MB'")
+    holder.sql("SELECT pg_reload_conf()")
+    archive.set("down")
+    write_segments(primary, 30)
+    later = {name[:24] for name in pending(primary)[-28:-12]}
+    remove_unheld_wal(primary, [holder])
+    stays("the WAL that is not archived", lambda: later and later <= segments(holder), 3, 0.5)
+    archive.set("down", False)
+    await_archived(archive, later)
+    wait_for(f"{holder.name} to remove archived WAL", lambda: not later & segments(holder), SAID_S / 3, 0.5)
+
+
+@variant("gap-keeps-no-later-wal", "and removes later WAL when that is archived", {"limited": True})
 @scenario(durability=(), root=True, bare=BARE, patient=STANDBY_HELD)
-def gap_after_rewind(stage, note):
+def gap_after_rewind(stage, note, limited=False):
     """the old primary keeps the segments of a gap across its rewind and its restartpoints, until they can be fetched"""
     archive = Archive(stage)
     first, second = archive.cluster.data_nodes
@@ -116,6 +131,8 @@ def gap_after_rewind(stage, note):
     await_rows(first, second)
     if not os.path.isdir(first.host.path("state", "diverged")):
         raise Failure("the old primary was not rewound")
+    if limited:
+        check_later_wal_goes(archive, first, second)
     remove_unheld_wal(second, [first])
     if removed := set(lost) - segments(first):
         raise Failure(f"{first.name} has removed {sorted(removed)}")
