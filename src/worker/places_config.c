@@ -406,6 +406,9 @@ int places_take_config(const struct work *work, const struct places *places, str
         failed = config_clear(places, err);
     if (!failed)
         failed = places_copy_own(work, layout, err);
+    /* The candidate has a restore_command of its own. The operator's comes back with the switch. */
+    if (!failed)
+        failed = auto_conf_edit(places->data.text, &(struct auto_conf_edit){ .matches = settings_text_owns_any }, err);
     if (failed)
         return failed;
     const struct pg_config source = places_config_source(work, layout);

@@ -49,6 +49,32 @@ static void texts_are_edited(void)
     }
 }
 
+/* Returns the restore_command of the edited text, which replaces the given one. */
+static struct path edit_restore(struct path *text, enum auto_restore restore)
+{
+    struct auto_conf_edit edit = { .restore = restore, .matches = settings_text_owns_any };
+    AUTO(buf) edited = { .max = SETTINGS_BYTES_MAX };
+    struct path value;
+
+    (void)auto_conf_edit_text(text->text, false, &edit, &edited);
+    buf_put_u8(&edited, 0);
+    *text = path_of("%s", (const char *)edited.bytes);
+    settings_text_find(text->text, "restore_command", value.text, sizeof value.text);
+    return value;
+}
+
+static void restore_command_is_wrapped(void)
+{
+    struct path text = { "restore_command = 'cp ''/a b''/%f ''%p'''\nwork_mem = '1MB'" };
+
+    const struct path wrapped = edit_restore(&text, AUTO_RESTORE_WRAP);
+    CU_ASSERT(strstr(wrapped.text, "--get-wal") && strstr(text.text, "work_mem = '1MB'\n"));
+    CU_ASSERT_STRING_EQUAL(edit_restore(&text, AUTO_RESTORE_WRAP).text, wrapped.text);
+    CU_ASSERT_STRING_EQUAL(edit_restore(&text, AUTO_RESTORE_IF_WRAPPED).text, wrapped.text);
+    CU_ASSERT_STRING_EQUAL(edit_restore(&text, AUTO_RESTORE_UNWRAP).text, "cp '/a b'/%f '%p'");
+    CU_ASSERT_STRING_EQUAL(edit_restore(&text, AUTO_RESTORE_IF_WRAPPED).text, "");
+}
+
 static void begin(const char *name)
 {
     (void)unit_path(host_top, sizeof host_top, name);
@@ -132,6 +158,7 @@ static void commits_wait_whatever_the_file_says(void)
 }
 
 static const struct unit_test tests[] = {
+    { "restore_command is wrapped", restore_command_is_wrapped },
     { "the pin comes, is renewed after ALTER SYSTEM, and goes", texts_are_edited },
     { "the pin and the start file include the shared parameters", shared_parameters_are_included },
     { "a file that another program has written meanwhile stays", a_newer_file_stays },

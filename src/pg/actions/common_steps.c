@@ -36,7 +36,7 @@ int step_keep_auto_conf(struct action *action, struct err *err)
 {
     (void)probe_find_postmaster(action->probe);
     sync_keeper_repair(action->probe);
-    return settings_file_keep_auto_conf(action->config, force_keeper_pin(action->probe),
+    return settings_file_keep_auto_conf(action->config, force_keeper_pin(action->probe), action->what.kind == ACT_ADOPT,
                                         action->what.kind == ACT_CONFIGURE ? action->result.removed : NULL, err);
 }
 

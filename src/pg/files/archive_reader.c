@@ -2,6 +2,7 @@
 #include "pg/files/archive_reader.h"
 
 #include "base/text.h"
+#include "pg/files/restore_filter.h"
 
 #define BETWEEN_WORDS " \t\"';&|<>()="
 #define PGBACKREST_PUSH "archive-push %p"
@@ -18,8 +19,8 @@ void archive_reader_open(struct archive_reader *reader, const struct pg_config *
     const char *push = strstr(archive_command, PGBACKREST_PUSH);
 
     (void)text_copy(reader->archive_command, sizeof reader->archive_command, archive_command);
-    (void)text_copy(reader->restore_command, sizeof reader->restore_command,
-                    config->restore_command[0] ? config->restore_command : restore_command);
+    restore_filter_unwrap(config->restore_command[0] ? config->restore_command : restore_command,
+                          reader->restore_command, sizeof reader->restore_command);
     if (!reader->restore_command[0] && push && strstr(archive_command, "pgbackrest") &&
         !strpbrk(archive_command, ";&|<>`$"))
         (void)text_print(reader->restore_command, sizeof reader->restore_command, "%.*sarchive-get %%f %%p%s",

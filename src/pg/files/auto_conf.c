@@ -3,6 +3,7 @@
 
 #include "base/file.h"
 #include "base/path.h"
+#include "pg/files/restore_filter.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/settings_text.h"
 
@@ -10,6 +11,7 @@
 #define PIN_END "raftmgr.pin_end = 'on'\n"
 #define PIN_SHARED "include_if_exists '" SHARED_FILE "'\n"
 #define PIN_SETTINGS "include_if_exists '" SETTINGS_FILE "'\n"
+#define RESTORE "restore_command"
 #define TRIES_MAX 5
 
 static bool auto_conf_removes(const void *ctx, const char *name)
@@ -17,9 +19,31 @@ static bool auto_conf_removes(const void *ctx, const char *name)
     struct auto_conf_edit *edit = *(struct auto_conf_edit *const *)ctx;
     bool matches = edit->matches && edit->matches(edit->ctx, name);
 
+    if (edit->keeps_restore && strcmp(name, RESTORE) == 0)
+        return edit->restore_rewritten;
     if (matches && !edit->removed[0])
         (void)text_copy(edit->removed, sizeof edit->removed, name);
     return matches || strcmp(name, "raftmgr.pin_begin") == 0 || strcmp(name, "raftmgr.pin_end") == 0;
+}
+
+/* Decides on the restore_command of this text, and fills the buffer with the value that it should have. */
+static void auto_conf_plan_restore(const char *text, struct auto_conf_edit *edit, struct buf *ret_value)
+{
+    char present[RESTORE_COMMAND_SIZE];
+    char plain[RESTORE_COMMAND_SIZE];
+
+    settings_text_find(text, RESTORE, present, sizeof present);
+    restore_filter_unwrap(present, plain, sizeof plain);
+    if (edit->restore == AUTO_RESTORE_UNWRAP)
+        buf_add(ret_value, plain);
+    else
+        restore_filter_wrap(plain, ret_value);
+    buf_put_u8(ret_value, 0);
+    /* A value that cannot be read looks empty here, and must not stay without its wrapper. */
+    bool is_read = present[0] || strstr(text, "\n" RESTORE " = ''\n");
+    edit->keeps_restore = is_read && !ret_value->failed && edit->restore != AUTO_RESTORE_AS_OTHERS &&
+                          (edit->restore != AUTO_RESTORE_IF_WRAPPED || restore_filter_is_wrapped(present));
+    edit->restore_rewritten = edit->keeps_restore && strcmp(present, (const char *)ret_value->bytes) != 0;
 }
 
 bool auto_conf_edit_text(const char *text, bool shared, struct auto_conf_edit *edit, struct buf *ret)
@@ -29,6 +53,7 @@ bool auto_conf_edit_text(const char *text, bool shared, struct auto_conf_edit *e
     const char *end = begin ? strstr(begin, PIN_END) : NULL;
     bool pinned = edit->pin == PIN_PUT || (edit->pin == PIN_KEEP && begin);
     AUTO(buf) rest = { .max = SETTINGS_BYTES_MAX };
+    AUTO(buf) restore = { .max = RESTORE_COMMAND_SIZE };
 
     buf_put(&rest, text, end ? (size_t)(begin - text) : 0);
     const char *behind = end ? end + strlen(PIN_END) : text;
@@ -37,7 +62,15 @@ bool auto_conf_edit_text(const char *text, bool shared, struct auto_conf_edit *e
     edit->removed[0] = '\0';
     edit->pin_added = pinned && !end;
     ret->failed = ret->failed || rest.failed;
-    if (rest.failed || settings_text_remove((const char *)rest.bytes, auto_conf_removes, &edit, ret) > 0)
+    if (rest.failed)
+        return true;
+    auto_conf_plan_restore((const char *)rest.bytes, edit, &restore);
+    bool removes = settings_text_remove((const char *)rest.bytes, auto_conf_removes, &edit, ret) > 0;
+    if (edit->restore_rewritten) {
+        buf_add(ret, ret->length > 0 && ret->bytes[ret->length - 1] != '\n' ? "\n" : "");
+        settings_text_put_setting(ret, RESTORE, (const char *)restore.bytes);
+    }
+    if (removes)
         return true;
     return pinned ? strncmp(text, pin, strlen(pin)) != 0 : end != NULL;
 }

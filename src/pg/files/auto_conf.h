@@ -21,12 +21,23 @@ enum pin {
     PIN_PUT,
 };
 
+/* What becomes of a restore_command in the file (restore_filter.h). */
+enum auto_restore {
+    AUTO_RESTORE_AS_OTHERS, /* it goes if it matches */
+    AUTO_RESTORE_WRAP,
+    AUTO_RESTORE_IF_WRAPPED, /* only a wrapped one is the operator's. Another one is left over from a restore */
+    AUTO_RESTORE_UNWRAP,
+};
+
 struct auto_conf_edit {
     enum pin pin;
+    enum auto_restore restore;
     bool (*matches)(const void *ctx, const char *name); /* these settings go, by their lower-case names; NULL: none */
     const void *ctx;
     char removed[NAME_SIZE]; /* result: the first of them; "": there was none */
     bool pin_added;          /* result: the pin was missing */
+    bool keeps_restore;      /* result: restore_command stays, */
+    bool restore_rewritten;  /* and with another text */
 };
 
 /* Appends the edited text. shared: the file of the shared parameters exists. False: nothing needs to change. */

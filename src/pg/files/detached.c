@@ -51,8 +51,8 @@ int detached_make_upstream(const struct settings *settings, const char *conninfo
     return 0;
 }
 
-/* raftmgr keeps these two settings out of a member's postgresql.auto.conf, so the program that made the copy wrote
- * them. */
+/* raftmgr keeps primary_conninfo out of a member's postgresql.auto.conf, and ALTER SYSTEM drops pgBackRest's comment.
+ * So the program that made the copy wrote them. */
 bool detached_is_replica(const char *data_directory)
 {
     char upstream[SETTINGS_CONNINFO_MAX];
@@ -78,7 +78,8 @@ int detached_write(const char *data_directory, bool standby, const char *upstrea
     /* A backup from before the founding lacks the file, which the host's postgresql.conf includes. */
     int failed = standby ? file_read_text(path.text, SETTINGS_BYTES_MAX, &old, err) : 0;
     if (!failed)
-        failed = auto_conf_edit(data_directory, &(struct auto_conf_edit){ .pin = PIN_REMOVE }, err);
+        failed = auto_conf_edit(data_directory,
+                                &(struct auto_conf_edit){ .pin = PIN_REMOVE, .restore = AUTO_RESTORE_UNWRAP }, err);
     if (failed)
         return failed;
     buf_add(&text, note);

@@ -8,6 +8,7 @@
 #include "base/crc.h"
 #include "base/file.h"
 #include "base/shell.h"
+#include "base/text.h"
 #include "pg/connections/child.h"
 #include "pg/files/named_paths.h"
 #include "pg/files/settings_text.h"
@@ -15,20 +16,47 @@
 #include "pg/files/wal_pages.h"
 
 #define RECORD_ALIGNMENT 8
+#define WRAPPER_BEGIN "worker="
+/* Exit status 127 would shut the server down, for example while the worker is being reinstalled. */
+#define WRAPPER_CALL "; test -x \"$worker\" && exec \"$worker\" " RESTORE_FILTER_OPTION " %f \"%p\" '"
+#define QUOTED_QUOTE "'\\''"
 
 /* --- the command --- */
 
-static void restore_filter_wrap(const char *command, struct buf *ret)
+bool restore_filter_is_wrapped(const char *command)
 {
-    ret->length = 0;
-    if (!command[0])
+    return strncmp(command, WRAPPER_BEGIN, strlen(WRAPPER_BEGIN)) == 0 && strstr(command, WRAPPER_CALL) &&
+           command[strlen(command) - 1] == '\'';
+}
+
+void restore_filter_unwrap(const char *command, char *ret, size_t size)
+{
+    size_t used = 0;
+
+    if (!restore_filter_is_wrapped(command)) {
+        (void)text_copy(ret, size, command);
         return;
-    /* Exit status 127 would shut the server down, for example while the worker is being reinstalled. */
-    buf_add(ret, "worker=");
+    }
+    for (const char *at = strstr(command, WRAPPER_CALL) + strlen(WRAPPER_CALL); at[0] && at[1] && used + 1 < size;) {
+        ret[used++] = *at;
+        at += strncmp(at, QUOTED_QUOTE, strlen(QUOTED_QUOTE)) == 0 ? strlen(QUOTED_QUOTE) : 1;
+    }
+    ret[used] = '\0';
+}
+
+void restore_filter_wrap(const char *command, struct buf *ret)
+{
+    char plain[RESTORE_COMMAND_SIZE];
+
+    restore_filter_unwrap(command, plain, sizeof plain);
+    ret->length = 0;
+    if (!plain[0])
+        return;
+    buf_add(ret, WRAPPER_BEGIN);
     buf_add(ret, shell_word(child_worker_path().text).text);
-    buf_add(ret, "; test -x \"$worker\" && exec \"$worker\" " RESTORE_FILTER_OPTION " %f \"%p\" '");
-    for (const char *at = command; *at; at++)
-        buf_add(ret, *at == '\'' ? "'\\''" : (char[]){ *at, '\0' });
+    buf_add(ret, WRAPPER_CALL);
+    for (const char *at = plain; *at; at++)
+        buf_add(ret, *at == '\'' ? QUOTED_QUOTE : (char[]){ *at, '\0' });
     buf_add(ret, "'");
 }
 

@@ -5,6 +5,10 @@
  * (KeepFileRestoredFromArchive() in PostgreSQL). An unfinished or damaged copy would destroy WAL that the standby has
  * confirmed. Therefore the settings file wraps the operator's command: after it has succeeded, raftmgr-worker compares
  * the two files. If the worker rejects the copy, the command fails, and PostgreSQL reads its own file.
+ *
+ * A value of ALTER SYSTEM would win over the settings file, so it is wrapped in postgresql.auto.conf, where ALTER
+ * SYSTEM RESET finds it. The worker fails while the settings file has an empty command, so that file still turns the
+ * archive off.
  */
 #ifndef RAFTMGR_PG_FILES_RESTORE_FILTER_H
 #define RAFTMGR_PG_FILES_RESTORE_FILTER_H
@@ -14,6 +18,14 @@
 
 /* The option of raftmgr-worker that runs the command (worker/archive_get.h). Its arguments: %f, %p, the command. */
 #define RESTORE_FILTER_OPTION "--get-wal"
+#define RESTORE_COMMAND_SIZE 8192
+
+bool restore_filter_is_wrapped(const char *command);
+/* Copies the operator's own command, whether it is wrapped or not. */
+void restore_filter_unwrap(const char *command, char *ret, size_t size);
+/* Replaces the buffer's content by the command in exactly one wrapper, without a zero byte. An empty one stays empty.
+ */
+void restore_filter_wrap(const char *command, struct buf *ret);
 
 /*
  * Fills an empty buffer with the wrapped command and a zero byte. The operator's command comes from raftmgr.conf, or

@@ -19,6 +19,7 @@
 #include "pg/files/named_paths.h"
 #include "pg/files/passing_line.h"
 #include "pg/files/restore_filter.h"
+#include "pg/files/restored.h"
 #include "pg/files/settings_text.h"
 
 #define STAND_IN_NOTE "# Written by raftmgrd for pg_rewind, which looks nowhere else.\n"
@@ -200,19 +201,19 @@ static bool settings_file_is_restore(const void *ctx, const char *name)
     return strcmp(name, "restore_command") == 0;
 }
 
-int settings_file_keep_restore(const struct pg_config *config, bool *ret_overridden, bool *ret_changed)
+int settings_file_keep_restore(const struct pg_config *config, bool *ret_changed)
 {
-    struct auto_conf_edit edit = { .pin = PIN_KEEP, .matches = settings_file_is_restore };
+    struct auto_conf_edit edit = { .pin = PIN_KEEP, .restore = AUTO_RESTORE_WRAP, .matches = settings_file_is_restore };
     const struct path path = settings_file_path(config);
     AUTO(buf) command = { .max = SETTINGS_BYTES_MAX };
     AUTO(buf) old = { 0 };
     AUTO(buf) text = { .max = SETTINGS_BYTES_MAX };
 
+    int failed = auto_conf_edit(config->data_directory, &edit, NULL);
+    *ret_changed = !failed && (edit.restore_rewritten || edit.removed[0]);
     restore_filter_command(config, &command);
-    int failed = command.failed ? -ERR_TOO_BIG : auto_conf_edit(config->data_directory, &edit, NULL);
-    *ret_changed = *ret_overridden = !failed && edit.removed[0];
     if (!failed)
-        failed = file_read_text(path.text, SETTINGS_BYTES_MAX, &old, NULL);
+        failed = command.failed ? -ERR_TOO_BIG : file_read_text(path.text, SETTINGS_BYTES_MAX, &old, NULL);
     if (failed || !settings_text_renew_restore((const char *)old.bytes, (const char *)command.bytes, &text))
         return failed;
     failed = settings_file_replace(path.text, &text, NULL);
@@ -354,9 +355,12 @@ int settings_file_edit_auto_conf(const struct pg_config *config, bool (*matches)
     return failed;
 }
 
-int settings_file_keep_auto_conf(const struct pg_config *config, enum pin pin, char *ret_first, struct err *err)
+int settings_file_keep_auto_conf(const struct pg_config *config, enum pin pin, bool is_new, char *ret_first,
+                                 struct err *err)
 {
-    struct auto_conf_edit edit = { .pin = pin, .matches = settings_text_owns_any };
+    struct auto_conf_edit edit = { .pin = pin,
+                                   .restore = is_new ? AUTO_RESTORE_IF_WRAPPED : AUTO_RESTORE_WRAP,
+                                   .matches = settings_text_owns_any };
 
     (void)end_command_limit(config, "", NULL);
     (void)passing_line_put(config, &passing_no_summaries, NULL, NULL);
@@ -368,5 +372,5 @@ int settings_file_keep_auto_conf(const struct pg_config *config, enum pin pin, c
 
 int settings_file_strip_auto_conf(const struct pg_config *config, struct err *err)
 {
-    return settings_file_keep_auto_conf(config, PIN_REMOVE, NULL, err);
+    return settings_file_keep_auto_conf(config, PIN_REMOVE, restored_is_unstarted(config), NULL, err);
 }

@@ -36,8 +36,10 @@ void settings_file_read_conninfo(const struct pg_config *config, char *conninfo)
 /* Writes the latch file if config->start_latch is on. */
 int settings_file_write_latch(const struct pg_config *config, struct err *err);
 
-/* Removes raftmgr's settings from postgresql.auto.conf. ret_first: NAME_SIZE bytes for the first of them, or NULL. */
-int settings_file_keep_auto_conf(const struct pg_config *config, enum pin pin, char *ret_first, struct err *err);
+/* Removes raftmgr's settings from postgresql.auto.conf, and wraps its restore_command. is_new: raftmgr has not run on
+ * this data, so that command is removed too. ret_first: NAME_SIZE bytes for the first of them, or NULL. */
+int settings_file_keep_auto_conf(const struct pg_config *config, enum pin pin, bool is_new, char *ret_first,
+                                 struct err *err);
 /* It also removes the pin. Only while no server runs. */
 int settings_file_strip_auto_conf(const struct pg_config *config, struct err *err);
 
@@ -57,9 +59,9 @@ bool settings_file_lacks_include(const struct pg_config *config);
  * *ret_changed if the server has to load the file. False: it could not be written.
  */
 bool settings_file_keep_commit(const struct pg_config *config, bool *ret_overruled, bool *ret_changed);
-/* Updates the wrapped restore_command (restore_filter.h) after the operator has changed the command. A value of ALTER
- * SYSTEM would bypass the wrapper, so it is removed: *ret_overridden. If *ret_changed, the server needs a reload. */
-int settings_file_keep_restore(const struct pg_config *config, bool *ret_overridden, bool *ret_changed);
+/* Updates the wrapped restore_command (restore_filter.h) after the operator has changed the command, in a file or by
+ * ALTER SYSTEM. If *ret_changed, the server needs a reload. */
+int settings_file_keep_restore(const struct pg_config *config, bool *ret_changed);
 
 /* Replaces a file and keeps its mode. If the path is a link, its target is replaced. */
 int settings_file_replace(const char *path, const struct buf *text, struct err *err);

@@ -14,6 +14,7 @@
 #include "pg/files/rewound.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/signal_files.h"
+#include "pg/files/start_file.h"
 #include "pg/files/wal_folder.h"
 
 #define RESTORE_EVERY_US INT64_C(1000000)
@@ -108,6 +109,19 @@ static void upkeep_sweep_forks(struct probe *probe)
 static void upkeep_place_signal(struct probe *probe)
 {
     (void)signal_files_restore_standby(probe->config, NULL);
+}
+
+/* Without the file that it was started with, a server ignores each reload. */
+static bool upkeep_lacks_start_file(const struct probe *probe)
+{
+    return !probe->away && probe->postmaster.pid && probe->status.conf_present &&
+           !file_exists(start_file_path(probe->config).text) && !start_file_is_bypassed(probe->postmaster.pid);
+}
+
+static void upkeep_place_start_file(struct probe *probe)
+{
+    if (start_file_ensure(probe->config, NULL) == 0)
+        (void)probe_signal_postmaster(probe, SIGHUP);
 }
 
 static void upkeep_note_label(struct probe *probe)
@@ -208,14 +222,11 @@ static bool upkeep_restore_may_differ(const struct probe *probe)
 static void upkeep_renew_restore(struct probe *probe)
 {
     struct upkeep *upkeep = probe->upkeep;
-    bool overridden = false;
     bool changed = false;
 
     upkeep->restore_read_at_us = clock_boot_us();
-    if (settings_file_keep_restore(probe->config, &overridden, &changed) == 0)
+    if (settings_file_keep_restore(probe->config, &changed) == 0)
         upkeep->restore_loaded_us = probe->answer.loaded_us;
-    if (overridden)
-        (void)text_copy(probe->status.overridden, sizeof probe->status.overridden, "restore_command");
     if (changed)
         (void)probe_signal_postmaster(probe, SIGHUP);
 }
@@ -241,6 +252,7 @@ static const struct chore {
     bool (*is_due)(const struct probe *probe);
 } chores[] = {
     { "putting standby.signal back", upkeep_place_signal, upkeep_lacks_signal },
+    { "putting the start file back", upkeep_place_start_file, upkeep_lacks_start_file },
     { "noting the label of an exclusive backup", upkeep_note_label, upkeep_is_primary },
     { "renaming that label, as a shutdown does", upkeep_rename_label, upkeep_has_stopped },
     { "removing the folder for received WAL", upkeep_forget_received, upkeep_needs_no_receiver },

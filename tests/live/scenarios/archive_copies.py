@@ -3,8 +3,10 @@
 import os
 from pathlib import Path
 
+from checks import expect, hold
 from cluster import server_major
 from scenarios.archives import COUNT, Archive, lose
+from scenarios.missing_wal import await_rows, remove_old_wal
 from shell import Failure, wait_for, write_file
 from trial import scenario
 from wal import BARE, SAID_S, new_cluster, write_segments
@@ -114,11 +116,44 @@ def archive_extends_segment(stage, note):
     Path(archive.folder, earlier.name).write_bytes(bytes(1 << 20))
     standby.boot()
     wait_for("the standby to show all rows", lambda: standby.value(COUNT) == primary.value(COUNT), SAID_S, 0.2)
-    standby.sql("ALTER SYSTEM SET restore_command = 'false'")
-    standby.sql("SELECT pg_reload_conf()")
-    wait_for("ALTER SYSTEM to be undone",
-             lambda: b"restore_command" not in Path(standby.data, "postgresql.auto.conf").read_bytes(), SAID_S, 0.2)
-    await_command(standby, archive.folder)
+
+
+@scenario(durability=(), bare=BARE)
+def restore_command_altered(stage, note):
+    """a restore_command of ALTER SYSTEM rescues a standby inside the wrapper, outlasts a failover, and can be reset"""
+    archive = Archive(stage)
+    cluster = archive.cluster
+    if server_major(cluster.pg) < 14:
+        note(NO_ARCHIVE)
+        return
+    archive.found()
+    primary, standby = cluster.data_nodes
+    line = f"restore_command = 'sleep 0.3; cp ''{archive.folder}''/%f %p'"
+    standby.host.kill()
+    write_segments(primary, 12)
+    archive.await_all(primary)
+    remove_old_wal(primary)
+    standby.boot()
+    wait_for("the standby's start", lambda: standby.value("SELECT 1"), SAID_S, 0.2)
+    for node in cluster.data_nodes:
+        node.sql(f"ALTER SYSTEM SET {line}")
+        node.sql("SELECT pg_reload_conf()")
+    await_rows(standby, primary)
+    await_command(standby, "--get-wal")
+    cluster.wait_settled()
+    primary.host.kill()
+    cluster.wait_primary(primary, SAID_S)
+    primary.boot()
+    cluster.wait_settled()
+    await_command(primary, archive.folder)
+    hold("the command has one wrapper", primary.value("SHOW restore_command").count("--get-wal") == 1)
+    primary.sql("ALTER SYSTEM RESET restore_command")
+    primary.sql("SELECT pg_reload_conf()")
+    wait_for("the reset", lambda: primary.value("SELECT current_setting('restore_command') = ''") == "t", SAID_S, 0.2)
+    for node in cluster.nodes:
+        node.host.kill()
+    standby.host.run([cluster.program("rmctl"), "detach", standby.data])
+    expect(Path(standby.data, "postgresql.auto.conf").read_text(encoding="utf-8"), line)
 
 
 @scenario(durability=(), bare=BARE)
