@@ -114,8 +114,10 @@ struct pg_status {
 
     enum volumes_state volumes;
     char volume_problem[TEXT_SIZE]; /* unless they are complete: the fault and its remedy, for people */
-    bool identity_read;             /* STOPPED: the data directory's identity was read with this status, */
-    struct directory_id identity;   /* and is this; 0: it has none, as a restored backup */
+    enum volume_way volume_way;     /* what the following command does. Complete volumes may have one too */
+    char volume_command[TEXT_SIZE];
+    bool identity_read;           /* STOPPED: the data directory's identity was read with this status, */
+    struct directory_id identity; /* and is this; 0: it has none, as a restored backup */
 
     uint64_t system_identifier;
     uint32_t version_number; /* server_version_num, 0 = unknown */
@@ -135,6 +137,7 @@ struct pg_status {
     bool wal_broken;          /* STOPPED, after a STOP with read_end: the WAL ends before the data is consistent */
     bool unopened;            /* STANDBY from_files: it has read all its WAL, and still accepts no connections */
     bool needs_wal;           /* STARTING, STOPPED: a rewound or restored server needs WAL to become consistent */
+    bool in_backup;           /* STARTING, STOPPED: recovery has not reached the end of its backup or rewind */
     bool restore_hangs;       /* STARTING: one call of restore_command has run for a long time */
     bool can_rewind_again;    /* ABSENT: a rewind was interrupted, and another one can follow */
     struct stored_wal stored; /* STOPPED, unless was_primary or needs_wal; STANDBY, unless it knows its end */

@@ -262,6 +262,7 @@ int daemon_become_member(struct daemon *daemon, struct err *err)
         config.archive = wal_records_read_archive(daemon->settings.state_directory);
         config.trail = distrust_read_mark(&daemon->identity);
         config.high_water = high_water_file_read(daemon->settings.state_directory);
+        identity_copy_keep(&daemon->identity_copy, &daemon->identity);
         int failed = identity_read_directory(&daemon->identity, &cluster_id, &config.directory, err);
         if (failed)
             return failed;

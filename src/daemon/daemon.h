@@ -39,6 +39,7 @@
 #include "daemon/membership/copies.h"
 #include "daemon/membership/founding.h"
 #include "daemon/membership/identity.h"
+#include "daemon/membership/identity_copy.h"
 #include "daemon/membership/join.h"
 #include "daemon/membership/keys.h"
 #include "daemon/membership/older_peers.h"
@@ -53,6 +54,7 @@ struct daemon {
     char config_path[PATH_SIZE];
     struct settings settings;
     struct identity identity;
+    struct identity_copy identity_copy;
     struct net *net;
     struct keys keys;
     struct certificate_keeper certificate_keeper;

@@ -210,8 +210,11 @@ static int port_save_directory(void *ctx, struct directory_id directory)
 {
     struct daemon *daemon = ctx;
     struct err err = { 0 };
-    int failed = identity_save_directory(&daemon->identity, directory, &err);
+    int failed = identity_copy_forget(&daemon->identity_copy, &daemon->identity, &err);
 
+    /* The mark of an unpermitted primary must not wait for the state directory. */
+    if (!failed || directory.no != 0)
+        failed = identity_save_directory(&daemon->identity, directory, &err);
     if (failed)
         event_log(EVENT_PG_FAILED, "node=%d action=\"identity\" ms=0 error=%s", daemon->settings.node_id,
                   log_quoted(err.text).text);
@@ -435,11 +438,22 @@ struct consensus_callbacks live_consensus_callbacks(struct daemon *daemon)
 
 /* -- PostgreSQL --------------------------------------------------------------------------------------------------- */
 
+/* No worker is moving or replacing the files of the data directory. */
+static bool pg_data_is_in_place(const struct daemon *daemon, const struct pg_status *status)
+{
+    if (!daemon_is_managed(daemon) || status->state == PG_ABSENT || status->state == PG_UNKNOWN)
+        return false;
+    const struct node_view *node = manager_snapshot(daemon->manager).node;
+    return node->acting != ACT_REWIND && node->acting != ACT_CLONE && !work_owns_data(&node->work);
+}
+
 static void pg_has_status(void *ctx, const struct pg_status *status)
 {
     struct daemon *daemon = ctx;
 
     daemon->seen = *status;
+    if (pg_data_is_in_place(daemon, status))
+        identity_copy_keep(&daemon->identity_copy, &daemon->identity);
     identity_add_to_status(&daemon->identity, &daemon->seen);
     if (status->module.state != MODULE_ON || status->module.grace_ms > daemon->settings.fence_module_grace)
         daemon->seen.module.grace_ms = daemon->settings.fence_module_grace;

@@ -260,6 +260,38 @@ static void problems_of_membership(const struct manager *manager, struct problem
                      manager->config.self.name);
 }
 
+static bool problems_sees_other_data(const struct manager *manager)
+{
+    for (uint32_t i = 0; i < manager->cluster.member_count; i++) {
+        const struct report *report = manager->node.reports[i];
+        if (report && report->node_id != manager->node.node_id && manager->cluster.members[i].kind == NODE_DATA &&
+            report->pg_state != PG_ABSENT)
+            return true;
+    }
+    return false;
+}
+
+/* A command that may lose rows is only mentioned, and only while no other node can be cloned. */
+static void problems_of_volume_way(const struct manager *manager, struct problems *problems)
+{
+    const struct pg_status *pg = &manager->node.pg;
+
+    if (pg->volume_way == WAY_OF_VOLUME_NONE)
+        return;
+    const struct advice advice = advice_here("%s", pg->volume_command);
+    if (pg->volume_way == WAY_OF_VOLUME_CREATE && pg->volumes == VOLUMES_COMPLETE)
+        problems_advise(problems, PROBLEM_OTHER, advice, "an empty tablespace is missing: mount it, or run");
+    else if (pg->volume_way == WAY_OF_VOLUME_CREATE)
+        problems_advise(problems, PROBLEM_OTHER, advice, "if that tablespace has no tables, run");
+    else if (pg->volume_way == WAY_OF_VOLUME_REPAIR)
+        problems_advise(problems, PROBLEM_OTHER, advice, "PostgreSQL can start with its volumes after you run");
+    else if (!problems_sees_other_data(manager))
+        problems_add(problems, PROBLEM_OTHER,
+                     "if the volume is complete, or no other node has the data, \"%s\" on that host accepts it. Rows "
+                     "that it lacks are then lost",
+                     pg->volume_command);
+}
+
 void manager_list_problems(const struct manager *manager, struct problems *ret_problems)
 {
     const struct pg_status *pg = &manager->node.pg;
@@ -314,6 +346,7 @@ void manager_list_problems(const struct manager *manager, struct problems *ret_p
         problems_add(problems, PROBLEM_OTHER, "%s", pg->volume_problem);
     else
         problems_of_server(pg, node_name, problems);
+    problems_of_volume_way(manager, problems);
     problems_of_room(manager, problems);
     wal_report_problems(&manager->cluster, &manager->node, problems);
     problems_of_membership(manager, problems);

@@ -11,6 +11,7 @@
 #include "pg/files/data_directory.h"
 #include "pg/files/generation_file.h"
 #include "pg/files/restored.h"
+#include "pg/files/volume_stamps.h"
 #include "worker/candidate.h"
 #include "worker/kept.h"
 
@@ -71,7 +72,10 @@ static int switch_write_identity(const struct work *work, const char *directory,
         "cluster %" PRIx64 "\nnode %" PRIx32 "\ndirectory %" PRIx64 "\nlabel %" PRIx64 "\n", work->order.cluster_id,
         (uint32_t)work->config.node_id, work->order.directory.no, restored_hash_label(directory));
 
-    int failed = state_file_write(path_of("%s/raftmgr.id", directory).text, text.text, NULL, err);
+    /* A backup may have brought the record of its original's volumes. */
+    int failed = volume_stamps_forget(directory, err);
+    if (!failed)
+        failed = state_file_write(path_of("%s/raftmgr.id", directory).text, text.text, NULL, err);
     data_directory_adapt_modes(directory);
     return failed;
 }

@@ -22,7 +22,7 @@ MEMBER_FILES = {
     "raft-snapshot": "raft/snapshot-*[0-9]", "raft-snapshot-meta": "raft/snapshot-*.meta", "raft-committed": "raft/committed",
 }
 DATA_NODE_FILES = {f"state-{name}": name for name in (
-    "high-water", "trail", "archive", "slots", "groups", "volumes", "links", "signed", "post_promote")}
+    "high-water", "trail", "archive", "slots", "groups", "volumes", "links", "signed", "post_promote", "directory-id")}
 STATE_FILES = {**MEMBER_FILES, **DATA_NODE_FILES}
 # The other files that a state directory may have, by the reason for which they get no cells.
 OTHER_FILES = {
@@ -46,7 +46,7 @@ EXCLUDED = (
     (["state-directory"], PARTIAL, WHERE, "the files of this directory have cells of their own"),
     (["state-lock", "raft-lock"], ["empty", *PARTIAL, "older"], WHERE, "the file has no content"),
     (["history", "raft-closed", "raft-snapshot", "raft-snapshot-meta"], ["older"], WHERE, "the file is written only once"),
-    (["state-member", "state-groups", "state-volumes", "state-links"], ["older"], WHERE,
+    (["state-member", "state-groups", "state-volumes", "state-links", "state-directory-id"], ["older"], WHERE,
      "the file stays the same until an operator sets the node up differently"),
 )
 

@@ -8,6 +8,7 @@
 #define NOW INT64_C(1000000000)
 #define ORIGINAL .birth = 10, .data_born = 11
 #define COPY .birth = 20, .data_born = 21
+#define FILES(count, time) .files = { .filled = (count), .changed_ns = (time) }
 #define STAMP(count) .lowest = (count), .highest = (count)
 
 static struct cluster cluster;
@@ -17,8 +18,10 @@ static struct report primary;
 
 static void each_substitute_is_recognized(void)
 {
-    static const struct volume_record used = { .id = 1, .count = 5, ORIGINAL };
+    static const struct volume_record used = { .id = 1, .count = 5, ORIGINAL, FILES(3, 100) };
     static const struct volume_record empty = { .id = 1, .birth = 10 };
+    static const struct volume_record empty_table = { .id = 1, .birth = 10, .files.empty = 1 };
+    static const struct volume_record vacant = { .id = 1 };
     static const struct volume_record none = { 0 };
     static const struct {
         const struct volume_record *record;
@@ -26,7 +29,7 @@ static void each_substitute_is_recognized(void)
         struct volume_context context;
         enum volume_fault fault;
     } cases[] = {
-        { &used, { ORIGINAL, STAMP(5) }, { true, true }, VOLUME_OK },
+        { &used, { ORIGINAL, STAMP(5) }, { true, true, true }, VOLUME_OK },
         { &used, { ORIGINAL, STAMP(6) }, { 0 }, VOLUME_OK },              /* a crash before the record */
         { &used, { ORIGINAL, .has_survivor = true }, { 0 }, VOLUME_OK },  /* a failed DROP TABLESPACE */
         { &used, { .unlinked = true }, { 0 }, VOLUME_OK },                /* a successful one */
@@ -39,10 +42,27 @@ static void each_substitute_is_recognized(void)
         { &used, { ORIGINAL, .foreign = true, .has_survivor = true }, { 0 }, VOLUME_FOREIGN },
         { &used, { ORIGINAL, STAMP(5), .unlinked = true }, { 0 }, VOLUME_UNLINKED },
         { &used, { COPY, STAMP(5) }, { .same_server = true }, VOLUME_EXCHANGED },
-        { &used, { COPY, STAMP(5) }, { .crash_checkpoint = true }, VOLUME_UNPROVED },
+        { &used, { COPY, STAMP(5) }, { .checkpointed = true, .crashed = true }, VOLUME_UNPROVED },
         { &used, { .unreadable = true }, { 0 }, VOLUME_UNREADABLE },
         { &used, { 0 }, { 0 }, VOLUME_MISSING },
-        { &empty, { 0 }, { 0 }, VOLUME_VACANT },
+        { &used, { ORIGINAL, .has_checkpoint = true }, { .same_server = true }, VOLUME_OK },
+        { &used, { COPY, .has_checkpoint = true }, { .checkpointed = true, .crashed = true }, VOLUME_OK },
+        { &used, { COPY, .has_checkpoint = true }, { .same_server = true }, VOLUME_EXCHANGED },
+        { &used, { COPY, FILES(3, 100) }, { 0 }, VOLUME_OK },        /* moved without its stamp */
+        { &used, { COPY, FILES(2, 100) }, { 0 }, VOLUME_UNSTAMPED }, /* only in part */
+        { &used, { COPY, FILES(3, 99) }, { 0 }, VOLUME_UNSTAMPED },  /* from a backup */
+        { &used, { COPY, FILES(3, 100) }, { .checkpointed = true }, VOLUME_UNSTAMPED },
+        { &used, { COPY, FILES(3, 100), .is_new = true }, { .checkpointed = true }, VOLUME_OK },
+        { &used, { COPY, FILES(3, 101), .is_new = true }, { .crashed = true }, VOLUME_UNSTAMPED },
+        { &used, { COPY, FILES(3, 101), .relinked = true }, { .crashed = true }, VOLUME_OK },
+        { &used, { ORIGINAL, FILES(3, 101) }, { .same_server = true }, VOLUME_UNSTAMPED },
+        { &empty, { 0 }, { .crashed = true }, VOLUME_OK },
+        { &empty, { 0 }, { .checkpointed = true }, VOLUME_VACANT },
+        { &empty, { .birth = 20 }, { .checkpointed = true, .crashed = true }, VOLUME_OK },
+        { &empty, { COPY, .link_born = 19 }, { .same_server = true }, VOLUME_OK }, /* created again by replay */
+        { &empty_table, { 0 }, { 0 }, VOLUME_VACANT },
+        { &vacant, { 0 }, { .checkpointed = true }, VOLUME_OK },
+        { &vacant, { COPY }, { .same_server = true }, VOLUME_OK },
         { &empty, { .birth = 20 }, { 0 }, VOLUME_OK }, /* for temporary files, and created at each boot */
         { &empty, { COPY, .relinked = true }, { .same_server = true }, VOLUME_OK },
         { &empty, { COPY }, { .same_server = true }, VOLUME_EXCHANGED },

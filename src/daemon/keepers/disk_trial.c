@@ -29,6 +29,7 @@
 
 struct disk_results {
     bool runs;                  /* the server. Otherwise a missing directory is named by whatever needs it */
+    bool vacant;                /* the tablespaces that are missing have no tables, so no commit needs them */
     bool syncs;                 /* the trial of the data goes beyond the kernel's cache */
     int64_t synced_us;          /* when the last such trial began */
     volatile enum hindrance at; /* what the child tries now */
@@ -87,7 +88,7 @@ static void disk_trial_try(struct disk_results *results, enum hindrance kind, co
     else
         results->places[kind].error = ENOENT;
     globfree(&versions);
-    if (results->places[kind].error == ENOENT && !results->runs)
+    if (results->places[kind].error == ENOENT && (!results->runs || (kind == HINDRANCE_TABLESPACE && results->vacant)))
         results->places[kind].error = 0;
 }
 
@@ -201,6 +202,7 @@ bool disk_trial_turn(struct disk_trial *trial, const struct settings *settings, 
     for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
         results->places[kinds[i]].error = 0;
     results->runs = state == PG_PRIMARY || state == PG_STANDBY;
+    results->vacant = manager_snapshot(manager).node->pg.volume_way == WAY_OF_VOLUME_CREATE;
     trial->begun_us = trial->moved_us = now_us;
     trial->counters.at_us = 0;
     trial->child = disk_trial_begin(results, settings, with_data);

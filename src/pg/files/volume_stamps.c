@@ -16,30 +16,39 @@
 #include "pg/files/clone_paths.h"
 #include "pg/files/control.h"
 #include "pg/files/data_directory.h"
+#include "pg/files/wal.h"
 
 #define STAMP "pgsql_tmp.raftmgr-"
 #define RECORD_PATH "%s/global/" STAMP "volumes"
 #define LOST_PATH "%s/global/" STAMP "lost"
+#define FILES_FIELD "files_"
 #define RECORD_BYTES_MAX (1U << 20)
+#define SECOND_NS UINT64_C(1000000000)
 #define BORN_UNKNOWN 1 /* the file system keeps no creation times */
 
 /* The fields of the record that concern all volumes. */
 struct record_head {
     uint64_t server;
     uint64_t checkpoint;
-    uint64_t written; /* the record's own creation time */
+    uint64_t written;       /* the record's own creation time */
+    struct control control; /* the present one */
 };
 
 /* The creation time in nanoseconds. Where that is not kept: the inode number, or BORN_UNKNOWN. 0: no such file. */
-static uint64_t stamps_read_birth(const char *path, bool or_inode)
+static uint64_t stamps_stat_birth(const char *path, int flags, bool or_inode)
 {
     struct statx found;
 
-    if (statx(AT_FDCWD, path, 0, STATX_BTIME | STATX_INO, &found) < 0)
+    if (statx(AT_FDCWD, path, flags, STATX_BTIME | STATX_INO, &found) < 0)
         return 0;
     if (found.stx_mask & STATX_BTIME && found.stx_btime.tv_sec > 0)
-        return (uint64_t)found.stx_btime.tv_sec * 1000000000 + found.stx_btime.tv_nsec;
+        return (uint64_t)found.stx_btime.tv_sec * SECOND_NS + found.stx_btime.tv_nsec;
     return or_inode ? found.stx_ino : BORN_UNKNOWN;
+}
+
+static uint64_t stamps_read_birth(const char *path, bool or_inode)
+{
+    return stamps_stat_birth(path, 0, or_inode);
 }
 
 static struct path stamps_link_path(const struct volume_scan *scan, uint32_t oid)
@@ -88,6 +97,13 @@ bool volume_stamps_apply(const char *data_directory)
            stamps_wal_is_separate(data_directory);
 }
 
+uint64_t volume_stamps_name_data(const char *data_directory)
+{
+    uint64_t birth = stamps_read_birth(path_of("%s/global", data_directory).text, false);
+
+    return birth == BORN_UNKNOWN ? 0 : birth;
+}
+
 uint64_t volume_stamps_name_server(const char *data_directory, pid_t postmaster)
 {
     return stamps_read_birth(path_of("%s/postmaster.pid", data_directory).text, true) ^ (uint64_t)postmaster << 32;
@@ -123,6 +139,19 @@ static void stamps_parse_volume(struct volume_scan *scan, char *at)
     (void)text_copy(volume->target, sizeof volume->target, at + (*at == ' '));
 }
 
+/* These numbers have a line of their own, which earlier releases skip. */
+static void stamps_parse_files(struct volume_scan *scan, char *at)
+{
+    struct volume *volume = stamps_find_volume(scan, (uint32_t)strtoul(at, &at, 10));
+
+    if (!volume)
+        return;
+    volume->record.files.filled = strtoull(at, &at, 16);
+    volume->record.files.empty = strtoull(at, &at, 16);
+    volume->record.files.changed_ns = strtoull(at, &at, 16);
+    volume->record.link_born = strtoull(at, &at, 16);
+}
+
 /*
  * A record that is damaged, or that has come with a copy of another node's files, counts as none. False: it must not be
  * replaced, because a later release has written it, or because it cannot be read at the moment.
@@ -137,7 +166,7 @@ static bool stamps_read_record(struct volume_scan *scan, struct record_head *ret
 
     int failed = state_file_read(path.text, &text, NULL);
     if (failed)
-        return failed == -ERR_NOT_FOUND;
+        return failed == -ERR_NOT_FOUND || failed == -ERR_CORRUPT;
     if (!state_file_number(&text, "node", &node_id) || node_id != (uint64_t)scan->node_id ||
         !state_file_number(&text, "checksum", &crc))
         return true;
@@ -151,6 +180,8 @@ static bool stamps_read_record(struct volume_scan *scan, struct record_head *ret
     for (char *line = strtok_r(lines, "\n", &rest); line; line = strtok_r(NULL, "\n", &rest))
         if (line[0] == '0' || stamps_is_numbered(line))
             stamps_parse_volume(scan, line);
+        else if (strncmp(line, FILES_FIELD, strlen(FILES_FIELD)) == 0)
+            stamps_parse_files(scan, line + strlen(FILES_FIELD));
     return true;
 }
 
@@ -165,9 +196,12 @@ static int stamps_write_record(const struct volume_scan *scan, struct err *err)
     for (uint32_t i = 0; i < scan->count; i++) {
         const struct volume *volume = &scan->volumes[i];
         const struct volume_record *record = &volume->record;
-        if (!volume->found.unlinked)
-            buf_print(&text, "%" PRIu32 " %" PRIx64 " %" PRIx64 " %" PRIx64 " %" PRIx64 " %s\n", volume->oid,
-                      record->id, record->count, record->birth, record->data_born, volume->target);
+        if (volume->found.unlinked)
+            continue;
+        buf_print(&text, "%" PRIu32 " %" PRIx64 " %" PRIx64 " %" PRIx64 " %" PRIx64 " %s\n", volume->oid, record->id,
+                  record->count, record->birth, record->data_born, volume->target);
+        buf_print(&text, FILES_FIELD "%" PRIu32 " %" PRIx64 " %" PRIx64 " %" PRIx64 " %" PRIx64 "\n", volume->oid,
+                  record->files.filled, record->files.empty, record->files.changed_ns, record->link_born);
     }
     if (text.length == head_length)
         return file_remove(path.text, err);
@@ -194,6 +228,39 @@ static void stamps_read_database(const char *path, const struct record_head *hea
     found->unreadable = found->unreadable || (files.error && files.error != ENOENT);
 }
 
+/* Looks at each file of a tablespace, so it is not done with each scan. */
+static struct volume_files stamps_count_files(const char *directory)
+{
+    struct volume_files count = { 0 };
+    struct stat found;
+
+    for (AUTO(folder) databases = folder_of(directory); folder_next(&databases);) {
+        if (!stamps_is_numbered(databases.name))
+            continue;
+        for (AUTO(folder) files = folder_of(databases.path.text); folder_next(&files);) {
+            if (!stamps_is_numbered(files.name) || stat(files.path.text, &found) < 0)
+                continue;
+            uint64_t changed_ns = (uint64_t)found.st_mtim.tv_sec * SECOND_NS + (uint64_t)found.st_mtim.tv_nsec;
+            count.empty += found.st_size == 0;
+            count.filled += found.st_size != 0;
+            if (found.st_size != 0 && changed_ns > count.changed_ns)
+                count.changed_ns = changed_ns;
+        }
+    }
+    return count;
+}
+
+static void stamps_read_wal_entry(const char *name, const struct control *control, struct volume_found *found)
+{
+    struct lsn at;
+
+    if (wal_file_is_segment(name) || strcmp(name, "archive_status") == 0)
+        found->data_born = BORN_UNKNOWN;
+    if (control->segment_bytes != 0 && wal_file_position(name, control->segment_bytes, &at) &&
+        at.at / control->segment_bytes == control->checkpoint.at / control->segment_bytes)
+        found->has_checkpoint = true;
+}
+
 static void stamps_read_directory(const char *path, const struct record_head *head, struct volume *volume)
 {
     struct volume_found *found = &volume->found;
@@ -203,9 +270,9 @@ static void stamps_read_directory(const char *path, const struct record_head *he
 
     while (folder_next(&entries)) {
         if (!stamps_parse_name(entries.name, &id, &count)) {
-            if (volume->oid == 0 && strcmp(entries.name, "archive_status") == 0)
-                found->data_born = BORN_UNKNOWN;
-            else if (volume->oid != 0 && entries.type == DT_DIR && stamps_is_numbered(entries.name))
+            if (volume->oid == 0)
+                stamps_read_wal_entry(entries.name, &head->control, found);
+            else if (entries.type == DT_DIR && stamps_is_numbered(entries.name))
                 stamps_read_database(entries.path.text, head, volume);
         } else if (id == volume->record.id) {
             found->lowest = found->lowest != 0 && found->lowest < count ? found->lowest : count;
@@ -217,6 +284,12 @@ static void stamps_read_directory(const char *path, const struct record_head *he
     if (entries.error && entries.error != ENOENT && entries.error != ENOTDIR)
         found->unreadable = true;
     found->birth = entries.error ? 0 : stamps_read_birth(path, true);
+    found->is_new = stamps_read_birth(path, false) > head->written;
+    if (volume->oid == 0 || found->highest != 0 || volume->record.data_born == 0)
+        return;
+    found->files = stamps_count_files(path);
+    if (found->files.changed_ns % SECOND_NS == 0) /* tar keeps only whole seconds */
+        found->files.changed_ns += SECOND_NS - 1;
 }
 
 static void stamps_read_volume(struct volume_scan *scan, const struct record_head *head, struct volume *volume)
@@ -229,6 +302,7 @@ static void stamps_read_volume(struct volume_scan *scan, const struct record_hea
         const struct path content = file_read_link(link.text);
         struct path target = content.text[0] ? path_beside(link.text, content.text) : link;
         target.text[strcspn(target.text, "\n")] = '\0';
+        volume->found.link_born = stamps_stat_birth(link.text, AT_SYMLINK_NOFOLLOW, true);
         volume->found.relinked = strncmp(target.text, volume->target, sizeof volume->target - 1) != 0;
         (void)text_copy(volume->target, sizeof volume->target, target.text);
         scan->fixed = scan->fixed || (content.text[0] && clone_paths_is_fixed(target.text));
@@ -236,20 +310,54 @@ static void stamps_read_volume(struct volume_scan *scan, const struct record_hea
     stamps_read_directory(stamps_directory_path(scan, volume).text, head, volume);
 }
 
+/*
+ * A standby that replays the creation of a tablespace again links its location, although a later tablespace may be
+ * there by now. The directory then keeps one stamp: that of the link with recorded data, or else of the newer one.
+ */
+static void stamps_find_alias(struct volume_scan *scan, struct volume *volume)
+{
+    if (volume->found.birth == 0 || volume->found.unlinked || volume->record.data_born != 0)
+        return;
+    for (struct volume *other = scan->volumes; other < scan->volumes + scan->count; other++)
+        if (other->found.birth == volume->found.birth && !other->found.unlinked &&
+            (other->record.data_born != 0 || other->oid > volume->oid) &&
+            file_is_same(stamps_directory_path(scan, other).text, stamps_directory_path(scan, volume).text))
+            volume->is_alias = other->shared = true;
+}
+
 static void stamps_judge_volume(struct volume_scan *scan, const struct volume *volume, struct volume_context context)
 {
     enum volume_fault fault = volume_judge(&volume->record, &volume->found, context);
 
+    if (fault == VOLUME_OK && scan->fault == VOLUME_OK && volume->found.birth == 0 && !volume->found.unlinked) {
+        scan->vacant = true;
+        scan->faulty = *volume;
+    }
     if (fault <= scan->fault)
         return;
+    scan->vacant = false;
     scan->fault = fault;
     scan->faulty = *volume;
+}
+
+static bool stamps_is_tolerated(const struct volume *volume)
+{
+    return !volume->found.unlinked && volume->found.highest == 0 &&
+           (volume->record.data_born != 0 || (volume->found.birth == 0 && volume->record.birth != 0));
+}
+
+/* The files in a shared directory may belong to the earlier tablespace, which replay is about to drop again. */
+static bool stamps_is_in_flux(const struct volume_scan *scan, const struct volume *volume)
+{
+    return scan->starts && volume->shared;
 }
 
 static bool stamps_is_outdated(const struct volume *volume)
 {
     const struct volume_found *found = &volume->found;
 
+    if (volume->is_alias)
+        return volume->record.id == 0 || volume->record.birth != 0;
     return found->unlinked || found->relinked || found->birth != volume->record.birth ||
            found->data_born != volume->record.data_born || (found->data_born != 0 && found->highest == 0);
 }
@@ -275,28 +383,38 @@ void volume_stamps_scan(struct volume_scan *scan)
 
     scan->count = 0;
     scan->fault = VOLUME_OK;
+    scan->vacant = scan->tolerated = false;
     scan->global_birth = stamps_read_birth(path_of("%s/global", scan->data_directory).text, true);
     scan->valid = major != 0 && control_read(scan->data_directory, &control, NULL) == 0;
     if (!scan->valid)
         return;
     (void)text_print(scan->version, sizeof scan->version, "PG_%u_%" PRIu32, major, control.catalog);
     scan->checkpoint = control.checkpoint.at;
+    head.control = control;
     scan->valid = stamps_read_record(scan, &head);
+    scan->record_unreadable = !scan->valid;
     if (!scan->valid)
         return;
     bool clean = control.state == CONTROL_SHUT_DOWN || control.state == CONTROL_SHUT_DOWN_IN_RECOVERY;
     const struct volume_context context = {
         .same_server = scan->server != 0 && scan->server == head.server,
-        .crash_checkpoint = !scan->runs && !clean && scan->checkpoint != head.checkpoint,
+        .checkpointed = scan->checkpoint != head.checkpoint,
+        .crashed = !scan->runs && !clean,
     };
     if (stamps_wal_is_separate(scan->data_directory))
         (void)stamps_find_volume(scan, 0);
     stamps_add_tablespaces(scan, &head);
     scan->outdated = scan->count > 0 && (scan->checkpoint != head.checkpoint || scan->server != head.server);
-    for (uint32_t i = 0; i < scan->count; i++) {
+    for (uint32_t i = 0; i < scan->count; i++)
         stamps_read_volume(scan, &head, &scan->volumes[i]);
-        stamps_judge_volume(scan, &scan->volumes[i], context);
-        scan->outdated = scan->outdated || stamps_is_outdated(&scan->volumes[i]);
+    for (uint32_t i = 0; i < scan->count; i++)
+        stamps_find_alias(scan, &scan->volumes[i]);
+    for (uint32_t i = 0; i < scan->count; i++) {
+        const struct volume *volume = &scan->volumes[i];
+        if (!volume->is_alias)
+            stamps_judge_volume(scan, volume, context);
+        scan->tolerated = scan->tolerated || stamps_is_tolerated(volume);
+        scan->outdated = scan->outdated || (stamps_is_outdated(volume) && !stamps_is_in_flux(scan, volume));
     }
 }
 
@@ -333,10 +451,17 @@ static int stamps_advance_volume(const struct volume_scan *scan, struct volume *
     const struct volume_found *found = &volume->found;
     struct volume_record *record = &volume->record;
 
-    if (found->unlinked || stamps_read_birth(directory.text, true) != found->birth)
+    if (found->unlinked || stamps_is_in_flux(scan, volume))
         return 0;
     if (record->id == 0)
         record->id = rand_identity();
+    if (volume->is_alias) {
+        *record = (struct volume_record){ .id = record->id };
+        return 0;
+    }
+    if (volume->oid != 0 && (scan->outdated || !scan->runs || found->data_born == 0))
+        record->files = stamps_count_files(directory.text);
+    record->link_born = found->link_born;
     record->birth = found->birth;
     record->data_born = found->data_born;
     const struct path present = stamps_path(directory.text, record->id, found->highest);
@@ -359,9 +484,15 @@ int volume_stamps_advance(struct volume_scan *scan, struct err *err)
     const char *unstamped = NULL;
 
     assert(scan->valid && scan->fault == VOLUME_OK);
-    for (uint32_t i = 0; i < scan->count; i++)
-        if (stamps_advance_volume(scan, &scan->volumes[i]) < 0)
-            unstamped = scan->volumes[i].target;
+    for (uint32_t i = 0; i < scan->count; i++) {
+        struct volume *volume = &scan->volumes[i];
+        /* The record would otherwise vouch for this volume up to the new checkpoint. */
+        if (!volume->found.unlinked &&
+            stamps_read_birth(stamps_directory_path(scan, volume).text, true) != volume->found.birth)
+            return err_set(err, ERR_REFUSED, "'%s' was replaced", volume->target);
+        if (stamps_advance_volume(scan, volume) < 0)
+            unstamped = volume->target;
+    }
     if (stamps_read_birth(path_of("%s/global", scan->data_directory).text, true) != scan->global_birth)
         return err_set(err, ERR_REFUSED, "the data directory was replaced");
     int failed = stamps_write_record(scan, err);

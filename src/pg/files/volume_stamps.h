@@ -3,8 +3,8 @@
  *
  * A stamp is an empty directory, pgsql_tmp.raftmgr-ID-COUNT, in pg_wal or in a tablespace's PG_VERSION_CATALOG
  * directory. DROP TABLESPACE removes empty directories there, whereas a file would make it fail. The record of all
- * stamps is a file in the data directory's global/. Because of the prefix pgsql_tmp, backup programs and pg_checksums
- * skip both, and pg_rewind removes both. So new data starts without a record, whichever program has made it.
+ * stamps is a file in the data directory's global/. Because of the prefix pgsql_tmp, pg_checksums and most backup
+ * programs skip both, and pg_rewind removes both. Other backups contain them, so a clone or restore removes the record.
  *
  * Any function that touches a volume may block for as long as that volume hangs.
  */
@@ -21,6 +21,8 @@
 struct volume {
     uint32_t oid;           /* of the tablespace; 0: pg_wal */
     char target[PATH_SIZE]; /* of its link, or its own path if it is no link */
+    bool shared;            /* another link leads to the same directory, */
+    bool is_alias;          /* and the stamp belongs to that link */
     struct volume_record record;
     struct volume_found found;
 };
@@ -32,10 +34,14 @@ struct volume_scan {
     int32_t node_id;
     uint64_t server; /* volume_stamps_name_server() of the server that runs or has just ended; 0: none */
     bool runs;
+    bool starts; /* it is not consistent yet, so it may replay WAL for a second time */
 
     bool valid;              /* false: pg_control or the record could not be read, so nothing is known */
     enum volume_fault fault; /* the most serious one, */
     struct volume faulty;    /* and its volume */
+    bool record_unreadable;
+    bool vacant;             /* there is no fault, but `faulty` is an empty tablespace whose directory is missing */
+    bool tolerated;          /* a volume has lost its stamp or its directory since the record was written */
     bool fixed;              /* a volume cannot be renamed, so a clone cannot keep the old data */
     bool outdated;           /* the record does not describe the present directories, server or checkpoint */
     char version[NAME_SIZE]; /* PG_15_202209061 */
@@ -47,6 +53,8 @@ struct volume_scan {
 
 /* True if the data directory has or had a volume. Touches none of them. */
 bool volume_stamps_apply(const char *data_directory);
+/* The creation time of the data directory's global/, which no copy shares. 0: it is not known. */
+uint64_t volume_stamps_name_data(const char *data_directory);
 /* A number that differs for each start of the server. */
 uint64_t volume_stamps_name_server(const char *data_directory, pid_t postmaster);
 

@@ -12,6 +12,7 @@
 #include "base/blocking.h"
 #include "base/clock.h"
 #include "base/memory.h"
+#include "base/shell.h"
 #include "base/text.h"
 #include "pg/files/clone_paths.h"
 #include "pg/files/data_directory.h"
@@ -25,6 +26,8 @@
 #define GLANCE_US INT64_C(5000)        /* any status waits so long for the check, */
 #define PATIENCE_US (2 * SECOND_US)    /* and one that needs the result so long */
 #define TOLERATED_US SECOND_US         /* a standby goes on so long with a fault that damages nothing */
+#define WRITER_US INT64_C(300000) /* the check of a stopped server waits so long for stamps that are being written */
+#define COMMAND_BYTES_MAX 180     /* leaves room for a sentence in the same problem */
 #define AGAIN_US 20000
 #define DROP_TRIES 25
 
@@ -127,8 +130,9 @@ static void volume_keeper_begin_read(struct probe *probe, struct volume_keeper *
 {
     struct volume_job *job = memory_new(sizeof *job);
     pid_t postmaster = probe->postmaster.pid;
+    int64_t wait_us = postmaster == 0 ? keeper->written_at_us + WRITER_US - clock_boot_us() : 0;
 
-    if (keeper->writer && volume_job_await(keeper->writer, 0)) {
+    if (keeper->writer && volume_job_await(keeper->writer, wait_us)) {
         keeper->write_failed = keeper->writer->failed != 0;
         volume_job_drop(keeper->writer);
         keeper->writer = NULL;
@@ -139,6 +143,7 @@ static void volume_keeper_begin_read(struct probe *probe, struct volume_keeper *
     job->scan.node_id = probe->config->node_id;
     job->scan.server = postmaster != 0 || keeper->postmaster != 0 ? keeper->server : 0;
     job->scan.runs = postmaster != 0;
+    job->scan.starts = probe->status.state == PG_STARTING;
     job->beside_writer = keeper->writer != NULL;
     atomic_init(&job->owners, 1);
     (void)sem_init(&job->ended, 0, 0);
@@ -148,7 +153,10 @@ static void volume_keeper_begin_read(struct probe *probe, struct volume_keeper *
     volume_job_start(job);
 }
 
-/* The stamps of a stopped server advance only at the stop itself, because an operator may be moving a volume. */
+/*
+ * The stamps of a stopped server advance only at the stop itself, because an operator may be moving a volume. But a
+ * volume that was accepted for its content is recorded at once, because the next start changes that content.
+ */
 static bool volume_keeper_owes_stamps(const struct probe *probe, const struct volume_keeper *keeper,
                                       const struct volume_scan *scan)
 {
@@ -158,8 +166,45 @@ static bool volume_keeper_owes_stamps(const struct probe *probe, const struct vo
         (probe->status.state != PG_PRIMARY && restored_is_unstarted(probe->config)) || !probe->status.conf_present)
         return false;
     if (!scan->runs)
-        return scan->server != 0;
+        return scan->server != 0 || scan->tolerated;
     return scan->outdated || (rested && lsn_cmp(probe->status.replayed, keeper->written_for) != 0);
+}
+
+static void volume_keeper_advise_forgetting(struct volume_keeper *keeper, const char *data_directory,
+                                            enum volume_way way)
+{
+    keeper->way = way;
+    (void)text_print(keeper->command, TEXT_SIZE, "rm %s/global/pgsql_tmp.raftmgr-*", shell_word(data_directory).text);
+}
+
+/* With chown, root can run the command too. */
+static void volume_keeper_advise_directory(struct volume_keeper *keeper, const struct volume_scan *scan)
+{
+    const struct path directory = path_of("%s/%s", scan->faulty.target, scan->version);
+
+    keeper->way = WAY_OF_VOLUME_CREATE;
+    if (text_print(keeper->command, TEXT_SIZE, "mkdir -p %s && chown %u %s", shell_word(directory.text).text,
+                   (unsigned)geteuid(), shell_word(directory.text).text) > COMMAND_BYTES_MAX)
+        (void)text_print(keeper->command, TEXT_SIZE, "mkdir -p %s", shell_word(directory.text).text);
+}
+
+/* No command helps a server whose volume cannot be read, or that lacks the WAL of its checkpoint. */
+static void volume_keeper_advise(struct volume_keeper *keeper, const struct volume_scan *scan)
+{
+    const struct volume *volume = &scan->faulty;
+
+    keeper->way = WAY_OF_VOLUME_NONE;
+    if (scan->record_unreadable) {
+        volume_keeper_advise_forgetting(keeper, scan->data_directory, WAY_OF_VOLUME_REPAIR);
+    } else if ((scan->vacant || scan->fault == VOLUME_VACANT) && volume->oid != 0) {
+        volume_keeper_advise_directory(keeper, scan);
+    } else if (scan->fault == VOLUME_UNLINKED) {
+        keeper->way = WAY_OF_VOLUME_REPAIR;
+        (void)text_print(keeper->command, TEXT_SIZE, "ln -s %s %s/pg_tblspc/%" PRIu32, shell_word(volume->target).text,
+                         shell_word(scan->data_directory).text, volume->oid);
+    } else if (volume_fault_damages(scan->fault) && (volume->oid != 0 || volume->found.has_checkpoint)) {
+        volume_keeper_advise_forgetting(keeper, scan->data_directory, WAY_OF_VOLUME_ACCEPT);
+    }
 }
 
 static void volume_keeper_note_fault(struct volume_keeper *keeper, const struct volume_scan *scan)
@@ -185,6 +230,7 @@ static bool volume_keeper_end_read(struct probe *probe, struct volume_keeper *ke
         return false;
     keeper->reader = NULL;
     keeper->fixed = job->scan.fixed;
+    volume_keeper_advise(keeper, &job->scan);
     if (job->scan.fault != VOLUME_OK)
         volume_keeper_note_fault(keeper, &job->scan);
     else if (job->scan.valid)
@@ -212,6 +258,7 @@ static void volume_keeper_read(struct probe *probe, struct volume_keeper *keeper
 
     if (answers && !volume_stamps_apply(probe->config->data_directory)) {
         keeper->fault[0] = '\0';
+        keeper->way = WAY_OF_VOLUME_NONE;
         keeper->postmaster = 0;
     } else if (answers && (needed || clock_boot_us() - keeper->read_at_us >= READ_EVERY_US)) {
         volume_keeper_begin_read(probe, keeper);
@@ -247,10 +294,13 @@ static void volume_keeper_judge(struct probe *probe, bool stopped)
         (void)volume_stamps_forget(data_directory, NULL);
     volume_keeper_read(probe, keeper, needed);
     const char *remedy = keeper->fixed ? "run " DISCARD_COMMAND : RUN_REINIT;
-    bool lasts = standby && clock_boot_us() - keeper->fault_since_us >= TOLERATED_US;
+    /* Without its record, an empty tablespace cannot be told from a lost one. That is no reason to stop a server. */
+    bool lasts =
+        standby && keeper->way != WAY_OF_VOLUME_CREATE && clock_boot_us() - keeper->fault_since_us >= TOLERATED_US;
     status->volumes = VOLUMES_MISSING;
     if (volume_keeper_is_lost(keeper, data_directory, lost)) {
         status->volumes = VOLUMES_LOST;
+        volume_keeper_advise_forgetting(keeper, data_directory, WAY_OF_VOLUME_ACCEPT);
         (void)text_print(status->volume_problem, TEXT_SIZE, "PostgreSQL has run without a volume (%.130s): %s", lost,
                          remedy);
     } else if (keeper->fault[0] && (needed || lasts)) {
@@ -261,6 +311,8 @@ static void volume_keeper_judge(struct probe *probe, bool stopped)
     } else {
         status->volumes = VOLUMES_COMPLETE;
     }
+    status->volume_way = status->volumes == VOLUMES_COMPLETE && keeper->fault[0] ? WAY_OF_VOLUME_NONE : keeper->way;
+    (void)text_copy(status->volume_command, TEXT_SIZE, keeper->command);
 }
 
 void volume_keeper_follow(struct probe *probe, bool reworking)
@@ -278,6 +330,7 @@ void volume_keeper_follow(struct probe *probe, bool reworking)
         return;
     keeper->fault[0] = keeper->unsaved[0] = '\0';
     probe->status.volumes = VOLUMES_COMPLETE;
+    probe->status.volume_way = keeper->way = WAY_OF_VOLUME_NONE;
 }
 
 int volume_keeper_check(struct probe *probe, struct err *err)

@@ -2,7 +2,7 @@
  * volume_keeper.h - checks the volumes with each status of the server, and advances their stamps (proof.md, G7.13).
  *
  * Threads do the work, because a volume may hang. A status waits for the check only where a start, an election or a
- * promotion can follow from it. It never waits for a stamp to be written.
+ * promotion can follow from it. Only that of a stopped server waits for a stamp to be written.
  */
 #ifndef RAFTMGR_PG_UPKEEP_VOLUME_KEEPER_H
 #define RAFTMGR_PG_UPKEEP_VOLUME_KEEPER_H
@@ -19,8 +19,10 @@ struct volume_keeper {
     int64_t written_at_us;
     struct lsn written_for; /* the replay position when the stamps last advanced */
     bool write_failed;
-    bool fixed;              /* see volume_scan */
-    char fault[TEXT_SIZE];   /* found by the last check; "": none */
+    bool fixed;            /* see volume_scan */
+    char fault[TEXT_SIZE]; /* found by the last check; "": none */
+    enum volume_way way;   /* what this command does about it */
+    char command[TEXT_SIZE];
     int64_t fault_since_us;  /* when the checks began to find one */
     char unsaved[TEXT_SIZE]; /* the server has run with this fault, and the mark could not be written yet */
 };

@@ -85,6 +85,16 @@ def refused(node, words):
     return wait_for(f"status to say '{words}'", told, PATIENCE_S / 2, 0.2)
 
 
+def follow(node, pattern):
+    """Runs the shell command that status names for this node's files."""
+    def named():
+        shown = node.status_text()
+        if not (commands := [text for text in re.findall(pattern, shown) if node.host.directory in text]):
+            raise Failure(shown)
+        return commands[0]
+    node.host.run(["sh", "-c", wait_for(f"status to name '{pattern}'", named, PATIENCE_S / 2, 0.2)])
+
+
 def waits_for_data(cluster):
     def told():
         return cluster.writable_nodes() or "failover accept-loss" in str(cluster.witnesses[0].status())
@@ -153,6 +163,10 @@ def volume_is_wrong(stage, _note):
     run(["find", emptied, "-mindepth", "2", "-delete"])
     cases = [(name, copy, "an older copy") for name, copy in older.items()]
     cases += [(name, copy_of(first, name, "foreign"), "belongs to other data") for name in older]
+    unstamped = older["space"] + ".unstamped"
+    run(["cp", "-a", older["space"], unstamped])
+    run(["find", unstamped, "-name", "pgsql_tmp*", "-delete"])
+    cases.append(("space", unstamped, "was emptied or replaced"))
     for name, substitute, words in [*cases, ("space", emptied, "was emptied"), ("wal", None, "was emptied")]:
         second.host.kill()
         unmount(second, name, substitute)
@@ -169,7 +183,7 @@ def volume_is_wrong(stage, _note):
     os.unlink(link)
     second.boot()
     refused(second, "has lost its link")
-    second.host.run(["ln", "-s", volume(second), link])
+    follow(second, r"ln -s \S+ \S+")
     cluster.wait_settled()
     cluster.check_rows()
     hold("the standby was not cloned", identity(second) == before)
