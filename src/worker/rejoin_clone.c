@@ -291,7 +291,6 @@ static int clone_copy(struct clone *clone, struct err *err)
     if (failed || clone->job.unfit)
         return failed;
     rewound_forget(&clone->config);
-    (void)volumes_note(&clone->config, NULL); /* the daemon does so again while the server runs */
     return 0;
 }
 

@@ -7,6 +7,8 @@
 #include "pg/files/settings_file.h"
 #include "pg/files/signal_files.h"
 #include "pg/files/unfinished.h"
+#include "pg/files/volume_stamps.h"
+#include "pg/files/volumes.h"
 
 static int clone_job_mark(struct clone_job *job, struct err *err)
 {
@@ -100,6 +102,10 @@ static int clone_job_finish(struct clone_job *job, struct err *err)
         failed = job->configure(job->program.ctx, err);
     if (!failed)
         failed = clone_job_make_standby(config, &job->conf, err);
+    if (!failed)
+        failed = volume_stamps_forget(config->data_directory, err);
+    if (!failed && !job->unmarked)
+        (void)volumes_note(config, NULL); /* the daemon does so again while the server runs */
     return failed ? failed : clone_places_end(config, err);
 }
 

@@ -337,7 +337,8 @@ static int clone_places_set_outside_aside(const struct clone_places *places, con
 
     if (!file_exists(outside->path))
         return clone_places_mend_link(places, outside->path, suffix, err);
-    int entries = data_place_has_entries(outside->path, false, err);
+    /* A directory that cannot be renamed still contains what was given up. That is removed in the next stage. */
+    int entries = data_place_has_entries(outside->path, clone_paths_is_fixed(outside->path), err);
     if (entries <= 0 || (foreign && !places->moves_foreign))
         return entries < 0 ? entries : 0; /* what is not this node's stays, and pg_basebackup refuses it */
     const struct path name = text_of("%s%s", foreign ? "foreign-" : "", suffix); /* no cleanup removes these */
