@@ -88,7 +88,7 @@ static void a_start_that_hangs(void)
     CU_ASSERT_EQUAL(seconds_until_bypass(1, 0), 0);
     standby = (struct pg_status){ .state = PG_STARTING, .restore_hangs = true, .needs_wal = true };
     CU_ASSERT_EQUAL(seconds_until_bypass(1, 0), -1);
-    standby = (struct pg_status){ .state = PG_STARTING, .restore_hangs = true, .unstarted_copy = true };
+    standby = (struct pg_status){ .state = PG_STARTING, .restore_hangs = true, .in_backup = true };
     CU_ASSERT_EQUAL(seconds_until_bypass(1, 0), -1);
 }
 

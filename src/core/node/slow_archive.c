@@ -27,7 +27,7 @@ void slow_archive_observe(struct slow_archive *slow, const struct pg_status *see
 {
     /* Until the server is up, a bypass lasts unless its data needs WAL that only the archive may have. */
     if (seen->state == PG_STARTING || seen->state == PG_STOPPED || seen->state == PG_ORPHANS) {
-        slow->bypassed = (slow->bypassed || seen->restore_hangs) && !seen->needs_wal && !seen->unstarted_copy;
+        slow->bypassed = (slow->bypassed || seen->restore_hangs) && !seen->needs_wal && !seen->in_backup;
         slow->since_us = 0;
         return;
     }

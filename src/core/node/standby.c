@@ -433,7 +433,8 @@ void node_standby(struct node_turn *turn)
     bool unknown =
         view->pg.state == PG_STARTING && view->acting != ACT_START_STANDBY && !rewinding && !view->pg_started_standby;
     if (unknown) {
-        node_kill(turn, WHY_UNPERMITTED_PRIMARY);
+        node_kill(turn, WHY_STANDBY_START);
+        node_because(turn, WHY_STANDBY_START, "stops a server that has not finished its start, and starts it again");
         return;
     }
     turn->plan->guard = WISH_STANDBY;

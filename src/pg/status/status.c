@@ -150,6 +150,7 @@ static void pg_status_check_rewound(struct probe *probe, const struct control *c
 {
     struct pg_status *status = &probe->status;
 
+    status->in_backup = control->backup_start.at != 0 || restored_is_unstarted(probe->config);
     status->needs_wal = rewound_lacks_wal(probe->config, control);
     if (!status->needs_wal) {
         status->needs_wal = restored_needs_wal(probe->config, control);

@@ -2,9 +2,13 @@
 
 from pathlib import Path
 
+from checks import hold
 from cluster import server_major
 from scenarios.archive_copies import NO_ARCHIVE, await_command
 from scenarios.archives import ARCHIVE_S, COUNT, Archive
+from scenarios.copies import ArchivedCluster, rows
+from scenarios.missing_wal import remove_old_wal
+from scenarios.sound_volumes import copy_files
 from shell import Failure, wait_for, write_file
 from trial import scenario, variant
 from wal import BARE, SAID_S, says, write_segments
@@ -90,6 +94,7 @@ def archive_hangs_at_start(stage, note):
     standby.boot()
     wait_for("the standby to stream", lambda: standby.value(STREAMS) == "1", SAID_S, 0.3)
     await_command(standby, archive.folder)
+    hold("the server is not called a primary", not standby.host.count_in("UNPERMITTED_PRIMARY", "daemon.log"))
 
     # A copy that has never run may need the archive, so it waits for the operator.
     standby.write_local_conf(f"restore_command = 'sleep $(cat {archive.host.path('delay')}); false %f %p'\n")
@@ -99,3 +104,37 @@ def archive_hangs_at_start(stage, note):
     standby.stop_daemon()
     standby.start_daemon()
     wait_for("the clone to stream", lambda: standby.value(STREAMS) == "1", SAID_S, 0.3)
+
+
+@scenario(durability=(), bare=BARE)
+def slow_archive_within_backup(stage, note):
+    """a restored standby reboots before it is consistent, and then one request takes 30 s: its recovery goes on"""
+    cluster = stage.new_cluster(kind=ArchivedCluster)
+    if server_major(cluster.pg) < 15:
+        note("the backup needs pg_backup_start()")
+        return
+    first, second = cluster.data_nodes
+    slow, asked, clones = (Path(second.host.path(name)) for name in ("slow", "asked", "clones"))
+    write_file(cluster.script, f"echo >>{clones}; cp -a {cluster.backup}/. $1", 0o644)
+    second.settings.update(
+        rejoin="clone", clone_command=f"sh {cluster.script} %d",
+        restore_command=f"grep -qx %f {slow} && echo >>{asked} && sleep 30 && rm {slow}; cp {cluster.archive}/%f %p")
+    cluster.configure()
+    cluster.initdb(first)
+    cluster.begin(first)
+    cluster.join(cluster.witnesses[0])
+    first.sql("CREATE TABLE public.used AS SELECT 1 AS n")
+    last = copy_files(first, cluster.make("backup"), lambda: write_segments(first, 3))
+    write_segments(first, 1)
+    remove_old_wal(first)
+    write_file(str(slow), f"{last}\n", 0o644)
+    cluster.clone(second, first)
+    second.start_daemon()
+    cluster.wait_control(second)
+    second.host.start([cluster.program("rmctl"), "-f", second.conf, "standby", "register"], "register.log")
+    wait_for("the request for the backup's last segment", asked.exists, SAID_S, 0.2)
+    second.host.kill()
+    second.boot()
+    wait_for("the standby to stream", lambda: second.value(STREAMS) == "1", SAID_S, 0.5)
+    hold("the request was not interrupted", not slow.exists() and asked.stat().st_size == 2)
+    hold("the copy was kept", clones.stat().st_size == 1 and rows(second) == rows(first))

@@ -1,4 +1,4 @@
-"""Servers that have been launched, and have not written postmaster.pid yet (R54)."""
+"""Slow starts: a server that has not written postmaster.pid yet (R54), and WAL that takes long to read."""
 
 import os
 import signal
@@ -72,3 +72,25 @@ def launch_ends_without_daemon(stage, _note):
     node.start_daemon()
     node.cluster.wait_settled()
     hold("the same server runs", node.postmaster() == held)
+
+
+@scenario(durability=(), bare=BARE)
+def slow_wal_is_read(stage, _note):
+    """reading the WAL of a crashed primary takes 70 s during a pause: the server starts again on its timeline"""
+    cluster = stage.new_cluster()
+    node, standby = cluster.data_nodes
+    programs = Programs(cluster, "pg_waldump")
+    node.settings.update(pg_bindir=programs.directory)
+    cluster.found()
+    node.rmctl("pause")
+    standby.host.kill()
+    node.host.kill()
+    programs.write(f'sleep 70; exec {programs.real} "$@"')
+    node.boot()
+    wait_for("the primary's start", lambda: node.in_recovery() is False, 2 * WAIT_S, 1)
+    hold("its WAL was not called unreadable", not node.host.count_in("cannot be read", "daemon.log"))
+    programs.hurry()
+    standby.boot()
+    node.rmctl("unpause")
+    cluster.wait_settled()
+    hold("there was no failover", node.value("SELECT timeline_id FROM pg_control_checkpoint()") == "1")
