@@ -148,7 +148,7 @@ class Verdict:
         return [advice for match in ADVISED.finditer(said) if REPAIRS.match(advice := match[1] or match[2]) and
                 not foreign & set(advice.split()) and self.followed.count(advice) < TRIES]
 
-    def repair(self, said):
+    def repair(self, said, serving):
         """Follows one piece of advice. Returns whether there was one."""
         advised = REPEAT.search(self.refusal) and self.repairs_in(self.refusal) or self.repairs_in(said)
         # A message that names the file and the refused permission, or its chmod, needs no command of rmctl.
@@ -157,6 +157,8 @@ class Verdict:
             re.search(rf"{re.escape(name)}\b.*[Pp]ermission|chmod u\+rwx {re.escape(self.damage.path)}$", said, re.M)
         if self.refusal and not self.victim.status():    # the command has asked for a running daemon
             advised = []
+        if not serving:    # a clone needs a primary, so a refused one is repeated only after the failover
+            advised = [advice for advice in advised if "reinit" not in advice or advice not in self.followed]
         if not self.has_lasted("advice", advised or denied, 0 if self.last_words or self.refusal else ADVICE_S):
             return False
         del self.since["advice"]
@@ -217,7 +219,7 @@ class Verdict:
                     while self.sessions:
                         self.sessions.popitem()[1].close()
                     return
-                if self.damage and (self.accept_loss(statuses) or self.repair(self.texts(statuses))):
+                if self.damage and (self.accept_loss(statuses) or self.repair(self.texts(statuses), serving)):
                     end = time.monotonic() + self.limit_s
             if time.monotonic() > end:
                 raise Failure(f"{defect}, and no advice helps: {' | '.join(self.texts(statuses).splitlines())}")
