@@ -87,7 +87,7 @@ def install_postgres(node):
     os.rename(f"{path}.new", path)
 
 
-@scenario(durability=(), bare=BARE)
+@scenario(durability=(), bare=BARE, unfenced="only a server without the module reads the copy")
 def group_rule_and_new_program(stage, note):
     """status asks for a restart when postgres is replaced; raftmgr, admitted as the member of a group, performs it"""
     cluster = stage.new_cluster(1, 0)

@@ -47,7 +47,7 @@ def found_cluster(stage):
     return cluster
 
 
-@scenario(durability=None, bare="it replaces pg_hba.conf")
+@scenario(durability=None, bare="it replaces pg_hba.conf", unfenced="only a server without the module reads the copy")
 def untidy_rules(stage, note):
     """a restart of the primary does not depend on how pg_hba.conf is written, and an error in it locks nobody out"""
     cluster = found_cluster(stage)
