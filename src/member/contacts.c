@@ -105,11 +105,16 @@ void manager_tried_port(struct manager *manager, enum port_state found, int64_t 
     }
 }
 
+bool manager_is_held_up(const struct manager *manager, int64_t now_us)
+{
+    return manager->turned_at_us != 0 && now_us - manager->turned_at_us > HELD_UP_US;
+}
+
 void manager_report_contacts(const struct manager *manager, int64_t now_us, struct report *report)
 {
     const struct cluster *cluster = &manager->cluster;
 
-    report->contact.held_up = manager->turned_at_us != 0 && now_us - manager->turned_at_us > HELD_UP_US;
+    report->contact.held_up = manager_is_held_up(manager, now_us);
     report->contact.count = cluster->member_count;
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         struct contact_row *row = &report->contact.rows[i];

@@ -337,6 +337,8 @@ int64_t manager_turn(struct manager *manager, int64_t now_us)
 {
     int64_t wake_at_us;
 
+    if (manager_is_held_up(manager, now_us))
+        manager->node.service.steady_since_us = now_us; /* it has tried nothing meanwhile */
     manager->turned_at_us = now_us;
     say_hello(manager, now_us);
     manager_link_reports(manager, now_us);

@@ -55,6 +55,8 @@ void manager_take_tail(struct manager *manager, uint64_t from_raft_id, const str
 
 /* contacts.c. Completes the leader's view of the members with their logs and links. */
 void manager_observe_contacts(struct manager *manager, int64_t now_us);
+/* The last turn was some seconds ago, as when the daemon waits for a disk. */
+bool manager_is_held_up(const struct manager *manager, int64_t now_us);
 /* Appends an empty log entry, and tries a server's port, when these are due. */
 void manager_test_contacts(struct manager *manager, int64_t now_us);
 void manager_report_contacts(const struct manager *manager, int64_t now_us, struct report *report);

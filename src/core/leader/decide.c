@@ -87,17 +87,23 @@ static bool standby_is_better(const struct leader_turn *turn, const struct repor
 }
 
 /*
- * Returns whether the disk of every electable standby fails too, as when shared storage pauses. One that has only just
- * recovered still counts, because the primary's recovery may be reported a moment later.
+ * Returns whether this standby's disk fails, as when shared storage pauses. One that has only just recovered still
+ * counts, because the primary's recovery may be reported a moment later.
  */
-static bool standbys_hang(const struct leader_turn *turn)
+static bool standby_hangs(const struct assessed *row)
+{
+    const struct report *report = row->report;
+
+    return row->lacks_log || report->service.hindered & (HINDERED(DISK) | HINDERED(OWN_FILES)) ||
+           (report->service.unsure && report->pg_state == PG_STANDBY);
+}
+
+bool leader_standbys_hang(const struct leader_turn *turn)
 {
     const struct assessment *members = &turn->plan->members;
 
     for (const struct assessed *row = members->members; row < members->members + members->count; row++)
-        if (row->verdict == VERDICT_READY && row->report && !row->report->contact.held_up &&
-            !(row->report->service.hindered & HINDERED(DISK)) &&
-            !(row->report->service.unsure && row->report->pg_state == PG_STANDBY))
+        if (row->verdict == VERDICT_READY && row->report && !standby_hangs(row))
             return false;
     return true;
 }
@@ -199,7 +205,8 @@ static bool primary_in_trouble(struct leader_turn *turn, const struct report *re
         return true;
     }
     bool works = report->trouble == TROUBLE_NO_SPACE || report->trouble == TROUBLE_UNHEARD;
-    bool futile = works ? !standby_is_better(turn, report) : report->trouble == TROUBLE_HUNG && standbys_hang(turn);
+    bool futile =
+        works ? !standby_is_better(turn, report) : report->trouble == TROUBLE_HUNG && leader_standbys_hang(turn);
     if (leader_can_replace(turn) && !futile) {
         leader_fence(turn, WHY_SUSPECT_REPORT, trouble_text(report));
         return true;

@@ -26,6 +26,8 @@ const struct report *leader_report(const struct leader_turn *turn, int32_t node_
 
 /* A standby could be elected if a FENCE came now. */
 bool leader_can_replace(const struct leader_turn *turn);
+/* No electable standby is known to have a working disk, so a failover would not end a stall. */
+bool leader_standbys_hang(const struct leader_turn *turn);
 
 /* signs.c: age of the newest sign of a healthy primary, at this node or at a voter with a current report. */
 int64_t leader_sign_age_us(const struct leader_turn *turn);

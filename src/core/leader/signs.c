@@ -211,8 +211,11 @@ bool leader_watch_signs(struct leader_turn *turn, const struct report *report)
 
     if (turn->now_us >= next_sign.until_us) {
         int64_t silent_us = primary_silent_us(turn);
-        if (report && report->hello && report->trouble == TROUBLE_NONE && report->lease_valid &&
-            !turn->plan->replaceable)
+        /* After a stall that the standbys shared, a report can show the recovery before a renewal does. */
+        bool recovers = report && report->pg_state == PG_PRIMARY && silent_us < leader_failure_us(turn) / 2 &&
+                        leader_standbys_hang(turn);
+        if (report && report->hello && report->lease_valid &&
+            (recovers || (report->trouble == TROUBLE_NONE && !turn->plan->replaceable)))
             leader_because(turn, WHY_NO_STANDBY_READY, "no heartbeat from the primary");
         else if (!fence_silent(turn, sign_us > silent_us ? sign_us : silent_us, "no heartbeat from a healthy primary"))
             leader_because(turn, leader_explain_signs(turn), NULL);

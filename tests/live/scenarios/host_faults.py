@@ -77,6 +77,7 @@ def sessions_fail(trial):
     denied(trial, "could not open shared memory segment", "503")
     promised(trial)
     cluster.wait_settled()
+    nothing_moves(trial)
 
     for node in cluster.data_nodes:
         set_parameter(node, "session_preload_libraries = 'missing'")

@@ -82,7 +82,8 @@ def check_end(cluster, load, note, moved=False):
     load.main.wait_acks(5, now_us(), WAIT_S)
     load.stop()
     events = [event["event"] for event in first.ask("cluster_event", limit=0)["events"]]
-    if cluster.primary() is not (second if moved else first) or any("failover" in event for event in events) or lost_rows(cluster, load):
+    expected = second if moved else first
+    if cluster.primary() is not expected or any("failover" in event for event in events) or lost_rows(cluster, load):
         raise Failure(f"the wrong node is the primary, or rows are lost: {events}")
     note(f"longest pause of writes: {load.outage_us() / 1e6:.1f} s")
 

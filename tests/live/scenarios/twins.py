@@ -85,7 +85,8 @@ def commands_only_look(trial):
         hold("a wrong code is refused", standby.rmctl("standby", "promote", "--confirm=00000000", check=False).returncode)
     trial.silence(STALL_S)
     hold(f"it has asked for a code: {asked.stderr}", asked.returncode == 8)
-    wait_for("the promotion", lambda: standby.rmctl("standby", "promote", re.search(r"--confirm=\w+", asked.stderr)[0]), SHOWN_S, 1)
+    code = re.search(r"--confirm=\w+", asked.stderr)[0]
+    wait_for("the promotion", lambda: standby.rmctl("standby", "promote", code), SHOWN_S, 1)
     trial.cluster.wait_settled()
     set_parameter(primary, "default_transaction_read_only = off")
     resume_load(trial)
@@ -161,16 +162,19 @@ def restart_before_handover(stage, note):
         primary.sql("SELECT pg_drop_replication_slot('capture')", "app")
 
 
+@variant("shared-storage-with-state", "and they have the state directories too", {"with_state": True})
 @scenario(durability=(), root=True, bare=OWN_DISKS)
-def shared_storage_pauses(stage, note):
+def shared_storage_pauses(stage, note, with_state=False):
     """the disks of both data nodes stand still for longer than stall_timeout: no session ends"""
     cluster = stage.new_cluster()
-    disks = {node: Disk(node, 600) for node in cluster.data_nodes}
+    disks = {node: Disk(node, 600, with_state) for node in cluster.data_nodes}
     with trial_on(cluster, note) as trial, left_alone(trial):
         with contextlib.ExitStack() as ending:
             for node in (trial.primary, *trial.standbys):
                 ending.callback(disks[node].freeze())
             trial.silence(BLOCKED_S)
+            if not with_state:
+                never_says(cluster.witnesses, "standby promote", 1)
         trial.silence(10)
 
 
@@ -187,10 +191,11 @@ def ordinary_work_is_spared(stage, note):
         primary.sql("CREATE TABLE reported (); GRANT SELECT ON reported TO writer", "app")
         primary.sql("ALTER SYSTEM SET max_connections = 222")
         for node in cluster.data_nodes:
-            for assignment in ("listen_addresses = 'localhost'", "max_standby_streaming_delay = -1", "wal_receiver_timeout = '70s'"):
+            for assignment in ("listen_addresses = 'localhost'", "max_standby_streaming_delay = -1",
+                               "wal_receiver_timeout = '70s'"):
                 node.sql(f"ALTER SYSTEM SET {assignment}")
             node.sql("SELECT pg_reload_conf()")
-        receiver = primary.host.start([os.path.join(cluster.pg, "pg_receivewal"), "-n", "-D", primary.host.mkdir("received"), "-d",
+        receiver = primary.host.start([os.path.join(cluster.pg, "pg_receivewal"), "-nD", primary.host.mkdir("received"), "-d",
                                        f"{primary.conninfo} password={cluster.password} application_name={standby.name}_backup"],
                                       "receiver.log")
         with left_alone(trial), client_session(standby, "report") as report:
