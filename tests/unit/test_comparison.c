@@ -14,6 +14,7 @@ static struct node_view view;
 static struct node_plan plan;
 static struct report other;
 static int64_t now_us = 1000 * SECOND_US;
+static uint32_t segment_bytes = 4096;
 
 static struct wal_lookup found(uint32_t checksum)
 {
@@ -114,6 +115,11 @@ static void a_standby_that_ran_as_a_primary_is_marked(void)
     view.high_water.wrote = false;
     high_water_observe_status(&view, &bench.cluster);
     CU_ASSERT(high_water_differs(&view) && decide() != ACT_START_STANDBY);
+    answer(&other, B, MATCH_SAME);
+    for (view.wal.end.lsn.at = 2008; view.wal.end.lsn.at >= 2000; view.wal.end.lsn.at -= 8) {
+        high_water_observe_others(&view, &bench.cluster);
+        CU_ASSERT_EQUAL(high_water_differs(&view), view.wal.end.lsn.at != known.end.at);
+    }
 }
 
 /* What a running primary with this end of WAL answers, by a status that is older or newer than the question. */
@@ -126,6 +132,7 @@ static enum wal_match judge(uint64_t end, bool newer, struct wal_lookup at, stru
                                   .end = { end },
                                   .flushed = { end },
                                   .at_us = newer ? now_us + 1 : now_us - 1 };
+    view.pg.wal.room.segment_bytes = segment_bytes;
     comparison_answer(&view, &question, at, next);
     return question.answer.match;
 }
@@ -142,6 +149,10 @@ static void a_primary_judges_only_what_it_knows(void)
     CU_ASSERT_EQUAL(judge(3000, true, found(11), invalid), MATCH_DAMAGED);
     CU_ASSERT_EQUAL(judge(3000, true, invalid, nothing), MATCH_DAMAGED);
     CU_ASSERT_EQUAL(judge(3000, true, (struct wal_lookup){ .result = LOOKUP_MISSING }, nothing), MATCH_UNKNOWN);
+    segment_bytes = 1000; /* the record is a switch, and its padding is not flushed yet */
+    CU_ASSERT_EQUAL(judge(1500, true, found(11), nothing), MATCH_SAME);
+    CU_ASSERT_EQUAL(judge(1500, true, nothing, nothing), MATCH_UNKNOWN);
+    CU_ASSERT_EQUAL(judge(900, true, nothing, nothing), MATCH_DIFFERENT);
 }
 
 static void longer_wal_wins_only_if_it_is_the_same(void)

@@ -157,11 +157,32 @@ static void saved_wal_returns_only_to_its_own_data(void)
     CU_ASSERT(tree_remove(directory, 0, NULL) == 0);
 }
 
+static void a_damaged_copy_does_not_undo_a_repair(void)
+{
+    const struct directory_id own = { 7 };
+
+    begin(SEGMENT);
+    const struct wal_record known = append(200, 1);
+    wal[SEGMENT + 100] ^= 1;
+    store(SEGMENT);
+    CU_ASSERT(saved_wal_write(&segments, own, known.end, NULL) == 0);
+    wal[SEGMENT + 100] ^= 1;
+    store(SEGMENT);
+    CU_ASSERT(saved_wal_restore(directory, own, NULL) == 0 && match(known) == MATCH_SAME);
+    CU_ASSERT(saved_wal_drop(directory, NULL) == 0 && saved_wal_write(&segments, own, known.end, NULL) == 0);
+    next = SEGMENT;
+    (void)append(200, 2);
+    store(SEGMENT);
+    CU_ASSERT(saved_wal_restore(directory, own, NULL) == 0 && match(known) == MATCH_SAME);
+    CU_ASSERT(tree_remove(directory, 0, NULL) == 0);
+}
+
 static const struct unit_test tests[] = {
     { "each record is found from both of its ends", each_record_is_found_from_both_of_its_ends },
     { "other WAL differs, and damaged WAL does not", other_wal_differs_and_damaged_wal_does_not },
     { "a reset differs, and recycling does not", a_reset_differs_and_recycling_does_not },
     { "an abandoned record is no damage", an_abandoned_record_is_no_damage },
     { "saved WAL returns only to its own data", saved_wal_returns_only_to_its_own_data },
+    { "a damaged copy does not undo a repair", a_damaged_copy_does_not_undo_a_repair },
 };
 const struct unit_suite suite_wal_lookup = UNIT_SUITE("wal_lookup", tests);

@@ -37,7 +37,7 @@ struct wal_record comparison_choose_last(const struct node_view *view, const str
 
     if (pg->state == PG_PRIMARY || !comparison_is_possible(view, cluster))
         return (struct wal_record){ 0 };
-    if (high_water_differs(view))
+    if (high_water_differs(view) && !high_water_of(view).strayed)
         return marked; /* the answer shows whether this node or the primary has left the known WAL */
     if (pg->state == PG_STANDBY && !pg->from_files && (pg->replay_starved || view->wal.stuck.lasts))
         end = (struct wal_point){ history_timeline_at(&pg->history, pg->timeline, pg->replayed), pg->replayed };
@@ -91,13 +91,15 @@ static enum wal_match comparison_judge_as_primary(const struct pg_status *pg, co
     const struct wal_record record = question->answer.record;
     const enum wal_match match = wal_record_match(record, at);
     const uint64_t segment_bytes = pg->wal.room.segment_bytes;
+    const bool sent_again = segment_bytes == 0 || record.end.at % segment_bytes != 0;
 
     if (lsn_cmp(record.end, pg->end) > 0) {
-        if (pg->at_us > question->asked_at_us)
-            return MATCH_DIFFERENT;
-        return match == MATCH_UNKNOWN ? MATCH_PENDING : match; /* the status may be older than that record */
+        /* A switch record ends with its segment, and is replayed before the primary has flushed that padding. */
+        const bool padding = segment_bytes == 0 || (!sent_again && record.end.at - pg->end.at < segment_bytes);
+        if (match != MATCH_UNKNOWN || padding)
+            return match;
+        return pg->at_us > question->asked_at_us ? MATCH_DIFFERENT : MATCH_PENDING; /* an older status proves nothing */
     }
-    const bool sent_again = segment_bytes == 0 || record.end.at % segment_bytes != 0;
     const bool damaged = (at.result == LOOKUP_INVALID && sent_again) ||
                          (next.result == LOOKUP_INVALID && lsn_cmp(record.end, pg->flushed) < 0);
     return damaged && match != MATCH_DIFFERENT ? MATCH_DAMAGED : match;

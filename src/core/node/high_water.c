@@ -199,6 +199,17 @@ static struct lsn high_water_of_others(const struct node_view *view, const struc
     return furthest;
 }
 
+/* A cold copy of the primary has a primary's control file too. But unlike a strayed standby, it has no WAL of its own.
+ */
+static void high_water_acquit(struct node_view *view)
+{
+    if (!high_water_of(view).strayed || view->wal.end.lsn.at != view->comparison.last.end.at ||
+        comparison_ask(view, view->primary) != MATCH_SAME)
+        return;
+    view->high_water.strayed = false;
+    view->high_water_unsaved = true;
+}
+
 /* A primary sends only WAL that it has flushed. So this finds a loss that is too recent for the node's own mark. */
 void high_water_observe_others(struct node_view *view, const struct cluster *cluster)
 {
@@ -206,6 +217,7 @@ void high_water_observe_others(struct node_view *view, const struct cluster *clu
     const struct known_timeline *own = cluster_known_timeline(cluster, pg->timeline);
     const bool wrote = pg->was_primary || node_replayed_own_wal(view, cluster);
 
+    high_water_acquit(view);
     if (pg->state != PG_STOPPED || !wrote || !pg->end_final || pg->unstarted_copy || view->acting != ACT_NONE || !own ||
         own->node_id != view->node_id || !high_water_may_observe(view, cluster))
         return;
@@ -291,6 +303,10 @@ bool node_replaces_damaged(struct node_turn *turn)
     if (mark.forked || !(check.broken || replaced || (check.is_short && mark.wrote)) ||
         (view->pg.state != PG_STOPPED && view->pg.state != PG_STANDBY))
         return false;
+    if (mark.strayed && (view->acting == ACT_STOP || node_awaits_comparison(turn))) {
+        node_because(turn, WHY_STANDBY_COMPARE, NULL);
+        return true;
+    }
     if (view->pg.state == PG_STANDBY) {
         (void)node_read_stopped(turn, WHY_WAL_DAMAGED); /* confirms the finding on disk */
     } else if (view->rejoin == REJOIN_CLONE) {

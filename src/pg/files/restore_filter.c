@@ -83,6 +83,7 @@ struct segment_reader {
     uint64_t begin, size; /* the position of the segment in the WAL, and its length */
     uint64_t offset;      /* of the next byte in the file */
     uint8_t page[PAGE_BYTES];
+    bool partial; /* the file may end within a page */
 };
 
 enum read_result {
@@ -96,7 +97,8 @@ static enum read_result reader_open_page(struct segment_reader *reader)
 {
     if (reader->offset >= reader->size)
         return READ_SEGMENT_ENDS;
-    if (pread(reader->fd, reader->page, PAGE_BYTES, (off_t)reader->offset) != PAGE_BYTES ||
+    if (pread(reader->fd, reader->page, PAGE_BYTES, (off_t)reader->offset) <
+            (reader->partial ? PAGE_HEADER_BYTES : PAGE_BYTES) ||
         !page_is_at(reader->page, reader->begin + reader->offset))
         return READ_INVALID;
     reader->offset += reader->offset == 0 ? PAGE_HEADER_FIRST_BYTES : PAGE_HEADER_BYTES;
@@ -163,9 +165,9 @@ static enum read_result reader_take_record(struct segment_reader *reader, uint64
 
 /* Returns whether the byte at this offset belongs to a valid record. Of a record that crosses the border of the
  * segment, only the page headers are checked. */
-static bool restore_filter_has_wal_at(int fd, struct lsn begin, uint64_t size, uint64_t offset)
+static bool restore_filter_has_wal_at(int fd, struct lsn begin, uint64_t size, uint64_t offset, bool partial)
 {
-    struct segment_reader reader = { .fd = fd, .begin = begin.at, .size = size };
+    struct segment_reader reader = { .fd = fd, .begin = begin.at, .size = size, .partial = partial };
     uint64_t previous = 0;
 
     if (reader_open_page(&reader) != READ_DONE)
@@ -213,8 +215,8 @@ static bool restore_filter_compare(const char *name, const char *path, const cha
         return false;
     if (equal == size || !wal_file_position(name, (uint64_t)size, &begin))
         return equal == own_size && !must_repair;
-    return !restore_filter_has_wal_at(own, begin, (uint64_t)size, (uint64_t)equal) &&
-           restore_filter_has_wal_at(fetched, begin, (uint64_t)size, (uint64_t)equal);
+    return !restore_filter_has_wal_at(own, begin, (uint64_t)size, (uint64_t)equal, false) &&
+           restore_filter_has_wal_at(fetched, begin, (uint64_t)size, (uint64_t)equal, false);
 }
 
 bool restore_filter_accepts(const char *name, const char *copy)
@@ -225,4 +227,17 @@ bool restore_filter_accepts(const char *name, const char *copy)
 bool restore_filter_repairs(const char *name, const char *path, const char *copy)
 {
     return restore_filter_compare(name, path, copy, true);
+}
+
+bool restore_filter_was_overwritten(const char *path, const char *copy)
+{
+    AUTO_FD own = open(path, O_RDONLY | O_CLOEXEC);
+    AUTO_FD saved = open(copy, O_RDONLY | O_CLOEXEC);
+    const int64_t equal = own < 0 || saved < 0 ? -1 : restore_filter_count_equal(own, saved);
+    const int64_t size = file_size(path);
+    struct lsn begin;
+
+    return equal >= 0 && equal < file_size(copy) && size > file_size(copy) &&
+           wal_file_position(path_name(path), (uint64_t)size, &begin) &&
+           restore_filter_has_wal_at(saved, begin, (uint64_t)size, (uint64_t)equal, true);
 }

@@ -43,4 +43,7 @@ bool restore_filter_accepts(const char *name, const char *copy);
 /* The same for a file at any path. Returns true only if the copy repairs it, and not if both are equal. */
 bool restore_filter_repairs(const char *name, const char *path, const char *copy);
 
+/* The segment differs from this earlier copy of its beginning, and the copy has a valid record at that place. */
+bool restore_filter_was_overwritten(const char *path, const char *copy);
+
 #endif

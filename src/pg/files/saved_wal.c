@@ -3,6 +3,7 @@
 
 #include "base/file.h"
 #include "base/tree.h"
+#include "pg/files/restore_filter.h"
 #include "pg/files/wal.h"
 
 #include <sys/stat.h>
@@ -48,12 +49,12 @@ int saved_wal_write(const struct segments *segments, struct directory_id directo
     return failed ? failed : file_copy_part(segment.text, copy.text, bytes, FILE_SYNC, NULL, err);
 }
 
-/* A part that cannot be read is left alone. The segment may have been recycled, for example. */
+/* A damaged copy is not put back, because the difference may then be an operator's repair of the segment. */
 static int saved_wal_put_back(const char *copy, const char *segment, struct err *err)
 {
     static uint8_t saved[CHUNK_BYTES];
     static uint8_t present[CHUNK_BYTES];
-    const int64_t size = file_size(copy);
+    const int64_t size = restore_filter_was_overwritten(segment, copy) ? file_size(copy) : 0;
     int failed = 0;
 
     for (int64_t at = 0; at < size && !failed; at += CHUNK_BYTES) {

@@ -222,3 +222,9 @@ def same_wal_is_left_alone(stage, _note):
     write_by_hand(primary, "SELECT pg_switch_wal()", "CHECKPOINT")
     boot(*commits.cluster.nodes)
     check_no_alarm(commits)
+    primary = commits.cluster.primary()     # a standby is refreshed by a cold copy of it
+    standby, = set(commits.cluster.data_nodes) - {primary}
+    shut_down(commits.witness, primary, standby)
+    run(["cp", "-a", *(f"{primary.data}/{name}" for name in ("base", "global", "pg_wal", "pg_xact")), standby.data])
+    boot(*commits.cluster.nodes)
+    commits.check_whole()

@@ -11,7 +11,7 @@ from scenarios.damaged_wal import BARE, WAIT_S, Commits
 from scenarios.different_wal import boot, run_program, shut_down, write_by_hand
 from shell import Failure, run, stays, wait_for
 from trial import scenario, variant
-from wal import is_well, says
+from wal import is_well, run_with_code, says
 
 
 def accept_loss(commits, node):
@@ -42,6 +42,24 @@ def last_copy_is_reset(stage, _note):
     run_program(primary, "pg_resetwal", "-f")
     primary.boot()
     accept_loss(commits, primary)
+
+
+@scenario(durability=(), bare=BARE)
+def segment_size_is_changed(stage, _note):
+    """pg_resetwal --wal-segsize after a clean shutdown: the operator confirms the primary, and rebuilds the standby"""
+    commits = Commits(stage)
+    primary, standby = commits.primary, commits.standby
+    commits.write()
+    shut_down(commits.witness, primary, standby)
+    run_program(primary, "pg_resetwal", "--wal-segsize=8")
+    boot(primary, commits.witness)
+    accept_loss(commits, primary)
+    standby.boot()
+    says(commits.witness, "its WAL differs from the primary's")
+    run_with_code(primary, "node", "reinit", standby.name)
+    commits.check_whole()
+    if standby.value("SHOW wal_segment_size") != "8MB":
+        raise Failure("the standby has the old segment size")
 
 
 @scenario(durability=(), bare=BARE)
