@@ -228,8 +228,19 @@ static void stamps_read_database(const char *path, const struct record_head *hea
     found->unreadable = found->unreadable || (files.error && files.error != ENOENT);
 }
 
-/* Looks at each file of a tablespace, so it is not done with each scan. */
-static struct volume_files stamps_count_files(const char *directory)
+/* A copy that has kept the modification time of its original was created after that time. */
+static bool stamps_may_have_kept_time(const char *path, uint64_t changed_ns)
+{
+    uint64_t birth = stamps_read_birth(path, false);
+
+    return birth == BORN_UNKNOWN || changed_ns < birth;
+}
+
+/*
+ * Looks at each file of a tablespace, so it is not done with each scan. is_copy: only the modification times that the
+ * copy has kept count, because "cp -r" makes the files of any old backup look new.
+ */
+static struct volume_files stamps_count_files(const char *directory, bool is_copy)
 {
     struct volume_files count = { 0 };
     struct stat found;
@@ -243,7 +254,8 @@ static struct volume_files stamps_count_files(const char *directory)
             uint64_t changed_ns = (uint64_t)found.st_mtim.tv_sec * SECOND_NS + (uint64_t)found.st_mtim.tv_nsec;
             count.empty += found.st_size == 0;
             count.filled += found.st_size != 0;
-            if (found.st_size != 0 && changed_ns > count.changed_ns)
+            if (found.st_size != 0 && changed_ns > count.changed_ns &&
+                (!is_copy || stamps_may_have_kept_time(files.path.text, changed_ns)))
                 count.changed_ns = changed_ns;
         }
     }
@@ -261,7 +273,7 @@ static void stamps_read_wal_entry(const char *name, const struct control *contro
         found->has_checkpoint = true;
 }
 
-static void stamps_read_directory(const char *path, const struct record_head *head, struct volume *volume)
+static void stamps_read_directory(const char *path, const struct record_head *head, bool runs, struct volume *volume)
 {
     struct volume_found *found = &volume->found;
     AUTO(folder) entries = folder_of(path);
@@ -287,8 +299,8 @@ static void stamps_read_directory(const char *path, const struct record_head *he
     found->is_new = stamps_read_birth(path, false) > head->written;
     if (volume->oid == 0 || found->highest != 0 || volume->record.data_born == 0)
         return;
-    found->files = stamps_count_files(path);
-    if (found->files.changed_ns % SECOND_NS == 0) /* tar keeps only whole seconds */
+    found->files = stamps_count_files(path, !runs); /* a running server changes the times itself */
+    if (found->files.changed_ns % SECOND_NS == 0)   /* tar keeps only whole seconds */
         found->files.changed_ns += SECOND_NS - 1;
 }
 
@@ -307,7 +319,7 @@ static void stamps_read_volume(struct volume_scan *scan, const struct record_hea
         (void)text_copy(volume->target, sizeof volume->target, target.text);
         scan->fixed = scan->fixed || (content.text[0] && clone_paths_is_fixed(target.text));
     }
-    stamps_read_directory(stamps_directory_path(scan, volume).text, head, volume);
+    stamps_read_directory(stamps_directory_path(scan, volume).text, head, scan->runs, volume);
 }
 
 /*
@@ -460,7 +472,7 @@ static int stamps_advance_volume(const struct volume_scan *scan, struct volume *
         return 0;
     }
     if (volume->oid != 0 && (scan->outdated || !scan->runs || found->data_born == 0))
-        record->files = stamps_count_files(directory.text);
+        record->files = stamps_count_files(directory.text, false);
     record->link_born = found->link_born;
     record->birth = found->birth;
     record->data_born = found->data_born;

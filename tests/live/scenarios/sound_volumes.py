@@ -133,6 +133,13 @@ def volumes_move_unstamped(stage, _note):
     node.start_daemon()
     refused(node, "was emptied or replaced")
     hold("no loss is offered while the primary runs", "pgsql_tmp" not in node.status_text())
+    node.stop_daemon()
+    wipe(node)
+    node.host.run(["cp", "-r", f"{older}/.", volume(node)])  # The old files get new modification times.
+    remove_stamps(node)
+    node.start_daemon()
+    stays("the refusal", lambda: not node.postmaster(), 5, 0.3)
+    refused(node, "was emptied or replaced")
 
 
 @scenario(**OWN_CLUSTER)
