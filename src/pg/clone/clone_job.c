@@ -3,8 +3,10 @@
 
 #include "base/file.h"
 #include "pg/connections/environment.h"
+#include "pg/files/auto_conf.h"
 #include "pg/files/preserve_files.h"
 #include "pg/files/settings_file.h"
+#include "pg/files/settings_text.h"
 #include "pg/files/signal_files.h"
 #include "pg/files/unfinished.h"
 #include "pg/files/volume_stamps.h"
@@ -96,6 +98,10 @@ static int clone_job_finish(struct clone_job *job, struct err *err)
     int failed = job->in_place ? 0 : clone_places_install(job->places, config, err);
     if (!failed) /* the source's; that of this node comes back if a rewind has moved it aside */
         (void)file_drop(path_of("%s/raftmgr-server.log", config->data_directory).text, NULL);
+    /* The restore_command of the source's ALTER SYSTEM would win over the one in this node's raftmgr.conf. */
+    if (!failed && !job->in_place && config->restore_command[0])
+        failed =
+            auto_conf_edit(config->data_directory, &(struct auto_conf_edit){ .matches = settings_text_owns_any }, err);
     if (!failed && keeps_own)
         failed = preserve_files_restore(config, job->token, err);
     if (!failed && !job->has_own_config)

@@ -17,8 +17,14 @@
 
 #define RECORD_ALIGNMENT 8
 #define WRAPPER_BEGIN "worker="
-/* Exit status 127 would shut the server down, for example while the worker is being reinstalled. */
-#define WRAPPER_CALL "; test -x \"$worker\" && exec \"$worker\" " RESTORE_FILTER_OPTION " %f \"%p\" '"
+/*
+ * Without the worker, a member gets no WAL. The exit status is then 1, because 127 would shut the server down, for
+ * example during a reinstallation. Data that has left its cluster runs the plain command instead: the wrapper gets into
+ * backups with postgresql.auto.conf, and a recovery would take its failure for the end of the archive.
+ */
+#define WRAPPER_CALL                                                                                                   \
+    "; get() { test -x \"$worker\" && exec \"$worker\" \"$@\"; "                                                       \
+    "! grep -qs ^raftmgr.written " SETTINGS_FILE " && exec sh -c \"$4\"; }; get " RESTORE_FILTER_OPTION " %f \"%p\" '"
 #define QUOTED_QUOTE "'\\''"
 
 /* --- the command --- */

@@ -1,6 +1,7 @@
 """An unfinished or damaged copy in the archive never replaces WAL that a standby has."""
 
 import os
+import shutil
 from pathlib import Path
 
 from checks import expect, hold
@@ -154,6 +155,46 @@ def restore_command_altered(stage, note):
         node.host.kill()
     standby.host.run([cluster.program("rmctl"), "detach", standby.data])
     expect(Path(standby.data, "postgresql.auto.conf").read_text(encoding="utf-8"), line)
+
+
+@scenario(durability=(), bare=BARE)
+def altered_command_is_copied(stage, note):
+    """a backup with a restore_command of ALTER SYSTEM recovers without raftmgr, and a clone keeps its own command"""
+    archive = Archive(stage)
+    cluster = archive.cluster
+    if server_major(cluster.pg) < 14:
+        note(NO_ARCHIVE)
+        return
+    cluster.found()
+    primary, standby = cluster.data_nodes
+    line = f"restore_command = 'cp {archive.folder}/%f %p'"
+    primary.sql(f"ALTER SYSTEM SET {line}")
+    primary.rmctl("restart", timeout_s=SAID_S)
+    cluster.wait_settled()
+    archive.back_up(primary)
+    archive.await_all(primary)
+
+    copy = cluster.stranger(11, "copy")
+    copy.host.run(["cp", "-a", archive.host.path("backup"), copy.data])
+    copy.write_local_conf(f"archive_mode = off\n{line}\n")
+    uninstall = "s/raftmgr-worker/not-installed/"
+    copy.host.run(["sh", "-ec", f"cd {copy.data}; sed -i {uninstall} postgresql.auto.conf; : >raftmgr.postgresql.conf;"
+                   "rm standby.signal raftmgr.id; touch recovery.signal; cat ../local.conf >>postgresql.conf"])
+    cluster.start_plain(copy)
+    wait_for("the end of the recovery", lambda: copy.in_recovery() is False, SAID_S, 0.2)
+    hold("the copy has all rows", copy.value(COUNT) == primary.value(COUNT))
+    command = copy.value("SHOW restore_command").replace("%f", min(os.listdir(archive.folder))).replace("%p", "../got")
+    copy.host.kill()
+    hold("a member gets no WAL without the worker",
+         standby.host.run(["sh", "-c", f"cd {standby.data}; {command}"], check=False).returncode == 1)
+
+    standby.host.kill()
+    shutil.rmtree(standby.data)
+    standby.configure(join=[primary], restore_command="cp ../other-site/%f %p")
+    cluster.clone(standby, primary, "--fast-checkpoint")
+    standby.boot()
+    cluster.wait_settled()
+    expect(standby.value("SHOW restore_command"), "other-site")
 
 
 @scenario(durability=(), bare=BARE)
