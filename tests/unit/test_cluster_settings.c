@@ -235,8 +235,12 @@ static void check_step(const struct cluster *before, const struct cluster *after
             CU_ASSERT_FATAL(now->raft_id != after->members[j].raft_id);
         }
     }
+    /* From format 6 on, one voter may lose its vote under a FENCE, by joining again (R11). */
+    const bool rejoined = before->format >= 6 && cluster_fenced(before) && after->raft_id_last > before->raft_id_last &&
+                          cluster_voters(after) < cluster_voters(before) &&
+                          before->config_version < before->operation.at;
     past->raft_id_last = after->raft_id_last;
-    CU_ASSERT_FATAL(moved <= 1 && (moved == 0 || before->operation.kind != OPERATION_FAILOVER));
+    CU_ASSERT_FATAL(moved <= 1 && (moved == 0 || rejoined || before->operation.kind != OPERATION_FAILOVER));
     CU_ASSERT_FATAL(moved == 0 || after->config_version == after->version);
     CU_ASSERT_FATAL(after->requirement_count > 0 && cluster_voters(after) > 0);
     CU_ASSERT_FATAL(!requirement_names(cluster_requirement(after), after->primary.directory));

@@ -179,7 +179,7 @@ static enum apply_result join_refused(const struct cluster *cluster, const struc
                                 cluster->members[i].node_id, wanted->profile.address);
     if (!same && cluster->member_count >= MEMBERS_MAX)
         return rules_refuse(reason, "the cluster is full: it has %d members", MEMBERS_MAX);
-    if (!same || (same->start_no == 0 && !same->voter))
+    if (!same || (same->start_no == 0 && !same->voter && cluster->primary.node_id != same->node_id))
         return APPLY_OK;
     if (!wanted->force)
         return rules_refuse(reason,
