@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -37,6 +38,14 @@ int rename(const char *old, const char *new)
     if (kill_in > 0 && --kill_in == 0)
         _exit(KILLED);
     return result;
+}
+
+/* Container engines mount /dev/shm with noexec. */
+static bool memory_runs_scripts(void)
+{
+    struct statvfs system;
+
+    return access("/dev/shm", W_OK) == 0 && statvfs("/dev/shm", &system) == 0 && !(system.f_flag & ST_NOEXEC);
 }
 
 static int await(pid_t pid)
@@ -174,7 +183,8 @@ static void host(const char *variables, const char *more)
     char script[SCRIPT_SIZE];
 
     host_remove();
-    (void)text_copy(top, sizeof top, "/dev/shm/raftmgr-places-XXXXXX"); /* a disk would sync for a minute */
+    /* Memory is preferred, because a disk syncs for a minute. */
+    (void)text_print(top, sizeof top, "%s/raftmgr-places-XXXXXX", memory_runs_scripts() ? "/dev/shm" : "/tmp");
     CU_ASSERT_FATAL(mkdtemp(top) && (geteuid() != 0 || chown(top, NOBODY, NOBODY) == 0));
     (void)text_print(
         script, sizeof script,
