@@ -467,6 +467,9 @@ RUN_PLAIN = UNIT_SAMPLE=1 $(BUILD)/bin/reaper $(UNIT_BIN)
 # $(call test_steps,LIVE STEPS). Two rows of steps compute beside the live tests, so only the first may call make.
 test_steps = "build-unit&=$(MAKE) $(PARALLEL) unit-bin" "unit-pure&=$(RUN_PLAIN) $(PURE_SUITES)" \
 	"live-upgrade=tests/live/run major-15-to-17" $(SIM_STEPS) $(1) wait "unit=$(RUN_PLAIN) $(WAITING_SUITES)"
+# The same without the unit suites that strict_steps have run with the sanitizers, which saves their second build.
+remaining_steps = $(foreach suite,$(WALKING_SUITES),"unit-$(suite)&=$(MAKE) unit T=$(suite)") \
+	"live-upgrade=tests/live/run major-15-to-17" $(SIM_STEPS) $(1)
 
 test: ## the unit tests, the simulator and the short live tests; sets up what they need
 	@tools/deps.sh test
@@ -478,7 +481,7 @@ test-strict: deps-strict ## the linters, the fuzz targets, and tests with the sa
 	+@tools/tally.sh $(BUILD)/log $(call strict_steps)
 
 test-both: deps-strict ## what a change must pass: test and test-strict side by side, with a second PostgreSQL
-	+@tools/tally.sh $(BUILD)/log $(call strict_steps,$(FETCH_STEP)) $(call test_steps,$(SHORT_LIVE_STEP))
+	+@tools/tally.sh $(BUILD)/log $(call strict_steps,$(FETCH_STEP)) $(call remaining_steps,$(SHORT_LIVE_STEP))
 
 test-all: deps-all ## the same with the simulator's planted bugs and all live tests
 	+@tools/tally.sh $(BUILD)/log $(call strict_steps,$(FETCH_STEP)) \
