@@ -148,6 +148,15 @@ static int usage_failed(const struct cli *cli, const struct err *err)
     return err_exit_status(ERR_USAGE);
 }
 
+/* Under the name repmgr the help lists all commands, because most of the daily ones are not repmgr's. */
+static void print_help(const struct cli *cli, FILE *out)
+{
+    if (cli->command == &command_top && !cli->options.all && !cli->as_repmgr)
+        command_short_help(out);
+    else
+        command_help(cli->command, out);
+}
+
 int cli_main(int argc, char **argv)
 {
     static struct cli cli; /* too large for the stack */
@@ -170,11 +179,11 @@ int cli_main(int argc, char **argv)
         return 0;
     }
     if (cli.options.help) {
-        command_help(cli.command, stdout);
+        print_help(&cli, stdout);
         return 0;
     }
     if (cli.command->children && !cli.options.dump_config) {
-        command_help(cli.command, stderr);
+        print_help(&cli, stderr);
         return err_exit_status(ERR_USAGE);
     }
     if (!cli.options.dump_config)

@@ -16,6 +16,7 @@
 #define MISTYPED_MAX 2 /* letters */
 
 enum option_kind { FLAG, TEXT, NUMBER, ID, SECONDS, MAYBE, MAYBE_TEXT, LIST };
+enum option_origin { ORIGIN_REPMGR, ORIGIN_OWN, ORIGIN_STEERS, ORIGIN_MINOR };
 
 static const struct option_row {
     const char *name;
@@ -23,14 +24,16 @@ static const struct option_row {
     const char *text;
     size_t offset;
     char letter;
+    enum option_origin origin;
     enum option_kind kind;
 } option_rows[OPTION_COUNT] = {
-#define OPTION(id, long_name, short_name, type, field, argument, what)                                                 \
+#define OPTION(id, long_name, short_name, from, type, field, argument, what)                                           \
     [OPTION_##id] = { .name = (long_name),                                                                             \
                       .arg = (argument),                                                                               \
                       .text = (what),                                                                                  \
                       .offset = offsetof(struct options, field),                                                       \
                       .letter = (short_name),                                                                          \
+                      .origin = ORIGIN_##from,                                                                         \
                       .kind = (type) },
 #include "cli/options.def"
 #undef OPTION
@@ -122,7 +125,7 @@ static int take_option(struct options *options, int id, const char *value, struc
     const struct option_row *row = &option_rows[id];
     void *field = (char *)options + row->offset;
 
-    options->given |= (option_set)1 << id;
+    options->given[id] = true;
     switch (row->kind) {
     case FLAG:
         *(bool *)field = true;
@@ -293,8 +296,7 @@ static int refuse_extra_word(struct cli *cli, const char *word, struct err *err)
     if ((first >= 0x2010 && first <= 0x2015) || first == 0x2212)
         return err_set(err, ERR_USAGE, "'%s' begins with a dash that is not a hyphen: type -- for an option", word);
     for (int id = 0; id < OPTION_COUNT; id++)
-        if (cli->options.given & (option_set)1 << id &&
-            (option_rows[id].kind == MAYBE || option_rows[id].kind == MAYBE_TEXT))
+        if (cli->options.given[id] && (option_rows[id].kind == MAYBE || option_rows[id].kind == MAYBE_TEXT))
             (void)snprintf(cli->hint, sizeof cli->hint, "this option takes its value after =, as in --%s=%.64s",
                            option_rows[id].name, word);
     return err_set(err, ERR_USAGE, "too many arguments for \"%s\": it takes %s, and '%s' is left over", command->name,
@@ -326,7 +328,7 @@ static int find_command(struct cli *cli, char **words, int count, struct err *er
     /* repmgr's old way to name the source: standby clone HOST. */
     if (at->run == run_standby_clone && count - i == 1 && !options->host) {
         options->host = words[i++];
-        options->given |= TAKES(HOST);
+        options->given[OPTION_HOST] = true;
     }
     if (count - i > at->args_max)
         return refuse_extra_word(cli, words[i + at->args_max], err);
@@ -338,26 +340,34 @@ static int find_command(struct cli *cli, char **words, int count, struct err *er
 }
 
 /*
- * Scripts for repmgr give its commands options that belong to others: repmgr warns and goes on. A dry run is never
- * passed over, because the command would do for real what was meant as a check.
+ * Whether the command only warns of an option that belongs to others, as scripts for repmgr expect. A dry run is never
+ * ignored, because the command would do for real what was meant as a check.
  */
+static bool may_ignore(const struct command *command, int id)
+{
+    bool acts = command_takes(command, OPTION_DRY_RUN);
+    bool shows_this_node = command->run == run_node_status || command->run == run_node_check;
+
+    if (!repmgr_has_command(command) || id == OPTION_DRY_RUN || id == OPTION_DUMP_CONFIG)
+        return false;
+    if (option_rows[id].origin == ORIGIN_STEERS)
+        return !acts && !(shows_this_node && id == OPTION_ON);
+    return option_rows[id].origin != ORIGIN_OWN;
+}
+
 static int refuse_foreign(struct cli *cli, struct err *err)
 {
-    option_set foreign =
-        cli->options.given & ~(cli->command->takes | cli->command->unneeded | TAKES_ALWAYS | UNNEEDED_ALWAYS);
     char path[64];
-    int id = 0;
 
-    if (repmgr_has_command(cli->command)) {
-        cli->ignored = foreign & ~(TAKES_NEW | TAKES(DRY_RUN) | TAKES(DUMP_CONFIG));
-        foreign &= ~cli->ignored;
-    }
-    if (!foreign)
-        return 0;
-    while (!(foreign & (option_set)1 << id))
-        id++;
     command_path(cli->command, path, sizeof path);
-    return err_set(err, ERR_USAGE, "\"%s\" does not take --%s", path, option_rows[id].name);
+    for (int id = 0; id < OPTION_COUNT; id++) {
+        if (!cli->options.given[id] || command_takes(cli->command, id) || command_has_no_use_for(cli->command, id))
+            continue;
+        if (!may_ignore(cli->command, id))
+            return err_set(err, ERR_USAGE, "\"%s\" does not take --%s", path, option_rows[id].name);
+        cli->ignored[id] = true;
+    }
+    return 0;
 }
 
 const char *command_option_name(int id)
@@ -389,7 +399,7 @@ int command_parse(struct cli *cli, int argc, char **argv, struct err *err)
     cli->options.watch_s = 1;
     cli->options.wait_s = WAIT_S;
     cli->command = &command_top;
-    cli->ignored = 0;
+    memset(cli->ignored, 0, sizeof cli->ignored);
     cli->hint[0] = '\0';
     cli->config_path[0] = '\0';
     cli->cluster[0] = '\0';
@@ -461,13 +471,13 @@ static const char *option_text_for(const struct command *command, int id)
     return option_rows[id].text;
 }
 
-static void help_options(const struct command *command, option_set takes, FILE *out)
+static void help_options(const struct command *command, FILE *out)
 {
     char left[64];
 
     for (int id = 0; id < OPTION_COUNT; id++) {
         const struct option_row *row = &option_rows[id];
-        if (!(takes & ((option_set)1 << id)))
+        if (!command_takes(command, id) && !(command->children && id == OPTION_CONFIG_FILE))
             continue;
         bool maybe = row->kind == MAYBE || row->kind == MAYBE_TEXT;
         if (row->letter)
@@ -488,7 +498,7 @@ static void help_unneeded(const struct command *command, FILE *out)
     if (command->unneeded)
         fprintf(out, "\nAccepted as in repmgr, without effect:\n");
     for (int id = 0; id < OPTION_COUNT; id++)
-        if (command->unneeded & (option_set)1 << id)
+        if (option_is_in(id, command->unneeded))
             fprintf(out, "  --%-24s %s\n", option_rows[id].name, repmgr_why_unneeded(id));
 }
 
@@ -537,7 +547,7 @@ void command_help(const struct command *command, FILE *out)
         if (!top)
             help_children(command, command->name, command->topic, TOPIC_OF_GROUP, out);
         fprintf(out, "\nOptions of all commands:\n");
-        help_options(command, TAKES_ALWAYS | TAKES(CONFIG_FILE), out);
+        help_options(command, out);
         fprintf(out, "\n'rmctl COMMAND --help' tells a command's own.\n");
         return;
     }
@@ -546,6 +556,6 @@ void command_help(const struct command *command, FILE *out)
     if (command->more)
         fprintf(out, "%s\n", command->more);
     fprintf(out, "\nOptions:\n");
-    help_options(command, command->takes | TAKES_ALWAYS, out);
+    help_options(command, out);
     help_unneeded(command, out);
 }

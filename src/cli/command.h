@@ -19,33 +19,22 @@
 #define OPTION_LIST_MAX 32
 
 enum option_id {
-#define OPTION(id, name, letter, kind, field, arg, text) OPTION_##id,
+#define OPTION(id, name, letter, origin, kind, field, arg, text) OPTION_##id,
 #include "cli/options.def"
 #undef OPTION
     OPTION_COUNT
 };
 
-/* A set of options, one bit each: there are more than 64. */
-__extension__ typedef unsigned __int128 option_set;
+/* A list of options, which ends with OPTION_COUNT. NULL is the empty list. */
+#define OPTIONS(...) ((const enum option_id[]){ __VA_ARGS__, OPTION_COUNT })
 
-#define TAKES(id) ((option_set)1 << OPTION_##id)
-/* Options of all commands, and options of all commands that read raftmgr.conf. */
+/* Parts of such lists: the options of all commands, and those of all commands that read raftmgr.conf. */
 #define TAKES_ALWAYS                                                                                                   \
-    (TAKES(TERSE) | TAKES(QUIET) | TAKES(VERBOSE) | TAKES(LOG_LEVEL) | TAKES(HELP) | TAKES(VERSION) |                  \
-     TAKES(VERSION_NUMBER) | TAKES(CLUSTER))
-#define TAKES_CONFIG (TAKES(CONFIG_FILE) | TAKES(JSON))
+    OPTION_TERSE, OPTION_QUIET, OPTION_VERBOSE, OPTION_LOG_LEVEL, OPTION_HELP, OPTION_VERSION, OPTION_VERSION_NUMBER,  \
+        OPTION_CLUSTER
+#define TAKES_CONFIG OPTION_CONFIG_FILE, OPTION_JSON
 /* Options of repmgr that all commands accept, and that change nothing here. */
-#define UNNEEDED_ALWAYS (TAKES(BINDIR) | TAKES(REMOTE_USER) | TAKES(LOG_TO_FILE) | TAKES(OLD_CHECK) | TAKES(OLD_CONFIG))
-
-/* Options of both `upgrade` and `restore`. */
-#define TAKES_CHANGE (TAKES(NEW_BINDIR) | TAKES(WITHOUT) | TAKES(LOOK) | TAKES(COMMIT) | TAKES(FINISH))
-/* Options that repmgr does not have. */
-#define TAKES_NEW                                                                                                      \
-    (TAKES(ACCEPT) | TAKES(PEER_PORT) | TAKES(OWNER) | TAKES(TAKE_OUT) | TAKES(RESUME) | TAKES(DISCARD) |              \
-     TAKES(SET_ASIDE) | TAKES(FORGET_MOUNTS) | TAKES(WALDIR) | TAKES(TABLESPACE) | TAKES(JOIN) | TAKES(WITNESS) |      \
-     TAKES(ADDRESS) | TAKES(TO) | TAKES(TO_LOCATION) | TAKES(CONFIRM) | TAKES(TIMEOUT) | TAKES(WATCH) |                \
-     TAKES(READ_ONLY) | TAKES(URI) | TAKES(EXPIRES) | TAKES(ONCE) | TAKES(REPLACE) | TAKES(JDBC) | TAKES(POSTGRESQL) | \
-     TAKES(AT) | TAKES(CANCEL) | TAKES(VALID_UNTIL) | TAKES(JSON) | TAKES(PENDING) | TAKES(SURVIVABLE) | TAKES_CHANGE)
+#define UNNEEDED_ALWAYS OPTION_BINDIR, OPTION_REMOTE_USER, OPTION_LOG_TO_FILE, OPTION_OLD_CHECK, OPTION_OLD_CONFIG
 
 #define OPTION_FIELD_FLAG(field) bool field;
 #define OPTION_FIELD_TEXT(field) const char *field;
@@ -57,10 +46,10 @@ __extension__ typedef unsigned __int128 option_set;
 #define OPTION_FIELD_LIST(field) const char *field[OPTION_LIST_MAX];
 
 struct options {
-#define OPTION(id, name, letter, kind, field, arg, text) OPTION_FIELD_##kind(field)
+#define OPTION(id, name, letter, origin, kind, field, arg, text) OPTION_FIELD_##kind(field)
 #include "cli/options.def"
 #undef OPTION
-    option_set given; /* TAKES() of the options on the command line */
+    bool given[OPTION_COUNT]; /* which options are on the command line */
     const char *arguments[ARGUMENTS_MAX];
     int argument_count;
 };
@@ -69,7 +58,7 @@ struct options {
 struct cli {
     struct options options;
     const struct command *command;
-    option_set ignored; /* options of other commands, which repmgr passes over with a warning */
+    bool ignored[OPTION_COUNT]; /* options of other commands, which repmgr passes over with a warning */
     struct settings settings;
     char config_path[PATH_SIZE];  /* of the configuration file, without links */
     char config_given[PATH_SIZE]; /* the same with its links: by this path it is read */
@@ -98,10 +87,10 @@ struct command {
     const char *alias; /* or NULL */
     const char *args;  /* "NAME VALUE"; NULL = none */
     int args_min, args_max;
-    option_set takes;    /* besides TAKES_ALWAYS */
-    option_set unneeded; /* repmgr's command takes them, this one has no use for them: repmgr.def says why */
-    const char *brief;   /* one line */
-    const char *more;    /* paragraph of the help, or NULL */
+    const enum option_id *takes;    /* besides TAKES_ALWAYS */
+    const enum option_id *unneeded; /* repmgr's command takes them, this one has no use for them: repmgr.def says why */
+    const char *brief;              /* one line */
+    const char *more;               /* paragraph of the help, or NULL */
     enum topic topic;
     bool hidden; /* for developers: not in the help */
     /* Returns the exit status, or a negative code with err and perhaps cli->hint. NULL for a group. */
@@ -115,7 +104,17 @@ extern const struct command command_top;
 /* Reads the command line into *cli (options with defaults, command). ERR_USAGE. argv is permuted. */
 int command_parse(struct cli *cli, int argc, char **argv, struct err *err);
 
-/* The general help, a group's, or a command's. */
+/* option_list.c: whether the list has this option, and how many of its options are on the command line. */
+bool option_is_in(int id, const enum option_id *list);
+int options_count_given(const struct options *options, const enum option_id *list);
+/* Whether the command uses the option, and whether it accepts it without effect. */
+bool command_takes(const struct command *command, int id);
+bool command_has_no_use_for(const struct command *command, int id);
+
+/* short_help.c: prints the daily commands on one screen. */
+void command_short_help(FILE *out);
+
+/* The list of all commands, a group's help, or a command's. */
 void command_help(const struct command *command, FILE *out);
 
 /* "rmctl standby clone": the path of names from the top. */

@@ -23,7 +23,7 @@ static void complete_list(const struct command *at, bool options)
         if (!child->hidden)
             printf("%s\t%s\n", child->name, child->brief);
     for (int id = 0; options && id < OPTION_COUNT; id++)
-        if ((at->takes | TAKES_ALWAYS | TAKES(CONFIG_FILE)) & ((option_set)1 << id))
+        if (command_takes(at, id) || id == OPTION_CONFIG_FILE)
             printf("--%s\t%s\n", command_option_name(id), command_option_text(id));
 }
 

@@ -315,7 +315,7 @@ int control_command(struct cli *cli, const char *name, json_t *arguments, int wa
 
 json_t *control_limit(const struct cli *cli, json_t *arguments)
 {
-    if (cli->options.given & TAKES(TIMEOUT))
+    if (cli->options.given[OPTION_TIMEOUT])
         (void)json_object_set_new(arguments, "timeout_ms", json_integer(cli->options.timeout_s * INT64_C(1000)));
     return arguments;
 }
@@ -328,7 +328,7 @@ void control_expect_effect(void)
 void control_settle(const struct cli *cli, int64_t begun_us, bool done)
 {
     const struct options *options = &cli->options;
-    int64_t used_ms = options->given & TAKES(TIMEOUT) ? (clock_boot_us() - begun_us) / 1000 : 0;
+    int64_t used_ms = options->given[OPTION_TIMEOUT] ? (clock_boot_us() - begun_us) / 1000 : 0;
     int64_t left_ms = options->timeout_s * INT64_C(1000) - used_ms;
     json_auto_t *result = NULL;
     char hint[HINT_SIZE];

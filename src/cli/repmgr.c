@@ -90,15 +90,14 @@ bool repmgr_has_command(const struct command *command)
 void repmgr_say_unneeded(const struct cli *cli)
 {
     /* How repmgr connects makes no difference here, and cron mails each line that a regular command prints. */
-    const option_set connection = TAKES(HOST) | TAKES(PORT) | TAKES(USERNAME) | TAKES(DBNAME) | TAKES(SUPERUSER) |
-                                  TAKES(REMOTE_USER) | TAKES(BINDIR);
-    option_set given = cli->options.given & (cli->command->unneeded | UNNEEDED_ALWAYS) & ~cli->command->takes;
+    const enum option_id *connection = OPTIONS(OPTION_HOST, OPTION_PORT, OPTION_USERNAME, OPTION_DBNAME,
+                                               OPTION_SUPERUSER, OPTION_REMOTE_USER, OPTION_BINDIR);
 
     for (int id = 0; id < OPTION_COUNT; id++) {
-        if (given & (option_set)1 << id)
-            say(connection & (option_set)1 << id ? SAY_DEBUG : SAY_INFO, "--%s is not needed: %s",
-                command_option_name(id), unneeded[id]);
-        if (cli->ignored & (option_set)1 << id)
+        if (cli->options.given[id] && command_has_no_use_for(cli->command, id))
+            say(option_is_in(id, connection) ? SAY_DEBUG : SAY_INFO, "--%s is not needed: %s", command_option_name(id),
+                unneeded[id]);
+        if (cli->ignored[id])
             say(SAY_WARNING, "--%s is ignored: it belongs to other commands", command_option_name(id));
     }
 }

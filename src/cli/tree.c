@@ -3,7 +3,8 @@
 
 static const struct command member_commands[] = {
     { .name = "invite",
-      .takes = TAKES(CONFIG_FILE) | TAKES(EXPIRES) | TAKES(ONCE) | TAKES(WITNESS) | TAKES(UNTRUSTED) | TAKES(REPLACE),
+      .takes =
+          OPTIONS(OPTION_CONFIG_FILE, OPTION_EXPIRES, OPTION_ONCE, OPTION_WITNESS, OPTION_UNTRUSTED, OPTION_REPLACE),
       .brief = "print what a new host needs to join the cluster",
       .more = "It is one line, for \"rmctl init --join\": keep it secret. With any of these options it expires, by "
               "default after 1h.\n"
@@ -12,18 +13,18 @@ static const struct command member_commands[] = {
     { .name = "withdraw",
       .args = "[INVITATION]",
       .args_max = 1,
-      .takes = TAKES_CONFIG | TAKES(ALL),
+      .takes = OPTIONS(TAKES_CONFIG, OPTION_ALL),
       .brief = "revoke an invitation",
       .more = "\"rmctl member keys\" lists the invitations. Nodes that have joined stay members.",
       .run = run_member_withdraw },
     { .name = "keys",
       .topic = TOPIC_KEYS,
-      .takes = TAKES_CONFIG,
+      .takes = OPTIONS(TAKES_CONFIG),
       .brief = "list the keys of the members, and the invitations",
       .run = run_member_keys },
     { .name = "new-key",
       .topic = TOPIC_KEYS,
-      .takes = TAKES_CONFIG,
+      .takes = OPTIONS(TAKES_CONFIG),
       .brief = "give this node a new key, and revoke its former one",
       .more = "The cluster keeps running meanwhile. A member that is down accepts the new key when it returns.",
       .run = run_member_new_key },
@@ -31,7 +32,7 @@ static const struct command member_commands[] = {
       .args = "NODE",
       .args_min = 1,
       .args_max = 1,
-      .takes = TAKES_CONFIG | TAKES(DRY_RUN) | TAKES(TIMEOUT),
+      .takes = OPTIONS(TAKES_CONFIG, OPTION_DRY_RUN, OPTION_TIMEOUT),
       .brief = "remove a node from the cluster, whether it is up, down or permanently lost",
       .more = "Refused for the primary: switch over first. A removed node that runs, or returns later, stops its "
               "PostgreSQL\n"
@@ -39,7 +40,7 @@ static const struct command member_commands[] = {
       .run = run_member_remove },
     { .name = "take-back",
       .topic = TOPIC_REPAIR,
-      .takes = TAKES_CONFIG | TAKES(CONFIRM) | TAKES(DRY_RUN) | TAKES(TIMEOUT),
+      .takes = OPTIONS(TAKES_CONFIG, OPTION_CONFIRM, OPTION_DRY_RUN, OPTION_TIMEOUT),
       .brief = "rejoin the hosts that have returned after \"standby promote\"",
       .more = "Without --confirm, it changes nothing, and prints which data each host would lose, and the confirmation "
               "code.",
@@ -48,7 +49,7 @@ static const struct command member_commands[] = {
       .args = "NODE NAME VALUE",
       .args_min = 3,
       .args_max = 3,
-      .takes = TAKES_CONFIG | TAKES(TIMEOUT),
+      .takes = OPTIONS(TAKES_CONFIG, OPTION_TIMEOUT),
       .brief = "change a setting of a node for the whole cluster",
       .more = "The settings are priority, failover, location, nosync, noloadbalance,\n"
               "recovery_min_apply_delay, upstream_node_id, vote (automatic, voter, learner)\n"
@@ -62,11 +63,11 @@ static const struct command member_commands[] = {
 
 static const struct command failover_commands[] = {
     { .name = "status",
-      .takes = TAKES_CONFIG,
+      .takes = OPTIONS(TAKES_CONFIG),
       .brief = "show which nodes a failover waits for, and the data that would be lost without them",
       .run = run_failover_status },
     { .name = "accept-loss",
-      .takes = TAKES_CONFIG | TAKES(CONFIRM) | TAKES(DRY_RUN) | TAKES(TIMEOUT),
+      .takes = OPTIONS(TAKES_CONFIG, OPTION_CONFIRM, OPTION_DRY_RUN, OPTION_TIMEOUT),
       .brief = "promote the most advanced reachable node, although acknowledged commits may be lost",
       .more = "Without --confirm, it changes nothing. It prints what would be lost, and a code that confirms exactly\n"
               "this loss. With compatibility = 0.5, it may first begin a failover, unless you add --dry-run.",
@@ -75,7 +76,7 @@ static const struct command failover_commands[] = {
       .args = "NODE",
       .args_min = 1,
       .args_max = 1,
-      .takes = TAKES_CONFIG | TAKES(CONFIRM) | TAKES(DRY_RUN) | TAKES(TIMEOUT),
+      .takes = OPTIONS(TAKES_CONFIG, OPTION_CONFIRM, OPTION_DRY_RUN, OPTION_TIMEOUT),
       .brief = "give up the data of a node, so that no failover waits for it",
       .more = "Without --confirm, it changes nothing, and prints what would be lost and the code. If the node returns, "
               "it is\n"
@@ -85,14 +86,14 @@ static const struct command failover_commands[] = {
       .args = "NODE",
       .args_min = 1,
       .args_max = 1,
-      .takes = TAKES_CONFIG | TAKES(CONFIRM) | TAKES(DRY_RUN) | TAKES(TIMEOUT),
+      .takes = OPTIONS(TAKES_CONFIG, OPTION_CONFIRM, OPTION_DRY_RUN, OPTION_TIMEOUT),
       .brief = "confirm that the host of the old primary is off, so that the failover does not wait for it",
       .more = "Without --confirm, it changes nothing, and prints the code. It is refused while raftmgrd or PostgreSQL "
               "answers there.\n"
               "If PostgreSQL still runs on that host, there will be two primaries (split brain).",
       .run = run_host_off },
     { .name = "start-alone",
-      .takes = TAKES_CONFIG | TAKES(CONFIRM) | TAKES(DRY_RUN) | TAKES(TIMEOUT),
+      .takes = OPTIONS(TAKES_CONFIG, OPTION_CONFIRM, OPTION_DRY_RUN, OPTION_TIMEOUT),
       .brief = "confirm that the other data node was not promoted, so that this one starts as the primary",
       .more =
           "It counts for this start only. If the other node was promoted, there will be two primaries (split brain).\n"
@@ -106,7 +107,7 @@ static const struct command archive_commands[] = {
       .args = "POSITION",
       .args_min = 1,
       .args_max = 1,
-      .takes = TAKES_CONFIG | TAKES(DRY_RUN),
+      .takes = OPTIONS(TAKES_CONFIG, OPTION_DRY_RUN),
       .brief = "confirm a new base backup, which ends the warning of a gap or a refused file in the archive",
       .more = "Run it on the primary, with the position that \"rmctl status\" reports. The backup must begin there or "
               "later.\n"
@@ -115,7 +116,7 @@ static const struct command archive_commands[] = {
     { .name = "repair",
       .args = "[[[USER@]HOST:]DIRECTORY]",
       .args_max = 1,
-      .takes = TAKES(CONFIG_FILE) | TAKES(DRY_RUN) | TAKES(FORCE) | TAKES(TAKE_OUT) | TAKES(RESUME),
+      .takes = OPTIONS(OPTION_CONFIG_FILE, OPTION_DRY_RUN, OPTION_FORCE, OPTION_TAKE_OUT, OPTION_RESUME),
       .brief = "repair a WAL archive, as status says",
       .more = "A restore stops at the first number without a history file. DIRECTORY is that of pg_receivewal, or\n"
               "Barman's for this server. Another host is reached by ssh, and needs no raftmgr.\n"
@@ -130,21 +131,21 @@ static const struct command config_commands[] = {
     { .name = "check",
       .args = "[FILE]",
       .args_max = 1,
-      .takes = TAKES(CONFIG_FILE),
+      .takes = OPTIONS(OPTION_CONFIG_FILE),
       .brief = "check a raftmgr.conf or repmgr.conf, and explain repmgr's parameters",
       .more =
           "It names what replaces each parameter of repmgr that has no effect in raftmgr. Those whose values would do\n"
           "something in repmgr come first. The exit status is 1 if raftmgrd would refuse the file.",
       .run = run_config_check },
     { .name = "show",
-      .takes = TAKES_CONFIG,
+      .takes = OPTIONS(TAKES_CONFIG),
       .brief = "show the settings of the cluster and of this node",
       .run = run_config_show },
     { .name = "set",
       .args = "NAME VALUE",
       .args_min = 2,
       .args_max = ARGUMENTS_MAX,
-      .takes = TAKES_CONFIG | TAKES(POSTGRESQL) | TAKES(TIMEOUT),
+      .takes = OPTIONS(TAKES_CONFIG, OPTION_POSTGRESQL, OPTION_TIMEOUT),
       .brief = "change a setting of the cluster, on all nodes at once",
       .more = "It also sets virtual_address, http_listen (a port), pgbouncer (a VALUE for each), pgbouncer_config and\n"
               "pgbouncer_pause_timeout, for each node whose raftmgr.conf does not name them. For other settings of a\n"
@@ -155,12 +156,12 @@ static const struct command config_commands[] = {
       .args = "NAME",
       .args_min = 1,
       .args_max = 1,
-      .takes = TAKES_CONFIG | TAKES(POSTGRESQL) | TAKES(TIMEOUT),
+      .takes = OPTIONS(TAKES_CONFIG, OPTION_POSTGRESQL, OPTION_TIMEOUT),
       .brief = "remove what \"config set\" has set",
       .more = "A setting gets its default. For a parameter, each node uses the value of its own postgresql.conf.",
       .run = run_config_reset },
     { .name = "export",
-      .takes = TAKES_CONFIG,
+      .takes = OPTIONS(TAKES_CONFIG),
       .brief = "print all that operators have set, as a file for version control",
       .more =
           "It has the cluster's settings, the values of \"member set\", the parameters of PostgreSQL and the rules\n"
@@ -170,7 +171,7 @@ static const struct command config_commands[] = {
       .args = "FILE",
       .args_min = 1,
       .args_max = 1,
-      .takes = TAKES_CONFIG | TAKES(DRY_RUN) | TAKES(TIMEOUT),
+      .takes = OPTIONS(TAKES_CONFIG, OPTION_DRY_RUN, OPTION_TIMEOUT),
       .brief = "make the cluster's settings equal to a file of \"config export\"",
       .more = "It checks each value, prints the difference, and applies all of it or nothing. What the file does not\n"
               "have is removed, but for archiving and a higher durability. With - as FILE, it reads standard input.",
@@ -183,7 +184,7 @@ static const struct command hba_commands[] = {
       .args = "RULE",
       .args_min = 1,
       .args_max = 1,
-      .takes = TAKES_CONFIG | TAKES(TIMEOUT),
+      .takes = OPTIONS(TAKES_CONFIG, OPTION_TIMEOUT),
       .brief = "keep a rule in pg_hba.conf on all nodes",
       .more = "RULE is one line of that file, in quotes. PostgreSQL checks it first. It goes before each host's own "
               "rules,\n"
@@ -193,10 +194,13 @@ static const struct command hba_commands[] = {
       .args = "RULE",
       .args_min = 1,
       .args_max = 1,
-      .takes = TAKES_CONFIG | TAKES(TIMEOUT),
+      .takes = OPTIONS(TAKES_CONFIG, OPTION_TIMEOUT),
       .brief = "remove a rule that \"hba add\" has added",
       .run = run_hba_remove },
-    { .name = "list", .takes = TAKES_CONFIG, .brief = "show the rules that all nodes keep", .run = run_hba_list },
+    { .name = "list",
+      .takes = OPTIONS(TAKES_CONFIG),
+      .brief = "show the rules that all nodes keep",
+      .run = run_hba_list },
     END,
 };
 
@@ -204,8 +208,8 @@ static const struct command role_commands[] = {
     { .name = "password",
       .args = "[FILE]",
       .args_max = 1,
-      .takes = TAKES_CONFIG | TAKES(USERNAME) | TAKES(SUPERUSER) | TAKES(VALID_UNTIL) | TAKES(FORCE) | TAKES(DRY_RUN) |
-               TAKES(TIMEOUT),
+      .takes = OPTIONS(TAKES_CONFIG, OPTION_USERNAME, OPTION_SUPERUSER, OPTION_VALID_UNTIL, OPTION_FORCE,
+                       OPTION_DRY_RUN, OPTION_TIMEOUT),
       .brief = "give raftmgr's role a new password, in PostgreSQL and in all password files",
       .more = "It makes one, or takes the one in FILE; - is standard input. Failovers work meanwhile. -U names the\n"
               "replication user, if that is another role. --force continues although a node is unreachable.",
@@ -217,7 +221,7 @@ static const struct command secret_commands[] = {
     { .name = "create",
       .args = "[FILE]",
       .args_max = 1,
-      .takes = TAKES(CONFIG_FILE),
+      .takes = OPTIONS(OPTION_CONFIG_FILE),
       .brief = "create the cluster's secret in a new file",
       .more = "Without FILE, it uses secret_file of raftmgr.conf. It must have mode 0600 and belong to the user of\n"
               "raftmgrd. A node that joins by an invitation needs no copy of the cluster's secret.",
@@ -225,7 +229,7 @@ static const struct command secret_commands[] = {
     { .name = "rotate",
       .args = "[FILE]",
       .args_max = 1,
-      .takes = TAKES(CONFIG_FILE),
+      .takes = OPTIONS(OPTION_CONFIG_FILE),
       .brief = "give the cluster a new secret; the former one and open invitations admit no node any more",
       .more =
           "It makes the secret in secret_file of this host, or takes the one in FILE. The members use their own keys,\n"
@@ -261,19 +265,20 @@ static const struct command debug_commands[] = {
 
 #define SWITCHOVER                                                                                                     \
     .args = "[NODE]", .args_max = 1,                                                                                   \
-    .takes =                                                                                                           \
-        TAKES_CONFIG | TAKES(TO) | TAKES(TO_LOCATION) | TAKES(AT) | TAKES(CANCEL) | TAKES(DRY_RUN) | TAKES(TIMEOUT),   \
+    .takes = OPTIONS(TAKES_CONFIG, OPTION_TO, OPTION_TO_LOCATION, OPTION_AT, OPTION_CANCEL, OPTION_DRY_RUN,            \
+                     OPTION_TIMEOUT),                                                                                  \
     .run = run_switchover
 
-#define CHANGE(more)                                                                                                   \
+#define CHANGE(...)                                                                                                    \
     .args = "[QUERY]", .args_max = 1,                                                                                  \
-    .takes = TAKES(CONFIG_FILE) | TAKES(TO) | TAKES(DRY_RUN) | TAKES(CANCEL) | TAKES(NO_WAIT) | TAKES(TIMEOUT) |       \
-             TAKES(DBNAME) | TAKES(JSON) | TAKES_CHANGE | (more)
+    .takes = OPTIONS(OPTION_CONFIG_FILE, OPTION_TO, OPTION_DRY_RUN, OPTION_CANCEL, OPTION_NO_WAIT, OPTION_TIMEOUT,     \
+                     OPTION_DBNAME, OPTION_JSON, OPTION_NEW_BINDIR, OPTION_WITHOUT, OPTION_LOOK, OPTION_COMMIT,        \
+                     OPTION_FINISH, __VA_ARGS__)
 
 static const struct command top_commands[] = {
     { .name = "status",
       .topic = TOPIC_LOOK,
-      .takes = TAKES_CONFIG | TAKES(WATCH) | TAKES(NAGIOS) | TAKES(SURVIVABLE),
+      .takes = OPTIONS(TAKES_CONFIG, OPTION_WATCH, OPTION_NAGIOS, OPTION_SURVIVABLE),
       .brief = "show the state of the cluster, its problems and what is in progress",
       .more =
           "The exit status is 0 if the cluster accepts writes, no operation is in progress and no node has a problem.\n"
@@ -282,13 +287,13 @@ static const struct command top_commands[] = {
       .run = run_status },
     { .name = "why",
       .topic = TOPIC_LOOK,
-      .takes = TAKES_CONFIG,
+      .takes = OPTIONS(TAKES_CONFIG),
       .brief = "explain why a node is the primary, which one would be next, and what the loss of each host means",
       .more = "The answers come from the code that decides. Every user of this host may run it.",
       .run = run_why },
     { .name = "clusters",
       .topic = TOPIC_LOOK,
-      .takes = TAKES(JSON),
+      .takes = OPTIONS(OPTION_JSON),
       .brief = "show one row for each cluster of this host",
       .more =
           "The exit status is the worst of them: 0, 25 as for \"rmctl status\", or 27 if a daemon gives no status.\n"
@@ -298,7 +303,7 @@ static const struct command top_commands[] = {
       .topic = TOPIC_LOOK,
       .args = "[FILE]",
       .args_max = 1,
-      .takes = TAKES(CONFIG_FILE) | TAKES(FORCE),
+      .takes = OPTIONS(OPTION_CONFIG_FILE, OPTION_FORCE),
       .brief = "write an archive for a bug report, without passwords, keys and SQL text",
       .more = "It has this node's versions, settings, status, events and recent logs, and lists what could not be\n"
               "collected. It needs neither a majority nor a running daemon. FILE is a .tar.gz; by default it gets a\n"
@@ -306,8 +311,8 @@ static const struct command top_commands[] = {
       .run = run_report },
     { .name = "dsn",
       .topic = TOPIC_LOOK,
-      .takes = TAKES(CONFIG_FILE) | TAKES(USERNAME) | TAKES(DBNAME) | TAKES(READ_ONLY) | TAKES(URI) | TAKES(JDBC) |
-               TAKES(DRIVER) | TAKES(SILENCE) | TAKES(HOST) | TAKES(PORT),
+      .takes = OPTIONS(OPTION_CONFIG_FILE, OPTION_USERNAME, OPTION_DBNAME, OPTION_READ_ONLY, OPTION_URI, OPTION_JDBC,
+                       OPTION_DRIVER, OPTION_SILENCE, OPTION_HOST, OPTION_PORT),
       .brief = "print the connection string with which clients find the primary",
       .more = "It names all PostgreSQL nodes, and is the same on each node, witnesses included. With --read-only, "
               "clients\n"
@@ -326,7 +331,7 @@ static const struct command top_commands[] = {
     { .name = "propose-switchover", .topic = TOPIC_PLAN, SWITCHOVER, .brief = "the same as \"rmctl switchover\"" },
     { .name = "upgrade",
       .topic = TOPIC_PLAN,
-      CHANGE(TAKES(HOLD) | TAKES(MAX_PAUSE) | TAKES(ACCEPT) | TAKES(FORCE) | TAKES(UPDATE_EXTENSIONS)),
+      CHANGE(OPTION_HOLD, OPTION_MAX_PAUSE, OPTION_ACCEPT, OPTION_FORCE, OPTION_UPDATE_EXTENSIONS),
       .brief = "upgrade all nodes to another major version of PostgreSQL",
       .more = "--to 18 --dry-run checks each node, and says for how long writes will pause. The daemons do the work,\n"
               "and continue if this command ends: without an option it watches again. --accept takes what the checks\n"
@@ -334,8 +339,8 @@ static const struct command top_commands[] = {
       .run = run_upgrade },
     { .name = "restore",
       .topic = TOPIC_REPAIR,
-      CHANGE(TAKES(ON) | TAKES(FROM) | TAKES(BACKUP) | TAKES(TIMELINE) | TAKES(CONFIRM) | TAKES(ACCEPT_INCOMPLETE) |
-             TAKES(IMPORT) | TAKES(DRILL) | TAKES(AMCHECK) | TAKES(IF_PRIMARY)),
+      CHANGE(OPTION_ON, OPTION_FROM, OPTION_BACKUP, OPTION_TIMELINE, OPTION_CONFIRM, OPTION_ACCEPT_INCOMPLETE,
+             OPTION_IMPORT, OPTION_DRILL, OPTION_AMCHECK, OPTION_IF_PRIMARY),
       .brief = "restore the cluster's data to an earlier point in time (PITR)",
       .more = "--to takes a time, an LSN, the name of a restore point, or \"latest\". It recovers a separate copy,\n"
               "and does not touch production. --look queries the copy, and another --to changes its target.\n"
@@ -347,8 +352,8 @@ static const struct command top_commands[] = {
       .topic = TOPIC_PLAN,
       .args = "[NODE]",
       .args_max = 1,
-      .takes = TAKES_CONFIG | TAKES(ALL) | TAKES(PENDING) | TAKES(FORCE) | TAKES(AT) | TAKES(CANCEL) | TAKES(DRY_RUN) |
-               TAKES(TIMEOUT),
+      .takes = OPTIONS(TAKES_CONFIG, OPTION_ALL, OPTION_PENDING, OPTION_FORCE, OPTION_AT, OPTION_CANCEL, OPTION_DRY_RUN,
+                       OPTION_TIMEOUT),
       .brief = "restart PostgreSQL on a node, for settings that need it",
       .more =
           "Without NODE, it is this node. The primary stays the primary if it is back within 10 s. Otherwise\n"
@@ -360,21 +365,21 @@ static const struct command top_commands[] = {
       .run = run_restart },
     { .name = "pause",
       .topic = TOPIC_PLAN,
-      .takes = TAKES_CONFIG | TAKES(DRY_RUN),
+      .takes = OPTIONS(TAKES_CONFIG, OPTION_DRY_RUN),
       .brief = "pause automatic failover for maintenance",
       .run = run_pause },
     { .name = "unpause",
       .topic = TOPIC_PLAN,
-      .takes = TAKES_CONFIG | TAKES(DRY_RUN) | TAKES(TIMEOUT),
+      .takes = OPTIONS(TAKES_CONFIG, OPTION_DRY_RUN, OPTION_TIMEOUT),
       .brief = "end the pause",
       .run = run_unpause },
     { .name = "config", .topic = TOPIC_SET, .brief = "show and change settings", .children = config_commands },
     { .name = "hba", .topic = TOPIC_SET, .brief = "keep rules of pg_hba.conf on all nodes", .children = hba_commands },
     { .name = "init",
       .topic = TOPIC_NODES,
-      .takes = TAKES(JOIN) | TAKES(WITNESS) | TAKES(NODE_ID) | TAKES(NODE_NAME) | TAKES(ADDRESS) | TAKES(PGDATA) |
-               TAKES(FORCE) | TAKES(SUPERUSER) | TAKES(NEW_BINDIR) | TAKES(BINDIR) | TAKES(PORT) | TAKES(PEER_PORT) |
-               TAKES(OWNER),
+      .takes = OPTIONS(OPTION_JOIN, OPTION_WITNESS, OPTION_NODE_ID, OPTION_NODE_NAME, OPTION_ADDRESS, OPTION_PGDATA,
+                       OPTION_FORCE, OPTION_SUPERUSER, OPTION_NEW_BINDIR, OPTION_BINDIR, OPTION_PORT, OPTION_PEER_PORT,
+                       OPTION_OWNER),
       .brief = "prepare this host for a cluster, and write its raftmgr.conf",
       .more =
           "Run it as root. Without --join it prepares the first host, whose PostgreSQL keeps its data. It asks before "
@@ -401,7 +406,7 @@ static const struct command top_commands[] = {
       .args = "[FILE]",
       .args_max = 1,
       .takes =
-          TAKES(CONFIG_FILE) | TAKES(DRY_RUN) | TAKES(FORCE) | TAKES(TIMEOUT) | TAKES(SUPERUSER) | TAKES(PEER_PORT),
+          OPTIONS(OPTION_CONFIG_FILE, OPTION_DRY_RUN, OPTION_FORCE, OPTION_TIMEOUT, OPTION_SUPERUSER, OPTION_PEER_PORT),
       .brief = "move this node from repmgr to raftmgr, while PostgreSQL keeps running",
       .more = "FILE is the repmgr.conf of this node (/etc/repmgr.conf). Run it as root, on the primary first. It "
               "checks the\n"
@@ -415,7 +420,7 @@ static const struct command top_commands[] = {
       .topic = TOPIC_NODES,
       .args = "[DIRECTORY]",
       .args_max = 1,
-      .takes = TAKES(CONFIG_FILE) | TAKES(DRY_RUN),
+      .takes = OPTIONS(OPTION_CONFIG_FILE, OPTION_DRY_RUN),
       .brief = "let a server or a restored copy run without raftmgr",
       .more =
           "Without DIRECTORY, raftmgrd stops, and the running server of this node stays what it is. A witness leaves "

@@ -2,24 +2,24 @@
 #include "cli/tree.h"
 
 /* repmgr's commands connect to the other nodes by themselves. */
-#define A_CONNECTION (TAKES(HOST) | TAKES(PORT) | TAKES(USERNAME) | TAKES(DBNAME))
-#define TAKES_UNREGISTER (TAKES_CONFIG | TAKES(NODE_ID) | TAKES(NODE_NAME) | TAKES(DRY_RUN) | TAKES(TIMEOUT))
+#define A_CONNECTION OPTION_HOST, OPTION_PORT, OPTION_USERNAME, OPTION_DBNAME
+#define TAKES_UNREGISTER TAKES_CONFIG, OPTION_NODE_ID, OPTION_NODE_NAME, OPTION_DRY_RUN, OPTION_TIMEOUT
 
-#define TAKES_MATRIX (TAKES_CONFIG | TAKES(CSV) | TAKES(NODE_ID) | TAKES(NODE_NAME))
+#define TAKES_MATRIX TAKES_CONFIG, OPTION_CSV, OPTION_NODE_ID, OPTION_NODE_NAME
 #define CHECKS                                                                                                         \
-    (TAKES(CHECK_ARCHIVE) | TAKES(CHECK_DOWNSTREAM) | TAKES(CHECK_UPSTREAM) | TAKES(CHECK_LAG) | TAKES(CHECK_ROLE) |   \
-     TAKES(CHECK_SLOTS) | TAKES(CHECK_MISSING_SLOTS) | TAKES(CHECK_DAEMON) | TAKES(CHECK_DATA_DIRECTORY))
+    OPTION_CHECK_ARCHIVE, OPTION_CHECK_DOWNSTREAM, OPTION_CHECK_UPSTREAM, OPTION_CHECK_LAG, OPTION_CHECK_ROLE,         \
+        OPTION_CHECK_SLOTS, OPTION_CHECK_MISSING_SLOTS, OPTION_CHECK_DAEMON, OPTION_CHECK_DATA_DIRECTORY
 #define INTERNAL_CHECKS                                                                                                \
-    (TAKES(CHECK_CONNECTION) | TAKES(CHECK_REPLICATION) | TAKES(REMOTE_NODE_ID) | TAKES(CHECK_OWNER) |                 \
-     TAKES(HAS_PASSFILE))
+    OPTION_CHECK_CONNECTION, OPTION_CHECK_REPLICATION, OPTION_REMOTE_NODE_ID, OPTION_CHECK_OWNER, OPTION_HAS_PASSFILE
 /* repmgr has these two in the groups of primaries and standbys as well. */
 #define NODE_STATUS                                                                                                    \
-    .name = "status", .takes = TAKES_CONFIG | TAKES(CSV) | TAKES(SHUT_CLEANLY),                                        \
+    .name = "status", .takes = OPTIONS(TAKES_CONFIG, OPTION_CSV, OPTION_SHUT_CLEANLY),                                 \
     .brief = "show the state of this node and its server, as repmgr does",                                             \
     .more = "The exit status is 25 if there is an issue. Every user of this host may run it.", .run = run_node_status
 #define NODE_CHECK                                                                                                     \
-    .name = "check", .takes = TAKES_CONFIG | TAKES(CSV) | TAKES(NAGIOS) | TAKES(OPTFORMAT) | CHECKS | INTERNAL_CHECKS, \
-    .unneeded = TAKES(SUPERUSER), .brief = "check this node, for monitoring",                                          \
+    .name = "check",                                                                                                   \
+    .takes = OPTIONS(TAKES_CONFIG, OPTION_CSV, OPTION_NAGIOS, OPTION_OPTFORMAT, CHECKS, INTERNAL_CHECKS),              \
+    .unneeded = OPTIONS(OPTION_SUPERUSER), .brief = "check this node, for monitoring",                                 \
     .more =                                                                                                            \
         "Without a check, it makes all checks, and the exit status is 25 if one of them is not OK. With one check, "   \
         "the\nexit status is that of a Nagios plugin: 0 OK, 1 WARNING, 2 CRITICAL, 3 UNKNOWN. Every user of this "     \
@@ -29,8 +29,8 @@
 const struct command primary_commands[] = {
     { .name = "register",
       .topic = TOPIC_NODES,
-      .takes = TAKES_CONFIG | TAKES(FORCE) | TAKES(DRY_RUN) | TAKES(SUPERUSER),
-      .unneeded = TAKES(REPLUSER),
+      .takes = OPTIONS(TAKES_CONFIG, OPTION_FORCE, OPTION_DRY_RUN, OPTION_SUPERUSER),
+      .unneeded = OPTIONS(OPTION_REPLUSER),
       .brief = "create a cluster; the running PostgreSQL of this host becomes its primary",
       .more =
           "The daemon of this host must run, with an empty state directory and without \"join\" in its configuration.\n"
@@ -38,8 +38,8 @@ const struct command primary_commands[] = {
           "gives the role of conninfo the rights that it lacks.",
       .run = run_primary_register },
     { .name = "unregister",
-      .takes = TAKES_UNREGISTER,
-      .unneeded = TAKES(FORCE) | A_CONNECTION,
+      .takes = OPTIONS(TAKES_UNREGISTER),
+      .unneeded = OPTIONS(OPTION_FORCE, A_CONNECTION),
       .brief = "remove a former primary from the cluster",
       .more = "Refused for the present primary: switch over first. See \"rmctl member remove\".",
       .run = run_primary_unregister },
@@ -51,12 +51,12 @@ const struct command primary_commands[] = {
 const struct command standby_commands[] = {
     { .name = "clone",
       .topic = TOPIC_NODES,
-      .takes = TAKES(CONFIG_FILE) | TAKES(HOST) | TAKES(PORT) | TAKES(USERNAME) | TAKES(DBNAME) | TAKES(BINDIR) |
-               TAKES(REPLUSER) | TAKES(FAST) | TAKES(WALDIR) | TAKES(SET_ASIDE) | TAKES(FORGET_MOUNTS) |
-               TAKES(TABLESPACE) | TAKES(COPY_CONFIG) | TAKES(SUPERUSER) | TAKES(FORCE) | TAKES(DRY_RUN) |
-               TAKES(NO_UPSTREAM) | TAKES(NO_BARMAN) | TAKES(CONF_ONLY) | TAKES(VERIFY) | TAKES(APPLY_DELAY) |
-               TAKES(UPSTREAM_ID) | TAKES(UPSTREAM_CONNINFO),
-      .unneeded = TAKES(PGDATA),
+      .takes = OPTIONS(OPTION_CONFIG_FILE, OPTION_HOST, OPTION_PORT, OPTION_USERNAME, OPTION_DBNAME, OPTION_BINDIR,
+                       OPTION_REPLUSER, OPTION_FAST, OPTION_WALDIR, OPTION_SET_ASIDE, OPTION_FORGET_MOUNTS,
+                       OPTION_TABLESPACE, OPTION_COPY_CONFIG, OPTION_SUPERUSER, OPTION_FORCE, OPTION_DRY_RUN,
+                       OPTION_NO_UPSTREAM, OPTION_NO_BARMAN, OPTION_CONF_ONLY, OPTION_VERIFY, OPTION_APPLY_DELAY,
+                       OPTION_UPSTREAM_ID, OPTION_UPSTREAM_CONNINFO),
+      .unneeded = OPTIONS(OPTION_PGDATA),
       .brief = "copy the data of the primary or a standby into the data directory of this node",
       .more =
           "Connects to the server given by -h (or a connection string in -d); the daemon must not run. Creates the\n"
@@ -67,9 +67,9 @@ const struct command standby_commands[] = {
       .run = run_standby_clone },
     { .name = "register",
       .topic = TOPIC_NODES,
-      .takes = TAKES_CONFIG | TAKES(JOIN) | TAKES(FORCE) | TAKES(DRY_RUN) | TAKES(TIMEOUT) | TAKES(WAIT_START) |
-               TAKES(UPSTREAM_ID),
-      .unneeded = TAKES(REPLUSER) | TAKES(WAIT_SYNC) | A_CONNECTION,
+      .takes = OPTIONS(TAKES_CONFIG, OPTION_JOIN, OPTION_FORCE, OPTION_DRY_RUN, OPTION_TIMEOUT, OPTION_WAIT_START,
+                       OPTION_UPSTREAM_ID),
+      .unneeded = OPTIONS(OPTION_REPLUSER, OPTION_WAIT_SYNC, A_CONNECTION),
       .brief = "let this node vote and become primary",
       .more =
           "The daemon of this host must run and must have joined the cluster (setting \"join\"). --force registers a\n"
@@ -78,8 +78,8 @@ const struct command standby_commands[] = {
       .run = run_standby_register },
     { .name = "promote",
       .topic = TOPIC_REPAIR,
-      .takes = TAKES_CONFIG | TAKES(CONFIRM) | TAKES(DRY_RUN) | TAKES(TIMEOUT),
-      .unneeded = TAKES(FORCE) | TAKES(SIBLINGS),
+      .takes = OPTIONS(TAKES_CONFIG, OPTION_CONFIRM, OPTION_DRY_RUN, OPTION_TIMEOUT),
+      .unneeded = OPTIONS(OPTION_FORCE, OPTION_SIBLINGS),
       .brief = "make this node the primary where no failover does so by itself",
       .more = "While a majority of the members answers, the cluster fails over by itself. A standby with\n"
               "failover = manual or priority 0 takes part in a failover only by this command.\n"
@@ -87,25 +87,25 @@ const struct command standby_commands[] = {
               "With --confirm=CODE this node is promoted, and the missing nodes have to rejoin later.",
       .run = run_standby_promote },
     { .name = "follow",
-      .takes = TAKES_CONFIG | TAKES(DRY_RUN) | TAKES(WAIT) | TAKES(TIMEOUT) | TAKES(UPSTREAM_ID),
-      .unneeded = A_CONNECTION | TAKES(PGDATA),
+      .takes = OPTIONS(TAKES_CONFIG, OPTION_DRY_RUN, OPTION_WAIT, OPTION_TIMEOUT, OPTION_UPSTREAM_ID),
+      .unneeded = OPTIONS(A_CONNECTION, OPTION_PGDATA),
       .brief = "wait until this standby streams from its upstream",
       .more =
           "raftmgrd connects the standby by itself. The command shows what it does. --upstream-node-id changes the\n"
           "upstream permanently: the number of another standby, or that of the primary.",
       .run = run_standby_follow },
     { .name = "switchover",
-      .takes = TAKES_CONFIG | TAKES(DRY_RUN) | TAKES(TIMEOUT) | TAKES(FORCE_UNPAUSE),
-      .unneeded = TAKES(FORCE) | TAKES(ALWAYS_PROMOTE) | TAKES(FORCE_REWIND) | TAKES(SIBLINGS) | TAKES(NO_PAUSE) |
-                  TAKES(SUPERUSER),
+      .takes = OPTIONS(TAKES_CONFIG, OPTION_DRY_RUN, OPTION_TIMEOUT, OPTION_FORCE_UNPAUSE),
+      .unneeded = OPTIONS(OPTION_FORCE, OPTION_ALWAYS_PROMOTE, OPTION_FORCE_REWIND, OPTION_SIBLINGS, OPTION_NO_PAUSE,
+                          OPTION_SUPERUSER),
       .brief = "make this node the primary without losing data",
       .more = "The same as \"rmctl switchover NODE\" with the node of this host. If failover is paused, the "
               "pause\n"
               "ends for the switchover, and begins again after it, except with --repmgrd-force-unpause.",
       .run = run_standby_switchover },
     { .name = "unregister",
-      .takes = TAKES_UNREGISTER | TAKES(FORCE),
-      .unneeded = A_CONNECTION,
+      .takes = OPTIONS(TAKES_UNREGISTER, OPTION_FORCE),
+      .unneeded = OPTIONS(A_CONNECTION),
       .brief = "remove a standby from the cluster, and stop its PostgreSQL",
       .more = "Unlike repmgr, raftmgr stops the removed server, because its data grows old. So --force is needed while "
               "it\n"
@@ -119,20 +119,20 @@ const struct command standby_commands[] = {
 /* Both `service` and `daemon` have these in repmgr. */
 #define SERVICE_STATUS                                                                                                 \
     {                                                                                                                  \
-        .name = "status", .takes = TAKES_CONFIG | TAKES(CSV) | TAKES(COMPACT) | TAKES(DETAIL),                         \
+        .name = "status", .takes = OPTIONS(TAKES_CONFIG, OPTION_CSV, OPTION_COMPACT, OPTION_DETAIL),                   \
         .brief = "show the daemon of each node, as repmgr does",                                                       \
         .more = "The exit status is 0 even if a node has a problem. \"rmctl status\" says more.",                      \
         .run = run_service_status                                                                                      \
     }
 #define SERVICE_PAUSE                                                                                                  \
     {                                                                                                                  \
-        .name = "pause", .takes = TAKES_CONFIG | TAKES(DRY_RUN),                                                       \
+        .name = "pause", .takes = OPTIONS(TAKES_CONFIG, OPTION_DRY_RUN),                                               \
         .brief = "pause automatic failover for maintenance: \"rmctl pause\"", .run = run_pause                         \
     }
 #define SERVICE_UNPAUSE                                                                                                \
     {                                                                                                                  \
-        .name = "unpause", .takes = TAKES_CONFIG | TAKES(DRY_RUN), .brief = "end the pause: \"rmctl unpause\"",        \
-        .run = run_unpause                                                                                             \
+        .name = "unpause", .takes = OPTIONS(TAKES_CONFIG, OPTION_DRY_RUN),                                             \
+        .brief = "end the pause: \"rmctl unpause\"", .run = run_unpause                                                \
     }
 
 const struct command service_commands[] = {
@@ -142,18 +142,18 @@ const struct command service_commands[] = {
     END,
 };
 
-#define TAKES_DAEMON (TAKES(CONFIG_FILE) | TAKES(DRY_RUN) | TAKES(WAIT) | TAKES(NO_WAIT))
+#define TAKES_DAEMON OPTION_CONFIG_FILE, OPTION_DRY_RUN, OPTION_WAIT, OPTION_NO_WAIT
 
 const struct command daemon_commands[] = {
     { .name = "start",
-      .takes = TAKES_DAEMON,
+      .takes = OPTIONS(TAKES_DAEMON),
       .brief = "start raftmgrd on this host",
       .more =
           "It runs repmgrd_service_start_command of raftmgr.conf, or \"systemctl start raftmgrd\", and waits 15 s for "
           "an answer.",
       .run = run_daemon_start },
     { .name = "stop",
-      .takes = TAKES_DAEMON | TAKES(FORCE),
+      .takes = OPTIONS(TAKES_DAEMON, OPTION_FORCE),
       .brief = "stop raftmgrd on this host; PostgreSQL keeps running",
       .more =
           "Refused if another node would take over, or if the primary would be stopped: run \"rmctl service pause\" "
@@ -169,16 +169,16 @@ const struct command daemon_commands[] = {
 const struct command witness_commands[] = {
     { .name = "register",
       .topic = TOPIC_NODES,
-      .takes = TAKES_CONFIG | TAKES(JOIN) | TAKES(FORCE) | TAKES(DRY_RUN) | TAKES(TIMEOUT),
-      .unneeded = TAKES(SUPERUSER) | A_CONNECTION,
+      .takes = OPTIONS(TAKES_CONFIG, OPTION_JOIN, OPTION_FORCE, OPTION_DRY_RUN, OPTION_TIMEOUT),
+      .unneeded = OPTIONS(OPTION_SUPERUSER, A_CONNECTION),
       .brief = "let this witness vote",
       .more =
           "The daemon of this host must run and must have joined the cluster (setting \"join\"). --force registers a\n"
           "witness again, for example after it has lost its state directory.",
       .run = run_witness_register },
     { .name = "unregister",
-      .takes = TAKES_UNREGISTER,
-      .unneeded = TAKES(FORCE) | A_CONNECTION,
+      .takes = OPTIONS(TAKES_UNREGISTER),
+      .unneeded = OPTIONS(OPTION_FORCE, A_CONNECTION),
       .brief = "remove a witness from the cluster",
       .more = "Without --node-id, the witness of this host is removed. See \"rmctl member remove\".",
       .run = run_witness_unregister },
@@ -195,8 +195,8 @@ const struct command node_commands[] = {
       .args = "NODE",
       .args_min = 1,
       .args_max = 1,
-      .takes = TAKES(CONFIRM) | TAKES_CONFIG | TAKES(DRY_RUN) | TAKES(NO_WAIT) | TAKES(TIMEOUT) | TAKES(FORCE) |
-               TAKES(CANCEL) | TAKES(DISCARD) | TAKES(SET_ASIDE) | TAKES(FORGET_MOUNTS),
+      .takes = OPTIONS(OPTION_CONFIRM, TAKES_CONFIG, OPTION_DRY_RUN, OPTION_NO_WAIT, OPTION_TIMEOUT, OPTION_FORCE,
+                       OPTION_CANCEL, OPTION_DISCARD, OPTION_SET_ASIDE, OPTION_FORGET_MOUNTS),
       .brief = "rebuild a standby from a new base backup, on any host",
       .more =
           "The node's raftmgrd does it, in each state of its data, and continues if this command ends. The node\n"
@@ -208,37 +208,37 @@ const struct command node_commands[] = {
       .topic = TOPIC_REPAIR,
       .args = "[NODE]",
       .args_max = 1,
-      .takes = TAKES(CONFIRM) | TAKES_CONFIG | TAKES(DRY_RUN) | TAKES(TIMEOUT) | TAKES(FORCE) | TAKES(ALL),
+      .takes = OPTIONS(OPTION_CONFIRM, TAKES_CONFIG, OPTION_DRY_RUN, OPTION_TIMEOUT, OPTION_FORCE, OPTION_ALL),
       .brief = "remove the old data that clones have kept",
       .more = "--all also removes the WAL that rewinds have saved: the only copy of commits that a failover lost.\n"
               "--force removes it from a node that does not stream; without NODE it then needs no raftmgrd.",
       .run = run_node_cleanup },
     { .name = "forget",
       .topic = TOPIC_REPAIR,
-      .takes = TAKES(CONFIG_FILE) | TAKES(FORCE),
+      .takes = OPTIONS(OPTION_CONFIG_FILE, OPTION_FORCE),
       .brief = "set this node's state aside, so that it can join or create a cluster",
       .more = "raftmgrd must be stopped. The data stays. The node loses its vote and its key, and needs an invitation\n"
               "or the secret to join. --force continues after an unfinished clone or rewind.",
       .run = run_node_forget },
     { .name = "rejoin",
-      .takes =
-          TAKES_CONFIG | TAKES(DRY_RUN) | TAKES(TIMEOUT) | TAKES(NO_WAIT) | TAKES(FORCE_REWIND) | TAKES(CONFIG_FILES),
-      .unneeded = A_CONNECTION | TAKES(CONFIG_ARCHIVE),
+      .takes = OPTIONS(TAKES_CONFIG, OPTION_DRY_RUN, OPTION_TIMEOUT, OPTION_NO_WAIT, OPTION_FORCE_REWIND,
+                       OPTION_CONFIG_FILES),
+      .unneeded = OPTIONS(A_CONNECTION, OPTION_CONFIG_ARCHIVE),
       .brief = "wait until this node is a standby again",
       .more =
           "It starts raftmgrd if necessary. raftmgrd rewinds or clones the node by itself, as the setting \"rejoin\" "
           "allows.",
       .run = run_node_rejoin },
     { .name = "service",
-      .takes = TAKES_CONFIG | TAKES(ACTION) | TAKES(LIST_ACTIONS) | TAKES(DRY_RUN) | TAKES(TIMEOUT) | TAKES(FORCE),
-      .unneeded = TAKES(CHECKPOINT) | TAKES(PGDATA) | TAKES(SUPERUSER),
+      .takes = OPTIONS(TAKES_CONFIG, OPTION_ACTION, OPTION_LIST_ACTIONS, OPTION_DRY_RUN, OPTION_TIMEOUT, OPTION_FORCE),
+      .unneeded = OPTIONS(OPTION_CHECKPOINT, OPTION_PGDATA, OPTION_SUPERUSER),
       .brief = "start, stop, restart, reload or promote PostgreSQL on this host",
       .more =
           "stop: another node becomes primary first, and raftmgrd is stopped too. promote: a switchover to this node.",
       .run = run_node_service },
     { .name = "claim",
       .topic = TOPIC_NODES,
-      .takes = TAKES(CONFIG_FILE),
+      .takes = OPTIONS(OPTION_CONFIG_FILE),
       .brief = "take the running server out of the distribution's unit",
       .more = "An upgrade of PostgreSQL's package then does not stop it. It needs root. A registration by root does it "
               "too.",
@@ -248,14 +248,14 @@ const struct command node_commands[] = {
 
 const struct command cluster_commands[] = {
     { .name = "show",
-      .takes = TAKES_CONFIG | TAKES(CSV) | TAKES(COMPACT),
-      .unneeded = A_CONNECTION,
+      .takes = OPTIONS(TAKES_CONFIG, OPTION_CSV, OPTION_COMPACT),
+      .unneeded = OPTIONS(A_CONNECTION),
       .brief = "list the registered nodes, as repmgr does",
       .more = "The exit status is 25 if a node has a problem.",
       .run = run_cluster_show },
     { .name = "matrix",
-      .takes = TAKES_MATRIX,
-      .unneeded = A_CONNECTION,
+      .takes = OPTIONS(TAKES_MATRIX),
+      .unneeded = OPTIONS(A_CONNECTION),
       .brief = "show which nodes reach which others",
       .more = "* reached, x not reached, ? unknown, because this node does not reach the node of the row. The exit "
               "status is "
@@ -263,23 +263,23 @@ const struct command cluster_commands[] = {
               "unless all nodes reach each other.",
       .run = run_cluster_matrix },
     { .name = "crosscheck",
-      .takes = TAKES_MATRIX,
-      .unneeded = A_CONNECTION,
+      .takes = OPTIONS(TAKES_MATRIX),
+      .unneeded = OPTIONS(A_CONNECTION),
       .brief = "the same, with the rows of unreachable nodes that other nodes still reach",
       .run = run_cluster_crosscheck },
     { .name = "event",
       .topic = TOPIC_LOOK,
       .alias = "events",
-      .takes = TAKES_CONFIG | TAKES(CSV) | TAKES(COMPACT) | TAKES(LIMIT) | TAKES(ALL) | TAKES(EVENT) | TAKES(NODE_ID) |
-               TAKES(NODE_NAME),
+      .takes = OPTIONS(TAKES_CONFIG, OPTION_CSV, OPTION_COMPACT, OPTION_LIMIT, OPTION_ALL, OPTION_EVENT, OPTION_NODE_ID,
+                       OPTION_NODE_NAME),
       .brief = "list events, the newest first",
       .more = "The cluster keeps the newest 32 events. If these do not fill the request, rmctl adds those of the table "
               "repmgr.events, also the events that repmgr wrote. For that, this user must be able to connect to "
               "PostgreSQL.",
       .run = run_cluster_event },
     { .name = "cleanup",
-      .takes = TAKES_CONFIG | TAKES(KEEP_HISTORY) | TAKES(NODE_ID) | TAKES(DRY_RUN),
-      .unneeded = A_CONNECTION,
+      .takes = OPTIONS(TAKES_CONFIG, OPTION_KEEP_HISTORY, OPTION_NODE_ID, OPTION_DRY_RUN),
+      .unneeded = OPTIONS(A_CONNECTION),
       .brief = "delete old rows of repmgr.monitoring_history",
       .more = "Without -k, all rows are deleted. With --node-id, only those of this standby. Runs on each node.",
       .run = run_cluster_cleanup },

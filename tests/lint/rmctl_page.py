@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-"""rmctl_page.py RMCTL - rmctl(1) has the commands and options of `rmctl --help`.
+"""rmctl_page.py RMCTL - rmctl(1) has the commands and options of `rmctl --help --all`.
 
 Each command has a subsection that lists exactly its own options, and has an example.
 """
@@ -37,7 +37,7 @@ def faults(rmctl):
     description, *subsections = PAGE.read_text(encoding="utf-8").split("\n.Ss ")
     entries = {command: text for text in subsections
                for command in re.findall(r"(?:^|, )(?:rmctl )?([a-z-]+(?: [a-z][a-z-]*)?)", text.partition("\n")[0])}
-    overview = help_of(rmctl)
+    overview = help_of(rmctl, "--all")
     commands = re.findall(r"^  ([a-z][a-z-]*(?: [a-z-]+)?)  ", overview, re.M)
     common = options_of(overview)
 

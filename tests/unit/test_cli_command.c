@@ -149,7 +149,7 @@ static void foreign_options(void)
     expect_refusal("cluster event --watch", "does not take --watch");
     /* repmgr passes over its own options, and would unregister the node for real. */
     expect_command("cluster show --limit=2 --nagios -F", "rmctl cluster show");
-    CU_ASSERT(cli.ignored == (TAKES(LIMIT) | TAKES(NAGIOS) | TAKES(FORCE)));
+    CU_ASSERT(cli.ignored[OPTION_LIMIT] && cli.ignored[OPTION_NAGIOS] && cli.ignored[OPTION_FORCE]);
     expect_refusal("service pause --dry-run --confirm=x", "does not take --confirm");
     expect_refusal("cluster event --dry-run", "does not take --dry-run");
     expect_refusal("cluster show --dump-config", "does not take --dump-config");
@@ -232,22 +232,57 @@ static void help_by_task(void)
     free(text);
 }
 
-static option_set options_below(const struct command *command)
+static bool is_known_below(const struct command *command, int id)
 {
-    option_set known = command->takes | command->unneeded;
-
     for (const struct command *child = command->children; child && child->name; child++)
-        known |= options_below(child);
-    return known;
+        if (is_known_below(child, id))
+            return true;
+    return command_takes(command, id) || command_has_no_use_for(command, id);
 }
 
 static void no_option_without_a_command(void)
 {
-    option_set only_of_repmgr = UNNEEDED_ALWAYS | TAKES(RECEIVER_OFF) | TAKES(RECEIVER_ON) | TAKES(DUMP_CONFIG);
-    option_set known = options_below(&command_top) | TAKES_ALWAYS | only_of_repmgr;
+    for (int id = 0; id < OPTION_COUNT; id++)
+        if (!option_is_in(id, OPTIONS(OPTION_RECEIVER_OFF, OPTION_RECEIVER_ON, OPTION_DUMP_CONFIG)))
+            CU_ASSERT_STRING_EQUAL(is_known_below(&command_top, id) ? "" : command_option_name(id), "");
+}
 
-    for (unsigned id = 0; id < OPTION_COUNT; id++)
-        CU_ASSERT_EQUAL(known >> id & 1 ? OPTION_COUNT : id, OPTION_COUNT);
+static void options_that_steer(void)
+{
+    expect_refusal("standby switchover --on node3", "does not take --on");
+    expect_refusal("standby promote --on node3", "does not take --on");
+    expect_refusal("standby switchover --hold", "does not take --hold");
+    expect_refusal("standby clone --from node3", "does not take --from");
+    expect_refusal("witness register --untrusted", "does not take --untrusted");
+    expect_refusal("node service --action=restart --if-primary", "does not take --if-primary");
+    expect_refusal("node check --on node3", "does not take --on");
+    expect_command("cluster show --on node3 --hold", "rmctl cluster show");
+    CU_ASSERT(cli.ignored[OPTION_ON] && cli.ignored[OPTION_HOLD]);
+    expect_command("standby switchover --driver jdbc", "rmctl standby switchover");
+    CU_ASSERT(cli.ignored[OPTION_DRIVER] && !cli.ignored[OPTION_ON]);
+}
+
+static void short_help(void)
+{
+    char *text = NULL;
+    size_t size = 0;
+    int lines = 0;
+    FILE *out = open_memstream(&text, &size);
+
+    CU_ASSERT_PTR_NOT_NULL_FATAL(out);
+    command_short_help(out);
+    CU_ASSERT_EQUAL(fclose(out), 0);
+    CU_ASSERT_PTR_NOT_NULL(strstr(text, "rmctl --help --all"));
+    for (char *rest = text, *line; (line = strsep(&rest, "\n")); lines++) {
+        CU_ASSERT(strlen(line) < 80);
+        char *gap = line[0] == ' ' ? strstr(line + 2, "  ") : NULL;
+        if (gap) {
+            *gap = '\0';
+            CU_ASSERT_PTR_NOT_NULL(command_find(line + 2));
+        }
+    }
+    CU_ASSERT(lines < 24);
+    free(text);
 }
 
 /* The completion of the shells skips the values of options when it looks for the command. */
@@ -268,6 +303,8 @@ static const struct unit_test tests[] = {
     { "each word of repmgr exists, or names another one", words_of_repmgr },
     { "each usage error has its own message", wrong_use },
     { "a command refuses the options of others", foreign_options },
+    { "an option is not ignored if the result would be wrong", options_that_steer },
+    { "the short help fits on a screen, and its commands exist", short_help },
     { "help and version go before everything", help_wanted },
     { "every command has a help", help_of_all },
     { "every option belongs to a command", no_option_without_a_command },

@@ -92,7 +92,8 @@ static void expect_option_of(const char *command, const char *option, const char
     if (!command_find(command))
         return; /* the answer to the command counts */
     (void)snprintf(name, sizeof name, "%s --%s", command, option);
-    expect(parses(command, option, value) && !cli.ignored, name, "take it, or accept it as unneeded (tree.c)");
+    expect(parses(command, option, value) && !memchr(cli.ignored, true, sizeof cli.ignored), name,
+           "take it, or accept it as unneeded (tree.c)");
 }
 
 static void expect_option(const char *option, const char *value, const char *commands)
@@ -126,9 +127,8 @@ static void unneeded_options(void)
 {
     for (const struct repmgr_row *row = repmgr_actions; row->name; row++) {
         const struct command *command = command_find(row->name);
-        option_set unneeded = command ? command->unneeded | UNNEEDED_ALWAYS : 0;
         for (int id = 0; id < OPTION_COUNT; id++)
-            if (unneeded & (option_set)1 << id)
+            if (command && command_has_no_use_for(command, id))
                 expect(repmgr_why_unneeded(id) && id != OPTION_DRY_RUN, command_option_name(id),
                        "UNNEEDED in src/cli/repmgr.def has to say why it is not needed");
     }

@@ -57,7 +57,7 @@ static int daemon_ask_harm(struct cli *cli, const char **ret_harm, struct err *e
 
 static int daemon_check_options(struct cli *cli, struct err *err)
 {
-    if (cli->options.no_wait && cli->options.given & TAKES(WAIT))
+    if (cli->options.no_wait && cli->options.given[OPTION_WAIT])
         return err_set(err, ERR_USAGE, "--wait and --no-wait cannot be used together");
     return cli_load_settings(cli, err);
 }

@@ -19,11 +19,11 @@
 #include "cli/say.h"
 #include "core/losses.h"
 
-#define STEPS (TAKES(TO) | TAKES(LOOK) | TAKES(COMMIT) | TAKES(CANCEL) | TAKES(FINISH) | TAKES(DRILL))
-#define OF_DRILL (TAKES(DRILL) | TAKES(AMCHECK) | TAKES(IF_PRIMARY))
-#define OF_OPENING                                                                                                     \
-    (TAKES(NEW_BINDIR) | TAKES(HOLD) | TAKES(MAX_PAUSE) | TAKES(ACCEPT) | TAKES(FORCE) | TAKES(UPDATE_EXTENSIONS) |    \
-     TAKES(ON) | TAKES(FROM) | TAKES(BACKUP) | TAKES(TIMELINE) | TAKES(IMPORT))
+#define STEPS OPTIONS(OPTION_TO, OPTION_LOOK, OPTION_COMMIT, OPTION_CANCEL, OPTION_FINISH, OPTION_DRILL)
+#define NEED_TO_OR_DRILL OPTIONS(OPTION_ON, OPTION_BACKUP, OPTION_NEW_BINDIR)
+#define NEED_TO                                                                                                        \
+    OPTIONS(OPTION_HOLD, OPTION_MAX_PAUSE, OPTION_ACCEPT, OPTION_FORCE, OPTION_UPDATE_EXTENSIONS, OPTION_FROM,         \
+            OPTION_TIMELINE, OPTION_IMPORT)
 
 static const char *or_empty(const char *text)
 {
@@ -33,15 +33,17 @@ static const char *or_empty(const char *text)
 static int change_check_options(const struct cli *cli, struct err *err)
 {
     const struct options *options = &cli->options;
-    option_set steps = options->given & STEPS;
+    int steps = options_count_given(options, STEPS);
 
-    if (steps & (steps - 1))
+    if (steps > 1)
         return err_set(err, ERR_USAGE, "give only one of --to, --look, --commit, --cancel, --finish and --drill");
-    if ((options->given & OF_DRILL && !options->drill) || (options->accept_incomplete && !options->commit))
+    if (((options->amcheck || options->if_primary) && !options->drill) ||
+        (options->accept_incomplete && !options->commit))
         return err_set(err, ERR_USAGE,
                        "--amcheck and --if-primary need --drill, and --accept-incomplete needs --commit");
-    option_set allowed = options->drill ? TAKES(ON) | TAKES(BACKUP) | TAKES(NEW_BINDIR) : 0;
-    if (!options->to && (options->given & OF_OPENING & ~allowed || (options->dry_run && !(steps & ~TAKES(LOOK)))))
+    bool needs_to = options_count_given(options, NEED_TO) > 0 ||
+                    (!options->drill && options_count_given(options, NEED_TO_OR_DRILL) > 0);
+    if (!options->to && (needs_to || (options->dry_run && (steps == 0 || options->look))))
         return err_set(err, ERR_USAGE, "these options need --to");
     if ((options->code && !options->commit) || (options->without && !options->to && !options->commit))
         return err_set(err, ERR_USAGE, "--confirm needs --commit, and --without needs that or --to");
@@ -237,7 +239,7 @@ static int change_run(struct cli *cli, enum change_kind kind, struct err *err)
         restore_warn_of_finish(cli);
     if (options->look)
         return change_look(cli, kind, err);
-    if (!(options->given & STEPS))
+    if (options_count_given(options, STEPS) == 0)
         return change_watch(cli, kind, 0, err);
     failed = change_order(cli, kind, &number, err);
     if (failed || number == 0)

@@ -291,7 +291,7 @@ int change_watch(struct cli *cli, enum change_kind kind, int64_t number, struct 
     const struct watch *watch = &watching.watch;
     const char *name = change_kind_name(kind);
 
-    (void)await_status(cli, cli->options.given & TAKES(TIMEOUT) ? cli->options.timeout_s : FOLLOW_S, watch_has_ended,
+    (void)await_status(cli, cli->options.given[OPTION_TIMEOUT] ? cli->options.timeout_s : FOLLOW_S, watch_has_ended,
                        &watching);
     switch (watch->ending) {
     case ENDED:

@@ -87,7 +87,7 @@ static int order_give(struct cli *cli, const char *request, json_t *arguments, s
     if (watch->number == 0 || options->cancel || (options->no_wait && !options->dry_run))
         return 0;
     watch->answered_us = clock_boot_us();
-    (void)await_status(cli, options->dry_run || options->given & TAKES(TIMEOUT) ? options->timeout_s : FOLLOW_S,
+    (void)await_status(cli, options->dry_run || options->given[OPTION_TIMEOUT] ? options->timeout_s : FOLLOW_S,
                        order_has_ended, watch);
     if (watch->ended)
         return watch->error[0] ? err_set(err, ERR_REFUSED, "node \"%s\": %s", watch->name, watch->error) : 0;

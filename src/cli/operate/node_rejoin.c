@@ -104,7 +104,7 @@ static int follow_set_upstream(struct cli *cli, struct err *err)
 int run_standby_follow(struct cli *cli, struct err *err)
 {
     const struct options *options = &cli->options;
-    int32_t wait_s = options->given & TAKES(WAIT) ? options->wait_s : options->timeout_s;
+    int32_t wait_s = options->given[OPTION_WAIT] ? options->wait_s : options->timeout_s;
     struct rejoin_wait wait = { .wanted = options->dry_run ? 0 : options->upstream_id };
 
     int failed = rejoin_check_node(cli, err);
@@ -144,7 +144,7 @@ static void rejoin_explain_files(const char *files)
 
 static void rejoin_explain_rewind(const struct cli *cli)
 {
-    if (!(cli->options.given & TAKES(FORCE_REWIND)))
+    if (!cli->options.given[OPTION_FORCE_REWIND])
         return;
     if (cli->settings.rejoin == REJOIN_FOLLOW)
         say(SAY_WARNING, "pg_rewind stays forbidden: set rejoin = rewind in '%s', and restart raftmgrd",

@@ -92,7 +92,7 @@ int run_standby_promote(struct cli *cli, struct err *err)
 int run_member_take_back(struct cli *cli, struct err *err)
 {
     const struct options *options = &cli->options;
-    int limit_s = options->code && !(options->given & TAKES(TIMEOUT)) ? TAKE_BACK_S : options->timeout_s;
+    int limit_s = options->code && !options->given[OPTION_TIMEOUT] ? TAKE_BACK_S : options->timeout_s;
     json_auto_t *result = NULL;
     json_t *arguments = json_pack("{s:s*, s:b, s:i}", "confirm", options->code, "dry_run", options->dry_run,
                                   "timeout_ms", limit_s * 1000);

@@ -217,7 +217,7 @@ int run_cluster_event(struct cli *cli, struct err *err)
     const struct options *options = &cli->options;
     const struct event_table_filter filter = {
         /* As in repmgr, --limit takes precedence over --all. */
-        .limit = options->all && !(options->given & TAKES(LIMIT)) ? 0 : options->limit,
+        .limit = options->all && !options->given[OPTION_LIMIT] ? 0 : options->limit,
         .node_id = options->node_id,
         .node_name = options->node_name ? options->node_name : "",
         .event = options->event ? options->event : "",

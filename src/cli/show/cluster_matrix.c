@@ -88,11 +88,11 @@ static int matrix_find_node(const struct matrix *matrix, const struct options *o
                             struct err *err)
 {
     *ret_id = 0;
-    if (!(options->given & (TAKES(NODE_ID) | TAKES(NODE_NAME))))
+    if (!options->given[OPTION_NODE_ID] && !options->given[OPTION_NODE_NAME])
         return 0;
     for (uint32_t i = 0; i < matrix->count; i++)
-        if (options->given & TAKES(NODE_ID) ? matrix->node_ids[i] == options->node_id
-                                            : strcmp(matrix->names[i], options->node_name) == 0)
+        if (options->given[OPTION_NODE_ID] ? matrix->node_ids[i] == options->node_id
+                                           : strcmp(matrix->names[i], options->node_name) == 0)
             *ret_id = matrix->node_ids[i];
     return *ret_id ? 0 : err_set(err, ERR_NOT_FOUND, "there is no such node");
 }

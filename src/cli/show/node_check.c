@@ -115,7 +115,7 @@ int run_node_check(struct cli *cli, struct err *err)
     if (options->has_passfile)
         return 0; /* libpq knows password files since PostgreSQL 10 */
     for (const struct check_kind *kind = check_kinds; kind->name; kind++) {
-        if (!(options->given & (option_set)1 << kind->option))
+        if (!options->given[kind->option])
             continue;
         if (wanted)
             return err_set(err, ERR_USAGE, "only one of --%s and --%s can be used", wanted->name, kind->name);

@@ -34,7 +34,7 @@ static int show_for_nagios(struct cli *cli)
 int run_status(struct cli *cli, struct err *err)
 {
     bool terminal = isatty(STDOUT_FILENO) && !cli->options.json;
-    bool repeats = cli->options.given & TAKES(WATCH);
+    bool repeats = cli->options.given[OPTION_WATCH];
 
     if (cli->options.nagios && (cli->options.json || repeats))
         return err_set(err, ERR_USAGE, "--nagios cannot be used with --json or --watch");
