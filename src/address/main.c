@@ -21,6 +21,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/host_cluster.h"
+#include "base/our_file.h"
 #include "base/path.h"
 #include "base/state_file.h"
 #include "base/text.h"
@@ -57,7 +58,7 @@ static void follow_data(const char *path)
 
     if (holder.postmaster >= 0 || server_runs(settings.data_directory))
         return;
-    if (state_file_read(path_of("%s/generation", settings.state_directory).text, &text, NULL) == 0 &&
+    if (state_file_read(our_file_path(OUR_FILE_GENERATION, settings.state_directory).text, &text, NULL) == 0 &&
         state_file_text(&text, "data_directory", moved, sizeof moved) && server_runs(moved))
         (void)text_copy(settings.data_directory, sizeof settings.data_directory, moved);
     else if (read_settings(path, &fresh, &err) == 0 && server_runs(fresh.data_directory))

@@ -2,6 +2,7 @@
 #include "base/relay_socket.h"
 
 #include "base/file.h"
+#include "base/our_file.h"
 #include "base/path.h"
 
 #include <errno.h>
@@ -37,7 +38,7 @@ static int relay_socket_open(const struct path *path, int flags, struct sockaddr
 
 static struct path relay_socket_path(const char *runtime_directory, int32_t own_id)
 {
-    return path_of("%s/relay-%" PRId32 ".sock", runtime_directory, own_id);
+    return our_file_numbered(OUR_FILE_RELAY_SOCK, runtime_directory, own_id);
 }
 
 int relay_socket_listen(const char *runtime_directory, int32_t own_id, struct err *err)

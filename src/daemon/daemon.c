@@ -5,6 +5,7 @@
 #include "daemon/membership/state_aside.h"
 
 #include "base/clock.h"
+#include "base/our_file.h"
 #include "base/rand.h"
 #include "core/member_settings.h"
 #include "daemon/common/event_log.h"
@@ -63,7 +64,7 @@ static void end_detach(struct daemon *daemon)
         return;
     daemon->detach_checked = cluster->pause_version + cluster->primary.permitted_at;
     /* It is in /run: no disk can delay this. */
-    (void)file_drop(path_of("%s/detach", daemon->settings.runtime_directory).text, NULL);
+    (void)file_drop(our_file_path(OUR_FILE_DETACH, daemon->settings.runtime_directory).text, NULL);
 }
 
 static void note_policy(struct daemon *daemon)

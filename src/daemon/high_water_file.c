@@ -11,6 +11,7 @@
 
 #include "base/crc.h"
 #include "base/file.h"
+#include "base/our_file.h"
 #include "base/state_file.h"
 #include "daemon/priority.h"
 
@@ -29,7 +30,7 @@ static struct {
 
 static struct path high_water_file_path(const char *state_directory)
 {
-    return path_of("%s/high-water", state_directory);
+    return our_file_path(OUR_FILE_HIGH_WATER, state_directory);
 }
 
 struct high_water high_water_file_read(const char *state_directory)

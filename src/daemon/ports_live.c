@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/our_file.h"
 #include "base/rand.h"
 #include "core/log/apply.h"
 #include "core/log/codec.h"
@@ -189,7 +190,7 @@ static void port_guard(void *ctx, enum guard_wish wish, int64_t kill_at_us, int6
 
 static struct path pause_note_path(const struct daemon *daemon)
 {
-    return path_of("%s/paused-%d", daemon->settings.runtime_directory, daemon->settings.node_id);
+    return our_file_numbered(OUR_FILE_PAUSED, daemon->settings.runtime_directory, daemon->settings.node_id);
 }
 
 bool live_pause_is_noted(const struct daemon *daemon)

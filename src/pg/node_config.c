@@ -9,6 +9,7 @@
 #include "base/exposed.h"
 #include "base/file.h"
 #include "base/host_cluster.h"
+#include "base/our_file.h"
 #include "base/secret.h"
 #include "base/text.h"
 #include "pg/files/generation_file.h"
@@ -60,7 +61,7 @@ static bool node_config_read_file_literally(const char *path, struct settings *r
     reader->literal = true;
     bool read = ini_load_literally(path, settings_accept, reader, &err) == 0 && settings_finish(reader, &err) == 0;
     free(reader);
-    return read && (access(path_of("%s/member", ret->state_directory).text, F_OK) == 0 || errno == EACCES);
+    return read && (access(our_file_path(OUR_FILE_MEMBER, ret->state_directory).text, F_OK) == 0 || errno == EACCES);
 }
 
 bool node_config_read_literally(const char *path, struct settings *ret)

@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/our_file.h"
 #include "base/path.h"
 #include "base/text.h"
 #include "base/writable.h"
@@ -23,7 +24,7 @@ static uid_t host_find_user(const struct settings *settings)
                                   settings->state_directory, settings->secret_file, settings->tls_key_file };
     struct stat found;
 
-    const struct path member = path_of("%s/member", settings->state_directory);
+    const struct path member = our_file_path(OUR_FILE_MEMBER, settings->state_directory);
     if (lstat(member.text, &found) == 0 && (found.st_uid != 0 || settings->node_kind != NODE_DATA))
         return found.st_uid;
     for (size_t i = 0; i < ARRAY_LEN(owned); i++)

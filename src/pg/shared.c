@@ -6,6 +6,7 @@
  * with its last configuration then (files/shared_file.h).
  */
 #include "base/file.h"
+#include "base/our_file.h"
 #include "base/text.h"
 #include "pg/adapter.h"
 #include "pg/files/cluster_file.h"
@@ -71,7 +72,7 @@ const struct login_rules *pg_read_rules(struct pg *pg)
 
 static struct path parameter_trial_path(const struct pg *pg)
 {
-    return path_of("%s/parameter-%" PRId32 ".conf", pg->config.runtime_directory, pg->config.node_id);
+    return our_file_numbered(OUR_FILE_PARAMETER_CONF, pg->config.runtime_directory, pg->config.node_id);
 }
 
 /* The present configuration, and the new values behind it. */

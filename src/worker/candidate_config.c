@@ -6,6 +6,7 @@
  */
 
 #include "base/file.h"
+#include "base/our_file.h"
 #include "base/shell.h"
 #include "base/text.h"
 #include "pg/connections/server_signal.h"
@@ -285,7 +286,7 @@ int candidate_write_config(const struct work *work, const struct places *places,
 
 struct path candidate_socket_directory(const struct work *work)
 {
-    return path_of("%s/candidate-%" PRId32, work->config.runtime_directory, work->config.node_id);
+    return our_file_numbered(OUR_FILE_CANDIDATE, work->config.runtime_directory, work->config.node_id);
 }
 
 int candidate_put_file(const struct places *places, const char *name, const void *bytes, size_t length, struct err *err)

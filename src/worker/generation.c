@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/our_file.h"
 #include "base/state_file.h"
 #include "base/text.h"
 #include "base/tree.h"
@@ -152,7 +153,7 @@ static int switch_set_aside(const struct work *work, const struct layout *layout
 
 static int switch_write_links(const struct work *work, const struct layout *layout, struct err *err)
 {
-    const struct path path = path_of("%s/links", work->config.state_directory);
+    const struct path path = our_file_path(OUR_FILE_LINKS, work->config.state_directory);
     char text[SETTING_TEXT_SIZE] = "";
     size_t used = 0;
 
@@ -164,23 +165,21 @@ static int switch_write_links(const struct work *work, const struct layout *layo
     return used > 0 || file_exists(path.text) ? state_file_write(path.text, text, NULL, err) : 0;
 }
 
-/* `slots` stays, since the candidate has the same physical slots. So do `groups`, `volumes` and `diverged`. */
+/* Removes what describes the old data. */
 static int switch_forget(const struct work *work, const struct layout *layout, struct err *err)
 {
-    static const char *const of_state[] = { "archive",    "backup-label", "signed",    "clone-places",
-                                            "rewind-wal", "rewind-again", "unfinished" };
-    static const char *const of_runtime[] = { "rewound", "rewind-again", "foreign-timeline", "start-error",
-                                              "fence-error" };
     const struct pg_config *config = &work->config;
-    const struct path member = path_of("%s/member", config->state_directory);
+    const struct path member = our_file_path(OUR_FILE_MEMBER, config->state_directory);
 
-    int failed = file_rename(path_of("%s/doubted", config->state_directory).text, kept_doubted(work, layout).text,
-                             FILE_IF_THERE | FILE_SYNC, err);
-    for (size_t i = 0; i < ARRAY_LEN(of_state) && !failed; i++)
-        failed = tree_remove(path_of("%s/%s", config->state_directory, of_state[i]).text, 0, err);
-    for (size_t i = 0; i < ARRAY_LEN(of_runtime); i++)
-        (void)file_drop(path_of("%s/%s-%" PRId32, config->runtime_directory, of_runtime[i], config->node_id).text,
-                        NULL);
+    int failed = file_rename(our_file_path(OUR_FILE_DOUBTED, config->state_directory).text,
+                             kept_doubted(work, layout).text, FILE_IF_THERE | FILE_SYNC, err);
+    for (enum our_file file = 0; file < OUR_FILE_COUNT && !failed; file++) {
+        const struct our_file_row *row = our_file_row(file);
+        if (row->new_data == NEW_DATA_REMOVED && row->place == OUR_IN_STATE)
+            failed = tree_remove(our_file_path(file, config->state_directory).text, 0, err);
+        if (row->new_data == NEW_DATA_REMOVED && row->place == OUR_IN_RUNTIME)
+            (void)file_drop(our_file_numbered(file, config->runtime_directory, config->node_id).text, NULL);
+    }
     if (!failed && file_exists(member.text))
         failed = state_file_write(member.text, text_of("system %" PRIx64 "\n", layout->system).text, NULL, err);
     return failed ? failed : switch_write_links(work, layout, err);

@@ -5,6 +5,7 @@
 #include <fcntl.h>
 
 #include "base/file.h"
+#include "base/our_file.h"
 #include "base/state_file.h"
 #include "pg/connections/programs.h"
 #include "pg/connections/server_signal.h"
@@ -135,7 +136,7 @@ static int switch_recognize_candidate(struct work *work, struct err *err)
     AUTO(buf) text = { 0 };
     uint64_t directory = 0;
 
-    int failed = state_file_read(path_of("%s/raftmgr.id", work->config.data_directory).text, &text, err);
+    int failed = state_file_read(our_file_path(OUR_FILE_ID, work->config.data_directory).text, &text, err);
     work->result.has_candidate =
         !failed && state_file_number(&text, "directory", &directory) && directory == work->order.directory.no;
     return failed == -ERR_NOT_FOUND ? 0 : failed;

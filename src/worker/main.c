@@ -4,6 +4,7 @@
 
 #include "base/file.h"
 #include "base/no_core.h"
+#include "base/our_file.h"
 #include "pg/files/restore_filter.h"
 #include "pg/node_config.h"
 #include "worker/kept.h"
@@ -74,7 +75,7 @@ static int main_read_settings(struct work *work, struct err *err)
     if (failed && !node_config_read_literally(work->config_path, &work->settings))
         return failed;
     pg_config_take(&work->config, &work->settings);
-    work->home = path_of("%s/change", work->settings.state_directory);
+    work->home = our_file_path(OUR_FILE_CHANGE, work->settings.state_directory);
     return 0;
 }
 

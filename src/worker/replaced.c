@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/our_file.h"
 #include "base/tree.h"
 #include "pg/files/data_place.h"
 #include "worker/kept.h"
@@ -26,6 +27,13 @@ static bool replaced_is_numbered(const char *name, const char *stem, const char 
            !name[strlen(stem) + strspn(name + strlen(stem), letters)];
 }
 
+static bool replaced_is_own(enum our_place place, const char *name)
+{
+    const struct our_file_row *row = our_file_find(place, name);
+
+    return row && row->new_data == NEW_DATA_REMOVED;
+}
+
 bool kept_is_of_server(const char *name)
 {
     static const char names[] =
@@ -33,18 +41,11 @@ bool kept_is_of_server(const char *name)
         " pg_snapshots pg_stat pg_stat_tmp pg_subtrans pg_tblspc pg_twophase pg_wal pg_xact pg_upgrade_output.d"
         " postgresql.conf postgresql.auto.conf postgresql.auto.conf.tmp pg_hba.conf pg_ident.conf postmaster.pid"
         " postmaster.opts current_logfiles current_logfiles.tmp backup_label backup_label.old backup_manifest"
-        " tablespace_map tablespace_map.old promote logrotate standby.signal recovery.signal"
-        " raftmgr.id raftmgr.postgresql.conf raftmgr.limit.conf raftmgr.shared-parameters.conf raftmgr.start.conf"
-        " raftmgr.auto.conf raftmgr.pg_hba.conf raftmgr.cluster-settings raftmgr.copy raftmgr.unfinished"
-        " raftmgr-server.log ";
-    const char *number = strchr(name, '-');
-    bool of_node = strncmp(name, "raftmgr.accepted-", strlen("raftmgr.accepted-")) == 0 ||
-                   strncmp(name, "raftmgr.started-", strlen("raftmgr.started-")) == 0;
+        " tablespace_map tablespace_map.old promote logrotate recovery.signal ";
 
     if (strlen(name) > strlen(FILE_DRAFT) && strcmp(name + strlen(name) - strlen(FILE_DRAFT), FILE_DRAFT) == 0)
         return true;
-    return of_node ? replaced_is_among(number + 1 + strspn(number + 1, DIGITS), " .conf .pg_hba.conf ")
-                   : replaced_is_among(name, names);
+    return replaced_is_among(name, names) || replaced_is_own(OUR_IN_DATA, name);
 }
 
 /* All in pg_wal but archive_status, by which such a folder is known until the end. */
@@ -59,8 +60,7 @@ static bool replaced_is_of_wal(const char *name)
         return !rest[0] || strcmp(rest, ".partial") == 0 || backup;
     return (letters == TIMELINE_LETTERS && strcmp(rest, ".history") == 0) ||
            replaced_is_numbered(name, "xlogtemp.", DIGITS) ||
-           replaced_is_among(name, " summaries RECOVERYXLOG RECOVERYHISTORY xlogtemp.raftmgr raftmgr-received"
-                                   " raftmgr-bridge.tmp raftmgr-proof.tmp raftmgr-segment.tmp ");
+           replaced_is_among(name, " summaries RECOVERYXLOG RECOVERYHISTORY ") || replaced_is_own(OUR_IN_WAL, name);
 }
 
 /* A file of the configuration has got the new paths, and a link its new target. */

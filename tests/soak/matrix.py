@@ -6,6 +6,8 @@ A cell is named WHAT/HOW/WHERE/THEN. This file enumerates the cells, damage.py d
 import collections
 import fnmatch
 import itertools
+import pathlib
+import re
 import zlib
 
 HOW = ("missing", "empty", "truncated", "zeroed", "flipped", "unreadable", "older")
@@ -14,21 +16,28 @@ MISTAKES = ("reset", "written-by-hand", "deleted-while-running", "host-reverted"
 WHERE = ("primary", "standby", "witness")
 THEN = ("failover", "switchover", "reboot")
 BATCH = 14  # so many cells use one cluster in turn, because founding it costs as much as a cell
+OUR_FILES = pathlib.Path(__file__).parent.parent.parent / "src/base/our_file.def"
+
+
+def our_files(damage):
+    """Returns the patterns of the state directory's entries that have this value in the table's column DAMAGE."""
+    names = re.findall(rf'^OUR_FILE\(\w+, STATE, "([^"]+)", (?:\w+, ){{3}}{damage},', OUR_FILES.read_text("utf-8"), re.M)
+    return [re.sub(r"<\w+>", "*", name) for name in names]
+
 
 # The files of each member's state directory, and those that only data nodes have, with the patterns of their paths.
 MEMBER_FILES = {
-    **{f"state-{name}": name for name in ("lock", "member", "start", "key", "keyring", "addresses")},
+    **{f"state-{name}": name for name in our_files("MEMBER")},
     "raft-lock": "raft/lock", "raft-metadata": "raft/metadata[12]", "raft-open": "raft/open-*", "raft-closed": "raft/0*-0*",
     "raft-snapshot": "raft/snapshot-*[0-9]", "raft-snapshot-meta": "raft/snapshot-*.meta", "raft-committed": "raft/committed",
 }
-DATA_NODE_FILES = {f"state-{name}": name for name in (
-    "high-water", "trail", "archive", "slots", "groups", "volumes", "links", "signed", "post_promote", "directory-id")}
+DATA_NODE_FILES = {f"state-{name}": name for name in our_files("DATA_NODE")}
 STATE_FILES = {**MEMBER_FILES, **DATA_NODE_FILES}
 # The other files that a state directory may have, by the reason for which they get no cells.
 OTHER_FILES = {
-    "it is kept for the operator, and raftmgrd does not read it": ("diverged/*", "left-*", "raft/corrupt-*"),
-    "it exists only during a clone, a rewind or a repair of the archive": (
-        "unfinished", "kept-*", "clone-*", "rewind*", "doubted/*", "join-anew"),
+    "it is kept for the operator, and raftmgrd does not read it": (*our_files("UNREAD"), "raft/corrupt-*"),
+    "it exists only during a clone, a rewind or a repair of the archive": our_files("PASSING"),
+    "it needs an upgrade, a restore, an exclusive backup or a new password, which no cell stages": our_files("UNSTAGED"),
     "it is about to replace another file": ("*.raftmgr-new", "raft/tmp-*", "raft/.probe*"),
 }
 WAL = ("wal-last", "wal-unreplayed", "wal-archived", "pg_wal")
@@ -103,6 +112,7 @@ def select(pattern):
 def unknown_files(paths, is_data):
     """Those paths of a state directory that have neither cells nor a reason."""
     patterns = [*(STATE_FILES if is_data else MEMBER_FILES).values(), *itertools.chain(*OTHER_FILES.values())]
+    patterns += [f"{pattern}/*" for pattern in patterns]
     return [path for path in paths if not any(fnmatch.fnmatchcase(path, pattern) for pattern in patterns)]
 
 

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/our_file.h"
 #include "base/shell.h"
 #include "base/text.h"
 #include "cli/await.h"
@@ -22,7 +23,7 @@ static void standby_clone_tell_next(const struct clone_call *call)
 {
     char start[SYSTEM_START_SIZE];
 
-    if (call->facts.has_node && file_exists(path_of("%s/member", call->config.state_directory).text)) {
+    if (call->facts.has_node && file_exists(our_file_path(OUR_FILE_MEMBER, call->config.state_directory).text)) {
         say(SAY_HINT, "this node is registered. After the clone, start raftmgrd, which starts PostgreSQL: %s",
             system_start_command(call->cli->config_path, start));
         return;

@@ -31,6 +31,14 @@ int run_debug_manual_postgresql(struct cli *cli, struct err *err)
     return 0;
 }
 
+int run_debug_files(struct cli *cli, struct err *err)
+{
+    (void)cli;
+    (void)err;
+    reference_files(stdout);
+    return 0;
+}
+
 int run_debug_events(struct cli *cli, struct err *err)
 {
     (void)cli;

@@ -1,6 +1,7 @@
 /* reference_text.c - tables of reasons and events for the documents. See reference_text.h. */
 #include "cli/debug/reference_text.h"
 
+#include "base/our_file.h"
 #include "core/event.h"
 #include "core/types.h"
 #include "core/wait.h"
@@ -65,4 +66,33 @@ void reference_waits(FILE *out)
           out);
 #define WAIT(kind, name, base, extra_s, way, text, then) reference_wait(WAIT_##kind, out);
 #include "core/wait.def"
+}
+
+void reference_files(FILE *out)
+{
+    static const char *const places[] = { [OUR_IN_STATE] = "The state directory",
+                                          [OUR_IN_RUNTIME] = "The runtime directory",
+                                          [OUR_IN_DATA] = "The data directory",
+                                          [OUR_IN_WAL] = "pg_wal" };
+    static const char *const new_data[] = {
+        [NEW_DATA_STAYS] = "stays", [NEW_DATA_REMOVED] = "removed", [NEW_DATA_ASIDE] = "kept with the old data"
+    };
+    static const char *const leaving[] = { [LEAVING_NEVER] = "",
+                                           [LEAVING_DETACH] = "detach",
+                                           [LEAVING_JOIN] = "detach, a new join",
+                                           [LEAVING_LOG] = "detach, a new join, a lost log" };
+    static const char *const too_new[] = { [TOO_NEW_NONE] = "",
+                                           [TOO_NEW_CHECKED] = "raftmgrd does not start",
+                                           [TOO_NEW_FAILS] = "its reader fails",
+                                           [TOO_NEW_MISSING] = "counts as missing" };
+
+    for (enum our_file file = 0; file < OUR_FILE_COUNT; file++) {
+        const struct our_file_row *row = our_file_row(file);
+        if (file == 0 || row->place != our_file_row(file - 1)->place)
+            fprintf(out,
+                    "\n## %s\n| name | purpose | with new data | set aside by | if too new |\n|---|---|---|---|---|\n",
+                    places[row->place]);
+        fprintf(out, "| `%s` | %s | %s | %s | %s |\n", row->name, row->purpose, new_data[row->new_data],
+                leaving[row->leaving], too_new[row->too_new]);
+    }
 }

@@ -35,13 +35,15 @@ static void repmgr_put_rows(const char *heading, const struct repmgr_row *rows, 
 
 static void repmgr_put_options(FILE *out)
 {
-    fputs("\n## Options\nEach command takes the options that it has in repmgr. An option of other commands causes a "
-          "warning, as in repmgr.\nOnly `--dry-run` is an error where the command does not have it: repmgr would do "
-          "for real what was meant as a check.\n"
-          "\nWhere raftmgr has no use for an option, the command accepts it, and says why it is not needed.\n"
-          "For options of a connection it does so only with `-L DEBUG`.\n"
-          "\n| option | reason |\n|---|---|\n",
-          out);
+    fputs(
+        "\n## Options\nEach command takes the options that it has in repmgr. An option of other commands causes a "
+        "warning, as in repmgr.\nAn option of raftmgr is refused if ignoring it would change the result, such as "
+        "`--on` for `standby switchover`.\n`--dry-run` is an error where the command does not have it: repmgr would do "
+        "for real what was meant as a check.\n"
+        "\nWhere raftmgr has no use for an option, the command accepts it, and says why it is not needed.\n"
+        "For options of a connection it does so only with `-L DEBUG`.\n"
+        "\n| option | reason |\n|---|---|\n",
+        out);
     for (int id = 0; id < OPTION_COUNT; id++)
         if (repmgr_why_unneeded(id))
             fprintf(out, "| `--%s` | %s |\n", command_option_name(id), repmgr_why_unneeded(id));

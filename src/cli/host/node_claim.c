@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/our_file.h"
 #include "base/text.h"
 #include "cli/command.h"
 #include "cli/host/debian.h"
@@ -102,7 +103,7 @@ int run_node_claim(struct cli *cli, struct err *err)
         return failed;
     if (cli->settings.node_kind == NODE_WITNESS)
         return err_set(err, ERR_REFUSED, "a witness has no PostgreSQL");
-    if (!file_exists(path_of("%s/member", cli->settings.state_directory).text))
+    if (!file_exists(our_file_path(OUR_FILE_MEMBER, cli->settings.state_directory).text))
         return err_set(err, ERR_REFUSED, "this node is not a member of a cluster: register it first");
     struct err problem = { 0 };
     if (node_claim_start(&cli->settings, &problem) < 0)

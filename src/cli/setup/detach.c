@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/our_file.h"
 #include "base/shell.h"
 #include "cli/await.h"
 #include "cli/host/debian.h"
@@ -46,7 +47,7 @@ static bool detach_lock(struct cli *cli)
 
 static struct path detach_note_path(const struct settings *settings)
 {
-    return path_of("%s/detach", settings->runtime_directory);
+    return our_file_path(OUR_FILE_DETACH, settings->runtime_directory);
 }
 
 /* After a pause, a failover elects no node while the primary's daemon is gone. That primary may have been detached. */

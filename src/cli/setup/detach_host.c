@@ -12,13 +12,13 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/our_file.h"
 #include "base/tree.h"
 #include "cli/await.h"
 #include "cli/host/system.h"
 #include "cli/say.h"
 #include "pg/files/unfinished.h"
 
-#define ASIDE "detached-" /* and the time */
 #define CGROUP_BYTES_MAX 16384
 
 int detach_check_standbys(const struct status *status, int32_t node_id, char *hint, struct err *err)
@@ -56,22 +56,22 @@ bool detach_is_started_by_daemon(pid_t postmaster)
            (strstr((const char *)text.bytes, "/raftmgrd.service") || strstr((const char *)text.bytes, "/raftmgrd@"));
 }
 
-/* raftmgr.conf may still have the paths from before an upgrade, and the old data may still be there. */
 static bool detach_is_of_cluster(const void *ctx, const char *name)
 {
+    const struct our_file_row *row = our_file_find(OUR_IN_STATE, name);
+
     (void)ctx;
-    return name[0] != '.' && strcmp(name, "lock") != 0 && strcmp(name, "generation") != 0 &&
-           strcmp(name, "change") != 0 && strncmp(name, ASIDE, strlen(ASIDE)) != 0;
+    return row ? row->leaving != LEAVING_NEVER : name[0] != '.';
 }
 
 int detach_forget_cluster(const char *state_directory, struct err *err)
 {
-    const struct path aside = path_of("%s/" ASIDE "%lld", state_directory, (long long)time(NULL));
+    const struct path aside = our_file_numbered(OUR_FILE_DETACHED, state_directory, time(NULL));
 
     int failed = file_make_directory(aside.text, 0700, err);
     if (!failed)
-        failed = file_rename(path_of("%s/member", state_directory).text, path_of("%s/member", aside.text).text,
-                             FILE_SYNC | FILE_IF_THERE, err);
+        failed = file_rename(our_file_path(OUR_FILE_MEMBER, state_directory).text,
+                             our_file_path(OUR_FILE_MEMBER, aside.text).text, FILE_SYNC | FILE_IF_THERE, err);
     if (!failed)
         failed = tree_move(state_directory, aside.text, 0, detach_is_of_cluster, NULL, err);
     if (!failed)

@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/our_file.h"
 #include "base/text.h"
 #include "core/operate/jobs.h"
 #include "member/sight.h"
@@ -14,7 +15,7 @@
 
 static struct path job_runner_errors_path(const struct job_runner *runner)
 {
-    return path_of("%s/job-errors-%d", runner->settings->runtime_directory, runner->settings->node_id);
+    return our_file_numbered(OUR_FILE_JOB_ERRORS, runner->settings->runtime_directory, runner->settings->node_id);
 }
 
 /* rmctl's first error is the cause; later ones follow from it. */

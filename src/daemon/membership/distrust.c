@@ -2,6 +2,7 @@
 #include "daemon/membership/distrust.h"
 
 #include "base/clock.h"
+#include "base/our_file.h"
 #include "base/path.h"
 #include "base/state_file.h"
 #include "base/text.h"
@@ -82,7 +83,7 @@ void distrust_turn(struct keys *keys, int64_t now_us)
 
 static struct path distrust_mark_path(const struct identity *identity)
 {
-    return path_of("%s/trail", identity->settings->state_directory);
+    return our_file_path(OUR_FILE_TRAIL, identity->settings->state_directory);
 }
 
 struct trail_mark distrust_read_mark(const struct identity *identity)

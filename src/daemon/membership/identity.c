@@ -7,6 +7,7 @@
 #include "daemon/membership/identity.h"
 
 #include "base/file.h"
+#include "base/our_file.h"
 #include "base/path.h"
 #include "base/state_file.h"
 #include "base/text.h"
@@ -52,8 +53,8 @@ static int lock_state(struct identity *identity, struct err *err)
 
 static int identity_lost(const struct identity *identity, const char *path, const char *how, struct err *err)
 {
-    return consensus_set_lost(err, path_of("%s/raft", identity->settings->state_directory).text, "'%s' is %s", path,
-                              how);
+    return consensus_set_lost(err, our_file_path(OUR_FILE_RAFT, identity->settings->state_directory).text, "'%s' is %s",
+                              path, how);
 }
 
 /* Reads the number of starts, adds one, and writes it durably. If a member's number is missing, this is an error,
@@ -63,7 +64,7 @@ static int count_start(struct identity *identity, struct err *err)
     AUTO(buf) text = { 0 };
     uint64_t start_no = 0;
 
-    const struct path path = path_of("%s/start", identity->settings->state_directory);
+    const struct path path = our_file_path(OUR_FILE_START, identity->settings->state_directory);
     int failed = state_file_read(path.text, &text, err);
     if (failed == -ERR_NOT_FOUND && identity->raft_id == 0)
         start_no = 0;
@@ -102,10 +103,10 @@ static int read_member(struct identity *identity, struct err *err)
     uint64_t timing[2] = { 0 };
     struct identity read = *identity;
 
-    const struct path path = path_of("%s/member", identity->settings->state_directory);
+    const struct path path = our_file_path(OUR_FILE_MEMBER, identity->settings->state_directory);
     int failed = state_file_read(path.text, &text, err);
     if (failed == -ERR_NOT_FOUND)
-        return consensus_exists(path_of("%s/raft", identity->settings->state_directory).text)
+        return consensus_exists(our_file_path(OUR_FILE_RAFT, identity->settings->state_directory).text)
                    ? identity_lost(identity, path.text, "missing", err)
                    : 0;
     if (failed)
@@ -133,30 +134,20 @@ static int read_member(struct identity *identity, struct err *err)
 /* Refuses the start before anything is changed. Some readers of these files could only take them for missing. */
 static int check_versions(const struct settings *settings, struct err *err)
 {
-    char rewound[32];
-    char again[32];
-    const struct {
-        const char *directory;
-        const char *name;
-    } files[] = {
-        { settings->state_directory, "addresses" },
-        { settings->state_directory, "unfinished" },
-        { settings->state_directory, "clone-places" },
-        { settings->state_directory, "post_promote" },
-        { settings->runtime_directory, rewound },
-        { settings->runtime_directory, again },
-        { settings->runtime_directory, "running-post_promote" },
-        { settings->runtime_directory, "running-pre_demote" },
-        { settings->runtime_directory, "running-on_role_change" },
-        { settings->data_directory, "raftmgr.postgresql.conf" },
+    const struct path wal = path_of("%s/pg_wal", settings->data_directory);
+    const char *const directories[] = {
+        [OUR_IN_STATE] = settings->state_directory,
+        [OUR_IN_RUNTIME] = settings->runtime_directory,
+        [OUR_IN_DATA] = settings->data_directory,
+        [OUR_IN_WAL] = settings->data_directory[0] ? wal.text : "",
     };
     int failed = 0;
 
-    (void)snprintf(rewound, sizeof rewound, "rewound-%d", settings->node_id);
-    (void)snprintf(again, sizeof again, "rewind-again-%d", settings->node_id);
-    for (size_t i = 0; i < ARRAY_LEN(files) && !failed; i++)
-        if (files[i].directory[0])
-            failed = state_file_check(path_of("%s/%s", files[i].directory, files[i].name).text, err);
+    for (enum our_file file = 0; file < OUR_FILE_COUNT && !failed; file++) {
+        const struct our_file_row *row = our_file_row(file);
+        if (row->too_new == TOO_NEW_CHECKED && directories[row->place][0])
+            failed = state_file_check(our_file_numbered(file, directories[row->place], settings->node_id).text, err);
+    }
     return failed;
 }
 
@@ -191,7 +182,8 @@ int identity_save(struct identity *identity, const struct identity *next, struct
     for (uint32_t i = 0; i < next->stays.count; i++)
         used +=
             text_print(text + used, sizeof text - used, "stays_%" PRIu32 " %" PRIx64 "\n", i, next->stays.raft_ids[i]);
-    int failed = state_file_write_checked(path_of("%s/member", identity->settings->state_directory).text, text, err);
+    int failed =
+        state_file_write_checked(our_file_path(OUR_FILE_MEMBER, identity->settings->state_directory).text, text, err);
     if (!failed)
         *identity = *next;
     return failed;
@@ -200,8 +192,8 @@ int identity_save(struct identity *identity, const struct identity *next, struct
 int identity_forget_log(const struct identity *identity, struct err *err)
 {
     assert(identity->removed);
-    return tree_remove(path_of("%s/raft", identity->settings->state_directory).text, TREE_INSIDE | TREE_ALL | FILE_SYNC,
-                       err);
+    return tree_remove(our_file_path(OUR_FILE_RAFT, identity->settings->state_directory).text,
+                       TREE_INSIDE | TREE_ALL | FILE_SYNC, err);
 }
 
 bool identity_try_save(struct identity *identity, const struct identity *next, int64_t now_us)
@@ -242,7 +234,7 @@ int identity_read_directory(const struct identity *identity, uint64_t *ret_clust
     uint64_t node_id = 0;
     struct directory_id directory = { 0 };
 
-    int failed = state_file_read(path_of("%s/raftmgr.id", identity->settings->data_directory).text, &text, err);
+    int failed = state_file_read(our_file_path(OUR_FILE_ID, identity->settings->data_directory).text, &text, err);
     if (failed && failed != -ERR_NOT_FOUND)
         return failed;
     /* The file may have come with a copy of another node's directory. Then it does not describe this one. */
@@ -278,7 +270,7 @@ static bool is_of_other_node(const struct identity *identity, const char *path)
 
 int identity_save_directory(const struct identity *identity, struct directory_id directory, struct err *err)
 {
-    const struct path path = path_of("%s/raftmgr.id", identity->settings->data_directory);
+    const struct path path = our_file_path(OUR_FILE_ID, identity->settings->data_directory);
     if (directory.no == 0) {
         const char *data = identity->settings->data_directory; /* a link whose target may be missing during a clone */
         int failed = file_drop(path.text, err);

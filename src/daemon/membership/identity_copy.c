@@ -2,6 +2,7 @@
 #include "daemon/membership/identity_copy.h"
 
 #include "base/file.h"
+#include "base/our_file.h"
 #include "base/path.h"
 #include "base/state_file.h"
 #include "base/text.h"
@@ -11,7 +12,7 @@
 
 static struct path identity_copy_path(const struct identity *identity)
 {
-    return path_of("%s/directory-id", identity->settings->state_directory);
+    return our_file_path(OUR_FILE_DIRECTORY_ID, identity->settings->state_directory);
 }
 
 /* Appends the fields of raftmgr.id that a text has. False: they are incomplete, or are not this member's. */
@@ -77,7 +78,7 @@ static void identity_copy_restore(struct identity_copy *copy, const struct ident
 
 void identity_copy_keep(struct identity_copy *copy, const struct identity *identity)
 {
-    const struct path path = path_of("%s/raftmgr.id", identity->settings->data_directory);
+    const struct path path = our_file_path(OUR_FILE_ID, identity->settings->data_directory);
     const uint64_t birth = volume_stamps_name_data(identity->settings->data_directory);
     char present[TEXT_SIZE];
     AUTO(buf) text = { 0 };

@@ -4,6 +4,7 @@
 #include <time.h>
 
 #include "base/file.h"
+#include "base/our_file.h"
 #include "core/control_protocol.h"
 
 #define WISH_BYTES_MAX 16
@@ -20,22 +21,24 @@ int state_aside_ask(const char *directory, bool with_identity, struct err *err)
 
 int state_aside_carry_out(const char *directory, struct err *err)
 {
-    static const char *const names[] = { "raft", "member", "start" };
     const struct path path = state_aside_path(directory);
     struct path aside;
     AUTO(buf) wish = { 0 };
 
     if (file_read_text(path.text, WISH_BYTES_MAX, &wish, NULL) < 0 || !wish.bytes[0])
         return 0;
-    size_t count = strcmp((const char *)wish.bytes, "all") == 0 ? ARRAY_LEN(names) : 1;
+    bool all = strcmp((const char *)wish.bytes, "all") == 0;
     long long number = time(NULL);
     do
-        aside = path_of("%s/left-%lld", directory, number++);
+        aside = our_file_numbered(OUR_FILE_LEFT, directory, number++);
     while (file_exists(aside.text));
     int failed = file_make_directory(aside.text, 0700, err);
-    for (size_t i = 0; i < count && !failed; i++)
-        failed = file_rename(path_of("%s/%s", directory, names[i]).text, path_of("%s/%s", aside.text, names[i]).text,
-                             FILE_SYNC | FILE_IF_THERE, err);
+    for (enum our_file file = 0; file < OUR_FILE_COUNT && !failed; file++) {
+        const struct our_file_row *row = our_file_row(file);
+        if (row->leaving == LEAVING_LOG || (all && row->leaving == LEAVING_JOIN))
+            failed = file_rename(our_file_path(file, directory).text, our_file_path(file, aside.text).text,
+                                 FILE_SYNC | FILE_IF_THERE, err);
+    }
     return failed ? failed : file_remove(path.text, err);
 }
 

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/our_file.h"
 #include "base/state_file.h"
 #include "base/text.h"
 #include "fence/protocol.h"
@@ -86,7 +87,7 @@ int server_status(const struct action *action)
 
 static struct path server_launch_path(const struct pg_config *config)
 {
-    return path_of("%s/launch-%" PRId32, config->runtime_directory, config->node_id);
+    return our_file_numbered(OUR_FILE_LAUNCH, config->runtime_directory, config->node_id);
 }
 
 /* Names the process for the next daemon. The file is not synced, because no process outlives a boot. */

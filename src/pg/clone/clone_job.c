@@ -2,6 +2,7 @@
 #include "pg/clone/clone_job.h"
 
 #include "base/file.h"
+#include "base/our_file.h"
 #include "pg/connections/environment.h"
 #include "pg/files/auto_conf.h"
 #include "pg/files/preserve_files.h"
@@ -97,7 +98,7 @@ static int clone_job_finish(struct clone_job *job, struct err *err)
         keeps_own && !settings_file_config_is_apart(config) && preserve_files_has_main_conf(config, job->token);
     int failed = job->in_place ? 0 : clone_places_install(job->places, config, err);
     if (!failed) /* the source's; that of this node comes back if a rewind has moved it aside */
-        (void)file_drop(path_of("%s/raftmgr-server.log", config->data_directory).text, NULL);
+        (void)file_drop(our_file_path(OUR_FILE_SERVER_LOG, config->data_directory).text, NULL);
     /* The restore_command of the source's ALTER SYSTEM would win over the one in this node's raftmgr.conf. */
     if (!failed && !job->in_place && config->restore_command[0])
         failed =

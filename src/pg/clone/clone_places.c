@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/our_file.h"
 #include "base/shell.h"
 #include "base/state_file.h"
 #include "pg/clone/clone.h"
@@ -158,7 +159,7 @@ static int clone_places_check_lost_found(const char *data_directory, struct err 
 
 static struct path clone_places_note_path(const struct pg_config *config)
 {
-    return path_of("%s/clone-places", config->state_directory);
+    return our_file_path(OUR_FILE_CLONE_PLACES, config->state_directory);
 }
 
 static bool clone_places_is_noted(const char *note, const char *path)

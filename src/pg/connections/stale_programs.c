@@ -9,6 +9,7 @@
 
 #include "base/file.h"
 #include "base/linux.h"
+#include "base/our_file.h"
 #include "base/proc.h"
 #include "guard/process.h"
 
@@ -82,7 +83,7 @@ void stale_programs_end_guard(const char *runtime_directory)
     char *next = NULL;
     AUTO(buf) text = { 0 };
 
-    const struct path path = path_of("%s/guard.lock", runtime_directory); /* "PID STARTED": guard/guard.c */
+    const struct path path = our_file_path(OUR_FILE_GUARD_LOCK, runtime_directory); /* "PID STARTED": guard/guard.c */
     if (file_read_text(path.text, GUARD_LOCK_BYTES_MAX, &text, NULL) < 0)
         return;
     long pid = strtol((const char *)text.bytes, &next, 10);

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/our_file.h"
 #include "base/path.h"
 
 #define LINKS_MAX 40 /* the kernel's own limit */
@@ -96,11 +97,7 @@ void data_directory_adapt_modes(const char *data_directory)
     if (!(data_directory_file_mode(data_directory) & S_IRGRP))
         return;
     for (AUTO(folder) top = folder_of(data_directory); folder_next(&top);) {
-        const char *name = top.name;
-        bool ours = (strncmp(name, "raftmgr.", strlen("raftmgr.")) == 0 && strstr(name, ".conf") &&
-                     strcmp(name, "raftmgr.conf") != 0) ||
-                    strcmp(name, "raftmgr.id") == 0 || strcmp(name, "raftmgr-server.log") == 0 ||
-                    strcmp(name, "standby.signal") == 0;
+        bool ours = our_file_find(OUR_IN_DATA, top.name) || strstr(top.name, FILE_DRAFT);
         if (ours && lstat(top.path.text, &found) == 0 && found.st_mode == (S_IFREG | 0600))
             (void)file_set_mode(top.path.text, 0640, NULL);
     }

@@ -7,6 +7,7 @@
 #include "pg/files/detached.h"
 
 #include "base/file.h"
+#include "base/our_file.h"
 #include "base/path.h"
 #include "base/text.h"
 #include "pg/connections/conninfo.h"
@@ -92,7 +93,7 @@ int detached_write(const char *data_directory, bool standby, const char *upstrea
     if (!failed && !standby && !detached_is_replica(data_directory))
         failed = file_remove(path_of("%s/standby.signal", data_directory).text, err);
     if (!failed)
-        failed = file_remove(path_of("%s/raftmgr.id", data_directory).text, err);
+        failed = file_remove(our_file_path(OUR_FILE_ID, data_directory).text, err);
     return failed ? failed : volume_stamps_remove(data_directory, err);
 }
 

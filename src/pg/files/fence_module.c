@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/our_file.h"
 #include "base/path.h"
 #include "base/text.h"
 #include "fence/protocol.h"
@@ -60,7 +61,7 @@ bool fence_module_is_named(const char *error)
 
 static struct path fence_module_error_path(const struct pg_config *config)
 {
-    return path_of("%s/fence-error-%" PRId32, config->runtime_directory, config->node_id);
+    return our_file_numbered(OUR_FILE_FENCE_ERROR, config->runtime_directory, config->node_id);
 }
 
 void fence_module_note_error(const struct pg_config *config, const char *error)

@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 
 #include "base/file.h"
+#include "base/our_file.h"
 #include "base/path.h"
 #include "base/state_file.h"
 #include "base/text.h"
@@ -15,7 +16,7 @@
 
 static struct path foreign_timeline_path(const struct pg_config *config)
 {
-    return path_of("%s/foreign-timeline-%" PRId32, config->runtime_directory, config->node_id);
+    return our_file_numbered(OUR_FILE_FOREIGN_TIMELINE, config->runtime_directory, config->node_id);
 }
 
 static bool foreign_timeline_has_wal(const struct pg_config *config, struct timeline timeline)

@@ -3,6 +3,7 @@
 
 #include <unistd.h>
 
+#include "base/our_file.h"
 #include "base/path.h"
 #include "base/state_file.h"
 #include "base/text.h"
@@ -33,7 +34,7 @@ char *generation_file_value(struct settings *settings, enum generation_path whic
 
 int generation_file_read(const char *state_directory, struct generation_file *ret, struct err *err)
 {
-    const struct path path = path_of("%s/generation", state_directory);
+    const struct path path = our_file_path(OUR_FILE_GENERATION, state_directory);
     uint64_t numbers[3] = { 0 };
     AUTO(buf) text = { 0 };
 
@@ -69,7 +70,7 @@ int generation_file_write(const char *state_directory, const struct generation_f
     for (size_t i = 0; i < GENERATION_PATHS; i++)
         used += text_print(text + used, sizeof text - used, "%s %s\n%s %s\n", paths[i].name, file->now[i],
                            paths[i].name_was, file->was[i]);
-    return state_file_write(path_of("%s/generation", state_directory).text, text, NULL, err);
+    return state_file_write(our_file_path(OUR_FILE_GENERATION, state_directory).text, text, NULL, err);
 }
 
 bool generation_file_outdates(const struct generation_file *file, struct settings *settings, enum generation_path which)
@@ -90,7 +91,7 @@ int generation_file_apply(struct settings *settings, struct err *err)
 {
     struct generation_file file;
 
-    if (access(path_of("%s/generation", settings->state_directory).text, R_OK) < 0)
+    if (access(our_file_path(OUR_FILE_GENERATION, settings->state_directory).text, R_OK) < 0)
         return 0;
     int failed = generation_file_read(settings->state_directory, &file, err);
     for (enum generation_path i = 0; i < GENERATION_PATHS && !failed; i++)

@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/our_file.h"
 #include "base/proc.h"
 #include "base/text.h"
 #include "fence/protocol.h"
@@ -210,7 +211,7 @@ static int hba_put_agents_rules(struct hba *hba, const char *rules, const char *
 /* The name has the node id, because a clone brings along the copies of other nodes. */
 static struct path hba_accepted_path(const struct pg_config *config)
 {
-    return path_of("%s/raftmgr.accepted-%" PRId32 ".pg_hba.conf", config->data_directory, config->node_id);
+    return our_file_numbered(OUR_FILE_ACCEPTED_HBA, config->data_directory, config->node_id);
 }
 
 /* Appends the operator's rules, after a line that names their file. ERR_CONFIG: PostgreSQL has refused this text. */

@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 
 #include "base/file.h"
+#include "base/our_file.h"
 #include "pg/files/named_paths.h"
 #include "pg/files/settings_text.h"
 #include "pg/files/start_file.h"
@@ -12,7 +13,7 @@
 /* The name has the node id, because a clone brings along the copies of other nodes. */
 static struct path last_start_path(const struct pg_config *config)
 {
-    return path_of("%s/raftmgr.started-%" PRId32 ".conf", config->data_directory, config->node_id);
+    return our_file_numbered(OUR_FILE_STARTED_CONF, config->data_directory, config->node_id);
 }
 
 static void last_start_note_change(void *context, const char *setting, const char *path)
@@ -93,7 +94,7 @@ bool last_start_has_other_tls(const struct pg_config *config)
 
 static struct path last_start_error_path(const struct pg_config *config)
 {
-    return path_of("%s/start-error-%" PRId32, config->runtime_directory, config->node_id);
+    return our_file_numbered(OUR_FILE_START_ERROR, config->runtime_directory, config->node_id);
 }
 
 void last_start_note_error(const struct pg_config *config, const char *error)

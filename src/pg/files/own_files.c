@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/our_file.h"
 #include "base/path.h"
 #include "base/text.h"
 #include "base/tree.h"
@@ -208,5 +209,5 @@ void own_files_find(const struct pg_config *config, struct own_files *ret)
     own_files_look_at_tablespaces(&search);
     own_files_add_log(&search, path_of("%s/%s", config->data_directory, search.log_directory).text);
     own_files_add_log(&search, config->log_file[0] ? config->log_file
-                                                   : path_of("%s/raftmgr-server.log", config->data_directory).text);
+                                                   : our_file_path(OUR_FILE_SERVER_LOG, config->data_directory).text);
 }

@@ -6,6 +6,7 @@
 
 #include "base/crc.h"
 #include "base/file.h"
+#include "base/our_file.h"
 #include "base/state_file.h"
 #include "pg/files/data_directory.h"
 
@@ -72,7 +73,7 @@ bool restored_has_old_identity(const char *data_directory)
     struct directory_id directory = { 0 };
     AUTO(buf) text = { 0 };
 
-    if (label == 0 || state_file_read(path_of("%s/raftmgr.id", data_directory).text, &text, NULL) < 0)
+    if (label == 0 || state_file_read(our_file_path(OUR_FILE_ID, data_directory).text, &text, NULL) < 0)
         return false;
     (void)state_file_number(&text, "label", &named);
     (void)state_file_number(&text, "directory", &directory.no);

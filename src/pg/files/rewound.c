@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 
 #include "base/file.h"
+#include "base/our_file.h"
 #include "base/path.h"
 #include "base/state_file.h"
 #include "base/text.h"
@@ -29,7 +30,7 @@ bool rewound_needs_wal(const char *data_directory, const struct control *control
 
 static struct path rewound_note_path(const struct pg_config *config)
 {
-    return path_of("%s/rewind", config->state_directory);
+    return our_file_path(OUR_FILE_REWIND, config->state_directory);
 }
 
 bool rewound_read(const struct pg_config *config, struct rewound_note *ret)
@@ -66,7 +67,7 @@ bool rewound_is_interrupted(const struct pg_config *config)
 /* Releases up to 0.2 note the minimum here. */
 static struct path rewound_end_path(const struct pg_config *config)
 {
-    return path_of("%s/rewound-%" PRId32, config->runtime_directory, config->node_id);
+    return our_file_numbered(OUR_FILE_REWOUND, config->runtime_directory, config->node_id);
 }
 
 void rewound_note_end(const struct pg_config *config)
@@ -178,7 +179,7 @@ struct path rewound_saved_path(const struct pg_config *config, const char *name)
 
 static struct path rewound_mark_path(const struct pg_config *config)
 {
-    return path_of("%s/rewind-again-%" PRId32, config->runtime_directory, config->node_id);
+    return our_file_numbered(OUR_FILE_REWIND_BOOT, config->runtime_directory, config->node_id);
 }
 
 bool rewound_times_hold(const struct pg_config *config)

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/our_file.h"
 #include "base/path.h"
 #include "base/rand.h"
 #include "base/text.h"
@@ -28,7 +29,7 @@
 
 static struct path settings_file_latch_path(const struct pg_config *config)
 {
-    return path_of("%s/latch-%" PRId32 ".conf", config->runtime_directory, config->node_id);
+    return our_file_numbered(OUR_FILE_LATCH_CONF, config->runtime_directory, config->node_id);
 }
 
 /* PostgreSQL includes the latch. So a file that another user has put there, or could change, must not stay. */

@@ -2,6 +2,7 @@
 #include "pg/files/signal_files.h"
 
 #include "base/file.h"
+#include "base/our_file.h"
 #include "base/path.h"
 #include "base/state_file.h"
 #include "pg/files/settings_file.h"
@@ -67,7 +68,9 @@ int signal_files_sign(const struct pg_config *config, uint64_t written, struct e
     int failed = file_size(path.text) == 0
                      ? data_directory_write(config->data_directory, path.text, SIGNATURE, strlen(SIGNATURE), err)
                      : 0;
-    return failed ? failed : state_file_write(path_of("%s/signed", config->state_directory).text, line.text, NULL, err);
+    return failed
+               ? failed
+               : state_file_write(our_file_path(OUR_FILE_SIGNED, config->state_directory).text, line.text, NULL, err);
 }
 
 uint64_t signal_files_find_replaced(const struct pg_config *config)
@@ -77,6 +80,6 @@ uint64_t signal_files_find_replaced(const struct pg_config *config)
 
     if (file_size(path_of("%s/standby.signal", config->data_directory).text) != 0)
         return 0;
-    const struct path path = path_of("%s/signed", config->state_directory);
+    const struct path path = our_file_path(OUR_FILE_SIGNED, config->state_directory);
     return state_file_read(path.text, &note, NULL) == 0 && state_file_number(&note, "written", &written) ? written : 0;
 }

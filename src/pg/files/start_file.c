@@ -4,6 +4,7 @@
 #include <fcntl.h>
 
 #include "base/file.h"
+#include "base/our_file.h"
 #include "base/path.h"
 #include "pg/connections/programs.h"
 #include "pg/files/data_sync.h"
@@ -25,7 +26,7 @@ struct path start_file_path(const struct pg_config *config)
 /* The name has the node id, because a clone brings along the copies of other nodes. */
 struct path start_file_accepted_path(const struct pg_config *config)
 {
-    return path_of("%s/raftmgr.accepted-%" PRId32 ".conf", config->data_directory, config->node_id);
+    return our_file_numbered(OUR_FILE_ACCEPTED_CONF, config->data_directory, config->node_id);
 }
 
 void start_file_leave_out_alter_system(const struct pg_config *config)

@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 
 #include "base/file.h"
+#include "base/our_file.h"
 #include "base/path.h"
 #include "base/state_file.h"
 #include "pg/files/clone_paths.h"
@@ -23,7 +24,7 @@ struct unfinished {
 
 static struct path unfinished_path(const struct pg_config *config)
 {
-    return path_of("%s/unfinished", config->state_directory);
+    return our_file_path(OUR_FILE_UNFINISHED, config->state_directory);
 }
 
 static int unfinished_write(const struct pg_config *config, const struct unfinished *mark, struct err *err)

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/our_file.h"
 #include "base/state_file.h"
 #include "base/text.h"
 #include "pg/files/data_directory.h"
@@ -19,7 +20,7 @@
 
 static struct path volumes_path(const struct pg_config *config)
 {
-    return path_of("%s/volumes", config->state_directory);
+    return our_file_path(OUR_FILE_VOLUMES, config->state_directory);
 }
 
 /* The number of the inode tells the directory from a later one with the same path. */
@@ -114,16 +115,17 @@ int volumes_note_links(const struct pg_config *config, struct err *err)
     volumes_read_links(config, old);
     return strcmp(old, text) == 0
                ? 0
-               : state_file_write(path_of("%s/links", config->state_directory).text, text, NULL, err);
+               : state_file_write(our_file_path(OUR_FILE_LINKS, config->state_directory).text, text, NULL, err);
 }
 
 void volumes_read_links(const struct pg_config *config, char ret_text[SETTING_TEXT_SIZE])
 {
     AUTO(buf) note = { 0 };
 
-    (void)text_copy(
-        ret_text, SETTING_TEXT_SIZE,
-        state_file_read(path_of("%s/links", config->state_directory).text, &note, NULL) == 0 ? (char *)note.bytes : "");
+    (void)text_copy(ret_text, SETTING_TEXT_SIZE,
+                    state_file_read(our_file_path(OUR_FILE_LINKS, config->state_directory).text, &note, NULL) == 0
+                        ? (char *)note.bytes
+                        : "");
     char *version = strstr(ret_text, STATE_FILE_VERSION_LINE);
     if (version)
         *version = '\0';

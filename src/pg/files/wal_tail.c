@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/file.h"
+#include "base/our_file.h"
 #include "base/path.h"
 #include "pg/files/data_directory.h"
 #include "pg/files/wal.h"
@@ -55,7 +56,7 @@ int wal_tail_read(const char *data_directory, struct timeline timeline, struct l
 
 static struct path note_path(const struct pg_config *config)
 {
-    return path_of("%s/tail-%" PRId32, config->runtime_directory, config->node_id);
+    return our_file_numbered(OUR_FILE_TAIL, config->runtime_directory, config->node_id);
 }
 
 /* It need not outlast a boot, since the server does not. */

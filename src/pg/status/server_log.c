@@ -12,6 +12,7 @@
 #include <sys/stat.h>
 
 #include "base/file.h"
+#include "base/our_file.h"
 #include "base/text.h"
 #include "pg/files/data_directory.h"
 #include "pg/status/log_formats.h"
@@ -29,7 +30,7 @@ struct path server_log_path(const struct probe *probe)
     const struct pg_config *config = probe->config;
 
     return config->log_file[0] ? path_of("%s", config->log_file)
-                               : path_of("%s/raftmgr-server.log", config->data_directory);
+                               : our_file_path(OUR_FILE_SERVER_LOG, config->data_directory);
 }
 
 /* The end of the server's logs. */

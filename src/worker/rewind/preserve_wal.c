@@ -7,6 +7,7 @@
  * WAL for ever. So these segments get a second name in the state directory, or are copied there if it is on another
  * file system. After the rewind, the missing segments are put back.
  */
+#include "base/our_file.h"
 #include "base/tree.h"
 #include "worker/rewind/rewind.h"
 
@@ -14,7 +15,7 @@ typedef int (*give_fn)(const char *from, const char *to, unsigned how, struct er
 
 static struct path preserve_wal_directory(const struct pg_config *config)
 {
-    return path_of("%s/rewind-wal", config->state_directory);
+    return our_file_path(OUR_FILE_REWIND_WAL, config->state_directory);
 }
 
 /* Links or copies the segments that end in this range. *ret_bytes gets their sizes added,
