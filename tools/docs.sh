@@ -23,4 +23,5 @@ part "$HERE/docs/internals/files.md" files
 part "$HERE/docs/reference/events.md" events
 part "$HERE/docs/reference/why.md" reasons
 part "$HERE/docs/reference/waits.md" waits
+part "$HERE/docs/reference/problems.md" problems
 part "$HERE/docs/reference/repmgr.md" repmgr

@@ -248,6 +248,7 @@ static const struct command debug_commands[] = {
     { .name = "events", .brief = "the table of events in docs/reference/events.md", .run = run_debug_events },
     { .name = "reasons", .brief = "the tables of docs/reference/why.md", .run = run_debug_reasons },
     { .name = "waits", .brief = "the tables of docs/reference/waits.md", .run = run_debug_waits },
+    { .name = "problems", .brief = "the tables of docs/reference/problems.md", .run = run_debug_problems },
     { .name = "repmgr", .brief = "the tables of docs/reference/repmgr.md", .run = run_debug_repmgr },
     { .name = "render-status",
       .args = "FILE",

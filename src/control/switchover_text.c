@@ -72,7 +72,7 @@ static void say_condition(const struct cluster *cluster, const struct condition 
     case CONDITION_WRITES:
     case CONDITION_STANDBY:
         (void)text_print(line, LINE_SIZE, "its server has a problem: %s",
-                         report->problems.count && report->problems.list[0].kind != PROBLEM_NOTE
+                         report->problems.count && report->problems.list[0].kind != PROBLEM_KIND_NOTE
                              ? report->problems.list[0].text
                              : report->waiting);
         break;

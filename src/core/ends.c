@@ -113,11 +113,11 @@ static void ends_list_times(const struct ends *ends, bool primary, struct proble
             continue;
         ends_tell_time(end->ends_s - ends->now_s, when, sizeof when);
         if (kinds[kind].what)
-            problems_add(problems, PROBLEM_OTHER, "%s '%s' %s: %s", kinds[kind].what, end->name, when,
+            problems_add(problems, PROBLEM_EXPIRES_SOON, "%s '%s' %s: %s", kinds[kind].what, end->name, when,
                          end->renewed ? "the file is new, so run \"rmctl node service --action=reload\" there"
                                       : kinds[kind].remedy);
         else if (kind >= END_PASSWORD && primary)
-            problems_add(problems, PROBLEM_OTHER,
+            problems_add(problems, PROBLEM_EXPIRES_SOON,
                          "the password of the role %s %s: as a superuser, run \"SET synchronous_commit = local; ALTER "
                          "ROLE %s VALID UNTIL 'infinity'\"",
                          end->name, when, end->name);
@@ -152,7 +152,7 @@ void ends_list_problems(const struct ends *ends, bool primary, struct problems *
         if (!ids_are_short(kind, use))
             continue;
         ends_tell_holder(ends, kind, holder, sizeof holder);
-        problems_add(problems, PROBLEM_OTHER,
+        problems_add(problems, PROBLEM_IDS_RUN_OUT,
                      "writes end after %" PRId64 " more %s, because of database %s: %srun \"vacuumdb --all%s\"",
                      ids_left(kind, use), names[kind], use->database, holder, kind == ID_MEMBER ? " --freeze" : "");
     }

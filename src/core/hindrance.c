@@ -4,7 +4,8 @@
 #include "core/compatibility.h"
 
 static const struct hindrance_row rows[HINDRANCE_COUNT] = {
-#define HINDRANCE(kind, name, harm, remedy, verdict, despite) { name, harm, remedy, verdict, despite },
+#define HINDRANCE(kind, name, harm, remedy, problem, verdict, despite)                                                 \
+    { name, harm, remedy, problem, verdict, despite },
 #include "core/hindrance.def"
 #undef HINDRANCE
 };

@@ -8,9 +8,10 @@
 #define RAFTMGR_CORE_HINDRANCE_H
 
 #include "base/base.h"
+#include "core/problem_table.h"
 
 enum hindrance {
-#define HINDRANCE(kind, name, harm, remedy, verdict, despite) HINDRANCE_##kind,
+#define HINDRANCE(kind, name, harm, remedy, problem, verdict, despite) HINDRANCE_##kind,
 #include "core/hindrance.def"
 #undef HINDRANCE
     HINDRANCE_COUNT
@@ -36,6 +37,7 @@ struct hindrance_row {
     const char *name;
     enum harm harm;
     enum remedy remedy;
+    enum problem_name problem;
     const char *verdict;
     const char *despite;
 };

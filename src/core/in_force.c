@@ -131,18 +131,19 @@ void in_force_list_problems(const struct in_force *own, const struct pg_status *
     /* A standby keeps some values as long as its primary has them. */
     if (own->on_command_line[0] && !strstr(pg->pending_restart, own->on_command_line) &&
         !strstr(pg->pending_parameters, own->on_command_line))
-        problems_add(problems, PROBLEM_OTHER, "its command line overrides the cluster's %s: run \"rmctl restart %s\"",
-                     own->on_command_line, pg->state == PG_STANDBY ? "--all" : "NODE");
+        problems_add(problems, PROBLEM_SHARED_PARAMETER_OVERRIDDEN,
+                     "its command line overrides the cluster's %s: run \"rmctl restart %s\"", own->on_command_line,
+                     pg->state == PG_STANDBY ? "--all" : "NODE");
     if (own->in_files[0])
-        problems_add(problems, PROBLEM_OTHER, "the cluster's %s is not active: %s", own->in_files,
+        problems_add(problems, PROBLEM_SHARED_PARAMETER_OVERRIDDEN, "the cluster's %s is not active: %s", own->in_files,
                      pg->config_error[0] ? "correct the error in its configuration, and reload"
                                          : "run ALTER SYSTEM RESET for it there, or \"rmctl restart NODE\"");
     if (notes && own->commit_overruled)
-        problems_add(problems, PROBLEM_NOTE,
+        problems_add(problems, PROBLEM_SYNCHRONOUS_COMMIT_IGNORED,
                      "synchronous_commit in its postgresql.conf has no effect, because a failover could lose commits: "
                      "set it with ALTER ROLE, or run \"rmctl config set durability async\"");
     if (notes && own->lacks_include)
-        problems_add(problems, PROBLEM_NOTE,
+        problems_add(problems, PROBLEM_INCLUDES_MISSING,
                      "raftmgrd cannot write its include lines into postgresql.conf, so other programs can start this "
                      "server: add them to your template, as the manual's page on PostgreSQL settings shows");
 }

@@ -6,29 +6,31 @@
 #define PLACES_RESERVED (MEMBERS_MAX + PROBLEM_KINDS)
 _Static_assert(PROBLEMS_MAX - PLACES_RESERVED >= 16, "most problems must be listed: raise PROBLEMS_MAX");
 
-/* PROBLEM_LOGIN is none: a failover needs no login. */
+/* PROBLEM_KIND_LOGIN is none: a failover needs no login. */
 static bool problem_is_obstacle(enum problem_kind kind)
 {
-    return kind == PROBLEM_SETTINGS || kind == PROBLEM_REPLAY_PAUSED || kind == PROBLEM_PARAMETERS ||
-           kind == PROBLEM_FILES || kind == PROBLEM_UNHEARD;
+    return kind == PROBLEM_KIND_SETTINGS || kind == PROBLEM_KIND_REPLAY_PAUSED || kind == PROBLEM_KIND_PARAMETERS ||
+           kind == PROBLEM_KIND_FILES || kind == PROBLEM_KIND_UNHEARD;
 }
 
 bool problem_decides(enum problem_kind kind)
 {
-    return problem_is_obstacle(kind) || kind == PROBLEM_UPSTREAM || kind == PROBLEM_POOLER || kind == PROBLEM_ARCHIVE ||
-           kind == PROBLEM_ROOM || kind == PROBLEM_UNARCHIVED;
+    return problem_is_obstacle(kind) || kind == PROBLEM_KIND_UPSTREAM || kind == PROBLEM_KIND_POOLER ||
+           kind == PROBLEM_KIND_ARCHIVE || kind == PROBLEM_KIND_ROOM || kind == PROBLEM_KIND_UNARCHIVED;
 }
 
 /* Returns NULL if the problem is only counted. */
-static struct problem *problems_append(struct problems *problems, enum problem_kind kind)
+static struct problem *problems_append(struct problems *problems, enum problem_name name, enum problem_kind kind)
 {
-    bool reserved = kind == PROBLEM_UPSTREAM || !problems_find(problems, kind);
+    bool reserved = kind == PROBLEM_KIND_UPSTREAM || !problems_find(problems, kind);
 
     if (problems->count >= (reserved ? PROBLEMS_MAX : PROBLEMS_MAX - PLACES_RESERVED)) {
         problems->unlisted++;
         return NULL;
     }
     struct problem *problem = &problems->list[problems->count++];
+    problem->name = name;
+    problem->repair = 0;
     problem->kind = kind;
     problem->node_id = 0;
     problem->command_at = 0;
@@ -36,17 +38,17 @@ static struct problem *problems_append(struct problems *problems, enum problem_k
     return problem;
 }
 
-void problems_add(struct problems *problems, enum problem_kind kind, const char *format, ...)
+void problems_add(struct problems *problems, enum problem_name name, const char *format, ...)
 {
-    struct problem *problem = problems_append(problems, kind);
+    struct problem *problem = problems_append(problems, name, problem_row(name)->kind);
 
     if (problem)
         TEXT_PRINT_ARGUMENTS(problem->text, sizeof problem->text, format);
 }
 
-void problems_advise(struct problems *problems, enum problem_kind kind, struct advice advice, const char *format, ...)
+void problems_advise(struct problems *problems, enum problem_name name, struct advice advice, const char *format, ...)
 {
-    struct problem *problem = problems_append(problems, kind);
+    struct problem *problem = problems_append(problems, name, problem_row(name)->kind);
 
     assert(!advice.host[0] || strcmp(advice.host, ADVICE_HERE) == 0);
     if (!problem)
@@ -56,6 +58,23 @@ void problems_advise(struct problems *problems, enum problem_kind kind, struct a
         return;
     problem->command_at = (uint32_t)(strlen(problem->text) - strlen(advice.command));
     problem->runs_here = advice.host[0] != '\0';
+}
+
+void problems_add_as(struct problems *problems, enum problem_name name, enum problem_kind kind, const char *text)
+{
+    struct problem *problem = problems_append(problems, name, kind);
+
+    if (problem)
+        (void)text_print(problem->text, sizeof problem->text, "%s", text);
+}
+
+uint32_t problem_digest(const char *options)
+{
+    uint32_t digest = UINT32_C(2166136261); /* FNV-1a */
+
+    for (const char *at = options; *at && *at != '"'; at++)
+        digest = (digest ^ (uint8_t)*at) * UINT32_C(16777619);
+    return digest != 0 ? digest : 1;
 }
 
 struct advice problem_advice(const struct problem *problem, const char *node_name)
@@ -73,6 +92,14 @@ const struct problem *problems_obstacle(const struct problems *problems)
     return NULL;
 }
 
+const struct problem *problems_named(const struct problems *problems, enum problem_name name)
+{
+    for (uint32_t i = 0; i < problems->count; i++)
+        if (problems->list[i].name == name)
+            return &problems->list[i];
+    return NULL;
+}
+
 const struct problem *problems_find(const struct problems *problems, enum problem_kind kind)
 {
     for (uint32_t i = 0; i < problems->count; i++)
@@ -84,7 +111,7 @@ const struct problem *problems_find(const struct problems *problems, enum proble
 const struct problem *problems_upstream(const struct problems *problems, int32_t node_id)
 {
     for (uint32_t i = 0; i < problems->count; i++)
-        if (problems->list[i].kind == PROBLEM_UPSTREAM && problems->list[i].node_id == node_id)
+        if (problems->list[i].kind == PROBLEM_KIND_UPSTREAM && problems->list[i].node_id == node_id)
             return &problems->list[i];
     return NULL;
 }

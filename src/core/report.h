@@ -115,6 +115,7 @@ struct report {
     struct contact_report contact;       /* format 5 */
     struct wait_report wait;             /* format 5 */
     struct comparison_report comparison; /* format 6 */
+    enum problem_name no_stream;         /* format 6: what keeps a standby from streaming */
     struct problems problems;            /* the last field: see report_size() */
 };
 

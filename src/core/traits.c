@@ -88,36 +88,36 @@ static void traits_tell(enum trait_kind kind, const char *names, const char *oth
 {
     switch (kind) {
     case TRAIT_SETTING:
-        problems_add(problems, PROBLEM_NOTE,
+        problems_add(problems, PROBLEM_PARAMETERS_DIFFER,
                      "%s has other values of %s. 'rmctl config set --postgresql' sets one on all nodes", other, names);
         break;
     case TRAIT_EXTENSION:
         problems_add(
-            problems, PROBLEM_NOTE,
+            problems, PROBLEM_EXTENSIONS_DIFFER,
             "%s lacks extensions of this host, or has other versions: %s. Install those that your databases use", other,
             names);
         break;
     case TRAIT_COLLATION:
         problems_add(
-            problems, PROBLEM_UNLIKE,
+            problems, PROBLEM_COLLATION_DIFFERS,
             "%s has another collation version (%s), so its indexes on text may give wrong results: run the same "
             "release of the operating system on all nodes",
             other, names);
         break;
     case TRAIT_ARCHIVER:
-        problems_add(problems, PROBLEM_UNLIKE,
+        problems_add(problems, PROBLEM_ARCHIVER_MISSING,
                      "%s would archive no WAL as the primary: set archive_command or archive_library there, and reload",
                      other);
         break;
     case TRAIT_ADDRESS:
         problems_add(
-            problems, PROBLEM_UNLIKE,
+            problems, PROBLEM_VIRTUAL_ADDRESS_MISSING,
             "%s lacks the virtual address %s, so its clients are cut off while that node is the primary: 'rmctl "
             "config set virtual_address' gives it to all nodes whose raftmgr.conf has none",
             other, names);
         break;
     case TRAIT_LOGICAL:
-        problems_add(problems, PROBLEM_UNLIKE,
+        problems_add(problems, PROBLEM_WAL_LEVEL_DIFFERS,
                      "%s could not provide logical slots as the primary: set wal_level = logical there, and run "
                      "\"rmctl restart %s\"",
                      other, shell_word(other).text);
@@ -155,8 +155,8 @@ void traits_list_rights(const struct traits *own, bool notes, struct problems *p
 {
     for (uint32_t i = 0; own->known && i < own->rights.count; i++)
         if (own->rights.list[i].needed || notes)
-            problems_add(problems, own->rights.list[i].needed ? PROBLEM_OTHER : PROBLEM_NOTE, "%s",
-                         own->rights.list[i].text);
+            problems_add(problems, own->rights.list[i].needed ? PROBLEM_PRIVILEGE_MISSING : PROBLEM_PRIVILEGE_ADVISED,
+                         "%s", own->rights.list[i].text);
 }
 
 void traits_list_own(const struct traits *own, bool primary, bool synchronous, struct problems *problems)
@@ -164,36 +164,36 @@ void traits_list_own(const struct traits *own, bool primary, bool synchronous, s
     if (!own->known)
         return;
     if (own->locale_error[0])
-        problems_add(problems, PROBLEM_UNLIKE,
+        problems_add(problems, PROBLEM_LOCALE_MISSING,
                      "lacks the locale of a database, so no client can connect to that one: install the locale (%s)",
                      own->locale_error);
     if (own->limits[0])
-        problems_add(problems, PROBLEM_NOTE,
+        problems_add(problems, PROBLEM_LIMITS_WOULD_DROP,
                      "its next start lowers limits of PostgreSQL to those of raftmgrd: set %s by \"systemctl edit "
                      "raftmgrd\", and restart raftmgrd",
                      own->limits);
     if (!primary)
         return;
     if (own->read_only[0])
-        problems_add(problems, PROBLEM_NOTE,
+        problems_add(problems, PROBLEM_SOME_READ_ONLY,
                      "some clients are read-only, because default_transaction_read_only is on for %s", own->read_only);
     if (own->unlogged[0])
         problems_add(
-            problems, PROBLEM_NOTE,
+            problems, PROBLEM_UNLOGGED_TABLES,
             "a failover or switchover empties the unlogged tables and resets the unlogged sequences in database "
             "%s. \"ALTER TABLE ... SET LOGGED\" keeps one",
             own->unlogged);
     if (synchronous && own->unconfirmed[0])
-        problems_add(problems, PROBLEM_NOTE,
+        problems_add(problems, PROBLEM_COMMITS_UNCONFIRMED,
                      "a failover can lose acknowledged commits, because synchronous_commit is off or local for %s",
                      own->unconfirmed);
     if (synchronous && own->subscriptions[0])
-        problems_add(problems, PROBLEM_NOTE,
+        problems_add(problems, PROBLEM_SUBSCRIPTION_UNCONFIRMED,
                      "a failover can permanently lose rows of the subscription %s: run \"ALTER SUBSCRIPTION ... SET "
                      "(synchronous_commit = on)\"",
                      own->subscriptions);
     if (own->unanalyzed)
-        problems_add(problems, PROBLEM_NOTE,
+        problems_add(problems, PROBLEM_STATISTICS_RESET,
                      "the statistics that trigger autovacuum were reset by the promotion: run \"vacuumdb --all "
                      "--analyze-only\" as postgres, with this server's port");
 }

@@ -15,6 +15,18 @@ static void untrusted_copy_text(char *to, const char *from, size_t size)
             *to = '?';
 }
 
+/* Accepts only the names that neither decide anything nor bring a command. */
+static enum problem_name untrusted_take_name(const struct problem *problem)
+{
+    const struct problem_row *row = problem_row(problem->name);
+    bool harmless = row->course != COURSE_STRANDED && row->offer <= OFFER_LOCAL;
+
+    if (problem->kind == PROBLEM_KIND_NOTE)
+        return harmless && row->kind == PROBLEM_KIND_NOTE ? problem->name : PROBLEM_OTHER_NOTE;
+    return harmless && row->kind == PROBLEM_KIND_OTHER && row->severity == SEVERITY_WARNING ? problem->name
+                                                                                            : PROBLEM_OTHER;
+}
+
 /* A field that is added to reports does not count until it is named here. */
 static void untrusted_take_report(const struct report *from, struct report *to)
 {
@@ -46,8 +58,7 @@ static void untrusted_take_report(const struct report *from, struct report *to)
     for (uint32_t i = 0; i < from->problems.count && i < PROBLEMS_TAKEN; i++) {
         char text[TEXT_SIZE];
         untrusted_copy_text(text, from->problems.list[i].text, sizeof text);
-        problems_add(&to->problems, from->problems.list[i].kind == PROBLEM_NOTE ? PROBLEM_NOTE : PROBLEM_OTHER, "%s",
-                     text);
+        problems_add(&to->problems, untrusted_take_name(&from->problems.list[i]), "%s", text);
     }
 }
 

@@ -248,6 +248,38 @@ static void metrics_put_ends(const struct metrics *metrics, const struct status_
                           ids_left(kind, &traits->ends.ids[kind]));
 }
 
+/* Writes one series for each name among the notes about a node, or about the cluster (NULL). Returns their number. */
+static unsigned metrics_put_problems_of(const struct metrics *metrics, const struct overview *overview,
+                                        const struct overview_member *about, unsigned written)
+{
+    const struct notes *lists[] = { about ? &about->problems : &overview->problems, &overview->notes };
+    bool present[PROBLEM_NAMES] = { false };
+    unsigned count = 0;
+
+    for (size_t i = 0; i < ARRAY_LEN(lists); i++)
+        for (const char *text = notes_next(lists[i], NULL); text; text = notes_next(lists[i], text))
+            present[notes_head(text).name] |= notes_head(text).node_id == (about ? about->member->node_id : 0);
+    for (enum problem_name name = PROBLEM_NONE + 1; name < PROBLEM_NAMES; name++) {
+        if (!present[name])
+            continue;
+        if (written + count++ == 0)
+            metrics_describe(metrics, "raftmgr_problem",
+                             "Value is 1 for each problem or note that rmctl status shows.");
+        (void)fprintf(metrics->out, "raftmgr_problem{%s,problem=\"%s\",severity=\"%s\",member=\"%s\"} 1\n",
+                      metrics->labels, problem_row(name)->name, problem_severity_name(problem_row(name)->severity),
+                      about ? about->member->name : "");
+    }
+    return count;
+}
+
+static void metrics_put_problems(const struct metrics *metrics, const struct overview *overview)
+{
+    unsigned written = metrics_put_problems_of(metrics, overview, NULL, 0);
+
+    for (uint32_t i = 0; i < overview->member_count; i++)
+        written += metrics_put_problems_of(metrics, overview, &overview->members[i], written);
+}
+
 static void metrics_put_self(const struct metrics *metrics, const struct overview *overview,
                              const struct overview_member *self)
 {
@@ -289,6 +321,7 @@ char *metrics_text(const struct status_facts *facts)
     for (uint32_t i = 0; i < overview.member_count; i++)
         if (overview.members[i].member->raft_id == manager_snapshot(facts->manager).node->raft_id)
             metrics_put_self(&metrics, &overview, &overview.members[i]);
+    metrics_put_problems(&metrics, &overview);
     if (fclose(metrics.out) == 0)
         return text;
     free(text);

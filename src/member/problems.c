@@ -77,11 +77,11 @@ static void problems_of_differences(const struct manager *manager, struct proble
         traits_list_own(traits, primary && manager->node.pg.state == PG_PRIMARY,
                         cluster->policy.durability != DURABILITY_ASYNC, problems);
     if (primary && manager->logins->shut && manager->logins->local)
-        problems_add(problems, PROBLEM_OTHER,
+        problems_add(problems, PROBLEM_HBA_ADMITS_NOBODY,
                      "its pg_hba.conf admits no client of another host any more. Unless they come through a pooler on "
                      "this host, correct the file and reload PostgreSQL, or run \"rmctl hba add RULE\"");
     if (manager->logins->problem[0])
-        problems_add(problems, PROBLEM_HBA, "%s", manager->logins->problem);
+        problems_add(problems, PROBLEM_HBA_NOT_APPLIED, "%s", manager->logins->problem);
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         const struct member *other = &cluster->members[i];
         const struct member *standby = primary ? other : self;
@@ -104,19 +104,31 @@ static bool problems_are_explained(const struct manager *manager)
             HINDERED(OWN_LOGIN) | HINDERED(CERTIFICATE) | HINDERED(STALL));
 }
 
+static enum problem_name problems_name_action(enum act_kind kind)
+{
+    if (kind == ACT_START_STANDBY || kind == ACT_START_PRIMARY)
+        return PROBLEM_START_FAILED;
+    return kind == ACT_REWIND  ? PROBLEM_REWIND_FAILED
+           : kind == ACT_CLONE ? PROBLEM_CLONE_FAILED
+                               : PROBLEM_ACTION_FAILED;
+}
+
 static void problems_of_sources(const struct manager *manager, struct problems *problems)
 {
-    static const enum problem_kind kinds[SOURCE_COUNT] = {
-#define SOURCE(name, kind) kind,
+    static const enum problem_name names[SOURCE_COUNT] = {
+#define SOURCE(source, name) name,
 #include "member/sources.def"
 #undef SOURCE
     };
 
     for (uint32_t source = 0; source < SOURCE_COUNT; source++)
-        if (manager->problems[source][0] && (kinds[source] != PROBLEM_NOTE || manager->cluster.format >= 2) &&
+        if (manager->problems[source][0] &&
+            (problem_row(names[source])->severity != SEVERITY_NOTE || manager->cluster.format >= 2) &&
             !((source == SOURCE_ACTION || source == SOURCE_SCHEMA) && problems_are_explained(manager)) &&
             !(source == SOURCE_POOLER && manager->node.service.report.hindered & HINDERED(POOLER)))
-            problems_add(problems, kinds[source], "%s", manager->problems[source]);
+            problems_add(problems,
+                         source == SOURCE_ACTION ? problems_name_action(manager->failed_action.kind) : names[source],
+                         "%s", manager->problems[source]);
 }
 
 /* What PostgreSQL's state would do to a failover, although nothing has failed yet. */
@@ -127,19 +139,19 @@ static void problems_of_server(const struct pg_status *pg, const char *node_name
     bool known = (pg->state == PG_PRIMARY || pg->state == PG_STANDBY) && !pg->from_files;
 
     if (pg->config_error[0] && pg->config_culprit[0])
-        problems_advise(problems, PROBLEM_SETTINGS_KEPT,
+        problems_advise(problems, PROBLEM_SHARED_PARAMETER_ERROR,
                         advice_anywhere("rmctl config reset %s", shell_word(pg->config_culprit).text),
                         "PostgreSQL keeps its earlier configuration because of an error: %s; to undo it, run",
                         pg->config_error);
     else if (pg->config_error[0] && pg->config_kept)
-        problems_add(problems, PROBLEM_SETTINGS_KEPT,
+        problems_add(problems, PROBLEM_CONFIG_ERROR_BYPASSED,
                      "PostgreSQL keeps its earlier configuration because of an error: %s", pg->config_error);
     else if (pg->config_error[0])
-        problems_add(problems, PROBLEM_SETTINGS,
+        problems_add(problems, PROBLEM_CONFIG_ERROR,
                      "PostgreSQL loads no settings, not even raftmgr's, until you correct an error: %s",
                      pg->config_error);
     if (pg->low_parameter[0])
-        problems_add(problems, PROBLEM_PARAMETERS,
+        problems_add(problems, PROBLEM_REPLAY_NEEDS_PARAMETER,
                      "replay has stopped, because %s is lower than on the primary: PostgreSQL is being restarted with "
                      "the primary's value",
                      pg->low_parameter);
@@ -147,18 +159,19 @@ static void problems_of_server(const struct pg_status *pg, const char *node_name
         problems_add(problems, PROBLEM_REPLAY_PAUSED,
                      "replay is paused: run \"SELECT pg_wal_replay_resume()\" on this server");
     if (pg->archive_hangs)
-        problems_add(problems, PROBLEM_ARCHIVE,
+        problems_add(problems, PROBLEM_ARCHIVE_COMMAND_HANGS,
                      "archive_command (process %" PRId32 ") does not return: repair the archive, or end the process",
                      pg->archive_hangs);
     if (pg->summarizer_failed_at_us - pg->summarizer_fails_since_us > HOLDERS_SUMMARIZER_US)
-        problems_add(problems, PROBLEM_OTHER,
+        problems_add(problems, PROBLEM_SUMMARIZER_STUCK,
                      "its WAL summarizer is stuck, so pg_wal grows and incremental backups fail: the server's log has "
                      "the error. If WAL is missing, turn summarize_wal off until two checkpoints have passed, then "
                      "take a full backup");
     if (pg->module.state == MODULE_FAILED)
-        problems_add(problems, PROBLEM_OTHER, "%s", pg->module.problem);
+        problems_add(problems, PROBLEM_MODULE_FAILED, "%s", pg->module.problem);
     if (known && !pg->can_rewind)
-        problems_advise(problems, PROBLEM_NO_REWIND, advice_anywhere("rmctl restart %s", shell_word(node_name).text),
+        problems_advise(problems, PROBLEM_HINTS_NOT_ACTIVE,
+                        advice_anywhere("rmctl restart %s", shell_word(node_name).text),
                         "pg_rewind could not repair it after a failover, because it has no data checksums and "
                         "wal_log_hints is not active yet. To activate that, run");
     if (pg->inherited[0] && pg->state == PG_PRIMARY) {
@@ -166,7 +179,7 @@ static void problems_of_server(const struct pg_status *pg, const char *node_name
         size_t length = text_print(name, sizeof name, "%.*s", (int)strcspn(pg->inherited, " "), pg->inherited);
         const char *value = pg->inherited + length + (pg->inherited[length] == ' ');
         problems_advise(
-            problems, PROBLEM_OTHER,
+            problems, PROBLEM_PARAMETER_WOULD_DROP,
             advice_anywhere("rmctl config set --postgresql %s %s", shell_word(name).text, shell_word(value).text),
             "its configuration files set a lower %s than the running server uses, so a restart would lower it. To keep "
             "the value, run",
@@ -174,17 +187,17 @@ static void problems_of_server(const struct pg_status *pg, const char *node_name
     }
     if (pg->broken_library[0] && !pg->library_used)
         problems_add(
-            problems, PROBLEM_RESTART,
+            problems, PROBLEM_LIBRARY_BROKEN,
             "needs a restart of PostgreSQL: since an update, it cannot load the library %s. No session was seen "
             "to need it",
             pg->broken_library);
     else if (pg->broken_library[0])
-        problems_add(problems, PROBLEM_RESTART,
+        problems_add(problems, PROBLEM_LIBRARY_BROKEN,
                      "needs a restart of PostgreSQL: since an update, it cannot load the library %s, so functions, "
                      "triggers and replication can fail in new sessions",
                      pg->broken_library);
     else if ((pg->pending_restart[0] || pg->pending_parameters[0]) && !hints_only)
-        problems_add(problems, PROBLEM_RESTART, "needs a restart of PostgreSQL: %s%s%s", pg->pending_restart,
+        problems_add(problems, PROBLEM_RESTART_PENDING, "needs a restart of PostgreSQL: %s%s%s", pg->pending_restart,
                      pg->pending_restart[0] && pg->pending_parameters[0] ? " " : "", pg->pending_parameters);
 }
 
@@ -194,15 +207,15 @@ static void problems_of_module(const struct manager *manager, struct problems *p
     enum module_output output = manager->node.pg.module.output;
 
     if (output == MODULE_OUTPUT_NO_LEASE || manager->node_plan.module_closed)
-        problems_add(problems, PROBLEM_READ_ONLY,
+        problems_add(problems, PROBLEM_FENCE_CLOSED,
                      "the fence is closed, because this node has no lease: clients get no answer until a majority of "
                      "the members grants one");
     else if (output == MODULE_OUTPUT_UNCONFIRMED)
-        problems_add(problems, PROBLEM_READ_ONLY,
+        problems_add(problems, PROBLEM_FENCE_CLOSED,
                      "the fence is closed, because a shutdown has ended the wait of a commit: clients get no answer "
                      "until a standby has that commit");
     if (output == MODULE_OUTPUT_UNTOLD && manager->cluster.format >= 2)
-        problems_add(problems, PROBLEM_NOTE,
+        problems_add(problems, PROBLEM_MODULE_OUTDATED,
                      "its server has the fence module of version 0.2.0, with which a cancel can crash it: \"rmctl "
                      "restart --all\" loads the new one");
 }
@@ -213,7 +226,7 @@ static void problems_of_timelines(const struct manager *manager, struct problems
     struct timeline last = skipped_last(&manager->cluster, &pg->history, pg->timeline);
 
     if (last.no > skipped_repaired(&manager->cluster).no && skipped_find_receiver(pg) && pg->state == PG_PRIMARY)
-        problems_add(problems, PROBLEM_OTHER,
+        problems_add(problems, PROBLEM_ARCHIVE_LACKS_TIMELINE,
                      "the archive that %s streams lacks the skipped timeline %" PRIu32
                      ", so a restore from it stops early: run \"rmctl archive repair DIRECTORY\" (or HOST:DIRECTORY)",
                      skipped_find_receiver(pg), last.no);
@@ -232,7 +245,7 @@ static void problems_of_room(const struct manager *manager, struct problems *pro
         others += member->kind == NODE_DATA && !member->being_removed && member->node_id != manager->node.node_id;
     }
     if (least < others)
-        problems_add(problems, PROBLEM_ROOM,
+        problems_add(problems, PROBLEM_TOO_FEW_SENDERS,
                      "could not accept all standbys if it became the primary: raise %s by %" PRId32
                      ", and run \"rmctl restart NODE\"",
                      least == room->slots ? "max_replication_slots" : "max_wal_senders", others - least);
@@ -244,18 +257,18 @@ static void problems_of_membership(const struct manager *manager, struct problem
     const struct member *self = cluster_member_by_raft(&manager->cluster, node->raft_id);
 
     if (node->foreign_last_us != 0 && node->pg.at_us - node->foreign_last_us < FOREIGN_TOLD_US)
-        problems_add(problems, PROBLEM_OTHER,
+        problems_add(problems, PROBLEM_STANDBY_NAME_MISUSED,
                      "another program (process %" PRId32
                      ") uses a standby's application_name: its connection is terminated. It came from %s as \"%s\", "
                      "within the last 5 minutes",
                      node->foreign_last.pid, node->foreign_last.address[0] ? node->foreign_last.address : "this host",
                      node->foreign_last.name);
     if (self && self->start_no > node->start_no)
-        problems_advise(problems, PROBLEM_OTHER,
+        problems_advise(problems, PROBLEM_STATE_OUTDATED,
                         advice_here("rmctl %s register --force", node->kind == NODE_WITNESS ? "witness" : "standby"),
                         "its state directory is an old copy. To register the node again, run");
     if (self && strcmp(self->name, manager->config.self.name) != 0)
-        problems_add(problems, PROBLEM_OTHER,
+        problems_add(problems, PROBLEM_NODE_NAME_IGNORED,
                      "node_name '%s' in its file is ignored: a node keeps the name with which it has joined",
                      manager->config.self.name);
 }
@@ -280,13 +293,15 @@ static void problems_of_volume_way(const struct manager *manager, struct problem
         return;
     const struct advice advice = advice_here("%s", pg->volume_command);
     if (pg->volume_way == WAY_OF_VOLUME_CREATE && pg->volumes == VOLUMES_COMPLETE)
-        problems_advise(problems, PROBLEM_OTHER, advice, "an empty tablespace is missing: mount it, or run");
+        problems_advise(problems, PROBLEM_VOLUME_REPAIRABLE, advice,
+                        "an empty tablespace is missing: mount it, or run");
     else if (pg->volume_way == WAY_OF_VOLUME_CREATE)
-        problems_advise(problems, PROBLEM_OTHER, advice, "if that tablespace has no tables, run");
+        problems_advise(problems, PROBLEM_VOLUME_REPAIRABLE, advice, "if that tablespace has no tables, run");
     else if (pg->volume_way == WAY_OF_VOLUME_REPAIR)
-        problems_advise(problems, PROBLEM_OTHER, advice, "PostgreSQL can start with its volumes after you run");
+        problems_advise(problems, PROBLEM_VOLUME_REPAIRABLE, advice,
+                        "PostgreSQL can start with its volumes after you run");
     else if (!problems_sees_other_data(manager))
-        problems_add(problems, PROBLEM_OTHER,
+        problems_add(problems, PROBLEM_VOLUME_LAST_COPY,
                      "if the volume is complete, or no other node has the data, \"%s\" on that host accepts it. Rows "
                      "that it lacks are then lost",
                      pg->volume_command);
@@ -302,10 +317,10 @@ void manager_list_problems(const struct manager *manager, struct problems *ret_p
     problems->count = problems->unlisted = 0;
     /* Once the log has it, each member's status names it from there. */
     if (confirmed_are_missed(&manager->node) && self && !member_keeps_commits(self))
-        problems_add(problems, PROBLEM_OTHER, KEEPS_COMMITS);
+        problems_add(problems, PROBLEM_COMMITS_LOST, KEEPS_COMMITS);
     manager_list_distrust(manager, problems);
     if (manager->node.work.failure[0])
-        problems_add(problems, PROBLEM_OTHER, WORK_FAILS ": %s", manager->node.work.failure);
+        problems_add(problems, PROBLEM_CHANGE_TASK_FAILS, WORK_FAILS ": %s", manager->node.work.failure);
     /* What its old data directory looks like meanwhile is nothing to repair. */
     if (self && change_has_data_of(&manager->cluster, self)) {
         problems_of_sources(manager, problems);
@@ -313,37 +328,39 @@ void manager_list_problems(const struct manager *manager, struct problems *ret_p
     }
     if (pg->state == PG_STOPPED && manager->node.stopped_for_lease &&
         cluster_is_primary(&manager->cluster, manager->node.node_id))
-        problems_add(problems, PROBLEM_OTHER,
+        problems_add(problems, PROBLEM_NO_LEASE,
                      "raftmgr stopped PostgreSQL, because no majority of the members renewed the lease in time");
     problems_of_module(manager, problems);
     if (pg->no_wal_reason[0])
-        problems_add(problems, PROBLEM_OTHER, "receives no WAL: %s", pg->no_wal_reason);
+        problems_add(problems, PROBLEM_RECEIVER_FAILS, "receives no WAL: %s", pg->no_wal_reason);
     if (!pg->wal_gone && wal_report_shows_gone(&manager->node, pg))
-        problems_advise(problems, PROBLEM_OTHER, advice_anywhere("rmctl node reinit %s", shell_word(node_name).text),
+        problems_advise(problems, PROBLEM_STANDBY_WAL_GONE,
+                        advice_anywhere("rmctl node reinit %s", shell_word(node_name).text),
                         "needs WAL that the primary no longer has. To rebuild it, run");
     service_list_problems(&manager->node, &manager->cluster, problems);
     if (pg->unopened)
-        problems_add(problems, PROBLEM_LOGIN,
+        problems_add(problems, PROBLEM_STANDBY_NOT_OPEN,
                      "PostgreSQL accepts no read-only connections yet. A standby that starts during a transaction with "
                      "more than 64 subtransactions opens only after that transaction has ended on the primary");
     else if (pg->login_refused && !problems_are_explained(manager))
-        problems_add(problems, PROBLEM_LOGIN, "PostgreSQL refuses new connections of raftmgrd: %s", pg->problem);
+        problems_add(problems, PROBLEM_OWN_LOGIN_FAILS, "PostgreSQL refuses new connections of raftmgrd: %s",
+                     pg->problem);
     else if (pg->problem[0] && !pg->commit_refused && !(pg->hung && pg->state == PG_PRIMARY) &&
              !problems_are_explained(manager))
-        problems_add(problems, PROBLEM_OTHER, "%s", pg->problem);
+        problems_add(problems, PROBLEM_SERVER_ERROR, "%s", pg->problem);
     if (pg->login_ms != 0 && manager->cluster.format >= 2)
-        problems_add(problems, PROBLEM_NOTE,
+        problems_add(problems, PROBLEM_OWN_LOGIN_SLOW,
                      "raftmgrd's login takes %" PRIu32 " s: check the name service (log_hostname), LDAP and the load",
                      pg->login_ms / 1000);
     problems_of_sources(manager, problems);
     problems_of_timelines(manager, problems);
     if (node_other_system(&manager->cluster, pg))
-        problems_add(problems, PROBLEM_OTHER,
+        problems_add(problems, PROBLEM_OTHER_SYSTEM,
                      "its data directory belongs to another PostgreSQL system (%" PRIu64 "; the cluster's is %" PRIu64
                      "), and is not used",
                      pg->system_identifier, manager->cluster.system_identifier);
     else if (pg->volumes != VOLUMES_COMPLETE)
-        problems_add(problems, PROBLEM_OTHER, "%s", pg->volume_problem);
+        problems_add(problems, PROBLEM_VOLUME_MISSING, "%s", pg->volume_problem);
     else
         problems_of_server(pg, node_name, problems);
     problems_of_volume_way(manager, problems);

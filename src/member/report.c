@@ -7,6 +7,7 @@
 #include "core/leader/memory.h"
 #include "core/node/waiting.h"
 #include "core/node/wal_report.h"
+#include "core/older_problems.h"
 #include "core/operate/survivor.h"
 #include "core/untrusted.h"
 
@@ -58,8 +59,9 @@ static void report_note_stream(struct manager *manager, const struct received_re
         manager->ports.query_status(manager->ports.ctx);
 }
 
-static void take_report(struct manager *manager, uint64_t from_raft_id, const struct report *report, int64_t now_us)
+static void take_report(struct manager *manager, uint64_t from_raft_id, const struct message *message, int64_t now_us)
 {
+    const struct report *report = &message->report;
     struct received_report *peer = report_find_slot(manager, from_raft_id);
 
     if (!peer)
@@ -71,6 +73,7 @@ static void take_report(struct manager *manager, uint64_t from_raft_id, const st
     report_note_stream(manager, peer, report);
     peer->raft_id = from_raft_id;
     memcpy(&peer->report, report, report_size(report));
+    older_problems_name_report(&peer->report, format_or_newest(message->format));
     peer->at_us = now_us;
     if (report->trials_wanted > manager->upstreams.wanted)
         manager->upstreams.wanted = report->trials_wanted;
@@ -145,7 +148,7 @@ void manager_message(struct manager *manager, uint64_t from_raft_id, const struc
     case MESSAGE_REPORT:
         manager_note_release(manager, from_raft_id, message->report.start_no,
                              message->format >= 2 ? &message->report.release : NULL);
-        take_report(manager, from_raft_id, &message->report, now_us);
+        take_report(manager, from_raft_id, message, now_us);
         break;
     case MESSAGE_RELEASE:
         manager_note_release(manager, from_raft_id, message->named.start_no, &message->named.release);

@@ -83,17 +83,19 @@ static void problems_of_witness(const struct manager *manager, const struct memb
         if (row->node_id == witness->node_id && (!last || row->at_us >= last->at_us))
             last = row;
     if (last)
-        problems_advise(
-            problems, PROBLEM_OTHER, advice_anywhere("rmctl member remove %s", shell_word(witness->name).text),
-            "has refused %s from an untrusted witness, whose host may be compromised. To remove it, run", last->what);
+        problems_advise(problems, PROBLEM_WITNESS_MISBEHAVES,
+                        advice_anywhere("rmctl member remove %s", shell_word(witness->name).text),
+                        "has refused %s from an untrusted witness, whose host may be compromised. To remove it, run",
+                        last->what);
     if (trail_is_broken(manager))
         problems_advise(
-            problems, PROBLEM_OTHER, advice_anywhere("rmctl member remove %s", shell_word(witness->name).text),
+            problems, PROBLEM_WITNESS_MISBEHAVES,
+            advice_anywhere("rmctl member remove %s", shell_word(witness->name).text),
             "the cluster has lost a decision that this node has followed, so an untrusted witness has broken "
             "its vote. To remove the witness, run");
     bool holds = key_is_set(&witness->keys.secret) && key_is(&witness->keys.secret, &admissions->secret.key);
     if ((holds || admissions->spoiled) && cluster_is_primary(&manager->cluster, manager->node.node_id))
-        problems_advise(problems, PROBLEM_OTHER, advice_anywhere("rmctl secret rotate"),
+        problems_advise(problems, PROBLEM_WITNESS_KNOWS_SECRET, advice_anywhere("rmctl secret rotate"),
                         "the untrusted witness %s may know the cluster's secret. To replace the secret, run",
                         witness->name);
 }

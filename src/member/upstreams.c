@@ -149,11 +149,11 @@ void manager_list_refusals(const struct manager *manager, struct problems *probl
         if (failure->count < told || failure->node_id != member->node_id)
             continue;
         if (upstream_is_own(manager, member->node_id)) {
-            problems_add(problems, PROBLEM_OTHER, "streams from %s, but could not connect to it again: %s",
-                         member->name, failure->reason);
+            problems_add(problems, PROBLEM_RECONNECT_WOULD_FAIL,
+                         "streams from %s, but could not connect to it again: %s", member->name, failure->reason);
             continue;
         }
-        problems_add(problems, PROBLEM_UPSTREAM, "could not stream from %s, if that became the primary: %s",
+        problems_add(problems, PROBLEM_COULD_NOT_FOLLOW, "could not stream from %s, if that became the primary: %s",
                      member->name, failure->reason);
         if (problems->count > before)
             problems->list[before].node_id = member->node_id;

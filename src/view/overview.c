@@ -293,19 +293,19 @@ static void overview_add_risks(struct overview *overview)
     const struct member *primary = cluster_member(cluster, cluster->primary.node_id);
 
     if (cluster->policy.start_alone == START_ALONE_YES)
-        notes_advise(&overview->problems, advice_anywhere("rmctl config set start_alone ask"),
+        notes_advise(&overview->problems, PROBLEM_START_ALONE_RISK, advice_anywhere("rmctl config set start_alone ask"),
                      "start_alone is yes: a node with the only vote starts as the primary after a boot, even if "
                      "another node was promoted meanwhile. Then there are two primaries (split brain), and "
                      "acknowledged commits are lost. To remove this risk, run");
     if (cluster->policy.durability == DURABILITY_STRICT && requirement && cluster->operation.kind == OPERATION_NONE &&
         requirement->k < cluster->policy.synchronous_count)
-        notes_add(&overview->problems,
+        notes_add(&overview->problems, PROBLEM_STRICT_SUSPENDED,
                   "durability = strict is suspended: too few standbys confirm each commit (%" PRIu32
                   " instead of %" PRIu32
                   "), so commits could be lost with the primary. It applies again when enough standbys are registered",
                   requirement->k, cluster->policy.synchronous_count);
     if (cluster->pause == PAUSE_ON && primary && primary->detached)
-        notes_add(&overview->problems,
+        notes_add(&overview->problems, PROBLEM_PRIMARY_DETACHED,
                   status_fresh(overview->facts, primary)
                       ? "%s, the primary, is being detached: only its own host can end the pause"
                       : "%s, the primary, was detached, and its PostgreSQL keeps running without raftmgr: run \"rmctl "
@@ -326,7 +326,7 @@ static void overview_add_returned(struct overview *overview)
     }
     if (names[0])
         notes_advise(
-            &overview->problems, advice_anywhere("rmctl member take-back"),
+            &overview->problems, PROBLEM_NODES_RETURNED, advice_anywhere("rmctl member take-back"),
             "these hosts have returned since the forced promotion, and are waiting to rejoin: %s. 'rmctl member "
             "remove' forgets one that is permanently gone. To see which data they would lose, and to rejoin them, run",
             names);
@@ -335,10 +335,11 @@ static void overview_add_returned(struct overview *overview)
 static void overview_add_too_few(struct notes *problems, uint32_t confirming, uint32_t wanted)
 {
     if (confirming == 0)
-        notes_add(problems, "there is no synchronous standby, so new commits may exist only on the primary. This ends "
-                            "when a standby streams again");
+        notes_add(problems, PROBLEM_TOO_FEW_SYNCHRONOUS,
+                  "there is no synchronous standby, so new commits may exist only on the primary. This ends "
+                  "when a standby streams again");
     else
-        notes_add(problems,
+        notes_add(problems, PROBLEM_TOO_FEW_SYNCHRONOUS,
                   "too few synchronous standbys confirm each commit (%" PRIu32 " instead of %" PRIu32
                   "). This ends when more standbys stream",
                   confirming, wanted);
@@ -354,15 +355,16 @@ static void overview_add_problems(struct overview *overview, const struct leader
     uint32_t hindered = manager_snapshot(facts->manager).report->service.hindered;
 
     if (facts->raft_problem[0] && (facts->down || !(hindered & HINDERED(OWN_FILES))))
-        notes_add(problems, "Raft on this node: %s", facts->raft_problem);
+        notes_add(problems, PROBLEM_RAFT_FAILED, "Raft on this node: %s", facts->raft_problem);
     if (facts->member && manager_snapshot(facts->manager).raft->leader_id == 0)
-        notes_add(problems, "this node knows no Raft leader: until there is one, no failover is possible");
+        notes_add(problems, PROBLEM_NO_RAFT_LEADER,
+                  "this node knows no Raft leader: until there is one, no failover is possible");
     overview_add_failed_calls(facts, problems);
     const struct sight sight = status_sight(facts);
     overview->raft.blocked = survivor_find_blocker(&sight) != NULL;
     if (facts->member && status_cut_off_us(facts) > LOST_CLUSTER_US && !overview->raft.blocked &&
         !facts->join_problem[0])
-        notes_add(&overview->notes,
+        notes_add(&overview->notes, PROBLEM_MAYBE_LEFT_BEHIND,
                   "if the cluster has continued without this node, run \"rmctl %s register --force --join\" here",
                   facts->settings->node_kind == NODE_WITNESS ? "witness" : "standby");
     if (cluster->cluster_id == 0)
@@ -372,22 +374,23 @@ static void overview_add_problems(struct overview *overview, const struct leader
         overview_add_too_few(problems, requirement->k, wanted);
     if (cluster->policy.durability != DURABILITY_ASYNC && cluster->operation.kind == OPERATION_NONE &&
         sync_set_names_near(cluster))
-        notes_add(problems,
+        notes_add(problems, PROBLEM_NO_REMOTE_SYNCHRONOUS,
                   "too few standbys at other locations confirm commits, so the loss of the primary's location "
                   "could lose data");
     if (cluster->pause == PAUSE_ENDING)
-        notes_add(problems, "the pause ends as soon as the primary reports that its guard is armed");
+        notes_add(problems, PROBLEM_PAUSE_ENDING,
+                  "the pause ends as soon as the primary reports that its guard is armed");
     if (sight.node->hello && sight_cut_off_us(&sight) == 0 && survivor_is_cut_off(&sight))
-        notes_add(problems,
+        notes_add(problems, PROBLEM_NO_MAJORITY,
                   "no majority of the voters answers, so no node may accept writes: bring the missing nodes back. If "
                   "they are permanently lost, run \"rmctl standby promote\" on the best node that is left");
     if (plan->why == WHY_NO_STANDBY_READY)
-        notes_add(problems, "%s (%s)", why_text(plan->why), plan->waiting);
+        notes_add(problems, PROBLEM_NO_SUCCESSOR, "%s (%s)", why_text(plan->why), plan->waiting);
     if (plan->why == WHY_PRIMARY_STALLS &&
         !status_runs_unheard(facts, cluster_member(cluster, cluster->primary.node_id)))
-        notes_add(problems, "%s: start raftmgrd there", why_text(plan->why));
+        notes_add(problems, PROBLEM_PRIMARY_DAEMON_SILENT, "%s: start raftmgrd there", why_text(plan->why));
     if (plan->why == WHY_ALONE && plan->waiting[0])
-        notes_advise(problems, advice_on(facts->settings->node_name, "rmctl failover start-alone"),
+        notes_advise(problems, PROBLEM_WAITS_ALONE, advice_on(facts->settings->node_name, "rmctl failover start-alone"),
                      "%s: start raftmgrd on %s. If %s is lost, and you did not promote it, run", why_text(plan->why),
                      plan->waiting, plan->waiting);
     overview_add_returned(overview);
@@ -406,7 +409,7 @@ static void overview_note_unregistered(struct overview *overview, const struct o
     if (member->registered || member->being_removed || left_find(&overview->cluster->left, member->node_id) ||
         row->problems.count > 0 || !row->report || !row->report->hello)
         return;
-    notes_advise(&overview->notes,
+    notes_advise(&overview->notes, PROBLEM_NOT_REGISTERED,
                  advice_on(member->name, "rmctl %s register", member->kind == NODE_WITNESS ? "witness" : "standby"),
                  "%s is not registered, so it has no vote. To register it, run", member->name);
 }
@@ -416,22 +419,25 @@ static void overview_add_notes(struct overview *overview)
     const struct record *failure = jobs_find_failure(overview->cluster, overview->facts->wall_us);
 
     if (failure)
-        notes_add(&overview->notes, "%s: %s", moment_text(failure->wall_us).text, failure->text);
+        notes_add(&overview->notes, PROBLEM_SCHEDULED_JOB_FAILED, "%s: %s", moment_text(failure->wall_us).text,
+                  failure->text);
     silences_add_notes(overview->facts, &overview->notes);
     for (uint32_t i = 0; i < overview->member_count; i++) {
         const struct overview_member *row = &overview->members[i];
+        overview->notes.about = row->member->node_id;
         overview_note_unregistered(overview, row);
         uint32_t count = row->last && status_fresh(overview->facts, row->member) ? row->last->problems.count : 0;
         if (row->report && row->report->module == MODULE_OFF)
-            notes_add(&overview->notes,
+            notes_add(&overview->notes, PROBLEM_MODULE_OFF,
                       "%s: without the fence module, readers may see rows that a failover loses, and another "
                       "program can confirm commits in a standby's name. Set \"fence_module = on\" in its raftmgr.conf",
                       row->member->name);
         for (uint32_t at = 0; at < count; at++)
-            if (row->last->problems.list[at].kind == PROBLEM_NOTE)
+            if (row->last->problems.list[at].kind == PROBLEM_KIND_NOTE)
                 notes_add_problem(&overview->notes, label_of("%s: ", row->member->name).text,
                                   &row->last->problems.list[at], row->member->name);
     }
+    overview->notes.about = 0;
 }
 
 /* A node that may have missed decisions promises nothing. */

@@ -98,24 +98,26 @@ void overview_add_change(struct overview *overview)
     bool kept = false, late = false;
 
     if (cluster->drills.failure[0])
-        notes_add(&overview->problems,
+        notes_add(&overview->problems, PROBLEM_RESTORE_TEST_FAILED,
                   "the last restore test has failed, %s. Correct the cause. If WAL or a backup is missing or damaged, "
                   "take a new base backup. Then run \"rmctl restore --drill\"",
                   cluster->drills.failure);
     if (change_is_open(&cluster->change) && !overview_change_pauses(cluster))
-        notes_add(&overview->notes, "%s", overview_change_text(cluster, text));
+        notes_add(&overview->notes, PROBLEM_CHANGE_OPEN, "%s", overview_change_text(cluster, text));
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         const struct member *member = &cluster->members[i];
+        overview->notes.about = member->node_id;
         kept = kept || member->part.old == OLD_KEPT;
         late = late || member->part.data == DATA_LATE;
         if (member->part.data == DATA_LATE)
-            notes_add(&overview->notes, "%s: %s", member->name, why_text(WHY_CHANGE_LATE));
+            notes_add(&overview->notes, PROBLEM_CHANGE_NODE_BEHIND, "%s: %s", member->name, why_text(WHY_CHANGE_LATE));
         if (member->part.data == DATA_LEFT)
-            notes_add(&overview->notes, "%s: it has missed the %s, and is rebuilt when its raftmgrd runs", member->name,
-                      last);
+            notes_add(&overview->notes, PROBLEM_CHANGE_NODE_BEHIND,
+                      "%s: it has missed the %s, and is rebuilt when its raftmgrd runs", member->name, last);
     }
+    overview->notes.about = 0;
     if (kept && !late && !change_is_open(&cluster->change))
-        notes_add(&overview->notes,
+        notes_add(&overview->notes, PROBLEM_CHANGE_UNFINISHED,
                   "the nodes still keep their data from before the %s, which uses disk space. Take a new backup, and "
                   "then run \"rmctl %s --finish\"",
                   last, shell_word(last).text);

@@ -14,7 +14,7 @@ static void contact_add_links(const struct status_facts *facts, uint32_t misses,
         if (misses >> i & 1)
             text_add(names, sizeof names, ", ", "%s", applied->members[i].name);
     if (names[0])
-        notes_add(list,
+        notes_add(list, PROBLEM_LINK_DOWN,
                   "gets no reports from %s, although raftmgrd runs there. The link between them is down, or it "
                   "connects and then stalls. Check the firewalls, and whether large packets pass (path MTU)",
                   names);
@@ -30,21 +30,25 @@ void overview_add_contact(const struct status_facts *facts, const struct member 
     if (!row || !report)
         return;
     if (report->contact.held_up)
-        notes_add(list, "its raftmgrd waits for a disk, and can neither observe PostgreSQL nor take part in a "
-                        "failover. Check the disks of that host (\"dmesg\")");
+        notes_add(list, PROBLEM_DAEMON_WAITS_FOR_DISK,
+                  "its raftmgrd waits for a disk, and can neither observe PostgreSQL nor take part in a "
+                  "failover. Check the disks of that host (\"dmesg\")");
     else if (row->lacks_log && !(report->service.hindered & HINDERED(OWN_FILES)))
-        notes_add(list, "does not store new entries of the Raft log, so it cannot take part in a failover. Check the "
-                        "disk of its state directory (\"df -h\", \"dmesg\"), and whether large packets from the Raft "
-                        "leader reach it (path MTU)");
+        notes_add(list, PROBLEM_RAFT_LOG_BEHIND,
+                  "does not store new entries of the Raft log, so it cannot take part in a failover. Check the "
+                  "disk of its state directory (\"df -h\", \"dmesg\"), and whether large packets from the Raft "
+                  "leader reach it (path MTU)");
     contact_add_links(facts, row->misses, list);
     if (primary && contact_report_find(&primary->contact, member->node_id).port == PORT_BLOCKED &&
         !assess_is_unheard(report))
-        notes_add(list, "new connections from the primary's host do not reach its PostgreSQL, so clients may not reach "
-                        "it after a failover. Check its firewall (\"nft list ruleset\")");
+        notes_add(list, PROBLEM_PORT_BLOCKED,
+                  "new connections from the primary's host do not reach its PostgreSQL, so clients may not reach "
+                  "it after a failover. Check its firewall (\"nft list ruleset\")");
     if (primary && member->kind == NODE_DATA && report->service.shut_out && report_receives(report) &&
         !(primary->service.hindered & (HINDERED(NETWORK) | HINDERED(LOGIN))))
-        notes_add(list, "streams over an old connection, but its new connections do not reach the primary's "
-                        "PostgreSQL. Check the firewalls of both hosts (\"nft list ruleset\")");
+        notes_add(list, PROBLEM_PRIMARY_PORT_BLOCKED,
+                  "streams over an old connection, but its new connections do not reach the primary's "
+                  "PostgreSQL. Check the firewalls of both hosts (\"nft list ruleset\")");
 }
 
 void overview_add_failed_calls(const struct status_facts *facts, struct notes *list)
@@ -56,11 +60,12 @@ void overview_add_failed_calls(const struct status_facts *facts, struct notes *l
         const struct member *member = cluster_member(status_cluster(facts), call->node_id);
         if (!member)
             continue;
-        notes_add(list, "this node calls %s at %s without success: %s", member->name, call->address, call->failure);
+        notes_add(list, PROBLEM_MEMBER_CALL_FAILS, "this node calls %s at %s without success: %s", member->name,
+                  call->address, call->failure);
         missing = true;
     }
     if (missing)
-        notes_add(list,
+        notes_add(list, PROBLEM_MEMBER_CALL_FAILS,
                   "if raftmgrd runs on those hosts, check the firewalls and the addresses. After a change of address, "
                   "each raftmgr.conf needs its host's new address in \"peer_advertise\", and those of the other "
                   "members in \"join\" (here: '%s'). Restart raftmgrd after you have corrected them",
@@ -88,7 +93,7 @@ static bool contact_explain_receiver(const struct status_facts *facts, const str
         (void)text_print(ret_cause, NOTE_SIZE, "%s no longer has the WAL after %s", name, end.text);
         return true;
     }
-    if (problems_find(&report->problems, PROBLEM_REPLAY_PAUSED))
+    if (problems_find(&report->problems, PROBLEM_KIND_REPLAY_PAUSED))
         (void)text_copy(ret_cause, NOTE_SIZE, "it requests no WAL while its replay is paused");
     else if (contact_has_problem(report, "receives no WAL: "))
         (void)text_copy(ret_cause, NOTE_SIZE,
@@ -112,12 +117,12 @@ static bool contact_blame_upstream(const struct status_facts *facts, const struc
     if (!above || (above->pg_state != PG_PRIMARY && above->pg_state != PG_STANDBY) || above->contact.held_up ||
         above->trouble == TROUBLE_HUNG || above->service.hindered & (HINDERED(STALL) | HINDERED(DISK)))
         notes_add(
-            list,
+            list, PROBLEM_UPSTREAM_DOWN,
             NO_STREAM
             "%s is down, hangs or cannot be reached. %s reconnects by itself when that node is repaired or replaced",
             upstream->name, member->name);
     else if (report->service.shut_out)
-        notes_advise(list, advice_anywhere("rmctl restart %s", shell_word(member->name).text),
+        notes_advise(list, PROBLEM_STANDBY_SHUT_OUT, advice_anywhere("rmctl restart %s", shell_word(member->name).text),
                      NO_STREAM "its connections do not reach PostgreSQL on %s. Correct the firewalls (\"nft list "
                                "ruleset\"). If it does not reconnect then, run",
                      upstream->name);
@@ -144,14 +149,16 @@ void overview_add_no_stream(const struct status_facts *facts, const struct membe
     if (strstr(cause, "rmctl ") || strstr(cause, "restore_command") || member_keeps_commits(member) ||
         status_isolated_us(facts) != 0 || report->acting == ACT_CLONE || report->acting == ACT_REWIND ||
         report->host_stops || report->binaries == BINARIES_INCOMPATIBLE)
-        notes_add(list, NO_STREAM "%s", cause);
+        notes_add(list, PROBLEM_STANDBY_REJOINING, NO_STREAM "%s", cause);
     else if (status_cluster(facts)->pause == PAUSE_ON && report->pg_state == PG_STOPPED)
-        notes_advise(list, restart, NO_STREAM "its PostgreSQL is stopped, and failover is paused. To start it, run");
+        notes_advise(list, PROBLEM_STANDBY_STOPPED, restart,
+                     NO_STREAM "its PostgreSQL is stopped, and failover is paused. To start it, run");
     else if (needs_clone)
-        notes_advise(list, advice_anywhere("rmctl node reinit %s", shell_word(member->name).text),
+        notes_advise(list, PROBLEM_STANDBY_DAMAGED,
+                     advice_anywhere("rmctl node reinit %s", shell_word(member->name).text),
                      NO_STREAM "%s. If this persists, rebuild it. Run", cause);
     else
-        notes_advise(list, restart,
+        notes_advise(list, PROBLEM_STANDBY_RECONNECTING, restart,
                      NO_STREAM "%s. If this persists, try a restart before \"rmctl node reinit %s\". To restart, run",
                      cause, shell_word(member->name).text);
 }

@@ -121,13 +121,38 @@ static const char *trouble_text(enum trouble trouble)
     return NULL;
 }
 
+static enum problem_name trouble_name(enum trouble trouble)
+{
+    switch (trouble) {
+    case TROUBLE_STOPPED:
+    case TROUBLE_DOWN:
+        return PROBLEM_POSTGRES_DOWN;
+    case TROUBLE_HUNG:
+        return PROBLEM_POSTGRES_HANGS;
+    case TROUBLE_READ_ONLY:
+        return PROBLEM_COMMITS_REFUSED;
+    case TROUBLE_GIVING_UP:
+        return PROBLEM_NO_LEASE;
+    case TROUBLE_FAILED:
+        return PROBLEM_PROMOTION_FAILED;
+    case TROUBLE_NO_SPACE:
+        return PROBLEM_DISK_FAILING;
+    case TROUBLE_NO_XIDS:
+        return PROBLEM_IDS_RUN_OUT;
+    case TROUBLE_UNHEARD:
+    case TROUBLE_NONE:
+        break;
+    }
+    return PROBLEM_NONE;
+}
+
 /* A refused password shows in each connection of a node, and is one problem. Returns it, or NULL. */
 static const char *members_find_refused_password(const struct problems *problems)
 {
     const char *found = NULL;
 
     for (const struct problem *problem = problems->list; problem < problems->list + problems->count; problem++) {
-        const char *words = problem->kind != PROBLEM_POOLER ? strstr(problem->text, PASSWORD_FAILED) : NULL;
+        const char *words = problem->kind != PROBLEM_KIND_POOLER ? strstr(problem->text, PASSWORD_FAILED) : NULL;
         if (words && strstr(words, "rmctl role password"))
             found = found ? strstr(found, PASSWORD_FAILED) : problem->text;
     }
@@ -137,13 +162,13 @@ static const char *members_find_refused_password(const struct problems *problems
 /* It says that a connection fails, and no more than the refused password does. */
 static bool members_follows_from_password(const struct problem *problem)
 {
-    return problem->kind != PROBLEM_POOLER && (strstr(problem->text, "password authentication") ||
-                                               strstr(problem->text, "receives no WAL: ") == problem->text);
+    return problem->kind != PROBLEM_KIND_POOLER && (strstr(problem->text, "password authentication") ||
+                                                    strstr(problem->text, "receives no WAL: ") == problem->text);
 }
 
 /* Several nodes get the same command, which restarts them in a safe order. */
 static void members_add_restart(const struct status_facts *facts, const struct member *member, struct notes *list,
-                                const char *text)
+                                enum problem_name name, const char *text)
 {
     const struct cluster *cluster = status_cluster(facts);
     const char *when = updates_cover(cluster, status_fresh(facts, member))
@@ -156,10 +181,10 @@ static void members_add_restart(const struct status_facts *facts, const struct m
         waiting += report && report->restart_need != RESTART_NOT_NEEDED;
     }
     if (waiting > 1)
-        notes_advise(list, advice_anywhere("rmctl restart --pending"), "%s. %s, run", text, when);
+        notes_advise(list, name, advice_anywhere("rmctl restart --pending"), "%s. %s, run", text, when);
     else
-        notes_advise(list, advice_anywhere("rmctl restart %s", shell_word(member->name).text), "%s. %s, run", text,
-                     when);
+        notes_advise(list, name, advice_anywhere("rmctl restart %s", shell_word(member->name).text), "%s. %s, run",
+                     text, when);
 }
 
 /* outdated: the report is from before the last change of the settings, so its advice may have been followed already. */
@@ -169,9 +194,11 @@ static void members_add_reported(const struct status_facts *facts, const struct 
     const char *text = problem->text;
 
     if (strstr(text, "rmctl config set durability") && status_isolated_us(facts) != 0)
-        notes_add(list, "commits wait for a synchronous standby, which cannot be changed without a majority");
+        notes_add(list, PROBLEM_COMMITS_WAIT_CUT_OFF,
+                  "commits wait for a synchronous standby, which cannot be changed without a majority");
     else if (outdated && strstr(text, "rmctl config set durability"))
-        notes_add(list, "commits wait, and it has not reported since the cluster's settings have changed");
+        notes_add(list, PROBLEM_COMMITS_WAIT,
+                  "commits wait, and it has not reported since the cluster's settings have changed");
     else
         notes_add_problem(list, "", problem, member->name);
 }
@@ -185,9 +212,10 @@ static void members_add_unseen(const struct status_facts *facts, const struct me
     if (row->unseen_us <= assess_current_us(cluster))
         return;
     if (row->catches_up)
-        notes_add(list, "is catching up with the primary. If its lag does not fall, its link or its disk is too slow");
+        notes_add(list, PROBLEM_STANDBY_CATCHING_UP,
+                  "is catching up with the primary. If its lag does not fall, its link or its disk is too slow");
     else
-        notes_advise(list, advice_anywhere("rmctl restart %s", shell_word(member->name).text),
+        notes_advise(list, PROBLEM_STANDBY_UNSEEN, advice_anywhere("rmctl restart %s", shell_word(member->name).text),
                      "the primary does not see it stream: its disk or its WAL receiver hangs, or the link stalls on "
                      "large packets (path MTU). If this persists, repair the disk or the link, or run");
 }
@@ -200,43 +228,48 @@ static void member_problems(const struct status_facts *facts, const struct membe
     char named[NOTE_SIZE];
 
     if (member_keeps_commits(member))
-        notes_add(list, "%s", notes_name_node(KEEPS_COMMITS, member->name, named));
+        notes_add(list, PROBLEM_COMMITS_LOST, "%s", notes_name_node(KEEPS_COMMITS, member->name, named));
     if (!report) {
-        notes_add(list, "no heartbeat from its raftmgrd since the local raftmgrd started. " CHECK_HOST);
+        notes_add(list, PROBLEM_NO_HEARTBEAT,
+                  "no heartbeat from its raftmgrd since the local raftmgrd started. " CHECK_HOST);
         return;
     }
     if (!status_fresh(facts, member)) {
-        notes_add(list, "no heartbeat from its raftmgrd for %s. " CHECK_HOST, status_duration(age_us).text);
+        notes_add(list, PROBLEM_NO_HEARTBEAT, "no heartbeat from its raftmgrd for %s. " CHECK_HOST,
+                  status_duration(age_us).text);
         return;
     }
     /* The problem of a hindrance says more. */
-    bool explained = assess_is_unheard(report) || problems_find(&report->problems, PROBLEM_READ_ONLY);
+    bool explained = assess_is_unheard(report) || problems_find(&report->problems, PROBLEM_KIND_READ_ONLY);
     bool vague = report->trouble == TROUBLE_READ_ONLY || report->trouble == TROUBLE_NO_SPACE ||
                  report->trouble == TROUBLE_NO_XIDS;
     if (report->trouble == TROUBLE_FAILED && report->pg_state == PG_STOPPED && report->pg_was_primary)
-        notes_add(list, "PostgreSQL is not started: %s", notes_name_node(report->waiting, member->name, named));
+        notes_add(list, PROBLEM_PRIMARY_NOT_STARTED, "PostgreSQL is not started: %s",
+                  notes_name_node(report->waiting, member->name, named));
     else if (trouble_text(report->trouble) && !(explained && vague))
-        notes_add(list, "%s", trouble_text(report->trouble));
+        notes_add(list, trouble_name(report->trouble), "%s", trouble_text(report->trouble));
     const char *password = members_find_refused_password(&report->problems);
     if (password)
-        notes_add(list, "%s", password);
+        notes_add(list, PROBLEM_PASSWORD_REFUSED, "%s", password);
     for (uint32_t i = 0; i < report->problems.count; i++)
-        if (report->problems.list[i].kind == PROBLEM_RESTART && report->restart_need != RESTART_NOT_NEEDED)
-            members_add_restart(facts, member, list,
+        if (report->problems.list[i].kind == PROBLEM_KIND_RESTART && report->restart_need != RESTART_NOT_NEEDED)
+            members_add_restart(facts, member, list, report->problems.list[i].name,
                                 notes_name_node(report->problems.list[i].text, member->name, named));
-        else if (report->problems.list[i].kind != PROBLEM_NOTE &&
+        else if (report->problems.list[i].kind != PROBLEM_KIND_NOTE &&
                  !(password && members_follows_from_password(&report->problems.list[i])))
             members_add_reported(facts, member, list, &report->problems.list[i],
                                  report->applied < cluster->policy_version);
     if (report->problems.unlisted > 0)
-        notes_add(list, "has more problems (%" PRIu32 "), which are shown when these are repaired",
+        notes_add(list, PROBLEM_MORE_PROBLEMS,
+                  "has more problems (%" PRIu32 "), which are shown when these are repaired",
                   report->problems.unlisted);
     if (!report->hello)
         return;
     if (report->timeline_unknown)
-        notes_add(list, "its WAL is on a timeline that its raftmgrd does not know yet");
+        notes_add(list, PROBLEM_TIMELINE_UNKNOWN, "its WAL is on a timeline that its raftmgrd does not know yet");
     else if (!cluster_owns_wal(cluster, &report->history, report->timeline))
-        notes_add(list, "was promoted by hand to timeline %" PRIu32 ": raftmgrd repairs it if 'rejoin' allows that",
+        notes_add(list, PROBLEM_PROMOTED_BY_HAND,
+                  "was promoted by hand to timeline %" PRIu32 ": raftmgrd repairs it if 'rejoin' allows that",
                   report->timeline.no);
     /* No standby can connect to a primary that takes no client. */
     const struct report *above = status_fresh(facts, cluster_member(cluster, cluster->primary.node_id));
@@ -251,16 +284,17 @@ static void member_problems(const struct status_facts *facts, const struct membe
         members_add_unseen(facts, member, list);
     if (primary && report->pg_state == PG_PRIMARY && !report->pg_answering && !explained &&
         !(report->service.hindered & (HINDERED(LOGIN) | HINDERED(OWN_LOGIN) | HINDERED(STALL))))
-        notes_add(list, "its PostgreSQL does not answer raftmgrd, but clients may still write");
+        notes_add(list, PROBLEM_POSTGRES_SILENT,
+                  "its PostgreSQL does not answer raftmgrd, but clients may still write");
     if (primary && member->raft_id == manager_snapshot(facts->manager).node->raft_id &&
         status_refuses_clients(facts->manager) && !assess_is_unheard(report))
-        notes_add(list,
+        notes_add(list, PROBLEM_PRIMARY_CLOSED,
                   "is up, but refuses clients until enough synchronous standbys have the WAL that it recovered. If "
                   "this persists, bring a standby back%s",
                   cluster->policy.durability == DURABILITY_STRICT ? ", or run \"rmctl config set durability quorum\""
                                                                   : "");
     if (primary && cluster->pause == PAUSE_OFF && !status_leased(facts, NULL))
-        notes_add(list,
+        notes_add(list, PROBLEM_NO_LEASE,
                   "has no valid lease, so it may not accept writes. Check that it reaches a majority of the members");
 }
 
@@ -364,6 +398,7 @@ static void overview_add_member(struct overview *overview, const struct member *
     int64_t left_us = 0;
 
     row->member = member;
+    row->problems.about = member->node_id;
     row->last = status_report(facts, member, &age_us);
     row->report = status_fresh(facts, member);
     row->age_ms = row->last ? age_us / 1000 : NOT_KNOWN;

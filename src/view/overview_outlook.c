@@ -38,27 +38,27 @@ static void say_member(struct notes *list, const struct status_facts *facts, con
 
     if (!report) {
         if (status_report(facts, member, &age_us))
-            notes_add(list, "%s has not answered for %s: check its host and its raftmgrd", member->name,
-                      status_duration(age_us).text);
+            notes_explain(list, "%s has not answered for %s: check its host and its raftmgrd", member->name,
+                          status_duration(age_us).text);
         else
-            notes_add(list, "%s has not answered yet: check its host and its raftmgrd", member->name);
+            notes_explain(list, "%s has not answered yet: check its host and its raftmgrd", member->name);
         return;
     }
     bool answers = token_is(report->fence.token, cluster->token);
     if (answers && report->fence.stopped)
-        notes_add(list, "%s has stopped", member->name);
+        notes_explain(list, "%s has stopped", member->name);
     if (answers && report->fence.data)
-        notes_add(list, "%s has reported %" PRIX64 "/%" PRIX64 " on timeline %" PRIu32, member->name,
-                  report->fence.end.at >> 32, report->fence.end.at & UINT32_MAX, report->fence.timeline.no);
+        notes_explain(list, "%s has reported %" PRIX64 "/%" PRIX64 " on timeline %" PRIu32, member->name,
+                      report->fence.end.at >> 32, report->fence.end.at & UINT32_MAX, report->fence.timeline.no);
     else if (member->kind == NODE_DATA && plan->ranked)
-        notes_add(list, "%s %s (%s)", member->name, verdict_text(plan->ranking.verdicts[index]),
-                  notes_name_node(report->waiting, member->name, named));
+        notes_explain(list, "%s %s (%s)", member->name, verdict_text(plan->ranking.verdicts[index]),
+                      notes_name_node(report->waiting, member->name, named));
     if (plan->ranked && plan->ranking.verdicts[index] == VERDICT_LAG_LIMIT)
-        notes_add(list, "%s %s", member->name, verdict_text(VERDICT_LAG_LIMIT));
+        notes_explain(list, "%s %s", member->name, verdict_text(VERDICT_LAG_LIMIT));
     if (plan->ranked && plan->ranking.verdicts[index] == VERDICT_DAMAGED)
-        notes_add(list, "%s %s, so it may lack acknowledged commits", member->name, verdict_text(VERDICT_DAMAGED));
+        notes_explain(list, "%s %s, so it may lack acknowledged commits", member->name, verdict_text(VERDICT_DAMAGED));
     if (member->voter && cluster_fenced(cluster) && !(answers && report->fence.grants_over))
-        notes_add(list, "the old primary may still have a lease from %s", member->name);
+        notes_explain(list, "the old primary may still have a lease from %s", member->name);
 }
 
 struct electable {
@@ -93,11 +93,12 @@ static void say_barred_standby(struct notes *list, const struct status_facts *fa
     if (plan->why != WHY_COPY_WAL_FIRST || !permit.setting ||
         (plan->fetch.node_id != 0 && report && report->pg_state == PG_STANDBY))
         return;
-    notes_add(list, "no other node can copy the WAL of %s; to let it become primary, run \"rmctl member set %s %s %s\"",
-              furthest->name, shell_word(furthest->name).text, shell_word(permit.setting).text,
-              shell_word(permit.value).text);
+    notes_explain(list,
+                  "no other node can copy the WAL of %s; to let it become primary, run \"rmctl member set %s %s %s\"",
+                  furthest->name, shell_word(furthest->name).text, shell_word(permit.setting).text,
+                  shell_word(permit.value).text);
     if (furthest->replication.apply_delay_ms == 0)
-        notes_add(list, "or, for this failover only, run \"rmctl standby promote\" on the standby of your choice");
+        notes_explain(list, "or, for this failover only, run \"rmctl standby promote\" on the standby of your choice");
 }
 
 /* The node answers, but its data will not let the election go on. */
@@ -122,10 +123,10 @@ static bool say_last_resort(struct notes *list, const struct status_facts *facts
         broken = &cluster->members[i];
     }
     if (broken)
-        notes_add(list,
-                  "%s cannot start without its WAL. If no other node and no backup has that, see \"Start the last "
-                  "copy\" in the manual's page on emergencies",
-                  broken->name);
+        notes_explain(list,
+                      "%s cannot start without its WAL. If no other node and no backup has that, see \"Start the last "
+                      "copy\" in the manual's page on emergencies",
+                      broken->name);
     return broken != NULL;
 }
 
@@ -146,21 +147,23 @@ static void say_ways_out(struct notes *list, const struct status_facts *facts, c
     if (!cluster_fenced(cluster))
         return;
     if (plan->why == WHY_WRITER_LIVE && cluster->pause != PAUSE_OFF && from && !status_fresh(facts, from)) {
-        notes_advise(list, advice_anywhere("rmctl failover host-off %s", shell_word(from->name).text),
+        notes_advise(list, PROBLEM_NONE, advice_anywhere("rmctl failover host-off %s", shell_word(from->name).text),
                      "failover was paused, so only %s itself can report that it has stopped; if you are certain that "
                      "its host is off, run",
                      from->name);
-        notes_add(list, "if %s was detached, and its PostgreSQL keeps running, run \"rmctl detach\" on each other node",
-                  from->name);
+        notes_explain(list,
+                      "if %s was detached, and its PostgreSQL keeps running, run \"rmctl detach\" on each other node",
+                      from->name);
     }
     if (!has_data && cluster->format >= 3 && !change_is_open(&cluster->change) && !overview_change_pauses(cluster))
-        notes_advise(list, advice_anywhere("rmctl restore --to latest"), "if the data of all nodes is lost, run");
+        notes_advise(list, PROBLEM_NONE, advice_anywhere("rmctl restore --to latest"),
+                     "if the data of all nodes is lost, run");
     if (say_last_resort(list, facts))
         return;
     if (plan->why == WHY_LESS_THAN_AGREED || plan->wait.kind == WAIT_NOMINEE_BEHIND ||
         (plan->why == WHY_REQUIREMENTS_UNMET && (away || !plan->waiting[0] || plan->wait.kind != WAIT_REPORTS)))
         notes_advise(
-            list, advice_anywhere("rmctl failover accept-loss"),
+            list, PROBLEM_NONE, advice_anywhere("rmctl failover accept-loss"),
             "if the missing nodes are permanently lost, you can accept the loss. To see first what would be lost, run");
 }
 
@@ -175,21 +178,21 @@ static bool outlook_list_reasons(const struct overview *overview, const struct l
     for (uint32_t i = 0; i < cluster->member_count && cluster->change.sealed; i++) {
         const struct report *report = status_fresh(facts, &cluster->members[i]);
         if (part_takes_part(&cluster->members[i].part))
-            notes_add(list, "%s: %s", cluster->members[i].name,
-                      !report                                       ? "does not answer"
-                      : report->work[0]                             ? report->work
-                      : cluster->members[i].part.work == PART_BUILT ? "is ready"
-                                                                    : "waits");
+            notes_explain(list, "%s: %s", cluster->members[i].name,
+                          !report                                       ? "does not answer"
+                          : report->work[0]                             ? report->work
+                          : cluster->members[i].part.work == PART_BUILT ? "is ready"
+                                                                        : "waits");
     }
     if (cluster->change.sealed)
         return false;
     if (cluster->operation.reason[0])
-        notes_add(list, "reason: %s", cluster->operation.reason);
+        notes_explain(list, "reason: %s", cluster->operation.reason);
     if (cluster_fenced(cluster) && plan->ranked && !plan->ranking.covered && requirement && requirement->k == 0)
-        notes_add(list,
-                  "there was no synchronous standby, so only the data directory of %s is sure to have every "
-                  "acknowledged commit",
-                  from ? from->name : "the old primary");
+        notes_explain(list,
+                      "there was no synchronous standby, so only the data directory of %s is sure to have every "
+                      "acknowledged commit",
+                      from ? from->name : "the old primary");
     for (uint32_t i = 0; i < overview->member_count; i++)
         say_member(list, facts, overview->members[i].member, plan);
     uint32_t reasons = list->count;

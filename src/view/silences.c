@@ -47,7 +47,7 @@ static void silences_add_note(struct notes *notes, const char *what, uint32_t si
         value_s = silences_find_value_s(name, (uint32_t)(limit_us / 1000));
     if (value_s * INT64_C(1000000) > limit_us)
         advice = advice_anywhere("rmctl config set %s %" PRIu32 "s", shell_word(name).text, value_s);
-    notes_advise(notes, advice,
+    notes_advise(notes, PROBLEM_NEAR_TIMEOUT, advice,
                  "earlier, %s for %s, and then recovered. After %s (%s), a failover would have ended all sessions%s",
                  what, status_duration(silent_ms * INT64_C(1000)).text, name, status_duration(limit_us).text,
                  advice.command[0] ? ". To tolerate longer pauses, run" : "");

@@ -195,7 +195,7 @@ static json_t *json_refusals(const struct report *report)
     json_t *list = json_array();
 
     for (uint32_t i = 0; report && i < report->problems.count; i++)
-        if (report->problems.list[i].kind == PROBLEM_UPSTREAM)
+        if (report->problems.list[i].kind == PROBLEM_KIND_UPSTREAM)
             (void)json_array_append_new(list, json_integer(report->problems.list[i].node_id));
     return list;
 }
@@ -452,6 +452,37 @@ static json_t *json_advice(const struct overview *overview)
     return list;
 }
 
+static void append_named(json_t *list, const struct overview *overview, const struct notes *notes)
+{
+    for (const char *text = notes_next(notes, NULL); text; text = notes_next(notes, text)) {
+        const struct note_head head = notes_head(text);
+        const struct problem_row *row = problem_row(head.name);
+        const struct advice advice = notes_advice(text);
+        json_t *part = json_object();
+        json_put_text(part, "name", row->name);
+        json_put_number(part, "node_id", head.node_id);
+        json_put_text(part, "severity", problem_severity_name(row->severity));
+        json_put_flag(part, "passes", row->course == COURSE_PASSES);
+        json_put_text(part, "text", text);
+        if (!json_put_advice(part, text, &advice, overview->facts->settings->node_name)) {
+            json_put(part, "command", NULL);
+            json_put(part, "run_on", NULL);
+        }
+        (void)json_array_append_new(list, part);
+    }
+}
+
+static json_t *json_named_problems(const struct overview *overview)
+{
+    json_t *list = json_array();
+
+    append_named(list, overview, &overview->problems);
+    for (uint32_t i = 0; i < overview->member_count; i++)
+        append_named(list, overview, &overview->members[i].problems);
+    append_named(list, overview, &overview->notes);
+    return list;
+}
+
 json_t *status_json(const struct status_facts *facts)
 {
     struct overview overview;
@@ -476,6 +507,7 @@ json_t *status_json(const struct status_facts *facts)
     json_put_number(status, "seen_by", founded ? facts->settings->node_id : 0);
     put_notes(status, "problems", &overview.problems);
     put_notes(status, "notes", &overview.notes);
+    json_put(status, "named_problems", json_named_problems(&overview));
     json_put(status, "advice", json_advice(&overview));
     json_put(status, "cluster", founded ? json_cluster(overview.cluster) : NULL);
     json_put(status, "format", founded ? json_format(&overview) : NULL);

@@ -28,8 +28,8 @@ static void make_seeds(void)
         message =
             (struct message){ .kind = MESSAGE_REPORT, .report = world_report(cluster, cluster->members[i].node_id) };
         seed_message(&message);
-        problems_add(&message.report.problems, PROBLEM_UPSTREAM, "it could not stream");
-        problems_add(&message.report.problems, PROBLEM_NOTE, "it has other settings");
+        problems_add(&message.report.problems, PROBLEM_COULD_NOT_FOLLOW, "it could not stream");
+        problems_add(&message.report.problems, PROBLEM_PARAMETERS_DIFFER, "it has other settings");
         message.report.traits = (struct trait_report){ .surveys = true, .known = true, .count = 2 };
         seed_message(&message);
     }

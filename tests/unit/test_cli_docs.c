@@ -46,6 +46,7 @@ static void documents(void)
     expect_in_document("docs/reference/events.md", reference_events);
     expect_in_document("docs/reference/why.md", reference_reasons);
     expect_in_document("docs/reference/waits.md", reference_waits);
+    expect_in_document("docs/reference/problems.md", reference_problems);
     expect_in_document("docs/reference/repmgr.md", reference_repmgr);
 }
 

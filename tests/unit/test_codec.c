@@ -142,7 +142,7 @@ static void fill_report(struct report *report, uint32_t format)
     fill_text(report->waiting, sizeof report->waiting);
     report->problems.count = number_to(format >= 2 ? PROBLEMS_MAX : 6);
     for (uint32_t i = 0; i < report->problems.count; i++) {
-        report->problems.list[i].kind = (enum problem_kind)number_to(format >= 2 ? PROBLEM_KINDS - 1 : PROBLEM_ROOM);
+        report->problems.list[i].kind = number_to(format >= 2 ? PROBLEM_KINDS - 1 : PROBLEM_KIND_ROOM);
         report->problems.list[i].node_id = (int32_t)number_to(MEMBERS_MAX);
         fill_text(report->problems.list[i].text, sizeof report->problems.list[i].text);
         report->problems.list[i].command_at = format >= 5 ? number_to(TEXT_SIZE - 1) : 0;
@@ -578,7 +578,7 @@ static void no_field_is_new(void)
     CU_ASSERT_EQUAL(sizeof(struct command_nominate), 16);
     CU_ASSERT_EQUAL(sizeof(struct command), 4496);
     CU_ASSERT_EQUAL(sizeof(struct fence_report), 48);
-    CU_ASSERT_EQUAL(sizeof(struct report), 28344); /* reported_lsn.voted_at is not sent */
+    CU_ASSERT_EQUAL(sizeof(struct report), 28864); /* reported_lsn.voted_at is not sent */
     CU_ASSERT_EQUAL(sizeof(struct lease_ask), 56);
     CU_ASSERT_EQUAL(sizeof(struct lease_reply), 40);
 }

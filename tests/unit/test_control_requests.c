@@ -167,7 +167,7 @@ static void checks_before_it_changes(void)
             b->start_no++;
             break;
         case 12: /* the old primary could not follow B */
-            problems_add(&a->problems, PROBLEM_UPSTREAM, "could not stream from node2");
+            problems_add(&a->problems, PROBLEM_COULD_NOT_FOLLOW, "could not stream from node2");
             a->problems.list[0].node_id = B;
             break;
         default:

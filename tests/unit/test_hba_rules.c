@@ -125,7 +125,7 @@ static void rules_that_are_not_compared_are_named(void)
 
     logins_report(&rules, &report);
     logins_compare(&rules, true, &report, 2, "db2", &problems);
-    CU_ASSERT(problems.count == 1 && problems.list[0].kind == PROBLEM_NOTE);
+    CU_ASSERT(problems.count == 1 && problems.list[0].kind == PROBLEM_KIND_NOTE);
 }
 
 static void other_differences_are_not(void)

@@ -272,7 +272,7 @@ static void a_read_only_primary_serves_readers_only(void)
     manager->cluster.pause = PAUSE_ON; /* it needs no lease */
     check_node_make(&world.facts, &node);
     CU_ASSERT_EQUAL(check_status(&node, "/primary", &query), 200);
-    problems_add(&manager->report.problems, PROBLEM_READ_ONLY, "read-only");
+    problems_add(&manager->report.problems, PROBLEM_FENCE_CLOSED, "read-only");
     check_node_make(&world.facts, &node);
     CU_ASSERT_EQUAL(check_status(&node, "/primary", &query), 503);
     CU_ASSERT_EQUAL(check_status(&node, "/read-only", &query), 200);

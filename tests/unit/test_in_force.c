@@ -48,11 +48,11 @@ static void differences_are_named(void)
     in_force_list_problems(&own, &pg, false, &problems);
     CU_ASSERT_EQUAL_FATAL(problems.count, 2);
     CU_ASSERT(strstr(problems.list[0].text, "work_mem") && strstr(problems.list[0].text, "rmctl restart"));
-    CU_ASSERT(strstr(problems.list[1].text, "jit") && problems.list[1].kind == PROBLEM_OTHER);
+    CU_ASSERT(strstr(problems.list[1].text, "jit") && problems.list[1].kind == PROBLEM_KIND_OTHER);
     problems.count = 0;
     (void)text_copy(pg.pending_parameters, sizeof pg.pending_parameters, "work_mem");
     in_force_list_problems(&own, &pg, true, &problems);
-    CU_ASSERT(problems.count == 2 && problems.list[1].kind == PROBLEM_NOTE);
+    CU_ASSERT(problems.count == 2 && problems.list[1].kind == PROBLEM_KIND_NOTE);
 }
 
 static void each_has_its_bit(void)

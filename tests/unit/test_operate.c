@@ -143,7 +143,7 @@ static void a_switchover_needs_a_sound_cluster_and_primary(void)
     CU_ASSERT(fails_by(B, CONDITION_LEASE));
     world_hear(&world, A, 0)->guard_armed = false;
     CU_ASSERT(fails_by(B, CONDITION_GUARD));
-    problems_add(&world_hear(&world, A, 0)->problems, PROBLEM_ARCHIVE, "archive_command does not return");
+    problems_add(&world_hear(&world, A, 0)->problems, PROBLEM_ARCHIVE_COMMAND_HANGS, "archive_command does not return");
     world.manager.cluster.format = 2;
     CU_ASSERT(fails_by(B, CONDITION_NO_PROBLEM));
 }

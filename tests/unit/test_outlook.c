@@ -73,9 +73,9 @@ static void obstacles_count(void)
     char why[OUTLOOK_WHY_SIZE];
 
     world_make(&world);
-    problems_add(&world_hear(&world, C, 0)->problems, PROBLEM_SETTINGS, "an error in postgresql.conf");
+    problems_add(&world_hear(&world, C, 0)->problems, PROBLEM_CONFIG_ERROR, "an error in postgresql.conf");
     CU_ASSERT(survives(why));
-    problems_add(&world_hear(&world, B, 0)->problems, PROBLEM_SETTINGS, "an error in postgresql.conf");
+    problems_add(&world_hear(&world, B, 0)->problems, PROBLEM_CONFIG_ERROR, "an error in postgresql.conf");
     CU_ASSERT(!survives(why));
     CU_ASSERT_STRING_EQUAL(why, "if node1 fails, the next primary has a problem that may prevent its promotion");
 
@@ -126,7 +126,7 @@ static void strict_commits_wait(void)
     problems_add(&c->problems, PROBLEM_REPLAY_PAUSED, "replay is paused");
     CU_ASSERT(!survives(why));
     struct problems *problems = &world_hear(&world, C, 0)->problems;
-    problems_add(problems, PROBLEM_UPSTREAM, "could not stream from node2");
+    problems_add(problems, PROBLEM_COULD_NOT_FOLLOW, "could not stream from node2");
     problems->list[0].node_id = C;
     CU_ASSERT(survives(why));
     problems->list[0].node_id = B;
@@ -170,7 +170,7 @@ static void strict_counts_a_cascaded_standby(void)
     world_hear(&world, C, 0)->receiver_streaming = false;
     CU_ASSERT(!survives(why));
     struct problems *problems = &world_hear(&world, C, 0)->problems;
-    problems_add(problems, PROBLEM_UPSTREAM, "could not stream from node1");
+    problems_add(problems, PROBLEM_COULD_NOT_FOLLOW, "could not stream from node1");
     problems->list[0].node_id = A;
     CU_ASSERT(!survives(why));
     CU_ASSERT_STRING_EQUAL(why, "if node2 fails, commits wait, because durability is strict");
@@ -345,7 +345,7 @@ static bool standby_problem_has(const char *text)
 
     world_link(&world);
     overview_make(&world.facts, &overview);
-    return overview.members[1].problems.count == 1 && strstr(overview.members[1].problems.bytes, text);
+    return overview.members[1].problems.count == 1 && strstr(notes_next(&overview.members[1].problems, NULL), text);
 }
 
 static void a_standby_that_catches_up_needs_no_restart(void)

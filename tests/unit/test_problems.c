@@ -17,7 +17,7 @@ static const struct problems *send_problems(uint32_t format, uint32_t others, in
         problems_add(problems, PROBLEM_OTHER, "problem %" PRIu32, i);
     problems_add(problems, PROBLEM_REPLAY_PAUSED, "replay is paused");
     for (int32_t node_id = 2; node_id < 2 + refusals; node_id++) {
-        problems_add(problems, PROBLEM_UPSTREAM, "could not stream");
+        problems_add(problems, PROBLEM_COULD_NOT_FOLLOW, "could not stream");
         problems->list[problems->count - 1].node_id = node_id;
     }
     message_encode(&message, &bytes);

@@ -207,7 +207,7 @@ static void lists_problems_with_their_member(void)
     (void)text_copy(b->waiting, sizeof b->waiting, "its WAL diverged");
     struct report *a = world_hear(&world, A, 0);
     a->walsender_count = 0;
-    problems_add(&a->problems, PROBLEM_RESTART, "needs a restart");
+    problems_add(&a->problems, PROBLEM_RESTART_PENDING, "needs a restart");
     world_link(&world);
     json_t *status = status_json(&world.facts);
     const json_t *members = at(status, "members");

@@ -28,15 +28,22 @@ static void differences_have_their_weight(void)
         const char *own;
         const char *other; /* NULL: it lacks the trait */
         bool primary;
-        enum problem_kind told; /* PROBLEM_OTHER: nothing is */
+        enum problem_kind told; /* PROBLEM_KIND_OTHER: nothing is */
     } rows[] = {
-        { TRAIT_SETTING, "1", "1", true, PROBLEM_OTHER },    { TRAIT_SETTING, "1", "2", true, PROBLEM_NOTE },
-        { TRAIT_SETTING, "1", NULL, true, PROBLEM_NOTE },    { TRAIT_SETTING, "1", "2", false, PROBLEM_OTHER },
-        { TRAIT_SETTING, "1", NULL, false, PROBLEM_NOTE },   { TRAIT_EXTENSION, "1", NULL, true, PROBLEM_NOTE },
-        { TRAIT_EXTENSION, "1", "2", true, PROBLEM_NOTE },   { TRAIT_EXTENSION, "1", NULL, false, PROBLEM_OTHER },
-        { TRAIT_COLLATION, "1", "2", true, PROBLEM_UNLIKE }, { TRAIT_COLLATION, "1", NULL, true, PROBLEM_OTHER },
-        { TRAIT_ARCHIVER, "t", "f", true, PROBLEM_UNLIKE },  { TRAIT_ARCHIVER, "f", "t", true, PROBLEM_OTHER },
-        { TRAIT_LOGICAL, "t", "f", true, PROBLEM_UNLIKE },   { TRAIT_LOGICAL, "f", "t", false, PROBLEM_OTHER },
+        { TRAIT_SETTING, "1", "1", true, PROBLEM_KIND_OTHER },
+        { TRAIT_SETTING, "1", "2", true, PROBLEM_KIND_NOTE },
+        { TRAIT_SETTING, "1", NULL, true, PROBLEM_KIND_NOTE },
+        { TRAIT_SETTING, "1", "2", false, PROBLEM_KIND_OTHER },
+        { TRAIT_SETTING, "1", NULL, false, PROBLEM_KIND_NOTE },
+        { TRAIT_EXTENSION, "1", NULL, true, PROBLEM_KIND_NOTE },
+        { TRAIT_EXTENSION, "1", "2", true, PROBLEM_KIND_NOTE },
+        { TRAIT_EXTENSION, "1", NULL, false, PROBLEM_KIND_OTHER },
+        { TRAIT_COLLATION, "1", "2", true, PROBLEM_KIND_UNLIKE },
+        { TRAIT_COLLATION, "1", NULL, true, PROBLEM_KIND_OTHER },
+        { TRAIT_ARCHIVER, "t", "f", true, PROBLEM_KIND_UNLIKE },
+        { TRAIT_ARCHIVER, "f", "t", true, PROBLEM_KIND_OTHER },
+        { TRAIT_LOGICAL, "t", "f", true, PROBLEM_KIND_UNLIKE },
+        { TRAIT_LOGICAL, "f", "t", false, PROBLEM_KIND_OTHER },
     };
 
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
@@ -46,7 +53,7 @@ static void differences_have_their_weight(void)
         if (rows[i].other)
             traits_add(&other, rows[i].kind, "name", rows[i].other);
         traits_add(&other, TRAIT_SETTING, "a", "1");
-        CU_ASSERT_EQUAL(compare(rows[i].primary), rows[i].told != PROBLEM_OTHER);
+        CU_ASSERT_EQUAL(compare(rows[i].primary), rows[i].told != PROBLEM_KIND_OTHER);
         CU_ASSERT(problems.count == 0 || (problems.list[0].kind == rows[i].told && problems.list[0].node_id == 2));
     }
 }
@@ -60,7 +67,7 @@ static void a_missing_virtual_address_is_named(void)
     traits_add_addresses(&own, "10.0.0.101");
     for (int primary = 0; primary <= 1; primary++) {
         CU_ASSERT_EQUAL_FATAL(compare(primary), 1);
-        CU_ASSERT_EQUAL(problems.list[0].kind, PROBLEM_UNLIKE);
+        CU_ASSERT_EQUAL(problems.list[0].kind, PROBLEM_KIND_UNLIKE);
         CU_ASSERT_PTR_NOT_NULL(strstr(problems.list[0].text, "db2 lacks the virtual address 10.0.0.101, so"));
     }
 }

@@ -47,6 +47,14 @@ int run_debug_events(struct cli *cli, struct err *err)
     return 0;
 }
 
+int run_debug_problems(struct cli *cli, struct err *err)
+{
+    (void)cli;
+    (void)err;
+    reference_problems(stdout);
+    return 0;
+}
+
 int run_debug_waits(struct cli *cli, struct err *err)
 {
     (void)cli;

@@ -3,6 +3,7 @@
 
 #include "base/our_file.h"
 #include "core/event.h"
+#include "core/problem_table.h"
 #include "core/types.h"
 #include "core/wait.h"
 
@@ -95,4 +96,21 @@ void reference_files(FILE *out)
         fprintf(out, "| `%s` | %s | %s | %s | %s |\n", row->name, row->purpose, new_data[row->new_data],
                 leaving[row->leaving], too_new[row->too_new]);
     }
+}
+
+static void reference_problem(enum problem_name name, const char *cause, const char *remedy, FILE *out)
+{
+    const struct problem_row *row = problem_row(name);
+
+    fprintf(out, "| `%s` | %s | %s | %s | %s |\n", row->name, problem_severity_name(row->severity),
+            row->course == COURSE_PASSES ? "yes" : "no", cause, remedy);
+}
+
+void reference_problems(FILE *out)
+{
+#define PROBLEM_PART(heading)                                                                                          \
+    fputs("\n## " heading "\n| name | severity | passes | cause | remedy |\n|---|---|---|---|---|\n", out);
+#define PROBLEM(id, name, severity, course, kind, offer, cause, remedy)                                                \
+    reference_problem(PROBLEM_##id, cause, remedy, out);
+#include "core/problems.def"
 }

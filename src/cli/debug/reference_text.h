@@ -16,5 +16,7 @@ void reference_repmgr(FILE *out);
 void reference_waits(FILE *out);
 /* The tables of docs/internals/files.md. */
 void reference_files(FILE *out);
+/* The tables of docs/reference/problems.md. */
+void reference_problems(FILE *out);
 
 #endif

@@ -131,8 +131,7 @@ static bool reinit_make_command(struct request *request, const struct member *me
         return false;
     }
     if (task->cancel) {
-        order =
-            (struct reinit){ .at = member->reinit.at, .step = REINIT_FAILED, .failure = "an operator has canceled it" };
+        order = (struct reinit){ .at = member->reinit.at, .step = REINIT_FAILED, .failure = REINIT_CANCELED };
         task->command =
             (struct command){ .kind = COMMAND_REINIT, .reinit = { member->node_id, member->raft_id, order } };
         return true;

@@ -78,10 +78,10 @@ static bool restart_find_node(struct request *request)
 static void restart_foretell(struct request *request, const struct report *report)
 {
     const struct restart *restart = request->task;
-    const struct problem *error = problems_find(&report->problems, PROBLEM_SETTINGS_KEPT);
+    const struct problem *error = problems_find(&report->problems, PROBLEM_KIND_SETTINGS_KEPT);
 
     if (!error)
-        error = problems_find(&report->problems, PROBLEM_SETTINGS);
+        error = problems_find(&report->problems, PROBLEM_KIND_SETTINGS);
     if (error)
         request_refuse(request, ERR_CONFIG, "correct the error first",
                        "a restart would not put the new settings into effect. %s", error->text);
@@ -228,7 +228,7 @@ static void restart_await(struct request *request)
     bool primary = runs && report->pg_state == PG_PRIMARY &&
                    cluster_is_primary(manager_snapshot(manager).cluster, restart->node_id);
     restart_tell_wait(request, report, primary);
-    const struct problem *unheard = runs ? problems_find(&report->problems, PROBLEM_UNHEARD) : NULL;
+    const struct problem *unheard = runs ? problems_find(&report->problems, PROBLEM_KIND_UNHEARD) : NULL;
     if (unheard) {
         char named[NOTE_SIZE];
         request_refuse(request, ERR_CONFIG, NULL, "PostgreSQL was restarted, but %s",
@@ -238,7 +238,7 @@ static void restart_await(struct request *request)
     if (!runs || !restart_serves(request, report, primary) ||
         manager_snapshot(manager).cluster->operation.kind == OPERATION_FAILOVER)
         return;
-    const struct problem *kept = problems_find(&report->problems, PROBLEM_SETTINGS_KEPT);
+    const struct problem *kept = problems_find(&report->problems, PROBLEM_KIND_SETTINGS_KEPT);
     if (kept)
         request_refuse(request, ERR_CONFIG, "the server runs; correct its configuration, and restart it again",
                        "the new settings are not in effect. %s", kept->text);

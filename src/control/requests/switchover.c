@@ -97,7 +97,7 @@ static void switchover_warn_of_poolers(struct request *request, const struct sig
     const struct report *report = assessment_report(sight->members, member->node_id);
 
     for (uint32_t i = 0; report && i < report->problems.count; i++)
-        if (report->problems.list[i].kind == PROBLEM_POOLER)
+        if (report->problems.list[i].kind == PROBLEM_KIND_POOLER)
             request_tell(request, "WARNING", "clients may get errors. Node \"%s\" has a problem with %s", member->name,
                          report->problems.list[i].text);
 }
@@ -116,12 +116,12 @@ static void switchover_warn_of_differences(struct request *request, const struct
         if (problem->node_id != other_id && problem->node_id != 0)
             continue;
         /* Settings differ until both have restarted, which this switchover is about to do. */
-        if (problem->kind == PROBLEM_NOTE && problem->node_id != 0 && restarts)
+        if (problem->kind == PROBLEM_KIND_NOTE && problem->node_id != 0 && restarts)
             continue;
-        if (problem->kind == PROBLEM_UNLIKE || problem->kind == PROBLEM_NOTE)
-            request_tell(request, problem->kind == PROBLEM_NOTE ? "NOTICE" : "WARNING", "node \"%s\" says: %s",
+        if (problem->kind == PROBLEM_KIND_UNLIKE || problem->kind == PROBLEM_KIND_NOTE)
+            request_tell(request, problem->kind == PROBLEM_KIND_NOTE ? "NOTICE" : "WARNING", "node \"%s\" says: %s",
                          member->name, notes_name_node(problem->text, member->name, named));
-        if (problem->kind == PROBLEM_HBA)
+        if (problem->kind == PROBLEM_KIND_HBA)
             request_tell(request, "WARNING", "applications may be refused after the switchover. Node \"%s\" says: %s",
                          member->name, notes_name_node(problem->text, member->name, named));
     }

@@ -34,7 +34,7 @@ bool assess_is_fit(const struct report *current)
 
 bool assess_is_unheard(const struct report *current)
 {
-    return current && problems_find(&current->problems, PROBLEM_UNHEARD);
+    return current && problems_find(&current->problems, PROBLEM_KIND_UNHEARD);
 }
 
 uint32_t assessment_unheard(const struct assessment *assessment)
@@ -107,7 +107,7 @@ static void assess_correct_fence(const struct member *member, const struct repor
     if (member->replication.apply_delay_ms != 0)
         return;
     if (report->release.format_max >= 4 || !fence->data || report->pg_state != PG_STANDBY || report->pg_from_files ||
-        fence->timeline.no != report->timeline.no || problems_find(&report->problems, PROBLEM_REPLAY_PAUSED) ||
+        fence->timeline.no != report->timeline.no || problems_find(&report->problems, PROBLEM_KIND_REPLAY_PAUSED) ||
         history->count == 0 || lsn_cmp(history->rows[history->count - 1].end, report->replayed) != 0)
         return;
     fence->end = report->replayed;

@@ -170,7 +170,7 @@ static bool outlook_winner_commits(const struct outlook *outlook, const struct a
 
     if (!requirement || outlook->cluster->policy.durability != DURABILITY_STRICT)
         return true;
-    if (problems_find(&assessment_report(left, winner)->problems, PROBLEM_ROOM))
+    if (problems_find(&assessment_report(left, winner)->problems, PROBLEM_KIND_ROOM))
         return false;
     for (uint32_t i = 0; i < left->count; i++) {
         const struct assessed *row = &left->members[i];

@@ -100,7 +100,7 @@ static const struct member *find_unready(const struct leader_turn *turn)
         if (!change_needs(turn->cluster, row->member))
             continue;
         if (row->primary ? !primary || primary->pg_state != PG_PRIMARY
-                         : !row->streams || problems_find(&row->report->problems, PROBLEM_REPLAY_PAUSED) ||
+                         : !row->streams || problems_find(&row->report->problems, PROBLEM_KIND_REPLAY_PAUSED) ||
                                (primary && row->report->replayed.at + READY_LAG_BYTES < primary->end.at))
             return row->member;
     }

@@ -79,15 +79,31 @@ static void walk_fence(struct walk *walk, struct fence_report *fence)
         walk_bool(walk, &fence->unserved);
 }
 
+/* A name that only a later release knows is read as PROBLEM_NONE. */
+static void walk_problem_name(struct walk *walk, enum problem_name *name)
+{
+    char text[PROBLEM_NAME_SIZE] = "";
+
+    if (walk->to)
+        (void)text_copy(text, sizeof text, problem_row(*name)->name);
+    walk_text(walk, text, sizeof text);
+    if (!walk->to)
+        *name = problem_find_name(text);
+}
+
 static void walk_problem(struct walk *walk, struct problem *problem)
 {
-    WALK_GROWN_ENUM(walk, &problem->kind, PROBLEM_ROOM, PROBLEM_OTHER, PROBLEM_KINDS - 1);
+    WALK_GROWN_ENUM(walk, &problem->kind, PROBLEM_KIND_ROOM, PROBLEM_KIND_OTHER, PROBLEM_KINDS - 1);
     walk_i32(walk, &problem->node_id);
     walk_text(walk, problem->text, sizeof problem->text);
     if (walk->format < 5)
         return;
     walk_small(walk, &problem->command_at, TEXT_SIZE - 1);
     walk_bool(walk, &problem->runs_here);
+    if (walk->format < 6)
+        return;
+    walk_problem_name(walk, &problem->name);
+    walk_u32(walk, &problem->repair);
 }
 
 /* Format 1 has room for a few problems only. Those on which decisions depend come first. */
@@ -395,6 +411,7 @@ static void walk_report(struct walk *walk, struct report *report)
     if (walk->format < 6)
         return;
     walk_comparison(walk, &report->comparison);
+    walk_problem_name(walk, &report->no_stream);
 }
 
 static void walk_lease_ask(struct walk *walk, struct lease_ask *ask)

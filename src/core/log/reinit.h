@@ -9,6 +9,9 @@
 
 #include "core/types.h"
 
+/* The `failure` of an order that was canceled. It is stored in the log, so it must not change. */
+#define REINIT_CANCELED "an operator has canceled it"
+
 enum reinit_task {
     REINIT_CLONE = 0,
     REINIT_DRY_RUN = 1, /* only the checks of a clone */

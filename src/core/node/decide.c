@@ -14,6 +14,12 @@
 
 void node_because(struct node_turn *turn, enum why why, const char *detail)
 {
+    node_because_of(turn, why, PROBLEM_NONE, detail);
+}
+
+void node_because_of(struct node_turn *turn, enum why why, enum problem_name problem, const char *detail)
+{
+    turn->plan->problem = problem;
     turn->plan->why = why;
     (void)text_copy(turn->plan->waiting, sizeof turn->plan->waiting, detail ? detail : "");
 }

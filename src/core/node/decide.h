@@ -16,13 +16,14 @@
 struct node_plan {
     enum why why;
     char waiting[TEXT_SIZE];
-    struct pg_action action; /* kind ACT_NONE: nothing new */
-    bool cancel;             /* cancel the running action first */
-    bool prepare_stop;       /* the server stops for a switchover as soon as node_observe_prepared() is called */
-    bool restart;            /* restart the server, as if an operator had ordered it */
-    uint32_t asks;           /* to hand over, for these hindrances (service.h) */
-    bool lease;              /* keep a lease */
-    int64_t lease_us;        /* of this length; 0: lease_ttl */
+    enum problem_name problem; /* what keeps a standby from streaming, if `why` does not tell */
+    struct pg_action action;   /* kind ACT_NONE: nothing new */
+    bool cancel;               /* cancel the running action first */
+    bool prepare_stop;         /* the server stops for a switchover as soon as node_observe_prepared() is called */
+    bool restart;              /* restart the server, as if an operator had ordered it */
+    uint32_t asks;             /* to hand over, for these hindrances (service.h) */
+    bool lease;                /* keep a lease */
+    int64_t lease_us;          /* of this length; 0: lease_ttl */
     bool healthy; /* its PostgreSQL serves as primary, or will in a moment: lease renewals are its signs of life */
     enum guard_wish guard;
     int64_t guard_kill_at_us;

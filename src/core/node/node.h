@@ -27,6 +27,8 @@ struct node_turn {
 
 /* Names the reason; detail (may be NULL) for people. */
 void node_because(struct node_turn *turn, enum why why, const char *detail);
+/* The same, with the name under which status shows that this standby does not stream. */
+void node_because_of(struct node_turn *turn, enum why why, enum problem_name problem, const char *detail);
 /* Asks for an action with the settings file `conf` (NULL: none). */
 struct pg_action *node_want(struct node_turn *turn, enum act_kind kind, int64_t timeout_us, const struct pg_conf *conf);
 /* A proposal of this node. */

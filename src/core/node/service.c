@@ -202,6 +202,7 @@ static uint32_t service_find_waiting(struct service *service, const struct node_
     /* A finding that flickers stays, and its remedy has to follow the settings. */
     if (!wait && service->findings[HINDRANCE_WAITING].since_us == 0)
         return 0;
+    service->waits_cut_off = view->cut_off;
     if (cluster->policy.durability == DURABILITY_ASYNC)
         remedy = " until this server has loaded durability = async, which raftmgrd is about to do";
     else if (view->cut_off)
@@ -483,23 +484,26 @@ void service_list_problems(const struct node_view *view, const struct cluster *c
         shown &= ~(HINDERED(WAITING) | HINDERED(LOGIN) | HINDERED(POOLER));
     for (uint32_t i = 0; shown != 0 && i < HINDRANCE_COUNT; i++) {
         const struct hindrance_row *row = hindrance_first(shown & 1U << i);
-        enum problem_kind kind = i == HINDRANCE_POOLER ? PROBLEM_POOLER : PROBLEM_OTHER;
+        enum problem_kind kind = i == HINDRANCE_POOLER ? PROBLEM_KIND_POOLER : PROBLEM_KIND_OTHER;
         if (!row || !view->service.findings[i].text[0])
             continue;
         /* Members that cannot read a service_report go by these kinds. */
         if (row->harm == HARM_ALL && !(view->service.report.spared >> i & 1))
-            kind = row->remedy == REMEDY_NONE ? PROBLEM_READ_ONLY : PROBLEM_UNHEARD;
-        problems_add(problems, kind, "%s", view->service.findings[i].text);
+            kind = row->remedy == REMEDY_NONE ? PROBLEM_KIND_READ_ONLY : PROBLEM_KIND_UNHEARD;
+        problems_add_as(problems,
+                        i == HINDRANCE_WAITING && view->service.waits_cut_off ? PROBLEM_COMMITS_WAIT_CUT_OFF
+                                                                              : row->problem,
+                        kind, view->service.findings[i].text);
     }
     if (view->pg.state == PG_PRIMARY && view->service.behind)
-        problems_add(problems, PROBLEM_NOTE,
+        problems_add(problems, PROBLEM_COMMITS_SLOW,
                      "commits are slow, because the synchronous standbys are behind. They are catching up, so nothing "
                      "needs repair");
     if (!(shown & view->service.held & ~hindrances_with_remedy(REMEDY_NONE)))
         return;
     const struct member *target = service_find_manual_target(view, cluster);
     problems_advise(
-        problems, PROBLEM_NOTE,
+        problems, PROBLEM_PRIMARY_KEEPS_FAULT,
         advice_anywhere("rmctl switchover%s%s", target ? " --to=" : "", target ? shell_word(target->name).text : ""),
         "stays the primary in spite of its fault, because %s. To move it, run",
         shown & view->service.accepted ? "an operator has chosen it" : "its clients may not be affected");

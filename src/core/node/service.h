@@ -48,6 +48,7 @@ struct service {
     int64_t level_at_us;    /* when the synchronous standbys last had no backlog */
     int64_t advanced_at_us; /* when they last reduced one */
     bool behind;            /* they have had one for a while, and advance */
+    bool waits_cut_off;     /* commits wait, and no change of durability can reach this node */
     struct lsn replayed;    /* this and the next: */
     struct lsn confirmed;   /* by enough synchronous standbys, in the turn before */
 };

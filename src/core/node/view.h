@@ -116,6 +116,8 @@ struct node_view {
     int64_t failed_at_us;                        /* newest failed action, for pacing retries; 0: none */
     enum act_kind failed_kind;
     uint32_t failed_count;       /* in a row */
+    int failed_code;             /* of the last one */
+    uint64_t streamed_after;     /* the server has streamed since the end of the rebuild with this `at` */
     struct repair repair;        /* of a server that ends in recovery */
     struct token wal_gone_under; /* this token's primary has removed WAL that the standby needs */
     struct token promote_failed; /* the promotion under this token failed: do not try again */

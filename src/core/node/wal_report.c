@@ -194,7 +194,7 @@ static bool wal_report_much_wal(const struct cluster *cluster, const struct node
         return false;
     (void)text_copy(sizes[0], SIZE_TEXT, bytes_text((int64_t)held).text);
     (void)text_copy(sizes[1], SIZE_TEXT, bytes_text((int64_t)(limit < INT64_MAX ? limit : 0)).text);
-    problems_add(problems, PROBLEM_OTHER, "the slot %s holds %s of WAL%s%s: %s", slot->name, sizes[0],
+    problems_add(problems, PROBLEM_SLOT_HOLDS_WAL, "the slot %s holds %s of WAL%s%s: %s", slot->name, sizes[0],
                  limit < INT64_MAX ? ", and the limit is " : "", limit < INT64_MAX ? sizes[1] : "", advice);
     return true;
 }
@@ -245,7 +245,7 @@ static void wal_report_stranded(const struct pg_status *pg, const struct slot_st
                     wal_file_name(row < history->count ? history->rows[row].timeline : pg->timeline, from,
                                   pg->wal.room.segment_bytes)
                         .text);
-    problems_add(problems, PROBLEM_OTHER,
+    problems_add(problems, PROBLEM_SLOT_STRANDED,
                  "no program has used the slot %s since the promotion. If pg_receivewal or Barman fails, run "
                  "\"rmctl archive repair DIRECTORY --resume %s:%s\", and take a base backup",
                  slot->name, shell_word(names[0]).text, shell_word(names[1]).text);
@@ -263,16 +263,16 @@ static void wal_report_slot(const struct cluster *cluster, const struct node_vie
         wal_report_stranded(&view->pg, slot, problems);
     if (member && primary && idle && (slot->lost || slot->from.at == 0))
         problems_add(
-            problems, PROBLEM_OTHER,
+            problems, PROBLEM_MEMBER_SLOT_LOST,
             "has removed the WAL that it kept for %s: without an archive, that node needs \"rmctl node reinit %s\"",
             member->name, shell_word(member->name).text);
     else if (foreign && slot->lost && (primary || !(slot->shared || slot->synced)))
-        problems_add(problems, PROBLEM_OTHER,
+        problems_add(problems, PROBLEM_SLOT_INVALIDATED,
                      "PostgreSQL has invalidated the slot %s: drop it, and set its client up again", slot->name);
     else if (slot->lost || wal_report_much_wal(cluster, view, slot, problems))
         return;
     else if (slot->kind == SLOT_LOGICAL && !primary && !slot->synced && !slot->used && idle)
-        problems_add(problems, PROBLEM_OTHER,
+        problems_add(problems, PROBLEM_SLOT_UNUSED,
                      "no client uses the logical slot %s on this standby, and it holds WAL and old rows: run \"SELECT "
                      "pg_drop_replication_slot('%s')\" there",
                      slot->name, slot->name);
@@ -284,15 +284,16 @@ static void wal_report_archiver(const struct pg_status *pg, struct problems *pro
     int64_t stalled_us = archive->stalled_since_us ? pg->at_us - archive->stalled_since_us : 0;
 
     if (archive->error[0])
-        problems_add(problems, PROBLEM_OTHER, "cannot archive the WAL of earlier primaries: %s", archive->error);
+        problems_add(problems, PROBLEM_ARCHIVE_BACKLOG_FAILS, "cannot archive the WAL of earlier primaries: %s",
+                     archive->error);
     if (archive->failed[0] && stalled_us >= FAILING_US)
-        problems_add(problems, PROBLEM_OTHER,
+        problems_add(problems, PROBLEM_ARCHIVING_FAILS,
                      "archiving of WAL keeps failing, at file %s; pending files: %" PRIu32
                      ". The error of archive_command or archive_library is in PostgreSQL's log on that host "
                      "(on Debian, in /var/log/postgresql)",
                      archive->failed, archive->waiting);
     else if (stalled_us >= STALLED_US && !pg->archive_hangs)
-        problems_add(problems, PROBLEM_OTHER,
+        problems_add(problems, PROBLEM_ARCHIVING_STALLS,
                      "archiving of WAL makes no progress; pending files: %" PRIu32
                      ". Check archive_command or archive_library, and the server's log",
                      archive->waiting);
@@ -305,21 +306,21 @@ static void wal_report_damage(const struct archive_mark *mark, const struct memb
     (void)text_print(backup, sizeof backup, "a new base backup, then run \"rmctl archive confirm-backup %s\" there",
                      shell_word(lsn_to_text(archive_is_sound_from(mark)).text).text);
     if (mark->gap_to.at != 0 && holder)
-        problems_add(problems, PROBLEM_OTHER,
+        problems_add(problems, PROBLEM_ARCHIVE_GAP,
                      "the archive has a gap between %s and %s, and %s has WAL for it. To do without that WAL, take %s",
                      lsn_to_text(mark->gap_from).text, lsn_to_text(mark->gap_to).text, holder->name, backup);
     else if (mark->gap_to.at != 0)
-        problems_add(problems, PROBLEM_OTHER,
+        problems_add(problems, PROBLEM_ARCHIVE_GAP,
                      "the archive has a gap: no reachable node reports the WAL between %s and %s, and a restore "
                      "ends there. Take %s",
                      lsn_to_text(mark->gap_from).text, lsn_to_text(mark->gap_to).text, backup);
     if (mark->doubted[0] && mark->doubter.no == mark->timeline.no)
-        problems_add(problems, PROBLEM_OTHER,
+        problems_add(problems, PROBLEM_ARCHIVE_REFUSES_FILE,
                      "the archive refuses %s, so a restore may end there. Run \"rmctl archive repair DIRECTORY "
                      "--take-out %s\", or take %s",
                      mark->doubted, shell_word(mark->doubted).text, backup);
     else if (mark->doubted[0])
-        problems_add(problems, PROBLEM_OTHER,
+        problems_add(problems, PROBLEM_ARCHIVE_REFUSES_FILE,
                      "the archive refuses %s, and may have it damaged: a restore ends there. Take %s", mark->doubted,
                      backup);
 }
@@ -334,17 +335,17 @@ static void wal_report_archive(const struct cluster *cluster, const struct node_
     if (archive_is_damaged(pg))
         wal_report_damage(mark, gap_find_holder(cluster, view), problems);
     if (pg->state == PG_STANDBY && mark->doubted[0] && mark->doubter.no != mark->timeline.no && archive->has_spare)
-        problems_add(problems, PROBLEM_OTHER,
+        problems_add(problems, PROBLEM_ARCHIVE_FILE_ON_STANDBY,
                      "has a whole copy of %s, which the primary lacks: run \"rmctl switchover NODE\", so that it can "
                      "archive that",
                      mark->doubted);
     if (pg->state != PG_STANDBY || mark->wal.at == 0)
         return;
     if (archive->mode == ARCHIVE_OFF)
-        problems_add(problems, PROBLEM_OTHER,
+        problems_add(problems, PROBLEM_ARCHIVE_MODE_OFF,
                      "would not archive WAL as the primary does: set archive_mode, and run \"rmctl restart NODE\"");
     else if (archive->lacks_since_us != 0 && pg->at_us - archive->lacks_since_us >= LACKS_US)
-        problems_add(problems, PROBLEM_UNARCHIVED,
+        problems_add(problems, PROBLEM_UNARCHIVED_WAL_MISSING,
                      "lacks WAL that the primary has not archived yet, so its promotion would leave a gap in the "
                      "archive: let the primary's archiver catch up");
 }
@@ -355,7 +356,7 @@ void wal_report_problems(const struct cluster *cluster, const struct node_view *
     uint32_t physical = 0;
 
     if (held->to.at != 0 && view->pg.state != PG_PRIMARY)
-        problems_add(problems, PROBLEM_OTHER,
+        problems_add(problems, PROBLEM_ARCHIVE_WAL_HELD,
                      "keeps WAL between %s and %s that the archive lacks. The primary fetches it while this server "
                      "runs and its own disk has free space. Otherwise copy these segments into the primary's pg_wal",
                      lsn_to_text(held->from).text, lsn_to_text(held->to).text);
@@ -367,7 +368,7 @@ void wal_report_problems(const struct cluster *cluster, const struct node_view *
         physical += view->pg.wal.slots[i].kind == SLOT_PHYSICAL;
     }
     if (view->pg.state == PG_PRIMARY && physical > REPORTED_SLOTS_MAX)
-        problems_add(problems, PROBLEM_OTHER,
+        problems_add(problems, PROBLEM_TOO_MANY_SLOTS,
                      "other programs have more than %d physical slots here, and a failover would lose the further "
                      "ones: drop those that are not used",
                      REPORTED_SLOTS_MAX);

@@ -64,7 +64,7 @@ static void checks_primary(struct checks *checks, bool ends_pause)
     bool works = report->pg_answering || report->service.spared != 0;
     checks_add(checks, CONDITION_WRITES, report->pg_state == PG_PRIMARY && works && report->trouble == TROUBLE_NONE);
     if (cluster->format < 3) /* an older program would not end that command */
-        checks_refuse_for(checks, CONDITION_NO_PROBLEM, problems_find(&report->problems, PROBLEM_ARCHIVE));
+        checks_refuse_for(checks, CONDITION_NO_PROBLEM, problems_find(&report->problems, PROBLEM_KIND_ARCHIVE));
     if (ends_pause || cluster->pause != PAUSE_OFF)
         return; /* the primary gets a lease and an armed guard when the pause ends */
     checks_add(checks, CONDITION_LEASE,
@@ -109,8 +109,8 @@ static void checks_data(struct checks *checks, const struct report *primary)
     checks_lag(checks, CONDITION_RECEIVED, end, flushed);
     checks_lag(checks, CONDITION_REPLAYED, end, report->replayed);
     checks_refuse_for(checks, CONDITION_NO_PROBLEM, problems_obstacle(&report->problems));
-    checks_refuse_for(checks, CONDITION_NO_PROBLEM, problems_find(&report->problems, PROBLEM_ROOM));
-    checks_refuse_for(checks, CONDITION_NO_PROBLEM, problems_find(&report->problems, PROBLEM_UNARCHIVED));
+    checks_refuse_for(checks, CONDITION_NO_PROBLEM, problems_find(&report->problems, PROBLEM_KIND_ROOM));
+    checks_refuse_for(checks, CONDITION_NO_PROBLEM, problems_find(&report->problems, PROBLEM_KIND_UNARCHIVED));
     checks_add(checks, CONDITION_DIRECTORY, directory_is(report->directory, directory) && directory.no != 0);
 }
 

@@ -9,7 +9,7 @@
 bool pending_rules(const struct cluster *cluster, const struct report *report)
 {
     for (uint32_t i = 0; report && i < report->problems.count; i++)
-        if (report->problems.list[i].kind == PROBLEM_HBA && report->problems.list[i].node_id == 0)
+        if (report->problems.list[i].kind == PROBLEM_KIND_HBA && report->problems.list[i].node_id == 0)
             return false;
     return report && report->pg_answering && report->logins.loaded < cluster->shared.version;
 }

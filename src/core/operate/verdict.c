@@ -12,7 +12,7 @@ struct write_verdict verdict_on_writes(const struct sight *sight)
     uint32_t hindered = report->service.hindered & ~report->service.spared;
     /* The problems also tell of a closed fence, and of a primary whose format has no service_report. */
     verdict.serves = sight_shows_writes(sight) && !(hindered & hindrances_with_harm(HARM_ALL)) &&
-                     !problems_find(&report->problems, PROBLEM_READ_ONLY) && !assess_is_unheard(report);
+                     !problems_find(&report->problems, PROBLEM_KIND_READ_ONLY) && !assess_is_unheard(report);
     verdict.writes = verdict.serves && !(hindered & ~hindrances_with_harm(HARM_NONE));
     verdict.hindrance = hindrance_first(verdict.serves ? hindered : hindered & hindrances_with_harm(HARM_ALL));
     if (verdict.writes && report->service.spared != 0)
