@@ -73,6 +73,8 @@ read_variables() {
         keep_witness_from_passwords
     fi
     [ -n "$PRIMARY" ] || die "set REPMGR_PRIMARY_HOST to the node that founds the cluster"
+    CREATES=$(read_variable RAFTMGR_CREATE_CLUSTER yes)
+    [ "$CREATES" = yes ] || [ "$CREATES" = no ] || die "RAFTMGR_CREATE_CLUSTER must be yes or no, not '$CREATES'"
     ID=$(read_variable REPMGR_NODE_ID '')
     if [ -z "$ID" ]; then
         number=${NAME##*[!0-9]}
@@ -87,6 +89,44 @@ others() {
     for partner in $PARTNERS; do
         partner=${partner#*://}
         [ "${partner%%:*}" = "$HOST" ] || echo "$partner"
+    done
+}
+
+# -- the volume -------------------------------------------------------------------------------------------------------
+
+# Waits until no other container uses the volume. After a forced deletion, Kubernetes starts the new pod while the old one still
+# runs, and PostgreSQL's own lock file cannot detect a server in another container.
+lock_volume() {
+    exec 9>>"$VOLUME/container.lock"
+    flock -n 9 && return
+    say "waiting for another container to release $VOLUME"
+    flock 9 & # in the background, so that a signal ends the wait
+    wait $! || die "cannot lock $VOLUME/container.lock"
+}
+
+# restrict_group PATH MODE: applies MODE to PATH and its contents if the group may write to PATH. PATH itself comes last, so an
+# interrupted run is repeated at the next start.
+restrict_group() {
+    [ -e "$1" ] && [ -n "$(find -H "$1" -maxdepth 0 -perm -g+w)" ] || return 0
+    find -H "$1" -xdev -depth ! -type l -user "$(id -u)" -perm /g+rwx -exec chmod "$2" {} + ||
+        say "cannot correct all permissions in $1"
+}
+
+# Kubernetes' fsGroup lets the group read and write every file of a volume. PostgreSQL refuses such a data directory, and both
+# it and raftmgrd refuse such a private key. A major upgrade or a restore adds further data directories beside the first.
+undo_fs_group() {
+    case " $(read_variable POSTGRESQL_INITDB_ARGS '') " in
+    *" -g "* | *" --allow-group-access "*) data_mode=g-w ;;
+    *) data_mode=g-rwx ;;
+    esac
+    restrict_group "$(read_variable POSTGRESQL_TLS_KEY_FILE '')" g-rwx
+    read_variable RAFTMGR_SETTINGS '' |
+        sed -n -E "s/^\s*(\w+_key_file|http_password_file|secret_file|passfile)[ =]+'?([^' ]+).*/\2\n/p" |
+        while read -r private; do restrict_group "$private" g-rwx; done
+    restrict_group "$STATE" g-rwx
+    restrict_group "$DATA" $data_mode
+    for directory in "$(dirname "$DATA")"/*; do
+        [ ! -e "$directory/PG_VERSION" ] || restrict_group "$directory" $data_mode
     done
 }
 
@@ -220,6 +260,10 @@ reaches_member() {
 # The first partner that may belong to a cluster, and why. Nothing if all are new. An address may have passed to another
 # container, so no answer counts twice.
 find_doubt() {
+    if [ "$CREATES" = no ]; then
+        echo "RAFTMGR_CREATE_CLUSTER is no. If all volumes are lost, restore a backup"
+        return
+    fi
     answers=
     for partner in $(for entry in $PARTNERS; do echo "${entry#*://}"; done | cut -d : -f 1 | sort -u); do
         state="new $ID"
@@ -383,6 +427,7 @@ run() {
     stopping=no
     daemon=
     trap stop TERM INT
+    trap 'kill -HUP "$daemon" 2>/dev/null || true' HUP
     while [ $stopping = no ]; do
         raftmgrd -f "$ETC/raftmgr.conf" &
         daemon=$!
@@ -396,6 +441,8 @@ run() {
 trap 'exit 0' TERM INT # the first process of a container ignores signals without a trap
 read_variables
 mkdir -p "$VOLUME/log" "$STATE" "$SOCKETS" "$RUN"
+lock_volume
+undo_fs_group
 chmod 700 "$STATE"
 PATH=$(find /usr/lib/postgresql -maxdepth 2 -name bin | sort -V | tail -n 1):$PATH
 write_secrets

@@ -3,10 +3,12 @@
 import json
 import os
 import re
+import signal
 
 from acks import Client, longest_gap
 from checks import expect
 from container import TOP, Container
+from place import send
 from shell import Failure, ms, now_us, run, wait_for, write_file
 from trial import Trial, scenario
 
@@ -244,3 +246,34 @@ def founder_loses_volume(stage, _note):
     lose_founder("pg-2 has not said")
     witness.start()
     lose_founder("pg-2 belongs to a cluster")
+
+
+@scenario(durability=(), root=True, bare="the entry point of the image makes the installation")
+def container_volume(stage, _note):
+    """a container starts on a volume that fsGroup has opened to the group, but not while another container uses it"""
+    _, nodes = make_containers(stage, example_variables)
+    for node in nodes:
+        node.start()
+    wait_for("the containers to form a cluster", lambda: settled(nodes), FOUND_S, 0.5)
+    for node in nodes:
+        node.host.kill()
+    for node in nodes:
+        volume = os.path.join(node.root, "bitnami", "postgresql")
+        run(["chmod", "-R", "g+rwX", volume])
+        run(["find", volume, "-type", "d", "-exec", "chmod", "g+s", "{}", "+"])
+        node.start()
+    wait_for("the containers to return", lambda: settled(nodes), FOUND_S, 0.5)
+
+    node = nodes[0]
+    send(node.first(), signal.SIGHUP)
+    wait_for("raftmgrd to reload", lambda: node.host.count_in("daemon.reload", "container.log"), GOES_ON_S)
+    variables = [f"{name}={value}" for name, value in node.variables.items()]
+    expect(node.execute("env", *variables, "timeout", "3", "/entrypoint.sh", check=False).stderr, "waiting for another container")
+
+    for each in nodes:
+        each.host.kill()
+        each.lose_volume()
+        each.variables["RAFTMGR_CREATE_CLUSTER"] = "no"
+    for each in nodes[1:]:
+        each.start()
+    start_in_doubt(node, "RAFTMGR_CREATE_CLUSTER is no")
