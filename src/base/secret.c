@@ -109,8 +109,15 @@ int secret_check_key(const char *path, struct err *err)
                   : check_file(fd, "private key", path, 037, err);
 }
 
+struct secret_rules {
+    const char *what;
+    size_t length_min;
+    mode_t closed_to;
+};
+
 /* Removes blanks from both ends, checks the rest and copies it. */
-static int take_text(const char *bytes, size_t length, const char *path, char *ret_text, struct err *err)
+static int take_text(const struct secret_rules *rules, const char *bytes, size_t length, const char *path,
+                     char *ret_text, struct err *err)
 {
     if (length >= 3 && !memcmp(bytes, "\xef\xbb\xbf", 3)) { /* an editor's mark of UTF-8 */
         bytes += 3;
@@ -122,20 +129,23 @@ static int take_text(const char *bytes, size_t length, const char *path, char *r
         bytes++;
         length--;
     }
-    if (length < SECRET_TEXT_MIN)
-        return err_set(err, ERR_CONFIG, "secret '%s' is too short: %zu characters, at least %d are needed", path,
-                       length, SECRET_TEXT_MIN);
+    if (length == 0 && rules->length_min == 0)
+        return err_set(err, ERR_CONFIG, "%s '%s' is empty", rules->what, path);
+    if (length < rules->length_min)
+        return err_set(err, ERR_CONFIG, "%s '%s' is too short: %zu characters, at least %zu are needed", rules->what,
+                       path, length, rules->length_min);
     if (length >= SECRET_TEXT_MAX)
-        return err_set(err, ERR_CONFIG, "secret '%s' is too long: at most %d characters", path, SECRET_TEXT_MAX - 1);
+        return err_set(err, ERR_CONFIG, "%s '%s' is too long: at most %d characters", rules->what, path,
+                       SECRET_TEXT_MAX - 1);
     for (size_t i = 0; i < length; i++)
         if (!isprint((unsigned char)bytes[i]))
-            return err_set(err, ERR_CONFIG, "secret '%s' is not one line of printable text", path);
+            return err_set(err, ERR_CONFIG, "%s '%s' is not one line of printable text", rules->what, path);
     memcpy(ret_text, bytes, length);
     ret_text[length] = '\0';
     return 0;
 }
 
-int secret_read(const char *path, char *ret_text, struct err *err)
+static int read_text(const struct secret_rules *rules, const char *path, char *ret_text, struct err *err)
 {
     char bytes[2 * SECRET_TEXT_MAX];
     size_t length = 0;
@@ -143,25 +153,39 @@ int secret_read(const char *path, char *ret_text, struct err *err)
 
     if (fd < 0) {
         int number = errno;
-        (void)err_set_errno(err, number, "could not open secret '%s'", path);
+        (void)err_set_errno(err, number, "could not open %s '%s'", rules->what, path);
         if (err)
             err->code = ERR_CONFIG;
         return -(int)ERR_CONFIG;
     }
-    int failed = check_file(fd, "secret", path, 077, err);
+    int failed = check_file(fd, rules->what, path, rules->closed_to, err);
     while (!failed && length < sizeof bytes) {
         ssize_t got = read(fd, bytes + length, sizeof bytes - length);
         if (got < 0 && errno == EINTR)
             continue;
         if (got < 0)
-            failed = err_set_errno(err, errno, "could not read secret '%s'", path);
+            failed = err_set_errno(err, errno, "could not read %s '%s'", rules->what, path);
         if (got <= 0)
             break;
         length += (size_t)got;
     }
     (void)close(fd);
     if (!failed)
-        failed = take_text(bytes, length, path, ret_text, err);
+        failed = take_text(rules, bytes, length, path, ret_text, err);
     secret_wipe(bytes, sizeof bytes);
     return failed;
+}
+
+int secret_read(const char *path, char *ret_text, struct err *err)
+{
+    static const struct secret_rules rules = { .what = "secret", .length_min = SECRET_TEXT_MIN, .closed_to = 077 };
+
+    return read_text(&rules, path, ret_text, err);
+}
+
+int secret_read_password(const char *path, char *ret_text, struct err *err)
+{
+    static const struct secret_rules rules = { .what = "password file", .closed_to = 037 };
+
+    return read_text(&rules, path, ret_text, err);
 }

@@ -21,6 +21,9 @@ int secret_create(const char *path, struct err *err);
  * open to group or others, belongs to another user than us or root, or is too short, too long or not printable text. */
 int secret_read(const char *path, char *ret_text, struct err *err);
 
+/* Reads a password in the same way. It may be short, but not empty, and its file may have the mode of a private key. */
+int secret_read_password(const char *path, char *ret_text, struct err *err);
+
 /* The text repeats itself, counts up or has few kinds of characters, so that it could be guessed. Whoever records one
  * handshake can try guesses without asking a member. False proves nothing. */
 bool secret_is_weak(const char *text);

@@ -31,6 +31,16 @@ static void check_add_lag(const struct overview *overview, const struct overview
     ret_node->lag_bytes = end > row->replayed.at ? (int64_t)(end - row->replayed.at) : 0;
 }
 
+/* A node that is configured never to become primary need not be a candidate, or it would block every update. */
+static bool check_backs_failover(const struct overview *overview, const struct member *self)
+{
+    bool fit = self->kind == NODE_WITNESS || self->priority == 0 || self->manual;
+
+    for (uint32_t i = 0; i < overview->candidate_count; i++)
+        fit = fit || (overview->candidates[i].node_id == self->node_id && overview->candidates[i].rank != 0);
+    return fit && self->registered && overview->survives_one_more && !overview->operation.agreed;
+}
+
 void check_node_make(const struct status_facts *facts, struct check_node *ret_node)
 {
     struct overview overview;
@@ -46,6 +56,8 @@ void check_node_make(const struct status_facts *facts, struct check_node *ret_no
         ret_node->drained = row->member->replication.noloadbalance;
         ret_node->streaming = row->streaming;
         ret_node->synchronous = row->synchronous;
+        ret_node->witness = row->member->kind == NODE_WITNESS;
+        ret_node->backs_failover = check_backs_failover(&overview, row->member);
         if (ret_node->standby)
             check_add_lag(&overview, row, ret_node);
     }
@@ -122,6 +134,12 @@ static bool check_readiness(const struct check_node *node, uint64_t lag_max)
            (node->streaming && check_replica(node, lag_max == UINT64_MAX ? node->readiness_lag_max : lag_max));
 }
 
+/* A rolling update stops the next node when this holds, and that node may be the primary. */
+static bool check_failover_readiness(const struct check_node *node, uint64_t lag_max)
+{
+    return node->primary || (node->backs_failover && (node->witness || check_readiness(node, lag_max)));
+}
+
 static const struct {
     const char *path;
     bool (*holds)(const struct check_node *node, uint64_t lag_max); /* lag_max: UINT64_MAX if it was not given */
@@ -147,6 +165,7 @@ static const struct {
     { "/health", check_health, true },
     { "/liveness", check_liveness, false },
     { "/readiness", check_readiness, false },
+    { "/failover-readiness", check_failover_readiness, false },
 };
 
 /* Patroni's names of the two states. */
@@ -156,14 +175,14 @@ static bool check_replication_state(const struct check_node *node, const char *w
 }
 
 /*
- * The node as a request sees it. Only /readiness takes a mode, and only the others a state. A drained standby stays
- * ready, as with Patroni: an orchestrator waits for /readiness before it restarts the next node.
+ * The node as a request sees it. Only the readiness checks take a mode, and only the others a state. A drained standby
+ * stays ready, as with Patroni: an orchestrator waits for /readiness before it restarts the next node.
  */
 static struct check_node check_seen_by(const struct check_node *node, const char *path, const struct check_query *query)
 {
     struct check_node seen = *node;
 
-    if (strcmp(path, "/readiness") != 0)
+    if (strcmp(path, "/readiness") != 0 && strcmp(path, "/failover-readiness") != 0)
         seen.standby = node->standby && !node->drained && check_replication_state(node, query->replication_state);
     else if (query->mode && strcmp(query->mode, "write") == 0)
         seen.lag_bytes = seen.missing_bytes;

@@ -16,6 +16,8 @@ struct check_node {
     bool drained;   /* noloadbalance: as a standby, it is not offered for reads */
     bool streaming;
     bool synchronous;
+    bool witness;
+    bool backs_failover;        /* one more failure is survivable, and this node can play its part in the failover */
     int64_t lag_bytes;          /* standby: not replayed yet of the WAL that the primary is known to have; NOT_KNOWN */
     int64_t missing_bytes;      /* not received yet; likewise */
     uint64_t readiness_lag_max; /* maximum_lag_on_failover */
@@ -26,8 +28,8 @@ void check_node_make(const struct status_facts *facts, struct check_node *ret_no
 
 /* The parameters of a request. */
 struct check_query {
-    const char *lag;               /* the most bytes that a standby may be behind; NULL: not given */
-    const char *mode;              /* for /readiness. "write": what is received need not be replayed; NULL: not given */
+    const char *lag;  /* the most bytes that a standby may be behind; NULL: not given */
+    const char *mode; /* for the readiness checks. "write": what is received need not be replayed; NULL: not given */
     const char *replication_state; /* "streaming", or "in archive recovery"; likewise */
     bool other_tags;               /* the node lacks a tag that was asked for */
 };

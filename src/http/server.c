@@ -5,6 +5,9 @@
  * event only wakes the daemon. After the manager's turn, the library reads and answers what has come. Then it rests for
  * PAUSE_MS, however many clients there are.
  *
+ * TLS handshakes do not block either, but they cost processor time. With TLS, the library therefore rests at least as
+ * long as it has worked.
+ *
  * A connection serves one request. It ends after IDLE_US without a complete request, and after CONNECTION_US at the
  * latest. The library's own limit counts from the last byte, so a client that sends a byte now and then would stay.
  *
@@ -13,10 +16,14 @@
  */
 #include "http/server.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <jansson.h>
 #include <microhttpd.h>
 #include <stdlib.h>
+#include <strings.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -34,13 +41,17 @@
 #define CONNECTION_BYTES 32768 /* for a request, with the cookies of a browser, and the head of its answer */
 #define CONNECTIONS_FREE 16
 #define IDLE_US 1000000
+#define IDLE_TLS_US 2000000 /* the handshake adds up to two round trips */
 #define CONNECTION_US 5000000
 #define PAUSE_MS 5
 #define REST_MS 1000     /* without requests */
 #define REST_OPEN_MS 250 /* likewise, while connections are open, which may become too old */
-#define DOCUMENTS 6
+#define DOCUMENTS 7
 #define NODE_DOCUMENT 0    /* also the text of a health check */
+#define ROLE_DOCUMENT 1    /* the text of a health check that lacks the required login */
 #define DOCUMENT_US 200000 /* each document is made at most once in this time */
+/* TLS 1.2 and 1.3 with elliptic curves only. A client could otherwise choose a key exchange that takes far longer. */
+#define TLS_PRIORITIES "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2:-GROUP-DH-ALL:-DHE-RSA:-RSA"
 
 struct connection {
     int fd;        /* -1: free */
@@ -62,7 +73,8 @@ struct http_server {
     uint32_t handles; /* number of open handles; the last one frees the memory */
     bool due;         /* the library has something to do */
     struct MHD_Daemon *library;
-    struct MHD_Response *nothing; /* the answer without a text */
+    struct MHD_Response *nothing;   /* the answer without a text */
+    struct MHD_Response *challenge; /* asks for the login */
     struct document documents[DOCUMENTS];
     struct lag_history lag;
     struct connection connections[CONNECTIONS_MAX];
@@ -87,12 +99,21 @@ static struct MHD_Response *http_make_response(char *text, const char *type)
     return response;
 }
 
+/* Returns the two fields of /patroni that docs/examples/haproxy.cfg reads. The status codes reveal them anyway. */
+static json_t *http_role_json(const struct status_facts *facts)
+{
+    json_auto_t *node = patroni_json_node(facts);
+
+    return json_pack("{s:O*,s:O*}", "state", json_object_get(node, "state"), "role", json_object_get(node, "role"));
+}
+
 static const struct {
     const char *path, *type;
     json_t *(*json)(const struct status_facts *facts);
     char *(*text)(const struct status_facts *facts); /* from malloc(); NULL: out of memory */
 } documents[DOCUMENTS] = {
     { "/patroni", "application/json", patroni_json_node, NULL }, /* NODE_DOCUMENT */
+    { NULL, "application/json", http_role_json, NULL },          /* ROLE_DOCUMENT */
     { "/cluster", "application/json", patroni_json_cluster, NULL },
     { "/history", "application/json", patroni_json_history, NULL },
     { "/status", "application/json", status_json, NULL },
@@ -167,6 +188,35 @@ static unsigned http_check(struct MHD_Connection *connection, const char *path, 
     return check_status(&node, path, &query);
 }
 
+/* Compares all bytes, so that the time of an answer does not reveal how much of a guess was right. */
+static bool http_is_password(const struct http_login *login, const char *given)
+{
+    size_t length = strlen(given);
+    volatile unsigned difference = 0;
+
+    for (size_t i = 0; i < sizeof login->password; i++)
+        difference |= (unsigned char)(login->password[i] ^ (i < length ? given[i] : 0));
+    return length > 0 && difference == 0;
+}
+
+/* Returns whether the request may read the status. The password is accepted as a token, or with any user name. */
+static bool http_is_admitted(const struct http_login *login, struct MHD_Connection *connection)
+{
+    static const char bearer[] = "Bearer ";
+    const char *header = MHD_lookup_connection_value(connection, MHD_HEADER_KIND, MHD_HTTP_HEADER_AUTHORIZATION);
+    char *password = NULL;
+
+    if (!login || !login->required)
+        return true;
+    if (header && strncasecmp(header, bearer, sizeof bearer - 1) == 0)
+        return http_is_password(login, header + sizeof bearer - 1);
+    char *user = MHD_basic_auth_get_username_password(connection, &password);
+    bool admitted = user && password && http_is_password(login, password);
+    MHD_free(user);
+    MHD_free(password);
+    return admitted;
+}
+
 static void http_note_request(struct MHD_Connection *connection)
 {
     const union MHD_ConnectionInfo *info = MHD_get_connection_info(connection, MHD_CONNECTION_INFO_SOCKET_CONTEXT);
@@ -201,14 +251,19 @@ static enum MHD_Result http_answer(void *ctx, struct MHD_Connection *connection,
         return MHD_queue_response(connection, MHD_HTTP_METHOD_NOT_ALLOWED, server->nothing);
     bool options = strcmp(method, MHD_HTTP_METHOD_OPTIONS) == 0;
     server->config.facts(server->config.ctx, clock_boot_us(), &facts);
-    for (size_t i = 0; i < DOCUMENTS; i++)
-        if (strcmp(path, documents[i].path) == 0)
-            return options ? MHD_queue_response(connection, MHD_HTTP_OK, server->nothing)
-                           : http_answer_document(server, connection, i, MHD_HTTP_OK, &facts);
+    bool admitted = http_is_admitted(server->config.login, connection);
+    for (size_t i = 0; i < DOCUMENTS; i++) {
+        if (!documents[i].path || strcmp(path, documents[i].path) != 0)
+            continue;
+        if (!admitted)
+            return MHD_queue_response(connection, MHD_HTTP_UNAUTHORIZED, server->challenge);
+        return options ? MHD_queue_response(connection, MHD_HTTP_OK, server->nothing)
+                       : http_answer_document(server, connection, i, MHD_HTTP_OK, &facts);
+    }
     unsigned code = http_check(connection, path, &facts);
     if (options || (code != MHD_HTTP_OK && code != MHD_HTTP_SERVICE_UNAVAILABLE))
         return MHD_queue_response(connection, code, server->nothing);
-    return http_answer_document(server, connection, NODE_DOCUMENT, code, &facts);
+    return http_answer_document(server, connection, admitted ? NODE_DOCUMENT : ROLE_DOCUMENT, code, &facts);
 }
 
 /* -- connections -------------------------------------------------------------------------------------------------- */
@@ -246,10 +301,11 @@ static void http_end_connection(struct connection *connection)
 static void http_end_old_connections(struct http_server *server)
 {
     int64_t now_us = clock_boot_us();
+    int64_t idle_us = server->config.chain ? IDLE_TLS_US : IDLE_US;
 
     for (uint32_t i = 0; i < CONNECTIONS_MAX; i++) {
         struct connection *connection = &server->connections[i];
-        int64_t limit_us = connection->asked ? CONNECTION_US : IDLE_US;
+        int64_t limit_us = connection->asked ? CONNECTION_US : idle_us;
         if (connection->fd >= 0 && !connection->shutdown && now_us - connection->since_us > limit_us)
             http_end_connection(connection);
     }
@@ -337,9 +393,12 @@ void http_server_turn(struct http_server *server)
     server->due = false;
     http_end_old_connections(server);
     http_observe_lag(server);
+    int64_t begun_us = clock_boot_us();
     (void)MHD_run(server->library);
+    uint64_t worked_ms = server->config.chain ? (uint64_t)(clock_boot_us() - begun_us) / 1000 : 0;
     http_make_room(server);
-    (void)uv_timer_start(&server->timer, http_pause_over, PAUSE_MS, 0);
+    uv_update_time(server->timer.loop); /* or the work would count as part of the rest */
+    (void)uv_timer_start(&server->timer, http_pause_over, worked_ms > PAUSE_MS ? worked_ms : PAUSE_MS, 0);
 }
 
 /* -- opening and closing ------------------------------------------------------------------------------------------ */
@@ -361,28 +420,55 @@ static void http_release(struct http_server *server)
             MHD_destroy_response(server->documents[i].response);
     if (server->nothing)
         MHD_destroy_response(server->nothing);
+    if (server->challenge)
+        MHD_destroy_response(server->challenge);
 }
 
 /* The library owns the socket from now on. */
 static int http_start_library(struct http_server *server, int fd, struct err *err)
 {
+    const struct http_config *config = &server->config;
+    struct stat before = { 0 }, after;
+
+    (void)fstat(fd, &before);
     server->nothing = http_make_response(NULL, NULL);
-    if (server->nothing)
+    server->challenge = http_make_response(NULL, NULL);
+    if (server->nothing && server->challenge &&
+        MHD_add_response_header(server->challenge, MHD_HTTP_HEADER_WWW_AUTHENTICATE, "Basic realm=\"raftmgr\"") ==
+            MHD_YES)
         server->library = MHD_start_daemon(
-            MHD_USE_EPOLL, 0, NULL, NULL, http_answer, server, MHD_OPTION_LISTEN_SOCKET, fd,
-            MHD_OPTION_CONNECTION_LIMIT, (unsigned)CONNECTIONS_MAX, MHD_OPTION_PER_IP_CONNECTION_LIMIT,
-            (unsigned)CONNECTIONS_OF_ADDRESS_MAX, MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)CONNECTION_BYTES,
-            MHD_OPTION_NOTIFY_CONNECTION, http_connection_changed, server, MHD_OPTION_END);
+            MHD_USE_EPOLL | (config->chain ? MHD_USE_TLS : 0), 0, NULL, NULL, http_answer, server,
+            MHD_OPTION_LISTEN_SOCKET, fd, MHD_OPTION_CONNECTION_LIMIT, (unsigned)CONNECTIONS_MAX,
+            MHD_OPTION_PER_IP_CONNECTION_LIMIT, (unsigned)CONNECTIONS_OF_ADDRESS_MAX,
+            MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)CONNECTION_BYTES, MHD_OPTION_NOTIFY_CONNECTION,
+            http_connection_changed, server,
+            /* Without TLS, the list ends here. */
+            config->chain ? MHD_OPTION_HTTPS_MEM_CERT : MHD_OPTION_END, config->chain, MHD_OPTION_HTTPS_MEM_KEY,
+            config->key, MHD_OPTION_HTTPS_PRIORITIES, TLS_PRIORITIES, MHD_OPTION_END);
     if (server->library)
         return 0;
-    (void)close(fd);
+    /* After some failures, the library has closed the socket, and another thread may have reused its number. */
+    if (fstat(fd, &after) == 0 && after.st_dev == before.st_dev && after.st_ino == before.st_ino)
+        (void)close(fd);
+    if (config->chain)
+        return err_set(err, ERR_REFUSED, "libmicrohttpd could not start TLS with http_cert_file and http_key_file");
     return err_set(err, ERR_SYSTEM, "could not start libmicrohttpd");
+}
+
+/* Returns the listening socket, or a negative error code. */
+static int http_get_socket(const struct http_config *config, struct err *err)
+{
+    if (!config->predecessor)
+        return address_listen(config->listen, BACKLOG, err);
+    int shared = MHD_get_daemon_info(config->predecessor->library, MHD_DAEMON_INFO_LISTEN_FD)->listen_fd;
+    int fd = fcntl(shared, F_DUPFD_CLOEXEC, 0);
+    return fd < 0 ? err_set_errno(err, errno, "could not duplicate the socket of '%s'", config->listen) : fd;
 }
 
 int http_server_open(struct http_server **ret_server, uv_loop_t *loop, const struct http_config *config,
                      struct err *err)
 {
-    int fd = address_listen(config->listen, BACKLOG, err);
+    int fd = http_get_socket(config, err);
     struct http_server *server = fd < 0 ? NULL : calloc(1, sizeof *server);
 
     if (fd < 0)
@@ -392,6 +478,9 @@ int http_server_open(struct http_server **ret_server, uv_loop_t *loop, const str
         return err_set(err, ERR_MEMORY, "out of memory");
     }
     server->config = *config;
+    server->config.predecessor = NULL;
+    if (config->predecessor)
+        server->lag = config->predecessor->lag;
     for (uint32_t i = 0; i < CONNECTIONS_MAX; i++)
         server->connections[i].fd = -1;
     int failed = http_start_library(server, fd, err);

@@ -11,19 +11,30 @@
 #include <uv.h>
 
 #include "base/err.h"
+#include "base/secret.h"
 #include "view/status.h"
 
 struct http_server;
 
+struct http_login {
+    bool required;
+    char password[SECRET_TEXT_MAX]; /* padded with zeros. If it is empty, every login is refused */
+};
+
 struct http_config {
     const char *listen; /* host:port */
+    /* If set, the new server shares this one's socket, so that no client is refused. The caller then closes it. */
+    const struct http_server *predecessor;
+    const char *chain, *key;        /* PEM texts that outlive the server, or NULL for plain HTTP */
+    const struct http_login *login; /* borrowed, and read at each request; may be NULL */
     void *ctx;
     /* Calls http_server_turn() soon. */
     void (*wake)(void *ctx);
     void (*facts)(void *ctx, int64_t now_us, struct status_facts *ret_facts);
 };
 
-/* Listens. ERR_CONFIG, ERR_SYSTEM. A host name is looked up, which may block. On failure *ret_server stays NULL. */
+/* Listens. ERR_CONFIG, ERR_SYSTEM, or ERR_REFUSED if the library rejects the certificate. A host name is looked up,
+ * which may block. On failure *ret_server stays NULL. */
 int http_server_open(struct http_server **ret_server, uv_loop_t *loop, const struct http_config *config,
                      struct err *err);
 /* Call after every turn of the manager: answers the requests that have come. Accepts NULL. */

@@ -5,11 +5,14 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/our_file.h"
 #include "base/path.h"
+#include "base/secret.h"
 #include "base/text.h"
 #include "base/writable.h"
 #include "net/address.h"
+#include "net/http_certificate.h"
 #include "net/tls.h"
 #include "pg/connections/programs.h"
 #include "pg/connections/required_files.h"
@@ -44,6 +47,26 @@ static int host_become(uid_t user, struct err *err)
     return 0;
 }
 
+/* These files only cause warnings, because raftmgrd starts and manages PostgreSQL without them. */
+static void host_check_http_files(const struct settings *settings, remark_fn *remark)
+{
+    struct http_certificate certificate;
+    char password[SECRET_TEXT_MAX];
+    struct err err = { 0 };
+
+    if (http_certificate_read(settings->http_cert_file, settings->http_key_file, &certificate, &err) < 0 ||
+        http_certificate_check_time(&certificate, clock_wall_us() / 1000000, &err) < 0) {
+        (void)err_wrap(&err, "HTTPS");
+        remark(err.text);
+    }
+    http_certificate_release(&certificate);
+    if (settings->http_password_file[0] && secret_read_password(settings->http_password_file, password, &err) < 0) {
+        (void)err_wrap(&err, "http_password_file");
+        remark(err.text);
+    }
+    secret_wipe(password, sizeof password);
+}
+
 static int host_check_net(const struct settings *settings, remark_fn *remark, struct err *err)
 {
     const struct net_config config = {
@@ -62,6 +85,7 @@ static int host_check_net(const struct settings *settings, remark_fn *remark, st
         (void)err_wrap(&noted, "http_listen");
         remark(noted.text);
     }
+    host_check_http_files(settings, remark);
     if (!failed && address_check_listen(settings->peer_listen, err) < 0)
         return err_wrap(err, "peer_listen");
     return failed;

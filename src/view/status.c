@@ -97,8 +97,8 @@ void status_http_url(const struct status_facts *facts, const struct member *memb
 
     ret_url[0] = '\0';
     if (host_end && port)
-        (void)snprintf(ret_url, size, "http://%.*s%s%s", (int)(host_end - member->address), member->address, port,
-                       path);
+        (void)snprintf(ret_url, size, "%s://%.*s%s%s", facts->settings->http_cert_file[0] ? "https" : "http",
+                       (int)(host_end - member->address), member->address, port, path);
 }
 
 bool status_refuses_clients(const struct manager *manager)

@@ -15,10 +15,10 @@ ARGUMENTS = ["--headless", "--disable-gpu", "--disable-quic", "--no-first-run", 
 class Browser:
     """SCREENSHOTS=DIR in the environment keeps what look() sees."""
 
-    def __init__(self, place):
+    def __init__(self, place, *more):
         self.place = place
         self.host = place.host("browser")
-        arguments = ARGUMENTS + [f"--user-data-dir={self.host.mkdir('profile')}"]
+        arguments = ARGUMENTS + [f"--user-data-dir={self.host.mkdir('profile')}", *more]
         temporary = f"TMPDIR={self.host.mkdir('tmp')}"
         self.process = self.host.start(["env", temporary, "chromedriver", f"--port={PORT}"], "chromedriver.log")
         wait_for("chromedriver", lambda: (self._call("GET", "/status") or {}).get("ready"), READY_S)

@@ -278,7 +278,42 @@ static void a_read_only_primary_serves_readers_only(void)
     CU_ASSERT_EQUAL(check_status(&node, "/read-only", &query), 200);
 }
 
+static unsigned answer_to(const char *path)
+{
+    const struct check_query query = { 0 };
+    const struct report own = world.manager.report;
+
+    world_link(&world);
+    world.manager.report = own; /* the link has rebuilt it from a node without a server */
+    const struct check_node node = state_of_node();
+    return check_status(&node, path, &query);
+}
+
+static void an_update_waits_for_a_possible_failover(void)
+{
+    const int32_t nodes[] = { B, W };
+
+    for (size_t i = 0; i < ARRAY_LEN(nodes); i++) {
+        struct manager *manager = world_be(&world, nodes[i]);
+        for (uint32_t at = 0; at < manager->cluster.member_count; at++)
+            (void)world_hear(&world, manager->cluster.members[at].node_id, 0);
+        CU_ASSERT_EQUAL(answer_to("/failover-readiness"), 200);
+        manager->cluster.pause = PAUSE_ON;
+        CU_ASSERT_EQUAL(answer_to("/failover-readiness"), 503);
+        CU_ASSERT_EQUAL(answer_to("/readiness"), nodes[i] == W ? 503 : 200);
+    }
+    const struct check_query query = { 0 };
+    struct check_node node = synchronous;
+    CU_ASSERT_EQUAL(check_status(&primary, "/failover-readiness", &query), 200);
+    CU_ASSERT_EQUAL(check_status(&expired, "/failover-readiness", &query), 503);
+    node.backs_failover = node.drained = true;
+    CU_ASSERT_EQUAL(check_status(&node, "/failover-readiness", &query), 200);
+    node.lag_bytes = 2 * LIMIT;
+    CU_ASSERT_EQUAL(check_status(&node, "/failover-readiness", &query), 503);
+}
+
 static const struct unit_test tests[] = {
+    { "a rolling update waits until a failover is possible", an_update_waits_for_a_possible_failover },
     { "a drained standby offers no reads", a_drained_standby_offers_no_reads },
     { "a read-only primary serves readers only", a_read_only_primary_serves_readers_only },
     { "each path has its answer in each state", answers_each_path },

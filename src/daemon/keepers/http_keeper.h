@@ -1,12 +1,16 @@
 /*
  * http_keeper.h - opens the HTTP server of the setting http_listen. If its address cannot be used yet, the keeper tries
  * again: another program may have the port, or the host may get the address later. `rmctl status` shows the reason.
+ *
+ * It reads the certificate and the password at each reload, and repeatedly while one of them is unusable. A bad file
+ * never makes the port less secure, and has no effect outside HTTP.
  */
 #ifndef RAFTMGR_DAEMON_HTTP_KEEPER_H
 #define RAFTMGR_DAEMON_HTTP_KEEPER_H
 
 #include "control/control.h"
 #include "http/server.h"
+#include "net/http_certificate.h"
 
 /* The owner fills in the first three fields, which are borrowed. */
 struct http_keeper {
@@ -17,7 +21,11 @@ struct http_keeper {
     char listen[ADDRESS_SIZE];  /* the setting that it has taken */
     int64_t tried_at_us;
     bool begun, closed;
-    char problem[TEXT_SIZE]; /* why none is open */
+    bool reload;                         /* set by the owner: the files are read again in the next turn */
+    struct http_certificate certificate; /* the one that the server uses */
+    struct http_login login;
+    char problem[TEXT_SIZE]; /* why the address cannot be used */
+    char certificate_problem[TEXT_SIZE], login_problem[TEXT_SIZE];
 };
 
 /* Call after every turn of the manager: opens the server if it is due, and answers requests. */

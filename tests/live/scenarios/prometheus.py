@@ -25,10 +25,10 @@ def example(name):
 class Prometheus:
     """A server on the clients' host that asks each node once a second."""
 
-    def __init__(self, cluster):
+    def __init__(self, cluster, text=None):
         self.host = cluster.client
         targets = str([f"{node.host.address}:{PORT}" for node in cluster.nodes])
-        config = re.sub(r"(?<=targets: ).*", targets, example("prometheus.yml"))
+        config = re.sub(r"(?<=targets: ).*", targets, text or example("prometheus.yml"))
         write_file(self.host.path("prometheus.yml"), config + "global: {scrape_interval: 1s, evaluation_interval: 1s}\n")
         write_file(self.host.path("alerts.yml"), example("alerts.yml"))
         self.process = self.host.start([
