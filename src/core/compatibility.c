@@ -20,8 +20,8 @@ static const uint32_t meanings[] = {
 };
 
 static const char *const names[] = {
-    [COMPATIBILITY_0_3] = "0.3", [COMPATIBILITY_0_4] = "0.4", [COMPATIBILITY_0_3_AND_0_5] = "0.3+0.5",
-    [COMPATIBILITY_0_5] = "0.5", [COMPATIBILITY_0_6] = "0.6",
+    [COMPATIBILITY_0_3] = "0.3.0", [COMPATIBILITY_0_4] = "0.4.0", [COMPATIBILITY_0_3_AND_0_5] = "0.3",
+    [COMPATIBILITY_0_5] = "0.4",   [COMPATIBILITY_0_6] = "0.6",
 };
 
 enum compatibility compatibility_find(enum compatibility stored, uint32_t format)
@@ -29,8 +29,13 @@ enum compatibility compatibility_find(enum compatibility stored, uint32_t format
     if (format_or_newest(format) >= 6)
         return stored;
     if (format == 5)
-        return stored == COMPATIBILITY_0_3 ? COMPATIBILITY_0_3_AND_0_5 : COMPATIBILITY_0_5;
+        return stored == COMPATIBILITY_0_3_AND_0_5 ? stored : COMPATIBILITY_0_5;
     return format == 4 ? COMPATIBILITY_0_4 : COMPATIBILITY_0_3;
+}
+
+enum compatibility compatibility_default(uint32_t format)
+{
+    return format_or_newest(format) >= 6 ? COMPATIBILITY_0_6 : COMPATIBILITY_0_5;
 }
 
 enum compatibility compatibility_of(const struct cluster *cluster)

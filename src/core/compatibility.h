@@ -3,6 +3,8 @@
  *
  * The setting `compatibility` names the release whose scripts a cluster serves. An upgrade sets it so that the cluster
  * keeps doing what it did. docs/upgrading.md has the same table for users.
+ *
+ * Release 0.5.0 introduced the setting, so its values "0.3" and "0.4" keep the meaning that they have there.
  */
 #ifndef RAFTMGR_CORE_COMPATIBILITY_H
 #define RAFTMGR_CORE_COMPATIBILITY_H
@@ -28,6 +30,8 @@ enum meaning {
 /* Returns the value in effect. Up to format 5 the stored value cannot say everything, so the format counts too. */
 enum compatibility compatibility_find(enum compatibility stored, uint32_t format);
 enum compatibility compatibility_of(const struct cluster *cluster);
+/* Returns the default of the release that has this format, because older formats cannot store the present one. */
+enum compatibility compatibility_default(uint32_t format);
 bool compatibility_has(enum compatibility value, enum meaning meaning);
 /* Whether this meaning is in effect in the cluster. Rules of the log depend on it, so existing answers never change. */
 bool compatibility_means(const struct cluster *cluster, enum meaning meaning);

@@ -18,10 +18,10 @@ enum fence_wait { FENCE_WAIT_LEASE = 0, FENCE_WAIT_NONE = 1 };
 enum restart_after_update { UPDATE_RESTART_NEEDED = 0, UPDATE_RESTART_ALWAYS = 1, UPDATE_RESTART_OFF = 2 };
 /* See compatibility.h. Format 5 has only the first two. */
 enum compatibility {
-    COMPATIBILITY_0_4 = 0,
-    COMPATIBILITY_0_3 = 1,
-    COMPATIBILITY_0_5 = 2,
-    COMPATIBILITY_0_3_AND_0_5 = 3, /* what 0.5.0 did with the value 0.3 */
+    COMPATIBILITY_0_5 = 0,         /* the value "0.4", which is the default of 0.5.0 */
+    COMPATIBILITY_0_3_AND_0_5 = 1, /* the value "0.3", as 0.5.0 understands it */
+    COMPATIBILITY_0_4 = 2,
+    COMPATIBILITY_0_3 = 3,
     COMPATIBILITY_0_6 = 4,
 };
 

@@ -138,8 +138,6 @@ def check_kept(before, node):
     """The node knows all that was known before. Settings and events may have been added."""
     now = agreed_facts(node)
     now["settings"] = {name: now["settings"].get(name) for name in before["settings"]}
-    if (before["settings"].get("compatibility"), now["settings"].get("compatibility")) == ("0.4", "0.5"):
-        now["settings"]["compatibility"] = "0.4"  # the name that 0.5.0 has for its own meanings
     newest = before["events"][0]
     if newest not in now["events"]:
         raise Failure(f"{node.name} has lost the event {newest}: {now['events']}")

@@ -135,9 +135,9 @@ static void a_wait_that_flickers_follows_the_settings(void)
 
 static void verdicts_follow_compatibility(void)
 {
-    CU_ASSERT_STRING_EQUAL(hindrance_verdict("disk", false, "0.4"), ": the primary's disk takes no more");
-    CU_ASSERT_STRING_EQUAL(hindrance_verdict("disk", false, "0.3+0.5"), ": the primary's disk is full or failing");
-    CU_ASSERT_STRING_EQUAL(hindrance_verdict("network", true, "0.3"), ", BUT NO NEW ONE CAN CONNECT AT ITS ADDRESS");
+    CU_ASSERT_STRING_EQUAL(hindrance_verdict("disk", false, "0.4.0"), ": the primary's disk takes no more");
+    CU_ASSERT_STRING_EQUAL(hindrance_verdict("disk", false, "0.3"), ": the primary's disk is full or failing");
+    CU_ASSERT_STRING_EQUAL(hindrance_verdict("network", true, "0.3.0"), ", BUT NO NEW ONE CAN CONNECT AT ITS ADDRESS");
     CU_ASSERT_STRING_EQUAL(hindrance_verdict("network", true, ""), ", BUT NO NEW CLIENT CAN CONNECT AT ITS ADDRESS");
 }
 

@@ -140,10 +140,10 @@ static void an_upgrade_keeps_the_meanings(void)
         enum compatibility stored;
         const char *kept;
     } rows[] = {
-        { 3, COMPATIBILITY_0_4, "0.3" },
-        { 4, COMPATIBILITY_0_4, "0.4" },
-        { 5, COMPATIBILITY_0_4, "0.5" },
-        { 5, COMPATIBILITY_0_3, "0.3+0.5" },
+        { 3, COMPATIBILITY_0_5, "0.3.0" },
+        { 4, COMPATIBILITY_0_5, "0.4.0" },
+        { 5, COMPATIBILITY_0_5, "0.4" },
+        { 5, COMPATIBILITY_0_3_AND_0_5, "0.3" },
     };
     struct cluster *cluster = &world.manager.cluster;
     char shown[SETTING_TEXT_SIZE];

@@ -97,9 +97,9 @@ static void only_old_scripts_get_no_safeguards(void)
 {
     make_cluster("");
     CU_ASSERT(safeguards_apply(MANIFEST_HEAD "\n" END, &cluster));
-    make_cluster("compatibility = 0.4\n");
+    make_cluster("compatibility = 0.4.0\n");
     CU_ASSERT(safeguards_apply(MANIFEST_HEAD "\n" END, &cluster));
-    make_cluster("compatibility = 0.5\n");
+    make_cluster("compatibility = 0.4\n");
     CU_ASSERT(safeguards_apply(END, &cluster) && !safeguards_apply(MANIFEST_HEAD "\n" END, &cluster));
     make_cluster("compatibility = 0.3\n");
     read_lines("");

@@ -112,7 +112,7 @@ static bool time_follows_host(const struct cli *cli)
     (void)control_ask(socket, "config_show", NULL, CONTROL_WAIT_MS, &config, hint, NULL);
     const char *stored = result_text(json_object_get(config, "cluster"), "compatibility");
     uint32_t format = (uint32_t)result_number(json_object_get(status, "format"), "agreed", 0);
-    return compatibility_has(compatibility_find(compatibility_read(stored, COMPATIBILITY_0_4), format),
+    return compatibility_has(compatibility_find(compatibility_read(stored, COMPATIBILITY_0_5), format),
                              MEANING_HOST_TIME_ZONE);
 }
 

@@ -199,8 +199,8 @@ void walk_policy(struct walk *walk, struct policy *policy)
     if (walk->format < 5)
         return;
     walk_small(walk, &policy->restart_after_update, UPDATE_RESTART_OFF);
-    uint32_t last = walk->format >= 6 ? COMPATIBILITY_0_6 : COMPATIBILITY_0_3;
-    uint32_t substitute = COMPATIBILITY_0_4;
+    uint32_t last = walk->format >= 6 ? COMPATIBILITY_0_6 : COMPATIBILITY_0_3_AND_0_5;
+    uint32_t substitute = COMPATIBILITY_0_5;
     walk_small(walk, walk->to && policy->compatibility > last ? &substitute : &policy->compatibility, last);
 }
 

@@ -253,7 +253,7 @@ static enum apply_result format0_end(struct cluster *cluster, const struct comma
     cluster->origin = ORIGIN_FORMAT0_CLOSED;
     cluster->format = command->format;
     if (cluster->format >= 5)
-        cluster->policy.compatibility = COMPATIBILITY_0_3;
+        cluster->policy.compatibility = cluster->format == 5 ? COMPATIBILITY_0_3_AND_0_5 : COMPATIBILITY_0_3;
     if (cluster_voters(cluster) >= VOTERS_MAX_LIMIT)
         cluster->policy.voters_max = VOTERS_MAX_LIMIT;
     rules_record(cluster, command, 0, RECORD_FORMAT, "the cluster goes from format 0 to format %" PRIu32,

@@ -178,9 +178,9 @@ static uint32_t proposal_find_policy_format(const struct command *command)
     if (command->kind != COMMAND_SETTINGS && command->kind != COMMAND_POLICY)
         return 0;
     const struct policy *policy = command->kind == COMMAND_POLICY ? &command->policy.policy : &command->settings.policy;
-    if (policy->compatibility > COMPATIBILITY_0_3)
+    if (policy->compatibility > COMPATIBILITY_0_3_AND_0_5)
         return 6;
-    return policy->restart_after_update != UPDATE_RESTART_NEEDED || policy->compatibility != COMPATIBILITY_0_4 ? 5 : 0;
+    return policy->restart_after_update != UPDATE_RESTART_NEEDED || policy->compatibility != COMPATIBILITY_0_5 ? 5 : 0;
 }
 
 int proposal_check_format(const struct cluster *cluster, const struct command *command, struct err *err)

@@ -24,8 +24,8 @@ enum apply_result rules_format(struct cluster *cluster, const struct command *co
         return APPLY_NOTHING;
     /* Stores the meanings that the old format implied. The new version refuses a change of the settings that was
      * prepared before, which would undo this one. */
-    if (format >= 5 && (cluster->format < 4 || cluster->format == 5)) {
-        cluster->policy.compatibility = compatibility_of(cluster);
+    if ((format == 5 && cluster->format < 4) || (format > 5 && cluster->format < 5)) {
+        cluster->policy.compatibility = format == 5 ? COMPATIBILITY_0_3_AND_0_5 : compatibility_of(cluster);
         cluster->policy_version = cluster->version;
     }
     /* An older HELLO could not report noloadbalance, so each data node now tells the value of its file. */

@@ -117,7 +117,7 @@ SCRIPTS = (import_export, import_own_file, commit_locally, restore_to_host_time,
 ADDED_TO_3 = {"switchover_events": ["lease.lost", "lease.released"]}
 
 
-@variant("upgrade-5-scripts", "for 0.5.0", {"release": FORMAT_5, "other": ("0.3+0.5", "local")}, patient=None)
+@variant("upgrade-5-scripts", "for 0.5.0", {"release": FORMAT_5, "other": ("0.3", "local")}, patient=None)
 @variant("upgrade-4-scripts", "for 0.4.0", {"release": FORMAT_4, "other": ("0.3", "local")}, patient=None)
 @scenario(long=True, durability=None, root=True, bare=OLD_PROGRAMS, patient=EARLY_RELEASE)
 def upgrade_3_scripts(stage, note, release=FORMAT_3, other=("0.4", "on")):
@@ -130,7 +130,14 @@ def upgrade_3_scripts(stage, note, release=FORMAT_3, other=("0.4", "on")):
     note(str(before))
     for node in cluster.nodes:
         replace_and_settle(cluster, node, TODAY)
+        if release == FORMAT_5 and node is cluster.nodes[0]:
+            node.rmctl("config", "set", "compatibility", "0.3")
+            node.rmctl("config", "reset", "compatibility")
     wait_format(cluster, NEWEST)
+    if release == FORMAT_5:
+        said = cluster.primary().rmctl("config", "set", "compatibility", "0.4").stderr
+        if "(was 0.4)" not in said:
+            raise Failure(f"the reset or the upgrade has not left the default of 0.5.0: {said}")
     after = {script.__name__: script(cluster) for script in scripts}
     if after != {**before, **(ADDED_TO_3 if release == FORMAT_3 else {})}:
         raise Failure(f"before the upgrade: {before}; after it: {after}")
