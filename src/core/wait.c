@@ -39,7 +39,7 @@ enum wait_kind wait_of_why(enum why why)
     return kinds[why];
 }
 
-struct wait wait_since(enum wait_kind kind, const struct policy *policy, int64_t since_us)
+int64_t wait_limit_us(enum wait_kind kind, const struct policy *policy)
 {
     const int64_t bases_us[WAIT_BY_OPERATOR] = {
         [WAIT_BY_FAILURE] = policy->failure_timeout_ms * MS,
@@ -50,9 +50,15 @@ struct wait wait_since(enum wait_kind kind, const struct policy *policy, int64_t
     };
     const struct wait_row *row = wait_row(kind);
 
-    if (row->base == WAIT_BY_OPERATOR)
+    assert(row->base != WAIT_BY_OPERATOR);
+    return bases_us[row->base] + row->extra_s * MS * MS;
+}
+
+struct wait wait_since(enum wait_kind kind, const struct policy *policy, int64_t since_us)
+{
+    if (wait_row(kind)->base == WAIT_BY_OPERATOR)
         return (struct wait){ .kind = kind };
-    return (struct wait){ kind, since_us + bases_us[row->base] + row->extra_s * MS * MS };
+    return (struct wait){ kind, since_us + wait_limit_us(kind, policy) };
 }
 
 void wait_describe_limit(enum wait_kind kind, char *text, size_t size)

@@ -64,6 +64,8 @@ enum wait_kind wait_find(const char *name);
 enum wait_kind wait_of_why(enum why why);
 /* A wait that began, or last made progress, at since_us. Its deadline comes from the table. */
 struct wait wait_since(enum wait_kind kind, const struct policy *policy, int64_t since_us);
+/* The length of a wait that has a limit, without the part that the caller adds (enum wait_base). */
+int64_t wait_limit_us(enum wait_kind kind, const struct policy *policy);
 /* Writes the limit in words, such as "stall_timeout + 30 s". */
 void wait_describe_limit(enum wait_kind kind, char *text, size_t size);
 /* Writes the command; "": there is none. subject: a node's name, or for WAY_CANCEL "upgrade" or "restore". */

@@ -371,7 +371,7 @@ int64_t manager_turn(struct manager *manager, int64_t now_us)
 bool manager_keep_up(struct manager *manager, int64_t now_us)
 {
     struct node_plan *plan = &manager->node_plan;
-    int64_t over_us = now_us - manager->turned_at_us - policy_stall_us(&manager->cluster.policy);
+    int64_t over_us = now_us - manager->turned_at_us - wait_limit_us(WAIT_DAEMON_HELD, &manager->cluster.policy);
 
     if (over_us > LAST_REPORTS * assess_current_us(&manager->cluster))
         return false;

@@ -13,8 +13,6 @@
 
 #define FETCH_REPORT_US 5000000 /* for a standby that has copied WAL, until it reports again */
 #define RESTART_FIRST_US 1000000
-#define RESTART_MAX_US 60000000
-#define OVERTIME_US 10000000           /* for electing the old primary again after a switchover has timed out */
 #define STANDBYS_FIRST_US 500000       /* for the standbys' reports, before the old primary is asked for its data */
 #define LOCATION_FIRST_US 1000000      /* for standbys at the old primary's location, before one elsewhere is elected */
 #define LOCATION_LAG_BYTES (16u << 20) /* such a standby copies this in less time */
@@ -306,13 +304,14 @@ static bool position_known(const struct leader_turn *turn, struct lsn *ret_lsn)
 static int64_t again_at_us(const struct leader_turn *turn, int32_t winner)
 {
     const struct failures *failures = &turn->view->failures;
+    int64_t limit_us = wait_limit_us(WAIT_ELECT_AGAIN, &turn->cluster->policy);
     int64_t pause_us = RESTART_FIRST_US;
 
     if (!(failures->mask >> (cluster_member(turn->cluster, winner) - turn->cluster->members) & 1))
         return 0;
-    for (uint32_t i = 1; i < failures->count && pause_us < RESTART_MAX_US; i++)
+    for (uint32_t i = 1; i < failures->count && pause_us < limit_us; i++)
         pause_us *= 2;
-    return failures->at_us + (pause_us < RESTART_MAX_US ? pause_us : RESTART_MAX_US);
+    return failures->at_us + (pause_us < limit_us ? pause_us : limit_us);
 }
 
 /*
@@ -534,7 +533,7 @@ void leader_switchover(struct leader_turn *turn)
         leader_fence(turn, WHY_SWITCHOVER_SILENT, "the old primary hangs");
         return;
     }
-    if (waited_us > timeout_us + OVERTIME_US) {
+    if (waited_us > timeout_us + wait_limit_us(WAIT_SWITCHOVER, &cluster->policy)) {
         /* The switchover has taken too long, whatever the reason. A failover has more ways to continue. */
         leader_fence(turn, WHY_SWITCHOVER_SILENT,
                      stopped ? "no node could be elected within the time limit of the switchover"

@@ -1,8 +1,9 @@
 /* silence.c - see silence.h. */
 #include "core/leader/silence.h"
 
+#include "core/wait.h"
+
 #define MS INT64_C(1000)
-#define RECONNECT_US (2000 * MS) /* a dial that began in a partition takes so long to fail */
 #define REMEMBERED_US (MS * 1000 * 3600 * 24 * 7)
 #define KNOCKS_PER_TIMEOUT 3
 #define WAL_GAP_TIMEOUTS 3 /* on a congested link, WAL arrives in bursts */
@@ -67,7 +68,8 @@ static void silence_observe_absence(struct silence *silence, const struct cluste
     }
     if (silence->away_since_us == 0)
         silence->away_since_us = now_us - later_us(stood_us, cut_off ? failure_us : 0);
-    int64_t excuse_us = cut_off ? failure_us + RECONNECT_US : sooner_us(stood_us, failure_us);
+    /* The limit leaves time for a dial that began during the partition to fail. */
+    int64_t excuse_us = cut_off ? wait_limit_us(WAIT_LEADER_AWAY, &cluster->policy) : sooner_us(stood_us, failure_us);
     int64_t stream_us = sooner_us(now_us - silence->away_since_us + excuse_us, policy_stall_us(&cluster->policy));
     silence->back_at_us = now_us;
     silence->excused_until_us = later_us(silence->excused_until_us, now_us + excuse_us);

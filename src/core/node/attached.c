@@ -93,7 +93,7 @@ void node_keep_standby(struct node_turn *turn)
     } else if (!receives && node_keep_slots(turn, WHY_STANDBY_SLOTS)) {
         return; /* while it receives, the slots wait until that action ends by itself */
     } else if (receives || standby_needs_receiver(turn)) {
-        (void)node_want(turn, ACT_RECEIVE, REPLAY_TIMEOUT_US, &conf);
+        (void)node_want(turn, ACT_RECEIVE, LONG_TIMEOUT_US, &conf);
         node_because(turn, WHY_STANDBY_RECEIVE, NULL);
     } else {
         /* The switchover waits until its target, this node, has received the shutdown checkpoint. */

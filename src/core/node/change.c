@@ -194,7 +194,8 @@ static bool hold_late(struct node_turn *turn)
         return true;
     node_conf_detached(turn, &conf);
     if (pg->state == PG_STOPPED)
-        node_want(turn, ACT_START_STANDBY, REPLAY_TIMEOUT_US, &conf)->confirm_us = RELOAD_TIMEOUT_US;
+        node_want(turn, ACT_START_STANDBY, node_limit_us(turn, WAIT_STANDBY_STARTS), &conf)->confirm_us =
+            RELOAD_TIMEOUT_US;
     else if (pg->state == PG_STANDBY && (!detached || pg->conf.apply_delay_ms != conf.apply_delay_ms))
         (void)node_want(turn, ACT_DETACH, RELOAD_TIMEOUT_US, &conf);
     node_because(turn, WHY_CHANGE_LATE, NULL);

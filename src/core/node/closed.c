@@ -28,7 +28,7 @@ bool node_read_stopped(struct node_turn *turn, enum why why)
         node_because(turn, WHY_WAL_DAMAGED, NULL);
         return false;
     }
-    struct pg_action *stop = node_want(turn, ACT_STOP, REPLAY_TIMEOUT_US, NULL);
+    struct pg_action *stop = node_want(turn, ACT_STOP, LONG_TIMEOUT_US, NULL);
     stop->stop_fast_us = CLOSED_STOP_FAST_US;
     stop->read_end = true;
     node_because(turn, why,

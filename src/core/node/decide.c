@@ -24,6 +24,11 @@ void node_because_of(struct node_turn *turn, enum why why, enum problem_name pro
     (void)text_copy(turn->plan->waiting, sizeof turn->plan->waiting, detail ? detail : "");
 }
 
+int64_t node_limit_us(const struct node_turn *turn, enum wait_kind kind)
+{
+    return wait_limit_us(kind, &turn->cluster->policy);
+}
+
 struct pg_action *node_want(struct node_turn *turn, enum act_kind kind, int64_t timeout_us, const struct pg_conf *conf)
 {
     struct pg_action *action = &turn->plan->action;

@@ -45,7 +45,8 @@ static void disagreement_isolate(struct node_turn *turn, bool restarts)
 
     node_conf_detached(turn, &conf);
     if (pg->state == PG_STOPPED)
-        node_want(turn, ACT_START_STANDBY, REPLAY_TIMEOUT_US, &conf)->confirm_us = CONFIRM_TIMEOUT_US;
+        node_want(turn, ACT_START_STANDBY, node_limit_us(turn, WAIT_STANDBY_STARTS), &conf)->confirm_us =
+            CONFIRM_TIMEOUT_US;
     else if (pg->conf.upstream != 0 && restarts)
         node_want(turn, ACT_STOP, STOP_TIMEOUT_US, NULL)->stop_fast_us = ISOLATE_STOP_US;
     else if (pg->conf.upstream != 0)

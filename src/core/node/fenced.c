@@ -15,7 +15,6 @@
 
 #define ADVANCE_MEMBERS_MAX 7
 #define DECODERS_US INT64_C(25000000)
-#define STOP_OVERTIME_US INT64_C(5000000) /* half of what the leader adds to a switchover's limit */
 
 static void report_data(struct node_turn *turn)
 {
@@ -91,7 +90,8 @@ static void reveal_end(struct node_turn *turn)
     } else if (node_closed(turn)) {
         reveal_stopped(turn, &conf);
     } else if (pg->state == PG_STOPPED) {
-        node_want(turn, ACT_START_STANDBY, REPLAY_TIMEOUT_US, &conf)->confirm_us = CONFIRM_TIMEOUT_US;
+        node_want(turn, ACT_START_STANDBY, node_limit_us(turn, WAIT_STANDBY_STARTS), &conf)->confirm_us =
+            CONFIRM_TIMEOUT_US;
         node_because(turn, WHY_FENCED_DETACH, "starts without a connection to a primary");
     } else if (pg->state == PG_ORPHANS) {
         node_end_orphans(turn, WHY_FENCED_DETACH);
@@ -381,7 +381,8 @@ static void hand_over(struct node_turn *turn, enum act_kind kind)
         operation->to != operation->from ? cluster_member(turn->cluster, operation->to) : NULL;
     int64_t half_us = (int64_t)operation->timeout_ms * 500;
     int64_t used_us = turn->view->operation_seen == operation->at ? turn->now_us - turn->view->operation_since_us : 0;
-    int64_t left_us = 2 * half_us > used_us ? 2 * half_us - used_us + STOP_OVERTIME_US : STOP_OVERTIME_US;
+    int64_t overtime_us = node_limit_us(turn, WAIT_SWITCHOVER) / 2; /* the other half is for the election */
+    int64_t left_us = 2 * half_us > used_us ? 2 * half_us - used_us + overtime_us : overtime_us;
     int64_t fast_us = left_us < half_us ? left_us : half_us;
     struct pg_action *action = node_want(turn, kind, kind == ACT_STOP ? fast_us + STOP_TIMEOUT_US : half_us, NULL);
 

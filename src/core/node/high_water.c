@@ -284,7 +284,7 @@ void node_read_damaged_again(struct node_turn *turn)
 
     if (view->pg.state == PG_STOPPED && wal_check_is_damaged(high_water_check(view)) && view->acting == ACT_NONE &&
         turn->plan->action.kind == ACT_NONE && turn->now_us - view->wal.read_at_us >= READ_AGAIN_US)
-        node_want(turn, ACT_STOP, REPLAY_TIMEOUT_US, NULL)->read_end = true;
+        node_want(turn, ACT_STOP, LONG_TIMEOUT_US, NULL)->read_end = true;
 }
 
 /*

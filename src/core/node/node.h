@@ -3,10 +3,11 @@
 #define RAFTMGR_CORE_NODE_NODE_H
 
 #include "core/node/decide.h"
+#include "core/wait.h"
 
-/* While a server replays WAL, or a clone or rewind copies, these two limits count from the last progress (action.h). */
+/* While a server replays WAL, or a clone or rewind copies, a limit counts from the last progress (action.h). */
 #define START_TIMEOUT_US (60 * 1000000LL)
-#define REPLAY_TIMEOUT_US (3600 * 1000000LL) /* a start that replays, a clone, a rewind */
+#define LONG_TIMEOUT_US (3600 * 1000000LL) /* for long actions that have no row in wait.def */
 #define RELOAD_TIMEOUT_US (5 * 1000000LL)
 #define CONFIRM_TIMEOUT_US 1500000LL /* during a failover: for a session that shows that settings are in force */
 #define STOP_TIMEOUT_US (60 * 1000000LL)
@@ -31,6 +32,8 @@ void node_because(struct node_turn *turn, enum why why, const char *detail);
 void node_because_of(struct node_turn *turn, enum why why, enum problem_name problem, const char *detail);
 /* Asks for an action with the settings file `conf` (NULL: none). */
 struct pg_action *node_want(struct node_turn *turn, enum act_kind kind, int64_t timeout_us, const struct pg_conf *conf);
+/* The limit of this row of wait.def. */
+int64_t node_limit_us(const struct node_turn *turn, enum wait_kind kind);
 /* A proposal of this node. */
 struct command *node_propose(struct node_turn *turn, enum command_kind kind);
 /* Names the reason when there is no data, or only data of another system. */

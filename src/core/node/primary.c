@@ -137,7 +137,8 @@ static void elected_promote(struct node_turn *turn, const struct pg_conf *conf, 
     } else if (!node_guard_armed(turn)) {
         node_await_guard(turn);
     } else {
-        struct pg_action *promote = node_want(turn, ACT_PROMOTE, stopped ? REPLAY_TIMEOUT_US : START_TIMEOUT_US, conf);
+        struct pg_action *promote =
+            node_want(turn, ACT_PROMOTE, stopped ? node_limit_us(turn, WAIT_PRIMARY_RECOVERS) : START_TIMEOUT_US, conf);
         promote->timeline = primary->timeline;
         promote->position = primary->position;
         promote->consecutive = turn->cluster->format >= 3;
@@ -290,7 +291,8 @@ void node_elected(struct node_turn *turn)
             break;
         }
         /* An old primary that is elected again starts as a standby too, since it needs a new timeline (R32). */
-        node_want(turn, ACT_START_STANDBY, REPLAY_TIMEOUT_US, &conf)->confirm_us = CONFIRM_TIMEOUT_US;
+        node_want(turn, ACT_START_STANDBY, node_limit_us(turn, WAIT_STANDBY_STARTS), &conf)->confirm_us =
+            CONFIRM_TIMEOUT_US;
         node_because(turn, WHY_ELECTED_START, NULL);
         break;
     case PG_ORPHANS:
@@ -543,7 +545,7 @@ static void primary_down(struct node_turn *turn)
     else if (!node_guard_armed(turn))
         node_await_guard(turn);
     else {
-        struct pg_action *start = node_want(turn, ACT_START_PRIMARY, REPLAY_TIMEOUT_US, &conf);
+        struct pg_action *start = node_want(turn, ACT_START_PRIMARY, node_limit_us(turn, WAIT_PRIMARY_RECOVERS), &conf);
         start->confirm_us = RELOAD_TIMEOUT_US;
         if (node_replayed_own_wal(view, turn->cluster))
             start->timeline = view->pg.timeline;

@@ -112,7 +112,7 @@ static void order_run_errand(struct node_turn *turn, const struct order_memory *
             order_want_clone(turn, ACT_CHECK_CLONE, false);
     } else if (turn->cluster->operation.kind == OPERATION_NONE) {
         order_drop_action(turn);
-        struct pg_action *action = node_want(turn, ACT_REMOVE_OLD, REPLAY_TIMEOUT_US, NULL);
+        struct pg_action *action = node_want(turn, ACT_REMOVE_OLD, LONG_TIMEOUT_US, NULL);
         action->order = order->at;
         action->with_diverged = order->permits & REINIT_DIVERGED;
     }

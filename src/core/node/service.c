@@ -16,6 +16,7 @@
 #define SLOW_LOGIN_US (6 * SECOND_US)
 #define HUNG_LOGIN_US (12 * SECOND_US) /* longer than the timeouts of a name service that is down */
 #define BEHIND_BYTES 65536             /* more than the test commits that may be in transit */
+#define HANDOVER_US (15 * SECOND_US)   /* the part of a wait that is kept for the handover itself */
 #define HANDOVERS_KEPT_US (3600 * SECOND_US)
 
 void service_tell(struct service *service, enum hindrance kind, const char *text)
@@ -516,14 +517,14 @@ static uint32_t service_list_due(const struct node_turn *turn, int64_t patience_
 {
     const struct service *service = &turn->view->service;
     uint32_t due = service->report.hindered & ~hindrances_with_remedy(REMEDY_NONE) & ~service->spent & ~service->held;
-    int64_t stall_us = policy_stall_us(&turn->cluster->policy);
+    int64_t latest_us = node_limit_us(turn, WAIT_HOST_FAULT) - HANDOVER_US;
 
     for (uint32_t i = 0; i < HINDRANCE_COUNT; i++) {
         const struct finding *finding = &service->findings[i];
         bool ripe = i == HINDRANCE_NETWORK
                         ? listening_is_beyond_help(&turn->view->listening, turn->cluster, turn->now_us)
                         : turn->now_us - finding->since_us >= patience_us;
-        if (service_list_lesser() >> i & 1 && turn->now_us - finding->since_us < stall_us)
+        if (service_list_lesser() >> i & 1 && turn->now_us - finding->since_us < latest_us)
             ripe = false;
         if (!ripe || (finding->handovers >= HANDOVERS_MAX && !(service->tried >> i & 1)))
             due &= ~(1U << i);

@@ -68,7 +68,7 @@ void node_rewind_or_clone(struct node_turn *turn, enum act_kind kind, enum why w
         return;
     }
     node_conf_follow(turn, &conf);
-    struct pg_action *action = node_want(turn, kind, REPLAY_TIMEOUT_US, &conf);
+    struct pg_action *action = node_want(turn, kind, node_limit_us(turn, WAIT_STANDBY_COPIES), &conf);
     const struct member *near = kind == ACT_CLONE ? node_find_near_source(turn, primary) : NULL;
     action->from_standby = near != NULL;
     action->no_backup = node_has_unproved_backup(turn);
@@ -299,7 +299,7 @@ static void standby_start_server(struct node_turn *turn)
         return;
     if (follow) {
         node_conf_follow(turn, &conf);
-        struct pg_action *start = node_want(turn, ACT_START_STANDBY, REPLAY_TIMEOUT_US, &conf);
+        struct pg_action *start = node_want(turn, ACT_START_STANDBY, node_limit_us(turn, WAIT_STANDBY_STARTS), &conf);
         start->timeline = turn->cluster->primary.timeline;
         start->cut_wal = view->pg.needs_wal && !standby_is_attached(turn);
         /* A server that takes no login may need WAL that is gone. So the action ends, and a clone can follow. */
@@ -314,7 +314,8 @@ static void standby_start_server(struct node_turn *turn)
         return;
     } else {
         node_conf_detached(turn, &conf);
-        node_want(turn, ACT_START_STANDBY, REPLAY_TIMEOUT_US, &conf)->confirm_us = CONFIRM_TIMEOUT_US;
+        node_want(turn, ACT_START_STANDBY, node_limit_us(turn, WAIT_STANDBY_STARTS), &conf)->confirm_us =
+            CONFIRM_TIMEOUT_US;
     }
     standby_explain_start(turn);
 }

@@ -21,7 +21,7 @@ bool node_drops_torn_record(struct node_turn *turn, const struct history *source
         return false;
     /* The server may get further until it has stopped. So the end that counts is read from disk. */
     if (node_read_stopped(turn, WHY_STANDBY_TORN)) {
-        struct pg_action *start = node_want(turn, ACT_START_STANDBY, REPLAY_TIMEOUT_US, conf);
+        struct pg_action *start = node_want(turn, ACT_START_STANDBY, node_limit_us(turn, WAIT_STANDBY_STARTS), conf);
         start->torn_at = pg->end;
         start->timeline = turn->cluster->primary.timeline;
         start->confirm_us = RELOAD_TIMEOUT_US;
