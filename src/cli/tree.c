@@ -150,7 +150,8 @@ static const struct command config_commands[] = {
       .more = "It also sets virtual_address, http_listen (a port), pgbouncer (a VALUE for each), pgbouncer_config and\n"
               "pgbouncer_pause_timeout, for each node whose raftmgr.conf does not name them. For other settings of a\n"
               "node, edit that file. With --postgresql, NAME is a parameter of PostgreSQL, which checks the value\n"
-              "first. A change that needs a restart waits for \"rmctl restart\".",
+              "first. A change that needs a restart waits for \"rmctl restart\".\n"
+              "\"rmctl config set timeouts vm\" sets all timeouts for virtual machines in one step.",
       .run = run_config_set },
     { .name = "reset",
       .args = "NAME",

@@ -9,6 +9,7 @@
 #include "core/common_settings.h"
 #include "core/compatibility.h"
 #include "core/log/format.h"
+#include "core/timeouts.h"
 #include "pg/connections/conninfo.h"
 
 /* One row for each setting of this scope whose value comes from there. A parameter always comes from the cluster. */
@@ -188,6 +189,8 @@ int run_config_reset(struct cli *cli, struct err *err)
 
     if (!cli->options.postgresql && text_is_same(name, FORMAT_MAX_SETTING))
         return set_setting(cli, "none", err);
+    if (!cli->options.postgresql && text_is_same(name, TIMEOUTS_SETTING))
+        return set_setting(cli, TIMEOUTS_DEFAULT, err);
     if (row == settings_find("compatibility"))
         return reset_compatibility(cli, err);
     if (row && (row->scope == SCOPE_CLUSTER || common_find(name) != COMMON_COUNT))

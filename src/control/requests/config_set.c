@@ -5,6 +5,7 @@
 #include "control/common_values.h"
 #include "control/format_max.h"
 #include "core/manifest.h"
+#include "core/timeouts.h"
 
 struct config_set {
     char name[NAME_SIZE];
@@ -12,6 +13,7 @@ struct config_set {
     bool begun;
     uint64_t policy_version; /* the version that the change is based on */
     struct policy policy;    /* the settings after the change */
+    struct policy before;
     char old[SETTING_TEXT_SIZE];
     struct command common; /* for a setting that the cluster holds for its nodes */
 };
@@ -21,6 +23,32 @@ static const struct argument config_set_arguments[] = {
     { ARGUMENT(config_set, value, TEXT), .needed = true },
     { .name = NULL },
 };
+
+static bool config_set_is_timeouts(const struct config_set *set)
+{
+    return text_is_same(set->name, TIMEOUTS_SETTING);
+}
+
+static void config_set_show(const struct config_set *set, const struct policy *policy, char ret[SETTING_TEXT_SIZE])
+{
+    if (config_set_is_timeouts(set))
+        (void)text_copy(ret, SETTING_TEXT_SIZE, timeouts_name(policy));
+    else
+        (void)settings_policy_get(policy, set->name, ret, SETTING_TEXT_SIZE);
+}
+
+static void config_set_tell_timeouts(struct request *request)
+{
+    const struct config_set *set = request->task;
+    char value[NAME_SIZE];
+    char old[NAME_SIZE];
+
+    for (size_t i = 0; timeouts_setting(i); i++) {
+        (void)settings_policy_get(&set->policy, timeouts_setting(i), value, sizeof value);
+        (void)settings_policy_get(&set->before, timeouts_setting(i), old, sizeof old);
+        request_tell(request, "NOTICE", "%s is %s (was %s)", timeouts_setting(i), value, old);
+    }
+}
 
 /* Makes the new settings: those in force, with the new value. False: the request has been refused. */
 static bool config_set_begin(struct request *request)
@@ -35,14 +63,16 @@ static bool config_set_begin(struct request *request)
     if (row && row->scope == SCOPE_NODE)
         (void)snprintf(hint, sizeof hint, "it is a setting of this node: change it in '%s' and %s raftmgrd",
                        request->control->config_path, row->reload ? "reload" : "restart");
-    else if (row)
+    else if (row || config_set_is_timeouts(set))
         hint[0] = '\0';
-    set->policy = cluster->policy;
-    if (settings_policy_set(&set->policy, set->name, set->value, &err) < 0) {
+    set->policy = set->before = cluster->policy;
+    int failed = config_set_is_timeouts(set) ? timeouts_set(&set->policy, set->value, &err)
+                                             : settings_policy_set(&set->policy, set->name, set->value, &err);
+    if (failed) {
         request_fail(request, &err, hint);
         return false;
     }
-    (void)settings_policy_get(&cluster->policy, set->name, set->old, sizeof set->old);
+    config_set_show(set, &cluster->policy, set->old);
     if (settings_policy_warning(&set->policy, warning, sizeof warning))
         request_tell(request, "WARNING", "%s", warning);
     set->policy_version = cluster->policy_version;
@@ -55,8 +85,9 @@ static void config_set_answer(struct request *request)
     const struct config_set *set = request->task;
     char value[SETTING_TEXT_SIZE] = "";
 
-    (void)settings_policy_get(&manager_snapshot(request->control->manager).cluster->policy, set->name, value,
-                              sizeof value);
+    config_set_show(set, &manager_snapshot(request->control->manager).cluster->policy, value);
+    if (config_set_is_timeouts(set))
+        config_set_tell_timeouts(request);
     request_answer(request, json_pack("{s:s, s:s, s:s}", "name", set->name, "value", value, "old", set->old));
 }
 
@@ -67,7 +98,7 @@ static void config_set_propose(struct request *request)
                                .policy = { .policy = set->policy, .policy_version = set->policy_version } };
     char value[SETTING_TEXT_SIZE] = "";
 
-    (void)settings_policy_get(&set->policy, set->name, value, sizeof value);
+    config_set_show(set, &set->policy, value);
     (void)text_print(command.policy.change, sizeof command.policy.change, "%s: %s -> %s", set->name, set->old, value);
     request_wait(request, "the change to be committed");
     (void)request_propose(request, &command);
