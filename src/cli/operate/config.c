@@ -127,7 +127,13 @@ static int set_parameter(struct cli *cli, const char *value, struct err *err)
             result_text(result, "value"));
     else
         say(SAY_NOTICE, "%s is what postgresql.conf says on each node", result_text(result, "name"));
-    say(SAY_HINT, "if it needs a restart, \"rmctl status\" says so, and prints the command");
+    if (result_true(result, "needs_restart"))
+        say_advice(SAY_HINT, advice_anywhere("rmctl restart --pending"),
+                   "this change needs a restart of PostgreSQL. To restart the nodes one at a time, run");
+    else if (json_is_false(json_object_get(result, "needs_restart")))
+        say(SAY_NOTICE, "no restart is needed%s", nodes[0] ? " on the other nodes" : "");
+    else
+        say(SAY_HINT, "if it needs a restart, \"rmctl status\" says so, and prints the command");
     return 0;
 }
 

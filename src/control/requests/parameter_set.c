@@ -92,24 +92,49 @@ static bool parameter_list_lacking(const struct request *request, json_t *lackin
     return all_told;
 }
 
+enum parameter_effect { EFFECT_UNKNOWN, EFFECT_ACTIVE, EFFECT_UNEXPLAINED, EFFECT_AFTER_RESTART };
+
+/* Judges by the nodes that have compared the new value. A node reports its need of a restart a moment after that. */
+static enum parameter_effect parameter_find_effect(const struct request *request)
+{
+    const struct parameter_set *set = request->task;
+    const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
+    enum parameter_effect effect = EFFECT_UNKNOWN;
+
+    for (uint32_t i = 0; i < cluster->member_count && !set->reset; i++) {
+        const struct report *report = request_report(request, cluster->members[i].node_id);
+        if (cluster->members[i].kind != NODE_DATA || !report || report->compared != cluster->shared.version)
+            continue;
+        bool differs = in_force_differs(&report->differing, &cluster->shared, set->row.name);
+        if (differs && report->restart_need != RESTART_NOT_NEEDED)
+            return EFFECT_AFTER_RESTART;
+        effect = differs || effect == EFFECT_UNEXPLAINED ? EFFECT_UNEXPLAINED : EFFECT_ACTIVE;
+    }
+    /* The parameter of a library that is not loaded yet shows no difference. */
+    return effect == EFFECT_ACTIVE && strchr(set->row.name, '.') ? EFFECT_UNKNOWN : effect;
+}
+
 static void parameter_answer(struct request *request)
 {
     struct parameter_set *set = request->task;
     json_t *lacking = json_array();
+    enum parameter_effect effect = parameter_find_effect(request);
+    bool settled = parameter_list_lacking(request, lacking) && effect != EFFECT_UNEXPLAINED;
 
     if (set->committed_us == 0)
         set->committed_us = request->now_us;
-    if (!parameter_list_lacking(request, lacking) && request->now_us - set->committed_us < PENDING_PATIENCE_US &&
-        !request_is_late(request)) {
+    if (!settled && request->now_us - set->committed_us < PENDING_PATIENCE_US && !request_is_late(request)) {
         json_decref(lacking);
         request_allow_time(request);
         request_wait(request, "the nodes to load the value");
         return;
     }
+    bool known = effect == EFFECT_AFTER_RESTART || (settled && effect == EFFECT_ACTIVE);
     request_answer(request,
-                   json_pack("{s:s, s:o, s:o, s:o}", "name", set->row.name, "value",
+                   json_pack("{s:s, s:o, s:o, s:o, s:o}", "name", set->row.name, "value",
                              set->reset ? json_null() : json_string(set->row.value), "old",
-                             set->had_old ? json_string(set->old.value) : json_null(), "not_in_force", lacking));
+                             set->had_old ? json_string(set->old.value) : json_null(), "not_in_force", lacking,
+                             "needs_restart", known ? json_boolean(effect == EFFECT_AFTER_RESTART) : json_null()));
 }
 
 static void parameter_set_step(struct request *request)
