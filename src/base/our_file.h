@@ -4,6 +4,8 @@
 
 #include "base/path.h"
 
+#define CANDIDATE_PORT "5432" /* only names the socket in OUR_FILE_CANDIDATE */
+
 enum our_file {
 #define OUR_FILE(id, place, name, new_data, leaving, too_new, damage, purpose) OUR_FILE_##id,
 #include "base/our_file.def"

@@ -16,6 +16,7 @@ static const uint32_t meanings[] = {
     [MEANING_PLANNED_LEASE_LOST] = WITH(0_3) | WITH(0_3_AND_0_5) | WITH(0_5),
     [MEANING_NO_BACKUP_FAILS] = WITH(0_3) | WITH(0_4),
     [MEANING_REBUILD_ASKS] = WITH(0_6),
+    [MEANING_FINISH_ASKS] = WITH(0_6),
     [MEANING_EARLY_VERDICTS] = WITH(0_3) | WITH(0_4),
 };
 

@@ -24,6 +24,7 @@ enum meaning {
     MEANING_PLANNED_LEASE_LOST, /* a switchover logs lease.lost */
     MEANING_NO_BACKUP_FAILS,    /* a first restore test that finds no backup is recorded as failed */
     MEANING_REBUILD_ASKS,       /* node reinit and node cleanup need a code for any node with lost commits */
+    MEANING_FINISH_ASKS,        /* restore --finish asks at a terminal if no restore test has passed since */
     MEANING_EARLY_VERDICTS,     /* the first line of status has the wording of 0.4.0 */
 };
 

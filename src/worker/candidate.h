@@ -2,12 +2,12 @@
 #ifndef RAFTMGR_WORKER_CANDIDATE_H
 #define RAFTMGR_WORKER_CANDIDATE_H
 
+#include "base/our_file.h"
 #include "base/words.h"
 #include "pg/connections/client.h"
 #include "pg/files/parameters.h"
 #include "worker/places.h"
 
-#define CANDIDATE_PORT "5432" /* it only names the socket */
 #define CANDIDATE_RULES "local all all trust\nlocal replication all trust\n"
 
 /*

@@ -17,6 +17,7 @@
 #include "cli/operate/change_watch.h"
 #include "cli/operate/restore_time.h"
 #include "cli/say.h"
+#include "core/compatibility.h"
 #include "core/losses.h"
 
 #define STEPS OPTIONS(OPTION_TO, OPTION_LOOK, OPTION_COMMIT, OPTION_CANCEL, OPTION_FINISH, OPTION_DRILL)
@@ -151,19 +152,36 @@ static int restore_import(struct cli *cli, struct err *err)
     return failed;
 }
 
+/* A script cannot answer, and one for an earlier release may run at a terminal. */
+static bool restore_may_ask(const struct cli *cli, const struct status *status)
+{
+    bool attended = isatty(STDIN_FILENO) && isatty(STDOUT_FILENO) && isatty(STDERR_FILENO);
+
+    return attended && options_count_given(&cli->options, OPTIONS(OPTION_DRY_RUN, OPTION_JSON, OPTION_QUIET)) == 0 &&
+           compatibility_has(compatibility_read(status->compatibility, COMPATIBILITY_0_5), MEANING_FINISH_ASKS);
+}
+
 /* The backups from before a restore lead to the present only as long as the archive has all of both histories. */
-static void restore_warn_of_finish(struct cli *cli)
+static int restore_confirm_finish(struct cli *cli, struct err *err)
 {
     AUTO(status) status = { 0 };
+    char answer[NAME_SIZE];
     bool kept = false;
 
     (void)status_ask(cli, &status, cli->hint, NULL);
     cli->hint[0] = '\0';
     EACH (node, status.change.nodes)
         kept = kept || node->keeps_old_data;
-    if (kept && strcmp(status.drill.proved, status.change.since) < 0)
-        say(SAY_WARNING, "without the old data, you depend on your backups and the WAL archive, and no restore test "
-                         "has verified them since the restore: take a new backup, and run \"rmctl restore --drill\"");
+    if (!kept || strcmp(status.drill.proved, status.change.since) >= 0)
+        return 0;
+    say(SAY_WARNING, "without the old data, you depend on your backups and the WAL archive, and no restore test "
+                     "has verified them since the restore: take a new backup, and run \"rmctl restore --drill\"");
+    if (!restore_may_ask(cli, &status))
+        return 0;
+    fputs("Delete the old data now, without that test? (yes/no): ", stderr);
+    if (fgets(answer, sizeof answer, stdin) && strcmp(answer, "yes\n") == 0)
+        return 0;
+    return err_set(err, ERR_REFUSED, "the old data is kept");
 }
 
 /* *ret_skips: another node is the primary. */
@@ -233,10 +251,10 @@ static int change_run(struct cli *cli, enum change_kind kind, struct err *err)
         failed = restore_check_primary(cli, &skips, err);
     if (!failed && options->import)
         failed = restore_import(cli, err);
+    if (!failed && options->finish && kind == CHANGE_RESTORE)
+        failed = restore_confirm_finish(cli, err);
     if (failed || skips)
         return failed;
-    if (options->finish && kind == CHANGE_RESTORE)
-        restore_warn_of_finish(cli);
     if (options->look)
         return change_look(cli, kind, err);
     if (options_count_given(options, STEPS) == 0)

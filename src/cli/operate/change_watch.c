@@ -2,6 +2,7 @@
 #include "cli/operate/change_watch.h"
 
 #include "base/clock.h"
+#include "base/our_file.h"
 #include "base/shell.h"
 #include "base/text.h"
 #include "cli/await.h"
@@ -198,7 +199,8 @@ static void watch_say_committed(const struct watch *watch, const struct status *
     }
     say(SAY_NOTICE, "%s", status->change.text);
     if (kept)
-        say(SAY_HINT, "take a new backup. Then \"rmctl %s --finish\" removes the old data", shell_word(name).text);
+        say(SAY_HINT, "take a new backup%s. Then \"rmctl %s --finish\" removes the old data",
+            watch->kind == CHANGE_RESTORE ? ", and test it with \"rmctl restore --drill\"" : "", shell_word(name).text);
 }
 
 /* A server that was stopped starts again as a standby, which empties its unlogged tables. */
@@ -222,6 +224,19 @@ static int watch_say_refusals(struct cli *cli, const struct watch *watch, const 
     (void)text_print(cli->hint, sizeof cli->hint, "%s; %s%s", change->text, watch_data_text(watch, change),
                      acceptable ? ". --force stands for module, unlogged, slots and subscriptions together" : "");
     return err_set(err, ERR_REFUSED, "%s", change->refusals.at[change->refusals.count - 1]);
+}
+
+/* Only the host of the copy knows its runtime directory. */
+static void watch_say_socket(const struct settings *settings, const struct status_change *change)
+{
+    const struct path directory = our_file_numbered(OUR_FILE_CANDIDATE, settings->runtime_directory, settings->node_id);
+
+    if (change->maker == settings->node_id)
+        say(SAY_NOTICE,
+            "PostgreSQL's user can connect to the copy, for example with pg_dump, by: -h %s -p " CANDIDATE_PORT,
+            shell_word(directory.text).text);
+    else
+        say(SAY_NOTICE, "on that node, \"rmctl restore\" prints the copy's socket for programs such as pg_dump");
 }
 
 static int watch_say_end(struct cli *cli, const struct watch *watch, const struct status *status, struct err *err)
@@ -256,6 +271,8 @@ static int watch_say_end(struct cli *cli, const struct watch *watch, const struc
         say(watch->kind == CHANGE_UPGRADE ? SAY_WARNING : SAY_NOTICE, "%s is on node \"%s\"",
             watch->kind == CHANGE_UPGRADE ? "writes pause, and the new version" : "the copy",
             status_member_by_id(status, change->maker)->node_name);
+    if (change->is_held && watch->kind == CHANGE_RESTORE)
+        watch_say_socket(&cli->settings, change);
     say(SAY_NOTICE, "%s%s%s", change->text, change->is_held ? "" : "; ",
         change->is_held ? "" : watch_data_text(watch, change));
     return 0;

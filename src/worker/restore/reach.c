@@ -24,6 +24,7 @@
 
 #define MARK_SQL "SELECT pg_logical_emit_message(true, 'raftmgr', 'restore')"
 #define SWITCH_SQL "SELECT pg_switch_wal() WHERE NOT pg_is_in_recovery()"
+#define MAY_SWITCH_SQL "SELECT has_function_privilege('pg_switch_wal()', 'EXECUTE')"
 #define FILL_SQL RIGHTS_FILL_SEGMENT_SQL "; " MARK_SQL
 #define ARCHIVED_SQL "SELECT last_archived_wal FROM pg_stat_archiver"
 
@@ -40,16 +41,24 @@ static PGconn *reach_primary(const struct work *work)
     return work->order.primary[0] ? session_of_role(work, work->order.primary, NULL) : NULL;
 }
 
+/* Checks the privilege first, because a refusal would appear as an error in the server's log. */
+static bool reach_switch_wal(PGconn *session)
+{
+    char text[TEXT_SIZE];
+
+    return session_ask(session, MAY_SWITCH_SQL, text)[0] == 't' && session_ask(session, SWITCH_SQL, text)[0];
+}
+
 struct lsn reach_mark_present(const struct work *work, bool needs_archive)
 {
     AUTO_CONNECTION primary = reach_primary(work);
     char text[TEXT_SIZE];
     struct lsn mark = lsn_behind(session_ask(primary, MARK_SQL, text), "");
 
-    if (mark.at == 0 || session_ask(primary, SWITCH_SQL, text)[0])
+    if (mark.at == 0 || reach_switch_wal(primary))
         return mark;
     AUTO_CONNECTION superuser = session_of_superuser(work, NULL, NULL);
-    if (!session_ask(superuser, SWITCH_SQL, text)[0] && needs_archive)
+    if (!reach_switch_wal(superuser) && needs_archive)
         (void)session_ask(primary, FILL_SQL, text);
     return mark;
 }
