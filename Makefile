@@ -134,7 +134,7 @@ include tools/fence.mk
 all: $(BINS) ## build the programs and the fence module into build/bin
 
 help: ## list the targets
-	@awk -F':.*## ' '/^[a-z][a-z0-9 -]*:.*## /{printf "  %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+	@awk -f tools/help.awk $(MAKEFILE_LIST)
 
 deps: ## install what is missing with apt, and build libraft
 	@tools/deps.sh
