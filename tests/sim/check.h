@@ -27,6 +27,7 @@
  *   CLAIM   "one more failure: survivable" was not true, or a whole cluster does not say so (claim.c)
  *   OUTAGE  while one fault lasts, clients do not commit again within a fixed limit (lasting.h)
  *   TRUTH   meanwhile, the first line of status contradicts the clients
+ *   WAIT    meanwhile, status names no row of wait.def, or one whose limit has passed (waits.h)
  *   STALE   a server with the fence module answered without a lease, or after its successor had opened (module.c);
  *           a reader on an open connection missed a commit that a successor had acknowledged (reader.c)
  *   TRUST   an untrusted witness learns a secret, or its command takes effect; an honest one is accused (untrusted.c)
@@ -46,7 +47,8 @@
 /* The names above. A checker that is not listed cannot report, and one that is listed needs a planted bug. */
 #define CHECKERS                                                                                                       \
     "G1", "G2", "G3", "ALARM", "READ", "G4", "G5", "G7", "G8", "ROOM", "GEN", "SEAL", "COPIES", "BACK", "LIVE",        \
-        "CALM", "ROLL", "ADVICE", "CLAIM", "OUTAGE", "TRUTH", "STALE", "TRUST", "STATE", "FORMAT", "RAFT", "CIRCLE"
+        "CALM", "ROLL", "ADVICE", "CLAIM", "OUTAGE", "TRUTH", "WAIT", "STALE", "TRUST", "STATE", "FORMAT", "RAFT",     \
+        "CIRCLE"
 
 #define THAW_LATE_US 100000            /* after a thaw, PostgreSQL may run for so long before the guard does */
 #define UNDERWAY_BYTES UINT64_C(20000) /* the WAL that a healthy standby has yet to receive */

@@ -1,6 +1,7 @@
 /* lasting.c - plays and judges a run with a fault that is never repaired. See lasting.h. The limits are the soak's. */
 #include "core/settings.h"
 #include "view/overview.h"
+#include "waits.h"
 #include "world.h"
 
 #define STEP_US (500 * MS)
@@ -23,6 +24,7 @@ struct lasting_run {
     int64_t now_us;
     int64_t commits_since_us;                             /* 0: clients do not commit now */
     int64_t promised_us[HOSTS_MAX], denied_us[HOSTS_MAX]; /* for how long each host's status has been wrong */
+    struct shown_wait waits[HOSTS_MAX];
 };
 
 void lasting_draw(struct world *world)
@@ -83,6 +85,7 @@ static void lasting_judge_status(struct lasting_run *run)
             commit && overview && overview->cluster->primary.node_id == (int32_t)world->check.last_ack_host + 1;
         if (overview)
             lasting_judge_remedy(&world->hosts[i], overview);
+        waits_judge(&run->waits[i], &world->hosts[i], overview && !commit);
         if (world->plant == PLANT_VAIN_PROMISE && overview)
             writes = WRITES_YES;
         run->promised_us[i] = writes == WRITES_YES && !there ? run->promised_us[i] + STEP_US : 0;

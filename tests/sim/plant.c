@@ -72,6 +72,8 @@ const struct named_profile *plant_profile(enum plant plant)
         [PLANT_NO_HIGH_WATER] = "damage",
         [PLANT_LENGTH_ONLY] = "rewrites",
         [PLANT_NO_WAY_OUT] = "lasting",
+        [PLANT_NO_WAIT_ROW] = "lasting",
+        [PLANT_ENDLESS_WAIT] = "lasting",
         [PLANT_VAIN_PROMISE] = "lasting",
         [PLANT_NOT_OFF] = "pauses",
         [PLANT_MODULE_LETS_READ] = "thaws",

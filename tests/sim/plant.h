@@ -77,6 +77,8 @@
     PLANT(VAIN_CLAIM, "vain-claim", "CLAIM", "one more failure passes for survivable, whatever has happened")          \
     PLANT(NO_CLAIM, "no-claim", "CLAIM", "one more failure never passes for survivable")                               \
     PLANT(NO_WAY_OUT, "no-way-out", "OUTAGE", "status reports no command while a failover is left to the operator")    \
+    PLANT(NO_WAIT_ROW, "no-wait-row", "WAIT", "status never says what an outage waits for")                            \
+    PLANT(ENDLESS_WAIT, "endless-wait", "WAIT", "status shows a wait of one second for a whole outage")                \
     PLANT(VAIN_PROMISE, "vain-promise", "TRUTH", "status always says that the cluster accepts writes")                 \
     PLANT(STATE_DIFFERS, "state-differs", "STATE", "one node applies an entry in its own way")                         \
     PLANT(NOT_OFF, "host-is-not-off", "G1", "an operator says of a host that runs that it is off (R17)")               \
