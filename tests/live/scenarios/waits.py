@@ -112,11 +112,11 @@ def promote_delayed_standby(trial):
 
 @scenario(fresh=True, bare=NO_WRITES)
 def primary_cannot_start(trial):
-    """the only node with all commits fails at each start: with compatibility = 0.5, accept-loss begins the failover"""
+    """the only node with all commits fails at each start: with compatibility = 0.4, accept-loss begins the failover"""
     old, standby = trial.primary, trial.standbys[0]
     make_asynchronous(trial, "nosync", "yes")
     trial.cluster.config_set("stall_timeout", f"{STALL_S}s")
-    trial.cluster.config_set("compatibility", "0.5")
+    trial.cluster.config_set("compatibility", "0.4")
     old.host.run(["mv", f"{old.data}/pg_notify", f"{old.data}/aside"])
     old.kill_postmaster()
     wait_for("status to ask for an operator",
