@@ -58,7 +58,7 @@ def restore_tells_next_steps(stage, _note, for_script=False):
     node = cluster.primary()
     target = restoring.mark(cluster, "kept")
     node.sql("DROP TABLE marks", database="app")
-    hold("the role may not switch WAL", node.value("SELECT has_function_privilege('repmgr', 'pg_switch_wal()', 'EXECUTE')") == "f")
+    hold("the role lacks the right", node.value("SELECT has_function_privilege('repmgr', 'pg_switch_wal()', 'EXECUTE')") == "f")
     said = node.rmctl("restore", "--to", target, "--backup", cluster.backups, timeout_s=WAIT_S).stderr
     with Cases() as case:
         with case("pg_dump"):
