@@ -3,6 +3,7 @@
 
 #include "base/json_text.h"
 #include "base/memory.h"
+#include "core/older_problems.h"
 #include "core/units.h"
 
 /* Room for the items of a list, and for the empty one behind them. rmctl cannot go on without it. */
@@ -103,4 +104,15 @@ const struct status_member *status_primary_member(const struct status *status)
 const struct status_member *status_own_member(const struct status *status)
 {
     return status_member_by_id(status, status->node.node_id);
+}
+
+enum problem_name status_name_problem(const struct status *status, int64_t node_id, const char *text)
+{
+    if (!status->has_named_problems)
+        return older_problem_name(text);
+    EACH (named, status->named_problems)
+        if (named->node_id == node_id && strcmp(named->text, text) == 0 &&
+            problem_find_name(named->name) != PROBLEM_NONE)
+            return problem_find_name(named->name);
+    return PROBLEM_OTHER;
 }

@@ -7,7 +7,8 @@
 #include "daemon/common/event_log.h"
 #include "daemon/disk_calls.h"
 
-/* In the refusal of a member of the older epoch. By these words it knows that its standby may go on. */
+/* In the refusal of a member of the older epoch. By these words it knows that its standby may go on. A refusal has no
+ * other field, so they are part of the protocol, and must never change. */
 #define STAYS_TEXT "a node was promoted by force, and this member has answered then: it joins again by itself"
 
 /* An address is new: live_keep_peers() calls it. */

@@ -4,10 +4,12 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
+#include "base/json_text.h"
 #include "base/path.h"
-#include "core/compatibility.h"
 #include "core/units.h"
 #include "core/update_words.h"
+#include "view/change.h"
+#include "view/waits_json.h"
 
 #define PLOT_HEIGHT 100
 #define COLOURS 4
@@ -90,34 +92,14 @@ static void page_put_broken_libraries(FILE *out, const struct overview *overview
 
 static void page_put_verdict(FILE *out, const struct overview *overview)
 {
-    const struct operation *operation = overview->operation.agreed;
-    enum writes writes = overview->writes;
-    const struct hindrance_row *row = overview->verdict.hindrance;
-    const char *hindrance = row ? hindrance_verdict(row->name, writes == WRITES_YES,
-                                                    compatibility_name(compatibility_of(overview->cluster)))
-                                : "";
+    static const char *const classes[] = { [TONE_GOOD] = "good", [TONE_WARNING] = "warn", [TONE_BAD] = "bad" };
+    const struct headline headline = overview_headline(overview);
 
-    if (!overview->founded) {
-        (void)fputs("<header class=\"warn\"><h1>This node is not part of a cluster yet.</h1>\n", out);
-    } else if (overview->standing == STANDING_REMOVED || overview->standing == STANDING_DAMAGED) {
-        (void)fputs("<header class=\"bad\"><h1>This node does not take part in the cluster.</h1>\n", out);
-    } else if (writes == WRITES_UNKNOWN) {
-        (void)fputs("<header class=\"warn\"><h1>This node does not know whether the cluster accepts writes.</h1>\n"
-                    "<p>Other nodes may know more.</p>\n",
-                    out);
-    } else if (writes == WRITES_YES && hindrance[0]) {
-        (void)fprintf(out, "<header class=\"bad\"><h1>Clients still commit on the primary%s.</h1>\n", hindrance);
-    } else if (writes == WRITES_YES) {
-        (void)fputs("<header class=\"good\"><h1>The cluster accepts writes on ", out);
-        page_put(out, overview->primary.name);
-        (void)fputs(".</h1>\n", out);
-    } else {
-        (void)fprintf(out, "<header class=\"bad\"><h1>The cluster accepts no writes%s.</h1>\n",
-                      !operation                                ? hindrance
-                      : overview->operation.needs_operator      ? ": it waits for an operator"
-                      : operation->kind == OPERATION_SWITCHOVER ? ": a switchover is in progress"
-                                                                : ": a failover is in progress");
-    }
+    (void)fprintf(out, "<header class=\"%s\"><h1>", classes[headline.tone]);
+    page_put(out, headline.text);
+    (void)fputs(".</h1>\n", out);
+    if (headline.kind == HEADLINE_UNKNOWN)
+        (void)fputs("<p>Other nodes may know more.</p>\n", out);
     page_put_broken_libraries(out, overview);
     if (overview->waiting_for) {
         (void)fputs("<p>This node waits for: ", out);
@@ -130,24 +112,70 @@ static void page_put_verdict(FILE *out, const struct overview *overview)
     (void)fputs("</header>\n", out);
 }
 
+static void page_name_operation(FILE *out, const struct overview *overview)
+{
+    const struct overview_operation *operation = &overview->operation;
+    char text[NOTE_SIZE];
+
+    if (overview_change_pauses(overview->cluster)) {
+        page_put(out, overview_change_text(overview->cluster, text));
+        return;
+    }
+    (void)fputs(operation->agreed->kind == OPERATION_SWITCHOVER ? "switchover from " : "failover from ", out);
+    page_put(out, page_name(overview, operation->agreed->from));
+    if (operation->node_id != 0) {
+        (void)fputs(" to ", out);
+        page_put(out, page_name(overview, operation->node_id));
+    }
+}
+
 static void page_put_operation(FILE *out, const struct overview *overview)
 {
     const struct overview_operation *operation = &overview->operation;
 
     if (!operation->agreed)
         return;
-    (void)fprintf(out, "<section><h2>%s: %s from ", operation->needs_operator ? "Waiting" : "In progress",
-                  operation->agreed->kind == OPERATION_SWITCHOVER ? "switchover" : "failover");
-    page_put(out, page_name(overview, operation->agreed->from));
-    if (operation->node_id != 0) {
-        (void)fputs(" to ", out);
-        page_put(out, page_name(overview, operation->node_id));
-    }
+    (void)fprintf(out, "<section><h2>%s: ", operation->needs_operator ? "Waiting" : "In progress");
+    page_name_operation(out, overview);
     (void)fprintf(out, ", for %s</h2>\n<p>Now: ", duration_text(operation->since_ms).text);
     page_put(out, operation->waiting_for);
     (void)fputs("</p>\n", out);
     page_put_list(out, &operation->why);
     (void)fputs("</section>\n", out);
+}
+
+/* Writes a text of a wait between two pieces of markup. Returns false, and writes nothing, if the wait has none. */
+static bool page_put_field(FILE *out, const char *before, const json_t *wait, const char *key, const char *after)
+{
+    const char *text = json_text(json_object_get(wait, key));
+
+    if (!text[0])
+        return false;
+    (void)fputs(before, out);
+    page_put(out, text);
+    (void)fputs(after, out);
+    return true;
+}
+
+/* Shows the same rows as rmctl status. */
+static void page_put_waits(FILE *out, const struct overview *overview)
+{
+    json_auto_t *waits = waits_json(overview->facts);
+
+    for (size_t i = 0; i < json_array_size(waits); i++) {
+        const json_t *wait = json_array_get(waits, i);
+        int64_t left_ms = json_integer_value(json_object_get(wait, "left_ms"));
+        (void)fputs("<section><h2>Waiting: ", out);
+        page_put(out, page_name(overview, (int32_t)json_integer_value(json_object_get(wait, "node_id"))));
+        (void)page_put_field(out, ": ", wait, "text", "</h2>\n");
+        bool limited = page_put_field(out, "<p>Limit: ", wait, "limit", "");
+        if (limited && left_ms > 0)
+            (void)fprintf(out, " (%s left)", duration_text((left_ms + 999) / 1000 * 1000).text);
+        (void)page_put_field(out, limited ? ". Then " : "<p>An operator is needed: ", wait, "then", ".");
+        (void)page_put_field(out, " To end the wait, run <code>", wait, "command", "</code>");
+        (void)page_put_field(out, " on ", wait, "run_on", "");
+        (void)fputs("</p></section>\n", out);
+    }
 }
 
 static void page_put_notes(FILE *out, const struct overview *overview)
@@ -215,7 +243,7 @@ static void page_put_member(FILE *out, const struct status_facts *facts, const s
         (void)fputs("</div>", out);
     }
     (void)fprintf(out,
-                  "</td><td data-name=\"Receives WAL\">%s</td><td data-name=\"Behind\">%s</td>"
+                  "</td><td data-name=\"Receives WAL\">%s</td><td data-name=\"Lag\">%s</td>"
                   "<td data-name=\"Lease\">%s%s</td>",
                   page_receives(row), lag, lease, lease[0] ? " left" : "");
     if (location) {
@@ -236,7 +264,7 @@ static void page_put_members(FILE *out, const struct overview *overview)
         locations |= strcmp(overview->members[i].member->location, overview->members[0].member->location) != 0;
     (void)fputs("<section class=\"nodes\"><h2>Nodes</h2>\n<table>\n<thead><tr><th scope=\"col\">Node</th><th "
                 "scope=\"col\">Role</th>"
-                "<th scope=\"col\">State</th><th scope=\"col\">Receives WAL</th><th scope=\"col\">Behind</th>"
+                "<th scope=\"col\">State</th><th scope=\"col\">Receives WAL</th><th scope=\"col\">Lag</th>"
                 "<th scope=\"col\">Lease</th>",
                 out);
     (void)fprintf(out, "%s</tr></thead>\n<tbody>\n", locations ? "<th scope=\"col\">Location</th>" : "");
@@ -339,6 +367,7 @@ static void page_put_state(FILE *out, const struct status_facts *facts, const st
     overview_make(facts, &overview);
     page_put_verdict(out, &overview);
     page_put_operation(out, &overview);
+    page_put_waits(out, &overview);
     page_put_problems(out, &overview);
     page_put_members(out, &overview);
     page_put_notes(out, &overview);

@@ -5,6 +5,7 @@
 #include "member/parts.h"
 
 #include "core/leader/memory.h"
+#include "core/node/no_stream.h"
 #include "core/node/waiting.h"
 #include "core/node/wal_report.h"
 #include "core/older_problems.h"
@@ -412,6 +413,7 @@ void manager_build_report(struct manager *manager, int64_t now_us)
     report_postgres(manager, report);
     report->trouble = manager->node_plan.trouble;
     report->service = node->service.report;
+    report->no_stream = no_stream_find(node, &manager->cluster, &manager->node_plan, now_us);
     waiting_report(node, &manager->cluster, manager->node_plan.why, now_us, &report->wait);
     report->lease_valid = lease_valid(&node->lease, &manager->cluster, now_us);
     report->lease_left_us = report->lease_valid ? node->lease.end_us - now_us : 0;

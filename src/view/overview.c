@@ -495,6 +495,7 @@ void overview_make(const struct status_facts *facts, struct overview *ret)
     overview_add_operation(ret, &plan);
     overview_add_history(ret);
     overview_add_upgrade(ret, &plan);
+    overview_check_offers(ret);
     ret->takes_part = manager_snapshot(facts->manager).node->hello;
     overview_add_survival(ret, &plan);
     if (!ret->takes_part)

@@ -11,6 +11,7 @@
 #define RAFTMGR_VIEW_OVERVIEW_H
 
 #include "core/assess/outlook.h"
+#include "core/headline.h"
 #include "core/leader/upgrade.h"
 #include "core/node/wal_report.h"
 #include "view/notes.h"
@@ -191,6 +192,10 @@ void overview_add_no_stream(const struct status_facts *facts, const struct membe
                             struct notes *list);
 /* Without a majority: the addresses at which this node calls the missing members, and how to correct them. */
 void overview_add_failed_calls(const struct status_facts *facts, struct notes *list);
+/* overview_offers.c. It comes after everything that adds a problem or a note. */
+void overview_check_offers(struct overview *overview);
+/* overview_headline.c */
+struct headline overview_headline(const struct overview *overview);
 /* overview_keys.c */
 void overview_add_keys(struct overview *overview);
 /* overview_upgrade.c */

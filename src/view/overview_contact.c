@@ -72,15 +72,7 @@ void overview_add_failed_calls(const struct status_facts *facts, struct notes *l
                   facts->settings->join);
 }
 
-static bool contact_has_problem(const struct report *report, const char *words)
-{
-    for (uint32_t i = 0; i < report->problems.count; i++)
-        if (strstr(report->problems.list[i].text, words))
-            return true;
-    return false;
-}
-
-/* Explains a standby that runs with the right settings. Returns whether only a new clone can help. */
+/* Explains a standby that runs with the right settings. Returns whether a restart may help. */
 static bool contact_explain_receiver(const struct status_facts *facts, const struct report *report, char *ret_cause)
 {
     const struct member *upstream = cluster_member(status_cluster(facts), report->upstream);
@@ -91,18 +83,18 @@ static bool contact_explain_receiver(const struct status_facts *facts, const str
 
     if (above && !report->pg_from_files && wal_report_lacks(above, report->end)) {
         (void)text_print(ret_cause, NOTE_SIZE, "%s no longer has the WAL after %s", name, end.text);
-        return true;
+        return false; /* restore_command may still bring it, and the standby reports if it does not */
     }
     if (problems_find(&report->problems, PROBLEM_KIND_REPLAY_PAUSED))
         (void)text_copy(ret_cause, NOTE_SIZE, "it requests no WAL while its replay is paused");
-    else if (contact_has_problem(report, "receives no WAL: "))
+    else if (problems_named(&report->problems, PROBLEM_RECEIVER_FAILS))
         (void)text_copy(ret_cause, NOTE_SIZE,
                         "its WAL receiver fails with the error above, so correct that first. After a timeout, check "
                         "whether the link stalls on large packets (path MTU)");
     else
         (void)text_print(ret_cause, NOTE_SIZE, "its recovery has reached %s, and no WAL receiver is connected to %s",
                          end.text, name);
-    return false;
+    return !problems_named(&report->problems, PROBLEM_STANDBY_WAL_GONE);
 }
 
 /* Finds a cause outside the standby. A rebuild would then only endanger the copy that a failover needs. */
@@ -134,31 +126,24 @@ static bool contact_blame_upstream(const struct status_facts *facts, const struc
 void overview_add_no_stream(const struct status_facts *facts, const struct member *member, const struct report *report,
                             struct notes *list)
 {
-    bool needs_clone = contact_has_problem(report, "rmctl node reinit") || report->pg_state != PG_STANDBY;
-    const struct advice restart = advice_anywhere("rmctl restart %s", shell_word(member->name).text);
+    enum problem_name name = report->no_stream != PROBLEM_NONE ? report->no_stream : PROBLEM_STANDBY_REJOINING;
     char named[NOTE_SIZE];
     char cause[NOTE_SIZE];
 
     if (contact_blame_upstream(facts, member, report, list))
         return;
     (void)text_copy(cause, sizeof cause, notes_name_node(report->waiting, member->name, named));
-    if (!cause[0] || strcmp(cause, why_text(WHY_STANDBY)) == 0 || strcmp(cause, why_text(WHY_STANDBY_SLOTS)) == 0)
-        needs_clone = contact_explain_receiver(facts, report, cause) || needs_clone;
-    /* Both commands need a majority. A node that keeps commits or was updated has its own advice, and a running copy
-     * needs none. A new copy would wait for the same restore_command. */
-    if (strstr(cause, "rmctl ") || strstr(cause, "restore_command") || member_keeps_commits(member) ||
-        status_isolated_us(facts) != 0 || report->acting == ACT_CLONE || report->acting == ACT_REWIND ||
-        report->host_stops || report->binaries == BINARIES_INCOMPATIBLE)
-        notes_add(list, PROBLEM_STANDBY_REJOINING, NO_STREAM "%s", cause);
-    else if (status_cluster(facts)->pause == PAUSE_ON && report->pg_state == PG_STOPPED)
-        notes_advise(list, PROBLEM_STANDBY_STOPPED, restart,
-                     NO_STREAM "its PostgreSQL is stopped, and failover is paused. To start it, run");
-    else if (needs_clone)
-        notes_advise(list, PROBLEM_STANDBY_DAMAGED,
-                     advice_anywhere("rmctl node reinit %s", shell_word(member->name).text),
-                     NO_STREAM "%s. If this persists, rebuild it. Run", cause);
+    /* A node that was updated has its own advice. */
+    if (name == PROBLEM_STANDBY_RECONNECTING && contact_explain_receiver(facts, report, cause) &&
+        report->binaries != BINARIES_INCOMPATIBLE)
+        notes_advise(list, name, advice_anywhere("rmctl restart %s", shell_word(member->name).text),
+                     NO_STREAM "%s. If this persists, restart it. Run", cause);
+    else if (problem_row(name)->offer == OFFER_REINIT)
+        notes_advise(list, name, advice_anywhere("rmctl node reinit %s", shell_word(member->name).text),
+                     NO_STREAM "%s. To rebuild it, run", cause);
+    else if (name == PROBLEM_REBUILD_FAILED && reinit_has_failed(&member->reinit))
+        notes_add(list, name, NO_STREAM "%s. Its rebuild has failed, so correct the cause before you repeat that: %s",
+                  cause, notes_name_node(member->reinit.failure, member->name, named));
     else
-        notes_advise(list, PROBLEM_STANDBY_RECONNECTING, restart,
-                     NO_STREAM "%s. If this persists, try a restart before \"rmctl node reinit %s\". To restart, run",
-                     cause, shell_word(member->name).text);
+        notes_add(list, name, NO_STREAM "%s", cause);
 }

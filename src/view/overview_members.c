@@ -146,15 +146,32 @@ static enum problem_name trouble_name(enum trouble trouble)
     return PROBLEM_NONE;
 }
 
+/* Returns where a problem of a connection to PostgreSQL quotes the server's refusal of a password, or NULL. */
+static const char *members_quotes_password(const struct problem *problem)
+{
+    return problem->kind != PROBLEM_KIND_POOLER ? strstr(problem->text, PASSWORD_FAILED) : NULL;
+}
+
+/* These problems are about raftmgrd's own connections, and have the remedy for a refused password. */
+static bool members_is_of_login(const struct problem *problem)
+{
+    enum problem_name name = problem->name;
+
+    return problem->kind == PROBLEM_KIND_LOGIN || name == PROBLEM_SERVER_ERROR || name == PROBLEM_COULD_NOT_FOLLOW ||
+           name == PROBLEM_RECONNECT_WOULD_FAIL || name == PROBLEM_PASSWORD_REFUSED;
+}
+
 /* A refused password shows in each connection of a node, and is one problem. Returns it, or NULL. */
 static const char *members_find_refused_password(const struct problems *problems)
 {
     const char *found = NULL;
+    const struct problem *first = NULL;
 
     for (const struct problem *problem = problems->list; problem < problems->list + problems->count; problem++) {
-        const char *words = problem->kind != PROBLEM_KIND_POOLER ? strstr(problem->text, PASSWORD_FAILED) : NULL;
-        if (words && strstr(words, "rmctl role password"))
-            found = found ? strstr(found, PASSWORD_FAILED) : problem->text;
+        if (!members_is_of_login(problem) || !members_quotes_password(problem))
+            continue;
+        found = first ? members_quotes_password(first) : problem->text;
+        first = first ? first : problem;
     }
     return found;
 }
@@ -162,8 +179,8 @@ static const char *members_find_refused_password(const struct problems *problems
 /* It says that a connection fails, and no more than the refused password does. */
 static bool members_follows_from_password(const struct problem *problem)
 {
-    return problem->kind != PROBLEM_KIND_POOLER && (strstr(problem->text, "password authentication") ||
-                                                    strstr(problem->text, "receives no WAL: ") == problem->text);
+    return problem->name == PROBLEM_RECEIVER_FAILS ||
+           (problem->kind != PROBLEM_KIND_POOLER && strstr(problem->text, "password authentication"));
 }
 
 /* Several nodes get the same command, which restarts them in a safe order. */
@@ -191,12 +208,10 @@ static void members_add_restart(const struct status_facts *facts, const struct m
 static void members_add_reported(const struct status_facts *facts, const struct member *member, struct notes *list,
                                  const struct problem *problem, bool outdated)
 {
-    const char *text = problem->text;
-
-    if (strstr(text, "rmctl config set durability") && status_isolated_us(facts) != 0)
+    if (problem->name == PROBLEM_COMMITS_WAIT && status_isolated_us(facts) != 0)
         notes_add(list, PROBLEM_COMMITS_WAIT_CUT_OFF,
                   "commits wait for a synchronous standby, which cannot be changed without a majority");
-    else if (outdated && strstr(text, "rmctl config set durability"))
+    else if (outdated && problem->name == PROBLEM_COMMITS_WAIT)
         notes_add(list, PROBLEM_COMMITS_WAIT,
                   "commits wait, and it has not reported since the cluster's settings have changed");
     else

@@ -130,6 +130,30 @@ static bool say_last_resort(struct notes *list, const struct status_facts *facts
     return broken != NULL;
 }
 
+/* No node can start with its data. A volume that is only not mounted is no reason for a restore. */
+static void say_restore(struct notes *list, const struct status_facts *facts)
+{
+    const struct cluster *cluster = status_cluster(facts);
+    const struct change *last = &cluster->change;
+    const struct member *maker = cluster_member(cluster, last->maker);
+
+    for (uint32_t i = 0; i < cluster->member_count; i++) {
+        const struct report *report = status_fresh(facts, &cluster->members[i]);
+        if (report && problems_named(&report->problems, PROBLEM_VOLUME_MISSING)) {
+            notes_explain(list, "%s lacks a volume. Restore a backup only if that volume is lost",
+                          cluster->members[i].name);
+            return;
+        }
+    }
+    if (last->wish.kind == CHANGE_RESTORE && last->phase == PHASE_CANCELED &&
+        last->since_us >= cluster->operation.since_us && maker && maker->part.failure[0])
+        notes_explain(list, "a restore has failed on %s, so correct the cause before you repeat it: %s", maker->name,
+                      maker->part.failure);
+    else if (status_isolated_us(facts) == 0)
+        notes_advise(list, PROBLEM_NONE, advice_anywhere("rmctl restore --to latest"),
+                     "if the data of all nodes is lost, run");
+}
+
 /* A missing node may never come back. Suggests the commands by which an operator can confirm this (G6). */
 static void say_ways_out(struct notes *list, const struct status_facts *facts, const struct leader_plan *plan)
 {
@@ -156,8 +180,7 @@ static void say_ways_out(struct notes *list, const struct status_facts *facts, c
                       from->name);
     }
     if (!has_data && cluster->format >= 3 && !change_is_open(&cluster->change) && !overview_change_pauses(cluster))
-        notes_advise(list, PROBLEM_NONE, advice_anywhere("rmctl restore --to latest"),
-                     "if the data of all nodes is lost, run");
+        say_restore(list, facts);
     if (say_last_resort(list, facts))
         return;
     if (plan->why == WHY_LESS_THAN_AGREED || plan->wait.kind == WAIT_NOMINEE_BEHIND ||

@@ -1,6 +1,16 @@
 /* status.c - see status.h. */
 #include "view/status.h"
 
+const char *standing_name(enum standing standing)
+{
+    static const char *const names[] = {
+        [STANDING_UNFOUNDED] = "unfounded", [STANDING_JOINING] = "joining", [STANDING_LEARNER] = "learner",
+        [STANDING_MEMBER] = "member",       [STANDING_REMOVED] = "removed", [STANDING_DAMAGED] = "damaged",
+    };
+
+    return names[standing];
+}
+
 struct label status_duration(int64_t us)
 {
     int64_t s = us / 1000000;

@@ -32,6 +32,7 @@ struct status_facts {
     uint64_t term, commit_index, applied_index;
     char raft_problem[512]; /* "" where there is none */
     const char *join_problem;
+    bool join_unreached;            /* that problem is a failed connection, and no refusal */
     const struct ends *member_ends; /* of the certificates between the members; may be NULL */
     uint32_t failed_call_count;
     struct failed_call { /* a member's daemon that this one calls in vain */
@@ -44,6 +45,8 @@ struct status_facts {
     int64_t wall_us;
 };
 
+/* The word for `state` in the status object. */
+const char *standing_name(enum standing standing);
 /* "4.2 s", "12 min 33 s" */
 struct label status_duration(int64_t us);
 /* The agreed state, or what this node's Raft log says: manager_known_cluster(). */

@@ -42,14 +42,14 @@ static void put_nodes(json_t *object, const char *name, const struct node_list *
 
 /* -- parts -------------------------------------------------------------------------------------------------------- */
 
-static const char *standing_name(enum standing standing)
+static json_t *json_verdict(const struct overview *overview)
 {
-    static const char *const names[] = {
-        [STANDING_UNFOUNDED] = "unfounded", [STANDING_JOINING] = "joining", [STANDING_LEARNER] = "learner",
-        [STANDING_MEMBER] = "member",       [STANDING_REMOVED] = "removed", [STANDING_DAMAGED] = "damaged",
-    };
+    const struct headline headline = overview_headline(overview);
+    json_t *part = json_object();
 
-    return names[standing];
+    json_put_text(part, "level", headline_level_name(headline.level));
+    json_put_text(part, "text", headline.text);
+    return part;
 }
 
 static json_t *json_cluster(const struct cluster *cluster)
@@ -497,6 +497,7 @@ json_t *status_json(const struct status_facts *facts)
     json_put_text(status, "waiting_for", overview.waiting_for);
     json_put(status, "writable",
              overview.writes == WRITES_UNKNOWN ? NULL : json_boolean(overview.writes == WRITES_YES));
+    json_put(status, "verdict", json_verdict(&overview));
     json_put_text(status, "hindrance", overview.verdict.hindrance ? overview.verdict.hindrance->name : NULL);
     json_put_number(status, "cut_off_ms", founded ? overview.cut_off_ms : NOT_KNOWN);
     int64_t isolated_us = founded ? status_isolated_us(facts) : 0;

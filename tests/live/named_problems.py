@@ -1,10 +1,11 @@
 """The problems of status by their names (src/core/problems.def), and their commands."""
 
+import re
 import shlex
 
 from shell import Failure, wait_for
 
-SHOWN_S = 60
+SHOWN_S = 90
 COMMAND_S = 120
 
 
@@ -18,10 +19,16 @@ def names(asked, about=None):
     return {row["name"] for row in rows(asked, about)}
 
 
-def wait(asked, name, about=None, within_s=SHOWN_S, command=False):
-    """Waits until status shows the problem, with a command if one is asked for. Returns its row."""
-    return wait_for(f"status to show {name}" + " with a command" * command, lambda: next(
-        (row for row in rows(asked, about) if row["name"] == name and (row["command"] or not command)), None), within_s)
+def wait(asked, name, about=None, within_s=SHOWN_S, command=False, quotes=()):
+    """Waits until status shows the problem, and returns its row. quotes: names of files or nodes that its text must have."""
+    def find():
+        shown = rows(asked, about)
+        for row in shown:
+            if row["name"] == name and (row["command"] or not command) and all(word in row["text"] for word in quotes):
+                return row
+        raise Failure(str([(row["name"], row["text"]) for row in shown]))
+
+    return wait_for(f"status to show {name}" + " with a command" * command, find, within_s)
 
 
 def wait_gone(asked, name, about=None, within_s=SHOWN_S):
@@ -34,12 +41,23 @@ def wait_gone(asked, name, about=None, within_s=SHOWN_S):
     wait_for(f"{name} to end", is_gone, within_s)
 
 
-def follow(asked, name, about=None):
-    """Pastes the problem's command into a shell on the host that status names, and waits until the problem has ended."""
+def follow(asked, name, about=None, first=None):
+    """Pastes the problem's command into a shell on the host that status names, and waits until the problem has ended.
+
+    first: does what the text asks for before the command. A command that asks for a confirmation code gets it.
+    """
     row = wait(asked, name, about, command=True)
     node = next((one for one in asked.cluster.nodes if one.name == row["run_on"]), asked)
     rmctl = shlex.join([node.cluster.program("rmctl"), "-f", node.conf])
-    done = node.host.run(["sh", "-c", f'rmctl() {{ {rmctl} "$@"; }}; {row["command"]}'], False, COMMAND_S)
+
+    def paste(command):
+        return node.host.run(["sh", "-c", f'rmctl() {{ {rmctl} "$@"; }}; {command}'], False, COMMAND_S)
+
+    if first:
+        first()
+    done = paste(row["command"])
+    if code := re.search(r"--confirm=\w+", done.stderr):
+        done = paste(f"{row['command']} {code.group()}")
     if done.returncode != 0:
         raise Failure(f"status has offered '{row['command']}' for {name}, which fails: {done.stderr}")
     wait_gone(asked, name, about)

@@ -77,7 +77,7 @@ static void archives_back_up(struct host *primary, enum archive_kind kind)
         streamer_set_up(primary);
 }
 
-/* What follows these words in a problem that status shows for the host; NULL: there is no such problem. */
+/* What follows these words of a command that status advises for the host; NULL: it advises none such. */
 static const char *archives_read(const struct host *host, const char *words)
 {
     const struct problems *problems = &host->manager.report.problems;
@@ -146,7 +146,9 @@ static bool archives_can_fill_gap(struct host *primary)
 static void archives_mend_pushed(struct host *primary)
 {
     struct world *world = primary->world;
-    const char *failing = archives_read(primary, "keeps failing, at file ");
+    const char *failing = problems_named(&primary->manager.report.problems, PROBLEM_ARCHIVING_FAILS)
+                              ? primary->manager.node.pg.wal.archive.failed
+                              : NULL;
     const char *confirm = archives_read(primary, "rmctl archive confirm-backup ");
 
     /* This server has torn the file itself, as it would without raftmgr. */
@@ -154,7 +156,7 @@ static void archives_mend_pushed(struct host *primary)
         wal_file_timeline(failing).no == primary->manager.node.pg.timeline.no)
         archives_move_out(primary, failing);
     if (archives_read(primary, "--take-out ") && world->plant != PLANT_CLONE_IS_BACKUP)
-        archives_move_out(primary, archives_read(primary, "the archive refuses "));
+        archives_move_out(primary, archives_read(primary, "--take-out "));
     else if (confirm && !archives_can_fill_gap(primary))
         archives_confirm(primary, confirm);
 }
@@ -170,7 +172,8 @@ static void archives_mend_streamed(struct host *primary)
     struct lsn at = { 0 };
 
     /* Only these gaps may need `rmctl archive repair` (G8.4). */
-    if ((world->check.epoch != 0 || world->archives.unbridged) && archives_read(primary, "lacks the skipped timeline"))
+    if ((world->check.epoch != 0 || world->archives.unbridged) &&
+        problems_named(&primary->manager.report.problems, PROBLEM_ARCHIVE_LACKS_TIMELINE))
         for (uint32_t timeline = 2; timeline < wal_timeline(world, primary->server.wal); timeline++)
             folder_enter(folder, timeline, 0)->there = true;
     if (streamer->connected || world->now_us < streamer->off_until_us) {

@@ -67,7 +67,7 @@ static void lasting_judge_remedy(struct host *host, const struct overview *overv
     const struct problems *problems = &host->manager.report.problems;
 
     for (uint32_t i = 0; i < problems->count && overview->cut_off_ms > DENIAL_US / MS; i++)
-        if (strstr(problems->list[i].text, "rmctl config set durability"))
+        if (problems->list[i].name == PROBLEM_COMMITS_WAIT)
             check_fail(host->world, "ADVICE", "%s has no Raft leader, and reports: %s", host->name,
                        problems->list[i].text);
 }

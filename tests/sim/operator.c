@@ -267,9 +267,8 @@ static void operator_restart_broken(struct host *host)
 
     if (!host->world->healed || !host->daemon_up || !node->service.restarted || node->restart != RESTART_NONE)
         return;
-    for (uint32_t i = 0; i < problems->count && host->server.memory_broken; i++)
-        if (strstr(problems->list[i].text, "run \"rmctl restart\" there"))
-            node_observe_restart(node, clock_of(host) + 60 * SEC);
+    if (host->server.memory_broken && problems_named(problems, PROBLEM_SESSIONS_FAIL))
+        node_observe_restart(node, clock_of(host) + 60 * SEC);
 }
 
 void operator_moment(struct world *world)

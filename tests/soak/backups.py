@@ -7,6 +7,7 @@ import shutil
 import time
 
 import draws
+import named_problems
 from cluster import bindirs
 from lived.backup import RESTORED_CONF, Repository
 from lived.neighbours import NAMED_S, WalReceiver
@@ -245,7 +246,7 @@ class Streamed(Archive):
             self.receiver.wait_segment(primary, end_segment(primary))
 
     def follow_advice(self, primary):
-        if "lacks the skipped timeline" in primary.status_text():
+        if "archive_lacks_timeline" in named_problems.names(primary):
             primary.rmctl("archive", "repair", self.folder, timeout_s=NAMED_S)
             self.followed.append("archive repair")
         return super().follow_advice(primary)

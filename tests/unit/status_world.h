@@ -41,6 +41,7 @@ static inline struct report world_report(const struct cluster *cluster, int32_t 
     report.pg_answering = true;
     report.pg_state = node_id == cluster->primary.node_id ? PG_PRIMARY : PG_STANDBY;
     if (report.pg_state == PG_STANDBY) {
+        report.no_stream = PROBLEM_STANDBY_RECONNECTING;
         report.following = true;
         report.receiver_streaming = true;
         report.upstream = cluster->primary.node_id;

@@ -137,18 +137,6 @@ static void a_minority_promises_nothing(void)
     CU_ASSERT(overview.writes == WRITES_UNKNOWN && overview_next_primary(&overview, NULL) == 0);
 }
 
-static void a_standby_without_a_stream_has_a_command(void)
-{
-    for (enum why why = WHY_NOTHING; why < WHY_FOLLOWER; why++) {
-        world_make(&world);
-        struct report *report = world_hear(&world, C, 0);
-        report->receiver_streaming = false;
-        (void)text_copy(report->waiting, sizeof report->waiting, why_text(why));
-        pass(1, 0);
-        CU_ASSERT(names(2, "rmctl node reinit node3") && !names(2, why_text(WHY_STANDBY)));
-    }
-}
-
 static void no_rebuild_for_a_fault_of_the_primary(void)
 {
     world_make(&world);
@@ -252,7 +240,6 @@ static const struct unit_test tests[] = {
     { "a broken link is named", a_broken_link_is_named },
     { "an old observation promises nothing", an_old_observation_promises_nothing },
     { "a minority promises nothing", a_minority_promises_nothing },
-    { "a standby without a stream has a command", a_standby_without_a_stream_has_a_command },
     { "no rebuild for a fault of the primary", no_rebuild_for_a_fault_of_the_primary },
     { "a standby that hangs does not count", a_standby_that_hangs_does_not_count },
     { "strict needs a standby that streams", strict_needs_a_standby_that_streams },

@@ -130,7 +130,7 @@ static void the_primarys_timeline_number_needs_a_clone(void)
     becomes_a_standby();
     expect_stop();
     CU_ASSERT_EQUAL(decide_action(), ACT_NONE);
-    CU_ASSERT_PTR_NOT_NULL(strstr(plan.waiting, "node reinit"));
+    CU_ASSERT_EQUAL(plan.why, WHY_STANDBY_DIVERGED);
     view.directory = agreed_directory(C); /* the control: it is the mark that keeps it from following */
     view.diverged_under.no = 0;
     view.pg.state = PG_STANDBY;

@@ -54,6 +54,19 @@ static void shows_a_failover(void)
     expect_text("a failover begins", true); /* the event, with its reason */
 }
 
+static void shows_the_pause_of_an_upgrade(void)
+{
+    world_make(&world);
+    agreed_do_fence(&world.manager.cluster);
+    world_link(&world);
+    expect_text("<p>Limit: ", true);
+    world.manager.cluster.change = (struct change){
+        .phase = PHASE_MAKING, .sealed = true, .maker = A, .wish = { .kind = CHANGE_UPGRADE, .major = 17 }
+    };
+    expect_text("<h1>The cluster accepts no writes: an operator's upgrade is in progress.</h1>", true);
+    expect_text("In progress: failover", false);
+}
+
 static void plots_the_lag_with_gaps(void)
 {
     world_make(&world);
@@ -79,6 +92,7 @@ static void writes_texts_as_texts(void)
 }
 
 static const struct unit_test tests[] = {
+    { "shows the pause of an upgrade, and the limit of a wait", shows_the_pause_of_an_upgrade },
     { "a healthy cluster", shows_a_healthy_cluster },
     { "a failover in progress", shows_a_failover },
     { "the lag of the last minutes", plots_the_lag_with_gaps },

@@ -147,7 +147,7 @@ static void only_a_missing_segment_is_taken_for_lost_wal(void)
         host_put("pg_rewind", script);
         host_run(pg, &action);
         CU_ASSERT_EQUAL(host.result.code, -ERR_REJOIN);
-        CU_ASSERT_EQUAL(strstr(host.result.text, "rmctl node reinit") != NULL, rows[i].gone);
+        CU_ASSERT_EQUAL(strstr(host.result.text, "the WAL that it needs was removed") != NULL, rows[i].gone);
     }
     host_close(pg);
 }

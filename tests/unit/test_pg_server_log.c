@@ -30,7 +30,7 @@ static void a_file_that_the_primary_lacks_means_that_a_clone_is_needed(void)
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         CU_ASSERT_EQUAL_FATAL(file_replace(config.log_file, rows[i].line, strlen(rows[i].line), 0600, NULL), 0);
         CU_ASSERT_EQUAL(server_log_reason_without_wal(&probe, 0, text, sizeof text), rows[i].gone);
-        CU_ASSERT_EQUAL(strstr(text, "rmctl node reinit") != NULL, rows[i].gone);
+        CU_ASSERT_EQUAL(strstr(text, "no longer has it") != NULL, rows[i].gone);
     }
 }
 

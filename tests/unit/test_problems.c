@@ -1,6 +1,7 @@
 /* test_problems.c - however many problems a member has, those on which a decision depends reach the others. */
 #include "core/log/codec.h"
 
+#include "core/older_problems.h"
 #include "status_world.h"
 #include "unit.h"
 
@@ -50,6 +51,27 @@ static void an_older_member_gets_those_that_decide(void)
     CU_ASSERT_EQUAL(problems->count, 6);
     CU_ASSERT(problems_obstacle(problems) && problems_upstream(problems, 2) && problems_upstream(problems, 3));
     CU_ASSERT_STRING_EQUAL(problems->list[3].text, "problem 0");
+}
+
+static void names_arrive_or_are_derived(void)
+{
+    struct report *report = &received.report;
+
+    for (enum problem_name name = PROBLEM_NONE; name < PROBLEM_NAMES; name++)
+        CU_ASSERT_EQUAL(problem_find_name(problem_row(name)->name), name);
+    CU_ASSERT_EQUAL(send_problems(6, 1, 1)->list[2].name, PROBLEM_COULD_NOT_FOLLOW);
+    CU_ASSERT_EQUAL(send_problems(5, 2, 1)->list[3].name, PROBLEM_NONE);
+    (void)text_copy(report->problems.list[0].text, TEXT_SIZE,
+                    "Run \"rmctl archive repair DIRECTORY --take-out 0A\", or take");
+    (void)text_copy(report->waiting, TEXT_SIZE, "a rewind did not help: run \"rmctl node reinit NODE\"");
+    older_problems_name_report(report, 5);
+    CU_ASSERT_EQUAL(report->problems.list[0].repair, problem_digest("--take-out 0A"));
+    CU_ASSERT_EQUAL(report->problems.list[1].name, PROBLEM_OTHER);
+    CU_ASSERT_EQUAL(report->problems.list[3].name, PROBLEM_COULD_NOT_FOLLOW);
+    CU_ASSERT_EQUAL(report->no_stream, PROBLEM_STANDBY_DIVERGED);
+    CU_ASSERT_EQUAL(older_problem_name("does not stream from the primary: the standby is starting. If this persists, "
+                                       "rebuild it. Run: rmctl node reinit db2"),
+                    PROBLEM_OTHER);
 }
 
 static bool tells_of(const struct manager *manager, const char *text)
@@ -114,6 +136,7 @@ static void advice_may_be_empty_or_surplus(void)
 }
 
 static const struct unit_test tests[] = {
+    { "names arrive, or are derived for an older member", names_arrive_or_are_derived },
     { "empty advice marks no command, and surplus advice is only counted", advice_may_be_empty_or_surplus },
     { "a name conflict is told for minutes", a_name_conflict_is_told_for_minutes },
     { "a closed fence is told with its cause", a_closed_fence_is_told_with_its_cause },

@@ -205,6 +205,7 @@ static void lists_problems_with_their_member(void)
     b->receiver_streaming = false;
     b->end = (struct lsn){ 0x4000000 };
     (void)text_copy(b->waiting, sizeof b->waiting, "its WAL diverged");
+    b->no_stream = PROBLEM_STANDBY_DIVERGED;
     struct report *a = world_hear(&world, A, 0);
     a->walsender_count = 0;
     problems_add(&a->problems, PROBLEM_RESTART_PENDING, "needs a restart");
@@ -215,9 +216,9 @@ static void lists_problems_with_their_member(void)
     CU_ASSERT_EQUAL(number(of_node(members, B), "lag_bytes"), 0x1000148);
     CU_ASSERT(json_is_null(at(of_node(members, B), "attached")));
     CU_ASSERT(!is_true(of_node(members, B), "streaming"));
-    CU_ASSERT_STRING_EQUAL(json_string_value(json_array_get(at(of_node(members, B), "problems"), 0)),
-                           "does not stream from the primary: its WAL diverged. If this persists, try a restart before "
-                           "\"rmctl node reinit node2\". To restart, run: rmctl restart node2");
+    CU_ASSERT_STRING_EQUAL(
+        json_string_value(json_array_get(at(of_node(members, B), "problems"), 0)),
+        "does not stream from the primary: its WAL diverged. To rebuild it, run: rmctl node reinit node2");
     CU_ASSERT(json_is_null(at(of_node(members, C), "age_ms")));
     CU_ASSERT_STRING_EQUAL(json_string_value(json_array_get(at(of_node(members, C), "problems"), 0)),
                            "no heartbeat from its raftmgrd since the local raftmgrd started. Check its host, its "

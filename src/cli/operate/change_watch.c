@@ -117,7 +117,7 @@ static bool watch_has_work(struct watch *watch, const struct status *status, boo
             node->is_delayed)
             continue;
         EACH (problem, member->problems)
-            if (strncmp(*problem, WORK_FAILS, strlen(WORK_FAILS)) == 0)
+            if (status_name_problem(status, member->node_id, *problem) == PROBLEM_CHANGE_TASK_FAILS)
                 (void)text_print(watch->error, sizeof watch->error, "node \"%s\": %s", node->node_name, *problem);
         works = works || !node->is_done || (primary && status->change.chores_due && status->change.is_committed);
         *ret_attached = *ret_attached && (primary || member->order.is_open || member->streaming);
@@ -128,12 +128,12 @@ static bool watch_has_work(struct watch *watch, const struct status *status, boo
 /* After the commit, only the operator can help a server that does not start. */
 static void watch_find_failing_start(struct watch *watch, const struct status *status)
 {
-    const char *start = act_name(ACT_START_STANDBY);
     bool fails = false;
 
     EACH (member, status->members)
         EACH (problem, member->problems) {
-            if (!status->change.is_committed || status->writable || strncmp(*problem, start, strlen(start)) != 0)
+            if (!status->change.is_committed || status->writable ||
+                status_name_problem(status, member->node_id, *problem) != PROBLEM_START_FAILED)
                 continue;
             fails = true;
             if (watch->no_start_us == 0)

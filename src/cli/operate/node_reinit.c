@@ -42,7 +42,8 @@ static void order_show(struct order_watch *watch, const struct status *status, c
         say(SAY_INFO, "%s: %s", watch->name, copy->text);
     }
     EACH (problem, row->problems) {
-        if (strncmp(*problem, "clone: ", strlen("clone: ")) != 0 || strcmp(*problem, watch->problem) == 0)
+        if (status_name_problem(status, row->node_id, *problem) != PROBLEM_CLONE_FAILED ||
+            strcmp(*problem, watch->problem) == 0)
             continue;
         (void)text_copy(watch->problem, sizeof watch->problem, *problem);
         say(SAY_WARNING, "%s", *problem);

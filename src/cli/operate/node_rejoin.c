@@ -13,7 +13,7 @@ struct rejoin_wait {
     bool primary;             /* this node is the primary */
     bool attached;            /* it streams */
     bool clones;              /* raftmgrd clones it by itself, if need be */
-    bool hopeless;            /* status asks for a clone, and none will begin */
+    bool hopeless;            /* it needs an operator, and no clone will begin */
     int64_t upstream;         /* from this node */
     char name[NAME_SIZE];     /* its name */
     char shown[ERR_TEXT_MAX]; /* what was printed last */
@@ -43,7 +43,8 @@ static bool rejoin_is_done(const struct status *status, void *ctx)
     if (wait->primary || (wait->attached && (wait->wanted == 0 || wait->wanted == wait->upstream)))
         return true;
     EACH (problem, row->problems) {
-        wait->hopeless = !wait->clones && !row->order.is_open && !*row->action && strstr(*problem, "rmctl node reinit");
+        const struct problem_row *named = problem_row(status_name_problem(status, row->node_id, *problem));
+        wait->hopeless = !wait->clones && !row->order.is_open && !*row->action && named->course == COURSE_STRANDED;
         if (!wait->hopeless)
             continue;
         (void)text_copy(wait->shown, sizeof wait->shown, *problem);

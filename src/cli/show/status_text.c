@@ -4,11 +4,13 @@
  */
 #include "cli/show/status_text.h"
 
+#include <ctype.h>
+
 #include "base/text.h"
 #include "cli/control.h"
+#include "cli/show/status_headline.h"
 #include "cli/show/status_parts.h"
 #include "cli/table.h"
-#include "core/hindrance.h"
 #include "core/units.h"
 #include "core/update_words.h"
 
@@ -106,37 +108,18 @@ static void print_broken_libraries(const struct status *status, const struct pag
 
 static void print_verdict(const struct status *status, const struct page *page)
 {
-    const struct status_primary *primary = &status->primary;
-    const struct status_operation *operation = &status->operation;
+    struct headline headline = status_headline(status);
 
-    if (!status->cluster.given && !status->is_removed)
-        page_put(page, PAGE_WARNING, "", "This node is not part of a cluster yet.");
-    else if (status->is_removed || status->is_damaged || status->is_joining)
-        page_put(page, PAGE_BAD, "", "This node does not take part in the cluster (%s).", status->state);
-    else if (!status->has_writable)
+    for (size_t i = 0; i < headline.stressed; i++)
+        headline.text[i] = (char)toupper((unsigned char)headline.text[i]);
+    if (headline.kind == HEADLINE_UNKNOWN)
         print_unknown(status, page);
-    else if (status->writable && strcmp(status->hindrance, "own_login") == 0)
-        page_put(page, PAGE_WARNING, "",
-                 "The cluster accepts writes on %s, but raftmgrd's own login fails there. Whether new clients can log "
-                 "in is not known.",
-                 status_node_name(status, primary->node_id).text);
-    else if (status->writable && status->hindrance[0])
-        page_put(page, PAGE_BAD, "", "Clients still commit on %s%s.", status_node_name(status, primary->node_id).text,
-                 hindrance_verdict(status->hindrance, true, status->compatibility));
-    else if (status->writable)
-        page_put(page, PAGE_GOOD, "", "The cluster accepts writes on %s.",
-                 status_node_name(status, primary->node_id).text);
-    else if (operation->needs_operator)
-        page_put(page, PAGE_BAD, "", "THE CLUSTER ACCEPTS NO WRITES: the %s waits for an operator.",
-                 operation->part_of[0] ? operation->part_of : operation->kind);
-    else if (operation->part_of[0])
-        page_put(page, PAGE_BAD, "", "THE CLUSTER ACCEPTS NO WRITES: an operator's %s is in progress.",
-                 operation->part_of);
-    else if (status->operation.given)
-        page_put(page, PAGE_BAD, "", "THE CLUSTER ACCEPTS NO WRITES: a %s is in progress.", operation->kind);
     else
-        page_put(page, PAGE_BAD, "", "THE CLUSTER ACCEPTS NO WRITES%s.",
-                 hindrance_verdict(status->hindrance, false, status->compatibility));
+        page_put(page,
+                 headline.tone == TONE_GOOD  ? PAGE_GOOD
+                 : headline.tone == TONE_BAD ? PAGE_BAD
+                                             : PAGE_WARNING,
+                 "", "%s.", headline.text);
     print_broken_libraries(status, page);
     status_print_cut_off(status, page);
     if (status->paused)

@@ -48,7 +48,7 @@ static void archive_repair_check_advice(struct request *request, const struct cl
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         const struct report *report = request_report(request, cluster->members[i].node_id);
         for (uint32_t j = 0; report && j < report->problems.count; j++)
-            named = named || strstr(report->problems.list[j].text, advice);
+            named = named || report->problems.list[j].repair == problem_digest(advice);
     }
     request_answer(request,
                    json_pack("{s:b, s:o, s:I, s:b}", "named", named, "history", archive_repair_history(primary),

@@ -62,8 +62,7 @@ static void member_register_await_admission(struct request *request)
         (void)text_copy(task->problem, sizeof task->problem, facts.join_problem);
         task->problem_since_us = request->now_us;
     } else if (task->problem[0] && request->now_us - task->problem_since_us >= PATIENCE_US) {
-        bool unreached = strncmp(task->problem, "could not ask", strlen("could not ask")) == 0;
-        request_refuse(request, ERR_REFUSED, unreached && !task->join[0] ? INVITE_HINT : NULL,
+        request_refuse(request, ERR_REFUSED, facts.join_unreached && !task->join[0] ? INVITE_HINT : NULL,
                        "this node is not admitted: %s", task->problem);
     }
 }

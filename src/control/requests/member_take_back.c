@@ -7,10 +7,12 @@
 #include "control/confirm.h"
 #include "control/request.h"
 
+#include "base/shell.h"
 #include "base/text.h"
 #include "core/returning.h"
 #include "view/notes.h"
 
+#define CANNOT_FOLLOW "node \"%s\" is a member again, but cannot follow: %s"
 #define JOIN_PATIENCE_US INT64_C(120000000)
 #define TAKE_BACK_AGAIN "run the command again without --confirm, and read its new output"
 
@@ -64,8 +66,12 @@ static void take_back_await(struct request *request, const struct left_nodes *le
         waiting = row->state == LEFT_RETURNED ? row : waiting;
         if (row->state != LEFT_TAKEN || row->taken_at != task->version)
             continue;
-        if (report && strstr(report->waiting, RUN_REINIT))
-            request_refuse(request, ERR_REJOIN, NULL, "node \"%s\" is a member again, but cannot follow: %s", row->name,
+        if (report && problem_row(report->no_stream)->offer == OFFER_REINIT)
+            request_refuse_advice(
+                request, ERR_REJOIN, advice_anywhere("rmctl node reinit %s", shell_word(row->name).text),
+                "to rebuild it, run", CANNOT_FOLLOW, row->name, notes_name_node(report->waiting, row->name, named));
+        else if (report && problem_row(report->no_stream)->course == COURSE_STRANDED)
+            request_refuse(request, ERR_REJOIN, NULL, CANNOT_FOLLOW, row->name,
                            notes_name_node(report->waiting, row->name, named));
         else if (!report && request->now_us - request->begun_us > JOIN_PATIENCE_US)
             request_refuse(request, ERR_TIMEOUT, "start its raftmgrd, or remove the node if it is permanently gone",

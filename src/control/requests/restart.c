@@ -4,6 +4,7 @@
  * The node's own plan stops the server and starts it again (decide_restart()), so nothing is left to do if this request
  * ends early. Another node gets the order by the log. The request waits until the server does its work again.
  */
+#include "core/operate/restart.h"
 #include "control/request.h"
 #include "view/notes.h"
 
@@ -97,22 +98,22 @@ static void restart_begin(struct request *request)
     if (!restart_find_node(request))
         return;
     const struct report *report = request_report(request, restart->node_id);
-    if (!report) {
+    switch (restart_find_obstacle(manager_snapshot(manager).cluster, report)) {
+    case RESTART_MAY_BEGIN:
+        break;
+    case RESTART_IS_SILENT:
         request_refuse(request, ERR_REFUSED, "raftmgrd starts it with the present settings when the node is back",
                        "the node does not answer");
         return;
-    }
-    if (report->pg_state != PG_PRIMARY && report->pg_state != PG_STANDBY) {
+    case RESTART_IS_DOWN:
         request_refuse(request, ERR_REFUSED, "raftmgrd starts it by itself: \"rmctl status\" says what it waits for",
                        "PostgreSQL does not run: it is %s", pg_state_name(report->pg_state));
         return;
-    }
-    if (manager_snapshot(manager).cluster->operation.kind != OPERATION_NONE) {
+    case RESTART_IN_OPERATION:
         request_refuse(request, ERR_REFUSED, "wait until it has ended: \"rmctl status\" shows it",
                        "a failover or switchover is in progress");
         return;
-    }
-    if (report->trouble != TROUBLE_NONE && report->trouble != TROUBLE_UNHEARD) {
+    case RESTART_HAS_TROUBLE:
         request_refuse(request, ERR_REFUSED, "\"rmctl status\" reports it",
                        "PostgreSQL has a problem, and is not restarted");
         return;
@@ -200,7 +201,7 @@ static void restart_watch(struct request *request, const struct report *report)
         restart->crashed = true;
     for (uint32_t i = 0; report && i < report->problems.count; i++) {
         const char *text = report->problems.list[i].text;
-        if (strncmp(text, "start ", strlen("start ")) != 0 || strcmp(text, restart->failure) == 0)
+        if (report->problems.list[i].name != PROBLEM_START_FAILED || strcmp(text, restart->failure) == 0)
             continue;
         (void)text_copy(restart->failure, sizeof restart->failure, text);
         request_tell(request, "WARNING", "PostgreSQL has failed to %s", text);

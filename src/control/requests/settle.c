@@ -36,7 +36,7 @@ static int32_t settle_count(const struct notes *problems)
     int32_t count = 0;
 
     for (const char *text = notes_next(problems, NULL); text; text = notes_next(problems, text))
-        count += strstr(text, " node cleanup ") == NULL;
+        count += notes_head(text).name != PROBLEM_OLD_DATA_INSIDE;
     return count;
 }
 

@@ -54,4 +54,10 @@ static inline bool reinit_clones(const struct reinit *order)
     return reinit_is_open(order) && order->task == REINIT_CLONE;
 }
 
+/* The order was a rebuild, and it has failed by itself. */
+static inline bool reinit_has_failed(const struct reinit *order)
+{
+    return order->task == REINIT_CLONE && order->step == REINIT_FAILED && strcmp(order->failure, REINIT_CANCELED) != 0;
+}
+
 #endif

@@ -25,7 +25,7 @@ bool node_read_stopped(struct node_turn *turn, enum why why)
     if (pg->state == PG_STOPPED && pg->end_final)
         return true;
     if (pg->state == PG_STOPPED && high_water_check(turn->view).broken) {
-        node_because(turn, WHY_WAL_DAMAGED, NULL);
+        node_because_of(turn, WHY_WAL_DAMAGED, PROBLEM_STANDBY_DAMAGED, NULL);
         return false;
     }
     struct pg_action *stop = node_want(turn, ACT_STOP, LONG_TIMEOUT_US, NULL);

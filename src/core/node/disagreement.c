@@ -83,9 +83,8 @@ bool node_keeps_own_wal(struct node_turn *turn)
     if (primary && primary->comparison.unrecoverable)
         node_because(turn, WHY_UPSTREAM_DAMAGED, NULL);
     else
-        node_because(
-            turn, WHY_UPSTREAM_DAMAGED,
-            "the WAL that it needs is damaged on the primary. The primary's tables are complete, so " RUN_REINIT);
+        node_because_of(turn, WHY_UPSTREAM_DAMAGED, PROBLEM_STANDBY_WAL_GONE,
+                        "the WAL that it needs is damaged on the primary. The primary's tables are complete");
     return true;
 }
 

@@ -314,7 +314,7 @@ bool node_replaces_damaged(struct node_turn *turn)
         turn->plan->action.once = !node_has_unproved_backup(turn);
         return true;
     }
-    node_because(turn, WHY_WAL_DAMAGED, "its WAL is damaged, so it needs a new clone: " RUN_REINIT);
+    node_because_of(turn, WHY_WAL_DAMAGED, PROBLEM_STANDBY_DAMAGED, "its WAL is damaged, so it needs a new clone");
     return true;
 }
 
@@ -331,13 +331,14 @@ bool node_restarts_stuck(struct node_turn *turn)
     if (memory.stuck.server != turn->view->pg.postmaster_started_us) {
         node_keep_standby(turn);
         if (turn->plan->action.kind == ACT_NONE)
-            node_because(turn, WHY_WAL_DAMAGED, "a restart has not repaired its WAL: " RUN_REINIT);
+            node_because_of(turn, WHY_WAL_DAMAGED, PROBLEM_STANDBY_DAMAGED, "a restart has not repaired its WAL");
         return true;
     }
     if (node_awaits_comparison(turn))
         return true;
     node_want(turn, ACT_STOP, STOP_TIMEOUT_US, NULL)->stop_fast_us = STOP_TIMEOUT_US / 2;
-    node_because(turn, WHY_WAL_DAMAGED, "restarts, in order to receive the damaged WAL again");
+    node_because_of(turn, WHY_WAL_DAMAGED, PROBLEM_STANDBY_REJOINING,
+                    "restarts, in order to receive the damaged WAL again");
     return true;
 }
 

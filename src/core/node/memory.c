@@ -163,6 +163,15 @@ static void observe_upstream(struct node_view *view, const struct pg_status *see
         view->direct_until_us = now_us + CASCADE_AGAIN_US;
 }
 
+/* A standby that streams has overcome whatever made its last rebuild fail. */
+static void observe_stream(struct node_view *view, const struct cluster *cluster, const struct pg_status *seen)
+{
+    const struct member *self = cluster_member(cluster, view->node_id);
+
+    if (self && seen->receiver_streaming && !seen->wal_gone && !reinit_is_open(&self->reinit))
+        view->streamed_after = self->reinit.at;
+}
+
 void node_observe_status(struct node_view *view, const struct cluster *cluster, const struct pg_status *seen,
                          int64_t now_us)
 {
@@ -187,6 +196,7 @@ void node_observe_status(struct node_view *view, const struct cluster *cluster, 
         view->open_anyway = false;
     if (!runs || anew || seen->state != PG_PRIMARY)
         view->sync = (struct sync_progress){ 0 };
+    observe_stream(view, cluster, seen);
     node_observe_walsenders(view, cluster, seen, now_us);
     bool unseen = promoted_unseen(view, cluster, seen);
     if (unseen)
@@ -423,6 +433,7 @@ static void observe_failure(struct node_view *view, const struct pg_result *resu
 {
     view->failed_count = view->failed_kind == result->kind ? view->failed_count + 1 : 1;
     view->failed_kind = result->kind;
+    view->failed_code = result->code;
     view->failed_at_us = now_us;
 }
 

@@ -56,8 +56,8 @@ void node_free_start(struct node_turn *turn)
         node_want(turn, ACT_STOP, STOP_TIMEOUT_US, NULL)->stop_fast_us = STOP_FAST_US;
         node_because(turn, WHY_STANDBY_START, "starts again without restore_command, which does not return");
     } else {
-        node_because(turn, WHY_STANDBY_START,
-                     "its restore_command does not return. Repair the archive or remove that setting, and then "
-                     "restart raftmgrd on that host");
+        node_because_of(turn, WHY_STANDBY_START, PROBLEM_STANDBY_BLOCKED,
+                        "its restore_command does not return. Repair the archive or remove that setting, and then "
+                        "restart raftmgrd on that host");
     }
 }

@@ -50,7 +50,7 @@ void node_rewind_or_clone(struct node_turn *turn, enum act_kind kind, enum why w
         return;
     if (kind == ACT_REWIND && !turn->view->pg.can_rewind_again && standby_fork_is_hidden(turn)) {
         if (turn->view->rejoin != REJOIN_CLONE) {
-            node_because(turn, WHY_STANDBY_DIVERGED, "pg_rewind cannot remove what it wrote as a primary: " RUN_REINIT);
+            node_because(turn, WHY_STANDBY_DIVERGED, "pg_rewind cannot remove what it wrote as a primary");
             return;
         }
         kind = ACT_CLONE;
@@ -155,16 +155,16 @@ static void standby_rejoin_diverged(struct node_turn *turn)
         return;
     if (view->rejoin == REJOIN_FOLLOW) {
         node_because(turn, WHY_STANDBY_DIVERGED,
-                     "its WAL differs from the primary's, and rejoin=follow allows no repair: " RUN_REINIT);
+                     "its WAL differs from the primary's, and rejoin=follow allows no repair");
         return;
     }
     if (view->rejoin == REJOIN_REWIND && in_vain) {
-        node_because(turn, WHY_STANDBY_DIVERGED, "a rewind did not help: " RUN_REINIT);
+        node_because(turn, WHY_STANDBY_DIVERGED, "a rewind did not help");
         return;
     }
     if (view->rejoin == REJOIN_REWIND && !view->pg.can_rewind) {
         node_because(turn, WHY_STANDBY_DIVERGED,
-                     "pg_rewind needs data checksums or wal_log_hints, and the server ran without them: " RUN_REINIT);
+                     "pg_rewind needs data checksums or wal_log_hints, and the server ran without them");
         return;
     }
     if (node_pg_runs(&view->pg)) {
@@ -190,10 +190,8 @@ static const char *standby_advise_repair(const struct node_view *view)
     if (view->repair.tried == ACT_CLONE)
         return "its recovery fails at each start, even after a clone: see the server's log";
     if (view->rejoin == REJOIN_FOLLOW)
-        return "its recovery fails at each start, and rejoin=follow allows no repair: see the server's log, "
-               "or " RUN_REINIT;
-    return "its recovery fails at each start, and rejoin=rewind allows no automatic clone: see the server's log, "
-           "or " RUN_REINIT;
+        return "its recovery fails at each start, and rejoin=follow allows no repair: see the server's log";
+    return "its recovery fails at each start, and rejoin=rewind allows no automatic clone: see the server's log";
 }
 
 static void standby_explain_start(struct node_turn *turn)
@@ -203,8 +201,7 @@ static void standby_explain_start(struct node_turn *turn)
     if (broken)
         node_because(turn, WHY_STANDBY_BROKEN, standby_advise_repair(turn->view));
     else if (turn->view->failed_kind == ACT_START_STANDBY && turn->view->failed_count > REPAIR_TRIES)
-        node_because(turn, WHY_STANDBY_START,
-                     "its server does not start: correct the cause. If its data is damaged, " RUN_REINIT);
+        node_because(turn, WHY_STANDBY_START, "its server does not start: correct the cause that its error names");
     else
         node_because(turn, WHY_STANDBY_START, NULL);
 }
@@ -450,10 +447,11 @@ void node_standby(struct node_turn *turn)
         return;
     }
     if (node_timeline_unknown(turn->cluster, &view->pg)) {
-        node_because(turn, WHY_TIMELINE_UNKNOWN,
-                     cluster_may_reserve(turn->cluster, view->pg.timeline)
-                         ? NULL
-                         : "its timeline does not belong to the cluster: " RUN_REINIT);
+        if (cluster_may_reserve(turn->cluster, view->pg.timeline))
+            node_because(turn, WHY_TIMELINE_UNKNOWN, NULL);
+        else
+            node_because_of(turn, WHY_TIMELINE_UNKNOWN, PROBLEM_STANDBY_DIVERGED,
+                            "its timeline does not belong to the cluster");
         return;
     }
     if (node_replaces_damaged(turn) || (!standby_may_be_twin(turn) && node_keeps_own_wal(turn)) ||

@@ -21,8 +21,8 @@ bool node_keeps_data(struct node_turn *turn)
         return true;
     if (trail_judge(turn->cluster, &turn->view->trail) == TRAIL_PASSED)
         return false;
-    node_because(turn, WHY_STANDBY_DIVERGED,
-                 "it may have acknowledged commits that the primary lacks, and only an untrusted witness says "
-                 "otherwise: copy what you need from it, then " RUN_REINIT);
+    node_because_of(turn, WHY_STANDBY_DIVERGED, PROBLEM_STANDBY_KEEPS_DATA,
+                    "it may have acknowledged commits that the primary lacks, and only an untrusted witness says "
+                    "otherwise: copy what you need from it, then " RUN_REINIT);
     return true;
 }

@@ -218,6 +218,13 @@ static bool wal_report_is_stranded(const struct cluster *cluster, const struct n
     return slot->from.at <= fork.at;
 }
 
+/* Lets `rmctl archive repair` accept these options without --force, if the problem has found a place in the list. */
+static void wal_report_permit_repair(struct problems *problems, uint32_t added, const char *options)
+{
+    if (added < problems->count)
+        problems->list[added].repair = problem_digest(options);
+}
+
 /*
  * pg_receivewal begins where its folder ends. The server refuses that beyond the end of a timeline, and pg_receivewal
  * gives up exactly at that end. It had all WAL before the slot's segment, and the server has all from there on. Only a
@@ -245,10 +252,12 @@ static void wal_report_stranded(const struct pg_status *pg, const struct slot_st
                     wal_file_name(row < history->count ? history->rows[row].timeline : pg->timeline, from,
                                   pg->wal.room.segment_bytes)
                         .text);
+    uint32_t added = problems->count;
     problems_add(problems, PROBLEM_SLOT_STRANDED,
                  "no program has used the slot %s since the promotion. If pg_receivewal or Barman fails, run "
                  "\"rmctl archive repair DIRECTORY --resume %s:%s\", and take a base backup",
                  slot->name, shell_word(names[0]).text, shell_word(names[1]).text);
+    wal_report_permit_repair(problems, added, label_of("--resume %s:%s", names[0], names[1]).text);
 }
 
 static void wal_report_slot(const struct cluster *cluster, const struct node_view *view, const struct slot_status *slot,
@@ -262,10 +271,9 @@ static void wal_report_slot(const struct cluster *cluster, const struct node_vie
     if (primary && idle && view->pg.wal.room.segment_bytes != 0 && wal_report_is_stranded(cluster, view, slot))
         wal_report_stranded(&view->pg, slot, problems);
     if (member && primary && idle && (slot->lost || slot->from.at == 0))
-        problems_add(
-            problems, PROBLEM_MEMBER_SLOT_LOST,
-            "has removed the WAL that it kept for %s: without an archive, that node needs \"rmctl node reinit %s\"",
-            member->name, shell_word(member->name).text);
+        problems_add(problems, PROBLEM_MEMBER_SLOT_LOST,
+                     "has removed the WAL that it kept for %s: without an archive, that node needs a new copy",
+                     member->name);
     else if (foreign && slot->lost && (primary || !(slot->shared || slot->synced)))
         problems_add(problems, PROBLEM_SLOT_INVALIDATED,
                      "PostgreSQL has invalidated the slot %s: drop it, and set its client up again", slot->name);
@@ -314,15 +322,18 @@ static void wal_report_damage(const struct archive_mark *mark, const struct memb
                      "the archive has a gap: no reachable node reports the WAL between %s and %s, and a restore "
                      "ends there. Take %s",
                      lsn_to_text(mark->gap_from).text, lsn_to_text(mark->gap_to).text, backup);
-    if (mark->doubted[0] && mark->doubter.no == mark->timeline.no)
+    if (mark->doubted[0] && mark->doubter.no == mark->timeline.no) {
+        uint32_t added = problems->count;
         problems_add(problems, PROBLEM_ARCHIVE_REFUSES_FILE,
                      "the archive refuses %s, so a restore may end there. Run \"rmctl archive repair DIRECTORY "
                      "--take-out %s\", or take %s",
                      mark->doubted, shell_word(mark->doubted).text, backup);
-    else if (mark->doubted[0])
+        wal_report_permit_repair(problems, added, label_of("--take-out %s", mark->doubted).text);
+    } else if (mark->doubted[0]) {
         problems_add(problems, PROBLEM_ARCHIVE_REFUSES_FILE,
                      "the archive refuses %s, and may have it damaged: a restore ends there. Take %s", mark->doubted,
                      backup);
+    }
 }
 
 static void wal_report_archive(const struct cluster *cluster, const struct node_view *view, struct problems *problems)

@@ -1,6 +1,7 @@
 /* outage.c - see outage.h. */
 #include "core/operate/outage.h"
 
+#include "core/operate/offers.h"
 #include "core/operate/replace.h"
 #include "core/operate/survivor.h"
 #include "core/operate/verdict.h"
@@ -71,7 +72,7 @@ struct outage_wait outage_find(const struct sight *sight, const struct leader_pl
         outage.run_on = cluster_member(cluster, sight->node->node_id);
     if (outage.way == WAY_SWITCHOVER) {
         outage.run_on = replace_find_successor(sight, plan);
-        if (!outage.run_on || !plan->members.members[outage.run_on - sight->applied->members].streams)
+        if (!outage.run_on || !offer_may_switch_to(sight, outage.run_on))
             outage.way = WAY_NONE;
     }
     if (outage.way == WAY_PROMOTE) {
@@ -85,15 +86,30 @@ struct outage_wait outage_find(const struct sight *sight, const struct leader_pl
     return outage;
 }
 
+/* A standby's reason says what raftmgrd is doing. Its problem also says whether that can still succeed. */
+static struct wait outage_qualify_standby(struct wait wait, enum problem_name problem)
+{
+    if (problem_row(problem)->offer == OFFER_REINIT)
+        return (struct wait){ .kind = WAIT_STANDBY_UNUSABLE };
+    if (problem == PROBLEM_STANDBY_KEEPS_DATA)
+        return (struct wait){ .kind = WAIT_STANDBY_KEEPS };
+    if (wait.kind <= WAIT_STANDBY_UNUSABLE && (problem == PROBLEM_STANDBY_BLOCKED || problem == PROBLEM_REBUILD_FAILED))
+        return (struct wait){ .kind = WAIT_STANDBY_FAILS };
+    return wait.kind == WAIT_STANDBY_UNUSABLE && problem == PROBLEM_STANDBY_REJOINING
+               ? (struct wait){ .kind = WAIT_NONE }
+               : wait;
+}
+
 struct outage_wait outage_find_standby(const struct sight *sight, const struct member *member)
 {
     struct wait wait = outage_read_report(sight, member);
-    bool rejoins = sight->cluster->operation.kind == OPERATION_NONE && wait.kind >= WAIT_STANDBY_STARTS &&
-                   member->node_id != sight->cluster->primary.node_id;
-    struct outage_wait outage = outage_make(rejoins ? wait : (struct wait){ .kind = WAIT_NONE }, member);
 
-    /* A start or a copy that is under way usually succeeds, so a new clone would be bad advice. */
-    if (!outage.needs_operator)
+    if (sight->cluster->operation.kind != OPERATION_NONE || wait.kind < WAIT_STANDBY_STARTS ||
+        member->node_id == sight->cluster->primary.node_id)
+        return outage_make((struct wait){ .kind = WAIT_NONE }, member);
+    enum problem_name problem = sight_recent(sight, member)->no_stream;
+    struct outage_wait outage = outage_make(outage_qualify_standby(wait, problem), member);
+    if (problem_row(problem)->offer != OFFER_REINIT || offer_find_obstacle(sight, OFFER_REINIT, member))
         outage.way = WAY_NONE;
     return outage;
 }

@@ -15,13 +15,19 @@
 #define ASK_EVERY_MS 500
 #define ASK_TIMEOUT_MS 6000
 
-void join_refuse(struct join *join, const char *text)
+static void join_set_problem(struct join *join, const char *text, bool unreached)
 {
+    join->unreached = unreached;
     if (strcmp(join->problem, text) == 0)
         return;
     (void)text_copy(join->problem, sizeof join->problem, text);
     event_log(EVENT_JOIN_REFUSED, "reason=%s", log_quoted(text).text);
     crank_wake(join->crank);
+}
+
+void join_refuse(struct join *join, const char *text)
+{
+    join_set_problem(join, text, false);
 }
 
 /*
@@ -37,13 +43,13 @@ static void join_note_answer(struct join *join, const char *text, bool refused)
         join->refused = refused;
     }
     if (!join->problem[0])
-        join_refuse(join, text);
+        join_set_problem(join, text, !refused);
 }
 
 static void join_finish_pass(struct join *join)
 {
     if (join->worst_problem[0])
-        join_refuse(join, join->worst_problem);
+        join_set_problem(join, join->worst_problem, !join->refused);
     join->worst_problem[0] = '\0';
     join->refused = false;
     join->next = join->identity->settings->join;

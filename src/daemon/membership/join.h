@@ -25,6 +25,7 @@ struct join {
     void *ctx;
 
     char problem[TEXT_SIZE * 2]; /* why this node is not admitted, for status; "": no problem is known */
+    bool unreached;              /* that problem is a failed connection, and no refusal */
 
     uv_timer_t timer;
     bool started, stopped;

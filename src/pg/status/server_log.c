@@ -168,7 +168,7 @@ bool server_log_reason_without_wal(const struct probe *probe, off_t from, char *
     server_log_reason_from(probe, from, line, sizeof line);
     bool gone = server_log_names_wal_file(line);
     (void)text_print(words, sizeof words, "%s", line);
-    (void)text_print(text, size, "%s%s", words, gone ? " (the primary no longer has it: " RUN_REINIT ")" : "");
+    (void)text_print(text, size, "%s%s", words, gone ? " (the primary no longer has it)" : "");
     return gone;
 }
 

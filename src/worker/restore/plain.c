@@ -69,13 +69,14 @@ static int plain_take_control(const struct buf *bytes, struct backup *backup, st
     return 0;
 }
 
+/* Returns ERR_USAGE for an incremental backup, which is sound but cannot be restored by itself. */
 static int plain_take_label(const char *label, struct backup *backup, struct err *err)
 {
     const char *begin = strstr(label, "START WAL LOCATION: ");
     const char *timeline = strstr(label, "START TIMELINE: ");
 
     if (strstr(label, "INCREMENTAL FROM LSN: "))
-        return err_set(err, ERR_REFUSED, "backup '%.100s' is incremental: name the result of pg_combinebackup",
+        return err_set(err, ERR_USAGE, "backup '%.100s' is incremental: name the result of pg_combinebackup",
                        backup->name);
     if (begin && timeline)
         backup->begin =
@@ -151,8 +152,8 @@ static int plain_add_all(struct restore *restore, struct folder *folder, struct 
         const char *path = folder->path.text;
         bool is_meant = plain_is_backup(path) || file_exists(path_of("%s/backup_label", path).text) ||
                         file_exists(path_of("%s/backup_manifest", path).text);
-        if (!is_meant || plain_add(restore, path, err) == 0 || strstr(err->text, "is incremental") ||
-            stat(path, &found) < 0 || (found.st_mtime + 1) * SECOND_US <= newest_us)
+        if (!is_meant || plain_add(restore, path, err) == 0 || err->code == ERR_USAGE || stat(path, &found) < 0 ||
+            (found.st_mtime + 1) * SECOND_US <= newest_us)
             continue;
         newest_us = (found.st_mtime + 1) * SECOND_US;
         (void)err_set(&newest, ERR_REFUSED, "backup '%.100s' cannot be used: %s", folder->name, err->text);

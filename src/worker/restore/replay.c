@@ -90,6 +90,7 @@ static int replay_start(struct restore *restore, struct lsn goal, struct err *er
     replay_put_target(restore, goal, &lines);
     buf_put_u8(&lines, 0);
     (void)file_drop(copy_scratch(restore, "refusal").text, NULL);
+    (void)file_drop(copy_scratch(restore, "starved").text, NULL);
     (void)file_drop(copy_scratch(restore, "furthest").text, NULL);
     return candidate_start(restore->work, &restore->places, (const char *)lines.bytes, err);
 }
@@ -168,7 +169,7 @@ static int replay_explain(const struct restore *restore, int failed, struct err 
     char text[ERR_TEXT_MAX];
 
     if (file_read_start(AT_FDCWD, copy_scratch(restore, "refusal").text, text, sizeof text) > 0)
-        return screen_read_end(restore).at != 0 && strstr(text, "the backup needs")
+        return screen_read_end(restore).at != 0 && file_exists(copy_scratch(restore, "starved").text)
                    ? -ERR_STALE
                    : err_set(err, ERR_BACKUP, "%s", text);
     if (failed == -ERR_DB_CONN || failed == -ERR_DB_QUERY)

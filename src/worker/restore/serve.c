@@ -38,6 +38,7 @@ static int supply_check_waiting(const struct restore *restore, const char *name,
     (void)close(file);
     if (!noted || now.asks < MISSING_ASKS || clock_boot_us() - now.since_us < MISSING_US)
         return 0;
+    (void)file_write(copy_scratch(restore, "starved").text, "", 0, 0600, NULL); /* for replay_explain() */
     return err_set(err, ERR_BACKUP, "the backup needs segment %s, which no archive gives. It says: %s", now.furthest,
                    supply_ask(restore, now.furthest, (struct lsn){ 0 }).said);
 }

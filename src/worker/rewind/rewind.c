@@ -50,7 +50,7 @@ static int rewind_check_directory(struct rewind *rewind, struct err *err)
         return rewound_read(config, &note)
                    ? rewind_whole(rewind, err)
                    : err_set(err, ERR_REJOIN,
-                             "it lacks WAL since an earlier rewind, and the primary has other WAL there: " RUN_REINIT);
+                             "it lacks WAL since an earlier rewind, and the primary has other WAL there");
     if (!rewind->again && rewind->what->twin == TWIN_NO && rewind_is_unapplied(rewind->what->fork, &control)) {
         rewind->fork = REWIND_FORK_UNAPPLIED;
         rewind->fork_at = rewind->what->fork;

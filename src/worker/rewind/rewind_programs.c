@@ -107,8 +107,10 @@ static int rewind_describe_failure(const struct rewind *rewind, struct err *err)
         return err_set(err, ERR_DB_CONN,
                        "the primary has no free connection for pg_rewind, which is tried again. End sessions there, or "
                        "set rejoin = clone on this node. From PostgreSQL 16 on, reserved_connections prevents this");
-    return err_set(err, ERR_REJOIN, "%s%s",
-                   rewind_misses_wal(said) ? "the WAL that it needs was removed: " RUN_REINIT ". " : "", was.text);
+    if (strstr(said, "connection to server") || strstr(said, "could not connect to server"))
+        return err_set(err, ERR_DB_CONN, "%s", was.text);
+    return err_set(err, ERR_REJOIN, "%s%s", rewind_misses_wal(said) ? "the WAL that it needs was removed. " : "",
+                   was.text);
 }
 
 /* --- single-user mode --- */
@@ -247,7 +249,7 @@ static int rewind_not_required(struct rewind *rewind, struct err *err)
     if (rewind->again) /* files are missing since the undo */
         return rewind_whole(rewind, err);
     if (rewind->wrote_checkpoint) /* the recovery in single-user mode has written WAL that no other server has */
-        return err_set(err, ERR_REJOIN, "pg_rewind cannot tell this server's WAL from the primary's: " RUN_REINIT);
+        return err_set(err, ERR_REJOIN, "pg_rewind cannot tell this server's WAL from the primary's");
     int failed = control_read(rewind->config->data_directory, &control, err);
     if (!failed && rewind_is_unapplied(rewind->fork_at, &control)) {
         rewind->fork = REWIND_FORK_UNAPPLIED;
@@ -274,9 +276,8 @@ int rewind_find_fork(struct rewind *rewind, struct err *err)
     rewind->shared_timeline.no = rewind_number_behind(said, " on timeline ");
     if (history_leaves_before(&rewind->what->source_history, rewind->shared_timeline, rewind->fork_at) ||
         history_leaves_before(&rewind->task->order.history, rewind->shared_timeline, rewind->fork_at))
-        return err_set(
-            err, ERR_REJOIN,
-            "a restore to a point in time has parted the servers earlier than pg_rewind can see: " RUN_REINIT);
+        return err_set(err, ERR_REJOIN,
+                       "a restore to a point in time has parted the servers earlier than pg_rewind can see");
     if (strstr(said, "no rewind required"))
         return rewind_not_required(rewind, err);
     rewind->checkpoint_at = lsn_behind(said, "rewinding from last common checkpoint at ");

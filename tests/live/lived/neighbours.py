@@ -85,7 +85,7 @@ class WalReceiver:
 
     def follow_remedy(self, primary):
         """What the manual says for a program that has more WAL than the new primary, if status names the slot."""
-        found = re.search(rf"has used the slot {self.SLOT} .*? --resume (\w{{24}}:\w{{24}})", primary.status_text())
+        found = re.search(rf"{self.SLOT} .*? --resume (\w{{24}}:\w{{24}})", primary.status_text())
         if not found:
             raise Failure("status reports no remedy")
         self.stop()

@@ -3,6 +3,7 @@
 import re
 import shutil
 
+import named_problems
 from scenarios.majority import PROMOTE_S, REGISTER_S, code_of, rejoin
 from scenarios.votes import wait_votes
 from shell import Failure, now_us, wait_for
@@ -24,19 +25,11 @@ def expect_refusal(node, words, text):
         raise Failure(f"rmctl {' '.join(words)} on {node.name} was to fail with '{text}': {said(done)}")
 
 
-def expect_problem(node, text):
+def expect_problem(node, name):
     """Waits until status names this problem, and holds that it does not end with 0."""
-    wait_for(f"{node.name} to name '{text}'", lambda: text in " ".join((node.status() or {}).get("problems", [])), TOLD_S)
+    named_problems.wait(node, name)
     if node.rmctl("status", check=False).returncode == 0:
-        raise Failure(f"status ends with 0, although it names '{text}'")
-
-
-def follow_start_advice(node):
-    """Runs the command that status names for a node that waits for the other one."""
-    def advised():
-        problems = " ".join(text + "\n" for text in (node.status() or {}).get("problems", []))
-        return re.search(r"you did not promote it, run on \w+: rmctl (.*)", problems)
-    node.rmctl(*wait_for("a status that names the way out", advised, TOLD_S).group(1).split())
+        raise Failure(f"status ends with 0, although it names {name}")
 
 
 @scenario(root=True, data=2, witnesses=0)
@@ -47,7 +40,7 @@ def start_alone_once(trial):
     for node in cluster.nodes:
         trial.fault(node.host.kill())
     old.boot()
-    follow_start_advice(old)
+    named_problems.follow(old, "waits_alone")
     trial.writes_again()
     other.boot()
     cluster.wait_settled()
@@ -81,21 +74,21 @@ def start_alone_risks(trial):
     for node in cluster.nodes:
         node.boot()
         cluster.wait_control(node)
-    expect_problem(old, "start-alone")
+    expect_problem(old, "waits_alone")
     expect_refusal(other, ["standby", "register", "--force"], "rmctl failover start-alone")
-    follow_start_advice(old)
+    named_problems.follow(old, "waits_alone")
     trial.writes_again()
     other.rmctl("standby", "register", "--force", timeout_s=REGISTER_S)
     cluster.wait_settled()
 
     old.rmctl("config", "set", "start_alone", "yes")
-    expect_problem(other, "two primaries")
+    expect_problem(other, "start_alone_risk")
     old.host.kill()
     wait_for("standby promote to name the risk",
              lambda: "start_alone is yes" in said(other.rmctl("standby", "promote", check=False)), TOLD_S, 0.5)
     old.boot()
     trial.writes_again()
-    old.rmctl("config", "set", "start_alone", "ask")
+    named_problems.follow(old, "start_alone_risk")
 
 
 @scenario(root=True, data=2, witnesses=0, durability=("strict",))
@@ -107,7 +100,7 @@ def strict_after_promote(trial):
     wait_for("standby promote to speak of strict",
              lambda: "strict is suspended" in said(survivor.rmctl("standby", "promote", check=False)), TOLD_S, 0.5)
     survivor.rmctl("standby", "promote", f"--confirm={code_of(survivor, trial)}", timeout_s=PROMOTE_S)
-    expect_problem(survivor, "strict is suspended")
+    expect_problem(survivor, "strict_suspended")
     old.boot()
     rejoin(old)
     wait_for("the end of the problem", lambda: "strict is suspended" not in survivor.status_text(), TOLD_S)
@@ -193,7 +186,7 @@ def unpause_after_detach(stage, _note):
     primary.rmctl("pause")
     detach(primary)
     expect_refusal(standby, ["unpause"], "was detached")
-    expect_problem(standby, '"rmctl detach" on each other node')
+    expect_problem(standby, "primary_detached")
     detach_others(cluster, primary)
 
 

@@ -8,6 +8,7 @@ import shutil
 import signal
 
 import manual
+import named_problems
 from cluster import server_major
 from patience import WRITES_ALONE
 from shell import Failure, now_us, stays, wait_for, write_file
@@ -125,7 +126,7 @@ def archive_after_failovers(stage, note):
     first = cluster.primary()
     archive.set("down")
     write_segments(first, BACKLOG)
-    says(first, "archiving of WAL keeps failing")
+    named_problems.wait(first, "archiving_fails")
     first.host.run(["cp", os.path.join(first.data, "pg_wal", pending(first)[0][:24]), archive.folder])
     remove_unheld_wal(first, cluster.others(first, *cluster.witnesses))
 

@@ -18,7 +18,7 @@ def is_safe_after(node, *words, synchronous=None):
     named = sorted(row["node_name"] for row in status["members"] if row.get("synchronous"))
     if (problems or "timed out while waiting" in said or not status["survivable"]["one_more_failure"]
             or not status["requirements"][0]["in_effect"]
-            or (synchronous is not None and named != synchronous) or "other values" in str(status["notes"])):
+            or (synchronous is not None and named != synchronous) or "parameters_differ" in str(status)):
         raise Failure(f"after rmctl {' '.join(words)}: {said}; synchronous: {named}; {problems}; {status['survivable']}; "
                       f"{status['requirements']}; {status['notes']}")
 

@@ -4,6 +4,7 @@ import glob
 import os
 import struct
 
+import named_problems
 from shell import Failure, wait_for
 from trial import scenario
 
@@ -145,23 +146,25 @@ def lose_slot(trial, node):
 
 
 @scenario(fresh=True)
-def wal_gone(trial):
+def wal_gone(trial, by_hand=False):
     """a standby's slot is lost, and the WAL that it needs: said with rejoin=rewind, cloned with rejoin=clone"""
     node = trial.standbys[0]
     trial.fault(node.host.kill())
     trial.writes_again()
     lose_slot(trial, node)
     node.boot()
-    wait_for(f"{node.name} to say how it is cloned",
-             lambda: "rmctl node reinit" in str(member(node, node.name)), SAY_S)
+    named_problems.wait(node, "standby_wal_gone", command=True)
     trial.writes_again()
     trial.note("said with rejoin=rewind")
-    allow_clone(trial, node)
+    if by_hand:
+        named_problems.follow(node, "standby_wal_gone")
+    else:
+        allow_clone(trial, node)
 
 
 @scenario(fresh=True, bare="the lived-in standby would find the WAL in its archive")
 def wal_gone_with_syslog(trial):
-    """the same for a server whose log raftmgrd cannot read"""
+    """the same for a server whose log raftmgrd cannot read, which the offered command rebuilds"""
     trial.primary.rmctl("config", "set", "--postgresql", "log_destination", "syslog")
     wait_for("the setting", lambda: trial.standbys[0].value("SHOW log_destination") == "syslog", SAY_S)
-    wal_gone(trial)
+    wal_gone(trial, by_hand=True)

@@ -3,6 +3,7 @@
 import os
 import re
 
+import named_problems
 from cluster import server_major
 from injectors import FaultyDisk, block_port, drop_large_packets
 from patience import Patience
@@ -61,10 +62,12 @@ def voter_cannot_store(stage, note, untrusted=False):
     with trial_on(cluster, note) as trial:
         all_say(cluster.nodes, SURVIVABLE)
         never_says(cluster.nodes, "NOT SURVIVABLE", 10)
-        for fault, words in ((disk.die, "does not store new entries"), (disk.fill, "raftmgrd cannot write")):
+        for fault, name in ((disk.die, "raft_log_behind"), (disk.fill, "own_files_fail")):
             try:
                 fault()
-                all_say(cluster.nodes, f"NOT SURVIVABLE: {witness.name} does not store", f"{witness.name}: {words}")
+                all_say(cluster.nodes, f"NOT SURVIVABLE: {witness.name} does not store")
+                for node in cluster.nodes:
+                    named_problems.wait(node, name, witness)
                 trial.writes_again()
             finally:
                 disk.relieve()
@@ -147,7 +150,7 @@ def firewall_for_one_member(trial):
     trial.load.stop()
     primary.host.inside(["nft", "-f", "-"], input="table ip live {\nchain in { type filter hook input priority 0; "
                         f"ip saddr {standby.host.address} tcp dport {primary.pg_port} tcp flags == syn drop; }}\n}}\n")
-    all_say([primary], "streams over an old connection")
+    named_problems.wait(primary, "primary_port_blocked")
     never_says([primary], "ACCEPTS NO WRITES", 12)
     resume_load(trial)
     trial.no_failover()
@@ -244,7 +247,8 @@ def slow_name_service(trial):
     for node in cluster.nodes:
         node.boot()
     wait_for("a new client to commit", lambda: new_client_commits(trial.primary), 3 * SHOWN_S, 0.5)
-    all_say(cluster.witnesses, "raftmgrd's login takes", "The cluster accepts writes")
+    named_problems.wait(cluster, "own_login_slow")
+    all_say(cluster.witnesses, "The cluster accepts writes")
     never_says(cluster.witnesses, "ACCEPTS NO WRITES", SHOWN_S)
     for node in cluster.data_nodes:
         set_parameter(node, "pre_auth_delay = 0")

@@ -4,6 +4,7 @@ import os
 import shutil
 import signal
 
+import named_problems
 from scenarios.overrides import told
 from session import Session
 from shell import Failure, stays, wait_for
@@ -207,8 +208,7 @@ def damaged_primary_boots_first(stage, _note):
     commits.check_waits(SHORT)
     commits.standby.boot()
     commits.check(commits.cluster.wait_primary(deadline_s=WAIT_S))
-    says(commits.witness, f"rmctl node reinit {commits.primary.name}")
-    commits.standby.rmctl("node", "reinit", commits.primary.name, timeout_s=120)
+    named_problems.follow(commits.witness, "standby_damaged")
     commits.check_whole()
 
 

@@ -3,6 +3,7 @@
 import json
 import signal
 
+import named_problems
 from patience import Patience
 from scenarios.rewinds import streams
 from shell import Failure, ms, now_us, wait_for
@@ -355,8 +356,7 @@ def standby_hung(trial):
     trial.fault(now_us())
     try:
         trial.writes_again()
-        wait_for("status to name the standby",
-                 lambda: "does not see it stream" in str(trial.primary.status()), 20)
+        named_problems.wait(trial.primary, "standby_unseen", standby, 20)
     finally:
         standby.host.signal(receiver, signal.SIGCONT)
     trial.cluster.wait_settled()

@@ -6,6 +6,7 @@ import signal
 import socket
 import struct
 
+import named_problems
 from cluster import server_major
 from scenarios.fence_guest import install_guest
 from scenarios.fence_life import wait_says
@@ -83,11 +84,11 @@ def closed_fence_is_told(stage, _note):
     """status says that the fence is closed and why, and promises writes again when it is open"""
     primary = found(stage)
     with without_lease(primary):
-        wait_says(primary, "the fence is closed, because this node has no lease")
+        named_problems.wait(primary, "fence_closed")
         if primary.ask("status")["writable"]:
             raise Failure(primary.status_text())
     wait_says(primary, "The cluster accepts writes")
-    if "fence is closed" in primary.status_text():
+    if "fence_closed" in named_problems.names(primary):
         raise Failure(primary.status_text())
 
 

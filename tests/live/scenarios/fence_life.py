@@ -3,6 +3,7 @@
 import os
 import signal
 
+import named_problems
 from cluster import server_major
 from patience import EARLY_RELEASE
 from releases import FORMAT_1, PATIENCE_S, TODAY, MixedCluster
@@ -40,14 +41,14 @@ def ask_for_module(node, value):
 def alter_libraries(node, how):
     node.sql(f"ALTER SYSTEM {how}")
     node.sql("SELECT pg_reload_conf()")
-    wait_says(node, f'needs a restart of PostgreSQL: {LIBRARIES}')
+    named_problems.wait(node, "restart_pending", quotes=[LIBRARIES])
 
 
 def check_operators_libraries(node):
     alter_libraries(node, f"SET {LIBRARIES} = pg_stat_statements, auto_explain")
     restart(node, "on", "pg_stat_statements, auto_explain")
     node.sql("SELECT pg_reload_conf(), current_setting('pg_stat_statements.max')")
-    stays("no wish for a restart", lambda: "needs a restart" not in node.status_text(), 3, 0.5)
+    stays("no wish for a restart", lambda: "restart_pending" not in named_problems.names(node), 3, 0.5)
     alter_libraries(node, f"SET {LIBRARIES} = no_such_library")
     restart(node, "on", "pg_stat_statements, auto_explain", check=False)
     wait_says(node, "no_such_library")

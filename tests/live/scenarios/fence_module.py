@@ -4,6 +4,7 @@ import os
 import signal
 import subprocess
 
+import named_problems
 from patience import COMMITS_WAIT
 from scenarios.reads import MAKE_TABLE, LocalSessions
 from shell import Failure, now_us, stays, wait_for
@@ -236,7 +237,7 @@ def standbys_name(stage, note):
     primary, receiver = found_with_stuck_standby(stage)
     cluster, name = primary.cluster, primary.cluster.data_nodes[1].name
     session = offer_confirmation(primary, receiver)
-    wait_for("status to name the program", lambda: f"came from {cluster.client.address}" in primary.status_text(), ANSWER_S)
+    named_problems.wait(primary, "standby_name_misused", quotes=[cluster.client.address])
     primary.host.signal(receiver, signal.SIGCONT)
     session.expect("INSERT 0 1")
 

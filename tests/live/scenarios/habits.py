@@ -2,6 +2,7 @@
 
 import os
 
+import named_problems
 from cluster import server_major
 from patience import WRITES_ALONE
 from scenarios.archives import Archive
@@ -125,7 +126,7 @@ def odd_data_directory(stage, note):
         cluster.wait_settled()
     expect(first, "SELECT count(*) FROM carts", "1")
     if server_major() < IN_PLACE_MAJOR:
-        named(cluster, first, "pg_rewind could not repair it", "pg_tblspc", deadline_s=WAIT_S)
+        named_problems.wait(cluster, "rewind_would_fail", first, WAIT_S, quotes=["pg_tblspc"])
         first.sql("ALTER TABLE placed SET TABLESPACE pg_default", database="app")
         first.sql("DROP TABLESPACE inside", timeout_s=WAIT_S)
     first.sql("BEGIN; INSERT INTO placed VALUES (1); PREPARE TRANSACTION 'open'", database="app")
@@ -202,7 +203,7 @@ def backup_during_switchover(stage, note):
     archive.found()
     os.chmod(archive.folder, 0o500)
     write_segments(first, 3)
-    named(cluster, first, "archiving of WAL keeps failing", deadline_s=WAIT_S)
+    named_problems.wait(cluster, "archiving_fails", first, WAIT_S)
     backup = begin_slow_backup(cluster, first)
     switch_to(cluster, second)
     wait_for("the backup to end", lambda: backup.poll() is not None, WAIT_S, 0.2)

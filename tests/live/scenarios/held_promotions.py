@@ -4,13 +4,14 @@ import os
 import shutil
 import signal
 
+import named_problems
 from cluster import server_major
 from scenarios.held_stops import last_stop_ms, process_of, run_session, stream
 from scenarios.ordinary import INCREMENTAL_MAJOR, add_row, back_up, start_copy, tool, wait_rows
 from scenarios.recovery import set_end_command
 from shell import Failure, now_us, wait_for
 from trial import scenario
-from wal import is_well, new_cluster, remove_unheld_wal, says, switch_to, write_segments
+from wal import is_well, new_cluster, remove_unheld_wal, switch_to, write_segments
 
 BARE = "it brings the settings and processes that hold a promotion up"
 WAIT_S = 90
@@ -20,7 +21,6 @@ BARRIER_MAJOR = 15      # the replay of DROP DATABASE waits for each process
 SLOT_SYNC_MAJOR = 17
 END_BARRIER_MAJOR = 19  # so does the end of recovery
 SUMMARIES = "summarize_wal = on\narchive_mode = on\narchive_command = 'true'\n"
-STUCK = "WAL summarizer is stuck"
 
 
 def lacks(major, note):
@@ -146,7 +146,7 @@ def summarizer_is_stuck(stage, note):
     first.sql("CHECKPOINT")
     await_event(second, "walsummarizer", "WalSummarizerError")
     lose(first, second, note, limit_ms=PROMPT_MS + (ERROR_SLEEP_MS if server_major() >= END_BARRIER_MAJOR else 0))
-    says(first, STUCK, "summarize_wal off")
+    named_problems.wait(first, "summarizer_stuck")
 
     # Its sleep begins anew, shortly before the shutdown.
     errors = second.host.count_in("could not create file", "log", "postgresql.log")
@@ -218,7 +218,7 @@ def summarizer_lacks_wal(stage, note):
     await_wal(primary, standby)
     os.remove(needed)
     primary.rmctl("config", "set", "--postgresql", "summarize_wal", "on")
-    says(primary, STUCK)
+    named_problems.wait(primary, "summarizer_stuck")
 
     def wal_is_freed():
         write_segments(primary, 1)

@@ -4,6 +4,7 @@ import glob
 import os
 from contextlib import suppress
 
+import named_problems
 from lived.certificates import Authority
 from scenarios.directories import DATA_MB, SmallDisks, fill, trial_on
 from scenarios.new_clients import (HTTP, NO_WRITES, OUTAGE, SHOWN_S, denied, nothing_moves, problems_of, promised,
@@ -203,7 +204,7 @@ def firewall_blocks_the_port(trial):
     blocked = trial.primary
     block_port(blocked, "iif eth0")
     moves(trial, old, orderly=False)
-    named(trial.cluster, blocked, "Check its firewall")
+    named_problems.wait(trial.cluster, "port_blocked", blocked)
     blocked.host.heal()
     promised(trial)
     begin_anew(trial)

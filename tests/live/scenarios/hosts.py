@@ -4,6 +4,7 @@ import os
 import signal
 import time
 
+import named_problems
 from checks import hold
 from scenarios.settings import named, not_named
 from shell import now_us, wait_for, write_file
@@ -47,7 +48,7 @@ def ssl_without_certificate(trial):
     named(cluster, standby, "FATAL", "server.crt", "rmctl config reset ssl", deadline_s=NAMED_S)
     answer = trial.primary.rmctl("restart", standby.name, check=False, timeout_s=RESTART_S)
     hold(f"a restart names the error: {answer.stderr}", answer.returncode != 0 and "server.crt" in answer.stderr)
-    trial.primary.rmctl("config", "reset", "ssl")
+    named_problems.follow(trial.primary, "shared_parameter_error")
     not_named(cluster, standby, "server.crt")
     for node in cluster.data_nodes:
         for name in ("server.crt", "server.key"):

@@ -4,6 +4,7 @@ import contextlib
 import os
 import signal
 
+import named_problems
 from acks import acknowledged
 from disturbances import (Bystander, Disk, Pool, ProcessLimit, RunDirectories, client_session, dirty_pages,
                           hold_temporary_file, unplug, use_up_locks)
@@ -162,7 +163,7 @@ def switchover_is_not_undone(trial):
     new.start_daemon()
     cluster.wait_control(new)
     stays("the operator's choice", lambda: cluster.primary() is new, MOVES_S, 0.5)
-    says(trial, "an operator has chosen it")
+    named_problems.follow(new, "primary_keeps_fault")
     reload_with(old, None)
     trial.begin_load()
     trial.fault(now_us())
@@ -186,7 +187,7 @@ def slow_logins(stage, note):
         trial.load.stop()
         for node in cluster.data_nodes:
             set_parameter(node, f"post_auth_delay = {LOGIN_S}")
-        says(trial, "raftmgrd's login takes")
+        named_problems.wait(trial.cluster, "own_login_slow")
         begun_us = old.host.kill()
         cluster.wait_primary(not_node=old)
         old.boot()

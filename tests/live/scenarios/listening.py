@@ -2,6 +2,7 @@
 
 import os
 
+import named_problems
 from patience import Patience
 from shell import Failure, now_us, stays, wait_for
 from trial import scenario
@@ -123,7 +124,8 @@ def firewall_refuses_the_daemon(trial):
                         "iif lo tcp dport 5432 tcp flags syn reject with tcp reset; }\n}\n")
     primary.sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'repmgr'"
                 " AND backend_type = 'client backend'")
-    wait_told(primary, "The cluster accepts writes", "refuses new connections of raftmgrd")
+    named_problems.wait(primary, "own_login_fails")
+    wait_told(primary, "The cluster accepts writes")
     stays("the server", lambda: primary.postmaster() == before, 13)
     trial.writes_again()
     primary.host.heal()

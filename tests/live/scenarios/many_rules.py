@@ -2,6 +2,7 @@
 
 import os
 
+import named_problems
 from scenarios.hba import BARE, RULE, WAIT_S, logs_in, rules_of
 from shell import Failure, stays, wait_for, write_file
 from trial import scenario
@@ -60,7 +61,7 @@ def many_rules(stage, note):
     expect_refused(first, lines + [f"hba = '{rule.replace('shop', 'mall')}'" for rule in RULES[:200]], "64 KiB")
     first.rmctl("hba", "remove", RULE)
     removal_is_quiet(second)
-    if "more rules" in first.status_text() or first.rmctl("status", check=False).returncode != 0:
+    if "hba_not_compared" in named_problems.names(first) or first.rmctl("status", check=False).returncode != 0:
         raise Failure(f"status: {first.status_text()}")
     note("refused")
 

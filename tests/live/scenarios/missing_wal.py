@@ -3,6 +3,7 @@
 import os
 from pathlib import Path
 
+import named_problems
 from patience import STANDBY_HELD
 from scenarios.archives import ARCHIVE_S, COUNT, Archive, pending
 from scenarios.directories import SmallDisks
@@ -136,7 +137,8 @@ def gap_after_rewind(stage, note, limited=False):
     remove_unheld_wal(second, [first])
     if removed := set(lost) - segments(first):
         raise Failure(f"{first.name} has removed {sorted(removed)}")
-    says(second, f"{first.name} has WAL for it", "that the archive lacks")
+    named_problems.wait(second, "archive_gap", quotes=[first.name])
+    named_problems.wait(second, "archive_wal_held", first)
     note("kept")
     rules.write_bytes(allowed)
     first.sql("SELECT pg_reload_conf()")

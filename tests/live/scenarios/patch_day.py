@@ -6,6 +6,7 @@ import re
 import shutil
 from pathlib import Path
 
+import named_problems
 from acks import Load, lost_rows
 from checks import expect, hold
 from disturbances import client_session
@@ -144,7 +145,7 @@ def patch_day_by_hand(stage, note):
     commands = re.findall(r"^ +rmctl ((?:restart|node) ?.*)", shown, re.M)
     if commands != ["restart --pending"]:
         raise Failure(f"status should advise one rolling restart: {shown}")
-    primary.rmctl(*commands[0].split(), timeout_s=WAIT_S)
+    named_problems.follow(primary, "library_broken")
     check_end(cluster, load, note, moved=True)
 
 

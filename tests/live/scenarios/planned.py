@@ -2,8 +2,9 @@
 
 import signal
 
+import named_problems
 from place import process_state
-from scenarios.settings import first_line, named, not_named
+from scenarios.settings import first_line, named
 from shell import Failure, now_us, wait_for
 from trial import BOTH, scenario
 
@@ -88,11 +89,11 @@ def switchover_not_admitted(trial):
     refused = target.rmctl("propose-switchover", "--to", target.name, check=False, timeout_s=SWITCHOVER_S)
     if refused.returncode == 0 or "could not stream" not in refused.stderr:
         raise Failure(f"the switchover was not refused: {refused.stderr}")
-    named(trial.cluster, trial.primary, f"could not stream from {target.name}", "pg_hba.conf", deadline_s=TRIED_S)
+    named_problems.wait(trial.cluster, "could_not_follow", trial.primary, TRIED_S, quotes=[target.name, "pg_hba.conf"])
     trial.no_failover()
     correct()
     target.sql("SELECT pg_reload_conf()")
-    not_named(trial.cluster, trial.primary, "could not stream")
+    named_problems.wait_gone(trial.cluster, "could_not_follow", trial.primary)
     target.rmctl("propose-switchover", "--to", target.name, timeout_s=SWITCHOVER_S)
 
 
@@ -111,7 +112,7 @@ def switchover_without_slots(trial):
     if refused.returncode == 0 or "max_replication_slots" not in refused.stderr:
         raise Failure(f"the switchover was not refused: {refused.stderr}")
     target.sql("SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots")
-    not_named(trial.cluster, target, "could not accept all standbys")
+    named_problems.wait_gone(trial.cluster, "too_few_senders", target)
     trial.no_failover()
 
 

@@ -10,6 +10,7 @@ import threading
 import zoneinfo
 
 import manual
+import named_problems
 from checks import expect
 from restoring import (ARCHIVE_S, BARE, RESTORE_S, ArchivingCluster, check_marks, checksums, commit, look, make_marks, mark,
                        marks, new_cluster, restore)
@@ -21,7 +22,6 @@ from trial import scenario
 from wal import is_well, mounted, switch_to
 
 MB = 1 << 20
-PROBLEM = "the last restore test has failed"
 ZONE = "America/New_York"
 
 
@@ -388,7 +388,8 @@ def restore_drill(stage, note):
         status = primary.rmctl("status", check=False)
         if status.returncode == 0 or primary.status()["drill"]["passed"] or not re.search("drill_failed.* 1", metrics()):
             raise Failure(f"the failed drill does not show: {status.stdout}")
-        expect(" ".join(status.stdout.split()), PROBLEM)
+        expect(status.stdout, "rmctl restore --drill")
+        named_problems.wait(cluster, "restore_test_failed")
 
     def passes():
         expect(restore(primary, *drill, "--amcheck"), backup, "pg_amcheck has found no fault", "has passed")
@@ -441,6 +442,6 @@ def restore_drill(stage, note):
         restore(primary, "--to", "latest", "--backup", backup)
         sees(primary, "a unindexed")
         expect(restore(primary, *drill, check=False), "is open")
-        expect(primary.status_text(), PROBLEM)
+        named_problems.wait(primary, "restore_test_failed")
     each_case(primary, note, untested, passes, backups_are_gone, hole_that_the_node_could_fill, damaged_newest, wrong_index,
               gives_way, passes)

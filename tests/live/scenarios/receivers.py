@@ -6,6 +6,7 @@ import re
 import signal
 
 import manual
+import named_problems
 from patience import WRITES_ALONE
 from scenarios.archives import COUNT, check_copy
 from shell import Failure, wait_for, write_file
@@ -161,7 +162,7 @@ def strand(cluster, receiver, lose):
 
 def resume(receiver, primary):
     """Runs the repair that status names, and returns its arguments."""
-    says(primary, f"no program has used the slot {SLOT}")
+    named_problems.wait(primary, "slot_stranded", quotes=[SLOT])
     status = " ".join(primary.status_text().split())
     repair = manual.rmctl_words("Barman or pg_receivewal is stuck",
                                 {"barman@backup1:/var/lib/barman/main": receiver.folder}, "reference/archive-repair.md")

@@ -6,6 +6,7 @@ import re
 import shutil
 import signal
 
+import named_problems
 from cluster import bindirs, server_major
 from shell import Failure, now_us, wait_for, write_file
 from trial import scenario
@@ -286,9 +287,7 @@ def old_state_restored(trial):
         node.host.kill()
     node.host.run(["sh", "-c", "rm -r state && mv backup state"])
     node.boot()
-    wait_for("status to name the old copy",
-             lambda: "is an old copy" in " ".join(node.rmctl("status", check=False).stdout.split()), REFUSE_S)
-    node.rmctl("standby", "register", "--force", timeout_s=90)
+    named_problems.follow(node, "state_outdated")
     trial.no_failover()
 
 

@@ -3,12 +3,16 @@
 import os
 import shutil
 
+import named_problems
 from scenarios.archives import ARCHIVE_S, Archive, lose, pending
 from scenarios.receivers import Barman
-from scenarios.settings import problems
 from shell import Failure, stays, wait_for, write_file
 from trial import scenario
 from wal import BARE, is_well, remove_unheld_wal, says, switch_to, write_segments
+
+
+def is_refused(asked, file):
+    return any(row["name"] == "archive_refuses_file" and file in row["text"] for row in named_problems.rows(asked))
 
 
 def leave_copies(archive, primary):
@@ -25,7 +29,7 @@ def leave_copies(archive, primary):
 def await_doubt(cluster, primary, name):
     def doubted():
         write_segments(primary, 1)
-        return f"the archive refuses {name}" in problems(cluster, primary)
+        return is_refused(cluster, name)
     wait_for(f"status to name {name}", doubted, ARCHIVE_S, 2)
 
 
@@ -90,7 +94,7 @@ def refuse_words(primary, standby):
         done = node.rmctl("archive", "confirm-backup", *words, check=False)
         if said not in done.stderr or (done.returncode == 0) != ("--dry-run" in words):
             raise Failure(f"{words}: status {done.returncode}, {done.stderr}")
-    says(primary, "the archive refuses")
+    named_problems.wait(primary, "archive_refuses_file")
 
 
 @scenario(durability=(), bare=BARE)
@@ -110,7 +114,7 @@ def archive_doubt_lasts(stage, note):
     first.boot()
     cluster.wait_settled(90)
     archive.back_up(second, "test-copy")
-    stays("the warning", lambda: f"the archive refuses {half}" in second.status_text(), 4, 0.5)
+    stays("the warning", lambda: is_refused(second, half), 4, 0.5)
     refuse_words(second, first)
     note("cloned")
 
@@ -119,7 +123,8 @@ def archive_doubt_lasts(stage, note):
     remove_unheld_wal(first, [second])
     if os.path.exists(os.path.join(second.data, "pg_wal", half)):
         raise Failure("the standby's pg_wal was to lose the segment")
-    says(first, f"the archive refuses {half}", f"has a whole copy of {half}", f'"rmctl switchover {second.name}"')
+    named_problems.wait(first, "archive_refuses_file", quotes=[half])
+    named_problems.wait(first, "archive_file_on_standby", quotes=[half, f"rmctl switchover {second.name}"])
     switch_to(cluster, second)
     says(second, f'"rmctl archive repair DIRECTORY --take-out {half}"')
     second.rmctl("archive", "repair", archive.folder, "--take-out", half)

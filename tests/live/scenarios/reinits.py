@@ -4,6 +4,7 @@ import glob
 import os
 import signal
 
+import named_problems
 from checks import hold
 from programs import Programs
 from shell import now_us, run, wait_for, write_file
@@ -126,7 +127,7 @@ def reinit_states(trial):
     primary.boot()
     needs_reinit(cluster, primary)
     refused(witness, "only copy would be deleted", "node", "reinit", primary.name, "--discard-old-data")
-    witness.rmctl("node", "reinit", primary.name, timeout_s=COPY_S)
+    named_problems.follow(witness, "standby_diverged")
     hold("the diverged data is kept", len(old_data(primary)) == 1)
     cluster.wait_settled()
 

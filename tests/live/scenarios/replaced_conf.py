@@ -8,6 +8,7 @@ import re
 import signal
 import subprocess
 
+import named_problems
 from cluster import Cluster
 from releases import FORMAT_3, TODAY, MixedCluster
 from scenarios.hands import log_lines
@@ -215,8 +216,7 @@ def replaced_in_every_way(stage, _note, kind=Cluster):
             replace(node, text)
             reload(node)
         watch.check(way)
-    wait_for("the notes", lambda: all(words in first.status_text() for words in (
-        "cannot write its include lines", "synchronous_commit in its postgresql.conf has no effect")), PATIENCE_S, 0.3)
+    wait_for("the notes", lambda: {"includes_missing", "synchronous_commit_ignored"} <= named_problems.names(first), PATIENCE_S, 0.3)
     share(cluster, "work_mem", "6MB")
     second.rmctl("propose-switchover", "--to", second.name, timeout_s=90)
     if cluster.wait_settled() is not second:

@@ -2,6 +2,7 @@
 
 import os
 
+import named_problems
 from scenarios.hands import log_lines
 from scenarios.repmgr_client import client
 from shell import Failure, now_us, wait_for, write_file
@@ -192,7 +193,7 @@ def found_without_checksums(stage):
     said = " ".join(cluster.begin(first).split())
     if "pg_rewind cannot repair the node" not in said:
         raise Failure(f"primary register does not warn: {said}")
-    named(cluster, first, "pg_rewind could not repair it")
+    named_problems.wait(cluster, "hints_not_active", first)
     if not first.status()["members"][0]["restart"]:
         raise Failure('"rmctl restart --all" would leave out a node whose problem asks for a restart')
     for node in cluster.nodes[1:]:
@@ -208,7 +209,7 @@ def no_checksums(stage, note):
     trial = Trial(cluster, "quorum", note)
     try:
         node = trial.primary
-        named(cluster, node, "pg_rewind could not repair it", "rmctl restart")
+        named_problems.wait(cluster, "hints_not_active", node, command=True)
         node.write_alone("CREATE TABLE own AS SELECT 1", database="app")
         trial.fault(node.host.kill())
         trial.failover()

@@ -3,6 +3,7 @@
 import contextlib
 import signal
 
+import named_problems
 from disturbances import Bystander, Disk, client_session, stand_still, suspend, unplug
 from patience import Patience
 from scenarios.directories import trial_on
@@ -163,7 +164,7 @@ def silence_is_told(trial):
         primary.host.freeze()
         lasts(trial, primary.host.thaw, 1.9)
     for node in (primary, witness):
-        wait_says(node, "status", "the primary's host sent no heartbeat for ")
+        named_problems.wait(node, "near_timeout")
     silence = primary.ask("status")["silence"]
     if not 1900 <= silence["longest_ms"] < silence["limit_ms"] == 3000:
         raise Failure(f"status shows {silence}")

@@ -2,13 +2,14 @@
 
 import os
 
+import named_problems
 from scenarios.ranks import flushed_by
 from shell import Failure, now_us, wait_for
 from trial import scenario
 
 SWITCHOVER_S = 90
 ONE_WAY_MS = 150
-AWAY = "too few standbys at other locations"
+AWAY = "no_remote_synchronous"
 
 
 def wait_confirmed_by(cluster, nodes):
@@ -64,7 +65,7 @@ def other_site_away(trial):
     trial.writes_again()
     trial.outage_below(10_000_000)
     wait_confirmed_by(trial.cluster, [near])
-    if AWAY not in near.status_text():
+    if AWAY not in named_problems.names(near):
         raise Failure(f"status does not warn: {near.status_text()}")
     refused = near.rmctl("propose-switchover", "--to-location", "south", check=False)
     if refused.returncode == 0 or far[0].name not in refused.stderr:
@@ -73,7 +74,7 @@ def other_site_away(trial):
         node.host.link(True)
     wait_confirmed_by(trial.cluster, far)
     trial.cluster.wait_settled()
-    if AWAY in near.status_text():
+    if AWAY in named_problems.names(near):
         raise Failure(f"status still warns: {near.status_text()}")
     near.rmctl("propose-switchover", "--to-location", "south", timeout_s=SWITCHOVER_S)
     winner = trial.cluster.wait_settled()

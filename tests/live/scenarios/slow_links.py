@@ -2,6 +2,7 @@
 
 import signal
 
+import named_problems
 from scenarios.claims import IDLE, SHOWN_S, SURVIVABLE, all_say, resume_load
 from scenarios.new_clients import HTTP, primary_check
 from scenarios.routes import HAPROXY, example
@@ -30,13 +31,13 @@ def standby_is_behind(trial):
     seen = []
 
     def ended():
-        seen.append((primary_check(primary), primary.status_text()))
+        seen.append((primary_check(primary), named_problems.names(primary)))
         return load.poll() is not None
     wait_for("the end of the load", ended, 3 * SHOWN_S, 0.5)
     repair()
     if wrong := [row for row in seen if row[0] != "200"]:
         raise Failure(f"{len(wrong)} of {len(seen)} checks have failed: {wrong[0]}")
-    if not any("standbys are behind" in shown for _, shown in seen):
+    if not any("commits_slow" in shown for _, shown in seen):
         raise Failure(f"status does not explain the wait: {seen[len(seen) // 2]}")
     trial.fault(now_us())
     trial.no_failover()

@@ -6,7 +6,8 @@ import shutil
 from pathlib import Path
 
 import restoring
-from checks import hold, wait_says
+import named_problems
+from checks import hold
 from cluster import server_major
 from scenarios.hands import log_lines
 from scenarios.volumes import (OWN_CLUSTER, PATIENCE_S, VolumesCluster, copy_of, follow, identity, refused, stamps,
@@ -230,7 +231,7 @@ def tablespace_replayed_again(stage, _note):
         stays("the standby", lambda: second.value("TABLE kept"), 3, 0.5)
     first.sql("DROP TABLE kept")
     first.sql("DROP TABLESPACE space", timeout_s=PATIENCE_S)
-    wait_says(second, "an empty tablespace is missing")
+    named_problems.wait(second, "volume_repairable")
     check_no_alarm(cluster)
 
 

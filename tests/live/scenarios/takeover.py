@@ -5,6 +5,7 @@ import json
 import re
 import signal
 
+import named_problems
 from checks import expect
 from scenarios.keys import DAEMONS_ONLY
 from scenarios.majority import PROMOTE_S, REGISTER_S, go_on_alone, take_back_code
@@ -172,4 +173,4 @@ def untrusted_is_too_far_ahead(trial):
         expect(words_of(node, "status"), "cannot elect a Raft leader", "rmctl standby promote")
     go_on_alone(standby)
     primary.boot()
-    standby.rmctl("member", "take-back", f"--confirm={take_back_code(standby, [primary])}", timeout_s=REGISTER_S)
+    named_problems.follow(standby, "nodes_returned")

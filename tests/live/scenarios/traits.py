@@ -3,7 +3,7 @@
 import os
 import shutil
 
-from scenarios.settings import named
+import named_problems
 from shell import Failure, run, wait_for, write_file
 from trial import scenario
 from wal import is_well, new_cluster, says, switch_to
@@ -68,7 +68,7 @@ def notes_before_a_change(stage, note):
     first.host.run(["prlimit", "--pid", str(first.daemon.pid), "--nofile=500:"])
     warns(second, "LimitNOFILE")
     switch_to(cluster, second)
-    says(second, "vacuumdb --all --analyze-only")
+    named_problems.wait(second, "statistics_reset")
     second.sql("ANALYZE", database="app")
     falls_silent(second, "Notes:")
 
@@ -125,7 +125,8 @@ def unlike_standby(stage, note):
     restart_with(second, f"LD_PRELOAD = '{library}'")
     texts = ("would archive no WAL", "wal_level = logical", "another collation version (libc)")
     warns(second, *texts)
-    named(cluster, first, *texts)
+    for name in ("archiver_missing", "wal_level_differs", "collation_differs"):
+        named_problems.wait(cluster, name, first)
     note("named")
 
     alter_system(second, "RESET ALL")

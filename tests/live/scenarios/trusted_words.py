@@ -4,12 +4,13 @@ import os
 import re
 import shlex
 
+import named_problems
 from cluster import Cluster, pg_bindir, server_major
 from scenarios.cluster_settings import has
 from scenarios.fence_closed import found, start_other_server, without_lease
 from scenarios.fence_module import ANSWER_S, Session, stay_silent
 from scenarios.rights import SURVEY_S
-from scenarios.settings import first_line, named, not_named
+from scenarios.settings import first_line
 from scenarios.several_clusters import Machine
 from shell import Failure, run, stays, wait_for
 from trial import scenario
@@ -38,11 +39,14 @@ def advice_is_pasted(cluster, primary):
     primary.sql("SELECT pg_reload_conf()")
     paste(primary, "rmctl hba add ")
     has(primary.rmctl("hba", "list").stdout, rule)
-    not_named(cluster, primary, "lacks a rule")
+    named_problems.wait_gone(cluster, "hba_rule_missing")
+    first_line(primary, "host app alice all trust", "pg_hba.conf")
+    primary.sql("SELECT pg_reload_conf()")
+    named_problems.follow(primary, "hba_rule_missing")
     undo = first_line(primary, "host app bob all ldap ldapserver=localhost ldapbasedn=a ldapbinddn=b ldapbindpasswd=c",
                       "pg_hba.conf")
     primary.sql("SELECT pg_reload_conf()")
-    named(cluster, primary, "lacks a rule", "add it there")
+    named_problems.wait(cluster, "hba_differs", primary)
     if "hba add" in primary.status_text():
         raise Failure(f"a rule that is shown without its password has a command: {primary.status_text()}")
     undo()
@@ -60,9 +64,9 @@ def published_schema_is_kept(cluster, first, second):
                " GRANT ALL ON repmgr.voting_term TO repmgr")
     first.rmctl("switchover", first.name, timeout_s=WAIT_S)
     names_primary(first)
-    named(cluster, first, "schema repmgr", "replica identity", deadline_s=WAIT_S)
+    named_problems.wait(cluster, "schema_not_written", first, quotes=["replica identity"])
     first.sql("ALTER TABLE repmgr.voting_term REPLICA IDENTITY FULL")
-    not_named(cluster, first, "schema repmgr")
+    named_problems.wait_gone(cluster, "schema_not_written")
 
 
 def warnings_are_given(primary):

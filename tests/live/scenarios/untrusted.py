@@ -9,6 +9,7 @@ import shutil
 import signal
 import struct
 
+import named_problems
 from checks import expect
 from patience import Patience
 from scenarios.keys import (DAEMONS_ONLY, REGISTER_S, TOLD_S, Impostor, give_secret, invite, keys_of, lose_state, member_of,
@@ -263,7 +264,7 @@ def untrusted_hostile(trial):
     if "/by-the-witness" in json.dumps(primary.status()) or agreed() != before:
         raise Failure(f"the witness has changed {before} to {agreed()}, or named a server")
     hostile.call(standby, "stream", sends=raft_message(RESULT, 1 << 31, 0, 0, 0) * 100)
-    primary.rmctl("member", "remove", witness.name, timeout_s=REGISTER_S)
+    named_problems.follow(primary, "witness_misbehaves")
     if primary.status()["raft"]["term"] > 100000:
         raise Failure("the witness has used up terms")
     cluster.nodes.remove(witness)
@@ -299,10 +300,11 @@ def untrusted_breaks_its_vote(stage, _note):
     for _ in range(2):
         primary.host.kill()
         primary.boot()
-        wait_for("status to tell", lambda: "may have acknowledged commits" in primary.status_text(), REGISTER_S)
+        named_problems.wait(primary, "standby_keeps_data")
         wait_for("the commit to be readable", lambda: primary.value("SELECT * FROM alone") == "7", TOLD_S)
     wait_event(primary, "witness.split")
-    expect(standby.status_text(), "has broken its vote", f"rmctl member remove {witness.name}", "rmctl node reinit n1")
+    named_problems.wait(standby, "witness_misbehaves")
+    expect(standby.status_text(), f"rmctl member remove {witness.name}", "rmctl node reinit n1")
     standby.rmctl("node", "reinit", primary.name, timeout_s=2 * REGISTER_S)
     cluster.wait_settled()
-    wait_for("the problem to end", lambda: "has broken its vote" not in standby.status_text(), TOLD_S)
+    named_problems.wait_gone(standby, "witness_misbehaves")

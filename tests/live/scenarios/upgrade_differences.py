@@ -14,6 +14,7 @@ import time
 import gates
 import majors
 import restoring
+import named_problems
 from acks import Load, longest_gap, lost_rows, wait_caught_up
 from checks import expect, hold
 from cluster import bindir_of_major
@@ -22,7 +23,7 @@ from restoring import BARE, ArchivingCluster, mark
 from scenarios.major_upgrade import needs
 from shell import Failure, ms, now_us, wait_for, write_file
 from trial import scenario
-from wal import SmallWalCluster, says
+from wal import SmallWalCluster
 
 WAIT_S = 120
 SLOW_CONSUMER_S = 4  # longer than a switchover waits for one
@@ -464,7 +465,7 @@ def old_data_blocks_rewind(stage, _note):
     subprocess.run(["mount", "--bind", standby.data, standby.data], check=True)
     try:
         cluster.primary().rmctl("node", "reinit", standby.name, timeout_s=WAIT_S)
-        says(standby, "pg_rewind could not repair it", f"rmctl node cleanup {standby.name}")
+        named_problems.wait(standby, "old_data_inside", quotes=[f"rmctl node cleanup {standby.name}"])
         hold("status ends with an error", standby.rmctl("status", check=False).returncode != 0)
         standby.rmctl("node", "cleanup", standby.name, "--force", timeout_s=WAIT_S)
         wait_caught_up(cluster, [standby])

@@ -1,5 +1,6 @@
 """Upgrades of clusters of format 2, with their fence module and the timelines that they have skipped."""
 
+import named_problems
 from checks import wait_says
 from patience import EARLY_RELEASE
 from releases import FORMAT_2, NEWEST, PATIENCE_S, TODAY, MixedCluster, agreed_facts, check_kept
@@ -9,7 +10,6 @@ from shell import Failure, now_us, stays, wait_for
 from streamed import BarmanBackup, StreamedBackup
 from trial import scenario
 
-OLD_MODULE = "the fence module of version 0.2.0"
 GAP = "rmctl archive repair"
 
 
@@ -91,7 +91,7 @@ def upgrade_2_rolling(stage, note):
     cluster.fail_over()  # to a server with the old module
     if timeline(cluster) != before + 1:
         raise Failure(f"timeline {timeline(cluster)} has followed {before}")
-    wait_says(cluster.primary(), OLD_MODULE)
+    named_problems.wait(cluster.primary(), "module_outdated")
     load_new_module(cluster)
     check_restore(cluster, backup, note)
 

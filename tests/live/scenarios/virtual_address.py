@@ -3,6 +3,7 @@
 import os
 import signal
 
+import named_problems
 from acks import longest_gap, lost_rows
 from scenarios.planned import SWITCHOVER_S
 from scenarios.routes import VIRTUAL, Application, address_dsn, listen_everywhere
@@ -119,7 +120,7 @@ def address_hindered(trial):
     says(standby, f"{cannot} raftmgr-address does not answer", primary)
     holder = start_holder(standby)
     says(standby, f"{cannot} PostgreSQL does not listen at {VIRTUAL}")
-    says(standby, f"{primary.name} lacks the virtual address {VIRTUAL}", primary)
+    named_problems.wait(primary, "virtual_address_missing", standby, quotes=[primary.name, VIRTUAL])
     with open(f"/proc/{holder.pid}/status", encoding="ascii") as file:
         facts = dict(line.split()[:2] for line in file if len(line.split()) > 1)
     if facts["Uid:"] == "0" or facts["CapPrm:"] != CAPABILITIES:

@@ -542,11 +542,18 @@ def can_hand_over(text: str) -> bool:
     return status["primary"]["node_id"] == status["node"]["node_id"] and any(row["rank"] for row in status["candidates"])
 
 
+def is_restart(status: Json, text: str) -> bool:
+    """This problem only asks for a restart. Releases up to 0.5.0 give their problems no names."""
+    if "named_problems" not in status:
+        return "needs a restart" in text
+    return any(row["text"] == text and row["name"] in ("restart_pending", "library_broken") for row in status["named_problems"])
+
+
 def problems(result: Json, restarts: bool) -> list[str]:
     """What `rmctl status --json` names. A restart that the operator has kept for later is left out."""
     name, status = result["item"]["cluster"], json.loads(result["stdout"] or "{}")
     texts = status["problems"] + [f"{row['node_name']}: {text}" for row in status["members"] for text in row["problems"]
-                                  if restarts or "needs a restart" not in text] if status else ["raftmgrd gives no status"]
+                                  if restarts or not is_restart(status, text)] if status else ["raftmgrd gives no status"]
     if status and not status["writable"]:
         texts.append("it accepts no writes")
     return [harmless(f"{name}: {text}") for text in texts]

@@ -1,0 +1,72 @@
+/* offers.c - see offers.h. */
+#include "core/operate/offers.h"
+
+#include "core/operate/conditions.h"
+#include "core/operate/reinit.h"
+#include "core/operate/restart.h"
+
+static const char *offer_judge_restart(const struct sight *sight, const struct member *member)
+{
+    static const char *const conditions[] = {
+        [RESTART_IS_SILENT] = "the node answers",
+        [RESTART_IS_DOWN] = "its PostgreSQL is running",
+        [RESTART_IN_OPERATION] = "the failover or switchover has ended",
+        [RESTART_HAS_TROUBLE] = "its other problems are repaired",
+    };
+
+    return conditions[restart_find_obstacle(sight->cluster, sight_recent(sight, member))];
+}
+
+static const char *offer_judge_reinit(const struct sight *sight, const struct member *member)
+{
+    const struct report *report = sight_recent(sight, member);
+    struct command command;
+
+    if (!report)
+        return "the node answers";
+    if (sight->cluster->format < command_since(COMMAND_REINIT))
+        return "all members are upgraded";
+    if (reinit_is_open(&member->reinit) || report->acting == ACT_CLONE)
+        return "the present attempt has ended without success";
+    if (report->no_stream == PROBLEM_REBUILD_FAILED)
+        return "another copy can help";
+    enum reinit_obstacle obstacle =
+        reinit_prepare(sight, member, (struct reinit){ .task = REINIT_CLONE }, false, &command);
+    if (obstacle != REINIT_MAY_BEGIN)
+        return obstacle == REINIT_STOPS_COMMITS ? "commits do not depend on it" : "another node runs as the primary";
+    if (member_keeps_commits(member) || reinit_needs_code(sight, member, REINIT_CLONE, false))
+        return "the primary is known to have all commits of this node";
+    return NULL;
+}
+
+bool offer_may_switch_to(const struct sight *sight, const struct member *to)
+{
+    struct conditions conditions;
+
+    if (!cluster_member(sight->cluster, sight->cluster->primary.node_id) ||
+        to->node_id == sight->cluster->primary.node_id)
+        return false;
+    conditions_check(sight, to, false, &conditions);
+    return conditions.failed == 0;
+}
+
+static const char *offer_judge_switchover(const struct sight *sight)
+{
+    for (uint32_t i = 0; i < sight->cluster->member_count; i++)
+        if (offer_may_switch_to(sight, &sight->cluster->members[i]))
+            return NULL;
+    return "a switchover is possible";
+}
+
+const char *offer_find_obstacle(const struct sight *sight, enum problem_offer offer, const struct member *about)
+{
+    if (offer == OFFER_NONE || offer == OFFER_LOCAL)
+        return NULL;
+    if (!sight->node->hello || sight_isolated_us(sight) != 0)
+        return "this node reaches a majority";
+    if (offer == OFFER_RESTART)
+        return offer_judge_restart(sight, about);
+    if (offer == OFFER_REINIT)
+        return offer_judge_reinit(sight, about);
+    return offer == OFFER_SWITCHOVER ? offer_judge_switchover(sight) : NULL;
+}

@@ -1,0 +1,14 @@
+/* restart.c - see restart.h. */
+#include "core/operate/restart.h"
+
+enum restart_obstacle restart_find_obstacle(const struct cluster *cluster, const struct report *report)
+{
+    if (!report)
+        return RESTART_IS_SILENT;
+    if (report->pg_state != PG_PRIMARY && report->pg_state != PG_STANDBY)
+        return RESTART_IS_DOWN;
+    if (cluster->operation.kind != OPERATION_NONE)
+        return RESTART_IN_OPERATION;
+    return report->trouble != TROUBLE_NONE && report->trouble != TROUBLE_UNHEARD ? RESTART_HAS_TROUBLE
+                                                                                 : RESTART_MAY_BEGIN;
+}
