@@ -15,12 +15,15 @@ static bool no_stream_keeps_failing(const struct node_view *view, enum act_kind 
 /* The standby is on its way, unless the same step fails again and again. */
 static enum problem_name no_stream_judge_attempts(const struct node_view *view, int64_t now_us)
 {
-    /* A primary that takes no connection, or a full disk, would stop a clone as well. */
+    const enum err_code code = (enum err_code)(-view->failed_code);
+    /* These would stop a clone as well. */
+    bool is_outside = code == ERR_DB_CONN || code == ERR_NO_SPACE || code == ERR_TIMEOUT || code == ERR_SYSTEM;
+
     if (no_stream_keeps_failing(view, ACT_REWIND, now_us))
-        return view->failed_code == -(int)ERR_REJOIN ? PROBLEM_STANDBY_NOT_REWOUND : PROBLEM_STANDBY_BLOCKED;
-    if (no_stream_keeps_failing(view, ACT_CLONE, now_us) || no_stream_keeps_failing(view, ACT_START_STANDBY, now_us))
-        return PROBLEM_STANDBY_BLOCKED;
-    return PROBLEM_STANDBY_REJOINING;
+        return is_outside ? PROBLEM_STANDBY_BLOCKED : PROBLEM_STANDBY_NOT_REWOUND;
+    if (no_stream_keeps_failing(view, ACT_START_STANDBY, now_us))
+        return code == ERR_CORRUPT ? PROBLEM_STANDBY_WITHOUT_DATA : PROBLEM_STANDBY_BLOCKED;
+    return no_stream_keeps_failing(view, ACT_CLONE, now_us) ? PROBLEM_STANDBY_BLOCKED : PROBLEM_STANDBY_REJOINING;
 }
 
 static enum problem_name no_stream_name_reason(const struct node_view *view, enum why why, int64_t now_us)

@@ -201,7 +201,7 @@ static void standby_explain_start(struct node_turn *turn)
     if (broken)
         node_because(turn, WHY_STANDBY_BROKEN, standby_advise_repair(turn->view));
     else if (turn->view->failed_kind == ACT_START_STANDBY && turn->view->failed_count > REPAIR_TRIES)
-        node_because(turn, WHY_STANDBY_START, "its server does not start: correct the cause that its error names");
+        node_because(turn, WHY_STANDBY_START, "its server fails at each start, with the error that status shows");
     else
         node_because(turn, WHY_STANDBY_START, NULL);
 }

@@ -23,6 +23,7 @@
 #include "pg/actions/start.h"
 #include "pg/connections/postmaster.h"
 #include "pg/connections/programs.h"
+#include "pg/files/data_directory.h"
 #include "pg/files/data_place.h"
 #include "pg/files/foreign_timeline.h"
 #include "pg/files/last_start.h"
@@ -445,7 +446,9 @@ static int start_server_ended(struct action *action, struct err *err)
     if (low)
         return err_set(err, ERR_COMMAND, "%s is too low for the data: raise it in postgresql.conf on this node (%s)",
                        low, reason + used);
-    return err_set(err, ERR_COMMAND, "the server ended: %s", reason);
+    /* By this code, status knows that a new copy would help. */
+    return err_set(err, data_directory_is_incomplete(action->config->data_directory) ? ERR_CORRUPT : ERR_COMMAND,
+                   "the server ended: %s", reason);
 }
 
 /* Puts standby.signal back once the server has passed the point where it looks for the file. */

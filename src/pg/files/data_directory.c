@@ -2,6 +2,8 @@
  * data_directory.h. */
 #include "pg/files/data_directory.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -123,4 +125,17 @@ int data_directory_check_wal(const char *data_directory, struct err *err)
     return empty && linked && !file_exists(path_of("%s/backup_label", data_directory).text)
                ? err_set(err, ERR_SYSTEM, "the WAL folder '%s' is empty (is its disk mounted?)", folder)
                : 0;
+}
+
+bool data_directory_is_incomplete(const char *data_directory)
+{
+    static const char *const needed[] = { "PG_VERSION",  "base",        "pg_logical", "pg_multixact", "pg_notify",
+                                          "pg_replslot", "pg_subtrans", "pg_tblspc",  "pg_twophase",  "pg_xact" };
+    char version[16] = "";
+
+    for (size_t i = 0; i < ARRAY_LEN(needed); i++)
+        if (access(path_of("%s/%s", data_directory, needed[i]).text, F_OK) < 0 && errno == ENOENT)
+            return true;
+    return file_read_start(AT_FDCWD, path_of("%s/PG_VERSION", data_directory).text, version, sizeof version) >= 0 &&
+           strspn(version, "0123456789") == 0;
 }

@@ -30,4 +30,7 @@ void data_directory_adapt_modes(const char *data_directory);
 /* ERR_SYSTEM, with the folder's name, if pg_wal cannot be opened, or is a link to a bare mount point. */
 int data_directory_check_wal(const char *data_directory, struct err *err);
 
+/* PG_VERSION or a directory that PostgreSQL needs for its start is certainly lost. An unreadable one does not count. */
+bool data_directory_is_incomplete(const char *data_directory);
+
 #endif
