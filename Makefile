@@ -303,8 +303,9 @@ agreements: ## limits.md, the rpm, the nightly workflow and tests/live/folders.t
 	@tests/live/folders.py
 	@tests/lint/agreements.py
 
-advice: $(BUILD)/bin/rmctl ## each command that raftmgr advises can be pasted into a shell
+advice: $(BUILD)/bin/rmctl ## each advised command can be pasted and has a test; no code searches a message of raftmgr
 	@tests/lint/advice.py
+	@tests/lint/problem_names.py
 
 limits: ## files stay readable: lengths of files and lines
 	@awk -f tests/lint/limits.awk $(C_FILES) $(HEADERS)

@@ -1,0 +1,79 @@
+#!/usr/bin/python3 -B
+"""Holds the table of problems against the source and the tests, and finds code that searches raftmgr's own messages.
+
+A search is suspect if it looks into a message, or if it looks for words that the source also prints. searches.txt lists
+those that are allowed, with the reason.
+"""
+
+import pathlib
+import re
+import sys
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+STRING = r'"(?:\\.|[^"\\])*"'
+ARGUMENT = rf'(?:{STRING}|[^,()"]|\((?:{STRING}|[^()"])*\))+'
+SEARCH = re.compile(rf"\b(strstr|strcasestr|strncmp|strcmp)\(({ARGUMENT}),\s*({ARGUMENT})")
+MESSAGE = re.compile(r"problem|waiting\b|reason|refusals|failure|\bnote$|\bcause\b|\b(err|was|why)(->|\.)text")
+CONSTANT = re.compile(r'"|\b[A-Z]{2}[A-Z_]+\b|why_text')
+SCRIPT_SEARCH = re.compile(r"""(?:grep(?: -\w+)* |re\.\w+\(r)["']([^"']+)["']|["']([^"']+)["'] (?:not )?in """)
+OLDER = "src/core/older_problems.c"
+
+
+def read(*patterns):
+    """The texts of the files that match, by their paths."""
+    return {str(path.relative_to(ROOT)): path.read_text("utf-8", "replace") for pattern in patterns
+            for path in sorted(ROOT.glob(pattern)) if path.is_file() and path.suffix not in (".md", ".pyc")}
+
+
+def check_table(sources):
+    """Each row is raised, and each command has a check and a test that pastes it."""
+    offers = dict(re.findall(r'^PROBLEM\(\w+, "(\w+)", \w+, \w+, \w+, (\w+),', sources["src/core/problems.def"], re.M))
+    code = "".join(sources.values())
+    raised = set(re.findall(r"PROBLEM_(\w+)", code))
+    advised = set(re.findall(r"_advise\(\s*[^,]+,\s*PROBLEM_(\w+)", code))
+    calls = re.findall(r'named_problems\.(follow|wait|wait_gone)\([^,]+,\s*"(\w+)"', "".join(read("tests/live/**/*.py").values()))
+    for name, offer in offers.items():
+        if name.upper() not in raised:
+            yield f"{name}: no code raises this problem"
+        if offer == "NONE" and name.upper() in advised:
+            yield f"{name}: it comes with a command, so its row needs an offer other than NONE"
+        if offer != "NONE" and ("follow", name) not in calls:
+            yield f"{name}: no live test pastes its command with named_problems.follow()"
+    for name in sorted({name for _, name in calls} - set(offers)):
+        yield f"{name}: a test waits for it, but the table has no such row"
+
+
+def find_searches(sources):
+    """Yields the file and the sought text of each suspect search. A macro is followed by its value."""
+    code = "".join(text for path, text in sources.items() if path != OLDER)
+    macros = dict(re.findall(rf"#define (\w+)[\s\\]+({STRING})", code))
+    printed = re.sub(r'"\s+"', "", re.sub(rf"strlen\({STRING}\)|/\*.*?\*/", "", SEARCH.sub("", code), flags=re.S))
+
+    def is_own(words):
+        return re.search(r"[a-z]{2} [a-z]|rmctl ", words) and words in printed
+
+    for path, text in sources.items():
+        for function, within, sought in SEARCH.findall(text) if path != OLDER else ():
+            looks_into = MESSAGE.search(within) and (CONSTANT.search(sought) or function.endswith("str"))
+            if looks_into or (function != "strcmp" and is_own(macros.get(sought, sought).strip('"'))):
+                yield f"{path} {' '.join(sought.split())} {macros.get(sought, '')}".strip()
+    for path, text in read("packaging/**/*", "docs/examples/**/*", "src/**/*.sh").items():
+        for match in SCRIPT_SEARCH.finditer(text):
+            if is_own((match[1] or match[2]).strip("^$")):
+                yield f'{path} "{match[1] or match[2]}"'
+
+
+def main():
+    """Prints the faults."""
+    sources = read("src/**/*.[ch]", "src/**/*.def")
+    listed = {line for line in (ROOT / "tests/lint/searches.txt").read_text("utf-8").splitlines() if line and line[0] != "#"}
+    found = set(find_searches(sources))
+    faults = [*check_table(sources),
+              *(f"{one}: use a name or a code instead of searching a message (tests/lint/searches.txt)" for one in sorted(found - listed)),
+              *(f"{one}: searches.txt lists it, but the search or its words have changed" for one in sorted(listed - found))]
+    print("\n".join(faults) or f"problems: each command has a test, and {len(found)} searches have a reason")
+    return bool(faults)
+
+
+if __name__ == "__main__":
+    sys.exit(main())
