@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "core/assess/sync_set.h"
 #include "view/change.h"
+#include "view/parts.h"
 #include "view/silences.h"
 
 #define LOST_CLUSTER_US INT64_C(60000000)

@@ -178,27 +178,7 @@ const char *overview_waiting_for(const struct status_facts *facts, char ret_text
  * there. NULL: at any location. 0: none. */
 int32_t overview_next_primary(const struct overview *overview, const char *location);
 
-/* -- the parts, each in a file of its own ------------------------------------------------------------------------- */
-
-/* overview_members.c */
-void overview_add_members(struct overview *overview);
-void overview_add_lease(struct overview *overview);
-/* overview_outlook.c. The plan is what the Raft leader would decide now. */
-void overview_add_operation(struct overview *overview, const struct leader_plan *plan);
-void overview_add_candidates(struct overview *overview, const struct leader_plan *plan);
-/* overview_contact.c. Both add to the problems of one member; the second one is for a standby that gets no WAL. */
-void overview_add_contact(const struct status_facts *facts, const struct member *member, struct notes *list);
-void overview_add_no_stream(const struct status_facts *facts, const struct member *member, const struct report *report,
-                            struct notes *list);
-/* Without a majority: the addresses at which this node calls the missing members, and how to correct them. */
-void overview_add_failed_calls(const struct status_facts *facts, struct notes *list);
-/* overview_offers.c. It comes after everything that adds a problem or a note. */
-void overview_check_offers(struct overview *overview);
-/* overview_headline.c */
+/* The verdict on the cluster. */
 struct headline overview_headline(const struct overview *overview);
-/* overview_keys.c */
-void overview_add_keys(struct overview *overview);
-/* overview_upgrade.c */
-void overview_add_upgrade(struct overview *overview, const struct leader_plan *plan);
 
 #endif

@@ -1,5 +1,5 @@
 /* overview_contact.c - the problems of a member's Raft log, its links and its replication, each with a remedy. */
-#include "view/overview.h"
+#include "view/parts.h"
 
 #include "base/shell.h"
 

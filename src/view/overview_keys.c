@@ -1,5 +1,5 @@
 /* overview_keys.c - which members are known only by something that others have too, and what ends that. */
-#include "view/overview.h"
+#include "view/parts.h"
 
 #include "base/text.h"
 

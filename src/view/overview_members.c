@@ -1,5 +1,5 @@
 /* overview_members.c - the members, and the lease. See overview.h. */
-#include "view/overview.h"
+#include "view/parts.h"
 
 #include <stdlib.h>
 

@@ -1,5 +1,5 @@
 /* overview_offers.c - takes the commands out of the overview that would be refused at this moment. */
-#include "view/overview.h"
+#include "view/parts.h"
 
 #include "core/operate/offers.h"
 

@@ -3,7 +3,7 @@
  *
  * What an operation waits for is computed from the Raft leader's decision, see status_plan().
  */
-#include "view/overview.h"
+#include "view/parts.h"
 
 #include "base/shell.h"
 #include "base/text.h"

@@ -1,5 +1,5 @@
 /* overview_upgrade.c - which release each member runs, and what an upgrade of the format waits for. */
-#include "view/overview.h"
+#include "view/parts.h"
 
 #include "base/text.h"
 

@@ -1,0 +1,26 @@
+/* parts.h - the functions from which overview_make() builds the overview. */
+#ifndef RAFTMGR_VIEW_PARTS_H
+#define RAFTMGR_VIEW_PARTS_H
+
+#include "view/overview.h"
+
+/* overview_members.c */
+void overview_add_members(struct overview *overview);
+void overview_add_lease(struct overview *overview);
+/* overview_outlook.c. The plan is what the Raft leader would decide now. */
+void overview_add_operation(struct overview *overview, const struct leader_plan *plan);
+void overview_add_candidates(struct overview *overview, const struct leader_plan *plan);
+/* overview_contact.c. Both add to the problems of one member; the second one is for a standby that gets no WAL. */
+void overview_add_contact(const struct status_facts *facts, const struct member *member, struct notes *list);
+void overview_add_no_stream(const struct status_facts *facts, const struct member *member, const struct report *report,
+                            struct notes *list);
+/* Without a majority: the addresses at which this node calls the missing members, and how to correct them. */
+void overview_add_failed_calls(const struct status_facts *facts, struct notes *list);
+/* overview_offers.c. It comes after everything that adds a problem or a note. */
+void overview_check_offers(struct overview *overview);
+/* overview_keys.c */
+void overview_add_keys(struct overview *overview);
+/* overview_upgrade.c */
+void overview_add_upgrade(struct overview *overview, const struct leader_plan *plan);
+
+#endif
