@@ -29,6 +29,24 @@
         mode: "0755"
       when: raftmgr_steps | length > 0
 
+    - name: Let sshd close the sessions of dead peers
+      ansible.builtin.copy:
+        src: pgbackrest-sshd.conf
+        dest: /etc/ssh/sshd_config.d/raftmgr-pgbackrest.conf
+        mode: "0644"
+      when: raftmgr_steps | length > 0
+
+    # The marker is written after the reload, so the next run repeats a reload that was interrupted.
+    - name: Reload sshd
+      ansible.builtin.shell: |
+        set -e
+        cmp -s /etc/ssh/sshd_config.d/raftmgr-pgbackrest.conf /etc/pgbackrest/raftmgr/sshd.loaded && exit
+        systemctl try-reload-or-restart ssh.service
+        cp -v /etc/ssh/sshd_config.d/raftmgr-pgbackrest.conf /etc/pgbackrest/raftmgr/sshd.loaded
+      register: raftmgr_sshd_reload
+      changed_when: raftmgr_sshd_reload.stdout | length > 0
+      when: raftmgr_steps | length > 0
+
     - name: Trust the host keys of its peers
       ansible.builtin.lineinfile:
         path: /etc/pgbackrest/raftmgr/known_hosts
