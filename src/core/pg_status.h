@@ -139,6 +139,7 @@ struct pg_status {
     bool needs_wal;           /* STARTING, STOPPED: a rewound or restored server needs WAL to become consistent */
     bool in_backup;           /* STARTING, STOPPED: recovery has not reached the end of its backup or rewind */
     bool restore_hangs;       /* STARTING: one call of restore_command has run for a long time */
+    bool restore_broken;      /* restore_command cannot run, so it is not known which WAL the archive has */
     bool can_rewind_again;    /* ABSENT: a rewind was interrupted, and another one can follow */
     struct stored_wal stored; /* STOPPED, unless was_primary or needs_wal; STANDBY, unless it knows its end */
     struct lsn replayed;

@@ -19,6 +19,7 @@ struct server_details {
     int32_t walsenders;    /* in use */
     int32_t walsenders_max;
     int32_t slots_max;
+    bool fsync_off, full_page_writes_off;
     int64_t replay_age_ms; /* standby: time since the last replayed commit; -1: there was none */
     int64_t size_bytes;    /* of all databases; -1: not asked for, or the answer took too long */
     bool more_slots;       /* than there is room for */

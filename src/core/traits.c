@@ -161,8 +161,10 @@ void traits_list_rights(const struct traits *own, bool notes, struct problems *p
 
 void traits_list_own(const struct traits *own, bool primary, bool synchronous, struct problems *problems)
 {
+    risks_list_archive(&own->archive, problems);
     if (!own->known)
         return;
+    risks_list_settings(own->unsafe, problems);
     if (own->locale_error[0])
         problems_add(problems, PROBLEM_LOCALE_MISSING,
                      "lacks the locale of a database, so no client can connect to that one: install the locale (%s)",

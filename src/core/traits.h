@@ -10,6 +10,7 @@
 
 #include "core/ends.h"
 #include "core/problems.h"
+#include "core/risks.h"
 
 #define TRAITS_MAX 200
 #define TRAITS_NAMES_SIZE 112
@@ -60,6 +61,8 @@ struct traits {
     bool unanalyzed;                       /* primary: no ANALYZE has run since its promotion */
     struct lacking_rights rights;
     struct ends ends;
+    struct unsafe_settings unsafe;
+    struct archive_faults archive; /* valid even if the rest is not `known` */
 };
 
 /* What it tells the others. */

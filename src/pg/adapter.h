@@ -9,6 +9,7 @@
 #define RAFTMGR_PG_ADAPTER_H
 
 #include "pg/actions/action.h"
+#include "pg/archive_check.h"
 #include "pg/archive_proof.h"
 #include "pg/pg.h"
 #include "pg/status/probe.h"
@@ -23,7 +24,7 @@ struct schema_run {
     struct pg_schema *schema; /* ours while it runs */
 };
 
-enum aside { ASIDE_DETAILS, ASIDE_PROOF, ASIDE_SURVEY, ASIDE_UPSTREAM, ASIDE_PARAMETER, ASIDE_COUNT };
+enum aside { ASIDE_DETAILS, ASIDE_PROOF, ASIDE_SURVEY, ASIDE_UPSTREAM, ASIDE_PARAMETER, ASIDE_ARCHIVE, ASIDE_COUNT };
 
 /* A question for pg_stat_archiver. */
 struct archiver_run {
@@ -54,6 +55,7 @@ struct pg {
     struct archiver_run archiver;
     struct proof_run proof;
     struct survey survey;
+    struct archive_check archive_check;
     struct served_certificate certificate;
     bool closing;
     void (*closed)(void *ctx);

@@ -21,6 +21,7 @@
     ", (SELECT count(*) FROM pg_ls_archive_statusdir() WHERE name !~ '[.]done$')"                                      \
     ", (SELECT count(*) FROM pg_stat_get_wal_senders() WHERE state IS NOT NULL)"                                       \
     ", current_setting('max_wal_senders'), current_setting('max_replication_slots')"                                   \
+    ", current_setting('fsync'), current_setting('full_page_writes')"                                                  \
     ", (extract(epoch FROM clock_timestamp() - pg_last_xact_replay_timestamp()) * 1000)::bigint"                       \
     ", (SELECT string_agg(concat_ws(' ', slot_name, active), E'\\n' ORDER BY slot_name !~ '^repmgr_', slot_name)"      \
     "  FROM pg_replication_slots WHERE slot_type = 'physical' AND slot_name !~ '^raftmgr_')"
@@ -34,6 +35,8 @@ enum {
     COLUMN_WALSENDERS,
     COLUMN_WALSENDERS_MAX,
     COLUMN_SLOTS_MAX,
+    COLUMN_FSYNC,
+    COLUMN_FULL_PAGE_WRITES,
     COLUMN_REPLAY_AGE,
     COLUMN_SLOTS,
 };
@@ -63,6 +66,8 @@ static void details_parse(const PGresult *rows, struct server_details *details)
     details->walsenders = atoi(PQgetvalue(rows, 0, COLUMN_WALSENDERS));
     details->walsenders_max = atoi(PQgetvalue(rows, 0, COLUMN_WALSENDERS_MAX));
     details->slots_max = atoi(PQgetvalue(rows, 0, COLUMN_SLOTS_MAX));
+    details->fsync_off = strcmp(PQgetvalue(rows, 0, COLUMN_FSYNC), "off") == 0;
+    details->full_page_writes_off = strcmp(PQgetvalue(rows, 0, COLUMN_FULL_PAGE_WRITES), "off") == 0;
     details->replay_age_ms = *age ? strtoll(age, NULL, 10) : -1;
     details_parse_slots(PQgetvalue(rows, 0, COLUMN_SLOTS), details);
 }

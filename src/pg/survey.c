@@ -69,6 +69,7 @@ static const char unlogged_script[] =
     "SELECT 'wal_level', current_setting('wal_level') = 'logical'"                                                     \
     " OR current_setting('server_version_num')::int >= " LOGICAL_ON_DEMAND_VERSION " WHERE pg_is_in_recovery()"        \
     " OR EXISTS (SELECT FROM pg_get_replication_slots() WHERE slot_type = 'logical')"
+#define UNSAFE_SQL "SELECT current_setting('fsync'), current_setting('full_page_writes')"
 #define UNCONFIRMED "(off?|local|f.*|no?|0)$'"
 #define SERVER_COMMIT_SQL                                                                                              \
     "SELECT 'the whole server' FROM (SELECT setting FROM pg_file_settings WHERE lower(name) = 'synchronous_commit'"    \
@@ -100,6 +101,7 @@ static const char unlogged_script[] =
 enum answer_use {
     USE_NONE,
     USE_STUCK_SENDER,
+    USE_UNSAFE,
     USE_ENDS,
     USE_TRAIT,
     USE_UNCONFIRMED,
@@ -119,6 +121,7 @@ static const struct question {
     { .sql = CONN_QUIET_SQL },
     { .sql = "SET lock_timeout = '1s'" },
     { .sql = STUCK_SENDER_SQL, .use = USE_STUCK_SENDER },
+    { .sql = UNSAFE_SQL, .use = USE_UNSAFE },
     { .sql = ARCHIVER_SQL, .use = USE_TRAIT, .kind = TRAIT_ARCHIVER },
     { .sql = LOGICAL_SQL, .use = USE_TRAIT, .kind = TRAIT_LOGICAL },
     { .sql = COLLATION_SQL, .use = USE_TRAIT, .kind = TRAIT_COLLATION, .old_sql = OLD_COLLATION_SQL },
@@ -168,6 +171,7 @@ static void survey_ended(void *ctx, const struct pg_result *result)
         survey_compare_limits(pg->probe.postmaster.pid, &survey->found);
         if (pg->probe.answer.read_only && !pg->probe.status.read_only)
             traits_add_name(survey->found.read_only, "each role and database that does not turn it off");
+        survey->found.archive = survey->traits.archive;
         survey->traits = survey->found;
         survey->traits.known = true;
     } else {
@@ -196,6 +200,9 @@ static void survey_take_row(struct pg *pg, const struct question *question, cons
         traits_add(found, question->kind, first[0] ? first : "-", PQgetvalue(rows, row, 1));
     else if (question->use == USE_STUCK_SENDER)
         postmaster_end_child(pg->probe.postmaster.pid, (pid_t)strtol(first, NULL, 10));
+    else if (question->use == USE_UNSAFE)
+        found->unsafe =
+            (struct unsafe_settings){ strcmp(first, "off") == 0, strcmp(PQgetvalue(rows, row, 1), "off") == 0 };
     else if (question->use == USE_ENDS)
         survey_ends_take(&pg->config, &pg->survey.traits.ends, rows, row, &found->ends);
     else if (question->use == USE_UNCONFIRMED)
@@ -370,5 +377,7 @@ const struct traits *pg_survey(struct pg *pg, uint64_t round, bool changed)
         survey->found = (struct traits){ .round = round };
         (void)pg_begin_aside(pg, ASIDE_SURVEY, &survey_procedure, SURVEY_US, survey_ended);
     }
+    archive_check_turn(pg, round);
+    survey->traits.archive = pg->archive_check.faults;
     return &survey->traits;
 }

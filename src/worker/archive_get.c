@@ -1,10 +1,12 @@
 /* archive_get.c - see archive_get.h. */
 #include "worker/archive_get.h"
 
+#include <signal.h>
 #include <unistd.h>
 
 #include "base/file.h"
 #include "base/program.h"
+#include "core/risks.h"
 #include "pg/connections/postmaster.h"
 #include "pg/files/restore_filter.h"
 #include "pg/files/settings_file.h"
@@ -12,6 +14,7 @@
 
 #define LOOK_EVERY_MS 10
 #define NOT_ARCHIVED 1
+#define STATUS_OF_SIGNALS 128
 
 /* PostgreSQL runs the command in the data directory. */
 static bool archive_get_is_withdrawn(void)
@@ -32,6 +35,20 @@ static void archive_get_watch(void *ctx)
     _exit(NOT_ARCHIVED);
 }
 
+/*
+ * Returns the status for PostgreSQL after a failure. A status above 125, as for a missing program, would shut down a
+ * standby that can just as well stream. A restored copy gets the real status, because it would otherwise end its
+ * recovery early. So does a server that is shutting down, and has sent the signal itself.
+ */
+static int archive_get_judge_failure(int status)
+{
+    if (status < RISKS_FATAL_STATUS || status == STATUS_OF_SIGNALS + SIGTERM || !file_exists("standby.signal"))
+        return status;
+    (void)fprintf(stderr, "raftmgr-worker: restore_command failed with exit code %d, so the archive is skipped\n",
+                  status);
+    return NOT_ARCHIVED;
+}
+
 int archive_get(const char *name, const char *copy, const char *command)
 {
     const char *argv[] = { "/bin/sh", "-c", command, NULL };
@@ -42,10 +59,9 @@ int archive_get(const char *name, const char *copy, const char *command)
 
     if (archive_get_is_withdrawn())
         return NOT_ARCHIVED;
-    /* A status above 125 shuts the server down. Only the operator's command may ask for that, and no failed fork(). */
     int failed = program_run(&shell, NULL);
     if (failed)
-        return failed == -ERR_COMMAND ? status : NOT_ARCHIVED;
+        return failed == -ERR_COMMAND ? archive_get_judge_failure(status) : NOT_ARCHIVED;
     if (restore_filter_accepts(name, copy))
         return 0;
     (void)fprintf(stderr, "raftmgr-worker: keeping %s in pg_wal, because the archive's copy does not extend it\n",

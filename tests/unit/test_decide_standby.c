@@ -243,6 +243,9 @@ static void an_interrupted_rewind_is_repeated(void)
     bench.view.rejoin = REJOIN_CLONE;
     node_decide(&bench.cluster, &bench.view, NOW, &bench.plan);
     CU_ASSERT_EQUAL(bench.plan.action.kind, ACT_CLONE);
+    bench.view.pg.restore_broken = true; /* which may be why the rewind fails */
+    node_decide(&bench.cluster, &bench.view, NOW, &bench.plan);
+    CU_ASSERT_EQUAL(bench.plan.action.kind, ACT_REWIND);
     bench.view.rejoin = REJOIN_FOLLOW;
     node_decide(&bench.cluster, &bench.view, NOW, &bench.plan);
     CU_ASSERT_EQUAL(bench.plan.action.kind, ACT_NONE);

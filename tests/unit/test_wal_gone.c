@@ -32,6 +32,9 @@ static void only_a_starved_standby_has_lost_its_wal(void)
     CU_ASSERT_FALSE(is_found_gone(seen, 0x3000000, 0)); /* the primary has the segment */
     CU_ASSERT_FALSE(is_found_gone(seen, 0, 0));         /* it does not say */
     CU_ASSERT_FALSE(is_found_gone(seen, 0x4000000, 8)); /* an archive has it */
+    seen.restore_broken = true;
+    CU_ASSERT_FALSE(is_found_gone(seen, 0x4000000, 0)); /* an archive may have it */
+    seen.restore_broken = false;
     seen.conf.upstream = C;
     CU_ASSERT_FALSE(is_found_gone(seen, 0x4000000, 0));
     seen.conf.upstream = A;

@@ -47,6 +47,8 @@ int clone_call_check_source(struct clone_call *call, struct err *err);
 int clone_call_check_config(struct clone_call *call, struct err *err);
 /* Warns of each certificate and key that the new server needs and that this host lacks. */
 void clone_call_tell_missing_tls(const struct clone_call *call);
+/* Warns if this host lacks a program of the archive_command or restore_command that the new server will have. */
+void clone_call_warn_of_archive(const struct clone_call *call);
 /* Writes them, and the settings that are this host's own. */
 int clone_call_write_config(const struct clone_call *call, struct err *err);
 

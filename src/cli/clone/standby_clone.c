@@ -122,6 +122,8 @@ int run_standby_clone(struct cli *cli, struct err *err)
     if (!failed && !call->offline)
         failed = clone_call_check_config(call, err);
     if (!failed)
+        clone_call_warn_of_archive(call);
+    if (!failed)
         failed = standby_clone_keep_daemon_away(call, err);
     if (!failed)
         failed = cli->options.dry_run ? standby_clone_dry_run(call, err) : standby_clone_make(call, err);

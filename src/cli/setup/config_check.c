@@ -3,6 +3,7 @@
 #include "cli/repmgr.h"
 #include "cli/say.h"
 #include "cli/setup/migrate.h"
+#include "cli/warnings.h"
 #include "pg/connections/conninfo.h"
 #include "pg/files/generation_file.h"
 #include "pg/node_config.h"
@@ -114,6 +115,7 @@ static const char *config_check_judge(struct cli *cli, struct config_check *chec
          (cli->cluster[0] && neighbours_check(cli->cluster, &cli->settings, &check->problem) < 0) ||
          node_config_check_host(cli->config_given, &cli->settings, config_check_remark, &check->problem) < 0))
         return "raftmgrd cannot work with this configuration on this host";
+    warnings_of_node(&cli->settings);
     *ret_well = true;
     return check->repmgrs
                ? "this repmgr.conf can be used: \"rmctl migrate\" makes a raftmgr.conf of it, and adds what is missing"

@@ -15,6 +15,7 @@
 #include "cli/setup/invitation.h"
 #include "cli/setup/register.h"
 #include "cli/setup/role.h"
+#include "cli/warnings.h"
 
 #define RESTARTS_MAX 2
 #define RESTART_S 30
@@ -110,6 +111,8 @@ static int register_send_request(struct cli *cli, const char *name, json_t **ret
     if (cli->members_follow)
         (void)json_object_set_new(arguments, "members_follow", json_true());
     failed = register_ask(cli, name, arguments, wait_s * 1000 + CONTROL_WAIT_EXTRA_MS, ret_result, err);
+    if (!failed)
+        warnings_of_node(&cli->settings);
     if (failed || !options->dry_run)
         return failed;
     json_decref(*ret_result);

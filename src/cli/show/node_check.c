@@ -2,6 +2,7 @@
 #include "cli/say.h"
 #include "cli/show/csv.h"
 #include "cli/show/node_checks.h"
+#include "cli/warnings.h"
 
 /* -- one check ---------------------------------------------------------------------------------------------------- */
 
@@ -102,6 +103,8 @@ static int check_all(struct cli *cli, struct err *err)
         print_json(json_pack("{s:s, s:I, s:b, s:O}", "node_name", view.self->node_name, "node_id",
                              (json_int_t)view.self->node_id, "ok", worst == CHECK_OK, "checks", list));
     json_decref(list);
+    if (!failed)
+        warnings_of_reply(&answer, cli->settings.node_id);
     return failed ? failed : worst == CHECK_OK ? 0 : err_exit_status(ERR_NODE_STATUS);
 }
 

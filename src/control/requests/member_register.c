@@ -146,7 +146,7 @@ static void member_register_await_streaming(struct request *request)
     if (control->settings->node_kind == NODE_WITNESS || member_register_streams(request) ||
         manager_serves_writes(manager, request->now_us))
         task->step = MEMBER_REGISTER_VOTE;
-    else if (pg->wal_gone && control->settings->rejoin != REJOIN_CLONE)
+    else if (pg->wal_gone && !pg->restore_broken && control->settings->rejoin != REJOIN_CLONE)
         request_refuse_advice(request, ERR_REFUSED,
                               advice_anywhere("rmctl node reinit %s", shell_word(control->settings->node_name).text),
                               "to rebuild it, run",

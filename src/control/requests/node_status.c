@@ -32,10 +32,11 @@ static json_t *node_status_server(const struct server_details *details, bool arc
     if (details->problem[0])
         return json_pack("{s:o}", "problem", json_make_text(details->problem));
     return json_pack(
-        "{s:n, s:o, s:s, s:o, s:i, s:b, s:i, s:i, s:i, s:o, s:o, s:o}", "problem", "data_directory",
+        "{s:n, s:o, s:s, s:o, s:i, s:b, s:b, s:b, s:i, s:i, s:i, s:o, s:o, s:o}", "problem", "data_directory",
         json_make_text(details->data_directory), "archive_mode", details->archive_mode, "archive_command",
         everyone ? json_null() : json_make_text(details->archive_command), "archive_ready", (int)details->archive_ready,
-        "archive_gap", (int)archive_gap, "walsenders", (int)details->walsenders, "walsenders_max",
+        "archive_gap", (int)archive_gap, "fsync_off", (int)details->fsync_off, "full_page_writes_off",
+        (int)details->full_page_writes_off, "walsenders", (int)details->walsenders, "walsenders_max",
         (int)details->walsenders_max, "slots_max", (int)details->slots_max, "replay_age_ms",
         details->replay_age_ms < 0 ? json_null() : json_integer(details->replay_age_ms), "size_bytes",
         details->size_bytes < 0 ? json_null() : json_integer(details->size_bytes), "slots", node_status_slots(details));

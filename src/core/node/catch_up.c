@@ -93,9 +93,10 @@ void catch_up_observe(struct node_view *view, const struct cluster *cluster, con
         catch_up->source = 0;
     if (catch_up->source == 0 && (gone || starved) && view->primary && node_follows(cluster, seen))
         catch_up_choose(view, cluster, seen, now_us);
-    if (gone && catch_up->source == 0)
+    /* While restore_command cannot run, the archive may well have that WAL. */
+    if (gone && catch_up->source == 0 && !seen->restore_broken)
         view->wal_gone_under = cluster->primary.token;
-    else if (receives || catch_up->source != 0 || seen->state == PG_PRIMARY)
+    else if (receives || catch_up->source != 0 || seen->state == PG_PRIMARY || seen->restore_broken)
         view->wal_gone_under.no = 0;
 }
 

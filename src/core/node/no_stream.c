@@ -20,7 +20,7 @@ static enum problem_name no_stream_judge_attempts(const struct node_view *view, 
     bool is_outside = code == ERR_DB_CONN || code == ERR_NO_SPACE || code == ERR_TIMEOUT || code == ERR_SYSTEM;
 
     if (no_stream_keeps_failing(view, ACT_REWIND, now_us))
-        return is_outside ? PROBLEM_STANDBY_BLOCKED : PROBLEM_STANDBY_NOT_REWOUND;
+        return is_outside || view->pg.restore_broken ? PROBLEM_STANDBY_BLOCKED : PROBLEM_STANDBY_NOT_REWOUND;
     if (no_stream_keeps_failing(view, ACT_START_STANDBY, now_us))
         return code == ERR_CORRUPT ? PROBLEM_STANDBY_WITHOUT_DATA : PROBLEM_STANDBY_BLOCKED;
     return no_stream_keeps_failing(view, ACT_CLONE, now_us) ? PROBLEM_STANDBY_BLOCKED : PROBLEM_STANDBY_REJOINING;

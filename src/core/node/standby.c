@@ -96,7 +96,7 @@ static void clone_absent(struct node_turn *turn)
 static void standby_rejoin_absent(struct node_turn *turn)
 {
     const struct node_view *view = turn->view;
-    bool rewind_fails = view->failed_kind == ACT_REWIND && view->failed_count >= 2;
+    bool rewind_fails = view->failed_kind == ACT_REWIND && view->failed_count >= 2 && !view->pg.restore_broken;
 
     if (view->pg.can_rewind_again && view->rejoin != REJOIN_FOLLOW && !(view->rejoin == REJOIN_CLONE && rewind_fails))
         node_rewind_or_clone(turn, ACT_REWIND, WHY_STANDBY_REWIND);
@@ -143,7 +143,7 @@ static void standby_name_twin(const struct node_turn *turn, struct pg_action *ac
 static void standby_rejoin_diverged(struct node_turn *turn)
 {
     const struct node_view *view = turn->view;
-    bool rewind_fails = view->failed_kind == ACT_REWIND && view->failed_count >= 2;
+    bool rewind_fails = view->failed_kind == ACT_REWIND && view->failed_count >= 2 && !view->pg.restore_broken;
     /* pg_rewind sees no difference between two timelines with the same number, and changes nothing (R9). */
     struct token token = turn->cluster->primary.token;
     bool in_vain = view->acting != ACT_REWIND && /* else the status is from before its end */

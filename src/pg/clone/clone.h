@@ -11,6 +11,7 @@
 #include "pg/clone/clone_places.h"
 #include "pg/connections/conninfo.h"
 #include "pg/connections/stale_programs.h"
+#include "pg/files/named_paths.h"
 #include "pg/files/settings_text.h"
 
 struct clone_options {
@@ -67,6 +68,10 @@ int clone_read_source(const struct clone_options *options, struct clone_facts *r
 /* Asks the primary for its replication slots, which take the place of the source's in *facts. ERR_REFUSED: it is a
  * standby now. */
 int clone_read_primary(const struct clone_options *options, struct clone_facts *facts, struct err *err);
+
+/* Visits the lines of the source's configuration, if this user may read them. only_shared: only the shared parameters
+ * and those of ALTER SYSTEM, which also reach a clone that keeps its own files. */
+void clone_each_setting(const struct clone_options *options, bool only_shared, named_setting_fn *visit, void *context);
 
 /* The node from which the new standby is to stream, by the source's repmgr.nodes: the one with this number, or if that
  * is 0, with the address in this conninfo. ERR_NOT_FOUND; ERR_REFUSED: it has no data, or streams from a standby. */

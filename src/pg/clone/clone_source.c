@@ -114,6 +114,19 @@ int clone_read_primary(const struct clone_options *options, struct clone_facts *
     return 0;
 }
 
+void clone_each_setting(const struct clone_options *options, bool only_shared, named_setting_fn *visit, void *context)
+{
+    static const char sql[] = "SELECT sourcefile, lower(name), setting FROM pg_file_settings"
+                              " WHERE name IS NOT NULL AND sourcefile ~ $1 ORDER BY seqno";
+    const char *files = only_shared ? "[.](auto|shared-parameters)[.]conf$" : "";
+    struct err ignored;
+    AUTO_CONNECTION connection = clone_connect(options, CLONE_LOGIN_USER, &ignored);
+    AUTO_ROWS rows = connection ? clone_query(connection, sql, 1, &files, &ignored) : NULL;
+
+    for (int i = 0; rows && i < PQntuples(rows); i++)
+        visit(context, PQgetvalue(rows, i, 0), PQgetvalue(rows, i, 1), PQgetvalue(rows, i, 2));
+}
+
 int clone_name_is_taken(const struct clone_options *options, const char *node_name, int32_t node_id, bool *ret,
                         struct err *err)
 {

@@ -222,6 +222,10 @@ def archive_copies_compared(stage, note):
         if status != (0 if wanted else 1):
             raise Failure(f"{what}: the exit status is {status}")
 
+    # Only a standby is spared the status that aborts a recovery. A restore would take its end for that of the archive.
+    for prepare, wanted in ((":", 127), ("touch standby.signal", 1)):
+        call = f"cd {folder}; {prepare}; {cluster.program('raftmgr-worker')} --get-wal name copy no-such-tool"
+        hold(f"a missing program gives {wanted}", node.host.run(["sh", "-c", call], check=False).returncode == wanted)
     check("equal", whole, whole, True)
     check("too long", whole, whole + bytes(PAGE), False)
     offsets = [0, first, 40 * PAGE, 40 * PAGE + 24, *range(first + 1000, 120 * PAGE, 99991)]
