@@ -145,6 +145,10 @@ class Backups(unittest.TestCase):
         self.assertEqual({host: [peer["host"] for peer in steps[0]["peers"]] for host, steps in made["access"].items()},
                          {"r": ["a", "b"], "a": ["r"], "b": ["r"]})
 
+    def test_the_empty_server_of_a_new_node_is_not_in_the_stanza(self):
+        for states, wanted in ((("empty",) * 3, ["a"]), (("empty", "member", "member"), ["b"]), (self.ALL, ["a", "b"])):
+            self.assertEqual([server["address"] for server in backup_plan(states)["access"]["r"][0]["servers"]], wanted)
+
     def test_a_host_that_is_down_stays_in_the_stanza_and_a_removed_one_goes(self):
         step = backup_plan(("unseen", "member", "member"))["access"]["r"][0]
         self.assertEqual([server["path"] for server in step["servers"]], ["/known", "/data"])

@@ -351,10 +351,13 @@ def plan_access(cluster: Cluster, hosts: Json) -> None:
     backup = cluster.backup
     nodes = [node for node in cluster.nodes + cluster.unseen if not node["witness"]]
     known = hosts[backup["host"]]["stanzas"][backup["stanza"]]["servers"]
+    # Until its clone, a new node may run Debian's empty server. pgBackRest refuses a stanza with two primaries.
+    founders = {step["host"] for step in cluster.steps if step["step"] == "found"}
+    unrelated = {node["host"] for node in cluster.nodes if node["server"].get("runs") and not node["cluster_id"]} - founders
     servers = [{"address": address(node), "port": node["port"],
                 "path": node["server"]["directory"] if "server" in node else known[address(node)]}
                for node in sorted(nodes, key=lambda node: int(node["id"]))
-               if not node["absent"] and ("server" in node or address(node) in known)]
+               if not node["absent"] and node["host"] not in unrelated and ("server" in node or address(node) in known)]
 
     def add(host: str, peers: dict[str, str], **more: Any) -> None:
         text = "" if hosts[host]["stanzas"][backup["stanza"]]["configured"] else f"set up pgBackRest on {host}"

@@ -102,3 +102,7 @@
 
 - name: Look
   ansible.builtin.import_tasks: look.yml
+
+- name: Add the new nodes to their stanzas
+  ansible.builtin.include_tasks: backup_access.yml
+  when: raftmgr_plan.access | length > 0
