@@ -283,5 +283,28 @@ const struct command cluster_commands[] = {
       .brief = "delete old rows of repmgr.monitoring_history",
       .more = "Without -k, all rows are deleted. With --node-id, only those of this standby. Runs on each node.",
       .run = run_cluster_cleanup },
+    { .name = "follow",
+      .topic = TOPIC_PLAN,
+      .takes = OPTIONS(TAKES_CONFIG, OPTION_SOURCE, OPTION_ARCHIVE, OPTION_REWIND, OPTION_CONFIRM, OPTION_DRY_RUN,
+                       OPTION_TIMEOUT),
+      .brief = "create a standby cluster, or change its source",
+      .more = "On a new clone, this creates the cluster. The source is checked first, so a wrong one changes nothing.\n"
+              "--rewind shows what diverged nodes would lose, and asks for a confirmation code.",
+      .run = run_cluster_follow },
+    { .name = "demote",
+      .topic = TOPIC_PLAN,
+      .takes = OPTIONS(TAKES_CONFIG, OPTION_SOURCE, OPTION_ARCHIVE, OPTION_DRY_RUN, OPTION_TIMEOUT),
+      .brief = "stop the primary, and follow another cluster",
+      .more = "Prints the position of the shutdown checkpoint, which \"cluster promote --source-end\" takes.",
+      .run = run_cluster_demote },
+    { .name = "promote",
+      .topic = TOPIC_PLAN,
+      .takes = OPTIONS(TAKES_CONFIG, OPTION_SOURCE_END, OPTION_NODE, OPTION_CONFIRM, OPTION_FORCE, OPTION_DRY_RUN,
+                       OPTION_TIMEOUT),
+      .brief = "make a standby cluster writable",
+      .more =
+          "With --source-end, it succeeds only if this cluster has the source's last record. Without it, it shows\n"
+          "the known loss, and asks for a confirmation code. --force continues although the archive cannot be read.",
+      .run = run_cluster_promote },
     END,
 };

@@ -41,8 +41,10 @@ struct control {
     int (*inheritance)(void *ctx, struct inheritance *ret, struct err *err);
     /* The same before this daemon first wrote its own cluster's parameters and rules there. */
     const struct inheritance *(*replaced)(void *ctx);
-    /* Founds a cluster on the running server. Its first entry is committed later. */
-    int (*found)(void *ctx, struct err *err);
+    /* Founds a cluster on the running server, or with a link a standby cluster. Its first entry is committed later. */
+    int (*found)(void *ctx, const struct source_link *link, struct err *err);
+    /* Asks the question of manager_try_source(). */
+    void (*look_at_source)(void *ctx, const struct source_question *question);
     /* Adds `inviter` (may be "") and the members that this node has known to `join`, and asks them for admission.
      * force: even if they know this node already. */
     void (*join)(void *ctx, const char *inviter, bool force);

@@ -79,7 +79,8 @@ struct pg_action {
     struct lsn torn_at; /* START_STANDBY: the torn record at this end of WAL is removed before the start; 0: none */
     bool new_segment;   /* CHECKPOINT: the current segment may be damaged, so the checkpoint goes into the next one */
     struct directory_id directory; /* START_STANDBY: WAL that was saved for this data is put back before the start */
-    bool may_be_reset; /* START_STANDBY, PROMOTE: it is known to lack WAL, so only an accepted loss can elect it */
+    bool may_be_reset;    /* START_STANDBY, PROMOTE: it is known to lack WAL, so only an accepted loss can elect it */
+    bool drops_histories; /* START_STANDBY: the history files of timelines of which it has no WAL are removed */
     bool once; /* CLONE: refused (ERR_REJOIN) while data set aside by an earlier clone under this token still exists */
 };
 

@@ -47,7 +47,7 @@ enum login {
 
 /* The content of raftmgr's own settings file in the data directory. A durable rename replaces the whole file. */
 struct pg_conf {
-    /* upstream: node id whose conninfo stands in primary_conninfo; 0 = none (detached) */
+    /* upstream: node id whose conninfo stands in primary_conninfo; 0 = none (detached); below 0: see source.h */
     int32_t upstream;
     bool cascaded; /* the upstream is another standby that follows the primary under the same token */
     char upstream_conninfo[CONNINFO_SIZE]; /* as registered; the adapter adds user, application_name, passfile */
@@ -62,6 +62,7 @@ struct pg_conf {
     uint32_t sync_slot_count;
     char sync_slots[MEMBERS_MAX][NAME_SIZE];
     bool no_archive;              /* restore_command is off; `source` differs then, and this is not read back */
+    bool connects_once;           /* the server does not connect again by itself (node/follower.c); read back */
     bool copy_slots;              /* a standby keeps copies of the primary's logical failover slots */
     uint64_t requirement_version; /* of the requirement in the log: noted in the file as a comment, read back */
     struct token token;           /* the token under which the file was written: noted and read back as well */

@@ -18,6 +18,7 @@
 #include "core/reach.h"
 #include "core/releases.h"
 #include "core/report_parts.h"
+#include "core/source.h"
 #include "core/tail.h"
 #include "core/traits.h"
 #include "core/underway.h"
@@ -115,6 +116,7 @@ struct report {
     struct contact_report contact;       /* format 5 */
     struct wait_report wait;             /* format 5 */
     struct comparison_report comparison; /* format 6 */
+    struct source_report source;         /* format 6 */
     enum problem_name no_stream;         /* format 6: what keeps a standby from streaming */
     struct problems problems;            /* the last field: see report_size() */
 };

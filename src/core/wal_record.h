@@ -27,6 +27,7 @@ struct wal_lookup {
         LOOKUP_RESET,       /* the WAL begins at a later position, with a record that has no predecessor */
     } result;
     struct wal_record record;
+    struct lsn shutdown; /* the record is a shutdown checkpoint, and begins here; 0: it is another one */
 };
 
 enum wal_match {

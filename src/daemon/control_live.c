@@ -56,12 +56,12 @@ static const struct inheritance *control_replaced(void *ctx)
     return sharer_replaced(&daemon->sharer);
 }
 
-static int control_found(void *ctx, struct err *err)
+static int control_found(void *ctx, const struct source_link *link, struct err *err)
 {
     struct daemon *daemon = ctx;
-    int failed = founding_begin(&daemon->founding, err);
+    int failed = founding_begin(&daemon->founding, link, err);
 
-    if (!failed && daemon_become_member(daemon, err) < 0)
+    if (!failed && !daemon->consensus && daemon_become_member(daemon, err) < 0)
         failed = err_wrap(err, "could not create the cluster");
     return failed;
 }
@@ -192,6 +192,7 @@ void control_live(struct daemon *daemon, struct control *ret_control)
         .inheritance = control_inheritance,
         .replaced = control_replaced,
         .found = control_found,
+        .look_at_source = live_look_at_source,
         .join = control_join,
         .join_anew = control_join_anew,
         .renew_key = control_renew_key,

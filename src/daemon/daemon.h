@@ -152,6 +152,7 @@ struct consensus_callbacks live_consensus_callbacks(struct daemon *daemon);
 struct pg_callbacks live_pg_callbacks(struct daemon *daemon);
 /* Sends the messages that have waited for a report. After a turn, and before anything that may take long. */
 void live_send_gathered(struct daemon *daemon);
+void live_look_at_source(void *ctx, const struct source_question *question);
 /* Passes the status of consensus to the manager. */
 void live_note_raft(struct daemon *daemon);
 void live_open_relays(struct daemon *daemon);

@@ -17,6 +17,7 @@
 #include "daemon/disk_calls.h"
 #include "daemon/high_water_file.h"
 #include "daemon/membership/distrust.h"
+#include "member/following.h"
 
 #include <stdlib.h>
 
@@ -166,6 +167,11 @@ static void port_try_upstream(void *ctx, const char *conninfo)
     pg_try_upstream(daemon->pg, conninfo);
 }
 
+void live_look_at_source(void *ctx, const struct source_question *question)
+{
+    pg_look_at_source(((struct daemon *)ctx)->pg, question);
+}
+
 static void port_knock(void *ctx, const char *conninfo, int64_t timeout_us)
 {
     knocker_knock(&((struct daemon *)ctx)->knocker, conninfo, timeout_us);
@@ -300,6 +306,7 @@ struct ports live_ports(struct daemon *daemon)
         .work = port_work,
         .work_cancel = port_work_cancel,
         .try_upstream = port_try_upstream,
+        .look_at_source = live_look_at_source,
         .knock = port_knock,
         .try_port = port_try_port,
         .query_status = port_query_status,
@@ -493,6 +500,14 @@ static void pg_has_done(void *ctx, const struct pg_result *result)
     daemon_wake(daemon);
 }
 
+static void live_looked_at_source(void *ctx, const struct source_look *look)
+{
+    struct daemon *daemon = ctx;
+
+    manager_looked_at_source(daemon->manager, look, clock_boot_us());
+    daemon_wake(daemon);
+}
+
 static void live_tried_upstream(void *ctx, const char *reason)
 {
     struct daemon *daemon = ctx;
@@ -530,6 +545,7 @@ struct pg_callbacks live_pg_callbacks(struct daemon *daemon)
         .step = pg_began_step,
         .done = pg_has_done,
         .tried_upstream = live_tried_upstream,
+        .looked_at_source = live_looked_at_source,
         .tried_parameter = live_tried_parameter,
         .schema_done = schema_done,
         .details_done = live_details_done,

@@ -316,6 +316,7 @@ static void decide_node(struct manager *manager, int64_t now_us)
     node_observe_marks(node, &manager->cluster);
     confirmed_observe_reports(node, &manager->cluster);
     manager_compare_wal(manager, now_us);
+    manager_watch_source(manager, now_us);
     high_water_observe_others(node, &manager->cluster);
     node_decide(&manager->cluster, node, now_us, &manager->node_plan);
     unguarded_decide(manager_known_cluster(manager), node, manager->started_us, now_us, &manager->node_plan);
@@ -444,7 +445,8 @@ int manager_apply(struct manager *manager, const uint8_t *bytes, size_t length, 
     if (manager->lead.raft.leader &&
         (command->kind == COMMAND_FENCE || command->kind == COMMAND_REPLACE || command->kind == COMMAND_ELECT ||
          command->kind == COMMAND_SWITCHOVER || command->kind == COMMAND_PROMOTED || command->kind == COMMAND_ADD ||
-         command->kind == COMMAND_ADVANCE || command->kind == COMMAND_PART))
+         command->kind == COMMAND_ADVANCE || command->kind == COMMAND_PART || command->kind == COMMAND_FOLLOW ||
+         command->kind == COMMAND_TAKE_OVER))
         manager->ports.flush(manager->ports.ctx);
     return 0;
 }

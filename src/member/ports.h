@@ -36,6 +36,8 @@ struct ports {
      * once, never from inside. NULL: nothing is tried.
      */
     void (*try_upstream)(void *ctx, const char *conninfo);
+    /* Replaces any look that is running. manager_looked_at_source() follows once, never from inside. May be NULL. */
+    void (*look_at_source)(void *ctx, const struct source_question *question);
     /*
      * Asks the primary's server for the first answer of a connection; manager_knocked() follows exactly once, never
      * from inside. May be NULL.

@@ -8,6 +8,7 @@
 #include "core/assess/contact.h"
 #include "core/leader/outage.h"
 #include "core/node/wal_care.h"
+#include "member/following.h"
 #include "member/manager.h"
 
 struct received_report {
@@ -79,6 +80,7 @@ struct manager {
     struct held_stop held_stop;
     struct pg_result failed_action; /* the newest one, until an action succeeds; then its code is 0 */
     struct upstream_trials upstreams;
+    struct source_looks looks;
     struct port_trials port_trials;
     struct contacts contacts;
     struct tail_offer offered[MEMBERS_MAX]; /* by index of the member */

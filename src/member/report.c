@@ -221,6 +221,8 @@ static void report_link_members(struct manager *manager, int64_t now_us)
         const struct report *report = current_report(manager, member, now_us);
         bool cascaded =
             report && report->following && report->receiver_streaming && report->upstream != cluster->primary.node_id;
+        if (cluster_follows(cluster)) /* each node keeps the WAL that the others lack */
+            cascaded = report && report->pg_state == PG_STANDBY;
         manager->node.reports[i] = report;
         manager->node.cascaded[i] = cascaded ? report->end : (struct lsn){ 0 };
     }
@@ -231,7 +233,9 @@ void manager_link_reports(struct manager *manager, int64_t now_us)
     const struct cluster *cluster = &manager->cluster;
     const struct member *leader = cluster_member_by_raft(cluster, manager->lead.raft.leader_id);
 
-    manager->node.primary = current_report(manager, cluster_member(cluster, cluster->primary.node_id), now_us);
+    manager->node.primary = cluster_follows(cluster)
+                                ? NULL
+                                : current_report(manager, cluster_member(cluster, cluster->primary.node_id), now_us);
     node_observe_leader(&manager->node, cluster,
                         manager->lead.raft.leader ? &manager->report : current_report(manager, leader, now_us));
     report_link_members(manager, now_us);
@@ -338,7 +342,7 @@ static void report_postgres(struct manager *manager, struct report *report)
     report->replayed = pg->replayed;
     /* A WAL receiver that asks for removed WAL calls itself streaming for a moment at each attempt. */
     report->receiver_streaming = pg->receiver && pg->receiver_streaming && manager->node.wal_gone_under.no == 0;
-    report->upstream = pg->conf_present ? pg->conf.upstream : 0;
+    report->upstream = pg->conf_present && pg->conf.upstream > 0 ? pg->conf.upstream : 0;
     report->replay_lag_us = pg->replay_lag_us;
     report->timeline_unknown = node_timeline_unknown(cluster, pg);
     report->following = node_follows(cluster, pg);
@@ -411,6 +415,8 @@ void manager_build_report(struct manager *manager, int64_t now_us)
     report->underway = manager->lead.underway;
     report->want_primary_data = report->leads && manager->leader_plan.want_primary_data;
     report_postgres(manager, report);
+    if (node->kind == NODE_DATA && (cluster_follows(&manager->cluster) || cluster_demotes(&manager->cluster)))
+        source_make_report(node, &manager->cluster, manager->node_plan.source, now_us, &report->source);
     report->trouble = manager->node_plan.trouble;
     report->service = node->service.report;
     report->no_stream = no_stream_find(node, &manager->cluster, &manager->node_plan, now_us);
@@ -462,7 +468,7 @@ static void report_copy_essence(const struct report *report, struct report *ret_
     ret_essence->primary_seen_us = 0;
     ret_essence->silence.answered_ms = 0;
     ret_essence->silence.record.host_ms = ret_essence->silence.record.daemon_ms = 0;
-    ret_essence->replay_lag_us = 0;
+    ret_essence->replay_lag_us = ret_essence->source.contact_ms = 0;
     ret_essence->reach = (struct reach){ 0 };
     ret_essence->archived_on.no = 0;
     ret_essence->archived.at = 0;

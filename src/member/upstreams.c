@@ -79,7 +79,7 @@ void manager_try_upstreams(struct manager *manager, int64_t now_us)
     else if (trials->own_at_us == 0)
         trials->own_at_us = now_us + TRY_OWN_US;
     if (!manager->ports.try_upstream || manager->node.kind != NODE_DATA || !manager->node.hello ||
-        manager->cluster.operation.kind != OPERATION_NONE || trials->trying ||
+        !cluster_is_at_rest(&manager->cluster) || trials->trying ||
         (now_us < trials->next_at_us && trials->begun == trials->wanted))
         return;
     if (trials->begun != trials->wanted) {

@@ -24,7 +24,16 @@ struct schema_run {
     struct pg_schema *schema; /* ours while it runs */
 };
 
-enum aside { ASIDE_DETAILS, ASIDE_PROOF, ASIDE_SURVEY, ASIDE_UPSTREAM, ASIDE_PARAMETER, ASIDE_ARCHIVE, ASIDE_COUNT };
+enum aside {
+    ASIDE_DETAILS,
+    ASIDE_PROOF,
+    ASIDE_SURVEY,
+    ASIDE_UPSTREAM,
+    ASIDE_PARAMETER,
+    ASIDE_ARCHIVE,
+    ASIDE_SOURCE,
+    ASIDE_COUNT
+};
 
 /* A question for pg_stat_archiver. */
 struct archiver_run {
@@ -56,6 +65,7 @@ struct pg {
     struct proof_run proof;
     struct survey survey;
     struct archive_check archive_check;
+    struct source_look source_look;
     struct served_certificate certificate;
     bool closing;
     void (*closed)(void *ctx);

@@ -18,6 +18,7 @@
 #include "core/logins.h"
 #include "core/server_details.h"
 #include "core/shared_parameters.h"
+#include "core/source.h"
 #include "core/traits.h"
 #include "core/wal_ports.h"
 #include "core/wal_record.h"
@@ -43,6 +44,8 @@ struct pg_callbacks {
     /* Exactly once for every pg_try_upstream(), never from within it. The reason is borrowed until return; "": the
      * connection was accepted, or there was no way to try it. */
     void (*tried_upstream)(void *ctx, const char *reason);
+    /* Likewise for the newest pg_look_at_source(). */
+    void (*looked_at_source)(void *ctx, const struct source_look *look);
     /* Exactly once for every pg_schema(), never from within it; code 0 or negative, text says why. With 0 and a text,
      * only the progress of the standbys was not stored. */
     void (*schema_done)(void *ctx, int code, const char *text);
@@ -95,6 +98,9 @@ void pg_act_cancel(struct pg *pg);
 /* Connects to another server as a WAL receiver of this host would: with its user and password file, for replication.
  * One at a time: must not be called before the last one's tried_upstream(). */
 void pg_try_upstream(struct pg *pg, const char *conninfo);
+
+/* Asks the source of a standby cluster. A look that is still running is dropped. The value is copied. */
+void pg_look_at_source(struct pg *pg, const struct source_question *question);
 
 /* Makes the repmgr schema equal to this committed state, over a connection of its own and beside any action. What is
  * equal already is not written. The value is copied. One at a time: must not be called before the last one's

@@ -1,5 +1,6 @@
 /* main.c - raftmgr-worker: carries out one task. See work.h and rejoin.h. */
 #include "worker/archive_get.h"
+#include "worker/source/source.h"
 #include "worker/work.h"
 
 #include "base/file.h"
@@ -153,6 +154,8 @@ int main(int argc, char **argv)
                    : restore_wal(&work, argv[argc - 2], argv[argc - 1]);
     (void)signal(SIGTERM, main_end_group);
     (void)prctl(PR_SET_PDEATHSIG, SIGTERM);
+    if (argc == 2 && strcmp(argv[1], SOURCE_OPTION) == 0)
+        return source_main();
     if (argc == 3 && strcmp(argv[1], REJOIN_OPTION) == 0)
         return main_rejoin();
     (void)signal(SIGPIPE, SIG_IGN);

@@ -122,6 +122,8 @@ static bool member_register_streams(struct request *request)
     const struct report *own = manager_snapshot(request->control->manager).report;
     const struct report *upstream = request_report(request, own->upstream);
 
+    if (cluster_follows(manager_snapshot(request->control->manager).cluster))
+        return source_is_followed(own->source.state);
     if (own->pg_state != PG_STANDBY || !report_receives(own) || !own->following)
         return false;
     for (uint32_t i = 0; upstream && i < upstream->walsender_count; i++)

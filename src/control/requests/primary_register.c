@@ -125,7 +125,7 @@ static void primary_register_found(struct request *request)
         request_answer(request, NULL);
         return;
     }
-    if (control->found(control->ctx, &err) < 0) {
+    if (control->found(control->ctx, NULL, &err) < 0) {
         request_fail(request, &err, NULL);
         return;
     }

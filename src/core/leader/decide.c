@@ -392,7 +392,7 @@ static bool lower_lease_max(struct leader_turn *turn)
     return true;
 }
 
-static bool raise_format(struct leader_turn *turn)
+bool leader_raise_format(struct leader_turn *turn)
 {
     const struct leader_view *view = turn->view;
 
@@ -444,12 +444,12 @@ static void leader_idle(struct leader_turn *turn)
     assert(turn->cluster->operation.kind == OPERATION_NONE && !cluster_fenced(turn->cluster));
     if (turn->cluster->pause == PAUSE_ON) {
         if (!paused_restart(turn) && !leader_remove_members(turn) && !leader_keep_members(turn) &&
-            !keep_requirements(turn) && !raise_format(turn))
+            !keep_requirements(turn) && !leader_raise_format(turn))
             leader_because(turn, WHY_PAUSED, NULL);
         return;
     }
     if (watch_primary(turn) || leader_remove_members(turn) || leader_keep_members(turn) || lower_lease_max(turn) ||
-        keep_requirements(turn) || raise_format(turn) || hand_over(turn))
+        keep_requirements(turn) || leader_raise_format(turn) || hand_over(turn))
         return;
     leader_because(turn, leader_explain_signs(turn), NULL);
 }
@@ -460,6 +460,8 @@ static void leader_operate(struct leader_turn *turn)
         leader_failover(turn);
     else if (turn->cluster->operation.kind == OPERATION_SWITCHOVER)
         leader_switchover(turn);
+    else if (cluster_follows(turn->cluster))
+        leader_follow(turn);
     else
         leader_idle(turn);
     if (wait_of_why(turn->plan->why) == WAIT_SWITCHOVER)

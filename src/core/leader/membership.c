@@ -20,6 +20,8 @@ bool leader_voters_settled(const struct cluster *cluster, const struct assessmen
 {
     const struct report *report = assessment_report(members, cluster->primary.node_id);
 
+    if (cluster_follows(cluster))
+        return cluster_is_at_rest(cluster); /* no lease rests on the voters */
     return cluster->operation.kind == OPERATION_NONE && report && report->lease_valid &&
            report->lease_config == cluster->config_version && cluster->lease_max_ms <= cluster->policy.lease_ttl_ms;
 }
@@ -54,7 +56,8 @@ static bool learner_could_vote(const struct leader_turn *turn, uint32_t index)
     const struct assessed *primary = assessment_member(members, turn->cluster->primary.node_id);
 
     return !members->members[index].lacks_log &&
-           (!primary || assessment_has_link(members, index, (uint32_t)(primary - members->members)));
+           (!primary || cluster_follows(turn->cluster) ||
+            assessment_has_link(members, index, (uint32_t)(primary - members->members)));
 }
 
 static struct votes_change find_vote_change(const struct leader_turn *turn)

@@ -549,6 +549,9 @@ void leader_switchover(struct leader_turn *turn)
         leader_fence(turn, WHY_SWITCHOVER_SILENT, "the old primary's WAL is damaged");
     } else if (change_stops_primary(cluster)) {
         leader_seal(turn, old);
+    } else if (cluster_demotes(cluster)) {
+        if (!leader_seals_demotion(turn, old))
+            elect_back(turn, old, "the primary did not stop cleanly for the demotion");
     } else if (operation->to == operation->from) {
         elect_back(turn, old, "the upgrade or restore was canceled");
     } else if (target && wal_check_is_damaged(target->wal_check)) {

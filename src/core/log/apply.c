@@ -44,6 +44,8 @@ static enum apply_result apply_run_rule(struct cluster *cluster, const struct co
     const struct member *sender = cluster_member_by_raft(cluster, command->raft_id);
     if (sender && sender->keys.untrusted && !command_is_harmless(command, sender))
         return rules_refuse(reason, "an untrusted witness changes nothing: run this command on a node with data");
+    if (rules_check_following(cluster, command->kind, reason) != APPLY_OK)
+        return APPLY_REFUSED;
     return rule(cluster, command, reason);
 }
 

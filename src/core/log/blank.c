@@ -46,8 +46,17 @@ static void blank_seed(struct key_seed *seed)
     memset(seed, 0, sizeof *seed);
 }
 
+/* Keeps the lengths, because the rules ask which of the two is set. */
+static bool blank_link(struct source_link *link)
+{
+    memset(link->conninfo, '*', strlen(link->conninfo));
+    memset(link->archive, '*', strlen(link->archive));
+    return link->conninfo[0] || link->archive[0];
+}
+
 void blank_cluster(struct cluster *cluster)
 {
+    (void)blank_link(&cluster->following.link);
     (void)blank_shared(cluster->shared.text);
     blank_seed(&cluster->log_key.key);
     blank_seed(&cluster->admissions.secret.answer);
@@ -70,7 +79,10 @@ static bool blank_command(struct command *command, struct shared_parameters *roo
 
     switch (command->kind) {
     case COMMAND_FOUND:
-        return blank_borrowed(&command->found.shared, room);
+        (void)blank_link(&command->found.link);
+        return blank_borrowed(&command->found.shared, room) || command->found.link.tag[0];
+    case COMMAND_FOLLOW:
+        return blank_link(&command->follow.link);
     case COMMAND_SETTINGS:
         return blank_borrowed(&command->settings.shared, room);
     case COMMAND_PARAMETER:

@@ -62,8 +62,10 @@ static const char *check_operation(const struct cluster *cluster)
     const struct operation *operation = &cluster->operation;
     bool replaced = cluster_fenced(cluster) || cluster->primary.phase == PRIMARY_ELECTED;
 
-    if (cluster_fenced(cluster) && operation->kind != OPERATION_FAILOVER)
+    if (cluster_fenced(cluster) && operation->kind != OPERATION_FAILOVER && !cluster_follows(cluster))
         return "the primary is fenced, and no failover is open";
+    if (cluster_follows(cluster) && !cluster_fenced(cluster))
+        return "a standby cluster is not fenced";
     if (replaced ? operation->kind == OPERATION_NONE : operation->kind == OPERATION_FAILOVER)
         return "the operation does not fit the primary's phase";
     if (operation->kind != OPERATION_NONE && !cluster_member(cluster, operation->from))
@@ -268,7 +270,8 @@ const char *cluster_check_step(const struct cluster *before, const struct cluste
         { before->token.no, after->token.no },
         { before->primary.token.no, after->primary.token.no },
         { before->timeline_max.no, after->timeline_max.no },
-        { before->timeline_old.no, after->timeline_old.no },
+        { cluster_follows(before) ? 0 : before->timeline_old.no,
+          after->timeline_old.no }, /* the source may be on a lower one */
         { before->raft_id_last, after->raft_id_last },
         { before->requirement_version, after->requirement_version },
         { before->record_count, after->record_count },
@@ -287,7 +290,7 @@ const char *cluster_check_step(const struct cluster *before, const struct cluste
     const char *broken = check_removal_step(before, after);
     if (!broken)
         broken = check_voters_step(before, after);
-    if (broken)
+    if (broken || cluster_follows(after))
         return broken;
     return replaced ? check_generation_step(before, after) : check_primary_step(before, after);
 }

@@ -8,6 +8,7 @@
 
 #include "base/text.h"
 #include "core/common_settings.h"
+#include "core/log/following.h"
 #include "core/log/format.h"
 #include "core/log/left.h"
 #include "core/log/override.h"
@@ -42,7 +43,8 @@ struct primary {
     int64_t since_us;              /* wall clock of the proposer: for people */
 };
 
-enum operation_kind { OPERATION_NONE = 0, OPERATION_FAILOVER = 1, OPERATION_SWITCHOVER = 2 };
+/* OPERATION_FOLLOW, from format 6 on, lasts as long as the cluster follows a source (following.h). */
+enum operation_kind { OPERATION_NONE = 0, OPERATION_FAILOVER = 1, OPERATION_SWITCHOVER = 2, OPERATION_FOLLOW = 3 };
 
 struct operation {
     enum operation_kind kind;
@@ -100,6 +102,7 @@ struct cluster {
     struct left_nodes left;       /* format 4 */
     struct log_key log_key;       /* format 3 */
     struct trail trail;           /* format 3 */
+    struct following following;   /* format 6 */
     uint64_t record_count; /* records ever written; the newest RECORDS_MAX are kept, record n at n % RECORDS_MAX */
     struct record records[RECORDS_MAX];
 };

@@ -34,7 +34,7 @@ static void walk_known_timeline(struct walk *walk, struct known_timeline *given)
 
 static void walk_operation(struct walk *walk, struct operation *operation)
 {
-    WALK_ENUM(walk, &operation->kind, OPERATION_SWITCHOVER);
+    WALK_ENUM(walk, &operation->kind, walk->format >= 6 ? OPERATION_FOLLOW : OPERATION_SWITCHOVER);
     walk_i32(walk, &operation->from);
     walk_i32(walk, &operation->to);
     walk_u64(walk, &operation->at);
@@ -188,6 +188,8 @@ static void walk_cluster(struct walk *walk, struct cluster *cluster)
         return;
     walk_drills(walk, &cluster->drills);
     walk_left(walk, &cluster->left);
+    if (walk->format >= 6)
+        walk_following(walk, &cluster->following);
 }
 
 void cluster_encode(const struct cluster *cluster, struct buf *to)

@@ -328,6 +328,25 @@ static void walk_comparison(struct walk *walk, struct comparison_report *compari
     }
 }
 
+static void walk_source(struct walk *walk, struct source_report *source)
+{
+    WALK_ENUM(walk, &source->state, FOLLOW_HELD);
+    walk_bool(walk, &source->usable);
+    walk_bool(walk, &source->fresh);
+    WALK_ENUM(walk, &source->answer, ANSWER_GIVEN);
+    walk_bool(walk, &source->writable);
+    walk_bool(walk, &source->contradicts);
+    walk_bool(walk, &source->drained);
+    walk_lsn(walk, &source->fork);
+    walk_lsn(walk, &source->checkpoint);
+    walk_text(walk, source->host, sizeof source->host);
+    walk_timeline(walk, &source->end.timeline);
+    walk_lsn(walk, &source->end.lsn);
+    walk_i64(walk, &source->contact_ms);
+    walk_i64(walk, &source->lag_bytes);
+    walk_i64(walk, &source->lag_ms);
+}
+
 static void walk_contact(struct walk *walk, struct contact_report *contact)
 {
     walk_bool(walk, &contact->held_up);
@@ -411,6 +430,7 @@ static void walk_report(struct walk *walk, struct report *report)
     if (walk->format < 6)
         return;
     walk_comparison(walk, &report->comparison);
+    walk_source(walk, &report->source);
     walk_problem_name(walk, &report->no_stream);
 }
 

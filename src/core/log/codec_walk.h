@@ -87,6 +87,8 @@ void walk_generation(struct walk *walk, struct generation *generation);
 void walk_member(struct walk *walk, struct member *member);
 void walk_requirement(struct walk *walk, struct requirement *requirement);
 void walk_job(struct walk *walk, struct job *job);
+void walk_source_link(struct walk *walk, struct source_link *link);
+void walk_following(struct walk *walk, struct following *following);
 void walk_records(struct walk *walk, struct cluster *cluster);
 
 #endif

@@ -154,6 +154,8 @@ struct command {
         struct command_distrust distrust;
         struct log_key log_key;
         struct command_return returned;
+        struct command_follow follow;
+        struct command_take_over take_over;
         uint64_t take_back; /* the version of the list that the operator has seen */
     };
     uint32_t format; /* in which it is written. FOUND and FORMAT: also the cluster's from now on */

@@ -17,6 +17,7 @@ struct command_found {
     struct node_profile profile;
     struct borrowed shared;        /* format 3: the text of the shared parameters that it takes over */
     struct common_settings common; /* format 3: likewise */
+    struct source_link link;       /* format 6: with a tag, the cluster begins as a standby cluster */
 };
 
 /* A daemon has started. Its start number is the one of this command from now on. */

@@ -94,6 +94,13 @@ static int check_bounds(const struct command *command, struct err *err)
         return check_values(&command->file_values, err);
     case COMMAND_ELECT:
         return check_requirement(&command->elect.requirement, err);
+    case COMMAND_TAKE_OVER:
+        return check_requirement(&command->take_over.requirement, err);
+    case COMMAND_FOLLOW:
+        if (!text_is_line(command->follow.link.conninfo) || !text_is_line(command->follow.link.archive) ||
+            command->follow.timeout_ms > SWITCHOVER_MS_MAX)
+            return err_set(err, ERR_REFUSED, "the source contains a line break, or the time limit is too long");
+        return 0;
     case COMMAND_ADVANCE:
         return check_requirement(&command->advance.requirement, err);
     case COMMAND_CHANGE:
@@ -134,6 +141,8 @@ static bool proposal_is_leaders(const struct command *command)
         return true;
     case COMMAND_REMOVE:
         return command->remove.finish;
+    case COMMAND_FOLLOW:
+        return command->follow.step == STEP_SEAL;
     case COMMAND_SCHEDULE:
         return command->schedule.step == SCHEDULE_BEGIN;
     default:

@@ -120,4 +120,11 @@ enum apply_result rules_generation_finish(struct cluster *cluster, const struct 
 /* rules_override.c: this member's daemon has started (HELLO). So its host is not off, and a HOST_OFF for it ends. */
 void rules_overrides_hello(struct cluster *cluster, int32_t node_id);
 
+/* rules_following.c: refuses the commands that a standby cluster has no use for. */
+enum apply_result rules_check_following(const struct cluster *cluster, enum command_kind kind, char *reason);
+/* Completes a FOUND that names a source. */
+enum apply_result rules_found_following(struct cluster *cluster, const struct command *command, char *reason);
+/* A member of a standby cluster leaves, so the state names another one in its place. */
+enum apply_result rules_following_release(struct cluster *cluster, const struct member *leaving, char *reason);
+
 #endif

@@ -118,7 +118,7 @@ enum apply_result rules_begin_anew(struct cluster *cluster, const struct command
     const struct member *self = &cluster->members[0];
     cluster->raft_id_last += LEFT_OUT;
     if (!cluster_awaits_first_election(cluster))
-        cluster->timeline_before_epoch = cluster->primary.timeline;
+        cluster->timeline_before_epoch = cluster_follows(cluster) ? cluster->timeline_max : cluster->primary.timeline;
     cluster->epoch = command->begin_anew.epoch;
     rules_fence_survivor(cluster, command, self);
     cluster->pause = PAUSE_OFF;

@@ -25,6 +25,8 @@ void fields_found(struct walk *walk, struct command *command)
         return;
     walk_shared(walk, &found->shared);
     walk_common(walk, &found->common);
+    if (walk->format >= 6)
+        walk_source_link(walk, &found->link);
 }
 
 static void rules_add_founder(struct cluster *cluster, const struct command *command)
@@ -92,6 +94,8 @@ enum apply_result rules_found(struct cluster *cluster, const struct command *com
     };
     rules_record(cluster, command, found->node_id, RECORD_CLUSTER_CREATED, "cluster %s by node \"%s\" (ID: %d)",
                  rules_wording(cluster, "founded", "created"), found->name, found->node_id);
+    if (cluster->format >= 6 && found->link.tag[0])
+        return rules_found_following(cluster, command, reason);
     rules_record(cluster, command, found->node_id, RECORD_PRIMARY_REGISTER, "%s", "");
     return APPLY_OK;
 }
@@ -153,7 +157,7 @@ bool cluster_readmits_in_failover(const struct cluster *cluster, const struct me
            !part_is_behind(&member->part) && !member->written_off && member->kind == NODE_DATA &&
            (member->node_id == cluster->primary.node_id || cluster_requires(cluster, member) ||
             (member->registered && member->start_no == 0)) &&
-           (!member->voter || cluster->config_version < cluster->operation.at);
+           (!member->voter || cluster->config_version < cluster->operation.at || cluster_follows(cluster));
 }
 
 static enum apply_result join_refused(const struct cluster *cluster, const struct command *command, char *reason)
@@ -336,7 +340,7 @@ enum apply_result rules_take_policy(struct cluster *cluster, const struct policy
 {
     const struct policy *now = &cluster->policy;
     const struct member *leaving = rules_find_stuck_removal(cluster, next);
-    bool open = cluster->operation.kind != OPERATION_NONE;
+    bool open = !cluster_is_at_rest(cluster);
 
     if (open && (next->lease_ttl_ms != now->lease_ttl_ms || next->durability != now->durability ||
                  next->fence_wait != now->fence_wait || next->guard_kill_time_ms != now->guard_kill_time_ms))
@@ -350,7 +354,7 @@ enum apply_result rules_take_policy(struct cluster *cluster, const struct policy
                             next->synchronous_count, leaving->node_id);
     cluster->policy = *next;
     cluster->policy_version = cluster->version;
-    if (next->lease_ttl_ms > cluster->lease_max_ms)
+    if (next->lease_ttl_ms > cluster->lease_max_ms || cluster_follows(cluster))
         cluster->lease_max_ms = next->lease_ttl_ms;
     return APPLY_OK;
 }

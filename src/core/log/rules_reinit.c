@@ -32,9 +32,9 @@ static enum apply_result reinit_begin(struct cluster *cluster, const struct comm
     const struct reinit *wanted = &command->reinit.order;
     struct reinit *order = &member->reinit;
 
-    if (wanted->task != REINIT_CLEANUP && cluster->primary.node_id == member->node_id)
+    if (wanted->task != REINIT_CLEANUP && cluster->primary.node_id == member->node_id && !cluster_follows(cluster))
         return rules_refuse(reason, "node \"%s\" is the primary", member->name);
-    if (cluster->operation.kind != OPERATION_NONE)
+    if (!cluster_is_at_rest(cluster))
         return rules_refuse(reason, "a failover or switchover is in progress");
     if (reinit_clones(order) && wanted->task != REINIT_CLONE)
         return rules_refuse(reason, "node \"%s\" is being rebuilt", member->name);

@@ -112,8 +112,10 @@ enum apply_result rules_remove(struct cluster *cluster, const struct command *co
     }
     if (!member || member->raft_id != remove->raft_id)
         return rules_refuse(reason, "node %d is not a member, or was admitted again", remove->node_id);
-    if (!remove->finish && cluster->operation.kind != OPERATION_NONE)
+    if (!remove->finish && !cluster_is_at_rest(cluster))
         return rules_refuse(reason, "a failover or switchover is in progress: wait until it has ended");
+    if (cluster_follows(cluster) && rules_following_release(cluster, member, reason) != APPLY_OK)
+        return APPLY_REFUSED;
     if (cluster->primary.node_id == member->node_id)
         return rules_refuse(reason, "node \"%s\" is the primary: run \"rmctl switchover\" first", member->name);
     return remove->finish ? removal_finish(cluster, command, member, reason)

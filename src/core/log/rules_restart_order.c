@@ -23,7 +23,7 @@ enum apply_result rules_restart_order(struct cluster *cluster, const struct comm
 
     if (!member || member->raft_id != order->raft_id || member->kind != NODE_DATA)
         return rules_refuse(reason, "node %d is not a member with data, or was admitted again", order->node_id);
-    if (!token_is(order->token, cluster->token) || cluster->operation.kind != OPERATION_NONE)
+    if (!token_is(order->token, cluster->token) || !cluster_is_at_rest(cluster))
         return rules_refuse(reason, "a failover or switchover has begun");
     if (cluster_find_record(cluster, order->node_id, RECORD_RESTART_ORDER, order->record_count))
         return APPLY_NOTHING; /* a command that was sent twice makes one restart */

@@ -33,7 +33,7 @@ bool cluster_gave_to(const struct cluster *cluster, int32_t node_id, struct time
 
 bool cluster_awaits_first_election(const struct cluster *cluster)
 {
-    return cluster->epoch != 0 && cluster->known_timeline_count == 1 &&
+    return cluster->epoch != 0 && cluster->known_timeline_count == 1 && !cluster_follows(cluster) &&
            !token_is(cluster->generation.token, cluster->token);
 }
 
@@ -66,7 +66,7 @@ static bool row_fits(const struct cluster *cluster, const struct history *histor
 /* The index of the first foreign timeline: a row of the history, or after these the present one. -1: there is none. */
 static int32_t find_foreign(const struct cluster *cluster, const struct history *history, struct timeline timeline)
 {
-    if (timeline.no == 0)
+    if (timeline.no == 0 || cluster_follows(cluster))
         return -1;
     for (uint32_t i = 0; i < history->count; i++) {
         /* A timeline that ends where it begins has no WAL. */
@@ -203,6 +203,8 @@ enum apply_result rules_reserve(struct cluster *cluster, const struct command *c
         return rules_refuse(reason, "timeline %" PRIu32 " is too far beyond timeline %" PRIu32, timeline.no,
                             cluster->timeline_max.no);
     cluster->timeline_max = timeline;
+    if (cluster_follows(cluster))
+        return APPLY_OK; /* the source has failed over */
     /* Before the first election of a new epoch, this is all the data that is left. It came from another new epoch. */
     if (cluster_awaits_first_election(cluster)) {
         rules_fence_survivor(cluster, command, cluster_member(cluster, cluster->primary.node_id));

@@ -141,7 +141,7 @@ void comparison_report(const struct node_view *view, const struct cluster *clust
             continue;
         const bool awaited = primary == view->node_id ? !cluster_fenced(cluster) && !other->receiver_streaming
                                                       : primary == other->node_id && other->pg_state == PG_STOPPED;
-        if (awaited || answer->match >= MATCH_DIFFERENT)
+        if (awaited || (cluster_follows(cluster) && cluster->following.hold.on) || answer->match >= MATCH_DIFFERENT)
             ret->answers[ret->count++] = *answer;
     }
 }

@@ -29,7 +29,7 @@ void confirmed_observe_state(struct node_view *view, const struct cluster *clust
     const struct member *self = cluster_member_by_raft(cluster, view->raft_id);
     struct confirmed *memory = &view->confirmed;
 
-    if (kind == COMMAND_COUNT || !self)
+    if (kind == COMMAND_COUNT || !self || cluster_follows(cluster))
         *memory = (struct confirmed){ .missed = memory->missed, .copied = memory->copied };
     if (!self)
         return;

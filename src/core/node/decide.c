@@ -4,6 +4,7 @@
  * The order matters. A server that may not write is stopped before anything else is considered. A fence comes before
  * any role. The role comes from the committed state, never from the state in which PostgreSQL happens to be (G2, G7).
  */
+#include "core/node/follower.h"
 #include "core/node/gap.h"
 #include "core/node/node.h"
 
@@ -36,6 +37,7 @@ struct pg_action *node_want(struct node_turn *turn, enum act_kind kind, int64_t 
     *action = (struct pg_action){ .kind = kind, .timeout_us = timeout_us, .token = turn->cluster->token };
     action->seen = turn->view->pg.timeline;
     action->directory = turn->view->directory;
+    action->drops_histories = cluster_follows(turn->cluster) && !turn->view->pg.needs_wal;
     action->may_be_reset = high_water_check(turn->view).is_short;
     gap_protect(turn->view, action);
     if (conf)
@@ -90,8 +92,10 @@ void node_conf_detached(const struct node_turn *turn, struct pg_conf *conf)
     sync_set_conf(turn->cluster, turn->view->node_id, conf);
     if (reinit_is_open(&turn->self->reinit))
         conf->cloned_for = turn->view->pg.conf.cloned_for;
+    if (cluster_follows(turn->cluster))
+        conf->source = turn->view->pg.conf.source; /* remembers the source's last host */
     /* A replaced primary may be elected again, and then its recovery must not wait. */
-    if (turn->cluster->primary.node_id != turn->view->node_id)
+    if (turn->cluster->primary.node_id != turn->view->node_id || cluster_follows(turn->cluster))
         conf->apply_delay_ms = turn->self->replication.apply_delay_ms;
     else if (sync_set_is_inherited(turn->cluster))
         sync_set_inherit(&turn->view->pg, conf);
@@ -99,7 +103,7 @@ void node_conf_detached(const struct node_turn *turn, struct pg_conf *conf)
         node_conf_await_torn(turn, conf);
 }
 
-static uint64_t mix_text(uint64_t mix, const char *text)
+uint64_t node_mix_text(uint64_t mix, const char *text)
 {
     do
         mix = (mix ^ (unsigned char)*text) * 1099511628211u;
@@ -112,7 +116,7 @@ void node_conf_from(const struct node_turn *turn, const struct member *from, str
     conf->upstream = from->node_id;
     (void)text_copy(conf->upstream_conninfo, sizeof conf->upstream_conninfo, from->conninfo);
     (void)text_copy(conf->name, sizeof conf->name, turn->self->name);
-    conf->source = mix_text(mix_text(14695981039346656037u, conf->upstream_conninfo), conf->name);
+    conf->source = node_mix_text(node_mix_text(NODE_MIX_BEGIN, conf->upstream_conninfo), conf->name);
     (void)text_copy(conf->slot, NAME_SIZE, member_slot(turn->self).text);
     conf->no_archive = node_shuns_archive(turn) || turn->view->slow_archive.bypassed;
     /* Releases up to 0.4.0 add 0 and do not wrap restore_command, so their settings file is written again. */
@@ -231,7 +235,8 @@ static void announce_directory(struct node_turn *turn)
     bool whole = view->pg.state != PG_UNKNOWN && view->pg.state != PG_ABSENT && view->pg.system_identifier != 0;
     bool reworked = node_acts(view, ACT_REWIND) || node_acts(view, ACT_CLONE);
 
-    turn->plan->mark_unpermitted = unpermitted_primary(turn);
+    turn->plan->mark_unpermitted =
+        cluster_follows(turn->cluster) ? follower_was_promoted(turn) : unpermitted_primary(turn);
     if (view->directory.no == 0 && whole && !reworked && !turn->plan->mark_unpermitted)
         turn->plan->new_identity = true;
     if (view->pg.state != PG_UNKNOWN && view->directory.no != 0 && !directory_is_unpermitted(view->directory) &&
@@ -246,6 +251,8 @@ static void decide_role(struct node_turn *turn)
 
     if (turn->view->pg.state == PG_UNKNOWN)
         node_because(turn, WHY_ACTING, "the state of PostgreSQL is not known yet");
+    else if (cluster_follows(cluster))
+        node_follower(turn);
     else if (cluster_fenced(cluster) && mine)
         node_fenced_primary(turn);
     else if (cluster_fenced(cluster))
@@ -303,7 +310,7 @@ static void decide_restart(struct node_turn *turn)
 {
     const struct node_view *view = turn->view;
     struct node_plan *plan = turn->plan;
-    bool settled = turn->cluster->operation.kind == OPERATION_NONE && turn->cluster->primary.phase == PRIMARY_ACTIVE;
+    bool settled = cluster_is_at_rest(turn->cluster);
     bool primary = view->pg.state == PG_PRIMARY;
 
     if (view->restart == RESTART_CHECKPOINT && turn->now_us >= view->restart_until_us)

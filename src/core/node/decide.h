@@ -15,6 +15,7 @@
 /* What a member does now. */
 struct node_plan {
     enum why why;
+    enum source_state source; /* in a standby cluster */
     char waiting[TEXT_SIZE];
     enum problem_name problem; /* what keeps a standby from streaming, if `why` does not tell */
     struct pg_action action;   /* kind ACT_NONE: nothing new */

@@ -238,6 +238,16 @@ void node_fenced_standby(struct node_turn *turn)
         reveal_end(turn);
 }
 
+void node_report_under_hold(struct node_turn *turn, const struct member *from)
+{
+    if (from && fenced_drops_torn_record(turn, from))
+        return;
+    if (from && turn->view->pg.state == PG_STANDBY)
+        fenced_copy_wal(turn, from);
+    else
+        reveal_end(turn);
+}
+
 bool node_follows_predecessor(const struct node_turn *turn)
 {
     const struct cluster *cluster = turn->cluster;
@@ -392,7 +402,8 @@ static void hand_over(struct node_turn *turn, enum act_kind kind)
     action->ends_idle = target && !turn->view->holds_clients;
     action->planned = true;
     action->decoders_us = kind == ACT_STOP ? decoders_patience_us(&turn->cluster->change) : 0;
-    action->clients_wait = target || turn->cluster->change.wish.kind == CHANGE_RESTORE;
+    action->clients_wait =
+        target || (turn->cluster->change.wish.kind == CHANGE_RESTORE && !cluster_demotes(turn->cluster));
     if (target)
         (void)text_copy(action->slots[action->slot_count++], NAME_SIZE, member_slot(target).text);
     node_because(turn, WHY_SWITCHOVER_STOP, kind == ACT_STOP ? NULL : "writes a checkpoint before the shutdown");

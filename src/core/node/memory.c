@@ -50,8 +50,7 @@ void node_observe_state(struct node_view *view, const struct cluster *cluster)
     observe_rival(view, &cluster->primary);
     if (view->lease.token.no != 0 && !token_is(view->lease.token, cluster->token))
         lease_drop(&view->lease);
-    if ((view->restart == RESTART_CHECKPOINT || view->restart == RESTART_PREPARE) &&
-        cluster->operation.kind != OPERATION_NONE)
+    if ((view->restart == RESTART_CHECKPOINT || view->restart == RESTART_PREPARE) && !cluster_is_at_rest(cluster))
         view->restart = RESTART_NONE;
 }
 
@@ -515,6 +514,7 @@ enum identity_change node_observe_result(struct node_view *view, const struct cl
 {
     view->acted_at_us = now_us;
     node_observe_order(view, result, now_us);
+    source_observe_result(view, result);
     if (act_is_errand(result->kind))
         return IDENTITY_KEEP;
     repair_note(&view->repair, result, view->acting_token);

@@ -49,6 +49,9 @@ bool node_stops_without_volume(struct node_turn *turn);
 void node_kill(struct node_turn *turn, enum why why);
 /* Ends the processes that have outlived the postmaster of a node that is to be a standby. */
 void node_end_orphans(struct node_turn *turn, enum why why);
+/* Adds a text to the hash in pg_conf.source. */
+#define NODE_MIX_BEGIN UINT64_C(14695981039346656037)
+uint64_t node_mix_text(uint64_t mix, const char *text);
 /* Settings of a server without upstream, under the current token. */
 void node_conf_detached(const struct node_turn *turn, struct pg_conf *conf);
 /* Points the settings at this member's server, as the log describes both ends. */
@@ -180,6 +183,8 @@ void node_pace_proposals(struct node_turn *turn);
  */
 void node_fenced_primary(struct node_turn *turn);
 void node_fenced_standby(struct node_turn *turn);
+/* A node of a standby cluster copies WAL from this member, or with NULL reports its end as under any fence. */
+void node_report_under_hold(struct node_turn *turn, const struct member *from);
 void node_switchover_primary(struct node_turn *turn);
 /* This standby follows the old primary of a switchover, whose WAL the elected target has whole (G5.4). */
 bool node_follows_predecessor(const struct node_turn *turn);

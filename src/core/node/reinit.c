@@ -5,6 +5,7 @@
  * node waits until no durability requirement names its data, stops its server, and is cloned. The settings file of the
  * copy names the order, so no later daemon makes a second one. The order ends when the copy receives WAL.
  */
+#include "core/node/follower.h"
 #include "core/node/node.h"
 
 #define ERRAND_AGAIN_US INT64_C(5000000)
@@ -67,6 +68,8 @@ static bool order_has_source(const struct node_turn *turn)
 {
     const struct report *primary = node_primary_report(turn);
 
+    if (cluster_follows(turn->cluster))
+        return follower_has_source(turn);
     return primary && turn->cluster->operation.kind == OPERATION_NONE && primary->applied <= turn->cluster->version;
 }
 
@@ -77,7 +80,10 @@ static void order_want_clone(struct node_turn *turn, enum act_kind kind, bool di
     struct pg_action *action = &turn->plan->action;
 
     order_drop_action(turn);
-    node_rewind_or_clone(turn, ACT_CLONE, kind == ACT_CLONE ? WHY_REINIT : turn->plan->why);
+    if (cluster_follows(turn->cluster))
+        follower_want_copy(turn, ACT_CLONE);
+    else
+        node_rewind_or_clone(turn, ACT_CLONE, kind == ACT_CLONE ? WHY_REINIT : turn->plan->why);
     if (action->kind == ACT_NONE) {
         order_report(turn, REINIT_FAILED, why_text(turn->plan->why));
         return;
@@ -110,7 +116,7 @@ static void order_run_errand(struct node_turn *turn, const struct order_memory *
     if (order->task != REINIT_CLEANUP) {
         if (order_has_source(turn))
             order_want_clone(turn, ACT_CHECK_CLONE, false);
-    } else if (turn->cluster->operation.kind == OPERATION_NONE) {
+    } else if (cluster_is_at_rest(turn->cluster)) {
         order_drop_action(turn);
         struct pg_action *action = node_want(turn, ACT_REMOVE_OLD, LONG_TIMEOUT_US, NULL);
         action->order = order->at;
@@ -137,7 +143,9 @@ static void order_replace_data(struct node_turn *turn, bool discard)
 {
     if (!order_has_source(turn))
         return;
-    if (order_is_required(turn)) {
+    if (cluster_follows(turn->cluster) && !follower_may_replace_data(turn)) {
+        follower_because(turn, FOLLOW_REPAIRING);
+    } else if (order_is_required(turn)) {
         node_because(
             turn, WHY_REINIT,
             turn->cluster->policy.durability == DURABILITY_STRICT
@@ -158,6 +166,7 @@ static void order_await_stream(struct node_turn *turn)
     const struct node_view *view = turn->view;
     struct token token = turn->cluster->primary.token;
     bool useless = turn->plan->diverged_under.no != 0 || token_is(view->wal_gone_under, token);
+    bool unfit = turn->plan->source >= FOLLOW_DIVERGED && turn->plan->source <= FOLLOW_UNCOMPARED;
     bool broken =
         view->failed_kind == ACT_START_STANDBY && (view->failed_count >= COPY_STARTS_MAX || repair_due(&view->repair));
 
@@ -165,6 +174,8 @@ static void order_await_stream(struct node_turn *turn)
         order_replace_data(turn, true);
     else if (useless)
         order_report(turn, REINIT_FAILED, "the primary lacks WAL that the new copy needs");
+    else if (unfit)
+        order_report(turn, REINIT_FAILED, "the copy is complete, but does not fit the source any more");
     else if (broken)
         order_report(turn, REINIT_FAILED,
                      "the copy is complete, but its server does not start: \"rmctl status\" says why");

@@ -262,6 +262,16 @@ static void slots_plan_archive(struct planner *planner)
     slots_follow(planner, ARCHIVE_SLOT, slot, holds_gap ? gap.from : archive->mark.wal);
 }
 
+/* After a planned switch, the cluster that used this slot has become the source, and would never advance it. */
+static bool slots_is_of_new_source(const struct planner *planner, const struct slot_status *slot)
+{
+    return cluster_follows(planner->cluster) && planner->view->source.look.primary &&
+           planner->view->pg.receiver_streaming &&
+           strncmp(slot->name, SOURCE_SLOT_START, strlen(SOURCE_SLOT_START)) == 0 && slot->kind == SLOT_PHYSICAL &&
+           !slot->active && slot->from.at != 0 && planner->view->pg.history.count > 0 &&
+           slot->from.at <= planner->view->pg.history.rows[planner->view->pg.history.count - 1].end.at;
+}
+
 static void slots_plan_one(struct planner *planner, const struct slot_status *slot)
 {
     const struct wal_status *wal = planner->wal;
@@ -273,6 +283,8 @@ static void slots_plan_one(struct planner *planner, const struct slot_status *sl
         planner->plan->checkpoint = true;
     if (slot->kind == SLOT_OF_NODE && !slot->active)
         slots_plan_for_node(planner, slot);
+    else if (slots_is_of_new_source(planner, slot))
+        slots_order(planner, slot->name, SLOT_DROP, (struct lsn){ 0 });
     else if (slot->kind == SLOT_PHYSICAL && planner->standby)
         slots_plan_on_standby(planner, slot);
     else if (slot->kind == SLOT_PHYSICAL)

@@ -73,7 +73,7 @@ bool node_shuns_archive(const struct node_turn *turn)
     const struct pg_status *pg = &turn->view->pg;
     const struct report *primary = node_primary_report(turn);
 
-    if (generation_awaits_timeline(turn->cluster, turn->self, pg->timeline))
+    if (cluster_follows(turn->cluster) || generation_awaits_timeline(turn->cluster, turn->self, pg->timeline))
         return true;
     if (cluster_fenced(turn->cluster) || pg->timeline.no == 0 ||
         pg->timeline.no >= turn->cluster->primary.timeline.no || pg->needs_wal || pg->unstarted_copy)

@@ -14,6 +14,8 @@
 
 bool node_follows(const struct cluster *cluster, const struct pg_status *pg)
 {
+    if (cluster_follows(cluster))
+        return pg->conf_present && pg->conf.upstream < 0 && token_is(pg->conf.token, cluster->token);
     return pg->conf_present && token_is(pg->conf.token, cluster->primary.token) &&
            (pg->conf.upstream == cluster->primary.node_id || pg->conf.cascaded);
 }

@@ -15,6 +15,7 @@
 #include "core/node/repair.h"
 #include "core/node/service.h"
 #include "core/node/slow_archive.h"
+#include "core/node/source_watch.h"
 #include "core/node/stall.h"
 #include "core/report.h"
 #include "core/settings.h"
@@ -135,6 +136,7 @@ struct node_view {
     struct wal_memory wal;
     struct mark_evidence evidence;
     struct comparison_memory comparison;
+    struct source_memory source;
     struct token seen_elected; /* of the newest election that this daemon has applied */
     struct token unpromoted;   /* it has seen this node elected under this token, and has seen no promotion since */
     struct sync_progress sync;

@@ -89,6 +89,8 @@ const struct archive_mark *wal_report_heard_mark(const struct node_view *view)
     static const struct archive_mark none;
     const struct report *primary = view->primary;
 
+    if (view->source.observed)
+        return &none; /* a standby cluster archives nothing */
     if (!primary || primary->node_id == view->node_id)
         return NULL;
     if (primary->wal.listed && primary->pg_state == PG_PRIMARY && !primary->wal.archives)

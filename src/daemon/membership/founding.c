@@ -10,6 +10,7 @@
 #include "base/rand.h"
 
 #define FOUND_EVERY_US 500000
+#define ARCHIVE_LIBRARY_MAJOR 15
 
 /* A data directory of another cluster is never taken over. A directory with this node's own cluster id is accepted: an
  * earlier founding has written the files and then stopped. */
@@ -62,20 +63,34 @@ static struct policy founding_find_policy(const struct founding *founding, const
     return settings_policy_check(&whole.policy, NULL) == 0 ? whole.policy : *own;
 }
 
+/* A copy must never write to the archive of its source, whichever file of the copy names that. */
+static int founding_leave_archive(const struct founding *founding, struct inheritance *found, struct err *err)
+{
+    const bool has_library = founding->pg_status->programs_major >= ARCHIVE_LIBRARY_MAJOR;
+
+    if (shared_set(&found->shared, "archive_mode", "off") && shared_set(&found->shared, "archive_command", "") &&
+        shared_set(&found->shared, "archive_library", has_library ? "" : NULL))
+        return 0;
+    return err_set(err, ERR_TOO_BIG, "there is no room for the parameters that turn archiving off");
+}
+
 int founding_inherit(const struct founding *founding, struct inheritance *ret, struct err *err)
 {
     int failed = pg_read_inheritance(founding->pg, founding->identity->cluster_id, ret, err);
 
     if (!failed)
         ret->policy = founding_find_policy(founding, ret);
+    if (!failed && founding->link.tag[0])
+        failed = founding_leave_archive(founding, ret, err);
     return failed;
 }
 
-int founding_begin(struct founding *founding, struct err *err)
+int founding_begin(struct founding *founding, const struct source_link *link, struct err *err)
 {
     struct identity identity = *founding->identity;
     int failed = founding_check_directory(founding, err);
 
+    founding->link = link ? *link : (struct source_link){ 0 };
     if (!failed && identity.cluster_id == 0) {
         if (founding->pg_status->system_identifier == 0)
             return err_set(err, ERR_REFUSED, "could not create the cluster: the system identifier is not known yet");
@@ -98,8 +113,8 @@ void founding_turn(struct founding *founding, int64_t now_us)
     uint64_t cluster_id;
 
     if (!founding->identity->founder || manager_snapshot(founding->manager).cluster->cluster_id != 0 ||
-        !manager_snapshot(founding->manager).raft->leader || founding->pg_status->state != PG_PRIMARY ||
-        founding->pg_status->timeline.no == 0 ||
+        !manager_snapshot(founding->manager).raft->leader ||
+        (founding->pg_status->state != PG_PRIMARY && !founding->link.tag[0]) || founding->pg_status->timeline.no == 0 ||
         founding->pg_status->system_identifier != founding->identity->system_identifier ||
         now_us - founding->proposed_at_us < FOUND_EVERY_US)
         return;
@@ -112,6 +127,7 @@ void founding_turn(struct founding *founding, int64_t now_us)
         .system_identifier = founding->identity->system_identifier,
         .timeline = founding->pg_status->timeline,
         .policy = inheritance.policy,
+        .link = founding->link,
         .node_id = self.node_id,
     };
     (void)text_copy(found->name, sizeof found->name, self.name);

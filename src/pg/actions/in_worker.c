@@ -13,6 +13,7 @@
 #include "pg/actions/procedures.h"
 #include "pg/files/rejoin_order.h"
 #include "pg/files/rewound.h"
+#include "pg/files/source_order.h"
 
 #define SILENT_US INT64_C(5000000) /* pg_basebackup and pg_rewind print a line each second while data arrives */
 
@@ -95,6 +96,9 @@ static int in_worker_begin(struct action *action, program_fn fn)
     };
 
     (void)text_copy(order.config.bindir, sizeof order.config.bindir, action->probe->bindir);
+    if (action->what.conf.upstream == UPSTREAM_SOURCE)
+        (void)text_copy(order.config.replication_user, sizeof order.config.replication_user,
+                        source_replication_user(action->config, action->what.conf.upstream_conninfo));
     rejoin_order_write(&order, &input);
     assert(!input.failed);
     action->worker = (struct worker_news){ 0 };

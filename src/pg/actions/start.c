@@ -123,6 +123,9 @@ int start_mend_wal(struct action *action, struct err *err)
 {
     int failed = saved_wal_restore(action->config->data_directory, action->what.directory, err);
 
+    if (!failed && action->what.drops_histories)
+        failed = foreign_timeline_drop_unused(action->config, err);
+
     return failed || !action->what.may_be_reset ? failed : control_allow_recovery(action->config->data_directory, err);
 }
 

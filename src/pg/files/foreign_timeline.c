@@ -9,6 +9,7 @@
 #include "base/path.h"
 #include "base/state_file.h"
 #include "base/text.h"
+#include "core/wal_files.h"
 #include "pg/files/archive_notes.h"
 #include "pg/files/wal.h"
 
@@ -101,4 +102,27 @@ struct timeline foreign_timeline_noted(const struct pg_config *config, struct to
 void foreign_timeline_forget(const struct pg_config *config)
 {
     (void)file_drop(foreign_timeline_path(config).text, NULL);
+}
+
+int foreign_timeline_drop_unused(const struct pg_config *config, struct err *err)
+{
+    const struct path wal = path_of("%s/pg_wal", config->data_directory);
+    struct control control;
+    int failed = control_read_whole(config->data_directory, &control, err);
+
+    if (failed)
+        return failed;
+    uint32_t own =
+        control.timeline.no > control.minimum_timeline.no ? control.timeline.no : control.minimum_timeline.no;
+    for (AUTO(folder) files = folder_of(wal.text); folder_next(&files);)
+        if (wal_file_is_segment(files.name) && wal_file_timeline(files.name).no > own &&
+            wal_is_written(config->data_directory, files.name, control.segment_bytes))
+            own = wal_file_timeline(files.name).no;
+    for (AUTO(folder) files = folder_of(wal.text); !failed && folder_next(&files);) {
+        if (!wal_file_is_history(files.name) || wal_file_timeline(files.name).no <= own)
+            continue;
+        (void)archive_notes_change(config->data_directory, files.name, NOTE_DONE, NOTE_NONE, NULL);
+        failed = file_remove(files.path.text, err);
+    }
+    return failed;
 }

@@ -23,4 +23,10 @@ bool foreign_timeline_leave(const struct pg_config *config, struct timeline prim
 struct timeline foreign_timeline_noted(const struct pg_config *config, struct token token);
 void foreign_timeline_forget(const struct pg_config *config);
 
+/*
+ * Removes the history files of timelines that are newer than all WAL of the stopped server. One that forks before the
+ * server's end would keep it from starting, and the server fetches any other one again.
+ */
+int foreign_timeline_drop_unused(const struct pg_config *config, struct err *err);
+
 #endif

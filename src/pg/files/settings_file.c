@@ -22,6 +22,7 @@
 #include "pg/files/restore_filter.h"
 #include "pg/files/restored.h"
 #include "pg/files/settings_text.h"
+#include "pg/files/source_order.h"
 
 #define STAND_IN_NOTE "# Written by raftmgrd for pg_rewind, which looks nowhere else.\n"
 #define COMMIT "synchronous_commit"
@@ -273,13 +274,19 @@ static int settings_file_write_as(const struct pg_config *config, const struct p
     AUTO(buf) text = { .max = SETTINGS_BYTES_MAX };
     AUTO(buf) restore = { .max = SETTINGS_BYTES_MAX };
 
-    extra.no_archive = conf->upstream && foreign_timeline_noted(config, conf->token).no != 0;
-    if (keep_restore || (conf->upstream && !conf->no_archive))
+    extra.no_archive = conf->upstream > 0 && foreign_timeline_noted(config, conf->token).no != 0;
+    if (conf->upstream == UPSTREAM_ARCHIVE) {
+        restore_filter_wrap(conf->upstream_conninfo, &restore);
+        buf_put_u8(&restore, 0);
+    } else if (keep_restore || (conf->upstream && !conf->no_archive)) {
         restore_filter_command(config, &restore);
+    }
     extra.restore_command = restore.failed ? NULL : (const char *)restore.bytes;
-    if (conf->upstream) {
+    if (conf->upstream && conf->upstream != UPSTREAM_ARCHIVE) {
+        const char *user = conf->upstream == UPSTREAM_SOURCE ? source_replication_user(config, conf->upstream_conninfo)
+                                                             : config->replication_user;
         int failed = conninfo_for_upstream(conf->upstream_conninfo, conf->name[0] ? conf->name : config->node_name,
-                                           config->replication_user, config->passfile, extra.major, &conninfo, err);
+                                           user, config->passfile, extra.major, &conninfo, err);
         if (failed)
             return failed;
     }

@@ -8,12 +8,16 @@
 #include "base/ini.h"
 #include "base/state_file.h"
 #include "base/text.h"
+#include "core/source.h"
 #include "fence/protocol.h"
 #include "pg/connections/conninfo.h"
 
 #define NOTE "# raftmgr: "
 #define RESTORE_NOTE "# The next line follows restore_command in raftmgr.conf or postgresql.conf.\n"
 #define SETTING_NAME_MAX 64
+#define RETRY_SETTING "wal_retrieve_retry_interval"
+#define RETRY_NEVER "20d" /* close to PostgreSQL's limit */
+#define RETRY_ARCHIVE "2s"
 #define RESTORE_BY_RELOAD_MAJOR 14 /* from this version on restore_command changes without a restart */
 #define NO_STATS_FILES_MAJOR 15    /* from this version on there is no stats_temp_directory */
 #define FAILOVER_SLOTS_MAJOR 17    /* from this version on standbys can copy logical slots */
@@ -138,6 +142,17 @@ static void settings_text_put_slots(struct buf *text, const struct pg_conf *conf
     settings_text_put_setting(text, FENCE_SLOTS_SETTING, list);
 }
 
+/*
+ * A server that streams from a source does not retry by itself, because its WAL has to be compared before each
+ * connection. The reload that brings its next upstream wakes it. No command may remove files of the source's archive.
+ */
+static void settings_text_put_source(struct buf *text, const struct pg_conf *conf)
+{
+    if (conf->connects_once || conf->upstream == UPSTREAM_ARCHIVE)
+        settings_text_put_setting(text, RETRY_SETTING, conf->connects_once ? RETRY_NEVER : RETRY_ARCHIVE);
+    settings_text_put_setting(text, "archive_cleanup_command", "");
+}
+
 void settings_text_write(const struct pg_conf *conf, const struct settings_extra *extra, struct buf *text)
 {
     char value[SETTINGS_VALUE_MAX];
@@ -163,9 +178,13 @@ void settings_text_write(const struct pg_conf *conf, const struct settings_extra
     bool must_restart = extra->major > 0 && extra->major < RESTORE_BY_RELOAD_MAJOR;
     if ((!conf->upstream || conf->no_archive || extra->no_archive || must_restart) && !extra->keep_restore)
         settings_text_put_setting(text, "restore_command", "");
+    else if (conf->upstream == UPSTREAM_ARCHIVE)
+        settings_text_put_given(text, "restore_command", extra->restore_command);
     else
         settings_text_put_restore(text, extra->restore_command ? extra->restore_command : "");
     settings_text_put_given(text, "archive_cleanup_command", extra->archive_cleanup_command);
+    if (conf->upstream < 0)
+        settings_text_put_source(text, conf);
     /* Debian sets a directory below /run, which its own start script makes again after a boot. */
     if (extra->major > 0 && extra->major < NO_STATS_FILES_MAJOR)
         settings_text_put_setting(text, "stats_temp_directory", "pg_stat_tmp");
@@ -367,6 +386,8 @@ bool settings_text_read(const char *text, struct pg_conf *ret_conf, uint64_t *re
         else if (strcmp(name, "recovery_min_apply_delay") == 0 &&
                  settings_text_unquote(begin, end, value, sizeof value))
             conf.apply_delay_ms = (uint32_t)strtoul(value, NULL, 10);
+        else if (strcmp(name, RETRY_SETTING) == 0 && settings_text_unquote(begin, end, value, sizeof value))
+            conf.connects_once = strcmp(value, RETRY_NEVER) == 0;
         else if (strcmp(name, "raftmgr.written") == 0)
             ended = true;
     }

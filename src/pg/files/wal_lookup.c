@@ -89,7 +89,8 @@ static bool lookup_is_linked(const struct segments *segments, uint64_t start, ui
             end.at == start);
 }
 
-static enum lookup_result lookup_verify(const struct segments *segments, uint64_t start, struct wal_record *ret_record)
+static enum lookup_result lookup_verify(const struct segments *segments, uint64_t start, struct wal_record *ret_record,
+                                        struct lsn *ret_shutdown)
 {
     uint8_t bytes[VERIFIED_BYTES_MAX];
 
@@ -100,6 +101,8 @@ static enum lookup_result lookup_verify(const struct segments *segments, uint64_
     if (length < RECORD_HEADER_BYTES || length > RECORD_BYTES_MAX)
         return LOOKUP_INVALID;
     *ret_record = (struct wal_record){ .timeline = segments->timeline, .checksum = u32_at(bytes, RECORD_CHECKSUM) };
+    if (bytes[RECORD_MANAGER] == MANAGER_XLOG && (bytes[RECORD_INFO] & INFO_MASK) == INFO_SHUTDOWN)
+        ret_shutdown->at = start;
     if (!lookup_is_linked(segments, start, u64_at(bytes, RECORD_PREVIOUS)) ||
         wal_read_record_end(segments->data_directory, segments->timeline, (struct lsn){ start }, segments->bytes,
                             &ret_record->end, NULL) < 0)
@@ -119,6 +122,7 @@ static enum lookup_result lookup_verify(const struct segments *segments, uint64_
 struct wal_lookup wal_lookup_record(const struct segments *segments, struct lsn end)
 {
     struct wal_record record = { 0 };
+    struct lsn shutdown = { 0 };
 
     if (end.at == 0 || segments->bytes == 0)
         return (struct wal_lookup){ .result = LOOKUP_UNKNOWN };
@@ -127,11 +131,11 @@ struct wal_lookup wal_lookup_record(const struct segments *segments, struct lsn 
         result = LOOKUP_RESET;
     if (result == LOOKUP_FOUND) {
         const struct lsn start = wal_pages_record_start(segments, end.at - 1);
-        result = start.at != 0 ? lookup_verify(segments, start.at, &record) : LOOKUP_UNKNOWN;
+        result = start.at != 0 ? lookup_verify(segments, start.at, &record, &shutdown) : LOOKUP_UNKNOWN;
     }
     if (result == LOOKUP_FOUND && record.end.at < end.at)
         result = LOOKUP_INVALID; /* the valid WAL ends before that position */
     if (result != LOOKUP_FOUND)
         return (struct wal_lookup){ .result = result };
-    return (struct wal_lookup){ .result = LOOKUP_FOUND, .record = record };
+    return (struct wal_lookup){ .result = LOOKUP_FOUND, .record = record, .shutdown = shutdown };
 }

@@ -97,7 +97,7 @@ void probe_query_if_owed(struct probe *probe)
 static void probe_query_status(struct probe *probe, struct conn *conn, bool full, conn_answer_fn answered)
 {
     const struct daemon_name name = { .node_id = probe->config->node_id,
-                                      .upstream = probe->status.conf.upstream,
+                                      .upstream = probe->status.conf.upstream > 0 ? probe->status.conf.upstream : 0,
                                       .paused = probe->paused };
     char sql[STATUS_QUERY_SIZE];
     bool named = !full && name.node_id == probe->named.node_id && name.upstream == probe->named.upstream &&

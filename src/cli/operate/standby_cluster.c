@@ -1,0 +1,113 @@
+/* standby_cluster.c - rmctl cluster follow, demote and promote. */
+#include "base/shell.h"
+#include "cli/control.h"
+#include "cli/say.h"
+
+static int standby_cluster_ask(struct cli *cli, const char *name, json_t *arguments, json_t **ret_result,
+                               struct err *err)
+{
+    const struct options *options = &cli->options;
+    const char *const values[] = { options->source, options->archive, options->source_end, options->node,
+                                   options->code };
+
+    /* An unset variable of a script must not turn a planned promotion into a forced one, for example. */
+    for (size_t i = 0; i < ARRAY_LEN(values); i++) {
+        if (values[i] && !values[i][0]) {
+            json_decref(arguments);
+            return err_set(err, ERR_USAGE, "an option has an empty value");
+        }
+    }
+    if (!arguments)
+        return err_set(err, ERR_USAGE, "the arguments are not valid text (UTF-8)");
+    return control_command(cli, name, control_limit(cli, arguments), CONTROL_WAIT_MS, ret_result, err);
+}
+
+static json_t *standby_cluster_name_source(const struct options *options)
+{
+    return json_pack("{s:s*, s:s*, s:s*, s:b, s:b}", "source", options->source, "archive", options->archive, "confirm",
+                     options->code, "rewind", options->rewind, "dry_run", options->dry_run);
+}
+
+int run_cluster_follow(struct cli *cli, struct err *err)
+{
+    json_auto_t *result = NULL;
+    int failed = standby_cluster_ask(cli, "cluster_follow", standby_cluster_name_source(&cli->options), &result, err);
+
+    if (failed)
+        return failed;
+    if (result_true(result, "created"))
+        say(SAY_NOTICE, "the standby cluster was created");
+    if (result_has(result, "confirm")) {
+        say(SAY_NOTICE, "nothing was changed");
+        say_advice(
+            SAY_HINT,
+            advice_here("rmctl cluster follow --rewind --confirm=%s", shell_word(result_text(result, "confirm")).text),
+            "to confirm, run");
+    } else if (!result_true(result, "follows")) {
+        say(SAY_INFO, "the source can be followed; nothing was changed");
+    } else if (result_number(result, "waiting_nodes", 0) > 0) {
+        say(SAY_WARNING, "the source is set, but not all nodes follow it yet: \"rmctl status\" says why");
+    } else {
+        say(SAY_NOTICE, "the cluster follows the source");
+    }
+    return 0;
+}
+
+int run_cluster_demote(struct cli *cli, struct err *err)
+{
+    json_auto_t *result = NULL;
+    int failed = standby_cluster_ask(cli, "cluster_demote", standby_cluster_name_source(&cli->options), &result, err);
+
+    if (failed)
+        return failed;
+    const char *checkpoint = result_text(result, "shutdown_checkpoint");
+    if (!checkpoint[0]) {
+        say(SAY_INFO, "the cluster can be demoted; nothing was changed");
+        return 0;
+    }
+    say(SAY_NOTICE, "this is now a standby cluster. Its primary has stopped with the shutdown checkpoint %s",
+        checkpoint);
+    say_advice(SAY_HINT,
+               advice_on("the other cluster", "rmctl cluster promote --source-end %s", shell_word(checkpoint).text),
+               "to complete a planned switch, run");
+    return 0;
+}
+
+static void standby_cluster_tell_promoted(const json_t *result, const char *node)
+{
+    say(SAY_NOTICE, "the cluster accepts writes on node \"%s\", on timeline %" PRId64, node,
+        result_number(result, "timeline", 0));
+    say(SAY_HINT, "take a base backup, into an archive that belongs to this cluster alone");
+    if (result_text(result, "slot_prefix")[0])
+        say(SAY_HINT,
+            "unless the old source is a raftmgr cluster that follows this one, free its WAL on each of its servers:\n"
+            "    SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name ^@ '%s';",
+            result_text(result, "slot_prefix"));
+}
+
+int run_cluster_promote(struct cli *cli, struct err *err)
+{
+    const struct options *options = &cli->options;
+    json_auto_t *result = NULL;
+    json_t *arguments =
+        json_pack("{s:s*, s:s*, s:s*, s:b, s:b}", "source_end", options->source_end, "node_name", options->node,
+                  "confirm", options->code, "force", options->force, "dry_run", options->dry_run);
+    int failed = standby_cluster_ask(cli, "cluster_promote", arguments, &result, err);
+
+    if (failed)
+        return failed;
+    const char *node = result_text(json_object_get(result, "node"), "node_name");
+    if (result_true(result, "promoted")) {
+        standby_cluster_tell_promoted(result, node);
+    } else if (result_has(result, "confirm")) {
+        say(SAY_NOTICE, "nothing was changed");
+        say_advice(SAY_HINT,
+                   advice_here("rmctl cluster promote%s%s%s --confirm=%s", options->node ? " --node " : "",
+                               options->node ? shell_word(options->node).text : "", options->force ? " --force" : "",
+                               shell_word(result_text(result, "confirm")).text),
+                   "to confirm, run");
+    } else {
+        say(SAY_INFO, "node \"%s\" would be promoted, and nothing would be lost", node);
+    }
+    return 0;
+}

@@ -1,0 +1,264 @@
+/* promotion.c - see promotion.h. */
+#include "core/operate/promotion.h"
+
+#include "core/assess/sync_set.h"
+#include "core/wal_held.h"
+
+/* The nodes that have consistent data, by index in cluster->members; NULL for all others. */
+struct copies {
+    const struct cluster *cluster;
+    const struct report *of[MEMBERS_MAX];
+};
+
+static struct wal_point promotion_end_of(const struct report *report)
+{
+    return (struct wal_point){ report->timeline, report->end };
+}
+
+static void promotion_add_source(struct source_report *all, const struct report *report, struct token token)
+{
+    const struct source_report *one = &report->source;
+
+    if (one->fresh && token_is(report->token, token)) {
+        all->writable = all->writable || one->writable;
+        all->answer = one->answer > all->answer ? one->answer : all->answer;
+    }
+    if (wal_point_cmp(one->end, all->end) > 0)
+        all->end = one->end;
+    if (one->contact_ms >= 0 && (all->contact_ms < 0 || one->contact_ms < all->contact_ms)) {
+        all->contact_ms = one->contact_ms;
+        (void)text_copy(all->host, sizeof all->host, one->host);
+    }
+}
+
+/* Before the hold, only the archive's backlog is awaited: it may take longer to replay than a hold lasts. */
+static bool promotion_awaits(const struct cluster *cluster, const struct promotion_wish *wish,
+                             const struct report *report)
+{
+    if (!token_is(report->token, cluster->token))
+        return true;
+    if (!report->source.usable)
+        return false;
+    if (cluster->following.hold.on)
+        return !report->fence.data || !token_is(report->fence.token, cluster->token) ||
+               report->fence.end.at != report->end.at ||
+               !directory_is(report->fence.directory, cluster_member(cluster, report->node_id)->directory) ||
+               (wish->source_end.at != 0 && !report->source.fresh);
+    if (report->timeline.no == 0)
+        return true;
+    return cluster->following.link.archive[0] && !wish->skips_archive && !report->source.drained &&
+           (report->source.state == FOLLOW_ARCHIVE || report->source.state == FOLLOW_STARTING);
+}
+
+static void promotion_gather(const struct sight *sight, const struct promotion_wish *wish, struct copies *copies,
+                             struct promotion *promotion)
+{
+    const struct cluster *cluster = copies->cluster;
+
+    for (uint32_t i = 0; i < cluster->member_count; i++) {
+        const struct member *member = &cluster->members[i];
+        const struct report *report = sight_recent(sight, member);
+        if (member->kind != NODE_DATA)
+            continue;
+        if (report && promotion_awaits(cluster, wish, report))
+            promotion->other = member;
+        if (report && token_is(report->token, cluster->token))
+            promotion_add_source(&promotion->source, report, cluster->token);
+        copies->of[i] = report && report->source.usable ? report : NULL;
+        promotion->missing |= (uint32_t)!copies->of[i] << i;
+    }
+}
+
+static enum wal_match promotion_ask(const struct report *asked, const struct report *about)
+{
+    return about->comparison.last.end.at == 0
+               ? MATCH_UNKNOWN
+               : wal_answer_find(&asked->comparison, about->node_id, about->comparison.last);
+}
+
+/* Returns whether the WAL of one node is the beginning of the other's, as far as anything shows. */
+static bool promotion_agree(const struct report *left, const struct report *right)
+{
+    const bool left_leads = wal_point_cmp(promotion_end_of(left), promotion_end_of(right)) >= 0;
+    const struct report *longer = left_leads ? left : right;
+    const struct report *shorter = left_leads ? right : left;
+    const struct fork fork = history_fork((struct lineage){ &shorter->history, shorter->timeline, shorter->end },
+                                          (struct lineage){ &longer->history, longer->timeline, longer->end });
+
+    /* If only one of them fits the source, they may differ under one timeline, further back than their WAL reaches. */
+    return !fork.diverged && fork.timeline.no != 0 && left->source.contradicts == right->source.contradicts &&
+           promotion_ask(longer, shorter) != MATCH_DIFFERENT;
+}
+
+static bool promotion_prefers(const struct copies *copies, uint32_t left, uint32_t right)
+{
+    const struct member *one = &copies->cluster->members[left];
+    const struct member *other = &copies->cluster->members[right];
+    const bool electable = member_may_be_elected(one) == VERDICT_READY;
+    const int more = wal_point_cmp(promotion_end_of(copies->of[left]), promotion_end_of(copies->of[right]));
+
+    if (electable != (member_may_be_elected(other) == VERDICT_READY))
+        return electable;
+    if (more != 0)
+        return more > 0;
+    return one->priority != other->priority ? one->priority > other->priority : one->node_id < other->node_id;
+}
+
+static uint32_t promotion_choose(const struct copies *copies, int32_t wanted)
+{
+    uint32_t best = MEMBERS_MAX;
+
+    for (uint32_t i = 0; i < copies->cluster->member_count; i++) {
+        const struct member *member = &copies->cluster->members[i];
+        if (copies->of[i] && member_may_be_primary(member) == VERDICT_READY && !member->being_removed &&
+            (wanted == 0 || wanted == member->node_id) && (best == MEMBERS_MAX || promotion_prefers(copies, i, best)))
+            best = i;
+    }
+    return best;
+}
+
+/* Returns the node with the most WAL that continues the winner's. If two continue it differently, neither counts. */
+static const struct report *promotion_find_furthest(const struct copies *copies, const struct report *winner,
+                                                    uint32_t *ret_differing)
+{
+    const struct report *furthest = winner;
+
+    for (uint32_t i = 0; i < MEMBERS_MAX; i++) {
+        const struct report *report = copies->of[i];
+        if (!report || report == winner)
+            continue;
+        const bool ahead = wal_point_cmp(promotion_end_of(report), promotion_end_of(winner)) > 0;
+        bool differs = !promotion_agree(report, winner);
+        for (uint32_t j = 0; j < MEMBERS_MAX && ahead; j++)
+            differs = differs || (copies->of[j] && promotion_agree(copies->of[j], winner) &&
+                                  !promotion_agree(report, copies->of[j]));
+        *ret_differing |= (uint32_t)differs << i;
+        if (!differs && wal_point_cmp(promotion_end_of(report), promotion_end_of(furthest)) > 0)
+            furthest = report;
+    }
+    return furthest;
+}
+
+/* Before the hold, the reports and the looks at the source may be seconds old. So only the hold proves anything. */
+static enum promotion_step promotion_check_end(const struct cluster *cluster, const struct promotion_wish *wish,
+                                               const struct report *furthest, const struct source_report *source)
+{
+    const bool reached = lsn_cmp(furthest->end, wish->source_end) > 0;
+
+    if (wish->source_end.at == cluster->following.demoted_at.at)
+        return PROMOTION_OWN_END;
+    if (reached && furthest->source.checkpoint.at != wish->source_end.at)
+        return PROMOTION_OTHER_END;
+    if (!cluster->following.hold.on && !wish->awaits_end)
+        return PROMOTION_PROPOSES;
+    if (source->writable || (reached && wal_point_cmp(source->end, promotion_end_of(furthest)) > 0))
+        return PROMOTION_SOURCE_WRITES;
+    if (source->answer == ANSWER_REFUSES)
+        return PROMOTION_SOURCE_REFUSES;
+    return reached ? PROMOTION_PROPOSES : PROMOTION_LACKS_END;
+}
+
+/* The first commits already need their standbys, because no election ever raises the number of confirmations. */
+static void promotion_require(const struct cluster *cluster, const struct promotion *promotion, struct requirement *ret)
+{
+    const struct policy *policy = &cluster->policy;
+
+    for (uint32_t i = 0; i < cluster->member_count && policy->durability != DURABILITY_ASYNC; i++) {
+        const struct member *member = &cluster->members[i];
+        const bool follows = !((promotion->missing | promotion->differing) >> i & 1);
+        if (member == promotion->winner || member->directory.no == 0 || !member->registered || member->being_removed ||
+            member->written_off)
+            continue;
+        if (policy->durability == DURABILITY_STRICT ? sync_set_strict_counts(cluster, promotion->winner, member)
+                                                    : follows && member_may_confirm(member))
+            ret->directories[ret->count++] = member->directory;
+    }
+    ret->k = policy->synchronous_count < ret->count ? policy->synchronous_count : ret->count;
+}
+
+static void promotion_take_over(const struct copies *copies, const struct promotion_wish *wish,
+                                struct promotion *promotion)
+{
+    struct command_take_over *take_over = &promotion->command.take_over;
+
+    promotion->command.kind = COMMAND_TAKE_OVER;
+    *take_over = (struct command_take_over){
+        .token = copies->cluster->token,
+        .node_id = promotion->winner->node_id,
+        .directory = promotion->winner->directory,
+        .end = promotion->end,
+        .seen = promotion->source.end.timeline,
+        .forced = wish->source_end.at == 0,
+    };
+    for (uint32_t i = 0; i < MEMBERS_MAX; i++)
+        if (copies->of[i] && copies->of[i]->timeline.no > take_over->seen.no)
+            take_over->seen = copies->of[i]->timeline;
+    promotion_require(copies->cluster, promotion, &take_over->requirement);
+}
+
+static enum promotion_step promotion_find_step(const struct copies *copies, const struct promotion_wish *wish,
+                                               struct promotion *promotion)
+{
+    const struct cluster *cluster = copies->cluster;
+    const bool held = cluster->following.hold.on;
+    const uint32_t winner = promotion_choose(copies, wish->node_id);
+
+    if (winner == MEMBERS_MAX)
+        return PROMOTION_NO_NODE;
+    const struct report *furthest = promotion_find_furthest(copies, copies->of[winner], &promotion->differing);
+    promotion->winner = &cluster->members[winner];
+    promotion->end = promotion_end_of(furthest);
+    for (uint32_t i = 0; i < MEMBERS_MAX && held; i++)
+        if (copies->of[i] && copies->of[i] != furthest && promotion_ask(furthest, copies->of[i]) == MATCH_PENDING)
+            promotion->other = &cluster->members[i];
+    if (promotion->other)
+        return PROMOTION_AWAITS_NODE;
+    if (promotion->differing != 0 && wish->node_id == 0)
+        return PROMOTION_NEEDS_CHOICE;
+    if (cluster->following.link.archive[0] && !wish->skips_archive && !furthest->source.drained)
+        return PROMOTION_UNDRAINED;
+    if (held && furthest == copies->of[winner]) {
+        promotion_take_over(copies, wish, promotion);
+    } else {
+        promotion_end_hold(cluster, &promotion->command);
+        promotion->command.follow.hold =
+            (struct hold){ true, wish->skips_archive, held ? promotion->winner->node_id : 0, furthest->node_id,
+                           promotion->end };
+    }
+    return wish->source_end.at != 0 ? promotion_check_end(cluster, wish, furthest, &promotion->source)
+                                    : PROMOTION_PROPOSES;
+}
+
+void promotion_assess(const struct sight *sight, const struct promotion_wish *wish, struct promotion *ret)
+{
+    struct copies copies = { .cluster = sight->cluster };
+
+    assert(cluster_follows(sight->cluster));
+    memset(ret, 0, sizeof *ret);
+    ret->source.contact_ms = -1;
+    promotion_gather(sight, wish, &copies, ret);
+    ret->step = ret->other ? PROMOTION_AWAITS_NODE : promotion_find_step(&copies, wish, ret);
+}
+
+void promotion_end_hold(const struct cluster *cluster, struct command *ret_command)
+{
+    *ret_command = (struct command){ .kind = COMMAND_FOLLOW, .follow = { .step = STEP_HOLD, .token = cluster->token } };
+}
+
+bool promotion_offer_rewind(const struct sight *sight, struct command *ret_command)
+{
+    const struct cluster *cluster = sight->cluster;
+    struct consent *consent = &ret_command->follow.consent;
+
+    *ret_command =
+        (struct command){ .kind = COMMAND_FOLLOW, .follow = { .step = STEP_CONSENT, .token = cluster->token } };
+    for (uint32_t i = 0; i < cluster->member_count && cluster_follows(cluster); i++) {
+        const struct report *report = sight_recent(sight, &cluster->members[i]);
+        if (!report || !token_is(report->token, cluster->token) || report->source.fork.at == 0 ||
+            (consent->count > 0 && consent->timeline.no != report->source.end.timeline.no))
+            continue;
+        consent->timeline = report->source.end.timeline;
+        consent->directories[consent->count++] = cluster->members[i].directory;
+    }
+    return consent->count > 0;
+}

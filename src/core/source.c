@@ -1,0 +1,69 @@
+/* source.c - see source.h. */
+#include "core/source.h"
+
+const char *source_state_name(enum source_state state)
+{
+    static const char *const names[] = {
+        [FOLLOW_STARTING] = "starting",         [FOLLOW_STREAMING] = "streaming",   [FOLLOW_ARCHIVE] = "archive",
+        [FOLLOW_UNREACHED] = "unreachable",     [FOLLOW_REFUSED] = "refused",       [FOLLOW_NO_PRIMARY] = "no_primary",
+        [FOLLOW_OTHER_SYSTEM] = "other_system", [FOLLOW_DIVERGED] = "diverged",     [FOLLOW_DIFFERENT] = "different",
+        [FOLLOW_WAL_GONE] = "wal_gone",         [FOLLOW_UNCOMPARED] = "uncompared", [FOLLOW_STALLED] = "stalled",
+        [FOLLOW_UNUSABLE] = "unusable",         [FOLLOW_REPAIRING] = "repairing",   [FOLLOW_HELD] = "held",
+    };
+
+    assert((size_t)state < ARRAY_LEN(names));
+    return names[state];
+}
+
+struct label source_slot(const char *tag, int32_t node_id)
+{
+    return label_of(SOURCE_SLOT_START "%s_%" PRId32, tag, node_id);
+}
+
+bool source_tag_is_valid(const char *tag)
+{
+    const size_t length = strspn(tag, "abcdefghijklmnopqrstuvwxyz0123456789");
+
+    return length > 0 && length < SOURCE_TAG_SIZE && tag[length] == '\0';
+}
+
+struct fork source_find_fork(const struct source_question *question, const struct source_look *look)
+{
+    struct fork fork = history_fork((struct lineage){ &question->history, question->end.timeline, question->end.lsn },
+                                    (struct lineage){ &look->history, look->end.timeline, { 0 } });
+
+    if (!fork.diverged && fork.timeline.no != 0)
+        fork.at = question->end.lsn;
+    return fork;
+}
+
+static enum source_state source_judge_wal(const struct source_question *question, const struct source_look *look)
+{
+    const struct fork fork = source_find_fork(question, look);
+    const int ahead = lsn_cmp(look->end.lsn, fork.at);
+
+    if (fork.timeline.no == 0 || look->match == MATCH_DIFFERENT)
+        return FOLLOW_DIFFERENT;
+    /* A primary has flushed all that it has ever sent, whereas a standby may merely lag. */
+    if (question->compares && ahead < 0)
+        return look->primary ? FOLLOW_DIFFERENT : FOLLOW_NO_PRIMARY;
+    if (!look->primary && ahead <= 0 && (!look->receives || fork.diverged))
+        return FOLLOW_NO_PRIMARY;
+    /* pg_rewind takes two timelines with one number for the same. */
+    if (fork.diverged)
+        return look->end.timeline.no == question->end.timeline.no ? FOLLOW_DIFFERENT : FOLLOW_DIVERGED;
+    if (look->lacks_wal)
+        return FOLLOW_WAL_GONE;
+    return question->compares && look->match != MATCH_SAME ? FOLLOW_UNCOMPARED : FOLLOW_STREAMING;
+}
+
+enum source_state source_judge(const struct source_question *question, const struct source_look *look)
+{
+    if (look->system_identifier != 0 && look->system_identifier != question->system_identifier)
+        return FOLLOW_OTHER_SYSTEM;
+    if (look->answer != ANSWER_GIVEN)
+        return look->answer == ANSWER_REFUSES ? FOLLOW_REFUSED : FOLLOW_UNREACHED;
+    if (question->link.archive[0])
+        return look->lacks_wal ? FOLLOW_WAL_GONE : FOLLOW_ARCHIVE;
+    return question->end.timeline.no == 0 ? FOLLOW_STREAMING : source_judge_wal(question, look);
+}

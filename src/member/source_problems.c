@@ -1,0 +1,134 @@
+/* source_problems.c - what a node of a standby cluster tells the operator about its source. */
+#include "base/shell.h"
+#include "core/units.h"
+#include "member/following.h"
+#include "member/parts.h"
+
+void source_list_warnings(const struct source_look *look, struct problems *problems)
+{
+    if (look->answer != ANSWER_GIVEN || !look->conninfo[0])
+        return;
+    if (look->counts_us)
+        problems_add(problems, PROBLEM_SOURCE_COUNTS_US,
+                     "synchronous_standby_names at the source matches this cluster, so its commits may wait for this "
+                     "cluster or rely on it. List the source's own standbys there by name");
+    if (look->unlimited)
+        problems_add(problems, PROBLEM_SOURCE_UNLIMITED,
+                     "the source has no limit on the WAL that slots keep, so its disk fills while a node of this "
+                     "cluster is down. Set max_slot_wal_keep_size there");
+    if (!look->can_rewind)
+        problems_add(problems, PROBLEM_SOURCE_NO_HINTS,
+                     "the source has neither data checksums nor wal_log_hints, so a node that is ahead after its "
+                     "failover needs a new clone. Set wal_log_hints = on there");
+}
+
+/* A clone needs a server, so a cluster that follows an archive is rebuilt from a backup instead. */
+static void source_advise_rebuild(const struct manager *manager, struct problems *problems, enum problem_name name,
+                                  const char *text)
+{
+    const struct member *self = cluster_member(&manager->cluster, manager->node.node_id);
+
+    if (manager->cluster.following.link.archive[0])
+        problems_add(problems, name, "%s. Restore it from a newer backup", text);
+    else
+        problems_advise(problems, name, advice_anywhere("rmctl node reinit %s", shell_word(self->name).text),
+                        "%s. To set its data aside and copy the source, run", text);
+}
+
+static void source_list_divergence(const struct manager *manager, struct problems *problems)
+{
+    const struct source_memory *memory = &manager->node.source;
+    const struct lsn fork = source_find_fork(&memory->inquiry.question, &memory->look).at;
+    char text[TEXT_SIZE];
+
+    (void)text_print(text, sizeof text, "keeps %s of WAL after %s that the source's timeline %" PRIu32 " lacks",
+                     bytes_text((int64_t)(memory->inquiry.question.end.lsn.at - fork.at)).text, lsn_to_text(fork).text,
+                     memory->look.end.timeline.no);
+    if (source_allows_rewind(&manager->node)) {
+        problems_advise(
+            problems, PROBLEM_SOURCE_DIVERGED, advice_anywhere("rmctl cluster follow --rewind"),
+            "%s: the source was restored or has failed over, or both sides have written. To give that WAL up, run",
+            text);
+        return;
+    }
+    const char *obstacle = memory->look.lacks_wal ? "WAL that the source has removed" : "wal_log_hints at the source";
+    text_add(text, sizeof text, ", ", "and a rewind would need %s",
+             memory->look.primary ? obstacle : "the source's primary");
+    source_advise_rebuild(manager, problems, PROBLEM_SOURCE_DIFFERENT, text);
+}
+
+static void source_list_state(const struct manager *manager, struct problems *problems)
+{
+    const struct source_look *look = &manager->node.source.look;
+
+    switch (manager->node_plan.source) {
+    case FOLLOW_STREAMING:
+    case FOLLOW_ARCHIVE:
+    case FOLLOW_HELD:
+        break;
+    case FOLLOW_STARTING:
+        problems_add(problems, PROBLEM_SOURCE_CONNECTING,
+                     "does not follow the source yet: it starts, replays its own WAL, or connects");
+        break;
+    case FOLLOW_REPAIRING:
+        problems_add(problems, PROBLEM_SOURCE_CONNECTING,
+                     "is being rewound or cloned, or waits until another node has a consistent copy");
+        break;
+    case FOLLOW_UNREACHED:
+        problems_add(problems, PROBLEM_SOURCE_UNREACHABLE, "cannot reach the source: %s", look->error);
+        break;
+    case FOLLOW_REFUSED:
+        problems_add(problems, PROBLEM_SOURCE_REFUSES, "cannot use the source: %s", look->error);
+        break;
+    case FOLLOW_NO_PRIMARY:
+        problems_add(problems, PROBLEM_SOURCE_NO_PRIMARY,
+                     "finds no current primary at the source, and no standby there with newer WAL");
+        break;
+    case FOLLOW_OTHER_SYSTEM:
+        problems_add(problems, PROBLEM_SOURCE_OTHER_SYSTEM,
+                     "keeps its data, because the source (%s) is another PostgreSQL system: its "
+                     "identifier is %" PRIu64 ", and not %" PRIu64,
+                     look->host, look->system_identifier, manager->cluster.system_identifier);
+        break;
+    case FOLLOW_DIVERGED:
+        source_list_divergence(manager, problems);
+        break;
+    case FOLLOW_DIFFERENT:
+        source_advise_rebuild(manager, problems, PROBLEM_SOURCE_DIFFERENT,
+                              "keeps its data, because the source has other WAL or less on the same timeline, as after "
+                              "a restore from a snapshot");
+        break;
+    case FOLLOW_WAL_GONE:
+        source_advise_rebuild(manager, problems, PROBLEM_SOURCE_WAL_GONE, "needs WAL that the source no longer has");
+        break;
+    case FOLLOW_UNCOMPARED:
+        source_advise_rebuild(manager, problems, PROBLEM_SOURCE_WAL_GONE,
+                              "has no WAL file in common with the source, so the two cannot be compared");
+        break;
+    case FOLLOW_STALLED:
+        problems_add(problems, PROBLEM_SOURCE_STALLED,
+                     "reaches the source, but PostgreSQL takes no WAL from it: see the server's log");
+        break;
+    case FOLLOW_UNUSABLE:
+        if (manager->node.pg.volumes == VOLUMES_COMPLETE)
+            source_advise_rebuild(manager, problems, PROBLEM_FOLLOWER_UNUSABLE,
+                                  "its data is missing or damaged, or its server was promoted by hand");
+        break;
+    }
+}
+
+void manager_list_source_problems(const struct manager *manager, struct problems *problems)
+{
+    const struct node_view *node = &manager->node;
+
+    if (!cluster_follows(&manager->cluster) || node->kind != NODE_DATA || !node->hello || node->removed)
+        return;
+    source_list_state(manager, problems);
+    source_list_warnings(&node->source.look, problems);
+    if (node->source.look.stray.no != 0)
+        problems_add(problems, PROBLEM_SOURCE_STRAY_TIMELINE,
+                     "ignores timeline %" PRIu32
+                     " of the archive, which forks before the end of its WAL. If the source "
+                     "has moved to that timeline, this node needs a newer backup",
+                     node->source.look.stray.no);
+}

@@ -1,0 +1,24 @@
+/* source.h - one look at the source of a standby cluster. It only gathers facts: core/source.h says what they mean. */
+#ifndef RAFTMGR_WORKER_SOURCE_SOURCE_H
+#define RAFTMGR_WORKER_SOURCE_SOURCE_H
+
+#include "pg/connections/source_hosts.h"
+#include "pg/files/source_order.h"
+
+/* look.c: reads the order, takes the look, and prints it. Returns the exit status. */
+int source_main(void);
+
+/* compare.c: reads the host's history, and compares its WAL with this node's. False: a query has failed. */
+bool source_compare(const struct source_order *order, struct source_host *host);
+
+/* archive.c: finds out whether the archive has WAL that this node lacks. */
+void source_ask_archive(const struct source_order *order, struct source_look *look);
+
+/* The timeline in the name of the file that has this byte. A new timeline begins with a copy of the fork's segment. */
+static inline struct timeline source_file_timeline(const struct history *history, struct timeline newest, uint64_t at,
+                                                   uint64_t segment_bytes)
+{
+    return history_timeline_at(history, newest, (struct lsn){ at - at % segment_bytes + segment_bytes });
+}
+
+#endif
