@@ -1,0 +1,182 @@
+"""A standby cluster becomes writable: by a planned switch, or by force."""
+
+import signal
+
+import named_problems
+from acks import Writer, overlap_us, stored_ids
+from checks import expect, hold
+from regions import (FOLLOW_S, OWN, ask, check_follows, confirmed, conninfo, demote, insert, last_checkpoint,
+                     plain_source, raftmgr_source, refusal, rewinds, rows, standby_cluster, switch, wait_rows)
+from shell import now_us, wait_for
+from trial import scenario
+
+SLOTS = "SELECT count(*) FROM pg_replication_slots WHERE slot_name ^@ 'follower_'"
+
+
+def timeline(node):
+    return int(node.value("SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8)"), 16)
+
+
+def restart_daemons(nodes):
+    for node in nodes:
+        node.stop_daemon(signal.SIGKILL)
+    for node in nodes:
+        node.start_daemon()
+    for node in nodes:
+        node.cluster.wait_control(node)
+
+
+@scenario(quick=True, **OWN)
+def source_planned_promotion(stage, _note):
+    """A copy of a plain server is promoted only with the source's last record, and keeps following until then."""
+    source = plain_source(stage)
+    old = source.nodes[0]
+    region = standby_cluster(source, 1, 0)
+    node = region.nodes[0]
+    old.pg_ctl("-w", "stop")
+    outdated = last_checkpoint(old)
+    source.start_plain(old)
+    expect(refusal(node, "cluster", "promote", "--source-end", outdated), "keeps following")
+    check_follows(region, old)
+    insert(old, 100)
+    old.pg_ctl("-w", "stop")
+    expect(refusal(node, "cluster", "promote", "--source-end", outdated), "keeps following")
+    expect(node.rmctl("cluster", "promote", "--source-end", last_checkpoint(old)).stderr, "pg_drop_replication_slot")
+    insert(node, 1, "new")
+    hold("all rows are there, on the next timeline", (rows(node), timeline(node)) == ({"probe": 1, "row": 100, "new": 1}, 2))
+
+
+@scenario(**OWN)
+def source_round_trips(stage, _note):
+    """Two clusters switch there and back twice under load. In the second round, daemons are killed at each step."""
+    old = raftmgr_source(stage)
+    new = standby_cluster(old)
+    check_follows(new, old.primary())
+    senders = old.primary().sql("SELECT application_name, sync_state FROM pg_stat_replication ORDER BY 1")
+    hold(f"equal node names confirm nothing at the source: {senders}",
+         senders == [["follower_west_1", "async"], ["follower_west_2", "async"], ["n2", "quorum"]])
+    writers = {region: Writer(region, serial, region.data_nodes, pause_ms=20, limit_ms=2000)
+               for serial, region in enumerate((old, new), 1)}
+    for kills in (False, False, True, True):
+        writers[old].wait_acks(10, now_us(), FOLLOW_S)
+        if kills:
+            restart_daemons(new.nodes)
+            end = demote(old, new)
+            restart_daemons(old.nodes + new.nodes)
+            hold("the checkpoint stays known", demote(old, new) == end)
+            expect(refusal(old.nodes[0], "cluster", "promote", "--source-end", end), "own shutdown checkpoint")
+            wait_for("the promotion", lambda: ask(new.nodes[-1], "cluster", "promote", "--source-end", end), FOLLOW_S)  # pylint: disable=cell-var-from-loop
+            restart_daemons(old.nodes)
+        else:
+            switch(old, new)
+        old, new = new, old
+        old.wait_settled()
+        wait_for("the old side to stream", lambda: old.primary().value(SLOTS + " AND active") == "2", FOLLOW_S)
+    for writer in writers.values():
+        writer.stop()
+    check_follows(new, old.primary())
+    acks = [row._replace(host=str(writer.first)) for writer in writers.values() for row in writer.acks()]
+    hold("no acknowledged row is lost", {row.id for row in acks} <= stored_ids(old.primary(), writers.values()))
+    hold("the two never wrote at once", overlap_us(acks)[0] == 0)
+    hold("nothing was rewound, and no timeline skipped", (rewinds(old, new), timeline(old.primary())) == (0, 5))
+    wait_for("the old slots to go", lambda: all(node.value(SLOTS) == "0" for node in new.data_nodes), FOLLOW_S)
+
+
+@scenario(**OWN)
+def source_last_record_late(stage, _note):
+    """The link is cut during the demotion. The demoted cluster supplies its last WAL as a standby."""
+    old = raftmgr_source(stage, 1, 0)
+    new = standby_cluster(old, 1, 0)
+    new.nodes[0].stop_daemon()
+    old.nodes[0].sql("SELECT pg_terminate_backend(pid) FROM pg_stat_replication")
+    insert(old.nodes[0], 100)
+    end = demote(old, new)
+    hold("the rows have not arrived", not rows(new.nodes[0]))
+    new.nodes[0].start_daemon()
+    new.wait_control(new.nodes[0])
+    ask(new.nodes[0], "cluster", "promote", "--source-end", end)
+    hold("the promotion has waited for them", rows(new.nodes[0]) == {"row": 100})
+    check_follows(old, new.nodes[0])
+
+
+@scenario(**OWN)
+def source_both_wrote(stage, _note):
+    """After a forced promotion both sides write. The one that is demoted keeps its rows until a rewind is confirmed."""
+    old = raftmgr_source(stage)
+    new = standby_cluster(old)
+    check_follows(new, old.primary())
+    expect(refusal(old.nodes[0], "cluster", "demote", "--source", conninfo(old.data_nodes)), "this cluster itself")
+    refusal(new.nodes[0], "cluster", "promote", "--confirm=12345678")
+    hold("the source is said to accept writes", confirmed(new.nodes[0], "cluster", "promote")["source_writable"])
+    hold("100 timelines are skipped", timeline(new.primary()) == 102)
+    insert(new.primary(), 50, "new")
+    insert(old.primary(), 100, "old")
+    demote(old, new)
+    for node in old.data_nodes:
+        named_problems.wait(node, "source_diverged", node)
+    wait_rows(old.data_nodes, {"probe": 1, "old": 100})
+    hold("nothing is rewound unasked", rewinds(old) == 0)
+    confirmed(old.nodes[0], "cluster", "follow", "--rewind")
+    check_follows(old, new.primary())
+    check_follows(new, switch(new, old))
+
+
+@scenario(**OWN)
+def source_drill(stage, _note):
+    """A drill never writes to the source's archive. Afterwards the copy follows the lower timeline again."""
+    source = plain_source(stage, conf="wal_keep_size = 128MB\n")
+    old = source.nodes[0]
+    old.host.mkdir("archive")
+    archive = old.host.path("archive")
+    old.sql("ALTER SYSTEM SET archive_mode = always")
+    old.sql(f"ALTER SYSTEM SET archive_command = 'echo $PWD >> {archive}/writers'")
+    old.pg_ctl("-w", "stop")
+    source.start_plain(old)
+    region = standby_cluster(source)
+    check_follows(region, old)
+    confirmed(region.nodes[0], "cluster", "promote")
+    insert(region.primary(), 100, "drill")
+    region.primary().pass_wal(16)
+    demote(region, source)
+    confirmed(region.nodes[0], "cluster", "follow", "--rewind")
+    check_follows(region, old)
+    old.host.kill()
+    confirmed(region.nodes[0], "cluster", "promote")
+    insert(region.primary(), 1, "real")
+    wait_rows(region.data_nodes, {"probe": 2, "real": 1})
+    with open(f"{archive}/writers", encoding="utf-8") as file:
+        hold("only the source has archived", set(file.read().split()) == {old.data})
+
+
+@scenario(root=True, **OWN)
+def source_forced_strict(stage, _note):
+    """A lagging node is chosen, and first gets what the other has. With strict, its first commit outlives its host."""
+    source = plain_source(stage, durability="strict")
+    old = source.nodes[0]
+    region = standby_cluster(source)
+    ahead, behind = region.data_nodes
+    behind.host.cut([old.host])
+    insert(old, 100)
+    wait_rows([ahead], {"row": 100})
+    old.host.kill()
+    named_problems.wait(ahead, "source_unreachable", ahead)
+    hold("the loss is shown", confirmed(ahead, "cluster", "promote", "--node", behind.name)["loss"])
+    hold("commits wait for the standby at once", ahead.name in behind.value("SHOW synchronous_standby_names"))
+    insert(behind, 1, "new")
+    behind.host.kill()
+    wait_for("the failover", lambda: ahead.in_recovery() is False, FOLLOW_S)
+    wait_rows([ahead], {"row": 100, "new": 1})
+
+
+@scenario(**OWN)
+def source_promoted_by_hand(stage, _note):
+    """A node that is promoted by hand is stopped, is never chosen, and follows again after the advised rebuild."""
+    source = plain_source(stage)
+    region = standby_cluster(source)
+    node = region.nodes[0]
+    node.pg_ctl("-W", "promote")
+    named_problems.wait(node, "follower_unusable", node)
+    wait_for("its stop", lambda: node.in_recovery() is not False, FOLLOW_S)
+    expect(refusal(node, "cluster", "promote", "--node", node.name), "keeps following")
+    named_problems.follow(node, "follower_unusable", node)
+    check_follows(region, source.nodes[0])
