@@ -20,6 +20,7 @@ struct promote {
     bool told;
     struct promotion_wish wish;
     struct token proposed_under;
+    struct command proposed;
     struct lsn reached;
     int64_t reached_us;
 };
@@ -173,6 +174,7 @@ static void promote_propose(struct request *request, const struct cluster *clust
     if (!token_is(task->proposed_under, cluster->token))
         request->proposed_us = 0;
     task->proposed_under = cluster->token;
+    task->proposed = *command;
     task->holds = true;
     (void)request_propose(request, command);
 }
@@ -201,6 +203,11 @@ static void promote_advance(struct request *request, const struct sight *sight)
     const struct cluster *cluster = sight->cluster;
     struct promotion promotion;
 
+    /* TAKE_OVER may be committed at any moment, so no later report may turn it into a refusal. */
+    if (task->proposed.kind == COMMAND_TAKE_OVER && token_is(task->proposed_under, cluster->token)) {
+        (void)request_propose(request, &task->proposed);
+        return;
+    }
     if (task->held && !cluster->following.hold.on && !task->wish.awaits_end) {
         request_refuse(request, ERR_TIMEOUT, "see \"rmctl status\"", "the promotion was given up while waiting for %s",
                        request->waits);

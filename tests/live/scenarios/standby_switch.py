@@ -65,7 +65,7 @@ def source_round_trips(stage, _note):
             restart_daemons(old.nodes + new.nodes)
             hold("the checkpoint stays known", demote(old, new) == end)
             expect(refusal(old.nodes[0], "cluster", "promote", "--source-end", end), "own shutdown checkpoint")
-            wait_for("the promotion", lambda: ask(new.nodes[-1], "cluster", "promote", "--source-end", end), FOLLOW_S)  # pylint: disable=cell-var-from-loop
+            ask(new.nodes[-1], "cluster", "promote", "--source-end", end)
             restart_daemons(old.nodes)
         else:
             switch(old, new)
