@@ -1,6 +1,9 @@
 /* source.c - see source.h. */
 #include "core/source.h"
 
+#define DIGITS "0123456789"
+#define TAG_LETTERS "abcdefghijklmnopqrstuvwxyz" DIGITS
+
 const char *source_state_name(enum source_state state)
 {
     static const char *const names[] = {
@@ -20,9 +23,18 @@ struct label source_slot(const char *tag, int32_t node_id)
     return label_of(SOURCE_SLOT_START "%s_%" PRId32, tag, node_id);
 }
 
+bool source_is_slot(const char *name)
+{
+    if (strncmp(name, SOURCE_SLOT_START, strlen(SOURCE_SLOT_START)) != 0)
+        return false;
+    const char *tag = name + strlen(SOURCE_SLOT_START);
+    const char *rest = tag + strspn(tag, TAG_LETTERS);
+    return rest != tag && rest[0] == '_' && rest[1] != '\0' && rest[1 + strspn(rest + 1, DIGITS)] == '\0';
+}
+
 bool source_tag_is_valid(const char *tag)
 {
-    const size_t length = strspn(tag, "abcdefghijklmnopqrstuvwxyz0123456789");
+    const size_t length = strspn(tag, TAG_LETTERS);
 
     return length > 0 && length < SOURCE_TAG_SIZE && tag[length] == '\0';
 }

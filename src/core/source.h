@@ -124,4 +124,7 @@ struct fork source_find_fork(const struct source_question *question, const struc
 /* Returns FOLLOW_STREAMING or FOLLOW_ARCHIVE if the node may take WAL from there, and otherwise the obstacle. */
 enum source_state source_judge(const struct source_question *question, const struct source_look *look);
 
+/* Returns whether source_slot() could have made this name. */
+bool source_is_slot(const char *name);
+
 #endif

@@ -44,6 +44,11 @@ static void source_list_divergence(const struct manager *manager, struct problem
     (void)text_print(text, sizeof text, "keeps %s of WAL after %s that the source's timeline %" PRIu32 " lacks",
                      bytes_text((int64_t)(memory->inquiry.question.end.lsn.at - fork.at)).text, lsn_to_text(fork).text,
                      memory->look.end.timeline.no);
+    if (memory->failed_rewinds > 0) {
+        text_add(text, sizeof text, ", ", "and its rewind has failed: see the log of raftmgrd");
+        source_advise_rebuild(manager, problems, PROBLEM_SOURCE_DIFFERENT, text);
+        return;
+    }
     if (source_allows_rewind(&manager->node)) {
         problems_advise(
             problems, PROBLEM_SOURCE_DIVERGED, advice_anywhere("rmctl cluster follow --rewind"),

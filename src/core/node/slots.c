@@ -180,7 +180,7 @@ static void slots_plan_on_standby(struct planner *planner, const struct slot_sta
 {
     const struct reported_slot *original = planner->primary ? slots_find_reported(planner->primary, slot->name) : NULL;
 
-    if (slot->used)
+    if (slot->used && (slot->active || !source_is_slot(slot->name))) /* a standby cluster moves on to the primary */
         return;
     if (original && !original->logical) {
         slots_copy(planner, original, slot);
@@ -262,12 +262,17 @@ static void slots_plan_archive(struct planner *planner)
     slots_follow(planner, ARCHIVE_SLOT, slot, holds_gap ? gap.from : archive->mark.wal);
 }
 
+/* A demoted primary may need its slot for a rewind until it streams from the source. */
+static bool slots_await_source(const struct planner *planner)
+{
+    return cluster_follows(planner->cluster) && !node_follows(planner->cluster, &planner->view->pg);
+}
+
 /* After a planned switch, the cluster that used this slot has become the source, and would never advance it. */
 static bool slots_is_of_new_source(const struct planner *planner, const struct slot_status *slot)
 {
     return cluster_follows(planner->cluster) && planner->view->source.look.primary &&
-           planner->view->pg.receiver_streaming &&
-           strncmp(slot->name, SOURCE_SLOT_START, strlen(SOURCE_SLOT_START)) == 0 && slot->kind == SLOT_PHYSICAL &&
+           planner->view->pg.receiver_streaming && source_is_slot(slot->name) && slot->kind == SLOT_PHYSICAL &&
            !slot->active && slot->from.at != 0 && planner->view->pg.history.count > 0 &&
            slot->from.at <= planner->view->pg.history.rows[planner->view->pg.history.count - 1].end.at;
 }
@@ -289,7 +294,8 @@ static void slots_plan_one(struct planner *planner, const struct slot_status *sl
         slots_plan_on_standby(planner, slot);
     else if (slot->kind == SLOT_PHYSICAL)
         slots_plan_on_primary(planner, slot);
-    else if ((strcmp(slot->name, REWIND_SLOT) == 0 && (planner->standby || slot->lost)) ||
+    else if ((strcmp(slot->name, REWIND_SLOT) == 0 &&
+              ((planner->standby && !slots_await_source(planner)) || slot->lost)) ||
              (slot->kind == SLOT_LOGICAL && slots_is_superseded(planner, slot)))
         slots_order(planner, slot->name, SLOT_DROP, (struct lsn){ 0 });
 }

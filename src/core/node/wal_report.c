@@ -15,6 +15,20 @@
 #define STARVED_US INT64_C(10000000) /* restore_command may still bring the WAL */
 #define SIZE_TEXT 32
 
+/*
+ * Where the standbys place their copies of a slot. If a standby cluster is promoted by force, they may need a rewind,
+ * which begins at the checkpoint before its position. The primary's own slot for a rewind stands there.
+ */
+static struct lsn wal_report_find_from(const struct wal_status *wal, const struct slot_status *slot)
+{
+    for (uint32_t i = 0; i < wal->slot_count && slot->kind == SLOT_PHYSICAL && source_is_slot(slot->name); i++) {
+        const struct slot_status *own = &wal->slots[i];
+        if (strcmp(own->name, REWIND_SLOT) == 0 && !own->lost && own->from.at != 0 && own->from.at < slot->from.at)
+            return own->from;
+    }
+    return slot->from;
+}
+
 void wal_report_make(const struct pg_status *pg, struct wal_report *ret)
 {
     const struct wal_status *wal = &pg->wal;
@@ -47,7 +61,7 @@ void wal_report_make(const struct pg_status *pg, struct wal_report *ret)
         reported->logical = logical;
         reported->failover = pg->state == PG_PRIMARY ? slot->failover : slot->synced;
         reported->used = slot->used;
-        reported->from = slot->lost ? (struct lsn){ 0 } : slot->from;
+        reported->from = slot->lost ? (struct lsn){ 0 } : wal_report_find_from(wal, slot);
     }
 }
 
@@ -207,8 +221,8 @@ static bool wal_report_is_stranded(const struct cluster *cluster, const struct n
 {
     const struct pg_status *pg = &view->pg;
 
-    if (slot->kind != SLOT_PHYSICAL || slot->lost || slot->from.at == 0 || pg->history.count == 0 ||
-        view->primary_since_us == 0 || pg->at_us - view->primary_since_us < SLOT_IDLE_US)
+    if (slot->kind != SLOT_PHYSICAL || source_is_slot(slot->name) || slot->lost || slot->from.at == 0 ||
+        pg->history.count == 0 || view->primary_since_us == 0 || pg->at_us - view->primary_since_us < SLOT_IDLE_US)
         return false;
     struct lsn fork = pg->history.rows[pg->history.count - 1].end;
     for (uint32_t i = 0; i < cluster->member_count; i++) {

@@ -35,7 +35,7 @@
 /*
  * The slot for this node's own rewind. pg_rewind begins at the last checkpoint before the fork. If an isolated primary
  * stops in good order, its last checkpoint would remove that WAL. So the slot follows a checkpoint only when all other
- * nodes have received it, or when it holds more WAL than a checkpoint may.
+ * nodes have received it, or when it holds more WAL than a checkpoint may. The nodes of a standby cluster count too.
  */
 #define REWIND_NAME "'" REWIND_SLOT "'"
 #define REWIND_MAKE_SQL                                                                                                \
@@ -46,7 +46,8 @@
     "SELECT pg_replication_slot_advance(slot_name, redo_lsn) FROM pg_replication_slots AS s, pg_control_checkpoint()"  \
     " WHERE slot_name = " REWIND_NAME " AND restart_lsn < redo_lsn AND NOT active"                                     \
     " AND (redo_lsn - restart_lsn > pg_size_bytes(current_setting('max_wal_size'))"                                    \
-    "  OR NOT EXISTS (SELECT FROM pg_replication_slots AS o WHERE o.slot_name ~ '^repmgr_slot_'"                       \
+    "  OR NOT EXISTS (SELECT FROM pg_replication_slots AS o WHERE o.slot_name ~ "                                      \
+    "'^repmgr_slot_|^follower_[a-z0-9]+_[0-9]+$'"                                                                      \
     "   AND o.restart_lsn <= checkpoint_lsn))"
 
 /* Slots of nodes that were admitted anew. Base backups through a former slot go on: they acknowledge nothing. */

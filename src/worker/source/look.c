@@ -43,10 +43,11 @@ static bool look_make_slot(const struct source_host *host, const char *slot)
                       slot, slot, slot));
 }
 
-/* The slot on a host that this node has left would otherwise keep all WAL there for ever. */
+/* The slot on a host that this node has left would keep all WAL there for ever, unless raftmgr moves it. */
 static void look_advance_slot(const struct source_host *host, const char *slot, struct lsn to)
 {
     (void)look_run(host, text_of("SELECT pg_replication_slot_advance(slot_name, '" LSN_FORMAT "') " OUR_SLOT
+                                 " AND current_setting('raftmgr.written', true) IS NULL"
                                  " AND NOT active AND '" LSN_FORMAT "' - restart_lsn > %" PRIu64,
                                  LSN_PARTS(to), slot, LSN_PARTS(to), SLOT_SLACK_SEGMENTS * host->segment_bytes));
 }
