@@ -85,6 +85,9 @@ static bool promotion_agree(const struct report *left, const struct report *righ
     const struct fork fork = history_fork((struct lineage){ &shorter->history, shorter->timeline, shorter->end },
                                           (struct lineage){ &longer->history, longer->timeline, longer->end });
 
+    if (left->comparison.last.checksum != 0 && left->comparison.last.end.at == left->end.at &&
+        left->end.at == right->end.at && wal_record_equals(left->comparison.last, right->comparison.last))
+        return true;
     /* If only one of them fits the source, they may differ under one timeline, further back than their WAL reaches. */
     return !fork.diverged && fork.timeline.no != 0 && left->source.contradicts == right->source.contradicts &&
            promotion_ask(longer, shorter) != MATCH_DIFFERENT;
