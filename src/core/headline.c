@@ -41,6 +41,10 @@ static struct headline headline_choose(const struct headline_facts *facts)
     if (!facts->writes_known)
         return headline_say(HEADLINE_UNKNOWN, TONE_WARNING,
                             "This node does not know whether the cluster accepts writes");
+    if (facts->standby && !facts->operation[0])
+        return headline_say(HEADLINE_STANDBY, facts->following ? TONE_GOOD : TONE_BAD, "This standby cluster %s",
+                            facts->following ? "follows its source and serves only reads"
+                                             : "does not follow its source");
     if (!facts->writes)
         return headline_explain_outage(facts);
     if (strcmp(facts->hindrance, hindrance_first(HINDERED(OWN_LOGIN))->name) == 0)

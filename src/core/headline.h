@@ -17,11 +17,13 @@ struct headline_facts {
     const char *apart; /* why this node takes no part: "removed", "damaged" or "joining" */
     bool writes_known;
     bool writes;
+    bool standby;   /* it is a standby cluster, */
+    bool following; /* and at least one node takes WAL from the source */
     const char *primary;
     bool primary_cannot_load; /* its libraries, since an update */
     const char *hindrance;    /* its name */
     const char *compatibility;
-    const char *operation; /* "failover" or "switchover" */
+    const char *operation; /* such as "failover" */
     const char *part_of;   /* "upgrade" or "restore" */
     bool needs_operator;
     bool paused;
@@ -37,8 +39,10 @@ enum headline_kind {
     HEADLINE_HINDERED,
     HEADLINE_WRITES,
     HEADLINE_NO_WRITES,
+    HEADLINE_STANDBY,
 };
 
+/* In a standby cluster, following the source takes the place of commits. */
 enum headline_level {
     LEVEL_WELL,
     LEVEL_AT_RISK,  /* nothing needs repair, but failover is paused, or one more failure is not survivable */
@@ -51,7 +55,7 @@ enum headline_tone { TONE_GOOD, TONE_WARNING, TONE_BAD };
 struct headline {
     enum headline_kind kind;
     enum headline_level level;
-    enum headline_tone tone; /* of the sentence, which is only about writes */
+    enum headline_tone tone; /* of the sentence, which is only about writes, or about following */
     char text[TEXT_SIZE];    /* without a full stop */
     size_t stressed;         /* a terminal prints so many of its first letters as capitals */
 };

@@ -33,6 +33,7 @@ enum problem_offer {
     OFFER_RESTART,
     OFFER_REINIT,
     OFFER_SWITCHOVER,
+    OFFER_REWIND, /* of a standby cluster onto its source */
 };
 
 /* What a problem means for a failover. The numbers are part of the messages between members. */

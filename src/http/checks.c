@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "core/settings.h"
+#include "view/source_view.h"
 
 #define YES 200
 #define NO 503
@@ -31,10 +32,32 @@ static void check_add_lag(const struct overview *overview, const struct overview
     ret_node->lag_bytes = end > row->replayed.at ? (int64_t)(end - row->replayed.at) : 0;
 }
 
+/* An outage of the source leaves the nodes ready, because an orchestrator would otherwise take all of them away. */
+static void check_add_source(const struct status_facts *facts, const struct overview_member *row,
+                             struct check_node *ret_node)
+{
+    const struct follower_view node = source_view_follower(facts, row->member);
+
+    if (!node.report)
+        return;
+    const enum source_state state = node.report->state;
+    const uint64_t end = node.report->end.lsn.at;
+    ret_node->standby_leader = source_view_leader(facts) == row->member->node_id;
+    ret_node->follower_ready =
+        node.report->usable && (node.follows || state == FOLLOW_UNREACHED || state == FOLLOW_NO_PRIMARY ||
+                                state == FOLLOW_REFUSED || state == FOLLOW_HELD);
+    ret_node->lag_bytes = node.lag.bytes;
+    if (node.lag.bytes == NOT_KNOWN)
+        return;
+    const int64_t missing = end > row->lsn.at ? (int64_t)(end - row->lsn.at) : 0;
+    ret_node->missing_bytes = missing < node.lag.bytes ? missing : node.lag.bytes;
+}
+
 /* A node that is configured never to become primary need not be a candidate, or it would block every update. */
 static bool check_backs_failover(const struct overview *overview, const struct member *self)
 {
-    bool fit = self->kind == NODE_WITNESS || self->priority == 0 || self->manual;
+    bool fit = self->kind == NODE_WITNESS || self->priority == 0 || self->manual ||
+               source_view_follower(overview->facts, self).promotable;
 
     for (uint32_t i = 0; i < overview->candidate_count; i++)
         fit = fit || (overview->candidates[i].node_id == self->node_id && overview->candidates[i].rank != 0);
@@ -58,7 +81,9 @@ void check_node_make(const struct status_facts *facts, struct check_node *ret_no
         ret_node->synchronous = row->synchronous;
         ret_node->witness = row->member->kind == NODE_WITNESS;
         ret_node->backs_failover = check_backs_failover(&overview, row->member);
-        if (ret_node->standby)
+        if (ret_node->standby && cluster_follows(overview.cluster))
+            check_add_source(facts, row, ret_node);
+        else if (ret_node->standby)
             check_add_lag(&overview, row, ret_node);
     }
     ret_node->readiness_lag_max = overview.cluster->policy.maximum_lag_on_failover_bytes;
@@ -88,7 +113,7 @@ static bool check_replica(const struct check_node *node, uint64_t lag_max)
 
 static bool check_read_only(const struct check_node *node, uint64_t lag_max)
 {
-    return node->primary || check_replica(node, lag_max);
+    return node->primary || (node->standby_leader && check_lag(node, lag_max)) || check_replica(node, lag_max);
 }
 
 static bool check_synchronous(const struct check_node *node, uint64_t lag_max)
@@ -112,12 +137,15 @@ static bool check_health(const struct check_node *node, uint64_t lag_max)
     return node->running;
 }
 
-/* There are no clusters that follow another cluster. */
 static bool check_standby_leader(const struct check_node *node, uint64_t lag_max)
 {
-    (void)node;
     (void)lag_max;
-    return false;
+    return node->standby_leader;
+}
+
+static bool check_leader(const struct check_node *node, uint64_t lag_max)
+{
+    return node->standby_leader || check_primary(node, lag_max);
 }
 
 /* The answer itself shows that the daemon's loop runs. */
@@ -130,6 +158,8 @@ static bool check_liveness(const struct check_node *node, uint64_t lag_max)
 
 static bool check_readiness(const struct check_node *node, uint64_t lag_max)
 {
+    if (node->standby_leader || (node->follower_ready && node->lag_bytes == NOT_KNOWN))
+        return check_lag(node, lag_max);
     return node->primary ||
            (node->streaming && check_replica(node, lag_max == UINT64_MAX ? node->readiness_lag_max : lag_max));
 }
@@ -137,7 +167,8 @@ static bool check_readiness(const struct check_node *node, uint64_t lag_max)
 /* A rolling update stops the next node when this holds, and that node may be the primary. */
 static bool check_failover_readiness(const struct check_node *node, uint64_t lag_max)
 {
-    return node->primary || (node->backs_failover && (node->witness || check_readiness(node, lag_max)));
+    return node->primary || node->standby_leader ||
+           (node->backs_failover && (node->witness || check_readiness(node, lag_max)));
 }
 
 static const struct {
@@ -149,7 +180,7 @@ static const struct {
     { "/primary", check_primary, false },
     { "/read-write", check_primary, false },
     { "/master", check_primary, false },
-    { "/leader", check_primary, false },
+    { "/leader", check_leader, false },
     { "/standby-leader", check_standby_leader, false },
     { "/standby_leader", check_standby_leader, false },
     { "/replica", check_replica, true },

@@ -17,6 +17,8 @@ struct check_node {
     bool streaming;
     bool synchronous;
     bool witness;
+    bool standby_leader;        /* see source_view_leader() */
+    bool follower_ready;        /* in a standby cluster: it follows, or only the source keeps it from that */
     bool backs_failover;        /* one more failure is survivable, and this node can play its part in the failover */
     int64_t lag_bytes;          /* standby: not replayed yet of the WAL that the primary is known to have; NOT_KNOWN */
     int64_t missing_bytes;      /* not received yet; likewise */

@@ -9,6 +9,7 @@
 #include "view/last_failover.h"
 #include "view/patroni_json.h"
 #include "view/silences.h"
+#include "view/source_view.h"
 
 struct metrics {
     FILE *out;
@@ -63,8 +64,10 @@ static void metrics_put_role(const struct metrics *metrics, const struct check_n
     metrics_put(metrics, "patroni_primary", node->primary,
                 "Value is 1 if this node is the primary, with a valid lease.");
     metrics_put(metrics, "patroni_master", node->primary, "The same, for dashboards of Patroni 3.");
-    metrics_put(metrics, "patroni_standby_leader", 0, "Always 0.");
-    metrics_put(metrics, "patroni_replica", node->standby, "Value is 1 if this node is a standby.");
+    metrics_put(metrics, "patroni_standby_leader", node->standby_leader,
+                "Value is 1 if this node of a standby cluster answers /standby-leader.");
+    metrics_put(metrics, "patroni_replica", node->standby && !node->standby_leader,
+                "Value is 1 if this node is a standby.");
     metrics_put(metrics, "patroni_sync_standby", node->standby && node->synchronous,
                 "Value is 1 if commits may wait for this standby.");
     metrics_put(metrics, "patroni_quorum_standby", 0, "Always 0: see patroni_sync_standby.");
@@ -200,6 +203,8 @@ static void metrics_put_cluster(const struct metrics *metrics, const struct over
     metrics_put(metrics, "raftmgr_cluster_writable",
                 overview->writes == WRITES_UNKNOWN ? NOT_KNOWN : overview->writes == WRITES_YES,
                 "Value is 1 if the cluster accepts writes.");
+    metrics_put(metrics, "raftmgr_standby_cluster", cluster_follows(overview->cluster),
+                "Value is 1 if this is a standby cluster, which is meant to accept no writes.");
     metrics_put(metrics, "raftmgr_survives_one_more_failure",
                 overview->takes_part ? overview->survives_one_more : NOT_KNOWN,
                 "Value is 1 if the cluster goes on after the loss of one more host.");
@@ -280,6 +285,22 @@ static void metrics_put_problems(const struct metrics *metrics, const struct ove
         written += metrics_put_problems_of(metrics, overview, &overview->members[i], written);
 }
 
+static void metrics_put_source(const struct metrics *metrics, struct follower_view node)
+{
+    const uint32_t timeline = node.report ? node.report->end.timeline.no : 0;
+
+    metrics_put(metrics, "raftmgr_source_following", node.follows,
+                "Value is 1 if this node takes WAL from the source.");
+    metrics_put(metrics, "raftmgr_source_timeline", timeline != 0 ? (int64_t)timeline : NOT_KNOWN,
+                "Timeline of the source at its last answer.");
+    metrics_put_ms(metrics, "raftmgr_source_contact_age_seconds", node.contact_ms,
+                   "Time since the source last answered this node, which is also the age of the lag.");
+    metrics_put(metrics, "raftmgr_source_lag_bytes", node.lag.bytes,
+                "WAL of the source that this node has not replayed. Absent if not known.");
+    metrics_put_ms(metrics, "raftmgr_source_lag_seconds", node.lag.ms,
+                   "Time by which replay is at most behind the source. Absent if not known.");
+}
+
 static void metrics_put_self(const struct metrics *metrics, const struct overview *overview,
                              const struct overview_member *self)
 {
@@ -293,6 +314,8 @@ static void metrics_put_self(const struct metrics *metrics, const struct overvie
     if (self->member->kind != NODE_DATA)
         return;
     check_node_make(overview->facts, &node);
+    if (cluster_follows(overview->cluster))
+        metrics_put_source(metrics, source_view_follower(overview->facts, self->member));
     metrics_put_role(metrics, &node, self);
     metrics_put_server(metrics, overview->facts, &node, self);
     metrics_put(metrics, "raftmgr_lag_bytes", node.lag_bytes, "Bytes that this standby is behind the primary.");

@@ -6,9 +6,11 @@
 #include "base/clock.h"
 #include "base/json_text.h"
 #include "base/path.h"
+#include "core/source_words.h"
 #include "core/units.h"
 #include "core/update_words.h"
 #include "view/change.h"
+#include "view/source_view.h"
 #include "view/waits_json.h"
 
 #define PLOT_HEIGHT 100
@@ -63,7 +65,8 @@ static void page_put_outlook(FILE *out, const struct overview *overview)
 
     if (!overview->takes_part)
         return;
-    (void)fputs("<p>Can the cluster survive one more failure? ", out);
+    (void)fprintf(out, "<p>Can the cluster %s one more failure? ",
+                  cluster_follows(overview->cluster) ? "still be promoted after" : "survive");
     if (overview->survives_one_more) {
         (void)fputs("<b class=\"good-text\">Yes.</b>", out);
     } else {
@@ -90,6 +93,24 @@ static void page_put_broken_libraries(FILE *out, const struct overview *overview
     }
 }
 
+static void page_put_source(FILE *out, const struct overview *overview)
+{
+    const struct source_view source = source_view_make(overview->facts);
+    const struct lsn checkpoint = overview->cluster->following.demoted_at;
+
+    (void)fputs("<p>Source: ", out);
+    page_put(out, source_words_contact(source.archive, source.host ? source.host : "", source.end.timeline.no,
+                                       source.contact_ms)
+                      .text);
+    (void)fprintf(out, "</p>\n<p>Lag behind the source: %s", source_words_lag(source.lag.bytes, source.lag.ms).text);
+    if (source.lag.age_ms != NOT_KNOWN)
+        (void)fprintf(out, " (measured %s ago)", duration_text(source.lag.age_ms).text);
+    (void)fputs("</p>\n", out);
+    if (checkpoint.at != 0)
+        (void)fprintf(out, "<p>Shutdown checkpoint of this cluster's demotion: <code>%s</code></p>\n",
+                      lsn_to_text(checkpoint).text);
+}
+
 static void page_put_verdict(FILE *out, const struct overview *overview)
 {
     static const char *const classes[] = { [TONE_GOOD] = "good", [TONE_WARNING] = "warn", [TONE_BAD] = "bad" };
@@ -108,6 +129,8 @@ static void page_put_verdict(FILE *out, const struct overview *overview)
     }
     if (overview->founded && overview->cluster->pause != PAUSE_OFF)
         (void)fputs("<p class=\"warn-text\">Failover is paused. <code>rmctl unpause</code> ends the pause.</p>\n", out);
+    if (overview->founded && cluster_follows(overview->cluster))
+        page_put_source(out, overview);
     page_put_outlook(out, overview);
     (void)fputs("</header>\n", out);
 }
@@ -121,10 +144,13 @@ static void page_name_operation(FILE *out, const struct overview *overview)
         page_put(out, overview_change_text(overview->cluster, text));
         return;
     }
-    (void)fputs(operation->agreed->kind == OPERATION_SWITCHOVER ? "switchover from " : "failover from ", out);
-    page_put(out, page_name(overview, operation->agreed->from));
+    (void)fprintf(out, "%s%s", operation->kind,
+                  operation->from == 0                 ? ""
+                  : cluster_demotes(overview->cluster) ? " of "
+                                                       : " from ");
+    page_put(out, page_name(overview, operation->from));
     if (operation->node_id != 0) {
-        (void)fputs(" to ", out);
+        (void)fputs(operation->from != 0 ? " to " : " of ", out);
         page_put(out, page_name(overview, operation->node_id));
     }
 }
@@ -198,12 +224,12 @@ static void page_put_problems(FILE *out, const struct overview *overview)
 
 /* -- the nodes ---------------------------------------------------------------------------------------------------- */
 
-static const char *page_receives(const struct overview_member *row)
+static const char *page_receives(const struct status_facts *facts, const struct overview_member *row)
 {
     if (strcmp(row->role, "standby") != 0)
         return "";
     if (!row->streaming)
-        return "no";
+        return source_view_follower(facts, row->member).follows ? "from archive" : "no";
     return row->synchronous ? "synchronous" : "yes";
 }
 
@@ -226,7 +252,9 @@ static void page_put_member(FILE *out, const struct status_facts *facts, const s
     char lag[96] = "";
     char lease[48] = "";
 
-    if (row->lag_bytes != NOT_KNOWN)
+    if (cluster_follows(status_cluster(facts)) && row->member->kind == NODE_DATA)
+        (void)text_copy(lag, sizeof lag, source_words_lag(row->lag_bytes, row->lag_ms).text);
+    else if (row->lag_bytes != NOT_KNOWN)
         (void)text_copy(lag, sizeof lag, bytes_text(row->lag_bytes).text);
     if (row->lease_left_ms != NOT_KNOWN)
         (void)text_copy(lease, sizeof lease, duration_text(row->lease_left_ms).text);
@@ -245,7 +273,7 @@ static void page_put_member(FILE *out, const struct status_facts *facts, const s
     (void)fprintf(out,
                   "</td><td data-name=\"Receives WAL\">%s</td><td data-name=\"Lag\">%s</td>"
                   "<td data-name=\"Lease\">%s%s</td>",
-                  page_receives(row), lag, lease, lease[0] ? " left" : "");
+                  page_receives(facts, row), lag, lease, lease[0] ? " left" : "");
     if (location) {
         (void)fputs("<td data-name=\"Location\">", out);
         page_put(out, row->member->location);
@@ -313,10 +341,11 @@ static void page_put_plot(FILE *out, const struct overview *overview, const stru
     if (lag->count == 0 || overview->member_count == 0)
         return;
     (void)fprintf(out,
-                  "<section><h2>Behind the primary</h2>\n<figure><div class=\"axis\"><span>%s</span></div>\n"
+                  "<section><h2>Behind the %s</h2>\n<figure><div class=\"axis\"><span>%s</span></div>\n"
                   "<svg viewBox=\"0 0 %d %d\" preserveAspectRatio=\"none\" role=\"img\" "
                   "aria-label=\"Lag of each standby in the last minutes\">",
-                  bytes_text(top).text, LAG_SAMPLES - 1, PLOT_HEIGHT);
+                  cluster_follows(overview->cluster) ? "source" : "primary", bytes_text(top).text, LAG_SAMPLES - 1,
+                  PLOT_HEIGHT);
     for (uint32_t i = 0; i < overview->member_count; i++) {
         const struct lag_series *series = lag_history_find(lag, overview->members[i].member->node_id);
         if (series)

@@ -132,7 +132,8 @@ static void problems_of_sources(const struct manager *manager, struct problems *
 }
 
 /* What PostgreSQL's state would do to a failover, although nothing has failed yet. */
-static void problems_of_server(const struct pg_status *pg, const char *node_name, struct problems *problems)
+static void problems_of_server(const struct pg_status *pg, const char *node_name, bool follows,
+                               struct problems *problems)
 {
     /* Data checksums serve pg_rewind as well as wal_log_hints, so this restart has a problem of its own or is none. */
     bool hints_only = strcmp(pg->pending_restart, "wal_log_hints") == 0 && !pg->pending_parameters[0];
@@ -169,7 +170,8 @@ static void problems_of_server(const struct pg_status *pg, const char *node_name
                      "take a full backup");
     if (pg->module.state == MODULE_FAILED)
         problems_add(problems, PROBLEM_MODULE_FAILED, "%s", pg->module.problem);
-    if (known && !pg->can_rewind)
+    /* In a standby cluster only the setting at the source counts, which has a note of its own. */
+    if (known && !pg->can_rewind && !follows)
         problems_advise(problems, PROBLEM_HINTS_NOT_ACTIVE,
                         advice_anywhere("rmctl restart %s", shell_word(node_name).text),
                         "pg_rewind could not repair it after a failover, because it has no data checksums and "
@@ -367,7 +369,7 @@ void manager_list_problems(const struct manager *manager, struct problems *ret_p
     else if (pg->volumes != VOLUMES_COMPLETE)
         problems_add(problems, PROBLEM_VOLUME_MISSING, "%s", pg->volume_problem);
     else
-        problems_of_server(pg, node_name, problems);
+        problems_of_server(pg, node_name, cluster_follows(&manager->cluster), problems);
     problems_of_volume_way(manager, problems);
     problems_of_room(manager, problems);
     wal_report_problems(&manager->cluster, &manager->node, problems);

@@ -77,7 +77,7 @@ static const char *copies_waiting(const struct overview *overview, const struct 
 {
     if (!row->report)
         return "waits for its raftmgrd";
-    if (overview->cluster->operation.kind != OPERATION_NONE)
+    if (!cluster_is_at_rest(overview->cluster))
         return "waits for the next primary";
     if (row->member->reinit.step == REINIT_ORDERED && reinit_clones(&row->member->reinit))
         return "checking the source and the free disk space";

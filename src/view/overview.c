@@ -10,6 +10,7 @@
 #include "view/change.h"
 #include "view/parts.h"
 #include "view/silences.h"
+#include "view/source_view.h"
 
 #define LOST_CLUSTER_US INT64_C(60000000)
 
@@ -87,6 +88,8 @@ static void overview_wait_for_majority(const struct status_facts *facts, char *r
     }
     *ret_advice = overview_advise_takeover(facts);
     const char *lost = ret_advice->command[0] ? "; if they are permanently lost, run" : "";
+    if (lost[0] && cluster_follows(cluster))
+        lost = "; if they and the source are permanently lost, and this cluster must accept writes, run";
     uint32_t needed = answering < cluster_majority(cluster) ? cluster_majority(cluster) - answering : 1;
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         if (!overview_is_missing(facts, &cluster->members[i]))
@@ -233,7 +236,7 @@ static void overview_add_primary(struct overview *overview)
     const struct member *member = cluster_member(overview->cluster, primary->node_id);
     int64_t wall_us = overview->facts->wall_us;
 
-    if (primary->phase == PRIMARY_NONE)
+    if (primary->phase == PRIMARY_NONE || cluster_follows(overview->cluster))
         return;
     overview->primary = (struct overview_primary){
         .agreed = primary,
@@ -359,7 +362,8 @@ static void overview_add_problems(struct overview *overview, const struct leader
         notes_add(problems, PROBLEM_RAFT_FAILED, "Raft on this node: %s", facts->raft_problem);
     if (facts->member && manager_snapshot(facts->manager).raft->leader_id == 0)
         notes_add(problems, PROBLEM_NO_RAFT_LEADER,
-                  "this node knows no Raft leader: until there is one, no failover is possible");
+                  "this node knows no Raft leader: until there is one, no %s is possible",
+                  cluster_follows(cluster) ? "promotion" : "failover");
     overview_add_failed_calls(facts, problems);
     const struct sight sight = status_sight(facts);
     overview->raft.blocked = survivor_find_blocker(&sight) != NULL;
@@ -383,8 +387,10 @@ static void overview_add_problems(struct overview *overview, const struct leader
                   "the pause ends as soon as the primary reports that its guard is armed");
     if (sight.node->hello && sight_cut_off_us(&sight) == 0 && survivor_is_cut_off(&sight))
         notes_add(problems, PROBLEM_NO_MAJORITY,
-                  "no majority of the voters answers, so no node may accept writes: bring the missing nodes back. If "
-                  "they are permanently lost, run \"rmctl standby promote\" on the best node that is left");
+                  "no majority of the voters answers, so %s: bring the missing nodes back. If "
+                  "they are permanently lost%s, run \"rmctl standby promote\" on the best node that is left",
+                  cluster_follows(cluster) ? "the cluster cannot be changed or promoted" : "no node may accept writes",
+                  cluster_follows(cluster) ? ", and this cluster must replace its source" : "");
     if (plan->why == WHY_NO_STANDBY_READY)
         notes_add(problems, PROBLEM_NO_SUCCESSOR, "%s (%s)", why_text(plan->why), plan->waiting);
     if (plan->why == WHY_PRIMARY_STALLS &&
@@ -422,7 +428,9 @@ static void overview_add_notes(struct overview *overview)
     if (failure)
         notes_add(&overview->notes, PROBLEM_SCHEDULED_JOB_FAILED, "%s: %s", moment_text(failure->wall_us).text,
                   failure->text);
-    silences_add_notes(overview->facts, &overview->notes);
+    if (!cluster_follows(overview->cluster))
+        silences_add_notes(overview->facts, &overview->notes);
+    source_view_add_notes(overview);
     for (uint32_t i = 0; i < overview->member_count; i++) {
         const struct overview_member *row = &overview->members[i];
         overview->notes.about = row->member->node_id;
@@ -457,7 +465,7 @@ static void overview_add_survival(struct overview *overview, const struct leader
         (void)text_print(overview->survives_why, sizeof overview->survives_why,
                          "%s does not receive or store the Raft log, so it cannot tell what a failure would cause",
                          facts->settings->node_name);
-    } else if (overview->takes_part && !outdated) {
+    } else if (overview->takes_part && !outdated && !cluster_follows(overview->cluster)) {
         time = outlook_time(overview->cluster, &plan->members);
     }
     overview->crash_failover_ms = time.crash_ms < 0 ? NOT_KNOWN : time.crash_ms;
@@ -491,8 +499,10 @@ void overview_make(const struct status_facts *facts, struct overview *ret)
     overview_add_members(ret);
     overview_add_notes(ret);
     overview_add_change(ret);
-    overview_add_lease(ret);
-    overview_add_requirements(ret);
+    if (!cluster_follows(cluster)) {
+        overview_add_lease(ret);
+        overview_add_requirements(ret);
+    }
     overview_add_operation(ret, &plan);
     overview_add_history(ret);
     overview_add_upgrade(ret, &plan);
@@ -502,6 +512,8 @@ void overview_make(const struct status_facts *facts, struct overview *ret)
     if (!ret->takes_part)
         return;
     overview_add_keys(ret);
+    if (cluster_follows(cluster))
+        return;
     overview_add_candidates(ret, &plan);
     const struct report *primary = assessment_report(&plan.members, cluster->primary.node_id);
     (void)text_copy(ret->lost_slot, sizeof ret->lost_slot, primary ? primary->lost_slot : "");

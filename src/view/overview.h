@@ -106,11 +106,11 @@ struct overview_requirement {
     bool in_effect;
 };
 
-/* The failover or switchover in progress. */
+/* The failover, switchover, demotion or promotion in progress. */
 struct overview_operation {
     const struct operation *agreed;
-    const char *phase;
-    int32_t node_id; /* its target; 0: none yet */
+    const char *kind, *phase;
+    int32_t from, node_id; /* the old primary and the target; 0: none */
     int64_t since_ms;
     int64_t deadline_ms;
     char waiting_for[NOTE_SIZE];

@@ -84,7 +84,7 @@ bool overview_archives(const struct overview *overview)
 {
     for (uint32_t i = 0; i < overview->member_count; i++) {
         const struct overview_member *row = &overview->members[i];
-        if (row->member->node_id == overview->cluster->primary.node_id)
+        if (row->member == status_agreed_primary(overview->facts))
             return row->last && row->last->wal.archives;
     }
     return false;
@@ -97,7 +97,7 @@ void overview_add_change(struct overview *overview)
     char text[NOTE_SIZE];
     bool kept = false, late = false;
 
-    if (cluster->drills.failure[0])
+    if (cluster->drills.failure[0] && !cluster_follows(cluster)) /* a standby cluster cannot repeat the test */
         notes_add(&overview->problems, PROBLEM_RESTORE_TEST_FAILED,
                   "the last restore test has failed, %s. Correct the cause. If WAL or a backup is missing or damaged, "
                   "take a new base backup. Then run \"rmctl restore --drill\"",

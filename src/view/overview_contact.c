@@ -22,8 +22,7 @@ static void contact_add_links(const struct status_facts *facts, uint32_t misses,
 
 void overview_add_contact(const struct status_facts *facts, const struct member *member, struct notes *list)
 {
-    const struct cluster *cluster = status_cluster(facts);
-    const struct report *primary = status_fresh(facts, cluster_member(cluster, cluster->primary.node_id));
+    const struct report *primary = status_fresh(facts, status_agreed_primary(facts));
     const struct report *report = status_fresh(facts, member);
     const struct assessed *row = status_assessed(facts, member->raft_id);
 

@@ -3,6 +3,7 @@
 
 #include "core/compatibility.h"
 #include "view/change.h"
+#include "view/source_view.h"
 
 static void headline_weigh(const struct notes *problems, struct headline_facts *facts)
 {
@@ -15,7 +16,7 @@ struct headline overview_headline(const struct overview *overview)
 {
     const struct cluster *cluster = overview->cluster;
     const struct operation *operation = overview->operation.agreed;
-    const struct report *primary = status_fresh(overview->facts, cluster_member(cluster, cluster->primary.node_id));
+    const struct report *primary = status_fresh(overview->facts, status_agreed_primary(overview->facts));
     const enum standing standing = overview->standing;
     bool apart = standing == STANDING_REMOVED || standing == STANDING_DAMAGED || standing == STANDING_JOINING;
     struct headline_facts facts = {
@@ -23,19 +24,19 @@ struct headline overview_headline(const struct overview *overview)
         .apart = apart ? standing_name(standing) : "",
         .writes_known = overview->writes != WRITES_UNKNOWN,
         .writes = overview->writes == WRITES_YES,
+        .standby = cluster_follows(cluster),
+        .following = source_view_make(overview->facts).following > 0,
         .primary = overview->primary.agreed ? overview->primary.name : "",
         .primary_cannot_load = primary && primary->binaries == BINARIES_INCOMPATIBLE,
         .hindrance = overview->verdict.hindrance ? overview->verdict.hindrance->name : "",
         .compatibility = overview->founded ? compatibility_name(compatibility_of(cluster)) : "",
-        .operation = "",
+        .operation = operation ? overview->operation.kind : "",
         .part_of = operation && overview_change_pauses(cluster) ? change_kind_name(cluster->change.wish.kind) : "",
         .needs_operator = overview->operation.needs_operator,
         .paused = cluster->pause == PAUSE_ON,
         .survivable = overview->survives_one_more,
     };
 
-    if (operation)
-        facts.operation = operation->kind == OPERATION_SWITCHOVER ? "switchover" : "failover";
     headline_weigh(&overview->problems, &facts);
     for (uint32_t i = 0; i < overview->member_count; i++)
         headline_weigh(&overview->members[i].problems, &facts);

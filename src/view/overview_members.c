@@ -7,6 +7,7 @@
 #include "core/log/generation.h"
 #include "core/operate/updates.h"
 #include "view/repmgr_rows.h"
+#include "view/source_view.h"
 
 #define CHECK_HOST "Check its host, its raftmgrd and the network"
 
@@ -51,7 +52,8 @@ static const char *data_state(const struct cluster *cluster, const struct report
     case PG_PRIMARY:
         if (!report->pg_answering)
             return "not answering";
-        return report->pg_state == PG_STANDBY && cluster_fenced(cluster) ? "fenced" : NULL;
+        return report->pg_state == PG_STANDBY && cluster_fenced(cluster) && !cluster_is_at_rest(cluster) ? "fenced"
+                                                                                                         : NULL;
     case PG_STARTING:
         return "starting";
     case PG_STOPPED:
@@ -278,7 +280,8 @@ static void member_problems(const struct status_facts *facts, const struct membe
         notes_add(list, PROBLEM_MORE_PROBLEMS,
                   "has more problems (%" PRIu32 "), which are shown when these are repaired",
                   report->problems.unlisted);
-    if (!report->hello)
+    /* A node of a standby cluster judges its own stream, and its timelines are those of the source. */
+    if (!report->hello || cluster_follows(cluster))
         return;
     if (report->timeline_unknown)
         notes_add(list, PROBLEM_TIMELINE_UNKNOWN, "its WAL is on a timeline that its raftmgrd does not know yet");
@@ -408,7 +411,7 @@ static void overview_add_member(struct overview *overview, const struct member *
     const struct status_facts *facts = overview->facts;
     struct overview_member *row = &overview->members[overview->member_count++];
     bool witness = member->kind == NODE_WITNESS;
-    bool primary = member->node_id == overview->cluster->primary.node_id;
+    bool primary = member == status_agreed_primary(facts);
     int64_t age_us = 0;
     int64_t left_us = 0;
 
@@ -429,13 +432,16 @@ static void overview_add_member(struct overview *overview, const struct member *
     row->timeline = row->lag_bytes = row->lag_ms = row->server_version = NOT_KNOWN;
     if (!witness)
         member_add_postgres(overview, row);
-    if (!witness && !primary)
+    if (!witness && cluster_follows(overview->cluster))
+        source_view_add_member(facts, row);
+    else if (!witness && !primary)
         member_add_replication(overview, row);
     member_add_reached(overview, row);
     row->daemon_pid = row->report && row->report->daemon_pid ? row->report->daemon_pid : NOT_KNOWN;
     row->daemon_ended = row->last && row->last->leaving;
-    row->primary_seen_ms =
-        row->report && row->report->primary_seen_us >= 0 ? (row->report->primary_seen_us + age_us) / 1000 : NOT_KNOWN;
+    row->primary_seen_ms = row->report && row->report->primary_seen_us >= 0 && !cluster_follows(overview->cluster)
+                               ? (row->report->primary_seen_us + age_us) / 1000
+                               : NOT_KNOWN;
     row->lease_left_ms = primary && status_leased(facts, &left_us) ? left_us / 1000 : NOT_KNOWN;
     row->action = row->report && row->report->acting != ACT_NONE ? act_name(row->report->acting) : NULL;
     member_problems(facts, member, row->last, age_us, &row->problems);

@@ -8,6 +8,7 @@
 #include "base/shell.h"
 #include "base/text.h"
 #include "view/change.h"
+#include "view/source_view.h"
 
 /* -- operation ---------------------------------------------------------------------------------------------------- */
 
@@ -224,6 +225,14 @@ static bool outlook_list_reasons(const struct overview *overview, const struct l
     return list->count > reasons;
 }
 
+/* The log records when following began, but not when a hold did. The deadline of the hold's wait shows that. */
+static int64_t outlook_hold_ms(const struct status_facts *facts, const struct leader_plan *plan)
+{
+    const struct wait whole = wait_since(WAIT_SOURCE_HELD, &status_cluster(facts)->policy, facts->now_us);
+
+    return plan->wait.kind == WAIT_SOURCE_HELD ? (whole.until_us - plan->wait.until_us) / 1000 : 0;
+}
+
 void overview_add_operation(struct overview *overview, const struct leader_plan *plan)
 {
     const struct status_facts *facts = overview->facts;
@@ -234,14 +243,20 @@ void overview_add_operation(struct overview *overview, const struct leader_plan 
     int64_t since_ms = facts->wall_us > agreed->since_us ? (facts->wall_us - agreed->since_us) / 1000 : 0;
     struct overview_operation *operation = &overview->operation;
 
-    if (agreed->kind == OPERATION_NONE)
+    if (cluster_is_at_rest(cluster))
         return;
     operation->agreed = agreed;
+    operation->kind = source_view_operation(cluster);
+    operation->from = strcmp(operation->kind, "promotion") != 0 ? agreed->from : 0;
     operation->phase = elected ? "promoting" : switchover ? "stopping" : "fenced";
-    operation->node_id = elected ? cluster->primary.node_id : switchover ? agreed->to : 0;
+    operation->node_id = elected ? cluster->primary.node_id : switchover && !cluster_demotes(cluster) ? agreed->to : 0;
     operation->since_ms = since_ms;
     operation->deadline_ms = switchover && agreed->timeout_ms > since_ms ? agreed->timeout_ms - since_ms : NOT_KNOWN;
     outlook_waiting_text(facts, plan, operation->waiting_for);
+    if (cluster_follows(cluster)) {
+        operation->since_ms = outlook_hold_ms(facts, plan);
+        return;
+    }
     bool stuck = outlook_list_reasons(overview, plan, &operation->why) || plan->why == WHY_NO_CANDIDATE;
     operation->needs_operator = plan->why == WHY_CHANGE_HELD || (stuck && plan->wait.kind != WAIT_REPORTS);
 }

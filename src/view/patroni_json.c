@@ -8,6 +8,7 @@
 #include "pg/connections/conninfo.h"
 #include "view/json_put.h"
 #include "view/last_failover.h"
+#include "view/source_view.h"
 
 #define PORT_DEFAULT 5432
 
@@ -66,13 +67,28 @@ bool patroni_is_unlocked(const struct overview *overview)
 {
     const struct cluster *cluster = overview->cluster;
 
+    if (cluster_follows(cluster))
+        return source_view_leader(overview->facts) == 0;
     return cluster->primary.phase != PRIMARY_ACTIVE || cluster_fenced(cluster) ||
            (!overview->lease.valid && cluster->pause == PAUSE_OFF);
 }
 
 static bool patroni_is_leader(const struct overview *overview, const struct overview_member *row)
 {
-    return row->member->node_id == overview->cluster->primary.node_id && !patroni_is_unlocked(overview);
+    return row->member == status_agreed_primary(overview->facts) && !patroni_is_unlocked(overview);
+}
+
+static const char *patroni_standby_role(const struct overview *overview, const struct overview_member *row)
+{
+    return row->member->node_id == source_view_leader(overview->facts) ? "standby_leader" : "replica";
+}
+
+/* NULL: it gets no WAL. */
+static const char *patroni_replication_state(const struct overview *overview, const struct overview_member *row)
+{
+    if (row->streaming)
+        return "streaming";
+    return source_view_follower(overview->facts, row->member).follows ? "in archive recovery" : NULL;
 }
 
 /* Python's text of a moment: "2026-01-31 12:34:56.789+00:00". */
@@ -136,7 +152,7 @@ static const char *patroni_role(const struct overview *overview, const struct ov
     if (!row->report || row->report->pg_state == PG_ABSENT)
         return "uninitialized";
     if (row->report->pg_state != PG_PRIMARY)
-        return "replica";
+        return patroni_standby_role(overview, row);
     return patroni_is_leader(overview, row) ? "primary" : "demoted";
 }
 
@@ -186,8 +202,8 @@ static void patroni_put_server(json_t *part, const struct overview *overview, co
     if (row->timeline != NOT_KNOWN)
         json_put_number(part, "timeline", row->timeline);
     json_put(part, "xlog", patroni_make_positions(row));
-    if (row->streaming)
-        json_put_text(part, "replication_state", "streaming");
+    if (patroni_replication_state(overview, row))
+        json_put_text(part, "replication_state", patroni_replication_state(overview, row));
     if (row->synchronous)
         json_put_flag(part, "sync_standby", true);
     if (row->report && row->report->walsender_count != 0)
@@ -268,12 +284,16 @@ static json_t *patroni_make_member(const struct overview *overview, const struct
 {
     json_t *part = json_object();
     bool leader = patroni_is_leader(overview, row);
+    const char *replication = patroni_replication_state(overview, row);
     char url[2 * ADDRESS_SIZE];
 
     status_http_url(overview->facts, row->member, "/patroni", url, sizeof url);
     json_put_text(part, "name", row->member->name);
-    json_put_text(part, "role", leader ? "leader" : row->synchronous ? "sync_standby" : "replica");
-    json_put_text(part, "state", row->streaming ? "streaming" : patroni_state_name(row));
+    json_put_text(part, "role",
+                  leader             ? "leader"
+                  : row->synchronous ? "sync_standby"
+                                     : patroni_standby_role(overview, row));
+    json_put_text(part, "state", replication ? replication : patroni_state_name(row));
     if (url[0])
         json_put_text(part, "api_url", url);
     patroni_put_host(part, row->member);
@@ -282,6 +302,9 @@ static json_t *patroni_make_member(const struct overview *overview, const struct
     patroni_put_extras(part, overview, row);
     if (leader)
         return part;
+    const struct follower_view follower = source_view_follower(overview->facts, row->member);
+    if (follower.lag.bytes != NOT_KNOWN)
+        primary = follower.report->end.lsn;
     patroni_put_position(part, "", row->lsn, primary);
     patroni_put_position(part, "receive_", row->lsn, primary);
     patroni_put_position(part, "replay_", row->replayed, primary);
@@ -297,7 +320,7 @@ json_t *patroni_json_cluster(const struct status_facts *facts)
 
     overview_make(facts, &overview);
     for (uint32_t i = 0; i < overview.member_count; i++)
-        if (overview.members[i].member->node_id == overview.cluster->primary.node_id)
+        if (overview.members[i].member == status_agreed_primary(facts))
             primary = overview.members[i].lsn;
     for (uint32_t i = 0; i < overview.member_count; i++)
         if (overview.members[i].member->kind == NODE_DATA)

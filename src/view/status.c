@@ -27,6 +27,13 @@ const struct cluster *status_cluster(const struct status_facts *facts)
     return manager_known_cluster(facts->manager);
 }
 
+const struct member *status_agreed_primary(const struct status_facts *facts)
+{
+    const struct cluster *cluster = status_cluster(facts);
+
+    return cluster_follows(cluster) ? NULL : cluster_member(cluster, cluster->primary.node_id);
+}
+
 struct sight status_sight(const struct status_facts *facts)
 {
     struct sight sight = manager_sight(facts->manager, facts->now_us);

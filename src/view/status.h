@@ -51,6 +51,8 @@ const char *standing_name(enum standing standing);
 struct label status_duration(int64_t us);
 /* The agreed state, or what this node's Raft log says: manager_known_cluster(). */
 const struct cluster *status_cluster(const struct status_facts *facts);
+/* The member that is or was last the primary. NULL in a standby cluster, which has none. */
+const struct member *status_agreed_primary(const struct status_facts *facts);
 /* The same facts for the rules of core/operate. */
 struct sight status_sight(const struct status_facts *facts);
 /* How long this node has known no Raft leader, when that is longer than an election takes; 0: it takes part. */

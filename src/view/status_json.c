@@ -11,6 +11,7 @@
 #include "view/overview.h"
 #include "view/schedule_json.h"
 #include "view/silences.h"
+#include "view/source_view.h"
 #include "view/waits_json.h"
 
 #define VERSION_OF_FORMAT 1
@@ -225,7 +226,7 @@ static const char *module_name(const struct report *report)
     return report ? names[report->module] : NULL;
 }
 
-static json_t *json_member(const struct overview_member *row)
+static json_t *json_member(const struct status_facts *facts, const struct overview_member *row)
 {
     json_t *part = json_object();
 
@@ -234,6 +235,7 @@ static json_t *json_member(const struct overview_member *row)
     json_put_flag(part, "reachable", row->report != NULL);
     json_put_number(part, "age_ms", row->age_ms);
     put_postgres(part, row);
+    json_put(part, "source", source_json_member(facts, row->member));
     json_put_number(part, "start_no", row->last ? (int64_t)row->last->start_no : NOT_KNOWN);
     json_put_number(part, "applied_index", row->last ? (int64_t)row->last->applied : NOT_KNOWN);
     json_put_text(part, "daemon_version", row->release ? row->release->version : NULL);
@@ -263,7 +265,7 @@ static json_t *json_members(const struct overview *overview)
     json_t *list = json_array();
 
     for (uint32_t i = 0; i < overview->member_count; i++)
-        (void)json_array_append_new(list, json_member(&overview->members[i]));
+        (void)json_array_append_new(list, json_member(overview->facts, &overview->members[i]));
     return list;
 }
 
@@ -286,20 +288,23 @@ static json_t *json_requirements(const struct overview *overview)
     return list;
 }
 
-static json_t *json_operation(const struct cluster *cluster, const struct overview_operation *operation)
+static json_t *json_operation(const struct overview *overview)
 {
+    const struct cluster *cluster = overview->cluster;
+    const struct overview_operation *operation = &overview->operation;
     const struct operation *agreed = operation->agreed;
 
     if (!agreed)
         return NULL;
     json_t *part = json_object();
-    json_put_text(part, "kind", agreed->kind == OPERATION_SWITCHOVER ? "switchover" : "failover");
+    json_put_text(part, "kind", operation->kind);
     json_put_text(part, "part_of",
                   overview_change_pauses(cluster) ? change_kind_name(cluster->change.wish.kind) : NULL);
     json_put_text(part, "phase", operation->phase);
     json_put_number(part, "node_id", operation->node_id);
-    json_put_number(part, "from", agreed->from);
-    put_moment(part, "since", agreed->since_us);
+    json_put_number(part, "from", operation->from);
+    put_moment(part, "since",
+               cluster_follows(cluster) ? overview->facts->wall_us - operation->since_ms * 1000 : agreed->since_us);
     json_put_number(part, "since_ms", operation->since_ms);
     json_put_number(part, "deadline_ms", operation->deadline_ms);
     json_put_text(part, "waiting_for", operation->waiting_for);
@@ -490,6 +495,7 @@ json_t *status_json(const struct status_facts *facts)
 
     overview_make(facts, &overview);
     bool founded = overview.founded;
+    bool follows = cluster_follows(overview.cluster);
     json_put_number(status, "version", VERSION_OF_FORMAT);
     json_put_number(status, "revision", CONTROL_REVISION);
     put_moment(status, "at", facts->wall_us);
@@ -516,12 +522,13 @@ json_t *status_json(const struct status_facts *facts)
     json_put(status, "node", json_node(facts));
     json_put(status, "raft", facts->member ? json_raft(&overview.raft) : NULL);
     json_put(status, "primary", json_primary(&overview.primary));
-    json_put(status, "lease", founded ? json_lease(&overview) : NULL);
+    json_put(status, "source", founded ? source_json(facts) : NULL);
+    json_put(status, "lease", founded && !follows ? json_lease(&overview) : NULL);
     json_put(status, "guard", founded && facts->settings->node_kind == NODE_DATA ? json_guard(&overview.guard) : NULL);
     json_put(status, "members", json_members(&overview));
     json_put(status, "requirements", json_requirements(&overview));
     json_put(status, "demands", json_requirements(&overview)); /* their name in the first release */
-    json_put(status, "operation", json_operation(overview.cluster, &overview.operation));
+    json_put(status, "operation", json_operation(&overview));
     json_put(status, "waits", waits_json(facts));
     json_put(status, "schedule",
              schedule_json(overview.cluster, overview.cluster->schedule.jobs, overview.cluster->schedule.count,
@@ -533,7 +540,7 @@ json_t *status_json(const struct status_facts *facts)
     json_put(status, "copies", copies_json(&overview));
     json_put(status, "candidates", json_candidates(&overview));
     json_put(status, "survivable", overview.takes_part || overview.survives_why[0] ? json_survivable(&overview) : NULL);
-    json_put(status, "silence", overview.takes_part ? json_silence(&overview) : NULL);
+    json_put(status, "silence", overview.takes_part && !follows ? json_silence(&overview) : NULL);
     json_put(status, "history", json_history(&overview));
     return status;
 }

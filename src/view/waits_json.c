@@ -41,6 +41,25 @@ static void waits_append(json_t *list, const struct status_facts *facts, struct 
     (void)json_array_append_new(list, part);
 }
 
+/* Following is no outage, so it is left out. Nodes that wait for the source for the same reason share one row. */
+static void waits_append_following(json_t *list, const struct status_facts *facts, struct outage_wait outage)
+{
+    const struct cluster *cluster = status_cluster(facts);
+
+    outage.about = cluster_member(cluster, facts->settings->node_id);
+    if (outage.wait.kind != WAIT_FOLLOWING)
+        waits_append(list, facts, outage);
+    for (enum wait_kind kind = WAIT_SOURCE_UNREACHED; kind <= WAIT_SOURCE_LACKS_WAL; kind++) {
+        struct outage_wait shared = { .wait.kind = kind, .needs_operator = true };
+        for (uint32_t i = 0; i < cluster->member_count && !shared.about; i++) {
+            const struct report *report = status_fresh(facts, &cluster->members[i]);
+            if (report && wait_find(report->wait.name) == kind)
+                shared.about = &cluster->members[i];
+        }
+        waits_append(list, facts, shared);
+    }
+}
+
 json_t *waits_json(const struct status_facts *facts)
 {
     const struct sight sight = status_sight(facts);
@@ -50,6 +69,10 @@ json_t *waits_json(const struct status_facts *facts)
     if (!facts->member || sight.cluster->cluster_id == 0 || sight.node->removed)
         return list;
     status_plan(facts, &plan);
+    if (cluster_follows(sight.cluster)) {
+        waits_append_following(list, facts, outage_find(&sight, &plan));
+        return list;
+    }
     waits_append(list, facts, outage_find(&sight, &plan));
     for (uint32_t i = 0; i < sight.cluster->member_count; i++)
         waits_append(list, facts, outage_find_standby(&sight, &sight.cluster->members[i]));

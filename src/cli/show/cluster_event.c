@@ -162,7 +162,8 @@ static int event_add_table(const struct settings *settings, const struct event_t
                                  .limit = filter->limit ? (size_t)filter->limit : SIZE_MAX };
 
     merge.same_us = event_add_times(merge.kept) ? SECOND_US : SCHEMA_SAME_US;
-    if (json_array_size(merge.kept) >= merge.limit)
+    /* The table of a standby cluster is a copy, so its rows may be about the nodes of the source. */
+    if (json_array_size(merge.kept) >= merge.limit || result_true(result, "standby_cluster"))
         return 0;
     merge.events = json_array();
     int count = event_read_table(settings, result_text(result, "primary_conninfo"), filter, &merge, err);
@@ -196,6 +197,7 @@ static void print_result(const struct options *options, json_t *result, const ch
 
     if (options->json) {
         (void)json_object_del(result, "primary_conninfo");
+        (void)json_object_del(result, "standby_cluster");
         json_dumpf(result, stdout, JSON_INDENT(2));
         putchar('\n');
         return;
@@ -207,7 +209,8 @@ static void print_result(const struct options *options, json_t *result, const ch
     else
         print_table(events, options->compact);
     if (result_true(result, "older"))
-        say(SAY_HINT, "the cluster keeps its newest events only; older ones are in the table repmgr.events");
+        say(SAY_HINT, "the cluster keeps its newest events only%s",
+            result_true(result, "standby_cluster") ? "" : "; older ones are in the table repmgr.events");
     if (problem[0])
         say(result_true(result, "older") ? SAY_DETAIL : SAY_DEBUG, "the table was not read: %s", problem);
 }

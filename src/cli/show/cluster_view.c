@@ -126,6 +126,20 @@ static void judge_upstream(const struct status_member *node, const struct status
     (void)snprintf(text, size, "%s%s", mark, up->node_name);
 }
 
+/* The Upstream column of a data node in a standby cluster. */
+static void judge_source(const struct status *status, struct cluster_row *row, struct cluster_view *view)
+{
+    const struct status_member *node = row->node;
+    const char *name = status->source.is_archive ? "(archive)" : "(source)";
+    const char *mark = !node_is_connected(node) ? "? " : node->source.following ? "" : "! ";
+
+    if (node_is_connected(node) && !node->source.following)
+        cluster_view_add_issue(view, "node \"%s\" (ID: %" PRId64 ") does not follow the source (%s)", node->node_name,
+                               node->node_id, node->source.state);
+    (void)text_print(row->upstream, sizeof row->upstream, "%s%s", mark,
+                     node->source.host[0] ? node->source.host : name);
+}
+
 static void make_row(const struct status_member *node, const struct status_member *primary, const struct status *status,
                      struct cluster_view *view)
 {
@@ -147,7 +161,9 @@ static void make_row(const struct status_member *node, const struct status_membe
     status_issues(node, view);
     view->wrong = view->wrong || strchr("!?-", row->status[0]);
     const struct status_member *above = status_member_by_id(status, node->upstream);
-    if (primary && !node->is_primary)
+    if (node->source.given)
+        judge_source(status, row, view);
+    else if (primary && !node->is_primary)
         judge_upstream(node, node->cascaded && above->given ? above : primary, status, row->upstream,
                        sizeof row->upstream, view);
 }

@@ -29,10 +29,12 @@ static json_t *clusters_find_problems(const struct status *status)
 
     if (status->given && !status->cluster.given)
         clusters_add_problem(problems, "this node is not part of a cluster", status->state);
-    else if (status->given && !status->writable)
+    else if (status->given && !status->writable && !(status->source.given && status->has_writable))
         clusters_add_problem(problems, "",
                              status->has_writable ? "the cluster accepts no writes"
                                                   : "this node does not know whether the cluster accepts writes");
+    else if (status->source.given && !status->source.following)
+        clusters_add_problem(problems, "", "this standby cluster does not follow its source");
     EACH (problem, status->problems)
         clusters_add_problem(problems, "", *problem);
     EACH (member, status->members) {
@@ -60,8 +62,11 @@ static json_t *clusters_ask(const char *name)
     EACH (member, status.members)
         if (member->has_lag_bytes && !member->apply_delay_ms && member->lag_bytes > lag_bytes)
             lag_bytes = member->lag_bytes;
+    EACH (member, status.members)
+        if (member->source.given && member->server_version)
+            major = member->server_version / 10000;
     const char *change = status.change.open ? status.change.kind : status.operation.kind;
-    return json_pack("{s:s, s:s, s:s, s:i, s:o?, s:o?, s:o?, s:o?, s:o?, s:o?, s:o?, s:o?, s:o}", "name", name,
+    return json_pack("{s:s, s:s, s:s, s:i, s:o?, s:o?, s:o?, s:o?, s:o?, s:o?, s:o?, s:o?, s:o, s:O?}", "name", name,
                      "config_file", host_cluster_config(name).text, "unit", host_cluster_unit(name, "raftmgrd").text,
                      "exit_status", failed ? err_exit_status(ERR_DAEMON) : status_exit(&status), "error",
                      clusters_text(failed ? err.text : ""), "node_name", clusters_text(status.node.node_name), "role",
@@ -69,13 +74,15 @@ static json_t *clusters_ask(const char *name)
                      clusters_text(status.primary.node_name), "writable",
                      status.has_writable ? json_boolean(status.writable) : NULL, "major",
                      major ? json_integer(major) : NULL, "lag_bytes", lag_bytes < 0 ? NULL : json_integer(lag_bytes),
-                     "change", clusters_text(!change[0] && status.paused ? "pause" : change), "problems", problems);
+                     "change", clusters_text(!change[0] && status.paused ? "pause" : change), "problems", problems,
+                     "source", status.source.json);
 }
 
 static void clusters_put_row(const json_t *row, struct table *table)
 {
     char major[16] = "";
     char lag[32] = "";
+    const bool standby = result_has(row, "source");
 
     if (result_has(row, "major"))
         (void)text_print(major, sizeof major, "%" PRId64, result_number(row, "major", 0));
@@ -83,10 +90,14 @@ static void clusters_put_row(const json_t *row, struct table *table)
         (void)text_copy(lag, sizeof lag, bytes_text(result_number(row, "lag_bytes", 0)).text);
     table_put(table, "%s", result_text(row, "name"));
     table_put(table, "%s", result_has(row, "error") ? "no answer" : result_text(row, "role"));
-    table_put(table, "%s", result_text(row, "primary"));
-    table_put(table, "%s", !result_has(row, "writable") ? "?" : result_true(row, "writable") ? "yes" : "NO");
+    table_put(table, "%s", standby ? "(standby cluster)" : result_text(row, "primary"));
+    table_put(table, "%s",
+              !result_has(row, "writable")   ? "?"
+              : result_true(row, "writable") ? "yes"
+              : standby                      ? "no"
+                                             : "NO");
     table_put(table, "%s", major);
-    table_put(table, "%s", lag);
+    table_put(table, "%s", standby && !lag[0] ? "unknown" : lag);
     table_put(table, "%s", result_text(row, "change"));
     table_put(table, "%zu", json_array_size(json_object_get(row, "problems")));
 }

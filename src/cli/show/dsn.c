@@ -362,6 +362,9 @@ int run_dsn(struct cli *cli, struct err *err)
         failed = dsn_make(&status, &cli->options, &text, err);
     if (!failed)
         puts((const char *)text.bytes);
+    if (!failed && status.source.given && !cli->options.read_only)
+        say(SAY_NOTICE, "this is a standby cluster, so this string connects only after its promotion. For readers, add "
+                        "--read-only");
     if (!failed && cli->options.driver && driver.lacks)
         say(SAY_NOTICE, "%s", driver.lacks);
     return failed;

@@ -112,7 +112,9 @@ static void check_lag(const struct node_view *view, struct check *check)
     int64_t lag_s = standby ? node_view_lag_s(view) : 0;
 
     if (lag_s < 0) {
-        check_say(check, CHECK_UNKNOWN, "%s", view->unknown[0] ? view->unknown : "the node has replayed no commit yet");
+        const char *why =
+            view->self->source.given ? "the lag behind the source is not known" : "the node has replayed no commit yet";
+        check_say(check, CHECK_UNKNOWN, "%s", view->unknown[0] ? view->unknown : why);
         return;
     }
     check_measure(check, &limits, lag_s);
@@ -145,7 +147,11 @@ static void check_upstream(const struct node_view *view, struct check *check)
 
     if (!check_needs_standby(view, check))
         return;
-    if (!upstream)
+    if (view->self->source.given)
+        check_say(check, view->self->source.following ? CHECK_OK : CHECK_CRITICAL,
+                  "node \"%s\" (ID: %" PRId64 ") %s the source (%s)", view->self->node_name, view->self->node_id,
+                  view->self->source.following ? "follows" : "does not follow", view->self->source.state);
+    else if (!upstream)
         check_say(check, CHECK_CRITICAL, "the cluster has no primary");
     else if (!*attached)
         check_say(check, CHECK_CRITICAL,

@@ -123,6 +123,10 @@ static void put_upstream(const struct node_view *view, bool csv)
 
     if (upstream)
         put_row(csv, "Upstream node", "%s (ID: %" PRId64 ")", upstream->node_name, upstream->node_id);
+    else if (view->self->source.host[0])
+        put_row(csv, "Upstream node", "%s (source)", view->self->source.host);
+    else if (view->self->source.given)
+        put_row(csv, "Upstream node", "(%s)", view->status->source.is_archive ? "archive" : "source");
     else if (standby || csv)
         put_row(csv, "Upstream node", "(none)");
     if (!standby)

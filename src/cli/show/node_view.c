@@ -120,7 +120,7 @@ int64_t node_view_lag_s(const struct node_view *view)
     if (lag_ms < 0 && status_primary_member(view->status)->reachable && view->self->has_lag_bytes &&
         view->self->lag_bytes == 0)
         lag_ms = 0;
-    if (lag_ms < 0 && view->server && view->server->has_replay_age_ms)
+    if (lag_ms < 0 && !view->self->source.given && view->server && view->server->has_replay_age_ms)
         lag_ms = view->server->replay_age_ms;
     return lag_ms < 0 ? -1 : lag_ms / 1000;
 }

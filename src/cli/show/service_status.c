@@ -27,6 +27,8 @@ static struct service service_of(const struct status *status, const struct clust
         service.pid = member->has_daemon_pid ? member->daemon_pid : -1;
         if (member->streaming)
             service.seen_s = 0;
+        else if (member->source.has_contact_ms)
+            service.seen_s = member->source.contact_ms / 1000;
         else if (!member->is_primary && member->has_primary_seen_ms)
             service.seen_s = member->primary_seen_ms / 1000;
     }

@@ -43,6 +43,8 @@ struct headline status_headline(const struct status *status)
         .apart = status->is_removed || status->is_damaged || status->is_joining ? status->state : "",
         .writes_known = status->has_writable,
         .writes = status->writable,
+        .standby = status->source.given,
+        .following = status->source.following,
         .primary = status->primary.node_name,
         .primary_cannot_load = status_primary_member(status)->cannot_load,
         .hindrance = status->hindrance,

@@ -9,7 +9,7 @@
 #include "cli/show/status_headline.h"
 #include "core/update_words.h"
 
-/* Continues the sentence about a cluster that accepts writes. */
+/* Continues the sentence about a cluster that accepts writes, or follows its source. */
 static void nagios_add_outlook(const struct status *status, char *text, size_t size)
 {
     const struct status_survivable *survivable = &status->survivable;
@@ -31,6 +31,15 @@ static void nagios_add_outlook(const struct status *status, char *text, size_t s
         text_add(text, size, ". ", "It also needs repair: %s", problem);
 }
 
+static void nagios_add_cause(const struct status *status, char *text, size_t size)
+{
+    char problem[TEXT_SIZE];
+
+    status_first_problem(status, problem, sizeof problem);
+    if (problem[0])
+        text_add(text, size, ". ", "%s", problem);
+}
+
 /* Nagios shows only one line, so it has to name the reason for the level too. */
 static void nagios_describe(const struct status *status, const struct headline *headline, char *text, size_t size)
 {
@@ -43,6 +52,18 @@ static void nagios_describe(const struct status *status, const struct headline *
         text_add(text, size, ". ", LIBRARIES_FAIL " \"rmctl status\" shows the next step", status->primary.node_name);
     else if (headline->tone == TONE_GOOD)
         nagios_add_outlook(status, text, size);
+    else if (headline->kind == HEADLINE_STANDBY)
+        nagios_add_cause(status, text, size);
+}
+
+/* Nagios takes "U" for a value that is not known. */
+static void nagios_add_lag(const struct status_source *source, char *metrics, size_t size)
+{
+    const struct label bytes = label_of("%" PRId64 "B", source->lag_bytes);
+    const struct label seconds = label_of("%.3fs", (double)source->lag_ms / 1000);
+
+    text_add(metrics, size, " ", "source_lag_bytes=%s source_lag=%s", source->has_lag_bytes ? bytes.text : "U",
+             source->has_lag_ms ? seconds.text : "U");
 }
 
 static int verdict_exit(const struct status *status, enum headline_level tolerated)
@@ -65,7 +86,7 @@ enum check_status status_nagios(const struct status *status, const struct err *e
 {
     enum check_status result;
     char text[4 * TEXT_SIZE];
-    char metrics[64] = "";
+    char metrics[TEXT_SIZE] = "";
     size_t reachable = 0;
 
     if (status->given) {
@@ -81,6 +102,8 @@ enum check_status status_nagios(const struct status *status, const struct err *e
         reachable += status->members.at[i].reachable;
     if (status->given)
         (void)snprintf(metrics, sizeof metrics, "members=%zu reachable=%zu", status->members.count, reachable);
+    if (status->source.given)
+        nagios_add_lag(&status->source, metrics, sizeof metrics);
     host_cluster_advise_in(text, sizeof text);
     check_nagios_line("RAFTMGR", result, text, metrics, out);
     return result;

@@ -1,7 +1,8 @@
-/* status_parts.h - shared by status_text.c and status_details.c only. */
+/* status_parts.h - shared by the files that print the status. */
 #ifndef RAFTMGR_CLI_STATUS_PARTS_H
 #define RAFTMGR_CLI_STATUS_PARTS_H
 
+#include "base/path.h"
 #include "base/text.h"
 #include "cli/replies.h"
 #include "cli/show/page.h"
@@ -12,6 +13,9 @@
 struct label status_node_name(const struct status *status, int64_t node_id);
 /* Prints the additional parts of `rmctl status -v`. */
 void status_details(const struct status *status, const struct page *page);
+/* status_source.c. The first prints nothing unless this is a standby cluster. */
+void status_print_source(const struct status *status, const struct page *page);
+struct path status_source_lag(const struct status_source *source);
 /* status_waits.c */
 void status_waits(const struct status *status, const struct page *page);
 

@@ -48,6 +48,8 @@ static void print_unknown(const struct status *status, const struct page *page)
     else if (cut_off)
         page_put(page, PAGE_BAD, "", "This node has been cut off from the cluster for %s. Other nodes may know more.",
                  age.text);
+    else if (status->source.given)
+        page_put(page, PAGE_BAD, "", "This node is cut off from the cluster. Other nodes may know more.");
     else if (primary == status->node.node_id)
         page_put(page, PAGE_BAD, "",
                  "This node accepts no writes, and cannot reach the other node, which may have been promoted.");
@@ -86,7 +88,10 @@ static void print_unknown(const struct status *status, const struct page *page)
 
 void status_print_cut_off(const struct status *status, const struct page *page)
 {
-    if (status->cut_off_since[0] && status->writable && status->primary.node_id == status->node.node_id)
+    if (status->cut_off_since[0] && status->source.given)
+        page_put(page, PAGE_WARNING, "", "Cut off since %s. The other members may have promoted this standby cluster.",
+                 status->cut_off_since);
+    else if (status->cut_off_since[0] && status->writable && status->primary.node_id == status->node.node_id)
         page_put(page, PAGE_WARNING, "", "Cut off since %s, but this node is still the primary.",
                  status->cut_off_since);
     else if (status->cut_off_since[0] && status->node.hello_applied)
@@ -194,8 +199,14 @@ static void print_operation(const struct status *status, const struct page *page
     if (operation->part_of[0])
         page_put(page, PAGE_WARNING, label, "%s (begun %s ago)", status->change.text, age.text);
     else
-        page_put(page, PAGE_WARNING, label, "%s%s%s%s%s (%s, %sbegun %s ago)", operation->kind, from ? " from " : "",
-                 from ? status_node_name(status, from).text : "", to ? " to " : "",
+        page_put(page, PAGE_WARNING, label, "%s%s%s%s%s (%s, %sbegun %s ago)", operation->kind,
+                 !from                    ? ""
+                 : operation->is_demotion ? " of "
+                                          : " from ",
+                 from ? status_node_name(status, from).text : "",
+                 !to    ? ""
+                 : from ? " to "
+                        : " of ",
                  to ? status_node_name(status, to).text : "", operation->phase, left, age.text);
     if (operation->has_waiting_for)
         page_put(page, PAGE_PLAIN, "  Now: ", "%s", operation->waiting_for);
@@ -242,7 +253,8 @@ static void print_outlook(const struct status *status, const struct page *page)
     if (!status->survivable.given)
         return;
     if (survivable->one_more_failure)
-        page_put(page, PAGE_PLAIN, "", "One more failure: survivable.");
+        page_put(page, PAGE_PLAIN, "", "One more failure: survivable%s.",
+                 status->source.given ? ", the cluster could still be promoted" : "");
     else
         page_put(page, PAGE_WARNING, "One more failure: ", "NOT SURVIVABLE: %s", survivable->why);
     EACH (slot, survivable->lost_slots)
@@ -254,6 +266,10 @@ static void print_outlook(const struct status *status, const struct page *page)
 /* "0 B, 0 ms"; empty for the primary and for a witness. */
 static void lag_text(const struct status_member *member, char *text, size_t size)
 {
+    if (member->source.given) {
+        (void)text_copy(text, size, status_source_lag(&member->source).text);
+        return;
+    }
     text[0] = '\0';
     if (member->has_lag_bytes) {
         (void)text_print(text, size, "%s", bytes_text(member->lag_bytes).text);
@@ -270,6 +286,8 @@ static const char *receives_text(const struct status *status, const struct statu
 
     if (!member->is_standby || status->has_cut_off_ms)
         return "";
+    if (member->source.following && status->source.is_archive)
+        return "from archive";
     if (member->synchronous)
         return member->streaming ? "synchronous" : expected ? "no" : "DISCONNECTED";
     return member->streaming ? "yes" : "no";
@@ -493,6 +511,7 @@ void status_text(const struct status *status, bool verbose, const struct page *t
         print_copies(status, page);
         print_outlook(status, page);
         print_members(status, page);
+        status_print_source(status, page);
         print_synchronous(status, page);
         print_drained(status, page);
         print_candidates(status, page);

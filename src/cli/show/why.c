@@ -13,7 +13,11 @@ static void print_changes(const struct why_reply *answer, const struct status *s
     int64_t primary = status->primary.node_id;
     char first[64];
 
-    if (!primary)
+    if (status->source.given)
+        page_put(page, PAGE_PLAIN, "",
+                 "This is a standby cluster, so it has no primary until an operator runs \"rmctl cluster promote\". "
+                 "The events that led to this:");
+    else if (!primary)
         page_put(page, PAGE_WARNING, "", "There is no primary.");
     else if (status->outdated)
         page_put(page, PAGE_PLAIN, "",
@@ -29,8 +33,8 @@ static void print_changes(const struct why_reply *answer, const struct status *s
         page_put(page, PAGE_PLAIN, first, "%s", change->text);
     }
     if (answer->changes.count == 0)
-        page_put(page, PAGE_PLAIN, "  ",
-                 "The cluster no longer keeps these events. They are in the table repmgr.events.");
+        page_put(page, PAGE_PLAIN, "  ", "The cluster no longer keeps these events.%s",
+                 status->source.given ? "" : " They are in the table repmgr.events.");
     if (status->silence.replaced.given)
         page_put(page, PAGE_WARNING, "", "%s", status->silence.replaced.text);
 }
@@ -76,7 +80,7 @@ static void print_candidates(const struct status *status, const struct page *pag
 }
 
 /* name: of the node or location that would be lost. */
-static void print_loss(const struct why_loss *loss, const char *name, const struct page *page)
+static void print_loss(const struct why_loss *loss, const char *name, bool standby, const struct page *page)
 {
     const char *data = loss->node.given || !loss->has_keeps_commits ? ""
                        : loss->keeps_commits                        ? ", with every acknowledged commit"
@@ -86,6 +90,10 @@ static void print_loss(const struct why_loss *loss, const char *name, const stru
     (void)snprintf(first, sizeof first, "  %.100s: ", name);
     if (loss->node.given && !loss->reachable)
         page_put(page, PAGE_WARNING, first, "does not answer now");
+    else if (standby && loss->has_problem)
+        page_put(page, PAGE_WARNING, first, "\"rmctl cluster promote\" would fail: %s", loss->problem);
+    else if (standby)
+        page_put(page, PAGE_PLAIN, first, "the cluster can still be promoted");
     else if (loss->promote_on.given && !loss->node.given)
         page_put(page, PAGE_WARNING, first,
                  "clients cannot write: %s. %s can be promoted%s, by \"rmctl standby promote\" on that node",
@@ -111,14 +119,17 @@ void why_text_print(const struct why_reply *answer, const struct page *page)
                  "the synchronous standbys.");
     print_changes(answer, status, page);
     print_outage(&answer->outage, page);
-    print_candidates(status, page);
+    if (status->source.given)
+        status_print_source(status, page);
+    else
+        print_candidates(status, page);
     page_put(page, PAGE_PLAIN, "", "If a host stops now:");
     EACH (loss, answer->losses)
-        print_loss(loss, loss->node.node_name, page);
+        print_loss(loss, loss->node.node_name, status->source.given, page);
     if (answer->location_losses.count > 0)
         page_put(page, PAGE_PLAIN, "", "If a whole location is lost now:");
     EACH (loss, answer->location_losses)
-        print_loss(loss, loss->location, page);
+        print_loss(loss, loss->location, status->source.given, page);
 }
 
 int run_why(struct cli *cli, struct err *err)

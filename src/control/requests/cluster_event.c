@@ -58,6 +58,8 @@ static const char *cluster_event_primary(const struct request *request)
     const struct member *primary =
         cluster_member(manager_snapshot(manager).cluster, manager_snapshot(manager).cluster->primary.node_id);
 
+    if (cluster_follows(manager_snapshot(manager).cluster))
+        return "";
     return primary && manager_recent_report(manager, primary, request->now_us) ? primary->conninfo : "";
 }
 
@@ -79,9 +81,10 @@ static void cluster_event_step(struct request *request)
                        "no node has this number or name");
         return;
     }
-    request_answer(request, json_pack("{s:o, s:b, s:s}", "events", events, "older",
+    request_answer(request, json_pack("{s:o, s:b, s:s, s:o*}", "events", events, "older",
                                       records.end == records.first && records.first > 0, "primary_conninfo",
-                                      cluster_event_primary(request)));
+                                      cluster_event_primary(request), "standby_cluster",
+                                      cluster_follows(cluster) ? json_true() : NULL));
 }
 
 const struct request_kind requests_cluster_event[] = {

@@ -19,7 +19,7 @@ static bool why_is_about_primary(const struct record *record)
         RECORD_CLUSTER_CREATED,  RECORD_FENCE,           RECORD_HOST_OFF,   RECORD_ACCEPT_LOSS,
         RECORD_WRITE_OFF,        RECORD_ELECT,           RECORD_BEGIN_ANEW, RECORD_STANDBY_SWITCHOVER,
         RECORD_FAILOVER_PROMOTE, RECORD_STANDBY_PROMOTE, RECORD_RESTART,    RECORD_RESTORE,
-        RECORD_UPGRADE,
+        RECORD_UPGRADE,          RECORD_TAKE_OVER,
     };
 
     for (size_t i = 0; i < ARRAY_LEN(events); i++)
@@ -67,6 +67,21 @@ static json_t *why_changes(const struct cluster *cluster)
         if (changes)
             json_put_text(row, "text", overview_generation_text(cluster, text));
         (void)json_array_insert_new(list, 0, row);
+    }
+    return list;
+}
+
+/* The events since this became a standby cluster, oldest first. */
+static json_t *why_following(const struct cluster *cluster)
+{
+    struct records records = records_since(cluster, 0);
+    json_t *list = json_array();
+
+    for (const struct record *record; (record = records_take_newest(&records));) {
+        if (record->kind == RECORD_FOLLOW || record->kind == RECORD_DEMOTE)
+            (void)json_array_insert_new(list, 0, status_record_json(record));
+        if (record->kind == RECORD_DEMOTE)
+            break;
     }
     return list;
 }
@@ -148,8 +163,9 @@ static void why_step(struct request *request)
     status_plan(&facts, &plan);
     request_answer(request, json_pack("{s:o, s:o, s:o, s:o, s:o}", "status", status_json(&facts), "outage",
                                       why_outage(cluster, manager_snapshot(control->manager).outage), "changes",
-                                      why_changes(cluster), "losses", why_losses(request, cluster, &plan.members),
-                                      "location_losses", why_location_losses(request, cluster, &plan.members)));
+                                      cluster_follows(cluster) ? why_following(cluster) : why_changes(cluster),
+                                      "losses", why_losses(request, cluster, &plan.members), "location_losses",
+                                      why_location_losses(request, cluster, &plan.members)));
 }
 
 const struct request_kind requests_why[] = {

@@ -341,6 +341,23 @@ static bool outlook_primary_renews(const struct outlook *outlook, uint32_t lost)
     return outlook_reaches_majority(outlook, (uint32_t)(primary - outlook->members->members), lost);
 }
 
+bool outlook_may_promote(const struct member *member, const struct report *report)
+{
+    return report && report->source.usable && assess_is_fit(report) && !member->being_removed &&
+           member_may_be_primary(member) == VERDICT_READY;
+}
+
+static const char *outlook_try_promotion(const struct outlook *outlook, uint32_t lost)
+{
+    for (uint32_t i = 0; i < outlook->members->count; i++) {
+        const struct assessed *row = &outlook->members->members[i];
+        if (!(lost >> i & 1) && outlook_may_promote(row->member, row->report) && outlook_takes_part(row) &&
+            !outlook_hangs(outlook, row) && outlook_reaches_majority(outlook, i, lost))
+            return NULL;
+    }
+    return "no node is left that can be promoted";
+}
+
 static struct outlook_loss outlook_without(const struct outlook *outlook, uint32_t lost)
 {
     struct outlook_loss loss = { .primary_stays = primary_stays(outlook, lost) };
@@ -349,6 +366,8 @@ static struct outlook_loss outlook_without(const struct outlook *outlook, uint32
         loss.problem = "no majority is left";
     else if (!outlook_raft_goes_on(outlook, lost))
         loss.problem = "no majority is left, because a vote is moving";
+    else if (cluster_follows(outlook->cluster))
+        loss.problem = outlook_try_promotion(outlook, lost);
     else if (!loss.primary_stays)
         loss.problem = outlook_try_election(outlook, lost, &loss.winner);
     else if (!outlook_primary_renews(outlook, lost))
@@ -402,6 +421,8 @@ struct outlook_loss outlook_lose(const struct cluster *cluster, const struct ass
     const struct outlook outlook = { .cluster = cluster, .members = members };
     struct outlook_loss loss = outlook_without(&outlook, lost);
 
+    if (cluster_follows(cluster))
+        return loss;
     /* In a pause the primary needs no majority. */
     if (cluster->pause != PAUSE_OFF)
         loss = (struct outlook_loss){ .primary_stays = loss.primary_stays,
@@ -548,7 +569,7 @@ bool outlook_survives_one_more(const struct cluster *cluster, const struct asses
         outlook_say(&outlook, "%s", said++ ? "; " : "");
         outlook_say_reason(&outlook, reasons, i);
     }
-    if (outlook_is_pair(cluster))
+    if (outlook_is_pair(cluster) && !cluster_follows(cluster))
         outlook_say(&outlook, ". " OUTLOOK_PAIR_TEXT);
     return false;
 }

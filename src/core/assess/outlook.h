@@ -3,6 +3,8 @@
  *
  * The code tries it: it removes one member after the other from the assessment, and runs the election for the members
  * that are left. The answer is only shown to people. No decision depends on it.
+ *
+ * For a standby cluster, the question is whether `rmctl cluster promote` would still work.
  */
 #ifndef RAFTMGR_CORE_ASSESS_OUTLOOK_H
 #define RAFTMGR_CORE_ASSESS_OUTLOOK_H
@@ -44,6 +46,9 @@ struct outlook_time {
 };
 
 struct outlook_time outlook_time(const struct cluster *cluster, const struct assessment *members);
+
+/* This node of a standby cluster has consistent data, and may become its primary. The report may be NULL. */
+bool outlook_may_promote(const struct member *member, const struct report *report);
 
 /* Two data nodes without a witness: only the primary's node votes. */
 bool outlook_is_pair(const struct cluster *cluster);

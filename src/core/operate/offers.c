@@ -2,6 +2,7 @@
 #include "core/operate/offers.h"
 
 #include "core/operate/conditions.h"
+#include "core/operate/promotion.h"
 #include "core/operate/reinit.h"
 #include "core/operate/restart.h"
 
@@ -14,6 +15,8 @@ static const char *offer_judge_restart(const struct sight *sight, const struct m
         [RESTART_HAS_TROUBLE] = "its other problems are repaired",
     };
 
+    if (cluster_follows(sight->cluster) && !cluster_is_at_rest(sight->cluster))
+        return "the promotion has ended";
     return conditions[restart_find_obstacle(sight->cluster, sight_recent(sight, member))];
 }
 
@@ -32,6 +35,8 @@ static const char *offer_judge_reinit(const struct sight *sight, const struct me
         return "another copy can help";
     enum reinit_obstacle obstacle =
         reinit_prepare(sight, member, (struct reinit){ .task = REINIT_CLONE }, false, &command);
+    if (cluster_follows(sight->cluster))
+        return obstacle == REINIT_MAY_BEGIN ? NULL : "the source can be copied safely";
     if (obstacle != REINIT_MAY_BEGIN)
         return obstacle == REINIT_STOPS_COMMITS ? "commits do not depend on it" : "another node runs as the primary";
     if (member_keeps_commits(member) || reinit_needs_code(sight, member, REINIT_CLONE, false))
@@ -58,6 +63,13 @@ static const char *offer_judge_switchover(const struct sight *sight)
     return "a switchover is possible";
 }
 
+static const char *offer_judge_rewind(const struct sight *sight)
+{
+    struct command command;
+
+    return promotion_offer_rewind(sight, &command) ? NULL : "its WAL has been compared with the source's primary again";
+}
+
 const char *offer_find_obstacle(const struct sight *sight, enum problem_offer offer, const struct member *about)
 {
     if (offer == OFFER_NONE || offer == OFFER_LOCAL)
@@ -66,6 +78,8 @@ const char *offer_find_obstacle(const struct sight *sight, enum problem_offer of
         return "this node reaches a majority";
     if (offer == OFFER_RESTART)
         return offer_judge_restart(sight, about);
+    if (offer == OFFER_REWIND)
+        return offer_judge_rewind(sight);
     if (offer == OFFER_REINIT)
         return offer_judge_reinit(sight, about);
     return offer == OFFER_SWITCHOVER ? offer_judge_switchover(sight) : NULL;
