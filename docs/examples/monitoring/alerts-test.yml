@@ -77,3 +77,35 @@ tests:
         exp_alerts:
           - exp_labels: { scope: old, severity: warning }
             exp_annotations: *overdue
+
+  # The standby cluster "c" is healthy for 70 minutes, lags for 10, and then loses its link. "a" follows an archive.
+  - interval: 1m
+    input_series:
+      - { series: 'raftmgr_standby_cluster{scope="c",name="db1"}', values: "1x90" }
+      - { series: 'raftmgr_cluster_writable{scope="c",name="db1"}', values: "0x90" }
+      - { series: 'raftmgr_restore_proved_timestamp_seconds{scope="c",name="db1"}', values: "-900000x90" }
+      - { series: 'raftmgr_source_following{scope="c",name="db1"}', values: "1x79 0x10" }
+      - { series: 'raftmgr_source_lag_bytes{scope="c",name="db1"}', values: "0x69 8192x9 stale" }
+      - { series: 'raftmgr_source_lag_seconds{scope="c",name="db1"}', values: "0x69 120x9 stale" }
+      - { series: 'raftmgr_source_following{scope="a",name="db1"}', values: "1x90" }
+      - { series: 'raftmgr_source_lag_seconds{scope="a",name="db1"}', values: "300x90" }
+    promql_expr_test:
+      - { eval_time: 69m, expr: ALERTS, exp_samples: [] }
+    alert_rule_test:
+      - eval_time: 78m
+        alertname: SourceLagHigh
+        exp_alerts:
+          - exp_labels: { scope: c, name: db1, severity: warning }
+            exp_annotations: { summary: "db1 is 2m 0s behind the source" }
+      - eval_time: 83m
+        alertname: SourceLagUnknown
+        exp_alerts:
+          - exp_labels: { scope: c, name: db1, severity: warning }
+            exp_annotations: { summary: "db1 does not know how far it is behind the source" }
+      - eval_time: 83m
+        alertname: SourceNotFollowed
+        exp_alerts:
+          - exp_labels: { scope: c, severity: critical }
+            exp_annotations:
+              summary: "No node of the standby cluster follows the source"
+              description: "`rmctl status` says why."

@@ -2,8 +2,9 @@
 groups:
   - name: raftmgr
     rules:
+      # A standby cluster is meant to accept no writes. `min` ignores a node that has missed the promotion.
       - alert: ClusterNotWritable
-        expr: max by (scope) (raftmgr_cluster_writable) < 1
+        expr: max by (scope) (raftmgr_cluster_writable) < 1 unless min by (scope) (raftmgr_standby_cluster) > 0
         for: 15s
         labels:
           severity: critical
@@ -63,6 +64,33 @@ groups:
         annotations:
           summary: "{{ $labels.name }} is {{ $value | humanize1024 }}B behind the primary"
 
+      # A node that follows an archive has no lag in bytes, and its lag in seconds also grows while the source is idle.
+      # So it gets an hour. Set that above the source's archive_timeout plus its longest time without a commit.
+      - alert: SourceLagHigh
+        expr: (raftmgr_source_lag_seconds > 60 and raftmgr_source_lag_bytes) or raftmgr_source_lag_seconds > 3600
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.name }} is {{ $value | humanizeDuration }} behind the source"
+
+      - alert: SourceLagUnknown
+        expr: raftmgr_source_following unless raftmgr_source_lag_seconds
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.name }} does not know how far it is behind the source"
+
+      - alert: SourceNotFollowed
+        expr: max by (scope) (raftmgr_source_following) < 1
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "No node of the standby cluster follows the source"
+          description: "`rmctl status` says why."
+
       - alert: FailoverPaused
         expr: max by (scope) (patroni_is_paused) > 0
         for: 1h
@@ -73,7 +101,7 @@ groups:
           description: "`rmctl unpause` ends the pause."
 
       - alert: RestoreDrillFailed
-        expr: max by (scope) (raftmgr_restore_drill_failed) > 0
+        expr: max by (scope) (raftmgr_restore_drill_failed) > 0 unless min by (scope) (raftmgr_standby_cluster) > 0
         labels:
           severity: warning
         annotations:
@@ -84,6 +112,7 @@ groups:
       - alert: RestoreDrillOverdue
         expr: >-
           time() - max by (scope) (raftmgr_restore_proved_timestamp_seconds) > 8 * 86400
+          unless min by (scope) (raftmgr_standby_cluster) > 0
           or (max by (scope) (raftmgr_wal_archiving) > 0 unless max by (scope) (raftmgr_restore_proved_timestamp_seconds))
         for: 1h
         labels:
