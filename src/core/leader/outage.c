@@ -84,6 +84,10 @@ bool outage_observe(struct outage *outage, const struct cluster *cluster, const 
     const struct report *primary = outage_primary_report(cluster, peers);
     enum outage_step step = outage_find_step(outage, cluster, peers, primary);
 
+    if (cluster_follows(cluster)) { /* months as a standby cluster are no outage */
+        *outage = (struct outage){ 0 };
+        return false;
+    }
     if (outage->counted_to_us == 0 && step == OUTAGE_STEPS) {
         outage_note_signs(outage, cluster, peers, now_us);
         return false;

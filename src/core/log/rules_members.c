@@ -265,9 +265,10 @@ enum apply_result rules_register(struct cluster *cluster, const struct command *
     member->registered = true;
     rules_forget_left(cluster, member->node_id);
     bool witness = member->kind == NODE_WITNESS;
+    const struct label upstream = label_of("; upstream node ID is %d", cluster->primary.node_id);
     rules_record(cluster, command, member->node_id, witness ? RECORD_WITNESS_REGISTER : RECORD_STANDBY_REGISTER,
-                 "%s registration succeeded; upstream node ID is %d", witness ? "witness" : "standby",
-                 cluster->primary.node_id);
+                 "%s registration succeeded%s", witness ? "witness" : "standby",
+                 cluster_follows(cluster) ? "" : upstream.text);
     return APPLY_OK;
 }
 

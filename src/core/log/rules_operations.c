@@ -175,10 +175,11 @@ enum apply_result rules_promoted(struct cluster *cluster, const struct command *
     int32_t from = operation->from;
     const struct member *old = cluster_member(cluster, from);
     const char *old_name = old ? old->name : "";
+    const struct record *take_over = cluster_find_record(cluster, from, RECORD_TAKE_OVER, 0);
     if (from == primary->node_id)
         rules_record(cluster, command, primary->node_id, RECORD_STANDBY_PROMOTE,
-                     "server \"%s\" (ID: %d) is primary again on timeline %" PRIu32, proposer->name, primary->node_id,
-                     primary->timeline.no);
+                     "server \"%s\" (ID: %d) is primary%s on timeline %" PRIu32, proposer->name, primary->node_id,
+                     take_over && token_is(take_over->token, cluster->token) ? "" : " again", primary->timeline.no);
     else if (operation->kind == OPERATION_SWITCHOVER)
         rules_record(cluster, command, primary->node_id, RECORD_STANDBY_SWITCHOVER,
                      "node \"%s\" (ID: %d) promoted to primary, node \"%s\" (ID: %d) demoted to standby",

@@ -146,4 +146,6 @@ def source_switch_is_shown(stage, _note):
         hold("the new side has no source", not any(row["source"] for row in [promoted, *promoted["members"]]))
         named_problems.wait(new.nodes[0], "backup_after_promotion")
         named_problems.wait_gone(old.nodes[0], "backup_after_promotion")
+        why = ask(new.nodes[0], "why")
+        hold(f"following was no outage: {why}", why["outage"] is None and "again" not in why["changes"][-1]["text"])
         old, new = new, old
