@@ -3,9 +3,9 @@
 
 #include "core/units.h"
 
-struct path source_words_contact(bool archive, const char *host, int64_t timeline, int64_t contact_ms)
+struct label source_words_contact(bool archive, const char *host, int64_t timeline, int64_t contact_ms)
 {
-    struct path words = text_of("%s", archive ? "a WAL archive" : host);
+    struct label words = label_of("%.72s", archive ? "a WAL archive" : host);
 
     if (timeline > 0)
         text_add(words.text, sizeof words.text, ", ", "timeline %" PRId64, timeline);
@@ -16,11 +16,11 @@ struct path source_words_contact(bool archive, const char *host, int64_t timelin
     return words;
 }
 
-struct path source_words_lag(int64_t bytes, int64_t ms)
+struct label source_words_lag(int64_t bytes, int64_t ms)
 {
     if (bytes < 0)
-        return ms < 0 ? text_of("unknown") : text_of("at most %s", duration_text(ms).text);
+        return ms < 0 ? label_of("unknown") : label_of("at most %s", duration_text(ms).text);
     if (ms < 0)
-        return text_of("%s, time unknown", bytes_text(bytes).text);
-    return text_of("%s, %s", bytes_text(bytes).text, duration_text(ms).text);
+        return label_of("%s, time unknown", bytes_text(bytes).text);
+    return label_of("%s, %s", bytes_text(bytes).text, duration_text(ms).text);
 }

@@ -2,7 +2,6 @@
 #ifndef RAFTMGR_CLI_STATUS_PARTS_H
 #define RAFTMGR_CLI_STATUS_PARTS_H
 
-#include "base/path.h"
 #include "base/text.h"
 #include "cli/replies.h"
 #include "cli/show/page.h"
@@ -15,7 +14,7 @@ struct label status_node_name(const struct status *status, int64_t node_id);
 void status_details(const struct status *status, const struct page *page);
 /* status_source.c. The first prints nothing unless this is a standby cluster. */
 void status_print_source(const struct status *status, const struct page *page);
-struct path status_source_lag(const struct status_source *source);
+struct label status_source_lag(const struct status_source *source);
 /* status_waits.c */
 void status_waits(const struct status *status, const struct page *page);
 

@@ -4,7 +4,7 @@
 #include "core/source_words.h"
 #include "core/units.h"
 
-struct path status_source_lag(const struct status_source *source)
+struct label status_source_lag(const struct status_source *source)
 {
     return source_words_lag(source->has_lag_bytes ? source->lag_bytes : -1, source->has_lag_ms ? source->lag_ms : -1);
 }
