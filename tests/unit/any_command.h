@@ -72,6 +72,10 @@ static inline struct command any_fields(struct rand *chance, const struct cluste
         return (struct command){ .kind = kind, .nominate = { on, cluster->token } };
     case COMMAND_REPLACE:
         return (struct command){ .kind = kind, .nominate = { on, cluster->primary.token } };
+    case COMMAND_FOLLOW:
+        return any_follow(chance, cluster, on);
+    case COMMAND_TAKE_OVER:
+        return agreed_take_over(cluster, on, coin);
     case COMMAND_CLEANUP:
         return agreed_cleanup(cluster, on);
     case COMMAND_RESTART_ORDER:
@@ -119,6 +123,8 @@ static inline struct command any_fitting_command(struct rand *chance, const stru
 {
     static const int32_t nodes[] = { A, B, C, D, W };
     enum command_kind kind = (enum command_kind)(1 + rand_below(chance, COMMAND_COUNT - 1));
+    if (cluster_demotes(cluster) && rand_below(chance, 4) == 0)
+        kind = COMMAND_FOLLOW; /* many other commands would end the demotion first */
     const struct member *by = cluster_member(cluster, nodes[rand_below(chance, 5)]);
     struct command command = any_fields(chance, cluster, kind, nodes[rand_below(chance, 5)]);
 

@@ -2,6 +2,7 @@
 #ifndef RAFTMGR_TEST_ANY_PARTS_H
 #define RAFTMGR_TEST_ANY_PARTS_H
 
+#include "agreed_following.h"
 #include "agreed_members.h"
 #include "agreed_settings.h"
 #include "core/log/coverage.h"
@@ -131,6 +132,17 @@ static inline struct command any_password(struct rand *chance, const struct clus
     command.password.change.id += command.password.step == PASSWORD_OFFER;
     command.password.token = cluster->primary.token;
     return command;
+}
+
+/* Prefers the step that leads on, so that a walk enters and leaves a standby cluster often enough. */
+static inline struct command any_follow(struct rand *chance, const struct cluster *cluster, int32_t on)
+{
+    const enum follow_step next = cluster_follows(cluster)   ? STEP_HOLD
+                                  : cluster_demotes(cluster) ? STEP_SEAL
+                                                             : STEP_STOP;
+
+    return agreed_follow(cluster, on,
+                         rand_below(chance, 3) ? next : (enum follow_step)rand_below(chance, STEP_RELEASE + 1));
 }
 
 #endif

@@ -3,6 +3,7 @@
 #define RAFTMGR_TEST_FILL_H
 
 #include "fill_change.h"
+#include "fill_following.h"
 
 static inline void fill_record(struct record *record, uint32_t format)
 {
@@ -23,12 +24,12 @@ static inline void fill_record(struct record *record, uint32_t format)
     }
 }
 
-static inline void fill_operation(struct operation *operation)
+static inline void fill_operation(struct operation *operation, uint32_t format)
 {
     memset(operation, 0, sizeof *operation);
     FILL4(operation, from, to, at, timeout_ms);
     FILL(operation, since_us);
-    operation->kind = (enum operation_kind)number_to(OPERATION_SWITCHOVER);
+    operation->kind = (enum operation_kind)number_to(format >= 6 ? OPERATION_FOLLOW : OPERATION_SWITCHOVER);
     fill_text(operation->reason, sizeof operation->reason);
     operation->overrides.host_off = number_to(1);
     operation->overrides.accepted = number_to(1);
@@ -83,7 +84,9 @@ static inline void fill_cluster(struct cluster *cluster, uint32_t members_max)
         FILL(&cluster->known_timelines[i], stamp);
     for (uint32_t i = 0; i < cluster->known_timeline_count && cluster->format >= 5; i++)
         FILL(&cluster->known_timelines[i], floor);
-    fill_operation(&cluster->operation);
+    fill_operation(&cluster->operation, cluster->format);
+    if (cluster->format >= 6)
+        fill_following(&cluster->following);
     cluster->pause = (enum pause_state)number_to(PAUSE_ENDING);
     cluster->pause_version = rand_next(&chance);
     cluster->shared.version = rand_next(&chance);

@@ -84,6 +84,12 @@ static inline void fill_change(struct command *command)
     case COMMAND_PART:
         fill_change_command(command);
         break;
+    case COMMAND_FOLLOW:
+        fill_follow(&command->follow);
+        break;
+    case COMMAND_TAKE_OVER:
+        fill_take_over(&command->take_over);
+        break;
     case COMMAND_PASSWORD:
         fill_password(&command->password);
         break;

@@ -54,6 +54,8 @@ static inline void fill_found(struct command_found *found, uint32_t format)
     found->shared = fill_borrowed(format >= 3 ? SHARED_TEXT_SIZE_OLD : 1);
     if (format >= 3)
         fill_common(&found->common);
+    if (format >= 6)
+        fill_link(&found->link);
 }
 
 static inline void fill_join(struct command_join *join)

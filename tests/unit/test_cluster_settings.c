@@ -203,6 +203,11 @@ static void check_election(const struct cluster *before, const struct cluster *a
 {
     uint64_t token = after->primary.token.no;
 
+    if (cluster_follows(after)) {
+        CU_ASSERT_FATAL(cluster_fenced(after) && after->primary.phase != PRIMARY_ACTIVE);
+        return;
+    }
+    CU_ASSERT_FATAL(!cluster_follows(before) || before->following.hold.on);
     if (token_is(before->primary.token, after->primary.token)) {
         CU_ASSERT_FATAL(before->primary.node_id == after->primary.node_id);
         CU_ASSERT_FATAL(before->primary.timeline.no == after->primary.timeline.no);
@@ -244,7 +249,8 @@ static void check_step(const struct cluster *before, const struct cluster *after
     CU_ASSERT_FATAL(moved == 0 || after->config_version == after->version);
     CU_ASSERT_FATAL(after->requirement_count > 0 && cluster_voters(after) > 0);
     CU_ASSERT_FATAL(!requirement_names(cluster_requirement(after), after->primary.directory));
-    CU_ASSERT_FATAL(after->lease_max_ms >= before->lease_max_ms || before->operation.kind == OPERATION_NONE);
+    CU_ASSERT_FATAL(after->lease_max_ms >= before->lease_max_ms || before->operation.kind == OPERATION_NONE ||
+                    cluster_follows(after));
     CU_ASSERT_FATAL(cluster_fenced(after) == (after->token.no > after->primary.token.no));
     CU_ASSERT_FATAL((after->operation.kind == OPERATION_NONE) ==
                     (after->primary.phase == PRIMARY_ACTIVE && !cluster_fenced(after) &&

@@ -197,7 +197,7 @@ static void fill_report(struct report *report, uint32_t format)
         report->binaries = number_to(BINARIES_INCOMPATIBLE);
     }
     if (format >= 6)
-        fill_comparison(&report->comparison);
+        fill_report_of_6(report);
     report->underway.adding = number_to(1);
     if (report->underway.adding)
         fill_requirement(&report->underway.requirement, DIRECTORIES_MAX);
@@ -549,9 +549,9 @@ static void no_field_is_new(void)
     CU_ASSERT_EQUAL(sizeof(struct primary), 56);
     CU_ASSERT_EQUAL(sizeof(struct operation), 312);
     CU_ASSERT_EQUAL(sizeof(struct record), 296);
-    CU_ASSERT_EQUAL(sizeof(struct cluster), 214448);
+    CU_ASSERT_EQUAL(sizeof(struct cluster), 216720);
     CU_ASSERT_EQUAL(sizeof(struct node_profile), 2328);
-    CU_ASSERT_EQUAL(sizeof(struct command_found), 4088);
+    CU_ASSERT_EQUAL(sizeof(struct command_found), 6160);
     CU_ASSERT_EQUAL(sizeof(struct command_join), 2496);
     CU_ASSERT_EQUAL(sizeof(struct command_key), 129);
     CU_ASSERT_EQUAL(sizeof(struct command_permit), 208);
@@ -576,9 +576,9 @@ static void no_field_is_new(void)
     CU_ASSERT_EQUAL(sizeof(struct command_call_off), 264);
     CU_ASSERT_EQUAL(sizeof(struct command_connection), 16);
     CU_ASSERT_EQUAL(sizeof(struct command_nominate), 16);
-    CU_ASSERT_EQUAL(sizeof(struct command), 4496);
+    CU_ASSERT_EQUAL(sizeof(struct command), 6200);
     CU_ASSERT_EQUAL(sizeof(struct fence_report), 48);
-    CU_ASSERT_EQUAL(sizeof(struct report), 28864); /* reported_lsn.voted_at is not sent */
+    CU_ASSERT_EQUAL(sizeof(struct report), 29064); /* reported_lsn.voted_at is not sent */
     CU_ASSERT_EQUAL(sizeof(struct lease_ask), 56);
     CU_ASSERT_EQUAL(sizeof(struct lease_reply), 40);
 }

@@ -18,7 +18,7 @@ static uint32_t segment_bytes = 4096;
 
 static struct wal_lookup found(uint32_t checksum)
 {
-    return (struct wal_lookup){ LOOKUP_FOUND, { known.timeline, checksum, known.end } };
+    return (struct wal_lookup){ .result = LOOKUP_FOUND, .record = { known.timeline, checksum, known.end } };
 }
 
 static void answer(struct report *report, int32_t node_id, enum wal_match match)

@@ -78,6 +78,21 @@ static void blanked_commands_give_the_blanked_state(void)
     }
 }
 
+static void the_link_to_a_source_is_blanked(void)
+{
+    struct command command = agreed_founding();
+
+    command.format = FORMAT_NEWEST;
+    command.found.link = AGREED_LINK;
+    other = cluster = (struct cluster){ 0 };
+    apply_to_both(command);
+    CU_ASSERT(cluster_follows(&other));
+    command = agreed_follow(&cluster, A, STEP_SET);
+    command.follow.link = (struct source_link){ .archive = "fetch --key hunter", .tag = "dr" };
+    apply_to_both(command);
+    CU_ASSERT_STRING_EQUAL(cluster.following.link.archive, "fetch --key hunter");
+}
+
 static void it_changes_only_itself(void)
 {
     struct rand chance;
@@ -226,6 +241,7 @@ static void a_copy_needs_its_key_and_its_place(void)
 
 static const struct unit_test tests[] = {
     { "blanked commands give the blanked state", blanked_commands_give_the_blanked_state },
+    { "the link to a source is blanked", the_link_to_a_source_is_blanked },
     { "it changes only itself", it_changes_only_itself },
     { "joining again gains it nothing", joining_again_gains_it_nothing },
     { "its messages say only what a voter knows", its_messages_say_only_what_a_voter_knows },
