@@ -1,0 +1,120 @@
+/* test_node_follower.c - when a node of a standby cluster connects, when it gives up WAL, and which lag it reports. */
+#include "follower_bench.h"
+
+/* Each case changes one thing about a source that fits, or about a shallow failover of the source. */
+#define JUDGED(state, ...) (bench_begin(), __VA_ARGS__, judged_as(state))
+#define REWINDS(...) (bench_begin(), bench_fork(OWN_END - 100), __VA_ARGS__, bench_rewinds())
+
+static bool judged_as(enum source_state state)
+{
+    const bool connects =
+        bench_turn() == ACT_CONFIGURE && plan.action.conf.upstream == UPSTREAM_SOURCE && plan.action.conf.connects_once;
+
+    return source_judge(&view.source.inquiry.question, &look) == state && connects == (state == FOLLOW_STREAMING);
+}
+
+static void only_equal_wal_is_continued(void)
+{
+    CU_ASSERT(JUDGED(FOLLOW_STREAMING, look.end.lsn.at = OWN_END));
+    CU_ASSERT(JUDGED(FOLLOW_DIFFERENT, look.end.lsn.at = OWN_END - 1));
+    CU_ASSERT(JUDGED(FOLLOW_DIFFERENT, look.match = MATCH_DIFFERENT));
+    CU_ASSERT(JUDGED(FOLLOW_UNCOMPARED, look.match = MATCH_UNKNOWN));
+    CU_ASSERT(JUDGED(FOLLOW_WAL_GONE, look.lacks_wal = true));
+    CU_ASSERT(JUDGED(FOLLOW_STREAMING, bench_fork(OWN_END)));
+    CU_ASSERT(JUDGED(FOLLOW_DIVERGED, bench_fork(OWN_END - 1)));
+    CU_ASSERT(JUDGED(FOLLOW_OTHER_SYSTEM, look.system_identifier++));
+    CU_ASSERT(JUDGED(FOLLOW_REFUSED, look.answer = ANSWER_REFUSES));
+    CU_ASSERT(JUDGED(FOLLOW_UNREACHED, look = (struct source_look){ 0 }));
+}
+
+static void a_standby_of_the_source_may_lag(void)
+{
+    CU_ASSERT(JUDGED(FOLLOW_STREAMING, look.primary = false));
+    CU_ASSERT(JUDGED(FOLLOW_NO_PRIMARY, look.primary = false, look.end.lsn.at = OWN_END - 1));
+    CU_ASSERT(JUDGED(FOLLOW_NO_PRIMARY, look.primary = false, look.end.lsn.at = OWN_END));
+    CU_ASSERT(JUDGED(FOLLOW_STREAMING, look.primary = false, look.end.lsn.at = OWN_END, look.receives = true));
+}
+
+static void an_automatic_rewind_has_limits(void)
+{
+    CU_ASSERT(REWINDS(bench_fork(OWN_END - LAG_MAX)));
+    CU_ASSERT_FALSE(REWINDS(bench_fork(OWN_END - LAG_MAX - 1)));
+    CU_ASSERT(REWINDS(cluster.following.demoted_at.at = OWN_END - 220));
+    CU_ASSERT_FALSE(REWINDS(cluster.following.demoted_at.at = OWN_END - 100));
+    CU_ASSERT_FALSE(REWINDS(look.match = MATCH_UNKNOWN));
+    CU_ASSERT_FALSE(REWINDS(look.can_rewind = false));
+    CU_ASSERT_FALSE(REWINDS(look.checkpointed = false));
+    CU_ASSERT_FALSE(REWINDS(view.rejoin = REJOIN_FOLLOW));
+}
+
+static void a_restore_is_no_failover(void)
+{
+    const uint64_t same_host = node_mix_text(NODE_MIX_BEGIN, "far");
+
+    CU_ASSERT_FALSE(REWINDS(look.recovered_to_target = true));
+    CU_ASSERT_FALSE(REWINDS(look.uptime_ms = 1000, look.forks_at_segment = true));
+    CU_ASSERT_FALSE(REWINDS(look.uptime_ms = 1000, view.pg.conf.source = same_host));
+    CU_ASSERT(REWINDS(look.uptime_ms = 1000));
+    CU_ASSERT(REWINDS(look.forks_at_segment = true));
+    CU_ASSERT(REWINDS(view.pg.conf.source = same_host)); /* a virtual address */
+}
+
+static void a_consent_covers_one_directory_and_timeline(void)
+{
+    CU_ASSERT_FALSE(REWINDS(bench_fork(100)));
+    CU_ASSERT_EQUAL(bench_report().fork.at, 100);
+    ACCEPTED(&cluster, agreed_follow(&cluster, B, STEP_CONSENT));
+    CU_ASSERT_FALSE(bench_rewinds());
+    ACCEPTED(&cluster, agreed_follow(&cluster, A, STEP_CONSENT));
+    look.end.timeline.no++;
+    CU_ASSERT_FALSE(bench_rewinds());
+    look.end.timeline.no--;
+    CU_ASSERT(bench_rewinds());
+}
+
+static void another_copy_remains(void)
+{
+    CU_ASSERT_FALSE(REWINDS(other.source.usable = false));
+    CU_ASSERT_FALSE(REWINDS(view.reports[1] = NULL));
+    CU_ASSERT_FALSE(REWINDS(cluster.following.repairing = C));
+    CU_ASSERT_FALSE(REWINDS(other.applied = cluster.version));
+    CU_ASSERT_EQUAL(cluster.following.repairing, A);
+    other.applied = cluster.version;
+    CU_ASSERT(bench_rewinds());
+}
+
+static bool lag_is(int64_t bytes, int64_t ms)
+{
+    (void)bench_turn();
+    return bench_report().lag_bytes == bytes && bench_report().lag_ms == ms;
+}
+
+static void an_unknown_lag_is_not_zero(void)
+{
+    bench_begin();
+    CU_ASSERT(lag_is(-1, -1));
+    look.replayed.at = look.end.lsn.at - 500;
+    CU_ASSERT(lag_is(500, -1));
+    look.commit_age_ms = 60001;
+    CU_ASSERT(lag_is(500, 60000));
+    look.replayed = look.end.lsn;
+    CU_ASSERT(lag_is(0, 0)); /* the last commit of an idle source is old */
+    look.end.lsn.at += 70;
+    CU_ASSERT(lag_is(70, 3000));
+    now_us += 60 * SECOND;
+    CU_ASSERT_EQUAL(bench_report().lag_bytes, -1);
+    look = (struct source_look){ 0 };
+    CU_ASSERT(lag_is(-1, -1));
+    CU_ASSERT_EQUAL(bench_report().contact_ms, 63000);
+}
+
+static const struct unit_test tests[] = {
+    { "only equal WAL is continued", only_equal_wal_is_continued },
+    { "a standby of the source may lag", a_standby_of_the_source_may_lag },
+    { "an automatic rewind has limits", an_automatic_rewind_has_limits },
+    { "a restore is not taken for a failover", a_restore_is_no_failover },
+    { "a consent covers one directory and timeline", a_consent_covers_one_directory_and_timeline },
+    { "another copy remains during a rewind", another_copy_remains },
+    { "an unknown lag is not zero", an_unknown_lag_is_not_zero },
+};
+const struct unit_suite suite_node_follower = UNIT_SUITE("node_follower", tests);
