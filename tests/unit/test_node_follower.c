@@ -108,6 +108,20 @@ static void an_unknown_lag_is_not_zero(void)
     CU_ASSERT_EQUAL(bench_report().contact_ms, 63000);
 }
 
+static void a_server_without_logins_is_compared(void)
+{
+    CU_ASSERT_FALSE(REWINDS(bench_fork(100)));
+    view.pg.from_files = true;
+    view.pg.end.at = view.pg.timeline.no = 0;
+    CU_ASSERT(bench_turn() == ACT_NONE && plan.source == FOLLOW_DIVERGED && bench_report().fork.at == 100);
+    bench_fork(OWN_END);
+    CU_ASSERT_EQUAL(bench_turn(), ACT_DETACH);
+    view.closed_under = cluster.token;
+    CU_ASSERT(bench_turn() == ACT_STOP && plan.action.read_end);
+    look.lacks_wal = true;
+    CU_ASSERT(bench_turn() == ACT_NONE && plan.source == FOLLOW_WAL_GONE);
+}
+
 static const struct unit_test tests[] = {
     { "only equal WAL is continued", only_equal_wal_is_continued },
     { "a standby of the source may lag", a_standby_of_the_source_may_lag },
@@ -116,5 +130,6 @@ static const struct unit_test tests[] = {
     { "a consent covers one directory and timeline", a_consent_covers_one_directory_and_timeline },
     { "another copy remains during a rewind", another_copy_remains },
     { "an unknown lag is not zero", an_unknown_lag_is_not_zero },
+    { "a server without logins is compared too", a_server_without_logins_is_compared },
 };
 const struct unit_suite suite_node_follower = UNIT_SUITE("node_follower", tests);

@@ -149,18 +149,42 @@ static void follower_connect(struct node_turn *turn)
         follower_attach(turn);
 }
 
+static enum source_state follower_meet_obstacle(struct node_turn *turn, enum source_state state)
+{
+    turn->plan->source = state;
+    if (state != FOLLOW_DIVERGED || !follower_rewinds(turn))
+        follower_stay_detached(turn);
+    return turn->plan->source;
+}
+
+/*
+ * A server that takes no login cannot show its end, so that is read from disk. It is stopped for this only if a
+ * confirmation of its settings has timed out, and no known obstacle would keep it from connecting afterwards.
+ */
+static enum source_state follower_compare_closed(struct node_turn *turn, enum source_state state)
+{
+    struct pg_conf conf;
+
+    if (state != FOLLOW_STREAMING)
+        return follower_meet_obstacle(turn, state);
+    node_conf_detached(turn, &conf);
+    if (node_closed(turn))
+        (void)node_read_stopped(turn, WHY_FOLLOWER_CONNECTS);
+    else
+        (void)node_want(turn, ACT_DETACH, CONFIRM_TIMEOUT_US, &conf);
+    return follower_connecting(turn);
+}
+
 static enum source_state follower_compare(struct node_turn *turn)
 {
     const struct node_view *view = turn->view;
     const enum source_state state = follower_judge(turn);
     const bool answers = state != FOLLOW_UNREACHED && state != FOLLOW_REFUSED && state != FOLLOW_OTHER_SYSTEM;
 
+    if (view->pg.state == PG_STANDBY && view->pg.from_files)
+        return follower_compare_closed(turn, state);
     if (!answers || !(source_knows_end(view) || view->pg.needs_wal)) {
-        /* A server that takes no login cannot show its end, so that is read from disk. */
-        if (state == FOLLOW_STREAMING && view->pg.from_files && node_closed(turn) && !view->source.contradicts)
-            (void)node_read_stopped(turn, WHY_FOLLOWER_CONNECTS);
-        else
-            follower_stay_detached(turn);
+        follower_stay_detached(turn);
         return answers ? follower_connecting(turn) : state;
     }
     if (state == FOLLOW_STARTING || !source_has_compared(view))
@@ -169,10 +193,7 @@ static enum source_state follower_compare(struct node_turn *turn)
         follower_connect(turn);
         return follower_connecting(turn);
     }
-    turn->plan->source = state;
-    if (state != FOLLOW_DIVERGED || !follower_rewinds(turn))
-        follower_stay_detached(turn);
-    return turn->plan->source;
+    return follower_meet_obstacle(turn, state);
 }
 
 /* A server that needs WAL to become consistent starts again if it waits for the wrong upstream. */

@@ -143,11 +143,12 @@ static bool follower_rewinds_unasked(const struct node_turn *turn, struct lsn fo
     const struct cluster *cluster = turn->cluster;
     const struct node_view *view = turn->view;
     const struct source_look *look = &view->source.look;
-    const bool shallow = view->pg.end.at - fork.at <= cluster->policy.maximum_lag_on_failover_bytes;
+    const struct wal_point end = view->source.inquiry.question.end;
+    const bool shallow = end.lsn.at - fork.at <= cluster->policy.maximum_lag_on_failover_bytes;
     const bool own = lsn_cmp(fork, cluster->following.demoted_at) <= 0;
 
     return view->rejoin != REJOIN_FOLLOW && shallow && !own && (look->match == MATCH_SAME || view->pg.needs_wal) &&
-           look->end.timeline.no > view->pg.timeline.no && !follower_suspects_restore(turn) &&
+           look->end.timeline.no > end.timeline.no && !follower_suspects_restore(turn) &&
            follower_count_others(turn, false) > 0;
 }
 

@@ -119,6 +119,17 @@ static bool source_look_is_due(const struct node_view *view, const struct cluste
     return age_us >= (soon ? LOOK_SOON_US : LOOK_EVERY_US);
 }
 
+/* The server shows no end, but has had no upstream since its WAL was last compared. So that end still holds. */
+static bool source_remembers_end(const struct node_view *view)
+{
+    const struct source_inquiry *last = &view->source.inquiry;
+    const struct pg_status *pg = &view->pg;
+
+    return (pg->state == PG_STARTING || (pg->state == PG_STANDBY && pg->from_files)) && pg->conf.upstream == 0 &&
+           last->question.compares && directory_is(last->directory, view->directory) &&
+           last->at_us >= view->source.detached_us;
+}
+
 bool source_inquire(const struct node_view *view, const struct cluster *cluster, int64_t now_us,
                     struct source_inquiry *ret)
 {
@@ -132,6 +143,11 @@ bool source_inquire(const struct node_view *view, const struct cluster *cluster,
     source_make_question(&view->pg, &following->link, question);
     question->system_identifier = cluster->system_identifier;
     question->compares = source_knows_end(view);
+    if (source_remembers_end(view)) {
+        question->end = view->source.inquiry.question.end;
+        question->history = view->source.inquiry.question.history;
+        question->compares = true;
+    }
     question->prepares_copy = following->repairing == view->node_id;
     question->tries_stream =
         !following->hold.on && (question->compares || now_us - view->source.tried_stream_us >= TRY_STREAM_US);
