@@ -122,6 +122,16 @@ static void a_server_without_logins_is_compared(void)
     CU_ASSERT(bench_turn() == ACT_NONE && plan.source == FOLLOW_WAL_GONE);
 }
 
+static void an_inconsistent_copy_gets_a_slot(void)
+{
+    bench_begin();
+    (void)bench_turn();
+    CU_ASSERT_FALSE(view.source.inquiry.question.prepares_copy);
+    view.pg.needs_wal = true;
+    view.pg.state = PG_STOPPED;
+    CU_ASSERT(bench_turn() == ACT_START_STANDBY && view.source.inquiry.question.prepares_copy);
+}
+
 static const struct unit_test tests[] = {
     { "only equal WAL is continued", only_equal_wal_is_continued },
     { "a standby of the source may lag", a_standby_of_the_source_may_lag },
@@ -131,5 +141,6 @@ static const struct unit_test tests[] = {
     { "another copy remains during a rewind", another_copy_remains },
     { "an unknown lag is not zero", an_unknown_lag_is_not_zero },
     { "a server without logins is compared too", a_server_without_logins_is_compared },
+    { "an inconsistent copy gets a slot", an_inconsistent_copy_gets_a_slot },
 };
 const struct unit_suite suite_node_follower = UNIT_SUITE("node_follower", tests);

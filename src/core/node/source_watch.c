@@ -148,7 +148,10 @@ bool source_inquire(const struct node_view *view, const struct cluster *cluster,
         question->history = view->source.inquiry.question.history;
         question->compares = true;
     }
-    question->prepares_copy = following->repairing == view->node_id;
+    /* A copy that is not consistent yet cannot be compared, and still needs a slot if the source has failed over. */
+    question->prepares_copy =
+        following->repairing == view->node_id ||
+        (view->pg.needs_wal && source_judge(&view->source.inquiry.question, &view->source.look) == FOLLOW_STREAMING);
     question->tries_stream =
         !following->hold.on && (question->compares || now_us - view->source.tried_stream_us >= TRY_STREAM_US);
     (void)text_copy(question->host, sizeof question->host, view->source.contact.host);
