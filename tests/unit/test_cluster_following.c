@@ -81,11 +81,41 @@ static void a_new_source_ends_a_consent(void)
     CU_ASSERT_FALSE(cluster_lets_rewind(&cluster, cluster_member(&cluster, A), timeline));
 }
 
+static void let_leader_decide(int64_t silent_us)
+{
+    static struct bench bench;
+
+    bench = (struct bench){ .cluster = cluster, .view = { .node_id = A, .raft_id = 1 } };
+    lead(&bench, NOW - silent_us);
+    bench.view.operation_since_us = NOW - silent_us;
+    bench.view.absent_since_us[index_of(&bench, B)] = NOW - silent_us;
+    leader_decide(&cluster, &bench.view, NOW, &bench.plan);
+    bench.plan.commands[0].raft_id = bench.plan.commands[0].start_no = 1;
+    if (bench.plan.command_count > 0)
+        ACCEPTED(&cluster, bench.plan.commands[0]);
+}
+
+static void the_leader_ends_what_was_abandoned(void)
+{
+    agreed_standby_cluster(&cluster);
+    ACCEPTED(&cluster, agreed_follow(&cluster, B, STEP_CLAIM));
+    let_leader_decide(10 * SECOND);
+    CU_ASSERT_EQUAL(cluster.following.repairing, B);
+    let_leader_decide(40 * SECOND);
+    CU_ASSERT_EQUAL(cluster.following.repairing, 0);
+    ACCEPTED(&cluster, agreed_follow(&cluster, B, STEP_HOLD));
+    let_leader_decide(40 * SECOND);
+    CU_ASSERT(cluster.following.hold.on);
+    let_leader_decide(70 * SECOND);
+    CU_ASSERT(cluster_follows(&cluster) && !cluster.following.hold.on);
+}
+
 static const struct unit_test tests[] = {
     { "only TAKE_OVER elects, and only under its hold", only_take_over_elects },
     { "a forced promotion skips timelines", a_forced_promotion_skips_timelines },
     { "a demotion needs the stop of the primary", a_demotion_needs_the_stop },
     { "one node is repaired at a time", one_node_is_repaired_at_a_time },
     { "a new source ends a consent", a_new_source_ends_a_consent },
+    { "the leader ends abandoned repairs and holds", the_leader_ends_what_was_abandoned },
 };
 const struct unit_suite suite_cluster_following = UNIT_SUITE("cluster_following", tests);

@@ -132,6 +132,12 @@ static void an_inconsistent_copy_gets_a_slot(void)
     CU_ASSERT(bench_turn() == ACT_START_STANDBY && view.source.inquiry.question.prepares_copy);
 }
 
+static void the_last_copy_gives_way(void)
+{
+    CU_ASSERT_FALSE(REWINDS(cluster.following.repairing = A, other.source.usable = false));
+    CU_ASSERT_EQUAL(cluster.following.repairing, 0);
+}
+
 static const struct unit_test tests[] = {
     { "only equal WAL is continued", only_equal_wal_is_continued },
     { "a standby of the source may lag", a_standby_of_the_source_may_lag },
@@ -142,5 +148,6 @@ static const struct unit_test tests[] = {
     { "an unknown lag is not zero", an_unknown_lag_is_not_zero },
     { "a server without logins is compared too", a_server_without_logins_is_compared },
     { "an inconsistent copy gets a slot", an_inconsistent_copy_gets_a_slot },
+    { "the last copy lets the others be repaired first", the_last_copy_gives_way },
 };
 const struct unit_suite suite_node_follower = UNIT_SUITE("node_follower", tests);

@@ -2,6 +2,8 @@
  */
 #include "core/leader/leader.h"
 
+#define REPAIRER_SILENT_US INT64_C(30000000)
+
 static struct command_follow *following_propose(struct leader_turn *turn, enum follow_step step)
 {
     struct command_follow *follow = &leader_propose(turn, COMMAND_FOLLOW)->follow;
@@ -22,11 +24,28 @@ bool leader_seals_demotion(struct leader_turn *turn, const struct report *old)
     return true;
 }
 
+/*
+ * Takes the right to be repaired from a node that was lost with it. That is safe even if its rewind goes on, because
+ * the next node relies only on copies whose daemons have applied its claim.
+ */
+static bool following_frees_repair(struct leader_turn *turn)
+{
+    const struct cluster *cluster = turn->cluster;
+    const struct member *holder = cluster_member(cluster, cluster->following.repairing);
+    const int64_t since_us = holder ? turn->view->absent_since_us[holder - cluster->members] : 0;
+
+    if (since_us == 0 || turn->now_us - since_us < REPAIRER_SILENT_US)
+        return false;
+    following_propose(turn, STEP_RELEASE)->based_on = cluster->following.repairing_at;
+    return true;
+}
+
 /* A hold ends by itself, because the command that has begun it may have been interrupted. */
 void leader_follow(struct leader_turn *turn)
 {
     if (!turn->cluster->following.hold.on) {
-        if (!leader_remove_members(turn) && !leader_keep_members(turn) && !leader_raise_format(turn))
+        if (!following_frees_repair(turn) && !leader_remove_members(turn) && !leader_keep_members(turn) &&
+            !leader_raise_format(turn))
             leader_because(turn, WHY_CLUSTER_FOLLOWS, NULL);
     } else if (leader_wait(turn,
                            wait_since(WAIT_SOURCE_HELD, &turn->cluster->policy, turn->view->operation_since_us))) {

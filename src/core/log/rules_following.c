@@ -227,8 +227,7 @@ static enum apply_result following_pass_repair(struct cluster *cluster, const st
     const bool claims = command->follow.step == STEP_CLAIM;
     struct following *following = &cluster->following;
 
-    if (command->follow.based_on != following->repairing_at ||
-        following->repairing != (claims ? 0 : proposer->node_id) ||
+    if (command->follow.based_on != following->repairing_at || (following->repairing == 0) != claims ||
         (claims && (following->hold.on || proposer->kind != NODE_DATA || proposer->being_removed)))
         return rules_refuse(reason, "another node is being repaired, or a promotion is in progress");
     following->repairing = claims ? proposer->node_id : 0;

@@ -72,8 +72,8 @@ static void follower_propose(struct node_turn *turn, enum follow_step step)
     follow->based_on = turn->cluster->following.repairing_at;
 }
 
-/* Counts the other data nodes, or only those that have reported consistent data since the last claim or release. */
-static uint32_t follower_count_others(const struct node_turn *turn, bool usable)
+/* Counts the other data nodes, or only those that have reported consistent data since this cluster version. */
+static uint32_t follower_count_others(const struct node_turn *turn, bool usable, uint64_t since)
 {
     const struct cluster *cluster = turn->cluster;
     uint32_t count = 0;
@@ -83,8 +83,8 @@ static uint32_t follower_count_others(const struct node_turn *turn, bool usable)
         const struct report *report = turn->view->reports[i];
         if (other == turn->self || other->kind != NODE_DATA || !other->registered || other->being_removed)
             continue;
-        count += !usable || (report && report->source.usable && report->pg_state == PG_STANDBY &&
-                             report->applied >= cluster->following.repairing_at);
+        count +=
+            !usable || (report && report->source.usable && report->pg_state == PG_STANDBY && report->applied >= since);
     }
     return count;
 }
@@ -93,9 +93,13 @@ bool follower_may_replace_data(struct node_turn *turn)
 {
     const int32_t repairing = turn->cluster->following.repairing;
 
-    if (source_data_is_usable(turn->view, turn->cluster) && follower_count_others(turn, false) > 0 &&
-        follower_count_others(turn, true) == 0)
+    if (source_data_is_usable(turn->view, turn->cluster) && follower_count_others(turn, false, 0) > 0 &&
+        follower_count_others(turn, true, turn->cluster->following.repairing_at) == 0) {
+        /* This has become the last copy, so the others have to be repaired first. */
+        if (repairing == turn->view->node_id && follower_count_others(turn, true, 0) == 0)
+            follower_propose(turn, STEP_RELEASE);
         return false;
+    }
     if (repairing == 0)
         follower_propose(turn, STEP_CLAIM);
     return repairing == turn->view->node_id && turn->view->source.inquiry.question.prepares_copy;
@@ -149,7 +153,7 @@ static bool follower_rewinds_unasked(const struct node_turn *turn, struct lsn fo
 
     return view->rejoin != REJOIN_FOLLOW && shallow && !own && (look->match == MATCH_SAME || view->pg.needs_wal) &&
            look->end.timeline.no > end.timeline.no && !follower_suspects_restore(turn) &&
-           follower_count_others(turn, false) > 0;
+           follower_count_others(turn, false, 0) > 0;
 }
 
 static bool follower_rewind_fails(const struct node_turn *turn)
