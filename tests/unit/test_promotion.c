@@ -141,6 +141,16 @@ static void the_first_commits_are_confirmed(void)
     CU_ASSERT(elects(A) && first->k == 1 && first->count == 2);
 }
 
+static void a_server_without_logins_is_held(void)
+{
+    begin(false);
+    reports[B].timeline.no = 0;
+    set_end(B, 0);
+    CU_ASSERT_EQUAL(next_step(), PROMOTION_AWAITS_NODE);
+    reports[B].pg_from_files = true;
+    CU_ASSERT(holds() && promotion.missing == 0);
+}
+
 static const struct unit_test tests[] = {
     { "all received WAL is kept", all_received_wal_is_kept },
     { "different histories need a choice", different_histories_need_a_choice },
@@ -148,5 +158,6 @@ static const struct unit_test tests[] = {
     { "a planned promotion proves the source's end", a_planned_promotion_proves_the_end },
     { "the archive is replayed first", the_archive_is_replayed_first },
     { "the first commits are confirmed", the_first_commits_are_confirmed },
+    { "a server without logins does not prevent the hold", a_server_without_logins_is_held },
 };
 const struct unit_suite suite_promotion = UNIT_SUITE("promotion", tests);

@@ -75,7 +75,9 @@ static void promote_describe_loss(const struct promotion *promotion, bool archiv
     const struct lsn kept = promotion->end.lsn;
     const struct lsn known = promotion->source.end.lsn;
 
-    if (lsn_cmp(known, kept) > 0)
+    if (kept.at == 0)
+        (void)text_copy(ret, TEXT_SIZE, "anything that the nodes have not received (the amount is unknown)");
+    else if (lsn_cmp(known, kept) > 0)
         (void)text_print(ret, TEXT_SIZE, "at least %s of WAL (%s to %s), and anything that the source wrote later",
                          bytes_text((int64_t)(known.at - kept.at)).text, lsn_to_text(kept).text,
                          lsn_to_text(known).text);

@@ -45,7 +45,7 @@ static bool promotion_awaits(const struct cluster *cluster, const struct promoti
                !directory_is(report->fence.directory, cluster_member(cluster, report->node_id)->directory) ||
                (wish->source_end.at != 0 && !report->source.fresh);
     if (report->timeline.no == 0)
-        return true;
+        return !report->pg_from_files; /* only the hold finds the end of a server that takes no login */
     return cluster->following.link.archive[0] && !wish->skips_archive && !report->source.drained &&
            (report->source.state == FOLLOW_ARCHIVE || report->source.state == FOLLOW_STARTING);
 }
@@ -87,6 +87,8 @@ static bool promotion_agree(const struct report *left, const struct report *righ
 
     if (left->comparison.last.checksum != 0 && left->comparison.last.end.at == left->end.at &&
         left->end.at == right->end.at && wal_record_equals(left->comparison.last, right->comparison.last))
+        return true;
+    if (shorter->timeline.no == 0)
         return true;
     /* If only one of them fits the source, they may differ under one timeline, further back than their WAL reaches. */
     return !fork.diverged && fork.timeline.no != 0 && left->source.contradicts == right->source.contradicts &&
