@@ -266,6 +266,10 @@ static int64_t step_promote(struct host *host)
 
 static struct host *source_of(struct host *host)
 {
+    struct host *outside = world_host(host->world, UPSTREAM_SOURCE);
+
+    if (outside && strcmp(outside->conninfo, host->act.action.source_conninfo) == 0)
+        return outside;
     for (uint32_t i = 0; i < host->world->profile.data; i++)
         if (strcmp(host->world->hosts[i].conninfo, host->act.action.source_conninfo) == 0)
             return &host->world->hosts[i];
@@ -304,6 +308,7 @@ static bool act_cut_wal(struct host *host)
     if (host->act.action.kind != ACT_REWIND || server->was_primary || !server->clean || server_needs_wal(host) ||
         host->act.action.twin != TWIN_NO || fork == 0 || server->replayed > fork || server->wal.end < fork)
         return false;
+    check_source_copy(host);
     server->wal.end = fork;
     server->torn = (struct torn){ 0 };
     while (host->world->branches[server->wal.branch].parent >= 0 &&
@@ -386,6 +391,7 @@ static int64_t step_copy(struct host *host)
     }
     if (act->step == 1) {
         reinit_check_clone(host);
+        check_source_copy(host);
         server->incomplete = true;
         server->by_rewind = rewind;
         server->end_read = false;

@@ -55,6 +55,8 @@ enum moment_kind {
     AT_KNOCKED,    /* the result of a knock reaches the manager; a: it was answered */
     AT_TRIED_PORT, /* likewise that of a trial connection; a: it was accepted */
     AT_TRIED_WAL,  /* the same for a replication connection */
+    AT_SOURCE,     /* the source and the operator of a standby cluster make a step */
+    AT_SOURCE_SAW, /* a look at the source reaches the manager; a: its number */
     AT_KIND_COUNT
 };
 

@@ -7,6 +7,10 @@ void alarm_check_event(const struct host *host, enum event event)
 {
     struct world *world = host->world;
 
+    /* A snapshot of the source has left this node with commits that the promoted one really lacks. */
+    if (world->source.on && world->check.present >= 0 &&
+        wal_fork_is_hidden(world, host->server.wal, world->hosts[world->check.present].server.wal))
+        return;
     if (event == EVENT_PG_WAL_DAMAGED && world->plant == PLANT_NONE && !(world->damage.ever >> host->index & 1))
         check_fail(world, "ALARM", "n%u says that its WAL is damaged, and it is not", host->index + 1);
     if (event != EVENT_PG_COMMITS_LOST)

@@ -127,9 +127,10 @@ static void on_commit(struct host *host, const struct command *command)
     override_committed(world, command);
     check_change_committed(world, command);
     versions_committed(world, command);
+    check_source_command(world, command);
     if (command->kind == COMMAND_BEGIN_ANEW)
         anew_committed(world);
-    if (command->kind == COMMAND_ELECT || command->kind == COMMAND_FOUND)
+    if (command->kind == COMMAND_ELECT || command->kind == COMMAND_FOUND || command->kind == COMMAND_TAKE_OVER)
         token_given(world, &check->reference);
     if (command->kind == COMMAND_RESERVE && command->reserve.token.no != 0 && !check->failed)
         check->token_timeline[epoch_token_count(command->reserve.token.no)] = check->reference.primary.timeline.no;
@@ -421,6 +422,7 @@ void check_start(struct host *host, bool as_primary)
 
     if (!as_primary)
         return;
+    check_source_writer(host);
     check_permitted(host, host->server.conf.token, "starts as primary");
     if (cluster->primary.permitted_at <= host->world->check.stopped_at[host->index])
         check_fail(host->world, "G2", "n%u starts as primary on a permission of before its stop", host->index + 1);
@@ -477,6 +479,7 @@ void check_writable(struct host *host)
                   (host->guard.mode == WISH_PAUSED && cluster_awaits_first_election(&check->reference));
     if (check->lease_end_us[host->index] < world->now_us && !check_is_excused(host) && !paused)
         check_fail(world, "G1", "n%u becomes writable without a lease", host->index + 1);
+    check_source_kept(host);
     check_loss(host);
 }
 
@@ -487,6 +490,7 @@ void check_wrote(struct host *host)
     bool paused = check->reference.pause != PAUSE_OFF || host->guard.mode == WISH_PAUSED;
 
     check->writes++;
+    check_source_writer(host);
     if (anew_is_waived(host))
         return;
     check_alone(host);

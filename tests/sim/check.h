@@ -15,6 +15,8 @@
  *           an ordered clone runs twice, or gives up data that a failover may need (reinit.c)
  *   G8      a restore from a backup and its archive lacks an acknowledged commit, though the operator does what status
  *           says; a node removes a segment that the archive lacks (restore.c)
+ *   G11     a standby cluster has a writer, connects to a source that lacks its WAL, or gives up WAL or its last copy
+ *           unasked; its promotion loses WAL, or passes as planned without the source's last record (check_source.c)
  *   ROOM    a disk stays full of WAL that nobody needs (restore.c)
  *   GEN     a server runs on files that another generation, or the worker, has changed or still has (check_change.c)
  *   SEAL    an upgrade lacks an acknowledged commit; a standby builds away from the seal
@@ -46,7 +48,7 @@
 
 /* The names above. A checker that is not listed cannot report, and one that is listed needs a planted bug. */
 #define CHECKERS                                                                                                       \
-    "G1", "G2", "G3", "ALARM", "READ", "G4", "G5", "G7", "G8", "ROOM", "GEN", "SEAL", "COPIES", "BACK", "LIVE",        \
+    "G1", "G2", "G3", "ALARM", "READ", "G4", "G5", "G7", "G8", "G11", "ROOM", "GEN", "SEAL", "COPIES", "BACK", "LIVE", \
         "CALM", "ROLL", "ADVICE", "CLAIM", "OUTAGE", "TRUTH", "WAIT", "STALE", "TRUST", "STATE", "FORMAT", "RAFT",     \
         "CIRCLE"
 

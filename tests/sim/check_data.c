@@ -417,6 +417,8 @@ bool check_at_rest(struct world *world, char *ret_why, size_t size)
             return check_set_missing(ret_why, size, check_change_undone(&world->hosts[i]), i);
     if (!check_votes(world))
         return check_set_missing(ret_why, size, "others vote than should", primary->index);
+    if (cluster_follows(reference))
+        return source_feeds_all(world) || check_set_missing(ret_why, size, "not all follow the source", primary->index);
     if (reference->operation.kind != OPERATION_NONE)
         return check_set_missing(ret_why, size, "an operation is open", primary->index);
     if (reference->pause != PAUSE_OFF)

@@ -18,6 +18,7 @@ enum gap {
     GAP_STRANDED,        /* LIVE: a node needs a repair that `rejoin` does not allow (rejoin.h) */
     GAP_DELAYED,         /* LIVE: a delayed standby can come back only after its delay */
     GAP_PROMOTED_APART,  /* G1 to G3, STALE: a host of the cluster that a forced promotion has left still runs */
+    GAP_OTHER_SNAPSHOT,  /* G11: the promoted node is lost, and one with other WAL of the same timeline is elected */
     GAP_COUNT
 };
 

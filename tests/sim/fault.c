@@ -372,6 +372,8 @@ bool fault_may_promote(const struct host *host)
 {
     const struct cluster *reference = &host->world->check.reference;
 
+    if (cluster_follows(reference))
+        return !reference->following.hold.on;
     return reference->operation.kind == OPERATION_NONE && reference->primary.node_id != host->node_id;
 }
 

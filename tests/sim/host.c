@@ -158,6 +158,7 @@ static struct ports ports_of(struct host *host)
         .knock = absence_knock,
         .try_port = absence_try_port,
         .try_upstream = profile_has(host->world, FAMILY_LASTING, false) ? absence_try_upstream : NULL,
+        .look_at_source = source_begin_look,
         .query_status = port_query_status,
         .guard = port_guard,
         .note_pause = port_note_pause,

@@ -95,15 +95,15 @@ static void prepare_servers(struct world *world)
     for (uint32_t i = 0; i < world->profile.data; i++) {
         struct server *server = &world->hosts[i].server;
         server->present = true;
-        server->wal = (struct wal){ trunk, 0x3000000 };
+        server->wal = (struct wal){ trunk, FIRST_WAL_END };
         server->checkpoint = server->replayed = server->wal.end;
-        server->signal = i > 0;
+        server->signal = i > 0 || world->source.founds;
         server->clean = i > 0;
         if (i > 0)
             (void)snprintf(founder->server.slots[founder->server.slot_count++], NAME_SIZE, "repmgr_slot_%u", i + 1);
     }
-    world->check.lease_end_us[0] = UNMANAGED_US;
-    server_start(founder, true);
+    world->check.lease_end_us[0] = world->source.founds ? 0 : UNMANAGED_US;
+    server_start(founder, !world->source.founds);
 }
 
 /* `rmctl primary register` on a host whose server runs. */
@@ -111,7 +111,7 @@ static void operator_prepare_founder(struct world *world)
 {
     struct host *founder = &world->hosts[0];
 
-    if (founder->server.state != SERVER_PRIMARY)
+    if (founder->server.state != (world->source.founds ? SERVER_STANDBY : SERVER_PRIMARY))
         return;
     founder->directory.no = rand_next(&world->rand) | 1;
     check_directory(founder, founder->directory);
@@ -148,6 +148,8 @@ static void operator_found_cluster(struct host *founder)
         return;
     (void)text_copy(command.found.name, sizeof command.found.name, self->name);
     member_profile(self, &command.found.profile);
+    if (founder->world->source.founds)
+        command.found.link = SOURCE_LINK;
     (void)operator_submit(founder, &command);
 }
 
@@ -255,7 +257,7 @@ static void repair_founder(struct host *founder)
 
     if (founder->up && !server_runs(server) && !server->conf_present) {
         server->orphans = false;
-        server_start(founder, true);
+        server_start(founder, !founder->world->source.founds);
     }
 }
 

@@ -41,9 +41,10 @@ static void picture_host(const struct host *host)
 
 void picture(const struct world *world)
 {
-    static const char *const operations[] = { "none", "failover", "switchover" };
+    static const char *const operations[] = { "none", "failover", "switchover", "follow" };
     static const char *const phases[] = { "none", "elected", "active" };
     const struct cluster *cluster = &world->check.reference;
+    const struct server *source = &world->hosts[SOURCE_INDEX].server;
 
     printf("  agreed: version %" PRIu64 " token %" PRIu64 ", primary n%d %s under %" PRIu64
            " on timeline %u of %u, operation"
@@ -51,6 +52,10 @@ void picture(const struct world *world)
            cluster->version, cluster->token.no, cluster->primary.node_id, phases[cluster->primary.phase],
            cluster->primary.token.no, cluster->primary.timeline.no, cluster->timeline_max.no,
            operations[cluster->operation.kind], cluster->operation.from, cluster->operation.to, cluster->pause);
+    if (cluster_follows(cluster))
+        printf("  source: %s, timeline %u end %" PRIX64 "; hold %d, repairing n%d\n", server_text(source),
+               wal_timeline(world, source->wal), source->wal.end, cluster->following.hold.on,
+               cluster->following.repairing);
     if (cluster->change.at != 0)
         printf("  %s: phase %d%s, maker n%d, \"%s\"; generation %" PRIu64 "\n",
                change_kind_name(cluster->change.wish.kind), cluster->change.phase,

@@ -96,6 +96,11 @@ const struct named_profile *plant_profile(enum plant plant)
         [PLANT_EARLY_FINISH] = "plain-changes",
         [PLANT_HOLD_UNNAMED] = "plain-changes",
         [PLANT_MAKER_AWAITED] = "majors",
+        [PLANT_FOLLOWER_WRITES] = "source",
+        [PLANT_PROMOTED_UNSEEN] = "source",
+        [PLANT_SOURCE_UNCOMPARED] = "source",
+        [PLANT_RESTORE_PASSES] = "source",
+        [PLANT_FOLLOWERS_LEVEL] = "source",
         [PLANT_WITNESS_TRUSTED] = "untrusted",
         [PLANT_SNAPSHOT_TELLS] = "untrusted",
     };
@@ -107,7 +112,7 @@ bool plant_shows_in_faults(enum plant plant)
 {
     const char *finders = plant_finders(plant);
 
-    return finders[0] && finders[strspn(finders, "G123 ")] == '\0';
+    return finders[0] && finders[strspn(finders, "G123 ")] == '\0' && strcmp(finders, "G11") != 0;
 }
 
 bool plant_is_caught(enum plant plant)
@@ -223,6 +228,9 @@ void plant_action(struct host *host, struct pg_action *action)
         action->kind = ACT_PROMOTE;
         action->timeline.no = wal_timeline(host->world, host->server.wal) + 1;
     }
+    if (host->world->plant == PLANT_FOLLOWER_WRITES && action->kind == ACT_START_STANDBY &&
+        cluster_follows(&host->manager.cluster))
+        action->kind = ACT_START_PRIMARY;
     /* The planted tails shorten the WAL. They are there for the second line of defence, so they pass this check. */
     if (host->world->plant == PLANT_UNVERIFIED || plant_is_caught(host->world->plant))
         action->position.at = 0;
@@ -281,6 +289,9 @@ void plant_look(struct host *host, struct pg_status *seen)
             host->server.wal = host->server.late_tail;
             host->server.late_tail.end = 0;
         }
+        break;
+    case PLANT_PROMOTED_UNSEEN:
+        seen->state = seen->state == PG_PRIMARY && cluster_follows(cluster) ? PG_STANDBY : seen->state;
         break;
     case PLANT_TORN_COUNTS:
         count_torn_record(host, seen);

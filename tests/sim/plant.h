@@ -72,6 +72,11 @@
     PLANT(HOLD_UNNAMED, "hold-unnamed", "ADVICE", "status does not name the option by which a held change goes on")    \
     PLANT(WITNESS_TRUSTED, "witness-trusted", "TRUST", "JOIN does not record that a witness is untrusted")             \
     PLANT(SNAPSHOT_TELLS, "snapshot-tells", "TRUST", "an untrusted witness gets a snapshot with its secrets")          \
+    PLANT(FOLLOWER_WRITES, "follower-writes", "G11", "a node of a standby cluster is started as a primary")            \
+    PLANT(PROMOTED_UNSEEN, "promoted-unseen", "G11", "a follower that was promoted by hand passes for a standby")      \
+    PLANT(SOURCE_UNCOMPARED, "source-uncompared", "G11", "a source with the right history passes for the same WAL")    \
+    PLANT(RESTORE_PASSES, "restore-passes", "G11", "a restore of the source passes for a failover")                    \
+    PLANT(FOLLOWERS_LEVEL, "followers-level", "G11", "a promotion takes one node's WAL for that of all")               \
     PLANT(MUTE_FENCE, "mute-fence", "LIVE", "nobody is ever fenced")                                                   \
     PLANT(ENDLESS_REWIND, "endless-rewind", "LIVE", "a rewind fails each time, and is tried for ever")                 \
     PLANT(VAIN_CLAIM, "vain-claim", "CLAIM", "one more failure passes for survivable, whatever has happened")          \

@@ -7,6 +7,7 @@
 #define WITH_UNTRUSTED (EVERY_FAMILY & ~(uint32_t)FAMILY_VERSIONS)
 #define FAULT(name) (1U << FAULT_##name)
 
+#define SOURCE_FAULTS (~(FAULT(WIPE) | FAULT(OTHER_SYSTEM) | FAULT(PAUSE)))
 #define ARCHIVE_FAULTS                                                                                                 \
     (FAULT(ISOLATE) | FAULT(CUT_WAL) | FAULT(DAEMON_CRASH) | FAULT(DAEMON_PAUSE) | FAULT(FREEZE) | FAULT(POWER) |      \
      FAULT(ALL_POWER) | FAULT(POSTGRES) | FAULT(SLOW_WAL) | FAULT(ACTIONS) | FAULT(SWITCHOVER) | FAULT(WIPE))
@@ -96,6 +97,10 @@ static const struct named_profile profiles[] = {
     { "lasting", "the default timeouts, and one fault that is never repaired", .always = FAMILY_LASTING },
     { "lasting-untrusted", "the same on two nodes and an untrusted witness",
       .always = FAMILY_LASTING | FAMILY_UNTRUSTED, .hosts = 3, .data = 2 },
+    { "source", "a standby cluster follows a source that fails and is restored; it is promoted and demoted",
+      .always = FAMILY_SOURCE, .may = FAMILY_MODULE, .faults = SOURCE_FAULTS, .every_ms = 3000, .hosts = 3 },
+    { "source-wide", "the same on five hosts, with delayed, cascaded and barred members", .always = FAMILY_SOURCE,
+      .may = FAMILY_MODULE | FAMILY_REPLICATION, .faults = SOURCE_FAULTS, .every_ms = 2000, .hosts = 5 },
     { "archives", "primaries change while WAL is archived and streamed, and both archives are restored",
       .always = FAMILY_ARCHIVES, .may = FAMILY_VERSIONS | FAMILY_COPIES, .faults = ARCHIVE_FAULTS, .every_ms = 3000 },
     { "bridges", "archives, and failovers that skip the timeline numbers of restored copies", .always = FAMILY_ARCHIVES,

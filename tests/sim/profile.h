@@ -41,6 +41,7 @@ enum family {
     FAMILY_MODULE = 1 << 12,      /* module.c */
     FAMILY_ABSENCES = 1 << 13,    /* most faults are those of absence.c */
     FAMILY_KEEPER_LOST = 1 << 14, /* the node whose data an override keeps is lost at once */
+    FAMILY_SOURCE = 1 << 15,      /* source.c; no seed adds it */
     FAMILY_REWRITES = 1 << 16,    /* the damage of damage.c is other WAL, and not less; no seed adds it */
     FAMILY_VOLUMES = 1 << 17,     /* volumes.c; no seed adds it */
     FAMILY_DAMAGE = 1 << 18,      /* damage.c; no seed adds it */

@@ -2,7 +2,6 @@
  */
 #include "world.h"
 
-#define CHECKPOINT_BYTES 114
 #define CLIENT_PATIENCE_US (2 * SEC)
 
 bool server_runs(const struct server *server)
@@ -79,6 +78,7 @@ static void take_settings(struct host *host)
     struct server *server = &host->server;
 
     server->loaded_no = server->conf_no;
+    server->tried_source = false;
     server->upstream = server->conf_present && !server->cut_off ? server->conf.upstream : 0;
     (void)text_copy(server->slot, sizeof server->slot, server->conf_present ? server->conf.slot : "");
     server->agent_only = server->conf_present && server->conf.agent_only;
@@ -150,7 +150,7 @@ static void open_for_writing(struct host *host, uint32_t timeline)
     host->world->branches[server->wal.branch].bridged = server->bridged;
     if (!server->starting_primary || server->state != SERVER_STARTING)
         server->torn = (struct torn){ 0 };
-    torn_append(server, CHECKPOINT_BYTES);
+    torn_append(server, CHECKPOINT_RECORD);
     server->replayed = server->checkpoint = server->wal.end;
     server->state = SERVER_PRIMARY;
     server->closed = server->closed && server->closed_database;
@@ -336,7 +336,8 @@ void server_stop_fast(struct host *host)
     }
     stream_end_receiver(host);
     if (server->stopping_from == SERVER_PRIMARY) {
-        torn_append(server, CHECKPOINT_BYTES);
+        torn_append(server, CHECKPOINT_RECORD);
+        host->world->branches[server->wal.branch].shutdown_end = server->wal.end;
         stream_pump(host);
         world_put(host, AT_SENDERS, 100 * MS, server->run, 0);
     }

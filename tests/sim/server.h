@@ -18,6 +18,8 @@
 #define BRANCHES_MAX 1024
 #define SENDERS_MAX 12
 #define CLIENTS 2
+#define CHECKPOINT_RECORD 114
+#define FIRST_WAL_END 0x3000000
 #define SYSTEM_OWN 7u
 #define SYSTEM_OTHER 8u
 #define TIMELINES_MAX 2048 /* numbers whose history files are kept track of */
@@ -111,6 +113,7 @@ struct server {
     uint64_t replayed;
     int64_t delayed_until_us; /* replay has come to the end of WAL then (apply_delay_us) */
     bool replaying, attaching;
+    bool tried_source;    /* it has tried to connect to the source since it read its settings */
     bool received;        /* a receiver has run since the start: its flushed position is known */
     bool needs_clone;     /* the upstream no longer has the WAL that ACT_RECEIVE asked for */
     uint64_t added_from;  /* ACT_RECEIVE has added WAL from here on, which the server has not seen yet; 0: no */

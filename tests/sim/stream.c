@@ -187,6 +187,8 @@ bool stream_may_connect(struct host *host, const struct host *upstream)
 {
     const struct server *server = &upstream->server;
 
+    if (upstream->node_id == UPSTREAM_SOURCE && strcmp(host->server.conf.upstream_conninfo, upstream->conninfo) != 0)
+        return false; /* the settings name a machine that is lost */
     return upstream->data && upstream != host && upstream->up && !host_frozen(upstream) &&
            path_open(host->world, host->index, upstream->index) &&
            (server->state == SERVER_PRIMARY || server->state == SERVER_STANDBY) &&
@@ -256,6 +258,8 @@ void stream_attach(struct host *host, const struct moment *moment)
     server->attaching = false;
     if (server->state != SERVER_STANDBY || server->replaying || stream_replay_held(host) || !upstream ||
         server->receiver.running || server->promoting)
+        return;
+    if (server->upstream == UPSTREAM_SOURCE && !source_take_attempt(host))
         return;
     if (!stream_may_connect(host, upstream)) {
         stream_retry_later(host);

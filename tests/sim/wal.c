@@ -68,7 +68,9 @@ struct wal_lookup wal_find_record(const struct world *world, struct wal wal, str
     for (int32_t own = wal.branch; own != world->branches[at].parent; own = world->branches[own].parent)
         if (world->branches[own].timeline == end.timeline.no)
             return (struct wal_lookup){
-                LOOKUP_FOUND, { end.timeline, world->plant == PLANT_LENGTH_ONLY ? 1 : (uint32_t)at + 1, end.lsn }
+                LOOKUP_FOUND,
+                { end.timeline, world->plant == PLANT_LENGTH_ONLY ? 1 : (uint32_t)at + 1, end.lsn },
+                { world->branches[at].shutdown_end == end.lsn.at ? end.lsn.at - CHECKPOINT_RECORD : 0 }
             };
     return (struct wal_lookup){ .result = LOOKUP_MISSING };
 }
@@ -117,6 +119,14 @@ uint64_t wal_visible_fork(const struct world *world, struct wal wal, struct wal 
         return wal.end <= history.rows[i].end.at ? UINT64_MAX : history.rows[i].end.at;
     }
     return 0;
+}
+
+bool wal_fork_is_hidden(const struct world *world, struct wal wal, struct wal other)
+{
+    const uint64_t next = wal_common(world, other, wal) + 1;
+
+    return next <= wal.end && wal_timeline(world, (struct wal){ wal.branch, next }) ==
+                                  wal_timeline(world, (struct wal){ other.branch, next });
 }
 
 bool wal_holds_all_acked(const struct world *world, struct wal holder, struct wal *ret_lost)

@@ -14,6 +14,7 @@ struct branch {
     uint64_t acked;           /* end of the last acknowledged commit on it; 0: none */
     uint64_t shown;           /* end of the last commit that readers saw though no standby had confirmed it; 0: none */
     uint64_t shown_orderly;   /* the same during an orderly shutdown */
+    uint64_t shutdown_end;    /* end of its shutdown checkpoint; 0: none */
     uint32_t host;            /* the host that wrote it */
     uint64_t lost_with_disks; /* `acked` when a fault destroyed its last copy */
     bool by_hand;             /* somebody has promoted that server */
@@ -37,6 +38,8 @@ void wal_history(const struct world *world, struct wal wal, struct history *ret_
 uint64_t wal_visible_fork(const struct world *world, struct wal wal, struct wal other);
 /* Up to which position, at most what.end, the holder has the same WAL as `what`. */
 uint64_t wal_common(const struct world *world, struct wal holder, struct wal what);
+/* `wal` has records that the other lacks, and both continue one timeline there, so no history shows the fork. */
+bool wal_fork_is_hidden(const struct world *world, struct wal wal, struct wal other);
 /* The record that ends at this point. Each position ends one, and its checksum is made from its branch. */
 struct wal_lookup wal_find_record(const struct world *world, struct wal wal, struct wal_point end);
 /* The holder has every acknowledged commit. If not, *ret_lost is one that it lacks. */

@@ -60,6 +60,8 @@ static const struct {
     [AT_TRIED_WAL] = { SCOPE_DAEMON, host_moment },
     [AT_KNOCKED] = { SCOPE_DAEMON, host_moment },
     [AT_PART] = { SCOPE_HOST, torn_go_on },
+    [AT_SOURCE] = { SCOPE_WORLD, source_moment },
+    [AT_SOURCE_SAW] = { SCOPE_DAEMON, source_end_look },
 };
 
 int64_t world_chance(struct world *world, int64_t from, int64_t to)
@@ -125,6 +127,8 @@ void world_put(struct host *host, enum moment_kind kind, int64_t after_us, uint6
 
 struct host *world_host(struct world *world, int32_t node_id)
 {
+    if (node_id == UPSTREAM_SOURCE && world->source.on)
+        return &world->hosts[SOURCE_INDEX];
     if (node_id < 1 || node_id > (int32_t)world->profile.hosts)
         return NULL;
     return &world->hosts[node_id - 1];
@@ -245,6 +249,7 @@ void world_begin(struct world *world, uint64_t seed, int64_t seconds)
     for (uint32_t i = 0; i < world->profile.hosts; i++)
         host_init(&world->hosts[i], world, i);
     agenda_put(&world->agenda, (struct moment){ .kind = AT_OPERATOR });
+    source_draw(world);
     if (world->archives.on)
         agenda_put(&world->agenda, (struct moment){ .kind = AT_ARCHIVES });
 }
@@ -329,6 +334,8 @@ void world_run(struct world *world, uint64_t seed, int64_t seconds)
         return;
     }
     agenda_put(&world->agenda, (struct moment){ .kind = AT_HEAL, .at_us = world->heal_us });
+    if (world->source.on)
+        source_run(world);
     while (world_next(world, plant_shows_in_faults(world->plant) ? world->heal_us : world->end_us))
         continue;
     if (plant_shows_in_faults(world->plant) && !world->check.failed)

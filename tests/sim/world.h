@@ -27,6 +27,7 @@
 #include "reader.h"
 #include "rejoin.h"
 #include "server.h"
+#include "source.h"
 #include "stream.h"
 #include "takeover.h"
 #include "unit/seeded.h"
@@ -150,6 +151,7 @@ struct world {
     struct changes changes;
     struct tearing tearing;
     struct damage damage;
+    struct source_fake source;
     uint32_t free_count;
     uint16_t free_slots[SLOTS_MAX];
     struct slot slots[SLOTS_MAX];
