@@ -138,6 +138,16 @@ static void the_last_copy_gives_way(void)
     CU_ASSERT_EQUAL(cluster.following.repairing, 0);
 }
 
+static void a_rewind_ends_the_contradiction(void)
+{
+    CU_ASSERT(REWINDS(bench_fork(OWN_END - 1)) && bench_report().contradicts);
+    view.pg.needs_wal = true;
+    bench_fork(OWN_END);
+    look.match = MATCH_PENDING;
+    (void)bench_turn();
+    CU_ASSERT_FALSE(bench_report().contradicts);
+}
+
 static const struct unit_test tests[] = {
     { "only equal WAL is continued", only_equal_wal_is_continued },
     { "a standby of the source may lag", a_standby_of_the_source_may_lag },
@@ -149,5 +159,6 @@ static const struct unit_test tests[] = {
     { "a server without logins is compared too", a_server_without_logins_is_compared },
     { "an inconsistent copy gets a slot", an_inconsistent_copy_gets_a_slot },
     { "the last copy lets the others be repaired first", the_last_copy_gives_way },
+    { "a rewind ends the contradiction", a_rewind_ends_the_contradiction },
 };
 const struct unit_suite suite_node_follower = UNIT_SUITE("node_follower", tests);

@@ -18,6 +18,9 @@ void source_observe(struct node_view *view, int64_t now_us)
     const struct pg_status *pg = &view->pg;
 
     memory->observed = true;
+    /* A fresh copy connects without a comparison, so nothing else would end a finding about the data before it. */
+    if (pg->needs_wal)
+        memory->contradicts = false;
     if (pg->conf.upstream >= 0 || !node_pg_runs(pg)) {
         if (memory->attached_us != 0 || memory->detached_us == 0)
             memory->detached_us = now_us;
