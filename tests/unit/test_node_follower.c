@@ -148,6 +148,17 @@ static void a_rewind_ends_the_contradiction(void)
     CU_ASSERT_FALSE(bench_report().contradicts);
 }
 
+static void the_sender_under_a_hold_has_slots(void)
+{
+    bench_begin();
+    view.pg.answering = true;
+    view.pg.conf.token = cluster.token;
+    cluster.following.hold = (struct hold){ .on = true, .from = A };
+    CU_ASSERT_EQUAL(bench_turn(), ACT_NONE);
+    cluster.following.hold.node_id = B;
+    CU_ASSERT_EQUAL(bench_turn(), ACT_SLOTS);
+}
+
 static const struct unit_test tests[] = {
     { "only equal WAL is continued", only_equal_wal_is_continued },
     { "a standby of the source may lag", a_standby_of_the_source_may_lag },
@@ -160,5 +171,6 @@ static const struct unit_test tests[] = {
     { "an inconsistent copy gets a slot", an_inconsistent_copy_gets_a_slot },
     { "the last copy lets the others be repaired first", the_last_copy_gives_way },
     { "a rewind ends the contradiction", a_rewind_ends_the_contradiction },
+    { "the node that sends WAL under a hold has slots", the_sender_under_a_hold_has_slots },
 };
 const struct unit_suite suite_node_follower = UNIT_SUITE("node_follower", tests);

@@ -277,8 +277,10 @@ void node_follower(struct node_turn *turn)
     }
     turn->plan->guard = WISH_STANDBY;
     const enum source_state state = follower_decide(turn);
-    if (turn->plan->action.kind == ACT_NONE && state != FOLLOW_STARTING && cluster_is_at_rest(turn->cluster) &&
-        slots_are_known(&view->pg))
+    const struct hold *hold = &turn->cluster->following.hold;
+    const bool sends_wal = hold->node_id != 0 && hold->from == view->node_id; /* which needs the other node's slot */
+    if (turn->plan->action.kind == ACT_NONE && state != FOLLOW_STARTING && (!hold->on || sends_wal) &&
+        view->pg.state == PG_STANDBY && view->pg.answering)
         (void)node_keep_slots(turn, WHY_STANDBY_SLOTS);
     follower_because(turn, state);
     follower_end_repair(turn);
