@@ -176,6 +176,8 @@ static void order_await_stream(struct node_turn *turn)
         order_report(turn, REINIT_FAILED, "the primary lacks WAL that the new copy needs");
     else if (unfit)
         order_report(turn, REINIT_FAILED, "the copy is complete, but does not fit the source any more");
+    else if (turn->plan->keeps_commits && turn->cluster->following.link_at != 0)
+        order_report(turn, REINIT_FAILED, "the copy is complete, but has WAL that the promoted node lacks");
     else if (broken)
         order_report(turn, REINIT_FAILED,
                      "the copy is complete, but its server does not start: \"rmctl status\" says why");
