@@ -159,6 +159,15 @@ static void the_sender_under_a_hold_has_slots(void)
     CU_ASSERT_EQUAL(bench_turn(), ACT_SLOTS);
 }
 
+static void a_replaced_primary_is_not_marked(void)
+{
+    bench_begin();
+    view.pg.state = PG_PRIMARY;
+    CU_ASSERT(bench_turn() == ACT_KILL && plan.mark_unpermitted);
+    cluster.primary.timeline.no++;
+    CU_ASSERT(bench_turn() == ACT_KILL && !plan.mark_unpermitted);
+}
+
 static const struct unit_test tests[] = {
     { "only equal WAL is continued", only_equal_wal_is_continued },
     { "a standby of the source may lag", a_standby_of_the_source_may_lag },
@@ -172,5 +181,6 @@ static const struct unit_test tests[] = {
     { "the last copy lets the others be repaired first", the_last_copy_gives_way },
     { "a rewind ends the contradiction", a_rewind_ends_the_contradiction },
     { "the node that sends WAL under a hold has slots", the_sender_under_a_hold_has_slots },
+    { "a replaced primary is stopped, but not marked", a_replaced_primary_is_not_marked },
 };
 const struct unit_suite suite_node_follower = UNIT_SUITE("node_follower", tests);

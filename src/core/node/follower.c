@@ -21,15 +21,16 @@ bool follower_was_promoted(const struct node_turn *turn)
     const struct node_view *view = turn->view;
     const struct pg_status *pg = &view->pg;
     const struct known_timeline *given = cluster_known_timeline(turn->cluster, pg->timeline);
+    const bool own = given && given->node_id == view->node_id;
 
+    /* A primary that was replaced before the demotion may learn of both at once, for example after a thaw. */
     if (pg->state == PG_PRIMARY)
-        return !node_acts(view, ACT_REWIND);
+        return !node_acts(view, ACT_REWIND) && !(own && pg->timeline.no < turn->cluster->primary.timeline.no);
     /* A copy of a primary looks alike, but has not run yet, or has got its identity from this daemon. */
     if (view->acting != ACT_NONE || view->directory.no == 0 || view->directory_at != 0 ||
         !directory_is(view->directory, turn->self->directory))
         return false;
-    return pg->signal_replaced || (pg->state == PG_STOPPED && pg->was_primary && !pg->unstarted_copy &&
-                                   !(given && given->node_id == view->node_id));
+    return pg->signal_replaced || (pg->state == PG_STOPPED && pg->was_primary && !pg->unstarted_copy && !own);
 }
 
 static void follower_stop(struct node_turn *turn)
