@@ -55,7 +55,7 @@ const struct command standby_commands[] = {
                        OPTION_REPLUSER, OPTION_FAST, OPTION_WALDIR, OPTION_SET_ASIDE, OPTION_FORGET_MOUNTS,
                        OPTION_TABLESPACE, OPTION_COPY_CONFIG, OPTION_SUPERUSER, OPTION_FORCE, OPTION_DRY_RUN,
                        OPTION_NO_UPSTREAM, OPTION_NO_BARMAN, OPTION_CONF_ONLY, OPTION_VERIFY, OPTION_APPLY_DELAY,
-                       OPTION_UPSTREAM_ID, OPTION_UPSTREAM_CONNINFO),
+                       OPTION_UPSTREAM_ID, OPTION_UPSTREAM_CONNINFO, OPTION_SOURCE, OPTION_ARCHIVE),
       .unneeded = OPTIONS(OPTION_PGDATA),
       .brief = "copy the data of the primary or a standby into the data directory of this node",
       .more =

@@ -36,7 +36,4 @@ void manager_watch_source(struct manager *manager, int64_t now_us);
 /* source_problems.c */
 void manager_list_source_problems(const struct manager *manager, struct problems *problems);
 
-/* Warns of the source's settings by which following could harm it, or could fail later. */
-void source_list_warnings(const struct source_look *look, struct problems *problems);
-
 #endif

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "base/file.h"
+#include "pg/actions/open_copy.h"
 #include "pg/clone/clone_connection.h"
 #include "pg/clone/clone_files.h"
 #include "pg/clone/clone_job.h"
@@ -71,6 +72,8 @@ static int clone_prepare(struct clone *clone, struct err *err)
     clone_options_take(options, &clone->config);
     if (!what->from_standby) /* the slot on a standby is moved by its raftmgrd, which needs it to be unused */
         (void)text_copy(options->slot, sizeof options->slot, what->conf.slot);
+    if (what->conf.upstream < 0) /* the source may have a member with this node's name */
+        (void)text_copy(options->node_name, sizeof options->node_name, what->conf.name);
     options->fast_checkpoint = true;
     int failed = clone_is_restore(&options->how) ? 0 : clone_recall_links(clone, err);
     clone_places_init(&clone->places, clone->config.data_directory, options->how.waldir);
@@ -246,6 +249,8 @@ static int clone_adapt_config(void *ctx, struct err *err)
 
     if (settings_file_config_is_apart(config))
         return 0;
+    if (clone->job.foreign)
+        return open_copy(config, err);
     (void)text_copy(clone->files.target, sizeof clone->files.target, config->data_directory);
     clone->files.no_lookups = true;
     clone_files_host_settings(&clone->files, config, false, &own);
@@ -274,6 +279,7 @@ static int clone_copy(struct clone *clone, struct err *err)
         .suffix = suffix.text,
         .saves_own = !what->strange,
         .wants_own = true,
+        .foreign = what->conf.upstream < 0,
         .program = { .line = clone_hear,
                      .tick = clone_is_restore(&clone->options.how) ? clone_watch_growth : NULL,
                      .english = true,

@@ -58,9 +58,6 @@ def second_region(source, data=2, witnesses=1):
 
 def clone(node):
     """Copies the source that the node's file names."""
-    if os.environ.get("PLAIN_CLONE"):
-        host = node.settings["source"].split()[0].split(",")[0]
-        return node.host.run(["sh", "-c", f"PGPASSWORD=live {node.cluster.pg}/pg_basebackup -N -c fast -D {node.data} -C -S follower_west_{node.number} -d '{host} user=repmgr' && cd {node.data} && rm -f raftmgr.* && sed -i /raftmgr/d postgresql*.conf"])
     return node.rmctl("standby", "clone", "--fast-checkpoint", timeout_s=CLONE_S)
 
 

@@ -27,9 +27,12 @@ struct clone_call {
     bool keeps_config;         /* this node uses the configuration that is there */
     char suffix[32];           /* of the names of all that is kept from before */
     enum clone_directory directory;
-    bool unfinished; /* an unfinished copy of an earlier clone is there, and will be removed */
-    bool goes_on;    /* the user's own command has left a copy there, and goes on with it */
-    bool offline;    /* --no-upstream-connection */
+    bool unfinished;  /* an unfinished copy of an earlier clone is there, and will be removed */
+    bool goes_on;     /* the user's own command has left a copy there, and goes on with it */
+    bool offline;     /* --no-upstream-connection */
+    bool foreign;     /* the source of a standby cluster is copied, or a backup of it */
+    bool rules_apart; /* a base backup of that source lacks its pg_hba.conf */
+    bool of_follower; /* a member of a standby cluster is copied */
     bool slot_made;
     struct clone_progress progress;
     bool drawn;                  /* a bar is on the terminal's last line */
@@ -38,6 +41,15 @@ struct clone_call {
 
 /* Fills options, config and places from the command line and the settings. */
 int clone_call_read_options(struct clone_call *call, struct err *err);
+
+/* clone_origin.c: the three steps that recognize a clone for a standby cluster. The first reads the options, the second
+ * picks the source's host before the facts are read, and the third asks a standby whether it follows a source. */
+int clone_call_read_origin(struct clone_call *call, struct err *err);
+int clone_call_find_origin(struct clone_call *call, struct err *err);
+void clone_call_find_member(struct clone_call *call);
+/* This node has joined a cluster; or it has not, and knows no member either. */
+bool clone_call_is_member(const struct clone_call *call);
+bool clone_call_is_founder(const struct clone_call *call);
 
 /* Check the data directory of this node, and the source. Each prints what it checks, as repmgr does. */
 int clone_call_check_directory(struct clone_call *call, struct err *err);

@@ -11,6 +11,8 @@
 #include "cli/say.h"
 #include "core/units.h"
 #include "pg/connections/programs.h"
+#include "pg/files/restored.h"
+#include "pg/files/signal_files.h"
 #include "pg/files/unfinished.h"
 
 /* --replication-conf-only takes a copy that was made by other means. */
@@ -18,6 +20,12 @@ static int clone_checks_finished(const struct clone_call *call, struct err *err)
 {
     if (unfinished_is_our_clone(&call->config))
         return err_set(err, ERR_REFUSED, "\"%s\" holds an unfinished copy: clone again", call->config.data_directory);
+    /* A new host has the empty data that its package has made. */
+    if (call->cli->options.archive && !restored_is_unstarted(&call->config) &&
+        !signal_files_has_standby(call->config.data_directory))
+        return err_set(err, ERR_REFUSED,
+                       "\"%s\" holds no backup of the source: restore one there, or set clone_command",
+                       call->config.data_directory);
     return clone_check_copy(call->config.data_directory, 0, err);
 }
 
@@ -208,7 +216,7 @@ static int clone_checks_settings(struct clone_call *call, struct err *err)
     const struct clone_facts *facts = &call->facts;
     bool dry_run = call->cli->options.dry_run;
     unsigned needed = clone_checks_connections(call);
-    const char *keeper = facts->in_recovery ? "primary" : "source node"; /* has the slot */
+    const char *keeper = call->options.primary_conninfo[0] ? "primary" : "source node"; /* has the slot */
 
     if (strcmp(facts->wal_level, "replica") != 0 && strcmp(facts->wal_level, "logical") != 0)
         return err_set(err, ERR_CONFIG, "parameter \"wal_level\" of the source node is \"%s\": set it to \"replica\"",
@@ -225,7 +233,7 @@ static int clone_checks_settings(struct clone_call *call, struct err *err)
         say(SAY_INFO, "parameter \"max_replication_slots\" set to %u", (unsigned)facts->max_replication_slots);
         say(SAY_INFO, "parameter \"max_wal_senders\" set to %u", (unsigned)facts->max_wal_senders);
     }
-    if (!facts->data_checksums && !facts->wal_log_hints) {
+    if (!facts->data_checksums && !facts->wal_log_hints && !call->foreign) {
         say(SAY_WARNING, "data checksums are not enabled and \"wal_log_hints\" is \"off\"");
         say(SAY_DETAIL, "pg_rewind needs one of them; \"rmctl status\" on the primary names what waits for a restart");
     }
@@ -296,11 +304,32 @@ static void clone_checks_distance(const struct clone_call *call)
     say(SAY_HINT, "to copy within \"%s\", give -h the host of a standby there: %s", settings->location, names);
 }
 
+static int clone_checks_nodes(struct clone_call *call, struct err *err)
+{
+    const struct options *given = &call->cli->options;
+
+    clone_call_find_member(call);
+    if (call->foreign || call->of_follower) {
+        call->facts.has_node = clone_call_is_member(call);
+        if (given->upstream_id != 0 || given->upstream_conninfo)
+            return err_set(err, ERR_USAGE, "each node of a standby cluster streams from the source: name no upstream");
+        return 0;
+    }
+    int failed = clone_checks_cluster(call, err);
+    if (!failed)
+        clone_checks_distance(call);
+    return failed ? failed : clone_checks_upstream(call, err);
+}
+
 int clone_call_check_source(struct clone_call *call, struct err *err)
 {
     say(SAY_INFO, "connecting to source node");
-    say(SAY_DETAIL, "connection string is: %s", call->options.source_conninfo);
-    int failed = clone_read_source(&call->options, &call->facts, &call->places, err);
+    int failed = clone_call_find_origin(call, err);
+    if (failed)
+        return failed;
+    if (!call->foreign) /* the string of a source may have a password */
+        say(SAY_DETAIL, "connection string is: %s", call->options.source_conninfo);
+    failed = clone_read_source(&call->options, &call->facts, &call->places, err);
     if (failed == -(int)ERR_DB_CONN)
         (void)snprintf(call->cli->hint, sizeof call->cli->hint,
                        "check -h, -p, -U and -d, listen_addresses and pg_hba.conf of the source node, and the password "
@@ -311,11 +340,7 @@ int clone_call_check_source(struct clone_call *call, struct err *err)
     clone_checks_choose_programs(call);
     failed = clone_checks_major(call, err);
     if (!failed)
-        failed = clone_checks_cluster(call, err);
-    if (!failed)
-        clone_checks_distance(call);
-    if (!failed)
-        failed = clone_checks_upstream(call, err);
+        failed = clone_checks_nodes(call, err);
     if (!failed)
         failed = clone_checks_settings(call, err);
     if (!failed && call->cli->options.conf_only)

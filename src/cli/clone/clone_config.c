@@ -8,8 +8,11 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/text.h"
 #include "cli/clone/clone_call.h"
 #include "cli/say.h"
+#include "pg/actions/open_copy.h"
+#include "pg/files/foreign_copy.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/settings_text.h"
 
@@ -42,6 +45,13 @@ static int clone_config_check_place(const struct clone_call *call, struct err *e
 
 static void clone_config_explain_rights(const struct clone_call *call)
 {
+    if (call->foreign) {
+        (void)text_print(call->cli->hint, sizeof call->cli->hint,
+                         "run the SQL of \"rmctl init\" at the source, or connect "
+                         "as a superuser with -S; or copy the files to '%s' yourself",
+                         call->files->target);
+        return;
+    }
     (void)snprintf(call->cli->hint, sizeof call->cli->hint,
                    "connect as a superuser with -S, or give role \"%.63s\" its rights by \"rmctl primary register "
                    "--force --superuser postgres\" on the primary; or copy the files to '%.100s' yourself",
@@ -65,7 +75,7 @@ static int clone_config_choose(struct clone_call *call, struct err *err)
     if (!failed && asked)
         failed = clone_config_check_place(call, err);
     bool same = !failed && !files->outside && strcmp(files->target, call->config.data_directory) == 0;
-    if (same && !clone_is_restore(&call->options.how)) /* the base backup brings them along */
+    if (same && !call->rules_apart && !clone_is_restore(&call->options.how)) /* the base backup brings them along */
         return 0;
     if (!failed && used && !asked) {
         say(SAY_INFO, "this node keeps its own configuration in \"%s\"", files->target);
@@ -131,7 +141,7 @@ static void clone_config_told_kept(const char *path)
     say(SAY_NOTICE, "the configuration file that was there is now \"%s\"", path);
 }
 
-int clone_call_write_config(const struct clone_call *call, struct err *err)
+static int clone_config_write(const struct clone_call *call, struct err *err)
 {
     struct host_settings own;
     bool copied = call->files->count > 0;
@@ -141,4 +151,14 @@ int clone_call_write_config(const struct clone_call *call, struct err *err)
     clone_files_host_settings(call->files, &call->config, copied, &own);
     int failed = copied ? clone_files_write(call->files, &own, call->suffix, clone_config_told_kept, err) : 0;
     return failed ? failed : clone_files_own(call->files, &call->config, &own, err);
+}
+
+/* A new host's files count as the source's even if the operator has copied them. */
+int clone_call_write_config(const struct clone_call *call, struct err *err)
+{
+    int failed = clone_config_write(call, err);
+
+    if (!failed && call->foreign && (call->files->count > 0 || !clone_call_is_member(call)))
+        failed = foreign_copy_clean_config(&call->config, err);
+    return failed || !call->foreign ? failed : open_copy(&call->config, err);
 }

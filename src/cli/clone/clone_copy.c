@@ -114,6 +114,8 @@ static bool clone_copy_has_own_files(const struct clone_call *call)
 {
     struct control control;
 
+    if (call->foreign && !clone_call_is_member(call)) /* the data may be an earlier copy, with the source's settings */
+        return false;
     const struct path path = settings_file_path(&call->config);
     return file_exists(path.text) && control_read(call->config.data_directory, &control, NULL) == 0 &&
            control.system_identifier == call->facts.system_identifier;
@@ -131,6 +133,8 @@ static struct pg_conf clone_copy_upstream(const struct clone_call *call)
     const struct clone_facts *facts = &call->facts;
     struct pg_conf conf = { .upstream = 0 };
 
+    if (call->foreign || call->of_follower) /* raftmgrd compares the WAL before it connects the server to a source */
+        return conf;
     if (call->offline || facts->has_node || call->later.apply_delay[0] || call->cli->settings.recovery_min_apply_delay)
         return conf;
     conf.upstream = facts->primary_id;
@@ -256,6 +260,7 @@ static int clone_copy_run_job(struct clone_call *call, struct err *err)
                                .suffix = call->suffix,
                                .saves_own = clone_copy_has_own_files(call),
                                .wants_own = !call->cli->options.copy_config,
+                               .foreign = call->foreign,
                                .in_place = in_place,
                                .program = { .line = clone_copy_show_line, .ctx = call },
                                .tell = clone_copy_tell,
@@ -358,7 +363,7 @@ int clone_call_copy(struct clone_call *call, struct err *err)
     struct err dropping;
 
     clone_copy_outlive_signals();
-    int failed = call->offline ? 0 : clone_slot_create(&call->options, &call->slot_made, err);
+    int failed = call->offline || !call->options.slot[0] ? 0 : clone_slot_create(&call->options, &call->slot_made, err);
     if (failed)
         return failed;
     failed = clone_copy_make(call, err);

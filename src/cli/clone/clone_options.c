@@ -170,6 +170,8 @@ int clone_call_read_options(struct clone_call *call, struct err *err)
         return err_set(err, ERR_USAGE, "the value of --superuser is too long");
     int failed = clone_options_read_places(call, err);
     if (!failed)
+        failed = clone_call_read_origin(call, err);
+    if (!failed)
         failed = clone_options_read_method(call, err);
     if (!failed)
         failed = clone_options_read_delay(call, err);
@@ -178,5 +180,5 @@ int clone_call_read_options(struct clone_call *call, struct err *err)
     clone_places_init(&call->places, config->data_directory, options->how.waldir);
     call->places.moves_foreign = call->cli->options.set_aside_foreign;
     call->places.forgets_mounts = call->cli->options.forget_mounts;
-    return call->offline ? 0 : clone_options_make_source(call, err);
+    return call->offline || call->foreign ? 0 : clone_options_make_source(call, err);
 }

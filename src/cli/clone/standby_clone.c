@@ -10,7 +10,6 @@
 #include <unistd.h>
 
 #include "base/file.h"
-#include "base/our_file.h"
 #include "base/shell.h"
 #include "base/text.h"
 #include "cli/await.h"
@@ -23,7 +22,17 @@ static void standby_clone_tell_next(const struct clone_call *call)
 {
     char start[SYSTEM_START_SIZE];
 
-    if (call->facts.has_node && file_exists(our_file_path(OUR_FILE_MEMBER, call->config.state_directory).text)) {
+    if (call->foreign && clone_call_is_founder(call)) {
+        if (!call->register_starts)
+            say(SAY_HINT, "after the clone, start raftmgrd: %s", system_start_command(call->cli->config_path, start));
+        if (call->cli->options.archive || call->cli->options.source)
+            say(SAY_HINT, "to create the standby cluster, run \"rmctl cluster follow\" with the same %s",
+                call->cli->options.archive ? "--archive" : "--source");
+        else
+            say_advice(SAY_HINT, advice_here("rmctl cluster follow"), "to create the standby cluster, run");
+        return;
+    }
+    if ((call->facts.has_node || call->foreign) && clone_call_is_member(call)) {
         say(SAY_HINT, "this node is registered. After the clone, start raftmgrd, which starts PostgreSQL: %s",
             system_start_command(call->cli->config_path, start));
         return;
@@ -41,8 +50,9 @@ static int standby_clone_dry_run(struct clone_call *call, struct err *err)
 {
     if (!call->offline && !call->cli->options.conf_only) {
         say(SAY_INFO, "replication slots will be created by user \"%s\"", call->facts.user);
-        say(SAY_NOTICE, "standby will attach to upstream node %d",
-            (int)(call->later.upstream_id ? call->later.upstream_id : call->facts.primary_id));
+        if (!call->foreign && !call->of_follower)
+            say(SAY_NOTICE, "standby will attach to upstream node %d",
+                (int)(call->later.upstream_id ? call->later.upstream_id : call->facts.primary_id));
         if (!call->options.fast_checkpoint && !clone_is_restore(&call->options.how))
             say(SAY_HINT, "consider using the -c/--fast-checkpoint option");
     }

@@ -10,6 +10,7 @@
 #include "base/shell.h"
 #include "base/text.h"
 #include "base/utf8.h"
+#include "pg/actions/prepare.h"
 
 #define INVITATION_SIZE (4 * PASSFILE_SIZE)
 #define INVITATION_LINES_MAX 1024
@@ -19,9 +20,7 @@
 /* The names become parts of a connection string and of pg_hba.conf. */
 static bool invitation_take_name(const json_t *object, const char *name, char *ret)
 {
-    static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-";
-
-    return json_copy_text(object, name, ret, NAME_SIZE) && *ret && !ret[strspn(ret, plain)];
+    return json_copy_text(object, name, ret, NAME_SIZE) && prepare_is_plain(ret);
 }
 
 bool invitation_ends(const char *secret)

@@ -6,6 +6,7 @@
 #include "control/confirm.h"
 #include "control/request.h"
 #include "core/operate/promotion.h"
+#include "core/source_warnings.h"
 #include "core/units.h"
 #include "member/following.h"
 #include "member/sight.h"

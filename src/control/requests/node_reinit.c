@@ -46,6 +46,12 @@ static const struct {
     [REINIT_NO_PRIMARY] = { "may hold the only copy of acknowledged commits, because no primary accepts writes now",
                             "wait until \"rmctl status\" shows a primary, and no failover or switchover" },
     [REINIT_IS_SILENT] = { "does not answer", "start raftmgrd there" },
+    [REINIT_NO_SOURCE] = { "cannot copy the source now, so its data may be the last copy",
+                           "wait until \"rmctl status\" shows that it reaches the source, and no promotion" },
+    [REINIT_NO_SERVER] = { "follows only an archive, so there is no server to copy",
+                           "stop raftmgrd and PostgreSQL there. Then copy another node with \"rmctl standby clone "
+                           "--force "
+                           "-h HOST\", or a backup with \"rmctl standby clone --force --archive COMMAND\"" },
     [REINIT_STOPS_COMMITS] = { "is needed for durability = strict: all commits would wait until it is cloned",
                                "add a standby, or run \"rmctl config set durability quorum\" for that time. With "
                                "--force, commits wait" },
@@ -77,7 +83,8 @@ static void reinit_warn(struct request *request, const struct sight *sight, cons
                      "the current data of node \"%s\" is kept beside the copy, until \"rmctl node cleanup %s\"",
                      member->name, shell_word(member->name).text);
     if (reinit_has_own_wal(cluster, sight_recent(sight, member), primary))
-        request_tell(request, "WARNING", "that data may have commits that the primary lacks");
+        request_tell(request, "WARNING", "that data may have commits that the %s lacks",
+                     cluster_follows(cluster) ? "source" : "primary");
     if (task->command.reinit.order.permits & REINIT_COMMITS_WAIT)
         request_tell(request, "WARNING", "durability is strict, so commits wait until the copy streams");
     else if (newest->count == 1 && requirement_names(newest, member->directory))

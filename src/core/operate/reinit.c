@@ -8,8 +8,16 @@ static bool reinit_streams(const struct report *report)
     return report && report->pg_state == PG_STANDBY && report->following && report_receives(report);
 }
 
+static bool reinit_may_exceed_source(const struct report *own)
+{
+    return own->pg_state != PG_ABSENT && !source_is_followed(own->source.state) &&
+           (own->source.state != FOLLOW_WAL_GONE || own->source.contradicts);
+}
+
 bool reinit_has_own_wal(const struct cluster *cluster, const struct report *own, const struct report *primary)
 {
+    if (cluster_follows(cluster))
+        return reinit_may_exceed_source(own);
     if (reinit_streams(own) || own->timeline.no == 0 || own->pg_state == PG_ABSENT)
         return false;
     return own->pg_was_primary || own->comparison.foreign || directory_is_unpermitted(own->directory) ||
@@ -28,6 +36,8 @@ bool reinit_needs_code(const struct sight *sight, const struct member *member, e
     if (task == REINIT_CLEANUP)
         return always && member->kept.no != 0 && !directory_is(member->kept, member->directory);
     if (reinit_clones(&member->reinit))
+        return false;
+    if (cluster_follows(cluster))
         return false;
     /* Earlier releases did not recognize these two cases, so no script can mean to give up these commits. */
     if (primary->comparison.unrecoverable ||
@@ -51,6 +61,30 @@ static bool reinit_is_needed(const struct sight *sight, const struct member *mem
     return cluster->policy.durability == DURABILITY_STRICT && others < cluster_requirement(cluster)->k;
 }
 
+/* In a standby cluster, the node itself waits until another one has consistent data (node/follower_repair.c). */
+static enum reinit_obstacle reinit_judge_follower(const struct cluster *cluster, const struct report *own,
+                                                  struct reinit order, bool force)
+{
+    if (!own)
+        return REINIT_IS_SILENT;
+    if (order.task == REINIT_CLEANUP)
+        return force || source_is_followed(own->source.state) ? REINIT_MAY_BEGIN : REINIT_LACKS_DATA;
+    if (cluster->following.link.archive[0])
+        return REINIT_NO_SERVER;
+    if (!cluster_is_at_rest(cluster) || (own->source.fresh && own->source.answer != ANSWER_GIVEN) ||
+        own->source.state == FOLLOW_OTHER_SYSTEM)
+        return REINIT_NO_SOURCE;
+    return !force && order.permits & REINIT_DISCARD && reinit_may_exceed_source(own) ? REINIT_DELETES_WAL
+                                                                                     : REINIT_MAY_BEGIN;
+}
+
+static void reinit_make_order(const struct member *member, struct reinit order, struct command *ret_command)
+{
+    order.at = member->reinit.at;
+    order.step = REINIT_ORDERED;
+    *ret_command = (struct command){ .kind = COMMAND_REINIT, .reinit = { member->node_id, member->raft_id, order } };
+}
+
 enum reinit_obstacle reinit_prepare(const struct sight *sight, const struct member *member, struct reinit order,
                                     bool force, struct command *ret_command)
 {
@@ -62,6 +96,12 @@ enum reinit_obstacle reinit_prepare(const struct sight *sight, const struct memb
 
     if (member->kind == NODE_WITNESS)
         return REINIT_IS_WITNESS;
+    if (cluster_follows(cluster)) {
+        const enum reinit_obstacle obstacle = reinit_judge_follower(cluster, own, order, force);
+        if (obstacle == REINIT_MAY_BEGIN)
+            reinit_make_order(member, order, ret_command);
+        return obstacle;
+    }
     if (clones && is_primary)
         return REINIT_IS_PRIMARY;
     if (!primary || primary->pg_state != PG_PRIMARY || cluster->operation.kind != OPERATION_NONE)
@@ -76,9 +116,7 @@ enum reinit_obstacle reinit_prepare(const struct sight *sight, const struct memb
         return REINIT_DELETES_WAL;
     if (!force && !clones && !is_primary && !reinit_streams(own))
         return REINIT_LACKS_DATA;
-    order.at = member->reinit.at;
-    order.step = REINIT_ORDERED;
     order.permits |= needed ? REINIT_COMMITS_WAIT : 0;
-    *ret_command = (struct command){ .kind = COMMAND_REINIT, .reinit = { member->node_id, member->raft_id, order } };
+    reinit_make_order(member, order, ret_command);
     return REINIT_MAY_BEGIN;
 }

@@ -10,6 +10,8 @@ enum reinit_obstacle {
     REINIT_IS_PRIMARY,
     REINIT_NO_PRIMARY, /* no primary serves, so the member may hold the only copy of an acknowledged commit */
     REINIT_IS_SILENT,  /* an order must not wait for a daemon that returns weeks later */
+    REINIT_NO_SOURCE,  /* a standby cluster's source gives this member no copy now, or a promotion is in progress */
+    REINIT_NO_SERVER,  /* a standby cluster follows only an archive */
     /* `force` overrides these. */
     REINIT_STOPS_COMMITS, /* durability is strict, and too few other standbys confirm commits */
     REINIT_DELETES_WAL,   /* data would be deleted that may have commits which the primary lacks */

@@ -11,6 +11,7 @@
 #include "pg/connections/client.h"
 #include "pg/files/settings_text.h"
 
+#define HBA_RULE "host %s,replication %s samenet %s\n"
 #define HBA_RULE_MAX 256
 #define GIVE_DATABASE "ALTER DATABASE " PREPARE_ROLE " OWNER TO " PREPARE_ROLE
 
@@ -222,7 +223,26 @@ int prepare_rights(int port, const char *user, prepare_told_fn *told, struct err
     return failed;
 }
 
+bool prepare_is_plain(const char *name)
+{
+    return name[0] && !name[strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-")];
+}
+
+/* A rule in a comment does not count. */
+static bool prepare_has_rule(const char *text, const char *rule)
+{
+    for (const char *at = text; (at = strstr(at, rule)) != NULL; at++)
+        if (at == text || at[-1] == '\n')
+            return true;
+    return false;
+}
+
 int prepare_hba(const char *path, const char *dbname, const char *role, struct err *err)
+{
+    return prepare_hba_by(path, dbname, role, "scram-sha-256", err);
+}
+
+int prepare_hba_by(const char *path, const char *dbname, const char *role, const char *method, struct err *err)
 {
     static const char comment[] = "# Added by rmctl init: raftmgr connects from the other hosts of the cluster.\n";
     char rule[HBA_RULE_MAX];
@@ -234,10 +254,10 @@ int prepare_hba(const char *path, const char *dbname, const char *role, struct e
     int failed = file_read_text(path, SETTINGS_BYTES_MAX, &old, err);
     if (failed)
         return failed;
-    (void)snprintf(rule, sizeof rule, "host %s,replication %s samenet scram-sha-256\n", dbname, role);
-    for (const char *at = (const char *)old.bytes; (at = strstr(at, rule)) != NULL; at++)
-        if (at == (const char *)old.bytes || at[-1] == '\n') /* not in a comment */
-            return 0;
+    (void)snprintf(rule, sizeof rule, HBA_RULE, dbname, role, method);
+    if (prepare_has_rule((const char *)old.bytes, rule) ||
+        prepare_has_rule((const char *)old.bytes, text_of(HBA_RULE, dbname, role, "scram-sha-256").text))
+        return 0;
     buf_print(&text, "%s%s", comment, rule);
     buf_put(&text, old.bytes, strlen((const char *)old.bytes));
     if (text.failed)

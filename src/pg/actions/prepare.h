@@ -9,7 +9,8 @@
 #include "base/err.h"
 #include "core/types.h"
 
-#define PREPARE_ROLE "repmgr" /* the role and the database */
+#define PREPARE_ROLE "repmgr"       /* the role and the database */
+#define PREPARE_FOLLOWER "raftmgr_" /* with its tag, those of a standby cluster */
 
 struct prepare_facts {
     bool is_standby;
@@ -41,5 +42,10 @@ int prepare_rights(int port, const char *user, prepare_told_fn *told, struct err
  * Does nothing if the rule is there. It takes effect at the next start or reload. The names are plain words.
  * Returns 1 if it has added the rule. */
 int prepare_hba(const char *path, const char *dbname, const char *role, struct err *err);
+/* The same with another method than scram-sha-256. A rule with that one counts as present. */
+int prepare_hba_by(const char *path, const char *dbname, const char *role, const char *method, struct err *err);
+
+/* The name needs no quotes in pg_hba.conf, a connection string or a password file. */
+bool prepare_is_plain(const char *name);
 
 #endif

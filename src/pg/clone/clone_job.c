@@ -5,6 +5,7 @@
 #include "base/our_file.h"
 #include "pg/connections/environment.h"
 #include "pg/files/auto_conf.h"
+#include "pg/files/foreign_copy.h"
 #include "pg/files/preserve_files.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/settings_text.h"
@@ -99,6 +100,8 @@ static int clone_job_finish(struct clone_job *job, struct err *err)
     int failed = job->in_place ? 0 : clone_places_install(job->places, config, err);
     if (!failed) /* the source's; that of this node comes back if a rewind has moved it aside */
         (void)file_drop(our_file_path(OUR_FILE_SERVER_LOG, config->data_directory).text, NULL);
+    if (!failed && job->foreign) /* only raftmgrd names an upstream, and its cluster has parameters of its own */
+        failed = foreign_copy_clean(config, job->conf.upstream == 0, err);
     /* The restore_command of the source's ALTER SYSTEM would win over the one in this node's raftmgr.conf. */
     if (!failed && !job->in_place && config->restore_command[0])
         failed =

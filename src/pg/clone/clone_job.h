@@ -24,6 +24,7 @@ struct clone_job {
     bool saves_own;     /* the present data is of the same system, so its configuration and keys are this node's */
     bool wants_own;     /* the copy gets them back */
     bool unmarked;      /* there is no state directory */
+    bool foreign;       /* the copy is of the source of a standby cluster (foreign_copy.h) */
     bool in_place;      /* other means have made the copy, so only CLONE_FINISHES is left */
 
     struct program program; /* how the copy is watched. The next three get its `ctx` too */

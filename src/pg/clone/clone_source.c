@@ -1,6 +1,7 @@
 /* clone_source.c - the source's side of a clone: facts, replication connections. Blocking. See clone.h. */
 #include <stdlib.h>
 
+#include "core/source.h"
 #include "pg/clone/clone_connection.h"
 
 #define TRIES_MAX 8
@@ -19,7 +20,8 @@ static int clone_source_read_server(PGconn *connection, const struct clone_optio
         ", current_setting('max_wal_senders'), (SELECT count(*) FROM pg_stat_replication"
         " WHERE pid <> pg_backend_pid())"
         ", current_setting('max_replication_slots'), (SELECT count(*) FROM pg_replication_slots)"
-        ", current_database(), current_user, to_regclass('repmgr.nodes') IS NOT NULL"
+        ", current_database(), current_user, CASE WHEN $1::name !~ '^" SOURCE_SLOT_START "'"
+        " THEN to_regclass('repmgr.nodes') IS NOT NULL END" /* the nodes of a foreign source do not matter */
         ", EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = $1::name)"
         ", (SELECT system_identifier FROM pg_control_system())";
     const char *values[] = { options->slot };

@@ -14,6 +14,7 @@
 #include "pg/files/aside.h"
 #include "pg/files/clone_paths.h"
 #include "pg/files/data_place.h"
+#include "pg/files/foreign_copy.h"
 #include "pg/files/own_files.h"
 #include "pg/files/preserve_files.h"
 #include "pg/files/received.h"
@@ -125,7 +126,11 @@ static int rewind_mark(struct rewind *rewind, struct err *err)
 
 static int rewind_restore_own_files(struct rewind *rewind, struct err *err)
 {
-    int failed = preserve_files_restore(rewind->config, rewind->saved_confs, err);
+    const bool foreign = rewind->what->conf.upstream < 0 && !rewind->failure.code;
+    int failed = foreign ? foreign_copy_clean(rewind->config, false, err) : 0;
+
+    if (!failed)
+        failed = preserve_files_restore(rewind->config, rewind->saved_confs, err);
     return failed || !rewind->failure.code ? failed : err_set(err, rewind->failure.code, "%s", rewind->failure.text);
 }
 
