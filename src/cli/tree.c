@@ -382,13 +382,14 @@ static const struct command top_commands[] = {
       .topic = TOPIC_NODES,
       .takes = OPTIONS(OPTION_JOIN, OPTION_WITNESS, OPTION_NODE_ID, OPTION_NODE_NAME, OPTION_ADDRESS, OPTION_PGDATA,
                        OPTION_FORCE, OPTION_SUPERUSER, OPTION_NEW_BINDIR, OPTION_BINDIR, OPTION_PORT, OPTION_PEER_PORT,
-                       OPTION_OWNER),
+                       OPTION_OWNER, OPTION_SOURCE, OPTION_ARCHIVE),
       .brief = "prepare this host for a cluster, and write its raftmgr.conf",
       .more =
           "Run it as root. Without --join it prepares the first host, whose PostgreSQL keeps its data. It asks before "
           "it\n"
           "disturbs clients of PostgreSQL; --force answers yes. A role repmgr that exists gets further rights\n"
-          "only with --superuser. With --cluster it adds a further cluster to this host.",
+          "only with --superuser. With --cluster it adds a further cluster to this host.\n"
+          "With --source or --archive it prepares the first host of a standby cluster, and prints SQL for the source.",
       .run = run_init },
     { .name = "primary",
       .topic = TOPIC_REPMGR,

@@ -110,3 +110,13 @@ int run_node_claim(struct cli *cli, struct err *err)
         say(SAY_WARNING, "could not update Debian's start.conf: %s", problem.text);
     return node_claim_server(cli->settings.data_directory, err);
 }
+
+void node_claim_all(const struct settings *settings)
+{
+    struct err err = { .text = "" };
+
+    if (node_claim_start(settings, &err) < 0)
+        say(SAY_WARNING, "Debian still starts PostgreSQL at a boot: %s", err.text);
+    if (node_claim_server(settings->data_directory, &err) < 0)
+        say(SAY_WARNING, "an upgrade of PostgreSQL's package would stop the server: %s", err.text);
+}

@@ -11,4 +11,7 @@ int node_claim_start(const struct settings *settings, struct err *err);
 /* Does nothing for a server in no such unit. ERR_REFUSED unless root runs rmctl, which may act as another user. */
 int node_claim_server(const char *data_directory, struct err *err);
 
+/* For a registered node: from now on only raftmgrd may start the server, also at a boot. Warns if that fails. */
+void node_claim_all(const struct settings *settings);
+
 #endif

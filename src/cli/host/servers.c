@@ -44,7 +44,8 @@ static void servers_offer(struct search *search, const char *directory, enum ran
     struct postmaster_file postmaster;
 
     if (rank < RANK_RUNS && programs_major(directory))
-        rank = !search->cli->options.join && system_server_runs(directory, &postmaster) ? RANK_RUNS : RANK_HAS_DATA;
+        rank =
+            !servers_get_clone(search->cli) && system_server_runs(directory, &postmaster) ? RANK_RUNS : RANK_HAS_DATA;
     if (rank < search->rank || neighbours_check_directory(search->cli->cluster, directory, &search->passed) < 0)
         return;
     if (rank > search->rank) {
@@ -64,9 +65,9 @@ static void servers_offer_debian(void *context, const struct debian_server *serv
     struct search *search = context;
 
     servers_offer(search, server->data_directory,
-                  strcmp(server->name, search->cli->cluster) == 0 ? RANK_SAME_NAME
-                  : server->runs || search->cli->options.join     ? RANK_DEBIAN
-                                                                  : RANK_HAS_DATA);
+                  strcmp(server->name, search->cli->cluster) == 0  ? RANK_SAME_NAME
+                  : server->runs || servers_get_clone(search->cli) ? RANK_DEBIAN
+                                                                   : RANK_HAS_DATA);
 }
 
 /* Any user can start a server. raftmgrd gets that user's name and some of root's rights, so root has to ask for it. */
@@ -140,7 +141,8 @@ static int servers_check_guess(struct cli *cli, const char *directory, struct er
 {
     bool managed = file_exists(path_of("%s/raftmgr.id", directory).text);
 
-    if (!host_cluster_is_named(cli->cluster) || !(managed || (cli->options.join && servers_has_databases(directory))))
+    if (!host_cluster_is_named(cli->cluster) ||
+        !(managed || (servers_get_clone(cli) && servers_has_databases(directory))))
         return 0;
     (void)text_copy(cli->hint, sizeof cli->hint,
                     "make another server (Debian: pg_createcluster), or name this one with --pgdata");
@@ -248,7 +250,7 @@ static int servers_find_owner(const struct cli *cli, struct host_server *server,
         return system_find_user(server->debian.owner, &server->owner, err);
     if (programs_major(server->data_directory))
         return system_find_owner(server->data_directory, &server->owner, err);
-    if (!cli->options.join)
+    if (!servers_get_clone(cli))
         return err_set(err, ERR_NOT_FOUND,
                        "there is no data directory at '%s': the first host needs a server that runs",
                        server->data_directory);

@@ -28,4 +28,10 @@ int servers_control(const struct host_server *server, const char *action, struct
 /* The command by which root starts it. */
 struct advice servers_advise_start(const struct host_server *server);
 
+/* This host's data will be replaced by a clone: it joins a cluster, or is the first of a standby cluster. */
+static inline bool servers_get_clone(const struct cli *cli)
+{
+    return cli->options.join || cli->options.source || cli->options.archive;
+}
+
 #endif

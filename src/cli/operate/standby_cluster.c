@@ -1,6 +1,10 @@
 /* standby_cluster.c - rmctl cluster follow, demote and promote. */
+#include "base/file.h"
+#include "base/our_file.h"
 #include "base/shell.h"
 #include "cli/control.h"
+#include "cli/host/node_claim.h"
+#include "cli/host/system.h"
 #include "cli/say.h"
 
 static int standby_cluster_ask(struct cli *cli, const char *name, json_t *arguments, json_t **ret_result,
@@ -33,10 +37,19 @@ int run_cluster_follow(struct cli *cli, struct err *err)
     json_auto_t *result = NULL;
     int failed = standby_cluster_ask(cli, "cluster_follow", standby_cluster_name_source(&cli->options), &result, err);
 
+    /* On a new host the daemon does not run yet. Root's command starts it. */
+    if (failed == -(int)ERR_DAEMON && !cli->options.dry_run &&
+        !file_exists(our_file_path(OUR_FILE_MEMBER, cli->settings.state_directory).text) &&
+        system_start_daemon(cli->config_path)) {
+        cli->hint[0] = '\0';
+        failed = standby_cluster_ask(cli, "cluster_follow", standby_cluster_name_source(&cli->options), &result, err);
+    }
     if (failed)
         return failed;
-    if (result_true(result, "created"))
+    if (result_true(result, "created")) {
         say(SAY_NOTICE, "the standby cluster was created");
+        node_claim_all(&cli->settings);
+    }
     if (result_has(result, "confirm")) {
         say(SAY_NOTICE, "nothing was changed");
         say_advice(

@@ -20,6 +20,7 @@
 #include "cli/say.h"
 #include "cli/setup/host_address.h"
 #include "cli/setup/init_host.h"
+#include "cli/setup/init_source.h"
 #include "cli/setup/invitation.h"
 #include "pg/actions/prepare.h"
 #include "pg/files/fence_module.h"
@@ -38,6 +39,7 @@ struct init {
     struct host_server server;    /* a witness has only the owner */
     struct prepare_facts facts;   /* of the server, if it runs */
     struct invitation invitation; /* the founder has only user and dbname */
+    struct init_source source;    /* has a tag on the first host of a standby cluster */
     char address[ADDRESS_SIZE];   /* of this host, as the other hosts see it */
     char node_name[NAME_SIZE];
     int32_t node_id;
@@ -170,7 +172,7 @@ static int init_choose_server_port(struct init *init, struct err *err)
         return 0;
     if (has_port && init->port == server->port)
         return neighbours_check_port(cli->cluster, init->port, err);
-    if (!cli->options.join)
+    if (!servers_get_clone(cli))
         return err_set(err, ERR_USAGE, "PostgreSQL has port %d, which --port does not change", server->port);
     if (cli->options.port)
         return neighbours_check_free_port(cli->cluster, init->port, err);
@@ -196,6 +198,9 @@ static int init_take_invitation(struct init *init, struct err *err)
 {
     (void)text_copy(init->invitation.user, NAME_SIZE, PREPARE_ROLE);
     (void)text_copy(init->invitation.dbname, NAME_SIZE, PREPARE_ROLE);
+    init->source = (struct init_source){ init->cli, &init->server, init->address, .login = &init->invitation };
+    if (init->cli->options.source || init->cli->options.archive)
+        return init_source_look(&init->source, err);
     if (!init->cli->options.join)
         return 0;
     int failed = invitation_ask(&init->invitation, err);
@@ -259,7 +264,7 @@ static int init_ask_server(struct init *init, struct err *err)
 
 static int init_look_at_server(struct init *init, struct err *err)
 {
-    bool joins = init->cli->options.join;
+    bool joins = servers_get_clone(init->cli);
 
     if (init->server.runs) {
         int failed = init_ask_server(init, err);
@@ -323,15 +328,15 @@ static int init_make_password(const struct init *init, char *ret, size_t size, s
 static int init_write_secrets(const struct init *init, struct err *err)
 {
     const struct invitation *invitation = &init->invitation;
+    int failed = init_source_write(&init->source, err);
 
-    if (!init->cli->options.join)
-        return invitation_leaves_secret(init->secret_file.text, false)
-                   ? 0
-                   : init_tell_file(secret_create(init->secret_file.text, err), "the cluster's secret",
-                                    init->secret_file.text);
-    int failed = init_tell_file(
-        file_replace(init->secret_file.text, invitation->secret, strlen(invitation->secret), 0600, err),
-        invitation_ends(invitation->secret) ? "the invitation" : "the cluster's secret", init->secret_file.text);
+    if (!failed && !init->cli->options.join && !invitation_leaves_secret(init->secret_file.text, false))
+        failed =
+            init_tell_file(secret_create(init->secret_file.text, err), "the cluster's secret", init->secret_file.text);
+    if (!failed && init->cli->options.join)
+        failed = init_tell_file(
+            file_replace(init->secret_file.text, invitation->secret, strlen(invitation->secret), 0600, err),
+            invitation_ends(invitation->secret) ? "the invitation" : "the cluster's secret", init->secret_file.text);
     if (!failed && !init->cli->options.witness && invitation->passfile[0])
         failed = init_tell_file(
             file_replace(init->passfile.text, invitation->passfile, strlen(invitation->passfile), 0600, err),
@@ -349,7 +354,7 @@ static int init_change_files(const struct init *init, struct err *err)
         say(SAY_NOTICE,
             "added a rule at the top of '%s': role \"%s\" may log in with its password from the networks of this host",
             hba_file, init->invitation.user);
-    if (added < 0 || !init->cli->options.join || !server->is_debian)
+    if (added < 0 || !servers_get_clone(init->cli) || !server->is_debian)
         return added < 0 ? added : 0;
     int failed = debian_keep_from_starting(server->config_directory, err);
     if (!failed)
@@ -367,7 +372,7 @@ static void init_tell_lost(const char *name)
 static int init_change_server(const struct init *init, struct err *err)
 {
     const struct host_server *server = &init->server;
-    bool joins = init->cli->options.join;
+    bool joins = servers_get_clone(init->cli);
     char password[PASSFILE_SIZE];
 
     int failed = joins ? 0 : init_make_password(init, password, sizeof password, err);
@@ -435,6 +440,8 @@ static void init_make_config(const struct init *init, struct buf *text)
     init_put(text, "peer_listen", init->peer_port == PEER_PORT_DEFAULT ? "*" : text_of("*:%d", init->peer_port).text);
     init_put(text, "peer_advertise", address);
     init_put(text, "join", invitation->join);
+    init_put(text, "source", init->source.conninfo);
+    init_put(text, "source_tag", init->source.tag);
     init_put(text, "secret_file", init->secret_file.text);
     if (host_cluster_is_named(init->cli->cluster)) {
         init_put(text, "state_directory", host_cluster_state(init->cli->cluster).text);
@@ -478,8 +485,9 @@ static void init_say_next(const struct init *init)
     if (!say_shows_checks())
         say(SAY_NOTICE, "wrote '%s'%s", init->config_file.text,
             options->witness ? ""
-            : options->join  ? ", and prepared pg_hba.conf"
-                             : ", and prepared raftmgr's role, pg_hba.conf and the settings of PostgreSQL");
+            : servers_get_clone(init->cli)
+                ? ", and prepared pg_hba.conf"
+                : ", and prepared raftmgr's role, pg_hba.conf and the settings of PostgreSQL");
     if (options->join && !options->witness && !init->invitation.passfile[0])
         say(SAY_WARNING, "put the password of role \"%s\" into ~%s/.pgpass, as on the other hosts",
             init->invitation.user, init->server.owner.name);
@@ -495,6 +503,8 @@ static void init_say_next(const struct init *init)
     if (options->witness)
         say_advice(SAY_HINT, advice_here("rmctl witness register%s", init->invitation.replaces ? " --force" : ""),
                    "next, run");
+    else if (init->source.tag[0])
+        init_source_tell(&init->source, init->node_id);
     else if (options->join)
         say_advice(SAY_HINT, advice_here("%s", invitation_clone_command(&init->invitation, command)),
                    "next, copy the data, and then use \"rmctl standby register%s\". To copy it, run",
@@ -575,6 +585,7 @@ int run_init(struct cli *cli, struct err *err)
     say_be_brief(false);
     if (!failed)
         init_say_next(&init);
+    buf_release(&init.source.script);
     explicit_bzero(&init, sizeof init);
     return failed;
 }

@@ -17,6 +17,7 @@
 #include "base/file.h"
 #include "cli/choice.h"
 #include "cli/control.h"
+#include "cli/host/node_claim.h"
 #include "cli/say.h"
 #include "cli/setup/register.h"
 #include "cli/setup/role.h"
@@ -272,7 +273,7 @@ static int migrate_run(struct migration *migration, struct err *err)
         failed = migrate_act_as_owner(migration, err);
     if (!failed && migrate_is_registered(migration)) {
         if (!migration->cli->options.dry_run)
-            register_take_server(&migration->cli->settings); /* the first run may have ended before it did */
+            node_claim_all(&migration->cli->settings); /* the first run may have ended before it did */
         failed = migrate_await_configured(migration, err);
         if (!failed)
             say(SAY_NOTICE, "this node has moved already: raftmgr manages it");

@@ -121,16 +121,6 @@ static int register_send_request(struct cli *cli, const char *name, json_t **ret
     return 0;
 }
 
-void register_take_server(const struct settings *settings)
-{
-    struct err err = { .text = "" };
-
-    if (node_claim_start(settings, &err) < 0)
-        say(SAY_WARNING, "Debian still starts PostgreSQL at a boot: %s", err.text);
-    if (node_claim_server(settings->data_directory, &err) < 0)
-        say(SAY_WARNING, "an upgrade of PostgreSQL's package would stop the server: %s", err.text);
-}
-
 int register_primary(struct cli *cli, bool may_restart, struct err *err)
 {
     json_auto_t *result = NULL;
@@ -151,7 +141,7 @@ int register_primary(struct cli *cli, bool may_restart, struct err *err)
         say(SAY_NOTICE, "the tables of the installed \"repmgr\" extension are used");
     say(SAY_NOTICE, "primary node record (ID: %" PRId64 ") %s", result_number(result, "node_id", cli->settings.node_id),
         updated ? "updated" : "registered");
-    register_take_server(&cli->settings);
+    node_claim_all(&cli->settings);
     if (may_restart && !updated)
         first_restart(cli);
     return 0;
@@ -175,7 +165,7 @@ int run_standby_register(struct cli *cli, struct err *err)
     if (failed || !result)
         return failed;
     bool cascaded = clone_settings_hand_over(cli);
-    if (cli->options.upstream_id == 0 && !cascaded)
+    if (cli->options.upstream_id == 0 && !cascaded && json_is_object(json_object_get(result, "upstream")))
         say(cli->as_repmgr ? SAY_WARNING : SAY_INFO,
             "--upstream-node-id not supplied, assuming upstream node is primary (node ID: %" PRId64 ")",
             result_number(json_object_get(result, "upstream"), "node_id", 0));
@@ -184,7 +174,7 @@ int run_standby_register(struct cli *cli, struct err *err)
         (int)cli->settings.node_id);
     if (!result_true(result, "updated"))
         say(SAY_HINT, "the connection string of \"rmctl dsn\" now names this node too: give it to your clients");
-    register_take_server(&cli->settings);
+    node_claim_all(&cli->settings);
     return 0;
 }
 

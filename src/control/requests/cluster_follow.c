@@ -3,6 +3,7 @@
  * demotes a cluster that has a primary. The source is tried first, so a wrong one changes nothing.
  */
 #include "base/rand.h"
+#include "base/shell.h"
 #include "control/confirm.h"
 #include "control/request.h"
 #include "core/operate/promotion.h"
@@ -62,6 +63,22 @@ static bool follow_make_link(struct request *request, struct source_link *link)
     return request->open;
 }
 
+/* After a switch the other side has this cluster's role, but usually a rule only for its own network. */
+static void follow_refuse_login(struct request *request, const struct source_look *look)
+{
+    char user[NAME_SIZE];
+    char hint[2 * TEXT_SIZE];
+
+    request->control->user_of(look->conninfo, user);
+    (void)text_print(
+        hint, sizeof hint,
+        "nothing was changed. Check the password. The source also needs this rule, with the network of this "
+        "cluster's nodes. If raftmgr manages it, run there: rmctl hba add 'host all,replication %s NETWORK "
+        "scram-sha-256'",
+        shell_word(user).text);
+    request_refuse(request, ERR_DB_CONN, hint, "could not use the source: %s", look->error);
+}
+
 static void follow_judge_trial(struct request *request, const struct source_trial *trial)
 {
     const struct source_look *look = &trial->look;
@@ -78,6 +95,8 @@ static void follow_judge_trial(struct request *request, const struct source_tria
                        "the source (%s) is another PostgreSQL system: its system identifier is %" PRIu64
                        ", and not %" PRIu64,
                        look->host, look->system_identifier, trial->question.system_identifier);
+    else if (look->answer == ANSWER_REFUSES && look->conninfo[0])
+        follow_refuse_login(request, look);
     else if (look->answer != ANSWER_GIVEN)
         request_refuse(request, ERR_DB_CONN, "nothing was changed", "could not use the source: %s", look->error);
     else if (look->own_member)
