@@ -49,13 +49,17 @@ static const struct {
     { "is-off", OPTION_CONFIRM },
 };
 
+/* These options came after 0.5.0. They must not take an abbreviation, such as --archive, from an earlier one. */
+static const enum option_id later_options[] = { OPTION_SOURCE, OPTION_ARCHIVE, OPTION_REWIND, OPTION_SOURCE_END,
+                                                OPTION_NODE };
+
 /* The tables for getopt_long, made from options.def. */
 struct getopt_tables {
     struct option longs[OPTION_COUNT + ARRAY_LEN(option_aliases) + 1];
     char letters[2 * OPTION_COUNT + 2];
 };
 
-static void make_tables(struct getopt_tables *tables)
+static void make_tables(struct getopt_tables *tables, bool with_later)
 {
     size_t used = 0;
 
@@ -78,6 +82,8 @@ static void make_tables(struct getopt_tables *tables)
         tables->longs[OPTION_COUNT + i] = tables->longs[option_aliases[i].id];
         tables->longs[OPTION_COUNT + i].name = option_aliases[i].name;
     }
+    for (size_t i = 0; i < ARRAY_LEN(later_options) && !with_later; i++)
+        tables->longs[later_options[i]].name = "="; /* no word matches it, because a name ends before that sign */
 }
 
 static int option_of(int returned)
@@ -183,12 +189,12 @@ static int refuse_single_hyphens(int argc, char **argv, struct err *err)
     return 0;
 }
 
-static int read_options(struct options *options, int argc, char **argv, struct err *err)
+static int read_options(struct options *options, int argc, char **argv, bool with_later, struct err *err)
 {
     struct getopt_tables tables;
     int returned;
 
-    make_tables(&tables);
+    make_tables(&tables, with_later);
     opterr = 0;
     optind = 0; /* glibc: resets getopt */
     while ((returned = getopt_long(argc, argv, tables.letters, tables.longs, NULL)) != -1) {
@@ -391,7 +397,7 @@ bool command_option_wants_word(const char *option)
     return false;
 }
 
-int command_parse(struct cli *cli, int argc, char **argv, struct err *err)
+static int parse_words(struct cli *cli, int argc, char **argv, bool with_later, struct err *err)
 {
     memset(&cli->options, 0, sizeof cli->options);
     cli->options.timeout_s = SWITCHOVER_TIMEOUT_S;
@@ -405,12 +411,27 @@ int command_parse(struct cli *cli, int argc, char **argv, struct err *err)
     cli->cluster[0] = '\0';
     int failed = refuse_single_hyphens(argc, argv, err);
     if (!failed)
-        failed = read_options(&cli->options, argc, argv, err);
+        failed = read_options(&cli->options, argc, argv, with_later, err);
     if (!failed)
         failed = find_command(cli, argv + optind, argc - optind, err);
     if (failed || cli->options.help || cli->options.version || cli->options.version_number || cli->command->children)
         return failed;
     return refuse_foreign(cli, err);
+}
+
+/* A command line that is valid without the later options keeps that meaning. The trial has a copy of the words, because
+ * getopt_long changes their order. */
+int command_parse(struct cli *cli, int argc, char **argv, struct err *err)
+{
+    struct err ignored = { 0 };
+    char **words = calloc((size_t)argc + 1, sizeof *words);
+
+    if (!words)
+        return err_set(err, ERR_MEMORY, "out of memory");
+    memcpy(words, argv, (size_t)argc * sizeof *words);
+    const bool with_later = parse_words(cli, argc, words, false, &ignored) < 0;
+    free(words);
+    return parse_words(cli, argc, argv, with_later, err);
 }
 
 static bool find_path(const struct command *at, const struct command *wanted, char *text, size_t size, int depth)

@@ -226,6 +226,10 @@ bool request_check_upstream(struct request *request, const struct member *member
     const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
     const struct member *wanted = cluster_member(cluster, *upstream);
 
+    if (*upstream != 0 && cluster_follows(cluster)) {
+        request_refuse(request, ERR_REFUSED, NULL, "each node of a standby cluster streams from the source");
+        return false;
+    }
     if (*upstream == cluster->primary.node_id)
         *upstream = 0;
     if (*upstream == 0)
@@ -383,12 +387,25 @@ static void request_give_up(struct request *request)
         request_refuse(request, ERR_TIMEOUT, hint, "waited %" PRId64 " s for %s", waited_s, request->waits);
 }
 
+/* A daemon that has just started may still apply entries from before a promotion. */
+static bool request_finds_follower(const struct request *request)
+{
+    if (!request_is_of_member(request))
+        return false;
+    const struct manager_snapshot seen = manager_snapshot(request->control->manager);
+    return seen.node->hello && cluster_follows(seen.cluster);
+}
+
 void request_turn(struct request *request, int64_t now_us)
 {
     request->now_us = now_us;
     if (!request->before && !request->kind->only_looks && request->control->describe)
         request->before = request->control->describe(request);
-    if (request->kind->only_looks || request->kind->harmless || request_is_trusted(request))
+    if (request->kind->needs_primary && request_finds_follower(request))
+        request_refuse(request, ERR_REFUSED,
+                       "nothing was changed. \"rmctl cluster promote\" makes it an ordinary cluster",
+                       "this is a standby cluster, and this command needs a cluster with a primary");
+    else if (request->kind->only_looks || request->kind->harmless || request_is_trusted(request))
         request->kind->step(request);
     if (!request->open)
         return;

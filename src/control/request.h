@@ -25,6 +25,7 @@ struct request_kind {
     bool may_have_secrets;            /* in its arguments, which are not logged */
     bool everyone;                    /* every local user may make it */
     bool harmless;                    /* an untrusted witness takes it, like one that only looks */
+    bool needs_primary;               /* a standby cluster refuses it */
     bool keeps_safety;                /* it should leave no new problem, and no weaker outlook (settle.c) */
     const struct argument *arguments; /* ends with a row without a name; NULL: it takes none */
     size_t task_size;                 /* size of the request's own struct, with the arguments; 0: it has none */

@@ -98,7 +98,7 @@ void values_put_setting(const struct redactor *redactor, const char *name, const
     const struct setting *row = settings_find(name);
 
     buf_print(ret, "%s = '", name);
-    if (strcmp(name, "conninfo") == 0 || strcmp(name, "pgbouncer") == 0)
+    if (strcmp(name, "conninfo") == 0 || strcmp(name, "pgbouncer") == 0 || strcmp(name, "source") == 0)
         values_put_conninfo(value, ret);
     else if (!row || strcmp(name, "virtual_address") == 0)
         redact_text(redactor, value, ret);

@@ -83,6 +83,7 @@ static void archive_repair_step(struct request *request)
 
 const struct request_kind requests_archive_repair[] = {
     { .name = "archive_repair",
+      .needs_primary = true,
       .timeout_ms = REQUEST_QUICK_MS,
       .arguments = archive_repair_arguments,
       .task_size = sizeof(struct archive_repair),

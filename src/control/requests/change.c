@@ -360,7 +360,17 @@ static void restore_step(struct request *request)
 #define CHANGE_REQUEST .timeout_ms = REQUEST_QUICK_MS, .task_size = sizeof(struct change_request)
 
 const struct request_kind requests_change[] = {
-    { .name = "upgrade", .keeps_safety = true, CHANGE_REQUEST, .arguments = upgrade_arguments, .step = upgrade_step },
-    { .name = "restore", .keeps_safety = true, CHANGE_REQUEST, .arguments = restore_arguments, .step = restore_step },
+    { .name = "upgrade",
+      .needs_primary = true,
+      .keeps_safety = true,
+      CHANGE_REQUEST,
+      .arguments = upgrade_arguments,
+      .step = upgrade_step },
+    { .name = "restore",
+      .needs_primary = true,
+      .keeps_safety = true,
+      CHANGE_REQUEST,
+      .arguments = restore_arguments,
+      .step = restore_step },
     { .name = NULL },
 };

@@ -39,6 +39,7 @@ static void cluster_cleanup_step(struct request *request)
 
 const struct request_kind requests_cluster_cleanup[] = {
     { .name = "cluster_cleanup",
+      .needs_primary = true,
       .timeout_ms = REQUEST_QUICK_MS,
       .arguments = cluster_cleanup_arguments,
       .task_size = sizeof(struct cluster_cleanup),

@@ -66,6 +66,7 @@ static void confirm_backup_step(struct request *request)
 
 const struct request_kind requests_confirm_backup[] = {
     { .name = "confirm_backup",
+      .needs_primary = true,
       .timeout_ms = REQUEST_QUICK_MS,
       .arguments = confirm_backup_arguments,
       .task_size = sizeof(struct confirm_backup),

@@ -435,8 +435,8 @@ static void host_off_step(struct request *request)
 
 const struct request_kind requests_failover[] = {
     { .name = "failover_status", OVERRIDE, .only_looks = true, .step = failover_status_step },
-    { .name = "accept_loss", OVERRIDE, .step = accept_loss_step },
-    { .name = "write_off", OVERRIDE, .step = write_off_step },
-    { .name = "host_off", OVERRIDE, .step = host_off_step },
+    { .name = "accept_loss", .needs_primary = true, OVERRIDE, .step = accept_loss_step },
+    { .name = "write_off", .needs_primary = true, OVERRIDE, .step = write_off_step },
+    { .name = "host_off", .needs_primary = true, OVERRIDE, .step = host_off_step },
     { .name = NULL },
 };

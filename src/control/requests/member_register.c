@@ -159,6 +159,10 @@ static void member_register_await_streaming(struct request *request)
                               advice_anywhere("rmctl node reinit %s", shell_word(control->settings->node_name).text),
                               "to rebuild it, run", "there is no data directory at '%s'",
                               control->settings->data_directory);
+    else if (cluster_follows(manager_snapshot(manager).cluster))
+        request_wait(request, "the server to follow the source; its state is \"%s\". %s",
+                     source_state_name(manager_snapshot(manager).report->source.state),
+                     problem[0] ? problem : manager_snapshot(manager).node->source.look.error);
     else
         request_wait(request, "the server to stream from the primary; it is %s%s%s", pg_state_name(pg->state),
                      problem[0] ? ", " : "", problem);
@@ -245,7 +249,8 @@ static void member_register_vote(struct request *request)
             request_tell(request, "WARNING", "%s", OUTLOOK_PAIR_TEXT);
         request_answer(request, json_pack("{s:i, s:s, s:o, s:b}", "node_id", (int)self->node_id, "node_name",
                                           self->name, witness ? "primary" : "upstream",
-                                          request_node_json(request, upstream), "updated", task->updated));
+                                          cluster_follows(cluster) ? json_null() : request_node_json(request, upstream),
+                                          "updated", task->updated));
         return;
     }
     struct command command = { .kind = COMMAND_REGISTER, .registration = { self->node_id } };

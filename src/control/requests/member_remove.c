@@ -57,8 +57,14 @@ static void member_remove_tell_ways_back(struct request *request)
 static void member_remove_answer(struct request *request)
 {
     const struct member_remove *task = request->task;
+    const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
 
     member_remove_tell_ways_back(request);
+    if (cluster_follows(cluster) && cluster->following.link.conninfo[0] && !task->witness)
+        request_tell(request, "WARNING",
+                     "the node's slot keeps WAL at the source. When its server has stopped, run this on "
+                     "each server there: SELECT pg_drop_replication_slot('%s');",
+                     source_slot(cluster->following.link.tag, task->node_id).text);
     request_answer(request, json_pack("{s:i, s:s, s:s, s:b}", "node_id", (int)task->node_id, "node_name", task->name,
                                       "kind", task->witness ? "witness" : "data", "removed", !task->dry_run));
 }
@@ -176,7 +182,7 @@ static void member_remove_advise(struct request *request, const struct member *m
                          silent);
     else if (!member->being_removed)
         text[0] = '\0';
-    else if (primary && (!report || report->pg_state != PG_PRIMARY))
+    else if (primary && !cluster_follows(cluster) && (!report || report->pg_state != PG_PRIMARY))
         (void)text_print(text, TEXT_SIZE,
                          "the removal continues when the primary \"%s\" runs, or another node has its place: %s",
                          primary->name, cluster->pause == PAUSE_ON ? "run \"rmctl unpause\"" : "see \"rmctl status\"");

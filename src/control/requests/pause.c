@@ -119,6 +119,7 @@ static void detach_step(struct request *request)
 const struct request_kind requests_pause[] = {
     { .name = "detach", .timeout_ms = REQUEST_QUICK_MS / 2, .step = detach_step },
     { .name = "pause",
+      .needs_primary = true,
       .timeout_ms = REQUEST_QUICK_MS,
       .arguments = pause_arguments,
       .task_size = sizeof(struct pause),

@@ -218,6 +218,7 @@ static void primary_register_step(struct request *request)
 
 const struct request_kind requests_primary_register[] = {
     { .name = "primary_register",
+      .needs_primary = true,
       .timeout_ms = REQUEST_LONG_MS,
       .arguments = primary_register_arguments,
       .task_size = sizeof(struct primary_register),

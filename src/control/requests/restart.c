@@ -38,7 +38,9 @@ static void restart_answer(struct request *request, bool primary)
 
     (void)json_object_set_new(result, "failover", json_boolean(restart->failover));
     (void)json_object_set_new(result, "crashed", json_boolean(restart->crashed));
-    (void)json_object_set_new(result, "primary", request_node_json(request, cluster->primary.node_id));
+    (void)json_object_set_new(result, "primary",
+                              cluster_follows(cluster) ? json_null()
+                                                       : request_node_json(request, cluster->primary.node_id));
     if (restart->down_us != 0)
         (void)json_object_set_new(result, "outage_ms", json_integer((request->now_us - restart->down_us) / 1000));
     request_answer(request, result);
@@ -138,6 +140,9 @@ static bool restart_serves(const struct request *request, const struct report *r
     const struct node_view *own = manager_snapshot(request->control->manager).node;
     bool serves = primary ? report->lease_valid : report_receives(report) && report->following;
 
+    /* A node of a standby cluster serves reads even if its source is lost. */
+    if (cluster_follows(manager_snapshot(request->control->manager).cluster))
+        serves = report->source.state != FOLLOW_STARTING;
     /* Under synchronous durability, a primary that was started in place is closed to clients at first. */
     if (primary && restart_is_local(request))
         serves = serves && !own->in_place && !own->pg.conf.agent_only;

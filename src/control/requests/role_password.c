@@ -52,7 +52,7 @@ static bool role_nodes_are_here(struct request *request)
     const struct cluster *cluster = role_cluster(request);
 
     for (const struct member *member = cluster->members; member < cluster->members + cluster->member_count; member++) {
-        bool primary = member->node_id == cluster->primary.node_id;
+        bool primary = member->node_id == cluster->primary.node_id && !cluster_follows(cluster);
         if (!role_takes_part(member) || request_report(request, member->node_id) || (task->force && !primary))
             continue;
         request_refuse(request, ERR_REFUSED,
@@ -91,6 +91,10 @@ static void role_begin(struct request *request)
     struct command_password *offer = &task->command.password;
     const char *end = task->password + strlen(task->password);
 
+    if (cluster_follows(role_cluster(request)) && (!task->password[0] || task->valid_until[0] || task->superuser[0]))
+        request_refuse(request, ERR_REFUSED,
+                       "alter the role at the source first. Then give this command only a file with that password",
+                       "a standby cluster cannot alter its role, only its password files");
     for (const char *at = task->password; at < end && request->open;)
         if (utf8_is_control(utf8_next(&at, end)))
             request_refuse(request, ERR_USAGE, NOTHING, "the password must be one line without control characters");
@@ -131,7 +135,7 @@ static void role_spread(struct request *request)
 {
     struct role_password *task = request->task;
     const struct cluster *cluster = role_cluster(request);
-    bool ready = !cluster_fenced(cluster) && cluster->primary.phase == PRIMARY_ACTIVE;
+    bool ready = cluster_follows(cluster) || (!cluster_fenced(cluster) && cluster->primary.phase == PRIMARY_ACTIVE);
 
     request_wait(request, "a primary");
     if (!request_try(request, &task->command) || !role_nodes_are_here(request))
@@ -189,6 +193,9 @@ static void role_answer(struct request *request, uint32_t behind)
                      "password files follow by themselves",
                      member->name);
     }
+    if (cluster_follows(cluster) && behind != 0)
+        request_tell(request, "WARNING",
+                     "if the source does not have this password, it refuses the nodes: see \"rmctl status\"");
     request_answer(request,
                    json_pack("{s:s, s:b, s:o, s:o}", "user", task->user, "changed", true, "behind", names,
                              "replication_user", task->other_user[0] ? json_string(task->other_user) : json_null()));
@@ -206,13 +213,13 @@ static void role_watch(struct request *request)
         request_refuse(request, ERR_REFUSED, NULL, "another operator has changed the password meanwhile");
         return;
     }
-    if (!primary || cluster->password.done_under.no == 0 || cluster_fenced(cluster))
+    if (!primary || cluster->password.done_under.no == 0 || (cluster_fenced(cluster) && !cluster_follows(cluster)))
         return;
     if (task->done_at_us == 0)
         task->done_at_us = request->now_us;
     request_wait(request, "each node to log in at node \"%s\" with the new password", primary->name);
-    if (behind == 0 ||
-        (!(behind >> (primary - cluster->members) & 1) && request->now_us - task->done_at_us >= REPLAY_US))
+    const bool may_end = cluster_follows(cluster) || !(behind >> (primary - cluster->members) & 1);
+    if (behind == 0 || (may_end && request->now_us - task->done_at_us >= REPLAY_US))
         role_answer(request, behind);
 }
 

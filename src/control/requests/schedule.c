@@ -127,6 +127,7 @@ static void unschedule_step(struct request *request)
 
 const struct request_kind requests_schedule[] = {
     { .name = "schedule",
+      .needs_primary = true,
       .timeout_ms = REQUEST_QUICK_MS,
       .arguments = scheduling_arguments,
       .task_size = sizeof(struct scheduling),

@@ -122,6 +122,12 @@ static void promote_by_majority(struct request *request, const struct status_fac
         request_refuse(request, ERR_REFUSED, "look at \"rmctl status\"", "this node is not a member of the cluster");
         return;
     }
+    if (cluster_follows(cluster)) {
+        request_refuse_advice(
+            request, ERR_REFUSED, advice_anywhere("rmctl cluster promote --node %s", shell_word(self->name).text),
+            "to make it writable, run", "this is a standby cluster, and a majority of its members answers");
+        return;
+    }
     const struct advice switchover = advice_anywhere("rmctl switchover --to=%s", shell_word(self->name).text);
     if (!task->joined && cluster->primary.phase == PRIMARY_ACTIVE)
         task->replaces = cluster->primary.token;
@@ -252,7 +258,8 @@ static void promote_tell_missing(struct request *request, const struct status_fa
 
     request_tell(request, "WARNING", "missing: node \"%s\" (ID: %d)%s: no heartbeat from its raftmgrd %s%s",
                  member->name, member->node_id,
-                 member->node_id == cluster->primary.node_id ? ", the last known primary" : "",
+                 member->node_id == cluster->primary.node_id && !cluster_follows(cluster) ? ", the last known primary"
+                                                                                          : "",
                  report ? "for " : "since the local raftmgrd started", report ? status_duration(age_us).text : "");
 }
 
@@ -274,6 +281,21 @@ static void promote_tell_risks(struct request *request, const struct survivor *s
         request_tell(request, "WARNING",
                      "start_alone is yes: if the host of the old primary boots and cannot reach this node, it accepts "
                      "writes by itself, and these are lost. Make sure that it stays off, also when its power returns");
+}
+
+static void promote_tell_source(struct request *request, const struct source_link *link)
+{
+    if (request->control->pg_status->receiver_streaming)
+        request_tell(request, "WARNING", "the source still runs, and sends WAL to this node");
+    request_tell(request, "WARNING",
+                 "this is a standby cluster, which cannot stop its source. Make sure that no client "
+                 "writes there, or there are two primaries. Commits that have not arrived here are lost");
+    if (link->archive[0])
+        request_tell(
+            request, "WARNING",
+            "this command does not replay the rest of the archive: repeat it until the position below stays the same");
+    else
+        request_tell(request, "INFO", "afterwards, drop the slots " SOURCE_SLOT_START "%s_* at the source", link->tag);
 }
 
 static void promote_tell(struct request *request, const struct status_facts *facts, const struct survivor *survivor)
@@ -303,6 +325,8 @@ static void promote_tell(struct request *request, const struct status_facts *fac
         "if you have promoted a missing node before, run \"rmctl node forget\" there before its raftmgrd starts. "
         "Otherwise it may replace this node, and what this node has written is lost");
     promote_tell_risks(request, survivor);
+    if (cluster_follows(cluster))
+        promote_tell_source(request, &cluster->following.link);
     if (survivor->wal.timeline.no == 0)
         request_tell(request, "WARNING",
                      "where the data of this node ends is not known, because its PostgreSQL accepts no login: later "
@@ -331,8 +355,9 @@ static uint64_t promote_digest(const struct status_facts *facts, const struct pg
     sum = confirm_add(confirm_add(confirm_add(sum, cluster->cluster_id), cluster->epoch), survivor->wal.timeline.no);
     if (survivor->undoes_restore)
         sum = confirm_add(sum, cluster->generation.no);
-    /* A primary of a paused cluster still writes: it loses nothing, and its end moves on. */
-    return confirm_add(sum, pg->state == PG_PRIMARY ? 0 : survivor->wal.end.at);
+    /* A primary of a paused cluster still writes: it loses nothing, and its end moves on. So does the end of a node
+     * that streams from a source. */
+    return confirm_add(sum, pg->state == PG_PRIMARY || pg->receiver_streaming ? 0 : survivor->wal.end.at);
 }
 
 static void promote_alone(struct request *request, const struct status_facts *facts)

@@ -453,6 +453,7 @@ static void switchover_step(struct request *request)
 
 const struct request_kind requests_switchover[] = {
     { .name = "switchover",
+      .needs_primary = true,
       .keeps_safety = true,
       .timeout_ms = REQUEST_LONG_MS,
       .arguments = switchover_arguments,

@@ -49,7 +49,8 @@ enum apply_result rules_password(struct cluster *cluster, const struct command *
         return APPLY_OK;
     }
     state->current = state->offered;
-    state->done_under = (struct token){ 0 };
+    /* In a standby cluster, the operator has altered the role at the source. */
+    state->done_under = cluster_follows(cluster) ? cluster->token : (struct token){ 0 };
     rules_record(cluster, command, cluster_member_by_raft(cluster, command->raft_id)->node_id, RECORD_PASSWORD,
                  "%s gets a new password", state->current.replication ? "the replication user" : "raftmgr's role");
     return APPLY_OK;

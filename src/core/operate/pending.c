@@ -46,24 +46,33 @@ static const char *pending_of_standby(const struct cluster *cluster, const struc
     return sync_set_catches_up(cluster, row, primary, confirms) ? "to catch up" : NULL;
 }
 
+static bool pending_follows(const struct cluster *cluster)
+{
+    return cluster_follows(cluster) && cluster_is_at_rest(cluster);
+}
+
 /* primary: NULL unless one runs, and has no trouble. */
 static const char *pending_of_member(const struct cluster *cluster, const struct assessed *row,
                                      const struct report *primary)
 {
     const struct report *report = row->report;
+    const bool follows = pending_follows(cluster);
     struct shared_parameter rule;
 
     if (report->applied < cluster->version)
         return "to take the change";
-    if (primary && row->member->registered && report->underway.voter_count != 0 &&
+    if ((primary || follows) && row->member->registered && report->underway.voter_count != 0 &&
         report->underway.voter_count != cluster_voters(cluster))
         return "to see a vote move";
-    if (row->member->kind != NODE_DATA || !primary)
+    if (row->member->kind != NODE_DATA || !(primary || follows))
         return NULL;
     if (pending_parameters(cluster, report))
         return "to load the parameters";
     if (shared_next_rule(cluster->shared.text, &rule) && pending_rules(cluster, report))
         return "to load the rules";
+    if (follows)
+        return report->source.state == FOLLOW_STARTING && pending_may_stream(cluster, row) ? "to follow the source"
+                                                                                           : NULL;
     if (report == primary)
         return report->lease_valid || cluster->pause != PAUSE_OFF ? NULL : "to get its lease";
     return pending_of_standby(cluster, row, primary);
@@ -98,6 +107,8 @@ static const char *pending_of_cluster(const struct cluster *cluster, const struc
 
     if (cluster->operation.kind == OPERATION_FAILOVER)
         return pending_failover_goes_on(cluster, plan) ? "the failover to end" : NULL;
+    if (pending_follows(cluster) && pending_votes(cluster, &plan->members))
+        return "a vote to move";
     if (!primary || !newest)
         return NULL;
     for (const struct assessed *row = plan->members.members; row < plan->members.members + plan->members.count; row++)

@@ -102,6 +102,9 @@ enum rolling_step rolling_decide(struct rolling *rolling, const struct rolling_v
     const struct rolling_node *primary = rolling_find(view, view->primary);
     bool survives = !rolling->survives || view->survivable;
 
+    if (view->follows && rolling->primary == 0)
+        return rolling->restarted == 0 || rolling_find(view, rolling->restarted)->answering ? ROLLING_RESTART
+                                                                                            : ROLLING_WAIT_FORMER;
     if (primary->node_id == 0)
         return ROLLING_WAIT_PRIMARY;
     if (view->primary != rolling->primary)

@@ -30,6 +30,7 @@ struct rolling_node {
 
 struct rolling_view {
     int32_t primary; /* 0: none */
+    bool follows;    /* it is a standby cluster, which needs none */
     bool survivable; /* one more failure is */
     uint32_t count;
     struct rolling_node nodes[MEMBERS_MAX];

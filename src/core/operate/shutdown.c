@@ -25,7 +25,8 @@ static bool shutdown_needs_vote(const struct sight *sight)
 {
     const struct member *primary = cluster_member(sight->applied, sight->applied->primary.node_id);
 
-    return !shutdown_is_primary(sight) && sight_recent(sight, primary) && !sight_shows_majority(sight, false);
+    return !cluster_follows(sight->applied) && !shutdown_is_primary(sight) && sight_recent(sight, primary) &&
+           !sight_shows_majority(sight, false);
 }
 
 /*

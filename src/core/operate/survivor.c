@@ -207,7 +207,7 @@ enum survivor_obstacle survivor_find(const struct sight *sight, const struct clu
         return SURVIVOR_NO_DATA;
     if (pg->needs_wal)
         return SURVIVOR_UNFINISHED;
-    if (pg->receiver_streaming || sight->node->acting == ACT_RECEIVE)
+    if ((pg->receiver_streaming && !cluster_follows(cluster)) || sight->node->acting == ACT_RECEIVE)
         return survivor_find_sender(sight, ret);
     ret->undoes_restore = generation_gave_up(cluster, ret->self, sight->node->directory, &pg->history, ret->wal);
     return pg->stored.reading && pg->state == PG_STOPPED ? SURVIVOR_READING

@@ -47,7 +47,8 @@ static void put_number(struct text *text, int64_t number)
 /* The second node of this event: the upstream node or the former primary; 0: none. */
 static int32_t other_node(const struct cluster *cluster, const struct record *record)
 {
-    return record->kind == RECORD_STANDBY_REGISTER ? cluster->primary.node_id : record->former_primary;
+    return record->kind == RECORD_STANDBY_REGISTER && !cluster_follows(cluster) ? cluster->primary.node_id
+                                                                                : record->former_primary;
 }
 
 /* Writes the value of a placeholder. False: there is no placeholder with this character. */

@@ -34,8 +34,10 @@ static struct role_logins *password_logins(struct password_keeper *keeper)
         keeper->logins =
             role_logins_new(keeper->loop, keeper->settings, &keeper->store.passwords, password_wake, keeper);
     const struct cluster *cluster = password_cluster(keeper);
-    role_logins_change_wildcards(keeper->logins,
-                                 cluster->cluster_id != 0 && compatibility_means(cluster, MEANING_WILDCARD_CHANGES));
+    /* A standby cluster logs in at its source by such a line. */
+    role_logins_change_wildcards(
+        keeper->logins, cluster->cluster_id != 0 &&
+                            (cluster_follows(cluster) || compatibility_means(cluster, MEANING_WILDCARD_CHANGES)));
     return keeper->logins;
 }
 
