@@ -89,9 +89,13 @@ int clone_call_find_origin(struct clone_call *call, struct err *err)
     struct clone_origin origin = { 0 };
     struct problems warnings = { 0 };
 
-    if (settings->source[0] &&
-        (clone_call_is_founder(call) || clone_follower_names_source(options->source_conninfo, settings->source)))
-        call->foreign = true;
+    call->foreign = call->foreign || clone_follower_names_source(options->source_conninfo, settings->source);
+    /* The host may be the source under another name, where an ordinary clone could take the slot of a member. */
+    if (!call->foreign && settings->source[0] && clone_call_is_founder(call))
+        return err_set(
+            err, ERR_USAGE,
+            "the setting source does not name this host: use --source for a source, or set join in '%s' for a member",
+            call->cli->config_path);
     if (!call->foreign)
         return 0;
     if (!source_tag_is_valid(settings->source_tag))

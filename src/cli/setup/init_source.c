@@ -185,7 +185,8 @@ void init_source_tell(const struct init_source *source, int32_t node_id)
         return;
     }
     say(SAY_HINT,
-        "on all servers of the source, pg_hba.conf needs such a rule for each data node of this cluster:\n    %s",
+        "on all servers of the source, pg_hba.conf needs such a rule for each data node of this cluster. "
+        "A host name works there only with reverse DNS; otherwise write the nodes' network:\n    %s",
         init_source_rule(source).text);
     say(SAY_HINT,
         "Patroni drops slots that it does not know. If it manages the source, declare one for each data node's "

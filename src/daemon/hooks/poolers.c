@@ -201,6 +201,8 @@ bool poolers_turn(struct poolers *poolers, uint64_t pause_for, int64_t now_us)
         poolers_tell_problem(poolers);
         return true;
     }
+    if (cluster_demotes(manager_snapshot(manager).cluster)) /* no primary would follow to end the pause */
+        pause_for = 0;
     pooler_find_role(manager_snapshot(manager).cluster, manager_snapshot(manager).node->node_id, pause_for,
                      poolers_can_serve(manager, now_us), poolers->settings->pgbouncer_config, &poolers->role);
     for (uint32_t i = 0; i < poolers->count; i++) {
