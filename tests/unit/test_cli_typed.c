@@ -26,6 +26,10 @@ static void options(void)
     RMCTL(NULL, "status", "--watch", "5");
     SAYS("'5' is left over");
     SAYS("--watch=5");
+    RMCTL(NULL, "node", "check", "--archive", "--help"); /* short for --archive-ready, and so without a value */
+    CU_ASSERT_EQUAL(run.status, 0);
+    RMCTL(NULL, "node", "check", "--arch", "--help");
+    CU_ASSERT_EQUAL(run.status, 0);
     RMCTL(NULL, "status", "--config=x");
     SAYS("option '--config' is not clear: it begins --config-file, --config-files, --config-archive-dir\n");
     CU_ASSERT_EQUAL(run.status, 1);
