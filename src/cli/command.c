@@ -429,7 +429,10 @@ int command_parse(struct cli *cli, int argc, char **argv, struct err *err)
     if (!words)
         return err_set(err, ERR_MEMORY, "out of memory");
     memcpy(words, argv, (size_t)argc * sizeof *words);
-    const bool with_later = parse_words(cli, argc, words, false, &ignored) < 0;
+    bool with_later = parse_words(cli, argc, words, false, &ignored) < 0;
+    /* "standby clone" would ignore --archive as --archive-ready, and take the restore_command for a host. */
+    for (int i = 1; i < argc && cli->ignored[OPTION_CHECK_ARCHIVE]; i++)
+        with_later = with_later || strstr(argv[i], "%f");
     free(words);
     return parse_words(cli, argc, argv, with_later, err);
 }

@@ -146,7 +146,7 @@ def source_demotion_clients(stage, _note):
     """A demotion gives the virtual address up, tells the hook, and leaves no pooler paused. A promotion undoes that."""
     source = raftmgr_source(stage, 1, 0)
     old = source.nodes[0]
-    old.configure(virtual_address=VIRTUAL, on_role_change_command=f"echo $RAFTMGR_ROLE >{old.host.path('log', 'role')}")
+    old.configure(virtual_address=VIRTUAL, on_role_change=f"echo $RAFTMGR_ROLE >{old.host.path('log', 'role')}")
     pooler = Pooler(source)
     start_holder(old)
     wait_for("the address", lambda: addresses_of(old), FOLLOW_S)
