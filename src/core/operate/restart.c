@@ -7,7 +7,7 @@ enum restart_obstacle restart_find_obstacle(const struct cluster *cluster, const
         return RESTART_IS_SILENT;
     if (report->pg_state != PG_PRIMARY && report->pg_state != PG_STANDBY)
         return RESTART_IS_DOWN;
-    if (cluster->operation.kind != OPERATION_NONE)
+    if (!cluster_is_at_rest(cluster))
         return RESTART_IN_OPERATION;
     return report->trouble != TROUBLE_NONE && report->trouble != TROUBLE_UNHEARD ? RESTART_HAS_TROUBLE
                                                                                  : RESTART_MAY_BEGIN;

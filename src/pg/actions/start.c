@@ -25,6 +25,7 @@
 #include "pg/connections/programs.h"
 #include "pg/files/data_directory.h"
 #include "pg/files/data_place.h"
+#include "pg/files/foreign_copy.h"
 #include "pg/files/foreign_timeline.h"
 #include "pg/files/last_start.h"
 #include "pg/files/limit_file.h"
@@ -150,6 +151,8 @@ int start_write_settings(struct action *action, struct err *err)
     config_check_note_start(action->probe, "");
     foreign_timeline_forget(action->config);
     int failed = action->what.keeps_wal ? limit_file_keep_all(action->config->data_directory, true, err) : 0;
+    if (failed >= 0 && (action->what.drops_histories || action->what.conf.upstream < 0)) /* in a standby cluster */
+        failed = foreign_copy_clean_restored(action->config, err);
     if (failed >= 0)
         failed = start_file_write(action->config, false, err);
     if (!failed)

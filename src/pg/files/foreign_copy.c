@@ -83,18 +83,21 @@ static void foreign_visit(void *context, const char *file, const char *name, con
 {
     struct cleaning *cleaning = context;
 
-    if (!cleaning->failed && foreign_is_setting(cleaning->config, name, value))
+    if (!cleaning->failed && strcmp(path_name(file), SHARED_FILE) != 0 &&
+        foreign_is_setting(cleaning->config, name, value))
         cleaning->failed = foreign_clean_file(cleaning, file);
 }
 
-static int foreign_clean_settings(const struct pg_config *config, const char *directory, struct err *err)
+static int foreign_clean_settings(const struct pg_config *config, const char *directory, bool with_shared,
+                                  struct err *err)
 {
     struct cleaning cleaning = { .config = config, .err = err };
 
     if (!realpath(directory, cleaning.directory))
         return err_set(err, ERR_SYSTEM, "could not look at directory '%s'", directory);
     /* The copy may still include this file by its path at the source. */
-    cleaning.failed = foreign_clean_file(&cleaning, path_in(config->data_directory, SHARED_FILE).text);
+    if (with_shared)
+        cleaning.failed = foreign_clean_file(&cleaning, path_in(config->data_directory, SHARED_FILE).text);
     named_paths_each_setting(config, foreign_visit, &cleaning);
     return cleaning.failed;
 }
@@ -117,10 +120,18 @@ int foreign_copy_clean(const struct pg_config *config, bool keeps_shared, struct
         if (folder.type == DT_REG && foreign_is_file(folder.name, keeps_shared))
             failed = file_remove(folder.path.text, err);
     failed = folder_end(&folder, failed, err);
-    return failed ? failed : foreign_clean_settings(config, config->data_directory, err);
+    return failed ? failed : foreign_clean_settings(config, config->data_directory, true, err);
+}
+
+/* A file of shared parameters is this cluster's here, because raftmgr has not run on the source. */
+int foreign_copy_clean_restored(const struct pg_config *config, struct err *err)
+{
+    return file_exists(settings_file_path(config).text)
+               ? 0
+               : foreign_clean_settings(config, config->data_directory, false, err);
 }
 
 int foreign_copy_clean_config(const struct pg_config *config, struct err *err)
 {
-    return foreign_clean_settings(config, path_parent(settings_file_main_path(config).text).text, err);
+    return foreign_clean_settings(config, path_parent(settings_file_main_path(config).text).text, false, err);
 }

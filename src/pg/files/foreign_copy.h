@@ -16,4 +16,7 @@ int foreign_copy_clean(const struct pg_config *config, bool keeps_shared, struct
 /* Disables the source's settings in the files beside postgresql.conf, after they were copied separately. */
 int foreign_copy_clean_config(const struct pg_config *config, struct err *err);
 
+/* Before a start: disables the source's settings in a backup that was restored without `rmctl standby clone`. */
+int foreign_copy_clean_restored(const struct pg_config *config, struct err *err);
+
 #endif

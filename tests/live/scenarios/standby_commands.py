@@ -4,7 +4,7 @@ import os
 import tarfile
 
 from checks import expect, hold
-from regions import (FOLLOW_S, OWN, ask, check_follows, clone, confirmed, demote, insert, plain_source, raftmgr_source,
+from regions import (FOLLOW_S, OWN, ask, check_follows, clone, demote, insert, plain_source, raftmgr_source,
                      refusal, rows, second_region, standby_cluster, switch, wait_rows)
 from scenarios.poolers import Pooler
 from scenarios.routes import VIRTUAL
@@ -35,7 +35,6 @@ def check_clean(node):
         hold(f"{name} is not the source's", "source" not in setting(name))
     hold("it has its own pg_hba.conf", setting("hba_file") == f"{node.data}/pg_hba.conf")
     hold("other settings stay", setting("work_mem") == "7168")
-    hold("Patroni's state is gone", not os.path.exists(f"{node.data}/patroni.dynamic.json"))
 
 
 def checked_clone(node):
@@ -44,7 +43,17 @@ def checked_clone(node):
     expect(refusal(node, "standby", "clone", "--source", node.settings["source"] + " password=wrong"), "password")
     hold("there is no data yet", not os.path.exists(f"{node.data}/PG_VERSION"))
     expect(clone(node).stderr, "max_slot_wal_keep_size")
+    hold("Patroni's state is gone", not os.path.exists(f"{node.data}/patroni.dynamic.json"))
     check_clean(node)
+
+
+def copy_data(node, origin):
+    """The second node is copied without rmctl, so raftmgrd has to clean it."""
+    if node.number == 1:
+        checked_clone(node)
+    else:
+        node.host.run([os.path.join(node.cluster.pg, "pg_basebackup"), "-c", "fast", "-D", node.data, "-d",
+                       f"{origin.conninfo} password={node.cluster.password}"], timeout_s=FOLLOW_S)
 
 
 def change_settings(region):
@@ -92,9 +101,10 @@ def source_commands(stage, _note):
     os.rename(f"{old.data}/postgresql.conf", f"{old.data}/postgresql.base.conf")
     write_file(f"{old.data}/postgresql.conf", f"include 'postgresql.base.conf'\nhba_file = '{old.data}/pg_hba.conf'\n"
                "work_mem = 7MB\nRecovery_End_Command 'false source'\n", 0o600, old.host.place.owner)
-    region = standby_cluster(source, copy_data=checked_clone)
+    region = standby_cluster(source, copy_data=lambda node: copy_data(node, old))
     first, second = region.data_nodes
     hold("the source has only the cluster's slots", slots(old) == {"follower_west_1", "follower_west_2"})
+    check_clean(second)
     change_settings(region)
     first.host.kill()
     first.host.run(["rm", "-r", first.data])
@@ -132,9 +142,10 @@ def source_last_survivor(stage, _note):
     region.register(second)
     check_follows(region, old)
     first.host.kill()
-    wait_for("the offer", lambda: ask(second, "standby", "promote"), FOLLOW_S)
-    expect(second.rmctl("standby", "promote").stderr, "cannot stop its source", "on each missing host")
-    confirmed(second, "standby", "promote")
+    wait_for("the offer", lambda: "--confirm" in refusal(second, "standby", "promote"), FOLLOW_S)
+    offer = refusal(second, "standby", "promote")
+    expect(offer, "cannot stop its source", "on each missing host")
+    second.rmctl("standby", "promote", offer.split()[-1], timeout_s=FOLLOW_S)
     insert(second, 1, "new")
     hold("it has all rows", rows(second) == {"probe": 1, "new": 1})
     wait_for("the table of nodes", lambda: second.value("SELECT string_agg(conninfo, '') FROM repmgr.nodes") == second.conninfo,
@@ -146,7 +157,7 @@ def source_demotion_clients(stage, _note):
     """A demotion gives the virtual address up, tells the hook, and leaves no pooler paused. A promotion undoes that."""
     source = raftmgr_source(stage, 1, 0)
     old = source.nodes[0]
-    old.configure(virtual_address=VIRTUAL, on_role_change=f"echo $RAFTMGR_ROLE >{old.host.path('log', 'role')}")
+    old.configure(virtual_address=VIRTUAL, on_role_change=f"echo $RAFTMGR_ROLE >{old.host.path('role')}")
     pooler = Pooler(source)
     start_holder(old)
     wait_for("the address", lambda: addresses_of(old), FOLLOW_S)
