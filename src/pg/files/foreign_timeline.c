@@ -126,3 +126,15 @@ int foreign_timeline_drop_unused(const struct pg_config *config, struct err *err
     }
     return failed;
 }
+
+int foreign_timeline_drop_undone(const struct pg_config *config, struct err *err)
+{
+    AUTO(folder) files = folder_of(path_of("%s/pg_wal", config->data_directory).text);
+    struct control control;
+    int failed = control_read_whole(config->data_directory, &control, err);
+
+    while (!failed && control.minimum_timeline.no != 0 && folder_next(&files))
+        if (wal_file_timeline(files.name).no > control.minimum_timeline.no)
+            failed = file_remove(files.path.text, err);
+    return failed;
+}

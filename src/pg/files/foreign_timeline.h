@@ -29,4 +29,10 @@ void foreign_timeline_forget(const struct pg_config *config);
  */
 int foreign_timeline_drop_unused(const struct pg_config *config, struct err *err);
 
+/*
+ * After a rewind onto a lower timeline, as at the end of a drill: removes the segments of the higher ones. Beside a
+ * later placeholder with the same number, they would look like the server's own WAL.
+ */
+int foreign_timeline_drop_undone(const struct pg_config *config, struct err *err);
+
 #endif

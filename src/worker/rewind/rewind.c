@@ -15,6 +15,7 @@
 #include "pg/files/clone_paths.h"
 #include "pg/files/data_place.h"
 #include "pg/files/foreign_copy.h"
+#include "pg/files/foreign_timeline.h"
 #include "pg/files/own_files.h"
 #include "pg/files/preserve_files.h"
 #include "pg/files/received.h"
@@ -167,7 +168,9 @@ static int rewind_drop_histories(struct rewind *rewind, struct err *err)
 
 static int rewind_cut_kept(struct rewind *rewind, struct err *err)
 {
-    return rewound_cut_marked(rewind->config->data_directory, rewind->fork_at, err);
+    int failed = rewound_cut_marked(rewind->config->data_directory, rewind->fork_at, err);
+
+    return failed || rewind->what->conf.upstream >= 0 ? failed : foreign_timeline_drop_undone(rewind->config, err);
 }
 
 static int rewind_clear_mark(struct rewind *rewind, struct err *err)
