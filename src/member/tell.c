@@ -15,7 +15,9 @@ static void tell_replay(struct manager *manager)
                   " msg=\"%s has caught up with the cluster: %s%s\"",
                   manager->node.node_id, manager->replayed, cluster->token.no, cluster->version,
                   manager->config.self.name, settled ? primary->name : "",
-                  settled ? " is the primary" : "the primary is being replaced");
+                  settled                    ? " is the primary"
+                  : cluster_follows(cluster) ? "it follows a source"
+                                             : "the primary is being replaced");
 }
 
 void manager_tell_command(struct manager *manager, const struct applied_entry *applied, bool took_part,
