@@ -99,7 +99,7 @@ bool outage_observe(struct outage *outage, const struct cluster *cluster, const 
         *outage = (struct outage){ .counted_to_us = now_us, .step = step, .step_us[OUTAGE_DETECT] = detect_us };
         return false;
     }
-    if (now_us - outage->counted_to_us > AWAY_US || cluster_follows(cluster)) {
+    if (now_us - outage->counted_to_us > AWAY_US) {
         *outage = (struct outage){ 0 };
         return false;
     }
