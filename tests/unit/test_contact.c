@@ -52,9 +52,12 @@ static bool has(const struct notes *notes, const char *words)
     return false;
 }
 
-static bool names(uint32_t index, const char *words)
+static bool names(uint32_t index, enum problem_name name)
 {
-    return has(&overview.members[index].problems, words);
+    for (const char *text = NULL; (text = notes_next(&overview.members[index].problems, text));)
+        if (notes_head(text).name == name)
+            return true;
+    return false;
 }
 
 static void lead(void)
@@ -72,7 +75,7 @@ static void an_idle_leader_tests_the_voters(void)
     CU_ASSERT(overview.survives_one_more && appended >= 9 && appended <= 12);
     pass(10, 0xB);
     CU_ASSERT(!overview.survives_one_more && strstr(overview.survives_why, "node3 does not store the Raft log"));
-    CU_ASSERT(names(2, "does not store") && !names(1, "does not store"));
+    CU_ASSERT(names(2, PROBLEM_RAFT_LOG_BEHIND) && !names(1, PROBLEM_RAFT_LOG_BEHIND));
     appended = 0;
     pass(60, 0xB);
     CU_ASSERT(!overview.survives_one_more && appended == 0);
@@ -101,7 +104,7 @@ static void a_voter_that_applies_nothing_does_not_count(void)
     pass(2, 0);
     CU_ASSERT(overview.survives_one_more);
     pass(3, 0);
-    CU_ASSERT(!overview.survives_one_more && names(2, "does not store"));
+    CU_ASSERT(!overview.survives_one_more && names(2, PROBLEM_RAFT_LOG_BEHIND));
 }
 
 static void a_broken_link_is_named(void)
@@ -110,10 +113,11 @@ static void a_broken_link_is_named(void)
     (void)world_hear(&world, A, 9 * SECOND_US);
     world.manager.lead.raft.leader_id = cluster_member(&world.manager.cluster, A)->raft_id;
     pass(5, 0);
-    CU_ASSERT(overview.writes == WRITES_NO && !names(3, "gets no reports"));
+    CU_ASSERT(overview.writes == WRITES_NO && !names(3, PROBLEM_LINK_DOWN));
     world.manager.peers[1].report.contact = (struct contact_report){ .count = 1, .rows = { { .node_id = A } } };
     pass(5, 0);
-    CU_ASSERT(overview.writes == WRITES_UNKNOWN && names(3, "gets no reports from node1"));
+    CU_ASSERT(overview.writes == WRITES_UNKNOWN && names(3, PROBLEM_LINK_DOWN) &&
+              has(&overview.members[3].problems, "node1"));
 }
 
 static void an_old_observation_promises_nothing(void)
@@ -121,7 +125,8 @@ static void an_old_observation_promises_nothing(void)
     world_make(&world);
     world_hear(&world, A, 0)->contact.held_up = true;
     pass(1, 0);
-    CU_ASSERT(overview.writes == WRITES_UNKNOWN && !overview.survives_one_more && names(0, "waits for a disk"));
+    CU_ASSERT(overview.writes == WRITES_UNKNOWN && !overview.survives_one_more &&
+              names(0, PROBLEM_DAEMON_WAITS_FOR_DISK));
 }
 
 static void a_minority_promises_nothing(void)
@@ -143,7 +148,7 @@ static void no_rebuild_for_a_fault_of_the_primary(void)
     world_hear(&world, C, 0)->receiver_streaming = false;
     world_hear(&world, A, 0)->service.hindered = HINDERED(STALL);
     pass(1, 0);
-    CU_ASSERT(names(2, "node1 is down, hangs") && !names(2, "reinit"));
+    CU_ASSERT(names(2, PROBLEM_UPSTREAM_DOWN) && !has(&overview.members[2].problems, "reinit"));
 }
 
 static void a_standby_that_hangs_does_not_count(void)
@@ -223,7 +228,7 @@ static void an_unregistered_member_has_a_command(void)
     CU_ASSERT(!has(&overview.notes, "register"));
     world.manager.cluster.members[2].registered = world.manager.cluster.members[3].registered = false;
     pass(1, 0);
-    CU_ASSERT(has(&overview.notes, "run on node3: rmctl standby register") && overview.members[2].problems.count == 0);
+    CU_ASSERT(has(&overview.notes, "on node3: rmctl standby register") && overview.members[2].problems.count == 0);
     CU_ASSERT(has(&overview.notes, "rmctl witness register"));
     /* The command would not help a node that is away, or one that is being removed. */
     (void)world_hear(&world, C, 60 * SECOND_US);

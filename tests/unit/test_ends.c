@@ -57,7 +57,7 @@ static void the_primary_names_what_holds_ids(void)
 static const struct unit_test tests[] = {
     { "short lives are warned of later", short_lives_are_warned_of_later },
     { "IDs are short when autovacuum is overdue", ids_are_short_when_autovacuum_is_overdue },
-    { "the primary names what holds IDs", the_primary_names_what_holds_ids },
+    { "wording: the primary names what holds IDs", the_primary_names_what_holds_ids },
 };
 
 const struct unit_suite suite_ends = UNIT_SUITE("ends", tests);

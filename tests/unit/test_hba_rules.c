@@ -154,7 +154,7 @@ static const struct unit_test tests[] = {
     { "rules go before or behind the host's own, which stay", rules_get_their_places },
     { "what is not one rule is refused", other_texts_are_refused },
     { "raftmgr and standbys are not locked out", raftmgr_is_not_locked_out },
-    { "rules that differ are named", differences_are_named },
+    { "wording: rules that differ are named", differences_are_named },
     { "rules that are not compared are named", rules_that_are_not_compared_are_named },
     { "spacing, replication and a standby's further rules are not", other_differences_are_not },
     { "rules for groups of the agent admit it alone", groups_of_the_agent_count },

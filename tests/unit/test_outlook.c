@@ -339,13 +339,14 @@ static void a_standby_that_has_just_connected_is_not_blamed(void)
     }
 }
 
-static bool standby_problem_has(const char *text)
+static bool standby_problem_is(enum problem_name name)
 {
     static struct overview overview;
 
     world_link(&world);
     overview_make(&world.facts, &overview);
-    return overview.members[1].problems.count == 1 && strstr(notes_next(&overview.members[1].problems, NULL), text);
+    return overview.members[1].problems.count == 1 &&
+           notes_head(notes_next(&overview.members[1].problems, NULL)).name == name;
 }
 
 static void a_standby_that_catches_up_needs_no_restart(void)
@@ -357,12 +358,12 @@ static void a_standby_that_catches_up_needs_no_restart(void)
     world_link(&world);
     primary->walsenders[0].streaming = false;
     view->detached_since_us[1] = view->unseen_since_us[1] = WORLD_NOW_US - 9000000;
-    CU_ASSERT(standby_problem_has("rmctl restart"));
+    CU_ASSERT(standby_problem_is(PROBLEM_STANDBY_UNSEEN));
     primary->walsenders[0].flushed.at += 8192;
-    CU_ASSERT(standby_problem_has("is catching up with the primary"));
-    CU_ASSERT(!standby_problem_has("rmctl restart"));
+    CU_ASSERT(standby_problem_is(PROBLEM_STANDBY_CATCHING_UP));
+    CU_ASSERT(!standby_problem_is(PROBLEM_STANDBY_UNSEEN));
     view->advanced_at_us[1] -= 6000000;
-    CU_ASSERT(standby_problem_has("rmctl restart"));
+    CU_ASSERT(standby_problem_is(PROBLEM_STANDBY_UNSEEN));
 }
 
 static const struct unit_test tests[] = {

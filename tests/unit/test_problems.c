@@ -116,12 +116,12 @@ static void a_name_conflict_is_told_for_minutes(void)
         seen.walsender_count = i < 2;
         seen.at_us = WORLD_NOW_US + i;
         node_observe_status(&manager->node, &manager->cluster, &seen, seen.at_us);
-        CU_ASSERT_EQUAL(tells_of(manager, "from 10.0.0.9 as \"node2\""), i > 0);
+        CU_ASSERT_EQUAL(tells_of(manager, "10.0.0.9"), i > 0);
     }
     manager->node.pg.at_us += 290000000;
-    CU_ASSERT_TRUE(tells_of(manager, "application_name"));
+    CU_ASSERT_TRUE(tells_of(manager, "\"node2\""));
     manager->node.pg.at_us += 20000000;
-    CU_ASSERT_FALSE(tells_of(manager, "application_name"));
+    CU_ASSERT_FALSE(tells_of(manager, "\"node2\""));
 }
 
 static void advice_may_be_empty_or_surplus(void)
@@ -139,7 +139,7 @@ static const struct unit_test tests[] = {
     { "names arrive, or are derived for an older member", names_arrive_or_are_derived },
     { "empty advice marks no command, and surplus advice is only counted", advice_may_be_empty_or_surplus },
     { "a name conflict is told for minutes", a_name_conflict_is_told_for_minutes },
-    { "a closed fence is told with its cause", a_closed_fence_is_told_with_its_cause },
+    { "wording: a closed fence is told with its cause", a_closed_fence_is_told_with_its_cause },
     { "the seventh problem is kept", the_seventh_problem_is_kept },
     { "a flood hides no decision", a_flood_hides_no_decision },
     { "an older member gets those that decide", an_older_member_gets_those_that_decide },

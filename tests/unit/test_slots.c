@@ -97,6 +97,15 @@ static bool is_ordered(const char *name, enum slot_deed deed, uint64_t to_mb)
     return order.deed == deed && order.to.at == to_mb * MB;
 }
 
+static bool has_problem(enum problem_name name)
+{
+    static struct problems problems;
+
+    problems.count = 0;
+    wal_report_problems(&cluster, &view, &problems);
+    return problems_named(&problems, name) != NULL;
+}
+
 static bool says(const char *text)
 {
     static struct problems problems;
@@ -115,7 +124,8 @@ static void a_standby_keeps_wal_for_nodes_that_are_away(void)
     (void)has("repmgr_slot_1", 710);
     (void)has(SLOT_OF_C, 710);
     CU_ASSERT(is_ordered("repmgr_slot_1", SLOT_ADVANCE, 1000) && is_ordered(SLOT_OF_C, SLOT_KEEP, 0) && !urgent);
-    CU_ASSERT(says("the slot repmgr_slot_3 holds") && says("rmctl member remove") && !says("repmgr_slot_1"));
+    CU_ASSERT(has_problem(PROBLEM_SLOT_HOLDS_WAL) && says("repmgr_slot_3") && says("rmctl member remove") &&
+              !says("repmgr_slot_1"));
     c_streams_at(900);
     CU_ASSERT(is_ordered(SLOT_OF_C, SLOT_ADVANCE, 900) && !says(""));
     view.primary = NULL;
@@ -206,7 +216,7 @@ static void a_lost_slot_holds_wal_again_when_its_node_reports(void)
     slot->lost = true;
     CU_ASSERT(is_ordered(SLOT_OF_C, SLOT_EMPTY, 0));
     *slot = (struct slot_status){ .name = SLOT_OF_C, .idle_since_us = NOW - SLOT_IDLE_US };
-    CU_ASSERT(is_ordered(SLOT_OF_C, SLOT_KEEP, 0) && says("has removed the WAL"));
+    CU_ASSERT(is_ordered(SLOT_OF_C, SLOT_KEEP, 0) && has_problem(PROBLEM_MEMBER_SLOT_LOST));
     view.reports[place_of(C)] = &primary;
     CU_ASSERT(is_ordered(SLOT_OF_C, SLOT_RENEW, 0));
 }
@@ -341,18 +351,18 @@ static void status_names_what_endangers_the_archive(void)
         (struct archive_status){ .mode = ARCHIVE_ON, .own = true, .failed = "F", .stalled_since_us = NOW - SECOND };
     CU_ASSERT_FALSE(says(""));
     archive->stalled_since_us = NOW - 20 * SECOND;
-    CU_ASSERT(says("keeps failing, at file F"));
+    CU_ASSERT(has_problem(PROBLEM_ARCHIVING_FAILS));
     archive->mark.gap_to.at = END;
     CU_ASSERT(says("new base backup"));
 
     begin_as(B);
     archive->mark.wal.at = END;
-    CU_ASSERT(says("set archive_mode"));
+    CU_ASSERT(has_problem(PROBLEM_ARCHIVE_MODE_OFF));
     archive->mode = ARCHIVE_ON;
     archive->lacks_since_us = NOW - SECOND;
     CU_ASSERT_FALSE(says(""));
     archive->lacks_since_us = NOW - 60 * SECOND;
-    CU_ASSERT(says("would leave a gap"));
+    CU_ASSERT(has_problem(PROBLEM_UNARCHIVED_WAL_MISSING));
 }
 
 static void status_names_a_slot_that_is_unused_since_the_promotion(void)
@@ -439,9 +449,9 @@ static void status_names_more_slots_than_are_copied(void)
     for (int i = 0; i < REPORTED_SLOTS_MAX; i++)
         (void)has("backup", 990);
     (void)has(SLOT_OF_C, 990);
-    CU_ASSERT_FALSE(says("more than 24 physical slots"));
+    CU_ASSERT_FALSE(has_problem(PROBLEM_TOO_MANY_SLOTS));
     (void)has("one_more", 990);
-    CU_ASSERT(says("more than 24 physical slots"));
+    CU_ASSERT(has_problem(PROBLEM_TOO_MANY_SLOTS));
 }
 
 static void a_doubt_that_grows_needs_new_spare_copies(void)

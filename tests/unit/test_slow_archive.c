@@ -101,7 +101,7 @@ static void a_start_ends_only_for_a_bypass(void)
 
     node_free_start(&turn);
     CU_ASSERT_EQUAL(plan.action.kind, ACT_NONE);
-    CU_ASSERT_PTR_NOT_NULL(strstr(plan.waiting, "Repair the archive"));
+    CU_ASSERT_EQUAL(plan.problem, PROBLEM_STANDBY_BLOCKED);
     view.slow_archive.bypassed = true;
     view.pg.restore_hangs = false;
     node_free_start(&turn);

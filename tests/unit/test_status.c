@@ -170,8 +170,7 @@ static void an_old_report_means_unreachable(void)
     CU_ASSERT_STRING_EQUAL(text(a, "state"), "unreachable");
     CU_ASSERT_STRING_EQUAL(text(a, "pg"), "unknown");
     CU_ASSERT_STRING_EQUAL(text(a, "lsn"), "0/5000148"); /* the last one known */
-    CU_ASSERT_STRING_EQUAL(json_string_value(json_array_get(at(a, "problems"), 0)),
-                           "no heartbeat from its raftmgrd for 4.2 s. Check its host, its raftmgrd and the network");
+    CU_ASSERT_STRING_EQUAL(text(of_node(at(status, "named_problems"), A), "name"), "no_heartbeat");
     CU_ASSERT_STRING_EQUAL(text(of_node(at(status, "candidates"), A), "why"), "is unreachable"); /* no failover yet */
     json_decref(status);
 }
@@ -281,7 +280,7 @@ static void names_a_standby_that_hangs(void)
     const json_t *members = at(status, "members");
     const char *problem = json_string_value(json_array_get(at(of_node(members, C), "problems"), 0));
 
-    CU_ASSERT(problem && strstr(problem, "run: rmctl restart node3"));
+    CU_ASSERT(problem && strstr(problem, ": rmctl restart node3"));
     CU_ASSERT_EQUAL(json_array_size(at(of_node(members, B), "problems")), 0);
     json_decref(status);
 }
@@ -397,8 +396,8 @@ static void tells_that_no_other_location_confirms(void)
         world_make(&world);
         world.manager.cluster.policy.synchronous_locations = other ? SYNCHRONOUS_OTHER : SYNCHRONOUS_ANY;
         json_t *status = status_json(&world.facts);
-        char *problems = json_dumps(at(status, "problems"), 0);
-        CU_ASSERT_EQUAL(strstr(problems, "standbys at other locations") != NULL, other);
+        char *problems = json_dumps(at(status, "named_problems"), 0);
+        CU_ASSERT_EQUAL(strstr(problems, "no_remote_synchronous") != NULL, other);
         free(problems);
         json_decref(status);
     }
@@ -571,7 +570,7 @@ static const struct unit_test tests[] = {
     { "a healthy cluster is described member by member", tells_of_a_healthy_cluster },
     { "a node with an old report is unreachable, and its lease has run out", an_old_report_means_unreachable },
     { "a lost primary is not shown as a standby with a lag", a_lost_primary_has_no_lag },
-    { "each problem is listed with its member", lists_problems_with_their_member },
+    { "wording: each problem is listed with its member", lists_problems_with_their_member },
     { "a standby that hangs is named, with the command that helps", names_a_standby_that_hangs },
     { "an open failover shows its missing reports, on any node", tells_what_a_failover_waits_for },
     { "a waiting failover names the commands that can end it", names_the_commands_that_can_end_it },

@@ -68,7 +68,8 @@ static void a_missing_virtual_address_is_named(void)
     for (int primary = 0; primary <= 1; primary++) {
         CU_ASSERT_EQUAL_FATAL(compare(primary), 1);
         CU_ASSERT_EQUAL(problems.list[0].kind, PROBLEM_KIND_UNLIKE);
-        CU_ASSERT_PTR_NOT_NULL(strstr(problems.list[0].text, "db2 lacks the virtual address 10.0.0.101, so"));
+        CU_ASSERT(problems.list[0].name == PROBLEM_VIRTUAL_ADDRESS_MISSING &&
+                  strstr(problems.list[0].text, " 10.0.0.101,"));
     }
 }
 
@@ -114,7 +115,7 @@ static void an_asynchronous_cluster_promises_no_commit(void)
 static const struct unit_test tests[] = {
     { "a missing virtual address is named", a_missing_virtual_address_is_named },
     { "a difference is a problem, a note, or nothing", differences_have_their_weight },
-    { "a long list of names is cut before the remedy", many_differences_keep_their_remedy },
+    { "wording: a long list of names is cut before the remedy", many_differences_keep_their_remedy },
     { "an unknown or full report lacks nothing", what_is_not_known_is_not_named },
     { "synchronous_commit matters on the primary of a synchronous cluster",
       an_asynchronous_cluster_promises_no_commit },

@@ -103,8 +103,7 @@ static void a_refusal_is_told_when_it_lasts(void)
     expect_trial(B, "no entry");
     CU_ASSERT_EQUAL_FATAL(refusals()->count, 1);
     CU_ASSERT_EQUAL(refusals()->list[0].node_id, B);
-    CU_ASSERT_STRING_EQUAL(refusals()->list[0].text,
-                           "could not stream from node2, if that became the primary: no entry");
+    CU_ASSERT(refusals()->list[0].name == PROBLEM_COULD_NOT_FOLLOW && strstr(refusals()->list[0].text, "no entry"));
     pass(10);
     expect_trial(C, "");
     CU_ASSERT_EQUAL(refusals()->count, 1);

@@ -8,6 +8,7 @@ import named_problems
 from checks import hold, wait_says
 from injectors import filter_input, prevent_start
 from patience import Patience
+from releases import FORMAT_5, TODAY, MixedCluster
 from scenarios.settings import found_without_checksums
 from shell import now_us, stays, wait_for
 from trial import scenario
@@ -20,14 +21,24 @@ def drop_streams(primary):
     primary.sql("SELECT pg_terminate_backend(pid) FROM pg_stat_replication")
 
 
-def delay_reconnection(trial):
+def delay_reconnection(primary, standby):
     """Stops the standby's startup process, which would ask for a new WAL receiver. Returns its pid."""
-    standby = trial.standbys[0]
     startup = int(standby.value("SELECT pid FROM pg_stat_activity WHERE backend_type = 'startup'"))
     standby.host.signal(startup, signal.SIGSTOP)
-    drop_streams(trial.primary)
+    drop_streams(primary)
     wait_for("the stream to end", lambda: not any(row["streaming"] for row in standby.status()["members"]), WAIT_S)
     return startup
+
+
+def check_commands_wait(primary, standby):
+    startup = delay_reconnection(primary, standby)
+    commands = [standby.host.start([standby.cluster.program("rmctl"), "-f", standby.conf, *words], "rejoin.log")
+                for words in (("node", "rejoin"), ("standby", "follow"))]
+    try:
+        stays("both commands", lambda: all(command.poll() is None for command in commands), 3)
+    finally:
+        standby.host.signal(startup, signal.SIGCONT)
+    hold("both succeed", [command.wait(WAIT_S) for command in commands] == [0, 0])
 
 
 def offers_no_rebuild(node, duration_s):
@@ -39,15 +50,8 @@ def rejoin_awaits_reconnection(trial):
     """node rejoin and standby follow wait for a healthy standby that reconnects; a restart helps one that does not"""
     standby = trial.standbys[0]
     trial.fault(now_us())
-    startup = delay_reconnection(trial)
-    commands = [standby.host.start([trial.cluster.program("rmctl"), "-f", standby.conf, *words], "rejoin.log")
-                for words in (("node", "rejoin"), ("standby", "follow"))]
-    try:
-        stays("both commands", lambda: all(command.poll() is None for command in commands), 3)
-    finally:
-        standby.host.signal(startup, signal.SIGCONT)
-    hold("both succeed", [command.wait(WAIT_S) for command in commands] == [0, 0])
-    delay_reconnection(trial)
+    check_commands_wait(trial.primary, standby)
+    delay_reconnection(trial.primary, standby)
     named_problems.follow(trial.primary, "standby_reconnecting")
 
 
@@ -168,3 +172,28 @@ def longer_timeout_is_offered(trial):
     trial.primary.host.thaw()
     named_problems.follow(trial.primary, "near_timeout")
     trial.cluster.config_set("failure_timeout", "3s")
+
+
+@scenario(long=True, durability=None, root=True, bare="the programs of earlier releases found the cluster")
+def upgrade_5_offers(stage, _note):
+    """rmctl and raftmgrd of 0.5.0 and of today, in both pairs: rejoin waits for a healthy standby, but not for lost data"""
+    cluster = stage.new_cluster(kind=MixedCluster, release=FORMAT_5)
+    cluster.found()
+    (primary, standby), witness = cluster.data_nodes, cluster.witnesses[0]
+    cluster.replace(witness, TODAY)
+    for daemon, rmctl in ((FORMAT_5, TODAY), (TODAY, FORMAT_5)):
+        cluster.replace(standby, daemon)
+        cluster.wait_settled()
+        cluster.install(standby, rmctl)
+        wait_for("a clean status", lambda: standby.rmctl("status").returncode == 0, WAIT_S)
+        check_commands_wait(primary, standby)
+        standby.host.kill()
+        os.unlink(os.path.join(standby.data, "global", "pg_control"))
+        cluster.install(standby, daemon)
+        standby.boot()
+        named_problems.wait(witness, "standby_without_data")
+        wait_says(primary, f"rmctl node reinit {standby.name}")
+        cluster.install(standby, rmctl)
+        hold("node rejoin gives up", standby.rmctl("node", "rejoin", check=False, timeout_s=20).returncode == 24)
+        cluster.install(standby, daemon)
+        named_problems.follow(witness, "standby_without_data")
