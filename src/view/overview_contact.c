@@ -132,6 +132,8 @@ void overview_add_no_stream(const struct status_facts *facts, const struct membe
     if (contact_blame_upstream(facts, member, report, list))
         return;
     (void)text_copy(cause, sizeof cause, notes_name_node(report->waiting, member->name, named));
+    if (name == PROBLEM_STANDBY_NOT_REWOUND)
+        (void)text_copy(cause, sizeof cause, "it needs a rewind, which fails at each attempt with the error above");
     /* A node that was updated has its own advice. */
     if (name == PROBLEM_STANDBY_RECONNECTING && contact_explain_receiver(facts, report, cause) &&
         report->binaries != BINARIES_INCOMPATIBLE)

@@ -69,7 +69,8 @@ def main():
     listed = {line for line in (ROOT / "tests/lint/searches.txt").read_text("utf-8").splitlines() if line and line[0] != "#"}
     found = set(find_searches(sources))
     faults = [*check_table(sources),
-              *(f"{one}: use a name or a code instead of searching a message (tests/lint/searches.txt)" for one in sorted(found - listed)),
+              *(f"{one}: use a name or a code instead of searching a message (tests/lint/searches.txt)"
+                for one in sorted(found - listed)),
               *(f"{one}: searches.txt lists it, but the search or its words have changed" for one in sorted(listed - found))]
     print("\n".join(faults) or f"problems: each command has a test, and {len(found)} searches have a reason")
     return bool(faults)

@@ -216,7 +216,8 @@ def replaced_in_every_way(stage, _note, kind=Cluster):
             replace(node, text)
             reload(node)
         watch.check(way)
-    wait_for("the notes", lambda: {"includes_missing", "synchronous_commit_ignored"} <= named_problems.names(first), PATIENCE_S, 0.3)
+    wait_for("the notes", lambda: {"includes_missing", "synchronous_commit_ignored"} <= named_problems.names(first),
+             PATIENCE_S, 0.3)
     share(cluster, "work_mem", "6MB")
     second.rmctl("propose-switchover", "--to", second.name, timeout_s=90)
     if cluster.wait_settled() is not second:
