@@ -11,8 +11,7 @@
 #define WITHOUT_WAL_US INT64_C(4000000) /* well within the 10 s after which missing WAL counts as lost */
 #define FETCH_EVERY_US INT64_C(300000000)
 #define PROGRAM_US INT64_C(20000000)
-#define RETRY_US INT64_C(20000000) /* for the server or a rewind to use a repaired command, before a clone may begin   \
-                                    */
+#define RETRY_US INT64_C(20000000) /* to try a repaired command, before a clone may begin */
 #define ABSENT_FILE "7FFFFFFF.history"
 #define STANDBY_RESTORES_MAJOR 14
 
