@@ -108,6 +108,8 @@ static void the_daemon_writes_each_key(void)
     ACCEPTED(cluster, agreed_fence(cluster));
     served.manager.outage = (struct outage){ .token = cluster->token };
     ask("{\"command\":\"why\"}\n", why_reply_note);
+    cluster->operation.kind = OPERATION_FOLLOW;
+    ask("{\"command\":\"status\"}\n", status_note);
     close_served();
     CU_ASSERT(key_count > 100);
     for (size_t i = 0; i < key_count; i++) {

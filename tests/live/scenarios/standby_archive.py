@@ -74,6 +74,9 @@ def source_archive_timelines(stage, _note):
     new.pg_ctl("-w", "promote")
     archive_rows(new, 100)
     wait_rows([node], {"row": 100})
+    wait_for("a clean status with the age of the last commit",
+             lambda: "Lag behind the source: at most" in node.rmctl("status").stdout, FOLLOW_S)
+    hold("an archive gives no lag in bytes", node.status()["source"]["lag_bytes"] is None)
     write_file(f"{archive}/00000003.history", "1\t0/1000000\tno recovery target specified\n")
     named_problems.wait(node, "source_stray_timeline")
     node.host.kill()

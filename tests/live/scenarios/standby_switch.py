@@ -116,7 +116,7 @@ def source_both_wrote(stage, _note):
         named_problems.wait(node, "source_diverged", node)
     wait_rows(old.data_nodes, {"probe": 1, "old": 100})
     hold("nothing is rewound unasked", rewinds(old) == 0)
-    confirmed(old.nodes[0], "cluster", "follow", "--rewind")
+    named_problems.follow(old.nodes[0], "source_diverged")
     check_follows(old, new.primary())
     check_follows(new, switch(new, old))
 
