@@ -109,7 +109,7 @@ UNIT_BIN := $(BUILD)/bin/unit$(if $(UNIT_SUITE),-$(UNIT_SUITE))
 SIM_BIN := $(BUILD)/bin/raftmgr-sim
 # Its operator reads the real texts of status.
 SIM_VIEW := $(filter $(addprefix $(BUILD)/obj/,view/overview.o view/overview_%.o view/status.o view/notes.o view/silences.o \
-	view/repmgr_rows.o pg/connections/conninfo.o),$(SHELL_PARTS) $(PG))
+	view/source_view.o view/repmgr_rows.o pg/connections/conninfo.o),$(SHELL_PARTS) $(PG))
 SIM_OBJECTS = $(call tests,sim) $(SIM_VIEW) $(MEMBER) $(CORE) $(BASE)
 
 # Each C file of the live tests, the demonstration and the measurements is a program of its own.
