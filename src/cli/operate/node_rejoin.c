@@ -38,7 +38,7 @@ static bool rejoin_is_done(const struct status *status, void *ctx)
     wait->primary = row->is_primary;
     wait->upstream = row->upstream;
     /* Both ends say so. */
-    wait->attached = row->streaming && row->upstream_sends;
+    wait->attached = (row->streaming && row->upstream_sends) || row->source.following;
     (void)text_copy(wait->name, sizeof wait->name, status_member_by_id(status, wait->upstream)->node_name);
     if (wait->primary || (wait->attached && (wait->wanted == 0 || wait->wanted == wait->upstream)))
         return true;
@@ -120,7 +120,8 @@ int run_standby_follow(struct cli *cli, struct err *err)
         return 0;
     }
     say(SAY_NOTICE, "STANDBY FOLLOW successful");
-    say(SAY_DETAIL, "standby attached to upstream node \"%s\" (ID: %" PRId64 ")", wait.name, wait.upstream);
+    if (wait.upstream > 0) /* the source of a standby cluster is no node */
+        say(SAY_DETAIL, "standby attached to upstream node \"%s\" (ID: %" PRId64 ")", wait.name, wait.upstream);
     return 0;
 }
 
@@ -183,6 +184,7 @@ int run_node_rejoin(struct cli *cli, struct err *err)
     if (failed)
         return failed;
     say(SAY_NOTICE, "NODE REJOIN successful");
-    say(SAY_DETAIL, "node %d is now attached to node %" PRId64, (int)cli->settings.node_id, wait.upstream);
+    if (wait.upstream > 0)
+        say(SAY_DETAIL, "node %d is now attached to node %" PRId64, (int)cli->settings.node_id, wait.upstream);
     return 0;
 }

@@ -54,6 +54,7 @@ static int restart_node(struct cli *cli, const char *node_name, struct err *err)
 static struct rolling_view restart_view(const struct status *status)
 {
     struct rolling_view view = { .primary = (int32_t)status->primary.node_id,
+                                 .follows = status->source.given,
                                  .survivable = status->survivable.one_more_failure };
 
     EACH (member, status->members) {

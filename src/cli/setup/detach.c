@@ -61,7 +61,7 @@ static int detach_check_cluster(struct cli *cli, struct status *ret_status, stru
 {
     int failed = status_ask(cli, ret_status, cli->hint, err);
 
-    if (!failed && !ret_status->paused && !detach_is_stranded(ret_status)) {
+    if (!failed && !ret_status->paused && !ret_status->source.given && !detach_is_stranded(ret_status)) {
         (void)snprintf(cli->hint, sizeof cli->hint, "run \"rmctl pause\" first");
         failed = err_set(err, ERR_REFUSED, "the cluster is not paused: another node would take the place of this one");
     }
@@ -77,7 +77,7 @@ static int detach_write_note(const struct settings *settings, const struct statu
     AUTO(buf) text = { .max = SETTINGS_BYTES_MAX };
     int failed = 0;
 
-    if (settings->node_kind != NODE_WITNESS && !status->paused)
+    if (settings->node_kind != NODE_WITNESS && !status->paused && !status->source.given)
         failed = detached_make_upstream(settings, status_member_by_id(status, status->primary.node_id)->conninfo,
                                         status_member_by_id(status, settings->node_id)->slot, &text, err);
     return failed ? failed
@@ -120,8 +120,12 @@ static int detach_prepare(struct cli *cli, struct err *err)
     }
     if (failed)
         return failed;
-    say(SAY_NOTICE, "%s, and this node can be detached",
-        status.paused ? "the cluster is paused" : "the primary's raftmgrd is gone");
+    const char *reason = status.paused ? "the cluster is paused" : "the primary's raftmgrd is gone";
+    say(SAY_NOTICE, "%s, and this node can be detached", status.source.given ? "this is a standby cluster" : reason);
+    if (status.source.given && cli->settings.node_kind != NODE_WITNESS)
+        say(SAY_WARNING, status_own_member(&status)->streaming
+                             ? "the server will keep its slot at the source, and will not follow a failover there"
+                             : "the server will get no WAL until you set primary_conninfo or restore_command");
     return 0;
 }
 

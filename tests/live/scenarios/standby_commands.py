@@ -59,7 +59,7 @@ def copy_data(node, origin):
 def change_settings(region):
     """Each command has taken effect on all nodes when it returns."""
     first, second = region.data_nodes
-    ask(first, "config", "set", "durability", "strict")
+    ask(first, "config", "set", "durability", "async")
     ask(first, "config", "set", "--postgresql", "shared_buffers", "24MB")
     before = starts(region)
     first.rmctl("restart", "--all", timeout_s=2 * FOLLOW_S)
