@@ -67,16 +67,15 @@ static bool follow_make_link(struct request *request, struct source_link *link)
 static void follow_refuse_login(struct request *request, const struct source_look *look)
 {
     char user[NAME_SIZE];
-    char hint[2 * TEXT_SIZE];
 
     request->control->user_of(look->conninfo, user);
-    (void)text_print(
-        hint, sizeof hint,
-        "nothing was changed. Check the password. The source also needs this rule, with the network of this "
-        "cluster's nodes. If raftmgr manages it, run there: rmctl hba add 'host all,replication %s NETWORK "
-        "scram-sha-256'",
-        shell_word(user).text);
-    request_refuse(request, ERR_DB_CONN, hint, "could not use the source: %s", look->error);
+    request_refuse_advice(
+        request, ERR_DB_CONN,
+        advice_on("the other cluster", "rmctl hba add %s",
+                  shell_word(label_of("host all,replication %s NETWORK scram-sha-256", user).text).text),
+        "nothing was changed. Check the password. The source's pg_hba.conf also needs this rule, with the network of "
+        "this cluster's nodes. If raftmgr manages it, run",
+        "could not use the source: %s", look->error);
 }
 
 static void follow_judge_trial(struct request *request, const struct source_trial *trial)
