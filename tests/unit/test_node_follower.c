@@ -168,6 +168,22 @@ static void a_replaced_primary_is_not_marked(void)
     CU_ASSERT(bench_turn() == ACT_KILL && !plan.mark_unpermitted);
 }
 
+static void an_overtaken_rebuild_ends(void)
+{
+    bench_begin();
+    ACCEPTED(&cluster, agreed_follow(&cluster, B, STEP_HOLD));
+    ACCEPTED(&cluster, agreed_take_over(&cluster, B, true));
+    ACCEPTED(&cluster, agreed_promoted(&cluster));
+    cluster.members[0].reinit = (struct reinit){ .at = 5, .task = REINIT_CLONE, .step = REINIT_CHECKED };
+    view.pg.conf.cloned_for = 5;
+    node_decide(&cluster, &view, now_us, &plan);
+    CU_ASSERT_EQUAL(plan.command_count, 0);
+    cluster.members[0].kept = view.directory;
+    view.high_water = (struct high_water){ .directory = view.directory, .forked = true };
+    node_decide(&cluster, &view, now_us, &plan);
+    CU_ASSERT(plan.command_count == 1 && plan.commands[0].reinit.order.step == REINIT_FAILED);
+}
+
 static const struct unit_test tests[] = {
     { "only equal WAL is continued", only_equal_wal_is_continued },
     { "a standby of the source may lag", a_standby_of_the_source_may_lag },
@@ -182,5 +198,6 @@ static const struct unit_test tests[] = {
     { "a rewind ends the contradiction", a_rewind_ends_the_contradiction },
     { "the node that sends WAL under a hold has slots", the_sender_under_a_hold_has_slots },
     { "a replaced primary is stopped, but not marked", a_replaced_primary_is_not_marked },
+    { "a rebuild that a promotion has overtaken ends", an_overtaken_rebuild_ends },
 };
 const struct unit_suite suite_node_follower = UNIT_SUITE("node_follower", tests);
