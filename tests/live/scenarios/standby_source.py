@@ -214,6 +214,8 @@ def source_interruptions(stage, _note):
     old.pg_ctl("-w", "stop")
     source.start_plain(old)
     check_follows(region, old)
+    hold("the server has the new value", node.value("SHOW max_connections") == "90")
+    check_follows(region, old)  # the row before may have arrived before that restart
     old.sql("ALTER ROLE repmgr PASSWORD 'changed'")
     named_problems.wait(node, "source_refuses")
     check_follows(region, old)
