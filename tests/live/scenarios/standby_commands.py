@@ -4,8 +4,8 @@ import os
 import tarfile
 
 from checks import expect, hold
-from regions import (FOLLOW_S, OWN, ask, check_follows, clone, demote, insert, plain_source, raftmgr_source,
-                     refusal, rows, second_region, standby_cluster, switch, wait_rows)
+from regions import (FOLLOW_S, OWN, ask, check_follows, clone, conninfo, demote, insert, plain_source,
+                     raftmgr_source, refusal, rows, second_region, standby_cluster, switch, wait_rows)
 from scenarios.poolers import Pooler
 from scenarios.routes import VIRTUAL
 from scenarios.virtual_address import addresses_of, start_holder
@@ -150,6 +150,24 @@ def source_last_survivor(stage, _note):
     hold("it has all rows", rows(second) == {"probe": 1, "new": 1})
     wait_for("the table of nodes", lambda: second.value("SELECT string_agg(conninfo, '') FROM repmgr.nodes") == second.conninfo,
              FOLLOW_S)
+
+
+@scenario(**OWN)
+def source_clone_refused(stage, _note):
+    """Hosts of two systems, other programs or a missing right end a clone before it makes a slot or a file."""
+    source = plain_source(stage)
+    old = source.nodes[0]
+    node, other = second_region(source, 2, 0).nodes
+    source.initdb(other)
+    expect(refusal(node, "standby", "clone", "--source", conninfo([old, other])), "different system identifiers")
+    expect(refusal(node, "standby", "clone", "-d", conninfo([other])), "does not name this host")
+    node.host.mkdir("programs")
+    for program in ("postgres", "pg_ctl"):
+        write_file(node.host.path("programs", program), f"#!/bin/sh\necho '{program} (PostgreSQL) 12.1'\n", 0o755)
+    expect(refusal(node, "standby", "clone", "--pg_bindir", node.host.path("programs")), "one major version")
+    old.sql("ALTER ROLE repmgr NOSUPERUSER; REVOKE pg_monitor FROM repmgr")
+    expect(refusal(node, "standby", "clone"), "GRANT pg_monitor TO repmgr")
+    hold("nothing has changed", not slots(old) and not slots(other) and not os.path.exists(f"{node.data}/PG_VERSION"))
 
 
 @scenario(durability=(), root=True, program="pgbouncer", bare=OWN["bare"])
