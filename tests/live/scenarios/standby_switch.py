@@ -8,13 +8,26 @@ from checks import expect, hold
 from regions import (FOLLOW_S, OWN, ask, check_follows, confirmed, conninfo, demote, insert, last_checkpoint,
                      plain_source, raftmgr_source, refusal, rewinds, rows, standby_cluster, switch, wait_rows)
 from shell import now_us, wait_for
-from trial import scenario
+from trial import scenario, variant
 
 SLOTS = "SELECT count(*) FROM pg_replication_slots WHERE slot_name ^@ 'follower_'"
 
 
 def timeline(node):
     return int(node.value("SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8)"), 16)
+
+
+def remove_wal(region):
+    """Lets checkpoints remove the present segment on all nodes."""
+    primary = region.primary()
+    segment = primary.value("SELECT pg_walfile_name(pg_current_wal_insert_lsn())")
+    primary.pass_wal(16)
+
+    def is_gone():
+        return not [node for node in region.data_nodes
+                    if node.sql(f"CHECKPOINT; SELECT 1 FROM pg_ls_waldir() WHERE name = '{segment}'")]
+
+    wait_for("that WAL to go", is_gone, FOLLOW_S, 0.5)
 
 
 def restart_daemons(nodes):
@@ -121,8 +134,9 @@ def source_both_wrote(stage, _note):
     check_follows(new, switch(new, old))
 
 
+@variant("source_drill_rebuilds", "by the advised clones, because its own WAL is gone", {"keeps_wal": False})
 @scenario(**OWN)
-def source_drill(stage, _note):
+def source_drill(stage, _note, keeps_wal=True):
     """A drill never writes to the source's archive. Afterwards the copy follows the lower timeline again."""
     source = plain_source(stage, conf="wal_keep_size = 128MB\n")
     old = source.nodes[0]
@@ -134,11 +148,17 @@ def source_drill(stage, _note):
     source.start_plain(old)
     region = standby_cluster(source)
     check_follows(region, old)
+    region.nodes[0].rmctl("config", "set", "--postgresql", "wal_keep_size", "256MB" if keeps_wal else "0")
     confirmed(region.nodes[0], "cluster", "promote")
     insert(region.primary(), 100, "drill")
-    region.primary().pass_wal(16)
+    if keeps_wal:
+        region.primary().pass_wal(16)
+    else:
+        remove_wal(region)
     demote(region, source)
     confirmed(region.nodes[0], "cluster", "follow", "--rewind")
+    for node in () if keeps_wal else region.data_nodes:
+        named_problems.follow(node, "source_different", node)
     check_follows(region, old)
     old.host.kill()
     confirmed(region.nodes[0], "cluster", "promote")
@@ -180,3 +200,24 @@ def source_promoted_by_hand(stage, _note):
     expect(refusal(node, "cluster", "promote", "--node", node.name), "keeps following")
     named_problems.follow(node, "follower_unusable", node)
     check_follows(region, source.nodes[0])
+
+
+@scenario(**OWN)
+def source_rewind_by_own_archive(stage, _note):
+    """The demoted side has removed its WAL since the fork, and is rewound with its own archive."""
+    old = raftmgr_source(stage, 1, 0)
+    node = old.nodes[0]
+    node.host.mkdir("archive")
+    archive = node.host.path("archive")
+    node.write_local_conf(f"archive_mode = on\narchive_command = 'cp %p {archive}/%f'\nrestore_command = 'cp {archive}/%f %p'\n")
+    node.rmctl("restart", timeout_s=FOLLOW_S)
+    new = standby_cluster(old, 1, 0)
+    confirmed(new.nodes[0], "cluster", "promote")
+    insert(new.nodes[0], 50, "new")
+    insert(node, 100, "old")
+    node.sql("SELECT pg_drop_replication_slot('follower_west_1')")
+    remove_wal(old)
+    demote(old, new)
+    confirmed(node, "cluster", "follow", "--rewind")
+    check_follows(old, new.nodes[0])
+    hold("one rewind was enough", rewinds(old) == 1)
