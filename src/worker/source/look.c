@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "base/our_file.h"
+#include "core/wal_status.h"
 #include "pg/connections/rights.h"
 #include "worker/source/source.h"
 
@@ -43,13 +44,26 @@ static bool look_make_slot(const struct source_host *host, const char *slot)
                       slot, slot, slot));
 }
 
-/* The slot on a host that this node has left would keep all WAL there for ever, unless raftmgr moves it. */
-static void look_advance_slot(const struct source_host *host, const char *slot, struct lsn to)
+/* Where the primary of a raftmgr source has its slot for a rewind. 0: it has none. */
+static struct lsn look_find_rewind_slot(const struct source_host *host)
 {
+    AUTO_ROWS rows = PQexec(host->connection, text_of("SELECT restart_lsn - '0/0' " OUR_SLOT, REWIND_SLOT).text);
+
+    return (struct lsn){ PQntuples(rows) == 1 ? strtoull(PQgetvalue(rows, 0, 0), NULL, 10) : 0 };
+}
+
+/*
+ * Advances the slot on a host that this node has left, which would keep all WAL there. Even raftmgr 0.5.0 leaves it
+ * alone. Later releases hold it at their primary's slot for a rewind (core/node/wal_report.c), so it never passes that.
+ */
+static void look_advance_slot(const struct source_host *host, const char *slot, struct lsn replayed, struct lsn kept)
+{
+    const struct lsn to = kept.at != 0 && kept.at < replayed.at ? kept : replayed;
+
     (void)look_run(host, text_of("SELECT pg_replication_slot_advance(slot_name, '" LSN_FORMAT "') " OUR_SLOT
-                                 " AND current_setting('raftmgr.written', true) IS NULL"
-                                 " AND NOT active AND '" LSN_FORMAT "' - restart_lsn > %" PRIu64,
-                                 LSN_PARTS(to), slot, LSN_PARTS(to), SLOT_SLACK_SEGMENTS * host->segment_bytes));
+                                 " AND NOT active AND '" LSN_FORMAT "' - restart_lsn > %" PRIu64 "%s",
+                                 LSN_PARTS(to), slot, LSN_PARTS(to), SLOT_SLACK_SEGMENTS * host->segment_bytes,
+                                 kept.at != 0 ? "" : " AND current_setting('raftmgr.written', true) IS NULL"));
 }
 
 /* The checkpoint after a promotion is spread over minutes, and pg_rewind needs it. A later look shows the result. */
@@ -126,11 +140,12 @@ static void look_at_servers(const struct source_order *order, PGconn *own, struc
         look_at_host(order, best);
     }
     *ret = best->look;
-    if (!question->slot[0] || source_judge(question, ret) != FOLLOW_STREAMING)
+    if (hosts.count == 1 || !question->slot[0] || source_judge(question, ret) != FOLLOW_STREAMING)
         return;
+    const struct lsn kept = look_find_rewind_slot(best);
     for (const struct source_host *host = hosts.list; host < hosts.list + hosts.count; host++)
         if (host != best && !host->awaited && host->look.system_identifier == question->system_identifier)
-            look_advance_slot(host, question->slot, ret->replayed);
+            look_advance_slot(host, question->slot, ret->replayed, kept);
 }
 
 int source_main(void)
