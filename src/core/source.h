@@ -11,10 +11,10 @@
 #include "core/history.h"
 #include "core/wal_record.h"
 
-#define UPSTREAM_SOURCE (-1)    /* in pg_conf.upstream: the server streams from the source, */
-#define UPSTREAM_ARCHIVE (-2)   /* or reads its archive. upstream_conninfo is then the restore_command */
-#define SOURCE_ARCHIVE_MAJOR 14 /* an earlier server cannot change restore_command without a restart */
-#define SOURCE_SLOT_START "follower_"
+#define UPSTREAM_SOURCE (-1)                /* in pg_conf.upstream: the server streams from the source, */
+#define UPSTREAM_ARCHIVE (-2)               /* or reads its archive. upstream_conninfo is then the restore_command */
+#define SOURCE_ARCHIVE_MAJOR 14             /* an earlier server cannot change restore_command without a restart */
+#define SOURCE_SLOT_START "rmctl_follower_" /* any cluster moves such slots, so no user may have chosen this */
 #define SOURCE_TAG_SIZE 17
 
 /* How the source is reached. Exactly one of the first two is set, and either may contain a password. */

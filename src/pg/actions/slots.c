@@ -20,6 +20,7 @@
  */
 #include "base/buf.h"
 #include "base/path.h"
+#include "core/source.h"
 #include "pg/actions/fetch_wal.h"
 #include "pg/actions/procedures.h"
 #include "pg/actions/slot_orders.h"
@@ -47,7 +48,7 @@
     " WHERE slot_name = " REWIND_NAME " AND restart_lsn < redo_lsn AND NOT active"                                     \
     " AND (redo_lsn - restart_lsn > pg_size_bytes(current_setting('max_wal_size'))"                                    \
     "  OR NOT EXISTS (SELECT FROM pg_replication_slots AS o WHERE o.slot_name ~ "                                      \
-    "'^repmgr_slot_|^follower_[a-z0-9]+_[0-9]+$'"                                                                      \
+    "'^repmgr_slot_|^" SOURCE_SLOT_START "[a-z0-9]+_[0-9]+$'"                                                          \
     "   AND o.restart_lsn <= checkpoint_lsn))"
 
 /* Slots of nodes that were admitted anew. Base backups through a former slot go on: they acknowledge nothing. */

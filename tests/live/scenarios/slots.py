@@ -122,6 +122,32 @@ def follow(primary, standbys):
 
 
 @scenario(durability=(), bare=BARE)
+def slot_named_follower(stage, _note):
+    """a client of a standby keeps its position while it is away, although its slot's name resembles a standby cluster's"""
+    cluster = new_cluster(stage, data=2, witnesses=0)
+    first, second = cluster.data_nodes
+    cluster.found()
+    name = "follower_east_1"
+    for slot in (name, "unused"):
+        first.sql(f"SELECT pg_create_physical_replication_slot('{slot}', true)")
+    wait_for("the copies", lambda: position(second, name) and position(second, "unused"), MOVE_S)
+    cluster.client.mkdir("received")
+    cluster.client.run(["timeout", "8", os.path.join(cluster.pg, "pg_receivewal"), "-D", cluster.client.path("received"),
+                        "--slot", name, "-d", f"{second.conninfo} password={cluster.password}"], check=False)
+    kept = position(second, name)
+    write_segments(first, 6)
+    first.sql("CHECKPOINT")
+    write_segments(first, 1)
+    for slot in (name, "unused"):
+        first.sql(f"SELECT pg_replication_slot_advance('{slot}', pg_current_wal_lsn())")
+    wait_for("the primary's own slot to move", lambda: position(first, "raftmgr_rewind") > kept + (4 << 20), MOVE_S, 0.5)
+    first.sql("SELECT pg_drop_replication_slot('unused')")
+    wait_for("the unused copy to go", lambda: "unused" not in slots(second), MOVE_S, 0.5)
+    if position(second, name) != kept:
+        raise Failure(f"the client's slot has moved from {kept}: {slots(second)}")
+
+
+@scenario(durability=(), bare=BARE)
 def slots_of_programs(stage, note):
     """pg_receivewal goes on without a gap after a switchover and a failover; its slot goes from all nodes when dropped"""
     cluster = new_cluster(stage, "wal_level = logical\n", data=3, witnesses=0)

@@ -13,7 +13,7 @@ from trial import scenario, variant
 @scenario(root=True, program=patroni_region.PATRONI, **OWN)
 def source_patroni(stage, _note, planned=True):
     """It follows Patroni across a switchover and a failover under load, and then takes over."""
-    slots = {f"follower_{TAG}_{number}": {"type": "physical"} for number in (1, 2)}
+    slots = {f"rmctl_follower_{TAG}_{number}": {"type": "physical"} for number in (1, 2)}
     source = patroni_region.source(stage, slots=slots, primary_start_timeout=0)
     first, second = source.nodes
     region = standby_cluster(source)

@@ -204,7 +204,7 @@ def source_interruptions(stage, _note):
         node.host.cut([old.host])
         named_problems.wait(node, "source_unreachable")
         wait_for("the slot to be free", lambda: old.sql(
-            END_STREAMS + "; SELECT pg_drop_replication_slot('follower_west_1'), 1"), FOLLOW_S)
+            END_STREAMS + "; SELECT pg_drop_replication_slot('rmctl_follower_west_1'), 1"), FOLLOW_S)
 
     cut_and_drop_slot()
     hold("status fails", node.rmctl("status", check=False).returncode != 0)

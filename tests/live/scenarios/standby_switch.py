@@ -10,7 +10,7 @@ from regions import (FOLLOW_S, OWN, ask, check_follows, confirmed, conninfo, dem
 from shell import now_us, wait_for
 from trial import scenario, variant
 
-SLOTS = "SELECT count(*) FROM pg_replication_slots WHERE slot_name ^@ 'follower_'"
+SLOTS = "SELECT count(*) FROM pg_replication_slots WHERE slot_name ^@ 'rmctl_follower_'"
 
 
 def timeline(node):
@@ -67,7 +67,7 @@ def source_round_trips(stage, _note):
     check_follows(new, old.primary())
     senders = old.primary().sql("SELECT application_name, sync_state FROM pg_stat_replication ORDER BY 1")
     hold(f"equal node names confirm nothing at the source: {senders}",
-         senders == [["follower_west_1", "async"], ["follower_west_2", "async"], ["n2", "quorum"]])
+         senders == [["n2", "quorum"], ["rmctl_follower_west_1", "async"], ["rmctl_follower_west_2", "async"]])
     writers = {region: Writer(region, serial, region.data_nodes, pause_ms=20, limit_ms=2000)
                for serial, region in enumerate((old, new), 1)}
     for kills in (False, False, True, True):
