@@ -80,6 +80,10 @@ int run_cluster_demote(struct cli *cli, struct err *err)
     }
     say(SAY_NOTICE, "this is now a standby cluster. Its primary has stopped with the shutdown checkpoint %s",
         checkpoint);
+    if (result_true(result, "source_writable")) {
+        say_advice(SAY_HINT, advice_here("rmctl cluster follow --rewind"), "to see what a rewind would remove, run");
+        return 0;
+    }
     say_advice(SAY_HINT,
                advice_on("the other cluster", "rmctl cluster promote --source-end %s", shell_word(checkpoint).text),
                "to complete a planned switch, run");

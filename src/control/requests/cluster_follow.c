@@ -23,6 +23,7 @@ struct follow {
     bool dry_run;
     uint64_t trial;
     bool founds;
+    bool source_writable;
     struct command command; /* has no kind before the checks have passed */
 };
 
@@ -280,13 +281,15 @@ static void follow_step(struct request *request)
 
 static void demote_begin(struct request *request)
 {
+    struct follow *task = request->task;
     const struct source_look *look = follow_try_source(request);
 
+    task->source_writable = look && look->primary;
     if (look && look->conninfo[0] && !look->primary && !look->receives)
         request_tell(request, "WARNING",
                      "the source %s is a standby that receives no WAL, so it may not be ready to take over",
                      look->host);
-    if (look && look->primary)
+    if (task->source_writable)
         request_tell(
             request, "WARNING",
             "the source %s accepts writes already. What only this cluster has stays until you confirm a rewind",
@@ -295,7 +298,7 @@ static void demote_begin(struct request *request)
         follow_prepare(request, STEP_STOP);
 }
 
-/* A repeated request gets the same answer, so a script can continue after an interruption. */
+/* A repeated request gets the same checkpoint, so a script can continue after an interruption. */
 static void demote_step(struct request *request)
 {
     struct follow *task = request->task;
@@ -307,7 +310,8 @@ static void demote_step(struct request *request)
     if (cluster_follows(cluster) && cluster->following.demoted_at.at != 0 &&
         follow_has_link(cluster, task->source, task->archive))
         request_answer(request,
-                       json_pack("{s:s}", "shutdown_checkpoint", lsn_to_text(cluster->following.demoted_at).text));
+                       json_pack("{s:s, s:b}", "shutdown_checkpoint", lsn_to_text(cluster->following.demoted_at).text,
+                                 "source_writable", task->source_writable));
     else if (cluster_follows(cluster))
         request_refuse(request, ERR_REFUSED, "\"rmctl cluster follow --source CONNINFO\" changes its source",
                        "this is a standby cluster already");

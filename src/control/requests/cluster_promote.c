@@ -98,7 +98,7 @@ static void promote_tell_risks(struct request *request, const struct sight *sigh
                      status_duration(source->contact_ms * 1000).text);
     if (source->writable)
         request_tell(request, "WARNING",
-                     "the source still accepts writes: after the promotion there are two primaries");
+                     "the source accepted writes at that contact: if it still runs, there will be two primaries");
     else
         request_tell(request, "WARNING", "this cluster cannot stop the source: make sure that no client writes to it");
     if (((const struct promote *)request->task)->force && sight->cluster->following.link.archive[0])

@@ -124,7 +124,8 @@ def source_both_wrote(stage, _note):
     hold("100 timelines are skipped", timeline(new.primary()) == 102)
     insert(new.primary(), 50, "new")
     insert(old.primary(), 100, "old")
-    demote(old, new)
+    said = old.nodes[0].rmctl("cluster", "demote", "--source", conninfo(new.data_nodes), timeout_s=FOLLOW_S).stderr
+    hold(f"the next step is the rewind: {said}", "follow --rewind" in said and "--source-end" not in said)
     for node in old.data_nodes:
         named_problems.wait(node, "source_diverged", node)
     wait_rows(old.data_nodes, {"probe": 1, "old": 100})
