@@ -216,7 +216,7 @@ def source_rewind_by_own_archive(stage, _note):
     confirmed(new.nodes[0], "cluster", "promote")
     insert(new.nodes[0], 50, "new")
     insert(node, 100, "old")
-    node.sql("SELECT pg_drop_replication_slot('follower_west_1')")
+    node.sql("SELECT pg_drop_replication_slot('rmctl_follower_west_1')")
     remove_wal(old)
     demote(old, new)
     confirmed(node, "cluster", "follow", "--rewind")
