@@ -130,6 +130,7 @@ static void archive_check_ended(void *ctx, const struct pg_result *result)
     struct pg *pg = ctx;
 
     (void)result;
+    pg->archive_check.ran_at_us = clock_boot_us();
     if (memcmp(&pg->survey.traits.archive, &pg->archive_check.faults, sizeof pg->archive_check.faults) != 0)
         pg_refresh(pg);
 }
@@ -164,13 +165,13 @@ void archive_check_turn(struct pg *pg, uint64_t round)
     status->restore_broken = now_us < check->broken_until_us && status->programs_major >= STANDBY_RESTORES_MAJOR;
     if (pg->asides[ASIDE_ARCHIVE].running || status->state == PG_UNKNOWN || status->state == PG_ABSENT || status->hung)
         return;
-    if (round == check->round && check->begun_us != 0 &&
-        now_us - check->begun_us < (lacks_wal ? WITHOUT_WAL_US : EVERY_US))
+    if (round == check->round && check->ran_at_us != 0 &&
+        now_us - check->ran_at_us < (lacks_wal ? WITHOUT_WAL_US : EVERY_US))
         return;
     if (round != check->round || lacks_wal)
         check->fetch_at_us = 0;
     check->round = round;
-    check->begun_us = now_us;
+    check->ran_at_us = now_us;
     archive_check_read_commands(pg);
     (void)pg_begin_aside(pg, ASIDE_ARCHIVE, &check_procedure, 4 * PROGRAM_US, archive_check_ended);
 }

@@ -17,9 +17,9 @@ struct pg;
 struct archive_check {
     struct archive_faults faults;
     struct archive_commands commands;
-    uint64_t round;    /* of the switchover's trials, when the last check began */
-    int64_t loaded_us; /* the server's last reload when the commands were read */
-    int64_t begun_us;
+    uint64_t round;          /* of the switchover's trials, when the last check began */
+    int64_t loaded_us;       /* the server's last reload when the commands were read */
+    int64_t ran_at_us;       /* the end of the last check, so that the server gets its turn after a slow one */
     int64_t fetch_at_us;     /* when the archive is asked again */
     int64_t broken_until_us; /* for pg_status.restore_broken */
 };

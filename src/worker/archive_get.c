@@ -1,7 +1,10 @@
 /* archive_get.c - see archive_get.h. */
 #include "worker/archive_get.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <signal.h>
+#include <sys/file.h>
 #include <unistd.h>
 
 #include "base/file.h"
@@ -13,6 +16,7 @@
 #include "pg/files/settings_text.h"
 
 #define LOOK_EVERY_MS 10
+#define CHECK_MS 21000 /* raftmgrd ends its check before this time, unless it has died */
 #define NOT_ARCHIVED 1
 #define STATUS_OF_SIGNALS 128
 
@@ -33,6 +37,19 @@ static void archive_get_watch(void *ctx)
         return;
     postmaster_kill_descendants(getpid());
     _exit(NOT_ARCHIVED);
+}
+
+/*
+ * Waits until raftmgrd's check of the command (pg/archive_check.sh) has ended, and keeps the next one out. PostgreSQL
+ * runs one call at a time, so a command may use a fixed temporary file. Without the lock, the command runs anyway.
+ */
+static void archive_get_lock(int directory)
+{
+    for (int waited_ms = 0; waited_ms < CHECK_MS; waited_ms += LOOK_EVERY_MS) {
+        if (flock(directory, LOCK_SH | LOCK_NB) == 0 || errno != EWOULDBLOCK || archive_get_is_withdrawn())
+            return;
+        (void)usleep(LOOK_EVERY_MS * 1000);
+    }
 }
 
 /*
@@ -57,6 +74,9 @@ int archive_get(const char *name, const char *copy, const char *command)
         .argv = argv, .in_place = true, .tick = archive_get_watch, .tick_ms = LOOK_EVERY_MS, .ret_status = &status
     };
 
+    AUTO_FD directory = open("pg_wal", O_RDONLY | O_CLOEXEC);
+    if (directory >= 0)
+        archive_get_lock(directory);
     if (archive_get_is_withdrawn())
         return NOT_ARCHIVED;
     int failed = program_run(&shell, NULL);

@@ -15,6 +15,7 @@ from wal import BARE, SAID_S, write_segments
 
 OF_ARCHIVE = {"archive_program_missing", "archive_program_fails", "restore_program_missing", "restore_command_fails"}
 CLONE_WOULD_BEGIN_S = 15
+SLOW_ARCHIVE_S = 120
 
 
 def reload_with(node, lines):
@@ -121,6 +122,33 @@ def restore_command_needed(stage, note):
     await_rows(standby, primary)
     await_exit_0(primary)
     hold("the standby has kept its data", Path(standby.data).stat().st_ino == directory)
+
+
+@scenario(durability=(), bare=BARE)
+def restore_command_runs_alone(stage, note):
+    """a slow restore_command with a fixed temporary file is not disturbed by the request for an absent file"""
+    archive = Archive(stage)
+    if server_major(archive.cluster.pg) < 14:
+        note(NO_ARCHIVE)
+        return
+    primary, standby = archive.cluster.data_nodes
+    tool, download, spoiled = (standby.host.path(name) for name in ("tool", "download", "spoiled"))
+    write_file(tool, "#!/bin/sh\nexit 1\n", 0o755)
+    standby.settings.update(rejoin="clone", restore_command=f"{tool} %f %p")
+    archive.found()
+    directory = Path(standby.data).stat().st_ino
+    standby.host.kill()
+    write_segments(primary, 3)
+    archive.await_all(primary)
+    remove_old_wal(primary)
+    write_file(tool, f"#!/bin/sh\ntrap 'rm -f {download}' EXIT\ncp {archive.folder}/$1 {download} || exit 1\n"
+                     f"sleep 5\nmv {download} $2 || {{ touch {spoiled}; exit 1; }}\n", 0o755)
+    standby.boot()
+    wait_for("the stream", lambda: primary.value(
+        "SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming'") == "1", SLOW_ARCHIVE_S, 0.5)
+    hold("the standby has kept its data", Path(standby.data).stat().st_ino == directory)
+    hold("no download was spoiled", not Path(spoiled).exists())
+    write_file(tool, "#!/bin/sh\nexit 1\n", 0o755)
 
 
 @scenario(durability=(), bare=BARE)
