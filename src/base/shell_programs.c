@@ -10,7 +10,7 @@
 #define CONDITIONS " if case for while until function alias eval command type which hash exit { ! "
 #define CHANGES_LOOKUP " . source export unset cd "
 #define LAUNCHERS " exec env nice nohup timeout "
-#define EXPANDED "$%~*?<>#"
+#define EXPANDED "$%~*?#"
 
 struct listing {
     struct words *programs;
@@ -50,6 +50,8 @@ static bool shell_programs_take(struct listing *listing, const struct words *sim
     for (const char *const *word = simple->items; *word; word++) {
         if (strncmp(*word, "PATH=", strlen("PATH=")) == 0 || shell_programs_among(*word, CHANGES_LOOKUP))
             listing->lookup_changed = true;
+        if (strpbrk(*word, "<>") && !strchr(*word, '='))
+            return true; /* the next word may be the file of this redirection */
         if (launched && (isdigit((unsigned char)**word) || strcmp(*word, "-n") == 0))
             continue;
         if (**word == '-' || shell_programs_among(*word, CONDITIONS))

@@ -49,6 +49,7 @@ static void working_commands_are_not(void)
         "./sh script %p",
         "umask 077; [ ! -f /a/%f ] && cp %p /a/%f # then; no-tool",
         "cat <%p 2>&1 | cat >|/a/%f",
+        "exec 2>> /no/log; cp /a/%f %p",
         "echo 'a; no-tool' \"b | no-tool\" c\\;no-tool",
         "echo \"$(echo \"a; no-tool\")\"",
         "TOOL=cp; $TOOL %p /a; \"${TOOL}\" %p /b",
