@@ -356,6 +356,8 @@ static bool may_ignore(const struct command *command, int id)
 
     if (!repmgr_has_command(command) || id == OPTION_DRY_RUN || id == OPTION_DUMP_CONFIG)
         return false;
+    if (command->run == run_cluster_cleanup && id == OPTION_IF_PRIMARY)
+        return true; /* a cron job on each node has the same result as one on the primary */
     if (option_rows[id].origin == ORIGIN_STEERS)
         return !acts && !(shows_this_node && id == OPTION_ON);
     return option_rows[id].origin != ORIGIN_OWN;

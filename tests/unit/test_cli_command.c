@@ -256,6 +256,7 @@ static void options_that_steer(void)
     expect_refusal("witness register --untrusted", "does not take --untrusted");
     expect_refusal("node service --action=restart --if-primary", "does not take --if-primary");
     expect_refusal("node check --on node3", "does not take --on");
+    expect_command("cluster cleanup -k 30 --if-primary", "rmctl cluster cleanup");
     expect_command("cluster show --on node3 --hold", "rmctl cluster show");
     CU_ASSERT(cli.ignored[OPTION_ON] && cli.ignored[OPTION_HOLD]);
     expect_command("standby switchover --driver jdbc", "rmctl standby switchover");
