@@ -104,6 +104,11 @@ static void a_failed_rebuild_is_not_repeated(void)
     *order = (struct reinit){ .at = manager->cluster.version, .step = REINIT_FAILED, .failure = REINIT_CANCELED };
     CU_ASSERT_EQUAL(name_for(WHY_STANDBY_BROKEN), PROBLEM_STANDBY_DAMAGED);
     (void)text_copy(order->failure, sizeof order->failure, "an error");
+    CU_ASSERT_EQUAL(name_for(WHY_STANDBY_BROKEN), PROBLEM_STANDBY_DAMAGED); /* an earlier daemon has refused it */
+    manager->node.pg.conf.cloned_for = order->at;
+    CU_ASSERT_EQUAL(name_for(WHY_STANDBY_BROKEN), PROBLEM_REBUILD_FAILED);
+    manager->node.pg.conf.cloned_for = 0;
+    manager->node.order.at = order->at;
     CU_ASSERT_EQUAL(name_for(WHY_STANDBY_BROKEN), PROBLEM_REBUILD_FAILED);
 
     struct pg_status seen = manager->node.pg;

@@ -90,7 +90,9 @@ void node_conf_detached(const struct node_turn *turn, struct pg_conf *conf)
 {
     *conf = (struct pg_conf){ .token = turn->cluster->token };
     sync_set_conf(turn->cluster, turn->view->node_id, conf);
-    if (reinit_is_open(&turn->self->reinit))
+    /* After a failure, the note tells a later daemon that this copy has never streamed (no_stream.c). */
+    const struct reinit *order = &turn->self->reinit;
+    if (reinit_is_open(order) || (reinit_has_failed(order) && turn->view->streamed_after != order->at))
         conf->cloned_for = turn->view->pg.conf.cloned_for;
     if (cluster_follows(turn->cluster))
         conf->source = turn->view->pg.conf.source; /* remembers the source's last host */

@@ -49,11 +49,17 @@ static enum problem_name no_stream_name_reason(const struct node_view *view, enu
     }
 }
 
-/* A rebuild from the present primary has failed, and the standby has not streamed since. */
+/*
+ * A rebuild from the present primary has failed, and the standby has not streamed since. A new daemon cannot know the
+ * latter, so it disregards an earlier order that made no copy: that refusal may be months old.
+ */
 static bool no_stream_was_rebuilt_in_vain(const struct node_view *view, const struct cluster *cluster,
                                           const struct reinit *order)
 {
-    return reinit_has_failed(order) && order->at > cluster->primary.permitted_at && view->streamed_after != order->at;
+    bool applies = view->order.at == order->at || view->pg.conf.cloned_for == order->at;
+
+    return applies && reinit_has_failed(order) && order->at > cluster->primary.permitted_at &&
+           view->streamed_after != order->at;
 }
 
 enum problem_name no_stream_find(const struct node_view *view, const struct cluster *cluster,

@@ -103,6 +103,24 @@ def rebuild_is_offered_once(trial):
     named_problems.follow(witness, "standby_without_data")
 
 
+@scenario(fresh=True, bare=OWN_DATA)
+def old_refusal_hides_no_rebuild(trial):
+    """a rebuild that was refused while the standby was healthy does not hide the command when a crash destroys its data"""
+    standby, witness = trial.standbys[0], trial.cluster.witnesses[0]
+    folders = {path: os.stat(path).st_mode for path in (standby.data, os.path.dirname(standby.data))}
+    for path in folders:
+        os.chmod(path, 0o500)
+    refused = witness.rmctl("node", "reinit", standby.name, check=False)
+    for path, mode in folders.items():
+        os.chmod(path, mode)
+    hold(f"the permissions prevent a copy: {refused.stderr}", refused.returncode != 0)
+    trial.fault(standby.host.kill())
+    os.unlink(os.path.join(standby.data, "global", "pg_control"))
+    standby.boot()
+    wait_says(witness, f"rmctl node reinit {standby.name}")
+    witness.rmctl("node", "reinit", standby.name, timeout_s=WAIT_S)
+
+
 @scenario(root=True, fresh=True, bare="it turns full_page_writes off")
 def hopeless_rewind(trial):
     """pg_rewind fails at each attempt: status asks for an operator, and its command helps"""
