@@ -81,7 +81,8 @@ int run_cluster_demote(struct cli *cli, struct err *err)
     say(SAY_NOTICE, "this is now a standby cluster. Its primary has stopped with the shutdown checkpoint %s",
         checkpoint);
     if (result_true(result, "source_writable")) {
-        say_advice(SAY_HINT, advice_here("rmctl cluster follow --rewind"), "to see what a rewind would remove, run");
+        say_advice(SAY_HINT, advice_anywhere("rmctl status"),
+                   "to see whether the nodes need a rewind or a new copy, run");
         return 0;
     }
     say_advice(SAY_HINT,

@@ -97,8 +97,10 @@ static void promote_tell_risks(struct request *request, const struct sight *sigh
         request_tell(request, "INFO", "the last contact with the source (%s) was %s ago", source->host,
                      status_duration(source->contact_ms * 1000).text);
     if (source->writable)
-        request_tell(request, "WARNING",
-                     "the source accepted writes at that contact: if it still runs, there will be two primaries");
+        request_tell(
+            request, "WARNING",
+            "the source accepted writes at that contact: if it still runs, there will be two primaries. "
+            "Both then run its scheduled jobs and subscriptions, and the source loses what a publisher sends here");
     else
         request_tell(request, "WARNING", "this cluster cannot stop the source: make sure that no client writes to it");
     if (((const struct promote *)request->task)->force && sight->cluster->following.link.archive[0])

@@ -119,13 +119,13 @@ def source_both_wrote(stage, _note):
     new = standby_cluster(old)
     check_follows(new, old.primary())
     expect(refusal(old.nodes[0], "cluster", "demote", "--source", conninfo(old.data_nodes)), "this cluster itself")
-    refusal(new.nodes[0], "cluster", "promote", "--confirm=12345678")
+    expect(refusal(new.nodes[0], "cluster", "promote", "--confirm=12345678"), "subscriptions")
     hold("the source is said to accept writes", confirmed(new.nodes[0], "cluster", "promote")["source_writable"])
     hold("100 timelines are skipped", timeline(new.primary()) == 102)
     insert(new.primary(), 50, "new")
     insert(old.primary(), 100, "old")
     said = old.nodes[0].rmctl("cluster", "demote", "--source", conninfo(new.data_nodes), timeout_s=FOLLOW_S).stderr
-    hold(f"the next step is the rewind: {said}", "follow --rewind" in said and "--source-end" not in said)
+    hold(f"no second promotion is advised: {said}", "rmctl status" in said and "--source-end" not in said)
     for node in old.data_nodes:
         named_problems.wait(node, "source_diverged", node)
     wait_rows(old.data_nodes, {"probe": 1, "old": 100})
