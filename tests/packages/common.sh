@@ -24,11 +24,12 @@ remove_hosts() {
     hosts=()
 }
 
-# The hosts are db1 to db9.
+# The hosts are db1 to db9, and dr1 to dr9.
 new_hosts() {
     remove_hosts
     for host in "$@"; do
-        $HOSTS up "$host" "10.0.0.1${host#db}"
+        local number=${host/db/1}
+        $HOSTS up "$host" "10.0.0.${number/dr/2}"
         hosts+=("$host")
     done
 }
