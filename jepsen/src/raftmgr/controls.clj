@@ -27,9 +27,17 @@
             :found?   lost?
             :options  {:workload :repeat, :fence false, :faults [:partition]}}
    :archive {:expected "the restore lacks what archive_command has thrown away"
+             :checker  :restore
              :found?   #(and (pos? (get-in % [:restore :lost-count] 0)) (true? (get-in % [:workload :durable :valid?])))
              :options  {:workload :ledger, :faults [], :time-limit 15, :restore true
                         :archive-command "/bin/true", :incomplete true}}})
+
+(defn other-failures
+  "Returns the checkers that have not passed, apart from the one that this control must fail."
+  [control results]
+  (for [[checker result] (dissoc results (:checker (all control) :workload))
+        :when (and (map? result) (not (true? (:valid? result))))]
+    checker))
 
 (defn options [control]
   (merge {:aim :primary, :at-once 1, :restore false} (:options (all control))))

@@ -7,6 +7,7 @@
             [jepsen.core :as jepsen]
             [jepsen.generator :as gen]
             [jepsen.history :as h]
+            [jepsen.store :as store]
             [jepsen.tests :as tests]
             [raftmgr.client :as client]
             [raftmgr.controls :as controls]
@@ -25,12 +26,20 @@
     (check [_ test history options]
       (checker/check (checker/stats) test (h/map #(assoc % :f (:route %)) (h/filter :route history)) options))))
 
-(defn- if-wanted
-  "A checker of raftmgr.verdicts, for the tests that have this option."
-  [option verdict]
+(defn- judged-by
+  "Makes a checker of a function of raftmgr.verdicts."
+  [verdict]
   (reify checker/Checker
     (check [_ test history _]
-      (if (option test) (verdict test history) {:valid? true, :wanted? false}))))
+      (verdict test history))))
+
+(defn- if-wanted
+  "The same, but only for the tests that have this option."
+  [option verdict]
+  (judged-by (fn [test history] (if (option test) (verdict test history) {:valid? true, :wanted? false}))))
+
+(defn- crashes [test history]
+  (verdicts/crashes #(str/split-lines (slurp (store/path test %1 %2))) test history))
 
 (defn- checkers [workload]
   (checker/compose
@@ -40,8 +49,8 @@
      :restore    (if-wanted :archive verdicts/restore)
      :routes     (by-route)
      :exceptions (checker/unhandled-exceptions)
-     :daemon     (checker/log-file-pattern #"Assertion .* failed|/(SEGV|ABRT|BUS)" "raftmgrd.log")
-     :postgresql (checker/log-file-pattern #"terminated by signal (7|11)" "postgresql.log")
+     :effect     (judged-by verdicts/effect)
+     :crashes    (judged-by crashes)
      :plots      (checker/perf {:nemeses (cons {:name "wait", :start #{}, :stop #{}, :fs #{:await-writes :await-whole}
                                                 :hidden? true}
                                                nemesis/plot)})}))
@@ -153,14 +162,17 @@
                    [(< 2 at-once) "--at-once is 1 or 2"]]))))
 
 (defn- run-control
-  "Succeeds only if the checkers find what the control expects."
+  "Succeeds only if the checkers find what the control expects, and nothing else."
   [{:keys [options]}]
   (let [control                   (:control options)
         {:keys [expected found?]} (controls/all control)
         results                   (:results (jepsen/run! (raftmgr-test (merge options (controls/options control)))))
+        others                    (controls/other-failures control results)
         failed?                   (and (false? (:valid? results)) (found? results))]
     (println (str "The control " (name control) (if failed? " has failed as it must: " " has NOT shown that ") expected "."))
-    (System/exit (if failed? 0 1))))
+    (when (seq others)
+      (println "These checkers must pass, and have not:" (str/join ", " (map name others))))
+    (System/exit (if (and failed? (empty? others)) 0 1))))
 
 (defn -main [& arguments]
   (let [commands (cli/single-test-cmd {:test-fn raftmgr-test, :opt-spec option-specs, :opt-fn check-options

@@ -1,5 +1,5 @@
 (ns raftmgr.verdicts
-  "What a history says of the major upgrade and of the restore. Needs no Jepsen."
+  "Judges whether a test had any effect, and its crashes, major upgrade and restore. Needs no Jepsen."
   (:require [raftmgr.plan :as plan]))
 
 (defn- result?
@@ -13,6 +13,62 @@
 
 (defn- fault? [{:keys [f value]}]
   (and (plan/faults f) (map? value) (not (:error value))))
+
+(defn- missed?
+  "Whether this fault's signal has reached no process."
+  [{:keys [value]}]
+  (= "0 processes" (or (:killed value) (:stopped value))))
+
+(defn effect
+  "A test proves nothing without acknowledged writes, or if its faults have done nothing. One signal may find its server
+  stopped, so each kind must hit only once. Two faults at once may rightly prevent each failover."
+  [{:keys [faults at-once]} history]
+  (let [writes    (count (filter write? history))
+        begun     (filter fault? history)
+        missed    (vec (for [[f ops] (group-by :f begun), :when (every? missed? ops)] f))
+        lost?     (fn [{:keys [f value]}] (and (#{:kill-host :freeze-host :partition} f) (= (:victim value) (:primary value))))
+        primaries (set (filter string? (concat (map (comp :primary :value) begun)
+                                               (map :value (filter #(= :await-writes (:f %)) history)))))
+        stayed?   (and (= 1 at-once) (some lost? begun) (< (count primaries) 2))]
+    {:valid?    (and (pos? writes) (empty? missed) (not stayed?) (= (empty? faults) (empty? begun)))
+     :writes    writes
+     :missed    missed
+     :primaries primaries}))
+
+(def ^:private crash
+  "Matches the report of a crash by systemd, raftmgrd or PostgreSQL. The signals are ILL, ABRT, BUS, FPE and SEGV."
+  #"Assertion .* failed|/(ILL|ABRT|BUS|FPE|SEGV)\b|by signal (4|6|7|8|11)\b")
+
+(defn- aborts
+  "PostgreSQL aborts on purpose when it cannot write WAL. So each PANIC about a full disk excuses one signal 6."
+  [lines]
+  (drop (count (filter #(re-find #"PANIC: .*No space left on device" %) lines))
+        (filter #(re-find #"by signal 6\b" %) lines)))
+
+(defn- guard-deaths
+  "The guard is no child of raftmgrd, so its crash shows only as guard.down. One that was merely slow has an error first."
+  [lines]
+  (let [events (filter #(re-find #"\bguard\.(down|up)\b" %) lines)]
+    (for [[before line] (map vector (cons "" events) events)
+          :when (and (re-find #"guard\.down" line) (not (re-find #"does not react" before)) (not (re-find #"error=" line)))]
+      line)))
+
+(defn crashes
+  "Valid if no log shows a crash that the faults do not explain. (lines-of host file) returns the lines of a host's log."
+  [lines-of {:keys [nodes]} history]
+  (let [found (for [host nodes
+                    :let [daemon (lines-of host "raftmgrd.log")
+                          server (lines-of host "postgresql.log")
+                          ended  (filter #(and (#{:kill-guard :freeze-guard} (:f %)) (fault? %) (not (missed? %))
+                                               (= host (:victim (:value %))))
+                                         history)]
+                    ;; raftmgrd quotes the server's log, which is judged on its own.
+                    line (concat (filter #(and (re-find crash %) (not (re-find #"terminated by signal 6\b" %)))
+                                         (concat daemon server))
+                                 (aborts server)
+                                 (drop (count ended) (guard-deaths daemon)))]
+                {:node host, :line line})]
+    {:valid? (empty? found), :matches (vec found)}))
 
 (defn major-upgrade
   "Valid if each server has got the new version, with acknowledged writes and the test's faults both before and after that."

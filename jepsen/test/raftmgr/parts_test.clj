@@ -1,6 +1,7 @@
 (ns raftmgr.parts-test
   "The parts that decide without Jepsen: the README's commands, the plan of faults, outcomes, and the verdicts."
-  (:require [clojure.test :refer [are deftest is]]
+  (:require [clojure.java.shell :as shell]
+            [clojure.test :refer [are deftest is]]
             [raftmgr.controls :as controls]
             [raftmgr.manual :as manual]
             [raftmgr.outcome :as outcome]
@@ -127,3 +128,52 @@
       :cancel  [true false false false]
       :thaw    [false true false false]
       :archive [false false true false])))
+
+(deftest a-control-hides-no-other-failure
+  (are [others control results] (= others (controls/other-failures control (assoc results :valid? false)))
+    []          :async   {:workload {:valid? false}, :recovery {:valid? true}}
+    [:recovery] :async   {:workload {:valid? false}, :recovery {:valid? false}}
+    [:recovery] :thaw    {:workload {:valid? false}, :recovery {:valid? :unknown}}
+    []          :archive {:workload {:valid? true}, :restore {:valid? false}}
+    [:workload] :archive {:workload {:valid? false}, :restore {:valid? false}}))
+
+(defn- on-primary [fault & {:as more}]
+  {:type :info, :f fault, :value (merge {:victim "n1", :primary "n1"} more)})
+
+(deftest a-test-needs-writes-and-faults-with-an-effect
+  (let [write   {:type :ok, :f :add, :value 1}
+        hit     (on-primary :kill-postgres :killed "10 processes")
+        miss    (on-primary :kill-postgres :killed "0 processes")
+        primary (fn [host] {:type :info, :f :await-writes, :value host})]
+    (are [valid? history] (= valid? (:valid? (verdicts/effect {:faults [:kill-postgres :kill-host], :at-once 1} history)))
+      true  [write miss hit]
+      false [(assoc write :type :info) {:type :ok, :f :read} hit]
+      false [write miss]
+      false [write]
+      true  [write (on-primary :kill-host) (primary nil) (primary "n2")]
+      false [write (on-primary :kill-host) (primary nil) (primary "n1")]
+      true  [write (on-primary :kill-host :victim "n2") (primary "n1")])
+    (is (:valid? (verdicts/effect {:faults [], :at-once 1} [write])))))
+
+(deftest each-crash-counts-unless-a-fault-explains-it
+  (let [down  "guard.down node=1"
+        kill  (on-primary :kill-guard :killed "1 processes")
+        abort "LOG:  server process (PID 7) was terminated by signal 6: Aborted"
+        full  "PANIC:  could not write to file: No space left on device"]
+    (are [valid? daemon server history]
+         (= valid? (:valid? (verdicts/crashes #({"raftmgrd.log" daemon, "postgresql.log" server} %2) {:nodes ["n1"]} history)))
+      false ["Main process exited, code=killed, status=11/SEGV"] [] []
+      true  ["Main process exited, code=killed, status=9/KILL"] ["was terminated by signal 9: Killed"] []
+      false ["raftmgr-worker: killed by signal 11"] [] []
+      false ["raftmgr-worker was ended by signal 6"] [] []
+      false [down] [] []
+      true  [down] [] [kill]
+      false [down "guard.up node=1" down] [] [kill]
+      true  [(str down " error=\"the guard does not react\"") down] [] []
+      false [] [abort] []
+      true  [] [full abort] []
+      false [] [full abort abort] [])))
+
+(deftest an-old-java-is-refused-at-once
+  (let [script "java() { echo 'openjdk version \"17.0.15\"' >&2; }; export -f java; JEPSEN_CLASSPATH= local/run test"]
+    (is (re-find #"needs Java 21" (:err (shell/sh "bash" "-c" script))))))
