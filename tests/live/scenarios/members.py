@@ -2,6 +2,7 @@
 
 import os
 
+from checks import hold
 from shell import Failure, now_us, wait_for
 from trial import scenario
 
@@ -118,6 +119,34 @@ def witness_removes_itself(trial):
     gone(trial, witness)
     trial.outage_below(2_000_000)
     returns(trial, witness)
+    trial.no_failover()
+
+
+@scenario(data=3)
+def standby_unregistered(trial):
+    """repmgr's commands refuse to remove the primary, and remove a running standby only with --force"""
+    node = trial.standbys[0]
+    for refused, advice in ((trial.primary.rmctl("primary", "unregister", check=False), "switchover"),
+                            (node.rmctl("standby", "unregister", check=False), "--force")):
+        hold(f"the refusal names {advice}: {refused}", refused.returncode != 0 and advice in refused.stderr)
+    trial.fault(now_us())
+    node.rmctl("standby", "unregister", "--force", timeout_s=REMOVE_S)
+    told(trial, node)
+    gone(trial, node)
+    returns(trial, node)
+    trial.no_failover()
+
+
+@scenario(data=3)
+def claim_without_unit(trial):
+    """node claim leaves a server running that no systemd unit has started, and refuses a witness"""
+    postmaster = trial.primary.postmaster()
+    trial.fault(now_us())
+    trial.primary.rmctl("node", "claim")
+    refused = trial.cluster.witnesses[0].rmctl("node", "claim", check=False)
+    hold(f"a witness is refused: {refused}", refused.returncode != 0 and "has no PostgreSQL" in refused.stderr)
+    trial.writes_again()
+    hold("the same server runs", trial.primary.postmaster() == postmaster)
     trial.no_failover()
 
 
