@@ -20,7 +20,7 @@ SANITIZE ?=
 JOBS ?= $(shell nproc)
 # One suite of unit tests, or one live test, by name.
 T ?=
-# How many clusters `make test-all` and `make test-release` run side by side.
+# How many clusters `make test-all` and `make test-gate` run side by side.
 CLUSTERS ?= 2
 # The major versions of PostgreSQL that `make test-matrix` tests.
 MAJORS ?= 13 15 17 18 19
@@ -299,9 +299,10 @@ schemas:
 monitoring commands:
 	@tests/lint/$@.py
 
-agreements: ## limits.md, the rpm, the nightly workflow and tests/live/folders.txt agree with the source
+agreements: ## limits.md, the rpm, the nightly workflow, the gate and tests/live/folders.txt agree with the source
 	@tests/live/folders.py
 	@tests/lint/agreements.py
+	@tests/lint/gate.py
 
 advice: $(BUILD)/bin/rmctl ## each advised command can be pasted and has a test; no code searches a message of raftmgr
 	@tests/lint/advice.py
@@ -449,7 +450,7 @@ UNIT_STEPS = "build-asan=$(MAKE_BESIDE) sanitized" "unit=$(MAKE_BESIDE) unit-asa
 FETCH_STEP = "postgres=tools/postgres.sh 15 && tools/postgres.sh 17 || echo 'postgres: skipped, it could not be fetched'"
 # These suites only compute. The others mostly wait, and meanwhile the programs are built.
 PURE_SUITES = $(filter cluster_% decide_% node_% sync_set% manager% codec lag_limit lease,$(UNIT_NAMES))
-# These of them try all combinations, which takes ten times as long with the sanitizers. `make check` has the time.
+# These of them try all combinations, which takes ten times as long with the sanitizers. `make check` and the gate have the time.
 WALKING_SUITES := cluster_check cluster_override cluster_settings cluster_timelines decide_leader lag_limit lease
 RUN_SUITES = BUILD=$(SANITIZED) tools/sanitized.sh $(SANITIZED) unit
 WAITING_SUITES = $(filter-out $(PURE_SUITES),$(UNIT_NAMES))
@@ -504,6 +505,10 @@ sanitized:
 
 unit-asan: sanitized ## the unit tests, or one suite (T=buf), with the address and undefined behaviour sanitizers
 	@tools/sanitized.sh $(SANITIZED) $(notdir $(UNIT_BIN))
+
+.PHONY: walks-asan
+walks-asan: sanitized ## the exhaustive unit suites with the sanitizers, which `make test-strict` leaves out
+	@$(RUN_SUITES) $(WALKING_SUITES)
 
 # In this failover the guard stops the old primary, which then rejoins. After that the new primary's host is lost.
 live-asan: ## a live failover, or another live test (T=name), with the sanitizers

@@ -25,7 +25,7 @@ BUILD_PACKAGES="gcc libc6-dev make pkg-config libuv1-dev libjansson-dev libssl-d
 LIBRAFT_PACKAGES="autoconf automake libtool ca-certificates curl"
 DEMO_PACKAGES="postgresql-common python3 util-linux"
 TEST_PACKAGES="libcunit1-dev iproute2 nftables procps python3-jsonschema openssl pgbackrest e2fsprogs"
-CHECK_PACKAGES="clang clang-format clang-tidy mandoc pylint mypy shellcheck clojure"
+CHECK_PACKAGES="clang clang-format clang-tidy mandoc pylint mypy shellcheck clojure git"
 ROUTES_PACKAGES="haproxy libpostgresql-jdbc-java python3-asyncpg barman barman-cli postgresql-postgis chromium chromium-driver"
 DEBIAN_PACKAGES="build-essential debhelper dpkg-dev fakeroot lintian"
 

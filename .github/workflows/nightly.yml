@@ -1,4 +1,4 @@
-# The parts of `make test-release`, each on a machine of its own. The last job prints the table of all.
+# The gate, and each part of the rotation and the searches, on machines of their own. The last job prints the tables.
 name: nightly
 on:
   schedule:
@@ -14,30 +14,33 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          - { part: checks }
-          - { part: live, share: 1/4 }
-          - { part: live, share: 2/4 }
-          - { part: live, share: 3/4 }
-          - { part: live, share: 4/4 }
-          - { part: formats }
-          - { part: module }
-          - { part: versions }
-          - { part: packages }
-          - { part: hosts }
-          - { part: fresh }
-          - { part: seeds }
-          - { part: soak }
-          - { part: fuzz }
-          - { part: jepsen, packages: leiningen gnuplot-nox graphviz }
+          - { tier: gate }
+          - { tier: rotation, part: checks }
+          - { tier: rotation, part: live, share: 1/4 }
+          - { tier: rotation, part: live, share: 2/4 }
+          - { tier: rotation, part: live, share: 3/4 }
+          - { tier: rotation, part: live, share: 4/4 }
+          - { tier: rotation, part: formats }
+          - { tier: rotation, part: module }
+          - { tier: rotation, part: versions }
+          - { tier: rotation, part: packages }
+          - { tier: rotation, part: hosts }
+          - { tier: rotation, part: fresh }
+          - { tier: rotation, part: soak }
+          - { tier: rotation, part: jepsen, debian: trixie, packages: leiningen gnuplot-nox graphviz }
+          - { tier: search, part: seeds }
+          - { tier: search, part: soak }
+          - { tier: search, part: fuzz }
+          - { tier: search, part: jepsen, debian: trixie, packages: leiningen gnuplot-nox graphviz }
     runs-on: ubuntu-24.04
     timeout-minutes: 350
     container:
-      image: debian:bookworm
+      image: debian:${{ matrix.debian || 'bookworm' }} # Jepsen needs the Java of trixie
       # The tests make network namespaces, control groups and mounts of their own.
       # An overlay cannot keep its changes on Docker's overlay, so /tmp and /var/tmp are volumes.
       options: --privileged --init --volume /tmp --volume /var/tmp
     env:
-      # The program that lends hosts. Without this variable of the repository, the part "hosts" is skipped.
+      # The program that lends hosts. Without this variable of the repository, the part "hosts" is skipped, which fails the gate.
       HOSTS: ${{ vars.HOSTS }}
     steps:
       - run: apt-get update -q && apt-get install -y -q --no-install-recommends git ca-certificates make ${{ matrix.packages }}
@@ -46,13 +49,13 @@ jobs:
           fetch-depth: 0 # earlier releases are built from the history
       - run: chmod 1777 /tmp /var/tmp
       - run: git config --global --add safe.directory "$PWD"
-      - run: make test-release T=${{ matrix.part }} ARGS="--share ${{ matrix.share || '1/1' }}"
+      - run: make test-${{ matrix.tier }} T=${{ matrix.part }} ARGS="--share ${{ matrix.share || '1/1' }}"
         timeout-minutes: 330
       - uses: actions/upload-artifact@v4
         if: always()
         with:
           name: results-${{ matrix.part }}-${{ strategy.job-index }}
-          path: build/test-release
+          path: build/results
       - name: the logs of failed clusters
         if: failure()
         run: >
@@ -74,8 +77,8 @@ jobs:
       - uses: actions/download-artifact@v4
         with:
           pattern: results-*
-          path: build/test-release
+          path: build/results
       # If no part has left results, the table says that nothing has run.
-      - run: mkdir -p build/test-release && find build/test-release -mindepth 2 -maxdepth 2 -name results -exec cat {} + >build/test-release/results
-      - run: tests/release/run --table | sed 's/^/    /' | tee "$GITHUB_STEP_SUMMARY"
+      - run: mkdir -p build/results && find build/results -mindepth 2 -maxdepth 2 -name results -exec cat {} + >build/results/results
+      - run: (for tier in search rotation gate; do tests/release/run $tier --table || [ $tier = search ] || failed=1; done; exit ${failed:-0}) | sed 's/^/    /' | tee "$GITHUB_STEP_SUMMARY"
         shell: bash

@@ -69,7 +69,8 @@ def nightly():
     for folder in ("/tmp", "/var/tmp"):
         if not re.search(rf"^ +options: .*--volume {folder}( |$)", workflow, re.MULTILINE):
             yield f"in nightly.yml, {folder} is no volume, and so cannot hold the upper directory of an overlay"
-    for part in set(re.findall(r'Test\(f?"(\w+)/', text_of("tests/release/run"))) - set(re.findall(r"part: (\w+)", workflow)):
+    parts = set(re.findall(r'Test\(f?"(\w+)/', text_of("tests/release/rows.py")))
+    for part in parts - set(re.findall(r"part: (\w+)", workflow)):
         yield f"nightly.yml does not run the part {part}"
 
 

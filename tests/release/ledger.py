@@ -1,32 +1,21 @@
 """What has come of each test, and on which commit: a file that only grows, and the table that is printed from it."""
 
 import collections
-import hashlib
 import json
 import os
-import subprocess
+import time
 
 PASSED, FAILED, SKIPPED, NOT_RUN = VERDICTS = ("passed", "failed", "skipped", "not run")
 
-Result = collections.namedtuple("Result", "name verdict commit seconds note", defaults=(NOT_RUN, "", 0, ""))
-
-
-def present_commit():
-    """A tree with changes is another one than its commit, and than the tree with other changes."""
-    def git(*words, given=b""):
-        return subprocess.run(["git", *words], input=given, capture_output=True, check=True).stdout
-    try:
-        commit = git("rev-parse", "--short=8", "HEAD").decode().strip()
-        changes = git("diff", "--binary", "HEAD") + git("hash-object", "--stdin-paths",
-                                                        given=git("ls-files", "--others", "--exclude-standard"))
-    except (OSError, subprocess.CalledProcessError):
-        return "unknown"
-    return f"{commit}+{hashlib.sha256(changes).hexdigest()[:6]}" if changes else commit
+# key: identifies the files that the test has read (inputs.py). ended: seconds since 1970.
+Result = collections.namedtuple("Result", "name verdict seconds note commit key ended command",
+                                defaults=(NOT_RUN, 0, "", "", "", 0, ""))
 
 
 def line_of(result):
     seconds = f"{result.seconds} s" if result.commit else ""
-    return f"{result.name:44} {result.verdict:8} {result.commit:15} {seconds:>7}  {result.note}".rstrip()
+    day = time.strftime("%F", time.localtime(result.ended)) if result.ended else ""
+    return f"{result.name:44} {result.verdict:8} {result.commit:9} {day:10} {seconds:>7}  {result.note}".rstrip()
 
 
 class Ledger:
@@ -35,8 +24,8 @@ class Ledger:
     def __init__(self, directory):
         self.path = os.path.join(directory, "results")
         self.results = {}
-        self.failed_on = set()  # (name, commit)
-        self.failing_since = {}  # the commit of the first failure, by the name of a test that has not passed since
+        self.failures = {}  # by name and key
+        self.unsolved = {}  # the command of each test that has not passed since it failed
         os.makedirs(directory, exist_ok=True)
         with open(self.path, "a+", encoding="utf-8", errors="replace") as file:
             file.seek(0)
@@ -47,13 +36,11 @@ class Ledger:
                     continue  # a run was killed in the middle of this line
 
     def _take(self, result):
-        if result.verdict == PASSED:
-            self.failing_since.pop(result.name, None)
         if result.verdict == FAILED:
-            self.failing_since.setdefault(result.name, result.commit)
-            self.failed_on.add((result.name, result.commit))
-        elif (result.name, result.commit) in self.failed_on:
-            result = result._replace(note="it has also failed on this commit")
+            self.failures[result.name, result.key] = result
+            self.unsolved[result.name] = result.command
+        elif result.verdict == PASSED:
+            self.unsolved.pop(result.name, None)
         self.results[result.name] = result
 
     def get(self, name):
@@ -64,16 +51,30 @@ class Ledger:
             file.write("\n" + json.dumps(result._asdict()) + "\n")
         self._take(result)
 
-    def table(self, names):
-        """A line for each test, then one for each part."""
-        parts = collections.defaultdict(list)
-        for name in names:
-            parts[name.split("/")[0]].append(self.get(name))
-        lines = [line_of(self.get(name)) for name in names]
-        lines += ["", f"{'part':10}{''.join(f'{verdict:>9}' for verdict in VERDICTS)}  commits"]
-        for part, results in parts.items():
-            verdicts = collections.Counter(result.verdict for result in results)
-            commits = collections.Counter(result.commit for result in results if result.commit)
-            lines.append(f"{part:10}{''.join(f'{verdicts[verdict]:9}' for verdict in VERDICTS)}  "
-                         f"{', '.join(f'{commit} ({count})' for commit, count in commits.most_common())}".rstrip())
-        return "\n".join(lines)
+    def judge(self, name, key, strict):
+        """Returns the result that counts for these files. If strict, a skip fails, and no later pass undoes a failure."""
+        result, failure = self.get(name), self.failures.get((name, key))
+        if failure and strict:
+            repeated = (result.verdict, result.key) == (PASSED, key)
+            return failure._replace(note="it has passed only when repeated: " * repeated + failure.note)
+        if result.key and result.key != key:
+            return result._replace(verdict=NOT_RUN, note=f"{result.verdict} before its files changed")
+        if result.verdict == SKIPPED and strict:
+            return result._replace(verdict=FAILED, note=f"it was skipped: {result.note}")
+        if result.verdict == PASSED and failure:
+            return result._replace(note=f"it has also failed with these files: {failure.note}")
+        return result
+
+
+def table(results):
+    """A line for each test, then one for each part."""
+    parts = collections.defaultdict(list)
+    for result in results:
+        parts[result.name.split("/")[0]].append(result)
+    lines = [*map(line_of, results), "", f"{'part':10}{''.join(f'{verdict:>9}' for verdict in VERDICTS)}  commits"]
+    for part, own in parts.items():
+        verdicts = collections.Counter(result.verdict for result in own)
+        commits = collections.Counter(result.commit for result in own if result.commit)
+        lines.append(f"{part:10}{''.join(f'{verdicts[verdict]:9}' for verdict in VERDICTS)}  "
+                     f"{', '.join(f'{commit} ({count})' for commit, count in commits.most_common())}".rstrip())
+    return "\n".join(lines)

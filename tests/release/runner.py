@@ -1,7 +1,11 @@
-"""Runs all tests that have not passed on this commit, and prints what is proved. Stop it at any time: it goes on there.
+"""Runs the tests of a tier, and prints their results. If you stop it, the next run continues there.
 
-NAME is a part (live), a test (live/switchover), or a pattern ('live/rewind-*'). The exit status is 0 if each chosen test
-has passed or was skipped.
+  gate       the tests of gate.txt. Each must pass at its first attempt, and none may be skipped
+  rotation   the other fixed tests that have not passed since their files changed, oldest result first
+  search     new seeds and inputs, in turns until --minutes have passed, or else each search once
+
+NAME is a part (live), a test (live/switchover), or a pattern ('live/rewind-*'). The exit status is 1 if a chosen test
+has failed or has not run. Outside the gate, it is no failure that --minutes leaves no time for a test.
 """
 
 import argparse
@@ -9,13 +13,15 @@ import collections
 import contextlib
 import fnmatch
 import itertools
+import math
 import os
 import re
 import signal
 import subprocess
 import time
 
-from ledger import FAILED, NOT_RUN, PASSED, SKIPPED, VERDICTS, Ledger, Result, line_of, present_commit
+from inputs import CODE, Tree
+from ledger import FAILED, NOT_RUN, PASSED, SKIPPED, VERDICTS, Ledger, Result, line_of, table
 
 POLL_S = 0.05
 CLEAN_UP_S = 120    # for a test that is told to end
@@ -25,8 +31,9 @@ BATCH = 6           # tests of a group in one command
 # prepare: commands that run once for all tests that name them. beside: it may run beside others of its kind.
 # lacks: why it cannot run here. group: the commands of one group differ in their last word, and one command can take
 # several of these words. It then prints a line "WORD VERDICT SECONDS s" for each, as tests/live/run does.
-Test = collections.namedtuple("Test", "name command prepare beside lacks limit_s group",
-                              defaults=((), False, "", 4 * 3600, ""))
+# reads: the pathspecs of the files whose change invalidates its result.
+Test = collections.namedtuple("Test", "name command prepare beside lacks limit_s group reads",
+                              defaults=((), False, "", 4 * 3600, "", CODE))
 
 
 def judge(status, output):
@@ -92,7 +99,7 @@ class Job:
         with open(self.log, encoding="utf-8", errors="replace") as log:
             return log.read()
 
-    def results(self, commit):
+    def results(self):
         """None while it runs."""
         seconds = time.monotonic() - self.begun
         if (status := self.process.poll()) is not None:
@@ -106,17 +113,19 @@ class Job:
         kept = f"{self.log.removesuffix('.log')}.failed.log"
         if any(verdict == FAILED for verdict, _, _ in judged):  # the next try must not overwrite the evidence
             os.replace(self.log, kept)
-        return [Result(test.name, verdict, commit, round(took), note + (kept if verdict == FAILED else ""))
+        return [Result(test.name, verdict, round(took), note + (kept if verdict == FAILED else ""))
                 for test, (verdict, note, took) in zip(self.tests, judged)]
 
 
 class Run:
-    """One go through a list of tests. A test that is cut off gets no result."""
+    """Runs tests until its time is up. A test that is cut off gets no result."""
 
-    def __init__(self, ledger, logs, commit):
+    def __init__(self, ledger, logs, minutes):
         self.ledger = ledger
         self.logs = logs
-        self.commit = commit
+        self.until = time.monotonic() + 60 * minutes
+        self.stamps = {}    # what each result records about its inputs, by the test's name
+        self.reached = set()
         self.jobs = []
         self.prepared = {}  # the result by the command
         self.stopped = False
@@ -124,7 +133,12 @@ class Run:
     def stop(self, *_):
         self.stopped = True
 
+    def goes_on(self):
+        return not self.stopped and time.monotonic() < self.until
+
     def record(self, result):
+        result = result._replace(ended=time.time(), **self.stamps[result.name])
+        self.reached.add(result.name)
         self.ledger.add(result)
         print(line_of(result), flush=True)
 
@@ -133,7 +147,7 @@ class Run:
         while len(self.jobs) > most and not self.stopped:
             time.sleep(POLL_S)
             for job in list(self.jobs):
-                if results := job.results(self.commit):
+                if results := job.results():
                     self.jobs.remove(job)
                     for result in results:
                         (take or self.record)(result)
@@ -150,7 +164,7 @@ class Run:
 
     def record_all(self, tests, verdict, note):
         for test in tests:
-            self.record(Result(test.name, verdict, self.commit, 0, note))
+            self.record(Result(test.name, verdict, 0, note))
 
     def start(self, tests, width):
         test = tests[0]
@@ -159,7 +173,7 @@ class Run:
             return
         for result in map(self.prepare, test.prepare):
             if result.verdict == FAILED:
-                self.record_all(tests, FAILED, f"its preparation has failed: {result.note}")
+                self.record_all(tests, NOT_RUN, f"its preparation has failed: {result.note}")
                 return
         others = width - 1 if test.beside else 0
         self.wait(others)
@@ -167,12 +181,14 @@ class Run:
         self.wait(others)
 
     def all(self, tests, width):
+        tree = Tree()
+        self.stamps = {test.name: {"commit": tree.commit, "key": tree.key(test.reads), "command": test.command} for test in tests}
         for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
             if number != signal.SIGHUP or signal.getsignal(number) != signal.SIG_IGN:  # nohup
                 signal.signal(number, self.stop)
         try:
             with contextlib.suppress(KeyboardInterrupt):
-                for batch in batches(tests):
+                for batch in itertools.takewhile(lambda _: self.goes_on(), batches(tests)):
                     self.start(batch, width)
                 self.wait(0)
         finally:
@@ -181,18 +197,19 @@ class Run:
                 job.end()
                 for test, (verdict, note, seconds) in zip(job.tests, lines):
                     if seconds:
-                        self.record(Result(test.name, verdict, self.commit, round(seconds),
-                                           job.log if verdict == FAILED else note))
+                        self.record(Result(test.name, verdict, round(seconds), job.log if verdict == FAILED else note))
 
 
-def parse(tests):
+def parse(tiers):
     """The options, and the tests that they choose, in the order of the names."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--table", action="store_true", help="run nothing, and only print the table")
     parser.add_argument("--jobs", type=int, default=1, metavar="N", help="run so many clusters side by side")
     parser.add_argument("--again", action="store_true", help="also run what has passed")
-    parser.add_argument("--any-commit", action="store_true", help="a pass on another commit counts too")
+    parser.add_argument("--due", action="store_true", help="only list what has not passed since its files changed")
+    parser.add_argument("--minutes", type=float, default=math.inf, metavar="N", help="start no test after this time")
     parser.add_argument("--share", default="1/1", metavar="K/N", help="the K-th of N equal shares, for N machines")
+    parser.add_argument("tier", choices=tiers)
     parser.add_argument("names", nargs="*", metavar="NAME")
     options = parser.parse_intermixed_args()
     share = re.fullmatch(r"(\d+)/(\d+)", options.share)
@@ -200,7 +217,9 @@ def parse(tests):
         parser.error("--share needs K/N, with K from 1 to N")
     if options.jobs < 1:
         parser.error("--jobs needs 1 or more")
-    chosen = {}
+    if not options.minutes > 0:
+        parser.error("--minutes needs more than 0")
+    tests, chosen = tiers[options.tier](), {}
     for name in options.names or ["*"]:
         found = {test.name: test for test in tests if fnmatch.fnmatchcase(test.name + "/", name + "/*")}
         if not found:
@@ -209,28 +228,40 @@ def parse(tests):
     return options, list(chosen.values())[int(share[1]) - 1::int(share[2])]
 
 
-def as_they_failed(tests, list_tests, ledger):
-    """Seeds follow from the commit. A test that has failed keeps its seeds until it passes."""
-    earlier = {commit: {test.name: test for test in list_tests(commit)} for commit in set(ledger.failing_since.values())}
-    return [earlier.get(ledger.failing_since.get(test.name), {}).get(test.name, test) for test in tests]
+def search(run, tests, draw, options):
+    """Runs rounds with new seeds. A search that has failed keeps its seeds until it passes, so no finding gets lost."""
+    last = run.ledger.get
+    while tests and run.goes_on():
+        drawn = {test.name: test.command for test in draw()} | run.ledger.unsolved
+        run.all([test._replace(command=drawn[test.name]) for test in tests], options.jobs)
+        tests = [test for test in tests if last(test.name).verdict == PASSED and options.minutes < math.inf]
 
 
-def main(list_tests, directory):
-    """list_tests(commit) gives all tests. Results and logs are kept in the directory. Returns the exit status."""
-    commit = present_commit()
-    options, tests = parse(list_tests(commit))
-    ledger = Ledger(directory)
-    run = Run(ledger, directory, commit)
+def main(tiers, directory):
+    """tiers has a function for each tier that returns its tests. The directory keeps results and logs. Returns the status."""
+    options, tests = parse(tiers)
+    is_gate, is_search = options.tier == "gate", options.tier == "search"
+    ledger, tree, begun = Ledger(directory), Tree(), time.monotonic()
+    run = Run(ledger, directory, options.minutes)
 
-    def verdict(test):
-        result = ledger.get(test.name)
-        return result.verdict if options.any_commit or result.commit == commit else NOT_RUN
+    def judged(test):
+        return ledger.judge(test.name, tree.key(test.reads), strict=is_gate)
+    due = [test for test in tests if options.again or is_search or judged(test).verdict != PASSED]
+    due.sort(key=lambda test: judged(test).verdict != NOT_RUN if is_gate else ledger.get(test.name).ended)
+    if options.due:
+        print(*(line_of(judged(test)) for test in due), f"{len(due)} of {len(tests)} tests are due", sep="\n")
+        return 0
     if not options.table:
-        due = [test for test in as_they_failed(tests, list_tests, ledger) if options.again or verdict(test) != PASSED]
-        print(f"{len(due)} of {len(tests)} tests are to run on {commit}", flush=True)
-        run.all(sorted(due, key=lambda test: verdict(test) != NOT_RUN), options.jobs)
-        print()
-    counts = collections.Counter(map(verdict, tests))
-    print(ledger.table([test.name for test in tests]))
-    print(f"on {'any commit' if options.any_commit else commit}: {', '.join(f'{counts[each]} {each}' for each in VERDICTS)}")
-    return STOPPED if run.stopped else int(counts[FAILED] + counts[NOT_RUN] > 0)
+        print(f"{len(due)} of {len(tests)} tests are to run on {tree.commit}", flush=True)
+        if is_search:
+            search(run, due, tiers["search"], options)
+        else:
+            run.all(due, options.jobs)
+        print(f"this run took {(time.monotonic() - begun) / 60:.1f} minutes\n")
+        tree = Tree()  # a file that was edited during the run invalidates its results
+    results = list(map(judged, tests))
+    counts = collections.Counter(result.verdict for result in results)
+    print(table(results))
+    print(f"{options.tier} on {tree.commit}: {', '.join(f'{counts[each]} {each}' for each in VERDICTS)}")
+    missing = any(result.verdict == NOT_RUN and (is_gate or options.table or result.name in run.reached) for result in results)
+    return STOPPED if run.stopped else int(counts[FAILED] > 0 or missing)

@@ -1,0 +1,173 @@
+"""Defines the tests of each tier. gate.txt selects the gate from the fixed tests, and the others are the rotation."""
+
+import fnmatch
+import functools
+import itertools
+import os
+import pathlib
+import random
+import re
+import runpy
+import shutil
+import sys
+
+from inputs import CODE, EVERYTHING
+from runner import Test
+
+TOP = pathlib.Path(__file__).resolve().parents[2]
+sys.path.append(str(TOP / "tests/live"))
+
+import folders
+from catalog import load_scenarios, trials_by_cluster
+from trial import SCENARIOS
+
+MAKE = f"make -j{os.cpu_count()}"
+BUILD = os.environ.get("BUILD") or "build"
+SEEDS_EACH, SOAK_EACH = 500, 4  # each search takes only minutes, so that a budget of an hour reaches all kinds
+# The default draws them seldom, or never.
+PROFILES = ("archives", "full-disks", "changes", "upgrades", "untrusted", "untrusted-any", "takeovers", "volumes",
+            "lasting", "lasting-untrusted", "source", "source-wide", "rewrites", "damage")
+LIVE_S = 3600
+BUILT = ("make deps-all", "make pg13 pg15 pg17 pg18", f"{MAKE} all helpers")
+SOAK_BUILT = (*BUILT, f"make pg19 && {MAKE} helpers")
+SOAK = "tests/soak/run --jobs ${CLUSTERS:-2}"
+# The commit of each format's release.
+RELEASES = re.search(r"^RELEASES := (.*)", (TOP / "tools/upgrade.mk").read_text("utf-8"), re.M)[1].split()
+FROM_17 = ("incremental-backups", "summarizer-sleeps", "summarizer-is-stuck", "summarizer-goes-back-to-fork",
+           "summarizer-lacks-wal", "slot-sync-holds-up-promotion")
+OTHER_MAJOR = {"crash-in-exclusive-backup": "--pg 13 ", **dict.fromkeys(FROM_17, "--pg 17 ")}
+NO_ROOT = "" if os.geteuid() == 0 else "it needs root"
+NO_HOSTS = "" if os.environ.get("HOSTS") else "it needs HOSTS=PROGRAM"
+NO_X86 = "" if os.uname().machine == "x86_64" else "it needs x86_64"
+NO_JEPSEN = NO_ROOT or ("" if shutil.which("lein") or os.environ.get("JEPSEN_CLASSPATH") else "it needs Leiningen")
+NO_CONDA = "" if shutil.which("micromamba") else "it needs micromamba"
+
+
+def checks():
+    yield Test("checks/test", "make test-both SEED=1", ("make deps-all",))
+    yield Test("checks/documents", "make references texts agreements", ("make deps",), reads=EVERYTHING)
+    yield Test("checks/walks-asan", "make walks-asan", ("make deps",))
+    for profile, count in (("all", 1000), ("source", 200)):
+        yield Test(f"checks/seeds-{profile}", f"{BUILD}/bin/raftmgr-sim --many {count} --from 1001 --profile {profile}",
+                   ("make deps", f"{MAKE} sim-bin"))
+    yield Test("checks/clang", "make clang", ("make deps-strict",))
+    yield Test("checks/unit-walk", "make unit T=decide_node", ("make deps",))
+    yield Test("checks/plants", "make sim-self-test", ("make deps", f"{MAKE} sim-bin"))
+    yield Test("checks/stops", "make stops", ("make deps",))
+    yield Test("checks/cover", "make cover", ("make deps",))
+    yield Test("checks/live-tsan", "make live-tsan", ("make deps",))
+    yield Test("checks/sim-asan", "make sim-asan", ("make deps",))
+
+
+@functools.cache
+def folders_of(module):
+    """Returns the folders of src/ that this module of scenarios covers."""
+    return sorted({folder for folder, pattern in folders.table() if fnmatch.fnmatch(module, f"scenarios.{pattern}")})
+
+
+def live():
+    load_scenarios()
+    earlier = (*BUILT, f"{MAKE} releases")
+    for trial, group in ((trial, names[0]) for names in trials_by_cluster() for trial in names):
+        part, prepare = "live", BUILT
+        if trial == "surface-list":  # writes a list, and tests nothing
+            continue
+        if trial.startswith("patch-day"):
+            prepare = (*BUILT, "tools/minors.sh build/minors")
+        if trial == "major-twice":
+            prepare = (*BUILT, f"make pg19 && {MAKE} helpers")
+        if re.match(r"upgrade-\d|pin-over-releases|worker-of-", trial):
+            part, prepare = "formats", earlier
+        if trial.startswith(f"upgrade-{len(RELEASES) - 1}-"):
+            prepare = (*BUILT, f"{MAKE} {BUILD}/releases/{RELEASES[-1]}/built")
+        module = SCENARIOS[trial.split("/")[0]].function.__module__
+        reads = (f"tests/live/{module.replace('.', '/')}.py", *(f":(glob){folder}/*" for folder in folders_of(module)))
+        yield Test(f"{part}/{trial}", f"tests/live/run {OTHER_MAJOR.get(trial, '')}{trial}", prepare, beside=True,
+                   limit_s=LIVE_S, group=group, reads=reads)
+    yield Test("formats/stored", f"{MAKE} unit T=format_stored", ("make deps",))
+    yield Test("formats/steps", f"{MAKE} unit-bin T=format_steps && tests/upgrade/steps", earlier)
+
+
+def servers():
+    for major in (15, 17, 18):
+        for suite in ("suites", "mix"):
+            yield Test(f"module/{major}/{suite}", f"make test-module MODULE_MAJORS={major} T={suite}")
+    for major in range(13, 20):
+        yield Test(f"versions/{major}", f"make test-matrix MAJORS={major}", lacks=NO_CONDA if major in (14, 16) else "")
+
+
+def packages():
+    yield Test("packages/patch-day", "make test-patch-day")
+    yield Test("packages/deb", "make deb")
+    yield Test("packages/tarball", "make tarball", lacks=NO_ROOT)
+    yield Test("packages/rpm", "make rpm")
+    yield Test("packages/image", "make test-image", lacks=NO_ROOT or NO_X86)
+    yield Test("hosts/rpm", "make test-hosts-rpm", lacks=NO_HOSTS)
+    for script in ("run", "quick-start", "sites", "clusters", "drill-timer", "replace-host", "administration", "standby"):
+        yield Test(f"hosts/{script}", f"make test-hosts T={script}", lacks=NO_HOSTS)
+    for part in ("fleet", "accidents", "disasters", "example", "later"):
+        yield Test(f"hosts/ansible/{part}", f"make test-ansible T={part}", lacks=NO_HOSTS)
+    yield Test("hosts/major", "make test-hosts-major FROM=${FROM:-13} TO=${TO:-15}", lacks=NO_HOSTS)
+    yield Test("hosts/patch-day", "make test-patch-day-hosts", lacks=NO_HOSTS)
+    yield Test("hosts/repository", "make test-hosts-repository", lacks=NO_HOSTS or NO_CONDA)
+    yield Test("hosts/formats", "make test-upgrade-hosts", lacks=NO_HOSTS)
+    for name in ("demo", "test", "deb", "install"):
+        yield Test(f"fresh/{name}", f"make test-fresh T={name}", lacks=NO_ROOT)
+        yield Test(f"fresh/13-user/{name}", f"make test-fresh T={name} SUITE=trixie LOGIN=tester", lacks=NO_ROOT)
+    for row in ("cloud", "cloud:test", "container", "container:test", "ubuntu-22.04", "ubuntu-24.04", "pgdg", "no-apt"):
+        yield Test(f"fresh/{row.replace(':', '-')}", f"make test-fresh T={row}", lacks=NO_ROOT)
+
+
+def soak():
+    yield Test("soak/controls", f"{SOAK} --controls", SOAK_BUILT, lacks=NO_ROOT)
+    yield Test("soak/kept", f"{SOAK} --again --no-retry kept", BUILT, lacks=NO_ROOT)
+    for what in (*runpy.run_path(str(TOP / "tests/soak/matrix.py"))["WHAT"], "node"):
+        yield Test(f"soak/matrix-{what}", f"{SOAK} --again matrix:{what}", SOAK_BUILT, lacks=NO_ROOT)
+
+
+def fixed():
+    """Returns all tests whose inputs are fixed, by name."""
+    trials = sorted(live(), key=lambda test: test.name.startswith("formats/"))
+    controls = Test("jepsen/controls", "make jepsen-controls", lacks=NO_JEPSEN)
+    return {test.name: test for test in (*checks(), *trials, *servers(), *packages(), *soak(), controls)}
+
+
+def gate_list():
+    """Returns the name and the planned seconds of each row of gate.txt."""
+    lines = (TOP / "tests/release/gate.txt").read_text("utf-8").splitlines()
+    return [(words[0], int(words[1])) for line in lines if (words := line.partition("#")[0].split())]
+
+
+def gate():
+    """Any change of the code invalidates all these results, so that they are one verdict on one version."""
+    known, tests = fixed(), []
+    for name, _ in gate_list():
+        other = re.fullmatch(r"pg(13|17|18)/(.*)", name)
+        if not (test := known.get(f"live/{other[2]}" if other else name)):
+            sys.exit(f"tests/release/gate.txt: there is no test {name}")
+        if other:
+            test = test._replace(name=name, command=f"tests/live/run --pg {other[1]} {other[2]}", group=other[1] + test.group)
+        tests.append(test._replace(reads=CODE) if test.group else test)
+    return tests
+
+
+def rotation():
+    listed = dict(gate_list())
+    return [test for name, test in fixed().items() if name not in listed]
+
+
+def searches():
+    """Returns the searches with new seeds. Their kinds alternate, and each log begins with the command that repeats it."""
+    first = random.randrange(10**6, 2 * 10**9)
+    seeds = [Test(f"seeds/{name}", f"set -x; {BUILD}/fast/bin/raftmgr-sim --many {SEEDS_EACH} --from {first} --profile {name}",
+                  ("make deps", "make sim-fast")) for name in ("all", *PROFILES)]
+    targets = sorted(path.stem.removeprefix("fuzz_") for path in TOP.glob("tests/fuzz/fuzz_*.c"))
+    fuzz = [Test(f"fuzz/{name}", f"set -x; make fuzz T={name} TIME=30") for name in targets]
+    soaks = [Test(f"soak/{kind}", f"set -x; {SOAK} --again --kind {kind} {first}-{first + SOAK_EACH - 1}", SOAK_BUILT,
+                  lacks=NO_ROOT) for kind in ("all", "lasting", "plain")]
+    jepsen = [Test(f"jepsen/{name}", f"set -x; make jepsen WORKLOADS={name} TIME=300", lacks=NO_JEPSEN)
+              for name in ("append", "register", "set", "repeat", "ledger")]
+    return [test for turn in itertools.zip_longest(seeds, soaks, fuzz, jepsen) for test in turn if test]
+
+
+TIERS = {"gate": gate, "rotation": rotation, "search": searches}
