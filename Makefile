@@ -281,7 +281,7 @@ rmctl-page: $(BUILD)/bin/rmctl ## rmctl(1) has each command and option of `rmctl
 
 references: ## what comments and documents refer to exists: rules (R9), functions, tests, links, also in the installed manual
 	@awk -f tests/lint/references.awk $(C_FILES) $(HEADERS) $(sort $(wildcard src/*/*.def tests/live/scenarios/*.py)) \
-		$(sort $(DOCUMENTS) packaging/ansible/README.md)
+		$(sort $(wildcard tests/live/helpers/*.py)) $(sort $(DOCUMENTS) packaging/ansible/README.md)
 	@rm -rf $(BUILD)/lint/doc && tools/install-docs.sh $(BUILD)/lint/doc
 	@awk -v links_only=1 -f tests/lint/references.awk $$(find $(BUILD)/lint/doc -name '*.md')
 

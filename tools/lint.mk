@@ -54,7 +54,7 @@ $(BUILD)/lint/%.tidy: % .clang-tidy | need-deps $(COMMANDS)
 		-Xclang -analyzer-config -Xclang max-nodes=$(TIDY_NODES) >$@ 2>&1 || { cat $@ >&2; exit 1; }
 
 # What a Python file or a script takes in is not known here, so each depends on all that it could take in.
-PYTHON_MODULES = $(wildcard tests/live/*.py tools/*.py)
+PYTHON_MODULES = $(wildcard tests/live/*.py tests/live/helpers/*.py tools/*.py)
 # pylint reads all imported modules anew in each run, so it takes the files of a directory at once.
 $(BUILD)/lint/%.pylint: tests/lint/pylintrc $(PYTHON_MODULES) $(NEW_PYTHON)
 	@mkdir -p $(@D)

@@ -1,8 +1,12 @@
 #!/usr/bin/python3 -B
-"""Reads folders.txt, which leads from a folder of src/ to its scenarios. As a program, it checks that table."""
+"""Reads folders.txt, which leads from a folder of src/ to its scenarios. As a program, it checks that table,
+and that nothing imports from a file of scenarios.
+"""
 
 import fnmatch
+import os
 import pathlib
+import re
 import sys
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -35,5 +39,13 @@ def mistakes():
     yield from (f"scenarios/{name}.py is in no line" for name in sorted(set(FILES) - files_for("src")))
 
 
+def forbidden_imports():
+    scripts = [path for path in TOP.glob("tests/**/*") if path.is_file() and (path.suffix == ".py" or os.access(path, os.X_OK))]
+    for path in sorted(scripts):
+        package = rb"(scenarios\b|\.)" if path.parent.name == "scenarios" else rb"scenarios\b"
+        if re.search(rb"^ *(from|import) " + package, path.read_bytes(), re.MULTILINE):
+            yield f"{path.relative_to(TOP)} imports from a file of scenarios: move what they share to tests/live/helpers"
+
+
 if __name__ == "__main__":
-    sys.exit("\n".join(f"tests/live/folders.txt: {mistake}" for mistake in mistakes()) or None)
+    sys.exit("\n".join([*(f"tests/live/folders.txt: {mistake}" for mistake in mistakes()), *forbidden_imports()]) or None)

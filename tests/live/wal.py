@@ -4,7 +4,7 @@ import os
 from contextlib import contextmanager
 
 from cluster import Cluster
-from scenarios.rewinds import slot_rounds
+from helpers.rewinds import slot_rounds
 from shell import Failure, wait_for
 
 BARE = "it has slots and an archive of its own"

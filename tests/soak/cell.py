@@ -10,10 +10,10 @@ import matrix
 from damage import Damage, NotDone, files_below, is_readable, read
 from disturbances import suspend
 from events import signal_all
+from helpers.disks import churn
 from mistakes import Mistake
 from place import remove_shared_memory, shared_memory
 from play import CUES, Logs, tell
-from scenarios.directories import churn
 from session import Session
 from shell import Failure, run, wait_for
 from verdict import Verdict

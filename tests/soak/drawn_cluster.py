@@ -11,9 +11,9 @@ import parameters
 from backups import new_archive
 from cluster import REGISTER_S, Cluster, Node, bindir_of_major, bindirs
 from disturbances import Disk, RunDirectories
+from helpers.poolers import Pooler
 from lived.certificates import Authority
 from place import remove_shared_memory, shared_memory
-from scenarios.poolers import Pooler
 from session import Session
 from shell import run, write_file
 

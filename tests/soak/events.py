@@ -10,8 +10,8 @@ import signal
 
 from commands import Command
 from disturbances import suspend
+from helpers.emergencies import REGISTER_S, go_on_alone, take_back_code
 from place import send
-from scenarios.majority import REGISTER_S, go_on_alone, take_back_code
 from session import Session
 from shell import Failure, now_us, run, wait_for
 

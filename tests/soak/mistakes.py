@@ -6,8 +6,8 @@ import os
 import shutil
 import time
 
+from helpers.damaged_wal import KEEPS, run_program, shut_down, write_by_hand
 from play import tell
-from scenarios.different_wal import KEEPS, run_program, shut_down, write_by_hand
 from shell import Failure, run, wait_for
 from verdict import Loss
 

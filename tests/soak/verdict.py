@@ -6,8 +6,8 @@ import signal
 import time
 
 from commands import Command
+from helpers.emergencies import told
 from play import tell
-from scenarios.overrides import told
 from session import Session
 from shell import Failure
 

@@ -5,9 +5,9 @@ from abc import ABC, abstractmethod
 from contextlib import suppress
 
 from cluster import Cluster, Node
+from helpers.routes import HAPROXY
 from peers.database import Database
 from place import Host, Namespaces
-from scenarios.routes import HAPROXY
 from shell import Failure, run, wait_for, write_file
 
 NODES = 3

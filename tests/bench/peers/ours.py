@@ -3,10 +3,9 @@
 import os
 
 from cluster import Node
+from helpers.poolers import Pooler
+from helpers.routes import HAPROXY, HTTP_PORT, VIRTUAL, address_string, example_text, start_holder
 from peers.contender import PLAIN, Contender
-from scenarios.poolers import Pooler
-from scenarios.routes import HAPROXY, HTTP_PORT, VIRTUAL, address_string, example_text
-from scenarios.virtual_address import start_holder
 
 TUNED_WITH_MODULE = {"failure_timeout": "300ms", "guard_kill_time": "50ms"}
 TUNED_WITHOUT_MODULE = {"failure_timeout": "500ms", "lease_ttl": "1s"}

@@ -3,8 +3,8 @@
 import json
 
 from cluster import Node
+from helpers.routes import HAPROXY, HTTP_PORT
 from peers.contender import Contender, package_version
-from scenarios.routes import HAPROXY, HTTP_PORT
 from shell import wait_for
 
 ETCD_PORT = 2379

@@ -2,10 +2,9 @@
 
 import json
 
+from helpers.poolers import SWITCHOVER_S
+from helpers.routes import MOVE_S, VIRTUAL, VIRTUAL_6, addresses_of, listen_everywhere, reload_with, start_holder
 from patience import Patience
-from scenarios.planned import SWITCHOVER_S
-from scenarios.routes import VIRTUAL, listen_everywhere
-from scenarios.virtual_address import MOVE_S, VIRTUAL_6, addresses_of, reload_with, start_holder
 from shell import Failure, now_us, wait_for
 from trial import scenario
 

@@ -2,8 +2,7 @@
 
 import sys
 
-from scenarios.routes import VIRTUAL
-from scenarios.virtual_address import MOVE_S, VIRTUAL_6, follow, only_on, prepare
+from helpers.routes import MOVE_S, VIRTUAL, VIRTUAL_6, follow, only_on, prepare
 from shell import Failure, now_us, wait_for
 from trial import scenario
 

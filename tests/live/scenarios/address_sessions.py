@@ -5,8 +5,8 @@ import signal
 
 from acks import longest_gap, lost_rows, outcomes
 from checks import hold
-from scenarios.routes import HTTP_PORT, VIP_MANAGER, VIRTUAL, Application, address_dsn, listen_everywhere, start_vip_managers
-from scenarios.virtual_address import addresses_of, reload_with, start_holder
+from helpers.routes import (HTTP_PORT, VIP_MANAGER, VIRTUAL, Application, address_dsn, addresses_of, listen_everywhere,
+                            reload_with, start_holder, start_vip_managers)
 from shell import ms, now_us, wait_for
 from trial import scenario, variant
 

@@ -4,8 +4,8 @@ import re
 import shutil
 
 import named_problems
-from scenarios.majority import PROMOTE_S, REGISTER_S, code_of, rejoin
-from scenarios.votes import wait_votes
+from helpers.emergencies import PROMOTE_S, REGISTER_S, code_of, rejoin
+from helpers.members import wait_votes
 from shell import Failure, now_us, wait_for
 from trial import scenario
 

@@ -6,15 +6,13 @@ from pathlib import Path
 
 from checks import expect, hold
 from cluster import server_major
-from scenarios.archives import COUNT, Archive, lose
-from scenarios.missing_wal import await_rows, remove_old_wal
+from helpers.archives import COUNT, NO_ARCHIVE, Archive, await_command, await_rows, lose, remove_old_wal
 from shell import Failure, wait_for, write_file
 from trial import scenario
 from wal import BARE, SAID_S, new_cluster, write_segments
 
 ROWS = 100
 PAGE = 8192
-NO_ARCHIVE = "left out: a standby of PostgreSQL 13 does not use restore_command"
 
 
 def current_segment(node):
@@ -33,11 +31,6 @@ def unfinished(content, offset):
 
 def flipped(content, offset):
     return content[:offset] + bytes([content[offset] ^ 4]) + content[offset + 1:]
-
-
-def await_command(node, word):
-    wait_for(f"restore_command on {node.name} to have {word}",
-             lambda: node.value(f"SELECT strpos(current_setting('restore_command'), '{word}') > 0") == "t", SAID_S, 0.2)
 
 
 def fail_over_with(cluster, damage, ending):

@@ -7,114 +7,16 @@ import re
 import shutil
 import signal
 
-import manual
 import named_problems
 from cluster import server_major
+from helpers.archives import ARCHIVE_S, SLOW_S, Archive, lose, pending
 from patience import WRITES_ALONE
-from shell import Failure, now_us, stays, wait_for, write_file
+from shell import Failure, now_us, stays, wait_for
 from trial import scenario
-from wal import BARE, SmallWalCluster, is_well, new_cluster, remove_unheld_wal, says, switch_to, write_segments
+from wal import BARE, is_well, remove_unheld_wal, says, switch_to, write_segments
 
-# It fails while the file `down` is there, takes its time while `slow` is, and refuses a file that the archive has.
-# Servers with archive_mode = always archive the same files, so then it accepts an equal one.
-COMMAND = """#!/bin/sh
-test ! -e {place}/down || exit 1
-test {mode} = always && cmp -s "$1" "{place}/archive/$2" && exit 0
-test ! -f "{place}/archive/$2" || exit 1
-test ! -e {place}/slow || sleep {slow_s}
-cp "$1" {place}/new.$$ && mv {place}/new.$$ "{place}/archive/$2"
-"""
-SLOW_S = 4
 BACKLOG = 12
-ARCHIVE_S = 90
-RECOVERY_S = 60
-COUNT = "SELECT count(*) FROM public.marks"
 CRITICAL = 2
-
-
-class Archive:
-    """A cluster that archives by a strict command, and a base backup of its first primary."""
-
-    def __init__(self, stage, data=2, witnesses=1, mode="on", readable=False, kind=SmallWalCluster):
-        self.cluster = new_cluster(stage, "", data, witnesses, kind)
-        self.host = self.cluster.client
-        self.folder = self.host.mkdir("archive")
-        script = self.host.path("archive.sh")
-        write_file(script, COMMAND.format(place=self.host.directory, mode=mode, slow_s=SLOW_S), 0o755,
-                   self.cluster.place.owner)
-        self.cluster.conf = f"archive_mode = {mode}\narchive_command = '{script} %p %f'\n"
-        self.cluster.conf += f"restore_command = 'cp {self.folder}/%f %p'\n" if readable else ""
-        self.restores = 0
-
-    def found(self):
-        self.cluster.found()
-        write_segments(self.cluster.primary(), 1)
-        self.back_up(self.cluster.primary())
-
-    def back_up(self, node, name="backup"):
-        shutil.rmtree(self.host.path(name), ignore_errors=True)
-        self.host.run([os.path.join(self.cluster.pg, "pg_basebackup"), "-D", self.host.path(name), "-X", "none", "-c",
-                       "fast", "-d", f"{node.conninfo} password={self.cluster.password}"], timeout_s=ARCHIVE_S)
-
-    def set(self, state, on=True):
-        if on:
-            write_file(self.host.path(state), "")
-        else:
-            os.unlink(self.host.path(state))
-
-    @staticmethod
-    def await_all(primary):
-        """A file that the archive has already counts as archived only after further segments."""
-        def nothing_waits():
-            if waiting := pending(primary, "*"):
-                raise Failure(f"these wait: {waiting}")
-            return True
-
-        def after_a_segment():
-            write_segments(primary, 1)
-            return wait_for("the archiver", nothing_waits, 2 * SLOW_S, 0.2)
-        wait_for("all WAL to be archived", after_a_segment, ARCHIVE_S)
-
-    def confirm_backup(self, primary):
-        """Runs the command that status names."""
-        named = re.search(r'"rmctl archive confirm-backup (\w+/\w+)"', primary.status_text())
-        if not named:
-            raise Failure(f"status reports no command: {primary.status_text()}")
-        primary.rmctl(*manual.rmctl_words("The WAL archive needs a repair", {"0/1A000000": named.group(1)}, "emergencies.md"))
-
-    def check_restore(self, primary):
-        self.await_all(primary)
-        self.restores += 1
-        copy = self.cluster.stranger(10 + self.restores, f"copy{self.restores}")
-        copy.host.run(["cp", "-a", self.host.path("backup"), copy.data])
-        check_copy(self.cluster, copy, primary, self.folder)
-
-
-def check_copy(cluster, copy, primary, folder, conf=""):
-    """Recovers a base backup from the WAL in this folder. It must have every row of the primary."""
-    copy.write_local_conf()
-    copy.host.run([cluster.program("rmctl"), "detach", copy.data])
-    copy.host.run(["touch", os.path.join(copy.data, "recovery.signal")])
-    with open(os.path.join(copy.data, "postgresql.conf"), "a", encoding="utf-8") as file:
-        file.write(f"include '../local.conf'\narchive_mode = off\nrestore_command = 'cp {folder}/%f %p'\n{conf}")
-    cluster.start_plain(copy)
-    wait_for("the end of the recovery", lambda: copy.in_recovery() is False, RECOVERY_S, 0.2)
-    found, wanted = copy.value(COUNT), primary.value(COUNT)
-    copy.host.kill()
-    if found != wanted:
-        raise Failure(f"the restored server has {found} of {wanted} rows; the archive: {sorted(os.listdir(folder))}")
-
-
-def pending(node, pattern="?" * 24 + ".ready"):
-    """The notes of files that wait for the archive: by default those of segments."""
-    paths = glob.glob(os.path.join(node.data, "pg_wal", "archive_status", pattern))
-    return sorted(os.path.basename(path) for path in paths if not path.endswith(".done"))
-
-
-def lose(cluster, node):
-    wait_for("a failover to be possible", lambda: cluster.status()["survivable"]["one_more_failure"], ARCHIVE_S, 0.2)
-    node.host.kill()
-    return cluster.wait_primary(not_node=node, deadline_s=60)
 
 
 @scenario(durability=(), bare=BARE)

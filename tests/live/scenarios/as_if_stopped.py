@@ -7,9 +7,8 @@ import sys
 import manual
 import restoring
 from checks import expect
-from scenarios.backup_recipes import commit_as_printed, lose_hosts, promote_a_copy, with_backups
-from scenarios.fence_lease import wait_closed
-from scenarios.fence_streams import start_reader
+from helpers.backups import commit_as_printed, lose_hosts, promote_a_copy, with_backups
+from helpers.fence import start_reader, wait_closed
 from shell import Failure, stays, wait_for, write_file
 from trial import scenario
 

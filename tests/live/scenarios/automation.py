@@ -2,8 +2,8 @@
 
 import os
 
-from scenarios.many_rules import import_lines
-from scenarios.restores import RestorableDebian
+from helpers.hba import import_lines
+from helpers.restores import RestorableDebian
 from shell import Failure, now_us, write_file
 from trial import scenario
 

@@ -5,10 +5,10 @@ import os
 import struct
 
 import named_problems
+from helpers.control_data import SAY_S, control_value
 from shell import Failure, wait_for
 from trial import scenario
 
-SAY_S = 40
 CLONE_S = 120
 
 
@@ -20,12 +20,6 @@ def crc32c(data):
         for _ in range(8):
             crc = crc >> 1 ^ (0x82F63B78 if crc & 1 else 0)
     return crc ^ 0xFFFFFFFF
-
-
-def control_value(node, name):
-    """A line of pg_controldata."""
-    text = node.host.run([os.path.join(node.cluster.pg, "pg_controldata"), node.data]).stdout
-    return next(line.split(":", 1)[1].strip() for line in text.splitlines() if line.startswith(name))
 
 
 def move_minimum(node):

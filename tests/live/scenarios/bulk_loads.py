@@ -7,7 +7,7 @@ import os
 
 from acks import longest_gap
 from disturbances import Bystander, Disk, start_bulk_load
-from scenarios.directories import trial_on
+from helpers.disks import trial_on
 from shell import Failure, ms, now_us, wait_for
 from trial import scenario, variant
 

@@ -1,10 +1,10 @@
 """What keeps an outage short on a busy server, and the daemon out of the way on an idle one."""
 
-import contextlib
 import os
 import signal
 from pathlib import Path
 
+from helpers.sessions import crowd
 from patience import STANDBY_HELD
 from place import may_raise_priority
 from shell import Failure, now_us, wait_for, write_file
@@ -132,18 +132,6 @@ def daemon_goes_first(trial):
     found = [os.getpriority(os.PRIO_PROCESS, pid) for pid in (standby.daemon.pid, standby.postmaster())]
     if not found[0] < 0 == found[1]:
         raise Failure(f"the nice values of daemon and postmaster are {found}")
-
-
-@contextlib.contextmanager
-def crowd(node):
-    """Starts many processes that want a processor, and get only what nobody else needs."""
-    processes = [node.host.start(["chrt", "--idle", "0", "sh", "-c", "while :; do :; done"], "crowd")
-                 for _ in range(6 * os.cpu_count())]
-    try:
-        yield
-    finally:
-        for process in processes:
-            process.kill()
 
 
 @scenario(fresh=True, stall_timeout="8s")

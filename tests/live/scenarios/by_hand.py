@@ -4,13 +4,9 @@ import glob
 import os
 import signal
 
+from helpers.control_data import history
 from shell import Failure, wait_for
 from trial import scenario
-
-
-def history(node, timeline):
-    """The history file of a timeline in a node's pg_wal."""
-    return os.path.join(node.data, "pg_wal", f"{timeline:08X}.history")
 
 
 def promote_cut_off(trial, node, unseen):

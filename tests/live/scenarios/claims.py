@@ -1,54 +1,19 @@
 """Status claims only what it has seen: about voters, links, new connections, logins, and on a node that is cut off."""
 
-import os
 import re
 
 import named_problems
 from cluster import server_major
+from helpers.claims import IDLE, SHOWN_S, SURVIVABLE, all_say, never_says, new_client_commits, resume_load
+from helpers.disks import trial_on
+from helpers.host_faults import HTTP, primary_check, set_parameter
+from helpers.members import make_sites
 from injectors import FaultyDisk, block_port, drop_large_packets
 from patience import Patience
-from scenarios.directories import trial_on
-from scenarios.new_clients import HTTP, primary_check, set_parameter
-from scenarios.sites import make_sites
 from shell import Failure, now_us, stays, wait_for
 from trial import scenario, variant
 
-SHOWN_S = 40
 OWN_CLUSTER = "it founds a cluster of its own"
-IDLE = "no client may write during the fault"
-SURVIVABLE = "One more failure: survivable"
-
-
-def all_say(nodes, *texts):
-    """Waits until the status of each node contains all these texts."""
-    def told():
-        for node in nodes:
-            shown = node.status_text()
-            if not all(text in shown for text in texts):
-                raise Failure(f"on {node.name}: {shown}")
-        return True
-    wait_for(f"status to say {texts}", told, SHOWN_S, 0.5)
-
-
-def never_says(nodes, text, duration_s):
-    def silent():
-        for node in nodes:
-            if text in (shown := node.status_text()):
-                raise Failure(f"on {node.name}: {shown}")
-        return True
-    stays(f"a status without '{text}'", silent, duration_s, 0.5)
-
-
-def new_client_commits(node):
-    psql = [os.path.join(node.cluster.pg, "psql"), "-X", "-h", node.host.address, "-U", "writer", "-d", "app"]
-    return node.cluster.client.run(["env", "PGCONNECT_TIMEOUT=8", *psql, "-c", "CREATE TEMP TABLE t ()"])
-
-
-def resume_load(trial):
-    trial.heal()
-    trial.cluster.wait_settled()
-    trial.begin_load()
-    trial.fault(now_us())
 
 
 @variant("untrusted_voter_cannot_store", "with an untrusted witness", given={"untrusted": True})

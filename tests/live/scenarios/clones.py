@@ -5,59 +5,17 @@ import os
 import shutil
 import signal
 
+from helpers.clones import BEGIN_S, Backups, control_file
+from helpers.logs import wait_told
 from place import send
-from programs import Programs
-from scenarios.told import wait_told
 from shell import Failure, wait_for
 from trial import LEASE_S, Trial, scenario
 
-RATE = "2M"         # a second: a copy takes about 15 s
-BEGIN_S = 30
 INTERRUPT_S = 5
 CUTS = 3
 GIVE_UP_S = 60
-FILES = 200         # so many files of a copy are there when it is killed
 BACKUP_FAILED = 14  # rmctl's exit status
 THIRD_MEMBER = "needs a third member"
-
-
-class Backups(Programs):
-    """pg_basebackup, made slow, or to linger when all is copied."""
-
-    def __init__(self, cluster):
-        super().__init__(cluster, "pg_basebackup")
-
-    def crawl(self):
-        self.write(f'exec {self.real} --max-rate={RATE} "$@"')
-
-    def linger(self):
-        self.write(f'{self.real} "$@" && sleep 600')
-
-    def pids(self, node):
-        """pg_basebackup and the child that receives WAL beside it."""
-        found = []
-        for pid in node.host.pids():
-            try:
-                if os.readlink(f"/proc/{pid}/exe") == self.real:
-                    found.append(pid)
-            except OSError:
-                pass
-        return found
-
-    def half_way(self, node):
-        """The pids once the copy is well under way, and not at its end."""
-        def found():
-            files = sum(len(names) for _, _, names in os.walk(node.data))
-            return self.pids(node) if files > FILES else None
-        pids = wait_for(f"a copy to be under way on {node.name}", found, BEGIN_S, 0.02)
-        if os.path.exists(control_file(node)):
-            raise Failure("the copy was faster than this test")
-        return pids
-
-
-def control_file(node):
-    """pg_basebackup copies it last."""
-    return os.path.join(node.data, "global", "pg_control")
 
 
 def kill(pids):

@@ -8,7 +8,7 @@ import manual
 from acks import Load, lost_rows
 from checks import expect, hold, wait_says
 from cluster import Cluster
-from scenarios.virtual_address import start_holder
+from helpers.routes import start_holder
 from shell import now_us, stays, wait_for, write_file
 from trial import scenario, variant
 

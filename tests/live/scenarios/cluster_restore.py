@@ -10,12 +10,13 @@ import majors
 from acks import Load
 from checks import expect
 from cluster import bindir_of_major
+from helpers.backups import lose_all_data, sees
+from helpers.clones import PGBACKREST
+from helpers.disks import SmallDisks
+from helpers.restores import RestorableDebian
 from lived import belongings
 from restoring import (ARCHIVE_S, BARE, RESTORE_S, STRICT, ArchivingCluster, check_load, check_marks, checksums, commit,
-                       commit_code, look, make_marks, mark, marks, new_cluster, restore)
-from scenarios.copies import PGBACKREST
-from scenarios.directories import SmallDisks
-from scenarios.restores import RestorableDebian
+                       commit_code, make_marks, mark, marks, new_cluster, restore)
 from shell import Failure, now_us, wait_for, write_file
 from streamed import BarmanBackup, end_segment
 from trial import scenario
@@ -60,28 +61,12 @@ class BarmanCluster(ArchivingCluster):
     archive_command = "cp %p {archive}/main/incoming/%f"
 
 
-def sees(node, wanted):
-    said = look(node)
-    if wanted not in [line.strip() for line in said.splitlines()]:
-        raise Failure(f"the copy should have the marks '{wanted}': {said}")
-
-
 def loaded_mark(cluster, load, name):
     """A mark with acknowledged rows on both sides. Returns the target, and the moments before and after it."""
     load.main.wait_acks(20, now_us())
     before_us, target, after_us = now_us(), mark(cluster, name), now_us()
     load.main.wait_acks(20, after_us)
     return target, before_us, after_us
-
-
-def lose_all_data(cluster):
-    for node in cluster.data_nodes:
-        node.host.kill()
-    for node in cluster.data_nodes:
-        shutil.rmtree(node.data)
-        node.boot()
-    wait_for("a leader", lambda: all((node.status() or {}).get("raft", {}).get("leader") for node in cluster.nodes),
-             RESTORE_S, 0.2)
 
 
 def check_archive(cluster, before, backup, wanted):

@@ -4,29 +4,16 @@ import os
 import re
 import signal
 
-from scenarios.poolers import PROGRAM, Pooler
-from scenarios.routes import VIRTUAL
-from scenarios.virtual_address import addresses_of, says, start_holder
+from helpers.cluster_settings import WAIT_S, has, refused, same
+from helpers.poolers import PROGRAM, Pooler
+from helpers.routes import VIRTUAL, addresses_of, says, start_holder
 from shell import Failure, stays, wait_for, write_file
 from trial import scenario
 from wal import switch_to
 
-WAIT_S = 40
 END = "end = 'of settings'\n"
 ODD = {"log_line_prefix": "%m '#' \\n \\\\ \"é\" \u201c\u00a0\u200b ", "application_name": "", "app.note": "a = b # ''"}
 RULES = ['host "a #b" zoe 10.1.0.0/16 reject', "host app anna all trust", "host app bert all trust"]
-
-
-def has(text, *parts):
-    if missing := [part for part in parts if part not in text]:
-        raise Failure(f"{missing} is not in: {text}")
-
-
-def refused(node, words, *parts, **kwargs):
-    answer = node.rmctl(*words, check=False, timeout_s=WAIT_S, **kwargs)
-    if answer.returncode == 0:
-        raise Failure(f"{words} {kwargs} was accepted: {answer.stdout} {answer.stderr}")
-    has(answer.stderr, *parts)
 
 
 def answers_http(cluster, node, port):
@@ -128,11 +115,6 @@ def export(node):
 
 def imports(node, text, *options):
     return node.rmctl("config", "import", "-", *options, input=text, timeout_s=4 * WAIT_S)
-
-
-def same(found, wanted):
-    if found != wanted:
-        raise Failure(f"{found!r} in place of {wanted!r}")
 
 
 def check_wrong_files(node, text):

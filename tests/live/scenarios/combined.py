@@ -4,6 +4,7 @@ import os
 import signal
 from concurrent.futures import ThreadPoolExecutor
 
+from helpers.keys import certify
 from shell import Failure, now_us, run, wait_for
 from trial import LEASE_S, Trial, scenario
 
@@ -176,24 +177,6 @@ def join_by_snapshot(stage, note):
     note(f"the new member applied {applied} one by one")
     if applied > COMMANDS // 2:
         raise Failure(f"the new member got no snapshot: it applied {applied} entries one by one")
-
-
-def certify(cluster):
-    """A new authority, and a certificate from it for each node."""
-    directory = cluster.place.directory
-    run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-days", "2",
-         "-subj", "/CN=live", "-keyout", f"{directory}/ca.key", "-out", f"{directory}/ca.pem"])
-    for node in cluster.nodes:
-        key, request, certificate = (node.host.path(name) for name in ("tls.key", "tls.csr", "tls.pem"))
-        run(["openssl", "req", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-subj",
-             f"/CN={node.name}", "-keyout", key, "-out", request])
-        run(["openssl", "x509", "-req", "-days", "2", "-in", request, "-CA", f"{directory}/ca.pem", "-CAkey",
-             f"{directory}/ca.key", "-CAcreateserial", "-out", certificate])
-        os.chmod(key, 0o600)
-        for path in (key, certificate):
-            os.chown(path, *cluster.place.owner)
-        node.settings = {"secret_file": None, "tls_key_file": key, "tls_cert_file": certificate,
-                         "tls_ca_file": f"{directory}/ca.pem"}
 
 
 @scenario(durability=())

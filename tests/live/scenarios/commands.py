@@ -4,8 +4,8 @@ import signal
 import subprocess
 import sys
 
+from helpers.poolers import switch_over
 from place import alive
-from scenarios.poolers import switch_over
 from shell import Failure, now_us, wait_for, write_file
 from trial import scenario
 

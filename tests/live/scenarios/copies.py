@@ -3,72 +3,11 @@
 import os
 import shutil
 
-from cluster import Cluster
+from helpers.clones import PGBACKREST, ArchivedCluster, rows
 from shell import Failure, wait_for, write_file
 from trial import scenario
 
-# PostgreSQL may archive a file again. It is the same one then, and this has to succeed.
-ARCHIVE = """archive_mode = on
-archive_command = 'cmp -s %p {archive}/%f || test ! -f {archive}/%f && cp %p {archive}/%f.new && mv {archive}/%f.new {archive}/%f'
-"""
-# The first run ends half way. The next one goes on, as `pgbackrest --delta` does.
-RESTORE = """#!/bin/sh
-echo "restoring for $RAFTMGR_SOURCE"
-if [ ! -e {place}/tried ]; then
-    touch {place}/tried
-    cp -a {backup}/base "$1/"
-    echo "restore: error: the repository is gone" >&2
-    exit 3
-fi
-cp -a {backup}/. "$1/"
-"""
-SEGMENTS = 4
 BACKUP_FAILED = 14
-
-
-class ArchivedCluster(Cluster):
-    """All hosts reach an archive of WAL and one base backup."""
-
-    def __init__(self, *args, **kwargs):
-        super().__init__(*args, **kwargs)
-        self.archive = self.make("archive")
-        self.backup = os.path.join(self.place.directory, "backup")
-        self.script = os.path.join(self.place.directory, "restore.sh")
-        write_file(self.script, RESTORE.format(place=self.archive, backup=self.backup), 0o755, self.place.owner)
-
-    def make(self, name):
-        path = os.path.join(self.place.directory, name)
-        os.mkdir(path, 0o700)
-        os.chown(path, *self.place.owner)
-        return path
-
-    def configure(self):
-        for node in self.nodes:
-            node.configure(join=[] if node is self.nodes[0] else [self.nodes[0]])
-            if node.is_data:
-                node.write_local_conf(ARCHIVE.format(archive=self.archive))
-
-    def back_up(self, node):
-        """A base backup, after which the primary drops the WAL that a copy needs: it is in the archive alone."""
-        self.make("backup")
-        node.host.run(["env", f"PGPASSFILE={node.host.path('passfile')}", os.path.join(self.pg, "pg_basebackup"), "-D",
-                       self.backup, "-X", "none", "-c", "fast", "-d", node.conninfo])
-        oldest = min(self.segments(node))
-        for _ in range(SEGMENTS):
-            node.sql("CREATE TABLE IF NOT EXISTS public.used (n int); INSERT INTO public.used VALUES (1);"
-                     " SELECT pg_switch_wal()")
-        wait_for("the archive to have the WAL", lambda: len(os.listdir(self.archive)) >= SEGMENTS, 30)
-        node.sql("CHECKPOINT")
-        if oldest in self.segments(node):
-            raise Failure(f"the primary still has {oldest}")
-
-    @staticmethod
-    def segments(node):
-        return [name for name in os.listdir(os.path.join(node.data, "pg_wal")) if len(name) == 24]
-
-
-def rows(node):
-    return node.value("SELECT count(*) FROM public.used")
 
 
 @scenario(durability=(), bare="it has an archive and backups of its own")
@@ -225,19 +164,6 @@ def clone_from_barman(stage, note):
     with open(os.path.join(second.data, "postgresql.conf"), encoding="utf-8") as file:
         if "BARMAN" in file.read():
             raise Failure("Barman's changes of postgresql.conf are left")
-
-
-PGBACKREST = """[global]
-repo1-path={home}/repository
-log-path={home}
-lock-path={home}/lock
-spool-path={home}/spool
-[main]
-pg1-path={data}
-pg1-port={port}
-pg1-socket-path={sockets}
-pg1-user=postgres
-"""
 
 
 @scenario(durability=(), program="pgbackrest", bare="it has an archive and backups of its own")

@@ -5,75 +5,14 @@ import shutil
 import signal
 
 import named_problems
-from scenarios.overrides import told
+from helpers.damaged_wal import BARE, WAIT_S, Commits
+from helpers.emergencies import told
 from session import Session
 from shell import Failure, stays, wait_for
 from trial import scenario, variant
 from wal import says
 
-BARE = "an archive would have a sound copy of the damaged WAL"
-ROWS = 100
-WAIT_S = 40
-PAGE_BYTES = 8192
 SHORT = "its WAL is damaged, missing or outdated"
-
-
-class Commits:
-    """A cluster with a table. write() adds the acknowledged rows that must survive."""
-
-    def __init__(self, stage, **settings):
-        self.cluster = stage.new_cluster(**settings)
-        self.cluster.found()
-        self.primary, self.standby = self.cluster.data_nodes
-        self.witness = self.cluster.witnesses[0]
-        self.primary.sql("CREATE TABLE public.kept (n int); CREATE TABLE public.held (n int)")
-        self.segment, self.offset, self.end = None, 0, 0
-
-    def write(self):
-        """Commits the rows, and notes the place of a record's checksum in the WAL just before them."""
-        with Session(self.primary, "repmgr") as session:
-            while not 64 < self.offset % PAGE_BYTES < PAGE_BYTES - 64:
-                self.segment, offset = session.sql("SELECT * FROM pg_walfile_name_offset("
-                                                   "pg_logical_emit_message(false, 'live', 'before the rows'))")[0]
-                self.offset = int(offset) + 20
-            for number in range(ROWS):
-                session.sql(f"INSERT INTO public.kept VALUES ({number})")
-            self.end = int(session.value("SELECT pg_current_wal_flush_lsn() - '0/0'"))
-
-    def flip_bit(self, node):
-        with open(os.path.join(node.data, "pg_wal", self.segment), "r+b") as file:
-            os.pwrite(file.fileno(), bytes([os.pread(file.fileno(), 1, self.offset)[0] ^ 1]), self.offset)
-
-    def cut_power(self):
-        """Kills all hosts, once the high-water marks include the rows. Earlier releases have no mark."""
-        def marked(node):
-            if not os.path.exists(node.host.path("state", "high-water")):
-                return True
-            with open(node.host.path("state", "high-water"), encoding="ascii") as file:
-                return int(dict(line.split()[:2] for line in file)["wal"], 16) >= self.end
-        wait_for("the high-water marks", lambda: all(map(marked, self.cluster.data_nodes)), WAIT_S)
-        for node in (self.witness, self.primary, self.standby):
-            node.host.kill()
-
-    def check(self, node):
-        count = int(node.value("SELECT count(*) FROM public.kept"))
-        if count != ROWS:
-            raise Failure(f"{node.name} has {count} of {ROWS} acknowledged rows")
-
-    def check_waits(self, *texts):
-        """No server becomes writable, and status says why."""
-        wait_for("a decision", lambda: self.cluster.writable_nodes() or "accept-loss" in str(self.witness.status()),
-                 WAIT_S, 0.3)
-        for node in self.cluster.writable_nodes():
-            self.check(node)
-        says(self.witness, *texts)
-        stays("the wait", lambda: not self.cluster.writable_nodes(), 2, 0.3)
-
-    def check_whole(self):
-        self.check(self.cluster.wait_primary(deadline_s=WAIT_S))
-        self.cluster.wait_settled()
-        for node in self.cluster.data_nodes:
-            wait_for(f"the rows on {node.name}", lambda node=node: self.check(node) or True, WAIT_S, 0.2)
 
 
 def hold_replay(commits):

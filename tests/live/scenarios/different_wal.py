@@ -3,53 +3,13 @@
 import glob
 import os
 import shutil
-import signal
 
-from scenarios.damaged_wal import BARE, WAIT_S, Commits
+from helpers.damaged_wal import BARE, KEEPS, WAIT_S, Commits, boot, run_by_hand, run_program, shut_down, write_by_hand
 from shell import Failure, run, stays, wait_for
 from trial import scenario, variant
-from wal import says, run_with_code
+from wal import run_with_code, says
 
-KEEPS = "has confirmed commits that the primary lacks"
 ALARMS = ("pg.wal_damaged", "pg.commits_lost", "PRIMARY_RESCUES", "UPSTREAM_DAMAGED")
-
-
-def shut_down(*nodes):
-    """Stops the daemons first, so that nothing reacts, and then each server cleanly."""
-    for node in nodes:
-        node.stop_daemon(signal.SIGKILL)
-        for pid in node.guard_pids():
-            os.kill(pid, signal.SIGKILL)
-    for node in nodes:
-        if node.is_data:
-            node.pg_ctl("stop", "-m", "fast")
-        node.host.kill()
-
-
-def run_by_hand(node, *statements):
-    """Starts the stopped server without raftmgr's module, network and standbys, and stops it again."""
-    node.pg_ctl("start", "-l", node.host.path("by-hand.log"), "-o",
-                "-c listen_addresses= -c synchronous_standby_names= -c primary_conninfo=")
-    for statement in statements:
-        node.sql(statement, timeout_s=WAIT_S)
-    node.pg_ctl("stop", "-m", "fast")
-
-
-def write_by_hand(node, *statements):
-    signal_file = os.path.join(node.data, "standby.signal")
-    os.rename(signal_file, node.host.path("signal"))
-    run_by_hand(node, "CREATE TABLE public.by_hand AS SELECT generate_series(1, 50000)", *statements)
-    os.rename(node.host.path("signal"), signal_file)
-
-
-def run_program(node, program, *options):
-    node.host.run(["rm", "-f", os.path.join(node.data, "postmaster.pid")])
-    node.host.run([os.path.join(node.cluster.pg, program), *options, node.data])
-
-
-def boot(*nodes):
-    for node in nodes:
-        node.boot()
 
 
 def wait_rows(commits, node):

@@ -4,18 +4,15 @@ import os
 import re
 import shutil
 import signal
-from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager
 
 from cluster import Cluster
-from scenarios.rewinds import Rewinds, lose_with_wal_of_its_own, streams
-from scenarios.settings import named
+from helpers.disks import CHANGES, DATA_MB, STATE_MB, SmallDisks, churn, fill, trial_on
+from helpers.rewinds import Rewinds, lose_with_wal_of_its_own, streams
+from helpers.server_settings import named
 from shell import Failure, now_us, run, wait_for
-from trial import LEASE_S, SETTLE_S, Trial, scenario
+from trial import LEASE_S, SETTLE_S, scenario
 
-STATE_MB = 24
 REWIND_MB = 160     # of a state directory: room for some segments of WAL
-DATA_MB = 300
 WAL_MB = 256
 SEGMENTS = 12
 WAL_CONF = "max_wal_size = '64MB'\nmin_wal_size = '32MB'\n"
@@ -23,8 +20,6 @@ FULL = "No space left on device"
 TINY_MB = 2
 FILLER_BYTES = 1_300_000
 ENTRIES = 1700      # more than the log ever keeps: 1024 since the last snapshot, and 512 before it
-CHANGES = 50        # that few fit into the segment that is open
-CLERKS = 8          # who send them at the same time
 
 
 @scenario(durability=("quorum",))
@@ -47,69 +42,6 @@ def runtime_emptied(trial):
     trial.cluster.config_set("durability", "async")
     wait_for("the start latch", lambda: os.path.exists(primary.host.path("run", f"latch-{primary.number}.conf")), 20)
     trial.cluster.config_set("durability", "quorum")
-
-
-class SmallDisks:
-    """Gives a directory of each node a small file system of its own."""
-
-    def __init__(self, nodes, owner, name="state", size_mb=STATE_MB):
-        self.paths = []
-        for node in nodes:
-            path = node.host.path(name)
-            os.makedirs(path, exist_ok=True)
-            run(["mount", "-t", "tmpfs", "-o", f"size={size_mb}m,mode=700", "raftmgr-live", path])
-            os.chown(path, *owner)
-            self.paths.append(path)
-
-    def close(self):
-        """Also where something still uses them."""
-        for path in self.paths:
-            run(["umount", "-l", path], check=False)
-
-
-@contextmanager
-def trial_on(cluster, note, *disks):
-    """Founds the cluster on these SmallDisks, and yields a trial. The disks go when it ends, however it ends."""
-    trial = None
-    try:
-        cluster.found()
-        trial = Trial(cluster, "quorum", note)
-        yield trial
-        cluster.after_scenario(note)
-    finally:
-        if trial:
-            trial.stop()
-        for node in cluster.nodes:
-            node.host.kill()
-        for disk in disks:
-            disk.close()
-
-
-def fill(path):
-    """Takes all room that is left."""
-    with open(path, "ab", buffering=0) as file:
-        try:
-            while True:
-                file.write(b"\0" * 4096)
-        except OSError:
-            pass
-
-
-def churn(node, count):
-    """Adds so many small changes to the log, several at a time."""
-    def send(number):
-        try:
-            node.ask("config_set", name="maximum_lag_on_failover", value=f"{1 + number % 100}MB")
-        except Failure as failure:  # of two at a time, the later one is in the log too, and refused when it is applied
-            if "REFUSED" not in str(failure):
-                raise
-
-    def applied():
-        return node.status()["raft"]["applied_index"]
-    wanted = applied() + count
-    with ThreadPoolExecutor(CLERKS) as clerks:
-        while applied() < wanted:  # without a leader, changes are refused at once
-            list(clerks.map(send, range(CHANGES)))
 
 
 def fill_and_work(trial, node):

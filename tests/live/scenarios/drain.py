@@ -7,8 +7,8 @@ import shlex
 import manual
 from browser import Browser
 from checks import expect, hold, wait_says
-from scenarios.planned import SWITCHOVER_S
-from scenarios.routes import HAPROXY, HTTP_PORT, dsn, example
+from helpers.poolers import SWITCHOVER_S
+from helpers.routes import HAPROXY, HTTP_PORT, dsn, example
 from shell import wait_for, write_file
 from trial import scenario
 

@@ -8,8 +8,8 @@ import os
 import shutil
 
 from acks import lost_rows
-from scenarios.planned import SWITCHOVER_S
-from scenarios.routes import BEGIN_S, HAPROXY, HTTP_PORT, JDBC_DRIVER, TOP, Application, dsn, use_haproxy, wait_all
+from helpers.poolers import SWITCHOVER_S
+from helpers.routes import BEGIN_S, HAPROXY, HTTP_PORT, JDBC_DRIVER, TOP, Application, dsn, use_haproxy, wait_all
 from shell import Failure, build_directory, now_us, run
 from trial import scenario
 

@@ -4,32 +4,15 @@ import json
 import signal
 import time
 
+from helpers.logs import WRITTEN_S, listed, wait_as_table
+from helpers.monitoring import as_agent, expect
 from place import send
-from scenarios.monitoring import as_agent, expect
 from shell import Failure, wait_for, write_file
 from trial import scenario
 
 KEPT = 32      # RECORDS_MAX
-WRITTEN_S = 10
 BOUND_S = 12   # two servers, each with 2 s for the connection and 3 s for the query
 HINT = "older ones are in the table repmgr.events"
-TABLE = "SELECT node_id, event FROM repmgr.events ORDER BY event_timestamp DESC"
-
-
-def listed(node, *words):
-    """The node ID and the name of each event that rmctl lists."""
-    lines = node.rmctl("cluster", "event", "--csv", *words).stdout.splitlines()
-    return [line.split(",")[0:3:2] for line in lines]
-
-
-def wait_as_table(node, primary):
-    """Waits until --all lists each row of the table once, in the order of the table. Returns these rows."""
-    def compare():
-        ours, rows = listed(node, "--all"), primary.sql(TABLE)
-        if ours != rows:
-            raise Failure(f"{node.name} lists {len(ours)} events, the table has {len(rows)}:\n{ours}\n{rows}")
-        return rows
-    return wait_for("rmctl to list the events of the table", compare, WRITTEN_S, 0.2)
 
 
 def check_filters(node, rows):

@@ -3,8 +3,8 @@
 import os
 import time
 
-from scenarios.settings import named, not_named
-from scenarios.wraparound import use_up_transaction_ids
+from helpers.control_data import use_up_transaction_ids
+from helpers.server_settings import named, not_named
 from shell import Failure, now_us, run, wait_for, write_file
 from trial import scenario
 

@@ -2,7 +2,7 @@
 
 import os
 
-from scenarios.held_stops import WAIT_S, order, switch
+from helpers.stops import WAIT_S, order, switch
 from shell import Failure, wait_for
 from trial import scenario
 from wal import is_well, new_cluster, says

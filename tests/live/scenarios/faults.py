@@ -4,8 +4,8 @@ import json
 import signal
 
 import named_problems
+from helpers.rewinds import streams
 from patience import Patience
-from scenarios.rewinds import streams
 from shell import Failure, ms, now_us, wait_for
 from trial import BOTH, LEASE_S, SETTLE_S, scenario, variant
 

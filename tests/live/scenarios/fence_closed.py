@@ -8,42 +8,14 @@ import struct
 
 import named_problems
 from cluster import server_major
-from scenarios.fence_guest import install_guest
-from scenarios.fence_life import wait_says
-from scenarios.fence_module import (ANSWER_S, INSERT, QUIET_S, Session, check_refused, daemons_conninfo, signal_all, stay_silent,
-                                    writer_conninfo)
+from helpers.fence import (ANSWER_S, INSERT, QUIET_S, Session, check_refused, daemons_conninfo, found, install_guest, signal_all,
+                           start_other_server, stay_silent, wait_says, without_lease, writer_conninfo)
 from shell import Failure, stays, wait_for
 from trial import scenario
 
 BARE = "the application of the installation would wait for the lease too"
 NAMED = "application_name=raftmgr"
 EXTENSION = "SELECT pid FROM pg_stat_activity WHERE wait_event = 'Extension'"
-
-
-def found(stage, before_first_start=None):
-    """A primary that outlives its lease by far, and that nobody replaces meanwhile."""
-    cluster = stage.new_cluster(fence_module="on", fence_module_grace="5min", durability="async")
-    if before_first_start:
-        cluster.before_first_start = before_first_start
-    cluster.found()
-    cluster.claim_tested = True
-    primary = cluster.primary()
-    primary.sql("CREATE TABLE once (id int PRIMARY KEY); GRANT ALL ON once TO writer", database="app")
-    return primary
-
-
-@contextlib.contextmanager
-def without_lease(primary):
-    """The other hosts are frozen meanwhile."""
-    others = primary.cluster.others(primary)
-    for node in others:
-        node.host.freeze()
-    try:
-        wait_for("the lease to end", lambda: not primary.ask("status")["lease"]["valid"], ANSWER_S)
-        yield
-    finally:
-        for node in others:
-            node.host.thaw()
 
 
 def answers(node, conninfo):
@@ -90,14 +62,6 @@ def closed_fence_is_told(stage, _note):
     wait_says(primary, "The cluster accepts writes")
     if "fence_closed" in named_problems.names(primary):
         raise Failure(primary.status_text())
-
-
-def start_other_server(cluster):
-    other = cluster.stranger(9, "other")
-    other.configure()
-    cluster.initdb(other)
-    other.sql("CREATE TABLE far (id int); GRANT ALL ON far TO writer", database="app")
-    return other
 
 
 @scenario(durability=None, root=True, bare=BARE)

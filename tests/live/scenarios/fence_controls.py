@@ -3,9 +3,8 @@
 import re
 import signal
 
+from helpers.fence import BARE, INSERT, Session, found_with_stuck_standby, interrupt_and_repeat, offer_confirmation, thaw_and_read
 from patience import COMMITS_WAIT
-from scenarios.fence_module import (BARE, INSERT, Session, found_with_stuck_standby, interrupt_and_repeat, offer_confirmation,
-                                    stale_read)
 from shell import Failure
 from trial import scenario
 
@@ -25,7 +24,7 @@ def must_fail(words, test, *arguments):
 @scenario(root=True, bare="the replaced primary would answer the application too", unfenced=CONTROL)
 def stale_read_control(trial):
     """without the module, a replaced primary that thaws before its guard answers with old rows, and commits"""
-    trial.note(must_fail("the replaced primary has answered: '(old|UPDATE 1)", stale_read, trial))  # whichever is first
+    trial.note(must_fail("the replaced primary has answered: '(old|UPDATE 1)", thaw_and_read, trial))  # whichever is first
 
 
 @scenario(durability=None, bare=BARE, unfenced=CONTROL, patient=COMMITS_WAIT)

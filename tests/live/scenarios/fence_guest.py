@@ -1,28 +1,13 @@
 """The fence module beside other libraries and careless clients: it holds the wait for a standby, and nothing else."""
 
-import os
-import shutil
 import signal
 
-from cluster import server_major
+from helpers.fence import (ANSWER_S, BARE, INSERT, WAITING, Session, daemons_conninfo, found_with_stuck_standby, install_guest,
+                           signal_all, stay_silent, wait_module, wait_says, wait_waiting)
 from patience import COMMITS_WAIT
 from releases import PATIENCE_S
-from scenarios.fence_life import wait_says
-from scenarios.fence_module import (ANSWER_S, BARE, INSERT, WAITING, Session, daemons_conninfo, found_with_stuck_standby,
-                                    signal_all, stay_silent, wait_module, wait_waiting)
 from shell import Failure, wait_for
 from trial import scenario
-
-FUNCTIONS = ("take_cancel()", "borrow_terminate()", "take_log()", "start_worker(text, text)", "end_worker()",
-             "outlive_postmaster()", "hang()")
-
-
-def install_guest(stage, node):
-    """Makes the functions of tests/module/guest.c. Returns the path of the library."""
-    path = shutil.copy(os.path.join(stage.build, "bin", f"guest-{server_major()}.so"), node.cluster.bin)
-    node.sql("; ".join(f"CREATE FUNCTION guest_{function} RETURNS void LANGUAGE c AS '{path}'" for function in FUNCTIONS),
-             database="app")
-    return path
 
 
 def call_after_a_commit(primary, number, function):

@@ -2,17 +2,12 @@
 
 import signal
 
-from scenarios.fence_life import ask_for_module, restart, wait_says
-from scenarios.fence_module import ANSWER_S, Session, check_refused, stay_silent
+from helpers.fence import ANSWER_S, Session, ask_for_module, check_refused, restart, stay_silent, wait_closed, wait_says
 from shell import Failure, ms, now_us, stays, wait_for
 from trial import BOTH, LEASE_S, scenario
 
 AWAY_S = 3
 GRACE_S = 5
-
-
-def wait_closed(node):
-    wait_for("the lease to end", lambda: not node.ask("status")["lease"]["valid"], ANSWER_S)
 
 
 @scenario(root=True, fence_module="on")

@@ -5,37 +5,16 @@ import signal
 
 import named_problems
 from cluster import server_major
+from helpers.fence import (ANSWER_S, LIBRARIES, Session, ask_for_module, check_refused, restart, signal_all, stay_silent,
+                           wait_module, wait_says)
 from patience import EARLY_RELEASE
 from releases import FORMAT_1, PATIENCE_S, TODAY, MixedCluster
-from scenarios.fence_module import ANSWER_S, Session, check_refused, signal_all, stay_silent, wait_module
 from shell import Failure, stays, wait_for, write_file
 from trial import LEASE_S, scenario
-
-LIBRARIES = "shared_preload_libraries"
 
 
 def library(cluster):
     return cluster.program(f"raftmgr-fence-{server_major()}.so")
-
-
-def wait_says(node, words):
-    def says():
-        if words not in node.status_text():
-            raise Failure(node.status_text())
-        return True
-    wait_for(f"status to say {words!r}", says, ANSWER_S)
-
-
-def restart(node, state, libraries, check=True):
-    node.rmctl("restart", check=check, timeout_s=PATIENCE_S)
-    wait_module(node, state)
-    if node.sql(f"SELECT '<' || current_setting('{LIBRARIES}') || '>'") != [[f"<{libraries}>"]]:
-        raise Failure(f"{LIBRARIES} is {node.sql(f'SHOW {LIBRARIES}')}, not {libraries!r}")
-
-
-def ask_for_module(node, value):
-    node.configure(fence_module=value)
-    node.daemon.send_signal(signal.SIGHUP)
 
 
 def alter_libraries(node, how):

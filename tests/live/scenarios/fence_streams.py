@@ -3,28 +3,13 @@
 import os
 import signal
 
+from helpers.fence import ANSWER_S, Session, reader_states, start_reader, wait_closed, wait_waiting
+from helpers.poolers import Pooler
 from patience import COMMITS_WAIT
-from scenarios.fence_lease import wait_closed
-from scenarios.fence_module import ANSWER_S, Session, wait_waiting
-from scenarios.poolers import Pooler
 from shell import Failure, ms, now_us, wait_for
 from trial import scenario
 
 LOGIN_RETRY_S = 15  # PgBouncer's default
-
-
-def start_reader(primary, program, *arguments, options=""):
-    """Returns the process of a replication client, once it streams."""
-    cluster = primary.cluster
-    process = cluster.client.start(
-        ["env", f"PGPASSWORD={cluster.password}", os.path.join(cluster.pg, program), "--no-loop", *arguments,
-         "-d", f"{primary.conninfo} application_name=reader {options}"], "reader.log", group="clients")
-    wait_for(f"{program} to stream", lambda: reader_states(primary) == [["streaming"]], ANSWER_S)
-    return process
-
-
-def reader_states(primary):
-    return primary.sql("SELECT state FROM pg_stat_replication WHERE application_name = 'reader'")
 
 
 @scenario(durability=None, bare="it counts the replication clients")

@@ -10,8 +10,8 @@ import manual
 from acks import Load, acknowledged, lost_rows, outcomes, stored_ids
 from checks import expect, hold
 from cluster import Cluster, Node, server_major
+from helpers.hosts import Machine
 from place import send
-from scenarios.several_clusters import Machine
 from shell import now_us, run, wait_for, write_file
 from trial import scenario, variant
 

@@ -2,15 +2,13 @@
 
 import signal
 
-from acks import longest_gap
 from checks import wait_says
+from helpers.releases import (OLD_PROGRAMS, check_no_gap, check_same_servers, join_witness, replace_and_settle, wait_format,
+                              wait_logs)
 from patience import EARLY_RELEASE, Patience
 from releases import FORMAT_0, FORMAT_1, NEWEST, PATIENCE_S, TODAY, MixedCluster, agreed_facts, check_kept, has_snapshot
-from shell import Failure, ms, now_us, stays, wait_for
+from shell import Failure, now_us, stays, wait_for
 from trial import scenario
-
-GAP_MAX_US = 500_000
-OLD_PROGRAMS = "the programs of earlier releases found the cluster"
 
 upgrade_scenario = scenario(long=True, durability=None, root=True, bare=OLD_PROGRAMS, unfenced=OLD_PROGRAMS,
                             patient=Patience("these are the defaults of format 0", failure_timeout="2s", lease_ttl="4s"))
@@ -21,32 +19,6 @@ def found(stage, release, **shape):
     cluster.found()
     cluster.start_load()
     return cluster
-
-
-def wait_logs(node, text):
-    wait_for(f"{node.name} to log '{text}'", lambda: node.host.count_in(text, "daemon.log"), PATIENCE_S, 0.2)
-
-
-def wait_format(cluster, number, nodes=None):
-    """Waits until these nodes take part, in a cluster of this format. With format 2, keys must come into force."""
-    def agreed(node):
-        status = node.status()
-        return status and status["node"]["hello_applied"] and (status.get("format") or {}).get("agreed") == number
-    wait_for(f"format {number} everywhere", lambda: all(agreed(node) for node in nodes or cluster.nodes), PATIENCE_S, 0.2)
-    if number >= 2 and not nodes:
-        wait_for("keys in force", lambda: all(node.ask("member_keys")["in_force"] for node in cluster.nodes), PATIENCE_S, 0.2)
-
-
-def check_same_servers(cluster, postmasters):
-    if cluster.postmasters() != postmasters:
-        raise Failure(f"PostgreSQL was restarted: its processes were {postmasters}, and are {cluster.postmasters()}")
-
-
-def check_no_gap(cluster, begun_us, note):
-    gap_us = longest_gap(cluster.load.main.rows(), begun_us, now_us())[0]
-    note(f"longest gap {ms(gap_us)}")
-    if gap_us > GAP_MAX_US:
-        raise Failure(f"the writer waited {ms(gap_us)} for an acknowledgement")
 
 
 def copies_made(cluster):
@@ -173,18 +145,6 @@ def upgrade_0_two_nodes(stage, note):
     note(cluster.check_rows())
 
 
-def join_witness(cluster, release):
-    witness = cluster.stranger(len(cluster.nodes) + 1, f"w{len(cluster.witnesses) + 1}", "witness")
-    cluster.install(witness, release)
-    witness.configure(join=cluster.nodes)
-    cluster.share_secret_with(witness)
-    cluster.register(witness)
-    cluster.nodes.append(witness)
-    voters = (len(cluster.nodes) - 1) // 2 * 2 + 1
-    wait_for(f"{voters} voters", lambda: len(cluster.status()["raft"]["voters"]) == voters, PATIENCE_S)
-    return witness
-
-
 @upgrade_scenario
 def upgrade_0_without_pause(stage, note):
     """from format 0 without a pause: the status says so, and the failover that follows loses nothing"""
@@ -229,13 +189,6 @@ def upgrade_1_rolling(stage, note):
         check_kept(facts, node)
     cluster.fail_over()
     note(cluster.check_rows())
-
-
-def replace_and_settle(cluster, node, release):
-    cluster.replace(node, release)
-    wait_for(f"{node.name} to take part", lambda: node.ask("status")["node"]["hello_applied"], PATIENCE_S)
-    cluster.wait_settled(PATIENCE_S)
-    wait_for("a valid lease", lambda: cluster.primary().ask("status")["lease"]["valid"], PATIENCE_S)
 
 
 @scenario(long=True, durability=None, root=True, bare=OLD_PROGRAMS, unfenced=OLD_PROGRAMS, patient=EARLY_RELEASE)

@@ -4,37 +4,17 @@ import os
 
 import named_problems
 from cluster import server_major
+from helpers.archives import Archive
+from helpers.hba import LATER, RULE, logs_in
+from helpers.rewinds import BARE, WAIT_S, come_back_rewound, diverge, expect
+from helpers.server_settings import named
 from patience import WRITES_ALONE
-from scenarios.archives import Archive
-from scenarios.hba import LATER, RULE, logs_in
-from scenarios.rewinds import actions
-from scenarios.settings import named
 from shell import Failure, wait_for, write_file
 from trial import scenario
 from wal import is_well, new_cluster, says, slots, switch_to, write_segments
 
-BARE = "it has a set-up of its own"
-WAIT_S = 90
 IN_PLACE_MAJOR = 17
 DECODING_STANDBY_MAJOR = 16
-
-
-def diverge(cluster, node):
-    """The primary's host dies with WAL that no standby has. Returns the next primary."""
-    wait_for("a failover to be possible", lambda: cluster.status()["survivable"]["one_more_failure"], WAIT_S, 0.2)
-    node.write_alone("CREATE TABLE own AS SELECT 1", database="app")
-    node.host.kill()
-    following = cluster.wait_primary(not_node=node, deadline_s=WAIT_S)
-    node.host.heal()
-    return following
-
-
-def come_back_rewound(cluster, node):
-    before = actions(node, "rewind")
-    node.boot()
-    cluster.wait_settled(WAIT_S)
-    if actions(node, "rewind") == before:
-        raise Failure(f"{node.name} was not rewound")
 
 
 def clone_anew(cluster, node):
@@ -42,12 +22,6 @@ def clone_anew(cluster, node):
     cluster.clone(node, cluster.primary(), "--force", "--fast-checkpoint")
     node.boot()
     cluster.wait_settled(WAIT_S)
-
-
-def expect(node, query, wanted, database="app"):
-    found = node.value(query, database=database)
-    if found != wanted:
-        raise Failure(f"{query} gives {found} on {node.name}, not {wanted}")
 
 
 def put_odd_files(node):

@@ -4,6 +4,7 @@ import glob
 import os
 import signal
 
+from helpers.logs import actions, log_lines
 from shell import Failure, now_us, run, wait_for
 from trial import scenario
 
@@ -32,17 +33,6 @@ def servers_by_hand(trial):
         trial.writes_again()
         now = cluster.wait_settled(SETTLE_S)
         trial.note(f"{' '.join(words[1:])}: {primary.name} to {now.name} in {trial.load.outage_us(begun_us) // 1000} ms")
-
-
-def log_lines(node, text):
-    """How many lines of the daemon's log have this text."""
-    with open(node.host.path("daemon.log"), encoding="utf-8", errors="replace") as file:
-        return sum(text in line for line in file)
-
-
-def actions(node, action):
-    """How often a daemon has begun this."""
-    return log_lines(node, f'pg.action node={node.number} action="{action}"')
 
 
 def interrupt(node, action, begin, number=signal.SIGTERM):

@@ -3,26 +3,11 @@
 import os
 import shutil
 
-from scenarios.settings import first_line, named, not_named
+from helpers.hba import BARE, LATER, RULE, WAIT_S, logs_in, rules_of
+from helpers.server_settings import first_line, named, not_named
 from shell import Failure, wait_for
 from trial import scenario
 from wal import switch_to
-
-BARE = "it writes its own rules into pg_hba.conf"
-RULE = "host app clerk all trust"
-LATER = "host postgres clerk all trust"
-WAIT_S = 40
-
-
-def logs_in(client, server, database="app"):
-    psql = os.path.join(server.cluster.pg, "psql")
-    return client.host.run([psql, "-Xw", "-h", server.host.address, "-p", str(server.pg_port), "-U", "clerk", "-d",
-                            database, "-c", "SELECT 1"], check=False).returncode == 0
-
-
-def rules_of(node):
-    with open(os.path.join(node.data, "pg_hba.conf"), encoding="utf-8") as file:
-        return file.read()
 
 
 def refused(node, rule, words):

@@ -6,9 +6,9 @@ import signal
 
 import named_problems
 from cluster import server_major
-from scenarios.held_stops import last_stop_ms, process_of, run_session, stream
-from scenarios.ordinary import INCREMENTAL_MAJOR, add_row, back_up, start_copy, tool, wait_rows
-from scenarios.recovery import set_end_command
+from helpers.archives import set_end_command
+from helpers.backups import INCREMENTAL_MAJOR, add_row, back_up, start_copy, tool, wait_rows
+from helpers.stops import last_stop_ms, process_of, run_session, stream
 from shell import Failure, now_us, wait_for
 from trial import scenario
 from wal import is_well, new_cluster, remove_unheld_wal, switch_to, write_segments

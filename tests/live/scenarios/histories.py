@@ -4,9 +4,9 @@ import os
 import re
 
 from checks import expect
-from scenarios.copies import ArchivedCluster, rows
-from scenarios.layout import went_well
-from scenarios.restores import history, restores_all, switch_over
+from helpers.clones import ArchivedCluster, rows
+from helpers.hosts import went_well
+from helpers.restores import history, restores_all, switch_over
 from shell import Failure, wait_for, write_file
 from trial import scenario
 from wal import switch_to

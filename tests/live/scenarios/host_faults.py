@@ -1,16 +1,14 @@
 """A fault of the primary's host keeps new clients from committing. A standby takes over, unless it has the fault too."""
 
-import glob
 import os
 from contextlib import suppress
 
 import named_problems
+from helpers.disks import DATA_MB, SmallDisks, fill, trial_on
+from helpers.host_faults import (HTTP, NO_WRITES, OUTAGE, SHOWN_S, add_tablespace, denied, named, nothing_moves, promised,
+                                 remove_shared_memory, serve_certificate, set_parameter)
+from helpers.routes import listen_everywhere, reload_with, start_holder
 from lived.certificates import Authority
-from scenarios.directories import DATA_MB, SmallDisks, fill, trial_on
-from scenarios.new_clients import (HTTP, NO_WRITES, OUTAGE, SHOWN_S, denied, nothing_moves, problems_of, promised,
-                                   set_parameter)
-from scenarios.routes import listen_everywhere
-from scenarios.virtual_address import reload_with, start_holder
 from shell import Failure, now_us, run, wait_for
 from trial import scenario
 
@@ -39,15 +37,6 @@ def moves(trial, successor, orderly=True):
     promised(trial)
 
 
-def named(cluster, node, words):
-    def told():
-        listed = problems_of(cluster)
-        if not any(text.startswith(f"{node.name}: ") and words in text for text in listed):
-            raise Failure(str(listed))
-        return True
-    wait_for(f"status to say '{words}' of {node.name}", told, SHOWN_S, 0.3)
-
-
 def other_one(trial):
     return next(node for node in trial.cluster.data_nodes if node is not trial.primary)
 
@@ -57,16 +46,6 @@ def begin_anew(trial):
     trial.token = trial.primary_token()
     trial.begin_load()
     trial.fault(now_us())
-
-
-def remove_shared_memory(node):
-    """As systemd-logind does with RemoveIPC, but only the files of this server."""
-    paths = set()
-    for pid in node.postgres_pids():
-        with suppress(OSError), open(f"/proc/{pid}/maps", encoding="utf-8") as file:
-            paths |= {line.split()[-1] for line in file if "/dev/shm/PostgreSQL." in line}
-    for path in paths:
-        os.unlink(path)
 
 
 @scenario(root=True, fresh=True, bare=OUTAGE, **HTTP)
@@ -210,16 +189,6 @@ def firewall_blocks_the_port(trial):
     begin_anew(trial)
 
 
-def serve_certificate(node, authority, days):
-    """openssl takes a negative number of days only for a request."""
-    key, request, certificate = (node.host.path(f"server.{ending}") for ending in ("key", "csr", "crt"))
-    node.host.run(["openssl", "req", "-new", "-newkey", "rsa:2048", "-nodes", "-subj", f"/CN={node.host.address}",
-                   "-keyout", key, "-out", request])
-    run(["openssl", "x509", "-req", "-in", request, "-CA", authority.certificate, "-CAkey", authority.key, "-days",
-         str(days), "-out", certificate])
-    set_parameter(node, f"ssl = on\nssl_cert_file = '{certificate}'\nssl_key_file = '{key}'")
-
-
 @scenario(root=True, fresh=True, bare="it gives the servers its own certificates", **HTTP)
 def server_certificate_expired(trial):
     """the certificates of both servers have expired: status says so, and a switchover to a renewed one helps"""
@@ -299,15 +268,3 @@ def file_systems_refuse(stage, note):
         remount(old.host.path("space"), "rw")
         begin_anew(trial)
         trial.finish()
-
-
-def add_tablespace(trial):
-    """Each server has it on a disk of its own, although all hosts see the same files."""
-    trial.primary.host.run(["env", "PGOPTIONS=-c allow_in_place_tablespaces=on", *trial.primary.psql("app"), "-c",
-                            "CREATE TABLESPACE space LOCATION ''"])
-    for node in trial.cluster.data_nodes:
-        links = os.path.join(node.data, "pg_tblspc")
-        found = wait_for("the tablespace", lambda links=links: glob.glob(f"{links}/*/PG_*"), SHOWN_S)[0]
-        node.host.run(["mv", found, node.host.path("space")])
-        os.rmdir(os.path.dirname(found))
-        node.host.run(["ln", "-s", node.host.path("space"), os.path.dirname(found)])

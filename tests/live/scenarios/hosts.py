@@ -6,7 +6,7 @@ import time
 
 import named_problems
 from checks import hold
-from scenarios.settings import named, not_named
+from helpers.server_settings import named, not_named
 from shell import now_us, wait_for, write_file
 from trial import SETTLE_S, scenario
 

@@ -8,8 +8,8 @@ import sys
 import named_problems
 from browser import Browser
 from checks import expect
-from scenarios.prometheus import Prometheus, example
-from scenarios.routes import HAPROXY, example_text
+from helpers.monitoring import Prometheus, example
+from helpers.routes import HAPROXY, example_text
 from shell import Failure, now_us, run, wait_for, write_file
 from trial import scenario
 

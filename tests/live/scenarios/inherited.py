@@ -6,7 +6,7 @@ import signal
 import time
 
 from checks import expect
-from scenarios.restores import RULE, RestorableDebian, never_changed
+from helpers.restores import RULE, RestorableDebian, never_changed
 from shell import Failure, wait_for
 from trial import scenario
 

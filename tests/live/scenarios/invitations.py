@@ -1,7 +1,7 @@
 """What still admits a node after its removal, or after a new secret."""
 
 from checks import expect
-from scenarios.keys import DAEMONS_ONLY, TOLD_S, init_joining, invite, keys_of, register, wait_in_force
+from helpers.keys import DAEMONS_ONLY, TOLD_S, init_joining, invite, keys_of, register, wait_in_force
 from shell import Failure, now_us, wait_for
 from trial import scenario
 

@@ -1,48 +1,13 @@
 """A failover has lost commits after all. The node that has them keeps its data, and says so."""
 
-import os
-import shutil
 import signal
 
+from helpers.torn_wal import KEEPS, check_keeps, commit_rows, found, take_snapshot
 from patience import HOST_COPIED
 from place import send
-from scenarios.hands import actions, log_lines
-from scenarios.torn import ROWS, commit_rows, found, rows_on
-from shell import Failure, run, wait_for
+from shell import Failure, wait_for
 from trial import FAILOVER_S, scenario
-from wal import BARE, SAID_S, is_well, says, run_with_code
-
-KEEPS = "has confirmed commits that the primary lacks"
-CRITICAL = 2
-
-
-def take_snapshot(node):
-    """Returns a function that sets the data directory back to it, as a hypervisor would.
-
-    The high-water mark is set back too. Otherwise the node would not be elected, and no commit would be lost.
-    """
-    paths = [path for path in (node.data, node.host.path("state", "high-water")) if os.path.exists(path)]
-    copy = node.host.mkdir("snapshot")
-    node.host.freeze()
-    run(["cp", "-a", *paths, copy])
-    node.host.thaw()
-
-    def set_back():
-        shutil.rmtree(node.data)
-        for path in paths:
-            os.replace(os.path.join(copy, os.path.basename(path)), path)
-    return set_back
-
-
-def check_keeps(node, asked):
-    """The node has the rows, and the status and the Nagios line of another one say so."""
-    says(asked, KEEPS, f"rmctl node reinit {node.name}")
-    nagios = asked.rmctl("status", "--nagios", check=False)
-    if nagios.returncode != CRITICAL or f"{node.name} {KEEPS}" not in nagios.stdout:
-        raise Failure(f"Nagios gets {nagios.returncode}: {nagios.stdout}")
-    wait_for(f"the rows on {node.name}", lambda: rows_on(node) == ROWS, FAILOVER_S)
-    if actions(node, "rewind") or actions(node, "clone") or not log_lines(node, "pg.commits_lost"):
-        raise Failure(f"{node.name} should have kept its data, and logged that:\n{node.log_tail(30)}")
+from wal import BARE, SAID_S, is_well, run_with_code, says
 
 
 @scenario(durability=None, root=True, bare=BARE, patient=HOST_COPIED)

@@ -5,7 +5,7 @@ import os
 from acks import acknowledged
 from async_loss import kept_segments
 from disturbances import suspend
-from scenarios.overrides import waits
+from helpers.emergencies import waits
 from shell import Failure, now_us, stays, wait_for
 from trial import FAILOVER_S, LEASE_S, scenario
 

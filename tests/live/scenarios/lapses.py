@@ -6,9 +6,9 @@ import signal
 import time
 
 from checks import hold
-from scenarios.hands import log_lines
-from scenarios.replaced_conf import ADOPTED, INSERT, PATIENCE_S, Watch, adopted, lock, read, reload, template
-from scenarios.volumes import waits_for_data
+from helpers.logs import log_lines
+from helpers.replaced_conf import ADOPTED, INSERT, PATIENCE_S, Watch, adopted, lock, read, reload, template
+from helpers.volumes import waits_for_data
 from shell import wait_for
 from trial import scenario
 

@@ -5,12 +5,11 @@ Each loss needs two faults: the winner's data directory is set back, and so is i
 
 import signal
 
+from helpers.logs import actions, log_lines
+from helpers.torn_wal import ROWS, check_keeps, commit_rows, found, rows_on, take_snapshot
 from patience import HOST_COPIED
 from place import send
 from releases import MixedCluster, has_snapshot
-from scenarios.hands import actions, log_lines
-from scenarios.kept_commits import check_keeps, take_snapshot
-from scenarios.torn import ROWS, commit_rows, found, rows_on
 from shell import Failure, wait_for
 from trial import FAILOVER_S, scenario
 from wal import BARE, SAID_S, is_well, run_with_code

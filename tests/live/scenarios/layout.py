@@ -3,82 +3,10 @@
 import os
 import shutil
 
-from cluster import Cluster, server_major
+from cluster import server_major
+from helpers.hosts import FILES, SLOT_SYNC_MAJOR, DebianCluster, FreshHosts, lose_daemon, settings_of, went_well
 from shell import Failure, now_us, wait_for, write_file
 from trial import Trial, scenario
-
-FILES = ("postgresql.conf", "pg_hba.conf", "pg_ident.conf")
-ARCHIVE = """archive_mode = on
-archive_command = 'test ! -f {archive}/%f && cp %p {archive}/%f.new && mv {archive}/%f.new {archive}/%f'
-restore_command = 'cp {archive}/%f %p'
-"""
-PLACES = """data_directory = '{data}'
-hba_file = '{etc}/pg_hba.conf'
-ident_file = '{etc}/pg_ident.conf'
-"""
-SLOT_SYNC = """wal_level = logical
-hot_standby_feedback = on
-sync_replication_slots = on
-"""
-INCLUDE_MAJOR = 16         # the first that lets pg_hba.conf include files
-SLOT_SYNC_MAJOR = 17       # the first whose standbys copy logical slots
-MINE = "# of this host"
-
-
-class DebianCluster(Cluster):
-    """Servers whose postgresql.conf and pg_hba.conf are in a directory of their own on each host."""
-
-    def __init__(self, place, *args, **kwargs):
-        super().__init__(place, *args, **kwargs)
-        self.archive = os.path.join(place.directory, "archive")
-        os.mkdir(self.archive, 0o700)
-        os.chown(self.archive, *place.owner)
-        for node in self.data_nodes:
-            node.settings.update(config_directory=node.host.mkdir("etc"), rejoin="clone")
-
-    def start_plain(self, node):
-        """As Debian starts it, with the files where Debian has them."""
-        etc = node.host.path("etc")
-        for name in FILES:
-            shutil.move(os.path.join(node.data, name), os.path.join(etc, name))
-        self.own_places(node)
-        with open(os.path.join(etc, "postgresql.conf"), "a", encoding="utf-8") as file:
-            file.write(ARCHIVE.format(archive=self.archive))
-            file.write(SLOT_SYNC if server_major() >= SLOT_SYNC_MAJOR else "")
-        if server_major() >= INCLUDE_MAJOR:
-            self.include_rules(etc)
-        node.pg_ctl("-w", "-l", node.host.path("log", "start.log"), "-o", f"-c config_file={etc}/postgresql.conf",
-                    "start")
-
-    def include_rules(self, etc):
-        """Moves the rules into a file that pg_hba.conf includes by a relative name."""
-        with open(os.path.join(etc, "pg_hba.conf"), encoding="utf-8") as file:
-            write_file(os.path.join(etc, "rules.conf"), file.read(), 0o640, self.place.owner)
-        write_file(os.path.join(etc, "pg_hba.conf"), "include rules.conf\n", 0o640, self.place.owner)
-
-    def own_places(self, node):
-        """Names the node's own directories in its postgresql.conf, instead of those of the host it was copied from."""
-        path = node.host.path("etc", "postgresql.conf")
-        with open(path, encoding="utf-8") as file:
-            text = file.read().split(f"{MINE}\n")[-1]
-        places = PLACES.format(data=node.data, etc=node.host.path("etc"))
-        write_file(path, f"{places}{MINE}\n{text}", 0o644, self.place.owner)
-
-    def join(self, node):
-        """The operator puts the same configuration onto the new host first."""
-        if node.is_data:
-            etc = self.nodes[0].host.path("etc")
-            for name in os.listdir(etc):
-                shutil.copy2(os.path.join(etc, name), node.host.path("etc", name))
-                os.chown(node.host.path("etc", name), *self.place.owner)
-            self.own_places(node)
-        return super().join(node)
-
-
-def went_well(node, action):
-    """How often an action of a node's daemon has ended well."""
-    with open(node.host.path("daemon.log"), encoding="utf-8") as file:
-        return sum(f' pg.done node={node.number} action="{action}" ' in line for line in file)
 
 
 def in_the_data_directory(node):
@@ -99,13 +27,6 @@ def one_trial(cluster, note, what, next_failure=False):
     for node in cluster.data_nodes:
         in_the_data_directory(node)
     return trial.primary
-
-
-def lose_daemon(trial):
-    """The server has WAL that no other node has, and is rewound."""
-    trial.diverge()
-    trial.failover()
-    trial.fenced(trial.primary)
 
 
 def lose_everything(trial):
@@ -157,27 +78,6 @@ def debian_layout(stage, note):
 
 
 STOCK = "# as the package has made it\n"
-
-
-class FreshHosts(DebianCluster):
-    """Hosts whose configuration is what the package has put there, or nothing at all."""
-
-    def start_plain(self, node):
-        """The address stands in a file of conf.d, with a setting that only the source has."""
-        etc = node.host.path("etc")
-        node.host.mkdir("etc/conf.d")
-        write_file(os.path.join(etc, "conf.d", "site.conf"), f"listen_addresses = '{node.host.address}'\nwork_mem = 5MB\n",
-                   0o640, self.place.owner)
-        with open(os.path.join(node.data, "postgresql.conf"), "a", encoding="utf-8") as file:
-            file.write("include_dir = 'conf.d'\n")
-        super().start_plain(node)
-
-    def join(self, node):
-        return Cluster.join(self, node)  # nothing is copied by hand
-
-
-def settings_of(node, *names):
-    return [node.value(f"SHOW {name}") for name in names]
 
 
 def refuse_a_long_file(cluster, node, source):

@@ -6,47 +6,20 @@ import signal
 
 import named_problems
 from acks import acknowledged
-from disturbances import (Bystander, Disk, Pool, ProcessLimit, RunDirectories, client_session, dirty_pages,
-                          hold_temporary_file, unplug, use_up_locks)
-from scenarios.directories import SmallDisks, fill, trial_on
-from scenarios.host_faults import named
-from scenarios.logical import LogicalCluster
-from scenarios.new_clients import HTTP, SHOWN_S, primary_check, set_parameter
-from scenarios.routes import VIRTUAL, listen_everywhere
-from scenarios.virtual_address import reload_with, start_holder
+from disturbances import (Disk, Pool, ProcessLimit, RunDirectories, client_session, dirty_pages, hold_temporary_file, unplug,
+                          use_up_locks)
+from helpers.disks import SmallDisks, fill, trial_on
+from helpers.host_faults import HTTP, OWN_DISKS, SHOWN_S, STALL_S, is_offered, left_alone, named, says, set_parameter
+from helpers.logical import LogicalCluster
+from helpers.routes import VIRTUAL, listen_everywhere, reload_with, start_holder
 from session import Session
 from shell import Failure, ms, now_us, stays, wait_for, write_file
 from trial import SETTLE_S, scenario
 
-OWN_DISKS = "its nodes get file systems of their own"
 NO_LOGINS = "no client can log in for a long time"
-STALL_S = 6
 MOVES_S = 10    # longer than a fault takes to begin a handover, with STALL_S
 LOGIN_S = 5     # longer than failure_timeout
 WAIT_US = 700_000
-
-
-@contextlib.contextmanager
-def left_alone(trial):
-    """The sessions, an open transaction and an unlogged row live through the block."""
-    bystander = Bystander(trial.primary)
-    trial.fault(now_us())
-    yield
-    bystander.check()
-    trial.no_failover()
-
-
-def is_offered(trial, duration_s):
-    stays("/primary with 200", lambda: primary_check(trial.primary) == "200", duration_s, 0.5)
-
-
-def says(trial, words):
-    def told():
-        shown = " ".join(trial.cluster.witnesses[0].status_text().split())
-        if words not in shown:
-            raise Failure(shown)
-        return True
-    wait_for(f"status to say '{words}'", told, SHOWN_S, 0.3)
 
 
 @scenario(durability=(), root=True, bare=OWN_DISKS)

@@ -3,9 +3,9 @@
 import os
 
 from cluster import server_major
-from scenarios.archives import Archive
-from scenarios.habits import BARE, WAIT_S, come_back_rewound, diverge, expect
-from scenarios.settings import named
+from helpers.archives import Archive
+from helpers.rewinds import BARE, WAIT_S, come_back_rewound, diverge, expect
+from helpers.server_settings import named
 from shell import wait_for
 from trial import scenario
 from wal import is_well, new_cluster, switch_to, write_segments

@@ -1,32 +1,16 @@
 """Logical replication out of the cluster: a subscription goes on after a failover (PostgreSQL 17 and later)."""
 
 from acks import stored_ids
-from cluster import Cluster, server_major
+from cluster import server_major
+from helpers.logical import LogicalCluster
 from shell import Failure, now_us, wait_for
 from trial import Trial, scenario
 
 FAILOVER_SLOTS_MAJOR = 17
-DYNAMIC_LEVEL_MAJOR = 19    # the first logical slot switches logical decoding on
 COPIED = "SELECT count(*) FROM pg_replication_slots WHERE slot_name = 'live' AND synced AND NOT temporary"
 COPY_S = 60         # a standby looks for changed slots every 0.2 to 30 s
 DELIVERY_S = 40     # a subscriber tries a lost connection again every 5 s
 FAILOVERS = 2       # the second one needs the slot on the node that had it first
-
-
-class LogicalCluster(Cluster):
-    """Its servers permit logical decoding."""
-
-    def permit(self, node):
-        node.write_local_conf("" if server_major() >= DYNAMIC_LEVEL_MAJOR else "wal_level = logical\n")
-
-    def start_plain(self, node):
-        self.permit(node)
-        super().start_plain(node)
-
-    def clone(self, node, source, *options, check=True):
-        done = super().clone(node, source, *options, check=check)
-        self.permit(node)
-        return done
 
 
 def subscribe(cluster, primary, options):

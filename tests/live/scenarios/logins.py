@@ -2,9 +2,8 @@
 
 import re
 
-from scenarios.busy import crowd
-from scenarios.settings import ORDINARY_US, named
-from scenarios.sick import Session, restart_daemon
+from helpers.server_settings import ORDINARY_US, named
+from helpers.sessions import Session, crowd, restart_daemon
 from shell import Failure, wait_for
 from trial import scenario
 

@@ -1,7 +1,6 @@
 """rmctl upgrade: the cluster goes to a new major version of PostgreSQL, under load."""
 
 import contextlib
-import functools
 import glob
 import os
 import re
@@ -10,25 +9,15 @@ import majors
 from acks import longest_gap, wait_caught_up
 from checks import expect
 from cluster import bindir_of_major
+from helpers.emergencies import go_on_alone
+from helpers.major_upgrades import needs
+from helpers.poolers import Bench, Pooler
 from lived.neighbours import FAILOVER_SLOTS_MAJOR, has_slot
-from scenarios.majority import go_on_alone
-from scenarios.poolers import Bench, Pooler
 from shell import Failure, ms, now_us, wait_for, write_file
 from trial import Trial, scenario, variant
 
 DELAY_S = 40
 WAIT_S = 120
-
-
-def needs(*versions):
-    """The scenario runs only if these versions are here."""
-    def decorate(function):
-        @functools.wraps(function)
-        def run(stage, note, **given):
-            lacking = majors.lacking(*versions)
-            return note(lacking) if lacking else function(stage, note, **given)
-        return run
-    return decorate
 
 
 @contextlib.contextmanager

@@ -3,18 +3,12 @@
 import os
 
 import named_problems
-from scenarios.hba import BARE, RULE, WAIT_S, logs_in, rules_of
+from helpers.hba import BARE, RULE, WAIT_S, import_lines, logs_in, rules_of
 from shell import Failure, stays, wait_for, write_file
 from trial import scenario
 
 RULES = [f"host shop{number} clerk{number} 10.{number // 250}.{number % 250}.0/24 scram-sha-256" for number in range(1100)]
 PARAMETERS = [f"postgresql.app.option_{number:03} = 'value {number}'" for number in range(200)]
-
-
-def import_lines(node, lines, check=True):
-    path = node.host.path("settings.conf")
-    write_file(path, "\n".join(lines) + "\nend = 'of settings'\n")
-    return node.rmctl("config", "import", path, check=check, timeout_s=90)
 
 
 def expect_refused(node, lines, *words):

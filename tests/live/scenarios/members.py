@@ -3,49 +3,9 @@
 import os
 
 from checks import hold
+from helpers.members import REMOVE_S, gone, no_problem, returns, told
 from shell import Failure, now_us, wait_for
 from trial import scenario
-
-REMOVE_S = 60
-REGISTER_S = 90
-
-
-def gone(trial, node):
-    """Holds that nothing in the cluster refers to the node any more, and that status has no complaint about it."""
-    cluster = trial.cluster
-
-    def lists(other):
-        return [member["node_name"] for member in (other.status() or {}).get("members", [])]
-    for other in cluster.others(node):
-        wait_for(f"{other.name} to list {node.name} no more", lambda other=other: node.name not in lists(other), 5)
-    status = cluster.status()
-    if str(node.name) in str(status.get("requirements")) or len(status["raft"]["voters"]) > len(cluster.nodes) - 1:
-        raise Failure(f"the cluster still counts on {node.name}: {status}")
-
-    def forgotten():
-        slots = trial.primary.value("SELECT coalesce(string_agg(slot_name, ' '), '') FROM pg_replication_slots")
-        rows = trial.primary.value("SELECT coalesce(string_agg(node_name, ' '), '') FROM repmgr.nodes")
-        if f"repmgr_slot_{node.number}" in slots or node.name in rows.split():
-            raise Failure(f"left are the slots '{slots}' and the rows '{rows}'")
-        return True
-    wait_for(f"the slot and the row of {node.name} to go", forgotten, 30)
-
-
-def no_problem(trial):
-    """Holds that status ends with 0 on the primary, as it does in a cluster to which nothing has happened."""
-    wait_for("status to end with 0", lambda: trial.primary.rmctl("status", check=False).returncode == 0, 15, 1)
-
-
-def told(trial, node):
-    """Waits until the removed daemon has stopped its server and tells its operator what has happened."""
-    wait_for(f"{node.name} to say that it was removed", lambda: "was removed from the cluster" in node.status_text(), 30)
-    trial.all_silent(node)
-
-
-def returns(trial, node):
-    """The way that its status names."""
-    node.rmctl("standby" if node.is_data else "witness", "register", "--force", timeout_s=REGISTER_S)
-    trial.cluster.wait_settled()
 
 
 @scenario()

@@ -4,34 +4,15 @@ import os
 from pathlib import Path
 
 import named_problems
+from helpers.archives import ARCHIVE_S, Archive, await_rows, pending, remove_old_wal, segments
+from helpers.disks import WAL_MB, SmallDisks, WalDiskCluster
+from helpers.emergencies import PROMOTE_S, REGISTER_S, go_on_alone, take_back_code, words_of
 from patience import STANDBY_HELD
-from scenarios.archives import ARCHIVE_S, COUNT, Archive, pending
-from scenarios.directories import SmallDisks
-from scenarios.majority import PROMOTE_S, REGISTER_S, go_on_alone, take_back_code
-from scenarios.takeover import words_of
-from scenarios.wal_room import WAL_MB, WalDiskCluster
 from shell import Failure, run, stays, wait_for
 from trial import scenario, variant
 from wal import BARE, SAID_S, is_well, mounted, new_cluster, remove_unheld_wal, says, switch_to, write_segments
 
 GONE = "has removed WAL that this standby needs"
-
-
-def segments(node):
-    return {path.name for path in Path(node.data, "pg_wal").glob("?" * 24)}
-
-
-def remove_old_wal(node):
-    """Removes the segments that the server itself does not need, as a cleanup of pg_wal does."""
-    node.sql("CHECKPOINT", timeout_s=30)
-    needed = node.value("SELECT redo_wal_file FROM pg_control_checkpoint()")
-    for name in segments(node):
-        if name[8:] < needed[8:]:
-            Path(node.data, "pg_wal", name).unlink(missing_ok=True)
-
-
-def await_rows(standby, primary):
-    wait_for(f"{standby.name} to have all rows", lambda: standby.value(COUNT) == primary.value(COUNT), SAID_S, 0.2)
 
 
 def await_archived(archive, names):

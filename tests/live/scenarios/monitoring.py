@@ -6,29 +6,12 @@ import re
 import socket
 import threading
 
-from shell import Failure, now_us, run, wait_for
+from helpers.monitoring import as_agent, expect
+from shell import Failure, now_us, wait_for
 from trial import scenario
 
-AGENT = "nobody"
 FLOOD_S = 3
 ANSWER_S = 2
-
-
-def as_agent(node, *words, timeout_s=30):
-    """rmctl as a user that owns nothing of the cluster; returns the CompletedProcess."""
-    return run(["setpriv", f"--reuid={AGENT}", "--regid=nogroup", "--clear-groups", "--", node.cluster.program("rmctl"),
-                "-f", node.conf, *words], check=False, timeout_s=timeout_s, cwd="/")
-
-
-def expect(done, status, *texts):
-    """Holds that rmctl ended with this exit status, and printed these texts."""
-    text = done.stdout + done.stderr
-    if done.returncode != status:
-        raise Failure(f"{' '.join(done.args)}: exit status {done.returncode}, not {status}: {text}")
-    for wanted in texts:
-        if wanted not in text:
-            raise Failure(f"{' '.join(done.args)}: no '{wanted}' in: {text}")
-    return done
 
 
 class Flood:

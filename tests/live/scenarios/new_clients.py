@@ -3,59 +3,11 @@
 import os
 import signal
 
-from scenarios.poolers import PORT, PROGRAM, Pooler
-from scenarios.sick import Session, take_connections
-from shell import Failure, now_us, stays, wait_for, write_file
+from helpers.host_faults import HTTP, NO_WRITES, OUTAGE, SHOWN_S, denied, nothing_moves, promised, set_parameter
+from helpers.poolers import PORT, PROGRAM, Pooler
+from helpers.sessions import Session, take_connections
+from shell import now_us, wait_for, write_file
 from trial import scenario
-
-HTTP = {"http_listen": "0.0.0.0:8008"}
-SHOWN_S = 30
-STAYS_S = 10    # longer than it takes to begin a handover
-NO_WRITES = "THE CLUSTER ACCEPTS NO WRITES"
-CRITICAL = 2
-OUTAGE = "no client can work for a long time"
-
-
-def primary_check(node):
-    """The status code of /primary."""
-    return node.cluster.client.run(["curl", "-s", "-o", os.devnull, "-w", "%{http_code}",
-                                    f"http://{node.host.address}:8008/primary"]).stdout
-
-
-def problems_of(cluster):
-    status = cluster.witnesses[0].status()
-    return status["problems"] + [f"{member['node_name']}: {text}" for member in status["members"]
-                                 for text in member["problems"]]
-
-
-def denied(trial, words, check, problems=1, first=NO_WRITES):
-    """Waits until the witness promises no writes, and names the cause in these words, among so many problems."""
-    witness = trial.cluster.witnesses[0]
-
-    def told():
-        shown, listed = witness.status_text(), problems_of(trial.cluster)
-        if not shown.startswith(first) or words not in shown or (problems and len(listed) != problems):
-            raise Failure(shown)
-        return shown
-    wait_for(f"status to say '{words}'", told, SHOWN_S, 0.3)
-    nagios = witness.rmctl("status", "--nagios", check=False)
-    if nagios.returncode != CRITICAL or primary_check(trial.primary) != check:
-        raise Failure(f"/primary is {primary_check(trial.primary)}, and Nagios gets: {nagios.stdout}")
-
-
-def promised(trial):
-    """Waits until status and /primary promise writes again."""
-    def told():
-        shown = trial.cluster.witnesses[0].status_text()
-        if not shown.startswith(f"The cluster accepts writes on {trial.primary.name}."):
-            raise Failure(shown)
-        return primary_check(trial.primary) == "200"
-    wait_for("status to promise writes", told, SHOWN_S, 0.3)
-
-
-def nothing_moves(trial):
-    postmaster = trial.primary.postmaster()
-    stays("the primary's server", lambda: trial.primary.postmaster() == postmaster, STAYS_S, 0.2)
 
 
 def ends_in_place(trial):
@@ -64,13 +16,6 @@ def ends_in_place(trial):
     trial.begin_load()
     trial.fault(now_us())
     trial.no_failover()
-
-
-def set_parameter(node, assignment):
-    """Needs no login."""
-    with open(os.path.join(node.data, "postgresql.auto.conf"), "a", encoding="utf-8") as file:
-        file.write(assignment + "\n")
-    node.host.signal(node.postmaster(), signal.SIGHUP)
 
 
 @scenario(root=True, fresh=True, bare=OUTAGE, **HTTP)

@@ -8,7 +8,7 @@ import shlex
 
 import restoring
 from checks import expect, hold
-from scenarios.upgrade_differences import Cases
+from helpers.major_upgrades import Cases
 from shell import Failure, wait_for
 from trial import scenario, variant
 

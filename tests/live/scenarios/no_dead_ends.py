@@ -6,8 +6,8 @@ import signal
 from pathlib import Path
 
 from checks import expect
-from scenarios.directories import trial_on
-from scenarios.layout import DebianCluster
+from helpers.disks import trial_on
+from helpers.hosts import DebianCluster
 from shell import Failure, now_us, run, wait_for, write_file
 from trial import scenario, variant
 

@@ -6,10 +6,10 @@ import signal
 
 import named_problems
 from checks import hold, wait_says
+from helpers.server_settings import found_without_checksums
 from injectors import filter_input, prevent_start
 from patience import Patience
 from releases import FORMAT_5, TODAY, MixedCluster
-from scenarios.settings import found_without_checksums
 from shell import now_us, stays, wait_for
 from trial import scenario
 

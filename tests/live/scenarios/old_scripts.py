@@ -3,12 +3,12 @@
 import os
 import time
 
+from helpers.hba import passfile
+from helpers.host_faults import set_parameter
+from helpers.releases import OLD_PROGRAMS, replace_and_settle, wait_format
 from patience import DEFAULTS, EARLY_RELEASE
 from releases import FORMAT_3, FORMAT_4, FORMAT_5, NEWEST, PATIENCE_S, TODAY, MixedCluster
 from restoring import MARKS, RESTORE_S, make_marks, mark
-from scenarios.from_releases import OLD_PROGRAMS, replace_and_settle, wait_format
-from scenarios.new_clients import set_parameter
-from scenarios.role_password import passfile
 from shell import Failure, now_us, wait_for
 from streamed import end_segment
 from trial import scenario, variant

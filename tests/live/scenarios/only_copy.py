@@ -6,9 +6,8 @@ import re
 import shutil
 import signal
 
+from helpers.damaged_wal import BARE, WAIT_S, Commits, boot, run_program, shut_down, write_by_hand
 from patience import Patience
-from scenarios.damaged_wal import BARE, WAIT_S, Commits
-from scenarios.different_wal import boot, run_program, shut_down, write_by_hand
 from shell import Failure, run, stays, wait_for
 from trial import scenario, variant
 from wal import is_well, run_with_code, says

@@ -1,6 +1,6 @@
 """The members' own keys work whatever the host's openssl.cnf prefers for other programs."""
 
-from scenarios.keys import wait_in_force
+from helpers.keys import wait_in_force
 from shell import write_file
 from trial import scenario
 

@@ -4,48 +4,15 @@ import os
 
 import manual
 from cluster import server_major
+from helpers.backups import INCREMENTAL_MAJOR, PATIENCE_S, add_row, back_up, start_copy, tool, wait_rows
 from lived.backup import Copy
 from shell import Failure, now_us, wait_for
 from trial import scenario
 from wal import BARE, new_cluster, switch_to
 
-PATIENCE_S = 60
-INCREMENTAL_MAJOR = 17
-COUNT = "SELECT count(*) FROM live_rows"
-
-
-def tool(node, name, *words, **kwargs):
-    return node.host.run(["env", f"PGPASSWORD={node.cluster.password}", os.path.join(node.cluster.pg, name), *words],
-                         timeout_s=2 * PATIENCE_S, **kwargs)
-
 
 def as_postgres(node):
     return ["-h", node.host.path("sockets"), "-p", str(node.pg_port), "-U", "postgres"]
-
-
-def add_row(primary):
-    """Returns the number of rows."""
-    primary.sql(f"INSERT INTO live_rows SELECT ({COUNT}), 0, ''", database="app")
-    return primary.value(COUNT, database="app")
-
-
-def back_up(node, source, directory, *options):
-    tool(node, "pg_basebackup", "-d", source.conninfo, "-D", directory, "-c", "fast", "--no-sync", *options)
-    tool(node, "pg_verifybackup", directory)
-
-
-def start_copy(copy):
-    """Returns what rmctl said."""
-    copy.write_local_conf()
-    with open(os.path.join(copy.data, "postgresql.auto.conf"), "a", encoding="utf-8") as file:
-        file.write(f"listen_addresses = '{copy.host.address}'\n")
-    said = copy.host.run([copy.cluster.program("rmctl"), "detach", copy.data]).stderr
-    copy.cluster.start_plain(copy)
-    return said
-
-
-def wait_rows(node, count):
-    wait_for(f"{count} rows on {node.name}", lambda: node.value(COUNT, database="app") == count, PATIENCE_S, 0.2)
 
 
 @scenario(durability=(), bare=BARE)

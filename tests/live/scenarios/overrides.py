@@ -1,29 +1,14 @@
 """What only an operator can say while a failover waits: gone for good, loss accepted, host off."""
 
-import json
 import os
 
 from acks import acknowledged, lost_rows
+from helpers.emergencies import told, waits
 from patience import Patience
 from shell import Failure, now_us, wait_for
 from trial import Trial, scenario
 
 IN_FLIGHT_US = 1_000_000    # what was sent so long before the cut has arrived
-
-
-def told(node, *words, check=True):
-    """rmctl failover WORDS --json on this node: its result, or None where it was refused."""
-    done = node.rmctl("failover", *words, "--json", check=check)
-    return json.loads(done.stdout) if done.returncode == 0 else None
-
-
-def waits(node, *texts):
-    """The open failover, once what it waits for and the reasons name all of these."""
-    def found():
-        operation = (node.status() or {}).get("operation") or {}
-        said = " ".join([operation.get("waiting_for") or ""] + (operation.get("why") or []))
-        return operation.get("kind") == "failover" and all(text in said for text in texts) and said
-    return wait_for(f"a failover that names {texts}", found, 30, 0.1)
 
 
 def lose_two(trial):

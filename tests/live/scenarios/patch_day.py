@@ -10,7 +10,7 @@ import named_problems
 from acks import Load, lost_rows
 from checks import expect, hold
 from disturbances import client_session
-from scenarios.logical import LogicalCluster
+from helpers.logical import LogicalCluster
 from shell import Failure, build_directory, now_us, stays, wait_for
 from trial import scenario, variant
 

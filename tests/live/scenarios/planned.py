@@ -3,12 +3,12 @@
 import signal
 
 import named_problems
+from helpers.poolers import SWITCHOVER_S
+from helpers.server_settings import first_line, named
 from place import process_state
-from scenarios.settings import first_line, named
 from shell import Failure, now_us, wait_for
 from trial import BOTH, scenario
 
-SWITCHOVER_S = 90
 ATTACH_S = 10
 SILENT_S = 30       # half of authentication_timeout
 TRIED_S = 30        # a node tries each of the others every twenty seconds

@@ -3,9 +3,8 @@
 import re
 import signal
 
-from scenarios.pooler_failovers import ManyDatabases
-from scenarios.poolers import LED_S, PORT
-from scenarios.routes import Application
+from helpers.poolers import LED_S, PORT, ManyDatabases
+from helpers.routes import Application
 from shell import Failure, ms, now_us, wait_for, write_file
 from trial import scenario
 

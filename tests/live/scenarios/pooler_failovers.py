@@ -1,51 +1,12 @@
 """PgBouncer's connections to a primary that has become silent."""
 
-import os
-
 from acks import longest_gap
-from cluster import pg_bindir
-from scenarios.poolers import LED_S, Pooler, switch_over
-from scenarios.routes import Application
+from helpers.poolers import KILLED, LED_S, ManyDatabases, switch_over
+from helpers.routes import Application
 from shell import Failure, ms, now_us, wait_for, write_file
 from trial import scenario
 
-KILLED = "my-app"  # a name that a command must quote
 KILL_MARK = "SET server_login_retry = '0.015625'"
-
-
-class ManyDatabases(Pooler):
-    """`app`, `quiet` and KILLED follow the primary. `reads` leads to the other node, and `fixed` always to the second."""
-
-    def start(self):
-        nodes = self.cluster.data_nodes
-        for node, other in (nodes, nodes[::-1]):
-            targets = {"app": node, "quiet": node, KILLED: node, "reads": other, "fixed": nodes[1]}
-            write_file(self.host.path(f"{node.name}.ini"), f"%include {self.config}\n[databases]\n" + "".join(
-                f"{name} = host={target.host.address} dbname=app\n" for name, target in targets.items()))
-        super().start()
-
-    def psql(self, database, *commands):
-        login = self.console if database == "pgbouncer" else self.conninfo
-        return [os.path.join(pg_bindir(), "psql"), "-XAtv", "ON_ERROR_STOP=1", f"{login} dbname='{database}'",
-                *(f"--command={command}" for command in commands)]
-
-    def by_hand(self, *commands):
-        return self.cluster.client.run(self.psql("pgbouncer", *commands)).stdout
-
-    def sleeper(self, database, node):
-        """A client in a long statement on this node."""
-        query = f"SELECT pg_sleep(600), {now_us()}"
-        process = self.cluster.client.start(self.psql(database, query), "sleeper.log")
-        wait_for(f"a statement by {database}", lambda: node.sql(f"SELECT 1 FROM pg_stat_activity WHERE query = '{query}'"), LED_S)
-        return process
-
-    def idler(self, database):
-        """A client between two transactions. It ends well if its connection still works once the file `go` exists."""
-        client = self.cluster.client
-        process = client.start(self.psql(database, "SELECT 'idle'", "\\! until [ -e go ]; do sleep 0.2; done", "SELECT 1"),
-                               f"{database}.log")
-        wait_for(f"a client of {database}", lambda: client.count_in("idle", f"{database}.log"), LED_S)
-        return process
 
 
 @scenario(fresh=True, root=True, program="pgbouncer")

@@ -3,7 +3,7 @@
 import os
 
 from cluster import pg_bindir
-from scenarios.poolers import SWITCHOVER_S, Pooler
+from helpers.poolers import SWITCHOVER_S, Pooler
 from shell import Failure, now_us, wait_for, write_file
 from trial import scenario
 

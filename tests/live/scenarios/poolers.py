@@ -1,139 +1,19 @@
 """PgBouncer in front of the cluster: what its clients notice of a switchover, a restart and a failover."""
 
-import copy
 import os
 import signal
 import sys
 import time
 
 from cluster import pg_bindir
-from scenarios.settings import named
-from shell import Failure, Hopeless, ms, now_us, wait_for, write_file
+from helpers.poolers import LED_S, PORT, SWITCHOVER_S, Bench, Pooler, switch_over
+from helpers.server_settings import named
+from shell import Failure, ms, now_us, wait_for, write_file
 from trial import scenario
 
-PROGRAM = os.environ.get("PGBOUNCER", "pgbouncer")
-PORT = 6432
 SWITCHOVERS = 20
-SWITCHOVER_S = 90
-LED_S = 10
 LOOK_S = 2
 PAUSE_MAX_US = 1_000_000
-CONFIG = """[pgbouncer]
-listen_addr = *
-listen_port = {port}
-unix_socket_dir =
-auth_type = trust
-auth_file = {users}
-admin_users = raftmgr
-pool_mode = transaction
-tcp_user_timeout = 5000
-tcp_keepidle = 2
-tcp_keepintvl = 1
-[databases]
-app = host={first}
-"""
-
-
-class Pooler:
-    """A PgBouncer on a host of its own, with a configuration file for each node that may become primary."""
-
-    def __init__(self, cluster):
-        self.cluster = cluster
-        self.host = cluster.place.host("pooler")
-        owner = cluster.place.owner
-        write_file(self.host.path("users"), '"raftmgr" ""\n"writer" ""\n', 0o600, owner)
-        self.config = self.host.path("pgbouncer.ini")
-        write_file(self.config, CONFIG.format(
-            port=PORT, users=self.host.path("users"), first=cluster.data_nodes[0].host.address), 0o644, owner)
-        for node in cluster.data_nodes:
-            write_file(self.host.path(f"{node.name}.ini"), f"%include {self.config}\n[databases]\n"
-                       f"app = host={node.host.address}\n", 0o644, owner)
-        self.process = None
-        self.start()
-        self.configure(pgbouncer=self.console, pgbouncer_config=self.host.path("%a.ini"))
-        self.wait_log("RESUME command issued")
-
-    def add_second(self):
-        """Another PgBouncer on another host. It reads the same files, since pgbouncer_config is one path for all."""
-        second = copy.copy(self)
-        second.host = self.cluster.place.host("pooler2")
-        second.start()
-        self.configure(pgbouncer=[self.console, second.console])
-        return second
-
-    def start(self):
-        self.process = self.host.start([PROGRAM, self.config], "pgbouncer.log")
-        self.wait_log("process up")
-
-    def wait_log(self, text):
-        """Waits until PgBouncer has written this into its log."""
-        def written():
-            with open(self.host.path("pgbouncer.log"), encoding="utf-8", errors="replace") as file:
-                return text in file.read()
-        wait_for(f"'{text}' in PgBouncer's log", written, LED_S, 0.01)
-
-    def configure(self, **settings):
-        """Changes raftmgr.conf on the nodes with PostgreSQL, and reloads it."""
-        for node in self.cluster.data_nodes:
-            node.configure(**settings)
-            if node.daemon_runs():
-                node.daemon.send_signal(signal.SIGHUP)
-
-    def asks(self, what):
-        """The answer that a client gets through the pooler."""
-        return self.cluster.client.run([os.path.join(pg_bindir(), "psql"), "-XAt", "-c", what, self.conninfo],
-                                       timeout_s=SWITCHOVER_S).stdout.strip()
-
-    @property
-    def console(self):
-        return f"host={self.host.address} port={PORT} user=raftmgr"
-
-    @property
-    def conninfo(self):
-        return f"host={self.host.address} port={PORT} user=writer dbname=app"
-
-    def wait_led(self, node, deadline_s=LED_S):
-        """Waits until clients of the pooler reach this node."""
-        wait_for(f"the pooler to lead to {node.name}",
-                 lambda: self.asks("SELECT host(inet_server_addr())") == node.host.address, deadline_s)
-
-    def close(self):
-        self.configure(pgbouncer=None, pgbouncer_config=None)
-        self.cluster.place.remove(self.host)
-
-
-class Bench:
-    """pgbench through the pooler, until stop()."""
-
-    def __init__(self, pooler):
-        self.client = pooler.cluster.client
-        program = os.path.join(pg_bindir(), "pgbench")
-        self.client.run([program, "-i", "-q", pooler.conninfo])
-        self.log = self.client.path(f"pgbench-{now_us()}")
-        self.process = self.client.start([program, "-n", "-c", "8", "-T", "3600", "--log", f"--log-prefix={self.log}",
-                                          pooler.conninfo], "pgbench.log")
-
-    def stop(self):
-        """Ends it as if its time were over; returns the time of each transaction in microseconds."""
-        if self.process.poll() is None:
-            self.process.send_signal(signal.SIGALRM)
-        status = self.process.wait(SWITCHOVER_S)
-        with open(self.client.path("pgbench.log"), encoding="utf-8") as file:
-            printed = file.read()
-        if status != 0 or "aborted" in printed:
-            raise Failure(f"a client of the pooler got an error: {printed[-1000:]}")
-        with open(f"{self.log}.{self.process.pid}", encoding="ascii") as file:
-            return [int(line.split()[2]) for line in file]
-
-
-def switch_over(to):
-    """Switches over to a node as soon as its conditions are met: the old primary has only just come back."""
-    def done():
-        ended = to.rmctl("propose-switchover", "--to", to.name, check=False, timeout_s=SWITCHOVER_S)
-        if ended.returncode != 0 and "was not started" not in ended.stderr:
-            raise Hopeless(f"the switchover to {to.name} failed: {ended.stderr}")
-        return ended.returncode == 0
-    wait_for(f"a switchover to {to.name}", done, SWITCHOVER_S, 0.2)
 
 
 def is_busy():

@@ -8,10 +8,10 @@ import os
 import struct
 from contextlib import contextmanager
 
+from helpers.disks import trial_on
+from helpers.logs import actions, log_lines
+from helpers.rewinds import BULK, REJOIN_S, Rewinds, lose_with_wal_of_its_own, same_rows, streams
 from patience import WRITES_ALONE
-from scenarios.directories import trial_on
-from scenarios.hands import actions, log_lines
-from scenarios.rewinds import BULK, REJOIN_S, Rewinds, lose_with_wal_of_its_own, same_rows, streams
 from shell import Failure, now_us, run, wait_for, write_file
 from trial import scenario
 

@@ -1,47 +1,17 @@
 """Prometheus itself collects the metrics of a cluster, and shows what the example dashboard and alerts ask for."""
 
 import json
-import os
-import re
 
-from shell import Failure, wait_for, write_file
+from helpers.monitoring import PORT, Prometheus, example
+from shell import Failure, wait_for
 from trial import scenario
 
-PORT = 8008
-EXAMPLES = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "docs", "examples", "monitoring")
 COLLECTED_S = 90    # a rate needs samples of a minute
 # What the Grafana dashboard 18870 shows of the primary and of a standby. Each name begins with "patroni_".
 PATRONI_METRICS = ("version primary replica standby_leader is_paused cluster_unlocked failsafe_mode_is_active dcs_last_seen "
            "postgres_server_version postgres_running postgres_timeline postgres_in_archive_recovery postgres_streaming "
            "pending_restart sync_standby postmaster_start_time xlog_paused xlog_location xlog_received_location "
            "xlog_replayed_location").split()
-
-
-def example(name):
-    with open(os.path.join(EXAMPLES, name), encoding="utf-8") as file:
-        return file.read()
-
-
-class Prometheus:
-    """A server on the clients' host that asks each node once a second."""
-
-    def __init__(self, cluster, text=None):
-        self.host = cluster.client
-        targets = str([f"{node.host.address}:{PORT}" for node in cluster.nodes])
-        config = re.sub(r"(?<=targets: ).*", targets, text or example("prometheus.yml"))
-        write_file(self.host.path("prometheus.yml"), config + "global: {scrape_interval: 1s, evaluation_interval: 1s}\n")
-        write_file(self.host.path("alerts.yml"), example("alerts.yml"))
-        self.process = self.host.start([
-            "prometheus", "--config.file=" + self.host.path("prometheus.yml"),
-            "--storage.tsdb.path=" + self.host.mkdir("prometheus"), "--web.listen-address=127.0.0.1:9090",
-        ], "prometheus.log")
-
-    def values(self, query):
-        """What the query gives now, as texts."""
-        done = self.host.run(["curl", "-sf", "--data-urlencode", "query=" + query, "http://127.0.0.1:9090/api/v1/query"],
-                             check=False)
-        answer = json.loads(done.stdout or "{}")  # nothing while it starts
-        return [row["value"][1] for row in answer.get("data", {}).get("result", [])]
 
 
 def panels(scope):

@@ -12,10 +12,10 @@ import zoneinfo
 import manual
 import named_problems
 from checks import expect
+from helpers.backups import each_case, lose_all_data, overwrite, sees
+from helpers.disks import SmallDisks
 from restoring import (ARCHIVE_S, BARE, RESTORE_S, ArchivingCluster, check_marks, checksums, commit, look, make_marks, mark,
                        marks, new_cluster, restore)
-from scenarios.cluster_restore import lose_all_data, sees
-from scenarios.directories import SmallDisks
 from shell import Failure, run, wait_for, write_file
 from streamed import end_segment
 from trial import scenario
@@ -23,20 +23,6 @@ from wal import is_well, mounted, switch_to
 
 MB = 1 << 20
 ZONE = "America/New_York"
-
-
-def each_case(node, note, *cases):
-    """Runs all of them on one cluster, and names each one that fails."""
-    failures = []
-    for case in cases:
-        try:
-            case()
-            note(case.__name__)
-        except Failure as failure:
-            failures.append(f"{case.__name__}: {failure}")
-        node.rmctl("restore", "--cancel", check=False, timeout_s=RESTORE_S)
-    if failures:
-        raise Failure("\n".join(failures))
 
 
 def switched(stage, kind=ArchivingCluster):
@@ -49,12 +35,6 @@ def switched(stage, kind=ArchivingCluster):
 
 def table_file(node, table):
     return node.value(f"SELECT pg_relation_filepath('{table}')", database="app")
-
-
-def overwrite(path, offset, data):
-    with open(path, "r+b") as file:
-        file.seek(offset)
-        file.write(data)
 
 
 class Harm:

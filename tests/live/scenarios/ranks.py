@@ -1,12 +1,8 @@
 """Who may lead, and who only holds what was acknowledged."""
 
+from helpers.control_data import flushed_by
 from shell import Failure, wait_for
 from trial import scenario
-
-
-def flushed_by(primary, name):
-    return int(primary.value("SELECT coalesce(max(flush_lsn - '0/0'), 0)::bigint FROM pg_stat_replication"
-                             f" WHERE application_name = '{name}'"))
 
 
 @scenario(data=3, fresh=True, root=True)

@@ -7,91 +7,15 @@ import signal
 
 import manual
 import named_problems
+from helpers.archives import COUNT, SLOT, Barman, Receivewal, check_copy
 from patience import WRITES_ALONE
-from scenarios.archives import COUNT, check_copy
-from shell import Failure, wait_for, write_file
+from shell import Failure, wait_for
 from trial import scenario
 from wal import BARE, is_well, new_cluster, position, says, write_segments
 
-SLOT = "backup"
 SEGMENT_BYTES = 1 << 20
 WAIT_S = 60
 TRIES = 5
-BARMAN = """[barman]
-barman_user = {user}
-barman_home = {home}
-log_file = {home}/log
-[main]
-description = "a test"
-path_prefix = {pg}
-conninfo = {conninfo} user=postgres
-streaming_conninfo = {conninfo} user=postgres
-backup_method = postgres
-immediate_checkpoint = on
-{way}
-"""
-
-
-class Receivewal:
-    """pg_receivewal on the client's host. It ends at an error, and `lead_to` starts it again."""
-
-    def __init__(self, cluster):
-        self.cluster = cluster
-        self.host = cluster.client
-        self.folder = self.host.mkdir("streamed")
-        self.process = None
-
-    def lead_to(self, node):
-        self.process = self.host.start([os.path.join(self.cluster.pg, "pg_receivewal"), "-D", self.folder, "--slot", SLOT,
-                                        "--no-loop", "--synchronous", "-d", f"{node.conninfo} user=postgres"], "receiver.log")
-
-    def back_up(self, node):
-        self.host.run([os.path.join(self.cluster.pg, "pg_basebackup"), "-D", self.host.path("backup"), "-X", "none", "-c", "fast",
-                       "-d", f"{node.conninfo} user=postgres"])
-
-    def tidy(self):
-        """What happens to the folder by itself now and then."""
-
-    def restore(self, copy):
-        """Returns the folder with the WAL."""
-        copy.host.run(["cp", "-a", self.host.path("backup"), copy.data])
-        return self.folder
-
-
-class Barman(Receivewal):
-    """Barman on the client's host, without its cron."""
-
-    def __init__(self, cluster, way=f"streaming_archiver = on\nslot_name = {SLOT}"):
-        super().__init__(cluster)
-        self.way = way
-        self.home = self.host.mkdir("barman")
-        self.conf = self.host.path("barman.conf")
-        self.folder = self.path("streaming")
-
-    def path(self, name):
-        return os.path.join(self.home, "main", name)
-
-    def run(self, *words, check=True):
-        return self.host.run(["barman", "--config", self.conf, *words], check)
-
-    def lead_to(self, node):
-        write_file(self.conf, BARMAN.format(user=self.cluster.place.user, home=self.home, pg=self.cluster.pg,
-                                            conninfo=node.conninfo, way=self.way), 0o600, self.cluster.place.owner)
-        if SLOT in self.way:
-            self.process = self.host.start(["barman", "--config", self.conf, "receive-wal", "main"], "receiver.log")
-
-    def back_up(self, node):
-        self.tidy()
-        self.run("backup", "main")
-
-    def tidy(self):
-        self.run("archive-wal", "main")
-
-    def restore(self, copy):
-        self.tidy()
-        self.run("recover", "--target-tli", "latest", "main", "latest", copy.data)
-        os.unlink(os.path.join(copy.data, "postgresql.auto.conf"))
-        return os.path.join(copy.data, "barman_wal")
 
 
 def switch_wal(node, receiver):

@@ -5,6 +5,7 @@ import os
 import signal
 import time
 
+from helpers.archives import set_end_command
 from shell import Failure, now_us, wait_for
 from trial import FAILOVER_S, scenario
 
@@ -112,12 +113,6 @@ def elected_after_a_long_wait(trial):
     if trial.primary_token() > trial.token + 2:
         raise Failure(f"the token was {trial.token} before the failover, and is {trial.primary_token()}: "
                       "more than two elections were needed")
-
-
-def set_end_command(node, command):
-    node.sql(f"ALTER SYSTEM SET recovery_end_command = $q${command}$q$")
-    node.sql("SELECT pg_reload_conf()")
-    wait_for("the setting", lambda: node.value("SHOW recovery_end_command") == command, FAILOVER_S)
 
 
 def hang_first_promotion(trial):

@@ -4,8 +4,7 @@ import os
 import shutil
 
 import named_problems
-from scenarios.archives import ARCHIVE_S, Archive, lose, pending
-from scenarios.receivers import Barman
+from helpers.archives import ARCHIVE_S, Archive, Barman, lose, pending
 from shell import Failure, stays, wait_for, write_file
 from trial import scenario
 from wal import BARE, is_well, remove_unheld_wal, says, switch_to, write_segments

@@ -6,16 +6,10 @@ import signal
 
 import named_problems
 from checks import hold
+from helpers.clones import COPY_S, links, old_data, refused, restart_with
 from programs import Programs
 from shell import now_us, run, wait_for, write_file
 from trial import scenario
-
-COPY_S = 120
-
-
-def refused(node, text, *words):
-    done = node.rmctl(*words, check=False, timeout_s=COPY_S)
-    hold(f"{' '.join(words)} is refused with '{text}': {done.stderr}", done.returncode != 0 and text in done.stderr)
 
 
 def copy_of(asked, node):
@@ -27,22 +21,6 @@ def await_copying(asked, node, source=None):
         copy = copy_of(asked, node)
         return copy.get("copied_bytes") and (source is None or copy["source"] == source.name)
     wait_for(f"{asked.name} to show the progress of {node.name}", copies, COPY_S, 0.1)
-
-
-def restart_with(node, **settings):
-    node.configure(join=node.cluster.others(node), **settings)
-    node.stop_daemon()
-    node.start_daemon()
-    node.cluster.wait_control(node)
-    wait_for(f"{node.name} to take part", lambda: node.status()["node"]["hello_applied"], COPY_S)
-
-
-def links(node):
-    return [os.readlink(path) for path in glob.glob(node.data + "/pg_tblspc/*") + [node.data + "/pg_wal"] if os.path.islink(path)]
-
-
-def old_data(node):
-    return glob.glob(node.data + ".old-*") + glob.glob(node.data + "/raftmgr.old/*")
 
 
 @scenario(data=3, root=True, fresh=True)

@@ -10,33 +10,15 @@ import subprocess
 
 import named_problems
 from cluster import Cluster
+from helpers.hosts import DebianCluster
+from helpers.logs import log_lines
+from helpers.replaced_conf import (ADOPTED, BARE, HOSTILE, INSERT, KEPT, PATIENCE_S, Watch, adopted, changes, lock, main_file,
+                                   read, reload, template)
 from releases import FORMAT_3, TODAY, MixedCluster
-from scenarios.hands import log_lines
-from scenarios.layout import DebianCluster
 from shell import Failure, wait_for, write_file
 from trial import scenario, variant
 
-PATIENCE_S = 30
-BARE = "it replaces the server's configuration"
-ADOPTED = {"durability": (), "bare": BARE, "unfenced": "the module needs a restart, and these servers have had none"}
-KEPT = ("synchronous_standby_names", "synchronous_commit", "primary_conninfo", "primary_slot_name", "work_mem")
-HOSTILE = "synchronous_standby_names = ''\nsynchronous_commit = local\nprimary_conninfo = 'port=1'\nwork_mem = 1MB\n"
 OWN = ("cpu_tuple_cost", "random_page_cost", "seq_page_cost", "from_collapse_limit", "join_collapse_limit")
-INSERT = "INSERT INTO live_rows VALUES ({}, 0, 'by hand')"
-
-
-def main_file(node):
-    return os.path.join(node.settings.get("config_directory") or node.data, "postgresql.conf")
-
-
-def read(path):
-    with open(path, encoding="utf-8", errors="replace") as file:
-        return file.read()
-
-
-def template(node):
-    """The file as a configuration tool has it: without raftmgr's lines."""
-    return re.sub(r"^include.*raftmgr\..*\n", "", read(main_file(node)), flags=re.M)
 
 
 def put(node, text, path=None):
@@ -44,30 +26,6 @@ def put(node, text, path=None):
     path = path or main_file(node)
     write_file(path + ".new", text, 0o644, node.cluster.place.owner)
     os.replace(path + ".new", path)
-
-
-def reload(node):
-    before = node.value("SELECT pg_conf_load_time()")
-    os.kill(node.postmaster(), signal.SIGHUP)
-    wait_for(f"{node.name} to reload", lambda: node.value("SELECT pg_conf_load_time()") != before, PATIENCE_S)
-
-
-def changes(node, names=KEPT):
-    return re.findall(rf'parameter "(?:{"|".join(names)})" (?:changed|removed).*',
-                      read(node.host.path("log", "postgresql.log")), re.I)
-
-
-class Watch:
-    """Holds that no reload has changed these values on these nodes since it was made."""
-
-    def __init__(self, nodes, names=KEPT):
-        self.names = names
-        self.before = {node: len(changes(node, names)) for node in nodes}
-
-    def check(self, after):
-        for node, count in self.before.items():
-            if found := changes(node, self.names)[count:]:
-                raise Failure(f"after {after}, on {node.name}: {found}")
 
 
 def share(cluster, name, value, shown=None):
@@ -78,27 +36,6 @@ def share(cluster, name, value, shown=None):
 
 def wait_shown(nodes, name, value):
     wait_for(f"{name} = {value}", lambda: all(node.value(f"SHOW {name}") == value for node in nodes), PATIENCE_S, 0.1)
-
-
-def adopt(cluster):
-    """Founds the cluster on servers that run already, and restarts none."""
-    first = cluster.nodes[0]
-    for node in cluster.nodes:
-        node.configure(join=[] if node is first else [first])
-    cluster.initdb(first)
-    for node in cluster.data_nodes[1:]:
-        cluster.start_replica(node, first)
-    cluster.begin(first)
-    for node in cluster.nodes[1:]:
-        cluster.register(node)
-    cluster.wait_settled()
-    if any(node.value("SHOW config_file") != main_file(node) for node in cluster.data_nodes):
-        raise Failure("the test needs servers that raftmgrd has not started")
-    return cluster
-
-
-def adopted(stage, kind=Cluster):
-    return adopt(stage.new_cluster(kind=kind))
 
 
 class AdoptedDebian(DebianCluster):
@@ -179,16 +116,6 @@ def link(node, text):
 def include_directory(node, text):
     put(node, HOSTILE, os.path.join(node.host.mkdir("conf.d"), "z.conf"))
     put(node, text + f"include_dir = '{node.host.path('conf.d')}'\n")
-
-
-def lock(node, text):
-    """The file is in a directory of root. An ordinary user gets one without the right to write."""
-    locked = node.host.path("locked")
-    os.mkdir(locked)
-    write_file(os.path.join(locked, "postgresql.conf"), text + HOSTILE, 0o444)
-    os.chmod(locked, 0o555)
-    os.symlink(os.path.join(locked, "postgresql.conf"), main_file(node) + ".new")
-    os.replace(main_file(node) + ".new", main_file(node))
 
 
 WAYS = {

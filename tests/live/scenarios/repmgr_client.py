@@ -2,7 +2,7 @@
 
 import time
 
-from cluster import repmgr_client
+from helpers.repmgr import client
 from shell import Failure, wait_for
 from trial import scenario
 
@@ -13,12 +13,6 @@ SLOTS = "Replication slots"
 
 # The client's own words about a configuration file that has more than its own parameters.
 NOT_ISSUES = ("unknown name/value pair", "problems were found in the configuration file")
-
-
-def client(node, *words, conf=None):
-    """Runs repmgr's client on the node's host, with the node's raftmgr.conf or another file."""
-    return node.host.run(["env", f"PGPASSFILE={node.host.path('passfile')}", repmgr_client(), "-f", conf or node.conf,
-                          *words], check=False, timeout_s=30)
 
 
 def cells(text):

@@ -4,20 +4,13 @@ import os
 import signal
 import time
 
-from scenarios.told import wait_told
+from helpers.logs import RESTART_S, daemon_log, wait_told
 from shell import Failure, now_us, wait_for, write_file
 from trial import BOTH, scenario, variant
 
-RESTART_S = 10          # daemon_restart_time
 QUICK_STOP_US = 3_000_000
 LONG_FAILOVER_S = 40
 SLOW_SYNC_MS = 1500
-
-
-def daemon_log(node):
-    """All that the daemons of this node have logged."""
-    with open(node.host.path("daemon.log"), encoding="utf-8") as file:
-        return file.read()
 
 
 def stop_quickly(node):

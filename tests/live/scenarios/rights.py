@@ -6,28 +6,19 @@ import shutil
 
 from checks import expect
 from cluster import Cluster, server_major
-from scenarios import members, migration
-from scenarios.layout import FreshHosts, lose_daemon, went_well
-from scenarios.settings import named, problems
-from scenarios.sick import take_connections
+from helpers.hosts import OWN_ROOT, SURVEY_S, FreshHosts, lose_daemon, went_well
+from helpers.members import REMOVE_S, gone, no_problem, returns, told
+from helpers.repmgr import begin, migrate, move
+from helpers.server_settings import named, problems
+from helpers.sessions import take_connections
 from shell import Failure, now_us, run, wait_for, write_file
 from trial import Trial, scenario
 from wal import switch_to
 
-SURVEY_S = 45       # the daemon looks at the rights every 15 s
 INSUFFICIENT_PRIVILEGE = "42501"
 BARE = "it founds the cluster with a role of its own"
 GIVE_ALL = "primary register --force --superuser postgres"
 REMEDY = re.compile(rf'As a superuser, in database repmgr: (.*)|run "rmctl ({GIVE_ALL})"')
-
-# rmctl init writes into /etc, /run and /var/lib. Here these belong to the host, and so do Debian's tools.
-OWN_ROOT = """
-for place in /etc /var/lib; do
-    mkdir -p "root$place" "work$place"
-    mount -t overlay overlay -o "lowerdir=$place,upperdir=$PWD/root$place,workdir=$PWD/work$place" "$place" || exit
-done
-mount -t tmpfs tmpfs /run && PATH=$PWD/tools:$PATH PGHOST=$PWD/sockets exec "$@"
-"""
 
 
 class PlainRole(Cluster):
@@ -256,17 +247,17 @@ def superuser_as_standby(trial):
 @scenario(durability=(), root=True, repmgr=True, bare="it begins as a repmgr cluster")
 def migrate_plain_role(stage, _note):
     """repmgr's role is no superuser: migrate names what it lacks, and gives it with --superuser"""
-    cluster, _ = migration.begin(stage, witnesses=0)
+    cluster, _ = begin(stage, witnesses=0)
     first = cluster.nodes[0]
     first.sql("ALTER ROLE repmgr NOSUPERUSER REPLICATION")
-    expect(migration.migrate(first, "--dry-run", check=False), "GRANT pg_monitor TO repmgr")
-    expect(migration.migrate(first, "--dry-run", "-S", "postgres", check=False), "would change in PostgreSQL")
+    expect(migrate(first, "--dry-run", check=False), "GRANT pg_monitor TO repmgr")
+    expect(migrate(first, "--dry-run", "-S", "postgres", check=False), "would change in PostgreSQL")
     if first.value("SELECT pg_has_role('repmgr', 'pg_monitor', 'USAGE')") != "f":
         raise Failure("a dry run has given a right")
-    expect(migration.migrate(first, "-S", "postgres"), "changed in PostgreSQL: GRANT pg_monitor", "is written")
+    expect(migrate(first, "-S", "postgres"), "changed in PostgreSQL: GRANT pg_monitor", "is written")
     os.unlink(first.conf)
     for node in cluster.nodes:
-        migration.move(node)
+        move(node)
         cluster.share_secret()
     cluster.wait_settled()
     cluster.nodes[1].rmctl("propose-switchover", "--to", cluster.nodes[1].name, timeout_s=90)
@@ -343,16 +334,16 @@ def plpgsql_not_loadable(trial):
     second.configure(join=cluster.others(second))
     second.start_daemon()
     cluster.wait_control(second)
-    members.returns(trial, second)
+    returns(trial, second)
     slots = first.value("SELECT string_agg(slot_name, ' ') FROM pg_replication_slots WHERE slot_name ~ '^repmgr|kept'")
     if not re.fullmatch(rf"repmgr_slot_{second.number}_\d+", slots):
         raise Failure(f"the slots are: {slots}")
 
     second.stop_daemon()
-    first.rmctl("member", "remove", second.name, timeout_s=members.REMOVE_S)
-    members.gone(trial, second)
+    first.rmctl("member", "remove", second.name, timeout_s=REMOVE_S)
+    gone(trial, second)
     second.start_daemon()
-    members.told(trial, second)
-    members.returns(trial, second)
-    members.no_problem(trial)
+    told(trial, second)
+    returns(trial, second)
+    no_problem(trial)
     first.sql(library.format("plpgsql"))

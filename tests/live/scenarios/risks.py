@@ -6,9 +6,7 @@ from pathlib import Path
 import named_problems
 from checks import hold
 from cluster import server_major
-from scenarios.archive_copies import NO_ARCHIVE
-from scenarios.archives import Archive
-from scenarios.missing_wal import await_rows, remove_old_wal
+from helpers.archives import NO_ARCHIVE, Archive, await_rows, remove_old_wal
 from shell import wait_for, write_file
 from trial import scenario
 from wal import BARE, SAID_S, write_segments

@@ -5,7 +5,8 @@ import re
 import signal
 
 from cluster import server_major
-from scenarios.cluster_settings import has, refused, same
+from helpers.cluster_settings import has, refused, same
+from helpers.hba import passfile
 from shell import Failure, now_us, wait_for, write_file
 from trial import scenario
 from wal import switch_to
@@ -13,11 +14,6 @@ from wal import switch_to
 WAIT_S = 60
 ODD = "n:e\\w 'pä#ss'"
 OTHERS = "app1:6432:pgbouncer:repmgr:pool\n*:*:*:backrest:rest\nelsewhere:5432:*:repmgr:live\n"
-
-
-def passfile(node):
-    with open(node.host.path("passfile"), encoding="utf-8") as file:
-        return file.read()
 
 
 def own_passwords(text):

@@ -5,9 +5,9 @@ import signal
 
 import majors
 from checks import hold
+from helpers.backups import overwrite
+from helpers.major_upgrades import needs
 from restoring import BARE, look, mark, new_cluster, restore
-from scenarios.major_upgrade import needs
-from scenarios.proved_restores import overwrite
 from shell import Failure, stays, wait_for
 from streamed import end_segment
 from trial import scenario

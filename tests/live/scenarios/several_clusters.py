@@ -1,6 +1,5 @@
 """Hosts that serve several clusters, each made by rmctl init from a server that no package knows."""
 
-import json
 import os
 import signal
 import time
@@ -8,59 +7,14 @@ from pathlib import Path
 
 from checks import expect
 from cluster import pg_bindir
-from scenarios.rights import OWN_ROOT
+from helpers.hosts import PATIENCE_S, Machine
 from shell import Failure, run, wait_for
 from trial import scenario
 
-PATIENCE_S = 120
 MEASURED_S = 30
 SCATTER = 1.25  # daemons share no work, so ten times the processor time is the mean of the trials, and not their limit
 END = "end = 'of settings'\n"
 BARE = "it follows a first user"
-
-
-class Machine:
-    """A host with its own /etc, /run and /var/lib. It sees the processes of others, so init always gets --pgdata."""
-
-    def __init__(self, node):
-        self.node, self.host, self.daemons = node, node.host, {}
-        holder = self.host.start(["unshare", "--mount", "sh", "-c", OWN_ROOT, "sh", "sleep", "infinity"], "mounts.log",
-                                 as_root=True)
-        wait_for("the mounts", lambda: Path(f"/proc/{holder.pid}/comm").read_text("ascii") == "sleep\n", PATIENCE_S)
-        self.enter = ["nsenter", f"--mount=/proc/{holder.pid}/ns/mnt"]
-        user, group = node.cluster.place.owner
-        self.as_owner = [*self.enter, f"--setuid={user}", f"--setgid={group}"]
-
-    def rmctl(self, *words, status=0, variables=(), **more):
-        """Runs it as root, and returns all that it prints."""
-        command = [*self.enter, "env", *variables, self.node.cluster.program("rmctl"), *words]
-        done = run(self.host.wrap(command, as_root=True), False, PATIENCE_S, env=self.host.environment(), **more)
-        if done.returncode != status:
-            raise Failure(f"rmctl {' '.join(words)} has ended with {done.returncode}: {done.stdout}{done.stderr}")
-        return done.stdout + done.stderr
-
-    def init(self, name, *words, **more):
-        """Runs rmctl init with what this host cannot find out."""
-        return self.rmctl("init", "--cluster", name, f"--node-id={self.node.number}", f"--node-name={self.node.name}",
-                          "--address", self.host.address, *words, **more)
-
-    def register(self, name, role):
-        """Starts the daemon in the place of its unit."""
-        config = "/etc/raftmgr/raftmgr.conf" if name == "default" else f"/etc/raftmgr/{name}/raftmgr.conf"
-        self.daemons[name] = self.host.start([*self.as_owner, self.node.cluster.program("raftmgrd"), "-f", config],
-                                             "daemon.log", as_root=True)
-        wait_for("the daemon", lambda: self.rmctl("--cluster", name, "status", status=25), PATIENCE_S)
-        self.rmctl("--cluster", name, role, "register")
-
-    def rows(self, status=0):
-        """Waits until rmctl clusters ends with this status."""
-        text = wait_for("the clusters", lambda: self.rmctl("clusters", "--json", status=status), PATIENCE_S, 0.3)
-        return {row["name"]: row for row in json.loads(text)["clusters"]}
-
-    def reign(self, name):
-        """What any election would change."""
-        status = json.loads(self.rmctl("status", "--json", variables=[f"RAFTMGR_CLUSTER={name}"]))
-        return status["primary"]["token"], status["primary"]["since"]
 
 
 def found(machines, name):

@@ -2,74 +2,12 @@
 
 import os
 import signal
-import socket
-import struct
 
+from helpers.sessions import HELD_S, Session, restart_daemon, take_connections
 from shell import Failure, now_us, wait_for
 from trial import scenario
 
 REPLACED_US = 10_000_000
-HELD_S = 9          # longer than it takes to replace a primary that hangs
-
-
-class Session:
-    """A superuser's connection over the server's own socket, without a program."""
-
-    def __init__(self, node, user="postgres"):
-        self.stream = socket.socket(socket.AF_UNIX)
-        self.stream.settimeout(10)
-        self.stream.connect(os.path.join(node.host.path("sockets"), f".s.PGSQL.{node.pg_port}"))
-        body = struct.pack(">I", 3 << 16) + f"user\0{user}\0database\0postgres\0\0".encode()
-        self.stream.sendall(struct.pack(">I", len(body) + 4) + body)
-        self.open = self.wait_ready()
-
-    def read(self, count):
-        data = b""
-        while len(data) < count:
-            more = self.stream.recv(count - len(data))
-            if not more:
-                raise Failure("the server ended a session of the test")
-            data += more
-        return data
-
-    def wait_ready(self):
-        """True when the server waits for a query, False after an error."""
-        good = True
-        while True:
-            kind = self.read(1)
-            text = self.read(struct.unpack(">I", self.read(4))[0] - 4)
-            if kind == b"E":
-                good = False
-                if b"FATAL" in text:
-                    return False
-            if kind == b"Z":
-                return good
-
-    def run(self, query):
-        body = query.encode() + b"\0"
-        self.stream.sendall(b"Q" + struct.pack(">I", len(body) + 4) + body)
-        if not self.wait_ready():
-            raise Failure(f"{query} failed")
-
-    def close(self):
-        self.stream.close()
-
-
-def take_connections(node, user="postgres"):
-    """Opens sessions until the server has no place left."""
-    sessions = []
-    while True:
-        session = Session(node, user)
-        if not session.open:
-            session.close()
-            return sessions
-        sessions.append(session)
-
-
-def restart_daemon(node):
-    """The new daemon has no session yet."""
-    node.stop_daemon()
-    node.start_daemon()
 
 
 @scenario()

@@ -5,10 +5,10 @@ import signal
 
 import named_problems
 from disturbances import Bystander, Disk, client_session, stand_still, suspend, unplug
+from helpers.disks import trial_on
+from helpers.fence import ANSWER_S, Session, check_refused
+from helpers.host_faults import HTTP
 from patience import Patience
-from scenarios.directories import trial_on
-from scenarios.fence_module import ANSWER_S, Session, check_refused
-from scenarios.new_clients import HTTP
 from shell import Failure, ms, now_us, stays, wait_for
 from trial import scenario
 

@@ -3,39 +3,14 @@
 import os
 
 import named_problems
-from scenarios.ranks import flushed_by
+from helpers.control_data import flushed_by
+from helpers.members import make_sites, wait_confirmed_by
 from shell import Failure, now_us, wait_for
 from trial import scenario
 
 SWITCHOVER_S = 90
 ONE_WAY_MS = 150
 AWAY = "no_remote_synchronous"
-
-
-def wait_confirmed_by(cluster, nodes):
-    """Waits until commits wait for these nodes and no others."""
-    def only_these():
-        status = cluster.status() or {}
-        names = {member["node_name"] for member in status.get("members", []) if member["synchronous"]}
-        requirements = status.get("requirements", [])
-        if names != {node.name for node in nodes} or len(requirements) != 1:
-            raise Failure(f"commits wait for {sorted(names)}: {requirements}")
-        return True
-    wait_for(f"commits to wait for {[node.name for node in nodes]} only", only_these, 20, 0.1)
-
-
-def make_sites(trial):
-    """The last standby is at the primary's site, the others are at another one, and the witness is at a third.
-
-    Returns the standby at the primary's site and the others.
-    """
-    near, far = trial.standbys[-1], trial.standbys[:-1]
-    sites = {trial.primary: "north", near: "north", **{node: "south" for node in far}}
-    for node in trial.cluster.nodes:
-        near.rmctl("member", "set", node.name, "location", sites.get(node, "west"))
-    trial.cluster.config_set("synchronous_locations", "other")
-    wait_confirmed_by(trial.cluster, far)
-    return near, far
 
 
 @scenario(data=4, root=True)

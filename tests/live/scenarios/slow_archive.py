@@ -4,11 +4,9 @@ from pathlib import Path
 
 from checks import hold
 from cluster import server_major
-from scenarios.archive_copies import NO_ARCHIVE, await_command
-from scenarios.archives import ARCHIVE_S, COUNT, Archive
-from scenarios.copies import ArchivedCluster, rows
-from scenarios.missing_wal import remove_old_wal
-from scenarios.sound_volumes import copy_files
+from helpers.archives import ARCHIVE_S, COUNT, NO_ARCHIVE, Archive, await_command, remove_old_wal
+from helpers.clones import ArchivedCluster, rows
+from helpers.volumes import copy_files
 from shell import Failure, wait_for, write_file
 from trial import scenario, variant
 from wal import BARE, SAID_S, says, write_segments

@@ -3,9 +3,9 @@
 import signal
 
 import named_problems
-from scenarios.claims import IDLE, SHOWN_S, SURVIVABLE, all_say, resume_load
-from scenarios.new_clients import HTTP, primary_check
-from scenarios.routes import HAPROXY, example
+from helpers.claims import IDLE, SHOWN_S, SURVIVABLE, all_say, resume_load
+from helpers.host_faults import HTTP, primary_check
+from helpers.routes import HAPROXY, example
 from shell import Failure, ms, now_us, run, stays, wait_for
 from trial import scenario
 

@@ -5,14 +5,13 @@ import os
 import shutil
 from pathlib import Path
 
-import restoring
 import named_problems
+import restoring
 from checks import hold
 from cluster import server_major
-from scenarios.hands import log_lines
-from scenarios.volumes import (OWN_CLUSTER, PATIENCE_S, VolumesCluster, copy_of, follow, identity, refused, stamps,
-                               unmount, volume, waits_for_data)
-from session import Session
+from helpers.logs import log_lines
+from helpers.volumes import (OWN_CLUSTER, PATIENCE_S, VolumesCluster, copy_files, copy_of, follow, identity, refused, stamps,
+                             unmount, volume, waits_for_data)
 from shell import run, stays, wait_for
 from trial import scenario, variant
 from wal import is_well
@@ -233,18 +232,6 @@ def tablespace_replayed_again(stage, _note):
     first.sql("DROP TABLESPACE space", timeout_s=PATIENCE_S)
     named_problems.wait(second, "volume_repairable")
     check_no_alarm(cluster)
-
-
-def copy_files(node, path, meanwhile=lambda: None):
-    """Takes a backup by the low-level API that excludes only whole names. Returns its last segment."""
-    with Session(node, "repmgr") as session:
-        session.sql("SELECT pg_backup_start('files', true)")
-        node.host.run(["sh", "-c", f"mkdir -pm 700 {path} {path}/pg_wal && tar -C {node.data} --exclude=pg_wal"
-                       f" --exclude=pgsql_tmp --exclude='postmaster.*' --exclude='pg_replslot/*' -c . | tar -C {path} -x"])
-        meanwhile()
-        last, label = session.sql("SELECT pg_walfile_name(lsn), replace(labelfile, E'\\n', '~') FROM pg_backup_stop()")[0]
-    node.host.run(["sh", "-c", 'printf %s "$1" >"$0"', f"{path}/backup_label", label.replace("~", "\n")])
-    return last
 
 
 class LinkedWalCluster(restoring.ArchivingCluster):

@@ -4,11 +4,10 @@ import os
 import tarfile
 
 from checks import expect, hold
-from regions import (FOLLOW_S, OWN, ask, check_follows, clone, conninfo, demote, insert, plain_source,
-                     raftmgr_source, refusal, rows, second_region, standby_cluster, switch, wait_rows)
-from scenarios.poolers import Pooler
-from scenarios.routes import VIRTUAL
-from scenarios.virtual_address import addresses_of, start_holder
+from helpers.poolers import Pooler
+from helpers.routes import VIRTUAL, addresses_of, start_holder
+from regions import (FOLLOW_S, OWN, ask, check_follows, clone, conninfo, demote, insert, plain_source, raftmgr_source, refusal,
+                     rows, second_region, standby_cluster, switch, wait_rows)
 from shell import wait_for, write_file
 from trial import scenario
 

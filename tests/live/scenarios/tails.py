@@ -2,9 +2,9 @@
 
 import glob
 
+from helpers.logs import actions, log_lines
 from lived.neighbours import has_slot
 from patience import STANDBY_HELD
-from scenarios.hands import actions, log_lines
 from shell import Failure, now_us, wait_for
 from trial import SETTLE_S, scenario
 

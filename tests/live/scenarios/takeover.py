@@ -7,18 +7,12 @@ import signal
 
 import named_problems
 from checks import expect
-from scenarios.keys import DAEMONS_ONLY
-from scenarios.majority import PROMOTE_S, REGISTER_S, go_on_alone, take_back_code
-from scenarios.untrusted import distrust, wait_level
+from helpers.emergencies import PROMOTE_S, REGISTER_S, go_on_alone, take_back_code, words_of
+from helpers.keys import DAEMONS_ONLY, distrust, wait_level
 from shell import Failure, now_us, wait_for
 from trial import scenario
 
 COPIES_MAX = 512  # entries that an untrusted witness can hand back
-
-
-def words_of(node, *command):
-    done = node.rmctl(*command, check=False, timeout_s=REGISTER_S)
-    return " ".join((done.stdout + done.stderr).split())
 
 
 def loss_of(node, site):

@@ -2,9 +2,9 @@
 
 import os
 
-from scenarios.directories import trial_on
-from scenarios.new_clients import HTTP
-from scenarios.routes import HAPROXY, example
+from helpers.disks import trial_on
+from helpers.host_faults import HTTP
+from helpers.routes import HAPROXY, example
 from shell import Failure, now_us, run, wait_for
 from trial import scenario
 

@@ -5,8 +5,8 @@ import glob
 import os
 import signal
 
-from scenarios.by_hand import history
-from scenarios.majority import code_of, rejoin
+from helpers.control_data import history
+from helpers.emergencies import code_of, rejoin
 from shell import Failure, now_us, wait_for, write_file
 from streamed import BarmanBackup, StreamedBackup
 from trial import Trial, scenario

@@ -3,15 +3,9 @@
 import json
 import os
 
+from helpers.logs import TOLD_S, wait_told
 from shell import Failure, wait_for
 from trial import scenario
-
-TOLD_S = 20  # far above what a member needs to notice that it is alone
-
-
-def wait_told(node, *texts):
-    """Waits until the status on this node has all these texts."""
-    wait_for(f"{node.name} to say {texts}", lambda: all(text in node.status_text() for text in texts), TOLD_S, 0.2)
 
 
 @scenario()

@@ -4,78 +4,19 @@ import os
 import signal
 from contextlib import ExitStack
 
+from helpers.archives import Archive
+from helpers.logs import actions
+from helpers.torn_wal import (CONF, PAGE, REPLAYED, ROWS, SEGMENT, STREAMS_S, await_rows, commit_rows, found, rows_on,
+                              second_failover, tear)
 from place import send
-from scenarios.archives import Archive
-from scenarios.hands import actions
 from shell import Failure, stays, wait_for
 from trial import FAILOVER_S, scenario, variant
-from wal import BARE, SmallWalCluster, new_cluster
-
-SEGMENT = 1 << 20
-PAGE = 8192
-ROWS = 20
-STREAMS_S = 15
-RECEIVED = "SELECT pg_last_wal_receive_lsn() - '0/0'"
-REPLAYED = "SELECT pg_last_wal_replay_lsn() - '0/0'"
-# With so few buffers, a session writes most of a long record itself. It flushes at the end of each segment.
-CONF = "wal_buffers = 32kB\n"
-
-
-def tear(primary, standbys, unit=SEGMENT):
-    """The standbys get a record up to the end of a segment, or of a page. Nothing flushes the rest."""
-    primary.sql("CREATE TABLE IF NOT EXISTS public.marks (n int); SELECT pg_switch_wal()")
-    primary.sql("INSERT INTO public.marks VALUES (0)")
-    kinds = dict(primary.sql("SELECT pid, backend_type FROM pg_stat_activity"))
-    go_on = [pid for pid, kind in kinds.items() if kind == "walsender" or (kind == "walwriter" and unit == PAGE)]
-    others = [str(pid) for pid in primary.postgres_pids() if str(pid) not in go_on]
-    length = SEGMENT + 100_000 if unit == SEGMENT else 100_000
-    primary.host.run([*primary.psql("repmgr"), "-c", f"\\! kill -STOP {' '.join(others)}", "-c", "BEGIN", "-c",
-                      f"SELECT pg_logical_emit_message(false, 'live', repeat('x', {length}))"])
-
-    def has_part(node):
-        for pid in go_on:
-            send(int(pid), signal.SIGHUP)  # only a commit would wake them
-        received, replayed = int(node.value(RECEIVED)), int(node.value(REPLAYED))
-        return received % unit == 0 and received - replayed > 50_000
-    for node in standbys:
-        wait_for(f"{node.name} to have a part of the record", lambda node=node: has_part(node), FAILOVER_S)
-
-
-def commit_rows(primary):
-    primary.host.run(primary.psql("repmgr") + ["-qv", "ON_ERROR_STOP=1"] +
-                     ["-c", f"INSERT INTO public.marks VALUES ({ROWS})"] * ROWS, timeout_s=FAILOVER_S)
-
-
-def rows_on(node):
-    return int(node.value(f"SELECT count(*) FROM public.marks WHERE n = {ROWS}"))
-
-
-def await_rows(node):
-    """The primary writes far less than the torn part had, so only a standby that streams from the fork gets them."""
-    wait_for(f"the rows on {node.name}", lambda: rows_on(node) == ROWS, STREAMS_S)
+from wal import BARE, new_cluster
 
 
 def check_never_copied(*nodes):
     if copied := [node.name for node in nodes if actions(node, "rewind") or actions(node, "clone")]:
         raise Failure(f"{copied} had no record that the primary lacks, and needed no rewind or clone")
-
-
-def found(stage, data=3, witnesses=0, **settings):
-    cluster = stage.new_cluster(data, witnesses, kind=SmallWalCluster, **settings)
-    cluster.conf = CONF
-    cluster.found()
-    return cluster
-
-
-def second_failover(cluster, primary, sound):
-    """The primary's host is lost, and the standby that surely has the rows reports last."""
-    wait_for("status to promise it", lambda: primary.status()["survivable"]["one_more_failure"], FAILOVER_S)
-    postmaster = sound.postmaster()
-    send(postmaster, signal.SIGSTOP)
-    primary.host.kill()
-    wait_for("the failover to begin", lambda: sound.status()["operation"], FAILOVER_S)
-    send(postmaster, signal.SIGCONT)
-    return cluster.wait_primary(primary)
 
 
 @scenario(quick=True, durability=None, root=True, bare=BARE)

@@ -6,12 +6,10 @@ import shlex
 
 import named_problems
 from cluster import Cluster, pg_bindir, server_major
-from scenarios.cluster_settings import has
-from scenarios.fence_closed import found, start_other_server, without_lease
-from scenarios.fence_module import ANSWER_S, Session, stay_silent
-from scenarios.rights import SURVEY_S
-from scenarios.settings import first_line
-from scenarios.several_clusters import Machine
+from helpers.cluster_settings import has
+from helpers.fence import ANSWER_S, Session, found, start_other_server, stay_silent, without_lease
+from helpers.hosts import SURVEY_S, Machine
+from helpers.server_settings import first_line
 from shell import Failure, run, stays, wait_for
 from trial import scenario
 from wal import switch_to

@@ -6,18 +6,15 @@ import re
 
 from checks import expect, hold
 from disturbances import Bystander, Disk, client_session
+from helpers.claims import all_say, await_row, never_says, new_client_commits, resume_load
+from helpers.disks import DATA_MB, SmallDisks, fill, trial_on
+from helpers.host_faults import (HTTP, OWN_DISKS, SHOWN_S, STALL_S, add_tablespace, is_offered, left_alone, remove_shared_memory,
+                                 says, serve_certificate, set_parameter)
+from helpers.logical import LogicalCluster
+from helpers.routes import VIRTUAL, listen_everywhere, reload_with, start_holder
+from helpers.sessions import take_connections
 from injectors import filter_input
 from lived.certificates import Authority
-from scenarios.claims import all_say, never_says, new_client_commits, resume_load
-from scenarios.directories import DATA_MB, SmallDisks, fill, trial_on
-from scenarios.host_faults import add_tablespace, remove_shared_memory, serve_certificate
-from scenarios.left_alone import OWN_DISKS, STALL_S, is_offered, left_alone, says
-from scenarios.logical import LogicalCluster
-from scenarios.new_clients import HTTP, SHOWN_S, set_parameter
-from scenarios.routes import VIRTUAL, listen_everywhere
-from scenarios.sick import take_connections
-from scenarios.virtual_address import reload_with, start_holder
-from scenarios.waits import await_row
 from shell import Failure, now_us, stays, wait_for
 from trial import scenario, variant
 

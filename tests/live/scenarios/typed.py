@@ -3,16 +3,11 @@
 import os
 import signal
 
+from helpers.cluster_settings import problems
 from shell import Failure, wait_for, write_file
 from trial import scenario
 
 PATIENCE_S = 30
-
-
-def problems(node):
-    status = node.status() or {"members": []}
-    return " ".join(text for member in status["members"] if member["node_id"] == node.number
-                    for text in member["problems"])
 
 
 def reload_until(node, what, condition):

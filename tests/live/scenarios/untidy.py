@@ -2,8 +2,8 @@
 
 import os
 
-from scenarios.layout import FreshHosts, settings_of
-from scenarios.typed import problems
+from helpers.cluster_settings import problems
+from helpers.hosts import FreshHosts, settings_of
 from shell import Failure, stays, wait_for, write_file
 from trial import scenario
 

@@ -11,23 +11,15 @@ import struct
 
 import named_problems
 from checks import expect
+from helpers.keys import (DAEMONS_ONLY, REGISTER_S, TOLD_S, Impostor, distrust, give_secret, invite, keys_of, lose_state,
+                          member_of, read, register, start_stranger, wait_event, wait_level)
 from patience import Patience
-from scenarios.keys import (DAEMONS_ONLY, REGISTER_S, TOLD_S, Impostor, give_secret, invite, keys_of, lose_state, member_of,
-                            read, register, start_stranger, wait_event)
 from shell import Failure, now_us, wait_for
 from trial import scenario
 
 HARMLESS = ("hello", "key", "file_values")
 APPEND, RESULT, VOTE, SNAPSHOT, TIMEOUT_NOW = 1, 2, 3, 5, 6
 HANDED_BACK = 2**64 - 1
-
-
-def distrust(cluster):
-    """Makes the cluster's witness untrusted, and waits until the standby leads."""
-    primary = cluster.primary()
-    said = primary.rmctl("member", "set", cluster.witnesses[0].name, "untrusted", "yes", timeout_s=REGISTER_S).stderr
-    wait_for("the standby to lead", lambda: cluster.leader() in cluster.others(primary, *cluster.witnesses), TOLD_S)
-    return said
 
 
 def stored(node):
@@ -52,11 +44,6 @@ def tell_secrets(primary, word):
         primary.rmctl("hba", "add", f"local all {word[:2]} radius radiusservers=127.0.0.1 radiussecrets={word}-ldap")
     invitation = json.loads(invite(primary, "--expires", "1h"))["secret"]
     return [f"{word}-archive".encode(), f"{word}-ldap".encode(), answer_to(invitation), answer_to(read(primary, "secret"))]
-
-
-def wait_level(node, other):
-    wanted = other.status()["raft"]["applied_index"]
-    wait_for(f"{node.name} to apply the log", lambda: node.status()["raft"]["applied_index"] >= wanted, TOLD_S)
 
 
 def knows_none(witness, primary, secrets):

@@ -13,44 +13,22 @@ import time
 
 import gates
 import majors
-import restoring
 import named_problems
+import restoring
 from acks import Load, longest_gap, lost_rows, wait_caught_up
 from checks import expect, hold
 from cluster import bindir_of_major
+from helpers.major_upgrades import WAIT_S, Cases, begin, needs, switch_over
 from lived.neighbours import has_slot
 from restoring import BARE, ArchivingCluster, mark
-from scenarios.major_upgrade import needs
 from shell import Failure, ms, now_us, wait_for, write_file
 from trial import scenario
 from wal import SmallWalCluster
 
-WAIT_S = 120
 SLOW_CONSUMER_S = 4  # longer than a switchover waits for one
 BUSY_HOST_MS = 5000  # by which a busy machine may delay the way back
 LOGICAL = "wal_level = logical\n"
 OWN_FILES = ("pg_hba.conf.bak", "postgresql.conf.orig", "pg_dump_shop.sql", "raftmgr.conf.bak", "pg_exports/orders.csv")
-
-
-class Cases:
-    """`with case("name"):` notes a failure and goes on. The end of the outer block raises them all."""
-
-    def __init__(self):
-        self.failures = []
-
-    @contextlib.contextmanager
-    def __call__(self, name):
-        try:
-            yield
-        except Failure as failure:
-            self.failures.append(f"{name}: {str(failure)[:700]}")
-
-    def __enter__(self):
-        return self
-
-    def __exit__(self, kind, error, _trace):
-        if self.failures and kind in (None, Failure):
-            raise Failure("\n  ".join([*self.failures, *([str(error)] if error else [])]))
 
 
 class GatedArchive(ArchivingCluster):
@@ -75,27 +53,6 @@ def found(stage, major, kind=SmallWalCluster, conf="", data=2, witnesses=1):
     cluster.found()
     restoring.make_marks(cluster)
     return cluster
-
-
-def switch_over(cluster):
-    """Returns the new primary, n2."""
-    cluster.primary().rmctl("switchover", "--to", cluster.data_nodes[1].name, timeout_s=WAIT_S)
-    return cluster.wait_settled()
-
-
-def begin(node, *words):
-    """Runs rmctl in the background. end() gives its exit status, and what it has said."""
-    write_file(node.host.path("rmctl.log"), "", owner=node.host.place.owner)
-    child = node.host.start([node.cluster.program("rmctl"), "-f", node.conf, *words], "rmctl.log")
-
-    def end(limit_s=majors.UPGRADE_S):
-        try:
-            status = child.wait(limit_s)
-        except subprocess.TimeoutExpired:
-            status = None
-        with open(node.host.path("rmctl.log"), encoding="utf-8") as file:
-            return status, " ".join(file.read().split())
-    return end
 
 
 def consume(node, slot):

@@ -2,28 +2,13 @@
 
 import named_problems
 from checks import wait_says
+from helpers.releases import (GAP, OLD_PROGRAMS, begin_backup, check_restore, found, join_witness, load_new_module,
+                              replace_and_settle, roll, wait_format, wait_logs)
 from patience import EARLY_RELEASE
-from releases import FORMAT_2, NEWEST, PATIENCE_S, TODAY, MixedCluster, agreed_facts, check_kept
-from scenarios.from_releases import (OLD_PROGRAMS, check_no_gap, check_same_servers, join_witness, replace_and_settle,
-                                     wait_format, wait_logs)
-from shell import Failure, now_us, stays, wait_for
+from releases import FORMAT_2, NEWEST, PATIENCE_S, TODAY, agreed_facts, check_kept
+from shell import Failure, stays, wait_for
 from streamed import BarmanBackup, StreamedBackup
 from trial import scenario
-
-GAP = "rmctl archive repair"
-
-
-def found(stage, release=FORMAT_2, **shape):
-    cluster = stage.cluster = stage.new_cluster(kind=MixedCluster, release=release, fence_module="on", **shape)
-    cluster.found()
-    cluster.start_load()
-    return cluster
-
-
-def begin_backup(cluster, kind):
-    backup = kind(cluster)
-    cluster.install(backup.copy, TODAY)
-    return backup.begin()
 
 
 def timeline(cluster):
@@ -44,39 +29,6 @@ def repair_archive(cluster, backup, note):
         raise Failure("a directory without an archive has passed for the repaired one")
     primary.rmctl("archive", "repair", backup.folder)
     wait_for("the end of the warning", lambda: GAP not in primary.status_text(), PATIENCE_S, 0.3)
-
-
-def check_restore(cluster, backup, note):
-    note(cluster.check_rows())
-    if lost := backup.missing_rows(cluster.load):
-        raise Failure(f"the restore lacks {lost} acknowledged rows")
-    if GAP in cluster.primary().status_text():
-        raise Failure(cluster.primary().status_text())
-
-
-def roll(cluster, old, note, before_last=lambda _primary, _last: None):
-    """Three hosts get today's programs, two of them with a step back. No write waits, and nothing is forgotten."""
-    cluster.fill_log()
-    cluster.live_through_history()
-    primary = cluster.primary()
-    first, last = cluster.others(primary)
-    facts, postmasters, begun_us = agreed_facts(primary), cluster.postmasters(), now_us()
-    for node, release in ((first, TODAY), (primary, TODAY), (primary, old), (first, old), (first, TODAY), (primary, TODAY)):
-        replace_and_settle(cluster, node, release)
-    before_last(primary, last)
-    replace_and_settle(cluster, last, TODAY)
-    wait_format(cluster, NEWEST)
-    cluster.writes_go_on()
-    check_no_gap(cluster, begun_us, note)
-    check_same_servers(cluster, postmasters)
-    for node in cluster.nodes:
-        check_kept(facts, node)
-
-
-def load_new_module(cluster):
-    cluster.primary().rmctl("restart", "--all", timeout_s=3 * PATIENCE_S)
-    cluster.wait_settled(PATIENCE_S)
-    wait_for("a status without a problem", lambda: all(node.rmctl("status") for node in cluster.nodes), PATIENCE_S, 0.5)
 
 
 @scenario(long=True, durability=None, root=True, bare=OLD_PROGRAMS, patient=EARLY_RELEASE)

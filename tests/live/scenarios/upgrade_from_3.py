@@ -1,25 +1,14 @@
 """Upgrades of clusters of release 0.3.0."""
 
+from helpers.releases import (OLD_PROGRAMS, begin_backup, check_restore, found, join_witness, load_new_module, replace_and_settle,
+                              roll, there_and_back, wait_format)
+from helpers.torn_wal import CONF, ROWS, await_rows, check_keeps, commit_rows, rows_on, second_failover, tear
 from patience import EARLY_RELEASE
 from releases import FORMAT_3, TODAY, MixedCluster, agreed_facts, check_kept
-from scenarios.from_releases import OLD_PROGRAMS, join_witness, replace_and_settle, wait_format
-from scenarios.kept_commits import check_keeps
-from scenarios.torn import CONF, ROWS, await_rows, commit_rows, rows_on, second_failover, tear
-from scenarios.upgrade_from_2 import begin_backup, check_restore, found, load_new_module, roll
 from shell import Failure, wait_for
 from streamed import StreamedBackup
 from trial import FAILOVER_S, scenario
 from wal import SmallWalCluster
-
-
-def there_and_back(cluster, change):
-    """The primary moves from one release to the other, and back."""
-    for _ in range(2):
-        before = cluster.primary()
-        change()
-        if cluster.primary() is before:
-            raise Failure(f"{before.name} is still the primary")
-        cluster.writes_go_on()
 
 
 @scenario(long=True, durability=None, root=True, bare=OLD_PROGRAMS, patient=EARLY_RELEASE)

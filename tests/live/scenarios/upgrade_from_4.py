@@ -1,9 +1,8 @@
 """Upgrades of clusters of the releases 0.4.0 and 0.5.0."""
 
+from helpers.releases import (OLD_PROGRAMS, begin_backup, check_restore, found, join_witness, load_new_module, replace_and_settle,
+                              roll, there_and_back, wait_format)
 from releases import FORMAT_4, FORMAT_5, NEWEST, TODAY, agreed_facts, check_kept
-from scenarios.from_releases import OLD_PROGRAMS, join_witness, replace_and_settle, wait_format
-from scenarios.upgrade_from_2 import begin_backup, check_restore, found, load_new_module, roll
-from scenarios.upgrade_from_3 import there_and_back
 from streamed import StreamedBackup
 from trial import scenario, variant
 

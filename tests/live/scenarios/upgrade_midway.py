@@ -3,12 +3,12 @@
 import glob
 import shutil
 
+from helpers.clones import Backups
+from helpers.logs import RESTART_S, daemon_log
+from helpers.rewinds import Rewinds
 from patience import EARLY_RELEASE
 from place import alive
 from releases import FORMAT_0, FORMAT_1, PATIENCE_S, TODAY, MixedCluster
-from scenarios.clones import Backups
-from scenarios.restarts import RESTART_S, daemon_log
-from scenarios.rewinds import Rewinds
 from shell import Failure, stays, wait_for
 from trial import scenario, variant
 

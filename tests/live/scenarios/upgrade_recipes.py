@@ -9,10 +9,9 @@ import majors
 import restoring
 from checks import expect, hold
 from cluster import bindir_of_major
-from restoring import BARE, check_marks, mark
+from helpers.major_upgrades import WAIT_S, Cases, begin, needs, switch_over
 from manual import section
-from scenarios.major_upgrade import needs
-from scenarios.upgrade_differences import WAIT_S, Cases, begin, switch_over
+from restoring import BARE, check_marks, mark
 from shell import Failure, wait_for, write_file
 from trial import scenario
 from wal import SmallWalCluster

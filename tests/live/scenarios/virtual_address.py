@@ -1,79 +1,15 @@
 """The address that moves with the primary. Its clients use the manual's connection string for it."""
 
-import os
 import signal
 
 import named_problems
-from acks import longest_gap, lost_rows
-from scenarios.planned import SWITCHOVER_S
-from scenarios.routes import VIRTUAL, Application, address_dsn, listen_everywhere
-from shell import Failure, ms, now_us, stays, wait_for
+from acks import lost_rows
+from helpers.poolers import SWITCHOVER_S
+from helpers.routes import MOVE_S, VIRTUAL, follow, only_on, prepare, reload_with, says, start_holder
+from shell import Failure, now_us, stays, wait_for
 from trial import scenario
 
-VIRTUAL_6 = "fd79::200"
-BOTH = f"{VIRTUAL}, {VIRTUAL_6}/64"
-MOVE_S = 20
 CAPABILITIES = "0000000000003000"   # CAP_NET_ADMIN and CAP_NET_RAW
-
-
-def start_holder(node):
-    return node.host.start([node.cluster.program("raftmgr-address"), "-f", node.conf], "address.log", as_root=True)
-
-
-def reload_with(node, addresses):
-    node.configure(virtual_address=addresses)
-    node.daemon.send_signal(signal.SIGHUP)
-
-
-def addresses_of(node):
-    words = node.host.inside(["ip", "-brief", "address"]).stdout.split()
-    return {word.split("/")[0] for word in words} & {VIRTUAL, VIRTUAL_6}
-
-
-def only_on(cluster, holder):
-    """True when this node has both addresses, and no other host has one."""
-    found = {node.name: addresses_of(node) for node in cluster.data_nodes}
-    if found != {node.name: {VIRTUAL, VIRTUAL_6} if node is holder else set() for node in cluster.data_nodes}:
-        raise Failure(f"the hosts have {found}")
-    return True
-
-
-def says(node, text, asked=None):
-    wait_for(f"status to say '{text}'", lambda: f"{node.name}: {text}" in (asked or node).status_text(), MOVE_S, 0.3)
-
-
-def give_ipv6(host):
-    host.inside(["ip", "address", "replace", f"fd79::{host.address.split('.')[3]}/64", "dev", "eth0", "nodad"])
-
-
-def prepare(trial):
-    """Returns the processes of raftmgr-address by their nodes, and an application for each address."""
-    cluster = trial.cluster
-    for node in cluster.data_nodes:
-        with open(os.path.join(node.data, "pg_hba.conf"), "a", encoding="utf-8") as file:
-            file.write("host all writer fd79::/64 trust\n")
-        give_ipv6(node.host)
-        reload_with(node, BOTH)
-    give_ipv6(cluster.client)
-    listen_everywhere(trial)
-    holders = {node: start_holder(node) for node in cluster.data_nodes}
-    wait_for("the addresses", lambda: only_on(cluster, trial.primary), MOVE_S, 0.1)
-    applications = [Application(trial, name).write_to(address_dsn(trial, address))
-                    for name, address in (("ipv4", VIRTUAL), ("ipv6", VIRTUAL_6))]
-    for application in applications:
-        application.wait_acks(5)
-    return holders, applications
-
-
-def follow(trial, applications, what):
-    """The applications write again, and only the primary's host has the addresses."""
-    for application in applications:
-        application.wait_acks(5, now_us(), MOVE_S)
-    gaps = [f"{client.name.split('-')[0]} {ms(longest_gap(client.rows(), trial.fault_us, now_us())[0])}"
-            for client in [trial.main, *applications]]
-    trial.note(f"{what}: {', '.join(gaps)}")
-    trial.primary = trial.cluster.primary()
-    wait_for("the addresses to be on one host", lambda: only_on(trial.cluster, trial.primary), MOVE_S, 0.1)
 
 
 @scenario(root=True, fresh=True)

@@ -2,112 +2,17 @@
 
 import glob
 import os
-import re
 import shutil
 import signal
 
 from checks import hold
-from cluster import Cluster
-from scenarios.hands import log_lines
-from shell import Failure, run, wait_for, write_file
+from helpers.logs import log_lines
+from helpers.volumes import (OWN_CLUSTER, PATIENCE_S, VolumesCluster, copy_of, follow, identity, refused, stamps, unmount, volume,
+                             waits_for_data)
+from shell import run, wait_for, write_file
 from trial import scenario, variant
 
-PATIENCE_S = 60
-ROWS = 1000
-OWN_CLUSTER = {"durability": (), "bare": "it lays out its own volumes"}
 RAN_WITHOUT = "has run without a volume"
-
-
-def volume(node, name="space"):
-    return node.host.path("volumes", name)
-
-
-class VolumesCluster(Cluster):
-    """On each host, pg_wal and the tablespace of the table "kept" have directories outside the data directory."""
-
-    def __init__(self, *args, **kwargs):
-        super().__init__(*args, **kwargs)
-        self.rows = 0
-        for node, other in (self.data_nodes, reversed(self.data_nodes)):
-            node.host.mkdir("volumes", 0o700)
-            node.settings.update(waldir=volume(node, "wal"), tablespace_mapping=f"{volume(other)}={volume(node)}")
-        self.found()
-        self.insert()
-        self.checkpoint()
-
-    def initdb_options(self, node):
-        return ["--waldir", volume(node, "wal")]
-
-    def initdb(self, node, checksums=True):
-        super().initdb(node, checksums)
-        node.host.run(["mkdir", volume(node)])
-        node.sql(f"CREATE TABLESPACE space LOCATION '{volume(node)}'")
-        node.sql("CREATE TABLE kept TABLESPACE space AS SELECT 0 AS number", database="app")
-
-    def insert(self):
-        self.primary().sql(f"INSERT INTO kept SELECT generate_series(1, {ROWS})", database="app", timeout_s=PATIENCE_S)
-        self.rows += ROWS
-
-    def checkpoint(self):
-        """Afterwards no recovery would write the rows again."""
-        primary = self.primary()
-        primary.sql("CHECKPOINT")
-        end = primary.value("SELECT pg_current_wal_flush_lsn()")
-        standby = self.others(primary, *self.witnesses)[0]
-        wait_for("replay", lambda: standby.value(f"SELECT pg_last_wal_replay_lsn() >= '{end}'") == "t", PATIENCE_S)
-        standby.sql("CHECKPOINT")
-
-    def check_rows(self, *nodes):
-        for node in nodes or self.data_nodes:
-            wait_for(f"{self.rows} rows on {node.name}", lambda node=node: node.value(
-                "SELECT count(*) FROM kept WHERE number > 0", database="app") == str(self.rows), PATIENCE_S, 0.1)
-
-
-def identity(node):
-    with open(os.path.join(node.data, "raftmgr.id"), encoding="ascii") as file:
-        return re.search(r"^directory (\w+)", file.read(), re.M).group(1)
-
-
-def stamps(node, name="space"):
-    return glob.glob(os.path.join(volume(node, name), "**", "pgsql_tmp.raftmgr-*"), recursive=True)
-
-
-def refused(node, words):
-    """Waits until status names the fault, and the server is down. Returns the command that status advises."""
-    def told():
-        if node.postmaster():
-            raise Failure(f"{node.name} runs PostgreSQL: {node.status_text()}")
-        shown = node.status_text()
-        advice = re.search(rf"{words}.*?rmctl (node reinit {node.name}( --[\w-]+)*)", shown)
-        if not advice or "failure: survivable" in shown:
-            raise Failure(shown)
-        return advice.group(1).split()
-    return wait_for(f"status to say '{words}'", told, PATIENCE_S / 2, 0.2)
-
-
-def follow(node, pattern):
-    """Runs the shell command that status names for this node's files."""
-    def named():
-        shown = node.status_text()
-        if not (commands := [text for text in re.findall(pattern, shown) if node.host.directory in text]):
-            raise Failure(shown)
-        return commands[0]
-    node.host.run(["sh", "-c", wait_for(f"status to name '{pattern}'", named, PATIENCE_S / 2, 0.2)])
-
-
-def waits_for_data(cluster):
-    def told():
-        return cluster.writable_nodes() or "failover accept-loss" in str(cluster.witnesses[0].status())
-    wait_for("the failover to wait", told, PATIENCE_S, 0.2)
-    hold("no server accepts writes without the acknowledged rows", not cluster.writable_nodes())
-
-
-def unmount(node, name="space", substitute=None):
-    """Leaves the bare mount point, or a copy of another directory."""
-    path = volume(node, name)
-    run(["cp", "-a", substitute, path + ".next"] if substitute else node.host.wrap(["mkdir", path + ".next"]))
-    os.rename(path, path + ".away")
-    os.rename(path + ".next", path)
 
 
 def mount(node, name="space"):
@@ -136,17 +41,6 @@ def volume_is_late(stage, _note):
     mount(second)
     cluster.check_rows(cluster.wait_primary(first, PATIENCE_S))
     hold("the standby was not cloned", identity(second) == before)
-
-
-def copy_of(node, name, suffix):
-    """Copies the volume of a running server, whose files may vanish meanwhile."""
-    copy = f"{volume(node, name)}.{suffix}"
-
-    def copied():
-        shutil.rmtree(copy, ignore_errors=True)
-        return run(["cp", "-a", volume(node, name), copy])
-    wait_for("a copy", copied, PATIENCE_S)
-    return copy
 
 
 @scenario(**OWN_CLUSTER)

@@ -4,20 +4,13 @@ import re
 import shlex
 import signal
 
+from helpers.emergencies import PROMOTE_S, REGISTER_S, code_of
+from helpers.members import MOVES_S, wait_votes
 from shell import Failure, ms, now_us, wait_for
 from trial import BOTH, scenario
-from scenarios.majority import PROMOTE_S, REGISTER_S, code_of
 
-MOVES_S = 30                # far above what a change of the votes takes
 LEASES_S = 10                # several leases
 STANDBY_LOST_US = 8_000_000  # commits wait until the lost standby leaves the synchronous set
-
-
-def wait_votes(cluster, *nodes):
-    """Waits until exactly these nodes vote."""
-    wanted = sorted(node.number for node in nodes)
-    wait_for(f"the votes of {[node.name for node in nodes]}",
-             lambda: sorted((cluster.status() or {"raft": {}})["raft"].get("voters", [])) == wanted, MOVES_S, 0.1)
 
 
 @scenario(data=5, witnesses=0, voter_replace_after="5s")

@@ -6,31 +6,21 @@ import shlex
 import signal
 
 from checks import hold
+from helpers.claims import SHOWN_S, await_row
+from helpers.disks import trial_on
+from helpers.emergencies import told
+from helpers.keys import distrust
+from helpers.logical import LogicalCluster
 from injectors import FaultyDisk, block_port, break_sessions, drop_large_packets, unsent_wal
-from scenarios.directories import trial_on
-from scenarios.logical import LogicalCluster
-from scenarios.overrides import told
-from scenarios.untrusted import distrust
 from session import Session
-from shell import Failure, ms, now_us, wait_for
+from shell import ms, now_us, wait_for
 from trial import scenario
 
 NO_WRITES = "no client can commit for a long time"
 OWN_DISKS = "its nodes get file systems of their own"
 STALL_S = 6
 BUSY_S = 30     # what a busy disk adds to stall_timeout
-SHOWN_S = 40
 COMMAND_S = 90
-
-
-def await_row(node, name):
-    """Returns the first row of `waits` in the node's status, as soon as it has this name."""
-    def found():
-        rows = node.status().get("waits")
-        if not rows or rows[0]["name"] != name:
-            raise Failure(node.status_text())
-        return rows[0]
-    return wait_for(f"status to show the wait {name}", found, SHOWN_S, 0.3)
 
 
 def paste(cluster, row, needs_code):

@@ -4,27 +4,14 @@ import os
 import re
 import signal
 
-from scenarios.directories import SmallDisks, fill
-from scenarios.majority import PROMOTE_S, rejoin
+from helpers.disks import WAL_MB, SmallDisks, WalDiskCluster, fill
+from helpers.emergencies import PROMOTE_S, rejoin
 from shell import Failure, wait_for
 from trial import scenario
-from wal import BARE, SmallWalCluster, is_well, mounted, new_cluster, position, remove_unheld_wal, says, write_segments
+from wal import BARE, is_well, mounted, new_cluster, position, remove_unheld_wal, says, write_segments
 
-WAL_MB = 96
 MOVE_S = 60
 BATCH = 3           # segments between two checkpoints of the standbys
-
-
-class WalDiskCluster(SmallWalCluster):
-    """pg_wal is on a file system of its own on each host."""
-
-    def initdb_options(self, node):
-        return [*super().initdb_options(node), "--waldir", node.host.path("wal", "pg_wal")]
-
-    def found(self):
-        for node in self.data_nodes[1:]:
-            node.settings["waldir"] = node.host.path("wal", "pg_wal")
-        super().found()
 
 
 def on_small_disks(stage, data=3, witnesses=0):

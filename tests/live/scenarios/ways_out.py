@@ -5,7 +5,7 @@ import os
 import signal
 
 from checks import hold
-from scenarios.reinits import COPY_S, links, old_data, refused, restart_with
+from helpers.clones import COPY_S, links, old_data, refused, restart_with
 from shell import now_us, wait_for
 from trial import scenario
 

@@ -7,10 +7,10 @@ from unittest import mock
 
 import majors
 from cluster import bindir_of_major
+from helpers.major_upgrades import needs
+from helpers.rewinds import Rewinds
 from patience import EARLY_RELEASE
 from releases import FORMAT_3, PATIENCE_S, TODAY, MixedCluster, programs_of
-from scenarios.major_upgrade import needs
-from scenarios.rewinds import Rewinds
 from shell import Failure, wait_for
 from trial import scenario
 

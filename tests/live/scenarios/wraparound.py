@@ -1,26 +1,11 @@
 """A database whose transaction IDs are used up, because VACUUM was hindered for too long."""
 
-import os
-
 from acks import wait_caught_up
 from cluster import server_major
-from shell import ms, now_us, stays, wait_for, write_file
+from helpers.control_data import SAY_S, XIDS_LEFT, use_up_transaction_ids
+from helpers.sessions import HELD_S
+from shell import ms, now_us, stays, wait_for
 from trial import Trial, scenario
-from scenarios.broken import SAY_S, control_value
-from scenarios.sick import HELD_S
-
-STOPS_BEFORE = 2**31 - 1 - 3_000_000    # so many transactions after the oldest one, PostgreSQL refuses to write
-XIDS_LEFT = 100_000                     # for the founding of the cluster and its first clients
-XIDS_PER_FILE = 32 * 8192 * 4           # of pg_xact
-
-
-def use_up_transaction_ids(node, left=XIDS_LEFT):
-    """Sets a stopped server shortly before the end of its transaction IDs, as if VACUUM had been hindered."""
-    oldest = int(control_value(node, "Latest checkpoint's oldestXID"))
-    following = oldest + STOPS_BEFORE - left
-    file = node.host.path("data", "pg_xact", f"{following // XIDS_PER_FILE:04X}")
-    write_file(file, "\0" * (XIDS_PER_FILE // 4), 0o600, node.host.place.owner)
-    node.host.run([os.path.join(node.cluster.pg, "pg_resetwal"), "-x", str(following), node.data])
 
 
 @scenario(durability=(), bare="pg_resetwal breaks the archive and the slots")
