@@ -125,7 +125,7 @@ DOCUMENTS := $(sort $(wildcard *.md */*.md docs/*/*.md))
 .DELETE_ON_ERROR:
 .SUFFIXES:
 .PHONY: all deps deps-strict deps-all need-deps test test-strict test-both test-all test-fresh check demo bench bench-peers install uninstall deb tarball test-hosts test-hosts-major dist clean help helpers FORCE
-.PHONY: layers circles observers one-way purity hardening hdr-check man-check rmctl-page references texts format format-check limits examples schemas monitoring commands agreements advice unit unit-bin sim sim-bin \
+.PHONY: layers circles observers one-way purity hardening hdr-check man-check rmctl-page references texts format format-check limits examples schemas monitoring chart commands agreements advice unit unit-bin sim sim-bin \
 	sim-many sim-fast sim-self-test stories live test-matrix pg13 pg14 pg15 pg16 pg17 pg18 pg19 \
 	sanitized unit-asan live-asan live-tsan asan sim-asan clang cover
 
@@ -289,14 +289,14 @@ texts: ## the README's headline figures agree with docs/performance.md, and quot
 	@tests/lint/figures.py
 	@tests/lint/quoted_messages.py
 
-examples: schemas monitoring commands ## JSON in tests/golden fits its schemas; docs/examples is valid, and its scripts run
+examples: schemas monitoring chart commands ## JSON in tests/golden fits its schemas; docs/examples is valid, and its scripts run
 
 schemas:
 	@tests/live/schema.py status tests/golden/status/*.json
 	@tests/live/schema.py cluster tests/golden/http/cluster.json
 	@tests/live/schema.py history tests/golden/http/history*.json
 
-monitoring commands:
+monitoring chart commands:
 	@tests/lint/$@.py
 
 agreements: ## limits.md, the rpm, the nightly workflow, the gate and tests/live/folders.txt agree with the source
@@ -437,7 +437,7 @@ test-strict test-both test-all check clang: export WERROR := -Werror
 # layers first: it is the quickest to fail.
 BUILD_STEPS = "layers=$(MAKE) layers" "build=$(MAKE) $(PARALLEL) all helpers sim-bin"
 LINT_GOALS = purity circles observers one-way hardening hdr-check format-check limits man-check references texts schemas monitoring \
-	commands advice rmctl-page agreements formats $(LINTERS)
+	chart commands advice rmctl-page agreements formats $(LINTERS)
 # Steps with "&" have no time limits, and use the processors while the later steps wait (tools/tally.sh).
 LINT_STEPS = $(foreach goal,$(LINT_GOALS) jepsen-check,"$(goal)&=$(MAKE) --keep-going $(PARALLEL) $(goal)")
 SIM_STEPS = "stories&=tests/stories/run" "sim&=$(SIM_BIN) --many 200 --from $(SEED) $(SIM_FLAGS)"
@@ -593,7 +593,7 @@ dist: ## pack the committed tree and the source of libraft as build/raftmgr-VERS
 	@tools/dist.sh $(VERSION) $(BUILD)
 
 clean: ## remove what was built, but for the fetched libraft
-	rm -rf $(addprefix $(BUILD)/,obj bin fence gen test lint log deb rpm image sanitized asan tsan fast clang cover fuzz) $(wildcard $(BUILD)/raftmgr[-_]*)
+	rm -rf $(addprefix $(BUILD)/,obj bin fence gen test lint log deb rpm image kube kube.lock sanitized asan tsan fast clang cover fuzz) $(wildcard $(BUILD)/raftmgr[-_]*)
 
 include tools/ansible.mk tools/stops.mk
 include tools/docs.mk tools/fuzz.mk tools/lint.mk tools/packages.mk tools/jepsen.mk tools/upgrade.mk tools/release.mk tools/soak.mk

@@ -1,6 +1,6 @@
 # The files of a release, the rpm, and the tests of the packages and of the container image.
 
-.PHONY: current-deb release rpm test-hosts-repository test-hosts-rpm test-image
+.PHONY: current-deb release rpm test-hosts-repository test-hosts-rpm test-image test-chart
 
 deb release rpm test-hosts-rpm: $(if $(REUSE),all)
 
@@ -33,3 +33,7 @@ test-hosts-rpm: ## install, upgrade and erase the rpm on new hosts with PGDG's l
 
 test-image: ## build the container image, and run it with podman in a QEMU guest (root); T=boot repeats only the run
 	tests/image/run $(T)
+
+test-chart: ## build the container image, and test the Helm chart with real pods (root, Kubernetes' programs); T=CASE
+	tests/image/run base archives
+	tests/kube/run $(T)

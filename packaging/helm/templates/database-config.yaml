@@ -1,0 +1,21 @@
+{{- $parameters := deepCopy .Values.postgresql.parameters }}
+{{- with .Values.archive.command }}
+{{- $parameters = merge $parameters (dict "archive_mode" "on" "archive_command" .) }}
+{{- end }}
+{{- with .Values.archive.restoreCommand }}
+{{- $parameters = merge $parameters (dict "restore_command" .) }}
+{{- end }}
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ include "raftmgr.name" . }}
+  labels: {{- include "raftmgr.labels" (list . "database") | nindent 4 }}
+data:
+  postgresql.conf: |
+    {{- include "raftmgr.settings" $parameters | trim | nindent 4 }}
+  raftmgr.conf: |
+    http_listen = '*:8008'
+    {{- if .Values.metrics.login }}
+    http_password_file = '/etc/raftmgr-secret/http-password'
+    {{- end }}
+    {{- include "raftmgr.settings" .Values.raftmgr.settings | trim | nindent 4 }}

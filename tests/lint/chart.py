@@ -1,0 +1,61 @@
+#!/usr/bin/python3 -B
+"""Lints and renders the Helm chart, without a cluster. tests/kube/run tests it with real pods."""
+
+import os
+import re
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+CHART = "packaging/helm"
+IMAGE = "--set=image.repository=raftmgr"
+# Options, and what the output must contain with them.
+RENDERED = (
+    ([], ["kind: Secret", "failure_timeout = '5s'", 'RAFTMGR_CREATE_CLUSTER, value: "yes"', "requiredDuringScheduling"]),
+    (["-f", "tests/kube/upgrade-values.yaml"],
+     ["archive_mode = 'on'", "= '300000000'", "log_checkpoints = 'off'", r"'it''s a \\'", 'RAFTMGR_CREATE_CLUSTER, value: "no"']),
+    (["--set=auth.existingSecret=own,antiAffinity=preferred,storage.className=fast,podAnnotations.a=b",
+      "--set=extraEnv[0].name=TZ,extraEnv[0].value=UTC"], ['secretName: "own"', 'storageClassName: "fast"', "name: TZ"]),
+)
+# Bad values, and a word of the error.
+REFUSED = (("createcluster=false", "createcluster"), ("createCluster=no", "boolean"), ("storage.size=much", "size"),
+           ("postgresql.parameters.port=5433", "port"), ("image.repository=", "set image.repository"),
+           ("fullnameOverride=" + "x" * 53, "too long"))
+
+
+def helm(command, options, wanted, succeeds=True):
+    """Runs Helm, and checks its exit status and its output."""
+    done = subprocess.run(["helm", command, CHART, "--kube-version=1.34.0", IMAGE, *options], stdout=subprocess.PIPE,
+                          stderr=subprocess.STDOUT, text=True, check=False, env={**os.environ, "KUBECONFIG": os.devnull})
+    missing = [text for text in wanted if text not in done.stdout]
+    if missing or (done.returncode == 0) != succeeds:
+        sys.exit(f"{done.stdout}\nchart: helm {command} {options}: exit status {done.returncode}, missing {missing}")
+
+
+def find(pattern, path):
+    """Returns all matches in a file."""
+    return re.findall(pattern, Path(path).read_text(encoding="utf-8"), re.MULTILINE)
+
+
+def main():
+    """Compares the chart with the files that it repeats, and then runs Helm."""
+    os.chdir(Path(__file__).resolve().parents[2])
+    if find(r"^(?:version|appVersion): (.*)", f"{CHART}/Chart.yaml") != 2 * find(r"^VERSION := (.*)", "Makefile"):
+        sys.exit("chart: set version and appVersion in Chart.yaml to the Makefile's VERSION")
+    rules = r"^ +((?:http-|acl |option httpchk).*)"
+    if find(rules, f"{CHART}/templates/proxy-config.yaml") != find(rules, "docs/examples/haproxy.cfg"):
+        sys.exit("chart: the health checks in proxy-config.yaml differ from those in docs/examples/haproxy.cfg")
+    if not shutil.which("helm"):
+        print("chart: skipped, helm is missing")
+        return
+    helm("lint", ["--strict"], [])
+    for options, wanted in RENDERED:
+        helm("template", options, wanted)
+    for value, word in REFUSED:
+        helm("template", [f"--set={value}"], [word], succeeds=False)
+    print(f"chart: Helm renders {len(RENDERED)} sets of values, and refuses {len(REFUSED)} bad ones")
+
+
+if __name__ == "__main__":
+    main()
