@@ -42,7 +42,7 @@ enum follow_step {
     STEP_HOLD = 3, /* begins, changes or ends a hold */
     STEP_CONSENT = 4,
     STEP_CLAIM = 5,   /* the proposer becomes `repairing`, */
-    STEP_RELEASE = 6, /* and stops being it */
+    STEP_RELEASE = 6, /* until it or the leader ends that */
 };
 
 struct command_follow {

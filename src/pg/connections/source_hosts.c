@@ -10,7 +10,7 @@
 
 #define ANSWER_US INT64_C(5000000)
 #define OTHERS_US INT64_C(300000) /* for the other hosts, once a primary has answered */
-#define SESSION_OPTIONS "-c statement_timeout=10s -c search_path=pg_catalog " CONNINFO_READ_COMMITTED
+static const char session_options[] = "-c statement_timeout=10s -c search_path=pg_catalog " CONNINFO_READ_COMMITTED;
 
 enum {
     COLUMN_PRIMARY,
@@ -101,7 +101,7 @@ static PGconn *source_open(PGconn *(*open)(const char *const *, const char *cons
     const char *const keys[] = { "dbname",           "passfile",         "user",
                                  "replication",      "options",          "connect_timeout",
                                  "tcp_user_timeout", "application_name", NULL };
-    const char *const values[] = { conninfo, passfile,  user, user ? "true" : NULL, SESSION_OPTIONS, "5",
+    const char *const values[] = { conninfo, passfile,  user, user ? "true" : NULL, session_options, "5",
                                    "5000",   "raftmgr", NULL };
 
     return open(keys, values, 1);

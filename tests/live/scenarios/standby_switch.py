@@ -84,7 +84,7 @@ def source_round_trips(stage, _note):
             switch(old, new)
         old, new = new, old
         old.wait_settled()
-        wait_for("the old side to stream", lambda: old.primary().value(SLOTS + " AND active") == "2", FOLLOW_S)
+        wait_for("the old side to stream", lambda side=old: side.primary().value(SLOTS + " AND active") == "2", FOLLOW_S)
     for writer in writers.values():
         writer.stop()
     check_follows(new, old.primary())
@@ -132,7 +132,7 @@ def source_both_wrote(stage, _note):
     hold("nothing is rewound unasked", rewinds(old) == 0)
     named_problems.follow(old.nodes[0], "source_diverged")
     check_follows(old, new.primary())
-    check_follows(new, switch(new, old))
+    check_follows(new, switch(old=new, new=old))
 
 
 @variant("source_drill_rebuilds", "by the advised clones, because its own WAL is gone", {"keeps_wal": False})
