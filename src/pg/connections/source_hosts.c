@@ -173,6 +173,20 @@ static bool source_host_refuses(const struct source_host *host)
            (strstr(PQerrorMessage(host->connection), ":  ") && PQpingParams(keys, values, 1) == PQPING_OK);
 }
 
+/* Connects once more before it reports a refusal, because the server may have ended its start just before the ping. */
+static void source_host_retry_or_fail(struct source_host *host)
+{
+    const bool refuses = source_host_refuses(host);
+
+    if (refuses && !host->retried && !PQconnectionUsedPassword(host->connection) && PQresetStart(host->connection)) {
+        host->retried = true;
+        host->asked = false;
+        host->awaited = POLLOUT;
+        return;
+    }
+    source_host_fail(host, refuses ? ANSWER_REFUSES : ANSWER_NONE, host->connection);
+}
+
 static void source_host_advance(struct source_host *host)
 {
     if (host->asked) {
@@ -184,7 +198,7 @@ static void source_host_advance(struct source_host *host)
     host->asked = status == PGRES_POLLING_OK;
     host->look.major = (uint32_t)PQserverVersion(host->connection) / 10000;
     if (status == PGRES_POLLING_FAILED || (host->asked && !PQsendQuery(host->connection, host_sql)))
-        source_host_fail(host, source_host_refuses(host) ? ANSWER_REFUSES : ANSWER_NONE, host->connection);
+        source_host_retry_or_fail(host);
 }
 
 static void source_hosts_await(struct source_hosts *hosts, const char *preferred)

@@ -18,6 +18,7 @@ struct source_host {
     int64_t clock_ms; /* its wall clock */
     char synchronous_names[CONNINFO_SIZE];
     short awaited; /* the event for poll(); 0: it has answered or failed */
+    bool retried;
     bool asked;
 };
 
