@@ -85,6 +85,7 @@ int run_cluster_demote(struct cli *cli, struct err *err)
                    "to see whether the nodes need a rewind or a new copy, run");
         return 0;
     }
+    cli->options.no_wait = true; /* no client can write until the next command, so the restart is not awaited */
     say_advice(SAY_HINT,
                advice_on("the other cluster", "rmctl cluster promote --source-end %s", shell_word(checkpoint).text),
                "to complete a planned switch, run");
