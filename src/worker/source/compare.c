@@ -121,10 +121,29 @@ static bool compare_finds_target(const char *text, struct timeline since)
     return false;
 }
 
+/*
+ * Corrects the timeline of a standby without a receiver, which shows only that of its last restartpoint. It is on this
+ * node's timeline if it has a file of that timeline for its last WAL.
+ */
+static void compare_correct_timeline(struct comparison *comparison)
+{
+    struct source_look *look = &comparison->host->look;
+    const struct timeline own = comparison->order->question.end.timeline;
+    const struct lsn last = { look->end.lsn.at - 1 };
+
+    if (look->primary || own.no <= look->end.timeline.no)
+        return;
+    AUTO_ROWS file = compare_read(comparison, wal_file_name(own, last, comparison->host->segment_bytes).text, 0, 1);
+    if (file)
+        look->end.timeline = own;
+}
+
 bool source_compare(const struct source_order *order, struct source_host *host)
 {
     struct comparison comparison = { order, host, false };
     struct source_look *look = &host->look;
+
+    compare_correct_timeline(&comparison);
     AUTO_ROWS file = compare_read(&comparison, wal_file_name_history(look->end.timeline).text, 0, HISTORY_BYTES_MAX);
     const char *text = file ? PQgetvalue(file, 0, 0) : "";
 

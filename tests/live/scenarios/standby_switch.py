@@ -91,6 +91,8 @@ def source_round_trips(stage, _note):
     acks = [row._replace(host=str(writer.first)) for writer in writers.values() for row in writer.acks()]
     hold("no acknowledged row is lost", {row.id for row in acks} <= stored_ids(old.primary(), writers.values()))
     hold("the two never wrote at once", overlap_us(acks)[0] == 0)
+    hold("no node has seen another history",
+         not any(node.host.count_in("why=SOURCE_DIFFERS", "daemon.log") for node in old.nodes + new.nodes))
     hold("nothing was rewound, and no timeline skipped", (rewinds(old, new), timeline(old.primary())) == (0, 5))
     wait_for("the old slots to go", lambda: all(node.value(SLOTS) == "0" for node in new.data_nodes), FOLLOW_S)
 
