@@ -428,7 +428,7 @@ bench: deps $(if $(ARGS),,pg15 pg17) ## measure failover, switchover, the lease,
 bench-peers: deps ## measure raftmgr beside Patroni, repmgr and pg_auto_failover, which it installs (ARGS=--help)
 	@tools/deps.sh peers
 	+@$(MAKE) $(PARALLEL) all helpers
-	tests/bench/bench-peers $(ARGS)
+	tests/bench/bench-peers $(ARGS)$(if $(ARGS),,; missed=$$?; tests/bench/bench-regions && exit $$missed)
 
 # --- everything ------------------------------------------------------------------------------------------------------
 
