@@ -66,6 +66,18 @@ static int refuse_key(void *ctx, const struct key *recorded, struct key *ret_key
     return refuse(ctx, err);
 }
 
+static int refuse_found(void *ctx, const struct source_link *link, struct err *err)
+{
+    (void)link;
+    return refuse(ctx, err);
+}
+
+static void look_nowhere(void *ctx, const struct source_question *question)
+{
+    (void)ctx;
+    assert(source_tag_is_valid(question->link.tag));
+}
+
 static int refuse_anew(void *ctx, const struct stays *stays, struct err *err)
 {
     (void)stays;
@@ -170,7 +182,8 @@ static const struct control control = {
     .rule_digest = rule_digest,
     .inheritance = inheritance,
     .replaced = replaced,
-    .found = refuse,
+    .found = refuse_found,
+    .look_at_source = look_nowhere,
     .join = ask_nobody,
     .join_anew = refuse_join,
     .renew_key = refuse_key,
