@@ -50,7 +50,7 @@ enum problem_name older_problem_name(const char *text)
 
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         const char *words = rows[i].words;
-        if (words[0] == '^' ? strncmp(text, words + 1, strlen(words + 1)) == 0 : strstr(text, words) != NULL)
+        if (words[0] == '^' ? strstr(text, words + 1) == text : strstr(text, words) != NULL)
             return rows[i].name;
     }
     return PROBLEM_OTHER;
