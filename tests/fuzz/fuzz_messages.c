@@ -64,6 +64,17 @@ static void show_report(const struct report *report)
     json_decref(status);
 }
 
+/* Returns whether the decoder may have dropped a problem's name, as it does with the names of a later release. */
+static bool lacks_a_name(const struct message *message)
+{
+    if (message->kind != MESSAGE_REPORT || message->format < 6)
+        return false;
+    for (uint32_t i = 0; i < message->report.problems.count; i++)
+        if (message->report.problems.list[i].name == PROBLEM_NONE)
+            return true;
+    return message->report.no_stream == PROBLEM_NONE;
+}
+
 static void run(const uint8_t *bytes, size_t length)
 {
     static struct message message;
@@ -73,7 +84,10 @@ static void run(const uint8_t *bytes, size_t length)
     if (message_decode(bytes, length, &message, &err) < 0)
         return;
     message_encode(&message, &again);
-    fuzz_expect_same(&again, bytes, length);
+    if (again.length < length && lacks_a_name(&message))
+        assert(!again.failed && message_decode(again.bytes, again.length, &message, &err) == 0);
+    else
+        fuzz_expect_same(&again, bytes, length);
     if (message.kind == MESSAGE_REPORT)
         show_report(&message.report);
 }
