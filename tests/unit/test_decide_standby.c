@@ -58,8 +58,13 @@ static void a_new_directory_is_known_before_it_attaches(void)
     ACCEPTED(&bench.cluster, agreed_directory_is(&bench.cluster, B, bench.view.directory));
     bench.view.directory_at = bench.cluster.version;
     CU_ASSERT(!starts(&bench)); /* the primary has not applied this, and would take the directory for the old one */
+    node_observe_plan(&bench.view, &bench.cluster, &bench.plan, 1);
+    CU_ASSERT(!starts(&bench));
     bench.primary.applied = bench.cluster.version;
     CU_ASSERT(starts(&bench));
+    node_observe_plan(&bench.view, &bench.cluster, &bench.plan, 1);
+    bench.view.primary = NULL;
+    CU_ASSERT(starts(&bench)); /* the primary is lost after it has learned of the directory */
 }
 
 static void a_known_directory_needs_no_announcement(void)

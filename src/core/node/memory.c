@@ -296,6 +296,15 @@ static void observe_comparison(struct node_view *view, const struct node_plan *p
     view->high_water.forked = view->high_water_unsaved = true;
 }
 
+/* Remembers that the primary knows the new directory (R37), so that the standby can restart after losing it. */
+static void observe_identity(struct node_view *view, const struct cluster *cluster)
+{
+    const struct report *primary = node_primary_report(&(struct node_turn){ .cluster = cluster, .view = view });
+
+    if (primary && primary->applied >= view->directory_at)
+        view->directory_told_at = view->directory_at;
+}
+
 void node_observe_plan(struct node_view *view, const struct cluster *cluster, const struct node_plan *plan,
                        int64_t now_us)
 {
@@ -313,6 +322,7 @@ void node_observe_plan(struct node_view *view, const struct cluster *cluster, co
         view->elected_since_us = 0;
     else if (cluster->primary.phase == PRIMARY_ELECTED && view->elected_since_us == 0)
         view->elected_since_us = now_us;
+    observe_identity(view, cluster);
     observe_remedy(view, plan, now_us);
     observe_comparison(view, plan, now_us);
     if (node_guard_is_due(view, cluster, now_us))

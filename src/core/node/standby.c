@@ -236,7 +236,8 @@ static bool standby_awaits_identity(struct node_turn *turn)
     if (directory_is_unpermitted(turn->view->directory))
         return false;
     if (directory_is(turn->view->directory, turn->self->directory) &&
-        (known_at <= turn->cluster->primary.permitted_at || (primary && primary->applied >= known_at)))
+        (known_at <= turn->cluster->primary.permitted_at || known_at == turn->view->directory_told_at ||
+         (primary && primary->applied >= known_at)))
         return false;
     node_because(turn, WHY_STANDBY_COMPARE, "its data directory is new, and the primary does not know it yet");
     return true;

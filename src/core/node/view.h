@@ -79,6 +79,7 @@ struct node_view {
     bool foreign_shown;            /* its history shows the foreign WAL, so pg_rewind can find the fork */
     bool directory_known;          /* the log names it */
     uint64_t directory_at;         /* cluster version when the log learned of it during this start; 0: it knew before */
+    uint64_t directory_told_at;    /* the last directory_at that an active primary was seen to have applied */
     bool mark_unsaved;             /* DIRECTORY_UNPERMITTED is not durable yet */
     struct directory_id reworked;  /* the identity that the newest rewind or clone removed; 0: none of this cluster's */
     struct lease_holder lease;
