@@ -148,6 +148,7 @@ def check_healthy(primary, standby, witness):
         "n1", "node is primary", "N/A - node is primary", r"\d pending archive ready files", "N/A - node is primary",
         "1 of 1 downstream nodes attached", "1 of 1 physical replication slots are active",
         "node has no missing physical replication slots", f'configured "data_directory" is "{primary.data}"'))
+    turns(standby, "missing-slots", 0, "node has no missing .*")
     lines(as_agent(standby, "standby", "check"), 0, *whole(
         "n2", "node is standby", "0 seconds", r"\d pending archive ready files",
         r'node "n2" \(ID: 2\) is attached to expected upstream node "n1" \(ID: 1\)', "this node has no downstream nodes",
