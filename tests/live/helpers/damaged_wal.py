@@ -52,7 +52,8 @@ class Commits:
             node.host.kill()
 
     def check(self, node):
-        count = int(node.value("SELECT count(*) FROM public.kept"))
+        # Repeats a refused login: a starting primary admits a superuser only until raftmgrd has named its own role.
+        count = int(wait_for("a login", lambda: node.value("SELECT count(*) FROM public.kept"), WAIT_S))
         if count != ROWS:
             raise Failure(f"{node.name} has {count} of {ROWS} acknowledged rows")
 
