@@ -457,7 +457,7 @@ static void asks_for_the_edit(void)
     CU_ASSERT(is(upgrade, "[ $(sed -n 3p paths) = $PWD/pg/other/bin ]; ! grep -q former paths"));
     host(DEBIAN, "printf '\\n# kept' >>raftmgr.conf; cp raftmgr.conf before");
     CU_ASSERT(run(build, upgrade) && run(generation_switch, upgrade));
-    CU_ASSERT(is(upgrade, "echo >>before; sed \"/13/{s,/13/,/18/,; s,=, = ,}\" before | diff - raftmgr.conf >&2\n"
+    CU_ASSERT(is(upgrade, "echo >>before; sed 's,=\\(.*\\)/13/, = \\1/18/,' before | diff - raftmgr.conf >&2\n"
                           "cp before raftmgr.conf; ! grep -q former paths"));
     CU_ASSERT(is(upgrade, "[ $(sed -n 1p paths) = $PWD/lib/18/main ]"));
     host_remove();
