@@ -184,7 +184,28 @@ static void an_overtaken_rebuild_ends(void)
     CU_ASSERT(plan.command_count == 1 && plan.commands[0].reinit.order.step == REINIT_FAILED);
 }
 
+static void looks_give_way_to_a_switch(void)
+{
+    static struct source_inquiry inquiry;
+
+    bench_begin();
+    view.operation_seen = cluster.operation.at;
+    view.operation_since_us = now_us;
+    CU_ASSERT(source_inquire(&view, &cluster, now_us, &inquiry));
+    cluster.following.demoted_at.at = OWN_END;
+    CU_ASSERT(!source_inquire(&view, &cluster, now_us + SECOND / 2, &inquiry));
+    CU_ASSERT(source_inquire(&view, &cluster, now_us + SECOND, &inquiry));
+
+    (void)bench_turn();
+    view.source.streamed_us = now_us += 3 * SECOND;
+    CU_ASSERT(!source_inquire(&view, &cluster, now_us, &inquiry));
+    CU_ASSERT(source_inquire(&view, &cluster, now_us + SECOND / 2, &inquiry));
+    cluster.token.no++; /* as for a hold */
+    CU_ASSERT(source_inquire(&view, &cluster, now_us, &inquiry));
+}
+
 static const struct unit_test tests[] = {
+    { "the looks at the source give way to a planned switch", looks_give_way_to_a_switch },
     { "only equal WAL is continued", only_equal_wal_is_continued },
     { "a standby of the source may lag", a_standby_of_the_source_may_lag },
     { "an automatic rewind has limits", an_automatic_rewind_has_limits },

@@ -10,6 +10,7 @@
 #define ARCHIVE_EVERY_US INT64_C(10000000) /* such a look downloads a segment */
 #define TRY_STREAM_US INT64_C(20000000)
 #define RECENT_US INT64_C(30000000)
+#define PROMOTION_FIRST_US INT64_C(1000000)
 #define STARTS_FAILED 3
 
 void source_observe(struct node_view *view, int64_t now_us)
@@ -105,13 +106,26 @@ void source_make_question(const struct pg_status *pg, const struct source_link *
     ret->torn_end = pg->torn_end;
 }
 
+/*
+ * Returns whether the cluster has just been demoted, so that its source is probably being promoted. The logins and
+ * streams of all nodes would compete with that, and the source has no new WAL before it ends.
+ */
+static bool source_awaits_promotion(const struct node_view *view, const struct cluster *cluster, int64_t now_us)
+{
+    return cluster->following.demoted_at.at != 0 && !cluster->following.hold.on &&
+           (view->operation_seen != cluster->operation.at || now_us - view->operation_since_us < PROMOTION_FIRST_US);
+}
+
 static bool source_look_is_due(const struct node_view *view, const struct cluster *cluster, int64_t now_us)
 {
     const struct source_memory *memory = &view->source;
     const int64_t age_us = now_us - memory->looked_at_us;
 
     if (!token_is(memory->inquiry.token, cluster->token))
-        return true;
+        return !source_awaits_promotion(view, cluster, now_us);
+    /* The source has no new primary this soon after the stream has ended, and a promotion here needs a later look. */
+    if (memory->attached_us == 0 && now_us - memory->streamed_us < LOOK_SOON_US)
+        return false;
     if (cluster->following.link.archive[0]) {
         const bool level = token_is(memory->drained_under, cluster->token);
         return age_us >= (level ? ARCHIVE_EVERY_US : LOOK_EVERY_US);
