@@ -91,10 +91,13 @@ static void timeouts_follow_the_cluster(void)
     static const struct {
         int failure_timeout_ms;
         const char *text;
+        const char *host;
     } cases[] = {
-        { 200, LIMITS },
-        { 7500, " connect_timeout=8 keepalives_idle=4 keepalives_interval=1 tcp_user_timeout=7500" },
-        { 0, " connect_timeout=2 keepalives_idle=3 keepalives_interval=1 tcp_user_timeout=5000" }, /* an older daemon */
+        { 200, LIMITS, NULL },
+        { 7500, " connect_timeout=2 keepalives_idle=4 keepalives_interval=1 tcp_user_timeout=7100", NULL },
+        { 7500, " connect_timeout=8 keepalives_idle=1 keepalives_interval=1 tcp_user_timeout=30000", "10.0.0.100" },
+        /* an older daemon */
+        { 0, " connect_timeout=2 keepalives_idle=3 keepalives_interval=1 tcp_user_timeout=5000", NULL },
     };
 
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
@@ -102,7 +105,7 @@ static void timeouts_follow_the_cluster(void)
         AUTO(buf) text;
 
         buf_init(&text, 4096);
-        CU_ASSERT_EQUAL(dsn_make(decoded(status), &(struct options){ 0 }, &text, NULL), 0);
+        CU_ASSERT_EQUAL(dsn_make(decoded(status), &(struct options){ .host = cases[i].host }, &text, NULL), 0);
         CU_ASSERT(strstr((const char *)text.bytes, cases[i].text) != NULL);
         json_decref(status);
     }

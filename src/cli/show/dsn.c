@@ -19,7 +19,8 @@
 #define SILENCE_UNKNOWN_MS 5000 /* an older daemon does not name failure_timeout */
 /* An address is absent for up to stall_timeout without a failover. After one, its new host resets the session. */
 #define SILENCE_ONE_HOST_MS 30000
-#define CONNECT_MIN_S 2 /* libpq takes no less */
+#define RETRANSMIT_MS 400 /* Linux counts tcp_user_timeout from the first retransmission, which comes this late */
+#define CONNECT_MIN_S 2   /* libpq takes no less */
 
 #define KEEPALIVE_PAIRS 3 /* the last words of libpq's string */
 
@@ -94,19 +95,23 @@ static int dsn_take_host(struct dsn *dsn, struct err *err)
     return 0;
 }
 
-/* A client that gives up sooner than the cluster gains nothing, and one that waits longer adds that twice: for its
- * session, and for the lost host in the list. */
+/*
+ * Makes a session give a host up when the cluster does. A new connection gives up much sooner if it has another host to
+ * try, because it waits for the lost one each time, for as long as that stays down.
+ */
 static void dsn_find_timeouts(const struct status *status, struct dsn *dsn)
 {
-    int64_t failure_ms = status->cluster.failure_timeout_ms ? status->cluster.failure_timeout_ms : SILENCE_UNKNOWN_MS;
+    const int64_t failure_ms = status->cluster.failure_timeout_ms;
 
-    dsn->silence_ms = failure_ms > SILENCE_MIN_MS ? failure_ms : SILENCE_MIN_MS;
+    dsn->silence_ms = failure_ms ? failure_ms - RETRANSMIT_MS : SILENCE_UNKNOWN_MS;
+    if (dsn->silence_ms < SILENCE_MIN_MS)
+        dsn->silence_ms = SILENCE_MIN_MS;
     if (dsn->options->host && dsn->silence_ms < SILENCE_ONE_HOST_MS)
         dsn->silence_ms = SILENCE_ONE_HOST_MS;
     if (dsn->options->silence_s)
         dsn->silence_ms = dsn->options->silence_s * INT64_C(1000);
-    dsn->connect_s = (status->cluster.failure_timeout_ms + 999) / 1000;
-    if (dsn->connect_s < CONNECT_MIN_S)
+    dsn->connect_s = (failure_ms + 999) / 1000;
+    if (dsn->connect_s < CONNECT_MIN_S || dsn->count > 1)
         dsn->connect_s = CONNECT_MIN_S;
 }
 
