@@ -56,6 +56,8 @@ data:
         http-request set-dst var(txn.node)
         http-request set-uri /primary
         acl remembered var(txn.node),strcmp(proc.primary) eq 0
+        acl failing req.fhdr(x-haproxy-server-state) -m beg 'UP 1/'
+        http-request deny deny_status 503 if failing !remembered { var(proc.primary) -m found }
         acl standby res.body -m sub '"role":"replica"' '"role":"standby_leader"'
         acl running res.body -m sub '"state":"running"'
         http-response set-var(proc.primary) var(txn.node) if { status 200 }
