@@ -112,6 +112,11 @@ class Trial:
             return Time((given_up_us - self.fault_us) / 1e6, True), given_up_us
         return Time(self.probes.longest_wait_s(route, self.fault_us, given_up_us), True), given_up_us
 
+    def time_login(self) -> Time:
+        begun_us = now_us()
+        self.contender.cluster.client.run([self.contender.pg("psql"), "-X", "-c", "", self.probes.string])
+        return Time((now_us() - begun_us) / 1e6, False)
+
     def measure(self, result: Result) -> None:
         self.prepare()
         self.fault_us = repaired_us = self.strike()
@@ -122,8 +127,10 @@ class Trial:
         if has_primary and self.fault in HOST_FAULTS:
             happens(self.all_served, self.caps.route)
         given_up_us = now_us()
+        if has_primary and self.fault == "lost":
+            result.login = self.time_login()
         if self.fault in HOST_FAULTS:
-            repaired_us = given_up_us
+            repaired_us = now_us()
         self.repair()
         whole = scripted or happens(lambda: self.contender.is_redundant(self.probes.primary()), self.caps.redundancy, 0.25)
         if has_primary and not scripted:

@@ -7,6 +7,7 @@ from peers.results import BUSY_LOADS, FAULTS, LOADS, ROUTES, Results, Time, is_p
 
 OURS = "raftmgr"
 ASYNC = "raftmgr-async"
+VM = "raftmgr-vm"
 
 
 class Goal(NamedTuple):
@@ -51,6 +52,10 @@ def goals(results: Results) -> Iterator[Goal]:
         yield Goal(f"idle, {FAULTS[fault]}: 1/8 of the fastest tuned peer ({name})", ours, peer, 1 / 8)
     for fault, text in FAULTS.items():
         yield Goal(f"idle, {text}: no longer than the baseline", median(OURS, "idle", fault), median("baseline", "idle", fault))
+    yield Goal("idle, host lost, timeouts for virtual machines: string 2.5 s more than the server",
+               median(VM, "idle", "lost", "string"), median(VM, "idle", "lost"), more_s=2.5)
+    yield Goal("idle, host lost, timeouts for virtual machines: a new connection in 2.5 s",
+               median(VM, "idle", "lost", "login"), Time(2.5, False))
     yield Goal(f"busy-8GB, {FAULTS['killed']}: full redundancy sooner than tuned Patroni",
                median(OURS, "busy-8GB", "killed", "redundancy"), median("patroni-tuned", "busy-8GB", "killed", "redundancy"))
     for fault in ("killed", "switchover"):

@@ -1,6 +1,7 @@
 """raftmgr, with the fence module and the virtual address if its build has them."""
 
 import os
+import time
 
 from cluster import Node
 from helpers.poolers import Pooler
@@ -9,6 +10,7 @@ from peers.contender import PLAIN, Contender
 
 TUNED_WITH_MODULE = {"failure_timeout": "300ms", "guard_kill_time": "50ms"}
 TUNED_WITHOUT_MODULE = {"failure_timeout": "500ms", "lease_ttl": "1s"}
+VM_LEASE_S = 10
 
 
 class Raftmgr(Contender):
@@ -75,3 +77,12 @@ class RaftmgrAsync(Raftmgr):
     def found(self) -> None:
         self.cluster.settings["durability"] = "async"
         super().found()
+
+
+class RaftmgrVm(Raftmgr):
+    """It has the timeouts of the production checklist."""
+
+    def found(self) -> None:
+        super().found()
+        self.nodes[0].rmctl("config", "set", "timeouts", "vm")
+        time.sleep(VM_LEASE_S)  # the primary may have taken a long lease during the change

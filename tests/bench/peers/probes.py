@@ -46,7 +46,8 @@ class Probes:
         self.cluster = contender.cluster
         self.routes = {"server": [Probe(contender, node.host, node.name, "user=writer dbname=app", "--pinned")
                                   for node in contender.nodes]}
-        for route, conninfo in {"string": primary_first(contender.dsn(), primary), **routes}.items():
+        self.string = primary_first(contender.dsn(), primary)
+        for route, conninfo in {"string": self.string, **routes}.items():
             self.routes[route] = [Probe(contender, self.cluster.client, route, conninfo, "--application")]
         self.all = [probe for probes in self.routes.values() for probe in probes]
 

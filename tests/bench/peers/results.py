@@ -45,6 +45,7 @@ class Result:
     outages: dict[str, Time] = field(default_factory=dict)  # by route
     later_wait_s: float | None = None   # the longest one at the server between the outage and full redundancy
     redundancy: Time | None = None
+    login: Time | None = None           # a new connection by the string, while its first host is lost
     by_hand: bool = False               # an operator's commands have brought the old primary back
     lost: int | None = None             # acknowledged rows; None: no primary could be asked
     two_primaries_s: float = 0
@@ -65,6 +66,7 @@ class Results:
             result = Result(**json.loads(line))
             result.outages = {route: Time(*time) for route, time in result.outages.items()}
             result.redundancy = result.redundancy and Time(*result.redundancy)
+            result.login = result.login and Time(*result.login)
         except (ValueError, TypeError, AttributeError) as error:
             raise ValueError(f"line {number} of {self.path} is no result: {error}") from error
         return result
@@ -84,8 +86,8 @@ class Results:
         return sorted({result.contender for result in self.all}, key=lambda name: (is_peer(name), name == "baseline", name))
 
     def times(self, contender: str, load: str, fault: str, what: str) -> list[Time]:
-        """what: a route, or "redundancy"."""
-        found = [result.redundancy if what == "redundancy" else result.outages.get(what)
+        """what: a route, "redundancy" or "login"."""
+        found = [result.outages.get(what) if what in ROUTES else getattr(result, what)
                  for result in self.of(contender, load, fault)]
         return [time for time in found if time]
 
