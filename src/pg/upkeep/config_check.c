@@ -46,13 +46,13 @@
     "WITH f AS MATERIALIZED (SELECT f.*, s.setting AS present, coalesce(s.pending_restart, false) AS waits"            \
     ", CASE WHEN " LIBRARIES_OF_FILES " THEN 'configuration file' ELSE s.source END AS source"                         \
     " FROM pg_file_settings AS f LEFT JOIN pg_settings AS s ON lower(s.name) = lower(f.name)),"                        \
-    " known AS MATERIALIZED (SELECT name, setting, source, boot_val, pending_restart FROM pg_settings),"               \
+    " guc AS (TABLE pg_settings),"                                                                                     \
     " bad AS (SELECT * FROM f WHERE error IS NOT NULL AND NOT waits AND error !~ 'without restarting the server$'),"   \
     " own AS (SELECT DISTINCT ON (lower(name)) name, CASE WHEN waits AND source <> 'command line' THEN present"        \
     "   ELSE setting END AS value FROM f"                                                                              \
     "  WHERE name IS NOT NULL AND sourcefile !~ '/raftmgr\\.[a-z]+\\.conf$'"                                           \
     "  ORDER BY lower(name), seqno DESC),"                                                                             \
-    " removed AS (SELECT name, setting FROM known AS s WHERE ((pending_restart AND source = 'configuration "           \
+    " removed AS (SELECT name, setting FROM guc AS s WHERE ((pending_restart AND source = 'configuration "             \
     "file')"                                                                                                           \
     "  OR (" LIBRARIES_OF_FILES " AND setting <> ''))"                                                                 \
     "  AND lower(name) NOT IN (SELECT lower(name) FROM f WHERE name IS NOT NULL))"                                     \
@@ -60,7 +60,7 @@
     "  AS own, source = 'command line' AND name NOT IN (SELECT lower(name) FROM f"                                     \
     "   WHERE sourcefile LIKE '%/" SHARED_FILE "') AS inherited"                                                       \
     "  FROM (SELECT s.*, coalesce((SELECT setting FROM f WHERE lower(f.name) = s.name ORDER BY seqno DESC"             \
-    "  LIMIT 1), boot_val) AS value FROM known AS s WHERE name IN " PARAMETERS_SQL ") AS s)"                           \
+    "  LIMIT 1), boot_val) AS value FROM guc AS s WHERE name IN " PARAMETERS_SQL ") AS s)"                             \
     " SELECT current_setting('config_file')"                                                                           \
     ", (SELECT concat(CASE error WHEN 'setting could not be applied' THEN 'invalid value for parameter' ELSE error "   \
     "END"                                                                                                              \
@@ -68,7 +68,7 @@
     "LIMIT 1)"                                                                                                         \
     ", (SELECT bool_or(error <> 'setting could not be applied') FROM bad)"                                             \
     ", (SELECT '" START_FILE_PARAMETERS "' || string_agg(coalesce((SELECT setting FROM f WHERE lower(f.name) = s.name" \
-    "   ORDER BY seqno DESC LIMIT 1), boot_val), ' ' ORDER BY name) || E'\\n' FROM known AS s"                         \
+    "   ORDER BY seqno DESC LIMIT 1), boot_val), ' ' ORDER BY name) || E'\\n' FROM guc AS s"                           \
     "   WHERE name IN " PARAMETERS_SQL                                                                                 \
     ") || (SELECT string_agg(name || ' = ''' || replace(replace(replace(value, E'\\\\', E'\\\\\\\\'), '''', ''''''), " \
     "E'\\n'"                                                                                                           \
@@ -80,7 +80,7 @@
     "  AND (own > now OR (own < now AND NOT inherited AND NOT pg_is_in_recovery()))"                                   \
     "  UNION SELECT name FROM removed AS s WHERE " LIBRARIES_OF_FILES ") AS p)"                                        \
     ", (SELECT bool_or(own < now AND NOT inherited) FROM five) AND NOT pg_is_in_recovery()"                            \
-    ", (SELECT string_agg(name, ' ' ORDER BY name) FROM known AS s WHERE pending_restart"                              \
+    ", (SELECT string_agg(name, ' ' ORDER BY name) FROM guc AS s WHERE pending_restart"                                \
     "  AND (" LIBRARIES_OF_FILES " OR source <> 'command "                                                             \
     "line'))"                                                                                                          \
     ", coalesce((SELECT setting ~* '^(on|1|t.*|y.*)$' FROM f WHERE lower(name) = 'ssl' ORDER BY seqno DESC LIMIT 1), " \
