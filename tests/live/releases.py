@@ -127,7 +127,7 @@ def agreed_facts(node):
     return {
         "cluster": {name: status["cluster"][name] for name in ("id", "system_identifier", "epoch")},
         "paused": status["paused"],
-        "primary": {name: status["primary"][name] for name in ("node_id", "token", "timeline")},
+        "primary": status["primary"] and {name: status["primary"][name] for name in ("node_id", "token", "timeline")},
         "members": [{name: member[name] for name in MEMBER_FACTS} for member in status["members"]],
         "settings": node.ask("config_show")["cluster"],
         "events": [(event["timestamp"][:19], event["node_id"], event["event"], event["details"]) for event in events],

@@ -20,6 +20,7 @@
 #define FORMAT_3_COMMANDS 43
 #define FORMAT_4_COMMANDS 46
 #define FORMAT_5_COMMANDS 48
+#define FORMAT_6_COMMANDS 50
 #define RECORDED_ANEW 2 /* the newest format that `make test-upgrade` records */
 
 enum field { FIELD_MARK, FIELD_CLASS, FIELD_STATE, FIELD_COMMAND, FIELD_RESULT, FIELD_HASH, FIELD_COUNT };
@@ -130,6 +131,11 @@ static void format_5_keeps_its_rules(void)
     CU_ASSERT_EQUAL(repeat_steps(5), FORMAT_5_COMMANDS);
 }
 
+static void format_6_keeps_its_rules(void)
+{
+    CU_ASSERT_EQUAL(repeat_steps(6), FORMAT_6_COMMANDS);
+}
+
 static const struct unit_test tests[] = {
     { "each command of format 0 does what it did in its release", format_0_keeps_its_rules },
     { "each command of format 1 does what it did in its release", format_1_keeps_its_rules },
@@ -137,6 +143,7 @@ static const struct unit_test tests[] = {
     { "each command of format 3 does what it did in its release", format_3_keeps_its_rules },
     { "each command of format 4 does what it did in its release", format_4_keeps_its_rules },
     { "each command of format 5 does what it did in its release", format_5_keeps_its_rules },
+    { "each command of format 6 does what it did in its release", format_6_keeps_its_rules },
 };
 
 const struct unit_suite suite_format_steps = UNIT_SUITE("format_steps", tests);

@@ -193,8 +193,12 @@ static void check_lines(const struct identity *identity, const char *expected)
     put("cluster %016" PRIx64 " system %" PRIu64 " epoch %" PRIu32 "\n", cluster.cluster_id, cluster.system_identifier,
         cluster.epoch);
     put("paused %d\n", cluster.pause != PAUSE_OFF);
-    put("primary %d token %" PRIu64 " timeline %" PRIu32 "\n", cluster.primary.node_id, cluster.primary.token.no,
-        cluster.primary.timeline.no);
+    if (cluster_follows(&cluster))
+        put("source %s after %s slot %s\n", cluster.following.link.conninfo,
+            lsn_to_text(cluster.following.demoted_at).text, source_slot(cluster.following.link.tag, 1).text);
+    else
+        put("primary %d token %" PRIu64 " timeline %" PRIu32 "\n", cluster.primary.node_id, cluster.primary.token.no,
+            cluster.primary.timeline.no);
     put_members();
     put_trust_and_change();
     put_settings(expected);
@@ -313,10 +317,11 @@ static void open_stored(uint32_t format, const char *name)
     check_identity(&identity);
     if (format >= 2)
         check_keyring();
-    if (format >= 3 && file_exists(settings.data_directory))
+    if (format >= 3 && file_exists(settings.data_directory) && !cluster_follows(&cluster))
         check_notes(&identity, stored);
-    if (format >= 5) {
+    if (format >= 5)
         check_committed(stored);
+    if (format >= 5 && !cluster_follows(&cluster)) {
         check_election();
         if (file_exists(settings.data_directory))
             check_wal_marks();
@@ -365,6 +370,13 @@ static void format_4_opens(void)
 static void format_5_opens(void)
 {
     open_with_witness(5);
+}
+
+static void format_6_opens(void)
+{
+    open_with_witness(6);
+    open_stored(6, "standby-log");
+    open_stored(6, "standby-snapshot");
 }
 
 static enum apply_result apply_today(enum command_kind kind, uint32_t format)
@@ -423,6 +435,7 @@ static const struct unit_test tests[] = {
     { "the files of format 3 lead to the state that its daemons showed", format_3_opens },
     { "the files of format 4 lead to the state that its daemons showed", format_4_opens },
     { "the files of format 5 lead to the state that its daemons showed", format_5_opens },
+    { "the files of format 6 lead to the state that its daemons showed", format_6_opens },
     { "a log of format 0 takes no newer command before FORMAT, and all after it", only_format_ends_format_0 },
 };
 
