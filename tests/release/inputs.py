@@ -9,7 +9,7 @@ import subprocess
 # gate.txt only selects tests, so a corrected duration in it invalidates no result.
 UNREAD = ("CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md", "*/release-notes.md", "docs/performance.md", "docs/decisions",
           "docs/internals/benchmark.md", "docs/internals/releasing.md", "docs/internals/testing.md", "jepsen/README.md",
-          "tests/release/gate.txt")
+          "docs/internals/profiles.md", "tests/release/gate.txt")
 EVERYTHING = (".",)
 CODE = (*EVERYTHING, *(f":!{path}" for path in UNREAD))
 
