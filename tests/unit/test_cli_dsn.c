@@ -91,13 +91,15 @@ static void timeouts_follow_the_cluster(void)
     static const struct {
         int failure_timeout_ms;
         const char *text;
-        const char *host;
+        struct options options;
     } cases[] = {
-        { 200, LIMITS, NULL },
-        { 7500, " connect_timeout=2 keepalives_idle=4 keepalives_interval=1 tcp_user_timeout=7100", NULL },
-        { 7500, " connect_timeout=8 keepalives_idle=1 keepalives_interval=1 tcp_user_timeout=30000", "10.0.0.100" },
+        { 200, LIMITS, { 0 } },
+        { 7500, " connect_timeout=2 keepalives_idle=4 keepalives_interval=1 tcp_user_timeout=7100", { 0 } },
+        { 7500, " connect_timeout=8 keepalives_idle=1 keepalives_interval=1 tcp_user_timeout=30000", { .host = "db" } },
+        { 7500, " connect_timeout=8 ", { .silence_s = 30 } },
+        { 7500, ";Timeout=8;", { .driver = "npgsql" } },
         /* an older daemon */
-        { 0, " connect_timeout=2 keepalives_idle=3 keepalives_interval=1 tcp_user_timeout=5000", NULL },
+        { 0, " connect_timeout=2 keepalives_idle=3 keepalives_interval=1 tcp_user_timeout=5000", { 0 } },
     };
 
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
@@ -105,7 +107,7 @@ static void timeouts_follow_the_cluster(void)
         AUTO(buf) text;
 
         buf_init(&text, 4096);
-        CU_ASSERT_EQUAL(dsn_make(decoded(status), &(struct options){ .host = cases[i].host }, &text, NULL), 0);
+        CU_ASSERT_EQUAL(dsn_make(decoded(status), &cases[i].options, &text, NULL), 0);
         CU_ASSERT(strstr((const char *)text.bytes, cases[i].text) != NULL);
         json_decref(status);
     }

@@ -28,6 +28,7 @@ struct dsn {
     const struct options *options;
     int64_t silence_ms; /* after so long without a packet, a host counts as lost */
     int64_t connect_s;  /* for a login at each host */
+    bool limits_pool;   /* the driver applies connect_s to the wait for a pooled connection too */
     size_t count;
     struct conninfo_facts servers[MEMBERS_MAX];
 };
@@ -97,7 +98,8 @@ static int dsn_take_host(struct dsn *dsn, struct err *err)
 
 /*
  * Makes a session give a host up when the cluster does. A new connection gives up much sooner if it has another host to
- * try, because it waits for the lost one each time, for as long as that stays down.
+ * try, because it waits for the lost one each time, for as long as that stays down. With --give-up-after the user
+ * has asked for patience, which slow logins need too.
  */
 static void dsn_find_timeouts(const struct status *status, struct dsn *dsn)
 {
@@ -111,7 +113,7 @@ static void dsn_find_timeouts(const struct status *status, struct dsn *dsn)
     if (dsn->options->silence_s)
         dsn->silence_ms = dsn->options->silence_s * INT64_C(1000);
     dsn->connect_s = (failure_ms + 999) / 1000;
-    if (dsn->connect_s < CONNECT_MIN_S || dsn->count > 1)
+    if (dsn->connect_s < CONNECT_MIN_S || (dsn->count > 1 && !dsn->options->silence_s && !dsn->limits_pool))
         dsn->connect_s = CONNECT_MIN_S;
 }
 
@@ -345,6 +347,7 @@ int dsn_make(const struct status *status, const struct options *options, struct 
         failed = dsn_take_host(&dsn, err);
     if (failed)
         return failed;
+    dsn.limits_pool = driver.put == dsn_put_npgsql;
     dsn_find_timeouts(status, &dsn);
     if (driver.put && !(driver.put == dsn_put_pgx && dsn_has_ipv6_list(&dsn)))
         driver.put(&dsn, ret);
