@@ -24,6 +24,7 @@ static inline void bench_begin(void)
     now_us = 1000 * SECOND;
     view = (struct node_view){ .node_id = A, .raft_id = 1, .start_no = 1, .hello = true, .rejoin = REJOIN_REWIND };
     view.directory = agreed_directory(A);
+    view.operation_seen = cluster.operation.at;
     view.pg = (struct pg_status){ .state = PG_STANDBY, .timeline = { AGREED_TIMELINE }, .end = { OWN_END } };
     view.pg.system_identifier = AGREED_SYSTEM;
     view.pg.conf_present = view.pg.conf_loaded = view.pg.end_final = view.pg.replay_starved = view.pg.can_rewind = true;

@@ -189,7 +189,6 @@ static void looks_give_way_to_a_switch(void)
     static struct source_inquiry inquiry;
 
     bench_begin();
-    view.operation_seen = cluster.operation.at;
     view.operation_since_us = now_us;
     CU_ASSERT(source_inquire(&view, &cluster, now_us, &inquiry));
     cluster.following.demoted_at.at = OWN_END;
@@ -200,7 +199,8 @@ static void looks_give_way_to_a_switch(void)
     view.source.streamed_us = now_us += 3 * SECOND;
     CU_ASSERT(!source_inquire(&view, &cluster, now_us, &inquiry));
     CU_ASSERT(source_inquire(&view, &cluster, now_us + SECOND / 2, &inquiry));
-    cluster.token.no++; /* as for a hold */
+    cluster.token.no++; /* as for a hold, or its end */
+    view.operation_since_us = now_us;
     CU_ASSERT(source_inquire(&view, &cluster, now_us, &inquiry));
 }
 

@@ -112,7 +112,7 @@ void source_make_question(const struct pg_status *pg, const struct source_link *
  */
 static bool source_awaits_promotion(const struct node_view *view, const struct cluster *cluster, int64_t now_us)
 {
-    return cluster->following.demoted_at.at != 0 && !cluster->following.hold.on &&
+    return cluster->following.demoted_at.at != 0 && !cluster->following.hold.on && view->source.inquiry.at_us == 0 &&
            (view->operation_seen != cluster->operation.at || now_us - view->operation_since_us < PROMOTION_FIRST_US);
 }
 
