@@ -130,7 +130,8 @@ static void put_members(void)
             member->name, member->kind == NODE_DATA ? "data" : "witness", member->location, member->priority,
             member->registered, member->voter, member->address, slot, member->start_no);
     }
-    for (uint32_t i = cluster.requirement_count; i > 0; i--) {
+    /* Status shows no requirements while there is no primary. */
+    for (uint32_t i = cluster_follows(&cluster) ? 0 : cluster.requirement_count; i > 0; i--) {
         const struct requirement *requirement = &cluster.requirements[i - 1];
         put("requirement %" PRIu64 " token %" PRIu64 " k %" PRIu32 " of", requirement->version, requirement->token.no,
             requirement->k);
