@@ -204,7 +204,22 @@ static void looks_give_way_to_a_switch(void)
     CU_ASSERT(source_inquire(&view, &cluster, now_us, &inquiry));
 }
 
+static void a_diverged_node_is_not_stalled(void)
+{
+    bench_begin();
+    view.source.attempts = 5;
+    (void)bench_turn();
+    CU_ASSERT_EQUAL(plan.source, FOLLOW_STALLED);
+    bench_fork(OWN_END - 100);
+    (void)bench_turn();
+    view.pg.state = PG_STOPPED;
+    view.pg.end_final = false;
+    (void)bench_turn();
+    CU_ASSERT_EQUAL(cluster.following.repairing, A);
+}
+
 static const struct unit_test tests[] = {
+    { "failed connections do not cost a diverged node its turn", a_diverged_node_is_not_stalled },
     { "the looks at the source give way to a planned switch", looks_give_way_to_a_switch },
     { "only equal WAL is continued", only_equal_wal_is_continued },
     { "a standby of the source may lag", a_standby_of_the_source_may_lag },

@@ -209,6 +209,9 @@ void source_observe_look(struct node_view *view, const struct cluster *cluster, 
         memory->contradicts = memory->contradicts || look->primary;
     else if (look->match == MATCH_SAME || !directory_is(inquiry->directory, memory->inquiry.directory))
         memory->contradicts = false;
+    /* That explains the failed connections. A node that counted as stalled would give up its turn for the rewind. */
+    if (state == FOLLOW_DIVERGED)
+        memory->attempts = 0;
     if (state == FOLLOW_ARCHIVE && !look->has_more)
         memory->drained_under = inquiry->token;
     else if (!cluster->following.hold.on)
