@@ -103,6 +103,14 @@ static void check_unasked_loss(const struct host *host)
     }
 }
 
+/* A frozen primary may acknowledge an old commit after the demotion. The operator gives that up with the other WAL. */
+static void check_give_up_late_acks(struct world *world, struct wal wal)
+{
+    for (uint32_t i = 0; i < world->branch_count; i++)
+        if (wal_holds(world, wal, (struct wal){ (int32_t)i, world->branches[i].acked }))
+            world->branches[i].acked = 0;
+}
+
 void check_source_copy(const struct host *host)
 {
     struct world *world = host->world;
@@ -118,6 +126,8 @@ void check_source_copy(const struct host *host)
     if (host->act.action.order == 0 &&
         (follower->consented.no == 0 || !directory_is(follower->consented, host->act.action.directory)))
         check_unasked_loss(host);
+    else
+        check_give_up_late_acks(world, host->server.wal);
     if (world_permille(world, 100))
         world->source.event_us = world->now_us;
 }

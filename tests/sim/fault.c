@@ -372,6 +372,9 @@ bool fault_may_promote(const struct host *host)
 {
     const struct cluster *reference = &host->world->check.reference;
 
+    /* A standby cluster cannot be founded on a primary, and the simulated operator does not copy the source again. */
+    if (host->world->source.founds && reference->cluster_id == 0)
+        return false;
     if (cluster_follows(reference))
         return !reference->following.hold.on;
     return reference->operation.kind == OPERATION_NONE && reference->primary.node_id != host->node_id;

@@ -62,6 +62,8 @@ uint32_t wal_timeline(const struct world *world, struct wal wal)
 struct wal_lookup wal_find_record(const struct world *world, struct wal wal, struct wal_point end)
 {
     const int32_t at = last_branch(world, (struct wal){ wal.branch, end.lsn.at });
+    /* The comparison of records also tells twin timelines apart, and would hide the missing stamps. */
+    const bool alike = world->plant == PLANT_LENGTH_ONLY || world->plant == PLANT_NO_STAMPS;
 
     if (at < 0 || end.lsn.at > wal.end || end.lsn.at <= world->branches[at].fork)
         return (struct wal_lookup){ .result = LOOKUP_MISSING };
@@ -69,7 +71,7 @@ struct wal_lookup wal_find_record(const struct world *world, struct wal wal, str
         if (world->branches[own].timeline == end.timeline.no)
             return (struct wal_lookup){
                 LOOKUP_FOUND,
-                { end.timeline, world->plant == PLANT_LENGTH_ONLY ? 1 : (uint32_t)at + 1, end.lsn },
+                { end.timeline, alike ? 1 : (uint32_t)at + 1, end.lsn },
                 { world->branches[at].shutdown_end == end.lsn.at ? end.lsn.at - CHECKPOINT_RECORD : 0 }
             };
     return (struct wal_lookup){ .result = LOOKUP_MISSING };
