@@ -218,7 +218,20 @@ static void a_diverged_node_is_not_stalled(void)
     CU_ASSERT_EQUAL(cluster.following.repairing, A);
 }
 
+static void a_promoted_copy_ends_its_rebuild(void)
+{
+    bench_begin();
+    cluster.members[0].reinit = (struct reinit){ .at = 5, .task = REINIT_CLONE, .step = REINIT_CHECKED };
+    view.pg.conf.cloned_for = 5;
+    (void)bench_turn();
+    CU_ASSERT(reinit_is_open(&cluster.members[0].reinit));
+    view.directory.no = UINT64_MAX;
+    node_decide(&cluster, &view, now_us, &plan);
+    CU_ASSERT(plan.command_count > 0 && plan.commands[plan.command_count - 1].reinit.order.step == REINIT_FAILED);
+}
+
 static const struct unit_test tests[] = {
+    { "a copy that is promoted by hand ends its rebuild", a_promoted_copy_ends_its_rebuild },
     { "failed connections do not cost a diverged node its turn", a_diverged_node_is_not_stalled },
     { "the looks at the source give way to a planned switch", looks_give_way_to_a_switch },
     { "only equal WAL is continued", only_equal_wal_is_continued },

@@ -166,7 +166,8 @@ static void order_await_stream(struct node_turn *turn)
     const struct node_view *view = turn->view;
     struct token token = turn->cluster->primary.token;
     bool useless = turn->plan->diverged_under.no != 0 || token_is(view->wal_gone_under, token);
-    bool unfit = turn->plan->source >= FOLLOW_DIVERGED && turn->plan->source <= FOLLOW_UNCOMPARED;
+    bool unfit = (turn->plan->source >= FOLLOW_DIVERGED && turn->plan->source <= FOLLOW_UNCOMPARED) ||
+                 (turn->plan->source == FOLLOW_UNUSABLE && directory_is_unpermitted(view->directory));
     bool broken =
         view->failed_kind == ACT_START_STANDBY && (view->failed_count >= COPY_STARTS_MAX || repair_due(&view->repair));
 
