@@ -123,7 +123,9 @@ void check_source_copy(const struct host *host)
         remains = remains || (other != host && source_node_is_consistent(other));
     if (!remains && !world->branches[host->server.wal.branch].by_hand)
         check_fail(world, "G11", "%s gives up the last copy that could be promoted", host->name);
-    if (host->act.action.order == 0 &&
+    const bool same_wal = follower->consented_wal.branch == host->server.wal.branch &&
+                          follower->consented_wal.end == host->server.wal.end;
+    if (host->act.action.order == 0 && !same_wal &&
         (follower->consented.no == 0 || !directory_is(follower->consented, host->act.action.directory)))
         check_unasked_loss(host);
     else

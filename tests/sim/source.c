@@ -161,7 +161,9 @@ void source_moment(struct host *host, const struct moment *moment)
     (void)moment;
     if (server->state != SERVER_PRIMARY && source->hidden_us < world->now_us)
         source->hidden_us = world->now_us;
-    if (server->state == SERVER_STOPPING) {
+    if (server->state == SERVER_STOPPING && source->calm && world->now_us < world->heal_us + 200 * MS) {
+        stream_pump(host); /* an undisturbed server ends only after it has sent its checkpoint */
+    } else if (server->state == SERVER_STOPPING) {
         /* A demoted cluster of raftmgr goes on as a standby, whereas a plain server stays down. */
         stream_end_all(host);
         server->state = world_permille(world, 500) ? SERVER_STANDBY : SERVER_DOWN;

@@ -24,6 +24,7 @@ struct follower_fake {
     uint64_t look_no;
     struct wal shown;              /* the source's WAL at its last answer */
     struct directory_id consented; /* the operator has confirmed the rewind of this data */
+    struct wal consented_wal;      /* or of this WAL: an interrupted rewind gives the same data a new identity */
     int64_t promoted_us;           /* since when its daemon could see a promotion by hand; 0: there is none */
 };
 

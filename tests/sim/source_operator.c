@@ -34,7 +34,8 @@ static void operator_order_clones(struct host *through)
     for (uint32_t i = 0; i < world->profile.data && upstream->server.state == SERVER_PRIMARY; i++) {
         const struct member *member = cluster_member(cluster, world->hosts[i].node_id);
         if (!member || reinit_is_open(&member->reinit) ||
-            !operator_finds_stranded(&world->hosts[i], &upstream->server, follows))
+            !((follows && member_keeps_commits(member)) ||
+              operator_finds_stranded(&world->hosts[i], &upstream->server, follows)))
             continue;
         struct command order = { .kind = COMMAND_REINIT,
                                  .reinit = { .node_id = member->node_id, .raft_id = member->raft_id } };
@@ -55,8 +56,10 @@ static void operator_confirm_rewinds(struct host *through)
         return;
     for (uint32_t i = 0; i < world->profile.data; i++)
         for (uint32_t j = 0; j < command.follow.consent.count; j++)
-            if (directory_is(command.follow.consent.directories[j], world->hosts[i].directory))
+            if (directory_is(command.follow.consent.directories[j], world->hosts[i].directory)) {
                 world->source.followers[i].consented = world->hosts[i].directory;
+                world->source.followers[i].consented_wal = world->hosts[i].server.wal;
+            }
     world_trace(through, "operator: cluster follow --rewind");
     (void)operator_submit(through, &command);
 }
@@ -93,7 +96,8 @@ static void operator_begin_promotion(struct host *through)
         promote->wish.source_end = through->manager.cluster.following.demoted_at;
     else if (draw < 6 && world->hosts[SOURCE_INDEX].server.state == SERVER_PRIMARY)
         promote->wish.source_end = source_stop(world, draw == 1 ? 0 : PROMOTE_US);
-    promote->proposed_us = draw == 1 ? world->now_us : 0;
+    /* The last promotion must succeed, so it waits until the source has sent its checkpoint, as pg_ctl stop does. */
+    promote->proposed_us = draw == 1 || world->source.calm ? world->now_us : 0;
     world_trace(through, "operator: cluster promote, source end %" PRIu64 ", node %d", promote->wish.source_end.at,
                 promote->wish.node_id);
 }
