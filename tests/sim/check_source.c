@@ -78,6 +78,7 @@ void check_source_attach(const struct host *host)
 {
     const struct server *source = &host->world->hosts[SOURCE_INDEX].server;
 
+    host->world->source.followers[host->index].consented_wal.end = 0;
     if (!check_contains(host->world, source->wal, host->server.wal))
         check_fail(host->world, "G11", "%s connects to a source that lacks some of its WAL", host->name);
 }
@@ -104,11 +105,13 @@ static void check_unasked_loss(const struct host *host)
 }
 
 /* A frozen primary may acknowledge an old commit after the demotion. The operator gives that up with the other WAL. */
-static void check_give_up_late_acks(struct world *world, struct wal wal)
+static void check_give_up_late_acks(struct world *world, struct wal wal, struct wal kept)
 {
-    for (uint32_t i = 0; i < world->branch_count; i++)
-        if (wal_holds(world, wal, (struct wal){ (int32_t)i, world->branches[i].acked }))
+    for (uint32_t i = 0; i < world->branch_count; i++) {
+        const struct wal commit = { (int32_t)i, world->branches[i].acked };
+        if (wal_holds(world, wal, commit) && !wal_holds(world, kept, commit))
             world->branches[i].acked = 0;
+    }
 }
 
 void check_source_copy(const struct host *host)
@@ -129,7 +132,7 @@ void check_source_copy(const struct host *host)
         (follower->consented.no == 0 || !directory_is(follower->consented, host->act.action.directory)))
         check_unasked_loss(host);
     else
-        check_give_up_late_acks(world, host->server.wal);
+        check_give_up_late_acks(world, host->server.wal, follower->shown);
     if (world_permille(world, 100))
         world->source.event_us = world->now_us;
 }

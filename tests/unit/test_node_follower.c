@@ -230,7 +230,23 @@ static void a_promoted_copy_ends_its_rebuild(void)
     CU_ASSERT(plan.command_count > 0 && plan.commands[plan.command_count - 1].reinit.order.step == REINIT_FAILED);
 }
 
+static void a_damaged_copy_ends_its_rebuild(void)
+{
+    bench_begin();
+    cluster.members[0].reinit = (struct reinit){ .at = 5, .task = REINIT_CLONE, .step = REINIT_CHECKED };
+    view.pg.conf.cloned_for = 5;
+    view.pg.state = PG_STOPPED;
+    view.wal = (struct wal_memory){ .directory = agreed_directory(B), .differs = true }; /* of the replaced data */
+    view.high_water = (struct high_water){ .directory = view.wal.directory, .end.lsn = { OWN_END } };
+    node_decide(&cluster, &view, now_us, &plan);
+    CU_ASSERT_EQUAL(plan.command_count, 0);
+    view.high_water.directory = view.wal.directory = view.directory;
+    node_decide(&cluster, &view, now_us, &plan);
+    CU_ASSERT(plan.command_count == 1 && plan.commands[0].reinit.order.step == REINIT_FAILED);
+}
+
 static const struct unit_test tests[] = {
+    { "a copy that is damaged ends its rebuild", a_damaged_copy_ends_its_rebuild },
     { "a copy that is promoted by hand ends its rebuild", a_promoted_copy_ends_its_rebuild },
     { "failed connections do not cost a diverged node its turn", a_diverged_node_is_not_stalled },
     { "the looks at the source give way to a planned switch", looks_give_way_to_a_switch },

@@ -160,6 +160,15 @@ static void order_replace_data(struct node_turn *turn, bool discard)
     }
 }
 
+/* Returns whether the copy has run, and its WAL was damaged or replaced since. Such a copy would never stream. */
+static bool order_copy_is_damaged(const struct node_view *view)
+{
+    const struct high_water mark = high_water_of(view);
+
+    return mark.end.lsn.at != 0 && (mark.forked || (view->pg.state == PG_STOPPED &&
+                                                    (high_water_differs(view) || high_water_check(view).broken)));
+}
+
 /* The role starts the copy. That of a backup, or of a former primary, may be of no use, and is made again. */
 static void order_await_stream(struct node_turn *turn)
 {
@@ -179,6 +188,8 @@ static void order_await_stream(struct node_turn *turn)
         order_report(turn, REINIT_FAILED, "the copy is complete, but does not fit the source any more");
     else if (turn->plan->keeps_commits && turn->cluster->following.link_at != 0)
         order_report(turn, REINIT_FAILED, "the copy is complete, but has WAL that the promoted node lacks");
+    else if (order_copy_is_damaged(view))
+        order_report(turn, REINIT_FAILED, "the copy was complete, but its WAL does not fit any more");
     else if (broken)
         order_report(turn, REINIT_FAILED,
                      "the copy is complete, but its server does not start: \"rmctl status\" says why");
