@@ -5,7 +5,7 @@ import signal
 from helpers.torn_wal import KEEPS, check_keeps, commit_rows, found, take_snapshot
 from patience import HOST_COPIED
 from place import send
-from shell import Failure, wait_for
+from shell import wait_for
 from trial import FAILOVER_S, scenario
 from wal import BARE, SAID_S, is_well, run_with_code, says
 
@@ -27,8 +27,7 @@ def commits_kept(stage, _note):
     cluster.wait_primary(second, SAID_S)
     second.boot()
     check_keeps(second, first)
-    if "raftmgr_commits_lost" not in first.rmctl("cluster", "event").stdout:
-        raise Failure("no event of the cluster names the loss")
+    wait_for("an event that names the loss", lambda: "raftmgr_commits_lost" in first.rmctl("cluster", "event").stdout, SAID_S)
     second.host.kill()
     says(witness, KEEPS)
     second.boot()
