@@ -68,7 +68,11 @@ static int confirm_answered(struct action *action, const struct conn_answer *ans
     if (loaded != action->settings_written) {
         action_waits_for(action,
                          "the settings to be loaded: see the server's log for a mistake in a configuration file");
-        if (++action->loads % RELOAD_EVERY == 0) {
+        action->loads++;
+        /* While commits wait for no standby, the first repetitions come after 2, 4, 8... answers. */
+        const bool lapses = wanted[0] && !PQgetvalue(answer->rows, 0, 1)[0];
+        if (action->loads % RELOAD_EVERY == 0 ||
+            (lapses && action->loads > 1 && (action->loads & (action->loads - 1)) == 0)) {
             /* ALTER SYSTEM may have put the earlier values into the pin. */
             (void)auto_conf_edit(action->config->data_directory, &(struct auto_conf_edit){ .pin = PIN_KEEP }, NULL);
             (void)probe_signal_postmaster(action->probe, SIGHUP);
