@@ -21,6 +21,9 @@ static bool operator_finds_stranded(const struct host *host, const struct server
     if (follows &&
         (world->branches[wal.branch].by_hand || common < upstream->oldest || server->wal.end < upstream->oldest))
         return !server->receiver.running;
+    /* Both sides have reached one timeline number on their own, and pg_rewind takes the two for the same timeline. */
+    if (follows && common < wal.end && wal_timeline(world, wal) == wal_timeline(world, upstream->wal))
+        return true;
     return wal_fork_is_hidden(world, wal, upstream->wal);
 }
 
@@ -198,6 +201,7 @@ static void source_play(struct world *world, int64_t for_us)
 void source_run(struct world *world)
 {
     const struct cluster *cluster = &world->check.reference;
+    const int64_t planned_end_us = world->end_us;
     char why[128] = "the demotion does not end";
 
     source_play(world, world->heal_us + SETTLE_US);
@@ -215,4 +219,7 @@ void source_run(struct world *world)
     }
     if (cluster_follows(cluster))
         check_fail(world, "LIVE", "a healthy standby cluster cannot be promoted");
+    /* A cluster that was promoted earlier has as much time to recover from its last fault as in any other run. */
+    if (!world->source.calm && world->end_us < planned_end_us)
+        world->end_us = planned_end_us;
 }

@@ -142,17 +142,19 @@ static bool slot_free(const struct server *server, const char *slot)
 
 /*
  * The receiver fetches the history files that it lacks, one after the other. It ends if the upstream lacks one, too.
- * The connection may end between any two files.
+ * The connection may end between any two files. One to the source does so only while there are faults: each start of
+ * a follower removes these files, so a follower without logins needs a hundred of them from a single connection.
  */
 static bool fetch_histories(struct host *host, const struct server *upstream, uint32_t from, uint32_t to)
 {
     struct server *server = &host->server;
+    const bool steady = host->world->healed && server->upstream == UPSTREAM_SOURCE;
 
     for (uint32_t timeline = from + 1; timeline <= to; timeline++) {
         if (histories_has(server, timeline))
             continue;
         server->wal_gone = !histories_has(upstream, timeline); /* the adapter reads both errors alike */
-        if (server->wal_gone || world_permille(host->world, 20))
+        if (server->wal_gone || (world_permille(host->world, 20) && !steady))
             return false;
         histories_add(server, timeline);
     }
