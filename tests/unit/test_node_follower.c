@@ -1,6 +1,8 @@
 /* test_node_follower.c - when a node of a standby cluster connects, when it gives up WAL, and which lag it reports. */
 #include "follower_bench.h"
 
+#include "core/node/memory.h"
+
 /* Each case changes one thing about a source that fits, or about a shallow failover of the source. */
 #define JUDGED(state, ...) (bench_begin(), __VA_ARGS__, judged_as(state))
 #define REWINDS(...) (bench_begin(), bench_fork(OWN_END - 100), __VA_ARGS__, bench_rewinds())
@@ -245,7 +247,67 @@ static void a_damaged_copy_ends_its_rebuild(void)
     CU_ASSERT(plan.command_count == 1 && plan.commands[0].reinit.order.step == REINIT_FAILED);
 }
 
+static bool rebuild_fails(void)
+{
+    node_decide(&cluster, &view, now_us, &plan);
+    for (uint32_t i = 0; i < plan.command_count; i++)
+        if (plan.commands[i].kind == COMMAND_REINIT && plan.commands[i].reinit.order.step == REINIT_FAILED)
+            return true;
+    return false;
+}
+
+static void begin_with_copy(enum pg_state state)
+{
+    bench_begin();
+    cluster.members[0].reinit = (struct reinit){ .at = 5, .task = REINIT_CLONE, .step = REINIT_CHECKED };
+    view.pg.conf.cloned_for = 5;
+    view.pg.state = state;
+    view.wal.directory = view.directory;
+}
+
+/* A follower keeps a server with replaced WAL running. A copy that is only short receives the WAL again. */
+static void a_running_copy_may_be_damaged(void)
+{
+    begin_with_copy(PG_STANDBY);
+    view.high_water = (struct high_water){ .directory = view.directory, .end.lsn = { OWN_END + 1 } };
+    view.wal.short_at.at = OWN_END;
+    CU_ASSERT_FALSE(rebuild_fails());
+    view.wal.differs = true;
+    CU_ASSERT(rebuild_fails());
+}
+
+/* Such a copy has no high-water mark. A failed read of its WAL alone proves nothing. */
+static void a_copy_may_never_be_consistent(void)
+{
+    begin_with_copy(PG_STOPPED);
+    view.wal.unreadable = true;
+    CU_ASSERT_FALSE(rebuild_fails());
+    view.wal.broken = true;
+    CU_ASSERT(rebuild_fails());
+}
+
+/* A node that was promoted by hand is cloned, and the new identity cannot be written. The copy has none on disk. */
+static void a_failed_write_of_the_identity_is_repeated(void)
+{
+    begin_with_copy(PG_STOPPED);
+    view.directory.no = DIRECTORY_UNPERMITTED;
+    view.acting = ACT_CLONE;
+    view.acting_order = 5;
+    CU_ASSERT_EQUAL(node_observe_result(&view, &cluster, &(struct pg_result){ .kind = ACT_CLONE }, now_us),
+                    IDENTITY_NEW);
+    CU_ASSERT_FALSE(rebuild_fails());
+    struct pg_status seen = view.pg;
+    seen.at_us = now_us;
+    seen.identity_read = true;
+    node_observe_status(&view, &cluster, &seen, now_us);
+    CU_ASSERT_FALSE(rebuild_fails());
+    CU_ASSERT(plan.new_identity);
+}
+
 static const struct unit_test tests[] = {
+    { "a damaged copy ends its rebuild while its server runs", a_running_copy_may_be_damaged },
+    { "a copy that never was consistent ends its rebuild", a_copy_may_never_be_consistent },
+    { "a good copy of a promoted node survives a failed write", a_failed_write_of_the_identity_is_repeated },
     { "a copy that is damaged ends its rebuild", a_damaged_copy_ends_its_rebuild },
     { "a copy that is promoted by hand ends its rebuild", a_promoted_copy_ends_its_rebuild },
     { "failed connections do not cost a diverged node its turn", a_diverged_node_is_not_stalled },

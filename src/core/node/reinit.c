@@ -160,13 +160,16 @@ static void order_replace_data(struct node_turn *turn, bool discard)
     }
 }
 
-/* Returns whether the copy has run, and its WAL was damaged or replaced since. Such a copy would never stream. */
-static bool order_copy_is_damaged(const struct node_view *view)
+/*
+ * Returns whether the copy's WAL is damaged or was replaced. Such a copy would never stream. A standby first stops its
+ * server to confirm the finding, but a node of a standby cluster keeps it running.
+ */
+static bool order_copy_is_damaged(const struct node_turn *turn)
 {
-    const struct high_water mark = high_water_of(view);
+    const struct node_view *view = turn->view;
+    const bool final = view->pg.state == PG_STOPPED || turn->plan->source == FOLLOW_UNUSABLE;
 
-    return mark.end.lsn.at != 0 && (mark.forked || (view->pg.state == PG_STOPPED &&
-                                                    (high_water_differs(view) || high_water_check(view).broken)));
+    return high_water_of(view).forked || (final && (high_water_differs(view) || high_water_check(view).broken));
 }
 
 /* The role starts the copy. That of a backup, or of a former primary, may be of no use, and is made again. */
@@ -188,7 +191,7 @@ static void order_await_stream(struct node_turn *turn)
         order_report(turn, REINIT_FAILED, "the copy is complete, but does not fit the source any more");
     else if (turn->plan->keeps_commits && turn->cluster->following.link_at != 0)
         order_report(turn, REINIT_FAILED, "the copy is complete, but has WAL that the promoted node lacks");
-    else if (order_copy_is_damaged(view))
+    else if (order_copy_is_damaged(turn))
         order_report(turn, REINIT_FAILED, "the copy was complete, but its WAL does not fit any more");
     else if (broken)
         order_report(turn, REINIT_FAILED,
