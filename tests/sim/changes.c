@@ -180,6 +180,20 @@ static bool changes_may_make(const struct cluster *cluster, int32_t node_id)
     return member && member->registered && !member->being_removed;
 }
 
+/* All data is gone, and only delayed nodes are left. As the refusal advises, the operator removes the maker's delay. */
+static bool changes_remove_delay(struct host *through, int32_t maker)
+{
+    const struct cluster *cluster = &through->manager.cluster;
+
+    for (const struct member *member = cluster->members; member < cluster->members + cluster->member_count; member++)
+        if (member->kind == NODE_DATA && changes_may_make(cluster, member->node_id) &&
+            member->replication.apply_delay_ms == 0)
+            return false;
+    world_trace(through, "operator: removes the delay of n%d", maker);
+    return replication_set(through->world, cluster_member(cluster, maker), MEMBER_SET_APPLY_DELAY,
+                           (struct replication){ 0 });
+}
+
 static bool changes_act(struct host *through)
 {
     struct world *world = through->world;
@@ -192,8 +206,11 @@ static bool changes_act(struct host *through)
         return changes_answer_hold(through);
     if (change_is_open(&cluster->change))
         return !world->healed && changes_permille(world, 25) && changes_step(through, CHANGE_CANCEL);
+    if (world->changes.data_gone && world->healed)
+        return changes_may_make(cluster, maker) &&
+               (changes_remove_delay(through, maker) || changes_restore(through, maker));
     if (world->changes.data_gone)
-        return (!world->healed || changes_may_make(cluster, maker)) && changes_restore(through, maker);
+        return changes_restore(through, maker);
     if (world->healed)
         return false;
     if (cluster->generation.no != 0 && changes_permille(world, 300))

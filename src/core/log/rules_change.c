@@ -136,7 +136,8 @@ static enum apply_result change_check_parts(struct cluster *cluster, char *reaso
     }
     if (!leads)
         return rules_refuse(reason, "only delayed standbys would take part, and none of them can become the primary: "
-                                    "begin again with a node that has no delay");
+                                    "begin again with a node that has no delay, or remove a delay with "
+                                    "\"rmctl member set\"");
     if (cluster->policy.durability == DURABILITY_STRICT && needed <= cluster_requirement(cluster)->k)
         return rules_refuse(reason,
                             "too few standbys would take part for durability = strict: begin again with more of "
