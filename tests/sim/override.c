@@ -200,10 +200,40 @@ static bool override_clone_is_covered(struct world *world)
            directory_is(host->directory, host->aside_directory) && !directory_is(host->directory, primary->directory);
 }
 
+/* Counts the directories that a requirement names, and that no host has any more. */
+static uint32_t override_count_gone(const struct world *world, const struct requirement *named)
+{
+    uint32_t gone = named->count;
+
+    for (const struct host *host = world->hosts; host < world->hosts + world->profile.data; host++)
+        gone -= gone > 0 && host->server.present && requirement_names(named, host->directory);
+    return gone;
+}
+
+/*
+ * A fault has damaged the primary's WAL, or its host has joined again without data. And k of the standbys' directories
+ * are gone too, so no report can show that the others have each commit (G3.4). The directory from before a clone counts
+ * among them until END has taken it out of the requirements.
+ */
+static bool override_holders_are_gone(struct world *world)
+{
+    const struct cluster *reference = &world->check.reference;
+    const struct host *host = world_host(world, reference->primary.node_id);
+    struct requirement named = { .k = UINT32_MAX };
+
+    if (!world->healed || world->check.async || !cluster_fenced(reference) || !host ||
+        !(damage_needs_clone(host) || (host->wiped_raft_id != 0 && !host->server.present && !host->aside.present)))
+        return false;
+    for (uint32_t i = 0; i < reference->requirement_count; i++)
+        requirement_merge(&named, &reference->requirements[i]);
+    return override_count_gone(world, &named) >= named.k;
+}
+
 /* The primary's data is lost for good, so the failover waits for it until an operator gives an override. */
 static bool override_is_needed(struct world *world)
 {
-    return override_data_is_lost(world, world->check.reference.primary.node_id) || override_clone_is_covered(world);
+    return override_data_is_lost(world, world->check.reference.primary.node_id) || override_clone_is_covered(world) ||
+           override_holders_are_gone(world);
 }
 
 /* The node whose data the operator agreed to keep has lost it since, and the leader asks for another override. */
