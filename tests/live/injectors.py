@@ -5,6 +5,7 @@ They affect only loop devices and network namespaces that the test has created.
 """
 
 import contextlib
+import ctypes
 import fcntl
 import os
 import signal
@@ -17,6 +18,7 @@ from session import Session
 
 EXT4_IOC_SHUTDOWN = 0x8004587D
 WITHOUT_FLUSH = 2
+MNT_DETACH = 2
 STOPPED_RATE = 2        # bytes per second: the lowest limit that cgroup v2 accepts
 UNSENT_BYTES = 200_000
 NEIGHBOUR_BYTES = 50_000
@@ -145,6 +147,23 @@ class FaultyDisk(Disk):
         if self.backing is not None:
             os.close(self.backing)
         super().close()
+
+
+@contextlib.contextmanager
+def hanging_mount(directory):
+    """Each lookup below the directory waits until the block ends, as on an NFS mount whose server is gone.
+
+    The mount is a FUSE file system whose requests nobody reads.
+    """
+    libc = ctypes.CDLL(None, use_errno=True)
+    with open("/dev/fuse", "r+b", buffering=0) as device:
+        options = f"fd={device.fileno()},rootmode=40000,user_id=0,group_id=0,allow_other"
+        if libc.mount(b"hanging", os.fsencode(directory), b"fuse", 0, options.encode()) != 0:
+            raise OSError(ctypes.get_errno(), f"could not mount {directory}")
+        try:
+            yield
+        finally:
+            libc.umount2(os.fsencode(directory), MNT_DETACH)
 
 
 @contextlib.contextmanager

@@ -97,7 +97,7 @@ static void data_keeper_look(const struct data_keeper *keeper, bool has_data)
         aside_put_back(config.data_directory); /* what an earlier daemon has left */
     if (has_data) {
         (void)data_directory_check_wal(config.data_directory, &wal);
-        own_files_find(&config, &files);
+        own_files_find_hindrances(&config, &files);
         data_directory_adapt_modes(config.data_directory);
     }
     if (keeper->ran && !wal.code && volumes_note(&config, NULL) == 0) /* tried again at the next look */
@@ -151,7 +151,7 @@ static void data_keeper_clear_way(struct data_keeper *keeper, bool runs, int64_t
         struct pg_config config = { 0 };
         struct own_files files;
         pg_config_take(&config, keeper->settings);
-        own_files_find(&config, &files);
+        own_files_find_hindrances(&config, &files);
         aside_move(config.data_directory, &files, rewind);
         keeper->aside_for_rewind = rewind;
     }

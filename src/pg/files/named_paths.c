@@ -72,32 +72,15 @@ static void named_paths_include(const struct reading *reading, const char *how, 
         named_paths_read(reading, path.text, reading->rules);
 }
 
-/* The server runs a command in the data directory. Each word that is the path of a file counts. */
-static void named_paths_of_command(const struct walk *walk, const char *setting, const char *command)
-{
-    char word[PATH_SIZE];
-    struct stat found;
-
-    for (const char *at = command; *(at += strspn(at, BETWEEN_WORDS)); at += strcspn(at, BETWEEN_WORDS)) {
-        (void)snprintf(word, sizeof word, "%.*s", (int)strcspn(at, BETWEEN_WORDS), at);
-        const struct path path = path_in(walk->config->data_directory, word);
-        if (stat(path.text, &found) == 0 && S_ISREG(found.st_mode))
-            walk->visit(walk->context, setting, path.text);
-    }
-}
-
 static int named_paths_of_setting(void *context, const char *name, const char *value, struct err *err)
 {
     const struct reading *reading = context;
-    const char *end = strrchr(name, '_');
 
     (void)err;
     if (reading->walk->visit_setting)
         reading->walk->visit_setting(reading->walk->context, reading->path, name, value);
     if (value[0] && settings_text_is_include(name))
         named_paths_include(reading, name, value);
-    if (end && text_is_same(end, "_command"))
-        named_paths_of_command(reading->walk, name, value);
     for (size_t i = 0; i < ARRAY_LEN(file_settings); i++) {
         if (!text_is_same(name, file_settings[i].name))
             continue;
@@ -143,8 +126,6 @@ static void named_paths_of_raftmgr(const struct walk *walk)
         if (path[0] == '/')
             walk->visit(walk->context, *key, path);
     }
-    named_paths_of_command(walk, "restore_command", config->restore_command);
-    named_paths_of_command(walk, "archive_cleanup_command", config->archive_cleanup_command);
     walk->visit(walk->context, "environment", settings_file_environment_path(config).text);
 }
 
@@ -179,4 +160,33 @@ void named_paths_each_setting(const struct pg_config *config, named_setting_fn *
 
     named_paths_read(&top, settings_file_main_path(config).text, false);
     named_paths_read(&top, path_in(config->data_directory, "postgresql.auto.conf").text, false);
+}
+
+/* The server runs a command in the data directory. Each word that is the path of a file counts, unless it has the
+ * placeholder for a file in the archive. */
+static void named_paths_of_command(void *context, const char *file, const char *setting, const char *command)
+{
+    const struct walk *walk = context;
+    const char *end = strrchr(setting, '_');
+    char word[PATH_SIZE];
+    struct stat found;
+
+    (void)file;
+    if (!end || !text_is_same(end, "_command"))
+        return;
+    for (const char *at = command; *(at += strspn(at, BETWEEN_WORDS)); at += strcspn(at, BETWEEN_WORDS)) {
+        (void)snprintf(word, sizeof word, "%.*s", (int)strcspn(at, BETWEEN_WORDS), at);
+        const struct path path = path_in(walk->config->data_directory, word);
+        if (!strstr(word, "%f") && stat(path.text, &found) == 0 && S_ISREG(found.st_mode))
+            walk->visit(walk->context, setting, path.text);
+    }
+}
+
+void named_paths_visit_scripts(const struct pg_config *config, named_path_fn *visit, void *context)
+{
+    struct walk walk = { config, visit, context, 0, NULL };
+
+    named_paths_of_command(&walk, "", "restore_command", config->restore_command);
+    named_paths_of_command(&walk, "", "archive_cleanup_command", config->archive_cleanup_command);
+    named_paths_each_setting(config, named_paths_of_command, &walk);
 }

@@ -12,10 +12,14 @@
 /* Gets an absolute path, at which nothing need exist, and the setting or directive that names it. */
 typedef void named_path_fn(void *context, const char *setting, const char *path);
 
-/* Visits what is included by postgresql.conf, pg_hba.conf and pg_ident.conf, the files for TLS, log_directory, scripts
- * of commands, and the files of raftmgr.conf. Defaults come first, and the value in effect comes last. An empty
- * value gives the data directory. */
+/* Visits what is included by postgresql.conf, pg_hba.conf and pg_ident.conf, the files for TLS, log_directory, and
+ * the files of raftmgr.conf. Defaults come first, and the value in effect comes last. An empty value gives the data
+ * directory. */
 void named_paths_visit(const struct pg_config *config, named_path_fn *visit, void *context);
+
+/* Visits the files that archive_command and the other commands name. The daemon's loop must not call this, because it
+ * looks each word up, and the archive may be on a network file system that hangs. */
+void named_paths_visit_scripts(const struct pg_config *config, named_path_fn *visit, void *context);
 
 /* Gets a line of a configuration file, with its name in lower case. */
 typedef void named_setting_fn(void *context, const char *file, const char *name, const char *value);

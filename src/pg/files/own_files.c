@@ -196,7 +196,7 @@ static void own_files_look_at_tablespaces(const struct search *search)
                            "LOCATION, and drop this one");
 }
 
-void own_files_find(const struct pg_config *config, struct own_files *ret)
+static void own_files_search(const struct pg_config *config, bool with_scripts, struct own_files *ret)
 {
     struct search search = { .files = ret };
 
@@ -205,9 +205,21 @@ void own_files_find(const struct pg_config *config, struct own_files *ret)
     if (!realpath(config->data_directory, search.data))
         return;
     named_paths_visit(config, own_files_named, &search);
+    if (with_scripts)
+        named_paths_visit_scripts(config, own_files_named, &search);
     own_files_scan(&search, search.data);
     own_files_look_at_tablespaces(&search);
     own_files_add_log(&search, path_of("%s/%s", config->data_directory, search.log_directory).text);
     own_files_add_log(&search, config->log_file[0] ? config->log_file
                                                    : our_file_path(OUR_FILE_SERVER_LOG, config->data_directory).text);
+}
+
+void own_files_find(const struct pg_config *config, struct own_files *ret)
+{
+    own_files_search(config, true, ret);
+}
+
+void own_files_find_hindrances(const struct pg_config *config, struct own_files *ret)
+{
+    own_files_search(config, false, ret);
 }

@@ -32,6 +32,8 @@ struct own_files {
 };
 
 void own_files_find(const struct pg_config *config, struct own_files *ret);
+/* The same without the scripts of commands, whose search may hang (named_paths.h). It is for the daemon's loop. */
+void own_files_find_hindrances(const struct pg_config *config, struct own_files *ret);
 
 /* pg_rewind can be freed of a hindrance that cannot be copied only by a move to a place beside the data directory. */
 bool own_files_can_copy(const char *path);

@@ -1,12 +1,17 @@
-"""A slow or hanging restore_command does not keep a standby from streaming, and stays in use where it is needed."""
+"""A slow or hanging archive stops neither a standby's stream nor the primary, and stays in use where it is needed."""
 
+import os
+import time
 from pathlib import Path
 
 from checks import hold
 from cluster import server_major
 from helpers.archives import ARCHIVE_S, COUNT, NO_ARCHIVE, Archive, await_command, remove_old_wal
 from helpers.clones import ArchivedCluster, rows
+from helpers.host_faults import serve_certificate
 from helpers.volumes import copy_files
+from injectors import hanging_mount
+from lived.certificates import Authority
 from shell import Failure, wait_for, write_file
 from trial import scenario, variant
 from wal import BARE, SAID_S, says, write_segments
@@ -14,6 +19,7 @@ from wal import BARE, SAID_S, says, write_segments
 STREAMS = "SELECT count(*) FROM pg_stat_wal_receiver WHERE status = 'streaming'"
 # The command sleeps for the seconds in the file `delay`, and only if the archive has the segment.
 COMMAND = "restore_command = 'test -f {0}/%f && sleep $(cat {1}) && cp {0}/%f %p'\n"
+HANG_S = 22     # raftmgrd reads the configuration files at least twice meanwhile
 
 
 def fall_behind(archive, delay_s, segments):
@@ -136,3 +142,33 @@ def slow_archive_within_backup(stage, note):
     wait_for("the standby to stream", lambda: second.value(STREAMS) == "1", SAID_S, 0.5)
     hold("the request was not interrupted", not slow.exists() and asked.stat().st_size == 2)
     hold("the copy was kept", clones.stat().st_size == 1 and rows(second) == rows(first))
+
+
+@scenario(durability=(), bare=BARE, root=True)
+def archive_mount_hangs(stage, note):
+    """the archive's file system hangs on all hosts: commits go on, and a crashed primary is still replaced"""
+    if not os.path.exists("/dev/fuse"):
+        note("left out: it needs /dev/fuse")
+        return
+    archive = Archive(stage, readable=True)
+    cluster = archive.cluster
+    cluster.conf += f"archive_command = 'test -d {archive.folder} && cp %p {archive.folder}/%f'\n"
+    archive.found()
+    primary, standby = cluster.data_nodes
+    authority = Authority(cluster.place)
+    for node in cluster.data_nodes:     # with TLS, raftmgrd also searches the configuration for the certificate
+        serve_certificate(node, authority, 100)
+    started = primary.value("SELECT pg_postmaster_start_time()")
+    with hanging_mount(archive.folder):
+        end = time.monotonic() + HANG_S
+        while time.monotonic() < end:
+            primary.sql("INSERT INTO public.marks VALUES (1); SELECT pg_sleep(1)")
+            for node in cluster.data_nodes:
+                hold(f"raftmgrd answers on {node.name}", "accepts writes on" in node.rmctl("status", check=False).stdout)
+        hold("the primary's server is the same", primary.value("SELECT pg_postmaster_start_time()") == started)
+        write_segments(primary, 1)
+        written = primary.value(COUNT)
+        primary.kill_postmaster()
+        hold("the standby takes over", cluster.wait_primary(not_node=primary) is standby)
+        hold("it has all rows", standby.value(COUNT) == written)
+    archive.check_restore(cluster.wait_settled())
