@@ -268,6 +268,33 @@ static void a_broken_link_is_no_lost_majority(void)
     CU_ASSERT_PTR_EQUAL(survivor_find_informed(&sight), cluster_member(cluster, B));
 }
 
+/* The Raft leader hears the primary, and this member does not. B and C are the synchronous standbys. */
+static void strict_is_named_without_the_primarys_report(void)
+{
+    begin();
+    struct raft_status follower = *sight.raft;
+    follower.leader = false;
+    follower.server_count = 0;
+    sight.raft = &follower;
+    sight.peers[cluster_member(cluster, A) - cluster->members].report = NULL;
+    plan.wait.kind = WAIT_PRIMARY_UNREACHED;
+    cluster->policy.durability = DURABILITY_STRICT;
+    report_of(B)->receiver_streaming = false;
+    CU_ASSERT_EQUAL(outage_find(&sight, &plan).wait.kind, WAIT_NONE);
+    report_of(C)->receiver_streaming = false;
+    CU_ASSERT_EQUAL(outage_find(&sight, &plan).wait.kind, WAIT_STRICT);
+    cluster->policy.durability = DURABILITY_QUORUM;
+    CU_ASSERT_EQUAL(outage_find(&sight, &plan).wait.kind, WAIT_NONE);
+    cluster->policy.durability = DURABILITY_STRICT;
+    report_of(C)->pg_from_files = true;
+    CU_ASSERT_EQUAL(outage_find(&sight, &plan).wait.kind, WAIT_NONE);
+    report_of(C)->pg_from_files = false;
+    report_of(C)->acting = ACT_RECEIVE;
+    CU_ASSERT_EQUAL(outage_find(&sight, &plan).wait.kind, WAIT_NONE);
+    sight.peers[cluster_member(cluster, C) - cluster->members].report = NULL;
+    CU_ASSERT_EQUAL(outage_find(&sight, &plan).wait.kind, WAIT_NONE);
+}
+
 static void each_row_has_its_own_name_and_a_limit_in_words(void)
 {
     char text[TEXT_SIZE];
@@ -286,6 +313,7 @@ static const struct unit_test tests[] = {
     { "the log must reach the primary", the_log_must_reach_the_primary },
     { "a primary whose WAL arrives gets stall_timeout", a_primary_whose_wal_arrives_gets_stall_timeout },
     { "a long lease counts from its last grant", a_long_lease_counts_from_its_last_grant },
+    { "strict is named without the primary's report", strict_is_named_without_the_primarys_report },
     { "starts in place have a limit", starts_in_place_have_a_limit },
     { "only a primary without commits is replaced", only_a_primary_without_commits_is_replaced },
     { "the chosen standby copies while it advances", the_chosen_standby_copies_while_it_advances },

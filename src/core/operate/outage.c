@@ -19,6 +19,26 @@ static struct wait outage_read_report(const struct sight *sight, const struct me
                           report->wait.left_ms != 0 ? sent_us + report->wait.left_ms * INT64_C(1000) : 0 };
 }
 
+/*
+ * With durability = strict, the standbys' own reports can show that too few of them receive WAL. A standby that does
+ * not report, or cannot ask its server, may still confirm commits.
+ */
+static bool outage_lacks_standbys(const struct sight *sight)
+{
+    const struct cluster *cluster = sight->cluster;
+    const struct requirement *newest = cluster_requirement(cluster);
+    uint32_t possible = 0;
+
+    if (!newest || cluster->policy.durability != DURABILITY_STRICT)
+        return false;
+    for (const struct member *member = cluster->members; member < cluster->members + cluster->member_count; member++) {
+        const struct report *report = sight_recent(sight, member);
+        possible += requirement_names(newest, member->directory) &&
+                    (!report || report->pg_from_files || report->receiver_streaming || report->acting == ACT_RECEIVE);
+    }
+    return possible < newest->k;
+}
+
 /* The Raft leader's wait comes first, because it acts on it. Otherwise the primary knows best what holds it up. */
 static struct wait outage_find_wait(const struct sight *sight, const struct leader_plan *plan)
 {
@@ -38,8 +58,9 @@ static struct wait outage_find_wait(const struct sight *sight, const struct lead
         return (struct wait){ .kind = survivor_find_informed(sight) ? WAIT_LEADER_UNHEARD : WAIT_NO_MAJORITY };
     if (cluster->operation.kind != OPERATION_NONE || wait.kind == WAIT_ALONE)
         return wait;
+    /* The real Raft leader may well reach the primary. */
     if (wait.kind == WAIT_PRIMARY_UNREACHED && !sight->raft->leader && !report)
-        wait = (struct wait){ .kind = WAIT_NONE };
+        wait = (struct wait){ .kind = outage_lacks_standbys(sight) ? WAIT_STRICT : WAIT_NONE };
     if (wait.kind == WAIT_NONE)
         wait = outage_read_report(sight, primary);
     if (cluster->pause == PAUSE_ON && (!report || wait_row(wait.kind)->way == WAY_PROMOTE))
