@@ -296,6 +296,10 @@ static void standbys_that_wait_their_turn_stay_synchronous(void)
     bench.view.promoted_at_us = NOW - SECOND / 4;
     CU_ASSERT(proposes_nothing());
     bench.view.promoted_at_us = NOW - SECOND / 2;
+    struct peer_report *primary = &bench.view.peers[cluster_member(&bench.cluster, A) - bench.cluster.members];
+    primary->age_us = SECOND / 4; /* it may have been lost before they were due */
+    CU_ASSERT(proposes_nothing());
+    primary->age_us = SECOND / 20;
     CU_ASSERT(leader_proposes(COMMAND_ADD) && bench.plan.commands[0].add.requirement.k == 0);
 }
 

@@ -269,7 +269,7 @@ static bool standby_is_excused(const struct leader_turn *turn)
  * A change of the synchronous set would compete with the first commits, or let them go on without a standby.
  * A standby that has reported its WAL in this failover counts too, because it may wait its turn (node/stagger.c).
  */
-static bool standbys_are_attaching(const struct leader_turn *turn, const struct requirement *newest)
+static bool standbys_are_attaching(const struct leader_turn *turn, const struct requirement *newest, int64_t at_us)
 {
     uint32_t following = 0;
 
@@ -280,24 +280,28 @@ static bool standbys_are_attaching(const struct leader_turn *turn, const struct 
                 report->following || (report->fence.data && token_is(report->fence.token, turn->cluster->token));
     }
     return following >= newest->k && turn->view->promoted_at_us != 0 &&
-           turn->now_us - turn->view->promoted_at_us < (int64_t)following * ATTACH_EACH_US;
+           at_us - turn->view->promoted_at_us < (int64_t)following * ATTACH_EACH_US;
 }
 
 /*
  * After a failover, many standbys attach one by one, and each change makes all servers load their settings. So a set
  * that has more standbys than commits need gathers its newcomers. One that is lost leaves at once: the next failover
  * would wait for it. But k falls only for a primary that has outlived the loss. If both have failed together, a lower k
- * would only keep the standby from being elected when it is back.
+ * would only keep the standby from being elected when it is back. For the same reason, a new primary must have reported
+ * since its standbys were due.
  */
 static bool requirement_can_wait(const struct leader_turn *turn, const struct requirement *wanted)
 {
     const struct requirement *newest = cluster_requirement(turn->cluster);
+    const struct member *primary = cluster_member(turn->cluster, turn->cluster->primary.node_id);
+    const int64_t reported_at_us = turn->now_us - turn->view->peers[primary - turn->cluster->members].age_us;
     uint32_t kept = 0;
 
-    if (wanted->k <= newest->k && standbys_are_attaching(turn, newest))
-        return true;
     if (wanted->k < newest->k)
-        return sync_set_awaits_primary(turn->cluster, &turn->plan->members) || standby_is_excused(turn);
+        return standbys_are_attaching(turn, newest, reported_at_us) ||
+               sync_set_awaits_primary(turn->cluster, &turn->plan->members) || standby_is_excused(turn);
+    if (wanted->k == newest->k && standbys_are_attaching(turn, newest, turn->now_us))
+        return true;
     for (uint32_t i = 0; i < wanted->count; i++)
         kept += requirement_names(newest, wanted->directories[i]);
     return turn->cluster->policy.durability == DURABILITY_QUORUM && wanted->k == newest->k && kept > wanted->k &&
