@@ -24,10 +24,10 @@
 
 #define MS INT64_C(1000)
 #define STARTING_MS 20 /* between connection attempts while the server starts */
-/* After so many attempts they become rare, since each writes a line into the server's log. A server that still starts
- * after 20 s waits for WAL or replays much of it. A server that is ready and refuses connections will probably do so
- * for a while (a wrong password). */
-#define STARTING_QUICK 1000
+/* After so many attempts they become rare, since each starts a process and writes a line into the server's log. A
+ * server that still starts after a second waits for WAL or replays it, and needs the processor for that. A server that
+ * is ready and refuses connections will probably do so for a while (a wrong password). */
+#define STARTING_QUICK 50
 #define REFUSED_QUICK 20
 #define REFUSED_MS 250
 #define SLOW_LOGIN_US (300 * INT64_C(1000))
@@ -380,6 +380,18 @@ static void probe_await_login(struct probe *probe, int64_t now_us)
     pg_status_report(probe);
 }
 
+/* Makes the next attempt due as soon as postmaster.pid shows the end of the start, so rare attempts delay nothing. */
+static void probe_watch_start(struct probe *probe)
+{
+    struct postmaster_file file;
+
+    if (probe->postmaster.ready || !postmaster_read(probe->config->data_directory, &file) ||
+        file.status != POSTMASTER_READY)
+        return;
+    probe->postmaster.ready = true;
+    probe->tried_at_us = 0;
+}
+
 /* Makes the new connections that are due. While the fence module keeps the port closed, they would prove nothing. */
 static void probe_try_port(struct probe *probe, int64_t now_us)
 {
@@ -388,6 +400,7 @@ static void probe_try_port(struct probe *probe, int64_t now_us)
             probe->logs_in(probe->config, NULL);
         return;
     }
+    probe_watch_start(probe);
     if (!probe->new_conn && !server_address_is_awaited(&probe->address) && probe_new_is_due(probe, now_us))
         probe_open_new(probe, now_us);
     health_greet(probe, now_us);

@@ -19,7 +19,8 @@ from wal import BARE, SAID_S, says, write_segments
 STREAMS = "SELECT count(*) FROM pg_stat_wal_receiver WHERE status = 'streaming'"
 # The command sleeps for the seconds in the file `delay`, and only if the archive has the segment.
 COMMAND = "restore_command = 'test -f {0}/%f && sleep $(cat {1}) && cp {0}/%f %p'\n"
-HANG_S = 22     # raftmgrd reads the configuration files at least twice meanwhile
+REFUSED_MAX = 500   # in the 20 s of a start that hangs, including those of the test
+HANG_S = 22         # raftmgrd reads the configuration files at least twice meanwhile
 
 
 def fall_behind(archive, delay_s, segments):
@@ -97,6 +98,9 @@ def archive_hangs_at_start(stage, note):
     allow_streaming()
     standby.boot()
     wait_for("the standby to stream", lambda: standby.value(STREAMS) == "1", SAID_S, 0.3)
+    refused = standby.host.count_in("FATAL:  the database system is", "log", "postgresql.log")
+    note(f"{refused} refused connections")
+    hold("raftmgrd does not flood the starting server with connections", refused < REFUSED_MAX)
     await_command(standby, archive.folder)
     hold("the server is not called a primary", not standby.host.count_in("UNPERMITTED_PRIMARY", "daemon.log"))
 
