@@ -78,9 +78,38 @@ static void a_node_id_and_an_address_have_one_owner(void)
     CU_ASSERT_EQUAL(admit_join(&desk, &wanted, one, NOW).verdict, JOINING_CROWDED);
 }
 
+static void a_second_daemon_is_known_while_the_first_reports(void)
+{
+    static struct report report;
+    const struct {
+        uint64_t starts_later;
+        int64_t age_us;
+        bool hello, leaving, second;
+    } rows[] = {
+        { 1, 0, true, false, true },    /* another start calls */
+        { 0, 0, true, false, false },   /* the agreed daemon itself calls */
+        { 1, NOW, true, false, false }, /* it has fallen silent, */
+        { 1, 0, true, true, false },    /* or is ending, */
+        { 1, 0, false, false, false },  /* or is not agreed yet */
+    };
+
+    agreed_four(&cluster, 1);
+    const struct member *member = cluster_member(&cluster, B);
+    report = (struct report){ .node_id = B, .raft_id = member->raft_id, .start_no = member->start_no };
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        const struct peer_report heard = { .report = &report, .age_us = rows[i].age_us };
+        report.hello = rows[i].hello;
+        report.leaving = rows[i].leaving;
+        CU_ASSERT_EQUAL(admit_is_second_daemon(&cluster, member, &heard, member->start_no + rows[i].starts_later),
+                        rows[i].second);
+    }
+    CU_ASSERT_FALSE(admit_is_second_daemon(&cluster, member, &(struct peer_report){ 0 }, member->start_no + 1));
+}
+
 static const struct unit_test tests[] = {
     { "of two epochs one gives way", of_two_epochs_one_gives_way },
     { "an unknown member sends messages before it may stream", an_unknown_member_sends_messages_before_it_may_stream },
     { "a node id and an address have one owner", a_node_id_and_an_address_have_one_owner },
+    { "a second daemon is known while the first reports", a_second_daemon_is_known_while_the_first_reports },
 };
 const struct unit_suite suite_admit = UNIT_SUITE("admit", tests);

@@ -255,6 +255,39 @@ static void a_newer_token_stops_the_server(void)
     CU_ASSERT(decide_at(NOW) == ACT_KILL && plan.trouble == TROUBLE_GIVING_UP);
 }
 
+static void unverified_wal_is_not_started_in_place(void)
+{
+    in_order();
+    stop_with_complete_wal();
+    view.stopped_at = cluster.primary.permitted_at - 1;
+    view.repair.ended = REPAIR_TRIES - 1;
+    CU_ASSERT_EQUAL(decide_at(NOW), ACT_START_PRIMARY);
+    view.repair.ended = REPAIR_TRIES;
+    CU_ASSERT_EQUAL(decide_at(NOW), ACT_NONE);
+    CU_ASSERT(plan.why == WHY_PRIMARY_UNVERIFIED && plan.trouble == TROUBLE_FAILED);
+
+    view.repair.ended = 0;
+    view.pg.end_final = false;
+    CU_ASSERT(decide_at(NOW) == ACT_STOP && plan.action.read_end && plan.why == WHY_PRIMARY_RESTART);
+    view.wal.unreadable = true;
+    CU_ASSERT_NOT_EQUAL(decide_at(NOW), ACT_START_PRIMARY);
+    CU_ASSERT(plan.why == WHY_PRIMARY_UNVERIFIED && plan.trouble == TROUBLE_FAILED);
+}
+
+static void a_second_order_does_not_disturb_a_restart(void)
+{
+    const enum restart_step steps[] = { RESTART_PREPARE, RESTART_STOP, RESTART_START };
+
+    for (size_t i = 0; i < ARRAY_LEN(steps); i++) {
+        in_order();
+        node_observe_restart(&view, NOW + SECOND);
+        CU_ASSERT_EQUAL(view.restart, RESTART_CHECKPOINT);
+        view.restart = steps[i];
+        node_observe_restart(&view, NOW + 60 * SECOND);
+        CU_ASSERT(view.restart == steps[i] && view.restart_until_us == NOW + SECOND);
+    }
+}
+
 static const struct unit_test tests[] = {
     { "a standby of its own WAL starts in place", a_standby_of_its_own_wal_starts_in_place },
     { "a primary on another timeline is stopped", another_timeline_is_stopped },
@@ -270,5 +303,7 @@ static const struct unit_test tests[] = {
     { "a server without transaction IDs is left alone", a_server_without_transaction_ids_is_left_alone },
     { "a server that hangs is reported", a_server_that_hangs_is_reported },
     { "a promoted winner stops at the guard's moment", a_promoted_winner_stops_at_the_guards_moment },
+    { "unverified WAL is not started in place", unverified_wal_is_not_started_in_place },
+    { "a second order does not disturb a restart", a_second_order_does_not_disturb_a_restart },
 };
 const struct unit_suite suite_node_primary = UNIT_SUITE("node_primary", tests);

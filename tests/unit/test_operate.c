@@ -1,12 +1,15 @@
 /*
- * test_operate.c - the rules of core/operate give the right reasons: for overrides, for a switchover and for a host
- * that shuts down. The cluster has A (primary), B, C and the witness W, and its commits wait for one of B and C.
+ * test_operate.c - the rules of core/operate give the right reasons: for overrides, switchovers, shutdowns, failovers
+ * and rebuilds. The cluster has A (primary), B, C and the witness W, and its commits wait for one of B and C.
  */
 #include "core/operate/conditions.h"
+#include "core/operate/reinit.h"
+#include "core/operate/replace.h"
 #include "core/operate/shutdown.h"
 #include "core/operate/situation.h"
 #include "core/wal_held.h"
 
+#include "agreed_following.h"
 #include "status_world.h"
 #include "unit.h"
 
@@ -203,6 +206,132 @@ static void each_step_of_a_shutdown_has_an_aim_and_a_limit(void)
     CU_ASSERT(waits_in(DEPARTURE_RELEASE, SECOND) && !waits_in(DEPARTURE_RELEASE, 2 * SECOND));
 }
 
+static void a_primary_without_a_successor_stops_at_once(void)
+{
+    (void)world_be(&world, A);
+    (void)world_hear(&world, B, SILENT_US);
+    world_link(&world);
+    CU_ASSERT(waits_in(DEPARTURE_LISTEN, 0));
+    (void)world_hear(&world, C, SILENT_US);
+    world_link(&world);
+    CU_ASSERT_FALSE(waits_in(DEPARTURE_LISTEN, 0));
+}
+
+/* -- replacing the primary ---------------------------------------------------------------------------------------- */
+
+static void a_failover_that_may_not_help_needs_a_code(void)
+{
+    const struct {
+        enum compatibility compatibility;
+        enum wait_kind wait;
+        bool needs_code;
+    } rows[] = {
+        { COMPATIBILITY_0_6, WAIT_NONE, false },        { COMPATIBILITY_0_6, WAIT_CLIENTS_REFUSED, true },
+        { COMPATIBILITY_0_6, WAIT_LESSER_FAULT, true }, { COMPATIBILITY_0_5, WAIT_LESSER_FAULT, false },
+        { COMPATIBILITY_0_4, WAIT_NONE, true },
+    };
+
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        world_make(&world);
+        world.manager.cluster.format = FORMAT_NEWEST;
+        world.manager.cluster.policy.compatibility = rows[i].compatibility;
+        struct report *primary = world_hear(&world, A, 0);
+        if (rows[i].wait != WAIT_NONE)
+            (void)text_copy(primary->wait.name, sizeof primary->wait.name, wait_row(rows[i].wait)->name);
+        world_link(&world);
+        const struct sight sight = status_sight(&world.facts);
+        CU_ASSERT_EQUAL(replace_needs_code(&sight), rows[i].needs_code);
+    }
+}
+
+static enum replace_step step_towards(int32_t node_id, struct command *ret_command)
+{
+    static struct leader_plan plan;
+    const struct sight sight = status_sight(&world.facts);
+
+    status_plan(&world.facts, &plan);
+    return replace_next_step(&sight, &plan, member_of(node_id), ret_command);
+}
+
+static void only_a_node_that_answers_is_nominated(void)
+{
+    static struct command command;
+
+    fence(FENCE_WAIT_LEASE, true);
+    CU_ASSERT_EQUAL(step_towards(C, &command), REPLACE_UNFIT);
+    CU_ASSERT_EQUAL(step_towards(B, &command), REPLACE_PROPOSE);
+    CU_ASSERT(command.kind == COMMAND_NOMINATE && command.nominate.node_id == B);
+
+    world_make(&world);
+    ACCEPTED(&world.manager.cluster, agreed_switchover(&world.manager.cluster, C));
+    CU_ASSERT_EQUAL(step_towards(B, &command), REPLACE_SWITCHOVER);
+}
+
+/* -- rebuilding a node -------------------------------------------------------------------------------------------- */
+
+/* Only an order that may begin has a command. */
+static enum reinit_obstacle judge_order(int32_t node_id, enum reinit_task task, uint32_t permits, bool force)
+{
+    static struct command command;
+    const struct reinit order = { .task = task, .permits = permits };
+
+    world_link(&world);
+    const struct sight sight = status_sight(&world.facts);
+    command = (struct command){ 0 };
+    const enum reinit_obstacle obstacle = reinit_prepare(&sight, member_of(node_id), order, force, &command);
+    CU_ASSERT_EQUAL(command.kind == COMMAND_REINIT && command.reinit.node_id == node_id, obstacle == REINIT_MAY_BEGIN);
+    return obstacle;
+}
+
+static void a_rebuild_deletes_commits_only_by_force(void)
+{
+    world_make(&world);
+    CU_ASSERT_EQUAL(judge_order(W, REINIT_CLONE, 0, true), REINIT_IS_WITNESS);
+    CU_ASSERT_EQUAL(judge_order(A, REINIT_CLONE, 0, true), REINIT_IS_PRIMARY);
+    (void)world_hear(&world, C, SILENT_US);
+    CU_ASSERT_EQUAL(judge_order(C, REINIT_CLONE, 0, true), REINIT_IS_SILENT);
+    CU_ASSERT_EQUAL(judge_order(B, REINIT_CLONE, REINIT_DISCARD, false), REINIT_MAY_BEGIN);
+
+    struct report *own = world_hear(&world, B, 0);
+    own->pg_state = PG_STOPPED;
+    CU_ASSERT_EQUAL(judge_order(B, REINIT_CLONE, REINIT_DISCARD, false), REINIT_MAY_BEGIN);
+    CU_ASSERT_EQUAL(judge_order(B, REINIT_CLEANUP, 0, false), REINIT_LACKS_DATA);
+    own->pg_was_primary = true;
+    CU_ASSERT_EQUAL(judge_order(B, REINIT_CLONE, REINIT_DISCARD, false), REINIT_DELETES_WAL);
+    CU_ASSERT_EQUAL(judge_order(B, REINIT_CLONE, REINIT_DISCARD, true), REINIT_MAY_BEGIN);
+    CU_ASSERT_EQUAL(judge_order(B, REINIT_CLONE, 0, false), REINIT_MAY_BEGIN);
+}
+
+static void a_rebuild_in_a_standby_cluster_needs_its_source(void)
+{
+    const struct {
+        enum source_state state;
+        enum reinit_task task;
+        uint32_t permits;
+        enum reinit_obstacle asked, forced;
+    } rows[] = {
+        { FOLLOW_STREAMING, REINIT_CLONE, REINIT_DISCARD, REINIT_MAY_BEGIN, REINIT_MAY_BEGIN },
+        { FOLLOW_WAL_GONE, REINIT_CLONE, REINIT_DISCARD, REINIT_MAY_BEGIN, REINIT_MAY_BEGIN },
+        { FOLLOW_DIVERGED, REINIT_CLONE, REINIT_DISCARD, REINIT_DELETES_WAL, REINIT_MAY_BEGIN },
+        { FOLLOW_DIVERGED, REINIT_CLONE, 0, REINIT_MAY_BEGIN, REINIT_MAY_BEGIN },
+        { FOLLOW_OTHER_SYSTEM, REINIT_CLONE, 0, REINIT_NO_SOURCE, REINIT_NO_SOURCE },
+        { FOLLOW_STREAMING, REINIT_CLEANUP, 0, REINIT_MAY_BEGIN, REINIT_MAY_BEGIN },
+        { FOLLOW_DIVERGED, REINIT_CLEANUP, 0, REINIT_LACKS_DATA, REINIT_MAY_BEGIN },
+    };
+
+    world_make(&world);
+    agreed_standby_cluster(&world.manager.cluster);
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        world_hear(&world, B, 0)->source.state = rows[i].state;
+        CU_ASSERT_EQUAL(judge_order(B, rows[i].task, rows[i].permits, false), rows[i].asked);
+        CU_ASSERT_EQUAL(judge_order(B, rows[i].task, rows[i].permits, true), rows[i].forced);
+    }
+    world.manager.cluster.following.link = (struct source_link){ .archive = "cp archive/%f %p" };
+    CU_ASSERT_EQUAL(judge_order(B, REINIT_CLONE, 0, true), REINIT_NO_SERVER);
+    (void)world_hear(&world, B, SILENT_US);
+    CU_ASSERT_EQUAL(judge_order(B, REINIT_CLONE, 0, true), REINIT_IS_SILENT);
+}
+
 static const struct unit_test tests[] = {
     { "WAL has one order", wal_has_one_order },
     { "no loss is named while the old primary may acknowledge",
@@ -211,5 +340,10 @@ static const struct unit_test tests[] = {
     { "a switchover needs a sound cluster and primary", a_switchover_needs_a_sound_cluster_and_primary },
     { "a switchover needs a target that is close behind", a_switchover_needs_a_target_that_is_close_behind },
     { "each step of a shutdown has an aim and a limit", each_step_of_a_shutdown_has_an_aim_and_a_limit },
+    { "a primary without a successor stops at once", a_primary_without_a_successor_stops_at_once },
+    { "a failover that may not help needs a code", a_failover_that_may_not_help_needs_a_code },
+    { "only a node that answers is nominated", only_a_node_that_answers_is_nominated },
+    { "a rebuild deletes commits only by force", a_rebuild_deletes_commits_only_by_force },
+    { "a rebuild in a standby cluster needs its source", a_rebuild_in_a_standby_cluster_needs_its_source },
 };
 const struct unit_suite suite_operate = UNIT_SUITE("operate", tests);

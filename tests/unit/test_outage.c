@@ -1,4 +1,5 @@
 /* test_outage.c - each part of an outage is counted for the step that has really taken the time. */
+#include "agreed_following.h"
 #include "core/leader/outage.h"
 #include "leader_views.h"
 
@@ -30,7 +31,37 @@ static void a_wait_for_an_operator_is_not_counted_as_fencing(void)
     CU_ASSERT_EQUAL(outage.step_us[OUTAGE_ELECT], 30 * SECOND);
 }
 
+/* A failover is waiting for its election. */
+static void begin_outage(void)
+{
+    now_us = NOW;
+    outage = (struct outage){ 0 };
+    agreed_four(&bench.cluster, 1);
+    pass(1, false);
+    agreed_do_fence(&bench.cluster);
+    pass(3, true);
+    CU_ASSERT(outage.counted_to_us != 0 && outage_total_us(&outage) > 0);
+}
+
+static void a_member_that_was_away_counts_nothing(void)
+{
+    begin_outage();
+    now_us += 60 * SECOND;
+    pass(1, true);
+    CU_ASSERT(outage.counted_to_us == 0 && outage_total_us(&outage) == 0);
+}
+
+static void following_a_source_is_no_outage(void)
+{
+    begin_outage();
+    agreed_standby_cluster(&bench.cluster);
+    pass(3, true);
+    CU_ASSERT(outage.counted_to_us == 0 && outage_total_us(&outage) == 0);
+}
+
 static const struct unit_test tests[] = {
     { "a wait for an operator is not counted as fencing", a_wait_for_an_operator_is_not_counted_as_fencing },
+    { "a member that was away counts nothing", a_member_that_was_away_counts_nothing },
+    { "following a source is no outage", following_a_source_is_no_outage },
 };
 const struct unit_suite suite_outage = UNIT_SUITE("outage", tests);

@@ -2,6 +2,7 @@
  * test_proposal.c - proposals that a leader keeps out of the log: forged signatures, and numbers and names out of
  * bounds.
  */
+#include "agreed_following.h"
 #include "agreed_steps.h"
 #include "core/log/proposal.h"
 #include "core/settings.h"
@@ -121,6 +122,54 @@ static void numbers_of_operators_have_bounds(void)
     KEPT_OUT(&cluster, command);
 }
 
+static void a_source_has_one_line_and_a_demotion_a_limit(void)
+{
+    static struct cluster cluster;
+
+    agreed_standby_cluster(&cluster);
+    struct command follow = agreed_follow(&cluster, A, STEP_SET);
+    follow.follow.timeout_ms = 3600 * 1000;
+    ALLOWED(&cluster, follow);
+    follow.follow.timeout_ms = UINT32_MAX;
+    KEPT_OUT(&cluster, follow);
+    follow.follow.timeout_ms = 0;
+    follow.follow.link = (struct source_link){ .conninfo = "host=far\nport=1" };
+    KEPT_OUT(&cluster, follow);
+    follow.follow.link = (struct source_link){ .archive = "cp %f\n%p" };
+    KEPT_OUT(&cluster, follow);
+
+    struct command take_over = agreed_take_over(&cluster, A, false);
+    ALLOWED(&cluster, take_over);
+    take_over.take_over.requirement.k = 9;
+    KEPT_OUT(&cluster, take_over);
+}
+
+static void a_cleanup_has_no_negative_number(void)
+{
+    static struct cluster cluster;
+
+    agreed_four(&cluster, 1);
+    cluster.format = FORMAT_NEWEST;
+    struct command cleanup = agreed_by(&cluster, A, COMMAND_CLEANUP);
+    ALLOWED(&cluster, cleanup);
+    cleanup.cleanup.keep_days = -1;
+    KEPT_OUT(&cluster, cleanup);
+    cleanup.cleanup.keep_days = 0;
+    cleanup.cleanup.standby_id = -1;
+    KEPT_OUT(&cluster, cleanup);
+}
+
+static void only_the_leader_seals_a_demotion(void)
+{
+    static struct cluster cluster;
+
+    agreed_four(&cluster, 1);
+    const struct command stop = agreed_follow(&cluster, B, STEP_STOP);
+    const struct command seal = agreed_follow(&cluster, B, STEP_SEAL);
+    CU_ASSERT_EQUAL(proposal_check_sender(cluster_member(&cluster, B), &stop, NULL), 0);
+    CU_ASSERT_EQUAL(proposal_check_sender(cluster_member(&cluster, B), &seal, NULL), -(int)ERR_REFUSED);
+}
+
 static const struct unit_test tests[] = {
     { "a member signs for itself alone", a_member_signs_for_itself },
     { "start numbers are not used up by one command", start_numbers_are_not_used_up },
@@ -128,5 +177,8 @@ static const struct unit_test tests[] = {
     { "a durability requirement has a size that can be met", requirements_have_a_size },
     { "names break neither quotes nor lines", names_break_neither_quotes_nor_lines },
     { "numbers that operators give have bounds", numbers_of_operators_have_bounds },
+    { "a source has one line, and a demotion a limit", a_source_has_one_line_and_a_demotion_a_limit },
+    { "a cleanup has no negative number", a_cleanup_has_no_negative_number },
+    { "only the leader seals a demotion", only_the_leader_seals_a_demotion },
 };
 const struct unit_suite suite_proposal = UNIT_SUITE("proposal", tests);

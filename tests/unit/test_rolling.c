@@ -140,6 +140,20 @@ static void a_broken_standby_goes_first_and_is_not_awaited(void)
     CU_ASSERT_EQUAL(rolling_decide(&rolling, &view), ROLLING_AGAIN_LOWERED);
 }
 
+static void a_standby_cluster_needs_no_primary(void)
+{
+    struct rolling_view view = healthy();
+
+    view.primary = 0;
+    struct rolling rolling = begin(&view, false);
+    CU_ASSERT_EQUAL(rolling_decide(&rolling, &view), ROLLING_WAIT_PRIMARY);
+    view.follows = true;
+    CU_ASSERT_STRING_EQUAL(play(&view, false), "r1 r2 r3 ");
+    rolling_advance(&rolling);
+    view.nodes[0].answering = false;
+    CU_ASSERT_EQUAL(rolling_decide(&rolling, &view), ROLLING_WAIT_FORMER);
+}
+
 static const struct unit_test tests[] = {
     { "a broken standby goes first, and is not awaited", a_broken_standby_goes_first_and_is_not_awaited },
     { "the primary goes last, unless a value was lowered", the_primary_goes_last_unless_a_value_was_lowered },
@@ -147,5 +161,6 @@ static const struct unit_test tests[] = {
     { "the next node waits until the last one counts again", the_next_node_waits_until_the_last_one_counts_again },
     { "a pass ends when its order is wrong", a_pass_ends_when_its_order_is_wrong },
     { "the nodes agree before it begins", the_nodes_agree_before_it_begins },
+    { "a standby cluster needs no primary, and restarts one node at a time", a_standby_cluster_needs_no_primary },
 };
 const struct unit_suite suite_rolling = UNIT_SUITE("rolling", tests);

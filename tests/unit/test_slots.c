@@ -469,6 +469,42 @@ static void a_doubt_that_grows_needs_new_spare_copies(void)
     CU_ASSERT_FALSE(archive->has_spare);
 }
 
+static void a_report_lists_the_slots_of_other_programs(void)
+{
+    static const struct {
+        struct slot_status slot;
+        bool listed;
+        uint64_t from;
+    } rows[] = {
+        { { .name = REWIND_SLOT, .kind = SLOT_OF_RAFTMGR, .from = { 300 } }, false, 0 },
+        { { .name = "repmgr_slot_2", .kind = SLOT_OF_NODE, .from = { 500 } }, false, 0 },
+        { { .name = "backup", .kind = SLOT_PHYSICAL, .from = { 500 } }, true, 500 },
+        { { .name = "lost_backup", .kind = SLOT_PHYSICAL, .lost = true, .from = { 500 } }, true, 0 },
+        { { .name = "orders", .kind = SLOT_LOGICAL, .from = { 500 } }, true, 500 },
+        { { .name = "lost_orders", .kind = SLOT_LOGICAL, .lost = true }, false, 0 },
+        /* The copies of a standby cluster's slot also keep the WAL for a rewind. */
+        { { .name = SOURCE_SLOT_START "dr_1", .kind = SLOT_PHYSICAL, .from = { 500 } }, true, 300 },
+        { { .name = SOURCE_SLOT_START "dr_2", .kind = SLOT_PHYSICAL, .from = { 200 } }, true, 200 },
+    };
+    static struct pg_status status = { .state = PG_PRIMARY, .wal = { .known = true, .slot_count = ARRAY_LEN(rows) } };
+    struct wal_report made = { 0 };
+
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++)
+        status.wal.slots[i] = rows[i].slot;
+    wal_report_make(&status, &made);
+    CU_ASSERT(made.listed && !made.more_slots);
+    struct wal_report essence = made;
+    wal_report_keep_essence(&essence);
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        const struct reported_slot *found = slots_find_reported(&made, rows[i].slot.name);
+        CU_ASSERT_EQUAL(found != NULL, rows[i].listed);
+        if (!found)
+            continue;
+        CU_ASSERT(found->from.at == rows[i].from && found->logical == (rows[i].slot.kind == SLOT_LOGICAL));
+        CU_ASSERT_EQUAL(essence.slots[found - made.slots].from.at, rows[i].from != 0);
+    }
+}
+
 static const struct unit_test tests[] = {
     { "a doubt that grows needs new spare copies", a_doubt_that_grows_needs_new_spare_copies },
     { "status reports a slot that is unused since the promotion",
@@ -492,6 +528,7 @@ static const struct unit_test tests[] = {
       a_left_logical_slot_goes_when_its_client_has_a_new_one },
     { "status names what endangers the archive", status_names_what_endangers_the_archive },
     { "status names a logical slot that a standby has left", status_names_a_logical_slot_that_a_standby_has_left },
+    { "a report lists the slots of other programs", a_report_lists_the_slots_of_other_programs },
 };
 
 const struct unit_suite suite_slots = UNIT_SUITE("slots", tests);

@@ -239,6 +239,57 @@ static void a_copy_needs_its_key_and_its_place(void)
     CU_ASSERT(cipher_decrypt(&keys[0], here, whole, &plain) && plain.length == 6 && !memcmp(plain.bytes, "hunter", 6));
 }
 
+static void its_problems_decide_nothing_and_bring_no_command(void)
+{
+    static struct message sent, taken;
+    const enum problem_name rows[][2] = {
+        { PROBLEM_RAFT_FAILED, PROBLEM_RAFT_FAILED }, { PROBLEM_MAYBE_LEFT_BEHIND, PROBLEM_MAYBE_LEFT_BEHIND },
+        { PROBLEM_NODES_RETURNED, PROBLEM_OTHER },    /* it has a command that changes the cluster */
+        { PROBLEM_NEAR_TIMEOUT, PROBLEM_OTHER_NOTE }, /* likewise */
+        { PROBLEM_SOURCE_REFUSES, PROBLEM_OTHER },    /* it says that a node is stranded */
+    };
+    char attempt[NAME_SIZE];
+
+    begin();
+    sent = (struct message){ .kind = MESSAGE_REPORT };
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++)
+        problems_add(&sent.report.problems, rows[i][0], "one\ttwo");
+    problems_add_as(&sent.report.problems, PROBLEM_RAFT_FAILED, PROBLEM_KIND_SETTINGS, "an obstacle");
+    CU_ASSERT(untrusted_take(cluster_member(&cluster, W), &sent, &taken, attempt));
+    CU_ASSERT_EQUAL_FATAL(taken.report.problems.count, ARRAY_LEN(rows) + 1);
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        CU_ASSERT_EQUAL(taken.report.problems.list[i].name, rows[i][1]);
+        CU_ASSERT_STRING_EQUAL(taken.report.problems.list[i].text, "one?two");
+    }
+    CU_ASSERT(problems_obstacle(&sent.report.problems) && !problems_obstacle(&taken.report.problems));
+}
+
+static void it_may_name_its_release_but_has_no_lease_or_wal(void)
+{
+    static struct message sent, taken;
+    const struct {
+        enum message_kind kind;
+        bool counts;
+    } rows[] = { { MESSAGE_LEASE_ASK, false }, { MESSAGE_TAIL, false }, { MESSAGE_RELEASE, true } };
+    char attempt[NAME_SIZE];
+
+    begin();
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        sent = (struct message){ .kind = rows[i].kind };
+        CU_ASSERT_EQUAL(untrusted_take(cluster_member(&cluster, W), &sent, &taken, attempt), rows[i].counts);
+        CU_ASSERT_EQUAL(attempt[0] == '\0', rows[i].counts);
+    }
+}
+
+static void it_is_not_told_the_values_of_settings(void)
+{
+    static struct report report = { .node_id = B, .check.asked = 1, .traits = { .known = true, .count = 1 } };
+
+    untrusted_withhold(&report);
+    CU_ASSERT(report.check.asked == 0 && !report.traits.known && report.traits.count == 0);
+    CU_ASSERT_EQUAL(report.node_id, B);
+}
+
 static const struct unit_test tests[] = {
     { "blanked commands give the blanked state", blanked_commands_give_the_blanked_state },
     { "the link to a source is blanked", the_link_to_a_source_is_blanked },
@@ -248,5 +299,8 @@ static const struct unit_test tests[] = {
     { "a split log costs no data", a_split_log_costs_no_data },
     { "a data node is the better voter", a_data_node_is_the_better_voter },
     { "a copy needs its key and its place", a_copy_needs_its_key_and_its_place },
+    { "its problems decide nothing and bring no command", its_problems_decide_nothing_and_bring_no_command },
+    { "it may name its release, but has no lease or WAL", it_may_name_its_release_but_has_no_lease_or_wal },
+    { "it is not told the values of settings", it_is_not_told_the_values_of_settings },
 };
 const struct unit_suite suite_untrusted = UNIT_SUITE("untrusted", tests);
