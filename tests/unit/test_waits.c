@@ -289,6 +289,9 @@ static void strict_is_named_without_the_primarys_report(void)
     report_of(C)->pg_from_files = true;
     CU_ASSERT_EQUAL(outage_find(&sight, &plan).wait.kind, WAIT_NONE);
     report_of(C)->pg_from_files = false;
+    report_of(C)->pg_state = PG_UNKNOWN; /* its daemon has just started */
+    CU_ASSERT_EQUAL(outage_find(&sight, &plan).wait.kind, WAIT_NONE);
+    report_of(C)->pg_state = PG_STANDBY;
     report_of(C)->acting = ACT_RECEIVE;
     CU_ASSERT_EQUAL(outage_find(&sight, &plan).wait.kind, WAIT_NONE);
     sight.peers[cluster_member(cluster, C) - cluster->members].report = NULL;

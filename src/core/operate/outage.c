@@ -34,7 +34,8 @@ static bool outage_lacks_standbys(const struct sight *sight)
     for (const struct member *member = cluster->members; member < cluster->members + cluster->member_count; member++) {
         const struct report *report = sight_recent(sight, member);
         possible += requirement_names(newest, member->directory) &&
-                    (!report || report->pg_from_files || report->receiver_streaming || report->acting == ACT_RECEIVE);
+                    (!report || report->pg_state == PG_UNKNOWN || report->pg_from_files || report->receiver_streaming ||
+                     report->acting == ACT_RECEIVE);
     }
     return possible < newest->k;
 }
