@@ -12,6 +12,7 @@
 
 #define LAST_ROW(position) "\n2\t" position "\tno recovery target specified\n"
 #define PARENT "1\t0/3000100\tno recovery target specified\n"
+#define OTHER_PARENT "1\t0/3000000\tno recovery target specified\n"
 #define SOUND PARENT LAST_ROW("0/5000228")
 #define FLIPPED PARENT LAST_ROW("0/5000238")
 
@@ -80,9 +81,22 @@ static void a_history_that_may_be_true_stays(void)
     expect_after_turn(PG_STANDBY, SOUND, PARENT "2\t0/5000228\ttwo\n", PARENT "2\t0/5000228\ttwo\n");
 }
 
+/* The log does not know the first fork of a cluster that was founded later, so it cannot tell damage from a repair. */
+static void a_repair_by_hand_stays(void)
+{
+    begin("repaired");
+    manager.cluster.timeline_old.no = 2;
+    manager.cluster.known_timeline_count = 2;
+    manager.cluster.known_timelines[0] = (struct known_timeline){ .timeline = { 2 } };
+    manager.cluster.known_timelines[1] = manager.cluster.known_timelines[2];
+    put_history((struct timeline){ 2 }, OTHER_PARENT);
+    expect_after_turn(PG_STANDBY, OTHER_PARENT LAST_ROW("0/5000228"), SOUND, SOUND);
+}
+
 static const struct unit_test tests[] = {
     { "a history that changes under a running server is written again", a_changed_history_is_written_again },
     { "a history that may be true stays", a_history_that_may_be_true_stays },
+    { "a repair by hand stays", a_repair_by_hand_stays },
 };
 
 const struct unit_suite suite_history_keeper = UNIT_SUITE("history_keeper", tests);

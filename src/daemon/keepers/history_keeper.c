@@ -7,19 +7,10 @@
 
 #define CHECK_EVERY_US (10 * INT64_C(1000000))
 
-static bool history_keeper_rows_differ(const struct history *left, const struct history *right)
-{
-    bool differ = left->count != right->count;
-
-    for (uint32_t i = 0; !differ && i < left->count; i++)
-        differ = left->rows[i].timeline.no != right->rows[i].timeline.no ||
-                 lsn_cmp(left->rows[i].end, right->rows[i].end) != 0;
-    return differ;
-}
-
 /*
  * The file has changed under the running server, whose status keeps the history that it has read first. A difference
- * from the log alone proves no damage: it is also the sign of a promotion by hand, which must stay visible (R36).
+ * from the log alone proves no damage: it is also the sign of a promotion by hand, which must stay visible (R36). A
+ * change that the log does not contradict proves none either, because an operator may have repaired the file.
  */
 static bool history_keeper_is_altered(const struct cluster *cluster, const struct settings *settings,
                                       const struct pg_status *pg)
@@ -30,7 +21,7 @@ static bool history_keeper_is_altered(const struct cluster *cluster, const struc
         !cluster_owns_wal(cluster, &pg->history, pg->timeline))
         return false;
     return history_read(settings->data_directory, pg->timeline, &stored, NULL) == 0 &&
-           history_keeper_rows_differ(&stored, &pg->history);
+           !cluster_owns_wal(cluster, &stored, pg->timeline);
 }
 
 /* Each history extends that of its parent, so the lost ones of the ancestors are written first. */
