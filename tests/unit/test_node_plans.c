@@ -243,6 +243,27 @@ static void a_stop_does_not_end_a_kill(void)
     CU_ASSERT(plan.cancel);
 }
 
+/* A busy standby moves its slots every few seconds, and answers a query late while the primary's processes end. */
+static void a_detach_after_slots_needs_no_status_query(void)
+{
+    static struct cluster cluster;
+    static struct node_view view;
+    static struct node_plan plan;
+
+    fenced(&cluster);
+    choose_view(0, &cluster, B, &view);
+    view.pg.state = PG_STANDBY;
+    view.acting = ACT_SLOTS;
+    node_decide(&cluster, &view, NOW, &plan);
+    CU_ASSERT(plan.action.kind == ACT_NONE && plan.cancel);
+    view.acted_at_us = NOW;
+    node_decide(&cluster, &view, NOW, &plan);
+    CU_ASSERT_EQUAL(plan.action.kind, ACT_DETACH);
+    view.acting = ACT_CONFIGURE; /* it has changed the settings, which the detach depends on */
+    node_decide(&cluster, &view, NOW, &plan);
+    CU_ASSERT_EQUAL(plan.action.kind, ACT_NONE);
+}
+
 /* A hanging server does not answer a status query. So a kill after the end of an action must not wait for one. */
 static void a_kill_needs_no_status_query(void)
 {
@@ -531,6 +552,7 @@ static const struct unit_test tests[] = {
     { "unknown data has no identity", unknown_data_has_no_identity },
     { "a rewind that waits forgets nothing", a_rewind_that_waits_forgets_nothing },
     { "a stop does not end a kill", a_stop_does_not_end_a_kill },
+    { "a detach after slots needs no status query", a_detach_after_slots_needs_no_status_query },
     { "a kill needs no status query", a_kill_needs_no_status_query },
     { "a foreign connection is terminated", a_foreign_connection_is_terminated },
     { "a server that starts during a switchover's stop is stopped", a_start_during_a_switchovers_stop_is_stopped },

@@ -359,7 +359,7 @@ void node_observe_start(struct node_view *view, const struct cluster *cluster, c
         view->reworked = view->directory;
     if (plan->forget_directory)
         view->directory = (struct directory_id){ 0 };
-    /* Only a kill begins before a status query has shown the effect of the action before it. */
+    /* A kill or a detach may begin before a status query has shown the effect of the action before it. */
     if (view->acting != ACT_KILL)
         view->unseen = view->acting;
     view->acting = plan->action.kind;

@@ -31,12 +31,21 @@ static bool pace_kills_at_once(const struct node_view *view)
     return view->acted_at_us != 0 && !killed && (node_pg_runs(&view->pg) || node_may_become_primary(view));
 }
 
+/* A detach does not wait for that query after ACT_SLOTS, which changes nothing that it depends on. A busy standby moves
+ * its slots every few seconds, so many failovers would wait. */
+static bool pace_begins_at_once(const struct node_view *view, enum act_kind kind)
+{
+    if (kind == ACT_DETACH)
+        return view->acting == ACT_SLOTS && view->acted_at_us != 0;
+    return kind == ACT_KILL && pace_kills_at_once(view);
+}
+
 void node_pace_action(struct node_turn *turn)
 {
     const struct node_view *view = turn->view;
     struct pg_action *action = &turn->plan->action;
 
-    if (view->acting != ACT_NONE && !(action->kind == ACT_KILL && pace_kills_at_once(view))) {
+    if (view->acting != ACT_NONE && !pace_begins_at_once(view, action->kind)) {
         bool over_stop = view->acting == ACT_KILL || (view->acting == ACT_STOP && action->kind != ACT_KILL);
         bool same = view->acting == action->kind && token_is(view->acting_conf.token, action->conf.token);
         /* A checkpoint may take minutes. It is cancelled for other actions, since commits may wait for new settings. */
