@@ -99,8 +99,8 @@ BINS := $(addprefix $(BUILD)/bin/,raftmgrd rmctl raftmgr-guard raftmgr-address r
 # What unit tests may link; a suite of the inner layers runs alone with fewer (UNIT_DIRS="base core" T=lease).
 UNIT_DIRS ?= base core member consensus net pg guard view control http daemon cli worker address
 UNIT_OBJECTS = $(filter-out %/main.o $(DAEMON_MAIN),$(foreach dir,$(UNIT_DIRS),$(call objects,$(dir))))
-# Other targets take a T with colons, which would break the rules below.
-UNIT_SUITE := $(if $(findstring :,$(T)),,$(T))
+# Other targets take a T with colons or several words, which would break the rules below.
+UNIT_SUITE := $(if $(findstring :,$(T))$(word 2,$(T)),,$(T))
 UNIT_NAMES := $(if $(UNIT_SUITE),$(UNIT_SUITE),$(sort $(patsubst tests/unit/test_%.c,%,$(wildcard tests/unit/test_*.c))))
 UNIT_DIR := $(BUILD)/test/unit$(if $(UNIT_SUITE),-$(UNIT_SUITE))
 UNIT_BIN := $(BUILD)/bin/unit$(if $(UNIT_SUITE),-$(UNIT_SUITE))
