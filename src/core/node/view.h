@@ -95,7 +95,7 @@ struct node_view {
     int64_t guard_grace_us; /* likewise */
     enum act_kind acting;   /* the newest action, until a status query shows its effect; ACT_NONE */
     int64_t acted_at_us;    /* when it ended; 0: it runs */
-    enum act_kind unseen;   /* the action before a kill, until a status query shows its effect; ACT_NONE */
+    enum act_kind unseen;   /* the action before a kill or a detach, until a status shows its effect; ACT_NONE */
     struct pg_conf acting_conf;
     bool acting_cancelled;
     int64_t acting_since_us;
