@@ -33,7 +33,6 @@ static void begin(const char *name)
     const char *data = unit_path(settings.data_directory, sizeof settings.data_directory, name);
     struct cluster *cluster = &manager.cluster;
 
-    log_set_level(LOG_ERROR);
     CU_ASSERT_EQUAL_FATAL(mkdir(data, 0700), 0);
     CU_ASSERT_EQUAL_FATAL(mkdir(path_of("%s/pg_wal", data).text, 0700), 0);
     CU_ASSERT_EQUAL_FATAL(mkdir(path_of("%s/pg_wal/archive_status", data).text, 0700), 0);
@@ -55,7 +54,9 @@ static void expect_after_turn(enum pg_state state, const char *seen, const char 
     manager.node.pg.state = state;
     CU_ASSERT_EQUAL_FATAL(history_parse(seen, strlen(seen), own, &manager.node.pg.history, NULL), 0);
     put_history(own, stored);
+    log_set_level(LOG_ERROR);
     history_keeper_turn(&keeper, &manager, &settings, 1);
+    log_set_level(LOG_INFO);
     const struct path path = history_path(settings.data_directory, own);
     CU_ASSERT_EQUAL_FATAL(file_read_text(path.text, HISTORY_BYTES_MAX, &text, NULL), 0);
     CU_ASSERT_STRING_EQUAL((const char *)text.bytes, expected);
