@@ -151,6 +151,8 @@ def primary_reverted(stage, _note, standby="late", rows=1):
     primary.kill_postmaster()
     if cluster.wait_primary(deadline_s=WAIT_S) is not primary:
         raise Failure("the standby was elected by the length of its WAL")
+    # A client can connect a moment before raftmgrd has seen the end of the start.
+    wait_for("status to promise writes", lambda: (primary.status() or {}).get("writable"), WAIT_S)
     run_with_code(primary, "node", "reinit", keeper.name)
     run_with_code(primary, "node", "cleanup", keeper.name)
     primary.rmctl("node", "cleanup", keeper.name)
