@@ -18,7 +18,7 @@
 #include "base/base.h"
 
 #define FORMAT_OLDEST 1u /* that this program reads and writes */
-#define FORMAT_NEWEST 6u
+#define FORMAT_NEWEST 7u
 
 /*
  * The setting `format_max` holds the cluster at an older format, so that a host can go back. It has to survive in the
