@@ -38,6 +38,14 @@ enum wal_match {
     MATCH_DAMAGED = 4, /* the primary cannot read the WAL that the standby would receive next */
 };
 
+/* A task for the copy of the WAL that a standby is about to receive again (G3.23). */
+enum saving {
+    SAVING_NOTHING,
+    SAVING_WRITE,
+    SAVING_DROP,
+    SAVING_MEND, /* puts the copy back while the server runs without a WAL receiver */
+};
+
 /* What one member has found in its own WAL for the record of another member. */
 struct wal_answer {
     int32_t node_id;

@@ -241,9 +241,14 @@ static struct wal_lookup port_find_record(void *ctx, struct wal_point end)
     return pg_find_record(((const struct daemon *)ctx)->pg, end);
 }
 
-static int port_save_wal(void *ctx, struct directory_id directory, struct wal_point end, struct err *err)
+static void port_save_wal(void *ctx, enum saving task, struct directory_id directory, struct wal_point end)
 {
-    return pg_save_wal(((const struct daemon *)ctx)->pg, directory, end, err);
+    pg_save_wal(((struct daemon *)ctx)->pg, task, directory, end);
+}
+
+static const struct err *port_saving_result(void *ctx)
+{
+    return pg_saving_result(((const struct daemon *)ctx)->pg);
 }
 
 static void port_save_high_water(void *ctx, const struct high_water *mark)
@@ -317,6 +322,7 @@ struct ports live_ports(struct daemon *daemon)
         .save_high_water = port_save_high_water,
         .find_record = port_find_record,
         .save_wal = port_save_wal,
+        .saving_result = port_saving_result,
         .identity = port_identity,
         .wall_us = port_wall,
         .event = port_event,

@@ -65,8 +65,10 @@ struct ports {
     void (*save_high_water)(void *ctx, const struct high_water *mark);
     /* Reads the record that contains the last byte before this position. May be NULL. */
     struct wal_lookup (*find_record)(void *ctx, struct wal_point end);
-    /* Saves the current segment up to this position, for the next start. Position 0 removes the copy. May be NULL. */
-    int (*save_wal)(void *ctx, struct directory_id directory, struct wal_point end, struct err *err);
+    /* Begins a task for the segment up to this position, in place of one that still runs. May be NULL. */
+    void (*save_wal)(void *ctx, enum saving task, struct directory_id directory, struct wal_point end);
+    /* Returns the result of that task, or NULL while it runs. */
+    const struct err *(*saving_result)(void *ctx);
     /* 64 unpredictable bits, never 0. */
     uint64_t (*identity)(void *ctx);
     int64_t (*wall_us)(void *ctx);

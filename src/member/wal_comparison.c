@@ -60,18 +60,20 @@ static void comparison_save(struct manager *manager, int64_t now_us)
 {
     const struct ports *ports = &manager->ports;
     struct node_view *node = &manager->node;
-    const enum saving saving = comparison_plan_saving(node, &manager->cluster, now_us);
-    struct err err = { 0 };
+    const struct err *result = node->comparison.saving != SAVING_NOTHING ? ports->saving_result(ports->ctx) : NULL;
 
-    if (saving == SAVING_NOTHING || !ports->save_wal ||
+    if (result && result->code != ERR_OK && result->code != ERR_CANCELED)
+        manager_event(manager, EVENT_WAL_UNSAVED, "node=%d error=%s", node->node_id, log_quoted(result->text).text);
+    if (result)
+        comparison_end_saving(node, result->code == ERR_OK);
+    const enum saving task = comparison_plan_saving(node, &manager->cluster, now_us);
+    if (task == SAVING_NOTHING || !ports->save_wal ||
         (ports->act_would_wait && ports->act_would_wait(ports->ctx, ACT_START_STANDBY)))
         return;
-    const struct lsn end = { saving == SAVING_WRITE ? node->pg.replayed.at : 0 };
-    const struct timeline timeline = history_timeline_at(&node->pg.history, node->pg.timeline, end);
-    node->comparison.saved = end;
-    node->comparison.tidy = saving == SAVING_DROP;
-    if (ports->save_wal(ports->ctx, node->directory, (struct wal_point){ timeline, end }, &err) < 0)
-        manager_event(manager, EVENT_WAL_UNSAVED, "node=%d error=%s", node->node_id, log_quoted(err.text).text);
+    const struct lsn end = node->pg.replayed;
+    comparison_begin_saving(node, task);
+    ports->save_wal(ports->ctx, task, node->directory,
+                    (struct wal_point){ history_timeline_at(&node->pg.history, node->pg.timeline, end), end });
 }
 
 void manager_compare_wal(struct manager *manager, int64_t now_us)

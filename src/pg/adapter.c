@@ -224,6 +224,7 @@ void pg_close(struct pg *pg, void (*done)(void *ctx), void *ctx)
     action_close(&pg->action);
     schema_end(pg);
     wal_ports_end(pg);
+    wal_saver_end(pg);
     for (size_t i = 0; i < ASIDE_COUNT; i++)
         action_close(&pg->asides[i]);
     server_forget(&pg->action);
@@ -251,6 +252,8 @@ void pg_look_away(struct pg *pg, bool away)
     bool returns = pg->probe.away && !away;
 
     pg->probe.away = away;
+    if (away)
+        wal_saver_cancel(pg);
     if (!returns)
         return;
     pg->probe.query_soon = false;
@@ -269,6 +272,8 @@ void pg_use_passwords(struct pg *pg, const struct passwords *passwords)
 
 void pg_act(struct pg *pg, const struct pg_action *action)
 {
+    if (action->kind == ACT_REWIND || action->kind == ACT_CLONE)
+        wal_saver_cancel(pg);
     action_begin(&pg->action, action, procedure_of(action->kind));
 }
 

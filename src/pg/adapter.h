@@ -43,6 +43,13 @@ struct archiver_run {
     struct archiver_counts counts;
 };
 
+/* The newest task for a standby's saved WAL. */
+struct wal_saver {
+    enum saving task;
+    struct child *child; /* NULL: it has ended */
+    struct err result;
+};
+
 struct served_certificate {
     int64_t end_s; /* of the one that the server has loaded; 0: it has none */
     bool self_signed;
@@ -63,6 +70,7 @@ struct pg {
     struct server_details details;
     struct archiver_run archiver;
     struct proof_run proof;
+    struct wal_saver saver;
     struct survey survey;
     struct archive_check archive_check;
     struct source_look source_look;
@@ -85,6 +93,13 @@ void schema_end(struct pg *pg);
 
 /* wal_ports.c */
 void wal_ports_end(struct pg *pg);
+
+/* wal_saver.c */
+/* Ends the task, because the data is about to be replaced. */
+void wal_saver_cancel(struct pg *pg);
+/* The daemon ends. A copy that is being written is still completed, because it may exist only in the worker's memory.
+ */
+void wal_saver_end(struct pg *pg);
 
 /* details.c */
 /* Lines such as "repmgr_slot_2 t". */

@@ -5,7 +5,6 @@
 #include "pg/adapter.h"
 #include "pg/connections/postmaster.h"
 #include "pg/files/archive_notes.h"
-#include "pg/files/saved_wal.h"
 #include "pg/files/wal.h"
 #include "pg/files/wal_folder.h"
 #include "pg/files/wal_lookup.h"
@@ -196,16 +195,6 @@ struct wal_lookup pg_find_record(const struct pg *pg, struct wal_point end)
     const struct segments segments = wal_ports_segments(pg, end.timeline);
 
     return wal_lookup_record(&segments, end.lsn);
-}
-
-int pg_save_wal(const struct pg *pg, struct directory_id directory, struct wal_point end, struct err *err)
-{
-    const struct segments segments = wal_ports_segments(pg, end.timeline);
-
-    if (end.lsn.at == 0)
-        return saved_wal_drop(segments.data_directory, err);
-    return segments.bytes != 0 ? saved_wal_write(&segments, directory, end.lsn, err)
-                               : err_set(err, ERR_CORRUPT, CONTROL_UNKNOWN);
 }
 
 struct wal_ports pg_wal_ports(struct pg *pg)

@@ -10,6 +10,7 @@
 #include "pg/node_config.h"
 #include "worker/kept.h"
 #include "worker/rejoin.h"
+#include "worker/saved_wal_task.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -152,6 +153,8 @@ int main(int argc, char **argv)
         return main_read_order(&work, argc - 3, argv, &err) < 0 || main_read_settings(&work, &err) < 0
                    ? fprintf(stderr, "ERROR: %s\n", err.text) > 0
                    : restore_wal(&work, argv[argc - 2], argv[argc - 1]);
+    if (argc == 2 + SAVED_WAL_WORDS && strcmp(argv[1], SAVED_WAL_OPTION) == 0)
+        return saved_wal_task_main(argv + 2); /* it completes its copy even if raftmgrd ends */
     (void)signal(SIGTERM, main_end_group);
     (void)prctl(PR_SET_PDEATHSIG, SIGTERM);
     if (argc == 2 && strcmp(argv[1], SOURCE_OPTION) == 0)

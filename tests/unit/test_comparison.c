@@ -86,7 +86,7 @@ static void a_running_standby_leaves_a_bad_upstream(void)
     other.comparison.unrecoverable = true;
     CU_ASSERT(decide() == ACT_DETACH && plan.why == WHY_UPSTREAM_DAMAGED && !plan.waiting[0]);
     answer(&other, B, MATCH_DIFFERENT);
-    CU_ASSERT(decide() == ACT_STOP && view.high_water.forked && high_water_check(&view).is_short);
+    CU_ASSERT(decide() == ACT_DETACH && view.high_water.forked && high_water_check(&view).is_short);
 }
 
 static void the_mark_rises_only_over_its_own_record(void)
@@ -103,7 +103,7 @@ static void the_mark_rises_only_over_its_own_record(void)
         high_water_observe_status(&view, &bench.cluster);
         CU_ASSERT(high_water_describe(&view, text) == (i >= 2) && view.high_water.end.lsn.at == (i >= 2 ? 2000 : 9000));
     }
-    CU_ASSERT(decide() == ACT_STOP && !plan.keeps_commits);
+    CU_ASSERT(decide() == ACT_DETACH && !plan.keeps_commits);
 }
 
 static void a_standby_that_ran_as_a_primary_is_marked(void)

@@ -5,6 +5,11 @@
 
 #define SAVE_AFTER_US INT64_C(2000000) /* most interruptions of a stream are shorter */
 
+static bool comparison_found_difference(const struct node_view *view)
+{
+    return high_water_of(view).forked || high_water_differs(view);
+}
+
 void comparison_observe(struct node_view *view, int64_t now_us)
 {
     struct comparison_memory *memory = &view->comparison;
@@ -19,6 +24,10 @@ void comparison_observe(struct node_view *view, int64_t now_us)
     if (pg->state != PG_STANDBY || pg->receiver_streaming || advanced)
         memory->idle_since_us = now_us;
     memory->replayed = pg->state == PG_STANDBY && !pg->from_files ? pg->replayed : (struct lsn){ 0 };
+    if (!comparison_found_difference(view))
+        memory->mend_tried = memory->restartable = false;
+    else if (pg->state == PG_STOPPED)
+        memory->mend_tried = memory->restartable = true;
 }
 
 /* WAL from a promotion by hand is recognized by its timeline, and is not compared (G3.9). */
@@ -173,8 +182,13 @@ enum saving comparison_plan_saving(const struct node_view *view, const struct cl
     const struct comparison_memory *memory = &view->comparison;
     const struct pg_status *pg = &view->pg;
 
-    if (cluster->operation.kind != OPERATION_NONE || !high_water_may_observe(view, cluster) ||
-        high_water_of(view).forked || high_water_differs(view))
+    if (!high_water_may_observe(view, cluster))
+        return SAVING_NOTHING;
+    if (comparison_found_difference(view)) {
+        const bool detached = memory->replayed.at != 0 && pg->conf.upstream == 0 && pg->conf_loaded && !pg->receiver;
+        return detached && !memory->mend_tried && memory->saving == SAVING_NOTHING ? SAVING_MEND : SAVING_NOTHING;
+    }
+    if (cluster->operation.kind != OPERATION_NONE || memory->saving == SAVING_MEND)
         return SAVING_NOTHING;
     const bool passed = node_has_streamed(view) && pg->receiver_streaming && pg->replayed.at > memory->saved.at;
     if (pg->state == PG_PRIMARY || passed)
@@ -184,6 +198,35 @@ enum saving comparison_plan_saving(const struct node_view *view, const struct cl
         return SAVING_NOTHING;
     const bool stuck = lsn_cmp(pg->replayed, view->wal.stuck.at) == 0;
     return stuck || now_us - memory->idle_since_us >= SAVE_AFTER_US ? SAVING_WRITE : SAVING_NOTHING;
+}
+
+void comparison_begin_saving(struct node_view *view, enum saving task)
+{
+    struct comparison_memory *memory = &view->comparison;
+
+    memory->saving = task;
+    memory->mend_tried = task == SAVING_MEND;
+    memory->saved.at = task == SAVING_DROP ? 0 : view->pg.replayed.at;
+    memory->tidy = task == SAVING_DROP;
+}
+
+void comparison_end_saving(struct node_view *view, bool done)
+{
+    struct comparison_memory *memory = &view->comparison;
+
+    memory->restartable = memory->restartable || (memory->saving == SAVING_MEND && done);
+    memory->saving = SAVING_NOTHING;
+}
+
+/* A start puts the copy back. It waits for the copy only after a sign of damage, so an ordinary failover never does. */
+bool comparison_holds_start(const struct node_view *view)
+{
+    const struct comparison_memory *memory = &view->comparison;
+
+    if (memory->saving != SAVING_WRITE)
+        return memory->saving == SAVING_MEND;
+    return wal_check_is_damaged(high_water_check(view)) || lsn_cmp(view->wal.stuck.at, memory->saved) == 0 ||
+           (view->failed_kind == ACT_START_STANDBY && view->failed_count > 0);
 }
 
 bool comparison_describe(const struct node_view *view, char ret_text[TEXT_SIZE])

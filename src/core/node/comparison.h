@@ -28,11 +28,12 @@ struct comparison_memory {
     int64_t idle_since_us;                      /* and since when it has had no stream there */
     struct lsn saved;                           /* the WAL was saved up to here; 0: not by this daemon */
     bool tidy;                                  /* no saved WAL is left on disk */
+    enum saving saving;                         /* the task that runs */
+    bool mend_tried;                            /* SAVING_MEND has begun since the difference was found */
+    bool restartable;                           /* that task has succeeded, or the server was stopped since */
     int64_t waits_since_us;                     /* since when the plans have lacked an answer; 0: they do not */
     int64_t rescued_at_us;                      /* when the last checkpoint for lost WAL ended */
 };
-
-enum saving { SAVING_NOTHING, SAVING_WRITE, SAVING_DROP };
 
 struct node_view;
 
@@ -54,8 +55,13 @@ enum wal_match comparison_ask(const struct node_view *view, const struct report 
 /* This node or the member with this index has found that their WAL differs. */
 bool comparison_disagrees(const struct node_view *view, uint32_t index);
 
-/* Returns whether the standby's replayed WAL should be saved now, or the copy be removed. */
+/* Returns whether the standby's replayed WAL should be saved now, or the copy be put back or removed. */
 enum saving comparison_plan_saving(const struct node_view *view, const struct cluster *cluster, int64_t now_us);
+/* Note that this task has begun, and that it has ended. */
+void comparison_begin_saving(struct node_view *view, enum saving task);
+void comparison_end_saving(struct node_view *view, bool done);
+/* Returns whether a start of the standby has to wait for the running task. */
+bool comparison_holds_start(const struct node_view *view);
 /* Says how the WAL of the running primary is damaged, for people. Returns false if no damage is known. */
 bool comparison_describe(const struct node_view *view, char ret_text[TEXT_SIZE]);
 

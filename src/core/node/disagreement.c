@@ -37,8 +37,11 @@ bool node_awaits_comparison(struct node_turn *turn)
     return true;
 }
 
-/* The restart puts saved WAL back, in case a WAL receiver has been quicker than the comparison. */
-static void disagreement_isolate(struct node_turn *turn, bool restarts)
+/*
+ * Cuts the standby off from its upstream. A running server is not restarted: if a WAL receiver has been quicker than
+ * the comparison, it can still read all its rows, but may never start again. Saved WAL is put back while it runs.
+ */
+static void disagreement_isolate(struct node_turn *turn)
 {
     const struct pg_status *pg = &turn->view->pg;
     struct pg_conf conf;
@@ -47,9 +50,9 @@ static void disagreement_isolate(struct node_turn *turn, bool restarts)
     if (pg->state == PG_STOPPED)
         node_want(turn, ACT_START_STANDBY, node_limit_us(turn, WAIT_STANDBY_STARTS), &conf)->confirm_us =
             CONFIRM_TIMEOUT_US;
-    else if (pg->conf.upstream != 0 && restarts)
+    else if (pg->conf.upstream != 0 && pg->state == PG_STARTING)
         node_want(turn, ACT_STOP, STOP_TIMEOUT_US, NULL)->stop_fast_us = ISOLATE_STOP_US;
-    else if (pg->conf.upstream != 0)
+    else if (pg->conf.upstream != 0 || pg->receiver)
         (void)node_want(turn, ACT_DETACH, CONFIRM_TIMEOUT_US, &conf);
 }
 
@@ -67,19 +70,19 @@ bool node_keeps_own_wal(struct node_turn *turn)
     if (turn->plan->forked) {
         if (!node_keeps_commits(turn))
             return false;
-        disagreement_isolate(turn, true);
+        disagreement_isolate(turn);
         return true;
     }
     /* Only the answer of a running primary is final, because an elected or stopped one may still be replaced. */
     if (high_water_differs(view) || comparison_ask(view, view->primary) == MATCH_DIFFERENT ||
         (view->primary && view->primary->comparison.foreign)) {
-        disagreement_isolate(turn, high_water_differs(view));
+        disagreement_isolate(turn);
         node_because(turn, WHY_STANDBY_COMPARE, NULL);
         return true;
     }
     if (match != MATCH_DAMAGED || (view->pg.receiver_streaming && !view->wal.stuck.lasts))
         return false;
-    disagreement_isolate(turn, false);
+    disagreement_isolate(turn);
     if (primary && primary->comparison.unrecoverable)
         node_because(turn, WHY_UPSTREAM_DAMAGED, NULL);
     else

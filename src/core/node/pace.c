@@ -60,6 +60,8 @@ void node_pace_action(struct node_turn *turn)
         action->kind = ACT_NONE;
         return;
     }
+    if (action->kind == ACT_START_STANDBY && comparison_holds_start(view))
+        action->kind = ACT_NONE;
     if (action->kind == ACT_NONE || view->failed_at_us == 0 || action->kind != view->failed_kind)
         return;
     int64_t again_us = view->failed_at_us + pace_backoff_us(view);

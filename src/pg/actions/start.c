@@ -120,14 +120,28 @@ static int start_extend_segments(struct action *action, struct err *err)
     return 0;
 }
 
-int start_mend_wal(struct action *action, struct err *err)
+static int start_allow_recovery(struct action *action, struct err *err)
 {
-    int failed = saved_wal_restore(action->config->data_directory, action->what.directory, err);
-
-    if (!failed && action->what.drops_histories)
-        failed = foreign_timeline_drop_unused(action->config, err);
+    int failed = action->what.drops_histories ? foreign_timeline_drop_unused(action->config, err) : 0;
 
     return failed || !action->what.may_be_reset ? failed : control_allow_recovery(action->config->data_directory, err);
+}
+
+static int start_restored_wal(struct action *action, const struct child_end *end, struct err *err)
+{
+    return end->problem[0] ? err_set(err, ERR_SYSTEM, "%s", end->problem) : start_allow_recovery(action, err);
+}
+
+int start_mend_wal(struct action *action, struct err *err)
+{
+    const char *data = action->config->data_directory;
+
+    if (!saved_wal_exists(data))
+        return start_allow_recovery(action, err);
+    const struct path worker = child_worker_path();
+    const struct label identity = label_of("%" PRIu64, action->what.directory.no);
+    const char *const argv[] = { worker.text, SAVED_WAL_OPTION, "restore", data, identity.text, "0", "0", NULL };
+    return action_run(action, argv, NULL, start_restored_wal);
 }
 
 /* After its start as a standby, pg_control no longer shows that a server was promoted by hand (R36). */

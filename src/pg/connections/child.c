@@ -347,3 +347,10 @@ void child_abandon(struct child *child)
     child_kill(child);
     child_close_handles(child);
 }
+
+void child_let_go(struct child *child)
+{
+    child->done = NULL;
+    child->line = NULL;
+    child_close_handles(child);
+}

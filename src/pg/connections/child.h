@@ -55,5 +55,7 @@ void child_stop(struct child *child);
 void child_kill(struct child *child);
 /* The same, for a process that is about to end itself: the loop does not wait for the program. */
 void child_abandon(struct child *child);
+/* Lets the program run to its end, without calling done() and without waiting for it. */
+void child_let_go(struct child *child);
 
 #endif
