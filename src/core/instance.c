@@ -20,6 +20,7 @@ const char *act_name(enum act_kind kind)
         [ACT_RECEIVE] = "receive WAL",
         [ACT_CHECK_CLONE] = "check for a clone",
         [ACT_REMOVE_OLD] = "remove old data",
+        [ACT_TAKE_BACK] = "take old data back",
     };
 
     assert((size_t)kind < ARRAY_LEN(names));

@@ -28,6 +28,7 @@ enum act_kind {
     ACT_RECEIVE = 13, /* receive WAL by the upstream and slot of `conf`, in place of the server; ends after a while */
     ACT_CHECK_CLONE = 14, /* the checks of CLONE, while the server may run; changes nothing */
     ACT_REMOVE_OLD = 15,  /* remove what clones and rewinds have kept */
+    ACT_TAKE_BACK = 16,   /* put the data back that an unfinished clone has set aside; reports show it as CLONE */
 };
 
 struct pg_action {
@@ -56,6 +57,8 @@ struct pg_action {
     char source_conninfo[CONNINFO_SIZE]; /* REWIND, CLONE: the primary, */
     bool from_standby;                   /* CLONE: or a standby that follows it */
     int32_t source_id;                   /* its node id, for people */
+    char source_name[NAME_SIZE];         /* likewise; "": it is no member */
+    uint64_t cluster_id;                 /* TAKE_BACK: for the identity of the data */
     uint64_t order;                      /* the `at` of the operator's order that this is done for; 0: none */
     bool discard, moves_foreign, forgets_mounts; /* CLONE, CHECK_CLONE: see enum reinit_permit */
     bool with_diverged;                          /* REMOVE_OLD: likewise */
@@ -78,7 +81,7 @@ struct pg_action {
     bool cut_wal;       /* START_STANDBY: if pg_status.needs_wal, the WAL from `end` on is removed before the start */
     struct lsn torn_at; /* START_STANDBY: the torn record at this end of WAL is removed before the start; 0: none */
     bool new_segment;   /* CHECKPOINT: the current segment may be damaged, so the checkpoint goes into the next one */
-    struct directory_id directory; /* START_STANDBY: WAL that was saved for this data is put back before the start */
+    struct directory_id directory; /* of the present data. START_STANDBY puts its saved WAL back, and CLONE notes it */
     bool may_be_reset;    /* START_STANDBY, PROMOTE: it is known to lack WAL, so only an accepted loss can elect it */
     bool drops_histories; /* START_STANDBY: the history files of timelines of which it has no WAL are removed */
     bool once; /* CLONE: refused (ERR_REJOIN) while data set aside by an earlier clone under this token still exists */
@@ -94,6 +97,7 @@ struct pg_result {
     bool unchanged;         /* REWIND, CLONE: it failed early, or had nothing to do: the data has not changed */
     bool read_wal;          /* STOP: it has come as far as reading the WAL from disk */
     bool from_backup;       /* REWIND, CLONE: the copy is not of the source */
+    bool source_damaged;    /* REWIND, CLONE: the copy has failed on a page with a wrong checksum */
     struct timeline taken;  /* nothing was done: the archive (PROMOTE) or a promotion by hand (START) has this one */
     bool ended_in_recovery; /* START_STANDBY: the server stopped by itself during recovery, without an external cause */
     char held_by[HOLDERS_TEXT_SIZE]; /* CHECKPOINT, STOP, PROMOTE: what has held it up, and what became of that */

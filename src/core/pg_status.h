@@ -142,6 +142,7 @@ struct pg_status {
     bool restore_hangs;       /* STARTING: one call of restore_command has run for a long time */
     bool restore_broken;      /* restore_command cannot run, so it is not known which WAL the archive has */
     bool can_rewind_again;    /* ABSENT: a rewind was interrupted, and another one can follow */
+    enum set_aside set_aside; /* ABSENT */
     struct stored_wal stored; /* STOPPED, unless was_primary or needs_wal; STANDBY, unless it knows its end */
     struct lsn replayed;
     bool replay_paused;
@@ -153,6 +154,7 @@ struct pg_status {
     char low_parameter[NAME_SIZE]; /* replay has stopped, because this setting is lower than on the primary; "": no */
     bool receiver;                 /* a WAL receiver process is there */
     bool receiver_streaming;       /* and it streams */
+    bool has_received;             /* STANDBY: this server has asked an upstream for WAL since its start */
     bool wal_gone;                 /* the upstream has removed WAL that this standby needs */
     char no_wal_reason[TEXT_SIZE]; /* why no WAL has come from the upstream for a while, for people */
     int64_t replay_lag_us;         /* STANDBY: age of the last replayed commit while behind, 0 when level */

@@ -17,6 +17,15 @@ void risks_list_settings(struct unsafe_settings settings, struct problems *probl
                      "corrupt the data. Turn it on in this node's PostgreSQL configuration, and reload");
 }
 
+void risks_list_pages(const struct page_failures *pages, struct problems *problems)
+{
+    if (pages->count > 0)
+        problems_add(problems, PROBLEM_CHECKSUM_FAILURES,
+                     "PostgreSQL has read a damaged page in %s, and its log names the file. Scan all nodes before you "
+                     "rebuild any. After a repair in place, run \"SELECT pg_stat_reset()\" there",
+                     pages->databases);
+}
+
 void risks_list_archive(const struct archive_faults *faults, struct problems *problems)
 {
     if (faults->archive_program[0])

@@ -165,6 +165,7 @@ void traits_list_own(const struct traits *own, bool primary, bool synchronous, s
     if (!own->known)
         return;
     risks_list_settings(own->unsafe, problems);
+    risks_list_pages(&own->pages, problems);
     if (own->locale_error[0])
         problems_add(problems, PROBLEM_LOCALE_MISSING,
                      "lacks the locale of a database, so no client can connect to that one: install the locale (%s)",

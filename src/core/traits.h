@@ -62,6 +62,7 @@ struct traits {
     struct lacking_rights rights;
     struct ends ends;
     struct unsafe_settings unsafe;
+    struct page_failures pages;
     struct archive_faults archive; /* valid even if the rest is not `known` */
 };
 

@@ -89,4 +89,7 @@ static inline bool volume_fault_damages(enum volume_fault fault)
 /* Completes a sentence whose subject is the volume. */
 const char *volume_fault_text(enum volume_fault fault);
 
+/* Whether an unfinished clone has kept complete data, to which the node can return. */
+enum set_aside { SET_ASIDE_NOTHING, SET_ASIDE_AUTOMATICALLY, SET_ASIDE_BY_ORDER };
+
 #endif

@@ -28,6 +28,9 @@ struct wal_lookup {
     } result;
     struct wal_record record;
     struct lsn shutdown; /* the record is a shutdown checkpoint, and begins here; 0: it is another one */
+    /* MISSING: the data directory's signs of why the segment is gone (core/node/continuity.h). */
+    int64_t started_us; /* wall clock of the last start of a postmaster; 0: not known */
+    bool slotless;      /* no replication slot of another node holds any WAL */
 };
 
 enum wal_match {
@@ -60,6 +63,12 @@ struct comparison_report {
     bool watched;           /* its daemon has seen this server stream, so no other program has added WAL */
     bool foreign;       /* its WAL contradicts its own mark, or that of a running primary: its positions mean nothing */
     bool unrecoverable; /* primary: pg_wal lacks WAL that a crash recovery would need */
+    /* Format 7. */
+    struct lsn
+        unproved; /* nothing shows that it ever had the other nodes' records after this position; 0: all is known */
+    bool suspect; /* continuity_is_suspect() */
+    bool doubts_primary; /* standby: continuity_doubts() */
+    bool fragile; /* standby: its server may not start again, because WAL that it has replayed may be overwritten */
     uint32_t count;
     struct wal_answer answers[MEMBERS_MAX];
 };

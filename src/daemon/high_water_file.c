@@ -33,6 +33,21 @@ static struct path high_water_file_path(const char *state_directory)
     return our_file_path(OUR_FILE_HIGH_WATER, state_directory);
 }
 
+/* The marks of releases before 0.7.0 lack these fields. */
+static struct continuity high_water_file_read_continuity(const struct buf *text)
+{
+    uint64_t server = 0;
+    uint64_t unproved = 0;
+    uint64_t blind = 0;
+    uint64_t slotless = 0;
+
+    (void)state_file_number(text, "server", &server);
+    (void)state_file_number(text, "unproved", &unproved);
+    (void)state_file_number(text, "blind", &blind);
+    (void)state_file_number(text, "slotless", &slotless);
+    return (struct continuity){ (int64_t)server, { unproved }, { (uint32_t)blind }, slotless != 0 };
+}
+
 struct high_water high_water_file_read(const char *state_directory)
 {
     struct high_water mark = { 0 };
@@ -71,6 +86,7 @@ struct high_water high_water_file_read(const char *state_directory)
     mark.confirmed.timeline.no = (uint32_t)confirmed_timeline;
     mark.end.timeline.no = (uint32_t)timeline;
     mark.wrote = wrote != 0;
+    mark.continuity = high_water_file_read_continuity(&text);
     return mark;
 }
 
@@ -80,10 +96,12 @@ int high_water_file_write(const char *state_directory, const struct high_water *
     const struct path fields =
         text_of("directory %016" PRIx64 "\ntimeline %08" PRIx32 "\nwal %016" PRIx64 "\nwrote %d\nunserved %016" PRIx64
                 "\nconfirmed_timeline %08" PRIx32 "\nconfirmed_wal %016" PRIx64 "\nrecord_timeline %08" PRIx32
-                "\nrecord_end %016" PRIx64 "\nrecord_crc %08" PRIx32 "\nforked %d\nstrayed %d\n",
+                "\nrecord_end %016" PRIx64 "\nrecord_crc %08" PRIx32 "\nforked %d\nstrayed %d\nserver %016" PRIx64
+                "\nunproved %016" PRIx64 "\nblind %08" PRIx32 "\nslotless %d\n",
                 mark->directory.no, mark->end.timeline.no, mark->end.lsn.at, mark->wrote, mark->unserved.no,
                 mark->confirmed.timeline.no, mark->confirmed.lsn.at, mark->record.timeline.no, mark->record.end.at,
-                mark->record.checksum, mark->forked, mark->strayed);
+                mark->record.checksum, mark->forked, mark->strayed, (uint64_t)mark->continuity.server_us,
+                mark->continuity.unproved.at, mark->continuity.blind.no, mark->continuity.slotless);
     const struct path text = text_of("%s" CHECKSUM_FIELD " %08" PRIx32 "\n" STATE_FILE_VERSION_LINE, fields.text,
                                      crc_of((const uint8_t *)fields.text, strlen(fields.text)));
     const size_t length = strlen(text.text);

@@ -253,6 +253,15 @@ static void metrics_put_ends(const struct metrics *metrics, const struct status_
                           ids_left(kind, &traits->ends.ids[kind]));
 }
 
+static void metrics_put_pages(const struct metrics *metrics, const struct status_facts *facts)
+{
+    const struct traits *traits = manager_snapshot(facts->manager).traits;
+
+    metrics_put(metrics, "raftmgr_checksum_failures",
+                traits && traits->known && traits->pages.counted ? traits->pages.count : NOT_KNOWN,
+                "Reads of damaged pages, in databases that had one within seven days. Absent without data checksums.");
+}
+
 /* Writes one series for each name among the notes about a node, or about the cluster (NULL). Returns their number. */
 static unsigned metrics_put_problems_of(const struct metrics *metrics, const struct overview *overview,
                                         const struct overview_member *about, unsigned written)
@@ -311,6 +320,7 @@ static void metrics_put_self(const struct metrics *metrics, const struct overvie
         problems++;
     metrics_put(metrics, "raftmgr_problems", problems, "Number of problems of this node that rmctl status shows.");
     metrics_put_ends(metrics, overview->facts);
+    metrics_put_pages(metrics, overview->facts);
     if (self->member->kind != NODE_DATA)
         return;
     check_node_make(overview->facts, &node);

@@ -320,6 +320,7 @@ void manager_list_problems(const struct manager *manager, struct problems *ret_p
     /* Once the log has it, each member's status names it from there. */
     if (confirmed_are_missed(&manager->node) && self && !member_keeps_commits(self))
         problems_add(problems, PROBLEM_COMMITS_LOST, KEEPS_COMMITS);
+    keeping_list_problems(&manager->node, &manager->cluster, problems);
     manager_list_distrust(manager, problems);
     if (manager->node.work.failure[0])
         problems_add(problems, PROBLEM_CHANGE_TASK_FAILS, WORK_FAILS ": %s", manager->node.work.failure);
@@ -340,7 +341,8 @@ void manager_list_problems(const struct manager *manager, struct problems *ret_p
                      "the setting if the archive is lost");
     else if (pg->no_wal_reason[0])
         problems_add(problems, PROBLEM_RECEIVER_FAILS, "receives no WAL: %s", pg->no_wal_reason);
-    if (!pg->wal_gone && !pg->restore_broken && wal_report_shows_gone(&manager->node, pg))
+    if (!pg->wal_gone && !pg->restore_broken && manager->node_plan.why != WHY_STANDBY_LAST_COPY &&
+        wal_report_shows_gone(&manager->node, pg))
         problems_advise(problems, PROBLEM_STANDBY_WAL_GONE,
                         advice_anywhere("rmctl node reinit %s", shell_word(node_name).text),
                         "needs WAL that the primary no longer has. To rebuild it, run");

@@ -437,7 +437,7 @@ void manager_build_report(struct manager *manager, int64_t now_us)
     silence_report(&manager->lead.silence, &manager->cluster, now_us, &report->silence);
     report->silence.grace_ms = node->guard_mode == WISH_PRIMARY ? (uint32_t)(node->guard_grace_us / 1000) : 0;
     report->fence = node->fence;
-    report->acting = node->acting;
+    report->acting = node->acting == ACT_TAKE_BACK ? ACT_CLONE : node->acting;
     report_copy(manager, &report->copy);
     (void)text_copy(report->waiting, sizeof report->waiting,
                     manager->node_plan.waiting[0] ? manager->node_plan.waiting : why_text(manager->node_plan.why));

@@ -147,7 +147,9 @@ void manager_acted(struct manager *manager, const struct pg_result *result, int6
     }
     if (!act_is_errand(result->kind) && (result->code == 0 || !node->acting_cancelled)) {
         manager_problem(manager, SOURCE_ACTION,
-                        result->code == 0 ? "" : text_of("%s: %s", act_name(result->kind), result->text).text);
+                        result->code == 0 || result->source_damaged
+                            ? ""
+                            : text_of("%s: %s", act_name(result->kind), result->text).text);
         manager->failed_action = *result;
     }
     manager->ports.query_status(manager->ports.ctx);

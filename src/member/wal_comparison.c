@@ -35,14 +35,12 @@ void manager_read_marks(struct manager *manager, const struct pg_status *seen)
 static void comparison_name_last(struct manager *manager)
 {
     struct comparison_memory *memory = &manager->node.comparison;
-    struct wal_record last = comparison_choose_last(&manager->node, &manager->cluster);
+    const struct wal_record last = comparison_choose_last(&manager->node, &manager->cluster);
 
-    if (last.checksum == 0 && (last.end.at != memory->last.end.at || memory->read_at_us != manager->node.pg.at_us)) {
-        const struct wal_record found = comparison_read_history(manager, last).record;
-        last.checksum = found.end.at == last.end.at ? found.checksum : 0;
-        memory->read_at_us = manager->node.pg.at_us;
-    }
-    memory->last = last;
+    if (last.checksum == 0 && (last.end.at != memory->last.end.at || memory->read_at_us != manager->node.pg.at_us))
+        comparison_take_last(&manager->node, last, comparison_read_history(manager, last));
+    else
+        memory->last = last;
 }
 
 static void comparison_answer_member(struct manager *manager, struct wal_question *question)
@@ -87,5 +85,6 @@ void manager_compare_wal(struct manager *manager, int64_t now_us)
     for (uint32_t i = 0; i < MEMBERS_MAX; i++)
         if (comparison_take_question(node, &manager->cluster, i, now_us))
             comparison_answer_member(manager, &node->comparison.questions[i]);
+    continuity_observe_others(node, &manager->cluster);
     comparison_save(manager, now_us);
 }

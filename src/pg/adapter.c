@@ -97,7 +97,7 @@ static void pg_have_status(void *ctx, const struct pg_status *status)
     enum act_kind acting = pg->action.running ? pg->action.what.kind : ACT_NONE;
 
     upkeep_follow_status(&pg->probe);
-    volume_keeper_follow(&pg->probe, acting == ACT_REWIND || acting == ACT_CLONE);
+    volume_keeper_follow(&pg->probe, acting == ACT_REWIND || acting == ACT_CLONE || acting == ACT_TAKE_BACK);
     pg_watch_signal(pg);
     assert(status == &pg->probe.status);
     in_worker_progress(&pg->action, &pg->probe.status.copy.progress);

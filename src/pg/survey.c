@@ -69,7 +69,12 @@ static const char unlogged_script[] =
     "SELECT 'wal_level', current_setting('wal_level') = 'logical'"                                                     \
     " OR current_setting('server_version_num')::int >= " LOGICAL_ON_DEMAND_VERSION " WHERE pg_is_in_recovery()"        \
     " OR EXISTS (SELECT FROM pg_get_replication_slots() WHERE slot_type = 'logical')"
-#define UNSAFE_SQL "SELECT current_setting('fsync'), current_setting('full_page_writes')"
+/* The counters outlive a repair, so old failures are left out. The OID 0 stands for the shared catalogs. */
+#define UNSAFE_SQL                                                                                                     \
+    "SELECT current_setting('fsync'), current_setting('full_page_writes'), current_setting('data_checksums')"          \
+    ", sum(pg_stat_get_db_checksum_failures(oid)), string_agg(name, ', ' ORDER BY name)"                               \
+    " FROM (SELECT oid, 'database ' || datname AS name FROM pg_database UNION ALL SELECT 0, 'a shared catalog') AS d"  \
+    " WHERE pg_stat_get_db_checksum_last_failure(oid) > now() - interval '7 days'"
 #define UNCONFIRMED "(off?|local|f.*|no?|0)$'"
 #define SERVER_COMMIT_SQL                                                                                              \
     "SELECT 'the whole server' FROM (SELECT setting FROM pg_file_settings WHERE lower(name) = 'synchronous_commit'"    \
@@ -191,6 +196,15 @@ static bool survey_is_promoted_after(const struct pg *pg, int64_t moment_s)
     return stat(path.text, &file) == 0 && file.st_mtime > moment_s;
 }
 
+static void survey_take_unsafe(struct traits *found, const PGresult *rows)
+{
+    found->unsafe.fsync_off = strcmp(PQgetvalue(rows, 0, 0), "off") == 0;
+    found->unsafe.full_page_writes_off = strcmp(PQgetvalue(rows, 0, 1), "off") == 0;
+    found->pages.counted = strcmp(PQgetvalue(rows, 0, 2), "on") == 0;
+    found->pages.count = strtoll(PQgetvalue(rows, 0, 3), NULL, 10);
+    (void)text_copy(found->pages.databases, sizeof found->pages.databases, PQgetvalue(rows, 0, 4));
+}
+
 static void survey_take_row(struct pg *pg, const struct question *question, const PGresult *rows, int row)
 {
     struct traits *found = &pg->survey.found;
@@ -201,8 +215,7 @@ static void survey_take_row(struct pg *pg, const struct question *question, cons
     else if (question->use == USE_STUCK_SENDER)
         postmaster_end_child(pg->probe.postmaster.pid, (pid_t)strtol(first, NULL, 10));
     else if (question->use == USE_UNSAFE)
-        found->unsafe =
-            (struct unsafe_settings){ strcmp(first, "off") == 0, strcmp(PQgetvalue(rows, row, 1), "off") == 0 };
+        survey_take_unsafe(found, rows);
     else if (question->use == USE_ENDS)
         survey_ends_take(&pg->config, &pg->survey.traits.ends, rows, row, &found->ends);
     else if (question->use == USE_UNCONFIRMED)

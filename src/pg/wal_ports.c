@@ -1,10 +1,12 @@
 /* wal_ports.c - pg_wal, the spare copies and the archiver of the real server. See core/wal_ports.h. */
 #include <stdlib.h>
+#include <sys/stat.h>
 
 #include "base/file.h"
 #include "pg/adapter.h"
 #include "pg/connections/postmaster.h"
 #include "pg/files/archive_notes.h"
+#include "pg/files/slot_file.h"
 #include "pg/files/wal.h"
 #include "pg/files/wal_folder.h"
 #include "pg/files/wal_lookup.h"
@@ -190,11 +192,30 @@ static struct segments wal_ports_segments(const struct pg *pg, struct timeline t
     return segments;
 }
 
+/* Adds the signs of why a segment is missing. Each postmaster writes postmaster.opts when it starts. */
+static void wal_ports_explain_missing(const char *data_directory, struct wal_lookup *found)
+{
+    AUTO(folder) slots = folder_of(path_of("%s/pg_replslot", data_directory).text);
+    struct slot_file slot;
+    struct stat options;
+
+    if (stat(path_of("%s/postmaster.opts", data_directory).text, &options) == 0)
+        found->started_us = (int64_t)options.st_mtim.tv_sec * 1000000 + options.st_mtim.tv_nsec / 1000;
+    while (folder_next(&slots))
+        if (slot_kind_of(slots.name) == SLOT_OF_NODE &&
+            (!slot_file_read(data_directory, slots.name, &slot) || (slot.restart.at != 0 && !slot.is_invalid)))
+            return;
+    found->slotless = slots.error == 0;
+}
+
 struct wal_lookup pg_find_record(const struct pg *pg, struct wal_point end)
 {
     const struct segments segments = wal_ports_segments(pg, end.timeline);
+    struct wal_lookup found = wal_lookup_record(&segments, end.lsn);
 
-    return wal_lookup_record(&segments, end.lsn);
+    if (found.result == LOOKUP_MISSING)
+        wal_ports_explain_missing(segments.data_directory, &found);
+    return found;
 }
 
 struct wal_ports pg_wal_ports(struct pg *pg)

@@ -2,6 +2,22 @@
 #include "view/parts.h"
 
 #include "core/operate/offers.h"
+#include "core/operate/reinit.h"
+
+/* Replaces a note that mentions the cleanup, if the old data may still be needed. Returns whether it has done so. */
+static bool offers_keep_old_data(const struct sight *sight, struct note_head head, struct notes *to)
+{
+    const struct member *member = cluster_member(sight->cluster, head.node_id);
+
+    if (!member || (head.name != PROBLEM_OLD_DATA_KEPT && head.name != PROBLEM_OLD_DATA_INSIDE))
+        return false;
+    const enum last_copy evidence = reinit_find_last_copy(sight, member, REINIT_CLEANUP);
+    if (evidence != LAST_COPY_OF_PAGES)
+        return false;
+    notes_add(to, head.name, "keep the data that %s has from before a clone: it may be the only copy of %s",
+              member->name, last_copy_text(evidence));
+    return true;
+}
 
 /* Copies a note. Its sentence ends with "run", so a command that is withheld needs words in its place. */
 static void offers_copy_note(const struct sight *sight, const char *text, struct notes *to)
@@ -14,6 +30,8 @@ static void offers_copy_note(const struct sight *sight, const char *text, struct
     int length = advice_sentence_length(&advice, text);
 
     to->about = head.node_id;
+    if (offers_keep_old_data(sight, head, to))
+        return;
     if (length == 0) {
         notes_add(to, head.name, "%s", text);
         return;

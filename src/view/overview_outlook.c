@@ -56,7 +56,14 @@ static void say_member(struct notes *list, const struct status_facts *facts, con
                       notes_name_node(report->waiting, member->name, named));
     if (plan->ranked && plan->ranking.verdicts[index] == VERDICT_LAG_LIMIT)
         notes_explain(list, "%s %s", member->name, verdict_text(VERDICT_LAG_LIMIT));
-    if (plan->ranked && plan->ranking.verdicts[index] == VERDICT_DAMAGED)
+    if (report->comparison.suspect && member->node_id == cluster->primary.node_id)
+        notes_explain(list,
+                      "%s has run without raftmgrd, and its WAL cannot be compared. A synchronous standby has all "
+                      "acknowledged commits, "
+                      "but nothing that was written by hand. Run \"rmctl standby promote\" on the node whose data you "
+                      "want to keep",
+                      member->name);
+    else if (plan->ranked && plan->ranking.verdicts[index] == VERDICT_DAMAGED)
         notes_explain(list, "%s %s, so it may lack acknowledged commits", member->name, verdict_text(VERDICT_DAMAGED));
     if (member->voter && cluster_fenced(cluster) && !(answers && report->fence.grants_over))
         notes_explain(list, "the old primary may still have a lease from %s", member->name);
@@ -106,7 +113,7 @@ static void say_barred_standby(struct notes *list, const struct status_facts *fa
 static bool outlook_has_lost_data(const struct report *report, enum verdict verdict)
 {
     return report->pg_state == PG_ABSENT || report->wal_check.broken || report->wal_check.unstartable ||
-           verdict == VERDICT_DAMAGED;
+           report->comparison.fragile || verdict == VERDICT_DAMAGED;
 }
 
 /* No node has reported, so there is no loss to accept yet. Returns true if a node could report after pg_resetwal. */

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "base/file.h"
+#include "base/text.h"
 #include "pg/actions/open_copy.h"
 #include "pg/clone/clone_connection.h"
 #include "pg/clone/clone_files.h"
@@ -20,10 +21,12 @@
 #include "pg/files/settings_file.h"
 #include "pg/files/unfinished.h"
 #include "pg/files/volumes.h"
+#include "worker/former_data.h"
 #include "worker/rewind/rewind.h"
 
 #define ASK_LIMIT_MS 600000 /* the source reads the size of each file */
 #define GROWTH_BYTES (1U << 20)
+#define CHECKSUM_ERROR "checksum error occurred" /* pg_basebackup's own message, which is in English */
 
 struct clone {
     struct rejoin_task *task;
@@ -37,6 +40,8 @@ struct clone {
     char links[SETTING_TEXT_SIZE]; /* see volumes_read_links() */
     uint64_t free_bytes;           /* for the copy, at the last look */
     int status;                    /* of the program that copies */
+    bool source_damaged;
+    char damaged_file[TEXT_SIZE / 2]; /* the first one that the source has warned of */
 };
 
 static void clone_release(struct clone *clone)
@@ -204,10 +209,38 @@ static int clone_tell(void *ctx, enum clone_stage stage, struct err *err)
     return 0;
 }
 
+/* Takes the path of a relation's file from a warning of the source, which may be in any language. */
+static void clone_note_file(struct clone *clone, const char *line)
+{
+    static const char *const folders[] = { "base/", "global/", "PG_" };
+
+    for (size_t i = 0; i < ARRAY_LEN(folders) && !clone->damaged_file[0]; i++) {
+        const char *path = strstr(line, folders[i]);
+        const size_t length = strlen(folders[i]);
+        if (path && strspn(path + length, "0123456789") > 0)
+            (void)text_print(clone->damaged_file, sizeof clone->damaged_file, "%.*s",
+                             (int)(length + strspn(path + length, "0123456789/._fsmvint")), path);
+    }
+}
+
 static bool clone_hear(void *ctx, const char *line)
 {
-    (void)rejoin_hear(((struct clone *)ctx)->task, line);
+    struct clone *clone = ctx;
+
+    if (!rejoin_hear(clone->task, line))
+        clone_note_file(clone, line);
+    clone->source_damaged = clone->source_damaged || strstr(line, CHECKSUM_ERROR);
     return true;
+}
+
+static int clone_blame_source(const struct clone *clone, struct err *err)
+{
+    const char *name = clone->what->source_name;
+
+    rejoin_say(clone->task, REJOIN_DAMAGED);
+    return err_set(
+        err, ERR_BACKUP, "the source%s%s has a page with a wrong checksum in %s. Repair or replace the source first",
+        name[0] ? " " : "", name, clone->damaged_file[0] ? clone->damaged_file : "a file that its log names");
 }
 
 /* Barman reports no progress. So a file system that gets fuller is a sign of life too. */
@@ -230,6 +263,8 @@ static int clone_judge(void *ctx, int failed, struct err *err)
     bool restores = clone_is_restore(&clone->options.how);
 
     rejoin_say(clone->task, REJOIN_BACKUP "%d", restores);
+    if (failed == -ERR_BACKUP && clone->source_damaged)
+        return clone_blame_source(clone, err);
     if (failed == -ERR_BACKUP)
         failed = rejoin_explain(ERR_BACKUP, clone->status, err);
     if (!failed && restores)
@@ -266,6 +301,8 @@ static int clone_copy(struct clone *clone, struct err *err)
 
     rejoin_step(clone->task, "freeing disk space for the copy");
     int failed = clone_check_directory(clone, suffix.text, err);
+    if (!failed)
+        failed = former_data_note(&clone->config, what, err);
     if (failed)
         return failed;
     rejoin_say(clone->task, REJOIN_CHANGES);

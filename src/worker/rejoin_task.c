@@ -1,5 +1,6 @@
 /* rejoin_task.c - chooses the task for an order of the daemon. See rejoin.h. */
 #include "pg/clone/old_data.h"
+#include "worker/former_data.h"
 #include "worker/rewind/rewind.h"
 
 int rejoin_run(struct rejoin_task *task, struct err *err)
@@ -15,6 +16,8 @@ int rejoin_run(struct rejoin_task *task, struct err *err)
         return rejoin_clone(task, err);
     case ACT_REMOVE_OLD:
         return old_data_remove(&order->config, order->what.with_diverged, NULL, err);
+    case ACT_TAKE_BACK:
+        return former_data_take_back(&order->config, order->what.cluster_id, err);
     case ACT_START_STANDBY:
         rewind_again_remove(&order->config);
         return 0;

@@ -487,6 +487,8 @@ static int64_t act_next_step(struct host *host)
         if (!source_answers(host, source_of(host)))
             return act_fail(host, ERR_DB_CONN, "the source cannot be reached");
         return !host->world->story && world_permille(host->world, 100) ? act_fail(host, ERR_NO_SPACE, "no room") : DONE;
+    case ACT_TAKE_BACK:
+        return act_fail(host, ERR_NOT_FOUND, "a simulated clone keeps no old data");
     case ACT_REMOVE_OLD:
         return host->act.step++ == 0 ? act_work_time(host, 20 * MS, 2 * SEC) : DONE;
     case ACT_SLOTS:

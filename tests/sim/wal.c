@@ -70,9 +70,9 @@ struct wal_lookup wal_find_record(const struct world *world, struct wal wal, str
     for (int32_t own = wal.branch; own != world->branches[at].parent; own = world->branches[own].parent)
         if (world->branches[own].timeline == end.timeline.no)
             return (struct wal_lookup){
-                LOOKUP_FOUND,
-                { end.timeline, alike ? 1 : (uint32_t)at + 1, end.lsn },
-                { world->branches[at].shutdown_end == end.lsn.at ? end.lsn.at - CHECKPOINT_RECORD : 0 }
+                .result = LOOKUP_FOUND,
+                .record = { end.timeline, alike ? 1 : (uint32_t)at + 1, end.lsn },
+                .shutdown = { world->branches[at].shutdown_end == end.lsn.at ? end.lsn.at - CHECKPOINT_RECORD : 0 }
             };
     return (struct wal_lookup){ .result = LOOKUP_MISSING };
 }

@@ -182,6 +182,24 @@ static int run_clone(struct err *err)
     return rejoin_run(task_begin(ACT_CLONE), err);
 }
 
+/* The copy is complete when pg_basebackup fails on a checksum. */
+static int fail_clone(struct err *err)
+{
+    int failed = note_volumes(err);
+
+    return failed || run_clone(err) == -ERR_BACKUP ? failed : err_set(err, ERR_USAGE, "the copy has not failed");
+}
+
+static int take_back(struct err *err)
+{
+    return rejoin_run(task_begin(ACT_TAKE_BACK), err);
+}
+
+static bool has_taken_back(void)
+{
+    return !file_exists("state/unfinished") && file_exists("srv/data/pg_wal/000000040000000000000002");
+}
+
 static int remove_old(struct err *err)
 {
     return rejoin_run(task_begin(ACT_REMOVE_OLD), err);
@@ -212,10 +230,11 @@ static bool has_nothing_old(void)
     "put bin/pg_basebackup \"$B\"'; echo \"LABEL: $2\" >$D/backup_label; echo 15 >$D/PG_VERSION; echo new >$W/1'\n"    \
     "chmod +x bin/*\n"
 #define WAL_APART "mkdir disk; mv $D/pg_wal disk/wal; ln -s $P/disk/wal $D/pg_wal\n"
+#define COPY_FAILS "put bin/pg_basebackup 'exit 1'\n"
 #define OLD_DATA                                                                                                       \
     "put $D.old-3/base/1 old; put $D.old-3/PG_VERSION 15; put state/diverged/3/1 old; put state/kept-3/list own"
 /* They have inodes or times, or a meaning only beside the mark. */
-#define NOTES "/state/volumes /state/clone-places /state/rewind-again /state/rewind-wal"
+#define NOTES "/state/volumes /state/clone-places /state/former-data /state/rewind-again /state/rewind-wal"
 
 /* --- the cases --- */
 
@@ -236,6 +255,10 @@ const struct stop_case stop_cases[] = {
     { "clone-discard", STANDBY WAL_APART ": >discard", .first = note_volumes, .task = run_clone,
       .is_done = has_rejoined, .loose = NOTES },
     { "clone-fixed", STANDBY, "srv", .task = run_clone, .is_done = has_rejoined, .loose = NOTES },
+    { "take-back", STANDBY WAL_APART COPY_FAILS, .first = fail_clone, .task = take_back, .is_done = has_taken_back,
+      .loose = NOTES },
+    { "take-back-fixed", STANDBY COPY_FAILS, "srv", .first = fail_clone, .task = take_back, .is_done = has_taken_back,
+      .loose = NOTES },
     { "remove-old", STANDBY OLD_DATA, .task = remove_old, .is_done = has_nothing_old },
     { NULL },
 };

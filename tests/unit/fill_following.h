@@ -44,6 +44,14 @@ static inline void fill_take_over(struct command_take_over *take_over)
     fill_requirement(&take_over->requirement, DIRECTORIES_MAX);
 }
 
+static inline void fill_comparison_of_7(struct comparison_report *comparison)
+{
+    FILL(comparison, unproved);
+    comparison->suspect = number_to(1);
+    comparison->doubts_primary = number_to(1);
+    comparison->fragile = number_to(1);
+}
+
 static inline void fill_report_of_6(struct report *report)
 {
     struct source_report *source = &report->source;

@@ -198,6 +198,8 @@ static void fill_report(struct report *report, uint32_t format)
     }
     if (format >= 6)
         fill_report_of_6(report);
+    if (format >= 7)
+        fill_comparison_of_7(&report->comparison);
     report->underway.adding = number_to(1);
     if (report->underway.adding)
         fill_requirement(&report->underway.requirement, DIRECTORIES_MAX);

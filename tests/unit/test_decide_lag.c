@@ -222,7 +222,30 @@ static void an_unclean_stop_reports_no_position(void)
     CU_ASSERT(elected_node(&bench) == 0 && bench.plan.why == WHY_REQUIREMENTS_UNMET);
 }
 
+/* The primary B has served, and its daemon answers, but it has not reported its end of WAL yet (G4.5). */
+static void the_election_waits_for_more_wal(void)
+{
+    static struct bench bench;
+    struct report *primary = &bench.reports[1];
+
+    lost_winner(&bench, 900, 1000);
+    set_reported_lsn(&bench, 1000);
+    bench.cluster.primary.phase = PRIMARY_ACTIVE;
+    bench.cluster.primary.timeline = primary->timeline = bench.cluster.primary.from_timeline;
+    bench.view.operation_since_us = NOW - 1;
+    bench.view.peers[1].report = primary;
+    primary->pg_state = PG_STOPPED;
+    primary->fence.data = false;
+    primary->end.at = 1000;
+    CU_ASSERT_EQUAL(elected_node(&bench), C);
+    primary->end.at = 1001 + TAIL_BYTES_MAX;
+    CU_ASSERT(elected_node(&bench) == 0 && bench.plan.want_primary_data);
+    bench.view.operation_since_us = 1;
+    CU_ASSERT_EQUAL(elected_node(&bench), C);
+}
+
 static const struct unit_test tests[] = {
+    { "the election waits for more WAL", the_election_waits_for_more_wal },
     { "a loss within the lag limit is allowed", a_loss_within_the_limit_is_allowed },
     { "a winner that never promoted is replaced", a_winner_that_never_promoted_is_replaced },
     { "a newer timeline holds the WAL before its start", a_newer_timeline_holds_earlier_wal },

@@ -1,6 +1,7 @@
 /* test_offers.c - status offers a command only with evidence, and only while the command would be accepted. */
 #include "core/node/no_stream.h"
 #include "core/operate/outage.h"
+#include "core/operate/reinit.h"
 #include "status_world.h"
 #include "view/overview.h"
 
@@ -57,6 +58,33 @@ static void a_rebuild_needs_a_sound_primary(void)
     (void)world_hear(&world, A, 30000000);
     CU_ASSERT(offers(""));
     world_hear(&world, A, 0)->comparison.unrecoverable = true;
+    CU_ASSERT(offers(""));
+}
+
+static bool needs_code(enum reinit_task task, uint32_t permits, bool force)
+{
+    const struct sight sight = status_sight(&world.facts);
+
+    return reinit_needs_code(&sight, &world.manager.cluster.members[2],
+                             (struct reinit){ .task = task, .permits = permits }, force);
+}
+
+static void the_last_good_copy_is_not_offered(void)
+{
+    struct report *report = strand(PROBLEM_STANDBY_WAL_GONE, PG_STANDBY);
+
+    CU_ASSERT(offers(REINIT_C) && !needs_code(REINIT_CLONE, REINIT_DISCARD, false) &&
+              !needs_code(REINIT_CLEANUP, 0, false));
+    report->comparison.doubts_primary = true;
+    CU_ASSERT(offers("") && needs_code(REINIT_CLONE, 0, false) && !needs_code(REINIT_CLEANUP, 0, false));
+    report->comparison.doubts_primary = false;
+    problems_add(&report->problems, PROBLEM_CLONE_SOURCE_DAMAGED, "a page");
+    CU_ASSERT(offers("") && needs_code(REINIT_CLEANUP, 0, false));
+    report->problems.count = 0;
+    risks_list_pages(&(struct page_failures){ .count = 1 }, &world_hear(&world, A, 0)->problems);
+    CU_ASSERT(offers("") && !needs_code(REINIT_CLONE, 0, false) && needs_code(REINIT_CLONE, REINIT_DISCARD, false));
+    CU_ASSERT(needs_code(REINIT_CLEANUP, 0, false) && !needs_code(REINIT_CLEANUP, 0, true));
+    strand(PROBLEM_STANDBY_RECONNECTING, PG_STANDBY)->comparison.fragile = true;
     CU_ASSERT(offers(""));
 }
 
@@ -150,6 +178,7 @@ static void a_restore_needs_lost_data(void)
 }
 
 static const struct unit_test tests[] = {
+    { "the last good copy is not offered", the_last_good_copy_is_not_offered },
     { "a rebuild needs evidence", a_rebuild_needs_evidence },
     { "a rebuild needs a sound primary", a_rebuild_needs_a_sound_primary },
     { "a restart needs a running server", a_restart_needs_a_running_server },

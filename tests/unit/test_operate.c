@@ -296,6 +296,9 @@ static void a_rebuild_deletes_commits_only_by_force(void)
     own->pg_state = PG_STOPPED;
     CU_ASSERT_EQUAL(judge_order(B, REINIT_CLONE, REINIT_DISCARD, false), REINIT_MAY_BEGIN);
     CU_ASSERT_EQUAL(judge_order(B, REINIT_CLEANUP, 0, false), REINIT_LACKS_DATA);
+    own->comparison.foreign = true;
+    CU_ASSERT_EQUAL(judge_order(B, REINIT_CLONE, REINIT_DISCARD, false), REINIT_DELETES_WAL);
+    own->comparison.foreign = false;
     own->pg_was_primary = true;
     CU_ASSERT_EQUAL(judge_order(B, REINIT_CLONE, REINIT_DISCARD, false), REINIT_DELETES_WAL);
     CU_ASSERT_EQUAL(judge_order(B, REINIT_CLONE, REINIT_DISCARD, true), REINIT_MAY_BEGIN);

@@ -116,7 +116,10 @@ int run_node_reinit(struct cli *cli, struct err *err)
             watch.ended ? ", and all checks have passed"
                         : ". The node is busy, so its free disk space was not checked");
     else if (options->cancel)
-        say(SAY_NOTICE, "the request is canceled. If the copy had begun, node \"%s\" has no data now", watch.name);
+        say(SAY_NOTICE,
+            "the request is canceled. Node \"%s\" returns to its old data, unless that was discarded or the copy is "
+            "complete",
+            watch.name);
     else if (options->no_wait)
         say(SAY_NOTICE, "node \"%s\" is being rebuilt: \"rmctl status\" shows the progress", watch.name);
     else

@@ -11,6 +11,7 @@
 #include "core/log/generation.h"
 #include "core/losses.h"
 #include "core/operate/change_conditions.h"
+#include "core/operate/reinit.h"
 #include "core/units.h"
 
 #define POOLER_PAUSE_MS 110000 /* PgBouncer gives a waiting client up after 120 s */
@@ -185,6 +186,7 @@ static void change_tell_loss(struct request *request, const struct status_facts 
     const struct cluster *cluster = change_cluster(request);
     const struct change *change = &cluster->change;
     int64_t kept_us = change->last_commit_us != 0 ? change->last_commit_us : change->wish.target_us;
+    const struct sight sight = status_sight(facts);
 
     for (const char *line = change->notes; *line; line += strspn(line, "\n")) {
         int length = (int)strcspn(line, "\n");
@@ -207,6 +209,10 @@ static void change_tell_loss(struct request *request, const struct status_facts 
         if (member->kind == NODE_DATA &&
             (!part_takes_part(&member->part) || change_is_without(wanted, member->node_id)))
             request_tell(request, "WARNING", "node \"%s\" gets no copy now, and is rebuilt afterwards", member->name);
+        const enum last_copy evidence = reinit_find_last_copy(&sight, member, REINIT_CLONE);
+        if (member->kind == NODE_DATA && member->node_id != cluster->primary.node_id && evidence != LAST_COPY_NO)
+            request_tell(request, "WARNING", "the data of node \"%s\" may be the only copy of %s", member->name,
+                         last_copy_text(evidence));
     }
     request_tell(request, "INFO", "each node keeps its current data until \"rmctl restore --finish\"");
 }

@@ -8,7 +8,7 @@
 #include "control/request.h"
 #include "core/operate/reinit.h"
 
-#define ONLY_COPY "the %s of node \"%s\" may be the only copy of acknowledged commits"
+#define ONLY_COPY "the %s of node \"%s\" may be the only copy of %s"
 
 struct node_reinit {
     char node_name[NAME_SIZE];
@@ -85,6 +85,8 @@ static void reinit_warn(struct request *request, const struct sight *sight, cons
     if (reinit_has_own_wal(cluster, sight_recent(sight, member), primary))
         request_tell(request, "WARNING", "that data may have commits that the %s lacks",
                      cluster_follows(cluster) ? "source" : "primary");
+    if (reinit_find_last_copy(sight, member, REINIT_CLONE) == LAST_COPY_OF_PAGES)
+        request_tell(request, "WARNING", "the source has had a damaged page. Unless that is repaired, the copy fails");
     if (task->command.reinit.order.permits & REINIT_COMMITS_WAIT)
         request_tell(request, "WARNING", "durability is strict, so commits wait until the copy streams");
     else if (newest->count == 1 && requirement_names(newest, member->directory))
@@ -107,7 +109,8 @@ static struct advice reinit_advise_code(const struct node_reinit *task, const st
 }
 
 /* Refuses the request unless it has the code for this data and these options. A dry run only warns. */
-static void reinit_check_code(struct request *request, const struct member *member, struct reinit order)
+static void reinit_check_code(struct request *request, const struct member *member, struct reinit order,
+                              enum last_copy evidence)
 {
     const struct node_reinit *task = request->task;
     const bool cleans = order.task == REINIT_CLEANUP;
@@ -117,11 +120,14 @@ static void reinit_check_code(struct request *request, const struct member *memb
     confirm_text(confirm_add(confirm_add(confirm_add(CONFIRM_BEGIN, member->directory.no), cleans), order.permits),
                  code);
     if (task->dry_run)
-        request_tell(request, "WARNING", ONLY_COPY ", so this needs --confirm=%s", data, member->name, code);
+        request_tell(request, "WARNING", ONLY_COPY ", so this needs --confirm=%s", data, member->name,
+                     last_copy_text(evidence), code);
     else if (strcmp(task->confirm, code) != 0)
         request_refuse_advice(request, ERR_REFUSED, reinit_advise_code(task, member, cleans, code),
-                              "nothing was changed. When you have saved these commits, run", ONLY_COPY, data,
-                              member->name);
+                              evidence == LAST_COPY_OF_PAGES
+                                  ? "nothing was changed. If you do not need it, run"
+                                  : "nothing was changed. When you have saved these commits, run",
+                              ONLY_COPY, data, member->name, last_copy_text(evidence));
 }
 
 /* Makes the command. False: the request has ended. */
@@ -149,8 +155,8 @@ static bool reinit_make_command(struct request *request, const struct member *me
     if (obstacle != REINIT_MAY_BEGIN)
         request_refuse(request, ERR_REFUSED, refusals[obstacle].hint, "node \"%s\" %s", member->name,
                        refusals[obstacle].text);
-    else if (reinit_needs_code(&sight, member, kind, task->force))
-        reinit_check_code(request, member, order);
+    else if (reinit_needs_code(&sight, member, order, task->force))
+        reinit_check_code(request, member, order, reinit_find_last_copy(&sight, member, kind));
     if (request->open && kind != REINIT_CLEANUP)
         reinit_warn(request, &sight, member);
     return request->open;

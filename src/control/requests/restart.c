@@ -115,6 +115,10 @@ static void restart_begin(struct request *request)
         request_refuse(request, ERR_REFUSED, "wait until it has ended: \"rmctl status\" shows it",
                        "a failover or switchover is in progress");
         return;
+    case RESTART_IS_LAST_COPY:
+        request_refuse(request, ERR_REFUSED, "copy what you need from it, and then rebuild it",
+                       "PostgreSQL may have the only copy of acknowledged commits, and may not start again");
+        return;
     case RESTART_HAS_TROUBLE:
         request_refuse(request, ERR_REFUSED, "\"rmctl status\" reports it",
                        "PostgreSQL has a problem, and is not restarted");

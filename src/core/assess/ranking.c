@@ -89,6 +89,18 @@ static void ranking_drop_disputed(const struct cluster *cluster, const struct as
 }
 
 /*
+ * The replaced primary has run by hand, and cannot be compared any more (G3.24). It may lack acknowledged commits, but
+ * it may as well have them all, and days of later writes. Only an operator can know which copy to keep.
+ */
+static bool ranking_awaits_choice(const struct cluster *cluster, const struct assessment *assessment)
+{
+    const struct assessed *replaced = assessment_member(assessment, cluster->primary.node_id);
+
+    return replaced && replaced->report && replaced->report->comparison.suspect && !replaced->member->written_off &&
+           !cluster->operation.overrides.accepted;
+}
+
+/*
  * The replaced winner has not served, so each acknowledged commit lies before the position that it was elected with.
  * Any member that has this position can take its place, although no requirement may name that member (G3.19).
  */
@@ -358,6 +370,11 @@ void ranking_make(const struct cluster *cluster, const struct assessment *assess
         else if (ranking.verdicts[i] == VERDICT_READY && cluster->members[i].replication.apply_delay_ms != 0 &&
                  !cluster->members[i].nominated)
             ranking.verdicts[i] = VERDICT_DELAYED;
+    }
+    if (ranking_awaits_choice(cluster, assessment)) {
+        ranking.want_primary_data = true;
+        *ret_ranking = ranking;
+        return;
     }
     ranking_drop_disputed(cluster, assessment, false, ranking.verdicts);
     bool standbys_cover = ranking_check_standbys(cluster, assessment, ranking.verdicts, async_lsn.at != 0);

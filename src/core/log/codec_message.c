@@ -326,6 +326,12 @@ static void walk_comparison(struct walk *walk, struct comparison_report *compari
         WALK_ENUM(walk, &comparison->answers[i].match, MATCH_DAMAGED);
         walk_wal_record(walk, &comparison->answers[i].record);
     }
+    if (walk->format < 7)
+        return;
+    walk_lsn(walk, &comparison->unproved);
+    walk_bool(walk, &comparison->suspect);
+    walk_bool(walk, &comparison->doubts_primary);
+    walk_bool(walk, &comparison->fragile);
 }
 
 static void walk_source(struct walk *walk, struct source_report *source)

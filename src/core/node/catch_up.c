@@ -135,6 +135,7 @@ void node_catch_up(struct node_turn *turn)
     } else if (token_is(view->wal_gone_under, turn->cluster->primary.token) ||
                (view->wal_gone_under.no != 0 && node_follows(turn->cluster, &view->pg))) {
         /* The finding outlasts a change of the primary, until the server receives WAL again. */
-        node_because(turn, WHY_STANDBY_WAL_GONE, NULL);
+        if (!node_refuses_copy(turn, ACT_CLONE))
+            node_because(turn, WHY_STANDBY_WAL_GONE, NULL);
     }
 }

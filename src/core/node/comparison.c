@@ -4,10 +4,12 @@
 #include "core/node/node.h"
 
 #define SAVE_AFTER_US INT64_C(2000000) /* most interruptions of a stream are shorter */
+#define WAL_PAGE_BYTES 8192
+#define WAL_PAGE_HEADER_BYTES_MAX 40
 
 static bool comparison_found_difference(const struct node_view *view)
 {
-    return high_water_of(view).forked || high_water_differs(view);
+    return high_water_of(view).forked || high_water_differs(view) || view->comparison.overwritten;
 }
 
 void comparison_observe(struct node_view *view, int64_t now_us)
@@ -24,10 +26,15 @@ void comparison_observe(struct node_view *view, int64_t now_us)
     if (pg->state != PG_STANDBY || pg->receiver_streaming || advanced)
         memory->idle_since_us = now_us;
     memory->replayed = pg->state == PG_STANDBY && !pg->from_files ? pg->replayed : (struct lsn){ 0 };
+    if (pg->state == PG_STOPPED || (advanced && !pg->from_files) || memory->restartable)
+        memory->overwritten = false;
     if (!comparison_found_difference(view))
         memory->mend_tried = memory->restartable = false;
     else if (pg->state == PG_STOPPED)
         memory->mend_tried = memory->restartable = true;
+    /* The server remembers how much it has received of the other WAL, which it can never replay. */
+    if (high_water_of(view).forked && memory->replayed.at != 0 && pg->replay_starved)
+        view->pg.end = pg->replayed;
 }
 
 /* WAL from a promotion by hand is recognized by its timeline, and is not compared (G3.9). */
@@ -64,6 +71,25 @@ struct wal_record comparison_choose_last(const struct node_view *view, const str
     return (struct wal_record){ .timeline = end.timeline, .end = end.lsn };
 }
 
+/*
+ * Replay stands at the end of a record. If a valid record passes over that position, the segment has been replaced.
+ * This finds WAL that the standby has received while its daemon was down, and that the mark therefore does not
+ * describe.
+ */
+void comparison_take_last(struct node_view *view, struct wal_record last, struct wal_lookup found)
+{
+    struct comparison_memory *memory = &view->comparison;
+    /* A server that has replayed nothing yet shows the beginning of a record, which may follow a page header. */
+    const bool replayed =
+        last.end.at == memory->replayed.at && last.end.at % WAL_PAGE_BYTES > WAL_PAGE_HEADER_BYTES_MAX;
+
+    last.checksum = found.record.end.at == last.end.at ? found.record.checksum : 0;
+    memory->last = last;
+    memory->read_at_us = view->pg.at_us;
+    if (replayed && found.result == LOOKUP_FOUND && found.record.end.at > last.end.at)
+        memory->overwritten = true;
+}
+
 bool comparison_take_question(struct node_view *view, const struct cluster *cluster, uint32_t index, int64_t now_us)
 {
     struct wal_question *question = &view->comparison.questions[index];
@@ -87,6 +113,8 @@ bool comparison_take_question(struct node_view *view, const struct cluster *clus
         return false;
     question->judged_at_us = pg->at_us;
     question->answer.match = MATCH_UNKNOWN;
+    question->hidden = false;
+    question->of_standby = cluster->primary.node_id != view->node_id;
     return comparison_is_possible(view, cluster) && !high_water_differs(view) &&
            other->system_identifier == pg->system_identifier &&
            history_contains(&pg->history, pg->timeline, record.timeline, record.end) &&
@@ -121,6 +149,10 @@ void comparison_answer(struct node_view *view, struct wal_question *question, st
     struct wal_answer *answer = &question->answer;
 
     answer->match = wal_record_match(answer->record, at);
+    question->hidden = at.result == LOOKUP_MISSING && continuity_hides(view, answer->record);
+    /* Nobody has seen where this standby's longer WAL came from, so its length must not decide an election. */
+    if (question->hidden && question->of_standby)
+        answer->match = MATCH_DIFFERENT;
     if (answer->record.timeline.no != pg->timeline.no)
         return;
     if (pg->state == PG_PRIMARY && !pg->from_files)
@@ -141,7 +173,11 @@ void comparison_report(const struct node_view *view, const struct cluster *clust
         ret->last = memory->last;
     ret->stuck = pg->state == PG_STANDBY && lsn_cmp(pg->replayed, view->wal.stuck.at) == 0;
     ret->watched = node_has_streamed(view);
-    ret->foreign = high_water_of(view).forked || high_water_differs(view);
+    ret->suspect = continuity_is_suspect(view);
+    ret->foreign = comparison_found_difference(view) || ret->suspect;
+    ret->unproved = high_water_of(view).continuity.unproved;
+    ret->doubts_primary = continuity_doubts(view, cluster);
+    ret->fragile = comparison_is_fragile(view);
     ret->unrecoverable = pg->unrecoverable.at != 0;
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         const struct wal_answer *answer = &memory->questions[i].answer;
@@ -150,7 +186,8 @@ void comparison_report(const struct node_view *view, const struct cluster *clust
             continue;
         const bool awaited = primary == view->node_id ? !cluster_fenced(cluster) && !other->receiver_streaming
                                                       : primary == other->node_id && other->pg_state == PG_STOPPED;
-        if (awaited || (cluster_follows(cluster) && cluster->following.hold.on) || answer->match >= MATCH_DIFFERENT)
+        if (awaited || other->comparison.suspect || (cluster_follows(cluster) && cluster->following.hold.on) ||
+            answer->match >= MATCH_DIFFERENT)
             ret->answers[ret->count++] = *answer;
     }
 }
@@ -177,6 +214,17 @@ bool comparison_disagrees(const struct node_view *view, uint32_t index)
                      comparison_ask(view, other) == MATCH_DIFFERENT);
 }
 
+/* If the primary has the marked record, it has all that this standby is known to have replayed. */
+bool comparison_is_fragile(const struct node_view *view)
+{
+    const struct high_water mark = high_water_of(view);
+    const bool replaced = high_water_differs(view) && !mark.wrote && view->evidence.found.result != LOOKUP_RESET &&
+                          comparison_ask(view, view->primary) != MATCH_SAME;
+
+    return view->pg.state == PG_STANDBY && view->pg.has_received && !view->comparison.restartable &&
+           (mark.forked || replaced || view->comparison.overwritten);
+}
+
 enum saving comparison_plan_saving(const struct node_view *view, const struct cluster *cluster, int64_t now_us)
 {
     const struct comparison_memory *memory = &view->comparison;
@@ -186,7 +234,8 @@ enum saving comparison_plan_saving(const struct node_view *view, const struct cl
         return SAVING_NOTHING;
     if (comparison_found_difference(view)) {
         const bool detached = memory->replayed.at != 0 && pg->conf.upstream == 0 && pg->conf_loaded && !pg->receiver;
-        return detached && !memory->mend_tried && memory->saving == SAVING_NOTHING ? SAVING_MEND : SAVING_NOTHING;
+        return detached && pg->has_received && !memory->mend_tried && memory->saving == SAVING_NOTHING ? SAVING_MEND
+                                                                                                       : SAVING_NOTHING;
     }
     if (cluster->operation.kind != OPERATION_NONE || memory->saving == SAVING_MEND)
         return SAVING_NOTHING;

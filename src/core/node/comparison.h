@@ -14,6 +14,8 @@
 struct wal_question {
     struct wal_answer answer;
     bool stuck;
+    bool hidden;          /* continuity_hides() that record */
+    bool of_standby;      /* this node is not the primary */
     int64_t asked_at_us;  /* when this node first saw the question */
     int64_t judged_at_us; /* at_us of the status under which it was last answered */
 };
@@ -28,6 +30,7 @@ struct comparison_memory {
     int64_t idle_since_us;                      /* and since when it has had no stream there */
     struct lsn saved;                           /* the WAL was saved up to here; 0: not by this daemon */
     bool tidy;                                  /* no saved WAL is left on disk */
+    bool overwritten;                           /* the running server has replayed other WAL than pg_wal has now */
     enum saving saving;                         /* the task that runs */
     bool mend_tried;                            /* SAVING_MEND has begun since the difference was found */
     bool restartable;                           /* that task has succeeded, or the server was stopped since */
@@ -43,6 +46,8 @@ void comparison_observe(struct node_view *view, int64_t now_us);
 /* Returns the record that this node should name. Its checksum is 0 if it has to be read, and its end if there is none.
  */
 struct wal_record comparison_choose_last(const struct node_view *view, const struct cluster *cluster);
+/* Takes over what was read for that record. */
+void comparison_take_last(struct node_view *view, struct wal_record last, struct wal_lookup found);
 /* Takes over the question of the member with this index. Returns true if its record has to be looked up now. */
 bool comparison_take_question(struct node_view *view, const struct cluster *cluster, uint32_t index, int64_t now_us);
 /* Answers it by what pg_wal has at the end of that record and, for a standby that is stuck, just after it. */
@@ -55,6 +60,8 @@ enum wal_match comparison_ask(const struct node_view *view, const struct report 
 /* This node or the member with this index has found that their WAL differs. */
 bool comparison_disagrees(const struct node_view *view, uint32_t index);
 
+/* The running standby may not start again, because a WAL receiver may have overwritten what it has replayed. */
+bool comparison_is_fragile(const struct node_view *view);
 /* Returns whether the standby's replayed WAL should be saved now, or the copy be put back or removed. */
 enum saving comparison_plan_saving(const struct node_view *view, const struct cluster *cluster, int64_t now_us);
 /* Note that this task has begun, and that it has ended. */

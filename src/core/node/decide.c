@@ -37,6 +37,7 @@ struct pg_action *node_want(struct node_turn *turn, enum act_kind kind, int64_t 
     *action = (struct pg_action){ .kind = kind, .timeout_us = timeout_us, .token = turn->cluster->token };
     action->seen = turn->view->pg.timeline;
     action->directory = turn->view->directory;
+    action->cluster_id = turn->cluster->cluster_id;
     action->drops_histories = cluster_follows(turn->cluster) && !turn->view->pg.needs_wal;
     action->may_be_reset = high_water_check(turn->view).is_short;
     gap_protect(turn->view, action);
@@ -317,8 +318,8 @@ static void decide_restart(struct node_turn *turn)
 
     if (view->restart == RESTART_CHECKPOINT && turn->now_us >= view->restart_until_us)
         return;
-    if (!settled || plan->action.kind == ACT_KILL || plan->action.kind == ACT_STOP ||
-        (!primary && view->pg.state != PG_STANDBY))
+    if (!settled || node_is_last_copy(turn, GIVE_UP_SERVER) || plan->action.kind == ACT_KILL ||
+        plan->action.kind == ACT_STOP || (!primary && view->pg.state != PG_STANDBY))
         return;
     /* Commits may wait for other settings. But a checkpoint may take minutes, and a delayed standby may need a receiver
      * for ever. */
@@ -380,6 +381,7 @@ static void decide_server(struct node_turn *turn)
     }
     decide_role(turn);
     node_follow_order(turn);
+    node_take_data_back(turn);
     node_read_damaged_again(turn);
     node_keep_serving(turn);
     if (turn->view->host_stops)

@@ -66,7 +66,9 @@ bool node_keeps_own_wal(struct node_turn *turn)
     if ((view->pg.state != PG_STOPPED && view->pg.state != PG_STARTING && view->pg.state != PG_STANDBY) ||
         view->pg.needs_wal)
         return false;
-    turn->plan->forked = mark.forked || match == MATCH_DIFFERENT;
+    /* WAL that the primary's stream has replaced shows a fork, even if the primary cannot look the record up. */
+    const bool fragile = node_is_last_copy(turn, GIVE_UP_SERVER);
+    turn->plan->forked = mark.forked || match == MATCH_DIFFERENT || (fragile && primary && match == MATCH_UNKNOWN);
     if (turn->plan->forked) {
         if (!node_keeps_commits(turn))
             return false;
@@ -74,7 +76,7 @@ bool node_keeps_own_wal(struct node_turn *turn)
         return true;
     }
     /* Only the answer of a running primary is final, because an elected or stopped one may still be replaced. */
-    if (high_water_differs(view) || comparison_ask(view, view->primary) == MATCH_DIFFERENT ||
+    if (fragile || high_water_differs(view) || comparison_ask(view, view->primary) == MATCH_DIFFERENT ||
         (view->primary && view->primary->comparison.foreign)) {
         disagreement_isolate(turn);
         node_because(turn, WHY_STANDBY_COMPARE, NULL);

@@ -215,6 +215,19 @@ static bool fenced_asks_in_advance(const struct node_turn *turn)
            member_may_be_elected(turn->self) == VERDICT_READY;
 }
 
+/* A promotion reads the overwritten WAL again, and would end the server. So the node reports no data, and is not
+ * elected. */
+static void fenced_stay_readable(struct node_turn *turn)
+{
+    struct pg_conf conf;
+
+    node_conf_detached(turn, &conf);
+    if (!node_detached(turn))
+        (void)node_want(turn, ACT_DETACH, CONFIRM_TIMEOUT_US, &conf);
+    node_because(turn, WHY_FENCED_END,
+                 "its server may not survive a promotion: copy what you need from it, then stop it with pg_ctl");
+}
+
 void node_fenced_standby(struct node_turn *turn)
 {
     const struct member *from = cluster_member(turn->cluster, turn->view->fetch_from);
@@ -230,7 +243,9 @@ void node_fenced_standby(struct node_turn *turn)
     turn->plan->lease = fenced_asks_in_advance(turn);
     if (from && fenced_drops_torn_record(turn, from))
         return;
-    if (from && turn->view->pg.state == PG_STANDBY && turn->view->pg.conf_present)
+    if (node_is_last_copy(turn, GIVE_UP_SERVER))
+        fenced_stay_readable(turn);
+    else if (from && turn->view->pg.state == PG_STANDBY && turn->view->pg.conf_present)
         fenced_copy_wal(turn, from);
     else if (receives_last_wal(turn))
         receive_on(turn);

@@ -153,7 +153,7 @@ static bool follower_rewinds_unasked(const struct node_turn *turn, struct lsn fo
 
     return view->rejoin != REJOIN_FOLLOW && shallow && !own && (look->match == MATCH_SAME || view->pg.needs_wal) &&
            look->end.timeline.no > end.timeline.no && !follower_suspects_restore(turn) &&
-           follower_count_others(turn, false, 0) > 0;
+           follower_count_others(turn, false, 0) > 0 && !node_is_last_copy(turn, GIVE_UP_WAL);
 }
 
 static bool follower_rewind_fails(const struct node_turn *turn)
@@ -188,7 +188,8 @@ bool follower_completes_data(struct node_turn *turn)
     const bool resumes = view->pg.can_rewind_again && view->source.look.primary && !follower_rewind_fails(turn);
     const bool clones = view->rejoin == REJOIN_CLONE && view->pg.volumes == VOLUMES_COMPLETE && !turn->other_system;
 
-    if (!follower_has_source(turn) || reinit_clones(&turn->self->reinit) || !(resumes || clones))
+    if (!follower_has_source(turn) || reinit_clones(&turn->self->reinit) || !(resumes || clones) ||
+        node_refuses_copy(turn, resumes ? ACT_REWIND : ACT_CLONE))
         return false;
     if (follower_may_replace_data(turn) && (!resumes || view->source.look.checkpointed))
         follower_want_copy(turn, resumes ? ACT_REWIND : ACT_CLONE);

@@ -163,7 +163,7 @@ void high_water_observe_status(struct node_view *view, const struct cluster *clu
     /* An operator has chosen this node's side of the fork. */
     if (view->hello && view->pg.state == PG_PRIMARY && cluster_is_primary(cluster, view->node_id))
         mark->forked = mark->strayed = false;
-    if (high_water_differs(view) || high_water_of(view).forked)
+    if (high_water_differs(view) || high_water_of(view).forked || !continuity_observe_status(view, cluster))
         return;
     high_water_raise(view, view->pg.flushed);
     if (newest.end.at != mark->record.end.at &&
@@ -243,7 +243,8 @@ struct wal_check high_water_check(const struct node_view *view)
 
     return (struct wal_check){
         .end = memory.end,
-        .is_short = memory.short_at.at != 0 || high_water_differs(view) || high_water_of(view).forked,
+        .is_short = memory.short_at.at != 0 || high_water_differs(view) || high_water_of(view).forked ||
+                    continuity_is_suspect(view),
         /* Either sign alone has harmless causes, such as a missing pg_waldump or a transaction with many savepoints. */
         .broken = memory.broken || (memory.unreadable && memory.unopened),
         .unstartable = repair_due(&view->repair),
@@ -270,6 +271,10 @@ bool high_water_describe(const struct node_view *view, char ret_text[TEXT_SIZE])
     else if (high_water_of(view).strayed)
         (void)text_copy(ret_text, TEXT_SIZE,
                         "its server has run as a primary without standby.signal, so it has WAL of its own");
+    else if (continuity_is_suspect(view))
+        (void)text_copy(ret_text, TEXT_SIZE,
+                        "its server has run without raftmgrd, and has removed WAL that a slot should have kept. So it "
+                        "cannot be compared with the other nodes, and may lack commits, for example after pg_resetwal");
     else if (check.is_short && comparison_ask(view, view->primary) != MATCH_DAMAGED)
         (void)text_print(ret_text, TEXT_SIZE,
                          "its WAL is damaged, missing or outdated: it ends at " LSN_FORMAT
@@ -300,7 +305,8 @@ bool node_replaces_damaged(struct node_turn *turn)
     /* If the primary lacks the marked record too, its stream has replaced that record, and the data is kept. */
     const bool replaced = high_water_differs(view) && match != MATCH_PENDING && match != MATCH_DIFFERENT;
 
-    if (mark.forked || !(check.broken || replaced || (check.is_short && mark.wrote)) ||
+    if (mark.forked || node_is_last_copy(turn, GIVE_UP_SERVER) ||
+        !(check.broken || replaced || (check.is_short && mark.wrote)) ||
         (view->pg.state != PG_STOPPED && view->pg.state != PG_STANDBY))
         return false;
     if (mark.strayed && (view->acting == ACT_STOP || node_awaits_comparison(turn))) {
@@ -334,7 +340,7 @@ bool node_restarts_stuck(struct node_turn *turn)
             node_because_of(turn, WHY_WAL_DAMAGED, PROBLEM_STANDBY_DAMAGED, "a restart has not repaired its WAL");
         return true;
     }
-    if (node_awaits_comparison(turn))
+    if (node_is_last_copy(turn, GIVE_UP_SERVER) || node_awaits_comparison(turn))
         return true;
     node_want(turn, ACT_STOP, STOP_TIMEOUT_US, NULL)->stop_fast_us = STOP_TIMEOUT_US / 2;
     node_because_of(turn, WHY_WAL_DAMAGED, PROBLEM_STANDBY_REJOINING,

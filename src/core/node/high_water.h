@@ -10,6 +10,7 @@
 #define RAFTMGR_CORE_NODE_HIGH_WATER_H
 
 #include "core/log/cluster.h"
+#include "core/node/continuity.h"
 #include "core/report.h"
 
 /* The content of the file "high-water" in the state directory. */
@@ -22,6 +23,7 @@ struct high_water {
     struct wal_record record;      /* the one that ends at `end`, or an earlier one if that could not be read */
     bool forked;                   /* a running primary had other WAL on this timeline (comparison.h) */
     bool strayed;                  /* the standby has run as a primary, on a timeline that belongs to another node */
+    struct continuity continuity;
 };
 
 /* What was read from pg_wal together with the newest status. */
@@ -48,6 +50,7 @@ struct wal_memory {
         int64_t server; /* postmaster_started_us at that time */
         bool lasts;     /* it still stands there, and has for some seconds */
     } stuck;
+    struct continuity_memory continuity;
 };
 
 struct node_view;

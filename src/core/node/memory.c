@@ -524,6 +524,7 @@ enum identity_change node_observe_result(struct node_view *view, const struct cl
 {
     view->acted_at_us = now_us;
     node_observe_order(view, result, now_us);
+    keeping_observe_result(view, result, now_us);
     source_observe_result(view, result);
     if (act_is_errand(result->kind))
         return IDENTITY_KEEP;

@@ -24,8 +24,9 @@ void node_observe_order(struct node_view *view, const struct pg_result *result, 
         *memory = (struct order_memory){ .at = view->acting_order };
     (void)text_copy(memory->failure, sizeof memory->failure, result->text);
     if (!act_is_errand(result->kind)) {
-        /* A clone is tried again and again, unless the node can go on with the data that it has. */
-        memory->hopeless = refused && result->unchanged && view->reworked.no != 0;
+        /* A clone is tried again and again, unless the node can go on with the data that it has, or the source is
+         * damaged. */
+        memory->hopeless = (refused && result->unchanged && view->reworked.no != 0) || result->source_damaged;
     } else if (result->code == 0) {
         memory->done = true;
     } else {

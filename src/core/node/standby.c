@@ -32,7 +32,8 @@ static bool standby_fork_is_hidden(const struct node_turn *turn)
     const struct node_view *view = turn->view;
     bool shown = view->foreign_shown || !cluster_owns_wal(turn->cluster, &view->pg.history, view->pg.timeline);
 
-    return turn->plan->forked || standby_may_be_twin(turn) || (directory_is_unpermitted(view->directory) && !shown);
+    return turn->plan->forked || continuity_is_suspect(view) || standby_may_be_twin(turn) ||
+           (directory_is_unpermitted(view->directory) && !shown);
 }
 
 bool node_has_unproved_backup(const struct node_turn *turn)
@@ -59,6 +60,8 @@ void node_rewind_or_clone(struct node_turn *turn, enum act_kind kind, enum why w
         node_because(turn, WHY_STANDBY_COMPARE, "the primary has not reported yet");
         return;
     }
+    if (node_refuses_copy(turn, kind))
+        return;
     if (kind == ACT_CLONE && other_major(turn, report)) {
         node_because(turn, WHY_STANDBY_MAJOR, NULL);
         return;
@@ -73,8 +76,9 @@ void node_rewind_or_clone(struct node_turn *turn, enum act_kind kind, enum why w
     action->from_standby = near != NULL;
     action->no_backup = node_has_unproved_backup(turn);
     action->last_try = turn->view->failed_kind == ACT_CLONE && turn->view->failed_count + 1 >= BACKUP_TRIES;
-    action->may_copy = turn->view->rejoin == REJOIN_CLONE;
+    action->may_copy = turn->view->rejoin == REJOIN_CLONE && !node_refuses_copy(turn, ACT_CLONE);
     action->source_id = (near ? near : primary)->node_id;
+    (void)text_copy(action->source_name, sizeof action->source_name, (near ? near : primary)->name);
     action->source_history = report->history;
     (void)text_copy(action->source_conninfo, sizeof action->source_conninfo, (near ? near : primary)->conninfo);
     turn->plan->forget_directory = turn->view->acting == ACT_NONE;
@@ -388,7 +392,8 @@ static bool standby_replace_data(struct node_turn *turn)
     const struct node_view *view = turn->view;
 
     if (!token_is(view->wal_gone_under, turn->cluster->primary.token) || view->rejoin != REJOIN_CLONE ||
-        view->pg.state == PG_ABSENT || view->pg.state == PG_ORPHANS || !node_primary_report(turn))
+        view->pg.state == PG_ABSENT || view->pg.state == PG_ORPHANS || !node_primary_report(turn) ||
+        node_refuses_copy(turn, ACT_CLONE))
         return false;
     if (view->pg.state == PG_STANDBY && view->pg.wal.archive.held.to.at != 0)
         return false; /* the primary first fetches the WAL that the archive lacks (gap.h) */

@@ -17,7 +17,7 @@ bool node_keeps_data(struct node_turn *turn)
 {
     if (turn->view->pg.state == PG_ABSENT || reinit_clones(&turn->self->reinit))
         return false;
-    if (node_keeps_commits(turn))
+    if (node_keeps_commits(turn) || node_refuses_copy(turn, ACT_REWIND))
         return true;
     if (trail_judge(turn->cluster, &turn->view->trail) == TRAIL_PASSED)
         return false;

@@ -10,6 +10,7 @@
 #include "core/node/comparison.h"
 #include "core/node/confirmed.h"
 #include "core/node/high_water.h"
+#include "core/node/keeping.h"
 #include "core/node/leave.h"
 #include "core/node/listening.h"
 #include "core/node/repair.h"
@@ -102,6 +103,7 @@ struct node_view {
     enum why acting_why;   /* why it was begun */
     uint64_t acting_order; /* for which order of an operator; 0: none */
     struct order_memory order;
+    struct damaged_source damaged_source;
     struct work_memory work;
     struct token acting_token;  /* under which it was begun, */
     uint64_t acting_in;         /* and in which operation: its `at` */

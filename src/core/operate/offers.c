@@ -13,6 +13,7 @@ static const char *offer_judge_restart(const struct sight *sight, const struct m
         [RESTART_IS_DOWN] = "its PostgreSQL is running",
         [RESTART_IN_OPERATION] = "the failover or switchover has ended",
         [RESTART_HAS_TROUBLE] = "its other problems are repaired",
+        [RESTART_IS_LAST_COPY] = "it is known to start again",
     };
 
     if (cluster_follows(sight->cluster) && !cluster_is_at_rest(sight->cluster))
@@ -39,9 +40,10 @@ static const char *offer_judge_reinit(const struct sight *sight, const struct me
         return obstacle == REINIT_MAY_BEGIN ? NULL : "the source can be copied safely";
     if (obstacle != REINIT_MAY_BEGIN)
         return obstacle == REINIT_STOPS_COMMITS ? "commits do not depend on it" : "another node runs as the primary";
-    if (member_keeps_commits(member) || reinit_needs_code(sight, member, REINIT_CLONE, false))
-        return "the primary is known to have all commits of this node";
-    return NULL;
+    const enum last_copy evidence = reinit_find_last_copy(sight, member, REINIT_CLONE);
+    if (evidence == LAST_COPY_OF_PAGES)
+        return "the primary has no damaged page";
+    return evidence != LAST_COPY_NO ? "the primary is known to have all commits of this node" : NULL;
 }
 
 bool offer_may_switch_to(const struct sight *sight, const struct member *to)

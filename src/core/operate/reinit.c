@@ -27,23 +27,36 @@ bool reinit_has_own_wal(const struct cluster *cluster, const struct report *own,
                .diverged;
 }
 
-bool reinit_needs_code(const struct sight *sight, const struct member *member, enum reinit_task task, bool force)
+enum last_copy reinit_find_last_copy(const struct sight *sight, const struct member *member, enum reinit_task task)
 {
     const struct cluster *cluster = sight->cluster;
-    const struct report *primary = sight_recent(sight, cluster_member(cluster, cluster->primary.node_id));
-    const bool always = compatibility_means(cluster, MEANING_REBUILD_ASKS);
+    const struct report *own = sight_recent(sight, member);
+    const struct report *primary =
+        cluster_follows(cluster) ? NULL : sight_recent(sight, cluster_member(cluster, cluster->primary.node_id));
+    const enum last_copy evidence = last_copy_find(task == REINIT_CLEANUP ? GIVE_UP_OLD_DATA : GIVE_UP_DATA, member,
+                                                   own ? &own->comparison : NULL, primary);
 
-    if (task == REINIT_CLEANUP)
-        return always && member->kept.no != 0 && !directory_is(member->kept, member->directory);
-    if (reinit_clones(&member->reinit))
+    /* PostgreSQL 18 does not count the failures of a base backup, so only this node may know of the damage. */
+    if (evidence == LAST_COPY_NO && own && problems_named(&own->problems, PROBLEM_CLONE_SOURCE_DAMAGED))
+        return LAST_COPY_OF_PAGES;
+    return evidence;
+}
+
+bool reinit_needs_code(const struct sight *sight, const struct member *member, struct reinit order, bool force)
+{
+    const bool always = compatibility_means(sight->cluster, MEANING_REBUILD_ASKS);
+    const bool cleans = order.task == REINIT_CLEANUP;
+    const enum last_copy evidence = reinit_find_last_copy(sight, member, order.task);
+
+    if (evidence == LAST_COPY_NO || (!cleans && reinit_clones(&member->reinit)))
         return false;
-    if (cluster_follows(cluster))
+    /* A rebuild that keeps the data is harmless: it fails on the damaged page, and the node takes its data back. */
+    if (evidence == LAST_COPY_OF_PAGES)
+        return !force && (cleans || order.permits & REINIT_DISCARD);
+    if (!cleans && cluster_follows(sight->cluster))
         return false;
-    /* Earlier releases did not recognize these two cases, so no script can mean to give up these commits. */
-    if (primary->comparison.unrecoverable ||
-        (member_keeps_commits(member) && sight_recent(sight, member)->comparison.foreign))
-        return always || !force;
-    return always && member_keeps_commits(member);
+    /* Earlier releases recognized only lost commits, so no script can mean to give up any other last copy. */
+    return always || (evidence != LAST_COPY_OF_COMMITS && !force);
 }
 
 /* Without this member, commits would wait. */

@@ -2,6 +2,7 @@
 #ifndef RAFTMGR_CORE_OPERATE_REINIT_H
 #define RAFTMGR_CORE_OPERATE_REINIT_H
 
+#include "core/assess/last_copy.h"
 #include "core/operate/sight.h"
 
 enum reinit_obstacle {
@@ -21,8 +22,10 @@ enum reinit_obstacle {
 /* The member's data has WAL that the primary lacks, or may have. Both arguments are current reports. */
 bool reinit_has_own_wal(const struct cluster *cluster, const struct report *own, const struct report *primary);
 
-/* The task gives up data that may be the only copy of acknowledged commits. reinit_prepare() must have allowed it. */
-bool reinit_needs_code(const struct sight *sight, const struct member *member, enum reinit_task task, bool force);
+/* Returns the evidence against giving up the member's data, or its old data. */
+enum last_copy reinit_find_last_copy(const struct sight *sight, const struct member *member, enum reinit_task task);
+/* The order gives up what may be the last good copy, so the operator has to confirm it. */
+bool reinit_needs_code(const struct sight *sight, const struct member *member, struct reinit order, bool force);
 
 /* Judges the order's task and permits, and makes its command. */
 enum reinit_obstacle reinit_prepare(const struct sight *sight, const struct member *member, struct reinit order,

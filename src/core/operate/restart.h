@@ -10,6 +10,7 @@ enum restart_obstacle {
     RESTART_IS_DOWN, /* raftmgrd starts a server that is down by itself */
     RESTART_IN_OPERATION,
     RESTART_HAS_TROUBLE,
+    RESTART_IS_LAST_COPY,
 };
 
 /* `report` is the member's current one, or NULL. */

@@ -177,7 +177,7 @@ void data_keeper_turn(struct data_keeper *keeper, int64_t now_us)
         keeper->unit_at_us = now_us;
         data_keeper_look_at_unit(keeper, runs);
     }
-    if (node->acting == ACT_REMOVE_OLD || node->acting == ACT_CLONE)
+    if (node->acting == ACT_REMOVE_OLD || node->acting == ACT_CLONE || node->acting == ACT_TAKE_BACK)
         keeper->next_at_us = 0;
     bool has_data = own && node->pg.state != PG_ABSENT && node->acting != ACT_REWIND && node->acting != ACT_CLONE;
     /* The daemon itself looks only at file systems that have just answered. */

@@ -16,6 +16,7 @@
 #include "daemon/common/event_log.h"
 #include "daemon/membership/state_aside.h"
 #include "pg/files/data_directory.h"
+#include "pg/files/id_file.h"
 #include "pg/files/restored.h"
 
 #include <errno.h>
@@ -278,12 +279,8 @@ int identity_save_directory(const struct identity *identity, struct directory_id
     }
     if (is_of_other_node(identity, path.text))
         (void)file_drop(path.text, NULL);
-    const struct path text = text_of(
-        "cluster %" PRIx64 "\nnode %" PRIx64 "\ndirectory %" PRIx64 "\nlabel %" PRIx64 "\n", identity->cluster_id,
-        (uint64_t)identity->settings->node_id, directory.no, restored_hash_label(identity->settings->data_directory));
-    int failed = state_file_write(path.text, text.text, NULL, err);
-    data_directory_adapt_modes(identity->settings->data_directory);
-    return failed;
+    return id_file_write(identity->settings->data_directory, identity->cluster_id, identity->settings->node_id,
+                         directory, err);
 }
 
 void identity_describe(const struct identity *identity, struct member *ret_member)

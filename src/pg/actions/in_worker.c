@@ -67,6 +67,8 @@ static void in_worker_hear(void *ctx, const char *line)
         action->crashed = true;
     else if (line_is(line, REJOIN_BACKUP))
         action->result.from_backup = value[0] == '1';
+    else if (line_is(line, REJOIN_DAMAGED))
+        action->result.source_damaged = true;
     else if (line_is(line, REJOIN_END))
         in_worker_take_end(action, value);
 }
@@ -146,6 +148,8 @@ void in_worker_progress(const struct action *action, struct copy_progress *ret)
 
 static const struct step clone_steps[] = { { "preparing the copy", in_worker_run, ALWAYS } };
 static const struct step remove_old_steps[] = { { "removing old data", in_worker_run, ALWAYS } };
+static const struct step take_back_steps[] = { { "taking the old data back", in_worker_run, ALWAYS } };
 
 const struct procedure clone_procedure = { clone_steps, ARRAY_LEN(clone_steps), 0, NULL };
 const struct procedure remove_old_procedure = { remove_old_steps, ARRAY_LEN(remove_old_steps), 0, NULL };
+const struct procedure take_back_procedure = { take_back_steps, ARRAY_LEN(take_back_steps), 0, NULL };

@@ -17,6 +17,7 @@ static const struct procedure *const procedures[] = {
     [ACT_RECEIVE] = &receive_procedure,
     [ACT_CHECK_CLONE] = &clone_procedure,
     [ACT_REMOVE_OLD] = &remove_old_procedure,
+    [ACT_TAKE_BACK] = &take_back_procedure,
 };
 
 const struct procedure *procedure_of(enum act_kind kind)

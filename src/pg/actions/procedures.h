@@ -18,6 +18,7 @@ extern const struct procedure slots_procedure;
 extern const struct procedure checkpoint_procedure;
 extern const struct procedure receive_procedure;
 extern const struct procedure remove_old_procedure;
+extern const struct procedure take_back_procedure;
 
 const struct procedure *procedure_of(enum act_kind kind);
 

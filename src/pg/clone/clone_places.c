@@ -15,12 +15,12 @@
 #include "pg/connections/programs.h"
 #include "pg/files/clone_paths.h"
 #include "pg/files/data_place.h"
+#include "pg/files/former_note.h"
 #include "pg/files/unfinished.h"
 #include "pg/files/volumes.h"
 
 #define ASIDE_TRIES 100
 #define NOTE_BYTES_MAX (CLONE_OUTSIDE_MAX * PATH_SIZE + 1)
-#define MOVING CLONE_OLD "/" CLONE_OLD_PREFIX "moving"
 
 void clone_places_init(struct clone_places *places, const char *data_directory, const char *waldir)
 {
@@ -354,7 +354,7 @@ int clone_places_set_aside(const struct clone_places *places, const char *suffix
 {
     const char *data_directory = places->data_directory;
     /* This has a name of its own, so that an interrupted move goes on where it was. */
-    const struct path moving = path_of("%s/" MOVING, data_directory);
+    const struct path moving = path_of("%s/" CLONE_MOVING, data_directory);
     bool fixed = clone_paths_is_fixed(data_directory);
 
     ret_aside->text[0] = '\0';
@@ -398,8 +398,11 @@ int clone_places_begin(const struct clone_places *places, const struct pg_config
 
 int clone_places_end(const struct pg_config *config, struct err *err)
 {
+    int failed = former_note_remove(config, err);
+
     /* The note has a meaning only with the mark. A mark without its note would leave the files outside for ever. */
-    int failed = unfinished_clear(config, err);
+    if (!failed)
+        failed = unfinished_clear(config, err);
     return failed ? failed : file_remove(clone_places_note_path(config).text, err);
 }
 
@@ -459,6 +462,38 @@ int clone_places_remove_remains(const struct clone_places *places, void (*remove
         failed = data_place_remove(remains.text, err);
     }
     return failed;
+}
+
+static int clone_places_undo_one(const struct clone_places *places, const char *path, struct err *err)
+{
+    int failed = data_place_remove(clone_paths_remains(path).text, err);
+
+    if (!failed && !clone_places_find_link(places, path).text[0])
+        failed = clone_places_discard_one(path, err);
+    return failed ? failed : data_place_remove(clone_paths_remains(path).text, err);
+}
+
+int clone_places_undo_outside(const struct pg_config *config, const char *suffix, struct err *err)
+{
+    struct clone_places places;
+    AUTO(buf) note = { 0 };
+    int failed = 0;
+
+    clone_places_init(&places, config->data_directory, "");
+    for (AUTO(data_links) links = data_links_of(config->data_directory); !failed && data_links_next(&links);) {
+        const struct path target = file_read_link(links.path.text);
+        if (target.text[0] == '/' && !file_exists(target.text))
+            failed = clone_places_mend_link(&places, target.text, suffix, err);
+    }
+    if (failed || !file_exists(clone_places_note_path(config).text))
+        return failed;
+    failed = state_file_read(clone_places_note_path(config).text, &note, err);
+    for (const char *at = (const char *)note.bytes; !failed && *at; at += strcspn(at, "\n"), at += *at == '\n') {
+        const struct path path = path_of("%.*s", (int)strcspn(at, "\n"), at);
+        if (path.text[0] == '/')
+            failed = clone_places_undo_one(&places, path.text, err);
+    }
+    return failed ? failed : file_remove(clone_places_note_path(config).text, err);
 }
 
 /* pg_basebackup leaves the mode of a directory that was there. The source has given the label the mode of its files. */

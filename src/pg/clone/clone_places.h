@@ -88,6 +88,10 @@ int clone_places_discard(const struct clone_places *places, const struct pg_conf
 /* Removes what has these names. removes() is told each path, and may be NULL. */
 int clone_places_remove_remains(const struct clone_places *places, void (*removes)(const char *path), struct err *err);
 
+/* After the old data has returned to the data directory: removes what the unfinished copy has put outside, except in
+ * directories to which a link of that data leads. */
+int clone_places_undo_outside(const struct pg_config *config, const char *suffix, struct err *err);
+
 /* True when a directory outside has files. pg_basebackup leaves those of tablespaces when it fails. */
 bool clone_places_has_outside(const struct clone_places *places);
 

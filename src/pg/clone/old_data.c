@@ -3,6 +3,7 @@
 
 #include "pg/files/clone_paths.h"
 #include "pg/files/data_place.h"
+#include "pg/files/former_note.h"
 #include "pg/files/unfinished.h"
 #include "pg/files/volumes.h"
 
@@ -61,6 +62,8 @@ int old_data_remove(const struct pg_config *config, bool with_diverged, void (*r
     while (!failed && old.count == OLD_DATA_MAX) {
         old_data_find(config, with_diverged, &old);
         failed = old_data_check_unused(&old, err);
+        if (!failed) /* the node must not return to data that is partly removed */
+            failed = former_note_remove(config, err);
         for (unsigned i = 0; i < old.count && !failed; i++) {
             if (removes)
                 removes(old.paths[i]);

@@ -15,6 +15,7 @@
 #define DISCARD_COMMAND "\"rmctl node reinit NODE --discard-old-data\""
 #define CLONE_OLD "raftmgr.old"
 #define CLONE_OLD_PREFIX "pgsql_tmp."
+#define CLONE_MOVING CLONE_OLD "/" CLONE_OLD_PREFIX "moving" /* old data whose entries are being moved */
 #define CLONE_OLD_UPGRADED "upgraded-" /* after that prefix: what an upgrade has left. No server can run on it */
 
 /* True for an existing directory that cannot be renamed. */

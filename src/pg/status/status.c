@@ -9,6 +9,7 @@
 #include "guard/process.h"
 #include "pg/connections/postmaster.h"
 #include "pg/files/fence_module.h"
+#include "pg/files/former_note.h"
 #include "pg/files/received.h"
 #include "pg/files/restored.h"
 #include "pg/files/rewound.h"
@@ -301,6 +302,7 @@ static void pg_status_clear_running(struct pg_status *status)
     status->stored = (struct stored_wal){ 0 };
     status->needs_wal = false;
     status->can_rewind_again = false;
+    status->set_aside = SET_ASIDE_NOTHING;
     status->unrecoverable.at = 0;
     status->flushed.at = 0;
     status->wal_broken = status->unopened = false;
@@ -363,6 +365,8 @@ void pg_status_without_server(struct probe *probe)
     } else if (unfinished_read(probe->config, what, &token)) {
         status->state = PG_ABSENT;
         status->can_rewind_again = rewound_is_interrupted(probe->config);
+        if (strcmp(what, "clone") == 0)
+            status->set_aside = former_note_read(probe->config).kind;
         (void)snprintf(status->problem, sizeof status->problem, "an unfinished %s", what);
     } else if (unreadable) {
         status->state = PG_ABSENT;
@@ -498,6 +502,7 @@ void pg_status_from_answer(struct probe *probe, const struct status_answer *answ
     pg_status_watch_summarizer(probe, answer);
     status->replay_lag_us = answer->replay_lag_us;
     status->receiver = answer->receiver;
+    status->has_received = answer->received.at != 0;
     status->receiver_streaming = answer->receiver_streaming;
     status->can_rewind = answer->can_rewind;
     status->has_end_command = answer->has_end_command;
