@@ -12,7 +12,10 @@ import zlib
 
 HOW = ("missing", "empty", "truncated", "zeroed", "flipped", "unreadable", "older")
 # What an operator does to a whole data node. These cells are named node/MISTAKE/WHERE/THEN, and mistakes.py runs them.
-MISTAKES = ("reset", "written-by-hand", "deleted-while-running", "host-reverted")
+PLAIN_MISTAKES = ("reset", "written-by-hand", "deleted-while-running", "host-reverted")
+# The operator then starts the server by hand, drops its slots, writes some segments, and stops it cleanly.
+HIDDEN_MISTAKES = ("reset-and-run", "written-by-hand-and-run", "host-reverted-and-run")
+MISTAKES = PLAIN_MISTAKES + HIDDEN_MISTAKES
 WHERE = ("primary", "standby", "witness")
 THEN = ("failover", "switchover", "reboot")
 BATCH = 14  # so many cells use one cluster in turn, because founding it costs as much as a cell
@@ -95,7 +98,9 @@ class Cell(collections.namedtuple("Cell", "what how where then")):
 
 
 COMBINATIONS = [Cell(*values) for values in itertools.product(WHAT, HOW, WHERE, THEN)]
-COMBINATIONS += [Cell("node", *values) for values in itertools.product(MISTAKES, WHERE[:2], THEN)]
+COMBINATIONS += [Cell("node", *values) for values in itertools.product(PLAIN_MISTAKES, WHERE[:2], THEN)]
+COMBINATIONS += [Cell("node", *values) for values in
+                 itertools.product(HIDDEN_MISTAKES, WHERE[:2], ("failover", "reboot", "reboot-sound-first"))]
 CELLS = {cell.name: cell for cell in COMBINATIONS if not cell.exclusion}
 
 

@@ -3,12 +3,12 @@
 import contextlib
 import glob
 import os
-import shutil
 import time
 
-from helpers.damaged_wal import KEEPS, run_program, shut_down, write_by_hand
+from helpers.damaged_wal import (DROP_SLOTS, KEEPS, PASS_SEGMENTS, run_by_hand, run_program, shut_down, take_cold_snapshot,
+                                 write_by_hand)
 from play import tell
-from shell import Failure, run, wait_for
+from shell import Failure, wait_for
 from verdict import Loss
 
 WAIT_S = 60
@@ -24,17 +24,12 @@ class Mistake:
         steps.primary = self.cluster.primary()
         steps.standby, = set(self.cluster.data_nodes) - {steps.primary}
         self.victim = getattr(steps, self.cell.where)
-        self.folders = (self.victim.data, self.victim.host.path("state"))
+        self.how = self.cell.how.removesuffix("-and-run")
+        self.revert = None
 
     def prepare(self):
-        if self.cell.how == "host-reverted":
-            self.victim.rmctl("pause")
-            shut_down(self.victim)
-            for folder in self.folders:
-                run(["cp", "-a", folder, f"{folder}.snapshot"])
-            self.victim.boot()
-            self.cluster.wait_settled()
-            self.victim.rmctl("unpause")
+        if self.how == "host-reverted":
+            self.revert = take_cold_snapshot(self.victim)
             self.verdict.wait_whole()
         self.steps.checkpoint()
         self.steps.write(20)
@@ -42,8 +37,8 @@ class Mistake:
 
     def make_mistake(self):
         """Returns the hosts that are off afterwards."""
-        victim, how = self.victim, self.cell.how
-        off = list(self.cluster.nodes) if self.cell.then == "reboot" else [victim]
+        victim, how = self.victim, self.how
+        off = list(self.cluster.nodes) if self.cell.then.startswith("reboot") else [victim]
         if how == "deleted-while-running":
             for path in glob.glob(f"{victim.data}/pg_wal/{'?' * 24}"):
                 os.unlink(path)
@@ -56,12 +51,14 @@ class Mistake:
         self.steps.cut_power(*off)
         if how == "reset":
             run_program(victim, "pg_resetwal", "-f")
+        elif how == "host-reverted":
+            self.revert()
+        if how != self.cell.how:
+            write_by_hand(victim, DROP_SLOTS, *PASS_SEGMENTS)
+            if victim is self.steps.standby:
+                run_by_hand(victim)     # its control file is that of a standby again
         elif how == "written-by-hand":
             write_by_hand(victim)
-        elif how == "host-reverted":
-            for folder in self.folders:
-                shutil.rmtree(folder)
-                os.rename(f"{folder}.snapshot", folder)
         return off
 
     def outcome(self, late):
@@ -90,7 +87,8 @@ class Mistake:
         raise Failure("no server that opens has every row")
 
     def happen(self):
-        late, = set(self.cluster.data_nodes) - {self.victim} if self.cell.then == "reboot" else [None]
+        sound, = set(self.cluster.data_nodes) - {self.victim}
+        late = {"reboot": sound, "reboot-sound-first": self.victim}.get(self.cell.then)
         for node in set(self.make_mistake()) - {late}:
             node.boot()
         self.settle(late)

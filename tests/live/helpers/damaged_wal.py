@@ -1,10 +1,12 @@
 """Helpers for scenarios that damage or replace a node's WAL."""
 
 import os
+import re
+import shutil
 import signal
 
 from session import Session
-from shell import Failure, stays, wait_for
+from shell import Failure, run, stays, wait_for
 from wal import says
 
 BARE = "an archive would have a sound copy of the damaged WAL"
@@ -12,6 +14,9 @@ ROWS = 100
 WAIT_S = 40
 PAGE_BYTES = 8192
 KEEPS = "has confirmed commits that the primary lacks"
+# What an operator does after a full disk. The next checkpoint then recycles the segment that would be compared.
+DROP_SLOTS = "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE NOT active"
+PASS_SEGMENTS = ("SELECT pg_logical_emit_message(false, 'live', 'more'), pg_switch_wal()",) * 3
 
 
 class Commits:
@@ -40,14 +45,17 @@ class Commits:
         with open(os.path.join(node.data, "pg_wal", self.segment), "r+b") as file:
             os.pwrite(file.fileno(), bytes([os.pread(file.fileno(), 1, self.offset)[0] ^ 1]), self.offset)
 
-    def cut_power(self):
-        """Kills all hosts, once the high-water marks include the rows. Earlier releases have no mark."""
+    def await_marks(self):
+        """Waits until the high-water marks include the rows. Earlier releases have no mark."""
         def marked(node):
             if not os.path.exists(node.host.path("state", "high-water")):
                 return True
             with open(node.host.path("state", "high-water"), encoding="ascii") as file:
                 return int(dict(line.split()[:2] for line in file)["wal"], 16) >= self.end
         wait_for("the high-water marks", lambda: all(map(marked, self.cluster.data_nodes)), WAIT_S)
+
+    def cut_power(self):
+        self.await_marks()
         for node in (self.witness, self.primary, self.standby):
             node.host.kill()
 
@@ -109,3 +117,29 @@ def run_program(node, program, *options):
 def boot(*nodes):
     for node in nodes:
         node.boot()
+
+
+def take_cold_snapshot(node):
+    """Copies the data and the state of a host while it is shut down. Returns a function that reverts the host to them."""
+    folders = (node.data, node.host.path("state"))
+    node.rmctl("pause")
+    shut_down(node)
+    for folder in folders:
+        run(["cp", "-a", folder, f"{folder}.snapshot"])
+    node.boot()
+    node.cluster.wait_settled()
+    node.rmctl("unpause")
+
+    def revert():
+        for folder in folders:
+            shutil.rmtree(folder)
+            os.rename(f"{folder}.snapshot", folder)
+    return revert
+
+
+def run_confirmed(node, *words):
+    """Runs a command that prints a confirmation code, and then runs it with that code."""
+    shown = node.rmctl(*words, check=False, timeout_s=WAIT_S)
+    if not (code := re.search(r"--confirm=\w+", shown.stdout + shown.stderr)):
+        raise Failure(f"{words} prints no code: {shown.stderr}")
+    node.rmctl(*words, code[0], timeout_s=WAIT_S)

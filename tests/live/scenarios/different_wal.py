@@ -2,9 +2,9 @@
 
 import glob
 import os
-import shutil
 
-from helpers.damaged_wal import BARE, KEEPS, WAIT_S, Commits, boot, run_by_hand, run_program, shut_down, write_by_hand
+from helpers.damaged_wal import (BARE, KEEPS, WAIT_S, Commits, boot, run_by_hand, run_program, shut_down, take_cold_snapshot,
+                                 write_by_hand)
 from shell import Failure, run, stays, wait_for
 from trial import scenario, variant
 from wal import run_with_code, says
@@ -112,19 +112,10 @@ def primary_reverted(stage, _note, standby="late", rows=1):
     """the primary's host is reverted to a cold snapshot: the standby keeps the lost rows, and status reports them"""
     commits = Commits(stage)
     cluster, primary, keeper = commits.cluster, commits.primary, commits.standby
-    folders = (primary.data, primary.host.path("state"))
-    primary.rmctl("pause")
-    shut_down(primary)
-    for folder in folders:
-        run(["cp", "-a", folder, f"{folder}.snapshot"])
-    primary.boot()
-    cluster.wait_settled()
-    primary.rmctl("unpause")
+    revert = take_cold_snapshot(primary)
     commits.write()
     shut_down(commits.witness, primary, *([] if standby == "running" else [keeper]))
-    for folder in folders:
-        shutil.rmtree(folder)
-        os.rename(f"{folder}.snapshot", folder)
+    revert()
     if standby == "early":
         boot(*cluster.nodes)
         commits.check(cluster.wait_primary(deadline_s=WAIT_S))

@@ -6,7 +6,7 @@ import re
 import shutil
 import signal
 
-from helpers.damaged_wal import BARE, WAIT_S, Commits, boot, run_program, shut_down, write_by_hand
+from helpers.damaged_wal import BARE, WAIT_S, Commits, boot, run_confirmed, run_program, shut_down, write_by_hand
 from patience import Patience
 from shell import Failure, run, stays, wait_for
 from trial import scenario, variant
@@ -17,10 +17,7 @@ def accept_loss(commits, node):
     """Pastes the command that status prints, and then the confirmed one."""
     commits.check_waits("waits for an operator")
     words = re.search(r"rmctl (standby promote|failover accept-loss)", commits.witness.status_text())[1].split()
-    shown = node.rmctl(*words, check=False, timeout_s=WAIT_S)
-    if not (code := re.search(r"--confirm=\w+", shown.stdout + shown.stderr)):
-        raise Failure(f"{words} prints no code: {shown.stderr}")
-    node.rmctl(*words, code[0], timeout_s=WAIT_S)
+    run_confirmed(node, *words)
     commits.check(commits.cluster.wait_primary(deadline_s=WAIT_S))
     node.sql("INSERT INTO public.held VALUES (1)", timeout_s=WAIT_S)
 

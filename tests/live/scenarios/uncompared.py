@@ -1,0 +1,229 @@
+"""WAL that cannot be compared any more: the good copy survives, and a standby that has only fallen behind is rebuilt."""
+
+import glob
+import os
+import time
+
+import named_problems
+from checks import hold
+from cluster import Cluster
+from disturbances import Disk
+from helpers.clones import COPY_S, old_data, refused
+from helpers.damaged_wal import (BARE, DROP_SLOTS, KEEPS, PASS_SEGMENTS, WAIT_S, Commits, boot, run_by_hand, run_confirmed,
+                                 run_program, shut_down, take_cold_snapshot, write_by_hand)
+from patience import Patience
+from shell import stays, wait_for
+from trial import scenario, variant
+from wal import run_with_code, says
+
+
+def recycle_wal(primary):
+    for statement in (*PASS_SEGMENTS, "CHECKPOINT", DROP_SLOTS, "CHECKPOINT"):
+        primary.sql(statement, timeout_s=WAIT_S)
+
+
+def commit_alone(primary, rows=1):
+    wait_for("a commit", lambda: primary.sql(f"INSERT INTO public.held SELECT generate_series(1, {rows})") or True, WAIT_S)
+
+
+def saved_wal(node, pattern="*[0-9A-F]"):
+    return glob.glob(f"{node.data}/pg_wal/raftmgr-saved/{pattern}")
+
+
+@variant("recycled-by-hand-is-chosen", "without the reset, the operator can choose the primary", {"reset": False})
+@scenario(durability=(), bare=BARE)
+def recycled_after_reset(stage, _note, reset=True):
+    """pg_resetwal, and a run by hand that recycles the evidence: the failover waits, and the chosen node has all rows"""
+    commits = Commits(stage)
+    primary, standby = commits.primary, commits.standby
+    primary.sql("CHECKPOINT")
+    commits.write()
+    commits.cut_power()
+    if reset:
+        run_program(primary, "pg_resetwal", "-f")
+    write_by_hand(primary, DROP_SLOTS, *PASS_SEGMENTS)
+    boot(primary, commits.witness)
+    commits.check_waits("has run without raftmgrd")
+    standby.boot()
+    commits.check_waits(f"{standby.name} has reported", f"{primary.name} has reported", "waits for an operator")
+    chosen = standby if reset else primary
+    run_confirmed(chosen, "standby", "promote")
+    hold("the chosen node is the primary", commits.cluster.wait_primary(deadline_s=WAIT_S) is chosen)
+    if reset:
+        named_problems.follow(commits.witness, "standby_damaged")
+    else:
+        named_problems.wait(commits.witness, "standby_keeps_data")
+        run_with_code(primary, "node", "reinit", standby.name)
+    commits.check_whole()
+
+
+@scenario(durability=(), bare=BARE)
+def recycled_on_standby(stage, _note):
+    """a standby that was written by hand has recycled the primary's last record: its longer WAL does not win"""
+    commits = Commits(stage)
+    primary, standby = commits.primary, commits.standby
+    shut_down(standby)
+    commits.write()
+    write_by_hand(standby, DROP_SLOTS, *PASS_SEGMENTS)
+    run_by_hand(standby)
+    shut_down(commits.witness)
+    primary.host.kill()
+    boot(standby, commits.witness)
+    commits.check_waits()
+    primary.boot()
+    commits.check(commits.cluster.wait_primary(deadline_s=WAIT_S))
+    says(commits.witness, f"rmctl node reinit {standby.name}")
+
+
+@variant("recycled-only-behind", "without the revert, it is rebuilt without a question", {"reverted": False})
+@scenario(durability=(), root=True, bare=BARE)
+def recycled_after_revert(stage, _note, reverted=True):
+    """a reverted primary recycles its WAL before the standby returns: that standby is not cloned, and a rebuild asks"""
+    commits = Commits(stage, rejoin="clone" if reverted else "rewind")
+    primary, standby = commits.primary, commits.standby
+    revert = take_cold_snapshot(primary)
+    commits.write()
+    shut_down(commits.witness, primary, standby)
+    if reverted:
+        revert()
+    boot(primary, commits.witness)
+    commit_alone(primary)
+    recycle_wal(primary)
+    standby.boot()
+    if reverted:
+        named_problems.wait(commits.witness, "standby_keeps_data", within_s=WAIT_S)
+        stays("the data", lambda: not old_data(standby) and "node reinit" not in commits.witness.status_text(), 3, 0.5)
+        commits.check(standby)
+        run_with_code(primary, "node", "reinit", standby.name)
+        return
+    named_problems.wait(commits.witness, "standby_wal_gone", command=True)
+    primary.rmctl("node", "reinit", standby.name, timeout_s=COPY_S)
+    commits.check_whole()
+    primary.rmctl("node", "cleanup", standby.name)
+
+
+@scenario(durability=(), bare="it stops and starts its servers by hand")
+def recycled_while_streaming(stage, _note):
+    """both servers are restarted by hand in a pause, and stream past their marks: the primary starts in place afterwards"""
+    commits = Commits(stage)
+    cluster, primary, standby = commits.cluster, commits.primary, commits.standby
+    primary.rmctl("pause")
+    for node in cluster.data_nodes:
+        node.stop_daemon()
+    os.unlink(f"{primary.data}/standby.signal")
+    for node in cluster.data_nodes:
+        node.pg_ctl("restart", "-m", "fast", "-l", node.host.path("by-hand.log"))
+    commit_alone(primary)
+    recycle_wal(primary)
+    commits.write()
+    recycle_wal(primary)
+    shut_down(commits.witness, primary, standby)
+    boot(*cluster.nodes)
+    commits.check_whole()
+    hold("no node has raised an alarm", not any(node.host.count_in("pg.wal_damaged", "daemon.log") for node in cluster.nodes))
+
+
+@variant("overwritten-unmarked", "also if the rows are newer than its high-water mark", {"marked": False})
+@variant("overwritten-partly", "or if the primary has less WAL", {"rows": 1})
+@variant("overwritten-recycled", "or if the primary has recycled the segment since", {"recycled": True})
+@scenario(durability=(), root=True, bare=BARE)
+def overwritten(stage, _note, marked=True, rows=50000, recycled=False):
+    """a reverted primary overwrites the WAL of a standby whose daemon is down: that server keeps running with its rows"""
+    commits = Commits(stage, rejoin="clone")
+    primary, keeper = commits.primary, commits.standby
+    revert = take_cold_snapshot(primary)
+    primary.rmctl("pause")
+    if not marked:
+        keeper.stop_daemon()
+    commits.write()
+    for node in (primary, keeper):
+        node.sql("CHECKPOINT")
+    if marked:
+        commits.await_marks()
+        keeper.stop_daemon()
+    server, streams = keeper.postmaster(), keeper.host.count_in("started streaming", "log", "postgresql.log")
+    shut_down(primary)
+    revert()
+    keeper.host.cut([primary.host])
+    primary.boot()
+    commit_alone(primary, rows)
+    keeper.host.heal()
+    wait_for("the stream", lambda: keeper.host.count_in("started streaming", "log", "postgresql.log") > streams, WAIT_S)
+    if recycled:
+        keeper.host.cut([primary.host])
+        primary.sql("SELECT pg_terminate_backend(pid) FROM pg_stat_replication")
+        recycle_wal(primary)
+        keeper.host.heal()
+    keeper.start_daemon()
+    says(commits.witness, KEEPS)
+    stays("the server", lambda: keeper.postmaster() == server, 5, 0.3)
+    named_problems.wait(commits.witness, "restart_would_lose_data")
+    refused(keeper, "only copy", "restart", keeper.name)
+    commits.check(keeper)
+    run_with_code(primary, "node", "reinit", keeper.name)
+
+
+@scenario(durability=(), root=True, bare=BARE)
+def overwritten_is_mended(stage, _note):
+    """saved WAL is put back under the running standby, which an operator can then make the primary"""
+    commits = Commits(stage)
+    primary, keeper = commits.primary, commits.standby
+    revert = take_cold_snapshot(primary)
+    commits.write()
+    shut_down(commits.witness, primary)
+    revert()
+    wait_for("the saved WAL", lambda: saved_wal(keeper), WAIT_S)
+    keeper.stop_daemon()
+    streams = keeper.host.count_in("started streaming", "log", "postgresql.log")
+    keeper.host.cut([primary.host])
+    boot(primary, commits.witness)
+    commit_alone(primary, 50000)
+    keeper.host.heal()
+    wait_for("the stream", lambda: keeper.host.count_in("started streaming", "log", "postgresql.log") > streams, WAIT_S)
+    keeper.start_daemon()
+    says(commits.witness, KEEPS)
+    named_problems.wait_gone(commits.witness, "restart_would_lose_data")
+    primary.host.kill()
+    commits.check_waits(f"{keeper.name} has reported")
+    run_confirmed(keeper, "standby", "promote")
+    commit_alone(keeper)
+    keeper.kill_postmaster()
+    commit_alone(keeper)
+    commits.check(keeper)
+
+
+class LargeSegments(Cluster):
+    def initdb_options(self, _node):
+        return ["--wal-segsize=64"]
+
+
+@variant("saving-outlives-daemon", "and the copy is completed although raftmgrd ends", {"fails_over": False})
+@scenario(durability=(), root=True, bare="it throttles a disk",
+          patient=Patience("the copy must begin before the failover", failure_timeout="5s"))
+def saving_on_slow_disk(stage, note, fails_over=True):
+    """while a standby saves 55 MB of WAL on a slow disk, it answers, and it is promoted before the copy is complete"""
+    cluster = stage.new_cluster(kind=LargeSegments)
+    primary, standby = cluster.data_nodes
+    disk = Disk(standby, with_state=True)
+    cluster.found()
+    primary.sql("SELECT pg_switch_wal()")
+    primary.sql("SELECT pg_logical_emit_message(true, 'live', repeat('x', 1000000)) FROM generate_series(1, 55)",
+                timeout_s=WAIT_S)
+    disk.throttle(4)
+    for pid in standby.postgres_pids() if not disk.limit.unified else ():   # a promotion copies that segment too
+        disk.limit.write_file(os.path.join(os.path.dirname(disk.limit.path), "cgroup.procs"), str(pid))
+    if not fails_over:
+        cluster.witnesses[0].host.kill()
+    begun = time.monotonic()
+    primary.host.kill()
+    wait_for("the copy to begin", lambda: saved_wal(standby, "*"), WAIT_S)
+    hold("status answers during the copy", standby.status() and not saved_wal(standby))
+    if fails_over:
+        wait_for("the promotion", lambda: standby.host.count_in('action="promote"', "daemon.log"), WAIT_S)
+        hold("the failover has not waited for the copy", not saved_wal(standby))
+        note(f"the promotion began after {time.monotonic() - begun:.1f} s")
+    else:
+        standby.stop_daemon()
+        hold("the daemon has not waited for the copy", not saved_wal(standby))
+    disk.relieve()
+    wait_for("the copy to go, or to be complete", lambda: not saved_wal(standby, "*") if fails_over else saved_wal(standby), WAIT_S)
