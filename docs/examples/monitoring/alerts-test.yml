@@ -109,3 +109,16 @@ tests:
             exp_annotations:
               summary: "No node of the standby cluster follows the source"
               description: "`rmctl status` says why."
+
+  - interval: 1m
+    input_series:
+      - { series: 'raftmgr_checksum_failures{scope="c",name="db1"}', values: "0 0 2 2" }
+      - { series: 'raftmgr_checksum_failures{scope="c",name="db2"}', values: "0x3" }
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: PageDamaged
+        exp_alerts:
+          - exp_labels: { scope: c, name: db1, severity: critical }
+            exp_annotations:
+              summary: "db1 has read a page with a wrong checksum"
+              description: "Scan all nodes before you rebuild any: see 'A page is damaged' in emergencies.md."

@@ -56,6 +56,14 @@ groups:
           summary: "{{ $labels.name }} has a problem that does not go away"
           description: "`rmctl status` names it."
 
+      - alert: PageDamaged
+        expr: raftmgr_checksum_failures > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.name }} has read a page with a wrong checksum"
+          description: "Scan all nodes before you rebuild any: see 'A page is damaged' in emergencies.md."
+
       - alert: StandbyBehind
         expr: raftmgr_lag_bytes > 100 * 1024 * 1024
         for: 5m
