@@ -122,6 +122,9 @@ void manager_report_contacts(const struct manager *manager, int64_t now_us, stru
         row->silent = !manager_recent_report(manager, &cluster->members[i], now_us);
         row->unstored = report->leads && manager->contacts.members[i].unstored;
         row->port = manager->port_trials.members[i].state;
+        if (row->port == PORT_BLOCKED &&
+            listening_fails_alone(&manager->node, manager_recent_report(manager, &cluster->members[i], now_us)))
+            row->port = PORT_UNKNOWN;
         if (report->lease_valid)
             row->round_trip_ms = (uint32_t)(manager->contacts.members[i].round_trip_us / 1000);
         if (row->node_id == cluster->primary.node_id)

@@ -204,6 +204,32 @@ static void only_a_lasting_silence_has_effects(void)
     CU_ASSERT_EQUAL(plan.trouble, TROUBLE_NONE);
 }
 
+static void a_host_without_connections_believes_its_standby(void)
+{
+    static struct node_view view = { .node_id = A };
+    static struct report standby = { .upstream = A,
+                                     .receiver_streaming = true,
+                                     .pg_state = PG_STANDBY,
+                                     .pg_answering = true,
+                                     .service.shut_out = true };
+    static struct pg_status seen = { .state = PG_PRIMARY, .listening = LISTENING_YES, .login = LOGIN_UNREACHED };
+
+    view.reports[1] = &standby;
+    for (int second = 0; second <= 6; second++) {
+        CU_ASSERT_EQUAL(listening_fault(&view.listening), second <= 5 ? LISTENING_UNKNOWN : LISTENING_BLOCKED);
+        listening_observe(&view, &seen, false, NOW + second * SECOND);
+    }
+    standby.pg_answering = false; /* the standby's firewall drops its own logins too */
+    CU_ASSERT_EQUAL(listening_count_shut_out(&view), 0);
+    standby.pg_answering = true;
+    problems_add(&standby.problems, PROBLEM_OWN_LOGIN_FAILS, "or it rejects them");
+    CU_ASSERT_EQUAL(listening_count_shut_out(&view), 0);
+    standby.problems.count = 0;
+    seen.login = LOGIN_WORKS;
+    listening_observe(&view, &seen, false, NOW + 7 * SECOND);
+    CU_ASSERT_EQUAL(listening_count_shut_out(&view), 0);
+}
+
 static const struct unit_test tests[] = {
     { "a restart waits for no action that fails", a_restart_waits_for_no_failing_action },
     { "a server is restarted or replaced only when nobody has reached it for a while",
@@ -211,6 +237,7 @@ static const struct unit_test tests[] = {
     { "a restart that an operator orders is no failure", a_restart_is_no_failure },
     { "a restart waits until its clients are paused", a_restart_waits_for_its_clients },
     { "a restart that has not begun ends with an operation or its time", a_restart_ends_with_its_reason },
+    { "a host without connections believes its standby", a_host_without_connections_believes_its_standby },
 };
 
 const struct unit_suite suite_node_restart = UNIT_SUITE("node_restart", tests);

@@ -4,16 +4,27 @@
 /* An address that comes late after a boot is no reason for a failover. */
 #define ADDRESS_PATIENCE_US INT64_C(10000000)
 #define LINK_PATIENCE_US INT64_C(3000000) /* a card negotiates its link for so long */
+/* Each daemon logs in anew this often, so by then a standby has found a firewall rule that it shares. */
+#define NEXT_LOGIN_US INT64_C(5000000)
+
+bool listening_fails_alone(const struct node_view *view, const struct report *standby)
+{
+    return view->listening.unreached_long && standby && standby->pg_state == PG_STANDBY && standby->pg_answering &&
+           !standby->pg_from_files && standby->service.shut_out &&
+           !problems_find(&standby->problems, PROBLEM_KIND_LOGIN);
+}
 
 /*
  * Returns whether the failed connections of this member point to a fault of this host. While a standby streams, they do
- * so only if its own port is open. Otherwise the same firewall rule may have reached both hosts.
+ * so only if its own port is open. Otherwise the same firewall rule may have reached both hosts. A host that cannot
+ * even connect to itself cannot test that port, so the standby's own logins count then.
  */
 static bool listening_shuts_out(const struct node_view *view, uint32_t index)
 {
     const struct report *report = view->reports[index];
 
-    return report->service.shut_out && (!report->receiver_streaming || view->service.open_standbys >> index & 1);
+    return report->service.shut_out && (!report->receiver_streaming || view->service.open_standbys >> index & 1 ||
+                                        listening_fails_alone(view, report));
 }
 
 /* Standbys use the same `conninfo`. If one of them comes in, the address only means something else on this host. A
@@ -67,10 +78,17 @@ void listening_observe(struct node_view *view, const struct pg_status *seen, boo
     bool blocked = seen->listening == LISTENING_YES && seen->login == LOGIN_UNREACHED && sought;
     enum listening found = blocked ? LISTENING_BLOCKED : seen->listening;
 
+    if (seen->login != LOGIN_UNREACHED || seen->state != PG_PRIMARY)
+        memory->unreached_us = 0;
+    else if (memory->unreached_us == 0)
+        memory->unreached_us = now_us;
+    memory->unreached_long = memory->unreached_us != 0 && now_us - memory->unreached_us >= NEXT_LOGIN_US;
     if (ended)
         memory->restarted = memory->last == LISTENING_NOT;
     if (found == LISTENING_YES) {
-        *memory = (struct listening_memory){ .last = LISTENING_YES };
+        memory->last = LISTENING_YES;
+        memory->since_us = 0;
+        memory->restarted = false;
     } else if (!serves || found == LISTENING_UNKNOWN || (listening_is_heard(view) && found != LISTENING_NO_LINK)) {
         memory->since_us = 0;
     } else if (memory->since_us == 0 || memory->last != found) {

@@ -8,7 +8,7 @@ from helpers.claims import IDLE, SHOWN_S, SURVIVABLE, all_say, never_says, new_c
 from helpers.disks import trial_on
 from helpers.host_faults import HTTP, primary_check, set_parameter
 from helpers.members import make_sites
-from injectors import FaultyDisk, block_port, drop_large_packets
+from injectors import FaultyDisk, block_port, drop_large_packets, filter_input
 from patience import Patience
 from shell import Failure, now_us, stays, wait_for
 from trial import scenario, variant
@@ -103,6 +103,19 @@ def firewall_for_new_connections(trial, local=True):
         standby.rmctl("standby", "promote", timeout_s=SHOWN_S)
     wait_for("a new client to commit", lambda: new_client_commits(standby), SHOWN_S, 0.5)
     all_say(trial.cluster.nodes, "new connections may not reach the next primary")
+    repair()
+    all_say(trial.cluster.nodes, SURVIVABLE)
+    resume_load(trial)
+
+
+@scenario(fresh=True, root=True, bare=IDLE, **HTTP)
+def host_makes_no_connections(trial):
+    """the primary's host makes no new connection in either direction, as with a full conntrack table: it is replaced"""
+    trial.load.stop()
+    repair = filter_input(trial.primary.host, "tcp flags & syn == syn drop")
+    blocked_us = now_us()
+    wait_for("a new client to commit", lambda: new_client_commits(trial.standbys[0]), 40, 0.5)
+    trial.note(f"replaced after {(now_us() - blocked_us) / 1e6:.0f} s")
     repair()
     all_say(trial.cluster.nodes, SURVIVABLE)
     resume_load(trial)

@@ -25,15 +25,17 @@ NEW_ONLY = "tcp flags & (syn | ack) == syn"
 
 
 @variant("firewall-forgets-own-host", "and each host's own address", {"match": NEW_ONLY})
+@variant("firewall-rejects-own-host", "and it rejects each host's own connections",
+         {"match": NEW_ONLY, "verdict": "reject with tcp reset"})
 @variant("firewall-cuts-members", "and it cuts the stream too", {"match": "iif != lo"})
 @scenario(fresh=True, root=True, bare=IDLE, **HTTP)
-def firewall_forgets_members(trial, match=f"iif != lo {NEW_ONLY}"):
+def firewall_forgets_members(trial, match=f"iif != lo {NEW_ONLY}", verdict="drop"):
     """a firewall on both data nodes admits the application, and forgets the members: the primary keeps its sessions"""
     cluster = trial.cluster
     trial.load.stop()
     with left_alone(trial):
         for node in cluster.data_nodes:
-            filter_input(node.host, f"ip saddr != {cluster.client.address} tcp dport {node.pg_port} {match} drop")
+            filter_input(node.host, f"ip saddr != {cluster.client.address} tcp dport {node.pg_port} {match} {verdict}")
         if NEW_ONLY in match:
             is_offered(trial, BLOCKED_S)
             never_says(cluster.witnesses, "ACCEPTS NO WRITES", 1)
