@@ -180,7 +180,6 @@ struct pg_status {
     char pending_parameters[TEXT_SIZE]; /* likewise: those of pg/files/parameters.h that the command line sets now */
     bool updated;                       /* another postgres binary is installed than the one that runs */
     char broken_library[NAME_SIZE];     /* an installed library that only that binary can load; "": none */
-    bool library_used;                  /* this server is known to need that library */
     bool lowered;                       /* PRIMARY: one of these is lower in the files than in effect */
     char inherited[TEXT_SIZE];          /* PRIMARY: "name value" of one that only the command line keeps so high */
     bool has_end_command;               /* recovery_end_command is set */

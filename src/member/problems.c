@@ -187,13 +187,7 @@ static void problems_of_server(const struct pg_status *pg, const char *node_name
             "the value, run",
             name);
     }
-    if (pg->broken_library[0] && !pg->library_used)
-        problems_add(
-            problems, PROBLEM_LIBRARY_BROKEN,
-            "needs a restart of PostgreSQL: since an update, it cannot load the library %s. No session was seen "
-            "to need it",
-            pg->broken_library);
-    else if (pg->broken_library[0])
+    if (pg->broken_library[0])
         problems_add(problems, PROBLEM_LIBRARY_BROKEN,
                      "needs a restart of PostgreSQL: since an update, it cannot load the library %s, so functions, "
                      "triggers and replication can fail in new sessions",

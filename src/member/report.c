@@ -348,9 +348,7 @@ static void report_postgres(struct manager *manager, struct report *report)
     report->following = node_follows(cluster, pg);
     report->checkpointed = token_is(manager->node.checkpointed_under, cluster->token);
     report->restart_need = report_restart_need(pg);
-    report->binaries = pg->broken_library[0] && pg->library_used ? BINARIES_INCOMPATIBLE
-                       : pg->updated                             ? BINARIES_UPDATED
-                                                                 : BINARIES_SAME;
+    report->binaries = pg->broken_library[0] ? BINARIES_INCOMPATIBLE : pg->updated ? BINARIES_UPDATED : BINARIES_SAME;
     report->restarts = manager->node.restart >= RESTART_STOP && manager->node.listening.last != LISTENING_NOT;
     report->held_stop = manager->held_stop;
     report->module = pg->module.state;

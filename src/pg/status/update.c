@@ -7,14 +7,11 @@
 #include "base/file.h"
 #include "base/symbols.h"
 #include "base/text.h"
-#include "pg/connections/family.h"
 #include "pg/connections/postmaster.h"
 #include "pg/connections/programs.h"
 
 #define PLPGSQL "plpgsql.so"
-#define RECEIVER "libpqwalreceiver.so"
 #define MAPS_BYTES_MAX (1U << 20)
-#define PROCESSES_MAX 200 /* that are examined, because the daemon's loop waits meanwhile */
 #define VERSION_PREFIX "postgres (PostgreSQL) "
 #define BINARY_BYTES_MAX (128U << 20)
 
@@ -56,35 +53,18 @@ static bool update_is_loaded(pid_t pid, const char *name)
 }
 
 /*
- * Returns whether new processes are known to load this library. Every database has PL/pgSQL, and every standby needs
- * the WAL receiver's library. Any other one counts if a session has loaded it. A preloaded library never counts,
- * because new processes inherit the postmaster's working copy.
+ * Notes this library if it is the first broken one. A preloaded library does not count, because new processes inherit
+ * the postmaster's working copy. Any other one does, because a session that fails to load it leaves no trace.
  */
-static bool update_is_used(const struct probe *probe, const char *name)
-{
-    AUTO(family) family = { 0 };
-
-    if (update_is_loaded(probe->postmaster.pid, name))
-        return false;
-    if (strcmp(name, PLPGSQL) == 0 || (strcmp(name, RECEIVER) == 0 && probe->status.state != PG_PRIMARY))
-        return true;
-    family_read(&family, probe->postmaster.pid);
-    for (size_t i = 0; i < family.count && i < PROCESSES_MAX; i++)
-        if (update_is_loaded(family.list[i].pid, name))
-            return true;
-    return false;
-}
-
-/* Notes this library if it is broken, unless one that is in use has been found already. */
 static void update_judge(struct probe *probe, const char *libraries, const char *name, const struct symbols *running,
                          const struct symbols *installed)
 {
     struct pg_status *status = &probe->status;
 
-    if (status->library_used || running->count == 0 ||
-        !update_breaks(path_of("%s/%s", libraries, name).text, running, installed))
+    if (status->broken_library[0] || running->count == 0 ||
+        !update_breaks(path_of("%s/%s", libraries, name).text, running, installed) ||
+        update_is_loaded(probe->postmaster.pid, name))
         return;
-    status->library_used = update_is_used(probe, name);
     (void)text_copy(status->broken_library, sizeof status->broken_library, name);
 }
 
@@ -95,7 +75,6 @@ static void update_find_broken(struct probe *probe, const char *old, const char 
     AUTO(symbols) installed = symbols_read(new, SYMBOLS_DEFINED);
 
     probe->status.broken_library[0] = '\0';
-    probe->status.library_used = false;
     update_judge(probe, libraries, PLPGSQL, &running, &installed);
     for (AUTO(folder) folder = folder_of(libraries); folder_next(&folder);) {
         const char *suffix = strrchr(folder.name, '.');

@@ -9,7 +9,7 @@
 
 #include "pg/status/probe.h"
 
-/* Sets status.updated, broken_library and library_used. Reads the files once after each change. */
+/* Sets status.updated and broken_library. Reads the files once after each change. */
 void update_check(struct probe *probe);
 
 #endif

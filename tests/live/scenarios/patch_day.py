@@ -9,7 +9,6 @@ from pathlib import Path
 import named_problems
 from acks import Load, lost_rows
 from checks import expect, hold
-from disturbances import client_session
 from helpers.logical import LogicalCluster
 from shell import Failure, build_directory, now_us, stays, wait_for
 from trial import scenario, variant
@@ -115,19 +114,19 @@ def break_library(node, name):
 
 
 @scenario(**OPTIONS)
-def patch_day_unused_library(stage, note):
-    """a broken library that no session uses is only reported, and one that a session has loaded causes a restart"""
+def patch_day_one_library(stage, note):
+    """a broken library causes a restart although no session has loaded it, unless it is preloaded"""
     cluster, load = begin(stage)
-    primary, servers = cluster.primary(), postmasters(cluster)
-    primary.sql("CREATE EXTENSION hstore", database="app")
-    break_library(primary, "amcheck")
-    wait_for("status to report the library", lambda: "amcheck.so" in primary.status_text(), WAIT_S, 0.5)
-    hold("no failure of triggers is claimed", "can fail" not in primary.status_text())
+    primary = cluster.primary()
+    primary.write_local_conf("shared_preload_libraries = 'auto_explain'\n")
+    primary.rmctl("restart", timeout_s=WAIT_S)
+    primary.write_local_conf()
+    servers = postmasters(cluster)
+    break_library(primary, "auto_explain")
     stays("the same servers", lambda: postmasters(cluster) == servers, QUIET_S, 0.5)
-    with client_session(primary, "user of hstore") as session:
-        session.sql("SELECT 'a=>1'::hstore")
-        break_library(primary, "hstore")
-        wait_for("a restart", lambda: primary.postmaster() not in {None, *servers}, WAIT_S, 0.5)
+    hold("no failure of triggers is claimed", "can fail" not in primary.status_text())
+    break_library(primary, "amcheck")
+    wait_for("a restart", lambda: primary.postmaster() not in {None, *servers}, WAIT_S / 3, 0.5)
     check_end(cluster, load, note)
 
 
