@@ -4,6 +4,11 @@
 #include "base/text.h"
 
 #define PGBACKREST_FIRST_ERROR 25
+#define PGBACKREST_BAD_OPTION 31
+#define PGBACKREST_BAD_VALUE 32
+#define STATUS_OF_TIMEOUT 124 /* of the program "timeout" */
+#define BARMAN_NO_CONNECTION 2
+#define BARMAN_CLOUD_LAST_ERROR 4
 
 void risks_list_settings(struct unsafe_settings settings, struct problems *problems)
 {
@@ -50,6 +55,14 @@ void risks_list_archive(const struct archive_faults *faults, struct problems *pr
                      (int)faults->restore_status);
 }
 
+/* Returns whether the command has these words, and no later program that would replace their exit status. */
+static bool risks_runs_last(const char *command, const char *words)
+{
+    const char *found = strstr(command, words);
+
+    return found && !strpbrk(found, ";|\n");
+}
+
 bool risks_fetch_failed(const char *command, int status, const char *output)
 {
     char pgbackrest_error[NAME_SIZE];
@@ -58,9 +71,19 @@ bool risks_fetch_failed(const char *command, int status, const char *output)
         return true;
     if (strstr(command, "||"))
         return false; /* the status may be that of another tool */
-    if (strstr(command, "barman-wal-restore") || strstr(command, "barman-cloud-wal-restore"))
-        return status > 1;
+    /* With --parallel, barman-wal-restore has this status for an absent file too, so only its message tells. */
+    if (status == BARMAN_NO_CONNECTION && strstr(output, "Connection problem with ssh"))
+        return true;
+    /* The request was derived from archive_command, and archive-get may not know one of its options. */
+    if (strstr(command, "archive-push ") && (status == PGBACKREST_BAD_OPTION || status == PGBACKREST_BAD_VALUE))
+        return false;
     /* pgBackRest repeats its status in its message, which identifies it within a script. */
     (void)text_print(pgbackrest_error, sizeof pgbackrest_error, "ERROR: [%03d]", status);
-    return status >= PGBACKREST_FIRST_ERROR && (strstr(command, "pgbackrest ") || strstr(output, pgbackrest_error));
+    if (status >= PGBACKREST_FIRST_ERROR && strstr(output, pgbackrest_error))
+        return true;
+    if (risks_runs_last(command, "barman-cloud-wal-restore"))
+        return status >= BARMAN_NO_CONNECTION && status <= BARMAN_CLOUD_LAST_ERROR;
+    /* The name alone is not enough: "wal-g pgbackrest wal-fetch" has WAL-G's statuses. */
+    return status >= PGBACKREST_FIRST_ERROR && status < STATUS_OF_TIMEOUT && strstr(command, "pgbackrest") &&
+           (risks_runs_last(command, " archive-get ") || risks_runs_last(command, " archive-push "));
 }

@@ -36,7 +36,7 @@ void risks_list_archive(const struct archive_faults *faults, struct problems *pr
 
 /*
  * Returns whether this result of a request for an absent file shows a failure. Any status up to 125 may just mean
- * "absent": cp uses 1, rsync 23 and WAL-G 74. So those count only for tools that document the difference.
+ * "absent": cp uses 1, rsync 23 and WAL-G 74. So those count only where a tool leaves no doubt.
  */
 bool risks_fetch_failed(const char *command, int status, const char *output);
 

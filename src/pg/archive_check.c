@@ -1,6 +1,8 @@
 /* archive_check.c - see archive_check.h. */
 #include "pg/archive_check.h"
 
+#include <stdlib.h>
+
 #include "base/clock.h"
 #include "base/our_file.h"
 #include "base/text.h"
@@ -12,6 +14,7 @@
 #define FETCH_EVERY_US INT64_C(300000000)
 #define PROGRAM_US INT64_C(20000000)
 #define RETRY_US INT64_C(20000000) /* to try a repaired command, before a clone may begin */
+#define STEADY_US INT64_C(2000000) /* a WAL receiver seems to stream for a moment even if its request fails */
 #define ABSENT_FILE "7FFFFFFF.history"
 #define STANDBY_RESTORES_MAJOR 14
 
@@ -77,6 +80,7 @@ static int archive_check_fetched(struct action *action, const struct child_end *
         risks_fetch_failed(restores ? check->commands.restore : check->commands.archive, end->status, end->errors);
 
     (void)err;
+    check->fetches = false;
     check->faults.restore_status = failed && restores ? end->status : 0;
     check->faults.archive_status = failed && !restores ? end->status : 0;
     check->fetch_at_us = failed ? 0 : clock_boot_us() + FETCH_EVERY_US;
@@ -97,11 +101,40 @@ static int archive_check_fetch(struct action *action, struct err *err)
     if (!strstr(text, "%f") || !strstr(text, "%p") ||
         !archive_reader_fill(text, strlen(text), ABSENT_FILE, copy.text, command))
         return archive_check_fetched(action, &(struct child_end){ .errors = "" }, err);
-    const char *argv[] = {
-        "/bin/sh", "-c", fetch_script, "sh", action->config->data_directory, copy.text, command, NULL
-    };
+    const char *data = action->config->data_directory;
+    const struct path last = our_file_path(OUR_FILE_RESTORE_STATUS, data);
+    const char *argv[] = { "/bin/sh", "-c", fetch_script, "sh", data, copy.text, command, last.text, NULL };
+    archive_check_of(action)->fetches = true;
     action->run_limit_us = PROGRAM_US;
     return action_run(action, argv, NULL, archive_check_fetched);
+}
+
+/* The command's messages are in the server's log, so a status that a test has shown to be a failure stays one. */
+static int archive_check_have_last_call(struct action *action, const struct child_end *end, struct err *err)
+{
+    struct archive_check *check = archive_check_of(action);
+    const int status = (int)strtol(end->output, NULL, 10);
+
+    (void)err;
+    if (strchr(end->output, '\n') && status != check->faults.restore_status)
+        check->faults.restore_status = risks_fetch_failed(check->commands.restore, status, "") ? status : 0;
+    return 0;
+}
+
+static int archive_check_read_last_call(struct action *action, struct err *err)
+{
+    const struct path last = our_file_path(OUR_FILE_RESTORE_STATUS, action->config->data_directory);
+    const char *argv[] = { "/bin/cat", last.text, NULL };
+
+    (void)err;
+    action->run_limit_us = PROGRAM_US;
+    return action_run(action, argv, NULL, archive_check_have_last_call);
+}
+
+/* Returns whether the server may run restore_command itself. A test would then only make it wait. */
+static bool archive_check_server_calls(const struct archive_check *check)
+{
+    return check->commands.restore[0] && clock_boot_us() < check->server_calls_until_us;
 }
 
 static bool archive_check_follows(const struct pg_status *status)
@@ -110,7 +143,7 @@ static bool archive_check_follows(const struct pg_status *status)
 }
 
 /* A stopped node repeats only a request that has failed, because its rewind may be waiting for the repair. */
-static bool archive_check_wants_fetch(const struct action *action)
+static bool archive_check_wants_result(const struct action *action)
 {
     const struct archive_check *check = archive_check_of(action);
 
@@ -118,9 +151,20 @@ static bool archive_check_wants_fetch(const struct action *action)
            (archive_check_follows(&action->probe->status) && clock_boot_us() >= check->fetch_at_us);
 }
 
+static bool archive_check_wants_last_call(const struct action *action)
+{
+    return archive_check_wants_result(action) && archive_check_server_calls(archive_check_of(action));
+}
+
+static bool archive_check_wants_fetch(const struct action *action)
+{
+    return archive_check_wants_result(action) && !archive_check_server_calls(archive_check_of(action));
+}
+
 static const struct step check_steps[] = {
     { "looking up the programs of restore_command", archive_check_find_restorer, ALWAYS },
     { "looking up the programs of archive_command", archive_check_find_archiver, ALWAYS },
+    { "reading the result of the server's last call", archive_check_read_last_call, archive_check_wants_last_call },
     { "asking the archive for an absent file", archive_check_fetch, archive_check_wants_fetch },
 };
 static const struct procedure check_procedure = { check_steps, ARRAY_LEN(check_steps), 0, NULL };
@@ -130,6 +174,7 @@ static void archive_check_ended(void *ctx, const struct pg_result *result)
     struct pg *pg = ctx;
 
     (void)result;
+    pg->archive_check.fetches = false;
     pg->archive_check.ran_at_us = clock_boot_us();
     if (memcmp(&pg->survey.traits.archive, &pg->archive_check.faults, sizeof pg->archive_check.faults) != 0)
         pg_refresh(pg);
@@ -151,13 +196,30 @@ static void archive_check_read_commands(struct pg *pg)
     check->commands = read;
 }
 
+/* Ends a running test when the server needs the command, which may take long over an absent file. */
+static void archive_check_give_way(struct pg *pg, int64_t now_us)
+{
+    struct archive_check *check = &pg->archive_check;
+    const struct pg_status *status = &pg->probe.status;
+
+    if ((status->state == PG_STANDBY || status->state == PG_STARTING) && !status->receiver_streaming &&
+        status->programs_major >= STANDBY_RESTORES_MAJOR)
+        check->server_calls_until_us = now_us + STEADY_US;
+    if (check->fetches && archive_check_server_calls(check)) {
+        action_drop(&pg->asides[ASIDE_ARCHIVE]);
+        check->fetches = false;
+    }
+}
+
 void archive_check_turn(struct pg *pg, uint64_t round)
 {
     struct archive_check *check = &pg->archive_check;
     struct pg_status *status = &pg->probe.status;
     const int64_t now_us = clock_boot_us();
-    const bool lacks_wal = archive_check_follows(status) && pg->probe.check_log_at_us != 0;
 
+    archive_check_give_way(pg, now_us);
+    const bool lacks_wal =
+        archive_check_follows(status) && pg->probe.check_log_at_us != 0 && archive_check_server_calls(check);
     if (status->state == PG_PRIMARY)
         check->faults.archive_status = check->faults.restore_status = 0;
     if (check->faults.restore_program[0] || check->faults.restore_status >= RISKS_FATAL_STATUS)

@@ -4,6 +4,7 @@
  * A streaming standby runs neither archive_command nor restore_command, so a missing tool would go unnoticed until a
  * failover. The check looks up the programs of both. It also asks a standby's archive for a history file that does not
  * exist, as PostgreSQL does at each start. It never runs archive_command, because that would write to the archive.
+ * While the server calls restore_command itself, the check only reads the exit status that the wrapper has noted.
  * It needs no session, so it also works while the server cannot finish its start.
  */
 #ifndef RAFTMGR_PG_ARCHIVE_CHECK_H
@@ -22,6 +23,8 @@ struct archive_check {
     int64_t ran_at_us;       /* the end of the last check, so that the server gets its turn after a slow one */
     int64_t fetch_at_us;     /* when the archive is asked again */
     int64_t broken_until_us; /* for pg_status.restore_broken */
+    int64_t server_calls_until_us;
+    bool fetches; /* the request for an absent file is running */
 };
 
 /* Begins a check if one is due. */

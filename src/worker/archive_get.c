@@ -8,7 +8,9 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/our_file.h"
 #include "base/program.h"
+#include "base/text.h"
 #include "core/risks.h"
 #include "pg/connections/postmaster.h"
 #include "pg/files/restore_filter.h"
@@ -66,6 +68,20 @@ static int archive_get_judge_failure(int status)
     return NOT_ARCHIVED;
 }
 
+/* Leaves the exit status for raftmgrd (pg/archive_check.h). Backups and pg_rewind skip the directory of this file. */
+static void archive_get_note(int status)
+{
+    const struct label line = label_of("%d\n", status);
+    const struct path path = our_file_path(OUR_FILE_RESTORE_STATUS, ".");
+    AUTO(buf) noted = { 0 };
+
+    if (status == STATUS_OF_SIGNALS + SIGTERM || status == STATUS_OF_SIGNALS + SIGQUIT)
+        return; /* the server is shutting down */
+    if (file_read_text(path.text, sizeof line.text, &noted, NULL) < 0 ||
+        strcmp((const char *)noted.bytes, line.text) != 0)
+        (void)file_write(path.text, line.text, strlen(line.text), 0640, NULL);
+}
+
 int archive_get(const char *name, const char *copy, const char *command)
 {
     const char *argv[] = { "/bin/sh", "-c", command, NULL };
@@ -80,6 +96,7 @@ int archive_get(const char *name, const char *copy, const char *command)
     if (archive_get_is_withdrawn())
         return NOT_ARCHIVED;
     int failed = program_run(&shell, NULL);
+    archive_get_note(status);
     if (failed)
         return failed == -ERR_COMMAND ? archive_get_judge_failure(status) : NOT_ARCHIVED;
     if (restore_filter_accepts(name, copy))

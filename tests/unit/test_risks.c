@@ -2,6 +2,7 @@
 #include "base/program.h"
 #include "core/risks.h"
 #include "pg/files/archive_commands.h"
+#include "pg/files/archive_reader.h"
 #include "unit.h"
 
 /* Runs the real lookup, with /bin as the data directory. */
@@ -82,7 +83,17 @@ static void an_absent_file_is_no_failure(void)
     CU_ASSERT(!risks_fetch_failed("pgbackrest archive-get %f %p", 1, ""));
     CU_ASSERT(!risks_fetch_failed("pgbackrest archive-get %f %p || wal-g wal-fetch %f %p", 74, ""));
     CU_ASSERT(!risks_fetch_failed("barman-wal-restore host main %f %p", 1, ""));
-    CU_ASSERT(risks_fetch_failed("barman-wal-restore host main %f %p", 2, ""));
+    CU_ASSERT(risks_fetch_failed("barman-wal-restore host main %f %p", 2, "ERROR: Connection problem with ssh"));
+    CU_ASSERT(!risks_fetch_failed("barman-wal-restore -p 2 host main %f %p", 2, "The required file is not available"));
+    CU_ASSERT(!risks_fetch_failed("barman-wal-restore host main %f $PGDATA/%p", 3, "ERROR: Cannot open"));
+    CU_ASSERT(!risks_fetch_failed("barman-cloud-wal-restore s3://wal main %f %p", 1, ""));
+    CU_ASSERT(!risks_fetch_failed("barman-cloud-wal-restore s3://wal main %f %p.gpg; gpg %p.gpg", 2, ""));
+    CU_ASSERT(risks_fetch_failed("barman-cloud-wal-restore s3://wal main %f %p", 2, ""));
+    CU_ASSERT(!risks_fetch_failed("wal-g pgbackrest wal-fetch %f %p", 74, ""));
+    CU_ASSERT(!risks_fetch_failed("timeout 5 pgbackrest archive-get %f %p", 124, ""));
+    CU_ASSERT(!risks_fetch_failed("pgbackrest --of-a-later-version archive-push %p", 31, "ERROR: [031]"));
+    CU_ASSERT(risks_fetch_failed("pgbackrest archive-push %p", 103, ""));
+    CU_ASSERT(risks_fetch_failed("pgbackrest --mistyped archive-get %f %p", 31, ""));
     CU_ASSERT(risks_fetch_failed("pgbackrest archive-get %f %p", 103, ""));
     CU_ASSERT(risks_fetch_failed("script %f %p", 37, "P00  ERROR: [037]: archive-get command requires option"));
     CU_ASSERT(risks_fetch_failed("script %f %p", 127, ""));
@@ -124,12 +135,26 @@ static void each_risk_is_only_a_note(void)
         CU_ASSERT_EQUAL(problems.list[i].kind, PROBLEM_KIND_NOTE);
 }
 
+static void a_derived_request_has_no_options_for_pushing(void)
+{
+    static const struct pg_config config;
+    struct archive_reader reader;
+
+    archive_reader_open(&reader, &config,
+                        "pgbackrest --compress-type=zst --stanza main --compress-level 3 --no-archive-header-check "
+                        "archive-push %p --archive-push-queue-max=1GiB --compress-level-network=1",
+                        "");
+    CU_ASSERT_STRING_EQUAL(reader.restore_command,
+                           "pgbackrest --stanza main archive-get %f %p --compress-level-network=1");
+}
+
 static const struct unit_test tests[] = {
     { "a missing program is named", missing_programs_are_named },
     { "builtins, pipelines, variables, wrappers and another PATH cause no warning", working_commands_are_not },
     { "an absent file is no failure", an_absent_file_is_no_failure },
     { "only the commands in use count", only_commands_in_use_count },
     { "each risk is only a note", each_risk_is_only_a_note },
+    { "a derived request has no options for pushing", a_derived_request_has_no_options_for_pushing },
 };
 
 const struct unit_suite suite_risks = UNIT_SUITE("risks", tests);

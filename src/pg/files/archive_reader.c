@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "pg/files/restore_filter.h"
 
+#define BLANKS " \t"
 #define BETWEEN_WORDS " \t\"';&|<>()="
 #define PGBACKREST_PUSH "archive-push %p"
 /* For %r, as from a server that needs all WAL. A command may remove what is older than this file. */
@@ -12,6 +13,40 @@
 const char archive_compare_script[] =
 #include "pg/files/archive_compare.sh.inc"
     ;
+
+/* Returns the length of the option here, with its value, if pgBackRest accepts it only for archive-push; or else 0. */
+static size_t archive_reader_measure_push_option(const char *word)
+{
+    static const char with_value[] =
+        " compress-type compress-level archive-push-queue-max archive-queue-max archive-push-batch-size ";
+    static const char flags[] = " compress archive-check archive-header-check archive-mode-check ";
+    size_t length = strcspn(word, BLANKS);
+
+    if (strncmp(word, "--", 2) != 0)
+        return 0;
+    const bool negated =
+        strncmp(word, "--no-", strlen("--no-")) == 0 || strncmp(word, "--reset-", strlen("--reset-")) == 0;
+    const char *name = negated ? strchr(word + 2, '-') + 1 : word + 2;
+    const struct label key = label_of(" %.*s ", (int)strcspn(name, BLANKS "="), name);
+    if (!strstr(with_value, key.text))
+        return strstr(flags, key.text) ? length : 0;
+    if (negated || memchr(word, '=', length))
+        return length;
+    length += strspn(word + length, BLANKS);
+    return length + strcspn(word + length, BLANKS);
+}
+
+static void archive_reader_drop_push_options(char *command)
+{
+    for (char *word = command; *word; word += strspn(word, BLANKS)) {
+        const size_t length = archive_reader_measure_push_option(word);
+        const char *next = word + length + strspn(word + length, BLANKS);
+        if (length > 0)
+            memmove(word, next, strlen(next) + 1);
+        else
+            word += strcspn(word, BLANKS);
+    }
+}
 
 void archive_reader_open(struct archive_reader *reader, const struct pg_config *config, const char *archive_command,
                          const char *restore_command)
@@ -22,9 +57,11 @@ void archive_reader_open(struct archive_reader *reader, const struct pg_config *
     restore_filter_unwrap(config->restore_command[0] ? config->restore_command : restore_command,
                           reader->restore_command, sizeof reader->restore_command);
     if (!reader->restore_command[0] && push && strstr(archive_command, "pgbackrest") &&
-        !strpbrk(archive_command, ";&|<>`$"))
+        !strpbrk(archive_command, ";&|<>`$")) {
         (void)text_print(reader->restore_command, sizeof reader->restore_command, "%.*sarchive-get %%f %%p%s",
                          (int)(push - archive_command), archive_command, push + strlen(PGBACKREST_PUSH));
+        archive_reader_drop_push_options(reader->restore_command);
+    }
 }
 
 bool archive_reader_fill(const char *text, size_t length, const char *name, const char *copy,

@@ -150,6 +150,34 @@ def restore_command_runs_alone(stage, note):
 
 
 @scenario(durability=(), bare=BARE)
+def restore_command_goes_first(stage, note):
+    """the server waits for no test of restore_command: a running one is ended, and none begins during a catch-up"""
+    archive = Archive(stage)
+    if server_major(archive.cluster.pg) < 14:
+        note(NO_ARCHIVE)
+        return
+    primary, standby = archive.cluster.data_nodes
+    tool, calls = standby.host.path("tool"), Path(standby.host.path("calls"))
+    write_file(tool, f"#!/bin/sh\necho $1 >>{calls}\ncase $1 in 7FFFFFFF*) sleep 19; echo ended >>{calls};; esac\n"
+                     f"cp {archive.folder}/$1 $2 && sleep 2\n", 0o755)
+    standby.settings.update(restore_command=f"{tool} %f %p")
+    archive.found()
+    wait_for("a test", lambda: calls.read_bytes().endswith(b"7FFFFFFF.history\n"), SAID_S, 0.2)
+    calls.write_bytes(b"")
+    primary.sql("SELECT pg_terminate_backend(pid) FROM pg_stat_replication")
+    hold("the server has not waited", b"ended" not in wait_for("the server's call", calls.read_bytes, SAID_S))
+
+    standby.host.kill()
+    write_segments(primary, 6)
+    archive.await_all(primary)
+    remove_old_wal(primary)
+    calls.write_bytes(b"")
+    standby.boot()
+    await_rows(standby, primary)
+    hold(f"no test came between the server's calls: {calls.read_bytes()}", b"7FFFFFFF.history\n0" not in calls.read_bytes())
+
+
+@scenario(durability=(), bare=BARE)
 def sound_archive_commands(stage, _note):
     """a tool in the server's own PATH that exits with 1 causes no note, and archive_command is never tried"""
     archive = Archive(stage)
@@ -175,7 +203,7 @@ def pgbackrest_unconfigured(stage, _note):
     primary, standby = cluster.data_nodes
     primary.rmctl("switchover", "--dry-run")
     hold("a working pgBackRest causes no note", not named_problems.names(primary) & OF_ARCHIVE)
-    standby.sql("ALTER SYSTEM SET archive_command = 'pgbackrest --stanza=none archive-push %p'")
+    standby.sql("ALTER SYSTEM SET archive_command = 'pgbackrest --stanza=none --compress-type=zst archive-push %p'")
     for command, name in (("pgbackrest --stanza=none archive-get %f %p", "restore_command_fails"),
                           ("", "archive_program_fails")):
         standby.sql(f"ALTER SYSTEM SET restore_command = '{command}'")
