@@ -18,6 +18,7 @@ static const uint32_t meanings[] = {
     [MEANING_REBUILD_ASKS] = WITH(0_6),
     [MEANING_FINISH_ASKS] = WITH(0_6),
     [MEANING_EARLY_VERDICTS] = WITH(0_3) | WITH(0_4),
+    [MEANING_SHORT_TIMEOUTS] = WITH(0_6),
 };
 
 static const char *const names[] = {

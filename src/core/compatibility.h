@@ -26,6 +26,7 @@ enum meaning {
     MEANING_REBUILD_ASKS,       /* node reinit and node cleanup need a code for any node with lost commits */
     MEANING_FINISH_ASKS,        /* restore --finish asks at a terminal if no restore test has passed since */
     MEANING_EARLY_VERDICTS,     /* the first line of status has the wording of 0.4.0 */
+    MEANING_SHORT_TIMEOUTS,     /* the strings of rmctl dsn give a host up before failure_timeout has passed */
 };
 
 /* Returns the value in effect. Up to format 5 the stored value cannot say everything, so the format counts too. */

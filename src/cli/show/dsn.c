@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "cli/control.h"
 #include "cli/say.h"
+#include "core/compatibility.h"
 #include "core/types.h"
 #include "pg/connections/conninfo.h"
 
@@ -99,13 +100,15 @@ static int dsn_take_host(struct dsn *dsn, struct err *err)
 /*
  * Makes a session give a host up when the cluster does. A new connection gives up much sooner if it has another host to
  * try, because it waits for the lost one each time, for as long as that stays down. With --give-up-after the user
- * has asked for patience, which slow logins need too.
+ * has asked for patience, which slow logins need too. Scripts for releases before 0.6.0 rely on that patience.
  */
 static void dsn_find_timeouts(const struct status *status, struct dsn *dsn)
 {
     const int64_t failure_ms = status->cluster.failure_timeout_ms;
+    const bool hurries =
+        compatibility_has(compatibility_read(status->compatibility, COMPATIBILITY_0_5), MEANING_SHORT_TIMEOUTS);
 
-    dsn->silence_ms = failure_ms ? failure_ms - RETRANSMIT_MS : SILENCE_UNKNOWN_MS;
+    dsn->silence_ms = failure_ms ? failure_ms - (hurries ? RETRANSMIT_MS : 0) : SILENCE_UNKNOWN_MS;
     if (dsn->silence_ms < SILENCE_MIN_MS)
         dsn->silence_ms = SILENCE_MIN_MS;
     if (dsn->options->host && dsn->silence_ms < SILENCE_ONE_HOST_MS)
@@ -113,7 +116,7 @@ static void dsn_find_timeouts(const struct status *status, struct dsn *dsn)
     if (dsn->options->silence_s)
         dsn->silence_ms = dsn->options->silence_s * INT64_C(1000);
     dsn->connect_s = (failure_ms + 999) / 1000;
-    if (dsn->connect_s < CONNECT_MIN_S || (dsn->count > 1 && !dsn->options->silence_s && !dsn->limits_pool))
+    if (dsn->connect_s < CONNECT_MIN_S || (hurries && dsn->count > 1 && !dsn->options->silence_s && !dsn->limits_pool))
         dsn->connect_s = CONNECT_MIN_S;
 }
 

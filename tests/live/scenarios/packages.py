@@ -1,10 +1,15 @@
-"""dpkg replaces PostgreSQL's programs."""
+"""dpkg replaces PostgreSQL's programs, and the generator protects its units."""
 
 import os
+import tempfile
+from pathlib import Path
 
+from checks import hold
 from cluster import server_major
-from shell import stays, write_file
+from shell import run, stays, write_file
 from trial import scenario
+
+GENERATOR = Path(__file__).resolve().parents[3] / "packaging" / "raftmgr-generator"
 
 
 @scenario(fresh=True, program="dpkg-query", bare="the daemon gets another environment")
@@ -30,3 +35,24 @@ def half_installed(trial):
     stays("the server down", lambda: node.postmaster() is None, 10)
     set_state("unpacked")
     trial.cluster.wait_settled()
+
+
+def refusing_units(starts):
+    """Runs the generator for servers with these texts in start.conf. Returns the units that refuse a stop."""
+    with tempfile.TemporaryDirectory() as root:
+        for name, text in starts.items():
+            etc = Path(root, "etc", "99", name)
+            etc.mkdir(parents=True)
+            write_file(etc / "postgresql.conf", f"data_directory = '{root}/{name}'\n")
+            write_file(etc / "start.conf", text)
+        run(["unshare", "--mount", "sh", "-c", 'mount --bind "$1/etc" /etc/postgresql && "$2" "$1"', "sh", root, str(GENERATOR)])
+        return {path.parent.stem for path in Path(root).glob("*.d/*") if b"RefuseManualStop" in path.read_bytes()}
+
+
+@scenario(durability=(), root=True, program="pg_lsclusters", bare="it needs no cluster")
+def units_spare_other_servers(_stage, _note):
+    """postgresql.service refuses a restart only if it controls no server of the host"""
+    member, own = {"main": "# raftmgrd starts this server\nmanual\n"}, {"postgresql@99-main.service"}
+    hold("a plain host is left alone", not refusing_units({"other": "auto\n"}))
+    hold("an unused server does not count", refusing_units({**member, "old": "manual\n"}) == {*own, "postgresql.service"})
+    hold("another server can be restarted", refusing_units({**member, "other": "auto\n"}) == own)
