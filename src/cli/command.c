@@ -363,6 +363,18 @@ static bool may_ignore(const struct command *command, int id)
     return option_rows[id].origin != ORIGIN_OWN;
 }
 
+/* Suggests the command's own options that begin with this name, such as --node-id for --node. */
+static void suggest_longer_options(struct cli *cli, const char *name)
+{
+    char names[TEXT_SIZE] = "";
+
+    for (int id = 0; id < OPTION_COUNT; id++)
+        if (command_takes(cli->command, id) && strncmp(option_rows[id].name, name, strlen(name)) == 0)
+            text_add(names, sizeof names, " or ", "--%s", option_rows[id].name);
+    if (names[0])
+        (void)text_print(cli->hint, sizeof cli->hint, "did you mean %s?", names);
+}
+
 static int refuse_foreign(struct cli *cli, struct err *err)
 {
     char path[64];
@@ -371,8 +383,10 @@ static int refuse_foreign(struct cli *cli, struct err *err)
     for (int id = 0; id < OPTION_COUNT; id++) {
         if (!cli->options.given[id] || command_takes(cli->command, id) || command_has_no_use_for(cli->command, id))
             continue;
-        if (!may_ignore(cli->command, id))
+        if (!may_ignore(cli->command, id)) {
+            suggest_longer_options(cli, option_rows[id].name);
             return err_set(err, ERR_USAGE, "\"%s\" does not take --%s", path, option_rows[id].name);
+        }
         cli->ignored[id] = true;
     }
     return 0;
