@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/host_cluster.h"
+#include "base/utf8.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -148,6 +149,7 @@ void log_line(enum log_level level, const char *name, const char *format, ...)
     if (body < 0)
         line[used] = '\0';
     host_cluster_advise_in(line, sizeof line - 1);
+    utf8_make_printable(line, "");
     used = strlen(line);
     line[used] = '\n';
     if (lost > 0 && log_report_lost())

@@ -30,6 +30,24 @@ bool utf8_is_control(uint32_t code)
     return code < 0x20 || (code >= 0x7F && code <= 0x9F) || direction;
 }
 
+void utf8_make_printable(char *text, const char *kept)
+{
+    const char *end = text + strlen(text);
+    char *to = text;
+
+    for (const char *at = text; at < end;) {
+        const char *from = at;
+        uint32_t code = utf8_next(&at, end);
+        if (utf8_is_control(code) && !strchr(kept, *from)) {
+            *to++ = code == '\t' || code == '\n' ? ' ' : '?';
+            continue;
+        }
+        memmove(to, from, (size_t)(at - from));
+        to += at - from;
+    }
+    *to = '\0';
+}
+
 bool utf8_is_hidden_blank(uint32_t code)
 {
     static const uint32_t others[] = { 0xA0, 0x200E, 0x200F, 0x202F, 0x205F, 0x2060, 0x3000, 0xFEFF };

@@ -12,6 +12,11 @@ uint32_t utf8_next(const char **at, const char *end);
 
 /* A terminal would obey it, or it turns the direction of the text around. */
 bool utf8_is_control(uint32_t code);
+/*
+ * Replaces each control character by '?', except those in `kept`. Other tabs and line feeds become blanks. Any database
+ * user can choose names, which must neither give a terminal orders nor begin a line that looks like raftmgr's own.
+ */
+void utf8_make_printable(char *text, const char *kept);
 /* It looks like a blank or like nothing, and is not ASCII: a no-break space, for example. */
 bool utf8_is_hidden_blank(uint32_t code);
 /* 1 for each kind of single quote, 2 for each kind of double quote, typographic ones included. Otherwise 0. */

@@ -6,24 +6,6 @@
 
 #include "base/utf8.h"
 
-void printable_make(char *text, const char *kept)
-{
-    const char *end = text + strlen(text);
-    char *to = text;
-
-    for (const char *at = text; at < end;) {
-        const char *from = at;
-        uint32_t code = utf8_next(&at, end);
-        if (utf8_is_control(code) && !strchr(kept, *from)) {
-            *to++ = code == '\t' || code == '\n' ? ' ' : '?';
-            continue;
-        }
-        memmove(to, from, (size_t)(at - from));
-        to += at - from;
-    }
-    *to = '\0';
-}
-
 /* The C library knows widths only in a locale with UTF-8. Without one, each character counts as one column. */
 static size_t printable_width(uint32_t code)
 {

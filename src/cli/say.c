@@ -7,7 +7,7 @@
 
 #include "base/host_cluster.h"
 #include "base/text.h"
-#include "cli/printable.h"
+#include "base/utf8.h"
 
 static const char *const names[] = {
     [SAY_DEBUG] = "DEBUG", [SAY_INFO] = "INFO",     [SAY_NOTICE] = "NOTICE", [SAY_WARNING] = "WARNING",
@@ -72,7 +72,7 @@ char *say_format(enum say_level level, const char *text, const struct advice *ad
                  length ? ":\n" ADVICE_INDENT : "", command) < 0)
         lines = NULL;
     if (lines)
-        printable_make(lines, "\n\t");
+        utf8_make_printable(lines, "\n\t");
     free(command);
     free(named);
     free(sentence);

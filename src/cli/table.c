@@ -4,6 +4,7 @@
 #include <stdarg.h>
 #include <stdlib.h>
 
+#include "base/utf8.h"
 #include "cli/printable.h"
 
 void table_init(struct table *table, const char *const *headings)
@@ -43,7 +44,7 @@ void table_put(struct table *table, const char *format, ...)
     va_start(args, format);
     (void)vsnprintf(text, sizeof text, format, args);
     va_end(args);
-    printable_make(text, "");
+    utf8_make_printable(text, "");
     char *cell = strdup(text);
     table->failed = !cell;
     if (cell)

@@ -2,6 +2,7 @@
 #include "core/problems.h"
 
 #include "base/text.h"
+#include "base/utf8.h"
 
 #define PLACES_RESERVED (MEMBERS_MAX + PROBLEM_KINDS)
 _Static_assert(PROBLEMS_MAX - PLACES_RESERVED >= 16, "most problems must be listed: raise PROBLEMS_MAX");
@@ -42,8 +43,10 @@ void problems_add(struct problems *problems, enum problem_name name, const char 
 {
     struct problem *problem = problems_append(problems, name, problem_row(name)->kind);
 
-    if (problem)
-        TEXT_PRINT_ARGUMENTS(problem->text, sizeof problem->text, format);
+    if (!problem)
+        return;
+    TEXT_PRINT_ARGUMENTS(problem->text, sizeof problem->text, format);
+    utf8_make_printable(problem->text, "");
 }
 
 void problems_advise(struct problems *problems, enum problem_name name, struct advice advice, const char *format, ...)
@@ -54,6 +57,7 @@ void problems_advise(struct problems *problems, enum problem_name name, struct a
     if (!problem)
         return;
     ADVICE_PRINT_ARGUMENTS(problem->text, sizeof problem->text, &advice, format);
+    utf8_make_printable(problem->text, "");
     if (advice_sentence_length(&advice, problem->text) == 0)
         return;
     problem->command_at = (uint32_t)(strlen(problem->text) - strlen(advice.command));
@@ -64,8 +68,10 @@ void problems_add_as(struct problems *problems, enum problem_name name, enum pro
 {
     struct problem *problem = problems_append(problems, name, kind);
 
-    if (problem)
-        (void)text_print(problem->text, sizeof problem->text, "%s", text);
+    if (!problem)
+        return;
+    (void)text_print(problem->text, sizeof problem->text, "%s", text);
+    utf8_make_printable(problem->text, "");
 }
 
 uint32_t problem_digest(const char *options)

@@ -1,7 +1,7 @@
 /* csv.c - comma-separated values. See csv.h. */
 #include "cli/show/csv.h"
 
-#include "cli/printable.h"
+#include "base/utf8.h"
 
 #define FIELD_SIZE 4096
 
@@ -10,7 +10,7 @@ static void csv_put(const char *given, bool quoted, FILE *out)
     char text[FIELD_SIZE];
 
     (void)text_copy(text, sizeof text, given);
-    printable_make(text, "");
+    utf8_make_printable(text, "");
     const char *first = text + strspn(text, " ");
     bool number = *first == '-' && first[1 + strspn(first + 1, "0123456789")] == '\0';
     fputs(quoted ? "\"" : "", out);

@@ -4,7 +4,7 @@
 
 #include "base/base.h"
 
-/* A text in double quotes; those inside it are doubled. Control characters are replaced (cli/printable.h). A single
+/* A text in double quotes; those inside it are doubled. Control characters are replaced (base/utf8.h). A single
  * quote goes before a text that a spreadsheet would take as a formula. */
 void csv_text(const char *text, FILE *out);
 /* The same, but in double quotes only if it has a comma or a double quote: repmgr writes these columns bare. */

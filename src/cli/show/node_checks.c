@@ -7,6 +7,7 @@
 
 #include "base/path.h"
 #include "base/text.h"
+#include "base/utf8.h"
 
 const char *check_status_name(enum check_status status)
 {
@@ -19,9 +20,13 @@ const char *check_status_name(enum check_status status)
 
 void check_nagios_line(const char *service, enum check_status status, const char *text, const char *metrics, FILE *out)
 {
+    char line[8 * TEXT_SIZE];
+
+    (void)text_copy(line, sizeof line, text);
+    utf8_make_printable(line, "");
     fprintf(out, "%s %s: ", service, check_status_name(status));
-    for (; *text; text++)
-        fputc(*text == '|' || *text == '\n' ? ' ' : *text, out);
+    for (const char *at = line; *at; at++)
+        fputc(*at == '|' ? ' ' : *at, out);
     fprintf(out, "%s%s\n", metrics[0] ? " | " : "", metrics);
 }
 

@@ -3,7 +3,7 @@
 #include <signal.h>
 
 #include "base/text.h"
-#include "cli/printable.h"
+#include "base/utf8.h"
 #include "cli/say.h"
 #include "cli/show/csv.h"
 #include "cli/show/node_checks.h"
@@ -52,7 +52,7 @@ static void put_row(bool csv, const char *key, const char *format, ...)
     char value[CONNINFO_SIZE + TEXT_SIZE];
 
     TEXT_PRINT_ARGUMENTS(value, sizeof value, format);
-    printable_make(value, "");
+    utf8_make_printable(value, "");
     if (csv)
         csv_row(key, value, stdout);
     else

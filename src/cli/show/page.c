@@ -8,6 +8,7 @@
 #include "base/host_cluster.h"
 #include "base/text.h"
 
+#include "base/utf8.h"
 #include "cli/printable.h"
 
 #define INDENT_MAX 20
@@ -67,9 +68,9 @@ void page_put(const struct page *page, enum page_colour colour, const char *firs
     (void)vsnprintf(text, sizeof text, format, args);
     va_end(args);
     host_cluster_advise_in(text, sizeof text);
-    printable_make(text, "\n\t");
+    utf8_make_printable(text, "");
     (void)text_copy(label, sizeof label, first);
-    printable_make(label, "");
+    utf8_make_printable(label, "");
     fprintf(page->out, "%s%s", coloured ? colour_code(colour) : "", label);
     size_t used = indent;
     indent = indent < INDENT_MAX ? indent : INDENT_MAX;
@@ -118,7 +119,7 @@ void page_advise(const struct page *page, const char *first, const char *text, c
     page_put(page, PAGE_PLAIN, first, "%.*s%s%s:", length, text, on, advice->host);
     char *command = host_cluster_command(advice->command);
     if (command)
-        printable_make(command, "");
+        utf8_make_printable(command, "");
     fprintf(page->out, "%*s" ADVICE_INDENT "%s\n", (int)(indent < INDENT_MAX ? indent : INDENT_MAX), "",
             command ? command : "(out of memory)");
     free(command);

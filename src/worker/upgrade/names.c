@@ -1,6 +1,7 @@
 /* names.c - lists of names for people, and how a loss is told with them. */
 #include "base/crc.h"
 #include "base/text.h"
+#include "base/utf8.h"
 #include "worker/upgrade/parts.h"
 
 void names_add(struct names *names, const char *name)
@@ -8,6 +9,7 @@ void names_add(struct names *names, const char *name)
     if (!strstr(names->text, "..."))
         (void)text_print(names->text, sizeof names->text, "%s",
                          path_of("%s%s%s", names->text, names->text[0] ? ", " : "", name).text);
+    utf8_make_printable(names->text, "");
 }
 
 int names_ask(struct names *names, PGconn *server, const char *sql, struct err *err)

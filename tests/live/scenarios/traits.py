@@ -135,3 +135,20 @@ def unlike_standby(stage, note):
     restart_with(second, "")
     warns(second)
     is_well(first)
+
+
+@scenario(durability=(), bare=BARE)
+def names_begin_no_line(stage, _note):
+    """a line break in the name of a role or a database begins no line of status or of a switchover's checks"""
+    cluster = new_cluster(stage)
+    cluster.found()
+    primary, name = cluster.primary(), "odd\n@ rmctl pause"
+    primary.sql(f'CREATE ROLE "{name}" LOGIN; ALTER ROLE "{name}" SET synchronous_commit = off')
+    primary.sql(f'CREATE DATABASE "{name}"')
+    primary.sql("CREATE UNLOGGED TABLE carts ()", database=name)
+    said = primary.rmctl("switchover", "--dry-run", timeout_s=WAIT_S).stderr
+    for problem in ("commits_unconfirmed", "unlogged_tables"):
+        named_problems.wait(primary, problem, quotes=["@ rmctl pause"])
+    said += primary.rmctl("status", check=False).stdout
+    if "\n@" in said:
+        raise Failure(said)
