@@ -70,9 +70,8 @@ static bool traits_matters(const struct trait *trait, bool primary, bool found)
 {
     switch (trait->kind) {
     case TRAIT_SETTING:
-        return primary || !found;
     case TRAIT_EXTENSION:
-        return primary;
+        return primary || !found;
     case TRAIT_ADDRESS:
         return true;
     case TRAIT_ARCHIVER:

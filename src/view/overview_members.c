@@ -305,7 +305,7 @@ static void member_problems(const struct status_facts *facts, const struct membe
         notes_add(list, PROBLEM_POSTGRES_SILENT,
                   "its PostgreSQL does not answer raftmgrd, but clients may still write");
     if (primary && member->raft_id == manager_snapshot(facts->manager).node->raft_id &&
-        status_refuses_clients(facts->manager) && !assess_is_unheard(report))
+        report->pg_state == PG_PRIMARY && status_refuses_clients(facts->manager) && !assess_is_unheard(report))
         notes_add(list, PROBLEM_PRIMARY_CLOSED,
                   "is up, but refuses clients until enough synchronous standbys have the WAL that it recovered. If "
                   "this persists, bring a standby back%s",

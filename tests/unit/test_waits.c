@@ -310,6 +310,18 @@ static void each_row_has_its_own_name_and_a_limit_in_words(void)
     CU_ASSERT_EQUAL(wait_find("of_a_later_release"), WAIT_NONE);
 }
 
+static void a_standby_that_fails_to_start_is_not_suggested(void)
+{
+    begin();
+    report_of(B)->pg_state = report_of(C)->pg_state = PG_STOPPED;
+    problems_add(&report_of(B)->problems, PROBLEM_START_FAILED, "no directory for the log");
+    CU_ASSERT_PTR_EQUAL(replace_find_successor(&sight, &plan), cluster_member(cluster, C));
+    problems_add(&report_of(C)->problems, PROBLEM_START_FAILED, "no directory for the log");
+    CU_ASSERT_PTR_NULL(replace_find_successor(&sight, &plan));
+    report_of(B)->pg_state = PG_STANDBY;
+    CU_ASSERT_PTR_EQUAL(replace_find_successor(&sight, &plan), cluster_member(cluster, B));
+}
+
 static const struct unit_test tests[] = {
     { "a sound primary goes on alone at once", a_sound_primary_goes_on_alone_at_once },
     { "a primary at fault keeps its standbys", a_primary_at_fault_keeps_its_standbys },
@@ -323,6 +335,7 @@ static const struct unit_test tests[] = {
     { "nothing is lost without a confirmation", nothing_is_lost_without_a_confirmation },
     { "a broken link is no lost majority", a_broken_link_is_no_lost_majority },
     { "each row has its own name, and a limit in words", each_row_has_its_own_name_and_a_limit_in_words },
+    { "a standby that fails to start is not suggested", a_standby_that_fails_to_start_is_not_suggested },
 };
 
 const struct unit_suite suite_waits = UNIT_SUITE("waits", tests);

@@ -88,13 +88,20 @@ static bool replace_prefers(const struct sight *sight, const struct leader_plan 
     return order != 0 ? order > 0 : ranking_prefers(sight->applied, &plan->members, left, right);
 }
 
+/* Such a node is not suggested. An operator may still choose it, because it may start without its upstream. */
+static bool replace_fails_to_start(const struct report *report)
+{
+    return report->pg_state != PG_STANDBY && problems_named(&report->problems, PROBLEM_START_FAILED);
+}
+
 const struct member *replace_find_successor(const struct sight *sight, const struct leader_plan *plan)
 {
     uint32_t best = MEMBERS_MAX;
 
     for (uint32_t i = 0; i < plan->members.count; i++) {
         const struct assessed *row = &plan->members.members[i];
-        if (row->report && !row->primary && replace_judge_node(sight, row->member) == VERDICT_READY &&
+        if (row->report && !row->primary && !replace_fails_to_start(row->report) &&
+            replace_judge_node(sight, row->member) == VERDICT_READY &&
             (best == MEMBERS_MAX || replace_prefers(sight, plan, i, best)))
             best = i;
     }

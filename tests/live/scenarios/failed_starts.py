@@ -2,8 +2,9 @@
 
 import os
 
+import named_problems
 from helpers.stops import WAIT_S, order, switch
-from shell import Failure, wait_for
+from shell import Failure, stays, wait_for
 from trial import scenario
 from wal import is_well, new_cluster, says
 
@@ -86,3 +87,30 @@ def restart_ends_in_failover(stage, _note):
             with open(first.host.path("order"), encoding="utf-8") as file:
                 raise Failure(f"the restart has ended with {status}, and should say '{text}': {file.read()}")
     cluster.wait_settled(WAIT_S)
+
+
+@scenario(durability=(), bare=BARE, root=True)
+def no_server_starts(stage, _note):
+    """no data node can open its log: status calls no server up, and offers no promotion"""
+    cluster = new_cluster(stage)
+    primary = cluster.data_nodes[0]
+    for node in cluster.data_nodes:
+        node.settings["server_log_file"] = os.path.join(node.host.mkdir("logs"), "server.log")
+    cluster.found()
+    for node in reversed(cluster.nodes):
+        node.host.kill()
+    for node in cluster.data_nodes:
+        os.rename(node.host.path("logs"), node.host.path("gone"))
+    for node in cluster.nodes:
+        node.boot()
+    for node in cluster.data_nodes:
+        named_problems.wait(primary, "start_failed", node)
+
+    def is_true():
+        if "standby promote" in (said := primary.status_text()) or "primary_closed" in named_problems.names(primary):
+            raise Failure(said)
+        return True
+    stays("a true status", is_true, 15, 0.5)
+    for node in cluster.data_nodes:
+        node.host.mkdir("logs")
+    cluster.wait_settled()
