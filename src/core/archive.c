@@ -127,10 +127,13 @@ bool archive_is_behind_mark(const struct wal_status *wal, const char *name)
                                                                  : wal_file_timeline(name).no <= mark->histories.no;
 }
 
-/* Without archive_mode = always, a standby never archives what it has left as the primary, or got by a rewind. */
+/*
+ * Without archive_mode = always, a standby never archives what it has left as the primary, or got by a rewind. With it,
+ * the standby may have an archive of its own, about which the primary's mark says nothing.
+ */
 bool archive_may_tick_off(const struct wal_status *wal, const char *name, enum archive_note note)
 {
-    return archive_is_behind_mark(wal, name) && (note != NOTE_READY || wal->archive.mode == ARCHIVE_ON);
+    return archive_is_behind_mark(wal, name) && (note == NOTE_DOUBTED || wal->archive.mode == ARCHIVE_ON);
 }
 
 /* A checkpoint notes a file as ready that has no note of PostgreSQL's. It removes only one that is archived. */
@@ -147,6 +150,16 @@ enum archive_note archive_judge_proof(const char *name, enum archive_proof proof
     if (proof == PROOF_EQUAL || !(wal_file_is_segment(name) || wal_file_is_history(name)))
         return NOTE_DONE;
     return proof == PROOF_LATER && refused_for_us < LATER_US ? NOTE_ASIDE : NOTE_DOUBTED;
+}
+
+/* A working archive has refused the file three times. If no copy can be read, the primary has to have archived it. */
+enum archive_note archive_judge_standby_proof(const struct wal_status *wal, const char *name, enum archive_proof proof)
+{
+    if (archive_judge_proof(name, proof, 0) == NOTE_DONE)
+        return NOTE_DONE;
+    if (proof == PROOF_DIFFERS)
+        return NOTE_READY;
+    return archive_is_behind_mark(wal, name) ? NOTE_DONE : NOTE_ASIDE;
 }
 
 /* Segments come first, since the nodes keep spare copies by that name. A doubted history file holds the mark back. */

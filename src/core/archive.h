@@ -61,12 +61,15 @@ bool archive_note_is_void(const struct wal_file *file, enum archive_note note);
 enum archive_proof {
     PROOF_AWAITED,
     PROOF_EQUAL,
-    PROOF_NONE,  /* the archive's copy differs, or cannot be read */
-    PROOF_LATER, /* likewise, but this archive refuses and hides a file for a while after it has got it */
+    PROOF_DIFFERS,
+    PROOF_NONE,  /* the archive's copy cannot be read */
+    PROOF_LATER, /* it is not equal, but this archive refuses and hides a file for a while after it has got it */
 };
 
 /* The note that a refused file gets after this comparison; NOTE_ASIDE: it is too early to say. */
 enum archive_note archive_judge_proof(const char *name, enum archive_proof proof, int64_t refused_for_us);
+/* The same on a standby with archive_mode = always. NOTE_READY: the archiver shall fail at it, which status reports. */
+enum archive_note archive_judge_standby_proof(const struct wal_status *wal, const char *name, enum archive_proof proof);
 /* This primary doubts one more file. */
 void archive_add_doubt(struct pg_status *pg, const char *name);
 /* Whether the mark names `name` rather than `other`, which may be "". */

@@ -253,7 +253,7 @@ static void step_rest(struct work *work)
     care->rounds = (struct archive_rounds){ 0 };
     care->look = (struct archiver_look){ 0 };
     care->watches = care->asks = care->settles = false;
-    care->compared[0] = '\0';
+    care->compared[0] = care->differing[0] = '\0';
     care->aside_since_us = 0;
     work->archive->waiting = 0;
     work->archive->stalled_since_us = 0;
@@ -346,8 +346,7 @@ static void step_tend_notes(struct work *work)
         step_keep_doubt(work);
     if (claimed && !tally->history_pending)
         work->archive->mark.histories = work->pg->timeline;
-    if (work->plan.primary)
-        step_release_queued(work);
+    step_release_queued(work);
     work->archive->waiting = tally->look.waiting + tally->look.aside;
     if (work->archive->waiting == 0 && care->watches && !care->compared[0])
         step_rest(work);
@@ -384,7 +383,7 @@ static void step_put_aside(struct work *work, const struct wal_file *file)
     if (care->look.failed_before) {
         if (file->notes[NOTE_DOUBTED] && !care->compared[0])
             (void)text_copy(care->compared, sizeof care->compared, file->name);
-    } else if (archive_is_behind_mark(&work->pg->wal, file->name)) {
+    } else if (work->plan.primary && archive_is_behind_mark(&work->pg->wal, file->name)) {
         /* A clone's last segment has no note, so a checkpoint offers it. */
         (void)work_note(work, file->name, NOTE_READY, NOTE_DONE);
     } else {
@@ -410,8 +409,8 @@ static void step_hear(struct work *work)
     care->look.archived = counts.archived;
     care->look.failures = counts.failures;
     care->look.took_segment = wal_file_is_segment(counts.last_archived);
-    care->look.failed_is_owed =
-        still_waits && work->plan.primary && wal_file_timeline(failed.name).no < work->pg->timeline.no;
+    care->look.failed_is_owed = still_waits && (work->plan.primary || strcmp(failed.name, care->differing) != 0) &&
+                                wal_file_timeline(failed.name).no < work->pg->timeline.no;
     care->look.failed_before = failed.notes[NOTE_ASIDE] || failed.notes[NOTE_DOUBTED];
     enum archive_step step = archive_next(&care->rounds, &care->look, work->now_us);
     if (step == ARCHIVE_PUT_ASIDE)
@@ -432,7 +431,11 @@ static void step_judge_refused(struct work *work, enum archive_proof proof)
 {
     struct wal_care *care = work->care;
 
-    enum archive_note note = archive_judge_proof(care->compared, proof, work->now_us - care->aside_since_us);
+    enum archive_note note = work->plan.primary
+                                 ? archive_judge_proof(care->compared, proof, work->now_us - care->aside_since_us)
+                                 : archive_judge_standby_proof(&work->pg->wal, care->compared, proof);
+    if (note == NOTE_READY && work_note(work, care->compared, NOTE_ASIDE, NOTE_READY))
+        (void)text_copy(care->differing, sizeof care->differing, care->compared);
     if (note == NOTE_DONE && (work_note(work, care->compared, NOTE_ASIDE, NOTE_DONE) ||
                               work_note(work, care->compared, NOTE_DOUBTED, NOTE_DONE)))
         (void)work_note(work, care->compared, NOTE_READY, NOTE_NONE);

@@ -23,7 +23,9 @@ static int archive_proof_compared(struct action *action, const struct child_end 
 
     if (!end->problem[0])
         return 0;
-    return err_set(err, strstr(reader->archive_command, SLOW_ARCHIVER) ? ERR_STALE : ERR_COMMAND, "%s", end->problem);
+    if (strstr(reader->archive_command, SLOW_ARCHIVER))
+        return err_set(err, ERR_STALE, "%s", end->problem);
+    return err_set(err, end->status == ARCHIVE_DIFFERS ? ERR_CORRUPT : ERR_COMMAND, "%s", end->problem);
 }
 
 /* Without an answer, only the restore_command of raftmgr.conf is known. */
@@ -64,7 +66,12 @@ static void archive_proof_ended(void *ctx, const struct pg_result *result)
 {
     struct pg *pg = ctx;
 
-    pg->proof.result = result->code == 0 ? PROOF_EQUAL : result->code == -(int)ERR_STALE ? PROOF_LATER : PROOF_NONE;
+    if (result->code == 0)
+        pg->proof.result = PROOF_EQUAL;
+    else if (result->code == -(int)ERR_CORRUPT)
+        pg->proof.result = PROOF_DIFFERS;
+    else
+        pg->proof.result = result->code == -(int)ERR_STALE ? PROOF_LATER : PROOF_NONE;
 }
 
 enum archive_proof archive_proof_poll(struct pg *pg, const char *name)

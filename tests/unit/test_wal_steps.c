@@ -360,6 +360,20 @@ static void barman_gets_time_for_a_file_that_it_has(void)
     CU_ASSERT_EQUAL(archive_judge_proof("000000010000000000000005.partial", PROOF_NONE, 0), NOTE_DONE);
 }
 
+static void a_standby_settles_what_its_archive_refuses(void)
+{
+    static struct wal_status wal = { .room.segment_bytes = MB,
+                                     .archive = { .mode = ARCHIVE_ALWAYS, .mark.wal = { 6 * MB } } };
+    const char *passed = "000000010000000000000005";
+    const char *ahead = "000000010000000000000006";
+
+    CU_ASSERT_FALSE(archive_may_tick_off(&wal, passed, NOTE_ASIDE));
+    CU_ASSERT_EQUAL(archive_judge_standby_proof(&wal, ahead, PROOF_EQUAL), NOTE_DONE);
+    CU_ASSERT_EQUAL(archive_judge_standby_proof(&wal, ahead, PROOF_NONE), NOTE_ASIDE);
+    CU_ASSERT_EQUAL(archive_judge_standby_proof(&wal, passed, PROOF_NONE), NOTE_DONE);
+    CU_ASSERT_EQUAL(archive_judge_standby_proof(&wal, passed, PROOF_DIFFERS), NOTE_READY);
+}
+
 static const struct unit_test tests[] = {
     { "a timeline within one segment is served", a_timeline_within_one_segment_is_served },
     { "without a mark few files are ready at a time", without_a_mark_few_files_are_ready_at_a_time },
@@ -371,6 +385,7 @@ static const struct unit_test tests[] = {
     { "placeholders that the archive has are not offered", placeholders_that_the_archive_has_are_not_offered },
     { "refused placeholders do not hold up the WAL", refused_placeholders_do_not_hold_up_the_wal },
     { "Barman gets time for a file that it has", barman_gets_time_for_a_file_that_it_has },
+    { "a standby settles what its archive refuses", a_standby_settles_what_its_archive_refuses },
 };
 
 const struct unit_suite suite_wal_steps = UNIT_SUITE("wal_steps", tests);

@@ -98,14 +98,15 @@ void wal_care_decide(const struct node_view *view, const struct wal_care *care, 
     ret_plan->steps[CARE_TICK_OFF] = ret_plan->regular && standby && wal_report_heard_mark(view);
     ret_plan->steps[CARE_TEND_NOTES] = ret_plan->regular && watches;
     ret_plan->steps[CARE_HEAR] = watches && care->asks;
-    ret_plan->steps[CARE_COMPARE] = primary && care->compared[0];
+    /* A standby that does not stream needs restore_command itself. */
+    ret_plan->steps[CARE_COMPARE] = watches && (primary || pg->receiver_streaming) && care->compared[0];
     ret_plan->steps[CARE_MOVE_MARK] = shown && !archive_is_unclaimed(pg) && pg->at_us != care->status_at_us;
     ret_plan->steps[CARE_REST] = !watches && care->watches;
 }
 
 int64_t wal_care_due_us(const struct node_view *view, const struct wal_care *care, int64_t now_us)
 {
-    if (care->asks || care->compared[0])
+    if (care->asks || (care->compared[0] && (view->pg.state != PG_STANDBY || view->pg.receiver_streaming)))
         return now_us + POLL_US;
     return view->pg.wal.archive.mode != ARCHIVE_OFF && care->next_at_us > now_us ? care->next_at_us : INT64_MAX;
 }

@@ -49,6 +49,7 @@ struct wal_care {
     bool asks;                 /* for pg_stat_archiver */
     bool settles;              /* the files that were put aside are compared with the archive's */
     char compared[NAME_SIZE];  /* "": no comparison is under way */
+    char differing[NAME_SIZE]; /* a standby's archive has another file of this name, so it is not put aside again */
     int64_t status_at_us;      /* of the status by which the mark has moved last */
     int64_t next_at_us;        /* of the regular steps */
     int64_t search_at_us;      /* of the next CARE_FIND_HELD, */

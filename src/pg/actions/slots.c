@@ -45,11 +45,21 @@
     " AND (SELECT count(*) FROM pg_replication_slots) + 1 < current_setting('max_replication_slots')::int; "
 #define REWIND_FOLLOW_SQL                                                                                              \
     "SELECT pg_replication_slot_advance(slot_name, redo_lsn) FROM pg_replication_slots AS s, pg_control_checkpoint()"  \
-    " WHERE slot_name = " REWIND_NAME " AND restart_lsn < redo_lsn AND NOT active"                                     \
+    " WHERE slot_name = " REWIND_NAME " AND restart_lsn < redo_lsn AND NOT active AND wal_status <> 'lost'"            \
     " AND (redo_lsn - restart_lsn > pg_size_bytes(current_setting('max_wal_size'))"                                    \
     "  OR NOT EXISTS (SELECT FROM pg_replication_slots AS o WHERE o.slot_name ~ "                                      \
     "'^repmgr_slot_|^" SOURCE_SLOT_START "[a-z0-9]+_[0-9]+$'"                                                          \
     "   AND o.restart_lsn <= checkpoint_lsn))"
+
+/*
+ * No client streams through raftmgr's own slots, so idle_replication_slot_timeout (PostgreSQL 18) would invalidate them
+ * just when they have to stand still. An advance to the same position counts as a use.
+ */
+#define KEEP_IN_USE_SQL                                                                                                \
+    " UNION ALL SELECT pg_replication_slot_advance(slot_name, restart_lsn) FROM pg_replication_slots"                  \
+    " WHERE current_setting('idle_replication_slot_timeout', true) <> '0' AND NOT active AND wal_status <> 'lost'"     \
+    " AND slot_name IN (" REWIND_NAME ", '" ARCHIVE_SLOT "')"                                                          \
+    " AND (NOT pg_is_in_recovery() OR restart_lsn <= pg_last_wal_replay_lsn())"
 
 /* Slots of nodes that were admitted anew. Base backups through a former slot go on: they acknowledge nothing. */
 #define ANEW_PATTERN "'^repmgr_slot_[0-9]+_[0-9]+$'"
@@ -143,8 +153,9 @@ static int slots_make(struct action *action, struct err *err)
 static int slots_keep_for_rewind(struct action *action, struct err *err)
 {
     (void)err;
-    return action_query(action, action->what.slot_count > 0 ? REWIND_MAKE_SQL REWIND_FOLLOW_SQL : REWIND_FOLLOW_SQL,
-                        slot_orders_answered);
+    return action_query(
+        action, action->what.slot_count > 0 ? REWIND_MAKE_SQL REWIND_FOLLOW_SQL KEEP_IN_USE_SQL : REWIND_FOLLOW_SQL,
+        slot_orders_answered);
 }
 
 /* Ends the walsenders that have kept slots from being dropped. STEP_WAITS: `again` is called when they may be gone. */

@@ -11,9 +11,9 @@ import named_problems
 from cluster import server_major
 from helpers.archives import ARCHIVE_S, SLOW_S, Archive, lose, pending
 from patience import WRITES_ALONE
-from shell import Failure, now_us, stays, wait_for
+from shell import Failure, now_us, stays, wait_for, write_file
 from trial import scenario
-from wal import BARE, is_well, remove_unheld_wal, says, switch_to, write_segments
+from wal import BARE, is_well, new_cluster, remove_unheld_wal, says, switch_to, write_segments
 
 BACKLOG = 12
 CRITICAL = 2
@@ -135,6 +135,63 @@ def archive_always_twice(stage, note):
     archive = Archive(stage, mode="always")
     archive.found()
     change_primaries(archive, note)
+
+
+@scenario(durability=(), bare=BARE)
+def archive_on_each_host(stage, _note):
+    """with archive_mode = always, a standby gets past files that its own archive has, and loses none while that is down"""
+    cluster = new_cluster(stage, "archive_mode = always\n"
+                                 "archive_command = 'test ! -f ../down && test ! -f ../own/%f && cp %p ../own/%f'\n")
+    first, second = cluster.data_nodes
+    folders = [node.host.mkdir("own") for node in cluster.data_nodes]
+    cluster.found()
+    write_segments(first, 1)
+    write_file(first.host.path("down"), "")  # so the next primary offers these segments again
+    write_segments(first, 2)
+    wait_for("the standby's archiver", lambda: set(os.listdir(folders[1])) >= {name[:24] for name in pending(first)}, ARCHIVE_S)
+    owed = {name[:24] for name in pending(first)}
+    switch_to(cluster, second)
+    wait_for("a refusal", lambda: second.value("SELECT failed_count FROM pg_stat_archiver") != "0", ARCHIVE_S)
+    wait_for("an attempt on the standby", lambda: int(first.value("SELECT failed_count FROM pg_stat_archiver")) > 3, ARCHIVE_S)
+    os.unlink(first.host.path("down"))
+    switch_to(cluster, first)
+
+    def all_is_archived():
+        if waiting := pending(first, "*") + pending(second, "*"):
+            write_segments(first, 1)
+            raise Failure(f"these wait: {waiting}")
+        return True
+    write_segments(first, 1)
+    wait_for("both archivers", all_is_archived, ARCHIVE_S, 2)
+    if missing := owed - set(os.listdir(folders[0])):
+        raise Failure(f"the archive that was down lacks {missing}")
+
+
+@scenario(durability=(), bare=BARE)
+def archive_slot_stays_in_use(stage, note):
+    """idle_replication_slot_timeout invalidates an unused slot, but not those that raftmgr keeps for itself"""
+    archive = Archive(stage)
+    if server_major(archive.cluster.pg) < 18:
+        note("left out: the parameter needs PostgreSQL 18")
+        return
+    archive.cluster.conf += "idle_replication_slot_timeout = 30s\n"
+    archive.found()
+    primary, standby = archive.cluster.data_nodes
+    archive.set("down")
+    write_segments(primary, 2)
+    remove_unheld_wal(primary, [standby])
+    standby.sql("SELECT pg_create_physical_replication_slot('unused', true)")
+
+    def invalidated():
+        write_segments(primary, 1)
+        primary.sql("CHECKPOINT")
+        standby.sql("CHECKPOINT")
+        return standby.value("SELECT wal_status FROM pg_replication_slots WHERE slot_name = 'unused'") == "lost"
+    wait_for("the unused slot to be invalidated", invalidated, ARCHIVE_S, 3)
+    if not os.path.exists(os.path.join(standby.data, "pg_wal", pending(primary)[0][:24])):
+        raise Failure("the standby has given up WAL that is not archived")
+    standby.sql("SELECT pg_drop_replication_slot('unused')")
+    archive.set("down", False)
 
 
 @scenario(durability=(), bare=BARE)
