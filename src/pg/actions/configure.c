@@ -5,13 +5,16 @@
  * goes on acknowledging WAL: the startup process ends it only when it next asks for WAL. So the action ends the
  * receiver by a signal, which needs no connection and works while the server starts. The startup process may already
  * have asked for another receiver with the old settings, which appears a moment later. So several checks in a row must
- * find no receiver.
+ * find no receiver. They count only after the postmaster has answered a new connection, which it does after its pending
+ * signals. A stalled postmaster has not passed the reload on, and may start that receiver much later.
  */
 #include <signal.h>
 
+#include "base/clock.h"
 #include "pg/actions/common_steps.h"
 #include "pg/actions/procedures.h"
 #include "pg/connections/postmaster.h"
+#include "pg/status/health.h"
 
 #define CHECK_EVERY_MS 2
 #define CHECKS_WITHOUT_RECEIVER 4
@@ -62,7 +65,14 @@ const struct procedure configure_procedure = { configure_steps, ARRAY_LEN(config
 static int detach_write_settings(struct action *action, struct err *err)
 {
     action->what.conf.upstream = 0;
+    action->probe->postmaster.detached_at_us = clock_boot_us();
     return configure_write_settings(action, err);
+}
+
+static int detach_load_settings(struct action *action, struct err *err)
+{
+    action->probe->postmaster.detached_at_us = configure_server_runs(action) ? clock_boot_us() : 0;
+    return step_load_settings(action, err);
 }
 
 static int detach_end_receiver(struct action *action, struct err *err)
@@ -72,8 +82,11 @@ static int detach_end_receiver(struct action *action, struct err *err)
     (void)err;
     if (!postmaster)
         return 0;
-    action_waits_for(action, "the WAL receiver to end");
-    if (postmaster_signal_receivers(postmaster, SIGTERM) > 0)
+    const bool reloads = action->probe->postmaster.detached_at_us != 0;
+    action_waits_for(action, "%s", reloads ? "the postmaster to answer" : "the WAL receiver to end");
+    if (reloads)
+        health_greet_now(action->probe, clock_boot_us());
+    if (postmaster_signal_receivers(postmaster, SIGTERM) > 0 || reloads)
         action->tries = 0;
     else
         action->tries++;
@@ -97,7 +110,7 @@ static const struct step detach_steps[] = {
     { "removing settings from postgresql.auto.conf", step_keep_auto_conf, ALWAYS },
     { "writing the settings file", detach_write_settings, ALWAYS },
     { "writing pg_hba.conf", configure_write_hba, ALWAYS },
-    { "loading the settings", step_load_settings, ALWAYS },
+    { "loading the settings", detach_load_settings, ALWAYS },
     { "ending the WAL receiver", detach_end_receiver, configure_server_runs },
     { "confirming the settings", step_confirm_settings, detach_takes_connections },
 };

@@ -150,6 +150,8 @@ static void health_greeted(void *ctx, bool answered)
         probe->greeting_failed = !answered;
     if (answered)
         probe->progress.postmaster_ran_at_us = clock_boot_us();
+    if (answered && probe->greeted_at_us >= probe->postmaster.detached_at_us)
+        probe->postmaster.detached_at_us = 0;
     if (probe->conn)
         health_test_commit(probe);
     else if (answered && probe->disk_wait.pid == 0 && probe->stall == STALL_NONE)
@@ -161,8 +163,13 @@ void health_greet(struct probe *probe, int64_t now_us)
 {
     crowd_look(&probe->crowd, now_us);
     listening_watch(probe, now_us);
-    if (probe->greeting ||
-        now_us - probe->greeted_at_us < rest_pace_ms(&probe->rest, probe->knock_ms, REST_KNOCK_MS) * MS)
+    if (now_us - probe->greeted_at_us >= rest_pace_ms(&probe->rest, probe->knock_ms, REST_KNOCK_MS) * MS)
+        health_greet_now(probe, now_us);
+}
+
+void health_greet_now(struct probe *probe, int64_t now_us)
+{
+    if (probe->greeting)
         return;
     probe->greeted_at_us = now_us;
     probe->greeting_factor = crowd_factor(&probe->crowd);

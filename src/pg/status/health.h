@@ -6,6 +6,8 @@
 
 /* Asks the postmaster for a sign of life when that is due. A test of a commit follows its answer. */
 void health_greet(struct probe *probe, int64_t now_us);
+/* Asks the postmaster for an answer at once, unless it is being asked already. */
+void health_greet_now(struct probe *probe, int64_t now_us);
 /* Tests whether a commit returns. If the session is busy, the test follows as soon as it is free. */
 void health_test_commit(struct probe *probe);
 /*

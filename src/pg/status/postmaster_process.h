@@ -18,6 +18,8 @@ struct postmaster_process {
     int64_t read_all_us; /* since when it has looked like that; 0: it does not */
     bool other_major;    /* the installed binaries are of another major version */
     int64_t update_ns;   /* see update.h: when the files that were last compared with it were installed */
+    /* When a detach told it to reload, until it has answered a later greeting; otherwise 0. */
+    int64_t detached_at_us;
 };
 
 #endif

@@ -119,10 +119,11 @@ static void probe_check_reload(struct probe *probe, const struct status_answer *
 }
 
 /*
- * On a primary only a new connection proves that the settings are in force. On a standby an open session is enough: the
- * postmaster loads the file before it tells any process to do so. That the settings are not in force is seen by any
- * session that has loaded the present file: ALTER SYSTEM overrides it. And the postmaster has told every session before
- * it accepted the connection that proved them. So a later query without the file's number shows that they were lost.
+ * On a primary only a new connection proves that the settings are in force. On a standby an open session is enough, but
+ * a detach also waits for the postmaster, because the session may have read the file for an earlier reload. That the
+ * settings are not in force is seen by any session that has loaded the present file: ALTER SYSTEM overrides it. And the
+ * postmaster has told every session before it accepted the connection that proved them. So a later query without the
+ * file's number shows that they were lost.
  */
 void probe_check_settings(struct probe *probe, const struct status_answer *answer, bool new_conn)
 {
@@ -138,7 +139,8 @@ void probe_check_settings(struct probe *probe, const struct status_answer *answe
     if (lost && !override[0])
         override = "raftmgr.written";
     (void)text_copy(status->overridden, sizeof status->overridden, present || lost ? override : "");
-    if (new_conn || (answer->in_recovery && answer->conf_written == probe->settings_written)) {
+    if (new_conn || (answer->in_recovery && answer->conf_written == probe->settings_written &&
+                     probe->postmaster.detached_at_us == 0)) {
         probe->settings_loaded = answer->conf_written;
         probe->as_written = !override[0];
     } else if (status->overridden[0]) {

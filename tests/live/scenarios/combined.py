@@ -1,11 +1,14 @@
 """Several things at once, and less usual ones."""
 
+import contextlib
 import os
 import signal
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
+from checks import hold
 from helpers.keys import certify
-from shell import Failure, now_us, run, wait_for
+from shell import Failure, now_us, run, stays, wait_for
 from trial import LEASE_S, Trial, scenario
 
 STOPPED_S = 10
@@ -59,6 +62,27 @@ def replay_paused(trial):
         receivers = paused.value("SELECT count(*) FROM pg_stat_wal_receiver")
         trial.note(f"{paused.name} stays a standby, {receivers} receiver")
         paused.sql("SELECT pg_wal_replay_resume()")
+
+
+@scenario(fresh=True, root=True)
+def detach_awaits_postmaster(trial):
+    """a standby's postmaster stalls while its sessions have a reload pending: it is not elected on their word"""
+    standby, witness = trial.standbys[0], trial.cluster.witnesses[0]
+    postmaster = standby.postmaster()
+    os.kill(postmaster, signal.SIGSTOP)
+    sessions = [pid for pid in standby.postgres_pids() if b"repmgr repmgr" in Path(f"/proc/{pid}/cmdline").read_bytes()]
+    hold("raftmgrd has a session", sessions)
+    trial.fault(trial.primary.host.kill())
+
+    def is_not_elected():
+        for pid in sessions:
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(pid, signal.SIGHUP)
+        return witness.status()["primary"]["node_id"] != standby.number or standby.postmaster() != postmaster
+    stays("no election of the stalled server", is_not_elected, 5, 0.05)
+    with contextlib.suppress(ProcessLookupError):
+        os.kill(postmaster, signal.SIGCONT)
+    trial.failover()
 
 
 @scenario(data=3)
