@@ -14,7 +14,8 @@ int64_t manager_knock(struct manager *manager, int64_t now_us)
     if (now_us < at_us)
         return at_us;
     silence_observe_knock(&lead->silence, now_us);
-    manager->ports.knock(manager->ports.ctx, primary->conninfo, assess_current_us(cluster));
+    manager->ports.knock(manager->ports.ctx, primary->conninfo,
+                         assess_current_us(cluster) + lead->silence.knock_trip_us);
     return INT64_MAX;
 }
 

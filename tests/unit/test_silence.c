@@ -159,6 +159,26 @@ static void another_members_word_ends_no_measured_silence(void)
     CU_ASSERT(silence.heard_at_us == now_us && silence.record.host_ms < 100);
 }
 
+static int64_t first_answer_ms(uint32_t standby_ms, uint32_t witness_ms)
+{
+    begin(60000);
+    cluster.members[STANDBY].kind = NODE_DATA;
+    cluster.members[SELF].kind = NODE_WITNESS;
+    reports[PRIMARY].contact.count = 2;
+    reports[PRIMARY].contact.rows[0] = (struct contact_row){ .node_id = STANDBY + 1, .round_trip_ms = standby_ms };
+    reports[PRIMARY].contact.rows[1] = (struct contact_row){ .node_id = SELF + 1, .round_trip_ms = witness_ms };
+    pass_well();
+    return silence_first_answer_us(&silence, &cluster) / MS;
+}
+
+static void only_a_distant_server_gets_more_time_to_answer(void)
+{
+    CU_ASSERT(first_answer_ms(150, 150) <= cluster.policy.failure_timeout_ms);
+    CU_ASSERT(first_answer_ms(0, 300) <= cluster.policy.failure_timeout_ms);
+    CU_ASSERT_EQUAL(first_answer_ms(300, 300), 1375);
+    CU_ASSERT_EQUAL(first_answer_ms(UINT32_MAX, 0), 2125);
+}
+
 static const struct unit_test tests[] = {
     { "another member's word ends no measured silence", another_members_word_ends_no_measured_silence },
     { "answers speak for a server while its guard lets it run",
@@ -169,5 +189,6 @@ static const struct unit_test tests[] = {
     { "a replaced primary was only silent if the same daemon returns",
       a_replaced_primary_was_only_silent_if_the_same_daemon_returns },
     { "renewals in vain are no signs of health for ever", renewals_in_vain_are_no_signs_of_health_for_ever },
+    { "only a distant server gets more time to answer", only_a_distant_server_gets_more_time_to_answer },
 };
 const struct unit_suite suite_silence = UNIT_SUITE("silence", tests);

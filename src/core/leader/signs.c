@@ -110,6 +110,9 @@ static struct wait signs_find_wait(const struct leader_turn *turn, int64_t silen
         wait = (struct wait){ WAIT_DAEMON_SILENT_ALONE, INT64_MAX };
     else if (alone && silence->graced)
         wait = wait_since(WAIT_HOST_SILENT_ALONE, policy, since_us);
+    else /* This outlasts failure_timeout only between distant sites. */
+        wait = (struct wait){ WAIT_PRIMARY_SILENT,
+                              turn->now_us - silent_us + silence_first_answer_us(silence, turn->cluster) };
     if (silence->stops_at_us != 0 && silence->stops_at_us < wait.until_us)
         wait.until_us = silence->stops_at_us;
     return turn->now_us < wait.until_us ? wait : (struct wait){ WAIT_LEADER_AWAY, silence->excused_until_us };

@@ -6,6 +6,8 @@
 #define MS INT64_C(1000)
 #define REMEMBERED_US (MS * 1000 * 3600 * 24 * 7)
 #define KNOCKS_PER_TIMEOUT 3
+#define FIRST_KNOCK_EIGHTHS 3 /* of failure_timeout */
+#define KNOCK_TRIP_MAX_US (1500 * MS)
 #define WAL_GAP_TIMEOUTS 3 /* on a congested link, WAL arrives in bursts */
 
 static int64_t later_us(int64_t left_us, int64_t right_us)
@@ -88,6 +90,26 @@ static int64_t silence_find_lease_end(const struct report *primary, int64_t repo
                     sooner_us(granted_at_us, reported_at_us) + sooner_us(primary->lease_length_us, LEASE_MS_MAX * MS));
 }
 
+/*
+ * A knock needs two round trips: for the connection, and for the answer. A witness need not have access to PostgreSQL,
+ * so the nearest standby counts. Its report may then have to travel to the farthest voter.
+ */
+static int64_t silence_find_knock_trip(const struct cluster *cluster, const struct report *primary)
+{
+    int64_t nearest_us = INT64_MAX;
+    int64_t farthest_us = 0;
+
+    for (const struct member *member = cluster->members; member < cluster->members + cluster->member_count; member++) {
+        int64_t trip_us = contact_report_find(&primary->contact, member->node_id).round_trip_ms * MS;
+        if (!member->voter || member->node_id == cluster->primary.node_id)
+            continue;
+        farthest_us = later_us(farthest_us, trip_us);
+        if (member->kind == NODE_DATA)
+            nearest_us = sooner_us(nearest_us, trip_us);
+    }
+    return sooner_us(2 * sooner_us(nearest_us, farthest_us) + farthest_us / 2, KNOCK_TRIP_MAX_US);
+}
+
 static void silence_observe_signs(struct silence *silence, const struct cluster *cluster,
                                   const struct peer_report peers[MEMBERS_MAX], int64_t seen_at_us, int64_t now_us)
 {
@@ -115,6 +137,7 @@ static void silence_observe_signs(struct silence *silence, const struct cluster 
     /* A daemon that has just started does not know the lease of the one before it. */
     if (!last->lease_valid || !token_is(last->token, cluster->token))
         return;
+    silence->knock_trip_us = silence_find_knock_trip(cluster, last);
     silence->graced = last->silence.grace_ms > 0;
     if (silence->graced && !last->leaving && last->pg_state == PG_PRIMARY && last->trouble == TROUBLE_NONE &&
         last->lease_length_us > assess_current_us(cluster))
@@ -182,7 +205,7 @@ static void silence_observe_token(struct silence *silence, const struct cluster 
     silence->token = cluster->token;
     silence->watched = silence->graced = false;
     silence->answered_at_us = silence->own_answer_at_us = silence->stops_at_us = 0;
-    silence->long_lease_us = silence->received_at_us = 0;
+    silence->long_lease_us = silence->received_at_us = silence->knock_trip_us = 0;
     silence->received.at = 0;
 }
 
@@ -242,7 +265,8 @@ int64_t silence_knock_at_us(const struct silence *silence, const struct cluster 
     /* Nobody is seen to reach its server. An answer shows that no firewall of its host is the cause (kept.c). */
     if (primary && primary->report->wait.doubt == DOUBT_UNVISITED)
         spoke_at_us = 0;
-    return later_us(spoke_at_us + failure_us * 3 / 8, silence->knocked_at_us + failure_us / KNOCKS_PER_TIMEOUT);
+    return later_us(spoke_at_us + failure_us * FIRST_KNOCK_EIGHTHS / 8,
+                    silence->knocked_at_us + failure_us / KNOCKS_PER_TIMEOUT);
 }
 
 void silence_observe_knock(struct silence *silence, int64_t now_us)
@@ -258,9 +282,17 @@ void silence_observe_answer(struct silence *silence, bool answered, int64_t now_
         silence->own_answer_at_us = now_us;
 }
 
+int64_t silence_first_answer_us(const struct silence *silence, const struct cluster *cluster)
+{
+    int64_t failure_us = assess_current_us(cluster);
+
+    return failure_us * FIRST_KNOCK_EIGHTHS / 8 + silence->knock_trip_us + failure_us / 4;
+}
+
 int64_t silence_vouched_until_us(const struct silence *silence, const struct cluster *cluster)
 {
-    int64_t until_us = silence->answered_at_us != 0 ? silence->answered_at_us + assess_current_us(cluster) : 0;
+    int64_t next_answer_us = later_us(assess_current_us(cluster), silence_first_answer_us(silence, cluster));
+    int64_t until_us = silence->answered_at_us != 0 ? silence->answered_at_us + next_answer_us : 0;
 
     if (silence->received_at_us != 0)
         until_us = later_us(until_us, silence->received_at_us + WAL_GAP_TIMEOUTS * assess_current_us(cluster));

@@ -33,6 +33,7 @@ struct silence {
     int64_t received_at_us; /* and when that last grew while its daemon was silent */
     bool graced;            /* the fence module puts that off */
 
+    int64_t knock_trip_us; /* how long the network takes to bring the answer to a knock */
     bool knocking;
     int64_t knocked_at_us;
     int64_t own_answer_at_us;
@@ -55,6 +56,8 @@ int64_t silence_knock_at_us(const struct silence *silence, const struct cluster 
 void silence_observe_knock(struct silence *silence, int64_t now_us);
 void silence_observe_answer(struct silence *silence, bool answered, int64_t now_us);
 
+/* How long after the last sign of its daemon a running server has answered, with a margin. */
+int64_t silence_first_answer_us(const struct silence *silence, const struct cluster *cluster);
 /* Until when the answers or the WAL of the primary's server speak for it. That ends when its guard stops it. */
 int64_t silence_vouched_until_us(const struct silence *silence, const struct cluster *cluster);
 

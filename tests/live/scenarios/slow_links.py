@@ -64,6 +64,24 @@ def renewals_are_slow(trial):
         raise Failure(f"the primary has lost its lease {lost} times")
 
 
+@scenario(fresh=True, root=True)
+def distant_daemon_stalls(trial):
+    """the primary is 300 ms away from the others, and its raftmgrd stands still for 3 s: its clients only wait"""
+    trial.fault(now_us())
+    trial.cluster.witnesses[0].rmctl("pause")
+    trial.primary.host.move_away(165)   # a busy host or link adds as much to a round trip of 300 ms
+    trial.silence(5)    # the hosts have to find each other on the new cable
+    trial.cluster.witnesses[0].rmctl("unpause")
+    for _ in range(3):
+        trial.silence(15)   # until the primary has returned to its short lease
+        trial.no_failover()
+        trial.primary.daemon.send_signal(signal.SIGSTOP)
+        trial.silence(3)
+        trial.primary.daemon.send_signal(signal.SIGCONT)
+    trial.silence(3)
+    trial.no_failover()
+
+
 @scenario(root=True)
 def estimate_knows_distance(trial):
     """the standby is 150 ms away: the estimate of a failover grows from 200 ms by four round trips"""
