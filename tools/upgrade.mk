@@ -2,15 +2,15 @@
 
 .PHONY: releases test-upgrade test-upgrade-hosts test-patch-day test-patch-day-hosts
 
-# The commits of the formats 0 to 5.
-RELEASES := 02c6a0d 33cd4d1 aa441fe e1b0a56 a03d0e2 31aa709
+# The commits of the formats 0 to 6.
+RELEASES := 02c6a0d 33cd4d1 aa441fe e1b0a56 a03d0e2 31aa709 afce6ae
 RELEASES_DIR := $(BUILD)/releases
 UPGRADE_TRIALS := upgrade-0-host-by-host upgrade-0-reboot upgrade-0-two-nodes upgrade-0-without-pause upgrade-1-rolling \
 	upgrade-0-in-rewind upgrade-0-in-clone upgrade-1-in-rewind upgrade-1-in-clone upgrade-1-slow-way-back \
 	upgrade-1-mixed upgrade-1-fence upgrade-2-rolling upgrade-2-mixed upgrade-2-barman upgrade-3-rolling \
 	upgrade-3-mixed upgrade-3-torn upgrade-3-torn-elected upgrade-3-torn-repaired upgrade-4-rolling upgrade-4-mixed \
 	pin-over-releases upgrade-3-scripts upgrade-4-scripts upgrade-5-rolling upgrade-5-mixed upgrade-5-scripts \
-	upgrade-5-offers
+	upgrade-5-offers upgrade-6-rolling upgrade-6-mixed upgrade-6-scripts
 
 $(RELEASES_DIR)/%/Makefile:
 	@git cat-file -e $*^{commit} || { echo "commit $* is missing: this needs a clone with the whole history" >&2; exit 1; }
@@ -31,7 +31,7 @@ $(RELEASES_DIR)/%/built: $(RELEASES_DIR)/%/build/recorder.o
 	@touch $@
 
 # From format 3 on, the steps come from `make recorders`, so these releases need only the programs.
-$(patsubst %,$(RELEASES_DIR)/%/built,e1b0a56 a03d0e2 31aa709): $(RELEASES_DIR)/%/built: $(RELEASES_DIR)/%/Makefile
+$(patsubst %,$(RELEASES_DIR)/%/built,e1b0a56 a03d0e2 31aa709 afce6ae): $(RELEASES_DIR)/%/built: $(RELEASES_DIR)/%/Makefile
 	+$(MAKE) -C $(@D) BUILD=build WERROR= all
 	@touch $@
 
@@ -58,7 +58,7 @@ test-upgrade: deps ## build the earlier releases, compare their rules with today
 test-patch-day: all helpers ## update PostgreSQL under a cluster, from Debian's oldest minor version to its newest
 	tools/minors.sh $(BUILD)/minors
 	tests/live/run patch-day patch-day-strict patch-day-by-hand patch-day-harmless patch-day-other-major \
-		patch-day-unused-library
+		patch-day-one-library
 
 test-patch-day-hosts: current-deb $(BUILD)/bin/writer ## the same by apt, on new hosts, which HOSTS=PROGRAM lends
 	HOSTS="$(HOSTS)" tests/packages/patch-day $(BUILD)/raftmgr_$(VERSION)_*.deb

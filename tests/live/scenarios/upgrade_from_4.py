@@ -1,12 +1,13 @@
-"""Upgrades of clusters of the releases 0.4.0 and 0.5.0."""
+"""Upgrades of clusters of the releases 0.4.0 to 0.6.0."""
 
 from helpers.releases import (OLD_PROGRAMS, begin_backup, check_restore, found, join_witness, load_new_module, replace_and_settle,
                               roll, there_and_back, wait_format)
-from releases import FORMAT_4, FORMAT_5, NEWEST, TODAY, agreed_facts, check_kept
+from releases import FORMAT_4, FORMAT_5, FORMAT_6, NEWEST, TODAY, agreed_facts, check_kept
 from streamed import StreamedBackup
 from trial import scenario, variant
 
 
+@variant("upgrade-6-rolling", "but from 0.6.0", {"release": FORMAT_6})
 @variant("upgrade-5-rolling", "but from 0.5.0", {"release": FORMAT_5})
 @scenario(long=True, durability=None, root=True, bare=OLD_PROGRAMS)
 def upgrade_4_rolling(stage, note, release=FORMAT_4):
@@ -19,6 +20,7 @@ def upgrade_4_rolling(stage, note, release=FORMAT_4):
     check_restore(cluster, backup, note)
 
 
+@variant("upgrade-6-mixed", "but with 0.6.0", {"release": FORMAT_6})
 @variant("upgrade-5-mixed", "but with 0.5.0", {"release": FORMAT_5})
 @scenario(long=True, durability=None, root=True, bare=OLD_PROGRAMS)
 def upgrade_4_mixed(stage, note, release=FORMAT_4):
@@ -38,7 +40,7 @@ def upgrade_4_mixed(stage, note, release=FORMAT_4):
     facts = agreed_facts(cluster.leader())
     facts["settings"] = {name: facts["settings"][name] for name in old_settings}
     replace_and_settle(cluster, new, release)
-    wait_format(cluster, 4 if release == FORMAT_4 else 5)
+    wait_format(cluster, {FORMAT_4: 4, FORMAT_5: 5, FORMAT_6: 6}[release])
     check_kept(facts, new)
 
     # The old release does not update the files that today's program has left in the state directory.
