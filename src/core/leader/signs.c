@@ -195,6 +195,11 @@ static bool watch_reach(struct leader_turn *turn, const struct report *report)
             turn->plan->wait = (struct wait){ .kind = WAIT_NO_SUCCESSOR };
         else if (fence_silent(turn, silent_us, "the primary cannot be reached"))
             return true;
+        /* The FENCE may follow in a moment, and a change of the Raft leader would only delay it. */
+        if (turn->plan->wait.kind == WAIT_PRIMARY_SILENT && relay == 0) {
+            leader_because(turn, WHY_PRIMARY_LATE, NULL);
+            return true;
+        }
     }
     /* A new leader first tries itself, or two voters would pass the leadership back and forth without a pause. */
     int64_t tried_us =
