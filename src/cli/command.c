@@ -366,13 +366,9 @@ static bool may_ignore(const struct command *command, int id)
 /* Suggests the command's own options that begin with this name, such as --node-id for --node. */
 static void suggest_longer_options(struct cli *cli, const char *name)
 {
-    char names[TEXT_SIZE] = "";
-
     for (int id = 0; id < OPTION_COUNT; id++)
         if (command_takes(cli->command, id) && strncmp(option_rows[id].name, name, strlen(name)) == 0)
-            text_add(names, sizeof names, " or ", "--%s", option_rows[id].name);
-    if (names[0])
-        (void)text_print(cli->hint, sizeof cli->hint, "did you mean %s?", names);
+            text_add(cli->hint, sizeof cli->hint, " or ", "%s--%s", cli->hint[0] ? "" : "use ", option_rows[id].name);
 }
 
 static int refuse_foreign(struct cli *cli, struct err *err)

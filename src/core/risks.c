@@ -60,7 +60,7 @@ static bool risks_runs_last(const char *command, const char *words)
 {
     const char *found = strstr(command, words);
 
-    return found && !strpbrk(found, ";|\n");
+    return found && found[strcspn(found, ";|\n")] == '\0';
 }
 
 bool risks_fetch_failed(const char *command, int status, const char *output)

@@ -149,7 +149,7 @@ static void foreign_options(void)
     expect_refusal("cluster event --watch", "does not take --watch");
     CU_ASSERT_STRING_EQUAL(cli.hint, "");
     expect_refusal("cluster event --node=1", "does not take --node");
-    CU_ASSERT_STRING_EQUAL(cli.hint, "did you mean --node-id or --node-name?");
+    CU_ASSERT_STRING_EQUAL(cli.hint, "use --node-id or --node-name");
     /* repmgr passes over its own options, and would unregister the node for real. */
     expect_command("cluster show --limit=2 --nagios -F", "rmctl cluster show");
     CU_ASSERT(cli.ignored[OPTION_LIMIT] && cli.ignored[OPTION_NAGIOS] && cli.ignored[OPTION_FORCE]);

@@ -252,8 +252,10 @@ static void its_problems_decide_nothing_and_bring_no_command(void)
 
     begin();
     sent = (struct message){ .kind = MESSAGE_REPORT };
-    for (size_t i = 0; i < ARRAY_LEN(rows); i++)
-        problems_add(&sent.report.problems, rows[i][0], "one\ttwo");
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        problems_add(&sent.report.problems, rows[i][0], "one two");
+        sent.report.problems.list[i].text[3] = '\t';
+    }
     problems_add_as(&sent.report.problems, PROBLEM_RAFT_FAILED, PROBLEM_KIND_SETTINGS, "an obstacle");
     CU_ASSERT(untrusted_take(cluster_member(&cluster, W), &sent, &taken, attempt));
     CU_ASSERT_EQUAL_FATAL(taken.report.problems.count, ARRAY_LEN(rows) + 1);
