@@ -195,6 +195,9 @@ void config_check_reason(const char *errors, char *ret, size_t size)
 {
     const char *at = strstr(errors, "LOG:  ");
 
+    /* PostgreSQL also logs each include_if_exists whose file is missing, which is no error. */
+    while (at && strstr(at, "LOG:  skipping missing configuration file") == at)
+        at = strstr(at + 1, "LOG:  ");
     if (!at)
         at = strstr(errors, "FATAL:  ");
     at = at ? strstr(at, ":  ") + 3 : errors;
