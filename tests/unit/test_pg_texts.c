@@ -2,6 +2,8 @@
  * test_pg_texts.c - texts that PostgreSQL and the operator write: postmaster.pid, pg_hba.conf, connection strings, rows
  * of walsenders, the last lines of pg_waldump, versions.
  */
+#include "pg/files/archive_reader.h"
+#include "pg/upkeep/config_check.h"
 #include "unit.h"
 
 #include "base/program.h"
@@ -525,7 +527,30 @@ static void a_refused_commit_need_not_be_the_hosts_fault(void)
     }
 }
 
+static void a_skipped_file_is_no_error(void)
+{
+    char reason[TEXT_SIZE];
+
+    config_check_reason("LOG:  skipping missing configuration file \"a\"\nLOG:  syntax error\nFATAL:  errors\n", reason,
+                        sizeof reason);
+    CU_ASSERT_STRING_EQUAL(reason, "syntax error");
+}
+
+static void a_check_of_the_archive_is_not_asynchronous(void)
+{
+    static const char *const given[] = { "get %f", "get --archive-async %f", "get --spool-path /s --archive-async=y %f",
+                                         "get --archive-async --spool-path='/a b'/c %f" };
+    char command[ARCHIVE_COMMAND_SIZE];
+
+    for (size_t i = 0; i < ARRAY_LEN(given); i++) {
+        archive_reader_make_direct(given[i], command);
+        CU_ASSERT_STRING_EQUAL(command, "export PGBACKREST_ARCHIVE_ASYNC=n; get %f");
+    }
+}
+
 static const struct unit_test tests[] = {
+    { "a skipped file is not taken for the error", a_skipped_file_is_no_error },
+    { "a check of the archive is not asynchronous", a_check_of_the_archive_is_not_asynchronous },
     { "a refused commit need not be the host's fault", a_refused_commit_need_not_be_the_hosts_fault },
     { "postmaster.pid", reads_postmaster_pid },
     { "sessions by their titles", tells_sessions_by_their_titles },

@@ -1,7 +1,9 @@
 /* archive_reader.c - see archive_reader.h. */
 #include "pg/files/archive_reader.h"
 
+#include "base/file.h"
 #include "base/text.h"
+#include "pg/files/named_paths.h"
 #include "pg/files/restore_filter.h"
 
 #define BLANKS " \t"
@@ -96,4 +98,53 @@ void archive_reader_find(const struct archive_reader *reader, const char *name, 
         at += length;
         at += strspn(at, BETWEEN_WORDS);
     }
+}
+
+/* Removes an option from a command, with its value, which may be quoted. `takes_value`: a blank may precede that. */
+static void archive_reader_drop_option(char *command, const char *option, bool takes_value)
+{
+    char *at = strstr(command, option);
+
+    if (!at)
+        return;
+    const char *end = at + strlen(option);
+    end += takes_value ? strspn(end, "= ") : 0;
+    const char *closing = takes_value && (*end == '"' || *end == '\'') ? strchr(end + 1, *end) : NULL;
+    end = closing ? closing + 1 : end;
+    end += strcspn(end, " \t\"';&|)");
+    memmove(at, end, strlen(end) + 1);
+}
+
+/* The variable overrides pgbackrest.conf, also within a script. The command line would override the variable. */
+void archive_reader_make_direct(const char *command, char ret[ARCHIVE_COMMAND_SIZE])
+{
+    (void)text_print(ret, ARCHIVE_COMMAND_SIZE, "export PGBACKREST_ARCHIVE_ASYNC=n; %s", command);
+    archive_reader_drop_option(ret, " --archive-async", false);
+    archive_reader_drop_option(ret, " --spool-path", true); /* which pgBackRest refuses without that mode */
+}
+
+static void archive_reader_take_setting(void *ctx, const char *file, const char *name, const char *value)
+{
+    (void)file;
+    if (strcmp(name, "archive_command") == 0)
+        (void)text_copy(ctx, CONNINFO_SIZE, value);
+}
+
+void archive_reader_derive(const struct pg_config *config, char ret[ARCHIVE_COMMAND_SIZE])
+{
+    char archive_command[CONNINFO_SIZE] = "";
+    struct archive_reader reader;
+    struct archive_file file;
+
+    named_paths_each_setting(config, archive_reader_take_setting, archive_command);
+    archive_reader_open(&reader, config, archive_command, "");
+    if (reader.restore_command[0]) {
+        archive_reader_make_direct(reader.restore_command, ret);
+        return;
+    }
+    ret[0] = '\0';
+    archive_reader_find(&reader, "%f", "%p", &file);
+    for (size_t i = file.path_count; i-- > 0;)
+        if (file.paths[i][0] == '/' && strcmp(path_name(file.paths[i]), "%f") == 0)
+            text_add(ret, ARCHIVE_COMMAND_SIZE, " || ", "cp %s \"%%p\"", file.paths[i]);
 }

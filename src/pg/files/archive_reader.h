@@ -41,6 +41,13 @@ void archive_reader_open(struct archive_reader *reader, const struct pg_config *
 /* Fills in the placeholders as PostgreSQL does: %f is `name`, and %p is `copy`. False: the result is too long. */
 bool archive_reader_fill(const char *text, size_t length, const char *name, const char *copy,
                          char ret[ARCHIVE_COMMAND_SIZE]);
+/*
+ * Copies a restore_command, and turns pgBackRest's asynchronous mode off in it. That mode expects requests in order, so
+ * any other request empties the queue that the server's own command waits for.
+ */
+void archive_reader_make_direct(const char *command, char ret[ARCHIVE_COMMAND_SIZE]);
+/* Derives a restore_command from the archive_command in the configuration files. "": that is not possible. */
+void archive_reader_derive(const struct pg_config *config, char ret[ARCHIVE_COMMAND_SIZE]);
 /* `copy`: where the command puts the file. */
 void archive_reader_find(const struct archive_reader *reader, const char *name, const char *copy,
                          struct archive_file *ret);

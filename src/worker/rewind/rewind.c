@@ -11,6 +11,7 @@
  */
 #include "worker/rewind/rewind.h"
 
+#include "pg/files/archive_reader.h"
 #include "pg/files/aside.h"
 #include "pg/files/clone_paths.h"
 #include "pg/files/data_place.h"
@@ -19,6 +20,7 @@
 #include "pg/files/own_files.h"
 #include "pg/files/preserve_files.h"
 #include "pg/files/received.h"
+#include "pg/files/restore_filter.h"
 #include "pg/files/rewound.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/settings_text.h"
@@ -63,15 +65,32 @@ static int rewind_check_directory(struct rewind *rewind, struct err *err)
     return 0;
 }
 
+/* No slot keeps the WAL of a drill, so a standby cluster reads its own archive even without a restore_command. */
+static void rewind_use_own_archive(struct pg_config *config)
+{
+    AUTO(buf) given = { .max = SETTINGS_BYTES_MAX };
+    char derived[ARCHIVE_COMMAND_SIZE];
+
+    restore_filter_command(config, &given);
+    if (given.failed || given.bytes[0])
+        return;
+    archive_reader_derive(config, derived);
+    if (strlen(derived) < sizeof config->restore_command)
+        (void)text_copy(config->restore_command, sizeof config->restore_command, derived);
+}
+
 static int rewind_write_settings(struct rewind *rewind, struct err *err)
 {
     const struct pg_config *config = rewind->config;
+    struct pg_config with_archive = *config;
     uint64_t written;
 
+    if (rewind->what->conf.upstream == UPSTREAM_SOURCE)
+        rewind_use_own_archive(&with_archive);
     int failed = signal_files_make_standby(config->data_directory, err);
     if (!failed)
         failed = settings_file_strip_auto_conf(config, err);
-    return failed ? failed : settings_file_write_for_rewind(config, &rewind->what->conf, &written, err);
+    return failed ? failed : settings_file_write_for_rewind(&with_archive, &rewind->what->conf, &written, err);
 }
 
 static int rewind_find_checkpoint(struct rewind *rewind, struct err *err)
@@ -211,6 +230,8 @@ static void rewind_steps(struct rewind *rewind)
     if (rewind->fork == REWIND_FORK_UNKNOWN) {
         step(rewind, "asking for restore_command", rewind_ask_restore_command);
         step(rewind, "looking for a checkpoint on the newest timeline", rewind_find_checkpoint);
+        if (rewind->lacks_checkpoint && rewind->what->conf.upstream == UPSTREAM_SOURCE)
+            step(rewind, "checking that pg_rewind can work", rewind_check_possible);
         if (rewind->lacks_checkpoint)
             step(rewind, "writing the missing checkpoint", rewind_write_checkpoint);
         if (rewind->what->twin != TWIN_NO && !rewind->again) {

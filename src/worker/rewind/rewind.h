@@ -3,6 +3,7 @@
 #define RAFTMGR_WORKER_REWIND_REWIND_H
 
 #include "base/file.h"
+#include "core/source.h"
 #include "pg/connections/conninfo.h"
 #include "pg/files/wal.h"
 #include "worker/rejoin.h"
@@ -58,6 +59,8 @@ int rewind_run(struct rejoin_task *task, struct err *err);
 int rewind_ask_restore_command(struct rewind *rewind, struct err *err);
 int rewind_write_checkpoint(struct rewind *rewind, struct err *err);
 int rewind_find_fork(struct rewind *rewind, struct err *err);
+/* Fails if a dry run meets an obstacle that no checkpoint removes. */
+int rewind_check_possible(struct rewind *rewind, struct err *err);
 /* Its failure is kept in rewind->failure. */
 int rewind_copy(struct rewind *rewind, struct err *err);
 /* Has the server recover and end in single-user mode, with these options. They end with NULL. promotes: the recovery

@@ -90,8 +90,12 @@ static bool rewind_misses_segment(const char *errors)
     return folder && folder < at + strcspn(at, "\n") && strstr(folder, "No such file");
 }
 
-static bool rewind_misses_wal(const char *errors)
+static bool rewind_misses_wal(const struct rewind *rewind)
 {
+    const char *errors = (const char *)rewind->said.bytes;
+
+    if (rewind->what->conf.upstream == UPSTREAM_SOURCE && strstr(errors, "could not restore file"))
+        return true;
     return strstr(errors, "could not find previous WAL record") || rewind_misses_segment(errors) ||
            strstr(errors, "could not read WAL record") || strstr(errors, "could not find common ancestor");
 }
@@ -109,7 +113,7 @@ static int rewind_describe_failure(const struct rewind *rewind, struct err *err)
                        "set rejoin = clone on this node. From PostgreSQL 16 on, reserved_connections prevents this");
     if (strstr(said, "connection to server") || strstr(said, "could not connect to server"))
         return err_set(err, ERR_DB_CONN, "%s", was.text);
-    return err_set(err, ERR_REJOIN, "%s%s", rewind_misses_wal(said) ? "the WAL that it needs was removed. " : "",
+    return err_set(err, ERR_REJOIN, "%s%s", rewind_misses_wal(rewind) ? "the WAL that it needs was removed. " : "",
                    was.text);
 }
 
@@ -258,17 +262,38 @@ static int rewind_not_required(struct rewind *rewind, struct err *err)
     return failed;
 }
 
+/*
+ * A checkpoint in single-user mode gives the server WAL of its own, after which a standby cluster cannot promote it. So
+ * it gets one only if its last checkpoint precedes the fork, which means that it has all WAL for the rewind.
+ */
+static bool rewind_checkpoint_may_help(const struct rewind *rewind)
+{
+    struct control control;
+
+    return rewind->what->conf.upstream != UPSTREAM_SOURCE ||
+           (control_read(rewind->config->data_directory, &control, NULL) == 0 &&
+            lsn_cmp(control.checkpoint, rewind->what->fork) < 0);
+}
+
+int rewind_check_possible(struct rewind *rewind, struct err *err)
+{
+    if (rewind_run_pg_rewind(rewind, true, err) == 0 || rewind_met_link((const char *)rewind->said.bytes))
+        return 0;
+    return rewind_misses_wal(rewind) && rewind_checkpoint_may_help(rewind) ? 0 : rewind_describe_failure(rewind, err);
+}
+
 int rewind_find_fork(struct rewind *rewind, struct err *err)
 {
     assert(rewind->fork == REWIND_FORK_UNKNOWN);
     int failed = rewind_run_pg_rewind(rewind, true, err);
     const char *said = (const char *)rewind->said.bytes;
 
-    if (failed && !rewind->wrote_checkpoint && !rewind->again && strstr(said, "could not find previous WAL record")) {
+    if (failed && !rewind->wrote_checkpoint && !rewind->again && strstr(said, "could not find previous WAL record") &&
+        rewind_checkpoint_may_help(rewind)) {
         rewind->lacks_checkpoint = true;
         return 0;
     }
-    if (failed && rewind->again && rewind_misses_wal(said))
+    if (failed && rewind->again && rewind_misses_wal(rewind))
         return rewind_whole(rewind, err);
     if (failed && !rewind_met_link(said))
         return rewind_describe_failure(rewind, err);
