@@ -3,6 +3,8 @@
 
 #define DIGITS "0123456789"
 #define TAG_LETTERS "abcdefghijklmnopqrstuvwxyz" DIGITS
+#define NEAR_RANGES 5
+#define FAR_TURNS 5
 
 const char *source_state_name(enum source_state state)
 {
@@ -21,6 +23,24 @@ const char *source_state_name(enum source_state state)
 struct label source_slot(const char *tag, int32_t node_id)
 {
     return label_of(SOURCE_SLOT_START "%s_%" PRId32, tag, node_id);
+}
+
+struct label source_slot_prefix(const char *tag)
+{
+    return label_of(SOURCE_SLOT_START "%s_", tag);
+}
+
+/*
+ * A restore_command cannot list the archive. So each look asks for one segment in each of the ranges 1, 2 to 3, 4 to 7,
+ * 8 to 15 and 16 to 31, and in two of the ten ranges that follow. Later looks move through each range.
+ */
+uint64_t source_gap_distance(uint32_t round, uint32_t probe)
+{
+    const uint32_t turn = probe < NEAR_RANGES ? 0 : round % FAR_TURNS;
+    const uint64_t first = UINT64_C(1) << (probe + turn * (SOURCE_GAP_PROBES - NEAR_RANGES));
+
+    assert(probe < SOURCE_GAP_PROBES);
+    return first + round % first;
 }
 
 bool source_is_slot(const char *name)

@@ -16,6 +16,9 @@
 #define SOURCE_ARCHIVE_MAJOR 14             /* an earlier server cannot change restore_command without a restart */
 #define SOURCE_SLOT_START "rmctl_follower_" /* any cluster moves such slots, so no user may have chosen this */
 #define SOURCE_TAG_SIZE 17
+#define SOURCE_GAP_PROBES 7
+/* Drops the slots whose names begin with the argument. */
+#define SOURCE_DROP_SQL "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name ^@ '%s'"
 
 /* How the source is reached. Exactly one of the first two is set, and either may contain a password. */
 struct source_link {
@@ -36,6 +39,9 @@ struct source_question {
     bool compares;       /* `end` is exact, and the WAL before it is compared with the source's */
     bool tries_stream;   /* a replication connection is tried too */
     bool prepares_copy;  /* a rewind or clone follows, which needs the slot and a checkpoint */
+    uint32_t round;      /* archive: counts the looks, so that each asks for other segments behind a possible gap */
+    struct lsn later;    /* archive: what the last look has found behind a gap; 0: nothing */
+    int32_t reserves[MEMBERS_MAX]; /* a demotion follows: these nodes get a slot on each host. 0 ends the list */
 };
 
 enum source_answer { ANSWER_NONE = 0, ANSWER_REFUSES = 1, ANSWER_GIVEN = 2 };
@@ -54,18 +60,22 @@ struct source_look {
     struct wal_point end;
     struct history history;
     uint64_t uptime_ms;
-    enum wal_match match;     /* of the WAL before the end of this node, or before the fork */
-    bool lacks_wal;           /* it has removed the WAL that follows there */
-    bool recovered_to_target; /* its history says that the fork comes from a point-in-time recovery */
-    bool forks_at_segment;    /* the fork is at the end of a segment, where backups and archives end */
-    bool checkpointed;        /* it has a checkpoint on its timeline, which pg_rewind needs */
-    bool can_rewind;          /* it has data checksums or wal_log_hints */
-    bool counts_us;           /* synchronous_standby_names matches this node */
-    bool unlimited;           /* max_slot_wal_keep_size sets no limit */
-    struct lsn replayed;      /* by this node's server, just after `end` was read; 0: not known */
-    uint64_t commit_age_ms;   /* of the last commit that it has replayed, plus 1; 0: not known */
-    bool has_more;            /* archive: it has a segment that this node has not replayed */
-    struct timeline stray;    /* archive: its newest timeline, if that forks before this node's end */
+    enum wal_match match;          /* of the WAL before the end of this node, or before the fork */
+    bool lacks_wal;                /* it has removed the WAL that follows there */
+    bool recovered_to_target;      /* its history says that the fork comes from a point-in-time recovery */
+    bool forks_at_segment;         /* the fork is at the end of a segment, where backups and archives end */
+    bool checkpointed;             /* it has a checkpoint on its timeline, which pg_rewind needs */
+    bool can_rewind;               /* it has data checksums or wal_log_hints */
+    bool counts_us;                /* synchronous_standby_names matches this node */
+    bool unlimited;                /* max_slot_wal_keep_size sets no limit */
+    struct lsn replayed;           /* by this node's server, just after `end` was read; 0: not known */
+    uint64_t commit_age_ms;        /* of the last commit that it has replayed, plus 1; 0: not known */
+    bool has_more;                 /* archive: it has a segment that this node has not replayed */
+    struct timeline stray;         /* archive: its newest timeline, if that forks before this node's end */
+    struct lsn later;              /* archive: with lacks_wal, a position behind the gap that it has */
+    bool incomplete;               /* one of the listed hosts has given no answer */
+    char idle_slot[NAME_SIZE];     /* an unused slot of this cluster that holds back VACUUM on `host`; "": none */
+    char unreserved[ADDRESS_SIZE]; /* a host on which the slots for `reserves` could not be created; "": none */
 };
 
 /* What a node does about the source. The numbers are part of the reports. */
@@ -114,6 +124,12 @@ const char *source_state_name(enum source_state state);
 
 /* The name of a node's replication slot at the source, which is also its application_name there. */
 struct label source_slot(const char *tag, int32_t node_id);
+
+/* What the names of all these slots begin with. */
+struct label source_slot_prefix(const char *tag);
+
+/* How many segments behind a missing one this probe of a look asks the archive. */
+uint64_t source_gap_distance(uint32_t round, uint32_t probe);
 
 /* A tag consists of lower-case letters and digits, because it becomes a part of slot names. */
 bool source_tag_is_valid(const char *tag);

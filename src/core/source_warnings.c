@@ -8,7 +8,8 @@ void source_list_warnings(const struct source_look *look, struct problems *probl
     if (look->counts_us)
         problems_add(problems, PROBLEM_SOURCE_COUNTS_US,
                      "synchronous_standby_names at the source matches this cluster, so its commits may wait for this "
-                     "cluster or rely on it. List the source's own standbys there by name");
+                     "cluster or rely on it. List the source's own standbys there by name. With Patroni's "
+                     "synchronous_mode_strict, bring one of them back");
     if (look->unlimited)
         problems_add(problems, PROBLEM_SOURCE_UNLIMITED,
                      "the source has no limit on the WAL that slots keep, so its disk fills while a node of this "

@@ -10,6 +10,8 @@
 
 #define ANSWER_US INT64_C(5000000)
 #define OTHERS_US INT64_C(300000) /* for the other hosts, once a primary has answered */
+#define TOO_MANY_CONNECTIONS ":  53300: "
+#define SQLSTATE_LENGTH 5
 static const char session_options[] = "-c statement_timeout=10s -c search_path=pg_catalog " CONNINFO_READ_COMMITTED;
 
 enum {
@@ -24,7 +26,8 @@ enum {
     COLUMN_SEGMENT,
     COLUMN_HINTS,
     COLUMN_UNLIMITED,
-    COLUMN_SYNCHRONOUS
+    COLUMN_SYNCHRONOUS,
+    COLUMN_IDLE_SLOTS
 };
 
 static const char host_sql[] =
@@ -35,7 +38,9 @@ static const char host_sql[] =
     " timeline_id, EXISTS (SELECT FROM pg_stat_wal_receiver WHERE status = 'streaming'),"
     " (1000 * extract(epoch FROM now() - pg_postmaster_start_time()))::int8, (1000 * extract(epoch FROM now()))::int8,"
     " bytes_per_wal_segment, data_page_checksum_version > 0 OR current_setting('wal_log_hints')::bool,"
-    " current_setting('max_slot_wal_keep_size', true) = '-1', current_setting('synchronous_standby_names')"
+    " current_setting('max_slot_wal_keep_size', true) = '-1', current_setting('synchronous_standby_names'),"
+    " (SELECT string_agg(slot_name, ' ') FROM pg_get_replication_slots() WHERE slot_name ^@ '" SOURCE_SLOT_START "'"
+    " AND NOT active AND coalesce(xmin, catalog_xmin) IS NOT NULL)"
     " FROM pg_control_system(), pg_control_checkpoint(), pg_control_recovery(), pg_control_init(),"
     " (SELECT NOT pg_is_in_recovery() AS writes OFFSET 0) AS role";
 
@@ -96,20 +101,21 @@ int source_hosts_split(struct source_hosts *hosts, const char *conninfo, const c
 }
 
 static PGconn *source_open(PGconn *(*open)(const char *const *, const char *const *, int), const char *conninfo,
-                           const char *passfile, const char *user)
+                           const char *passfile, const char *user, const char *replication)
 {
     const char *const keys[] = { "dbname",           "passfile",         "user",
                                  "replication",      "options",          "connect_timeout",
                                  "tcp_user_timeout", "application_name", NULL };
-    const char *const values[] = { conninfo, passfile,  user, user ? "true" : NULL, session_options, "5",
-                                   "5000",   "raftmgr", NULL };
+    const char *const values[] = {
+        conninfo, passfile, user, replication, session_options, "5", "5000", "raftmgr", NULL
+    };
 
     return open(keys, values, 1);
 }
 
 PGconn *source_connect(const char *conninfo, const char *passfile, const char *user)
 {
-    return source_open(PQconnectdbParams, conninfo, passfile, user);
+    return source_open(PQconnectdbParams, conninfo, passfile, user, user ? "true" : NULL);
 }
 
 void source_host_fail(struct source_host *host, enum source_answer answer, const PGconn *connection)
@@ -122,6 +128,24 @@ void source_host_fail(struct source_host *host, enum source_answer answer, const
     host->look.answer = answer;
     (void)text_print(host->look.error, sizeof host->look.error, "%s: %.*s", host->look.host, (int)strcspn(reason, "\n"),
                      reason);
+    char *state = strstr(host->look.error, ":  ");
+    if (!state)
+        return;
+    state += strlen(":  ");
+    if (strspn(state, "0123456789ABCDEFPX") == SQLSTATE_LENGTH && strncmp(state + SQLSTATE_LENGTH, ": ", 2) == 0)
+        memmove(state, state + SQLSTATE_LENGTH + 2, strlen(state + SQLSTATE_LENGTH + 2) + 1);
+}
+
+/* Only a verbose message has the SQLSTATE of a failed login. source_host_fail() removes it from the text. */
+static void source_host_open(const struct source_hosts *hosts, struct source_host *host)
+{
+    PQfinish(host->connection);
+    host->connection = source_open(PQconnectStartParams, host->look.conninfo, hosts->passfile, NULL,
+                                   host->walsender ? "database" : NULL);
+    (void)PQsetErrorVerbosity(host->connection, PQERRORS_VERBOSE);
+    host->awaited = POLLOUT;
+    if (PQstatus(host->connection) == CONNECTION_BAD)
+        source_host_fail(host, ANSWER_NONE, host->connection);
 }
 
 static uint64_t source_number(const PGresult *rows, int column)
@@ -146,6 +170,7 @@ static void source_host_take(struct source_host *host, const PGresult *rows)
     host->clock_ms = (int64_t)source_number(rows, COLUMN_CLOCK);
     host->segment_bytes = source_number(rows, COLUMN_SEGMENT);
     (void)text_copy(host->synchronous_names, sizeof host->synchronous_names, PQgetvalue(rows, 0, COLUMN_SYNCHRONOUS));
+    (void)text_copy(host->idle_slots, sizeof host->idle_slots, PQgetvalue(rows, 0, COLUMN_IDLE_SLOTS));
 }
 
 static void source_host_read(struct source_host *host)
@@ -187,7 +212,7 @@ static void source_host_retry_or_fail(struct source_host *host)
     source_host_fail(host, refuses ? ANSWER_REFUSES : ANSWER_NONE, host->connection);
 }
 
-static void source_host_advance(struct source_host *host)
+static void source_host_advance(const struct source_hosts *hosts, struct source_host *host)
 {
     if (host->asked) {
         source_host_read(host);
@@ -197,6 +222,15 @@ static void source_host_advance(struct source_host *host)
     host->awaited = status == PGRES_POLLING_WRITING ? POLLOUT : POLLIN;
     host->asked = status == PGRES_POLLING_OK;
     host->look.major = (uint32_t)PQserverVersion(host->connection) / 10000;
+    if (host->asked)
+        (void)PQsetErrorVerbosity(host->connection, PQERRORS_DEFAULT);
+    /* WAL senders have places of their own, which applications cannot take. */
+    if (status == PGRES_POLLING_FAILED && hosts->simple && !host->walsender &&
+        strstr(PQerrorMessage(host->connection), TOO_MANY_CONNECTIONS)) {
+        host->walsender = true;
+        source_host_open(hosts, host);
+        return;
+    }
     if (status == PGRES_POLLING_FAILED || (host->asked && !PQsendQuery(host->connection, host_sql)))
         source_host_retry_or_fail(host);
 }
@@ -224,7 +258,7 @@ static void source_hosts_await(struct source_hosts *hosts, const char *preferred
             return;
         for (size_t i = 0; i < hosts->count; i++)
             if (watched[i].revents)
-                source_host_advance(&hosts->list[i]);
+                source_host_advance(hosts, &hosts->list[i]);
     }
 }
 
@@ -245,12 +279,9 @@ struct source_host *source_hosts_ask(struct source_hosts *hosts, const char *pas
 {
     struct source_host *best = hosts->list;
 
-    for (struct source_host *host = hosts->list; host < hosts->list + hosts->count; host++) {
-        host->connection = source_open(PQconnectStartParams, host->look.conninfo, passfile, NULL);
-        host->awaited = POLLOUT;
-        if (PQstatus(host->connection) == CONNECTION_BAD)
-            source_host_fail(host, ANSWER_NONE, host->connection);
-    }
+    hosts->passfile = passfile;
+    for (struct source_host *host = hosts->list; host < hosts->list + hosts->count; host++)
+        source_host_open(hosts, host);
     source_hosts_await(hosts, preferred);
     for (struct source_host *host = hosts->list; host < hosts->list + hosts->count; host++) {
         struct source_look *look = &host->look;
@@ -262,6 +293,8 @@ struct source_host *source_hosts_ask(struct source_hosts *hosts, const char *pas
         if (better > 0 || (better == 0 && strcmp(look->host, preferred) == 0))
             best = host;
     }
+    for (size_t i = 0; i < hosts->count; i++)
+        best->look.incomplete = best->look.incomplete || hosts->list[i].look.answer != ANSWER_GIVEN;
     return best;
 }
 

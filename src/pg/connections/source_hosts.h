@@ -17,12 +17,16 @@ struct source_host {
     uint64_t segment_bytes;
     int64_t clock_ms; /* its wall clock */
     char synchronous_names[CONNINFO_SIZE];
-    short awaited; /* the event for poll(); 0: it has answered or failed */
+    char idle_slots[CONNINFO_SIZE]; /* unused slots of standby clusters that hold back VACUUM, separated by blanks */
+    short awaited;                  /* the event for poll(); 0: it has answered or failed */
     bool retried;
     bool asked;
+    bool walsender; /* the session is that of a WAL sender, which takes only simple queries */
 };
 
 struct source_hosts {
+    bool simple; /* the caller sends only simple queries, so a full server can be asked through a WAL sender */
+    const char *passfile;
     size_t count;
     struct source_host list[SOURCE_HOSTS_MAX];
 };

@@ -25,6 +25,10 @@ static const struct field order_fields[] = {
     ORDER(question.tries_stream, NUMBER),
     ORDER(question.prepares_copy, NUMBER),
     ORDER(question.history, BYTES),
+    ORDER(question.link.tag, TEXT),
+    ORDER(question.round, NUMBER),
+    ORDER(question.later, NUMBER),
+    ORDER(question.reserves, BYTES),
 };
 
 static const struct field look_fields[] = {
@@ -52,6 +56,10 @@ static const struct field look_fields[] = {
     LOOK(commit_age_ms, NUMBER),
     LOOK(has_more, NUMBER),
     LOOK(stray, NUMBER),
+    LOOK(later, NUMBER),
+    LOOK(incomplete, NUMBER),
+    LOOK(idle_slot, TEXT),
+    LOOK(unreserved, TEXT),
     LOOK(answer, NUMBER),
 };
 

@@ -4,6 +4,7 @@
  * That command fails in the same way for a missing file and for a broken archive. So a segment counts as missing only
  * if the one before it can be fetched between two attempts.
  */
+#include "base/clock.h"
 #include "base/file.h"
 #include "base/our_file.h"
 #include "base/program.h"
@@ -14,18 +15,20 @@
 #include "worker/source/source.h"
 
 #define TIMELINES_ASKED 1000
+#define GAP_SEARCH_US INT64_C(4000000) /* a promotion waits for the look */
 
 struct archive {
     const struct source_order *order;
     struct source_look *look;
     uint64_t segment_bytes;
+    char pattern[ARCHIVE_COMMAND_SIZE];
     struct path copy;
     struct err err;
 };
 
 static bool archive_fetch(struct archive *archive, const char *name)
 {
-    const char *pattern = archive->order->question.link.archive;
+    const char *pattern = archive->pattern;
     char command[ARCHIVE_COMMAND_SIZE];
     const char *const argv[] = { "/bin/sh", "-c", command, NULL };
     const struct program shell = { .argv = argv,
@@ -64,12 +67,18 @@ static void archive_find_timeline(struct archive *archive)
     look->history = continues ? history : question->history;
 }
 
+static struct wal_name archive_name(const struct archive *archive, uint64_t at)
+{
+    const struct source_look *look = archive->look;
+
+    return wal_file_name(source_file_timeline(&look->history, look->end.timeline, at, archive->segment_bytes),
+                         (struct lsn){ at }, archive->segment_bytes);
+}
+
 static bool archive_has(struct archive *archive, uint64_t at)
 {
     struct source_look *look = archive->look;
-    const struct timeline timeline =
-        source_file_timeline(&look->history, look->end.timeline, at, archive->segment_bytes);
-    const struct wal_name name = wal_file_name(timeline, (struct lsn){ at }, archive->segment_bytes);
+    const struct wal_name name = archive_name(archive, at);
     uint8_t header[PAGE_HEADER_FIRST_BYTES];
 
     if (!archive_fetch(archive, name.text) ||
@@ -80,6 +89,25 @@ static bool archive_has(struct archive *archive, uint64_t at)
     look->system_identifier = u64_at(header, PAGE_SYSTEM);
     look->answer = ANSWER_GIVEN;
     return true;
+}
+
+/* Returns a position behind the missing segment that the archive has, or 0. A slow archive gets fewer probes, in turn.
+ */
+static uint64_t archive_find_later(struct archive *archive, uint64_t missing)
+{
+    const struct source_question *question = &archive->order->question;
+    const int64_t end_us = clock_boot_us() + GAP_SEARCH_US;
+
+    if (question->later.at / archive->segment_bytes > missing / archive->segment_bytes &&
+        archive_has(archive, question->later.at))
+        return question->later.at;
+    for (uint32_t i = 0; i < SOURCE_GAP_PROBES && (i < 2 || clock_boot_us() < end_us); i++) {
+        const uint32_t probe = i == 0 ? 0 : 1 + (question->round + i) % (SOURCE_GAP_PROBES - 1);
+        const uint64_t at = missing + source_gap_distance(question->round, probe) * archive->segment_bytes;
+        if (archive_has(archive, at))
+            return at;
+    }
+    return 0;
 }
 
 void source_ask_archive(const struct source_order *order, struct source_look *look)
@@ -97,6 +125,7 @@ void source_ask_archive(const struct source_order *order, struct source_look *lo
         return;
     }
     archive.segment_bytes = control.segment_bytes;
+    archive_reader_make_direct(question->link.archive, archive.pattern);
     archive_find_timeline(&archive);
     /* The last segment usually ends within a record, unless a new timeline has left that record behind. */
     const bool torn = question->torn_end.at != 0 &&
@@ -104,9 +133,14 @@ void source_ask_archive(const struct source_order *order, struct source_look *lo
     const uint64_t next = torn ? question->torn_end.at : question->end.lsn.at;
     look->has_more = archive_has(&archive, next);
     if (!look->has_more) {
-        const bool later = archive_has(&archive, next + archive.segment_bytes);
-        look->has_more = (later || archive_has(&archive, next - archive.segment_bytes)) && archive_has(&archive, next);
-        look->lacks_wal = later && !look->has_more;
+        look->later.at = archive_find_later(&archive, next);
+        const bool works = look->later.at != 0 || archive_has(&archive, next - archive.segment_bytes);
+        look->has_more = works && archive_has(&archive, next);
+        look->lacks_wal = look->later.at != 0 && !look->has_more;
     }
+    if (look->lacks_wal)
+        (void)text_print(look->error, sizeof look->error,
+                         "has stopped at a gap in the source's archive, which lacks %s but has %s",
+                         archive_name(&archive, next).text, archive_name(&archive, look->later.at).text);
     (void)file_drop(archive.copy.text, NULL);
 }

@@ -20,10 +20,11 @@ struct comparison {
 /* Reads a part of a file in the source's pg_wal. Returns NULL if the file is missing, or the query has failed. */
 static PGresult *compare_read(struct comparison *comparison, const char *name, uint64_t offset, uint64_t length)
 {
-    const struct path sql =
-        text_of("SELECT pg_read_binary_file('pg_wal/%s', %" PRIu64 ", %" PRIu64 ", true)", name, offset, length);
-    PGresult *rows =
-        comparison->failed ? NULL : PQexecParams(comparison->host->connection, sql.text, 0, NULL, NULL, NULL, NULL, 1);
+    /* The cursor gives a binary result without the extended protocol, which a WAL sender lacks. */
+    const struct path sql = text_of("DECLARE part BINARY CURSOR FOR SELECT pg_read_binary_file('pg_wal/%s', %" PRIu64
+                                    ", %" PRIu64 ", true); FETCH part",
+                                    name, offset, length);
+    PGresult *rows = comparison->failed ? NULL : PQexec(comparison->host->connection, sql.text);
 
     comparison->failed = PQntuples(rows) != 1;
     if (!comparison->failed && !PQgetisnull(rows, 0, 0))

@@ -1,17 +1,14 @@
-/* look.c - asks the source's servers, measures the lag, and keeps this node's replication slot there. See source.h. */
+/* look.c - asks the source's servers, and measures the lag. See source.h. */
 #include <stdlib.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "base/our_file.h"
-#include "core/wal_status.h"
 #include "pg/connections/rights.h"
 #include "worker/source/source.h"
 
 #define OWN_SERVER_MS 2000
 #define CHECKPOINT_MS 2000
-#define SLOT_SLACK_SEGMENTS 2
-#define OUR_SLOT "FROM pg_replication_slots WHERE slot_name = '%s'"
 
 /* The commit's time comes from the source's clock, so that clock gives its age where it is known. */
 static void look_ask_own_server(PGconn *own, int64_t clock_ms, struct source_look *look)
@@ -27,43 +24,6 @@ static void look_ask_own_server(PGconn *own, int64_t clock_ms, struct source_loo
     look->replayed.at = strtoull(PQgetvalue(rows, 0, 0), NULL, 10);
     if (commit_ms != 0 && commit_ms <= clock_ms)
         look->commit_age_ms = (uint64_t)(clock_ms - commit_ms) + 1;
-}
-
-static bool look_run(const struct source_host *host, struct path sql)
-{
-    AUTO_ROWS rows = PQexec(host->connection, sql.text);
-
-    return PQresultStatus(rows) == PGRES_TUPLES_OK;
-}
-
-static bool look_make_slot(const struct source_host *host, const char *slot)
-{
-    return look_run(
-        host, text_of("SELECT pg_drop_replication_slot(slot_name) " OUR_SLOT " AND NOT active AND wal_status = 'lost';"
-                      "SELECT pg_create_physical_replication_slot('%s', true) WHERE NOT EXISTS (SELECT " OUR_SLOT ")",
-                      slot, slot, slot));
-}
-
-/* Where the primary of a raftmgr source has its slot for a rewind. 0: it has none. */
-static struct lsn look_find_rewind_slot(const struct source_host *host)
-{
-    AUTO_ROWS rows = PQexec(host->connection, text_of("SELECT restart_lsn - '0/0' " OUR_SLOT, REWIND_SLOT).text);
-
-    return (struct lsn){ PQntuples(rows) == 1 ? strtoull(PQgetvalue(rows, 0, 0), NULL, 10) : 0 };
-}
-
-/*
- * Advances the slot on a host that this node has left, which would keep all WAL there. Even raftmgr 0.5.0 leaves it
- * alone. Later releases hold it at their primary's slot for a rewind (core/node/wal_report.c), so it never passes that.
- */
-static void look_advance_slot(const struct source_host *host, const char *slot, struct lsn replayed, struct lsn kept)
-{
-    const struct lsn to = kept.at != 0 && kept.at < replayed.at ? kept : replayed;
-
-    (void)look_run(host, text_of("SELECT pg_replication_slot_advance(slot_name, '" LSN_FORMAT "') " OUR_SLOT
-                                 " AND NOT active AND '" LSN_FORMAT "' - restart_lsn > %" PRIu64 "%s",
-                                 LSN_PARTS(to), slot, LSN_PARTS(to), SLOT_SLACK_SEGMENTS * host->segment_bytes,
-                                 kept.at != 0 ? "" : " AND current_setting('raftmgr.written', true) IS NULL"));
 }
 
 /* The checkpoint after a promotion is spread over minutes, and pg_rewind needs it. A later look shows the result. */
@@ -112,7 +72,7 @@ static void look_at_host(const struct source_order *order, struct source_host *h
     look->counts_us =
         strchr(host->synchronous_names, '*') || (named && strspn(named + strlen(question->slot), "0123456789") == 0);
     if (works && question->slot[0] && (will_stream || question->prepares_copy))
-        works = look_make_slot(host, question->slot);
+        works = source_make_slot(host, question->slot);
     if (!works)
         source_host_fail(host, PQstatus(host->connection) == CONNECTION_OK ? ANSWER_REFUSES : ANSWER_NONE,
                          host->connection);
@@ -125,7 +85,7 @@ static void look_at_host(const struct source_order *order, struct source_host *h
 static void look_at_servers(const struct source_order *order, PGconn *own, struct source_look *ret)
 {
     const struct source_question *question = &order->question;
-    AUTO(source_hosts) hosts = { 0 };
+    AUTO(source_hosts) hosts = { .simple = true };
     struct err err = { 0 };
 
     if (source_hosts_split(&hosts, question->link.conninfo, order->config.conninfo, &err) < 0) {
@@ -140,12 +100,11 @@ static void look_at_servers(const struct source_order *order, PGconn *own, struc
         look_at_host(order, best);
     }
     *ret = best->look;
-    if (hosts.count == 1 || !question->slot[0] || source_judge(question, ret) != FOLLOW_STREAMING)
+    if (ret->answer != ANSWER_GIVEN || ret->system_identifier != question->system_identifier || ret->own_member)
         return;
-    const struct lsn kept = look_find_rewind_slot(best);
-    for (const struct source_host *host = hosts.list; host < hosts.list + hosts.count; host++)
-        if (host != best && !host->awaited && host->look.system_identifier == question->system_identifier)
-            look_advance_slot(host, question->slot, ret->replayed, kept);
+    if (question->reserves[0] != 0)
+        source_reserve_slots(question, &hosts, ret);
+    source_tend_slots(question, &hosts, best, ret);
 }
 
 int source_main(void)

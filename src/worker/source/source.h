@@ -11,6 +11,17 @@ int source_main(void);
 /* compare.c: reads the host's history, and compares its WAL with this node's. False: a query has failed. */
 bool source_compare(const struct source_order *order, struct source_host *host);
 
+/* slots.c: creates the slot, unless the host has a valid one. False: the query has failed. */
+bool source_make_slot(const struct source_host *host, const char *slot);
+
+/* Keeps the slots on the hosts other than `best` from holding WAL and dead rows, and fills in look->idle_slot. */
+void source_tend_slots(const struct source_question *question, const struct source_hosts *hosts,
+                       const struct source_host *best, struct source_look *look);
+
+/* Creates the slots for question->reserves on all hosts, because any of them may be promoted. */
+void source_reserve_slots(const struct source_question *question, const struct source_hosts *hosts,
+                          struct source_look *look);
+
 /* archive.c: finds out whether the archive has WAL that this node lacks. */
 void source_ask_archive(const struct source_order *order, struct source_look *look);
 
