@@ -133,6 +133,12 @@ static inline bool report_receives(const struct report *report)
     return report->receiver_streaming || report->acting == ACT_RECEIVE;
 }
 
+/* Its server hangs, so the positions and the stream in the report are those from before. */
+static inline bool report_hangs(const struct report *report)
+{
+    return (report->service.hindered & HINDERED(STALL)) != 0;
+}
+
 struct lease_ask {
     struct token token;
     int32_t node_id;

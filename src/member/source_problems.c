@@ -5,6 +5,8 @@
 #include "member/following.h"
 #include "member/parts.h"
 
+#define ARCHIVE_QUIET_US INT64_C(600000000)
+
 /* A clone needs a server, so a cluster that follows an archive is rebuilt from a backup instead. */
 static void source_advise_rebuild(const struct manager *manager, struct problems *problems, enum problem_name name,
                                   const char *text)
@@ -27,7 +29,7 @@ static void source_list_divergence(const struct manager *manager, struct problem
     (void)text_print(text, sizeof text, "keeps %s of WAL after %s that the source's timeline %" PRIu32 " lacks",
                      bytes_text((int64_t)(memory->inquiry.question.end.lsn.at - fork.at)).text, lsn_to_text(fork).text,
                      memory->look.end.timeline.no);
-    if (memory->failed_rewinds > 0) {
+    if (memory->failed_rewinds > 0 && !memory->rewind_unreached) {
         text_add(text, sizeof text, ", ", "and its rewind has failed: see the log of raftmgrd");
         source_advise_rebuild(manager, problems, PROBLEM_SOURCE_DIFFERENT, text);
         return;
@@ -45,6 +47,27 @@ static void source_list_divergence(const struct manager *manager, struct problem
     source_advise_rebuild(manager, problems, PROBLEM_SOURCE_DIFFERENT, text);
 }
 
+/* Says so if the node follows, but nothing shows that it has what the source's primary writes. */
+static void source_list_doubts(const struct source_memory *memory, struct problems *problems)
+{
+    const struct source_look *look = &memory->look;
+    const int64_t quiet_us = memory->looked_at_us - memory->moved_us;
+
+    if (memory->inquiry.question.link.archive[0]) {
+        if (!look->has_more && quiet_us >= ARCHIVE_QUIET_US)
+            problems_add(problems, PROBLEM_SOURCE_ARCHIVE_QUIET,
+                         "has found no new WAL in the archive for more than ten minutes. Unless the source is idle, "
+                         "check its archiver");
+    } else if (!look->primary && look->incomplete) {
+        problems_add(problems, PROBLEM_SOURCE_NO_PRIMARY,
+                     "follows the standby %s, because no primary of the source answers. The lag is unknown",
+                     look->host);
+    } else if (!look->primary) {
+        problems_add(problems, PROBLEM_SOURCE_IS_STANDBY,
+                     "follows the standby %s, so the lag behind the source's primary is unknown", look->host);
+    }
+}
+
 static void source_list_state(const struct manager *manager, struct problems *problems)
 {
     const struct source_look *look = &manager->node.source.look;
@@ -52,6 +75,8 @@ static void source_list_state(const struct manager *manager, struct problems *pr
     switch (manager->node_plan.source) {
     case FOLLOW_STREAMING:
     case FOLLOW_ARCHIVE:
+        source_list_doubts(&manager->node.source, problems);
+        break;
     case FOLLOW_HELD:
         break;
     case FOLLOW_STARTING:
@@ -87,7 +112,8 @@ static void source_list_state(const struct manager *manager, struct problems *pr
                               "a restore from a snapshot");
         break;
     case FOLLOW_WAL_GONE:
-        source_advise_rebuild(manager, problems, PROBLEM_SOURCE_WAL_GONE, "needs WAL that the source no longer has");
+        source_advise_rebuild(manager, problems, PROBLEM_SOURCE_WAL_GONE,
+                              look->later.at != 0 ? look->error : "needs WAL that the source no longer has");
         break;
     case FOLLOW_UNCOMPARED:
         source_advise_rebuild(manager, problems, PROBLEM_SOURCE_WAL_GONE,
@@ -113,6 +139,11 @@ void manager_list_source_problems(const struct manager *manager, struct problems
         return;
     source_list_state(manager, problems);
     source_list_warnings(&node->source.look, problems);
+    if (node->source.look.idle_slot[0] && manager->node_plan.source != FOLLOW_STARTING)
+        problems_add(problems, PROBLEM_SOURCE_SLOT_IDLE,
+                     "an unused slot holds back VACUUM on %s. Unless its node follows again soon, run \"SELECT "
+                     "pg_drop_replication_slot('%s')\" there",
+                     node->source.look.host, node->source.look.idle_slot);
     if (node->source.look.stray.no != 0)
         problems_add(problems, PROBLEM_SOURCE_STRAY_TIMELINE,
                      "ignores timeline %" PRIu32

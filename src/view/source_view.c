@@ -21,11 +21,12 @@ struct follower_view source_view_follower(const struct status_facts *facts, cons
         return view;
     view.report = source;
     /* A stream outlives a change of its password. */
-    view.follows = source_is_followed(source->state) || (source->state == FOLLOW_REFUSED && report->receiver_streaming);
+    view.follows = !report_hangs(report) && (source_is_followed(source->state) ||
+                                             (source->state == FOLLOW_REFUSED && report->receiver_streaming));
     view.promotable = outlook_may_promote(member, report);
     if (source->contact_ms >= 0 && (source->fresh || source->contact_ms > 0))
         view.contact_ms = source->contact_ms + age_us / 1000;
-    if (source->fresh && (source->lag_bytes >= 0 || source->lag_ms >= 0))
+    if (source->fresh && !report_hangs(report) && (source->lag_bytes >= 0 || source->lag_ms >= 0))
         view.lag = (struct source_lag){ source->lag_bytes < 0 ? NOT_KNOWN : source->lag_bytes,
                                         source->lag_ms < 0 ? NOT_KNOWN : source->lag_ms, view.contact_ms };
     return view;

@@ -78,6 +78,7 @@ static void another_copy_remains(void)
 {
     CU_ASSERT_FALSE(REWINDS(other.source.usable = false));
     CU_ASSERT_FALSE(REWINDS(view.reports[1] = NULL));
+    CU_ASSERT_FALSE(REWINDS(other.service.hindered = HINDERED(STALL)));
     CU_ASSERT_FALSE(REWINDS(cluster.following.repairing = C));
     CU_ASSERT_FALSE(REWINDS(other.applied = cluster.version));
     CU_ASSERT_EQUAL(cluster.following.repairing, A);
@@ -304,7 +305,124 @@ static void a_failed_write_of_the_identity_is_repeated(void)
     CU_ASSERT(plan.new_identity);
 }
 
+static void an_old_comparison_permits_no_connection(void)
+{
+    bench_begin();
+    (void)bench_turn();
+    node_decide(&cluster, &view, now_us + 2 * SECOND - 1, &plan);
+    CU_ASSERT_EQUAL(plan.action.kind, ACT_CONFIGURE);
+    node_decide(&cluster, &view, now_us + 2 * SECOND, &plan);
+    CU_ASSERT_EQUAL(plan.action.kind, ACT_NONE);
+}
+
+static void only_a_primary_shows_the_lag(void)
+{
+    bench_begin();
+    look.replayed = look.end.lsn;
+    look.commit_age_ms = 501;
+    look.incomplete = true;
+    CU_ASSERT(lag_is(0, 0));
+    look.primary = false;
+    look.receives = true;
+    CU_ASSERT(lag_is(-1, -1));
+    look.incomplete = false; /* the operator has listed only standbys */
+    CU_ASSERT(lag_is(-1, 500));
+}
+
+static void wal_is_kept_before_the_stop(void)
+{
+    CU_ASSERT_FALSE(REWINDS(view.pg.answering = view.pg.wal.known = true));
+    CU_ASSERT(plan.action.kind == ACT_SLOTS && plan.action.slot_plan.keeps_wal);
+    view.keeps_wal = true;
+    view.acting = ACT_SLOTS;
+    CU_ASSERT(bench_turn() == ACT_NONE && !plan.cancel);
+    view.acting = ACT_NONE;
+    CU_ASSERT(bench_rewinds());
+    CU_ASSERT(REWINDS(view.pg.answering = view.pg.wal.known = view.slots_failed = true));
+}
+
+static void only_a_detached_node_keeps_all_wal(void)
+{
+    bench_begin();
+    view.source.streamed_us = now_us;
+    CU_ASSERT_FALSE(source_keeps_wal(&view, &cluster, now_us + SECOND));
+    now_us += 3 * SECOND;
+    CU_ASSERT(source_keeps_wal(&view, &cluster, now_us));
+    view.pg.wal.room = (struct wal_room){ .total_bytes = 1U << 30, .segment_bytes = 1U << 24 }; /* the disk is full */
+    CU_ASSERT_FALSE(source_keeps_wal(&view, &cluster, now_us));
+    view.source.contradicts = true;
+    CU_ASSERT(source_keeps_wal(&view, &cluster, now_us));
+    view.pg.conf.upstream = UPSTREAM_SOURCE;
+    CU_ASSERT_FALSE(source_keeps_wal(&view, &cluster, now_us));
+}
+
+static bool usable_after_ends(bool replays_all, enum act_kind by)
+{
+    bench_begin();
+    view.pg.replay_starved = replays_all;
+    for (int i = 0; i <= 8; i++) {
+        view.pg.state = i % 2 ? PG_STOPPED : PG_STANDBY;
+        view.acting = i % 2 ? by : ACT_NONE;
+        source_observe(&view, now_us += SECOND);
+    }
+    return bench_report().usable;
+}
+
+static void a_server_that_keeps_crashing_is_unusable(void)
+{
+    CU_ASSERT(usable_after_ends(true, ACT_NONE));
+    CU_ASSERT(usable_after_ends(false, ACT_STOP));
+    CU_ASSERT_FALSE(usable_after_ends(false, ACT_NONE));
+    source_observe(&view, now_us += 30 * SECOND);
+    CU_ASSERT(bench_report().usable);
+}
+
+static enum source_state state_of_stream(uint64_t behind, uint64_t step, uint64_t unreplayed)
+{
+    bench_begin();
+    (void)bench_turn();
+    view.pg.conf = plan.action.conf;
+    view.pg.receiver = view.pg.receiver_streaming = true;
+    view.pg.replay_starved = false;
+    view.pg.end.at = look.end.lsn.at - behind;
+    look.replayed.at = view.pg.end.at - unreplayed;
+    for (int i = 0; i < 12; i++, look.replayed.at += step, view.pg.end.at += step)
+        (void)bench_turn();
+    return plan.source;
+}
+
+static void a_stream_without_wal_is_stalled(void)
+{
+    CU_ASSERT_EQUAL(state_of_stream(500, 0, 0), FOLLOW_STALLED);
+    CU_ASSERT_EQUAL(state_of_stream(0, 0, 0), FOLLOW_STREAMING);
+    CU_ASSERT_EQUAL(state_of_stream(500, 1, 0), FOLLOW_STREAMING);
+    CU_ASSERT_EQUAL(state_of_stream(500, 0, 100), FOLLOW_STREAMING); /* as on a delayed node */
+}
+
+static bool gap_is_found(uint64_t missing, uint64_t later, uint32_t looks)
+{
+    for (uint32_t i = 0; i < looks * SOURCE_GAP_PROBES; i++)
+        if (source_gap_distance(77 + i / SOURCE_GAP_PROBES, i % SOURCE_GAP_PROBES) - missing < later)
+            return true;
+    return false;
+}
+
+static void each_gap_is_found(void)
+{
+    for (uint32_t missing = 1; missing < 200; missing++)
+        CU_ASSERT(gap_is_found(missing, 1, missing < 32 ? missing : 5 * missing));
+    for (uint64_t missing = 1; missing <= 16384; missing += missing / 2 + 1)
+        CU_ASSERT(gap_is_found(missing, 3 * missing, missing <= 16 ? 1 : 5));
+}
+
 static const struct unit_test tests[] = {
+    { "an old comparison permits no connection", an_old_comparison_permits_no_connection },
+    { "only a primary shows the lag", only_a_primary_shows_the_lag },
+    { "WAL is kept before the stop for a rewind", wal_is_kept_before_the_stop },
+    { "only a detached node keeps all WAL", only_a_detached_node_keeps_all_wal },
+    { "a server that keeps crashing is unusable", a_server_that_keeps_crashing_is_unusable },
+    { "a stream that brings no WAL is stalled", a_stream_without_wal_is_stalled },
+    { "the looks find each gap in an archive", each_gap_is_found },
     { "a damaged copy ends its rebuild while its server runs", a_running_copy_may_be_damaged },
     { "a copy that never was consistent ends its rebuild", a_copy_may_never_be_consistent },
     { "a good copy of a promoted node survives a failed write", a_failed_write_of_the_identity_is_repeated },

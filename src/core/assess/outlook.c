@@ -343,8 +343,8 @@ static bool outlook_primary_renews(const struct outlook *outlook, uint32_t lost)
 
 bool outlook_may_promote(const struct member *member, const struct report *report)
 {
-    return report && report->source.usable && assess_is_fit(report) && !member->being_removed &&
-           member_may_be_primary(member) == VERDICT_READY;
+    return report && report->source.usable && !report_hangs(report) && assess_is_fit(report) &&
+           !member->being_removed && member_may_be_primary(member) == VERDICT_READY;
 }
 
 static const char *outlook_try_promotion(const struct outlook *outlook, uint32_t lost)

@@ -13,6 +13,7 @@
 #define APPEAR_US INT64_C(2000000)   /* and to be started at all */
 #define COMPARED_US INT64_C(2000000) /* an older comparison does not permit a connection */
 #define STANDS_US INT64_C(15000000)
+#define STREAM_STANDS_US INT64_C(30000000) /* an idle primary may leave a record half flushed for 15 s */
 #define STOP_FAST_US INT64_C(10000000)
 #define ATTEMPTS_TOLD 2
 
@@ -76,15 +77,19 @@ static enum source_state follower_judge(const struct node_turn *turn)
     return look ? source_judge(&turn->view->source.inquiry.question, look) : FOLLOW_STARTING;
 }
 
+/* The source has had more WAL for this long, and the server waits without replaying any. */
+static bool follower_stands(const struct source_memory *memory, int64_t limit_us)
+{
+    return memory->stands_since_us != 0 && memory->looked_at_us - memory->stands_since_us >= limit_us;
+}
+
 static enum source_state follower_read_archive(struct node_turn *turn)
 {
     const struct source_memory *memory = &turn->view->source;
     const enum source_state state = follower_judge(turn);
 
-    if (turn->view->pg.state == PG_STANDBY && node_follows(turn->cluster, &turn->view->pg)) {
-        const bool stands = memory->stands_since_us != 0 && memory->looked_at_us - memory->stands_since_us >= STANDS_US;
-        return state == FOLLOW_ARCHIVE && stands ? FOLLOW_STALLED : state;
-    }
+    if (turn->view->pg.state == PG_STANDBY && node_follows(turn->cluster, &turn->view->pg))
+        return state == FOLLOW_ARCHIVE && follower_stands(memory, STANDS_US) ? FOLLOW_STALLED : state;
     if (state == FOLLOW_ARCHIVE && (turn->view->pg.state == PG_STANDBY || turn->view->pg.needs_wal))
         follower_attach(turn);
     else
@@ -130,6 +135,8 @@ static enum source_state follower_keep_stream(struct node_turn *turn)
         return follower_connecting(turn);
     if (outdated && state == FOLLOW_STREAMING && follower_used_host(turn))
         follower_attach(turn);
+    if (state == FOLLOW_STREAMING && follower_stands(memory, STREAM_STANDS_US))
+        return FOLLOW_STALLED;
     return state == FOLLOW_DIVERGED || state == FOLLOW_DIFFERENT ? FOLLOW_NO_PRIMARY : state;
 }
 

@@ -6,6 +6,8 @@
  */
 #include "core/node/follower.h"
 
+#include "core/node/slots.h"
+
 #define REWIND_TRIES 3
 #define STREAM_SEEN_LATE_US INT64_C(12000000) /* a receiver notices a dead source only after its timeout */
 
@@ -83,8 +85,8 @@ static uint32_t follower_count_others(const struct node_turn *turn, bool usable,
         const struct report *report = turn->view->reports[i];
         if (other == turn->self || other->kind != NODE_DATA || !other->registered || other->being_removed)
             continue;
-        count +=
-            !usable || (report && report->source.usable && report->pg_state == PG_STANDBY && report->applied >= since);
+        count += !usable || (report && report->source.usable && report->pg_state == PG_STANDBY &&
+                             !report_hangs(report) && report->applied >= since);
     }
     return count;
 }
@@ -163,6 +165,15 @@ static bool follower_rewind_fails(const struct node_turn *turn)
     return token_is(memory->rewinds_under, turn->cluster->token) && memory->failed_rewinds >= REWIND_TRIES;
 }
 
+/* A shutdown makes a restartpoint, so ACT_SLOTS first has to tell the server to keep its WAL. */
+static bool follower_awaits_keeping(const struct node_turn *turn)
+{
+    const struct node_view *view = turn->view;
+
+    return slots_are_known(&view->pg) && view->pg.answering && !view->slots_failed &&
+           (!view->keeps_wal || view->acting == ACT_SLOTS);
+}
+
 bool follower_rewinds(struct node_turn *turn)
 {
     const struct node_view *view = turn->view;
@@ -173,7 +184,7 @@ bool follower_rewinds(struct node_turn *turn)
         !(cluster_lets_rewind(turn->cluster, turn->self, look->end.timeline) || follower_rewinds_unasked(turn, fork)))
         return false;
     turn->plan->source = FOLLOW_REPAIRING;
-    if (!follower_may_replace_data(turn) || !look->checkpointed)
+    if (!follower_may_replace_data(turn) || !look->checkpointed || follower_awaits_keeping(turn))
         return false;
     if (view->pg.needs_wal || node_read_stopped(turn, WHY_FOLLOWER_REPAIRS)) {
         follower_want_copy(turn, ACT_REWIND);

@@ -289,7 +289,7 @@ static void slots_plan_one(struct planner *planner, const struct slot_status *sl
     if (slot->kind == SLOT_OF_NODE && !slot->active)
         slots_plan_for_node(planner, slot);
     else if (slots_is_of_new_source(planner, slot))
-        slots_order(planner, slot->name, SLOT_DROP, (struct lsn){ 0 });
+        slots_order(planner, slot->name, SLOT_DROP, slot->from); /* a demotion may be reserving it again */
     else if (slot->kind == SLOT_PHYSICAL && planner->standby)
         slots_plan_on_standby(planner, slot);
     else if (slot->kind == SLOT_PHYSICAL)
@@ -347,7 +347,7 @@ bool slots_plan(const struct cluster *cluster, const struct node_view *view, int
     ret->keep_bytes = 0;
     ret->fetch_from.at = ret->fetch_to.at = 0;
     ret->fetch_node = 0;
-    ret->keeps_wal = gap_keeps_wal(view);
+    ret->keeps_wal = gap_keeps_wal(view) || source_keeps_wal(view, cluster, now_us);
     ret->checkpoint = false;
     ret->complete = slots_are_known(&view->pg);
     ret->record = (struct archive_record){ view->pg.wal.archive.mark, view->pg.wal.archive.own };

@@ -3,6 +3,7 @@
 
 #include "core/node/node.h"
 #include "core/wal_held.h"
+#include "core/wal_limit.h"
 
 #define LOOK_SOON_US INT64_C(300000) /* for a while after the stream has ended, as in a failover of the source */
 #define SOON_LASTS_US INT64_C(20000000)
@@ -12,6 +13,27 @@
 #define RECENT_US INT64_C(30000000)
 #define PROMOTION_FIRST_US INT64_C(1000000)
 #define STARTS_FAILED 3
+#define STABLE_US INT64_C(30000000)
+#define KEEP_AFTER_US INT64_C(3000000) /* a planned switch is over before that, and needs no reload */
+
+/*
+ * Counts the crashes of the server. Failed starts alone would not show a record that cannot be replayed, such as CREATE
+ * TABLESPACE without its directory, because the server accepts connections before it comes to that record.
+ */
+static void source_observe_crashes(struct node_view *view, int64_t now_us)
+{
+    struct source_memory *memory = &view->source;
+
+    if (view->pg.state != PG_STANDBY || node_acts(view, ACT_STOP)) {
+        memory->crashes += memory->runs_since_us != 0 && !node_acts(view, ACT_STOP);
+        memory->runs_since_us = 0;
+        return;
+    }
+    if (memory->runs_since_us == 0)
+        memory->runs_since_us = now_us;
+    if (view->pg.replay_starved || view->pg.replay_delayed || now_us - memory->runs_since_us >= STABLE_US)
+        memory->crashes = 0;
+}
 
 void source_observe(struct node_view *view, int64_t now_us)
 {
@@ -19,6 +41,7 @@ void source_observe(struct node_view *view, int64_t now_us)
     const struct pg_status *pg = &view->pg;
 
     memory->observed = true;
+    source_observe_crashes(view, now_us);
     /* A fresh copy connects without a comparison, so nothing else would end a finding about the data before it. */
     if (pg->needs_wal)
         memory->contradicts = false;
@@ -43,12 +66,18 @@ void source_observe_result(struct node_view *view, const struct pg_result *resul
 {
     struct source_memory *memory = &view->source;
 
+    /* The server may end before any status query has shown it as a standby. */
+    if (memory->observed && result->kind == ACT_START_STANDBY && memory->runs_since_us == 0)
+        memory->crashes += result->code == 0 || result->ended_in_recovery;
     if (!memory->observed || (result->kind != ACT_REWIND && result->kind != ACT_CLONE))
         return;
     if (!token_is(memory->rewinds_under, view->acting_token))
         memory->failed_rewinds = 0;
     memory->rewinds_under = view->acting_token;
     memory->failed_rewinds += result->kind == ACT_REWIND && (result->code != 0 || result->unchanged);
+    memory->rewind_unreached = result->code == -(int)ERR_DB_CONN;
+    if (result->code == 0)
+        memory->crashes = 0;
     memory->inquiry.token.no = 0; /* the source may have failed, so the next attempt needs a new look */
 }
 
@@ -85,8 +114,21 @@ bool source_data_is_sound(const struct node_view *view, const struct cluster *cl
 bool source_data_is_usable(const struct node_view *view, const struct cluster *cluster)
 {
     return source_data_is_sound(view, cluster) && !view->pg.needs_wal && !high_water_check(view).is_short &&
-           !node_acts(view, ACT_REWIND) && !node_acts(view, ACT_CLONE) &&
+           !node_acts(view, ACT_REWIND) && !node_acts(view, ACT_CLONE) && view->source.crashes <= STARTS_FAILED &&
            (view->failed_kind != ACT_START_STANDBY || view->failed_count < STARTS_FAILED);
+}
+
+/*
+ * pg_rewind reads the WAL from the last checkpoint before the fork, which the next restartpoint would remove. The fork
+ * shows only when the source returns, so the WAL is kept from the loss of the stream on. A detached server gets no
+ * more.
+ */
+bool source_keeps_wal(const struct node_view *view, const struct cluster *cluster, int64_t now_us)
+{
+    if (!cluster_follows(cluster) || !cluster->following.link.conninfo[0] || view->pg.conf.upstream != 0)
+        return false;
+    return view->source.contradicts ||
+           (now_us - view->source.streamed_us >= KEEP_AFTER_US && !wal_limit_is_pressing(&view->pg.wal.room));
 }
 
 bool source_allows_rewind(const struct node_view *view)
@@ -160,6 +202,8 @@ bool source_inquire(const struct node_view *view, const struct cluster *cluster,
     source_make_question(&view->pg, &following->link, question);
     question->system_identifier = cluster->system_identifier;
     question->compares = source_knows_end(view);
+    question->round = view->source.inquiry.question.round + 1;
+    question->later = view->source.look.later;
     if (source_remembers_end(view)) {
         question->end = view->source.inquiry.question.end;
         question->history = view->source.inquiry.question.history;
@@ -200,9 +244,13 @@ void source_observe_look(struct node_view *view, const struct cluster *cluster, 
 {
     struct source_memory *memory = &view->source;
     const enum source_state state = source_judge(&inquiry->question, look);
-    const bool stands = look->has_more && view->pg.replay_starved &&
-                        inquiry->question.end.lsn.at == memory->inquiry.question.end.lsn.at;
+    const bool moved = inquiry->question.end.lsn.at != memory->inquiry.question.end.lsn.at;
+    const bool gets_nothing = view->pg.receiver_streaming && look->replayed.at == inquiry->question.end.lsn.at &&
+                              look->replayed.at != 0 && look->replayed.at < look->end.lsn.at;
+    const bool stands = !moved && (gets_nothing || (look->has_more && view->pg.replay_starved));
 
+    if (moved)
+        memory->moved_us = now_us;
     if (!stands || memory->stands_since_us == 0)
         memory->stands_since_us = stands ? now_us : 0;
     if (state == FOLLOW_DIVERGED || state == FOLLOW_DIFFERENT)
@@ -223,7 +271,7 @@ void source_observe_look(struct node_view *view, const struct cluster *cluster, 
         return;
     if (inquiry->question.tries_stream)
         memory->tried_stream_us = now_us;
-    if (state == FOLLOW_STREAMING)
+    if (state == FOLLOW_STREAMING && look->primary)
         source_observe_level(memory);
     /* A lagging standby must not hide what the lost primary was known to have. */
     if (look->primary || wal_point_cmp(look->end, memory->contact.end) > 0)
@@ -248,9 +296,10 @@ static void source_report_lag(const struct source_memory *memory, struct source_
     const enum source_state state = source_judge(&memory->inquiry.question, look);
     const int64_t level_ms = (memory->inquiry.at_us - memory->level_at_us) / 1000;
 
-    if (state == FOLLOW_ARCHIVE)
+    /* Only a primary knows the source's position. A standby calls itself streaming long after it has lost that. */
+    if (state == FOLLOW_ARCHIVE || (state == FOLLOW_STREAMING && look->receives && !look->incomplete))
         report->lag_ms = (int64_t)look->commit_age_ms - 1;
-    if (state != FOLLOW_STREAMING || look->replayed.at == 0 || !(look->primary || look->receives))
+    if (state != FOLLOW_STREAMING || look->replayed.at == 0 || !look->primary)
         return;
     report->lag_bytes = look->end.lsn.at > look->replayed.at ? (int64_t)(look->end.lsn.at - look->replayed.at) : 0;
     report->lag_ms = (int64_t)look->commit_age_ms - 1;

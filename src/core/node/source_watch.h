@@ -23,7 +23,11 @@ struct source_memory {
     struct token drained_under;
     struct token rewinds_under;
     uint32_t failed_rewinds; /* under that token */
-    int64_t stands_since_us; /* since when the archive has had WAL that the idle server does not replay */
+    bool rewind_unreached;   /* the last of them could not connect, which says nothing about the data */
+    uint32_t crashes;        /* how often in a row the server has ended by itself before it had replayed its WAL */
+    int64_t runs_since_us;   /* since when it has been seen as a standby; 0: it is none */
+    int64_t moved_us;        /* when a look last began at another end of WAL than the one before */
+    int64_t stands_since_us; /* since when the source has had WAL that the idle server does not replay */
     struct {                 /* the last answer of the right system */
         int64_t at_us;
         char host[ADDRESS_SIZE];
@@ -76,6 +80,9 @@ bool source_data_is_sound(const struct node_view *view, const struct cluster *cl
 
 /* The data is also consistent, and its server starts. */
 bool source_data_is_usable(const struct node_view *view, const struct cluster *cluster);
+
+/* The server must remove no WAL, because a rewind may need it. */
+bool source_keeps_wal(const struct node_view *view, const struct cluster *cluster, int64_t now_us);
 
 /* By the newest look, pg_rewind can bring this diverged node onto the source's history. */
 bool source_allows_rewind(const struct node_view *view);

@@ -143,6 +143,9 @@ int slot_orders_run(struct action *action, struct err *err)
         return 0;
     if (order->deed == SLOT_ADVANCE)
         (void)snprintf(sql, sizeof sql, ADVANCE_SQL, LSN_PARTS(order->to), order->name, LSN_PARTS(order->to));
+    else if (order->deed == SLOT_DROP && order->to.at != 0) /* unless somebody has advanced it since the order */
+        (void)snprintf(sql, sizeof sql, DROP_SQL " AND restart_lsn <= '" LSN_FORMAT "'", order->name,
+                       LSN_PARTS(order->to));
     else if (order->deed == SLOT_DROP)
         (void)snprintf(sql, sizeof sql, DROP_ANY_SQL, order->name);
     else

@@ -149,13 +149,17 @@ static int slots_make(struct action *action, struct err *err)
                        action->what.slots, action->what.slot_count, slot_orders_answered);
 }
 
-/* Without other nodes it is not made, but a slot from before must not hold WAL for ever. */
+/* Without other nodes or a standby cluster it is not made, but a slot from before must not hold WAL for ever. */
 static int slots_keep_for_rewind(struct action *action, struct err *err)
 {
+    const struct slot_plan *plan = &action->what.slot_plan;
+    bool needed = action->what.slot_count > 0;
+
     (void)err;
-    return action_query(
-        action, action->what.slot_count > 0 ? REWIND_MAKE_SQL REWIND_FOLLOW_SQL KEEP_IN_USE_SQL : REWIND_FOLLOW_SQL,
-        slot_orders_answered);
+    for (uint32_t i = 0; i < plan->count; i++)
+        needed = needed || source_is_slot(plan->orders[i].name);
+    return action_query(action, needed ? REWIND_MAKE_SQL REWIND_FOLLOW_SQL KEEP_IN_USE_SQL : REWIND_FOLLOW_SQL,
+                        slot_orders_answered);
 }
 
 /* Ends the walsenders that have kept slots from being dropped. STEP_WAITS: `again` is called when they may be gone. */
