@@ -144,6 +144,7 @@ static void operator_promote(struct host *through)
         return;
     if (world->plant == PLANT_FOLLOWERS_LEVEL)
         operator_level_reports(&sight);
+    promotion_observe(&sight, &promote->wish);
     promotion_assess(&sight, &promote->wish, &promotion);
     if (promotion.step == PROMOTION_AWAITS_NODE)
         return;

@@ -2,6 +2,7 @@
 #include "agreed_following.h"
 #include "core/operate/promotion.h"
 
+#define SECOND INT64_C(1000000)
 #define END 9000
 #define CHECKPOINT (END - 120)
 /* Each case changes one thing about a planned promotion that would pass. */
@@ -18,7 +19,7 @@ static void begin(bool held)
 {
     agreed_standby_cluster(&cluster);
     cluster.following.hold.on = held;
-    sight = (struct sight){ .cluster = &cluster, .applied = &cluster };
+    sight = (struct sight){ .cluster = &cluster, .applied = &cluster, .now_us = SECOND };
     wish = (struct promotion_wish){ 0 };
     for (int32_t node = A; node <= C; node++) {
         reports[node] = (struct report){
@@ -42,6 +43,7 @@ static void set_end(int32_t node, uint64_t end)
 
 static enum promotion_step next_step(void)
 {
+    promotion_observe(&sight, &wish);
     promotion_assess(&sight, &wish, &promotion);
     return promotion.step;
 }
@@ -151,7 +153,100 @@ static void a_server_without_logins_is_held(void)
     CU_ASSERT(holds() && promotion.missing == 0);
 }
 
+/* Returns whether the promotion waits now, and still does so after that many seconds. */
+static bool waits(int seconds)
+{
+    const bool before = next_step() == PROMOTION_AWAITS_NODE;
+
+    sight.now_us += seconds * SECOND;
+    return before && next_step() == PROMOTION_AWAITS_NODE;
+}
+
+static void only_the_end_under_the_hold_counts(void)
+{
+    CU_ASSERT_EQUAL(PLANNED(reports[B].fence.end.at--), PROMOTION_AWAITS_NODE);
+    CU_ASSERT_EQUAL(PLANNED(reports[B].fence.token.no--), PROMOTION_AWAITS_NODE);
+    CU_ASSERT_EQUAL(PLANNED(reports[B].fence.directory.no++), PROMOTION_AWAITS_NODE);
+    CU_ASSERT_EQUAL(PLANNED(reports[B].token.no--), PROMOTION_AWAITS_NODE);
+    CU_ASSERT_EQUAL(PLANNED(reports[B].fence.data = reports[B].source.usable = false), PROMOTION_PROPOSES);
+}
+
+static void nodes_must_agree_about_the_source(void)
+{
+    begin(true);
+    reports[B].source.contradicts = true;
+    CU_ASSERT_EQUAL(next_step(), PROMOTION_NEEDS_CHOICE);
+    reports[A].source.contradicts = reports[C].source.contradicts = true;
+    CU_ASSERT(elects(A));
+}
+
+static void a_late_node_is_left_out(void)
+{
+    begin(true);
+    reports[A].fence.data = false;
+    CU_ASSERT(waits(PROMOTION_PATIENCE_S - 1) && !waits(1));
+    CU_ASSERT(elects(B) && promotion.left_out == 1 && promotion.silent == 0 && !promotion.forgoes_wal);
+    reports[A].source.end.lsn.at = END + 1;
+    CU_ASSERT(elects(B) && promotion.forgoes_wal);
+    reports[B].source.writable = true; /* a source that runs is always ahead */
+    CU_ASSERT(elects(B) && !promotion.forgoes_wal);
+    set_end(A, END + 2);
+    CU_ASSERT(elects(B) && promotion.forgoes_wal && promotion.source.end.lsn.at == END + 2);
+    wish.node_id = A;
+    CU_ASSERT(waits(1));
+    problems_add(&reports[A].problems, PROBLEM_REPLAY_PAUSED, "paused");
+    CU_ASSERT_EQUAL(next_step(), PROMOTION_PAUSED);
+    reports[A].fence.data = true;
+    CU_ASSERT(elects(A) && promotion.missing == 0);
+}
+
+static void a_node_that_replays_gets_more_time(void)
+{
+    begin(true);
+    reports[A].fence.data = false;
+    for (int i = 0; i < 4; i++, reports[A].replayed.at++)
+        CU_ASSERT(waits(11));
+    CU_ASSERT(!waits(1) && elects(B));
+}
+
+static void a_hung_node_is_named_before_the_hold(void)
+{
+    begin(false);
+    reports[A].service.hindered = HINDERED(STALL);
+    CU_ASSERT(holds() && promotion.left_out == 1 && promotion.winner->node_id == B);
+    cluster.following.hold.on = true;
+    CU_ASSERT(waits(PROMOTION_PATIENCE_S - 1) && !waits(1) && elects(B));
+}
+
+static void a_planned_promotion_needs_one_node(void)
+{
+    CU_ASSERT_EQUAL(PLANNED(reports[A].fence.data = false), PROMOTION_AWAITS_NODE);
+    CU_ASSERT(waits(1) && !waits(1) && elects(B));
+    set_end(A, END + 1);
+    CU_ASSERT_EQUAL(next_step(), PROMOTION_SOURCE_WRITES);
+    (void)PLANNED(reports[A].fence.data = false, set_end(B, END - 500), set_end(C, END - 500));
+    CU_ASSERT(waits(10)); /* only the late node may have the checkpoint */
+}
+
+static void the_sender_of_wal_may_be_lost(void)
+{
+    begin(true);
+    cluster.following.hold = (struct hold){ .on = true, .node_id = B, .from = C };
+    set_end(C, END + 1);
+    reports[B].fence.data = false;
+    CU_ASSERT(waits(PROMOTION_PATIENCE_S));
+    sight.peers[C - A].report = NULL;
+    CU_ASSERT(holds() && promotion.command.follow.hold.node_id == 0);
+}
+
 static const struct unit_test tests[] = {
+    { "only the end that was reported under the hold counts", only_the_end_under_the_hold_counts },
+    { "nodes that disagree about the source need a choice", nodes_must_agree_about_the_source },
+    { "a late node is left out, unless it is needed", a_late_node_is_left_out },
+    { "a node that replays gets more time", a_node_that_replays_gets_more_time },
+    { "a hung node is named before the hold", a_hung_node_is_named_before_the_hold },
+    { "a planned promotion needs only one node", a_planned_promotion_needs_one_node },
+    { "the node that sends WAL may be lost", the_sender_of_wal_may_be_lost },
     { "all received WAL is kept", all_received_wal_is_kept },
     { "different histories need a choice", different_histories_need_a_choice },
     { "records of one timeline are compared", records_of_one_timeline_are_compared },

@@ -6,6 +6,7 @@
 #include "cli/host/node_claim.h"
 #include "cli/host/system.h"
 #include "cli/say.h"
+#include "core/source.h"
 
 static int standby_cluster_ask(struct cli *cli, const char *name, json_t *arguments, json_t **ret_result,
                                struct err *err)
@@ -58,6 +59,9 @@ int run_cluster_follow(struct cli *cli, struct err *err)
             "to confirm, run");
     } else if (!result_true(result, "follows")) {
         say(SAY_INFO, "the source can be followed; nothing was changed");
+    } else if (cli->options.rewind && result_number(result, "rewinding_nodes", 0) > 0) {
+        say(SAY_WARNING,
+            "the rewinds have not ended yet, and continue in the background: \"rmctl status\" shows their result");
     } else if (result_number(result, "waiting_nodes", 0) > 0) {
         say(SAY_WARNING, "the source is set, but not all nodes follow it yet: \"rmctl status\" says why");
     } else {
@@ -92,15 +96,18 @@ int run_cluster_demote(struct cli *cli, struct err *err)
     return 0;
 }
 
-static void standby_cluster_tell_promoted(const json_t *result, const char *node)
+static void standby_cluster_tell_promoted(const json_t *result, const char *node, bool forced)
 {
     say(SAY_NOTICE, "the cluster accepts writes on node \"%s\", on timeline %" PRId64, node,
         result_number(result, "timeline", 0));
+    if (forced)
+        say(SAY_HINT, "the old side accepts writes when it returns. Unless this is a drill, remove its hosts from "
+                      "every connection string, pooler and load balancer before they boot");
     say(SAY_HINT, "take a base backup, into an archive that belongs to this cluster alone");
     if (result_text(result, "slot_prefix")[0])
         say(SAY_HINT,
-            "unless the old source is a raftmgr cluster that follows this one, free its WAL on each of its servers:\n"
-            "    SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name ^@ '%s';",
+            "this cluster's slots keep WAL at the old source, and may hold back VACUUM there. Unless that is a raftmgr "
+            "cluster that follows this one, run on each of its servers:\n    " SOURCE_DROP_SQL ";",
             result_text(result, "slot_prefix"));
 }
 
@@ -117,7 +124,7 @@ int run_cluster_promote(struct cli *cli, struct err *err)
         return failed;
     const char *node = result_text(json_object_get(result, "node"), "node_name");
     if (result_true(result, "promoted")) {
-        standby_cluster_tell_promoted(result, node);
+        standby_cluster_tell_promoted(result, node, !options->source_end);
     } else if (result_has(result, "confirm")) {
         say(SAY_NOTICE, "nothing was changed");
         say_advice(SAY_HINT,

@@ -289,13 +289,15 @@ static void promote_tell_source(struct request *request, const struct source_lin
         request_tell(request, "WARNING", "the source still runs, and sends WAL to this node");
     request_tell(request, "WARNING",
                  "this is a standby cluster, which cannot stop its source. Make sure that no client "
-                 "writes there, or there are two primaries. Commits that have not arrived here are lost");
+                 "writes there, or there are two primaries: remove its hosts from all connection strings before they "
+                 "boot. Commits that have not arrived here are lost");
     if (link->archive[0])
         request_tell(
             request, "WARNING",
             "this command does not replay the rest of the archive: repeat it until the position below stays the same");
     else
-        request_tell(request, "INFO", "afterwards, drop the slots " SOURCE_SLOT_START "%s_* at the source", link->tag);
+        request_tell(request, "INFO", "afterwards, drop the slots on each server of the source: " SOURCE_DROP_SQL ";",
+                     source_slot_prefix(link->tag).text);
 }
 
 static void promote_tell(struct request *request, const struct status_facts *facts, const struct survivor *survivor)

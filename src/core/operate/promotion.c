@@ -4,10 +4,15 @@
 #include "core/assess/sync_set.h"
 #include "core/wal_held.h"
 
+#define PATIENCE_US (PROMOTION_PATIENCE_S * INT64_C(1000000))
+#define REPLAYS_US INT64_C(45000000) /* for a node whose replay advances. The hold lasts a minute */
+#define PROVED_US INT64_C(2000000)   /* once another node has the source's last record, and clients wait */
+
 /* The nodes that have consistent data, by index in cluster->members; NULL for all others. */
 struct copies {
     const struct cluster *cluster;
     const struct report *of[MEMBERS_MAX];
+    bool held; /* they have reported their ends under a hold */
 };
 
 static struct wal_point promotion_end_of(const struct report *report)
@@ -40,7 +45,7 @@ static bool promotion_awaits(const struct cluster *cluster, const struct promoti
     if (!report->source.usable)
         return false;
     if (cluster->following.hold.on)
-        return !report->fence.data || !token_is(report->fence.token, cluster->token) ||
+        return report_hangs(report) || !report->fence.data || !token_is(report->fence.token, cluster->token) ||
                report->fence.end.at != report->end.at ||
                !directory_is(report->fence.directory, cluster_member(cluster, report->node_id)->directory) ||
                (wish->source_end.at != 0 && !report->source.fresh);
@@ -50,22 +55,85 @@ static bool promotion_awaits(const struct cluster *cluster, const struct promoti
            (report->source.state == FOLLOW_ARCHIVE || report->source.state == FOLLOW_STARTING);
 }
 
-static void promotion_gather(const struct sight *sight, const struct promotion_wish *wish, struct copies *copies,
-                             struct promotion *promotion)
+static bool promotion_is_late(const struct promotion_wish *wish, const struct promotion_wait *wait, int64_t now_us)
 {
-    const struct cluster *cluster = copies->cluster;
+    if (wait->since_us == 0)
+        return false;
+    if (wish->proved_us != 0 && now_us - wish->proved_us >= PROVED_US && now_us - wait->since_us >= PROVED_US)
+        return true;
+    return now_us - wait->moved_us >= PATIENCE_US || now_us - wait->since_us >= REPLAYS_US;
+}
+
+void promotion_observe(const struct sight *sight, struct promotion_wish *wish)
+{
+    const struct cluster *cluster = sight->cluster;
+    bool proved = false;
 
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         const struct member *member = &cluster->members[i];
+        const struct report *report = member->kind == NODE_DATA ? sight_recent(sight, member) : NULL;
+        struct promotion_wait *wait = &wish->waits[i];
+        if (!report || !promotion_awaits(cluster, wish, report)) {
+            wait->since_us = 0;
+            proved = proved || (report && report->source.usable && wish->source_end.at != 0 &&
+                                report->source.checkpoint.at == wish->source_end.at);
+        } else if (wait->since_us == 0) {
+            *wait = (struct promotion_wait){ sight->now_us, sight->now_us, report->replayed };
+        } else if (lsn_cmp(report->replayed, wait->replayed) > 0) {
+            *wait = (struct promotion_wait){ wait->since_us, sight->now_us, report->replayed };
+        }
+    }
+    if (!proved || wish->proved_us == 0)
+        wish->proved_us = proved ? sight->now_us : 0;
+    wish->late = 0;
+    for (uint32_t i = 0; i < cluster->member_count; i++)
+        wish->late |= (uint32_t)promotion_is_late(wish, &wish->waits[i], sight->now_us) << i;
+}
+
+/*
+ * Returns the nodes that the promotion tries to do without. One that hangs is among them before the hold, so that the
+ * confirmation names it. Under the hold it gets its time, because its daemon may still read its WAL from disk.
+ */
+static uint32_t promotion_find_dispensable(const struct sight *sight, const struct promotion_wish *wish)
+{
+    const struct cluster *cluster = sight->cluster;
+    const struct hold *hold = &cluster->following.hold;
+    uint32_t found = 0;
+
+    for (uint32_t i = 0; i < cluster->member_count; i++) {
+        const struct report *report = sight_recent(sight, &cluster->members[i]);
+        const bool late = wish->late >> i & 1;
+        if (report && (report_hangs(report) ? late || !hold->on : late && report->node_id != hold->node_id))
+            found |= 1U << i;
+    }
+    return found;
+}
+
+static void promotion_gather(const struct sight *sight, const struct promotion_wish *wish, uint32_t left_out,
+                             struct copies *copies, struct promotion *promotion)
+{
+    const struct cluster *cluster = copies->cluster;
+
+    memset(promotion, 0, sizeof *promotion);
+    promotion->source.contact_ms = -1;
+    promotion->left_out = left_out;
+    for (uint32_t i = 0; i < cluster->member_count; i++) {
+        const struct member *member = &cluster->members[i];
         const struct report *report = sight_recent(sight, member);
+        const bool counts = report && !(left_out >> i & 1);
         if (member->kind != NODE_DATA)
             continue;
-        if (report && promotion_awaits(cluster, wish, report))
+        if (counts && promotion_awaits(cluster, wish, report))
             promotion->other = member;
         if (report && token_is(report->token, cluster->token))
             promotion_add_source(&promotion->source, report, cluster->token);
-        copies->of[i] = report && report->source.usable ? report : NULL;
+        /* Whatever a node that is left out has received, the source has written. */
+        if (report && !counts && report->source.usable && lsn_cmp(report->end, promotion->source.end.lsn) > 0 &&
+            report->timeline.no >= promotion->source.end.timeline.no)
+            promotion->source.end = promotion_end_of(report);
+        copies->of[i] = counts && report->source.usable ? report : NULL;
         promotion->missing |= (uint32_t)!copies->of[i] << i;
+        promotion->silent |= (uint32_t)!report << i;
     }
 }
 
@@ -205,7 +273,7 @@ static enum promotion_step promotion_find_step(const struct copies *copies, cons
                                                struct promotion *promotion)
 {
     const struct cluster *cluster = copies->cluster;
-    const bool held = cluster->following.hold.on;
+    const bool held = copies->held;
     const uint32_t winner = promotion_choose(copies, wish->node_id);
 
     if (winner == MEMBERS_MAX)
@@ -234,15 +302,49 @@ static enum promotion_step promotion_find_step(const struct copies *copies, cons
                                     : PROMOTION_PROPOSES;
 }
 
+/* A stopped server shows only its last checkpoint, so it may have all that its node has seen at the lost source. */
+static bool promotion_forgoes_wal(const struct sight *sight, const struct promotion *promotion)
+{
+    for (uint32_t i = 0; i < sight->cluster->member_count; i++) {
+        const struct report *report = sight_recent(sight, &sight->cluster->members[i]);
+        if (!report || !(promotion->missing >> i & 1))
+            continue;
+        const struct lsn most = promotion->source.writable ? report->end : lsn_max(report->end, report->source.end.lsn);
+        if (lsn_cmp(most, promotion->end.lsn) > 0)
+            return true;
+    }
+    return false;
+}
+
+static enum promotion_step promotion_name_wait(const struct sight *sight, const struct promotion_wish *wish,
+                                               const struct member *awaited)
+{
+    const bool late = wish->late >> (awaited - sight->cluster->members) & 1;
+
+    return late && wish->source_end.at == 0 &&
+                   problems_find(&sight_recent(sight, awaited)->problems, PROBLEM_KIND_REPLAY_PAUSED)
+               ? PROMOTION_PAUSED
+               : PROMOTION_AWAITS_NODE;
+}
+
 void promotion_assess(const struct sight *sight, const struct promotion_wish *wish, struct promotion *ret)
 {
-    struct copies copies = { .cluster = sight->cluster };
+    const struct cluster *cluster = sight->cluster;
+    const struct hold *hold = &cluster->following.hold;
+    const struct member *sender = hold->node_id != 0 ? cluster_member(cluster, hold->from) : NULL;
+    struct copies copies = { .cluster = cluster };
 
-    assert(cluster_follows(sight->cluster));
-    memset(ret, 0, sizeof *ret);
-    ret->source.contact_ms = -1;
-    promotion_gather(sight, wish, &copies, ret);
-    ret->step = ret->other ? PROMOTION_AWAITS_NODE : promotion_find_step(&copies, wish, ret);
+    assert(cluster_follows(cluster));
+    promotion_gather(sight, wish, promotion_find_dispensable(sight, wish), &copies, ret);
+    if (promotion_choose(&copies, wish->node_id) == MEMBERS_MAX)
+        promotion_gather(sight, wish, 0, &copies, ret);
+    /* The chosen node would wait for the WAL of a lost one until the hold ends. So the hold begins again. */
+    const bool begins_again = sender && !copies.of[sender - cluster->members] && ret->other;
+    if (begins_again)
+        ret->other = NULL;
+    copies.held = hold->on && !begins_again;
+    ret->step = ret->other ? promotion_name_wait(sight, wish, ret->other) : promotion_find_step(&copies, wish, ret);
+    ret->forgoes_wal = promotion_forgoes_wal(sight, ret);
 }
 
 void promotion_end_hold(const struct cluster *cluster, struct command *ret_command)
