@@ -16,6 +16,16 @@ uint64_t manager_try_source(struct manager *manager, const struct source_link *l
     return ++trial->no;
 }
 
+void manager_reserve_slots(struct manager *manager)
+{
+    const struct cluster *cluster = &manager->cluster;
+    uint32_t count = 0;
+
+    for (const struct member *member = cluster->members; member < cluster->members + cluster->member_count; member++)
+        if (member->kind == NODE_DATA && member->registered && !member->being_removed)
+            manager->looks.trial.question.reserves[count++] = member->node_id;
+}
+
 const struct source_trial *manager_source_trial(const struct manager *manager)
 {
     return &manager->looks.trial;

@@ -24,6 +24,8 @@ struct source_looks {
  * asked, because the manager has no ports before the node is a member.
  */
 uint64_t manager_try_source(struct manager *manager, const struct source_link *link, const struct pg_status *pg);
+/* Lets the trial that was just prepared also create the slots of all data nodes at the source. */
+void manager_reserve_slots(struct manager *manager);
 
 const struct source_trial *manager_source_trial(const struct manager *manager);
 

@@ -6,6 +6,7 @@
 #include "base/shell.h"
 #include "control/confirm.h"
 #include "control/request.h"
+#include "core/operate/demotion.h"
 #include "core/operate/promotion.h"
 #include "core/source_warnings.h"
 #include "core/units.h"
@@ -24,6 +25,10 @@ struct follow {
     uint64_t trial;
     bool founds;
     bool source_writable;
+    uint32_t rewinds; /* the members whose rewind is allowed, as bits by index */
+    struct demotion_archive archiver;
+    uint64_t reservation;   /* the trial that creates the slots for a demotion; 0: it has not begun */
+    bool prepared;          /* the primary may stop */
     struct command command; /* has no kind before the checks have passed */
 };
 
@@ -183,6 +188,7 @@ static void follow_offer_rewind(struct request *request)
         request_tell(request, "WARNING", "node \"%s\" gives up %s of WAL, from %s to %s, with all commits in it",
                      member->name, bytes_text((int64_t)(report->end.at - report->source.fork.at)).text,
                      lsn_to_text(report->source.fork).text, lsn_to_text(report->end).text);
+        task->rewinds |= 1U << (member - sight.cluster->members);
         sum = confirm_add(confirm_add(sum, member->directory.no), report->source.fork.at);
     }
     confirm_text(sum, code);
@@ -191,6 +197,11 @@ static void follow_offer_rewind(struct request *request)
     else if (strcmp(task->confirm, code) != 0)
         request_refuse(request, ERR_STALE, "run it without --confirm, and read its new output",
                        "the confirmation code '%s' is not valid now", task->confirm);
+}
+
+static enum source_state follow_state_of(const struct cluster *cluster, const struct report *report)
+{
+    return token_is(report->token, cluster->token) ? report->source.state : FOLLOW_STARTING;
 }
 
 /* Returns whether each node that answers has come to a lasting state, and counts those that do not follow. */
@@ -204,8 +215,7 @@ static bool follow_is_settled(const struct request *request, uint32_t *ret_waiti
         const struct report *report = request_report(request, cluster->members[i].node_id);
         if (!report || cluster->members[i].kind != NODE_DATA)
             continue;
-        const enum source_state state =
-            token_is(report->token, cluster->token) ? report->source.state : FOLLOW_STARTING;
+        const enum source_state state = follow_state_of(cluster, report);
         settled = settled && state != FOLLOW_STARTING && state != FOLLOW_REPAIRING;
         *ret_waiting += !source_is_followed(state);
     }
@@ -216,6 +226,45 @@ static bool follow_has_link(const struct cluster *cluster, const char *conninfo,
 {
     return strcmp(cluster->following.link.conninfo, conninfo) == 0 &&
            strcmp(cluster->following.link.archive, archive) == 0;
+}
+
+/* The nodes never ask a server again that the link does not list. */
+static void follow_tell_slots_left(struct request *request)
+{
+    const struct source_link *link = &follow_cluster(request)->following.link;
+    const char *host = manager_snapshot(request->control->manager).node->source.contact.host;
+
+    if (!link->conninfo[0])
+        return;
+    request_tell(
+        request, "WARNING",
+        "this cluster's slots stay on the servers that it has used%s%s. They keep WAL, and may hold back VACUUM",
+        host[0] ? ", such as " : "", host);
+    request_tell(request, "WARNING", "on each server that is no longer a part of the source, run: " SOURCE_DROP_SQL ";",
+                 source_slot_prefix(link->tag).text);
+}
+
+/* Answers after the change is committed. The request fails if a node that was to be rewound has given that up. */
+static void follow_answer(struct request *request, uint32_t waiting)
+{
+    const struct follow *task = request->task;
+    const struct cluster *cluster = follow_cluster(request);
+    int rewinding = 0;
+
+    for (uint32_t i = 0; i < cluster->member_count; i++) {
+        const struct report *report = request_report(request, cluster->members[i].node_id);
+        const enum source_state state = report ? follow_state_of(cluster, report) : FOLLOW_UNUSABLE;
+        if (!(task->rewinds >> i & 1) || source_is_followed(state))
+            continue;
+        if (state != FOLLOW_STARTING && state != FOLLOW_REPAIRING) {
+            request_refuse(request, ERR_REJOIN, "\"rmctl status\" says why, and what to do",
+                           "the rewind has failed: node \"%s\" does not follow the source", cluster->members[i].name);
+            return;
+        }
+        rewinding++;
+    }
+    request_answer(request, json_pack("{s:b, s:i, s:i, s:b}", "follows", 1, "waiting_nodes", (int)waiting,
+                                      "rewinding_nodes", rewinding, "created", task->founds));
 }
 
 static void follow_begin(struct request *request)
@@ -236,6 +285,8 @@ static void follow_begin(struct request *request)
                        "what a rewind removes is known only after the nodes have seen the new source");
     else if (changes && follow_try_source(request))
         follow_prepare(request, STEP_SET);
+    if (request->open && changes && task->command.kind == COMMAND_FOLLOW)
+        follow_tell_slots_left(request);
     if (!request->open || changes || !follow_is_settled(request, &waiting))
         return;
     if (task->rewind)
@@ -275,8 +326,7 @@ static void follow_step(struct request *request)
     if (!applied)
         (void)request_propose(request, &task->command);
     else if (follow_is_settled(request, &waiting))
-        request_answer(request, json_pack("{s:b, s:i, s:b}", "follows", 1, "waiting_nodes", (int)waiting, "created",
-                                          task->founds));
+        follow_answer(request, waiting);
 }
 
 static void demote_begin(struct request *request)
@@ -298,6 +348,79 @@ static void demote_begin(struct request *request)
         follow_prepare(request, STEP_STOP);
 }
 
+/* Returns true once the new source has been asked for slots, so that it keeps WAL even if this cluster is then away. */
+static bool demote_reserve_slots(struct request *request)
+{
+    struct follow *task = request->task;
+    const struct control *control = request->control;
+    const struct source_trial *trial = manager_source_trial(control->manager);
+
+    request_wait(request, "the source to create this cluster's slots");
+    if (task->reservation == 0) {
+        task->reservation = manager_try_source(control->manager, &task->command.follow.link, control->pg_status);
+        manager_reserve_slots(control->manager);
+        control->look_at_source(control->ctx, &trial->question);
+    }
+    if (!trial->done)
+        return false;
+    if (trial->no != task->reservation || trial->look.answer != ANSWER_GIVEN || trial->look.unreserved[0])
+        request_tell(
+            request, "WARNING",
+            "could not create slots on %s. If that server is promoted, it keeps no WAL for a node until that connects",
+            trial->look.unreserved[0] ? trial->look.unreserved : "the source");
+    return true;
+}
+
+/* Returns true when the primary may stop. Beside another primary that is at once, since each further commit is lost. */
+static bool demote_prepare(struct request *request, const struct report *primary)
+{
+    struct follow *task = request->task;
+    const uint64_t segment_bytes = request->control->pg_status->wal.room.segment_bytes;
+    const bool has_time = request->now_us - request->begun_us < request->timeout_ms * 1000 / 2;
+
+    if (task->prepared || task->source_writable)
+        return true;
+    if (task->reservation == 0 && primary && has_time &&
+        demotion_awaits_archiver(&task->archiver, primary->end, segment_bytes, request->now_us)) {
+        request_wait(request, "the archiver to finish its backlog; clients can still write");
+        return false;
+    }
+    task->prepared = !task->source[0] || demote_reserve_slots(request);
+    return task->prepared;
+}
+
+static void demote_answer(struct request *request, struct lsn checkpoint)
+{
+    const struct follow *task = request->task;
+    const uint64_t backlog =
+        demotion_count_backlog(&task->archiver, checkpoint, request->control->pg_status->wal.room.segment_bytes);
+
+    if (backlog > 0)
+        request_tell(request, "WARNING",
+                     "the archiver has not finished, so a restore from this cluster's archive may end at %s. Take a "
+                     "base backup of the other side as soon as it is promoted",
+                     lsn_to_text(task->archiver.archived).text);
+    request_answer(request,
+                   json_pack("{s:s, s:b, s:I}", "shutdown_checkpoint", lsn_to_text(checkpoint).text, "source_writable",
+                             task->source_writable, "unarchived_segments", (json_int_t)backlog));
+}
+
+/* Proposes the stop. If the demotion fails, its slots remain at the source. */
+static void demote_propose(struct request *request, const struct cluster *cluster)
+{
+    struct follow *task = request->task;
+    const bool undone = cluster->following.link_at != task->command.follow.based_on;
+
+    if (task->reservation != 0 && (undone || !token_is(cluster->token, task->command.follow.token)))
+        request_tell(request, "WARNING", "drop the new slots on each server of the other side: " SOURCE_DROP_SQL ";",
+                     source_slot_prefix(task->command.follow.link.tag).text);
+    if (undone)
+        request_refuse(request, ERR_REFUSED, "\"rmctl cluster event\" says why. Do not promote the other cluster",
+                       "the primary did not stop cleanly, so this cluster keeps accepting writes");
+    else
+        (void)request_propose(request, &task->command);
+}
+
 /* A repeated request gets the same checkpoint, so a script can continue after an interruption. */
 static void demote_step(struct request *request)
 {
@@ -306,24 +429,20 @@ static void demote_step(struct request *request)
 
     if (!request_knows_cluster(request))
         return;
+    const struct report *primary = request_report(request, cluster->primary.node_id);
+    demotion_observe(&task->archiver, primary, request->now_us);
     request_wait(request, "the primary to stop");
     if (cluster_follows(cluster) && cluster->following.demoted_at.at != 0 &&
         follow_has_link(cluster, task->source, task->archive))
-        request_answer(request,
-                       json_pack("{s:s, s:b}", "shutdown_checkpoint", lsn_to_text(cluster->following.demoted_at).text,
-                                 "source_writable", task->source_writable));
+        demote_answer(request, cluster->following.demoted_at);
     else if (cluster_follows(cluster))
         request_refuse(request, ERR_REFUSED, "\"rmctl cluster follow --source CONNINFO\" changes its source",
                        "this is a standby cluster already");
     else if (task->command.kind != COMMAND_FOLLOW && !cluster_demotes(cluster))
         demote_begin(request);
-    if (!request->open || task->command.kind != COMMAND_FOLLOW || cluster_demotes(cluster))
-        return;
-    if (cluster->following.link_at == task->command.follow.based_on)
-        (void)request_propose(request, &task->command);
-    else
-        request_refuse(request, ERR_REFUSED, "\"rmctl cluster event\" says why. Do not promote the other cluster",
-                       "the primary did not stop cleanly, so this cluster keeps accepting writes");
+    if (request->open && task->command.kind == COMMAND_FOLLOW && !cluster_demotes(cluster) &&
+        demote_prepare(request, primary))
+        demote_propose(request, cluster);
 }
 
 #define FOLLOW .may_have_secrets = true, .arguments = follow_arguments, .task_size = sizeof(struct follow)
