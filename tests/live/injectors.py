@@ -11,10 +11,13 @@ import os
 import signal
 import struct
 import threading
+import types
 
+from cgroups import Cgroup, Controller, mounts
 from disturbances import FIFREEZE, FITHAW, Disk, suspend, unplug
 from place import send
 from session import Session
+from shell import wait_for
 
 EXT4_IOC_SHUTDOWN = 0x8004587D
 WITHOUT_FLUSH = 2
@@ -230,6 +233,30 @@ def lose_host(host):
                 send(pid, number)
         killed |= pids
     return plug
+
+
+@contextlib.contextmanager
+def frozen_server(node):
+    """Freezes PostgreSQL, but not raftmgrd. With the freezer of cgroup v1, not even SIGKILL ends it, as on a dead disk."""
+    freezer = next((path for path, kind, options in mounts() if kind == "cgroup" and "freezer" in options), None)
+    home = node.host.groups["programs"]
+    if freezer and home.unified:
+        home = types.SimpleNamespace(path=freezer, unified=False)
+    group = Cgroup(f"{node.host.namespace}-server", home)
+
+    def move(pids, to):
+        for pid in pids:
+            with contextlib.suppress(ProcessLookupError):
+                Controller.write_file(os.path.join(to.path, "cgroup.procs"), str(pid))
+
+    try:
+        move(node.postgres_pids(), group)
+        group.order_frozen(True)
+        yield
+    finally:
+        group.order_frozen(False)
+        wait_for("the server to leave its cgroup", lambda: move(group.pids(), home) or group.is_empty(), 30)
+        group.remove()
 
 
 def prevent_start(node):

@@ -14,9 +14,9 @@ TAG = "west"
 OWN = {"durability": (), "bare": "it builds its two regions itself"}    # options of @scenario
 
 
-def plain_source(stage, servers=1, checksums=True, conf="", **settings):
+def plain_source(stage, servers=1, checksums=True, conf="", kind=Cluster, **settings):
     """Servers without raftmgr: a primary, and asynchronous standbys. The settings are for the other region."""
-    source = stage.new_cluster(servers, 0, kind=Cluster, **settings)
+    source = stage.new_cluster(servers, 0, kind=kind, **settings)
     for node in source.nodes:
         node.configure()
         node.write_local_conf(conf)
@@ -28,9 +28,9 @@ def plain_source(stage, servers=1, checksums=True, conf="", **settings):
     return source
 
 
-def raftmgr_source(stage, data=2, witnesses=1, **settings):
+def raftmgr_source(stage, data=2, witnesses=1, kind=Cluster, **settings):
     """A founded cluster."""
-    source = stage.new_cluster(data, witnesses, kind=Cluster, **settings)
+    source = stage.new_cluster(data, witnesses, kind=kind, **settings)
     source.found()
     return source
 
@@ -137,6 +137,26 @@ def last_checkpoint(node):
     """What pg_controldata shows for --source-end."""
     lines = node.host.run([os.path.join(node.cluster.pg, "pg_controldata"), node.data]).stdout.splitlines()
     return next(line.split()[-1] for line in lines if line.startswith("Latest checkpoint location"))
+
+
+def remove_wal(region):
+    """Lets checkpoints remove the present segment on all nodes."""
+    primary = region.primary()
+    segment = primary.value("SELECT pg_walfile_name(pg_current_wal_insert_lsn())")
+    primary.pass_wal(16)
+
+    def is_gone():
+        return not [node for node in region.data_nodes
+                    if node.sql(f"CHECKPOINT; SELECT 1 FROM pg_ls_waldir() WHERE name = '{segment}'")]
+
+    wait_for("that WAL to go", is_gone, FOLLOW_S, 0.5)
+
+
+def promotable(node):
+    """The names of the nodes that status offers for a promotion."""
+    if not (status := node.status()):
+        raise Failure(f"raftmgrd on {node.host.name} does not answer")
+    return {member["node_name"] for member in status["members"] if (member["source"] or {}).get("promotable")}
 
 
 def rewinds(*regions):

@@ -4,9 +4,11 @@ import os
 
 import named_problems
 from checks import expect, hold
-from regions import FOLLOW_S, OWN, confirmed, insert, plain_source, refusal, rows, standby_cluster, wait_rows
+from regions import (FOLLOW_S, OWN, check_follows, confirmed, demote, insert, plain_source, refusal, remove_wal, rewinds, rows,
+                     standby_cluster, wait_rows)
 from shell import wait_for, write_file
-from trial import scenario
+from trial import scenario, variant
+from wal import SmallWalCluster, is_well
 
 ARCHIVING = "archive_mode = on\n"
 
@@ -23,17 +25,23 @@ def archive_rows(node, count):
     wait_for("the archiver", lambda: node.value("SELECT last_archived_wal FROM pg_stat_archiver") >= name, FOLLOW_S)
 
 
+def make_stanza(node, *options, more=""):
+    """Creates a repository on the node's host. Returns pgBackRest's command, and its options for that server."""
+    path = node.host.path
+    write_file(path("pgbackrest.conf"), f"[global]\nrepo1-path={path('repo')}\nlock-path={path('locks')}\nstart-fast=y\n"
+               f"spool-path={path('spool')}\nlog-level-file=off\ncompress-type=lz4\nrepo1-bundle=y\n{more}")
+    tool = f"pgbackrest --config={path('pgbackrest.conf')} --stanza=main"
+    server = f"--pg1-path={node.data} --pg1-port={node.pg_port} --pg1-socket-path={path('sockets')} --pg1-user=postgres"
+    node.host.run([*f"{tool} {server} stanza-create".split(), *options])
+    return tool, server
+
+
 @scenario(program="pgbackrest", **OWN)
 def source_pgbackrest(stage, _note):
     """The nodes come from a backup. A promotion is refused while the command fails, and then replays the backlog."""
     source = plain_source(stage, conf=ARCHIVING)
     old = source.nodes[0]
-    conf = old.host.path("pgbackrest.conf")
-    write_file(conf, f"[global]\nrepo1-path={old.host.path('repo')}\nlock-path={old.host.path('locks')}\nstart-fast=y\n"
-                     f"spool-path={old.host.path('spool')}\nlog-level-file=off\ncompress-type=lz4\nrepo1-bundle=y\n")
-    tool = f"pgbackrest --config={conf} --stanza=main"
-    server = f"--pg1-path={old.data} --pg1-port={old.pg_port} --pg1-socket-path={old.host.path('sockets')} --pg1-user=postgres"
-    old.host.run(f"{tool} {server} stanza-create".split())
+    tool, server = make_stanza(old)
     start_archiving(old, f"{tool} --pg1-path={old.data} archive-push %p")
     old.host.run(f"{tool} {server} backup".split(), timeout_s=FOLLOW_S)
     broken = old.host.path("broken")
@@ -86,3 +94,78 @@ def source_archive_timelines(stage, _note):
     archive_rows(new, 100)
     confirmed(node, "cluster", "promote")
     hold("all archived rows are there", rows(node) == {"row": 300})
+
+
+@scenario(**OWN)
+def source_archive_gap(stage, _note):
+    """Status names a gap of several segments, and a promotion is refused until it is filled. So it is with paused replay."""
+    source = plain_source(stage, kind=SmallWalCluster, conf=ARCHIVING)
+    old = source.nodes[0]
+    archive = old.host.path("archive")
+    old.host.mkdir("archive")
+    start_archiving(old, f"cp %p {archive}/%f.tmp && (test -e {archive}/drops || mv {archive}/%f.tmp {archive}/%f)")
+    node = standby_cluster(source, 1, 0, ["--archive", f"cp {archive}/%f %p"]).nodes[0]
+    archive_rows(old, 1)
+    is_well(node)
+    write_file(f"{archive}/drops", "")
+    for _ in range(5):
+        archive_rows(old, 1)
+    os.remove(f"{archive}/drops")
+    archive_rows(old, 1)
+    dropped = sorted(name[:-4] for name in os.listdir(archive) if name.endswith(".tmp"))
+    named_problems.wait(node, "source_wal_gone", within_s=60, quotes=dropped[:1])
+    expect(refusal(node, "cluster", "promote"), "--force")
+    node.sql("SELECT pg_wal_replay_pause()")
+    for name in dropped:
+        os.rename(f"{archive}/{name}.tmp", f"{archive}/{name}")
+    named_problems.wait_gone(node, "source_wal_gone")
+    expect(refusal(node, "cluster", "promote"), "pg_wal_replay_resume")
+    node.sql("SELECT pg_wal_replay_resume()")
+    confirmed(node, "cluster", "promote")
+    hold("all rows are there", rows(node) == {"row": 7})
+
+
+@scenario(program="pgbackrest", **OWN)
+def source_archive_async(stage, _note):
+    """Only the server uses pgBackRest's asynchronous mode, so raftmgr's checks cannot empty its queue."""
+    source = plain_source(stage, kind=SmallWalCluster, conf=ARCHIVING)
+    old = source.nodes[0]
+    tool, _ = make_stanza(old, more=f"archive-async=y\narchive-get-queue-max=4MB\nlog-path={old.host.path()}\n")
+    start_archiving(old, f"{tool} --pg1-path={old.data} --no-archive-async archive-push %p")    # it would share the node's lock
+    log = old.host.path("calls")
+    command = f'{tool} --pg1-path="$PWD" --log-level-console=info archive-get %f "%p" >>{log}'
+    node = standby_cluster(source, 1, 0, ["--archive", command]).nodes[0]
+    for count in range(1, 5):
+        archive_rows(old, 1)
+        wait_rows([node], {"row": count})
+    is_well(node)
+    confirmed(node, "cluster", "promote")
+    hold("no request has timed out", not old.host.count_in("[082]", "calls") and
+         not node.host.count_in("[082]", "log", "postgresql.log"))
+    with open(log, encoding="utf-8") as file:
+        calls = {("raftmgr-source" in line, " --archive-async" in line) for line in file if "command begin" in line}
+    hold(f"each side has its own mode: {calls}", calls == {(True, False), (False, True)})
+
+
+@variant("source_drill_by_copies", "with cp as archive_command", {"by_tool": False}, program=None)
+@scenario(program="pgbackrest", **OWN)
+def source_drill_by_archive(stage, _note, by_tool=True):
+    """The manual's archive of its own serves the rewind after a drill, although no restore_command is set."""
+    source = plain_source(stage, kind=SmallWalCluster)
+    region = standby_cluster(source, 1, 0)
+    node = region.nodes[0]
+    node.host.mkdir("repo")
+    command = f"{make_stanza(node, '--no-online')[0]} --pg1-path={node.data} archive-push %p" if by_tool else \
+        f"cp %p {node.host.path('repo')}/%f"
+    for words in (("archive_command", command), ("archive_mode", "on")):
+        node.rmctl("config", "set", "--postgresql", *words)
+    node.rmctl("restart", timeout_s=FOLLOW_S)
+    source.nodes[0].pass_wal(2)    # so that the last common checkpoint is in a segment of the source's timeline
+    check_follows(region, source.nodes[0])
+    confirmed(node, "cluster", "promote")
+    insert(node, 1, "drill")
+    remove_wal(region)
+    demote(region, source)
+    confirmed(node, "cluster", "follow", "--rewind")
+    check_follows(region, source.nodes[0])
+    hold("one rewind was enough", rewinds(region) == 1)

@@ -1,16 +1,20 @@
 """What the source of a standby cluster may go through: failovers, restores, cut links and changed settings."""
 
 import os
+import re
 import shutil
 import signal
+from contextlib import ExitStack
 
 import named_problems
 from acks import Writer
 from checks import expect, hold
 from regions import (FOLLOW_S, OWN, check_follows, confirmed, conninfo, demote, insert, last_checkpoint, plain_source,
                      raftmgr_source, refusal, rewinds, rows, standby_cluster, wait_rows)
+from session import Session
 from shell import now_us, stays, wait_for, write_file
 from trial import scenario, variant
+from wal import SmallWalCluster, is_well, slots, write_segments
 
 KEEP = "wal_keep_size = 128MB\n"
 END_STREAMS = "SELECT pg_terminate_backend(pid) FROM pg_stat_replication"
@@ -245,3 +249,92 @@ def source_twin_timeline(stage, _note):
     named_problems.wait(node, "source_different")
     wait_rows([node], {"ours": 100})
     refusal(node, "cluster", "follow", "--rewind")
+
+
+@scenario(**OWN)
+def source_fork_keeps_wal(stage, _note):
+    """Neither a restartpoint during the wait for consent nor the stop removes the WAL that the rewind needs."""
+    source = plain_source(stage, kind=SmallWalCluster)
+    old = source.nodes[0]
+    region = standby_cluster(source)
+    first = region.nodes[0]
+    first.rmctl("config", "set", "--postgresql", "max_wal_size", "1GB")
+    old.sql("ALTER SYSTEM SET max_wal_size = '1GB'")
+    snapshot(old)
+    write_segments(old, 4)
+    end = int(old.value("SELECT pg_current_wal_lsn() - '0/0'"))
+    old.sql("CHECKPOINT")
+    check_follows(region, old)
+    wait_for("the nodes' own slots to move on",
+             lambda: all(at >= end for node in region.data_nodes for at, _ in slots(node).values()), FOLLOW_S, 1)
+    revert(old, promote=True)
+    wait_all(region, "source_diverged")
+    stays("the wait for consent", lambda: rewinds(region) == 0, 2, 0.5)
+    first.sql("CHECKPOINT", timeout_s=FOLLOW_S)
+    confirmed(first, "cluster", "follow", "--rewind")
+    check_follows(region, old)
+    wait_for("the WAL to be released", lambda: all(node.value("SHOW wal_keep_size") == "0" for node in region.data_nodes), FOLLOW_S)
+
+
+@scenario(**OWN)
+def source_has_no_connection(stage, _note):
+    """The node connects again while applications have taken all connections of the source."""
+    source = plain_source(stage, kind=SmallWalCluster, conf="superuser_reserved_connections = 54\n")
+    old = source.nodes[0]
+    region = standby_cluster(source, 1, 0)
+    with ExitStack() as sessions:
+        for _ in range(6):
+            sessions.enter_context(Session(old, "app")).sql("SELECT 1")
+        old.sql(END_STREAMS)
+        check_follows(region, old)
+        is_well(region.nodes[0])
+
+
+@scenario(root=True, **OWN)
+def source_primary_unseen(stage, _note):
+    """While only a standby of the source answers, the lag is unknown. Its slot then holds back no VACUUM."""
+    source = plain_source(stage, 2, kind=SmallWalCluster, conf=KEEP + "hot_standby_feedback = on\nwal_receiver_timeout = 0\n")
+    old, standby = source.nodes
+    region = standby_cluster(source, 1, 0)
+    node = region.nodes[0]
+    for words in (("hot_standby_feedback", "on"), ("wal_receiver_status_interval", "1s")):
+        node.rmctl("config", "set", "--postgresql", *words)
+    check_follows(region, old)
+    node.host.cut([old.host])
+    wait_for("feedback on the standby", lambda: any(held for _, held in slots(standby).values()), FOLLOW_S)
+    named_problems.wait(node, "source_no_primary", within_s=30, quotes=[standby.host.address])
+    hold("the lag is unknown", node.status()["source"]["lag_bytes"] is None)
+    hold("status fails", node.rmctl("status", check=False).returncode != 0)
+    old.sql(END_STREAMS)
+    node.host.heal()
+    wait_for("the standby to lose that slot", lambda: not slots(standby), FOLLOW_S)
+    is_well(node)
+    said = node.rmctl("cluster", "follow", "--source", conninfo([standby]), timeout_s=FOLLOW_S).stderr
+    named_problems.wait(node, "source_is_standby")
+    is_well(node)
+    old.sql(re.search(r"SELECT pg_drop[^;]*;", said).group())
+    hold("the printed SQL has dropped the slot that was left", not slots(old))
+
+
+@scenario(**OWN)
+def source_former_primary(stage, _note):
+    """After a switchover of the source, no slot holds back VACUUM, not even that of a node that is down."""
+    source = plain_source(stage, 2, kind=SmallWalCluster, conf=KEEP + "hot_standby_feedback = on\n")
+    old, new = source.nodes
+    region = standby_cluster(source)
+    first, second = region.data_nodes
+    first.rmctl("config", "set", "--postgresql", "hot_standby_feedback", "on")
+    wait_for("the feedback", lambda: [held for _, held in slots(old).values()] == [True, True], FOLLOW_S)
+    second.host.kill()
+    old.pg_ctl("-w", "stop")
+    new.pg_ctl("-w", "promote")
+    old.write_local_conf(f"hot_standby_feedback = on\nprimary_conninfo = '{new.conninfo} password={source.password}'\n")
+    write_file(f"{old.data}/standby.signal", "", owner=old.host.place.owner)
+    source.start_plain(old)
+    wait_for("the old slots to go", lambda: not slots(old), 30)
+    second.boot()
+    check_follows(region, new)
+    wait_for("the feedback", lambda: [held for _, held in slots(new).values()] == [True, True], FOLLOW_S)
+    named_problems.wait_gone(first, "source_slot_idle")
+    second.host.kill()
+    named_problems.wait(first, "source_slot_idle", quotes=["rmctl_follower_west_2"])

@@ -6,7 +6,7 @@ import named_problems
 from acks import Writer, overlap_us, stored_ids
 from checks import expect, hold
 from regions import (FOLLOW_S, OWN, ask, check_follows, confirmed, conninfo, demote, insert, last_checkpoint,
-                     plain_source, raftmgr_source, refusal, rewinds, rows, standby_cluster, switch, wait_rows)
+                     plain_source, promotable, raftmgr_source, refusal, remove_wal, rewinds, rows, standby_cluster, switch, wait_rows)
 from shell import now_us, wait_for
 from trial import scenario, variant
 
@@ -15,19 +15,6 @@ SLOTS = "SELECT count(*) FROM pg_replication_slots WHERE slot_name ^@ 'rmctl_fol
 
 def timeline(node):
     return int(node.value("SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8)"), 16)
-
-
-def remove_wal(region):
-    """Lets checkpoints remove the present segment on all nodes."""
-    primary = region.primary()
-    segment = primary.value("SELECT pg_walfile_name(pg_current_wal_insert_lsn())")
-    primary.pass_wal(16)
-
-    def is_gone():
-        return not [node for node in region.data_nodes
-                    if node.sql(f"CHECKPOINT; SELECT 1 FROM pg_ls_waldir() WHERE name = '{segment}'")]
-
-    wait_for("that WAL to go", is_gone, FOLLOW_S, 0.5)
 
 
 def restart_daemons(nodes):
@@ -159,7 +146,13 @@ def source_drill(stage, _note, keeps_wal=True):
     else:
         remove_wal(region)
     demote(region, source)
-    confirmed(region.nodes[0], "cluster", "follow", "--rewind")
+    words = ("cluster", "follow", "--rewind")
+    if keeps_wal:
+        confirmed(region.nodes[0], *words)
+    else:
+        expect(refusal(region.nodes[0], *words, "--confirm", ask(region.nodes[0], *words)["confirm"]), "rewind has failed")
+        wait_for("both nodes to stay promotable", lambda: promotable(region.nodes[0]) == {"n1", "n2"}, FOLLOW_S)
+        hold("no server has run alone", not any(node.host.count_in("unpermitted_primary", "daemon.log") for node in region.nodes))
     for node in () if keeps_wal else region.data_nodes:
         named_problems.follow(node, "source_different", node)
     check_follows(region, old)
