@@ -297,8 +297,7 @@ def source_primary_unseen(stage, _note):
     old, standby = source.nodes
     region = standby_cluster(source, 1, 0)
     node = region.nodes[0]
-    for words in (("hot_standby_feedback", "on"), ("wal_receiver_status_interval", "1s")):
-        node.rmctl("config", "set", "--postgresql", *words)
+    node.rmctl("config", "set", "--postgresql", "hot_standby_feedback", "on")
     check_follows(region, old)
     node.host.cut([old.host])
     wait_for("feedback on the standby", lambda: any(held for _, held in slots(standby).values()), FOLLOW_S)
