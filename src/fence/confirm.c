@@ -13,6 +13,7 @@
  */
 #include "fence/parts.h"
 
+#include <access/xlog.h>
 #include <miscadmin.h>
 #include <pgstat.h>
 #include <postmaster/interrupt.h>
@@ -78,6 +79,24 @@ static void close_until_confirmed(XLogRecPtr position)
 
     while (before < position && !atomic_compare_exchange_weak(&fence_shared->unconfirmed, &before, position))
         continue;
+}
+
+void fence_confirm_await_wal(void)
+{
+#if PG_VERSION_NUM >= 150000
+    const XLogRecPtr position = GetFlushRecPtr(NULL);
+#else
+    const XLogRecPtr position = GetFlushRecPtr();
+#endif
+
+    while (fence_shared->in_force && standbys_may_be_required() && !standbys_have(position)) {
+        (void)WaitLatch(NULL, WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, LOOK_EVERY_MS / 4, WAIT_EVENT_SYNC_REP);
+        CHECK_FOR_INTERRUPTS();
+        if (ConfigReloadPending) {
+            ConfigReloadPending = false;
+            ProcessConfigFile(PGC_SIGHUP);
+        }
+    }
 }
 
 /* --- the wait --- */

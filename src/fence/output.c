@@ -19,6 +19,7 @@
 #include <storage/ipc.h>
 #include <storage/proc.h>
 #include <utils/acl.h>
+#include <utils/guc.h>
 #include <utils/ps_status.h>
 #include <utils/timeout.h>
 
@@ -47,6 +48,8 @@ static bool serves_daemon;
 static bool cut_off;
 static bool only_buffers; /* PostgreSQL has made room for the next message, so that it waits for no client */
 static bool last_words;   /* the session reports the error with which it ends */
+static volatile sig_atomic_t held_by_guest; /* another library has a message, and has not passed it on yet */
+static struct sigaction next_wake;
 
 bool fence_output_is_exempt(void)
 {
@@ -195,6 +198,7 @@ static int output_put(char type, const char *bytes, size_t length)
 {
     size_t size = HEADER_BYTES + length;
 
+    held_by_guest = false;
     if (unlikely(type == ERROR_MESSAGE) && is_last_error(bytes, length))
         last_words = true;
     if (unlikely(am_walsender)) {
@@ -216,11 +220,11 @@ static int output_put(char type, const char *bytes, size_t length)
 static void output_put_without_send(char type, const char *bytes, size_t length)
 {
     buffered = BUFFER_BYTES;
-    only_buffers = true;
+    held_by_guest = only_buffers = true;
     PG_TRY();
     next_methods->putmessage_noblock(type, bytes, length);
     PG_FINALLY();
-    only_buffers = false;
+    held_by_guest = only_buffers = false;
     PG_END_TRY();
 }
 
@@ -267,6 +271,31 @@ static bool is_daemon(const Port *port)
            fence_is_daemon_role(port->user_name);
 }
 
+/* No code of this module is running while a guest holds a message, so the handler cannot interrupt it. */
+static void dismiss_held_sender(int number)
+{
+    int saved = errno;
+
+    if (held_by_guest)
+        fence_output_dismiss();
+    errno = saved;
+    next_wake.sa_handler(number);
+}
+
+/*
+ * pg_failover_slots waits for standbys in a loop of its own, which calls no hook. So the signal with which the guard
+ * wakes the walsenders of an overdue primary has to end such a walsender.
+ */
+static void watch_held_sender(void)
+{
+    if (!am_db_walsender || !GetConfigOption("pg_failover_slots.version", true, false) ||
+        sigaction(SIGUSR1, NULL, &next_wake) < 0 || next_wake.sa_flags & SA_SIGINFO)
+        return;
+    struct sigaction wake = next_wake;
+    wake.sa_handler = dismiss_held_sender;
+    (void)sigaction(SIGUSR1, &wake, NULL);
+}
+
 static void authenticated(Port *port, int status)
 {
     if (next_authentication)
@@ -288,6 +317,7 @@ static void authenticated(Port *port, int status)
 #endif
     buffered = next_methods->is_send_pending() ? BUFFER_BYTES : 0;
     PqCommMethods = &methods;
+    watch_held_sender();
 }
 
 void fence_output_begin(void)

@@ -107,6 +107,9 @@ void fence_confirm_begin(void);
 void fence_confirm_watch(void);
 void fence_confirm_unwatch(void);
 
+/* Waits until the synchronous standbys have all WAL that is flushed now, or until none is required. */
+void fence_confirm_await_wal(void);
+
 /* No commit is visible whose wait for the standbys has ended too early. */
 bool fence_commits_are_confirmed(void);
 
