@@ -102,6 +102,18 @@ static const struct command failover_commands[] = {
     END,
 };
 
+static const struct command slot_commands[] = {
+    { .name = "forget",
+      .args = "SLOT",
+      .args_min = 1,
+      .args_max = 1,
+      .takes = OPTIONS(TAKES_CONFIG, OPTION_DRY_RUN),
+      .brief = "end the report about a logical slot that was lost, or whose consumer may be ahead",
+      .more = "If only standbys still have that failover slot, they drop it. A slot of the primary is never changed.",
+      .run = run_slot_forget },
+    { .name = NULL },
+};
+
 static const struct command archive_commands[] = {
     { .name = "confirm-backup",
       .args = "POSITION",
@@ -447,6 +459,10 @@ static const struct command top_commands[] = {
       .brief = "show a failover that waits, and let it continue",
       .children = failover_commands },
     { .name = "archive", .topic = TOPIC_REPAIR, .brief = "repair the WAL archive", .children = archive_commands },
+    { .name = "slot",
+      .topic = TOPIC_REPAIR,
+      .brief = "end the report about a logical slot",
+      .children = slot_commands },
     { .name = "cluster",
       .topic = TOPIC_REPMGR,
       .brief = "show nodes and events like repmgr",

@@ -71,7 +71,7 @@ struct pg_action {
     enum twin twin;                /* REWIND: how much the server's own timeline at `fork` looks like the primary's */
     uint32_t slot_count;
     char slots[MEMBERS_MAX][NAME_SIZE];
-    struct slot_plan slot_plan; /* SLOTS */
+    struct slot_plan slot_plan; /* SLOTS, START_STANDBY */
     uint32_t dropped_count;
     char dropped[MEMBERS_MAX][NAME_SIZE];   /* SLOTS: of removed nodes */
     struct connection_id foreign_walsender; /* SLOTS: a foreign connection to terminate; pid 0: none */

@@ -58,17 +58,19 @@ struct pg_conf {
     uint32_t sync_count;
     uint32_t sync_name_count;
     char sync_names[MEMBERS_MAX][NAME_SIZE];
-    /* synchronized_standby_slots: the slots of these standbys, not read back */
+    /* the slots of these standbys, not read back */
     uint32_t sync_slot_count;
     char sync_slots[MEMBERS_MAX][NAME_SIZE];
-    bool no_archive;              /* restore_command is off; `source` differs then, and this is not read back */
-    bool connects_once;           /* the server does not connect again by itself (node/follower.c); read back */
-    bool copy_slots;              /* a standby keeps copies of the primary's logical failover slots */
-    uint64_t requirement_version; /* of the requirement in the log: noted in the file as a comment, read back */
-    struct token token;           /* the token under which the file was written: noted and read back as well */
-    bool agent_only;              /* only raftmgrd itself can connect (after a start in place: R22) */
-    uint32_t apply_delay_ms;      /* recovery_min_apply_delay */
-    uint64_t cloned_for;          /* this data was cloned for the reinit with this `at`: noted, read back; 0: none */
+    char awaited_slots[MEMBERS_MAX * 44]; /* those that consumers of failover slots wait for; "": sync_slots */
+    bool no_archive;                      /* restore_command is off; `source` differs then, and this is not read back */
+    bool connects_once;                   /* the server does not connect again by itself (node/follower.c); read back */
+    bool copy_slots;                      /* a standby copies the primary's logical failover slots */
+    bool keeps_copies;                    /* it sends feedback for such slots, also while it does not copy them */
+    uint64_t requirement_version;         /* of the requirement in the log: noted in the file as a comment, read back */
+    struct token token;                   /* the token under which the file was written: noted and read back as well */
+    bool agent_only;                      /* only raftmgrd itself can connect (after a start in place: R22) */
+    uint32_t apply_delay_ms;              /* recovery_min_apply_delay */
+    uint64_t cloned_for; /* this data was cloned for the reinit with this `at`: noted, read back; 0: none */
 };
 
 /* How many replication slots and walsenders other programs leave for the cluster's standbys. */

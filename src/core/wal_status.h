@@ -30,12 +30,17 @@ struct slot_status {
     bool used;             /* one has done so since the server started, as far as this daemon has seen */
     bool lost;             /* PostgreSQL has invalidated it */
     bool holds_xmin;       /* it keeps VACUUM from removing rows, of tables or of the catalog */
+    bool only_catalog;     /* it keeps those of the catalog only */
     bool failover;         /* LOGICAL: standbys can copy it, */
     bool synced;           /* and this is such a copy */
+    bool by_extension;     /* LOGICAL: pg_failover_slots copies it, and does not mark its copies */
+    bool unfinished;       /* LOGICAL: it is still being created */
     bool shared;           /* PHYSICAL: it was made as a copy of the primary's, or this server had it as the primary */
     bool whole;            /* `from` does not lie within a record */
     struct lsn from;       /* restart_lsn; 0: it holds no WAL */
     int64_t idle_since_us; /* since when no client was seen; 0: it is active */
+    struct lsn confirmed;  /* LOGICAL: confirmed_flush_lsn */
+    int64_t read_at_us;    /* LOGICAL: when it was first seen, was last active, or has last moved */
 };
 
 /* pg_wal and its file system, at one moment. */
@@ -109,7 +114,10 @@ struct reported_slot {
     bool logical;
     bool failover; /* logical: on the primary, standbys can copy it. On a standby, it is such a copy */
     bool used;
+    bool active;   /* format 7, logical, on the primary: its consumer is connected */
+    bool consumed; /* likewise: its consumer has read it a moment ago, or may be about to reconnect */
     struct lsn from;
+    struct lsn confirmed; /* format 7, logical */
 };
 
 struct wal_report {
@@ -123,23 +131,27 @@ struct wal_report {
     struct archive_mark archive; /* only from the server that made it */
     struct lsn whole_from;       /* format 5: it has each segment of its history from here on; 0: not known */
     struct wal_range held;       /* format 5: the part of the archive's gap that it has */
+    bool copies_overdue;         /* format 7, standby: a copy of a failover slot takes too long to be waited for */
 };
 
 enum slot_deed {
     SLOT_KEEP,
     SLOT_DROP,
-    SLOT_EMPTY,   /* it is made anew, and holds no WAL until a client uses it */
-    SLOT_RENEW,   /* it is made anew, and holds the WAL from the last checkpoint on */
-    SLOT_ADVANCE, /* forward to `to` */
-    SLOT_PLACE,   /* it is made if it is missing or lost, is set to `to` in either direction, and loses its xmin */
+    SLOT_EMPTY,     /* it is made anew, and holds no WAL until a client uses it */
+    SLOT_RENEW,     /* it is made anew, and holds the WAL from the last checkpoint on */
+    SLOT_ADVANCE,   /* forward to `to` */
+    SLOT_PLACE,     /* it is made if it is missing or lost, is set to `to` in either direction, and loses its xmin */
+    SLOT_MARK_COPY, /* before a start: the failover slot becomes a copy of the primary's */
+    SLOT_MARK_OWN,  /* before a start: it is not a copy, so PostgreSQL does not remove it */
 };
 
 /* No order changes a slot while a client uses it. */
 struct slot_order {
     char name[NAME_SIZE];
     enum slot_deed deed;
-    bool shared;   /* the name is noted before anything is done; names without such an order are forgotten */
-    struct lsn to; /* PLACE: 0 leaves its position */
+    bool shared;        /* the name is noted before anything is done; names without such an order are forgotten */
+    bool keeps_catalog; /* PLACE: the slot keeps its catalog_xmin */
+    struct lsn to;      /* PLACE: 0 leaves its position */
 };
 
 struct slot_plan {
@@ -153,13 +165,23 @@ struct slot_plan {
     bool keeps_wal;               /* the server must remove no WAL, whatever its slots and their limit say */
     struct archive_record record; /* is saved first: the slot for the archive follows it */
     bool saves_record;
-    bool checkpoint; /* WAL is given up, and a checkpoint has to remove it */
+    bool checkpoint;     /* WAL is given up, and a checkpoint has to remove it */
+    uint64_t copies_lag; /* unless this is 0, the process that copies logical slots is woken (node/logical.h) */
 };
 
 /* Whose a physical slot of this name is. */
 enum slot_kind slot_kind_of(const char *name);
 /* PostgreSQL allows this name. It needs no quoting. */
 bool slot_name_is_valid(const char *name);
+/* Returns whether a subscription has created this slot for the first copy of a table, after which it drops the slot. */
+bool slot_copies_table(const char *name);
+/* Returns whether this is a logical slot that is complete and has not been invalidated. */
+bool slot_is_usable_logical(const struct slot_status *slot);
+/* Returns whether a standby's logical slot follows that of the primary. */
+bool slot_is_copy(const struct slot_status *slot);
+/* These return the slot with this name, or NULL. */
+const struct slot_status *slots_find(const struct wal_status *wal, const char *name);
+const struct reported_slot *slots_find_reported(const struct wal_report *report, const char *name);
 /* The beginning of the segment that holds this position. */
 struct lsn wal_segment_of(const struct wal_room *room, struct lsn at);
 

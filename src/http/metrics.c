@@ -197,6 +197,18 @@ static void metrics_put_drills(const struct metrics *metrics, const struct drill
                    "How long that drill took.");
 }
 
+static void metrics_put_slots(const struct metrics *metrics, const struct slot_outlook *outlook)
+{
+    static const char name[] = "raftmgr_logical_slot_ready";
+
+    if (outlook->count > 0)
+        metrics_describe(metrics, name, "Value is 1 if this logical slot is intact, and would survive a failover.");
+    for (const struct slot_prospect *slot = outlook->slots; slot < outlook->slots + outlook->count; slot++)
+        if (slot->state != SLOT_STATE_UNKNOWN)
+            (void)fprintf(metrics->out, "%s{%s,slot=\"%s\",failover=\"%s\"} %d\n", name, metrics->labels, slot->name,
+                          slot->failover ? "true" : "false", slot->state == SLOT_STATE_READY);
+}
+
 /* The cluster as this node sees it. */
 static void metrics_put_cluster(const struct metrics *metrics, const struct overview *overview)
 {
@@ -221,6 +233,7 @@ static void metrics_put_cluster(const struct metrics *metrics, const struct over
     metrics_put(metrics, "raftmgr_wal_archiving", overview_archives(overview),
                 "Value is 1 if the primary has archive_mode on.");
     metrics_put_drills(metrics, &overview->cluster->drills);
+    metrics_put_slots(metrics, &overview->logical_slots);
 }
 
 /* Those of the server, and those of the connections between the members. */

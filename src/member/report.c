@@ -358,6 +358,7 @@ static void report_postgres(struct manager *manager, struct report *report)
         (void)text_copy(report->lost_slot, sizeof report->lost_slot, pg->lost_slot);
     }
     wal_report_make(pg, &report->wal);
+    logical_report(&manager->node, &report->wal);
     if (manager->logins)
         logins_report(manager->logins, &report->logins);
     if (manager->traits)

@@ -66,6 +66,17 @@ static void note_backups(struct manager *manager, enum event event, const struct
     }
 }
 
+static void note_dropped_slots(struct manager *manager, const struct pg_status *seen)
+{
+    const struct wal_status *before = &manager->node.pg.wal;
+
+    if (seen->state != PG_STANDBY || !seen->wal.known || seen->wal.more_slots)
+        return;
+    for (const struct slot_status *slot = before->slots; slot < before->slots + before->slot_count; slot++)
+        if (slot->kind == SLOT_LOGICAL && !slot->unfinished && !slots_find(&seen->wal, slot->name))
+            manager_event(manager, EVENT_PG_SLOT_DROPPED, "node=%d slot=%s", manager->node.node_id, slot->name);
+}
+
 /* Saves a high-water mark that has risen, and reports WAL that falls short of it. */
 static void note_high_water(struct manager *manager)
 {
@@ -88,6 +99,7 @@ void manager_pg_status(struct manager *manager, const struct pg_status *seen, in
     note_state(manager, seen);
     note_config_error(manager, seen);
     note_override(manager, seen);
+    note_dropped_slots(manager, seen);
     note_backups(manager, EVENT_BACKUP_END, &manager->node.pg.copy, &seen->copy);
     note_backups(manager, EVENT_BACKUP_BEGIN, &seen->copy, &manager->node.pg.copy);
     confirmed_observe_status(&manager->node, &manager->cluster, seen);

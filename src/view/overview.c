@@ -502,6 +502,7 @@ void overview_make(const struct status_facts *facts, struct overview *ret)
     if (!cluster_follows(cluster)) {
         overview_add_lease(ret);
         overview_add_requirements(ret);
+        overview_add_slots(ret, &plan.members);
     }
     overview_add_operation(ret, &plan);
     overview_add_history(ret);
@@ -518,4 +519,5 @@ void overview_make(const struct status_facts *facts, struct overview *ret)
     const struct report *primary = assessment_report(&plan.members, cluster->primary.node_id);
     (void)text_copy(ret->lost_slot, sizeof ret->lost_slot, primary ? primary->lost_slot : "");
     wal_report_find_lost(cluster, &plan.members, &ret->lost_slots);
+    overview_await_slots(ret, &plan.members);
 }

@@ -11,6 +11,7 @@
 #define RAFTMGR_VIEW_OVERVIEW_H
 
 #include "core/assess/outlook.h"
+#include "core/assess/slot_outlook.h"
 #include "core/headline.h"
 #include "core/leader/upgrade.h"
 #include "core/node/wal_report.h"
@@ -163,6 +164,7 @@ struct overview {
     uint64_t failover_replay_bytes;
     char lost_slot[NAME_SIZE]; /* a logical slot that a failover would lose; "": none */
     struct lost_slots lost_slots;
+    struct slot_outlook logical_slots;
     struct overview_keys keys;
     struct upgrade upgrade;
     char upgrade_waits_for[NOTE_SIZE]; /* "": no upgrade is under way */

@@ -341,6 +341,31 @@ static json_t *json_lost_slots(const struct lost_slots *lost)
     return list;
 }
 
+static json_t *json_logical_slots(const struct cluster *cluster, const struct slot_outlook *outlook)
+{
+    json_t *list = json_array();
+
+    for (const struct slot_prospect *slot = outlook->slots; slot < outlook->slots + outlook->count; slot++) {
+        json_t *part = json_object();
+        json_t *missing = json_array();
+        char statement[TEXT_SIZE];
+        for (uint32_t i = 0; i < cluster->member_count; i++)
+            if (slot->missing_on >> i & 1)
+                (void)json_array_append_new(missing, json_make_text(cluster->members[i].name));
+        const char *quote = slot->name[0] <= '9' ? "\"" : "";
+        (void)text_print(statement, sizeof statement, "ALTER_REPLICATION_SLOT %s%s%s (FAILOVER true)", quote,
+                         slot->name, quote);
+        json_put_text(part, "name", slot->name);
+        json_put_flag(part, "failover", slot->failover);
+        json_put_flag(part, "ready", slot->state == SLOT_STATE_READY);
+        json_put_text(part, "state", slot_state_name(slot->state));
+        json_put(part, "missing_on", missing);
+        json_put_text(part, "conversion", slot->convertible ? statement : NULL);
+        (void)json_array_append_new(list, part);
+    }
+    return list;
+}
+
 static json_t *json_survivable(const struct overview *overview)
 {
     json_t *part = json_object();
@@ -540,6 +565,7 @@ json_t *status_json(const struct status_facts *facts)
     json_put(status, "copies", copies_json(&overview));
     json_put(status, "candidates", json_candidates(&overview));
     json_put(status, "survivable", overview.takes_part || overview.survives_why[0] ? json_survivable(&overview) : NULL);
+    json_put(status, "logical_slots", json_logical_slots(overview.cluster, &overview.logical_slots));
     json_put(status, "silence", overview.takes_part && !follows ? json_silence(&overview) : NULL);
     json_put(status, "history", json_history(&overview));
     return status;

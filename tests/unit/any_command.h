@@ -7,6 +7,20 @@
 
 #include "any_parts.h"
 
+static inline struct command any_slots(const struct cluster *cluster, enum command_kind kind, bool lost)
+{
+    struct command command = agreed_by(cluster, cluster->primary.node_id, kind);
+
+    if (kind == COMMAND_FORGET_SLOT)
+        command.forget_slot = (struct command_forget_slot){ "sales", cluster->slots.version };
+    else
+        command.slots = (struct slot_list){ .version = cluster->slots.version,
+                                            .token = cluster->token,
+                                            .count = 1,
+                                            .slots = { { .name = "sales", .fate = lost ? FATE_LOST : FATE_PRESENT } } };
+    return command;
+}
+
 /* The fields fit the present state, though it may be the wrong time for the command. */
 static inline struct command any_fields(struct rand *chance, const struct cluster *cluster, enum command_kind kind,
                                         int32_t on)
@@ -64,6 +78,9 @@ static inline struct command any_fields(struct rand *chance, const struct cluste
         return (struct command){ .kind = kind, .returned = { on + 70, "left", { .end = { cluster->version } } } };
     case COMMAND_TAKE_BACK:
         return (struct command){ .kind = kind, .take_back = cluster->left.version };
+    case COMMAND_SLOTS:
+    case COMMAND_FORGET_SLOT:
+        return any_slots(cluster, kind, coin);
     case COMMAND_LAPSE:
         return (struct command){ .kind = kind, .lapse = cluster->primary.token };
     case COMMAND_KEEP:

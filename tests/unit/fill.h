@@ -4,6 +4,7 @@
 
 #include "fill_change.h"
 #include "fill_following.h"
+#include "fill_slots.h"
 
 static inline void fill_record(struct record *record, uint32_t format)
 {
@@ -87,6 +88,8 @@ static inline void fill_cluster(struct cluster *cluster, uint32_t members_max)
     fill_operation(&cluster->operation, cluster->format);
     if (cluster->format >= 6)
         fill_following(&cluster->following);
+    if (cluster->format >= 7)
+        fill_slot_list(&cluster->slots);
     cluster->pause = (enum pause_state)number_to(PAUSE_ENDING);
     cluster->pause_version = rand_next(&chance);
     cluster->shared.version = rand_next(&chance);

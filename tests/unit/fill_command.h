@@ -3,6 +3,7 @@
 #define RAFTMGR_TEST_FILL_COMMAND_H
 
 #include "fill_parts.h"
+#include "fill_slots.h"
 
 /* Commands that follow from people's actions. */
 static inline void fill_change(struct command *command)
@@ -39,12 +40,7 @@ static inline void fill_change(struct command *command)
         fill_text(command->schedule.text, sizeof command->schedule.text);
         break;
     case COMMAND_REINIT:
-        FILL2(&command->reinit, node_id, raft_id);
-        FILL(&command->reinit.order, at);
-        command->reinit.order.task = (enum reinit_task)number_to(REINIT_CLEANUP);
-        command->reinit.order.step = (enum reinit_step)number_to(REINIT_FAILED);
-        command->reinit.order.permits = number_to(REINIT_PERMITS);
-        fill_text(command->reinit.order.failure, sizeof command->reinit.order.failure);
+        fill_reinit(&command->reinit);
         break;
     case COMMAND_REMOVE:
         FILL2(&command->remove, node_id, raft_id);
@@ -158,6 +154,10 @@ static inline void fill_command(struct command *command, enum command_kind kind)
     case COMMAND_CONNECTION:
         FILL2(&command->connection, node_id, record_count);
         command->connection.disconnected = number_to(1);
+        break;
+    case COMMAND_SLOTS:
+    case COMMAND_FORGET_SLOT:
+        fill_slots_command(command);
         break;
     case COMMAND_LAPSE:
         FILL(command, lapse);

@@ -34,6 +34,16 @@ static inline void fill_settings(struct command_settings *settings)
     fill_text(settings->change, sizeof settings->change);
 }
 
+static inline void fill_reinit(struct command_reinit *reinit)
+{
+    FILL2(reinit, node_id, raft_id);
+    FILL(&reinit->order, at);
+    reinit->order.task = (enum reinit_task)number_to(REINIT_CLEANUP);
+    reinit->order.step = (enum reinit_step)number_to(REINIT_FAILED);
+    reinit->order.permits = number_to(REINIT_PERMITS);
+    fill_text(reinit->order.failure, sizeof reinit->order.failure);
+}
+
 static inline void fill_password(struct command_password *password)
 {
     FILL2(password, former, token);

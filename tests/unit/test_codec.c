@@ -63,29 +63,6 @@ static void fill_release(struct release *release)
     fill_text(release->version, sizeof release->version);
 }
 
-/* The fields that format 1 lacks. */
-static void fill_wal_report(struct wal_report *wal)
-{
-    wal->listed = number_to(1);
-    wal->more_slots = number_to(1);
-    wal->archives = number_to(1);
-    wal->has_unarchived = number_to(1);
-    wal->slot_count = number_to(REPORTED_SLOTS_MAX);
-    for (uint32_t i = 0; i < wal->slot_count; i++) {
-        fill_text(wal->slots[i].name, sizeof wal->slots[i].name);
-        wal->slots[i].logical = number_to(1);
-        wal->slots[i].failover = number_to(1);
-        wal->slots[i].used = number_to(1);
-        FILL(&wal->slots[i], from);
-    }
-    FILL4(&wal->archive, timeline, histories, wal, gap_from);
-    FILL(&wal->archive, gap_to);
-    FILL(wal, oldest);
-    fill_text(wal->archive.doubted, sizeof wal->archive.doubted);
-    FILL(&wal->archive, doubted_to);
-    FILL(&wal->archive, doubter);
-}
-
 static void fill_report_of_2(struct report *report)
 {
     fill_release(&report->release);
@@ -198,8 +175,10 @@ static void fill_report(struct report *report, uint32_t format)
     }
     if (format >= 6)
         fill_report_of_6(report);
-    if (format >= 7)
+    if (format >= 7) {
         fill_comparison_of_7(&report->comparison);
+        fill_logical_report(&report->wal);
+    }
     report->underway.adding = number_to(1);
     if (report->underway.adding)
         fill_requirement(&report->underway.requirement, DIRECTORIES_MAX);
@@ -551,7 +530,7 @@ static void no_field_is_new(void)
     CU_ASSERT_EQUAL(sizeof(struct primary), 56);
     CU_ASSERT_EQUAL(sizeof(struct operation), 312);
     CU_ASSERT_EQUAL(sizeof(struct record), 296);
-    CU_ASSERT_EQUAL(sizeof(struct cluster), 216720);
+    CU_ASSERT_EQUAL(sizeof(struct cluster), 220656);
     CU_ASSERT_EQUAL(sizeof(struct node_profile), 2328);
     CU_ASSERT_EQUAL(sizeof(struct command_found), 6160);
     CU_ASSERT_EQUAL(sizeof(struct command_join), 2496);
@@ -580,7 +559,7 @@ static void no_field_is_new(void)
     CU_ASSERT_EQUAL(sizeof(struct command_nominate), 16);
     CU_ASSERT_EQUAL(sizeof(struct command), 6200);
     CU_ASSERT_EQUAL(sizeof(struct fence_report), 48);
-    CU_ASSERT_EQUAL(sizeof(struct report), 29064); /* reported_lsn.voted_at is not sent */
+    CU_ASSERT_EQUAL(sizeof(struct report), 29280); /* reported_lsn.voted_at is not sent */
     CU_ASSERT_EQUAL(sizeof(struct lease_ask), 56);
     CU_ASSERT_EQUAL(sizeof(struct lease_reply), 40);
 }

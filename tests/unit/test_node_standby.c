@@ -251,6 +251,7 @@ static void copies_logical_slots_while_the_primary_has_some(void)
                                   .conf = { .upstream = A, .token = cluster.primary.token },
                                   .conf_present = true,
                                   .conf_loaded = true };
+    view.pg.wal.known = view.pg.receiver_streaming = report.wal.listed = true;
     for (int slots = 1; slots >= 0; slots--) {
         report.failover_slots = slots;
         view.primary = &report;

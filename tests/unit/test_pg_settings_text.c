@@ -254,6 +254,29 @@ static void a_standby_copies_slots_from_the_primary_only(void)
     CU_ASSERT(!settings_have(&conf, 17, "sync_replication_slots"));
 }
 
+static void the_extension_gets_the_same_standbys(void)
+{
+    struct pg_conf conf = example_conf();
+    struct pg_conf back;
+    uint64_t written;
+
+    conf.keeps_copies = true;
+    (void)text_copy(conf.awaited_slots, sizeof conf.awaited_slots, "a,b");
+    CU_ASSERT(settings_have(&conf, 17, "synchronized_standby_slots = 'a,b'\nsync_replication_slots = 'off'"));
+    CU_ASSERT(!settings_have(&conf, 16, "pg_failover_slots"));
+    for (int own = 0; own < 2; own++) {
+        struct settings_extra extra = {
+            .primary_conninfo = "host=a", .major = 16, .has_extension = true, .has_extension_dsn = own
+        };
+        AUTO(buf) text;
+        render_settings(&conf, &extra, &text);
+        const char *file = (const char *)text.bytes;
+        CU_ASSERT(strstr(file, ".standby_slot_names = 'a,b'") && strstr(file, ".synchronize_slot_names = ''"));
+        CU_ASSERT_EQUAL(!strstr(file, ".primary_dsn = 'host=a'"), own);
+        CU_ASSERT(settings_text_read(file, &back, &written) && back.keeps_copies && !strcmp(back.awaited_slots, "a,b"));
+    }
+}
+
 static void from_19_a_shutdown_does_not_wait_for_ever(void)
 {
     struct pg_conf conf = example_conf();
@@ -276,6 +299,7 @@ static const struct unit_test tests[] = {
     { "13 and 14: statistics stay in the data directory", before_15_statistics_are_in_the_data_directory },
     { "from 17 on subscribers wait for the synchronous standbys", a_primary_names_the_slots_that_subscribers_wait_for },
     { "from 17 on standbys copy logical slots of the primary", a_standby_copies_slots_from_the_primary_only },
+    { "the extension gets the same standbys", the_extension_gets_the_same_standbys },
     { "from 19 on a shutdown does not wait for ever", from_19_a_shutdown_does_not_wait_for_ever },
 };
 

@@ -505,6 +505,19 @@ static void a_report_lists_the_slots_of_other_programs(void)
     }
 }
 
+static void an_absent_member_keeps_its_catalog_rows(void)
+{
+    begin_as(A);
+    struct slot_status *member = has(SLOT_OF_C, 990);
+    struct slot_status *stranger = has("repmgr_slot_77", 990);
+    member->holds_xmin = stranger->holds_xmin = stranger->only_catalog = true;
+    member->idle_since_us = stranger->idle_since_us = NOW - SLOT_IDLE_US;
+    CU_ASSERT_TRUE(is_ordered(SLOT_OF_C, SLOT_PLACE, 0) && order_for(SLOT_OF_C).keeps_catalog);
+    CU_ASSERT_TRUE(is_ordered(stranger->name, SLOT_PLACE, 0) && !order_for(stranger->name).keeps_catalog);
+    member->only_catalog = true;
+    CU_ASSERT_TRUE(is_ordered(SLOT_OF_C, SLOT_KEEP, 0));
+}
+
 static const struct unit_test tests[] = {
     { "a doubt that grows needs new spare copies", a_doubt_that_grows_needs_new_spare_copies },
     { "status reports a slot that is unused since the promotion",
@@ -513,6 +526,7 @@ static const struct unit_test tests[] = {
     { "a standby keeps WAL for nodes that are away", a_standby_keeps_wal_for_nodes_that_are_away },
     { "a move that frees a segment comes sooner", a_move_that_frees_a_segment_comes_sooner },
     { "a moved slot holds no xmin", a_moved_slot_holds_no_xmin },
+    { "an absent member keeps its catalog rows", an_absent_member_keeps_its_catalog_rows },
     { "slots are given up beyond the limit", slots_are_given_up_beyond_the_limit },
     { "passing files cost no slot", passing_files_cost_no_slot },
     { "a lost slot holds WAL again when its node reports", a_lost_slot_holds_wal_again_when_its_node_reports },

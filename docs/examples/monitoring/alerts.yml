@@ -129,6 +129,15 @@ groups:
           summary: "No restore test has passed in the last eight days"
           description: "Run `rmctl restore --drill`, and check that raftmgr-drill.timer is enabled on each data node."
 
+      - alert: LogicalSlotAtRisk
+        expr: min by (scope, slot) (raftmgr_logical_slot_ready{failover="true"}) == 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The logical slot {{ $labels.slot }} needs a repair, or would not survive a failover"
+          description: "`rmctl status` says why."
+
       - alert: FailoverHappened
         expr: time() - max by (scope) (raftmgr_last_failover_timestamp_seconds) < 600
         labels:

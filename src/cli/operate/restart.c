@@ -51,10 +51,25 @@ static int restart_node(struct cli *cli, const char *node_name, struct err *err)
 
 #define RESTART_SETTLE_S 5 /* a changed parameter shows on all nodes within this time */
 
+static bool restart_strands_slot(const struct status *status)
+{
+    const char *next = "";
+
+    EACH (candidate, status->candidates)
+        if (candidate->rank == 1)
+            next = status_member_by_id(status, candidate->node_id)->node_name;
+    EACH (slot, status->logical_slots)
+        EACH (name, slot->missing_on)
+            if (strcmp(*name, next) == 0)
+                return true;
+    return false;
+}
+
 static struct rolling_view restart_view(const struct status *status)
 {
     struct rolling_view view = { .primary = (int32_t)status->primary.node_id,
                                  .follows = status->source.given,
+                                 .strands_slot = restart_strands_slot(status),
                                  .survivable = status->survivable.one_more_failure };
 
     EACH (member, status->members) {
@@ -164,6 +179,8 @@ static int restart_next(struct cli *cli, const struct interval *interval, struct
 {
     const char *node_name = interval_name(interval, interval->rolling.order[interval->rolling.next]);
 
+    if (interval->rolling.strands_slot && interval->rolling.order[interval->rolling.next] == interval->rolling.primary)
+        say(SAY_NOTICE, "the primary restarts in place, because a switchover would leave a failover slot behind");
     if (rolling_way(&interval->rolling) == ROLLING_RESTART)
         return restart_node(cli, node_name, err);
     cli->options.to = NULL;

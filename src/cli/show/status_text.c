@@ -261,6 +261,15 @@ static void print_outlook(const struct status *status, const struct page *page)
         print_lost_slot(page, slot->name, slot->logical, slot->missing_on);
     if (survivable->has_lost_slot && survivable->lost_slots.count == 0)
         print_lost_slot(page, survivable->lost_slot, true, "");
+    EACH (slot, status->logical_slots) {
+        if (!slot->has_conversion)
+            continue;
+        page_put(page, PAGE_PLAIN, "",
+                 "To convert '%s', stop its consumer, and run this on the primary in a session with "
+                 "replication=database:",
+                 slot->name);
+        page_put(page, PAGE_PLAIN, "    ", "%s", slot->conversion);
+    }
 }
 
 /* "0 B, 0 ms"; empty for the primary and for a witness. */

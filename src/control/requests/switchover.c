@@ -15,7 +15,8 @@
 #include "view/notes.h"
 #include "view/overview.h"
 
-#define TRIALS_US 5000000 /* two connections that time out. After this, older results count */
+#define TRIALS_US 5000000     /* two connections that time out. After this, older results count */
+#define STALE_COPY_US 6000000 /* a standby wakes its copying process within 3 s, and then reports */
 
 enum switchover_step { SWITCHOVER_TRY, SWITCHOVER_CHECK, SWITCHOVER_PROPOSE, SWITCHOVER_RUN, SWITCHOVER_FOLLOW };
 enum switchover_shown { SHOWN_NOTHING, SHOWN_OPEN, SHOWN_STOPPED, SHOWN_ELECTED };
@@ -142,7 +143,7 @@ static void switchover_warn_of_slots(struct request *request, const struct membe
     if (names[0] || primary->lost_slot[0])
         request_tell(request, "WARNING",
                      "logical slots are left behind, since node \"%s\" has no copy of them: %s. Their consumers have "
-                     "to be initialized again",
+                     "to be initialized again, unless \"rmctl status\" then offers a switchover back",
                      to->name, names[0] ? names : primary->lost_slot);
 }
 
@@ -240,6 +241,25 @@ static void switchover_try(struct request *request)
         request_wait(request, "the nodes to try their replication connections");
 }
 
+/* Waits for the target's copies of logical slots, for at most two thirds of the request's time. */
+static bool switchover_awaits_slots(struct request *request, const struct cluster *cluster, const struct member *to)
+{
+    const struct switchover *switchover = request->task;
+    const struct report *primary = request_report(request, cluster->primary.node_id);
+    const struct report *target = request_report(request, to->node_id);
+    int64_t waited_us = request->now_us - request->begun_us;
+
+    if (switchover->hurry || switchover->dry_run || !primary || !target || primary->trouble != TROUBLE_NONE ||
+        waited_us >= request->timeout_ms * 1000 * 2 / 3)
+        return false;
+    const char *name = slot_outlook_find_coming(primary, target);
+    if (!name && waited_us < STALE_COPY_US)
+        name = slot_outlook_find_stale(cluster, primary, target);
+    if (name)
+        request_wait(request, "node \"%s\" to copy the logical slot %s", to->name, name);
+    return name != NULL;
+}
+
 static void switchover_check(struct request *request)
 {
     struct switchover *switchover = request->task;
@@ -267,6 +287,8 @@ static void switchover_check(struct request *request)
     }
     conditions_check(&sight, to, switchover->dry_run && switchover->ends_pause && cluster->pause == PAUSE_ON,
                      &conditions);
+    if (to && !conditions.failed && switchover_awaits_slots(request, cluster, to))
+        return;
     switchover_tell_conditions(request, &conditions);
     if (to) {
         switchover_warn_of_others(request, &sight, from, to);

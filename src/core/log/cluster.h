@@ -15,6 +15,7 @@
 #include "core/log/records.h"
 #include "core/log/requirement.h"
 #include "core/log/schedule.h"
+#include "core/log/slot_list.h"
 #include "core/log/timelines.h"
 #include "core/log/trail.h"
 #include "core/password.h"
@@ -103,6 +104,7 @@ struct cluster {
     struct log_key log_key;       /* format 3 */
     struct trail trail;           /* format 3 */
     struct following following;   /* format 6 */
+    struct slot_list slots;       /* format 7 */
     uint64_t record_count; /* records ever written; the newest RECORDS_MAX are kept, record n at n % RECORDS_MAX */
     struct record records[RECORDS_MAX];
 };

@@ -190,6 +190,8 @@ static void walk_cluster(struct walk *walk, struct cluster *cluster)
     walk_left(walk, &cluster->left);
     if (walk->format >= 6)
         walk_following(walk, &cluster->following);
+    if (walk->format >= 7)
+        walk_slot_list(walk, &cluster->slots);
 }
 
 void cluster_encode(const struct cluster *cluster, struct buf *to)

@@ -181,6 +181,14 @@ static void walk_wal(struct walk *walk, struct wal_report *wal)
     walk_lsn(walk, &wal->whole_from);
     walk_lsn(walk, &wal->held.from);
     walk_lsn(walk, &wal->held.to);
+    if (walk->format < 7)
+        return;
+    walk_bool(walk, &wal->copies_overdue);
+    for (uint32_t i = 0; i < wal->slot_count; i++) {
+        walk_bool(walk, &wal->slots[i].active);
+        walk_bool(walk, &wal->slots[i].consumed);
+        walk_lsn(walk, &wal->slots[i].confirmed);
+    }
 }
 
 static void walk_logins(struct walk *walk, struct login_report *logins)

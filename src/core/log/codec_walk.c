@@ -371,3 +371,24 @@ void walk_requirement(struct walk *walk, struct requirement *requirement)
     for (uint32_t i = 0; i < requirement->count; i++)
         walk_directory(walk, &requirement->directories[i]);
 }
+
+void walk_slot_list(struct walk *walk, struct slot_list *list)
+{
+    walk_u64(walk, &list->version);
+    walk_token(walk, &list->token);
+    walk_bool(walk, &list->exposed);
+    walk_small(walk, &list->count, LISTED_SLOTS_MAX);
+    for (struct listed_slot *slot = list->slots; slot < list->slots + list->count; slot++) {
+        walk_text(walk, slot->name, sizeof slot->name);
+        WALK_ENUM(walk, &slot->fate, FATE_DROPPED);
+        walk_i32(walk, &slot->node_id);
+        walk_bool(walk, &slot->failover);
+        walk_bool(walk, &slot->synced);
+        walk_bool(walk, &slot->ahead);
+    }
+    walk_small(walk, &list->awaited_count, MEMBERS_MAX);
+    for (uint32_t i = 0; i < list->awaited_count; i++) {
+        walk_directory(walk, &list->awaited[i].directory);
+        walk_bool(walk, &list->awaited[i].covers);
+    }
+}

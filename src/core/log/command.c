@@ -14,6 +14,8 @@ const char *command_name(enum command_kind kind)
 
 uint32_t command_since(enum command_kind kind)
 {
+    if (kind > COMMAND_TAKE_OVER)
+        return 7;
     if (kind > COMMAND_TAKE_BACK)
         return kind > COMMAND_REPLACE ? 6 : 5;
     return kind < COMMAND_FORMAT ? 1 : kind <= COMMAND_PERMIT ? 2 : kind <= COMMAND_LOG_KEY ? 3 : 4;

@@ -156,6 +156,8 @@ struct command {
         struct command_return returned;
         struct command_follow follow;
         struct command_take_over take_over;
+        struct slot_list slots; /* `version` is that of the list which it replaces */
+        struct command_forget_slot forget_slot;
         uint64_t take_back; /* the version of the list that the operator has seen */
     };
     uint32_t format; /* in which it is written. FOUND and FORMAT: also the cluster's from now on */

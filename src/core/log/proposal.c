@@ -157,7 +157,7 @@ static bool proposal_needs_server(const struct command *command)
 
     return kind == COMMAND_DIRECTORY || kind == COMMAND_PROMOTED || kind == COMMAND_RESERVE ||
            kind == COMMAND_LEASE_MAX || kind == COMMAND_CALL_OFF || kind == COMMAND_DETACH || kind == COMMAND_PART ||
-           kind == COMMAND_KEEP || kind == COMMAND_LAPSE;
+           kind == COMMAND_KEEP || kind == COMMAND_LAPSE || kind == COMMAND_SLOTS;
 }
 
 int proposal_check_sender(const struct member *sender, const struct command *command, struct err *err)

@@ -117,6 +117,11 @@ void rules_change_disturb(struct cluster *cluster, const struct command *command
 enum apply_result rules_generation_commit(struct cluster *cluster, const struct command *command, char *reason);
 enum apply_result rules_generation_finish(struct cluster *cluster, const struct command *command, char *reason);
 
+/* rules_slots.c: notes that consumers of logical slots may be ahead of the next primary. */
+void rules_slots_expose(struct cluster *cluster);
+/* Does so if this election may lose WAL that they have received. Call it before the state changes. */
+void rules_slots_elect(struct cluster *cluster, struct directory_id winner);
+
 /* rules_override.c: this member's daemon has started (HELLO). So its host is not off, and a HOST_OFF for it ends. */
 void rules_overrides_hello(struct cluster *cluster, int32_t node_id);
 

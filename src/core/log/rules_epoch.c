@@ -115,6 +115,7 @@ enum apply_result rules_begin_anew(struct cluster *cluster, const struct command
         return refused;
     rules_change_cancel(cluster, command, "the majority was lost for good");
     keep_proposer(cluster, command);
+    rules_slots_expose(cluster);
     const struct member *self = &cluster->members[0];
     cluster->raft_id_last += LEFT_OUT;
     if (!cluster_awaits_first_election(cluster))

@@ -111,6 +111,7 @@ enum apply_result rules_elect(struct cluster *cluster, const struct command *com
     struct election_terms terms[MEMBERS_MAX];
     for (uint32_t i = 0; i < cluster->member_count; i++)
         terms[i] = preserved_next_terms(cluster, &cluster->members[i]);
+    rules_slots_elect(cluster, elect->directory);
     cluster->token = elect->token;
     cluster->primary = (struct primary){
         .node_id = elect->node_id,

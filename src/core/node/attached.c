@@ -79,7 +79,8 @@ void node_keep_standby(struct node_turn *turn)
     bool same_set = pg->conf.requirement_version == conf.requirement_version &&
                     pg->conf.sync_count == conf.sync_count && pg->conf.sync_name_count == conf.sync_name_count;
     bool level = (same_set || receives) && strcmp(pg->conf.slot, conf.slot) == 0 && pg->conf.source == conf.source &&
-                 pg->conf.apply_delay_ms == conf.apply_delay_ms && pg->conf.copy_slots == conf.copy_slots;
+                 pg->conf.apply_delay_ms == conf.apply_delay_ms && pg->conf.copy_slots == conf.copy_slots &&
+                 pg->conf.keeps_copies == conf.keeps_copies;
     if (standby_read_closed(turn))
         return;
     if (level && pg->unopened && pg->receiver_streaming) {

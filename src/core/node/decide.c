@@ -41,6 +41,8 @@ struct pg_action *node_want(struct node_turn *turn, enum act_kind kind, int64_t 
     action->drops_histories = cluster_follows(turn->cluster) && !turn->view->pg.needs_wal;
     action->may_be_reset = high_water_check(turn->view).is_short;
     gap_protect(turn->view, action);
+    if (kind == ACT_START_STANDBY)
+        logical_plan_start(turn->cluster, turn->view, &action->slot_plan);
     if (conf)
         action->conf = *conf;
     return action;
@@ -91,6 +93,8 @@ void node_conf_detached(const struct node_turn *turn, struct pg_conf *conf)
 {
     *conf = (struct pg_conf){ .token = turn->cluster->token };
     sync_set_conf(turn->cluster, turn->view->node_id, conf);
+    logical_conf_awaited(turn->cluster, turn->view, conf);
+    conf->keeps_copies = logical_keeps_copies(turn->cluster, turn->view);
     /* After a failure, the note tells a later daemon that this copy has never streamed (no_stream.c). */
     const struct reinit *order = &turn->self->reinit;
     if (reinit_is_open(order) || (reinit_has_failed(order) && turn->view->streamed_after != order->at))
@@ -133,7 +137,7 @@ void node_conf_follow(const struct node_turn *turn, struct pg_conf *conf)
     node_conf_detached(turn, conf);
     if (primary)
         node_conf_from(turn, primary, conf);
-    conf->copy_slots = turn->view->primary ? turn->view->primary->failover_slots : turn->view->pg.conf.copy_slots;
+    conf->copy_slots = logical_copies(turn->cluster, turn->view);
 }
 
 bool node_pg_runs(const struct pg_status *pg)
@@ -510,6 +514,7 @@ static void node_decide_member(struct node_turn *turn)
         else
             decide_server(turn);
         node_change_beside(turn);
+        logical_list_slots(turn);
         node_register_again(turn);
     }
 }

@@ -94,6 +94,7 @@ static bool is_running(enum pg_state state)
 static void observe_primary(struct node_view *view, const struct cluster *cluster, const struct pg_status *seen)
 {
     sync_set_observe(&view->sync, cluster, seen);
+    logical_observe_primary(view, cluster);
     /* A restarted daemon may find a server that it had closed to clients. The server still has to be opened. */
     if (seen->conf_present && seen->conf.agent_only && view->sync.settled == 0 && !view->open_anyway)
         view->in_place = true;
@@ -245,6 +246,7 @@ void node_observe_status(struct node_view *view, const struct cluster *cluster, 
     if (primary)
         observe_primary(view, cluster, seen);
     node_observe_lapse(view, cluster);
+    logical_observe_standby(view, cluster);
 }
 
 /* -- plans and actions -------------------------------------------------------------------------------------------- */
@@ -378,6 +380,7 @@ void node_observe_start(struct node_view *view, const struct cluster *cluster, c
     view->acting_token = plan->action.token;
     view->acting_in = cluster->operation.at;
     view->acting_slots = node_slots(cluster, view->node_id);
+    view->logical.woken_for = plan->action.slot_plan.copies_lag;
 }
 
 /* The data directory was rewound or cloned; `unchanged`: pg_rewind found nothing to do. */

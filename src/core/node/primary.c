@@ -347,7 +347,8 @@ static bool conf_current(const struct pg_status *pg, const struct pg_conf *conf)
     return pg->conf_present && pg->conf.upstream == conf->upstream && token_is(pg->conf.token, conf->token) &&
            pg->conf.requirement_version == conf->requirement_version && pg->conf.agent_only == conf->agent_only &&
            pg->conf.sync_count == conf->sync_count && pg->conf.sync_name_count == conf->sync_name_count &&
-           memcmp(pg->conf.sync_names, conf->sync_names, sizeof conf->sync_names) == 0;
+           memcmp(pg->conf.sync_names, conf->sync_names, sizeof conf->sync_names) == 0 &&
+           strcmp(pg->conf.awaited_slots, conf->awaited_slots) == 0;
 }
 
 /* The faults with which a server still answers are in service.c. */

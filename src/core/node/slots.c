@@ -39,22 +39,6 @@ const struct member *slots_find_member(const struct cluster *cluster, const char
     return NULL;
 }
 
-const struct reported_slot *slots_find_reported(const struct wal_report *report, const char *name)
-{
-    for (uint32_t i = 0; i < report->slot_count; i++)
-        if (strcmp(report->slots[i].name, name) == 0)
-            return &report->slots[i];
-    return NULL;
-}
-
-static const struct slot_status *slots_find(const struct wal_status *wal, const char *name)
-{
-    for (uint32_t i = 0; i < wal->slot_count; i++)
-        if (strcmp(wal->slots[i].name, name) == 0)
-            return &wal->slots[i];
-    return NULL;
-}
-
 /* The primary knows what the others have, except for cascaded standbys. It keeps WAL for these too: they may return. */
 struct lsn slots_released_by(const struct cluster *cluster, const struct node_view *view, const struct member *member)
 {
@@ -135,6 +119,15 @@ static void slots_follow(struct planner *planner, const char *name, const struct
         slots_order(planner, name, SLOT_ADVANCE, to);
 }
 
+/* A member's logical slots, and its copies of the primary's, need their catalog rows for as long as their WAL. */
+static void slots_release_rows(struct planner *planner, const struct slot_status *slot, const struct member *member)
+{
+    if (member && slot->only_catalog)
+        return;
+    slots_order(planner, slot->name, SLOT_PLACE, (struct lsn){ 0 });
+    planner->plan->orders[planner->plan->count - 1].keeps_catalog = member != NULL;
+}
+
 /* A new slot for a node that stays away would only hold WAL that is of no use to it. */
 static void slots_plan_for_absent(struct planner *planner, const struct slot_status *slot, const struct member *member)
 {
@@ -149,7 +142,7 @@ static void slots_plan_for_absent(struct planner *planner, const struct slot_sta
     else if (over)
         slots_order(planner, slot->name, SLOT_EMPTY, none);
     else if (slot->holds_xmin && slots_is_idle(planner, slot))
-        slots_order(planner, slot->name, SLOT_PLACE, none);
+        slots_release_rows(planner, slot, member);
 }
 
 /* A slot without a member may be that of a clone whose node joins in a moment, or of a node that comes back. */
@@ -220,6 +213,8 @@ static bool slots_is_superseded(const struct planner *planner, const struct slot
     const struct pg_status *pg = &planner->view->pg;
     const struct reported_slot *next = planner->primary ? slots_find_reported(planner->primary, slot->name) : NULL;
 
+    if (slot->failover)
+        return logical_is_obsolete(planner->cluster, planner->view, slot);
     if (!next || !next->logical || pg->history.count == 0 || pg->version_number >= DECODING_STANDBY_VERSION ||
         pg->timeline.no != planner->cluster->primary.timeline.no)
         return false;
@@ -349,6 +344,7 @@ bool slots_plan(const struct cluster *cluster, const struct node_view *view, int
     ret->fetch_node = 0;
     ret->keeps_wal = gap_keeps_wal(view) || source_keeps_wal(view, cluster, now_us);
     ret->checkpoint = false;
+    ret->copies_lag = logical_find_lag(cluster, view);
     ret->complete = slots_are_known(&view->pg);
     ret->record = (struct archive_record){ view->pg.wal.archive.mark, view->pg.wal.archive.own };
     ret->saves_record =
@@ -435,8 +431,10 @@ static bool slots_are_due(const struct node_turn *turn)
         return true;
     if (since_us < URGENT_EVERY_US || view->slots_failed)
         return false;
-    return slots_plan(turn->cluster, view, turn->now_us, &plan) ||
-           (since_us >= FREE_EVERY_US && slots_plan_frees_wal(&view->pg.wal, &plan));
+    if (slots_plan(turn->cluster, view, turn->now_us, &plan))
+        return true;
+    bool wakes = plan.copies_lag != 0 && plan.copies_lag != view->logical.woken_for;
+    return since_us >= FREE_EVERY_US && (wakes || slots_plan_frees_wal(&view->pg.wal, &plan));
 }
 
 bool node_keep_slots(struct node_turn *turn, enum why why)

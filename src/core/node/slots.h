@@ -17,8 +17,6 @@
 bool slots_are_known(const struct pg_status *pg);
 /* The member whose slot this is; NULL: none. */
 const struct member *slots_find_member(const struct cluster *cluster, const char *name);
-/* The slot of this name in a report; NULL: none. */
-const struct reported_slot *slots_find_reported(const struct wal_report *report, const char *name);
 /* Before this position the member needs no WAL of this server. 0: not known, so it counts as away. */
 struct lsn slots_released_by(const struct cluster *cluster, const struct node_view *view, const struct member *member);
 

@@ -66,9 +66,9 @@ static const struct member *upstream_find_standby(const struct node_turn *turn)
     if (source)
         return source;
     /* A primary counts the confirmations of its own connections only. A delayed standby cannot change its upstream
-     * before it has replayed all that it has. */
+     * before it has replayed all that it has. PostgreSQL removes the copy of a slot only on a direct standby. */
     if (cluster_requires(cluster, turn->self) || upstream_has_to_confirm(turn) || replication->apply_delay_ms != 0 ||
-        turn->now_us < turn->view->direct_until_us)
+        turn->now_us < turn->view->direct_until_us || logical_has_dropped_copy(cluster, turn->view))
         return NULL;
     const struct member *wanted = cluster_member(cluster, replication->upstream);
     return wanted && wanted != turn->self && upstream_may_feed(turn, wanted) ? wanted : NULL;

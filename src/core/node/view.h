@@ -13,6 +13,7 @@
 #include "core/node/keeping.h"
 #include "core/node/leave.h"
 #include "core/node/listening.h"
+#include "core/node/logical.h"
 #include "core/node/repair.h"
 #include "core/node/service.h"
 #include "core/node/slow_archive.h"
@@ -140,6 +141,7 @@ struct node_view {
     struct mark_evidence evidence;
     struct comparison_memory comparison;
     struct source_memory source;
+    struct logical_memory logical;
     struct token seen_elected; /* of the newest election that this daemon has applied */
     struct token unpromoted;   /* it has seen this node elected under this token, and has seen no promotion since */
     struct sync_progress sync;

@@ -50,7 +50,7 @@ void wal_report_make(const struct pg_status *pg, struct wal_report *ret)
     for (uint32_t i = 0; i < wal->slot_count; i++) {
         const struct slot_status *slot = &wal->slots[i];
         bool logical = slot->kind == SLOT_LOGICAL;
-        if ((!logical && slot->kind != SLOT_PHYSICAL) || (logical && slot->lost))
+        if ((!logical && slot->kind != SLOT_PHYSICAL) || (logical && !slot_is_usable_logical(slot)))
             continue;
         if (ret->slot_count == REPORTED_SLOTS_MAX) {
             ret->more_slots = ret->more_slots || !logical;
@@ -59,7 +59,9 @@ void wal_report_make(const struct pg_status *pg, struct wal_report *ret)
         struct reported_slot *reported = &ret->slots[ret->slot_count++];
         (void)text_copy(reported->name, sizeof reported->name, slot->name);
         reported->logical = logical;
-        reported->failover = pg->state == PG_PRIMARY ? slot->failover : slot->synced;
+        reported->failover = pg->state == PG_PRIMARY ? slot->failover : slot_is_copy(slot);
+        reported->active = logical && slot->active && pg->state == PG_PRIMARY;
+        reported->confirmed = slot->confirmed;
         reported->used = slot->used;
         reported->from = slot->lost ? (struct lsn){ 0 } : wal_report_find_from(wal, slot);
     }
@@ -84,8 +86,10 @@ bool wal_report_shows_gone(const struct node_view *view, const struct pg_status 
 void wal_report_keep_essence(struct wal_report *report)
 {
     report->oldest.at = report->whole_from.at = 0;
-    for (uint32_t i = 0; i < report->slot_count; i++)
+    for (uint32_t i = 0; i < report->slot_count; i++) {
         report->slots[i].from.at = report->slots[i].from.at != 0;
+        report->slots[i].confirmed.at = 0;
+    }
 }
 
 /* Until it follows, a server may have WAL that the primary lacks. It could still be elected with that, and owe it. */
@@ -184,7 +188,7 @@ static bool wal_report_advise(const struct cluster *cluster, const struct node_v
         (void)text_copy(ret, size, "its client is far behind");
         return true;
     }
-    if (view->pg.state == PG_STANDBY && (slot->shared || slot->synced)) {
+    if (view->pg.state == PG_STANDBY && (slot->shared || slot_is_copy(slot))) {
         (void)text_copy(ret, size, "it follows the primary's slot");
         return near;
     }
@@ -295,7 +299,8 @@ static void wal_report_slot(const struct cluster *cluster, const struct node_vie
                      "PostgreSQL has invalidated the slot %s: drop it, and set its client up again", slot->name);
     else if (slot->lost || wal_report_much_wal(cluster, view, slot, problems))
         return;
-    else if (slot->kind == SLOT_LOGICAL && !primary && !slot->synced && !slot->used && idle)
+    else if (slot->kind == SLOT_LOGICAL && !primary && !slot_is_copy(slot) && !slot->used && idle &&
+             !logical_is_stranded(cluster, view, slot))
         problems_add(problems, PROBLEM_SLOT_UNUSED,
                      "no client uses the logical slot %s on this standby, and it holds WAL and old rows: run \"SELECT "
                      "pg_drop_replication_slot('%s')\" there",
@@ -390,6 +395,7 @@ void wal_report_problems(const struct cluster *cluster, const struct node_view *
     if (!slots_are_known(&view->pg))
         return;
     wal_report_archive(cluster, view, problems);
+    logical_list_problems(cluster, view, problems);
     for (uint32_t i = 0; i < view->pg.wal.slot_count; i++) {
         wal_report_slot(cluster, view, &view->pg.wal.slots[i], problems);
         physical += view->pg.wal.slots[i].kind == SLOT_PHYSICAL;

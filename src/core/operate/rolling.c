@@ -57,6 +57,7 @@ void rolling_begin(struct rolling *rolling, const struct rolling_view *view)
 
     assert(view->count <= MEMBERS_MAX);
     *rolling = (struct rolling){ .every = rolling->every, .survives = rolling->survives, .primary = view->primary };
+    rolling->strands_slot = view->strands_slot;
     rolling_add_broken(rolling, view, false);
     rolling_add_broken(rolling, view, true);
     /* A switchover would keep a value that was lowered: a standby has the value of its primary at least. After broken
@@ -79,7 +80,7 @@ enum rolling_step rolling_way(const struct rolling *rolling)
 {
     assert(rolling->next < rolling->count);
     bool last = rolling->order[rolling->next] == rolling->primary && !rolling->in_place;
-    return last && rolling->replaceable ? ROLLING_SWITCHOVER : ROLLING_RESTART;
+    return last && rolling->replaceable && !rolling->strands_slot ? ROLLING_SWITCHOVER : ROLLING_RESTART;
 }
 
 /* WAL tells a standby that its primary has a lower value now. Before that, it would start with the old one again. */
@@ -102,6 +103,7 @@ enum rolling_step rolling_decide(struct rolling *rolling, const struct rolling_v
     const struct rolling_node *primary = rolling_find(view, view->primary);
     bool survives = !rolling->survives || view->survivable;
 
+    rolling->strands_slot = view->strands_slot;
     if (view->follows && rolling->primary == 0)
         return rolling->restarted == 0 || rolling_find(view, rolling->restarted)->answering ? ROLLING_RESTART
                                                                                             : ROLLING_WAIT_FORMER;

@@ -29,9 +29,10 @@ struct rolling_node {
 };
 
 struct rolling_view {
-    int32_t primary; /* 0: none */
-    bool follows;    /* it is a standby cluster, which needs none */
-    bool survivable; /* one more failure is */
+    int32_t primary;   /* 0: none */
+    bool follows;      /* it is a standby cluster, which needs none */
+    bool survivable;   /* one more failure is */
+    bool strands_slot; /* the next primary has no copy of a failover slot */
     uint32_t count;
     struct rolling_node nodes[MEMBERS_MAX];
 };
@@ -40,11 +41,12 @@ enum rolling_omission { ROLLING_SILENT, ROLLING_NO_NEED };
 
 /* One pass through the nodes. The caller sets the first two, and keeps them for further passes. */
 struct rolling {
-    bool every;       /* also nodes that do not wait for a restart */
-    bool survives;    /* one more failure was survivable before the first restart */
-    int32_t primary;  /* at the beginning of this pass */
-    bool in_place;    /* the primary restarts first */
-    bool replaceable; /* a standby can take its role over */
+    bool every;        /* also nodes that do not wait for a restart */
+    bool survives;     /* one more failure was survivable before the first restart */
+    int32_t primary;   /* at the beginning of this pass */
+    bool in_place;     /* the primary restarts first */
+    bool replaceable;  /* a standby can take its role over */
+    bool strands_slot; /* but a switchover would leave a failover slot behind */
     uint32_t count, next;
     int32_t order[MEMBERS_MAX]; /* node ids; the pass is over when `next` is `count` */
     uint32_t omitted_count;

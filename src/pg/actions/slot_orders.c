@@ -8,12 +8,14 @@
 #include "pg/actions/slot_orders.h"
 
 #include <signal.h>
+#include <stdlib.h>
 
 #include "base/file.h"
 #include "base/path.h"
 #include "base/text.h"
 #include "pg/connections/rights.h"
 #include "pg/files/limit_file.h"
+#include "pg/files/slot_file.h"
 
 #define SQL_SIZE 1024
 #define OBJECT_IN_USE "55006"
@@ -21,10 +23,16 @@
 #define INSUFFICIENT_PRIVILEGE "42501"
 
 #define UNUSED_SLOT " FROM pg_replication_slots WHERE slot_name = '%s' AND slot_type = 'physical' AND NOT active"
-/* Before PostgreSQL 16, nobody can have made a logical slot on a standby since the order was given. */
+/* Since the order was given, nobody can have made a failover slot on a standby, nor any logical one before version 16.
+ */
 #define DROP_ANY_SQL                                                                                                   \
-    "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name = '%s' AND NOT active"       \
-    " AND (slot_type = 'physical' OR (pg_is_in_recovery() AND current_setting('server_version_num')::int < 160000))"
+    "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots AS s WHERE slot_name = '%s' AND NOT active"  \
+    " AND (slot_type = 'physical' OR (pg_is_in_recovery() AND (current_setting('server_version_num')::int < 160000"    \
+    " OR to_jsonb(s) @> '{\"failover\": true, \"synced\": false}')))"
+/* The slot's catalog_xmin with its epoch. It lies within 2^31 of the newest transaction ID. */
+#define CATALOG_XMIN_SQL                                                                                               \
+    "SELECT x + (catalog_xmin::text::bigint - x)::bit(32)::int"                                                        \
+    " FROM pg_replication_slots, txid_snapshot_xmax(txid_current_snapshot()) AS x WHERE slot_name = '%s'"
 #define DROP_SQL "SELECT pg_drop_replication_slot(slot_name)" UNUSED_SLOT
 #define MAKE_SQL                                                                                                       \
     "SELECT pg_create_physical_replication_slot('%s', %s)"                                                             \
@@ -39,6 +47,7 @@
 #define STATUS_BYTES 34 /* 'r'; written, flushed, applied; a time; a flag */
 #define STATUS_FLUSHED 9
 #define FEEDBACK_BYTES 25 /* 'h'; a time; xmin and catalog_xmin, each with its epoch */
+#define FEEDBACK_CATALOG 17
 
 static const struct slot_order *slot_orders_present(const struct action *action)
 {
@@ -231,8 +240,12 @@ static int slot_orders_stream(struct action *action, const struct conn_answer *a
 
     if (answer->problem[0] || PQntuples(answer->rows) != 1 || PQnfields(answer->rows) < 3)
         return slot_orders_placed(action, answer, err);
-    for (unsigned i = 0; i < sizeof order->to.at; i++)
+    const struct slot_work *work = action->state;
+    uint64_t id_and_epoch = work->catalog_xmin << 32 | work->catalog_xmin >> 32;
+    for (unsigned i = 0; i < sizeof order->to.at; i++) {
+        messages[0].bytes[FEEDBACK_CATALOG + i] = (uint8_t)(id_and_epoch >> (56 - 8 * i));
         messages[1].bytes[STATUS_FLUSHED + i] = (uint8_t)(order->to.at >> (56 - 8 * i));
+    }
     conn_set_messages(action->conn, messages, ARRAY_LEN(messages));
     (void)snprintf(command, sizeof command, "START_REPLICATION SLOT \"%s\" PHYSICAL %.20s", order->name,
                    PQgetvalue(answer->rows, 0, 2));
@@ -241,6 +254,10 @@ static int slot_orders_stream(struct action *action, const struct conn_answer *a
 
 static int slot_orders_made(struct action *action, const struct conn_answer *answer, struct err *err)
 {
+    struct slot_work *work = action->state;
+    bool keeps = slot_orders_present(action)->keeps_catalog && answer->rows && PQntuples(answer->rows) == 1;
+
+    work->catalog_xmin = keeps ? strtoull(PQgetvalue(answer->rows, 0, 0), NULL, 10) : 0;
     return answer->problem[0] ? slot_orders_placed(action, answer, err)
                               : action_query(action, "IDENTIFY_SYSTEM", slot_orders_stream);
 }
@@ -252,9 +269,35 @@ int slot_orders_place(struct action *action, struct err *err)
     (void)err;
     if (!order)
         return 0;
+    if (order->keeps_catalog)
+        return action_query(action, text_of(CATALOG_XMIN_SQL, order->name).text, slot_orders_made);
     const struct path sql =
         text_of(DROP_SQL " AND wal_status = 'lost'; " MAKE_SQL, order->name, order->name, "true", order->name);
     return action_query(action, sql.text, slot_orders_made);
+}
+
+/* --- orders for a stopped server --- */
+
+bool slot_orders_mark_any(const struct action *action)
+{
+    return action->what.slot_plan.count > 0;
+}
+
+/* A failure does not prevent the start. The running standby then drops the slot, and gets a new copy. */
+int slot_orders_mark(struct action *action, struct err *err)
+{
+    const struct slot_plan *plan = &action->what.slot_plan;
+    struct slot_file file;
+
+    (void)err;
+    for (const struct slot_order *order = plan->orders; order < plan->orders + plan->count; order++) {
+        if (!slot_file_read(action->config->data_directory, order->name, &file) || !file.fails_over || !file.lasts ||
+            file.is_synced == (order->deed == SLOT_MARK_COPY))
+            continue;
+        file.is_synced = order->deed == SLOT_MARK_COPY;
+        (void)slot_file_write(action->config->data_directory, order->name, &file, NULL);
+    }
+    return 0;
 }
 
 /* --- the end --- */

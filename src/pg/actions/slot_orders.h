@@ -6,16 +6,21 @@
 
 /* The state of the action. */
 struct slot_work {
-    uint32_t next;      /* order */
-    uint32_t replaced;  /* members whose former slots are dealt with */
-    uint32_t tries;     /* to drop slots that are in use */
-    struct err failure; /* the first one; the action goes on, and ends with it */
+    uint32_t next;         /* order */
+    uint32_t replaced;     /* members whose former slots are dealt with */
+    uint32_t tries;        /* to drop slots that are in use */
+    uint64_t catalog_xmin; /* with its epoch, for the slot that is being placed; 0: none */
+    struct err failure;    /* the first one; the action goes on, and ends with it */
 };
 
 /* For the answer to a statement about slots. Only a lost connection ends the action. */
 int slot_orders_answered(struct action *action, const struct conn_answer *answer, struct err *err);
 /* The statement has failed because a client has taken or dropped the slot since it was seen. */
 bool slot_orders_is_outdated(const struct conn_answer *answer);
+
+/* Before the start of a standby: sets or clears `synced` in the files of its failover slots. */
+bool slot_orders_mark_any(const struct action *action);
+int slot_orders_mark(struct action *action, struct err *err);
 
 /* Writes down what has to be known after a crash, before any slot changes. */
 int slot_orders_note(struct action *action, struct err *err);

@@ -12,8 +12,6 @@
  *
  * The slot of a removed node is dropped once, and its walsender ended.
  *
- * A standby drops the logical failover slots that it had as the primary. It gets copies of the new primary's.
- *
  * The action also ends a walsender that uses a member's name without its slot.
  *
  * Nothing here uses PL/pgSQL: between an update of its package and its restart, a server may be unable to load it.
@@ -90,14 +88,6 @@
     "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name IN (" NAMES ")"              \
     " AND NOT active; SELECT active_pid FROM pg_replication_slots WHERE slot_name IN (" NAMES ")"
 /* clang-format on */
-
-/*
- * A logical slot that this standby had as the primary. Its name is taken then, and the slot of the new primary could
- * not be copied. Clients cannot create slots with `failover` on a standby, so it is never theirs.
- */
-#define FORMER_SQL                                                                                                     \
-    "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE pg_is_in_recovery()"                   \
-    " AND failover AND NOT synced AND NOT active"
 
 /* 'a','b' or, for an empty list, '' which is not the name of any slot. */
 static void slots_put_names(struct action *action, struct buf *sql, char (*names)[NAME_SIZE], uint32_t count)
@@ -237,16 +227,16 @@ static int slots_drop_removed(struct action *action, struct err *err)
     return slots_query(action, REMOVE_SQL, action->what.dropped, action->what.dropped_count, slots_dropped);
 }
 
-/* While the new primary has no such slots, the former ones stay: they may be the last ones. */
-static bool slots_are_copied(const struct action *action)
+static bool slots_copies_lag(const struct action *action)
 {
-    return action->probe->status.conf.copy_slots;
+    return action->what.slot_plan.copies_lag != 0;
 }
 
-static int slots_drop_former_logical(struct action *action, struct err *err)
+static int slots_wake_copier(struct action *action, struct err *err)
 {
     (void)err;
-    return action_query(action, FORMER_SQL, slot_orders_answered);
+    postmaster_wake_slot_copier(action->probe->postmaster.pid);
+    return 0;
 }
 
 static bool slots_has_foreign_walsender(const struct action *action)
@@ -274,7 +264,7 @@ static const struct step slots_steps[] = {
     { "keeping WAL for a rewind of this node", slots_keep_for_rewind, ALWAYS },
     { "replacing the former slots of nodes that were admitted again", slots_replace_former, ALWAYS },
     { "dropping the slots of removed nodes", slots_drop_removed, slots_any_removed },
-    { "dropping logical slots from this node's time as the primary", slots_drop_former_logical, slots_are_copied },
+    { "waking the process that copies logical slots", slots_wake_copier, slots_copies_lag },
     { "ending a foreign walsender", slots_end_foreign_walsender, slots_has_foreign_walsender },
     { "setting max_slot_wal_keep_size", slot_orders_set_limit, slot_orders_have_limit },
     { "connecting for replication", slot_orders_connect, slot_orders_place_any },

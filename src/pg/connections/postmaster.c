@@ -268,6 +268,16 @@ void postmaster_wake_archiver(pid_t postmaster)
     (void)postmaster_find_children(postmaster, postmaster_title_is_archiver, SIGUSR1);
 }
 
+static bool postmaster_title_is_slot_copier(const char *title)
+{
+    return strstr(title, ": slotsync worker") || strstr(title, ": pg_failover_slots worker");
+}
+
+void postmaster_wake_slot_copier(pid_t postmaster)
+{
+    (void)postmaster_find_children(postmaster, postmaster_title_is_slot_copier, SIGHUP);
+}
+
 void postmaster_rest_archiver(pid_t postmaster)
 {
     (void)postmaster_find_children(postmaster, postmaster_title_is_archiver, SIGTERM);

@@ -55,6 +55,8 @@ pid_t postmaster_find_summarizer(pid_t postmaster);
 void postmaster_wake_archiver(pid_t postmaster);
 /* The archiver ends its present file, and begins no other. If the server goes on, a new one starts after a minute. */
 void postmaster_rest_archiver(pid_t postmaster);
+/* Ends the sleep of the process that copies logical slots from the primary. */
+void postmaster_wake_slot_copier(pid_t postmaster);
 /* The segment that this startup process replays, or waits for, by its title. False: the process is gone, or
  * update_process_title is off. */
 bool postmaster_read_segment(pid_t startup, char *ret_name, size_t size);

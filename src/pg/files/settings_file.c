@@ -261,6 +261,16 @@ int settings_file_remove_stand_in(const struct pg_config *config, struct err *er
     return file_remove(path.text, err);
 }
 
+static void settings_file_note_extension(void *ctx, const char *file, const char *name, const char *value)
+{
+    struct settings_extra *extra = ctx;
+
+    if (strcmp(name, "shared_preload_libraries") == 0)
+        extra->has_extension = strstr(value, SLOTS_EXTENSION) != NULL;
+    else if (strcmp(name, SLOTS_EXTENSION ".primary_dsn") == 0 && strcmp(path_name(file), SETTINGS_FILE) != 0)
+        extra->has_extension_dsn = value[0] != '\0';
+}
+
 static int settings_file_write_as(const struct pg_config *config, const struct pg_conf *conf, bool keep_restore,
                                   uint64_t *ret_written, struct err *err)
 {
@@ -295,6 +305,8 @@ static int settings_file_write_as(const struct pg_config *config, const struct p
     const struct path latch = settings_file_latch_path(config);
     extra.latch = config->start_latch ? latch.text : NULL;
     extra.synchronous_commit = conf->sync_count > 0 ? settings_file_choose_commit(config, &overruled) : NULL;
+    if (extra.major < FAILOVER_SLOTS_MAJOR)
+        named_paths_each_setting(config, settings_file_note_extension, &extra);
     settings_text_write(conf, &extra, &text);
     if (conninfo.failed || text.failed)
         return err_set(err, ERR_TOO_BIG, "the settings of node '%s' are too long", config->node_name);

@@ -13,6 +13,8 @@
 #include "pg/connections/conninfo.h"
 
 #define NOTE "# raftmgr: "
+#define AWAITED_NOTE "# raftmgr awaits: "
+#define COPIES_NOTE "# raftmgr keeps copies of logical slots.\n"
 #define RESTORE_NOTE "# The next line follows restore_command in raftmgr.conf or postgresql.conf.\n"
 #define SETTING_NAME_MAX 64
 #define RETRY_SETTING "wal_retrieve_retry_interval"
@@ -20,7 +22,6 @@
 #define RETRY_ARCHIVE "2s"
 #define RESTORE_BY_RELOAD_MAJOR 14 /* from this version on restore_command changes without a restart */
 #define NO_STATS_FILES_MAJOR 15    /* from this version on there is no stats_temp_directory */
-#define FAILOVER_SLOTS_MAJOR 17    /* from this version on standbys can copy logical slots */
 
 /* How long a shutdown waits for subscribers: less than any deadline of a stop. */
 #define SHUTDOWN_TIMEOUT "5s"
@@ -108,23 +109,47 @@ static void settings_text_put_note(struct buf *text, const struct pg_conf *conf,
 }
 
 /*
- * Logical failover slots. A subscriber gets a commit only after all synchronous standbys have it. So it is never ahead
- * of the next primary, and it does not wait for a standby that was lost. A standby has no subscribers of such slots. It
- * copies them from the primary only: PostgreSQL refuses copies of copies.
+ * The extension would use the WAL receiver's connection string, which has lost its quotes and its password. It has no
+ * switch, but does nothing while its list of names is empty.
  */
-static void settings_text_put_logical(struct buf *text, const struct pg_conf *conf)
+static void settings_text_put_extension(struct buf *text, const struct pg_conf *conf,
+                                        const struct settings_extra *extra, const char *awaited)
+{
+    settings_text_put_setting(text, SLOTS_EXTENSION ".standby_slot_names", awaited);
+    settings_text_put_setting(text, SLOTS_EXTENSION ".standby_slots_min_confirmed", "-1");
+    if (conf->upstream > 0 && !extra->has_extension_dsn)
+        settings_text_put_setting(text, SLOTS_EXTENSION ".primary_dsn", extra->primary_conninfo);
+    if (conf->keeps_copies && !conf->copy_slots)
+        settings_text_put_setting(text, SLOTS_EXTENSION ".synchronize_slot_names", "");
+}
+
+/*
+ * Writes the settings for logical failover slots (core/node/logical.h). A standby has no consumers of such slots. It
+ * copies them from the primary only, because PostgreSQL refuses copies of copies.
+ */
+static void settings_text_put_logical(struct buf *text, const struct pg_conf *conf, const struct settings_extra *extra)
 {
     char slots[MEMBERS_MAX * (NAME_SIZE + 1)] = "";
+    const char *awaited = conf->awaited_slots[0] ? conf->awaited_slots : slots;
+    bool direct = conf->upstream && !conf->cascaded;
 
-    for (uint32_t i = 0; i < conf->sync_slot_count && i < MEMBERS_MAX && !conf->upstream; i++) {
-        (void)text_append(slots, sizeof slots, i > 0 ? "," : "");
-        (void)text_append(slots, sizeof slots, conf->sync_slots[i]);
+    for (uint32_t i = 0; i < conf->sync_slot_count && i < MEMBERS_MAX && !conf->upstream; i++)
+        text_add(slots, sizeof slots, ",", "%s", conf->sync_slots[i]);
+    if (conf->awaited_slots[0])
+        buf_print(text, AWAITED_NOTE "%s\n", awaited);
+    if (conf->keeps_copies)
+        buf_add(text, COPIES_NOTE);
+    if (extra->major >= FAILOVER_SLOTS_MAJOR) {
+        settings_text_put_setting(text, "synchronized_standby_slots", awaited);
+        if (direct && (conf->copy_slots || conf->keeps_copies))
+            settings_text_put_setting(text, "sync_replication_slots", conf->copy_slots ? "on" : "off");
+    } else if (extra->has_extension) {
+        settings_text_put_extension(text, conf, extra, awaited);
+    } else {
+        return;
     }
-    settings_text_put_setting(text, "synchronized_standby_slots", slots);
-    if (conf->copy_slots && conf->upstream && !conf->cascaded) {
-        settings_text_put_setting(text, "sync_replication_slots", "on");
+    if (direct && (conf->copy_slots || conf->keeps_copies))
         settings_text_put_setting(text, "hot_standby_feedback", "on");
-    }
 }
 
 /* By this list the fence module knows the standbys from other programs with their names. */
@@ -188,8 +213,7 @@ void settings_text_write(const struct pg_conf *conf, const struct settings_extra
     /* Debian sets a directory below /run, which its own start script makes again after a boot. */
     if (extra->major > 0 && extra->major < NO_STATS_FILES_MAJOR)
         settings_text_put_setting(text, "stats_temp_directory", "pg_stat_tmp");
-    if (extra->major >= FAILOVER_SLOTS_MAJOR)
-        settings_text_put_logical(text, conf);
+    settings_text_put_logical(text, conf, extra);
     if (extra->major >= SHUTDOWN_TIMEOUT_MAJOR)
         settings_text_put_setting(text, "wal_sender_shutdown_timeout", SHUTDOWN_TIMEOUT);
     if (extra->fence_module)
@@ -376,6 +400,10 @@ bool settings_text_read(const char *text, struct pg_conf *ret_conf, uint64_t *re
         const char *end = at + settings_text_line_length(at);
         if (strncmp(at, NOTE, strlen(NOTE)) == 0)
             noted = settings_text_parse_note(at, &conf, &written);
+        if (strncmp(at, AWAITED_NOTE, strlen(AWAITED_NOTE)) == 0)
+            (void)text_print(conf.awaited_slots, sizeof conf.awaited_slots, "%.*s",
+                             (int)settings_text_line_length(at + strlen(AWAITED_NOTE)), at + strlen(AWAITED_NOTE));
+        conf.keeps_copies = conf.keeps_copies || strncmp(at, COPIES_NOTE, strlen(COPIES_NOTE)) == 0;
         if (!settings_text_parse_line(at, settings_text_line_length(at), name, &begin))
             continue;
         if (strcmp(name, "synchronous_standby_names") == 0)

@@ -18,6 +18,8 @@
 #define SETTINGS_BYTES_MAX (4u << 20) /* of any settings file that is read or edited; pg_hba.conf may be long */
 #define SETTINGS_VALUE_MAX (MEMBERS_MAX * (2 * NAME_SIZE + 3) + 32)
 #define SETTINGS_CONNINFO_MAX (2 * CONNINFO_SIZE + 2 * PATH_SIZE)
+#define FAILOVER_SLOTS_MAJOR 17             /* from this version on standbys can copy logical slots */
+#define SLOTS_EXTENSION "pg_failover_slots" /* before that, they need this extension */
 
 struct settings_extra {
     const char *latch;                   /* path of the latch file; NULL: no latch */
@@ -29,6 +31,8 @@ struct settings_extra {
     const char *synchronous_commit;      /* NULL: the operator's stays in force */
     unsigned major;                      /* of the data directory's PostgreSQL; 0: unknown, taken for a new one */
     bool fence_module;                   /* the server may have the fence module */
+    bool has_extension;                  /* the operator loads SLOTS_EXTENSION */
+    bool has_extension_dsn;              /* and has given it a connection string */
     uint64_t written;                    /* names this writing; a session shows it as raftmgr.written */
 };
 

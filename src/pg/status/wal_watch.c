@@ -14,14 +14,17 @@ static bool wal_watch_parse_slot(const char *line, struct slot_status *ret)
     char flags[16];
 
     *ret = (struct slot_status){ 0 };
-    if (sscanf(line, "%63s %" SCNu64 " %15s", ret->name, &ret->from.at, flags) != 3)
+    if (sscanf(line, "%63s %" SCNu64 " %15s %" SCNu64, ret->name, &ret->from.at, flags, &ret->confirmed.at) < 3)
         return false;
     ret->kind = strchr(flags, 'l') ? SLOT_LOGICAL : slot_kind_of(ret->name);
     ret->whole = page_flush_is_whole(ret->from);
     ret->active = strchr(flags, 'a') != NULL;
     ret->lost = strchr(flags, 'i') != NULL;
-    ret->holds_xmin = strchr(flags, 'x') != NULL;
-    ret->failover = strchr(flags, 'f') != NULL;
+    ret->only_catalog = strchr(flags, 'c') != NULL;
+    ret->holds_xmin = strchr(flags, 'x') != NULL || ret->only_catalog;
+    ret->by_extension = strchr(flags, 'e') != NULL;
+    ret->failover = strchr(flags, 'f') != NULL || ret->by_extension;
+    ret->unfinished = ret->kind == SLOT_LOGICAL && ret->confirmed.at == 0;
     ret->synced = strchr(flags, 's') != NULL;
     return true;
 }
@@ -59,6 +62,7 @@ static void wal_watch_begin(struct wal_watch *watch, const struct pg_config *con
 static void wal_watch_remember(struct slot_status *slot, const struct wal_status *before, int64_t now_us)
 {
     slot->used = slot->active;
+    slot->read_at_us = slot->kind == SLOT_LOGICAL ? now_us : 0;
     slot->idle_since_us = slot->active ? 0 : now_us;
     for (uint32_t i = 0; i < before->slot_count && !slot->active; i++) {
         const struct slot_status *old = &before->slots[i];
@@ -66,6 +70,8 @@ static void wal_watch_remember(struct slot_status *slot, const struct wal_status
             continue;
         slot->used = old->used || (slot->kind == SLOT_LOGICAL && old->from.at != slot->from.at);
         slot->idle_since_us = old->idle_since_us ? old->idle_since_us : now_us;
+        if (old->confirmed.at == slot->confirmed.at)
+            slot->read_at_us = old->read_at_us;
     }
 }
 

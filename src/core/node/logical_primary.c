@@ -1,0 +1,199 @@
+/* logical_primary.c - the primary lists its logical slots, and chooses the standbys that their consumers wait for. */
+#include "core/node/logical.h"
+
+#include "core/node/memory.h"
+#include "core/node/node.h"
+#include "core/node/slots.h"
+
+#define CAUGHT_UP_BYTES (16U << 20)
+/* Consumers wait so long for the last awaited standby. It may only reconnect, or the primary may be about to fail. */
+#define ABSENT_US INT64_C(5000000)
+
+/* Returns the member's connection to this server if it streams and replies, and otherwise NULL. */
+static const struct walsender_status *logical_find_stream(const struct cluster *cluster, const struct node_view *view,
+                                                          const struct member *member)
+{
+    for (uint32_t i = 0; member && i < view->pg.walsender_count; i++) {
+        const struct walsender_status *walsender = &view->pg.walsenders[i];
+        if (walsender->slot_node == member->node_id && sync_set_is_own(member, walsender) &&
+            node_walsender_streams(view, cluster, walsender))
+            return walsender;
+    }
+    return NULL;
+}
+
+/*
+ * PostgreSQL lets consumers wait for all listed standbys, whereas a commit needs only k of them. So those that do not
+ * stream are left out while k others do. A consumer then still receives only what the cluster could acknowledge.
+ * Returns bits by index in cluster->members.
+ */
+static uint32_t logical_choose_synchronous(const struct cluster *cluster, const struct node_view *view, uint32_t named)
+{
+    uint32_t streaming = 0;
+
+    if (view->pg.state != PG_PRIMARY || !view->pg.failover_slots)
+        return named;
+    for (uint32_t i = 0; i < cluster->member_count; i++)
+        if (named >> i & 1 && logical_find_stream(cluster, view, &cluster->members[i]))
+            streaming |= 1U << i;
+    return named && (uint32_t)__builtin_popcount(streaming) >= cluster_requirement(cluster)->k ? streaming : named;
+}
+
+void logical_conf_awaited(const struct cluster *cluster, const struct node_view *view, struct pg_conf *conf)
+{
+    const struct requirement *newest = cluster_requirement(cluster);
+    uint32_t named = 0;
+    uint32_t chosen = 0;
+
+    if ((!view->pg.failover_slots && cluster->slots.awaited_count == 0) || !cluster_is_primary(cluster, view->node_id))
+        return;
+    for (uint32_t i = 0; i < cluster->member_count; i++) {
+        const struct member *member = &cluster->members[i];
+        if (member->node_id == view->node_id || member->directory.no == 0)
+            continue;
+        named |= (uint32_t)(newest->k > 0 && requirement_names(newest, member->directory)) << i;
+        chosen |= (uint32_t)(slot_list_find_awaited(&cluster->slots, member->directory) != NULL) << i;
+    }
+    chosen |= logical_choose_synchronous(cluster, view, named);
+    for (uint32_t i = 0; i < cluster->member_count && chosen != named; i++)
+        if (chosen >> i & 1)
+            text_add(conf->awaited_slots, sizeof conf->awaited_slots, ",", "%s",
+                     member_slot(&cluster->members[i]).text);
+}
+
+void logical_observe_primary(struct node_view *view, const struct cluster *cluster)
+{
+    const struct slot_list *list = &cluster->slots;
+    struct logical_memory *memory = &view->logical;
+
+    if (list->awaited_count == 0)
+        return;
+    for (uint32_t i = 0; i < list->awaited_count; i++)
+        if (logical_find_stream(cluster, view, cluster_member_by_directory(cluster, list->awaited[i].directory)))
+            memory->streamed_at_us = view->pg.at_us;
+    struct pg_conf wanted = { 0 };
+    logical_conf_awaited(cluster, view, &wanted);
+    bool loaded = view->pg.conf_loaded && !view->pg.from_files && !node_acts(view, ACT_CONFIGURE) &&
+                  strcmp(view->pg.conf.awaited_slots, wanted.awaited_slots) == 0;
+    if (!loaded || memory->loaded_version != list->version)
+        memory->loaded_end.at = 0;
+    else if (memory->loaded_end.at == 0)
+        memory->loaded_end = view->pg.end;
+    memory->loaded_version = loaded ? list->version : 0;
+}
+
+/*
+ * Chooses the awaited standbys for durability = async. The settings follow the log, so a primary that is cut off from
+ * the majority cannot release its consumers.
+ */
+static void logical_list_awaited(const struct node_turn *turn, struct slot_list *next)
+{
+    const struct cluster *cluster = turn->cluster;
+    const struct node_view *view = turn->view;
+    const struct logical_memory *memory = &view->logical;
+    bool loaded = memory->loaded_version == cluster->slots.version && memory->loaded_end.at != 0;
+    int64_t since_us =
+        memory->streamed_at_us > view->primary_since_us ? memory->streamed_at_us : view->primary_since_us;
+    bool patient = memory->streamed_at_us != view->pg.at_us && view->pg.at_us - since_us < ABSENT_US;
+
+    if (cluster->policy.durability != DURABILITY_ASYNC || !view->pg.failover_slots)
+        return;
+    for (const struct member *member = cluster->members; member < cluster->members + cluster->member_count; member++) {
+        const struct awaited_standby *known = slot_list_find_awaited(&cluster->slots, member->directory);
+        const struct walsender_status *stream = logical_find_stream(cluster, view, member);
+        bool wanted = known ? stream || patient || view->pg.stopping
+                            : stream && stream->flushed.at + CAUGHT_UP_BYTES >= view->pg.end.at;
+        if (!wanted || member == turn->self || member_may_be_elected(member) != VERDICT_READY)
+            continue;
+        next->awaited[next->awaited_count++] = (struct awaited_standby){
+            .directory = member->directory,
+            .covers = known && (known->covers || (loaded && stream && stream->flushed.at >= memory->loaded_end.at)),
+        };
+    }
+}
+
+/* Returns whether a standby may still have the slot. With `used`, a client must have read it there. */
+static bool logical_is_elsewhere(const struct node_turn *turn, const char *name, bool used)
+{
+    for (uint32_t i = 0; i < turn->cluster->member_count; i++) {
+        const struct report *report = turn->view->reports[i];
+        const struct reported_slot *there = report ? slots_find_reported(&report->wal, name) : NULL;
+        if (&turn->cluster->members[i] == turn->self || turn->cluster->members[i].kind != NODE_DATA)
+            continue;
+        if (used ? there && there->used && report->following : there || !report || !report->wal.listed)
+            return true;
+    }
+    return false;
+}
+
+static void logical_list_present(const struct node_turn *turn, const struct slot_status *slot, struct slot_list *next)
+{
+    const struct slot_list *list = &turn->cluster->slots;
+    const struct listed_slot *known = slot_list_find(list, slot->name);
+    struct listed_slot *row = &next->slots[next->count++];
+
+    *row = (struct listed_slot){ .node_id = turn->view->node_id, .failover = slot->failover, .synced = slot->synced };
+    (void)text_copy(row->name, sizeof row->name, slot->name);
+    if (!known || known->fate == FATE_DROPPED)
+        return;
+    bool recreated =
+        token_is(list->token, next->token) && (known->fate == FATE_LOST || (known->synced && !slot->synced));
+    row->ahead = list->exposed || (known->ahead && !recreated);
+}
+
+static void logical_list_missing(const struct node_turn *turn, struct listed_slot row, struct slot_list *next)
+{
+    const struct slot_list *list = &turn->cluster->slots;
+
+    if (row.fate == FATE_PRESENT && !turn->view->pg.wal.more_slots)
+        row.fate = token_is(list->token, next->token) ? FATE_DROPPED : FATE_LOST;
+    row.ahead = row.fate != FATE_DROPPED && (row.ahead || list->exposed);
+    if (row.fate == FATE_DROPPED && !(row.failover && logical_is_elsewhere(turn, row.name, false)))
+        return;
+    /* From PostgreSQL 16 on, a consumer that knows one host continues there when it becomes a standby. */
+    if (row.fate == FATE_LOST && !row.failover && logical_is_elsewhere(turn, row.name, true))
+        return;
+    next->slots[next->count++] = row;
+}
+
+static bool logical_lists_agree(const struct slot_list *list, const struct slot_list *next)
+{
+    bool same = list->count == next->count && list->awaited_count == next->awaited_count &&
+                (next->count == 0 || token_is(list->token, next->token));
+
+    for (const struct listed_slot *row = next->slots; same && row < next->slots + next->count; row++) {
+        const struct listed_slot *known = slot_list_find(list, row->name);
+        same = known && known->fate == row->fate && known->failover == row->failover && known->synced == row->synced &&
+               known->ahead == row->ahead;
+    }
+    for (uint32_t i = 0; same && i < next->awaited_count; i++) {
+        const struct awaited_standby *known = slot_list_find_awaited(list, next->awaited[i].directory);
+        same = known && known->covers == next->awaited[i].covers;
+    }
+    return same;
+}
+
+void logical_list_slots(struct node_turn *turn)
+{
+    const struct cluster *cluster = turn->cluster;
+    const struct slot_list *list = &cluster->slots;
+    const struct pg_status *pg = &turn->view->pg;
+
+    if (!pg->failover_slots && !pg->lost_slot[0] && list->count == 0 && list->awaited_count == 0)
+        return;
+    if (cluster->format < command_since(COMMAND_SLOTS) || !cluster_is_primary(cluster, turn->view->node_id) ||
+        cluster->primary.phase != PRIMARY_ACTIVE || pg->state != PG_PRIMARY || !slots_are_known(pg) ||
+        turn->plan->command_count > 0)
+        return;
+    struct slot_list next = { .version = list->version, .token = cluster->token };
+    _Static_assert(SERVER_SLOTS_MAX <= LISTED_SLOTS_MAX, "the list has room for all slots of a server");
+    for (const struct slot_status *slot = pg->wal.slots; slot < pg->wal.slots + pg->wal.slot_count; slot++)
+        if (slot_is_usable_logical(slot) && !slot_copies_table(slot->name))
+            logical_list_present(turn, slot, &next);
+    for (uint32_t i = 0; i < list->count && next.count < LISTED_SLOTS_MAX; i++)
+        if (!slot_list_find(&next, list->slots[i].name))
+            logical_list_missing(turn, list->slots[i], &next);
+    logical_list_awaited(turn, &next);
+    if (!logical_lists_agree(list, &next))
+        node_propose(turn, COMMAND_SLOTS)->slots = next;
+}

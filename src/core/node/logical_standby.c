@@ -1,0 +1,245 @@
+/*
+ * logical_standby.c - a standby's copies of the primary's failover slots.
+ *
+ * The copying process removes each copy whose slot the primary lacks. That is right for a dropped slot, but would
+ * destroy the last chance of a slot that was lost in a promotion. So the process runs only when the new primary has
+ * listed its slots, and not while this standby has the copy of a lost one.
+ */
+#include "core/node/logical.h"
+
+#include "base/shell.h"
+#include "core/node/node.h"
+#include "core/node/slots.h"
+
+#define CONSUMED_US INT64_C(10000000) /* a subscriber reconnects every 5 s */
+/* A copy is usable once the slot has passed two snapshots, which the primary logs every 15 s. */
+#define COPY_US INT64_C(50000000)
+#define EXTENSION_RESTART_US INT64_C(60000000) /* pg_failover_slots restarts its process so long after an error */
+#define NATIVE_VERSION 170000
+
+/* Returns the slots of the running primary if that is another node, and otherwise NULL. */
+static const struct wal_report *logical_find_primary(const struct cluster *cluster, const struct node_view *view)
+{
+    const struct report *primary = view->primary;
+
+    return primary && primary->node_id != view->node_id && primary->pg_state == PG_PRIMARY && primary->wal.listed &&
+                   token_is(primary->token, cluster->token)
+               ? &primary->wal
+               : NULL;
+}
+
+static bool logical_has_fate(const struct cluster *cluster, const char *name, enum slot_fate fate)
+{
+    const struct listed_slot *listed = slot_list_find(&cluster->slots, name);
+
+    return listed && listed->fate == fate;
+}
+
+static bool logical_has_copy_with(const struct cluster *cluster, const struct wal_status *wal, enum slot_fate fate)
+{
+    for (const struct slot_status *slot = wal->slots; slot < wal->slots + wal->slot_count; slot++)
+        if (slot_is_copy(slot) && !(fate == FATE_LOST && slot->lost) && logical_has_fate(cluster, slot->name, fate))
+            return true;
+    return false;
+}
+
+bool logical_has_dropped_copy(const struct cluster *cluster, const struct node_view *view)
+{
+    return logical_has_copy_with(cluster, &view->pg.wal, FATE_DROPPED);
+}
+
+bool logical_keeps_copies(const struct cluster *cluster, const struct node_view *view)
+{
+    if (cluster_follows(cluster) || cluster_is_primary(cluster, view->node_id))
+        return false;
+    return slot_list_has_failover(&cluster->slots, FATE_PRESENT) ||
+           (logical_find_primary(cluster, view) ? view->primary->failover_slots : view->pg.conf.keeps_copies) ||
+           (slot_list_has_failover(&cluster->slots, FATE_LOST) &&
+            (view->pg.failover_slots || !slots_are_known(&view->pg)));
+}
+
+bool logical_copies(const struct cluster *cluster, const struct node_view *view)
+{
+    const struct pg_status *pg = &view->pg;
+    const struct slot_list *list = &cluster->slots;
+    bool runs = pg->state == PG_STANDBY && pg->conf.copy_slots && token_is(pg->conf.token, cluster->token);
+
+    if (!slots_are_known(pg) || !logical_find_primary(cluster, view))
+        return runs;
+    /* Before the standby streams, the process would fail, and would be restarted only after a long pause. */
+    if (!runs && !(pg->receiver_streaming && node_follows(cluster, pg)))
+        return false;
+    if ((list->count > 0 && !token_is(list->token, cluster->token)) ||
+        logical_has_copy_with(cluster, &pg->wal, FATE_LOST))
+        return false;
+    for (const struct slot_status *slot = pg->wal.slots; slot < pg->wal.slots + pg->wal.slot_count; slot++)
+        if (slot_is_copy(slot) && (runs || slot->lost || slot_list_find(list, slot->name)))
+            return true;
+    return view->primary->failover_slots;
+}
+
+bool logical_is_obsolete(const struct cluster *cluster, const struct node_view *view, const struct slot_status *slot)
+{
+    const struct wal_report *primary = logical_find_primary(cluster, view);
+
+    if (!primary || !slot->failover || slot_is_copy(slot) || slot->active)
+        return false;
+    const struct reported_slot *next = slots_find_reported(primary, slot->name);
+    const struct listed_slot *listed = slot_list_find(&cluster->slots, slot->name);
+    return (next && next->failover) ||
+           (listed && listed->failover && listed->fate != FATE_LOST && token_is(cluster->slots.token, cluster->token));
+}
+
+bool logical_is_stranded(const struct cluster *cluster, const struct node_view *view, const struct slot_status *slot)
+{
+    const struct wal_report *primary = logical_find_primary(cluster, view);
+
+    if (!primary || !slot->failover || !slot_is_usable_logical(slot) || slots_find_reported(primary, slot->name))
+        return false;
+    if (slot_list_find(&cluster->slots, slot->name))
+        return logical_has_fate(cluster, slot->name, FATE_LOST);
+    /* Without a setting of raftmgr, the extension runs as the operator has configured it. */
+    bool is_removed = slot->by_extension || (slot->synced && view->pg.conf.copy_slots && !view->pg.conf.cascaded);
+    return !is_removed && primary->slot_count < REPORTED_SLOTS_MAX;
+}
+
+static void logical_order_mark(struct slot_plan *plan, const char *name, bool is_copy)
+{
+    struct slot_order *order = &plan->orders[plan->count++];
+
+    _Static_assert(LISTED_SLOTS_MAX + REPORTED_SLOTS_MAX <= SLOT_ORDERS_MAX, "a plan has room for all marks");
+    *order = (struct slot_order){ .deed = is_copy ? SLOT_MARK_COPY : SLOT_MARK_OWN };
+    (void)text_copy(order->name, sizeof order->name, name);
+}
+
+/*
+ * A former primary keeps its slots as copies, because a new copy would need the consumer. A slot that the successor
+ * lacks becomes the standby's own instead, so that the copying of the others can go on. So does each slot of a cascaded
+ * standby, where PostgreSQL would never advance a copy. The successor may not be promoted yet.
+ */
+void logical_plan_start(const struct cluster *cluster, const struct node_view *view, struct slot_plan *plan)
+{
+    const struct slot_list *list = &cluster->slots;
+    const struct member *self = cluster_member(cluster, view->node_id);
+    const struct wal_report *next = view->primary && view->primary->wal.listed ? &view->primary->wal : NULL;
+
+    if (!self || cluster_follows(cluster) || cluster_is_primary(cluster, view->node_id))
+        return;
+    bool direct = self->replication.upstream == 0 || self->replication.upstream == cluster->primary.node_id ||
+                  cluster_requires(cluster, self) || cluster_fenced(cluster);
+    for (const struct listed_slot *slot = list->slots; slot < list->slots + list->count; slot++) {
+        bool lacks = next && next->slot_count < REPORTED_SLOTS_MAX && !slots_find_reported(next, slot->name);
+        if (slot->failover)
+            logical_order_mark(plan, slot->name, direct && slot->fate == FATE_PRESENT && !lacks);
+    }
+    for (uint32_t i = 0; next && i < next->slot_count; i++)
+        if (next->slots[i].failover && slot_name_is_valid(next->slots[i].name) &&
+            !slot_list_find(list, next->slots[i].name))
+            logical_order_mark(plan, next->slots[i].name, direct);
+}
+
+static const struct slot_status *logical_find_copy(const struct wal_status *wal, const char *name)
+{
+    const struct slot_status *slot = slots_find(wal, name);
+
+    return slot && slot_is_copy(slot) && slot_is_usable_logical(slot) ? slot : NULL;
+}
+
+/*
+ * The copying process sleeps for up to 30 s, and that of the extension for a minute. A missing copy has a new chance
+ * whenever its slot has moved. The copy of a slot without a connected consumer should get its final position.
+ */
+uint64_t logical_find_lag(const struct cluster *cluster, const struct node_view *view)
+{
+    const struct wal_report *primary = logical_find_primary(cluster, view);
+    const struct wal_status *wal = &view->pg.wal;
+    uint64_t lag = 0;
+
+    if (!primary || !view->pg.conf.copy_slots)
+        return 0;
+    for (const struct reported_slot *slot = primary->slots; slot < primary->slots + primary->slot_count; slot++) {
+        const struct slot_status *copy = logical_find_copy(wal, slot->name);
+        if (slot->failover && (!copy || (!slot->active && copy->confirmed.at < slot->confirmed.at)))
+            lag = node_mix_text(lag + (copy ? slot->confirmed.at : slot->from.at), slot->name);
+    }
+    for (const struct slot_status *slot = wal->slots; slot < wal->slots + wal->slot_count; slot++)
+        if (slot_is_copy(slot) && !slots_find_reported(primary, slot->name))
+            lag = node_mix_text(lag, slot->name);
+    return lag;
+}
+
+/*
+ * Returns whether a slot with a consumer has no dependable copy here. If the slot has moved on while this server was
+ * down, the WAL of that time may remove catalog rows that the copy needs. Only its replay shows that.
+ */
+static bool logical_is_missing(const struct node_view *view, const struct reported_slot *slot)
+{
+    if (!slot || !slot->failover || !slot->consumed)
+        return false;
+    const struct slot_status *copy = logical_find_copy(&view->pg.wal, slot->name);
+    return !copy || (copy->from.at < slot->from.at && view->pg.replayed.at < view->logical.attached_at.at);
+}
+
+void logical_observe_standby(struct node_view *view, const struct cluster *cluster)
+{
+    const struct wal_report *primary = logical_find_primary(cluster, view);
+    uint64_t missing = 0;
+
+    if (view->pg.state != PG_STANDBY || !token_is(view->pg.conf.token, cluster->token))
+        view->logical.attached_at.at = 0;
+    else if (primary && view->pg.receiver_streaming && view->logical.attached_at.at == 0)
+        view->logical.attached_at = view->primary->end;
+    if (view->pg.state == PG_STANDBY && !primary && token_is(view->pg.conf.token, cluster->token))
+        return; /* a late report does not start the time again */
+    for (uint32_t i = 0; primary && view->pg.state == PG_STANDBY && i < primary->slot_count; i++)
+        if (logical_is_missing(view, &primary->slots[i]))
+            missing = node_mix_text(missing, primary->slots[i].name);
+    if (missing != view->logical.missing || !view->pg.receiver_streaming)
+        view->logical.missing_since_us = view->pg.at_us;
+    view->logical.missing = missing;
+}
+
+static bool logical_is_overdue(const struct node_view *view)
+{
+    int64_t limit_us = COPY_US + (view->pg.version_number < NATIVE_VERSION ? EXTENSION_RESTART_US : 0);
+
+    return view->logical.missing != 0 && view->pg.at_us - view->logical.missing_since_us >= limit_us;
+}
+
+void logical_report(const struct node_view *view, struct wal_report *report)
+{
+    report->copies_overdue = logical_is_overdue(view);
+    for (struct reported_slot *row = report->slots; row < report->slots + report->slot_count; row++) {
+        if (row->failover && view->pg.state == PG_STANDBY && view->primary)
+            row->failover = !logical_is_missing(view, slots_find_reported(&view->primary->wal, row->name));
+        if (!row->logical || view->pg.state != PG_PRIMARY || slot_copies_table(row->name))
+            continue;
+        const struct slot_status *slot = slots_find(&view->pg.wal, row->name);
+        row->consumed = slot->active || view->pg.at_us - slot->read_at_us < CONSUMED_US ||
+                        view->pg.at_us - view->primary_since_us < CONSUMED_US;
+    }
+}
+
+void logical_list_problems(const struct cluster *cluster, const struct node_view *view, struct problems *problems)
+{
+    const struct wal_report *primary = logical_find_primary(cluster, view);
+    const struct member *self = cluster_member(cluster, view->node_id);
+    const struct wal_status *wal = &view->pg.wal;
+
+    if (!primary || !self)
+        return;
+    for (const struct slot_status *slot = wal->slots; slot < wal->slots + wal->slot_count; slot++)
+        if (logical_is_stranded(cluster, view, slot))
+            problems_advise(problems, PROBLEM_SLOT_ON_STANDBY,
+                            advice_anywhere("rmctl switchover %s", shell_word(self->name).text),
+                            "has the logical slot %s, which the primary lacks. \"rmctl slot forget %s\" drops it. To "
+                            "bring it back, run",
+                            slot->name, shell_word(strlen(slot->name) < NAME_SIZE / 2 ? slot->name : "SLOT").text);
+    bool should_copy = !view->pg.conf.cascaded && self->replication.apply_delay_ms == 0;
+    for (uint32_t i = 0; i < primary->slot_count && should_copy && logical_is_overdue(view); i++)
+        if (logical_is_missing(view, &primary->slots[i]))
+            problems_add(problems, PROBLEM_SLOT_NOT_COPIED,
+                         "still has no copy of the logical slot %s. If its consumer is receiving changes, read the "
+                         "server's log on this standby",
+                         primary->slots[i].name);
+}
