@@ -144,6 +144,7 @@ deps-strict: ## the same, and what `make check` and `make test-strict` need: cla
 
 deps-all: deps-strict ## the same, and what only `make test-all` needs: Barman, Chromium, HAProxy, Java, pgx, promtool, vip-manager
 	@tools/deps.sh routes
+	@tools/failover-slots.sh
 
 # Says what is missing instead of a compiler's error, and builds libraft; asked before anything is compiled.
 need-deps: $(filter deps,$(MAKECMDGOALS))
@@ -407,12 +408,16 @@ live: all helpers ## run the live tests with real servers, one of them (T=name) 
 pg13 pg14 pg15 pg16 pg17 pg18 pg19: ## fetch that PostgreSQL for `make live POSTGRES=13`; the system's stays as it is
 	@tools/postgres.sh $(@:pg%=%)
 
+.PHONY: failover-slots
+failover-slots: ## build the extension pg_failover_slots, for the live tests that use it
+	@tools/failover-slots.sh
+
 FENCE_GAPS := stale-read canceled-commit standbys-name
 test-matrix: deps ## the short live tests with each PostgreSQL of MAJORS="13 15 17 18 19"
 	+@$(MAKE) $(PARALLEL) all helpers
 	@tools/tally.sh $(BUILD)/log $(foreach major,$(MAJORS),\
 		"pg$(major)=tools/postgres.sh $(major) && $(MAKE) formats helpers && tests/live/run --quick --pg $(major)" \
-		"pg$(major)-slots=tests/live/run --pg $(major) logical-slot" \
+		"pg$(major)-slots=tests/live/run --pg $(major) logical-slot-lost $(if $(filter 13 14 15 16,$(major)),,logical-slot)" \
 		"pg$(major)-fence=tests/live/run --pg $(major) $(FENCE_GAPS) $(FENCE_GAPS:%=%-control)")
 
 demo: ## a cluster on this machine that loses its primary before your eyes; sets up what it needs

@@ -3,6 +3,7 @@
 import fnmatch
 import functools
 import os
+import re
 import shutil
 import signal
 
@@ -365,6 +366,23 @@ def sound_archive_refused(play):
 def drill_hides_its_failure(play):
     change = lying(play, lambda rmctl, words: rmctl(*words)._replace(status=0))
     complains(change.run, "the archive's fault is lacks-one")
+
+
+@control("slot=subscriber", "major=18")
+def subscriber_waits_for_no_standby(play):
+    """Without synchronized_standby_slots, the subscriber receives a row that the failover loses."""
+    primary = played(play, judges.subscriber)
+    with open(os.path.join(primary.data, "raftmgr.postgresql.conf"), "r+", encoding="utf-8") as file:
+        text = re.sub(r"(?m)^s(?=ynchronized_standby_slots)", "#", file.read())
+        file.seek(0)
+        file.write(text)
+    primary.sql("SELECT pg_reload_conf()")
+    wait_for("the reload", lambda: primary.value("SELECT current_setting('synchronized_standby_slots') = ''") == "t", WAIT_S)
+    primary.host.cut([node.host for node in play.cluster.others(primary)])
+    primary.sql("SET synchronous_commit = local; INSERT INTO live_rows VALUES (-1, 0, '')", database="app")
+    wait_for("the row", lambda: play.cluster.subscription.sql("SELECT 1 FROM live_rows WHERE id = -1"), WAIT_S)
+    primary.host.kill()
+    complains(judges.subscriber, "has 1 too many", play, play.cluster.wait_primary(not_node=primary), 10)
 
 
 @control("change=upgrade")

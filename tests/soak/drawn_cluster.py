@@ -11,6 +11,7 @@ import parameters
 from backups import new_archive
 from cluster import REGISTER_S, Cluster, Node, bindir_of_major, bindirs
 from disturbances import Disk, RunDirectories
+from helpers.logical import FAILOVER_SLOTS_MAJOR, Subscription, wait_copies
 from helpers.poolers import Pooler
 from lived.certificates import Authority
 from place import remove_shared_memory, shared_memory
@@ -24,7 +25,6 @@ INSERT INTO bulk SELECT n, 0, md5(n::text) FROM generate_series(1, 3000) n;
 CREATE INDEX ON bulk (turn);
 CREATE TABLE kept AS SELECT n AS id, md5(n::text) AS filler FROM generate_series(1, 1000) n;
 """
-FAILOVER_SLOTS_MAJOR = 17
 
 
 class DrawnNode(Node):
@@ -79,7 +79,7 @@ class DrawnCluster(Cluster):
         self.pg = bindir_of_major(self.major)
         self.template = os.path.join(templates, f"{self.major}-{case['segment_mb']}-{case['checksums']}")
         self.operators_conf = ""    # postgresql.conf as the operator's tool has it
-        self.pooler = None
+        self.pooler = self.subscription = None
         self.majors = sorted(bindirs()) if case["change"] == "upgrade" else [self.major]    # that it may meet
         self.limits_s = {} if case["stall_timeout"] == "default" else {"stall_timeout": int(case["stall_timeout"][:-1])}
         whats = {step["what"] for step in draws.steps(case)}
@@ -161,6 +161,9 @@ class DrawnCluster(Cluster):
         elif self.case["slot"] == "logical":
             failover = ", failover => true" if self.major >= FAILOVER_SLOTS_MAJOR else ""
             primary.sql(f"SELECT pg_create_logical_replication_slot('other', 'pgoutput'{failover})", database="app")
+        elif self.case["slot"] == "subscriber":
+            self.subscription = Subscription(self, self.template)
+            wait_copies(self)
         self.archive.begin(primary)
         if self.case["pooler"] == "yes":
             self.pooler = Pooler(self)

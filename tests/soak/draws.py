@@ -35,7 +35,7 @@ INSTALLATION = {
     "segment_mb": {"1": 5, "4": 2, "16": 1},
     "checksums": {"yes": 2, "no": 1},
     "pooler": chance(0.15),
-    "slot": {"none": 4, "physical": 1, "logical": 1},
+    "slot": {"none": 4, "physical": 1, "logical": 1, "subscriber": 0},
     "tablespace": chance(0.25),
     "stall_timeout": {"default": 2, "2s": 1},   # so that a stall of a step can outlast it
     "links": chance(0.2),                       # the hosts are at different sites: LINKS
@@ -58,12 +58,14 @@ EVENTS = {
     "cable": 6, "partition": 5, "deaf": 2, "replication-cut": 2,
     "freeze": 4, "disk-hangs": 2, "daemon-stalls": 2, "daemon-killed": 3, "daemon-restarted": 2,
     "switchover": 7, "restart": 3, "restart-all": 1, "reinit": 1, "sessions-ended": 2,
-    "config-tool": 10, "alter-system": 4, "config-set": 2,
+    "config-tool": 10, "alter-system": 4, "config-set": 2, "reboot": 0,
 }
 DISTURBANCES = {
     "bulk-load": 3, "slow-checkpoint": 3, "disk-frozen": 6, "processes-used-up": 3, "locks-used-up": 3, "run-full": 3,
     "temporary-file": 2, "host-pauses": 4, "network-away": 4, "majority-away": 1, "standby-flaps": 3,
 }
+LOGICAL_EVENTS = {"reboot": 5, "switchover": 5, "reinit": 3, "restart-all": 1, "crash": 3, "power-cut": 3, "partition": 3,
+                  "replication-cut": 2}
 ON_DISKS = ("bulk-load", "slow-checkpoint", "disk-frozen", "temporary-file")
 STEP = {
     "who": {"primary": 14, "standby": 4, "leader": 1, "last": 1},
@@ -138,6 +140,11 @@ KINDS = {
         "change": {name: weight for name, weight in CHANGE["change"].items() if name != "none"},
         "archive": {**INSTALLATION["archive"], "pgbackrest": 1},
         "nodes": {"2": 5, "3": 1}, "segment_mb": {"1": 7, "4": 1}, "load": {"trickle": 8, "none": 11, "heavy": 1}}),
+    "logical": {
+        name: weights if name[0].isdigit() or name in ("durability", "module", "load.ddl") else {next(iter(weights)): 1}
+        for name, weights in all_draws((1, 1, 0.7, 0.2, 0), LOGICAL_EVENTS).items()} | {
+        "slot": {"subscriber": 1}, "major": {"18": 3, "17": 1}, "nodes": {"2": 2, "3": 1},
+        **{f"{number}.{name}": {next(iter(STEP[name])): 1} for number in range(1, STEPS + 1) for name in ("hold", "tool", "amid")}},
     "lasting": {
         **{name: {next(iter(weights)): 1} for name, weights in DRAWS.items()}, **LASTING,
         **{name: INSTALLATION[name] for name in ("major", "untrusted", "durability", "state_on_disk")},
@@ -194,7 +201,9 @@ def fit(values):
     padding_mbit = 8 * int(case["segment_mb"]) * int(case["nodes"]) / 3     # each switch sends a whole segment
     if case["pg.archive_timeout"] == "3s" and any(0 < int(case[f"link{n + 1}.mbit"]) < 2 * padding_mbit for n in range(hosts)):
         plain("pg.archive_timeout")                         # a standby could not catch up
-    if case["slot"] == "logical":
+    if case["slot"] == "subscriber" and not survives_a_loss(case):  # the check before a reboot would never pass
+        case["nodes"] = "3"
+    if case["slot"] in ("logical", "subscriber"):
         case["pg.wal_level"] = "logical"
     if case["load"] == "none":
         plain(*(name for name in LOAD if name != "load"))
@@ -296,7 +305,7 @@ def unused(step, first):
         return [name for name in STEP if name not in used + ["which"] * (what == "standby-flaps")]
     if what == "site-lost":
         return [name for name in STEP if name not in ("which", "after_ms", "tool")]
-    names = ["when"] if first else []
+    names = ["when"] if first or what == "reboot" else []
     if what != "alter-system":
         names.append("statement")
     if what in ("blackout", "switchover", "restart-all", "reinit", "config-tool", "config-set"):

@@ -20,6 +20,7 @@ ASK_S = 1
 TEAR_S = 0.4    # well below failure_timeout
 UNDONE_S = 5
 BACKUP_S = 8
+CHECK_S = 60
 STATEMENTS = {"reset-all": "RESET ALL", "primary_conninfo": "SET primary_conninfo = ''",
               "restart_after_crash": "SET restart_after_crash = on",
               "synchronous_standby_names": "SET synchronous_standby_names = ''"}
@@ -208,6 +209,16 @@ def daemon_stalls(_play, node, _step):
 def switchover(play, _node, step):
     target = play.standby(step)
     operate(play, target, step, ["switchover", target.name], lambda: target.in_recovery() is False)
+
+
+@event(planned=True, harm="end")
+def reboot(play, node, _step):
+    """Follows "Reboot a host" in the manual: the check for scripts, and then an orderly shutdown."""
+    if not play.until(lambda: node.rmctl("status", "--survivable", check=False).returncode == 0, CHECK_S, 0.5):
+        raise Failure(f"the check before a reboot keeps failing: {node.status_text()}")
+    daemon = node.daemon
+    daemon.send_signal(signal.SIGPWR)
+    play.later(lambda: daemon.poll() is not None, lambda: node.daemon is daemon and (node.host.kill(), node.boot()))
 
 
 @event(planned=True, harm="end")

@@ -15,6 +15,7 @@ from events import EVENTS
 from majors import DIGESTS, QUERY_S
 from session import Session
 from shell import Failure
+from subscriber import subscriber
 from trial import THAW_OVERLAP_US
 
 AMCHECK_MAJOR = 14
@@ -179,6 +180,6 @@ def verdicts(play):
         ask(judge.__name__.replace("_", "-"), judge, play, primary)
     if changed and whole and primary:
         primary = ask("result", result, play, primary)
-    for judge in (sessions, daemons, *(equal, amcheck, *[restore] * (not changed)) * (whole and bool(primary))):
+    for judge in (sessions, daemons, *(subscriber, equal, amcheck, *[restore] * (not changed)) * (whole and bool(primary))):
         ask(judge.__name__, judge, play, primary)
     return found

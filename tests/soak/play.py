@@ -6,6 +6,7 @@ import time
 
 import disturbing  # it adds its events  # pylint: disable=unused-import
 import draws
+import subscriber
 from async_loss import Receipts
 from clients import Clients
 from disturbances import suspend
@@ -78,6 +79,8 @@ class Play:
         self.commands = []      # those that the steps have started since the cluster was whole
         self.failed_commands = []
         self.denials = []       # of "survivable", by a whole cluster
+        self.slot_complaints = []
+        self.all_planned = True     # the steps since the cluster was whole
         self.replaced = set()   # the nodes that a step has cloned anew
         self.receipts = Receipts(cluster)
         self.outcomes = []      # of the commands, the restore, the drill or the upgrade
@@ -207,14 +210,22 @@ class Play:
         self.period = Logs(self.cluster)
         self.watch.conclude()
         self.judge_commands()
+        if self.cluster.subscription:
+            try:
+                subscriber.look_after(self)
+            except Failure as failure:
+                self.slot_complaints.append(str(failure))
+        self.all_planned = True
 
     def estimates(self):
         return (self.cluster.status() or {}).get("survivable") or {}
 
     def wait_ready(self):
-        """A cluster that can survive a loss must say so."""
-        if draws.survives_a_loss(self.cluster.case) and \
-                not self.until(lambda: self.estimates().get("one_more_failure"), min(CLAIM_S, self.settle_s), 0.2):
+        """A cluster that can survive a loss must say so. The next step does not wait for the copy of a subscriber's slot."""
+        def is_ready():
+            said = self.estimates()
+            return said.get("one_more_failure") or self.cluster.subscription and "still copying" in (said.get("why") or "")
+        if draws.survives_a_loss(self.cluster.case) and not self.until(is_ready, min(CLAIM_S, self.settle_s), 0.2):
             self.denials.append(f"the cluster is whole, but one more failure is not survivable: {self.estimates().get('why')}")
 
     # --- a step ---
@@ -287,6 +298,7 @@ class Play:
         node = self.choose(step)
         self.close_outage()
         outage, event = self.expect_outage(step, node), EVENTS[step["what"]]
+        self.all_planned = self.all_planned and event.planned
         if self.calm and not (event.harm == "end" and node is self.last_primary):
             self.watch.begin(self.last_primary)
         if step["what"] in draws.DISTURBANCES:

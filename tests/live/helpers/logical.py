@@ -1,15 +1,37 @@
 """Helpers for scenarios that use logical replication."""
 
-from cluster import Cluster, server_major
+import os
+import shutil
+import signal
 
+import manual
+from cluster import Cluster, bindirs, server_major
+from shell import Failure, run, wait_for
+
+FAILOVER_SLOTS_MAJOR = 17
 DYNAMIC_LEVEL_MAJOR = 19    # the first logical slot switches logical decoding on
+GUIDE = "logical-replication.md"
+COPY_S = 60
+DELIVERY_S = 40     # a subscriber tries a lost connection again every 5 s
+EXTENSION = os.path.abspath(f"{__file__}/../../../../build/deps/failover-slots/{server_major()}/pg_failover_slots.so")
+# The programs of a version with failover slots: those under test if they have them, and otherwise the oldest ones.
+NATIVE_BINDIR = next((path for major, path in sorted(bindirs().items()) if major >= max(FAILOVER_SLOTS_MAJOR, server_major())),
+                     None)
+OWN_CLUSTER = {"durability": (), "root": True, "bare": "it has a subscriber of its own"}
+NATIVE = {**OWN_CLUSTER, "program": f"{NATIVE_BINDIR or 'postgresql-17'}/postgres"}
 
 
 class LogicalCluster(Cluster):
     """Its servers permit logical decoding."""
 
+    more_settings = ""
+
+    def initdb_options(self, _node):
+        return ["--no-sync"]
+
     def permit(self, node):
-        node.write_local_conf("" if server_major() >= DYNAMIC_LEVEL_MAJOR else "wal_level = logical\n")
+        level = "" if server_major(self.pg) >= DYNAMIC_LEVEL_MAJOR else "wal_level = logical\n"
+        node.write_local_conf(level + self.more_settings)
 
     def start_plain(self, node):
         self.permit(node)
@@ -19,3 +41,144 @@ class LogicalCluster(Cluster):
         done = super().clone(node, source, *options, check=check)
         self.permit(node)
         return done
+
+
+class NativeCluster(LogicalCluster):
+    """It runs PostgreSQL 17 or later, even if an older version is under test."""
+
+    def __init__(self, *args, **kwargs):
+        super().__init__(*args, **kwargs)
+        if server_major() < FAILOVER_SLOTS_MAJOR:
+            self.pg = NATIVE_BINDIR
+
+
+class ExtensionCluster(LogicalCluster):
+    """It loads pg_failover_slots, which `make failover-slots` builds."""
+
+    def __init__(self, *args, **kwargs):
+        super().__init__(*args, **kwargs)
+        self.more_settings = f"shared_preload_libraries = pg_failover_slots\ndynamic_library_path = '$libdir:{self.bin}'\n" \
+                             "hot_standby_feedback = on\n"
+        shutil.copy(EXTENSION, self.bin)
+
+
+WITH_EXTENSION = {"difference": "with pg_failover_slots", "given": {"kind": ExtensionCluster}, "program": EXTENSION}
+
+
+def ids_on(node):
+    return {int(number) for number, in node.sql("SELECT id FROM live_rows", database="app", timeout_s=30)}
+
+
+def insert(node, count=1):
+    """Commits rows whose ids no other call and no writer uses."""
+    node.sql("INSERT INTO live_rows SELECT -(extract(epoch FROM now()) * 1000000)::bigint - n, 0, repeat('x', 200)"
+             f" FROM generate_series(1, {count}) AS n", database="app", timeout_s=30)
+
+
+def plain_server(cluster, name, template=None):
+    """Starts a server that is not a member. It has the writers' table. Copying a template is faster than initdb."""
+    server = cluster.stranger(len(cluster.nodes) + 1, name)
+    server.configure()
+    if template:
+        run(["cp", "-a", template, server.data])
+        cluster.start_plain(server)
+    else:
+        cluster.initdb(server)
+    return server
+
+
+def publish(node):
+    node.sql("CREATE PUBLICATION sales FOR TABLE live_rows; GRANT SELECT ON live_rows TO repmgr", database="app")
+
+
+class Subscription:
+    """The subscription `sales` of the guide, on a server of its own."""
+
+    def __init__(self, cluster, template=None):
+        self.cluster = cluster
+        self.server = plain_server(cluster, "subscriber", template)
+        publish(cluster.primary())
+        self.create()
+
+    def sql(self, statement):
+        return self.server.sql(statement, database="app", timeout_s=30)
+
+    def create(self):
+        nodes = self.cluster.data_nodes
+        places = {"db1,db2": ",".join(node.host.address for node in nodes), "5432": ",".join(str(node.pg_port) for node in nodes),
+                  "user=sales dbname=shop": f"user=repmgr password={self.cluster.password} dbname=app"}
+        if server_major(self.cluster.pg) < FAILOVER_SLOTS_MAJOR:
+            places["WITH (failover = true)"] = ""
+        self.sql(manual.with_places("\n".join(manual.blocks("Subscribe to the cluster", GUIDE)[0]), places))
+        wait_for("the first copy of the table", lambda: self.sql("SELECT 1 FROM pg_subscription_rel WHERE srsubstate IN ('s', 'r')"),
+                 DELIVERY_S, 0.2)
+
+    def resynchronize(self):
+        self.disable()
+        for statement in manual.blocks("Resynchronize a subscription", GUIDE)[0]:
+            self.sql(statement.replace("orders", "live_rows"))
+        self.cluster.primary().sql("SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name = 'sales'")
+        self.create()
+
+    def disable(self):
+        self.sql("ALTER SUBSCRIPTION sales DISABLE")
+        wait_for("the subscriber to leave", lambda: not has_slot(self.cluster.primary(), "sales", "active"), DELIVERY_S, 0.2)
+
+    def enable(self):
+        self.sql("ALTER SUBSCRIPTION sales ENABLE")
+
+    def check_rows(self, primary=None, within_s=DELIVERY_S):
+        """Commits a row, and waits until the subscriber has exactly the primary's rows."""
+        primary = primary or self.cluster.wait_primary()
+        insert(primary)
+
+        def same():
+            wanted, found = ids_on(primary), ids_on(self.server)
+            if wanted != found:
+                raise Failure(f"the subscriber lacks {len(wanted - found)} rows, and has {len(found - wanted)} too many")
+            return True
+        wait_for("the same rows at the subscriber", same, within_s, 0.3)
+
+
+def has_slot(node, name, condition="true"):
+    return bool(node.sql(f"SELECT 1 FROM pg_replication_slots WHERE slot_name = '{name}' AND {condition}"))
+
+
+def has_copy(node, name="sales"):
+    return has_slot(node, name, "NOT temporary AND confirmed_flush_lsn IS NOT NULL AND wal_status <> 'lost'")
+
+
+def wait_copies(cluster, name="sales", within_s=COPY_S, consume=lambda: None):
+    """Waits for a usable copy on each standby. Checkpoints log the snapshots that would otherwise come every 15 s."""
+    primary = cluster.wait_primary()
+
+    def copied():
+        insert(primary)
+        primary.sql("CHECKPOINT", timeout_s=30)
+        consume()
+        return all(has_copy(node, name) for node in cluster.data_nodes)
+    wait_for(f"the copies of {name}", copied, within_s, 0.7)
+
+
+def found_with_subscriber(stage, kind=NativeCluster, **shape):
+    """Returns a new cluster, and a subscription whose slot the standbys have copied."""
+    cluster = stage.cluster = stage.new_cluster(kind=kind, **shape)
+    cluster.found()
+    subscription = Subscription(cluster)
+    wait_copies(cluster, within_s=2 * COPY_S)
+    wait_survivable(cluster.primary())
+    return cluster, subscription
+
+
+def wait_survivable(node, within_s=COPY_S):
+    wait_for("status --survivable to pass", lambda: node.rmctl("status", "--survivable"), within_s, 0.3)
+
+
+def power_off(node):
+    """Shuts the host down in good order, as systemd does."""
+    node.stop_daemon(signal.SIGPWR)
+    node.host.kill()
+
+
+def slot_state(node, name="sales"):
+    return next((slot["state"] for slot in node.status()["logical_slots"] if slot["name"] == name), None)

@@ -1,100 +1,181 @@
-"""Logical replication out of the cluster: a subscription goes on after a failover (PostgreSQL 17 and later)."""
+"""Logical replication in failures: no consumer has a silent gap, and none stops while commits go on."""
 
-from acks import stored_ids
+import named_problems
+from checks import expect, hold, wait_says
 from cluster import server_major
-from helpers.logical import LogicalCluster
-from shell import Failure, now_us, wait_for
-from trial import Trial, scenario
+from helpers.logical import (DELIVERY_S, EXTENSION, FAILOVER_SLOTS_MAJOR, NATIVE, OWN_CLUSTER, WITH_EXTENSION, ExtensionCluster,
+                             LogicalCluster, NativeCluster, Subscription, found_with_subscriber, has_slot, ids_on, insert,
+                             plain_server, publish, wait_copies, wait_survivable)
+from injectors import filter_input, lose_host
+from shell import now_us, stays, wait_for
+from trial import Trial, scenario, variant
 
-FAILOVER_SLOTS_MAJOR = 17
-COPIED = "SELECT count(*) FROM pg_replication_slots WHERE slot_name = 'live' AND synced AND NOT temporary"
-COPY_S = 60         # a standby looks for changed slots every 0.2 to 30 s
-DELIVERY_S = 40     # a subscriber tries a lost connection again every 5 s
 FAILOVERS = 2       # the second one needs the slot on the node that had it first
 
 
-def subscribe(cluster, primary, options):
-    """Another server, which subscribes to the writers' table. It finds the primary among all data nodes."""
-    subscriber = cluster.stranger(len(cluster.nodes) + 1, "subscriber")
-    subscriber.configure()
-    cluster.initdb(subscriber)
-    hosts = ",".join(node.host.address for node in cluster.data_nodes)
-    primary.sql("CREATE PUBLICATION live FOR TABLE live_rows; GRANT SELECT ON live_rows TO repmgr", database="app")
-    subscriber.sql(f"CREATE SUBSCRIPTION live CONNECTION 'host={hosts} port={primary.pg_port} dbname=app user=repmgr"
-                   f" password={cluster.password} connect_timeout=2 target_session_attrs=read-write'"
-                   f" PUBLICATION live {options}", database="app", timeout_s=30)
-    return subscriber
-
-
-def wait_delivery(trial, subscriber):
+def wait_delivery(trial, subscription):
     """Waits until the subscriber has a row that was sent from now on; returns the seconds that took."""
     begun_us = now_us()
     trial.writes_again()
     row = next(row for row in trial.main.acks() if row.sent_us > begun_us)
-    wait_for(f"row {row.id} at the subscriber",
-             lambda: subscriber.sql(f"SELECT 1 FROM live_rows WHERE id = {row.id}", database="app"), DELIVERY_S, 0.1)
+    wait_for(f"row {row.id} at the subscriber", lambda: subscription.sql(f"SELECT 1 FROM live_rows WHERE id = {row.id}"),
+             DELIVERY_S, 0.1)
     return (now_us() - begun_us) / 1e6
 
 
-def wait_copy(trial):
-    """Waits until the standby has a copy of the slot that outlives a promotion."""
-    trial.primary = trial.cluster.wait_settled()
-    standby = trial.cluster.others(trial.primary, *trial.cluster.witnesses)[0]
-    wait_for(f"the slot's copy on {standby.name}", lambda: standby.value(COPIED) == "1", COPY_S, 0.2)
-    return standby
-
-
-def lose_standby(trial, subscriber):
-    """The subscriber must not wait for ever for a standby that is lost."""
-    wait_copy(trial).host.kill()
-    trial.note(f"without the standby: delivered after {wait_delivery(trial, subscriber):.1f} s")
-    trial.heal()
-
-
-def survivable(cluster):
-    return ((cluster.status() or {}).get("survivable") or {}).get("one_more_failure")
-
-
-def lose_primary(trial, subscriber):
-    wait_copy(trial)
-    wait_for("one more failure to be survivable", lambda: survivable(trial.cluster), COPY_S, 0.1)
-    trial.fault(trial.primary.host.kill())
-    trial.failover()
-    trial.note(f"failover: delivered after {wait_delivery(trial, subscriber):.1f} s")
-    trial.heal()
-
-
-def check_rows(trial, subscriber):
-    """The subscriber gets the rows that the cluster has: none is missing, and none was taken back by a failover."""
-    def same():
-        wanted = stored_ids(trial.cluster.primary(), trial.load.writers)
-        found = stored_ids(subscriber, trial.load.writers)
-        if wanted != found:
-            raise Failure(f"the subscriber lacks {len(wanted - found)} rows, and has {len(found - wanted)} too many")
-        return True
-    wait_for("the same rows at the subscriber", same, DELIVERY_S, 0.5)
-
-
-@scenario(durability=(), root=True, bare="it has a subscriber of its own")
-def logical_slot(stage, note):
-    """a subscription outlives failovers and a lost standby; before PostgreSQL 17, status says that it would not"""
-    cluster = stage.cluster = stage.new_cluster(kind=LogicalCluster)
-    cluster.found()
+@variant("logical_slot_extension", **WITH_EXTENSION)
+@scenario(**NATIVE)
+def logical_slot(stage, note, kind=NativeCluster):
+    """the guide's subscription outlives a lost standby, and failovers after which the old primary's host is silent"""
+    cluster, subscription = found_with_subscriber(stage, kind)
     trial = Trial(cluster, "quorum", note)
-    trial.fault(now_us())
-    copied = server_major() >= FAILOVER_SLOTS_MAJOR
     try:
-        subscriber = subscribe(cluster, trial.primary, "WITH (failover = true)" if copied else "")
-        wait_delivery(trial, subscriber)
-        if copied:
-            lose_standby(trial, subscriber)
-            for _ in range(FAILOVERS):
-                lose_primary(trial, subscriber)
-        else:
-            wait_for("status to name the slot", lambda: "lose the logical slot 'live'" in trial.primary.status_text(), 20)
-        trial.finish(next_failure=False)  # before PostgreSQL 17, a failover loses the subscriber's slot
-        check_rows(trial, subscriber)
-        trial.renew_load()
+        trial.fault(trial.standbys[0].host.kill())
+        note(f"without the standby: delivered after {wait_delivery(trial, subscription):.1f} s")
+        for _ in range(FAILOVERS):
+            trial.heal()
+            trial.primary = cluster.wait_settled()
+            wait_survivable(trial.primary)
+            trial.fault(now_us())
+            plug = lose_host(trial.primary.host)
+            trial.failover()
+            note(f"failover: delivered after {wait_delivery(trial, subscription):.1f} s")
+            plug()
+            trial.primary.host.kill()
         trial.finish()
+        subscription.check_rows()
     finally:
         trial.stop()
+
+
+@scenario(**OWN_CLUSTER)
+def logical_slot_lost(stage, _note):
+    """status and an event name a slot that a failover has lost, until it is created again; a dropped slot is not named"""
+    cluster = stage.cluster = stage.new_cluster(kind=LogicalCluster)
+    cluster.found()
+    first, second = cluster.data_nodes
+    native = server_major() >= FAILOVER_SLOTS_MAJOR
+    subscription = Subscription(cluster)
+    subscription.disable()
+    for name, option in (("dropped", ""), ("plain", ""), *[("spare", ", failover => true")] * native):
+        first.sql(f"SELECT pg_create_logical_replication_slot('{name}', 'pgoutput'{option})")
+    insert(first)
+    if native:
+        second.rmctl("node", "reinit", second.name, timeout_s=90)
+    wait_says(second, "lose the logical slot 'sales'", "'dropped'")
+    first.sql("SELECT pg_drop_replication_slot('dropped')")
+    wait_for("the drop to be seen", lambda: "'dropped'" not in second.status_text(), 10, 0.3)
+    wait_survivable(second)
+    first.host.kill()
+    cluster.wait_primary(not_node=first)
+    problem = "slot_lost" if native else "slot_left_behind"
+    named_problems.wait(cluster.witnesses[0], problem, quotes=["sales"])
+    expect(second.rmctl("cluster", "event").stdout, "raftmgr_slot_lost", "slots: plain, sales")
+    subscription.resynchronize()
+    wait_for("that report to end", lambda: not any("sales" in row["text"] for row in named_problems.rows(second)), 10, 0.2)
+    named_problems.follow(second, "slot_left_behind")
+    if native:
+        named_problems.follow(second, "slot_lost")
+    subscription.check_rows()
+
+
+def wait_awaited(primary):
+    """Gives the primary the three status queries in which it learns that its standby has all that consumers have."""
+    wait_survivable(primary)
+    stays("the primary", lambda: insert(primary) is None, 4, 0.5)
+
+
+@variant("logical_async_extension", **WITH_EXTENSION)
+@scenario(**NATIVE)
+def logical_async(stage, _note, kind=NativeCluster):
+    """with async, a subscriber gets no commit that a failover loses; without a standby it goes on, and a failover names it"""
+    cluster, subscription = found_with_subscriber(stage, kind, durability="async")
+    first, second = cluster.data_nodes
+    wait_awaited(first)
+    first.host.cut([second.host])
+    insert(first, 500)
+    stays("the subscriber without these rows", lambda: len(ids_on(subscription.server)) < 500, 1.5, 0.3)
+    first.host.kill()
+    subscription.check_rows(cluster.wait_primary(not_node=first))
+    hold("no report about the slot", "slot_consumer_ahead" not in named_problems.names(second))
+    first.host.heal()
+    first.boot()
+    cluster.wait_settled()
+    wait_copies(cluster)
+    wait_awaited(second)
+    second.host.cut([first.host])
+    insert(second, 500)
+    subscription.check_rows(second, 20)
+    second.host.kill()
+    cluster.wait_primary(not_node=second)
+    named_problems.wait(first, "slot_consumer_ahead", quotes=["sales"])
+    expect(first.rmctl("cluster", "event").stdout, "raftmgr_slot_ahead")
+    if kind is ExtensionCluster:
+        named_problems.follow(first, "slot_consumer_ahead")
+    subscription.resynchronize()
+    named_problems.wait_gone(first, "slot_consumer_ahead")
+    subscription.check_rows(first)
+
+
+@scenario(**NATIVE)
+def logical_strict(stage, _note):
+    """with strict, one standby that does not stream stops no subscriber, but a commit that no standby has is not sent"""
+    cluster, subscription = found_with_subscriber(stage, data=3, witnesses=0, durability="strict")
+    primary = cluster.primary()
+    leader = wait_for("a standby to lead", lambda: cluster.leader() is not primary and cluster.leader(), 30, 0.3)
+    primary.host.cut([cluster.others(primary, leader)[0].host])
+    subscription.check_rows(primary, 15)
+    before = ids_on(subscription.server)
+    filter_input(primary.host, f"ip saddr {leader.host.address} tcp dport {primary.pg_port} drop")
+    primary.sql("SET synchronous_commit = local; INSERT INTO live_rows VALUES (1, 0, '')", database="app")
+    stays("the subscriber without that row", lambda: ids_on(subscription.server) == before, 6, 0.5)
+    primary.host.heal()
+    cluster.wait_settled()
+    subscription.check_rows()
+
+
+@scenario(**{**OWN_CLUSTER, "program": EXTENSION})
+def logical_sender_held(stage, _note):
+    """a primary without a lease disconnects a consumer for which pg_failover_slots awaits the standby"""
+    cluster = stage.cluster = stage.new_cluster(kind=ExtensionCluster)
+    cluster.found()
+    cluster.config_set("stall_timeout", "3s")
+    Subscription(cluster).check_rows()
+    primary = cluster.primary()
+    sender = int(primary.value("SELECT active_pid FROM pg_replication_slots WHERE slot_name = 'sales'"))
+    primary.write_alone("INSERT INTO live_rows VALUES (1, 0, '')", database="app")
+    wait_for("the WAL sender to end", lambda: sender not in primary.postgres_pids(), 12, 0.2)
+    hold("the server still runs", primary.postmaster())
+
+
+@scenario(**OWN_CLUSTER)
+def logical_subscriber_restarts(stage, _note):
+    """as a subscriber, a restarted primary confirms no row to the publisher before a standby has it"""
+    cluster = stage.cluster = stage.new_cluster(kind=LogicalCluster, durability="strict")
+    cluster.found()
+    first, second = cluster.data_nodes
+    publisher = plain_server(cluster, "publisher")
+    publish(publisher)
+    first.sql(f"CREATE SUBSCRIPTION feed CONNECTION '{publisher.conninfo} dbname=app password={cluster.password}'"
+              " PUBLICATION sales WITH (synchronous_commit = on)", database="app")
+
+    def deliver(node):
+        insert(publisher)
+        wait_for(f"all rows on {node.name}", lambda: ids_on(node) == ids_on(publisher), DELIVERY_S, 0.3)
+    deliver(first)
+    first.rmctl("restart", timeout_s=60)
+    deliver(first)
+    second.host.kill()
+    insert(publisher)
+    position = publisher.value("SELECT pg_current_wal_lsn()")
+    wait_for("the worker to wait", lambda: first.sql("SELECT 1 FROM pg_stat_activity WHERE wait_event = 'SyncRep'"
+                                                     " AND backend_type LIKE 'logical%'"), 10, 0.2)
+    before = first.postmaster()
+    first.rmctl("restart", "--timeout=10", check=False, timeout_s=60)
+    wait_for("the restart", lambda: first.postmaster() not in (None, before), 30, 0.2)
+    stays("the row unconfirmed", lambda: has_slot(publisher, "feed", f"confirmed_flush_lsn < '{position}'"), 8, 0.5)
+    first.host.kill()
+    second.boot()
+    wait_for("the promotion", lambda: second.in_recovery() is False, 30, 0.3)
+    first.boot()
+    deliver(cluster.wait_settled())

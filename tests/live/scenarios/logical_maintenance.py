@@ -1,0 +1,203 @@
+"""Routine work loses no failover slot, and leaves no copy of a dropped one."""
+
+import signal
+
+import named_problems
+from checks import expect, hold, wait_says
+from helpers.logical import (COPY_S, NATIVE, NATIVE_BINDIR, WITH_EXTENSION, NativeCluster, found_with_subscriber,
+                             has_copy, has_slot, insert, power_off, slot_state, wait_copies, wait_survivable)
+from helpers.releases import wait_format
+from releases import FORMAT_6, NEWEST, TODAY, MixedCluster
+from shell import stays, wait_for
+from trial import scenario, variant
+
+COMMAND_S = 120
+
+
+class MixedNativeCluster(MixedCluster, NativeCluster):
+    """It has failover slots, and each host has its own release."""
+
+
+def switch_to(node):
+    return node.rmctl("switchover", node.name, timeout_s=COMMAND_S).stderr
+
+
+def reboot(node):
+    """Follows "Reboot a host" in the manual."""
+    wait_survivable(node, 2 * COPY_S)
+    power_off(node)
+    insert(node.cluster.wait_primary(not_node=node))
+    node.boot()
+    node.cluster.wait_settled()
+
+
+def changes(node, slot, function="get"):
+    return node.value(f"SELECT count(*) FROM pg_logical_slot_{function}_changes('{slot}', NULL, NULL) WHERE data LIKE '%INSERT%'",
+                      database="app", timeout_s=30)
+
+
+def create_slot(node, name):
+    node.sql(f"SELECT pg_create_logical_replication_slot('{name}', 'test_decoding', failover => true)", database="app")
+
+
+def wait_dropped(node, name):
+    wait_for(f"{name} to disappear from {node.name}", lambda: not has_slot(node, name), 25, 0.3)
+    wait_for("the drop in the log", lambda: node.host.count_in(f"slot={name}", "daemon.log"), 15, 0.2)
+
+
+@variant("logical_there_and_back_extension", **WITH_EXTENSION)
+@scenario(quick=bool(NATIVE_BINDIR), **NATIVE)
+def logical_there_and_back(stage, _note, kind=NativeCluster):
+    """a switchover and back keep the failover slot of a stopped subscriber"""
+    cluster, subscription = found_with_subscriber(stage, kind)
+    subscription.check_rows()
+    subscription.disable()
+    said = ""
+    for node in reversed(cluster.data_nodes):
+        said += switch_to(node)
+        insert(node)
+    subscription.enable()
+    subscription.check_rows()
+    hold(f"no warning of a slot in: {said}", "left behind" not in said)
+    wait_for("the slot to be ready", lambda: slot_state(cluster.primary()) == "ready", 10, 0.2)
+
+
+@variant("logical_reboots_extension", **WITH_EXTENSION)
+@scenario(**NATIVE)
+def logical_reboots(stage, note, kind=NativeCluster):
+    """reboots and restarts keep a failover slot; after a rebuild, the check for scripts and a switchover wait for its copy"""
+    cluster, subscription = found_with_subscriber(stage, kind)
+    first, second = cluster.data_nodes
+    for change in (subscription.disable, subscription.enable):
+        change()
+        reboot(first)
+        reboot(second)
+    subscription.check_rows()
+    first.rmctl("restart", "--all", "--force", timeout_s=COMMAND_S)
+    subscription.check_rows(second)
+    for rebuilt, move in ((first, lambda: reboot(second)), (second, lambda: switch_to(second))):
+        subscription.disable()
+        insert(cluster.primary())
+        rebuilt.rmctl("node", "reinit", rebuilt.name, timeout_s=COMMAND_S)
+        subscription.enable()
+        subscription.check_rows()
+        wait_for("the consumer to be seen", lambda: slot_state(first) != "no_copy" != slot_state(second), 10, 0.1)
+        note(f"after the rebuild: {slot_state(rebuilt)}")
+        move()
+        subscription.check_rows(rebuilt)
+    hold("no event about a slot", "raftmgr_slot" not in first.rmctl("cluster", "event", "--all").stdout)
+
+
+@scenario(**NATIVE)
+def logical_slot_dropped(stage, _note):
+    """the copy of a dropped slot disappears, also that of the last slot, and from a standby that was down"""
+    cluster, subscription = found_with_subscriber(stage)
+    primary, standby = cluster.data_nodes
+    subscription.disable()
+    stays("the copy of an idle slot", lambda: has_copy(standby), 8, 1)     # the copying process sleeps longer and longer
+    subscription.sql("DROP SUBSCRIPTION sales")
+    wait_dropped(standby, "sales")
+    create_slot(primary, "nightly")
+    wait_copies(cluster, "nightly", consume=lambda: changes(primary, "nightly"))
+    power_off(standby)
+    primary.sql("SELECT pg_drop_replication_slot('nightly')")
+    standby.boot()
+    wait_dropped(standby, "nightly")
+    wait_for("the standby's own settings", lambda: standby.value("SHOW hot_standby_feedback") == "off", 15, 0.3)
+    wait_survivable(primary)
+    hold("status lists no slot", primary.status()["logical_slots"] == [])
+
+
+@scenario(long=True, **NATIVE)
+def upgrade_6_slots(stage, _note):
+    """a copy that 0.6.0 has left behind is kept and reported, and the printed remedy removes it"""
+    cluster, subscription = found_with_subscriber(stage, MixedNativeCluster, release=FORMAT_6)
+    primary, standby = cluster.data_nodes
+    worker = int(standby.value("SELECT pid FROM pg_stat_activity WHERE backend_type = 'slotsync worker'"))
+    subscription.disable()
+    wait_for("the worker to sleep", lambda: standby.sql(f"SELECT 1 FROM pg_stat_activity WHERE pid = {worker}"
+                                                        " AND wait_event_type = 'Activity'"), 10)
+    standby.host.signal(worker, signal.SIGSTOP)
+    subscription.sql("DROP SUBSCRIPTION sales")
+    wait_for("the end of the copying", lambda: standby.value("SHOW sync_replication_slots") == "off", 15, 0.3)
+    standby.host.signal(worker, signal.SIGCONT)
+    cluster.replace(standby, TODAY)
+    named_problems.wait(standby, "slot_on_standby", standby, quotes=["rmctl slot forget sales"])
+    hold("the remedy needs the new format", standby.rmctl("slot", "forget", "sales", check=False).returncode != 0)
+    for node in cluster.others(standby):
+        cluster.replace(node, TODAY)
+        cluster.wait_settled()
+    wait_format(cluster, NEWEST)
+    named_problems.wait(primary, "slot_on_standby", standby)
+    primary.rmctl("slot", "forget", "sales")
+    wait_dropped(standby, "sales")
+    wait_survivable(primary)
+
+
+@scenario(**NATIVE)
+def logical_only_slot(stage, _note):
+    """a slot that the new primary lacks stays on the former one, blocks no script beforehand, and comes back by a switchover"""
+    cluster, subscription = found_with_subscriber(stage)
+    first, second = cluster.data_nodes
+    for name in ("nightly", "needless"):
+        create_slot(first, name)
+    insert(first, 7)
+    second.rmctl("node", "reinit", second.name, timeout_s=COMMAND_S)
+    wait_copies(cluster)
+    hold("an idle slot gets no copy", not has_copy(second, "nightly"))
+    wait_survivable(first, 15)
+    wanted = changes(first, "nightly", "peek")
+    expect(switch_to(second), "left behind", "nightly")
+    stays("the only slot", lambda: has_slot(first, "nightly"), 5, 1)
+    named_problems.wait(second, "slot_on_standby", first, quotes=["nightly"])
+    expect(second.rmctl("cluster", "event").stdout, "raftmgr_slot_lost", "nightly")
+    subscription.check_rows()
+    position = second.value("SELECT pg_current_wal_lsn()")
+    wait_for("the other copy to advance", lambda: insert(second) or has_slot(first, "sales", f"confirmed_flush_lsn > '{position}'"),
+             COPY_S, 1)
+    expect(second.rmctl("slot", "forget", "sales").stderr, "nothing was changed")
+    expect(second.rmctl("slot", "forget", "nightly", "--dry-run").stderr, "would end")
+    second.rmctl("slot", "forget", "needless")
+    wait_dropped(first, "needless")
+    named_problems.follow(second, "slot_on_standby")
+    expect(first.rmctl("restart", "--all", "--force", timeout_s=COMMAND_S).stderr, "restarts in place")
+    subscription.check_rows(first)
+    hold("the slot has its old and new changes", int(changes(first, "nightly")) > int(wanted) >= 7)
+
+
+@scenario(**NATIVE)
+def logical_slot_converted(stage, _note):
+    """status prints the statement that turns a slot into a failover slot"""
+    cluster = stage.cluster = stage.new_cluster(kind=NativeCluster)
+    cluster.found()
+    primary = cluster.primary()
+    primary.sql("SELECT pg_create_logical_replication_slot('sales', 'test_decoding')", database="app")
+    statement = "ALTER_REPLICATION_SLOT sales (FAILOVER true)"
+    wait_says(primary, statement)
+    wait_survivable(primary, 5)
+    primary.sql(statement, database="dbname=postgres replication=database")
+    wait_copies(cluster, consume=lambda: changes(primary, "sales"))
+    wait_for("the slot to be ready", lambda: slot_state(primary) == "ready", 10, 0.2)
+
+
+@scenario(**NATIVE)
+def logical_slot_of_standby(stage, _note):
+    """a standby that is down keeps its own logical slot, and holds back VACUUM of the catalog only"""
+    cluster = stage.cluster = stage.new_cluster(kind=NativeCluster)
+    cluster.more_settings = "hot_standby_feedback = on\n"
+    cluster.found()
+    primary, standby = cluster.data_nodes
+    receiver = [f"{cluster.pg}/pg_recvlogical", "-d", f"{standby.conninfo} dbname=app password={cluster.password}", "-S", "own"]
+    creation = cluster.client.start([*receiver, "--create-slot"], "receiver.log")
+    wait_for("the slot", lambda: primary.sql("SELECT pg_log_standby_snapshot()") and creation.poll() == 0, 20, 0.3)
+    wait_for("its feedback", lambda: has_slot(primary, "repmgr_slot_2", "catalog_xmin IS NOT NULL AND xmin IS NOT NULL"), 20, 0.3)
+    power_off(standby)
+    wait_for("the rows of tables to be released", lambda: has_slot(primary, "repmgr_slot_2", "xmin IS NULL"), 60, 1)
+    for statement in ("CREATE TABLE passing (id int)", "DROP TABLE passing", "VACUUM pg_class, pg_attribute, pg_type"):
+        primary.sql(statement, database="app")
+    insert(primary, 3)
+    end = primary.value("SELECT pg_current_wal_lsn()")
+    standby.boot()
+    cluster.wait_settled()
+    hold("the slot delivers the rows",
+         cluster.client.run([*receiver, "--start", "--no-loop", "-f", "-", "-E", end]).stdout.count("INSERT") == 3)
