@@ -9,7 +9,6 @@
 #include "pg/files/clone_paths.h"
 #include "pg/files/data_place.h"
 #include "pg/files/id_file.h"
-#include "pg/files/preserve_files.h"
 #include "pg/files/restored.h"
 #include "pg/files/unfinished.h"
 #include "pg/files/volume_stamps.h"
@@ -32,8 +31,7 @@ int former_data_note(const struct pg_config *config, const struct pg_action *clo
     const struct former_note note = { .kind = clone->order != 0 ? SET_ASIDE_BY_ORDER : SET_ASIDE_AUTOMATICALLY,
                                       .directory = clone->directory,
                                       .birth = volume_stamps_name_data(config->data_directory),
-                                      .control = former_data_hash_control(config->data_directory),
-                                      .for_rewind = clone->kind == ACT_REWIND };
+                                      .control = former_data_hash_control(config->data_directory) };
     char what[UNFINISHED_WHAT_SIZE];
     struct token token;
 
@@ -159,8 +157,6 @@ int former_data_take_back(const struct pg_config *config, uint64_t cluster_id, s
     if (!failed)
         failed = former_data_restore_outside(config, token, err);
     (void)file_drop_directory(path_of("%s/" CLONE_OLD, data).text, NULL); /* it stays if it has older data */
-    if (!failed && note.for_rewind)
-        failed = preserve_files_restore(config, token, err);
     if (!failed && note.directory.no != 0)
         failed = id_file_write(data, cluster_id, config->node_id, note.directory, err);
     if (!failed) /* an earlier attempt may have died between its last rename and the flush */

@@ -56,7 +56,8 @@ bool node_refuses_copy(struct node_turn *turn, enum act_kind kind)
 static bool keeping_clone_is_over(const struct node_turn *turn)
 {
     const struct node_view *view = turn->view;
-    const bool sourceless = cluster_fenced(turn->cluster) && view->operation_seen == turn->cluster->operation.at &&
+    const bool sourceless = turn->cluster->operation.kind == OPERATION_FAILOVER &&
+                            view->operation_seen == turn->cluster->operation.at &&
                             turn->now_us - view->operation_since_us >= SOURCELESS_US;
 
     if (reinit_clones(&turn->self->reinit))
@@ -75,7 +76,8 @@ void node_take_data_back(struct node_turn *turn)
         return;
     turn->plan->forget_directory = false;
     (void)node_want(turn, ACT_TAKE_BACK, LONG_TIMEOUT_US, NULL);
-    node_because(turn, WHY_STANDBY_START, "returns to the data that it had before the clone");
+    if (!fails) /* otherwise status says that the node has no data, and offers a rebuild */
+        node_because(turn, WHY_STANDBY_START, "returns to the data that it had before the clone");
 }
 
 void keeping_observe_result(struct node_view *view, const struct pg_result *result, int64_t now_us)

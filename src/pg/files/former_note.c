@@ -14,23 +14,19 @@ struct former_note former_note_read(const struct pg_config *config)
 {
     struct former_note note = { 0 };
     uint64_t ordered = 0;
-    uint64_t for_rewind = 0;
     AUTO(buf) text = { 0 };
 
     if (state_file_read(former_note_path(config).text, &text, NULL) == 0 &&
         state_file_number(&text, "ordered", &ordered) && state_file_number(&text, "directory", &note.directory.no) &&
-        state_file_number(&text, "birth", &note.birth) && state_file_number(&text, "control", &note.control) &&
-        state_file_number(&text, "rewind", &for_rewind))
+        state_file_number(&text, "birth", &note.birth) && state_file_number(&text, "control", &note.control))
         note.kind = ordered ? SET_ASIDE_BY_ORDER : SET_ASIDE_AUTOMATICALLY;
-    note.for_rewind = for_rewind != 0;
     return note;
 }
 
 int former_note_write(const struct pg_config *config, const struct former_note *note, struct err *err)
 {
-    const struct path text =
-        text_of("ordered %d\ndirectory %" PRIx64 "\nbirth %" PRIx64 "\ncontrol %" PRIx64 "\nrewind %d\n",
-                note->kind == SET_ASIDE_BY_ORDER, note->directory.no, note->birth, note->control, note->for_rewind);
+    const struct path text = text_of("ordered %d\ndirectory %" PRIx64 "\nbirth %" PRIx64 "\ncontrol %" PRIx64 "\n",
+                                     note->kind == SET_ASIDE_BY_ORDER, note->directory.no, note->birth, note->control);
 
     return state_file_write_checked(former_note_path(config).text, text.text, err);
 }

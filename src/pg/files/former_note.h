@@ -16,7 +16,6 @@ struct former_note {
     struct directory_id directory; /* the identity that the data had; 0: none */
     uint64_t birth;                /* volume_stamps_name_data(), which survives a start of the server */
     uint64_t control;              /* a checksum of pg_control, which survives a copy */
-    bool for_rewind;               /* the clone took the place of a rewind, which has moved the logs aside */
 };
 
 /* Returns a note of the kind SET_ASIDE_NOTHING if there is none. */

@@ -104,19 +104,17 @@ def recycled_after_revert(stage, _note, reverted=True):
 
 @scenario(durability=(), bare="it stops and starts its servers by hand")
 def recycled_while_streaming(stage, _note):
-    """both servers are restarted by hand in a pause, and stream past their marks: the primary starts in place afterwards"""
+    """without daemons, the standby is restarted by hand, and both servers recycle their marks: that raises no alarm"""
     commits = Commits(stage)
     cluster, primary, standby = commits.cluster, commits.primary, commits.standby
     primary.rmctl("pause")
     for node in cluster.data_nodes:
         node.stop_daemon()
-    os.unlink(f"{primary.data}/standby.signal")
-    for node in cluster.data_nodes:
-        node.pg_ctl("restart", "-m", "fast", "-l", node.host.path("by-hand.log"))
+    standby.pg_ctl("restart", "-m", "fast", "-l", standby.host.path("by-hand.log"))
     commit_alone(primary)
     recycle_wal(primary)
     commits.write()
-    recycle_wal(primary)
+    standby.sql(DROP_SLOTS)
     shut_down(commits.witness, primary, standby)
     boot(*cluster.nodes)
     commits.check_whole()
