@@ -142,6 +142,6 @@ def reinit_canceled(trial, by_hand=False):
         node.start_daemon()
     cluster.wait_settled()
     left = [path for place in (node.data, *paths) for end in (".old-*", ".raftmgr-*") for path in glob.glob(place + end)]
-    hold(f"all is in its old place: {links(node)}, {left}", os.stat(node.data).st_ino == inode and links(node) == paths and not left)
+    hold(f"all is back: {links(node)}, {left}", os.stat(node.data).st_ino == inode and links(node) == paths and not left)
     node.settings = before
     restart_with(node)

@@ -224,4 +224,4 @@ def saving_on_slow_disk(stage, note, fails_over=True):
         standby.stop_daemon()
         hold("the daemon has not waited for the copy", not saved_wal(standby))
     disk.relieve()
-    wait_for("the copy to go, or to be complete", lambda: not saved_wal(standby, "*") if fails_over else saved_wal(standby), WAIT_S)
+    wait_for("the end of the copy", lambda: not saved_wal(standby, "*") if fails_over else saved_wal(standby), WAIT_S)
