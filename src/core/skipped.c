@@ -36,10 +36,11 @@ struct timeline skipped_repaired(const struct cluster *cluster)
     return (struct timeline){ value ? (uint32_t)strtoull(value, NULL, 10) : 0 };
 }
 
+/* The slot of a standby cluster feeds a server, which needs no file of a skipped timeline. */
 const char *skipped_find_receiver(const struct pg_status *pg)
 {
     for (uint32_t i = 0; i < pg->wal.slot_count; i++)
-        if (pg->wal.slots[i].kind == SLOT_PHYSICAL)
+        if (pg->wal.slots[i].kind == SLOT_PHYSICAL && !source_is_slot(pg->wal.slots[i].name))
             return pg->wal.slots[i].name;
     for (uint32_t i = 0; i < pg->walsender_count; i++) {
         const char *name = pg->walsenders[i].name;

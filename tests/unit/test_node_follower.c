@@ -2,6 +2,7 @@
 #include "follower_bench.h"
 
 #include "core/node/memory.h"
+#include "core/skipped.h"
 
 /* Each case changes one thing about a source that fits, or about a shallow failover of the source. */
 #define JUDGED(state, ...) (bench_begin(), __VA_ARGS__, judged_as(state))
@@ -415,7 +416,19 @@ static void each_gap_is_found(void)
         CU_ASSERT(gap_is_found(missing, 3 * missing, missing <= 16 ? 1 : 5));
 }
 
+static void a_follower_streams_no_archive(void)
+{
+    bench_begin();
+    view.pg.wal.slots[0] = (struct slot_status){ .name = "rmctl_follower_dr_1", .kind = SLOT_PHYSICAL };
+    view.pg.wal.slots[1] = (struct slot_status){ .name = "barman", .kind = SLOT_PHYSICAL };
+    view.pg.wal.slot_count = 1;
+    CU_ASSERT_PTR_NULL(skipped_find_receiver(&view.pg));
+    view.pg.wal.slot_count = 2;
+    CU_ASSERT_PTR_EQUAL(skipped_find_receiver(&view.pg), view.pg.wal.slots[1].name);
+}
+
 static const struct unit_test tests[] = {
+    { "its slot is not taken for that of a streamed archive", a_follower_streams_no_archive },
     { "an old comparison permits no connection", an_old_comparison_permits_no_connection },
     { "only a primary shows the lag", only_a_primary_shows_the_lag },
     { "WAL is kept before the stop for a rewind", wal_is_kept_before_the_stop },

@@ -122,7 +122,7 @@ def source_old_side_read_only(stage, _note):
     for member in old.data_nodes:
         member.sql("ALTER SYSTEM RESET default_transaction_read_only")
         member.sql("SELECT pg_reload_conf()")
-    ask(first, "cluster", "promote", "--source-end", demote(new, old))
+    ask(first, "cluster", "promote", "--source-end", demote(old=new, new=old))
     check_follows(new, old.primary())
 
 
@@ -140,6 +140,7 @@ def source_single_node_returns(stage, _note):
     demote(old, new)
     confirmed(node, "cluster", "follow", "--rewind")
     check_follows(old, new.nodes[0])
+    is_well(new.nodes[0])    # which does not take the old side for an archive that lacks the skipped timelines
 
 
 @variant("source_archiver_fails", "but only warns if the archiver fails", {"works": False})

@@ -273,7 +273,8 @@ def source_fork_keeps_wal(stage, _note):
     first.sql("CHECKPOINT", timeout_s=FOLLOW_S)
     confirmed(first, "cluster", "follow", "--rewind")
     check_follows(region, old)
-    wait_for("the WAL to be released", lambda: all(node.value("SHOW wal_keep_size") == "0" for node in region.data_nodes), FOLLOW_S)
+    wait_for("the WAL to be released",
+             lambda: all(node.value("SHOW wal_keep_size") == "0" for node in region.data_nodes), FOLLOW_S)
 
 
 @scenario(**OWN)

@@ -6,7 +6,8 @@ import named_problems
 from acks import Writer, overlap_us, stored_ids
 from checks import expect, hold
 from regions import (FOLLOW_S, OWN, ask, check_follows, confirmed, conninfo, demote, insert, last_checkpoint,
-                     plain_source, promotable, raftmgr_source, refusal, remove_wal, rewinds, rows, standby_cluster, switch, wait_rows)
+                     plain_source, promotable, raftmgr_source, refusal, remove_wal, rewinds, rows, standby_cluster, switch,
+                     wait_rows)
 from shell import now_us, wait_for
 from trial import scenario, variant
 
