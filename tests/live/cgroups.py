@@ -42,6 +42,13 @@ class Cgroup:
         """Its own processes, without those of groups below."""
         return [int(word) for word in self._words("cgroup.procs")]
 
+    def used_us(self):
+        """The processor time of its processes, including those that have ended."""
+        if not self.unified:
+            raise Failure("processor time can be measured only with cgroup v2")
+        words = self._words("cpu.stat")
+        return int(words[words.index("usage_usec") + 1])
+
     def order_frozen(self, frozen):
         """Begins to freeze it and all groups below, or thaws them."""
         name, values = ("cgroup.freeze", "01") if self.unified else ("freezer.state", ("THAWED", "FROZEN"))

@@ -18,7 +18,8 @@ SESSIONS_S = 60
 
 # The same for every contender. pg_rewind needs the WAL that is kept.
 PARAMETERS = {"listen_addresses": "*", "max_connections": 300, "max_wal_size": "1GB", "wal_keep_size": "4GB"}
-PARAMETERS_OF_LOAD = {"busy-8GB": {"max_wal_size": "8GB", "checkpoint_timeout": "15min"}}
+PARAMETERS_OF_LOAD = {"busy-8GB": {"max_wal_size": "8GB", "checkpoint_timeout": "15min"},
+                      "monitored": {"shared_preload_libraries": "pg_stat_statements"}}
 
 
 @dataclass(frozen=True)
