@@ -3,50 +3,34 @@
 #include "daemon/common/frozen.h"
 
 #include <fcntl.h>
-#include <pthread.h>
-#include <semaphore.h>
-#include <time.h>
 #include <unistd.h>
 
+#include "base/background.h"
 #include "base/path.h"
 
-#define PATIENCE_NS 20000000L
-#define SECOND_NS 1000000000L
+#define PATIENCE_US 20000
 
-static struct frozen_trial {
-    bool runs;
-    sem_t ended;
-    struct path path;
-} trials[FROZEN_PLACES];
+static struct path *trials[FROZEN_PLACES]; /* background jobs; NULL: none is under way */
 
-static void *frozen_try(void *argument)
+static void frozen_try(void *job)
 {
-    struct frozen_trial *trial = argument;
-
-    (void)unlinkat(AT_FDCWD, trial->path.text, AT_REMOVEDIR);
-    (void)sem_post(&trial->ended);
-    return NULL;
+    (void)unlinkat(AT_FDCWD, ((const struct path *)job)->text, AT_REMOVEDIR);
 }
 
 /* A trial that has ended late counts: on a busy host the next one would be late too. */
 bool frozen_now(const struct settings *settings, enum frozen_place place)
 {
-    struct frozen_trial *trial = &trials[place];
-    struct timespec until;
-    pthread_t thread;
+    const bool begins = !trials[place];
 
-    if (trial->runs) {
-        trial->runs = sem_trywait(&trial->ended) < 0;
-        return trial->runs;
+    if (begins) {
+        trials[place] = background_new(sizeof *trials[place], NULL);
+        *trials[place] = path_of("%s/raftmgr-no-such-file",
+                                 place == FROZEN_DATA ? settings->data_directory : settings->state_directory);
+        background_start(trials[place], frozen_try);
     }
-    trial->path =
-        path_of("%s/raftmgr-no-such-file", place == FROZEN_DATA ? settings->data_directory : settings->state_directory);
-    if (sem_init(&trial->ended, 0, 0) < 0 || pthread_create(&thread, NULL, frozen_try, trial) != 0)
-        return false;
-    (void)pthread_detach(thread);
-    (void)clock_gettime(CLOCK_MONOTONIC, &until);
-    until.tv_sec += (until.tv_nsec + PATIENCE_NS) / SECOND_NS;
-    until.tv_nsec = (until.tv_nsec + PATIENCE_NS) % SECOND_NS;
-    trial->runs = sem_clockwait(&trial->ended, CLOCK_MONOTONIC, &until) < 0;
-    return trial->runs;
+    if (!background_await(trials[place], begins ? PATIENCE_US : 0))
+        return true;
+    background_drop(trials[place]);
+    trials[place] = NULL;
+    return false;
 }

@@ -1,17 +1,10 @@
 /* volume_keeper.c - see volume_keeper.h. */
 #include "pg/upkeep/volume_keeper.h"
 
-#include <errno.h>
-#include <pthread.h>
-#include <semaphore.h>
-#include <stdatomic.h>
-#include <stdlib.h>
-#include <time.h>
 #include <unistd.h>
 
-#include "base/blocking.h"
+#include "base/background.h"
 #include "base/clock.h"
-#include "base/memory.h"
 #include "base/shell.h"
 #include "base/text.h"
 #include "pg/files/clone_paths.h"
@@ -23,8 +16,7 @@
 #define SECOND_US INT64_C(1000000)
 #define READ_EVERY_US INT64_C(50000)
 #define WRITE_EVERY_US (2 * SECOND_US) /* between checkpoints, while WAL is written or replayed */
-#define GLANCE_US INT64_C(5000)        /* any status waits so long for the check, */
-#define PATIENCE_US (2 * SECOND_US)    /* and one that needs the result so long */
+#define PATIENCE_US (2 * SECOND_US)    /* a status that needs the result of the check waits so long */
 #define TOLERATED_US SECOND_US         /* a standby goes on so long with a fault that damages nothing */
 #define WRITER_US INT64_C(300000) /* the check of a stopped server waits so long for stamps that are being written */
 #define COMMAND_BYTES_MAX 180     /* leaves room for a sentence in the same problem */
@@ -33,22 +25,15 @@
 
 struct volume_job {
     struct volume_scan scan;
-    bool writes;
     bool beside_writer; /* the stamps were advancing when it began */
     int failed;
-    sem_t ended;
-    atomic_int owners; /* the keeper and the thread. The keeper may end while the thread hangs */
 };
 
 /* --- the threads --- */
 
-static void volume_job_drop(struct volume_job *job)
+static void volume_job_release(void *job)
 {
-    if (!job || atomic_fetch_sub(&job->owners, 1) > 1)
-        return;
-    volume_scan_release(&job->scan);
-    (void)sem_destroy(&job->ended);
-    free(job);
+    volume_scan_release(&((struct volume_job *)job)->scan);
 }
 
 /* DROP TABLESPACE removes the directories first, and the link a moment later. True if the link goes in time. */
@@ -68,8 +53,9 @@ static bool volume_job_sees_drop(const struct volume_scan *scan)
 }
 
 /* A scan is not atomic. If the server or the writer may have changed a directory, a second scan confirms the fault. */
-static void volume_job_read(struct volume_job *job)
+static void volume_job_read(void *argument)
 {
+    struct volume_job *job = argument;
     struct volume_scan *scan = &job->scan;
 
     volume_stamps_scan(scan);
@@ -81,60 +67,24 @@ static void volume_job_read(struct volume_job *job)
         volume_stamps_scan(scan);
 }
 
-static void *volume_job_run(void *argument)
+static void volume_job_write(void *argument)
 {
     struct volume_job *job = argument;
 
-    if (job->writes)
-        job->failed = volume_stamps_advance(&job->scan, NULL);
-    else
-        volume_job_read(job);
-    (void)sem_post(&job->ended);
-    volume_job_drop(job);
-    return NULL;
-}
-
-/* If no thread can be created, the caller's own thread does the work. */
-static void volume_job_start(struct volume_job *job)
-{
-    pthread_t thread;
-
-    atomic_fetch_add(&job->owners, 1);
-    if (pthread_create(&thread, NULL, volume_job_run, job) == 0)
-        (void)pthread_detach(thread);
-    else
-        (void)volume_job_run(job);
-}
-
-static bool volume_job_await(struct volume_job *job, int64_t wait_us)
-{
-    struct timespec until;
-    int failed;
-
-    if (wait_us <= 0)
-        return sem_trywait(&job->ended) == 0;
-    (void)clock_gettime(CLOCK_MONOTONIC, &until);
-    int64_t end_us = until.tv_nsec / 1000 + wait_us;
-    until = (struct timespec){ until.tv_sec + end_us / SECOND_US, end_us % SECOND_US * 1000 };
-    blocking_begin();
-    do
-        failed = sem_clockwait(&job->ended, CLOCK_MONOTONIC, &until);
-    while (failed && errno == EINTR);
-    blocking_end();
-    return !failed;
+    job->failed = volume_stamps_advance(&job->scan, NULL);
 }
 
 /* --- checks --- */
 
 static void volume_keeper_begin_read(struct probe *probe, struct volume_keeper *keeper)
 {
-    struct volume_job *job = memory_new(sizeof *job);
+    struct volume_job *job = background_new(sizeof *job, volume_job_release);
     pid_t postmaster = probe->postmaster.pid;
     int64_t wait_us = postmaster == 0 ? keeper->written_at_us + WRITER_US - clock_boot_us() : 0;
 
-    if (keeper->writer && volume_job_await(keeper->writer, wait_us)) {
+    if (keeper->writer && background_await(keeper->writer, wait_us)) {
         keeper->write_failed = keeper->writer->failed != 0;
-        volume_job_drop(keeper->writer);
+        background_drop(keeper->writer);
         keeper->writer = NULL;
     }
     if (postmaster != 0 && postmaster != keeper->postmaster)
@@ -145,12 +95,10 @@ static void volume_keeper_begin_read(struct probe *probe, struct volume_keeper *
     job->scan.runs = postmaster != 0;
     job->scan.starts = probe->status.state == PG_STARTING;
     job->beside_writer = keeper->writer != NULL;
-    atomic_init(&job->owners, 1);
-    (void)sem_init(&job->ended, 0, 0);
     keeper->postmaster = postmaster;
     keeper->reader = job;
     keeper->read_at_us = clock_boot_us();
-    volume_job_start(job);
+    background_start(job, volume_job_read);
 }
 
 /*
@@ -226,7 +174,7 @@ static bool volume_keeper_end_read(struct probe *probe, struct volume_keeper *ke
 {
     struct volume_job *job = keeper->reader;
 
-    if (!volume_job_await(job, keeper->read_at_us + within_us - clock_boot_us()))
+    if (!background_await(job, keeper->read_at_us + within_us - clock_boot_us()))
         return false;
     keeper->reader = NULL;
     keeper->fixed = job->scan.fixed;
@@ -239,21 +187,20 @@ static bool volume_keeper_end_read(struct probe *probe, struct volume_keeper *ke
         (void)text_copy(keeper->fault, TEXT_SIZE,
                         "PG_VERSION or a file in global/ of the data directory cannot be read");
     if (keeper->fault[0] || job->beside_writer || !volume_keeper_owes_stamps(probe, keeper, &job->scan)) {
-        volume_job_drop(job);
+        background_drop(job);
         return true;
     }
-    job->writes = true;
     keeper->writer = job;
     keeper->written_at_us = clock_boot_us();
     keeper->written_for = probe->status.replayed;
-    volume_job_start(job);
+    background_start(job, volume_job_write);
     return true;
 }
 
 /* needed: only a check that begins now counts, and no answer is a fault. */
 static void volume_keeper_read(struct probe *probe, struct volume_keeper *keeper, bool needed)
 {
-    int64_t within_us = needed ? PATIENCE_US : GLANCE_US;
+    int64_t within_us = needed ? PATIENCE_US : BACKGROUND_GLANCE_US;
     bool answers = !keeper->reader || volume_keeper_end_read(probe, keeper, within_us);
 
     if (answers && !volume_stamps_apply(probe->config->data_directory)) {
@@ -323,7 +270,7 @@ void volume_keeper_follow(struct probe *probe, bool reworking)
         volume_keeper_judge(probe, probe->status.state == PG_STOPPED);
         return;
     }
-    volume_job_drop(keeper->reader);
+    background_drop(keeper->reader);
     keeper->reader = NULL;
     keeper->postmaster = 0;
     if (probe->status.state != PG_ABSENT)
@@ -343,8 +290,8 @@ int volume_keeper_check(struct probe *probe, struct err *err)
 void volume_keeper_end(struct volume_keeper *keeper)
 {
     if (keeper->writer)
-        (void)volume_job_await(keeper->writer, PATIENCE_US);
-    volume_job_drop(keeper->writer);
-    volume_job_drop(keeper->reader);
+        (void)background_await(keeper->writer, PATIENCE_US);
+    background_drop(keeper->writer);
+    background_drop(keeper->reader);
     keeper->reader = keeper->writer = NULL;
 }
