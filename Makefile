@@ -85,7 +85,7 @@ PG := $(call objects,pg)
 MEMBER := $(call objects,member)
 SHELL_PARTS := $(call objects,control) $(call objects,view) $(call objects,http)
 DAEMON_MAIN := $(BUILD)/obj/daemon/main.o $(BUILD)/obj/daemon/disk_wraps.o
-DAEMON_WRAPS = $(shell sed -n 's/^WRAP[A-Z_]*.\([a-z0-9_]*\),.*/-Wl,--wrap=\1/p' src/daemon/disk_wraps.c)
+DAEMON_WRAPS = $(shell sed -n 's/^WRAP[A-Z_]*.\([A-Za-z0-9_]*\).*/-Wl,--wrap=\1/p' src/daemon/disk_wraps.def)
 DAEMON := $(filter-out $(DAEMON_MAIN),$(call objects,daemon))
 GUARD_MAIN := $(BUILD)/obj/guard/main.o
 GUARD := $(filter-out $(GUARD_MAIN),$(call objects,guard))
@@ -125,7 +125,7 @@ DOCUMENTS := $(sort $(wildcard *.md */*.md docs/*/*.md))
 .DELETE_ON_ERROR:
 .SUFFIXES:
 .PHONY: all deps deps-strict deps-all need-deps test test-strict test-both test-all test-fresh check demo bench bench-peers install uninstall deb tarball test-hosts test-hosts-major dist clean help helpers FORCE
-.PHONY: layers circles observers one-way purity hardening hdr-check man-check rmctl-page references texts format format-check limits examples schemas monitoring chart commands agreements advice unit unit-bin sim sim-bin \
+.PHONY: layers circles observers one-way file-calls purity hardening hdr-check man-check rmctl-page references texts format format-check limits examples schemas monitoring chart commands agreements advice unit unit-bin sim sim-bin \
 	sim-many sim-fast sim-self-test stories live test-matrix pg13 pg14 pg15 pg16 pg17 pg18 pg19 \
 	sanitized unit-asan live-asan live-tsan asan sim-asan clang cover
 
@@ -250,6 +250,9 @@ observers: $(call objects,base) $(call objects,guard) $(call objects,pg) ## noth
 
 one-way: $(call objects,*) ## only the files of tests/lint/one-way.txt ask the kernel to change files or to start programs
 	@nm -A -u $^ | awk -v top=$(BUILD)/obj/ -f tests/lint/one-way.awk tests/lint/one-way.txt - $(call sources,*)
+
+file-calls: $(BUILD)/bin/raftmgrd ## raftmgrd calls no function of a library that could wait for a disk without the lease thread
+	@nm -D -u $< | awk -f tests/lint/file-calls.awk src/daemon/disk_wraps.def tests/lint/no-files.txt -
 
 purity: $(CORE) ## core's objects may need nothing but what tests/lint/core-symbols.txt allows
 	@$(if $(SANITIZE),echo "purity: look at objects without sanitizers"; false,:)
@@ -441,7 +444,7 @@ PARALLEL = $(if $(filter -j%,$(MAKEFLAGS)),,-j$(JOBS))
 test-strict test-both test-all check clang: export WERROR := -Werror
 # layers first: it is the quickest to fail.
 BUILD_STEPS = "layers=$(MAKE) layers" "build=$(MAKE) $(PARALLEL) all helpers sim-bin"
-LINT_GOALS = purity circles observers one-way hardening hdr-check format-check limits man-check references texts schemas monitoring \
+LINT_GOALS = purity circles observers one-way file-calls hardening hdr-check format-check limits man-check references texts schemas monitoring \
 	chart commands advice rmctl-page agreements formats $(LINTERS)
 # Steps with "&" have no time limits, and use the processors while the later steps wait (tools/tally.sh).
 LINT_STEPS = $(foreach goal,$(LINT_GOALS) jepsen-check,"$(goal)&=$(MAKE) --keep-going $(PARALLEL) $(goal)")

@@ -14,6 +14,8 @@ typedef void blocking_watcher(void *context, bool begins);
 /* For the marks of this thread. NULL: they have no effect. */
 void blocking_set_watcher(blocking_watcher *watcher, void *context);
 bool blocking_is_watched(void);
+/* Returns whether this descriptor is a file or a directory, without asking its file system. */
+bool blocking_is_file(int fd);
 
 void blocking_begin(void);
 void blocking_end(void);

@@ -8,8 +8,6 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#include "base/blocking.h"
-
 #define COPY_STEP_BYTES (4U << 20)
 #define MOUNT_ROOT 0x2000 /* STATX_ATTR_MOUNT_ROOT of Linux 5.8 */
 
@@ -214,10 +212,8 @@ static bool file_put(int fd, const uint8_t *bytes, size_t length)
 {
     ssize_t done = 0;
 
-    blocking_begin();
     for (size_t at = 0; at < length && done >= 0; at += (size_t)done)
         done = TEMP_FAILURE_RETRY(write(fd, bytes + at, length - at));
-    blocking_end();
     return done >= 0;
 }
 

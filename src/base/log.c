@@ -1,6 +1,7 @@
 /* log.c - writes one logfmt line for each event. See log.h. */
 #include "base/log.h"
 
+#include "base/blocking.h"
 #include "base/clock.h"
 #include "base/host_cluster.h"
 #include "base/utf8.h"
@@ -81,9 +82,7 @@ void log_flush(void)
 /* A file always counts as ready, also on a frozen disk. */
 static bool log_needs_relay(void)
 {
-    struct stat status;
-
-    return relay.runs && fstat(target, &status) == 0 && S_ISREG(status.st_mode);
+    return relay.runs && blocking_is_file(target);
 }
 
 /* Writes a line only if the target accepts it at once: a log with a stalled reader must not delay a failover. A pipe
@@ -109,7 +108,7 @@ static bool log_goes_to_journal(void)
     struct stat status;
     char own[48];
 
-    if (!stream || target != STDERR_FILENO || fstat(target, &status) < 0)
+    if (!stream || target != STDERR_FILENO || blocking_is_file(target) || fstat(target, &status) < 0)
         return false;
     (void)snprintf(own, sizeof own, "%ju:%ju", (uintmax_t)status.st_dev, (uintmax_t)status.st_ino);
     return strcmp(own, stream) == 0;

@@ -22,6 +22,8 @@ struct request_kind {
     const char *name;                 /* "cluster_event": `command` in the protocol */
     int64_t timeout_ms;               /* used if the client sends none */
     bool only_looks;                  /* it changes nothing, and is not logged */
+    bool shows_problems;              /* it waits until the members' comparisons are up to date */
+    bool from_memory;                 /* it needs neither a file nor PostgreSQL, so the lease thread may answer it */
     bool may_have_secrets;            /* in its arguments, which are not logged */
     bool everyone;                    /* every local user may make it */
     bool harmless;                    /* an untrusted witness takes it, like one that only looks */

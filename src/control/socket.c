@@ -19,6 +19,7 @@
 
 #include "base/file.h"
 #include "base/log.h"
+#include "base/memory.h"
 #include "control/request.h"
 
 #define BACKLOG 16
@@ -37,6 +38,8 @@ struct client {
     struct buf in;
     char room[READ_BYTES];
     bool closing;
+    bool stepped;        /* its request has made a step */
+    bool in_turn;        /* the loop is serving it, and may wait for a disk in the middle of that */
     uid_t user;          /* status socket only, as the next two */
     int64_t accepted_us; /* 0: before its first turn */
     bool served;         /* its request has begun */
@@ -53,6 +56,7 @@ struct control_socket {
     uint32_t accepted_count; /* in this turn */
     bool waiting;            /* a connection has come and is not accepted yet; until then libuv reports no other */
     bool everyone;           /* the status socket */
+    bool keeps_up;           /* the lease thread is the caller */
     uint32_t begun_count;    /* requests of the status socket since begun_us */
     int64_t begun_us;
 };
@@ -81,7 +85,6 @@ static void client_closed(uv_handle_t *handle)
             break;
         }
     }
-    socket->client_count--;
     buf_release(&client->in);
     request_release(&client->request);
     free(client);
@@ -93,6 +96,7 @@ static void client_close(struct client *client)
     if (client->closing)
         return;
     client->closing = true;
+    client->socket->client_count--;
     client->request.open = false;
     uv_close((uv_handle_t *)&client->pipe, client_closed);
 }
@@ -151,11 +155,22 @@ static void client_log_request(const char *line, size_t length)
              "request=%s msg=\"an operator or a program has sent a request\"", log_quoted(shown).text);
 }
 
+static void client_step(struct client *client, int64_t now_us)
+{
+    if (client->socket->keeps_up && !client->request.kind->from_memory)
+        return;
+    if (!client->stepped)
+        client->request.begun_us = now_us; /* the wait for the loop does not count against its time limit */
+    client->stepped = true;
+    request_turn(&client->request, now_us);
+}
+
 static void client_begin(struct client *client, const char *line, size_t length, int64_t now_us)
 {
     struct request *request = &client->request;
     struct err err = { 0 };
 
+    client->stepped = false;
     if (request_begin(request, line, length, now_us, &err) < 0) {
         request_fail(request, &err,
                      err.code == ERR_REFUSED ? "run rmctl as the user of raftmgrd, or as root"
@@ -166,7 +181,7 @@ static void client_begin(struct client *client, const char *line, size_t length,
         client_log_request(request->kind->name, strlen(request->kind->name));
     else if (!request->kind->only_looks)
         client_log_request(line, length);
-    request_turn(request, now_us);
+    client_step(client, now_us);
 }
 
 /* Begins the client's next request. False: no complete line has arrived yet. */
@@ -205,7 +220,7 @@ static bool reader_may_begin(struct client *client, int64_t now_us)
 static void reader_turn(struct client *client, int64_t now_us)
 {
     if (client->request.open)
-        request_turn(&client->request, now_us);
+        client_step(client, now_us);
     else if (!client->closing && reader_may_begin(client, now_us) && client_begin_next(client, now_us)) {
         client->served = true;
         client->socket->begun_count++;
@@ -223,7 +238,7 @@ static void client_turn(struct client *client, int64_t now_us)
         reader_turn(client, now_us);
     } else {
         if (client->request.open)
-            request_turn(&client->request, now_us);
+            client_step(client, now_us);
         while (!client->closing && !client->request.open && client_begin_next(client, now_us))
             ;
     }
@@ -286,17 +301,16 @@ static bool client_is_too_many(const struct client *client)
     uint32_t same_user = 0;
 
     for (const struct client *other = socket->clients; socket->everyone && other; other = other->next)
-        same_user += other->user == client->user;
+        same_user += !other->closing && other->user == client->user;
     return socket->client_count > CONTROL_CLIENTS_MAX || same_user > CONTROL_CLIENTS_MAX / 2;
 }
 
-static void socket_accept(struct control_socket *socket)
+/* fd: a connection that the caller has accepted, or -1 for the one that libuv holds. */
+static void socket_accept(struct control_socket *socket, int fd)
 {
-    struct client *client = calloc(1, sizeof *client);
+    struct client *client = memory_new(sizeof *client);
     struct client **end = &socket->clients;
 
-    if (!client)
-        return;
     socket->waiting = false;
     socket->accepted_count++;
     client->socket = socket;
@@ -312,7 +326,8 @@ static void socket_accept(struct control_socket *socket)
     socket->client_count++;
     socket->handles++;
     /* A client above the limit gets an answer at once. In the queue it would wait. */
-    if (uv_accept((uv_stream_t *)&socket->pipe, (uv_stream_t *)&client->pipe) < 0)
+    if ((fd >= 0 ? uv_pipe_open(&client->pipe, fd)
+                 : uv_accept((uv_stream_t *)&socket->pipe, (uv_stream_t *)&client->pipe)) < 0)
         client_close(client);
     client_find_user(client);
     if (client_is_too_many(client)) {
@@ -331,7 +346,7 @@ static void socket_connected(uv_stream_t *server, int status)
         return;
     socket->waiting = true;
     if (socket->accepted_count < ACCEPTED_MAX)
-        socket_accept(socket);
+        socket_accept(socket, -1);
     socket->control->wake(socket->control->ctx);
 }
 
@@ -353,9 +368,11 @@ void control_socket_turn(struct control_socket *socket, int64_t now_us)
         return;
     socket->accepted_count = 0;
     if (socket->waiting)
-        socket_accept(socket);
+        socket_accept(socket, -1);
     for (struct client *client = socket->clients; client; client = client->next) {
+        client->in_turn = true;
         client_turn(client, now_us);
+        client->in_turn = false;
         client_read(client);
         open = open || client->request.open || socket->everyone;
     }
@@ -363,6 +380,39 @@ void control_socket_turn(struct control_socket *socket, int64_t now_us)
         (void)uv_timer_stop(&socket->timer);
     else if (!uv_is_active((uv_handle_t *)&socket->timer))
         (void)uv_timer_start(&socket->timer, socket_timer_fired, pace_ms, pace_ms);
+}
+
+/* Reads what has arrived, as the loop would do. */
+static void client_read_now(struct client *client)
+{
+    const uv_buf_t room = uv_buf_init(client->room, sizeof client->room);
+    int fd;
+
+    if (client->in.length > client_line_max(client) || uv_fileno((uv_handle_t *)&client->pipe, &fd) < 0)
+        return;
+    ssize_t count = recv(fd, room.base, room.len, MSG_DONTWAIT);
+    if (count >= 0 || errno != EAGAIN)
+        client_got_bytes((uv_stream_t *)&client->pipe, count > 0 ? count : UV_EOF, &room);
+}
+
+/* Each call accepts one connection, because only the loop can free those that have ended. */
+void control_socket_keep_up(struct control_socket *socket, int64_t now_us)
+{
+    int listener;
+
+    if (!socket || uv_fileno((uv_handle_t *)&socket->pipe, &listener) < 0)
+        return;
+    int fd = socket->waiting ? -1 : accept4(listener, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
+    if (socket->waiting || fd >= 0)
+        socket_accept(socket, fd);
+    socket->keeps_up = true;
+    for (struct client *client = socket->clients; client; client = client->next) {
+        if (client->closing || client->in_turn)
+            continue;
+        client_read_now(client);
+        client_turn(client, now_us);
+    }
+    socket->keeps_up = false;
 }
 
 uint32_t control_socket_clients(const struct control_socket *socket)

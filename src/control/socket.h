@@ -27,6 +27,10 @@ int control_socket_open(struct control_socket **ret_socket, uv_loop_t *loop, con
 /* Call after every turn of the crank: begins new requests, and makes the next step of each open one. Accepts NULL. */
 void control_socket_turn(struct control_socket *socket, int64_t now_us);
 
+/* The same for the lease thread, while the loop waits for a disk. Only requests that are answered from memory make a
+ * step, and the others wait for the loop. Accepts NULL. */
+void control_socket_keep_up(struct control_socket *socket, int64_t now_us);
+
 /* Disconnects all clients. The memory is freed when the loop has closed the handles. Accepts NULL. */
 void control_socket_close(struct control_socket *socket);
 

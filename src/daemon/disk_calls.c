@@ -1,8 +1,9 @@
-/* disk_calls.c - see disk_calls.h. A call that ends in time costs a timer, and wakes no thread. */
+/* disk_calls.c - see disk_calls.h. All calls within USUAL_US share one timer, so most need no system call of ours. */
 #include "daemon/disk_calls.h"
 
 #include <errno.h>
 #include <pthread.h>
+#include <stdatomic.h>
 #include <sys/timerfd.h>
 #include <unistd.h>
 
@@ -10,35 +11,55 @@
 #include "base/clock.h"
 #include "daemon/priority.h"
 
-#define STEP_NS 10000000L        /* between two exchanges */
+#define SECOND_US INT64_C(1000000)
+#define STEP_US INT64_C(10000)   /* between two exchanges */
 #define USUAL_US INT64_C(100000) /* since the last turn or exchange: for so long the daemon only waits */
 
 static struct {
     pthread_mutex_t lock; /* the loop's thread holds it, except during a call */
     int timer;
-    bool may_act; /* the loop has given the lock up */
+    atomic_bool timer_runs;
+    int64_t due_us; /* of the next exchange, by libuv's clock */
+    bool may_act;   /* the loop has given the lock up */
     bool waiting;
     bool kept_up; /* during the present call */
     bool gave_up; /* likewise */
 } deputy = { .lock = PTHREAD_MUTEX_INITIALIZER };
+
+/* Wakes the deputy at this time, unless it is going to wake anyway. */
+static void disk_calls_wake_at(int64_t at_us)
+{
+    const struct itimerspec once = { .it_value = { at_us / SECOND_US, at_us % SECOND_US * 1000 } };
+
+    if (!atomic_exchange(&deputy.timer_runs, true))
+        (void)timerfd_settime(deputy.timer, TFD_TIMER_ABSTIME, &once, NULL);
+}
 
 static void disk_calls_keep_up(struct daemon *daemon)
 {
     deputy.waiting = deputy.kept_up = true;
     net_receive_messages(daemon->net);
     deputy.gave_up = !manager_keep_up(daemon->manager, clock_boot_us());
+    control_socket_keep_up(daemon->control_socket, clock_boot_us());
+    control_socket_keep_up(daemon->status_socket, clock_boot_us());
+    http_server_keep_up(daemon->http_keeper.server);
     deputy.waiting = false;
+    deputy.due_us = (int64_t)(uv_hrtime() / 1000) + STEP_US;
 }
 
+/* If the loop holds the lock, its next call sets the timer again. So timer_runs is cleared before the lock is tried. */
 static void disk_calls_deputize(void *argument)
 {
     uint64_t ticks;
 
     while (read(deputy.timer, &ticks, sizeof ticks) > 0 || errno == EINTR) {
+        atomic_store(&deputy.timer_runs, false);
         if (pthread_mutex_trylock(&deputy.lock) != 0)
             continue;
-        if (!deputy.gave_up)
+        if (!deputy.gave_up && (int64_t)(uv_hrtime() / 1000) >= deputy.due_us)
             disk_calls_keep_up(argument);
+        if (!deputy.gave_up)
+            disk_calls_wake_at(deputy.due_us);
         (void)pthread_mutex_unlock(&deputy.lock);
     }
 }
@@ -46,29 +67,26 @@ static void disk_calls_deputize(void *argument)
 /* Many short calls in a row hold the loop up like a long one. So the time counts from the loop's last wake-up. */
 static void disk_calls_leave(struct daemon *daemon)
 {
+    const int64_t due_us = (int64_t)uv_now(&daemon->loop) * 1000 + USUAL_US;
+
     if (daemon->net)
         net_send_gathered(daemon->net);
     if (!daemon->consensus || daemon->stopping || daemon->closing || daemon->takes_message)
         return;
-    int64_t left_us = USUAL_US - (int64_t)(uv_hrtime() / 1000 - uv_now(&daemon->loop) * 1000);
-    const struct itimerspec steps = { .it_value.tv_nsec = left_us > 0 && left_us <= USUAL_US ? left_us * 1000 : 1,
-                                      .it_interval.tv_nsec = STEP_NS };
+    deputy.due_us = due_us;
     deputy.kept_up = deputy.gave_up = false;
     deputy.may_act = true;
-    (void)timerfd_settime(deputy.timer, 0, &steps, NULL);
     (void)pthread_mutex_unlock(&deputy.lock);
+    disk_calls_wake_at(due_us);
 }
 
 static void disk_calls_watch(void *context, bool begins)
 {
-    const struct itimerspec never = { 0 };
-
     if (begins) {
         disk_calls_leave(context);
     } else if (deputy.may_act) {
         (void)pthread_mutex_lock(&deputy.lock);
         deputy.may_act = false;
-        (void)timerfd_settime(deputy.timer, 0, &never, NULL);
         if (deputy.kept_up)
             daemon_wake(context);
     }

@@ -1,10 +1,10 @@
 /*
  * disk_calls.h - the lease goes on while the daemon waits for a slow or frozen disk.
  *
- * The daemon's loop writes its small files, and libraft its term and vote, with a sync. One slow call would outlast
- * failure_timeout and the lease. So a second thread, the deputy, exchanges reports and renewals while such a call
- * lasts, and decides nothing. A lock lets only one of the two touch the daemon. The deputy gives up after
- * stall_timeout: a host whose disk is dead must be replaced (manager_keep_up()).
+ * The daemon's loop reads and writes small files, and libraft its term and vote. One slow call would outlast
+ * failure_timeout and the lease. So while such a call lasts, a second thread, the deputy, exchanges reports and
+ * renewals, and answers status requests and health checks. It decides nothing. A lock lets only one of the two touch
+ * the daemon. The deputy gives up after stall_timeout: a host whose disk is dead must be replaced (manager_keep_up()).
  */
 #ifndef RAFTMGR_DAEMON_DISK_CALLS_H
 #define RAFTMGR_DAEMON_DISK_CALLS_H

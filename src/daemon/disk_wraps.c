@@ -1,15 +1,18 @@
 /*
- * disk_wraps.c - each call of raftmgrd that changes a file is a blocking call (base/blocking.h), wherever it stands.
+ * disk_wraps.c - makes each call of raftmgrd that touches a file a blocking call (base/blocking.h), wherever it stands.
  *
- * On a frozen file system even the removal of a missing file waits. A list of such places would never be complete, so
- * the linker leads the calls here: the Makefile gives it --wrap for each name in a line that begins with WRAP. write()
- * is not among them, since sockets and pipes have it too. Only the program raftmgrd has this file.
+ * A list of such places would never be complete, so the linker leads the calls here: the Makefile gives it --wrap for
+ * each row of disk_wraps.def. Only the program raftmgrd has this file.
  */
+#undef _FORTIFY_SOURCE /* with it, the C library's header would define read() */
+
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/aio_abi.h>
 #include <stdarg.h>
+#include <sys/inotify.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/types.h>
@@ -18,73 +21,90 @@
 #include "base/blocking.h"
 
 /* NOLINTBEGIN: the linker chooses the names, and the macros take lists of parameters. */
-#define WRAPPED(type, name, parameters, ...)                                                                           \
-    {                                                                                                                  \
-        blocking_begin();                                                                                              \
-        type result = __real_##name(__VA_ARGS__);                                                                      \
-        blocking_end();                                                                                                \
-        return result;                                                                                                 \
-    }
-#define WRAP(name, type, parameters, ...)                                                                              \
-    type __real_##name parameters;                                                                                     \
-    type __wrap_##name parameters;                                                                                     \
-    type __wrap_##name parameters WRAPPED(type, name, parameters, __VA_ARGS__)
+#define RETURN_BLOCKING_IF(condition, type, call)                                                                      \
+    if (!blocking_is_watched() || !(condition))                                                                        \
+        return call;                                                                                                   \
+    blocking_begin();                                                                                                  \
+    type result = call;                                                                                                \
+    blocking_end();                                                                                                    \
+    return result
 
-/* Housekeeping often removes a file that is not there. */
-#define WRAP_REMOVAL(name, parameters)                                                                                 \
-    int __real_##name parameters;                                                                                      \
-    int __wrap_##name parameters;                                                                                      \
-    int __wrap_##name parameters                                                                                       \
+/*
+ * A wrapper passes eight machine words on, as syscall() does with six, and so needs no prototype for each function.
+ * The real function is weak, because each version of the C library has only some of the names.
+ */
+#define WORDS long a, long b, long c, long d, long e, long f, long g, long h
+#define REAL(name) __real_##name(a, b, c, d, e, f, g, h)
+#define WRAPPER(real, wrapper, ...)                                                                                    \
+    __attribute__((weak)) long real(__VA_ARGS__);                                                                      \
+    long wrapper(__VA_ARGS__);                                                                                         \
+    long wrapper(__VA_ARGS__)
+#define WRAP_IF(name, condition)                                                                                       \
+    WRAPPER(__real_##name, __wrap_##name, WORDS)                                                                       \
     {                                                                                                                  \
-        struct stat found;                                                                                             \
-        if (lstat(path, &found) < 0 && errno == ENOENT)                                                                \
-            return -1;                                                                                                 \
-        WRAPPED(int, name, parameters, path)                                                                           \
+        RETURN_BLOCKING_IF(condition, long, REAL(name));                                                               \
     }
 
-/* The mode is there only if a file is made. An open() that changes nothing does not wait for a frozen disk. */
-#define WRAP_OPEN(name, parameters, ...)                                                                               \
-    int __real_##name parameters;                                                                                      \
-    int __wrap_##name parameters;                                                                                      \
-    int __wrap_##name parameters                                                                                       \
+/* The mode is there only if a file is made. */
+#define WRAP_WITH_MODE(name, call, ...)                                                                                \
+    WRAPPER(__real_##name, __wrap_##name, __VA_ARGS__, int flags, ...)                                                 \
     {                                                                                                                  \
         va_list more;                                                                                                  \
         va_start(more, flags);                                                                                         \
         mode_t mode = flags & O_CREAT || (flags & O_TMPFILE) == O_TMPFILE ? va_arg(more, mode_t) : 0;                  \
         va_end(more);                                                                                                  \
-        if ((flags & O_ACCMODE) == O_RDONLY)                                                                           \
-            return __real_##name(__VA_ARGS__, flags, mode);                                                            \
-        WRAPPED(int, name, parameters, __VA_ARGS__, flags, mode)                                                       \
+        RETURN_BLOCKING_IF(true, long, __real_##name call);                                                            \
     }
 
-/* clang-format off */
-WRAP_OPEN(open, (const char *path, int flags, ...), path)
-WRAP_OPEN(openat, (int at, const char *path, int flags, ...), at, path)
-WRAP_REMOVAL(unlink, (const char *path))
-WRAP(unlinkat, int, (int at, const char *path, int flags), at, path, flags)
-WRAP(rename, int, (const char *from, const char *to), from, to)
-WRAP(renameat, int, (int from_at, const char *from, int at, const char *to), from_at, from, at, to)
-WRAP(renameat2, int, (int from_at, const char *from, int at, const char *to, unsigned how), from_at, from, at, to, how)
-WRAP(link, int, (const char *from, const char *to), from, to)
-WRAP(linkat, int, (int from_at, const char *from, int at, const char *to, int how), from_at, from, at, to, how)
-WRAP(symlink, int, (const char *target, const char *path), target, path)
-WRAP(mkdir, int, (const char *path, mode_t mode), path, mode)
-WRAP_REMOVAL(rmdir, (const char *path))
-WRAP(chmod, int, (const char *path, mode_t mode), path, mode)
-WRAP(fchmod, int, (int fd, mode_t mode), fd, mode)
-WRAP(fchmodat, int, (int at, const char *path, mode_t mode, int flags), at, path, mode, flags)
-WRAP(utimensat, int, (int at, const char *path, const struct timespec *times, int flags), at, path, times, flags)
-WRAP(ftruncate, int, (int fd, off_t size), fd, size)
-WRAP(posix_fallocate, int, (int fd, off_t from, off_t size), fd, from, size)
-WRAP(pwrite, ssize_t, (int fd, const void *bytes, size_t size, off_t at), fd, bytes, size, at)
-WRAP(sendfile, ssize_t, (int to, int from, off_t *at, size_t size), to, from, at, size)
-WRAP(copy_file_range, ssize_t, (int in, off_t *from, int out, off_t *to, size_t size, unsigned how), in, from, out, to,
-     size, how)
-WRAP(futimens, int, (int fd, const struct timespec *times), fd, times)
-WRAP(syncfs, int, (int fd), fd)
-WRAP(fsync, int, (int fd), fd)
-WRAP(fdatasync, int, (int fd), fd)
-/* clang-format on */
+/* Housekeeping often removes a file that is not there, and even that would wait for a frozen file system. */
+#define WRAP_REMOVAL(name)                                                                                             \
+    WRAPPER(__real_##name, __wrap_##name, const char *path)                                                            \
+    {                                                                                                                  \
+        struct stat found;                                                                                             \
+        if (lstat(path, &found) < 0 && errno == ENOENT)                                                                \
+            return -1;                                                                                                 \
+        RETURN_BLOCKING_IF(true, long, __real_##name(path));                                                           \
+    }
+
+#define WRAP(name) WRAP_IF(name, true)
+#define WRAP_FD(name) WRAP_IF(name, blocking_is_file((int)a))
+#define WRAP_OPEN(name) WRAP_WITH_MODE(name, (path, flags, mode), const char *path)
+#define WRAP_OPENAT(name) WRAP_WITH_MODE(name, (at, path, flags, mode), int at, const char *path)
+#define WRAP_OWN(name)
+#include "daemon/disk_wraps.def"
+
+WRAP_REMOVAL(unlink)
+WRAP_REMOVAL(rmdir)
+WRAP_IF(connect, ((const struct sockaddr *)b)->sa_family == AF_UNIX)
+WRAP_IF(statx, (int)c != (AT_EMPTY_PATH | AT_STATX_DONT_SYNC)) /* blocking_is_file() makes this call */
+
+/*
+ * Two functions of libuv wait for files and also change the loop, so the lease thread may run during only a part of
+ * them. uv_spawn() reads from a pipe until the kernel has loaded the program, and uv_fs_event_start() looks a path up.
+ * --wrap does not reach into a shared library, so this program defines read() and inotify_add_watch() itself.
+ */
+static _Thread_local bool spawns;
+
+WRAPPER(__real_uv_spawn, __wrap_uv_spawn, WORDS)
+{
+    spawns = true;
+    long result = REAL(uv_spawn);
+    spawns = false;
+    return result;
+}
+
+ssize_t __read(int fd, void *bytes, size_t size);
+
+/* libuv's signal handler does not read, so this never runs within one. */
+ssize_t read(int fd, void *bytes, size_t size)
+{
+    RETURN_BLOCKING_IF(spawns || blocking_is_file(fd), ssize_t, __read(fd, bytes, size));
+}
+
+int inotify_add_watch(int fd, const char *path, uint32_t mask)
+{
+    RETURN_BLOCKING_IF(true, int, (int)syscall(SYS_inotify_add_watch, fd, path, mask));
+}
 
 static long (*_Atomic real_syscall)(long number, ...);
 

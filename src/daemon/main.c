@@ -9,6 +9,7 @@
 #include "daemon/membership/state_aside.h"
 #include "daemon/notify.h"
 #include "daemon/priority.h"
+#include "daemon/resident.h"
 #include "daemon/restart.h"
 #include "daemon/run.h"
 #include "guard/launch.h"
@@ -347,6 +348,7 @@ int main(int argc, char **argv)
     /* Up to four lookups of names may hang, and the Raft log needs a thread too. */
     (void)setenv("UV_THREADPOOL_SIZE", "5", 0);
     priority_raise();
+    resident_lock_code();
     log_begin_relay(priority_start_thread);
     note_exposed(&daemon);
     launch_keep_privileges();

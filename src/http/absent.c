@@ -14,6 +14,11 @@ void http_server_turn(struct http_server *server)
     (void)server;
 }
 
+void http_server_keep_up(struct http_server *server)
+{
+    (void)server;
+}
+
 void http_server_close(struct http_server *server)
 {
     (void)server;

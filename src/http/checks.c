@@ -88,7 +88,8 @@ void check_node_make(const struct status_facts *facts, struct check_node *ret_no
     }
     ret_node->readiness_lag_max = overview.cluster->policy.maximum_lag_on_failover_bytes;
     const struct sight sight = status_sight(facts);
-    ret_node->read_only = !overview.verdict.serves;
+    /* While the daemon waits for a disk, its last verdict counts, or a load balancer would end all sessions. */
+    ret_node->read_only = !verdict_on_writes(&sight).serves;
     ret_node->primary = sight_shows_writes(&sight) &&
                         (manager_serves_writes(facts->manager, facts->now_us) || status_goes_on_paused(facts->manager));
 }

@@ -70,8 +70,9 @@ struct http_server {
     struct http_config config;
     uv_poll_t poll;
     uv_timer_t timer;
-    uint32_t handles; /* number of open handles; the last one frees the memory */
-    bool due;         /* the library has something to do */
+    uint32_t handles;       /* number of open handles; the last one frees the memory */
+    bool due;               /* the library has something to do */
+    int64_t rests_until_us; /* INT64_MAX: the library is at work */
     struct MHD_Daemon *library;
     struct MHD_Response *nothing;   /* the answer without a text */
     struct MHD_Response *challenge; /* asks for the login */
@@ -386,19 +387,38 @@ static void http_observe_lag(struct http_server *server)
     lag_history_observe(&server->lag, &overview);
 }
 
+/* Lets the library work, and returns how many milliseconds it has to rest afterwards. */
+static uint64_t http_run_library(struct http_server *server)
+{
+    int64_t begun_us = clock_boot_us();
+
+    server->rests_until_us = INT64_MAX;
+    http_end_old_connections(server);
+    (void)MHD_run(server->library);
+    http_make_room(server);
+    int64_t worked_ms = server->config.chain ? (clock_boot_us() - begun_us) / 1000 : 0;
+    int64_t rest_ms = worked_ms > PAUSE_MS ? worked_ms : PAUSE_MS;
+    server->rests_until_us = clock_boot_us() + rest_ms * 1000;
+    return (uint64_t)rest_ms;
+}
+
 void http_server_turn(struct http_server *server)
 {
     if (!server || !server->due)
         return;
     server->due = false;
-    http_end_old_connections(server);
     http_observe_lag(server);
-    int64_t begun_us = clock_boot_us();
-    (void)MHD_run(server->library);
-    uint64_t worked_ms = server->config.chain ? (uint64_t)(clock_boot_us() - begun_us) / 1000 : 0;
-    http_make_room(server);
+    uint64_t rest_ms = http_run_library(server);
     uv_update_time(server->timer.loop); /* or the work would count as part of the rest */
-    (void)uv_timer_start(&server->timer, http_pause_over, worked_ms > PAUSE_MS ? worked_ms : PAUSE_MS, 0);
+    (void)uv_timer_start(&server->timer, http_pause_over, rest_ms, 0);
+}
+
+void http_server_keep_up(struct http_server *server)
+{
+    if (!server || clock_boot_us() < server->rests_until_us)
+        return;
+    (void)http_run_library(server);
+    http_wake(server); /* the loop continues with the open connections */
 }
 
 /* -- opening and closing ------------------------------------------------------------------------------------------ */

@@ -39,6 +39,8 @@ int http_server_open(struct http_server **ret_server, uv_loop_t *loop, const str
                      struct err *err);
 /* Call after every turn of the manager: answers the requests that have come. Accepts NULL. */
 void http_server_turn(struct http_server *server);
+/* The same for the lease thread, while the loop waits for a disk. Accepts NULL. */
+void http_server_keep_up(struct http_server *server);
 /* Disconnects all clients. The memory is freed when the loop has closed the handles. Accepts NULL. */
 void http_server_close(struct http_server *server);
 

@@ -21,6 +21,14 @@ struct label status_node_name(const struct status *status, int64_t node_id)
     return *name ? label_of("%s", name) : label_of("node %" PRId64, node_id);
 }
 
+static bool waits_for_disk(const struct status *status, const struct status_member *member)
+{
+    EACH (problem, member->problems)
+        if (status_name_problem(status, member->node_id, *problem) == PROBLEM_DAEMON_WAITS_FOR_DISK)
+            return true;
+    return false;
+}
+
 /* This node does not know whether the cluster accepts writes: says why, and what it knew last. */
 static void print_unknown(const struct status *status, const struct page *page)
 {
@@ -50,7 +58,7 @@ static void print_unknown(const struct status *status, const struct page *page)
                  age.text);
     else if (status->source.given)
         page_put(page, PAGE_BAD, "", "This node is cut off from the cluster. Other nodes may know more.");
-    else if (primary == status->node.node_id)
+    else if (primary == status->node.node_id && !waits_for_disk(status, member))
         page_put(page, PAGE_BAD, "",
                  "This node accepts no writes, and cannot reach the other node, which may have been promoted.");
     else if (member->reachable && member->problems.count > 0)

@@ -91,6 +91,7 @@ const struct request_kind requests_cluster_event[] = {
     { .name = "cluster_event",
       .timeout_ms = REQUEST_QUICK_MS,
       .only_looks = true,
+      .from_memory = true,
       .everyone = true,
       .arguments = cluster_event_arguments,
       .task_size = sizeof(struct cluster_event),

@@ -64,6 +64,7 @@ const struct request_kind requests_node_status[] = {
     { .name = "node_status",
       .timeout_ms = REQUEST_QUICK_MS,
       .only_looks = true,
+      .shows_problems = true,
       .everyone = true,
       .arguments = node_status_arguments,
       .task_size = sizeof(struct node_status),

@@ -9,6 +9,12 @@ static void status_step(struct request *request)
 }
 
 const struct request_kind requests_status[] = {
-    { .name = "status", .timeout_ms = REQUEST_QUICK_MS, .only_looks = true, .everyone = true, .step = status_step },
+    { .name = "status",
+      .timeout_ms = REQUEST_QUICK_MS,
+      .only_looks = true,
+      .shows_problems = true,
+      .from_memory = true,
+      .everyone = true,
+      .step = status_step },
     { .name = NULL },
 };

@@ -169,6 +169,12 @@ static void why_step(struct request *request)
 }
 
 const struct request_kind requests_why[] = {
-    { .name = "why", .timeout_ms = REQUEST_QUICK_MS, .only_looks = true, .everyone = true, .step = why_step },
+    { .name = "why",
+      .timeout_ms = REQUEST_QUICK_MS,
+      .only_looks = true,
+      .shows_problems = true,
+      .from_memory = true,
+      .everyone = true,
+      .step = why_step },
     { .name = NULL },
 };

@@ -1,7 +1,6 @@
 /* http_keeper.c - see http_keeper.h. */
 #include "daemon/keepers/http_keeper.h"
 
-#include "base/blocking.h"
 #include "base/clock.h"
 #include "base/text.h"
 #include "daemon/common/event_log.h"
@@ -51,14 +50,12 @@ static void http_keeper_take_setting(struct http_keeper *keeper)
 static void http_keeper_read_password(struct http_keeper *keeper)
 {
     const char *file = keeper->control->settings->http_password_file;
+    struct http_login login = { .required = file[0] != '\0' };
     struct err err = { 0 };
 
-    keeper->login = (struct http_login){ .required = file[0] != '\0' };
-    if (keeper->login.required) {
-        blocking_begin();
-        (void)secret_read_password(file, keeper->login.password, &err);
-        blocking_end();
-    }
+    if (login.required)
+        (void)secret_read_password(file, login.password, &err);
+    keeper->login = login; /* only now, because the server answers while the file is read */
     http_keeper_note(keeper->login_problem, "the HTTP port refuses all logins until you correct http_password_file",
                      &err);
 }
@@ -102,10 +99,7 @@ static bool http_keeper_read_certificate(const struct http_keeper *keeper, struc
     const struct settings *settings = keeper->control->settings;
     int64_t now_s = clock_wall_us() / 1000000;
 
-    blocking_begin();
-    int failed = http_certificate_read(settings->http_cert_file, settings->http_key_file, ret, err);
-    blocking_end();
-    if (failed)
+    if (http_certificate_read(settings->http_cert_file, settings->http_key_file, ret, err) < 0)
         return false;
     return http_certificate_check_time(ret, now_s, err) == 0 || !keeper->certificate.chain.bytes ||
            http_certificate_check_time(&keeper->certificate, now_s, NULL) < 0;
