@@ -1,120 +1,69 @@
 /* data_keeper.c - see data_keeper.h. */
 #include "daemon/keepers/data_keeper.h"
 
+#include "base/background.h"
 #include "base/text.h"
 #include "core/log/generation.h"
-#include "pg/clone/old_data.h"
-#include "pg/connections/environment.h"
+#include "daemon/keepers/data_inspection.h"
 #include "pg/files/aside.h"
-#include "pg/files/clone_paths.h"
-#include "pg/files/foreign_timeline.h"
+#include "pg/files/data_directory.h"
 #include "pg/files/own_files.h"
 #include "pg/files/package.h"
-#include "pg/files/settings_file.h"
 #include "pg/files/volumes.h"
-#include "pg/files/wal.h"
 
 #define LOOK_EVERY_US (10 * INT64_C(1000000))
 #define ASIDE_US (3 * INT64_C(1000000)) /* after the last report of a rewind or clone */
 #define UNIT_EVERY_US INT64_C(500000)
 
-static void data_keeper_tell(const struct data_keeper *keeper, enum problem_source source, const char *effect,
-                             const char *reason)
+/* Takes the texts of a finished inspection. Its file systems have just answered, so the loop may write to them. */
+static void data_keeper_take(struct data_keeper *keeper, const struct data_inspection *found)
 {
-    char text[TEXT_SIZE] = "";
+    const struct pg_config *config = &found->config;
 
-    if (reason[0])
-        (void)text_print(text, sizeof text, "%s: %s", effect, reason);
-    manager_problem(keeper->manager, source, text);
+    for (uint32_t i = 0; i < found->count; i++)
+        manager_problem(keeper->manager, found->problems[i].source, found->problems[i].text);
+    if (found->has_data && keeper->aside_until_us == 0)
+        aside_put_back(config->data_directory); /* what an earlier daemon has left */
+    if (found->has_data)
+        data_directory_adapt_modes(config->data_directory);
+    if (found->runs && found->has_wal && volumes_note(config, NULL) == 0) /* tried again at the next inspection */
+        (void)volumes_note_links(config, NULL);
 }
 
-static void data_keeper_tell_timeline(const struct data_keeper *keeper, const struct pg_config *config)
+/* A result is dropped if an action or the server has changed the directory meanwhile. */
+static void data_keeper_await(struct data_keeper *keeper, bool runs, bool busy, int64_t wait_us)
 {
-    struct timeline foreign = foreign_timeline_noted(config, manager_snapshot(keeper->manager).node->pg.conf.token);
-    char text[TEXT_SIZE] = "";
+    struct data_inspection *inspection = keeper->inspection;
 
-    if (foreign.no != 0)
-        (void)text_print(text, sizeof text,
-                         "%08" PRIX32 ".history in the archive is not this cluster's, and would mislead a restore too. "
-                         "Run \"rmctl archive repair DIRECTORY --take-out %08" PRIX32 "\", then \"rmctl restart NODE\"",
-                         foreign.no, foreign.no);
-    data_keeper_tell(keeper, SOURCE_TIMELINE, "does not use restore_command", text);
+    if (!inspection)
+        return;
+    if (busy || runs != keeper->ran || manager_snapshot(keeper->manager).node->pg.state != inspection->state)
+        keeper->overtaken = true;
+    if (!background_await(inspection, wait_us))
+        return;
+    if (keeper->overtaken)
+        keeper->next_at_us = 0;
+    else
+        data_keeper_take(keeper, inspection);
+    background_drop(inspection);
+    keeper->inspection = NULL;
 }
 
-static void data_keeper_tell_history(const struct data_keeper *keeper, const struct pg_config *config)
+static void data_keeper_inspect(struct data_keeper *keeper)
 {
-    struct timeline timeline = manager_snapshot(keeper->manager).node->pg.timeline;
-    struct history history;
-    char text[TEXT_SIZE] = "";
+    const struct manager_snapshot seen = manager_snapshot(keeper->manager);
+    struct data_inspection *inspection = background_new(sizeof *inspection, NULL);
 
-    if (keeper->ran && timeline.no > 1 && history_read(config->data_directory, timeline, &history, NULL) < 0)
-        (void)text_print(text, sizeof text, "pg_wal/%08" PRIX32 ".history is missing or damaged: %s", timeline.no,
-                         manager_snapshot(keeper->manager).node->pg.state == PG_PRIMARY
-                             ? "run \"rmctl switchover\", then \"rmctl node reinit NODE\""
-                             : RUN_REINIT);
-    data_keeper_tell(keeper, SOURCE_HISTORY, "no node could follow it, or be rewound or cloned from it", text);
-}
-
-static void data_keeper_tell_old_data(const struct data_keeper *keeper, const struct pg_config *config)
-{
-    struct old_data old;
-    char text[TEXT_SIZE] = "";
-    char more[48] = "";
-
-    old_data_find(config, false, &old);
-    if (old.large > 1)
-        (void)text_print(more, sizeof more, " and %u more", old.large - 1);
-    if (old.large > 0)
-        (void)text_print(
-            text, sizeof text,
-            "data from before a clone uses disk space in '%.130s'%s: \"rmctl node cleanup NODE\" removes it",
-            old.paths[0], more);
-    manager_problem(keeper->manager, SOURCE_OLD_DATA, text);
-}
-
-/* An upgrade or restore that is at work keeps its candidate there too, but not for long. */
-static void data_keeper_tell_old_inside(const struct data_keeper *keeper)
-{
-    const struct cluster *cluster = manager_snapshot(keeper->manager).cluster;
-    struct err obstacle = { 0 };
-
-    if (!change_is_open(&cluster->change) || change_is_held(cluster))
-        (void)clone_paths_check_rewind(keeper->settings->data_directory, &obstacle);
-    data_keeper_tell(keeper, SOURCE_OLD_INSIDE, "pg_rewind could not repair it after a failover", obstacle.text);
-}
-
-static void data_keeper_look(const struct data_keeper *keeper, bool has_data)
-{
-    struct pg_config config = { 0 };
-    struct own_files files = { 0 };
-    struct control control;
-    struct err wal = { 0 };
-    struct err environment = { 0 };
-
-    pg_config_take(&config, keeper->settings);
-    data_directory_follow_links(config.data_directory);
-    if (has_data && keeper->aside_until_us == 0)
-        aside_put_back(config.data_directory); /* what an earlier daemon has left */
-    if (has_data) {
-        (void)data_directory_check_wal(config.data_directory, &wal);
-        own_files_find_hindrances(&config, &files);
-        data_directory_adapt_modes(config.data_directory);
-    }
-    if (keeper->ran && !wal.code && volumes_note(&config, NULL) == 0) /* tried again at the next look */
-        (void)volumes_note_links(&config, NULL);
-    data_keeper_tell_old_data(keeper, &config);
-    data_keeper_tell_old_inside(keeper);
-    (void)environment_check_file(settings_file_environment_path(&config).text, &environment);
-    data_keeper_tell(keeper, SOURCE_WAL_FOLDER, "PostgreSQL cannot run", wal.text);
-    data_keeper_tell(keeper, SOURCE_REWIND, "pg_rewind could not repair it after a failover", files.obstacle);
-    data_keeper_tell(keeper, SOURCE_UNREADABLE, "no node could be rewound or cloned from it", files.unreadable);
-    data_keeper_tell(keeper, SOURCE_NO_BACKUP, "a base backup of it would fail", files.no_backup);
-    data_keeper_tell(keeper, SOURCE_CONTROL, "a failover, a rewind or a restore may fail",
-                     control_read(config.data_directory, &control, NULL) == 0 && !control.is_whole ? CONTROL_UNKNOWN
-                                                                                                   : "");
-    data_keeper_tell_timeline(keeper, &config);
-    data_keeper_tell_history(keeper, &config);
-    data_keeper_tell(keeper, SOURCE_ENVIRONMENT, "PostgreSQL would start without some variables", environment.text);
+    pg_config_take(&inspection->config, keeper->settings);
+    inspection->state = seen.node->pg.state;
+    inspection->has_data = inspection->state != PG_ABSENT;
+    inspection->runs = keeper->ran;
+    inspection->token = seen.node->pg.conf.token;
+    inspection->timeline = seen.node->pg.timeline;
+    inspection->changes = change_is_open(&seen.cluster->change) && !change_is_held(seen.cluster);
+    keeper->inspection = inspection;
+    keeper->overtaken = false;
+    background_start(inspection, data_inspection_run);
 }
 
 static void data_keeper_look_at_unit(const struct data_keeper *keeper, bool managed)
@@ -169,9 +118,10 @@ void data_keeper_turn(struct data_keeper *keeper, int64_t now_us)
     bool own = !node_other_system(manager_snapshot(keeper->manager).cluster, &node->pg);
     bool runs =
         own && node->pg.volumes == VOLUMES_COMPLETE && (node->pg.state == PG_PRIMARY || node->pg.state == PG_STANDBY);
-    bool busy = node->acting == ACT_REWIND || node->acting == ACT_PROMOTE;
+    bool busy = node->acting == ACT_REWIND || node->acting == ACT_PROMOTE || node->acting == ACT_REMOVE_OLD;
 
     data_keeper_clear_way(keeper, runs, now_us);
+    data_keeper_await(keeper, runs, busy, 0);
     /* The problem ends as soon as the command has run. */
     if (manager_problem_text(keeper->manager, SOURCE_UNIT)[0] && now_us - keeper->unit_at_us >= UNIT_EVERY_US) {
         keeper->unit_at_us = now_us;
@@ -180,16 +130,16 @@ void data_keeper_turn(struct data_keeper *keeper, int64_t now_us)
     if (node->acting == ACT_REMOVE_OLD || node->acting == ACT_CLONE || node->acting == ACT_TAKE_BACK)
         keeper->next_at_us = 0;
     bool has_data = own && node->pg.state != PG_ABSENT && node->acting != ACT_REWIND && node->acting != ACT_CLONE;
-    /* The daemon itself looks only at file systems that have just answered. */
     if (node->pg.state == PG_UNKNOWN ||
         !disk_trial_turn(&keeper->disks, keeper->settings, keeper->manager, has_data, now_us))
         return;
     if (manager_problem_text(keeper->manager, SOURCE_OLD_INSIDE)[0])
-        data_keeper_tell_old_inside(keeper);
-    if (busy || node->acting == ACT_REMOVE_OLD || (now_us < keeper->next_at_us && (keeper->ran || !runs)))
+        keeper->next_at_us = 0;
+    if (busy || keeper->inspection || (now_us < keeper->next_at_us && (keeper->ran || !runs)))
         return;
     keeper->next_at_us = now_us + LOOK_EVERY_US;
     keeper->ran = runs;
-    data_keeper_look(keeper, node->pg.state != PG_ABSENT);
+    data_keeper_inspect(keeper);
+    data_keeper_await(keeper, runs, busy, BACKGROUND_GLANCE_US);
     data_keeper_look_at_unit(keeper, runs && node->pg.conf_present);
 }

@@ -14,7 +14,9 @@ struct data_keeper {
     struct manager *manager;
     const struct settings *settings;
     struct disk_trial disks;
-    int64_t unit_at_us; /* when a unit that status names was looked at last */
+    struct data_inspection *inspection; /* the background job; NULL: none runs */
+    bool overtaken;                     /* its result will be out of date */
+    int64_t unit_at_us;                 /* when a unit that status names was looked at last */
     int64_t next_at_us;
     int64_t aside_until_us; /* files are kept out of the way until then; 0: none is */
     bool aside_for_rewind;

@@ -7,13 +7,14 @@
 #include <limits.h>
 #include <signal.h>
 #include <stdlib.h>
-#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/background.h"
+#include "base/blocking.h"
 #include "base/file.h"
 #include "base/linux.h"
 #include "base/text.h"
@@ -27,17 +28,21 @@
 #define NO_FILES (-1)                  /* beside the values of errno */
 #define NO_ANSWER (-2)
 
+/* The background job. While it hangs, the loop reads where it has stopped. */
 struct disk_results {
-    bool runs;                  /* the server. Otherwise a missing directory is named by whatever needs it */
-    bool vacant;                /* the tablespaces that are missing have no tables, so no commit needs them */
-    bool syncs;                 /* the trial of the data goes beyond the kernel's cache */
-    int64_t synced_us;          /* when the last such trial began */
-    volatile enum hindrance at; /* what the child tries now */
-    uint64_t room_bytes;        /* how much must be free there, */
-    volatile dev_t device;      /* and on which device that is; 0: not known */
+    struct path runtime, state, data; /* data: "" if it must not be touched */
+    bool complete;                    /* each child could be started */
+    bool took_bytes;                  /* this device has just taken a write, so a new file is all that is left to try */
+    bool runs;                        /* the server. Otherwise a missing directory is named by whatever needs it */
+    bool vacant;                      /* the tablespaces that are missing have no tables, so no commit needs them */
+    bool syncs;                       /* the trial of the data goes beyond the kernel's cache */
+    int64_t synced_us;                /* when the last such trial began */
+    _Atomic enum hindrance at;        /* what the child tries now */
+    uint64_t room_bytes;              /* how much must be free there, */
+    _Atomic dev_t device;             /* and on which device that is; 0: not known */
     struct {
         char path[PATH_MAX];
-        int error;
+        _Atomic int error;
     } places[HINDRANCE_COUNT];
 };
 
@@ -62,73 +67,116 @@ static int disk_trial_write(const char *directory, const struct disk_results *tr
     }
     if (fd < 0)
         return errno == ENOSPC ? NO_FILES : errno;
-    for (int i = 0; i < 2 && !error; i++) /* a write that is cut short has no error */
+    for (int i = 0; i < 2 && !error && !trial->took_bytes; i++) /* a write that is cut short has no error */
         error = write(fd, zeros, sizeof zeros) < 0 ? errno : 0;
     return close(fd) < 0 && !error ? errno : error;
 }
 
-/* The first failure of a kind stays. A tablespace whose disk is not mounted lacks the directory of its version. */
-static void disk_trial_try(struct disk_results *results, enum hindrance kind, const char *directory, const char *below)
+/* Names the place that is tried next. Returns NULL if one of its kind has failed, because the first failure stays. */
+static const char *disk_trial_go_to(struct disk_results *results, enum hindrance kind, const char *directory,
+                                    const char *below)
 {
     char *path = results->places[kind].path;
-    glob_t versions = { 0 };
+    const dev_t before = results->at == kind ? results->device : 0;
     struct stat found;
 
     if (results->places[kind].error)
-        return;
+        return NULL;
     (void)snprintf(path, PATH_MAX, "%s%s", directory, below);
     results->at = kind;
     results->device = 0;
     if (stat(path, &found) == 0)
         results->device = found.st_dev;
-    if (kind != HINDRANCE_TABLESPACE)
-        results->places[kind].error = disk_trial_write(path, results);
-    else if (glob(path_of("%s/PG_*", path).text, GLOB_NOESCAPE, NULL, &versions) == 0)
-        results->places[kind].error = disk_trial_write(versions.gl_pathv[versions.gl_pathc - 1], results);
-    else
-        results->places[kind].error = ENOENT;
-    globfree(&versions);
-    if (results->places[kind].error == ENOENT && (!results->runs || (kind == HINDRANCE_TABLESPACE && results->vacant)))
-        results->places[kind].error = 0;
+    results->took_bytes = before != 0 && before == results->device;
+    return path;
 }
 
-static void disk_trial_run(struct disk_results *results, const struct settings *settings, bool with_data)
+static void disk_trial_note(struct disk_results *results, int error)
 {
-    glob_t links = { 0 };
+    const bool unneeded = !results->runs || (results->at == HINDRANCE_TABLESPACE && results->vacant);
 
-    (void)close_range(0, UINT_MAX, 0); /* locks and sockets must end with the daemon */
-    (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
-    (void)prctl(PR_SET_NAME, "raftmgr-disks");
+    results->places[results->at].error = error == ENOENT && unneeded ? 0 : error;
+}
+
+static void disk_trial_try(struct disk_results *results, enum hindrance kind, const char *directory, const char *below)
+{
+    const char *path = disk_trial_go_to(results, kind, directory, below);
+
+    if (path)
+        disk_trial_note(results, disk_trial_write(path, results));
+}
+
+/* data_directory: NULL if it must not be touched. */
+static void disk_trial_try_main(struct disk_results *results, const char *data_directory)
+{
     results->room_bytes = 0; /* the files in the runtime directory do not grow */
-    disk_trial_try(results, HINDRANCE_OWN_FILES, settings->runtime_directory, "");
+    disk_trial_try(results, HINDRANCE_OWN_FILES, results->runtime.text, "");
     results->room_bytes = ROOM_BYTES;
-    disk_trial_try(results, HINDRANCE_OWN_FILES, settings->state_directory, "");
-    if (!with_data)
+    disk_trial_try(results, HINDRANCE_OWN_FILES, results->state.text, "");
+    if (!data_directory)
         return;
-    disk_trial_try(results, HINDRANCE_DISK, settings->data_directory, "");
-    disk_trial_try(results, HINDRANCE_DISK, settings->data_directory, "/base");
-    disk_trial_try(results, HINDRANCE_DISK, settings->data_directory, "/pg_wal");
-    (void)glob(path_of("%s/pg_tblspc/[0-9]*", settings->data_directory).text, GLOB_NOESCAPE, NULL, &links);
-    for (size_t i = 0; i < links.gl_pathc; i++)
-        disk_trial_try(results, HINDRANCE_TABLESPACE, links.gl_pathv[i], "");
-    globfree(&links);
+    disk_trial_try(results, HINDRANCE_DISK, data_directory, "");
+    disk_trial_try(results, HINDRANCE_DISK, data_directory, "/base");
+    disk_trial_try(results, HINDRANCE_DISK, data_directory, "/pg_wal");
 }
 
-/* The child must run no signal handler of the daemon. */
-static pid_t disk_trial_begin(struct disk_results *results, const struct settings *settings, bool with_data)
+static void disk_trial_try_version(struct disk_results *results, const char *directory)
 {
-    sigset_t all;
-    sigset_t before;
+    disk_trial_note(results, disk_trial_write(directory, results));
+}
 
-    (void)sigfillset(&all);
-    (void)pthread_sigmask(SIG_SETMASK, &all, &before);
-    pid_t child = fork();
+/*
+ * Runs the writes in a child process, because a thread that waits for a frozen disk would keep the daemon from ending.
+ * After fork(), the daemon's next write to each of its pages would fault, which costs more than the trial itself. So
+ * the child shares the memory, and `write_to` must neither allocate nor take a lock. The calling thread blocks all
+ * signals.
+ */
+static bool disk_trial_in_child(void (*write_to)(struct disk_results *, const char *), struct disk_results *results,
+                                const char *directory)
+{
+    /* NOLINTBEGIN(*vfork, *Vfork): only this thread is suspended, and Linux permits system calls in the child. */
+    pid_t child = vfork();
     if (child == 0) {
-        disk_trial_run(results, settings, with_data);
+        (void)close_range(0, UINT_MAX, 0); /* locks and sockets must end with the daemon */
+        (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
+        (void)prctl(PR_SET_NAME, "raftmgr-disks");
+        write_to(results, directory);
         _exit(0);
     }
-    (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
-    return child > 0 ? child : 0;
+    /* NOLINTEND(*vfork, *Vfork) */
+    return child > 0 && waitpid(child, NULL, 0) == child;
+}
+
+/* A tablespace whose disk is not mounted lacks the directory of its version. */
+static void disk_trial_try_tablespace(struct disk_results *results, const char *link)
+{
+    glob_t versions = { 0 };
+
+    if (!disk_trial_go_to(results, HINDRANCE_TABLESPACE, link, ""))
+        return;
+    if (glob(path_of("%s/PG_*", link).text, GLOB_NOESCAPE, NULL, &versions) == 0)
+        results->complete =
+            disk_trial_in_child(disk_trial_try_version, results, versions.gl_pathv[versions.gl_pathc - 1]);
+    else
+        disk_trial_note(results, ENOENT);
+    globfree(&versions);
+}
+
+/* On a host that allows no more threads, the loop is the caller. It could start no process either. */
+static void disk_trial_run(void *job)
+{
+    struct disk_results *results = job;
+    const char *data_directory = results->data.text[0] ? results->data.text : NULL;
+    glob_t links = { 0 };
+
+    results->device = 0;
+    results->complete = !blocking_is_watched() && disk_trial_in_child(disk_trial_try_main, results, data_directory);
+    if (!results->complete || !data_directory)
+        return;
+    (void)glob(path_of("%s/pg_tblspc/[0-9]*", data_directory).text, GLOB_NOESCAPE, NULL, &links);
+    for (size_t i = 0; i < links.gl_pathc && results->complete; i++)
+        disk_trial_try_tablespace(results, links.gl_pathv[i]);
+    globfree(&links);
 }
 
 static void disk_trial_tell(struct manager *manager, enum hindrance kind, const char *path, int error)
@@ -177,23 +225,20 @@ bool disk_trial_turn(struct disk_trial *trial, const struct settings *settings, 
     enum pg_state state = manager_snapshot(manager).node->pg.state;
     struct disk_results *results = trial->results;
 
-    if (trial->child != 0) {
-        bool ended = waitpid(trial->child, NULL, WNOHANG) != 0;
+    if (trial->runs) {
+        bool ended = background_await(results, 0);
         bool hangs = !ended && disk_trial_hangs(trial, manager_snapshot(manager).cluster, state == PG_STANDBY, now_us);
-        for (size_t i = 0; i < ARRAY_LEN(kinds) && (ended || hangs); i++)
+        for (size_t i = 0; i < ARRAY_LEN(kinds) && (ended ? results->complete : hangs); i++)
             disk_trial_tell(manager, kinds[i], results->places[kinds[i]].path,
                             hangs && results->at == kinds[i] ? NO_ANSWER : results->places[kinds[i]].error);
-        trial->child = ended ? 0 : trial->child;
+        trial->runs = !ended;
         return ended;
     }
     bool seldom = settings->node_kind == NODE_WITNESS && results && !results->places[HINDRANCE_OWN_FILES].error;
     if (trial->begun_us != 0 && now_us - trial->begun_us < (seldom ? WITNESS_EVERY_US : EVERY_US))
         return false;
-    if (!results) {
-        results = trial->results =
-            mmap(NULL, sizeof *results, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-        assert(results != MAP_FAILED); /* out of memory */
-    }
+    if (!results)
+        results = trial->results = background_new(sizeof *results, NULL);
     /* A standby can stream for long beside a dead data disk, which its promotion would need. */
     results->syncs =
         state == PG_STANDBY && (now_us - results->synced_us >= SYNC_EVERY_US || results->places[HINDRANCE_DISK].error ||
@@ -205,6 +250,10 @@ bool disk_trial_turn(struct disk_trial *trial, const struct settings *settings, 
     results->vacant = manager_snapshot(manager).node->pg.volume_way == WAY_OF_VOLUME_CREATE;
     trial->begun_us = trial->moved_us = now_us;
     trial->counters.at_us = 0;
-    trial->child = disk_trial_begin(results, settings, with_data);
-    return trial->child == 0;
+    results->runtime = path_of("%s", settings->runtime_directory);
+    results->state = path_of("%s", settings->state_directory);
+    results->data = path_of("%s", with_data ? settings->data_directory : "");
+    trial->runs = true;
+    background_start(results, disk_trial_run);
+    return false;
 }

@@ -6,8 +6,6 @@
 #ifndef RAFTMGR_DAEMON_KEEPERS_DISK_TRIAL_H
 #define RAFTMGR_DAEMON_KEEPERS_DISK_TRIAL_H
 
-#include <sys/types.h>
-
 #include "base/disk_counters.h"
 #include "core/settings.h"
 #include "member/manager.h"
@@ -15,10 +13,10 @@
 struct disk_results;
 
 struct disk_trial {
-    struct disk_results *results; /* memory that is shared with the child */
-    pid_t child;                  /* 0: none runs */
-    int64_t begun_us;             /* of the last trial */
-    int64_t moved_us;             /* when it began, or when the disk that it waits for last completed writes */
+    struct disk_results *results; /* the background job */
+    bool runs;
+    int64_t begun_us; /* of the last trial */
+    int64_t moved_us; /* when it began, or when the disk that it waits for last completed writes */
     int64_t counted_us;
     struct disk_counters counters;
 };

@@ -1,0 +1,110 @@
+/* data_inspection.c - see data_inspection.h. */
+#include "daemon/keepers/data_inspection.h"
+
+#include "base/text.h"
+#include "pg/clone/old_data.h"
+#include "pg/connections/environment.h"
+#include "pg/files/clone_paths.h"
+#include "pg/files/foreign_timeline.h"
+#include "pg/files/own_files.h"
+#include "pg/files/settings_file.h"
+#include "pg/files/wal.h"
+
+static void inspection_note(struct data_inspection *found, enum problem_source source, const char *text)
+{
+    assert(found->count < ARRAY_LEN(found->problems));
+    found->problems[found->count].source = source;
+    (void)text_copy(found->problems[found->count++].text, TEXT_SIZE, text);
+}
+
+static void inspection_tell(struct data_inspection *found, enum problem_source source, const char *effect,
+                            const char *reason)
+{
+    char text[TEXT_SIZE] = "";
+
+    if (reason[0])
+        (void)text_print(text, sizeof text, "%s: %s", effect, reason);
+    inspection_note(found, source, text);
+}
+
+static void inspection_tell_timeline(struct data_inspection *found, const struct pg_config *config)
+{
+    struct timeline foreign = foreign_timeline_noted(config, found->token);
+    char text[TEXT_SIZE] = "";
+
+    if (foreign.no != 0)
+        (void)text_print(text, sizeof text,
+                         "%08" PRIX32 ".history in the archive is not this cluster's, and would mislead a restore too. "
+                         "Run \"rmctl archive repair DIRECTORY --take-out %08" PRIX32 "\", then \"rmctl restart NODE\"",
+                         foreign.no, foreign.no);
+    inspection_tell(found, SOURCE_TIMELINE, "does not use restore_command", text);
+}
+
+static void inspection_tell_history(struct data_inspection *found, const struct pg_config *config)
+{
+    struct timeline timeline = found->timeline;
+    struct history history;
+    char text[TEXT_SIZE] = "";
+
+    if (found->runs && timeline.no > 1 && history_read(config->data_directory, timeline, &history, NULL) < 0)
+        (void)text_print(text, sizeof text, "pg_wal/%08" PRIX32 ".history is missing or damaged: %s", timeline.no,
+                         found->state == PG_PRIMARY ? "run \"rmctl switchover\", then \"rmctl node reinit NODE\""
+                                                    : RUN_REINIT);
+    inspection_tell(found, SOURCE_HISTORY, "no node could follow it, or be rewound or cloned from it", text);
+}
+
+static void inspection_tell_old_data(struct data_inspection *found, const struct pg_config *config)
+{
+    struct old_data old;
+    char text[TEXT_SIZE] = "";
+    char more[48] = "";
+
+    old_data_find(config, false, &old);
+    if (old.large > 1)
+        (void)text_print(more, sizeof more, " and %u more", old.large - 1);
+    if (old.large > 0)
+        (void)text_print(
+            text, sizeof text,
+            "data from before a clone uses disk space in '%.130s'%s: \"rmctl node cleanup NODE\" removes it",
+            old.paths[0], more);
+    inspection_note(found, SOURCE_OLD_DATA, text);
+}
+
+/* An upgrade or restore that is at work keeps its candidate there too, but not for long. */
+static void inspection_tell_old_inside(struct data_inspection *found)
+{
+    struct err obstacle = { 0 };
+
+    if (!found->changes)
+        (void)clone_paths_check_rewind(found->config.data_directory, &obstacle);
+    inspection_tell(found, SOURCE_OLD_INSIDE, "pg_rewind could not repair it after a failover", obstacle.text);
+}
+
+void data_inspection_run(void *job)
+{
+    struct data_inspection *found = job;
+    struct pg_config *config = &found->config;
+    struct own_files files = { 0 };
+    struct control control;
+    struct err wal = { 0 };
+    struct err environment = { 0 };
+
+    data_directory_follow_links(config->data_directory);
+    if (found->has_data) {
+        found->has_wal = data_directory_check_wal(config->data_directory, &wal) == 0;
+        own_files_find_hindrances(config, &files);
+    }
+    inspection_tell_old_data(found, config);
+    inspection_tell_old_inside(found);
+    (void)environment_check_file(settings_file_environment_path(config).text, &environment);
+    inspection_tell(found, SOURCE_WAL_FOLDER, "PostgreSQL cannot run", wal.text);
+    inspection_tell(found, SOURCE_REWIND, "pg_rewind could not repair it after a failover", files.obstacle);
+    inspection_tell(found, SOURCE_UNREADABLE, "no node could be rewound or cloned from it", files.unreadable);
+    inspection_tell(found, SOURCE_NO_BACKUP, "a base backup of it would fail", files.no_backup);
+    inspection_tell(found, SOURCE_CONTROL, "a failover, a rewind or a restore may fail",
+                    control_read(config->data_directory, &control, NULL) == 0 && !control.is_whole ? CONTROL_UNKNOWN
+                                                                                                   : "");
+    inspection_tell_timeline(found, config);
+    inspection_tell_history(found, config);
+    inspection_tell(found, SOURCE_ENVIRONMENT, "PostgreSQL would start without some variables", environment.text);
+}
