@@ -48,6 +48,7 @@ struct lacking_rights {
 struct traits {
     uint64_t round; /* of the switchover's trials, before which they were read */
     bool known;
+    bool put_off;  /* a newer survey was left out, because nobody has looked at the status */
     bool outdated; /* the shared parameters have changed since, so the list is compared with no other */
     uint32_t count;
     struct trait list[TRAITS_MAX]; /* by key */

@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/background.h"
 #include "base/file.h"
 #include "base/memory.h"
 #include "pg/actions/in_worker.h"
@@ -11,6 +12,7 @@
 #include "pg/actions/procedures.h"
 #include "pg/actions/server.h"
 #include "pg/connections/programs.h"
+#include "pg/files/read_ahead.h"
 #include "pg/files/received.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/signal_files.h"
@@ -225,6 +227,8 @@ void pg_close(struct pg *pg, void (*done)(void *ctx), void *ctx)
     schema_end(pg);
     wal_ports_end(pg);
     wal_saver_end(pg);
+    background_drop(pg->spare_copy);
+    background_drop(pg->login_files);
     for (size_t i = 0; i < ASIDE_COUNT; i++)
         action_close(&pg->asides[i]);
     server_forget(&pg->action);
@@ -282,6 +286,16 @@ void *pg_begin_aside(struct pg *pg, enum aside which, const struct procedure *pr
 {
     pg->asides[which].ended = ended;
     return action_begin_aside(&pg->asides[which], procedure, timeout_us);
+}
+
+bool pg_may_log_in(struct pg *pg)
+{
+    return read_ahead_is_done(&pg->login_files, &pg->config, NULL);
+}
+
+bool pg_prepares_stop(const struct pg *pg)
+{
+    return pg->action.running && pg->action.what.kind == ACT_STOP && !stop_has_signaled(&pg->action);
 }
 
 void pg_act_cancel(struct pg *pg)

@@ -53,7 +53,7 @@ struct wal_saver {
 struct served_certificate {
     int64_t end_s; /* of the one that the server has loaded; 0: it has none */
     bool self_signed;
-    int64_t next_at_us;
+    int64_t read_at_us;
 };
 
 struct pg {
@@ -69,6 +69,9 @@ struct pg {
     struct schema_run schema;
     struct server_details details;
     struct archiver_run archiver;
+    struct spare_copy *spare_copy; /* a background job of wal_ports.c; NULL: none was begun */
+    bool has_no_spares;
+    struct read_ahead *login_files; /* the background job of pg_may_log_in() */
     struct proof_run proof;
     struct wal_saver saver;
     struct survey survey;

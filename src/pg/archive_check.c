@@ -162,6 +162,7 @@ static bool archive_check_wants_fetch(const struct action *action)
 }
 
 static const struct step check_steps[] = {
+    { "reading files", action_read_ahead, ALWAYS },
     { "looking up the programs of restore_command", archive_check_find_restorer, ALWAYS },
     { "looking up the programs of archive_command", archive_check_find_archiver, ALWAYS },
     { "reading the result of the server's last call", archive_check_read_last_call, archive_check_wants_last_call },

@@ -94,6 +94,10 @@ void pg_act(struct pg *pg, const struct pg_action *action);
  * result if it ended just before. Changes already begun in the server are not undone; standby.signal is in place again.
  * Does nothing when no action runs. */
 void pg_act_cancel(struct pg *pg);
+/* The files that a login needs have just answered. Housekeeping calls it until it is true (files/read_ahead.h). */
+bool pg_may_log_in(struct pg *pg);
+/* An ACT_STOP runs, and has not told the server to shut down yet. */
+bool pg_prepares_stop(const struct pg *pg);
 
 /* Connects to another server as a WAL receiver of this host would: with its user and password file, for replication.
  * One at a time: must not be called before the last one's tried_upstream(). */
@@ -148,12 +152,16 @@ int pg_copy_settings(struct pg *pg, const struct inheritance *left, struct err *
 int pg_read_inheritance(struct pg *pg, uint64_t cluster_id, struct inheritance *ret, struct err *err);
 /* Before a founding: the data directory gets exactly these shared parameters, so no later reload has others. */
 int pg_keep_inheritance(struct pg *pg, const struct inheritance *found, struct err *err);
-/* Reads this server's rules again. They are valid until pg_close(). Call it every second. */
+/* Returns whether a job that has read the configuration at this moment should do so again (upkeep/config_watch.h). */
+bool pg_config_has_news(struct pg *pg, int64_t read_at_us);
+/* Reads this server's rules again. They are valid until pg_close(). Call it every second while there are news. */
 const struct login_rules *pg_read_rules(struct pg *pg);
 /* Why clients that verify the server's certificate cannot connect; "": they can. */
 const char *pg_check_certificate(struct pg *pg);
 /* Reads this server's traits now and then, soon if its settings have changed, and at once for a new round of trials.
  * They are valid until pg_close(). Call it in every turn. */
 const struct traits *pg_survey(struct pg *pg, uint64_t round, bool changed);
+/* While nobody looks at the status, the survey is rarer. */
+void pg_set_watched(struct pg *pg, bool watched);
 
 #endif

@@ -45,8 +45,8 @@ const char *pg_check_certificate(struct pg *pg)
 
     if (status->state != PG_PRIMARY && status->state != PG_STANDBY)
         return "";
-    if (clock_boot_us() >= served->next_at_us) {
-        served->next_at_us = clock_boot_us() + EVERY_US;
+    if (clock_boot_us() - served->read_at_us >= EVERY_US && config_watch_has_news(&pg->probe, served->read_at_us)) {
+        served->read_at_us = clock_boot_us();
         served_certificate_read(pg);
     }
     bool verified = refused || (!served->self_signed && pg->probe.conn);

@@ -33,8 +33,10 @@ int pg_share_parameters(struct pg *pg, const struct shared_parameters *shared, b
 
 void pg_allow_local_commit(struct pg *pg, bool allowed)
 {
-    if (pg->config.local_commit != allowed)
+    if (pg->config.local_commit != allowed) {
         pg->upkeep.force_keeper.loaded_s = -1; /* the value is chosen again */
+        config_watch_stir(&pg->probe);
+    }
     pg->config.local_commit = allowed;
 }
 
@@ -62,6 +64,12 @@ int pg_keep_inheritance(struct pg *pg, const struct inheritance *found, struct e
 int pg_copy_settings(struct pg *pg, const struct inheritance *left, struct err *err)
 {
     return cluster_file_write(pg->config.data_directory, left, err);
+}
+
+bool pg_config_has_news(struct pg *pg, int64_t read_at_us)
+{
+    config_watch_turn(&pg->probe);
+    return config_watch_has_news(&pg->probe, read_at_us);
 }
 
 const struct login_rules *pg_read_rules(struct pg *pg)

@@ -19,6 +19,7 @@
 #include "pg/survey_ends.h"
 
 #define EVERY_US INT64_C(15000000)
+#define UNWATCHED_US INT64_C(60000000)
 #define FIRST_US INT64_C(3000000) /* a server that was just started or promoted has more urgent work */
 #define REST_FACTOR 50            /* a survey of very many files is repeated less often, */
 #define REST_MAX_US INT64_C(600000000)
@@ -172,6 +173,8 @@ static void survey_ended(void *ctx, const struct pg_result *result)
     int64_t rest_us = (now_us - pg->asides[ASIDE_SURVEY].begun_us) * REST_FACTOR;
 
     survey->traits.round = survey->found.round;
+    survey->traits.put_off = false;
+    survey->complete_at_us = complete ? pg->asides[ASIDE_SURVEY].begun_us : 0;
     if (complete) {
         survey_compare_limits(pg->probe.postmaster.pid, &survey->found);
         if (pg->probe.answer.read_only && !pg->probe.status.read_only)
@@ -343,6 +346,7 @@ static int survey_ask_for_rights(struct action *action, struct err *err)
 }
 
 static const struct step survey_steps[] = {
+    { "reading files", action_read_ahead, ALWAYS },
     { "connecting", action_connect_once, ALWAYS },
     { "asking for the rights", survey_ask_for_rights, ALWAYS },
     { "asking", survey_ask, ALWAYS },
@@ -359,6 +363,35 @@ static bool survey_is_overtaken(const struct pg *pg)
     for (enum end_kind kind = END_SERVER_CERTIFICATE; kind < END_CLIENT_CERTIFICATE; kind++)
         named = named || end_is_near(&ends->list[kind], ends->now_s);
     return named && !pg->survey.traits.outdated && pg->survey.loaded_us != pg->probe.answer.loaded_us;
+}
+
+/* The survey also ends a WAL sender that holds up a checkpoint, which only one of a slot beyond its limit can do. */
+static bool survey_sees_overdue_slot(const struct pg_status *status)
+{
+    for (const struct slot_status *slot = status->wal.slots; slot < status->wal.slots + status->wal.slot_count; slot++)
+        if (slot->active && (slot->lost || (status->wal.keep_bytes >= 0 &&
+                                            slot->from.at + (uint64_t)status->wal.keep_bytes < status->end.at)))
+            return true;
+    return status->wal.more_slots;
+}
+
+/* Its other results only feed warnings, so it can wait while nobody looks and no configuration file changes. */
+static bool survey_is_due(struct pg *pg, int64_t now_us)
+{
+    struct survey *survey = &pg->survey;
+
+    if (now_us < survey->next_at_us)
+        return false;
+    if (!survey->unwatched || survey->traits.outdated || now_us - survey->complete_at_us >= UNWATCHED_US ||
+        pg->upkeep.config_watch.changed_at_us >= survey->complete_at_us || survey_sees_overdue_slot(&pg->probe.status))
+        return true;
+    survey->traits.put_off = true;
+    return false;
+}
+
+void pg_set_watched(struct pg *pg, bool watched)
+{
+    pg->survey.unwatched = !watched;
 }
 
 const struct traits *pg_survey(struct pg *pg, uint64_t round, bool changed)
@@ -382,10 +415,11 @@ const struct traits *pg_survey(struct pg *pg, uint64_t round, bool changed)
     }
     bool runs =
         status->answering && !status->from_files && (status->state == PG_PRIMARY || status->state == PG_STANDBY);
+    survey->traits.put_off = survey->traits.put_off && runs && !changed;
     if (!runs)
         survey->traits.round = round;
     else if (!task->running &&
-             (now_us >= survey->next_at_us || survey->traits.round != round || survey_is_overtaken(pg))) {
+             (survey_is_due(pg, now_us) || survey->traits.round != round || survey_is_overtaken(pg))) {
         survey->loaded_us = pg->probe.answer.loaded_us;
         survey->found = (struct traits){ .round = round };
         (void)pg_begin_aside(pg, ASIDE_SURVEY, &survey_procedure, SURVEY_US, survey_ended);

@@ -1,4 +1,4 @@
-/* survey.h - reads the traits of the server (core/traits.h) every few seconds, over a connection of its own. */
+/* survey.h - reads the traits of the server (core/traits.h) regularly, over a connection of its own. */
 #ifndef RAFTMGR_PG_SURVEY_H
 #define RAFTMGR_PG_SURVEY_H
 
@@ -10,6 +10,8 @@ struct survey {
     enum pg_state state;  /* of the server that they are about, */
     int64_t started_us;   /* and its start */
     int64_t next_at_us;
+    int64_t complete_at_us; /* when the last survey began, if it was complete; otherwise 0 */
+    bool unwatched;
     int64_t loaded_us;    /* the server's last reload before the last survey began */
     int64_t listed_at_us; /* when the last search for unlogged tables began */
 

@@ -80,7 +80,8 @@ static void try_upstream_ended(void *ctx, const struct pg_result *result)
 
 void pg_try_upstream(struct pg *pg, const char *conninfo)
 {
-    static const struct step steps[] = { { "connecting", try_upstream_run, ALWAYS } };
+    static const struct step steps[] = { { "reading files", action_read_ahead, ALWAYS },
+                                         { "connecting", try_upstream_run, ALWAYS } };
     static const struct procedure procedure = { steps, ARRAY_LEN(steps), CONNINFO_SIZE, NULL };
 
     (void)text_copy(pg_begin_aside(pg, ASIDE_UPSTREAM, &procedure, TRY_US, try_upstream_ended), CONNINFO_SIZE,

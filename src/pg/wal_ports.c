@@ -1,7 +1,9 @@
 /* wal_ports.c - pg_wal, the spare copies and the archiver of the real server. See core/wal_ports.h. */
+#include <errno.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 
+#include "base/background.h"
 #include "base/file.h"
 #include "pg/adapter.h"
 #include "pg/connections/postmaster.h"
@@ -30,12 +32,19 @@ static void wal_ports_look(void *ctx, const char *name, struct wal_file *ret_fil
 
 static bool wal_ports_each(void *ctx, enum wal_list list, wal_visit_fn visit, void *visit_ctx)
 {
-    const struct pg_config *config = &((const struct pg *)ctx)->config;
+    struct pg *pg = ctx;
+    const struct pg_config *config = &pg->config;
 
     if (list == LIST_NOTES)
         return archive_notes_each(config->data_directory, visit, visit_ctx);
-    return list == LIST_SEGMENTS ? wal_folder_each(config->data_directory, "pg_wal", visit, visit_ctx)
-                                 : wal_folder_each(config->state_directory, SPARES, visit, visit_ctx);
+    if (list == LIST_SEGMENTS)
+        return wal_folder_each(config->data_directory, "pg_wal", visit, visit_ctx);
+    /* Only this daemon creates that folder, so most nodes need not look for it again. */
+    if (pg->has_no_spares && !pg->spare_copy)
+        return false;
+    const bool listed = wal_folder_each(config->state_directory, SPARES, visit, visit_ctx);
+    pg->has_no_spares = !listed && errno == ENOENT;
+    return listed;
 }
 
 static int wal_ports_note(void *ctx, const char *name, enum archive_note from, enum archive_note to, struct err *err)
@@ -48,12 +57,33 @@ static int wal_ports_sync(void *ctx, struct err *err)
     return archive_notes_sync(((const struct pg *)ctx)->config.data_directory, err);
 }
 
-static int wal_ports_spare(const struct pg *pg, const char *path, const char *spares, const char *name, struct err *err)
+/* The background job that copies a segment to the state directory. */
+struct spare_copy {
+    struct path from, to;
+    char name[WAL_NAME_SIZE];
+};
+
+static void wal_ports_copy_spare(void *job)
+{
+    const struct spare_copy *copy = job;
+
+    if (file_make_directory(copy->to.text, 0700, NULL) == 0)
+        (void)wal_folder_copy(copy->from.text, copy->to.text, copy->name, NULL);
+}
+
+/* Only begins the copy, because a failover must not wait for it. A later list shows it, or else it is begun again. */
+static int wal_ports_spare(struct pg *pg, struct path from, struct path spares, const char *name, struct err *err)
 {
     if (file_room(pg->config.state_directory, 0) < pg->probe.status.wal.room.segment_bytes + SPARE_ROOM_BYTES)
         return err_set(err, ERR_NO_SPACE, "the state directory has no free space for a copy of %s", name);
-    int failed = file_make_directory(spares, 0700, err);
-    return failed ? failed : wal_folder_copy(path, spares, name, err);
+    if (!pg->spare_copy)
+        pg->spare_copy = background_new(sizeof *pg->spare_copy, NULL);
+    if (background_await(pg->spare_copy, 0)) {
+        *pg->spare_copy = (struct spare_copy){ .from = from, .to = spares };
+        (void)text_copy(pg->spare_copy->name, sizeof pg->spare_copy->name, name);
+        background_start(pg->spare_copy, wal_ports_copy_spare);
+    }
+    return err_set(err, ERR_TIMEOUT, "the copy of %s is not complete yet", name);
 }
 
 static int wal_ports_file(void *ctx, const char *name, enum wal_deed deed, struct err *err)
@@ -64,7 +94,7 @@ static int wal_ports_file(void *ctx, const char *name, enum wal_deed deed, struc
     const struct path path = path_of("%s/%s%s", folder.text, name, deed == DEED_UNPARTIAL ? ".partial" : "");
     const struct path spare = path_of("%s/%s", spares.text, name);
     if (deed == DEED_SPARE)
-        return wal_ports_spare(pg, path.text, spares.text, name, err);
+        return wal_ports_spare(pg, path, spares, name, err);
     if (deed == DEED_DROP_SPARE)
         return file_remove(spare.text, err);
     if (deed == DEED_RECALL)
@@ -125,6 +155,8 @@ static enum archiver_answer wal_ports_ask_archiver(void *ctx, struct archiver_co
         *ret_counts = run->counts;
         return run->answer;
     }
+    if (!conn_is_idle(run->conn) && !pg_may_log_in(pg))
+        return ARCHIVER_AWAITED;
     run->asked = true;
     run->answer = ARCHIVER_AWAITED;
     if (!conn_is_lost(run->conn) && conn_is_idle(run->conn)) {

@@ -9,16 +9,19 @@
 #include <signal.h>
 #include <stdarg.h>
 
+#include "base/background.h"
 #include "base/clock.h"
 #include "base/memory.h"
 #include "pg/actions/server.h"
 #include "pg/connections/conninfo.h"
 #include "pg/connections/postmaster.h"
 #include "pg/connections/programs.h"
+#include "pg/files/read_ahead.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/signal_files.h"
 #include "pg/files/start_file.h"
 
+#define READ_AHEAD_MS 20
 #define UNHURRIED_US INT64_C(5000000) /* a shorter limit is a failover's, which goes on without a login */
 #define CONNECT_MS 3000               /* for one attempt; other attempts follow until the action's deadline */
 #define QUERY_MS 60000
@@ -115,6 +118,14 @@ static void action_timer_fired(uv_timer_t *timer)
     action->on_timer = NULL;
     if (action->running && fn)
         action_go_on(action, fn(action, &err), &err);
+}
+
+int action_read_ahead(struct action *action, struct err *err)
+{
+    (void)err;
+    if (read_ahead_is_done(&action->files, action->config, action->probe->bindir))
+        return 0;
+    return action_later(action, READ_AHEAD_MS, action_read_ahead);
 }
 
 int action_later(struct action *action, unsigned ms, step_fn fn)
@@ -457,6 +468,8 @@ void action_close(struct action *action)
     if (action->running && action->standby_signal_owed)
         (void)signal_files_make_standby(action->config->data_directory, NULL); /* pg_open() tries again */
     action->running = false;
+    background_drop(action->files);
+    action->files = NULL;
     uv_close((uv_handle_t *)&action->deadline, action_timer_closed);
     uv_close((uv_handle_t *)&action->timer, action_timer_closed);
 }

@@ -73,6 +73,7 @@ struct action {
     step_fn on_timer;
     struct conn *conn;
     answer_fn on_answer;
+    struct read_ahead *files; /* outlasts an action that has waited for it in vain */
     struct child *child;
     program_fn on_end;
     char waits[TEXT_SIZE];     /* what the step waits for; the error at the deadline names it */
@@ -107,6 +108,8 @@ void action_drop(struct action *action);
 
 /* Calls fn after so many milliseconds. */
 int action_later(struct action *action, unsigned ms, step_fn fn);
+/* The first step of a periodic side task: it waits until the files of a login, psql and the configuration answer. */
+int action_read_ahead(struct action *action, struct err *err);
 /* Opens a new connection for the action, and drops its former one. */
 int action_connect(struct action *action, answer_fn fn);
 /* An fn for that: the action ends if the connection fails. */

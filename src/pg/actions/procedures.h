@@ -22,4 +22,7 @@ extern const struct procedure take_back_procedure;
 
 const struct procedure *procedure_of(enum act_kind kind);
 
+/* Whether a running ACT_STOP has told the server to shut down. */
+bool stop_has_signaled(const struct action *action);
+
 #endif

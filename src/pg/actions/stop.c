@@ -23,6 +23,7 @@
 struct stop {
     struct idle_sessions idle;
     int64_t logins_at_us; /* when silent logins were last looked for, within the step */
+    bool signaled;        /* the postmaster has got SIGINT */
     bool ended;           /* no process is left */
     bool ran;             /* the control file did not say "shut down" at the beginning */
     bool orderly;         /* after the fast shutdown */
@@ -125,7 +126,15 @@ static int stop_shut_down(struct action *action, struct err *err)
     if (probe_find_postmaster(action->probe) && action->what.rest_archiver)
         postmaster_rest_archiver(action->probe->postmaster.pid);
     (void)probe_signal_postmaster(action->probe, SIGINT);
+    stop->signaled = true;
     return stop_await_shutdown(action, err);
+}
+
+bool stop_has_signaled(const struct action *action)
+{
+    const struct stop *stop = action->state; /* NULL: the action is about to end */
+
+    return !stop || stop->signaled;
 }
 
 static int stop_await_quit(struct action *action, struct err *err)

@@ -6,7 +6,7 @@
 #include "base/path.h"
 
 #define BLOCK_BYTES 512
-#define FILES_MAX 20000 /* looked at in one folder: the daemon's loop waits meanwhile */
+#define FILES_MAX 20000 /* looked at in one folder */
 
 static uint64_t temporary_files_add_up(const char *path)
 {
@@ -45,6 +45,14 @@ static uint64_t temporary_files_of_tablespace(const char *link, dev_t device)
         while (folder_next(&versions))
             bytes += temporary_files_below(versions.path.text, device);
     return bytes;
+}
+
+bool temporary_files_may_exist(const char *data_directory)
+{
+    AUTO(folder) files = folder_of(path_of("%s/base/pgsql_tmp", data_directory).text);
+    AUTO(folder) links = folder_of(path_of("%s/pg_tblspc", data_directory).text);
+
+    return folder_next(&files) || folder_next(&links);
 }
 
 uint64_t temporary_files_size(const char *data_directory)

@@ -11,7 +11,6 @@
 #include "core/wal_limit.h"
 #include "pg/files/config.h"
 #include "pg/files/slot_file.h"
-#include "pg/files/temporary_files.h"
 
 #define CENSUS_MAX 131072 /* older segments are taken to be there, from the oldest one on */
 
@@ -102,7 +101,6 @@ bool wal_folder_look(const char *data_directory, const struct pg_status *pg, str
     if (statvfs(path_of("%s/pg_wal", data_directory).text, &disk) == 0) {
         ret->total_bytes = (uint64_t)disk.f_blocks * disk.f_frsize;
         ret->free_bytes = (uint64_t)disk.f_bavail * disk.f_frsize;
-        ret->passing_bytes = temporary_files_size(data_directory);
     }
     if (wal_limit_is_stuck(ret))
         ret->foreign_from = wal_folder_find_foreign(data_directory);

@@ -1,11 +1,12 @@
 /*
  * health.c - does the server hang? See health.h.
  *
- * Every knock_ms the postmaster is asked for the first answer of a new connection (greeting.h). On a primary, the open
- * session then commits a few bytes of WAL. The server counts as hung only when the postmaster does not answer, or when
- * that commit does not return. A login that is refused or hangs is no sign: all connections may be taken, the role may
- * have lost the right to log in, or another session may have locked pg_authid, while every open session goes on. But it
- * is one if the open session has hung just before: a process may be stuck with a lock that all need.
+ * Every knock_ms the postmaster is asked for the first answer of a new connection (greeting.h), unless the kernel
+ * shows that it waits for one. On a primary, the open session then commits a few bytes of WAL. The server counts as
+ * hung only when the postmaster does not answer, or when that commit does not return. A login that is refused or hangs
+ * is no sign: all connections may be taken, the role may have lost the right to log in, or another session may have
+ * locked pg_authid, while every open session goes on. But it is one if the open session has hung just before: a process
+ * may be stuck with a lock that all need.
  *
  * Without a session of its own, the daemon watches whether a process of the server waits for a disk that hangs.
  * A server that counts as hung may only be slow (progress.h). core/node/stall.h decides what follows.
@@ -13,6 +14,7 @@
 #include "pg/status/health.h"
 
 #include "base/clock.h"
+#include "base/proc.h"
 #include "pg/status/listening.h"
 #include "pg/status/status.h"
 
@@ -159,6 +161,31 @@ static void health_greeted(void *ctx, bool answered)
     pg_status_report(probe);
 }
 
+bool health_is_calm(const struct probe *probe)
+{
+    const struct pg_status *status = &probe->status;
+
+    if (!probe->conn || conn_is_lost(probe->conn) || !status->answering || status->stopping || status->problem[0])
+        return false;
+    if (status->login != LOGIN_WORKS || probe->refused != 0 || probe->pool->login_ms != 0 || probe->new_is_walsender)
+        return false;
+    return !status->hung && !status->write_failed && probe->answer.module_output != MODULE_OUTPUT_NO_LEASE &&
+           (probe->commit_since_us == 0 || clock_boot_us() - probe->commit_since_us < LATE_US);
+}
+
+/*
+ * Returns whether the postmaster sleeps in its wait for connections, so that it would accept one. That costs a
+ * hundredth of the process that a greeting makes it start. Whether such a process gets on is shown by the regular
+ * login.
+ */
+static bool health_postmaster_listens(const struct probe *probe)
+{
+    char place[64];
+
+    return proc_read(probe->postmaster.pid, "wchan", place, sizeof place) > 0 &&
+           (strstr(place, "poll") || strstr(place, "select"));
+}
+
 void health_greet(struct probe *probe, int64_t now_us)
 {
     crowd_look(&probe->crowd, now_us);
@@ -173,6 +200,11 @@ void health_greet_now(struct probe *probe, int64_t now_us)
         return;
     probe->greeted_at_us = now_us;
     probe->greeting_factor = crowd_factor(&probe->crowd);
+    if (health_is_calm(probe) && health_postmaster_listens(probe)) {
+        probe->progress.postmaster_ran_at_us = now_us;
+        health_test_commit(probe);
+        return;
+    }
     /* What delays a login may delay this answer too: PostgreSQL looks up the client's name before it. */
     probe->greeting = greeting_begin(probe->pool, probe->config->data_directory, probe->address.target.hostaddr,
                                      (int64_t)probe->patience_ms * probe->greeting_factor + probe->pool->login_ms,

@@ -31,5 +31,8 @@ void health_forget(struct probe *probe);
 
 /* Another session holds a lock that the statement needed. This says nothing about the server. */
 bool health_met_lock(const struct conn_answer *answer);
+/* Returns whether the open session works, and the last login, greeting and commit have succeeded in their usual time.
+ */
+bool health_is_calm(const struct probe *probe);
 
 #endif

@@ -1,8 +1,9 @@
 /*
  * probe.c - decides when to ask the server for its status, and over which connection. See probe.h.
  *
- * One connection stays open, and the status is one query over it. Every RENEW_US a new connection replaces it. The same
- * happens when no connection is open. A connection that is refused or hangs is reported as a problem. Whether the
+ * One connection stays open, and the status is one query over it. A new login is tried every RENEW_US. It replaces
+ * the open session only if it could show something else, because its first queries cost far more than the login. A
+ * connection that is refused or hangs is reported as a problem. Whether the
  * server itself hangs is decided in health.c.
  */
 #include "pg/status/probe.h"
@@ -10,11 +11,13 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/background.h"
 #include "base/clock.h"
 #include "pg/connections/postmaster.h"
 #include "pg/connections/rights.h"
 #include "pg/connections/server_address.h"
 #include "pg/files/fence_module.h"
+#include "pg/files/read_ahead.h"
 #include "pg/status/health.h"
 #include "pg/status/login.h"
 #include "pg/status/probe_postmaster.h"
@@ -34,8 +37,11 @@
 #define ORPHANS_MS 5         /* between checks while processes without a postmaster are left, */
 #define ORPHANS_REST 20      /* or so many times the check's own time: they need the processors in order to end */
 #define SILENT_STANDBY_MS 50 /* between queries while a synchronous standby does not reply */
+#define LOGIN_FILES_MS 50    /* between checks whether the files for a login have been read */
 #define PATIENCE_MS_MIN 500
 #define RENEW_US (5 * INT64_C(1000000))
+#define SESSION_US (300 * INT64_C(1000000))
+#define ARCHIVE_EVERY_US (2 * INT64_C(1000000))
 #define ARCHIVE_HANGS_US (30 * INT64_C(1000000)) /* so long archive_command may take */
 #define DEFER_MS 1 /* the delay of a requested query, so that several requests count as one */
 
@@ -134,8 +140,12 @@ static void probe_guest_answered(void *ctx, const struct conn_answer *answer)
 
 static void probe_watch_archive(struct probe *probe, int64_t now_us)
 {
-    pid_t command = probe->status.state == PG_PRIMARY ? postmaster_find_archive_command(probe->postmaster.pid) : 0;
+    bool archives = probe->status.state == PG_PRIMARY && probe->status.wal.archive.mode != ARCHIVE_OFF;
 
+    if (now_us - probe->archive_checked_us < ARCHIVE_EVERY_US)
+        return;
+    probe->archive_checked_us = now_us;
+    pid_t command = archives ? postmaster_find_archive_command(probe->postmaster.pid) : 0;
     if (command != probe->archive_command)
         probe->archive_since_us = now_us;
     probe->archive_command = command;
@@ -146,10 +156,8 @@ static void probe_lend_session(struct probe *probe)
 {
     const char *sql = conn_is_idle(probe->conn) ? probe->guest_asks(probe) : NULL;
 
-    if (!sql)
-        return;
-    probe_watch_archive(probe, clock_boot_us());
-    conn_query(probe->conn, sql, probe_attempt_ms(probe), probe_guest_answered, probe);
+    if (sql)
+        conn_query(probe->conn, sql, probe_attempt_ms(probe), probe_guest_answered, probe);
 }
 
 /*
@@ -194,6 +202,7 @@ static void probe_conn_answered(void *ctx, const struct conn_answer *answer)
     wal_end_find(probe, &row);
     if (probe->commit_owed || row.module_output == MODULE_OUTPUT_NO_LEASE)
         health_test_commit(probe);
+    probe_watch_archive(probe, clock_boot_us());
     probe_lend_session(probe);
     probe_query_if_owed(probe);
     pg_status_report(probe);
@@ -271,7 +280,7 @@ static void probe_new_succeeded(struct probe *probe)
     if (!probe->new_is_walsender)
         probe->status.login = LOGIN_WORKS;
     probe->status.answering = true;
-    probe->asked_at_us = probe->renewed_at_us = clock_boot_us();
+    probe->asked_at_us = probe->renewed_at_us = probe->opened_at_us = clock_boot_us();
     if (!probe->status.commit_refused)
         probe->status.problem[0] = '\0';
     probe->query_soon = probe->query_soon || probe->query_again;
@@ -317,6 +326,34 @@ static void probe_new_ready(void *ctx, const struct conn_answer *answer)
     }
 }
 
+/* Returns whether the open session is healthy, and has the postmaster's settings. */
+static bool probe_session_suffices(const struct probe *probe)
+{
+    const struct pg_status *status = &probe->status;
+
+    return health_is_calm(probe) && probe->renewed_at_us != 0 && !status->reload_unchecked &&
+           status->conf_loaded == status->conf_present && !probe->answer.read_only;
+}
+
+/*
+ * Ends a login that has shown all that a new session could. A setting for a role or a database reaches only new
+ * sessions. From version 14 on, the server reports the one that matters with the login.
+ */
+static bool probe_end_at_login(struct probe *probe)
+{
+    const char *read_only = PQparameterStatus(conn_pq(probe->new_conn), "default_transaction_read_only");
+    const int64_t now_us = clock_boot_us();
+
+    if (!probe_session_suffices(probe) || now_us - probe->opened_at_us >= SESSION_US || !read_only ||
+        strcmp(read_only, "off") != 0)
+        return false;
+    conn_drop(probe->new_conn);
+    probe->new_conn = NULL;
+    probe->renewed_at_us = now_us;
+    probe_query_if_owed(probe);
+    return true;
+}
+
 /* Several queries a second would flood the log of a server that logs all statements. Only a superuser may turn that
  * off. The statements of actions are logged as the operator wishes. */
 void probe_new_opened(void *ctx, const struct conn_answer *answer)
@@ -324,6 +361,8 @@ void probe_new_opened(void *ctx, const struct conn_answer *answer)
     struct probe *probe = ctx;
 
     slow_login_note(probe, answer);
+    if (!answer->problem[0] && probe_end_at_login(probe))
+        return;
     if (!answer->problem[0] && rights_is_superuser(conn_pq(probe->new_conn)))
         conn_query(probe->new_conn, CONN_QUIET_SQL, probe_attempt_ms(probe), probe_new_ready, probe);
     else
@@ -401,7 +440,8 @@ static void probe_try_port(struct probe *probe, int64_t now_us)
         return;
     }
     probe_watch_start(probe);
-    if (!probe->new_conn && !server_address_is_awaited(&probe->address) && probe_new_is_due(probe, now_us))
+    if (!probe->new_conn && !server_address_is_awaited(&probe->address) && probe_new_is_due(probe, now_us) &&
+        (!probe_session_suffices(probe) || read_ahead_is_done(&probe->login_files, probe->config, NULL)))
         probe_open_new(probe, now_us);
     health_greet(probe, now_us);
 }
@@ -422,6 +462,8 @@ static void probe_with_server(struct probe *probe)
     }
     probe_try_port(probe, now);
     unsigned wake_ms = health_watch(probe, now, every_ms);
+    if (probe->login_files && probe_session_suffices(probe) && wake_ms > LOGIN_FILES_MS)
+        wake_ms = LOGIN_FILES_MS;
     /* A query that could not even begin is still due. */
     bool owed = probe->query_soon && !probe->conn && !probe->new_conn;
     probe->query_soon = owed;
@@ -475,6 +517,10 @@ void probe_end(struct probe *probe)
 {
     probe->closed = true;
     buf_release(&probe->tail.pages);
+    background_drop(probe->older_wal);
+    background_drop(probe->log_search);
+    background_drop(probe->wal_watch.temporary);
+    background_drop(probe->login_files);
     probe_release_postmaster(probe);
     probe_drop_connections(probe);
     wal_end_forget(&probe->wal_end);

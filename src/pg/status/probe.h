@@ -81,28 +81,31 @@ struct probe {
     bool query_again; /* it was called while a query was under way */
     bool closed;
 
-    struct conn *conn;          /* stays open for the regular queries */
-    int64_t asked_at_us;        /* when the newest query over it began */
-    int64_t renewed_at_us;      /* when it was opened */
-    uint64_t sessions;          /* so many were opened */
-    struct conn *new_conn;      /* being tried: it replaces conn */
-    struct conn *slow_conn;     /* see slow_login.h, */
-    int64_t slow_tried_at_us;   /* and when it was begun */
-    int64_t tried_at_us;        /* when the last new connection was begun */
-    int64_t new_asked_at_us;    /* when the query over the new connection began */
-    bool new_is_walsender;      /* new_conn is one, so it does not show what clients meet */
-    unsigned refused;           /* new connections in a row that failed */
-    bool commit_owed;           /* the postmaster answered while conn was busy: the test of a commit follows */
-    int64_t commit_since_us;    /* since when a commit is under way over conn; 0: none is */
-    struct greeting *greeting;  /* the postmaster is being asked for an answer */
-    int64_t greeted_at_us;      /* when that was begun last */
-    unsigned greeting_factor;   /* and with which crowd_factor() */
-    struct greeting *knock;     /* the same at the address of conninfo alone (listening.c), */
-    int64_t knocked_at_us;      /* and when that address was looked at last */
-    struct disk_wait disk_wait; /* looked for while there is no session */
-    pid_t archive_command;      /* which ran at the last check; 0: none did */
-    int64_t archive_since_us;   /* and since which check */
-    pid_t restore_command;      /* the same two for a server that is starting */
+    struct conn *conn;              /* stays open for the regular queries */
+    int64_t asked_at_us;            /* when the newest query over it began */
+    int64_t renewed_at_us;          /* when the last login succeeded; 0: a new session is wanted */
+    int64_t opened_at_us;           /* when it was opened */
+    struct read_ahead *login_files; /* the background job before a periodic login */
+    uint64_t sessions;              /* so many were opened */
+    struct conn *new_conn;          /* being tried: it replaces conn */
+    struct conn *slow_conn;         /* see slow_login.h, */
+    int64_t slow_tried_at_us;       /* and when it was begun */
+    int64_t tried_at_us;            /* when the last new connection was begun */
+    int64_t new_asked_at_us;        /* when the query over the new connection began */
+    bool new_is_walsender;          /* new_conn is one, so it does not show what clients meet */
+    unsigned refused;               /* new connections in a row that failed */
+    bool commit_owed;               /* the postmaster answered while conn was busy: the test of a commit follows */
+    int64_t commit_since_us;        /* since when a commit is under way over conn; 0: none is */
+    struct greeting *greeting;      /* the postmaster is being asked for an answer */
+    int64_t greeted_at_us;          /* when that was begun last */
+    unsigned greeting_factor;       /* and with which crowd_factor() */
+    struct greeting *knock;         /* the same at the address of conninfo alone (listening.c), */
+    int64_t knocked_at_us;          /* and when that address was looked at last */
+    struct disk_wait disk_wait;     /* looked for while there is no session */
+    pid_t archive_command;          /* which ran at the last check; 0: none did */
+    int64_t archive_since_us;       /* and since which check */
+    int64_t archive_checked_us;
+    pid_t restore_command; /* the first two for a server that is starting */
     int64_t restore_since_us;
     bool standby_silent; /* by the last two queries: see health_standby_is_silent() */
     struct {             /* the tail that the old primary has offered, for the next promotion */
@@ -127,9 +130,9 @@ struct probe {
     bool as_written;                      /* and no other program has changed its settings */
     char conninfo[SETTINGS_CONNINFO_MAX]; /* primary_conninfo in the settings file */
     struct timespec settings_mtime;
-    int64_t check_log_at_us;    /* when to search the log for the reason why no WAL comes; 0: WAL comes */
-    off_t check_log_from;       /* the collector's log, as long as it was when WAL ceased to come */
-    struct lsn replayed_before; /* in the last status */
+    int64_t check_log_at_us;       /* when to search the log for the reason why no WAL comes; 0: WAL comes */
+    struct log_search *log_search; /* the background job of no_wal_find_reason() */
+    struct lsn replayed_before;    /* in the last status */
     struct timeline
         newest_timeline;       /* standby: the timeline its WAL goes up to, as known since the postmaster started */
     struct timeline asked_for; /* standby: the newest timeline that a receiver has asked for; it may have got nothing */
@@ -140,8 +143,8 @@ struct probe {
     struct wal_end wal_end;    /* for pg_status.end */
     struct wal_end stored_end; /* for pg_status.stored */
     struct wal_watch wal_watch;
-    struct lsn recoverable_at; /* the segment that recoverable_check() reads next */
-    uv_timer_t wake_timer;     /* wakes startup for a while after a change of its upstream */
+    struct older_wal *older_wal; /* the background job of recoverable_check() */
+    uv_timer_t wake_timer;       /* wakes startup for a while after a change of its upstream */
     int64_t wake_since_us;
     struct timeline wake_timeline; /* of the server at that time */
     int64_t wake_until_us;

@@ -18,8 +18,8 @@
 #include "pg/files/wal_pages.h"
 #include "pg/files/wal_tail.h"
 #include "pg/status/health.h"
+#include "pg/status/no_wal.h"
 #include "pg/status/recoverable.h"
-#include "pg/status/server_log.h"
 #include "pg/status/standby_end.h"
 #include "pg/status/unopened.h"
 #include "pg/status/update.h"
@@ -27,32 +27,6 @@
 
 #define RESTORE_HANGS_US (20 * INT64_C(1000000))
 #define OLD_MODULE_GRACE_MS 20000
-#define NO_WAL_US 10000000      /* after so long without WAL the reason is searched in the log, */
-#define NO_WAL_EVERY_US 5000000 /* and again after so long */
-
-/* If a standby gets no WAL from its upstream, only its log shows the reason. */
-static void pg_status_find_reason_without_wal(struct probe *probe)
-{
-    struct pg_status *status = &probe->status;
-    int64_t now_us = clock_boot_us();
-    bool runs = status->state == PG_STANDBY || status->state == PG_STARTING;
-    /* Without a receiver, WAL may still come from an archive. And a delayed server does not need any yet. */
-    bool replays = lsn_cmp(status->replayed, probe->replayed_before) != 0 || status->replay_delayed;
-
-    probe->replayed_before = status->replayed;
-    if (!runs || !status->conf_present || status->conf.upstream == 0 || status->receiver_streaming || replays) {
-        probe->check_log_at_us = 0;
-        status->no_wal_reason[0] = '\0';
-        status->wal_gone = false;
-    } else if (probe->check_log_at_us == 0) {
-        probe->check_log_at_us = now_us + NO_WAL_US;
-        probe->check_log_from = server_log_size(probe);
-    } else if (now_us >= probe->check_log_at_us) {
-        probe->check_log_at_us = now_us + NO_WAL_EVERY_US;
-        status->wal_gone = server_log_reason_without_wal(probe, probe->check_log_from, status->no_wal_reason,
-                                                         sizeof status->no_wal_reason);
-    }
-}
 
 /* The newest answer is always of the present postmaster, and the module stays in a server for its life. */
 static void pg_status_check_module(struct probe *probe)
@@ -78,7 +52,7 @@ void pg_status_report(struct probe *probe)
     health_judge(probe);
     pg_status_check_module(probe);
     wal_watch_files(&probe->wal_watch, probe->config, status);
-    pg_status_find_reason_without_wal(probe);
+    no_wal_find_reason(probe);
     status->copy = probe->conn ? probe->answer.copy : (struct copy_status){ 0 };
     status->at_us = probe->status_at_us;
     status->resting = probe->rest.resting;

@@ -1,7 +1,9 @@
 /* wal_watch.c - see wal_watch.h. */
 #include "pg/status/wal_watch.h"
 
+#include "base/background.h"
 #include "base/clock.h"
+#include "pg/files/temporary_files.h"
 #include "pg/files/wal_folder.h"
 #include "pg/files/wal_pages.h"
 
@@ -118,6 +120,42 @@ void wal_watch_answer(struct wal_watch *watch, const struct pg_config *config, c
     wal_watch_sum_up_logical(pg);
 }
 
+struct temporary_sum {
+    char data_directory[PATH_SIZE];
+    uint64_t usable_bytes; /* the WAL and the free space, to which the job adds the temporary files */
+};
+
+static void wal_watch_add_temporary(void *job)
+{
+    struct temporary_sum *sum = job;
+
+    sum->usable_bytes += temporary_files_size(sum->data_directory);
+}
+
+/*
+ * Returns the size of the temporary files. A thread adds them up, because they may be many, or in a tablespace that
+ * hangs. While its result is late, the room for WAL stays what it was, so no slot is given up for a passing shortage.
+ */
+static uint64_t wal_watch_find_passing(struct wal_watch *watch, const struct pg_config *config,
+                                       const struct wal_room *room)
+{
+    const uint64_t visible_bytes = room->wal_bytes + room->free_bytes;
+
+    if (!watch->temporary)
+        watch->temporary = background_new(sizeof *watch->temporary, NULL);
+    struct temporary_sum *sum = watch->temporary;
+    if (background_await(sum, 0)) {
+        watch->usable_bytes = sum->usable_bytes;
+        sum->usable_bytes = visible_bytes;
+        (void)text_copy(sum->data_directory, sizeof sum->data_directory, config->data_directory);
+        if (temporary_files_may_exist(config->data_directory))
+            background_start(sum, wal_watch_add_temporary);
+        if (background_await(sum, watch->usable_bytes == 0 ? LOOK_EVERY_US : BACKGROUND_GLANCE_US))
+            watch->usable_bytes = sum->usable_bytes;
+    }
+    return watch->usable_bytes > visible_bytes ? watch->usable_bytes - visible_bytes : 0;
+}
+
 static void wal_watch_look(struct wal_watch *watch, const struct pg_config *config, struct pg_status *pg,
                            int64_t now_us)
 {
@@ -133,6 +171,7 @@ static void wal_watch_look(struct wal_watch *watch, const struct pg_config *conf
         return;
     }
     found.checkpoint_bytes = room->checkpoint_bytes ? room->checkpoint_bytes : CHECKPOINT_BYTES_DEFAULT;
+    found.passing_bytes = found.total_bytes != 0 ? wal_watch_find_passing(watch, config, &found) : 0;
     *room = found;
 }
 

@@ -33,8 +33,10 @@
 struct wal_watch {
     bool begun; /* the file in the state directory has been read */
     struct shared_slots shared;
-    int64_t server_started_us; /* of the server whose slots the status shows */
-    int64_t looked_at_us;      /* at pg_wal */
+    int64_t server_started_us;       /* of the server whose slots the status shows */
+    int64_t looked_at_us;            /* at pg_wal */
+    struct temporary_sum *temporary; /* the background job that adds up the temporary files of queries, */
+    uint64_t usable_bytes;           /* and by its last result, the room for WAL without them */
 };
 
 /* Reads the column into the settings and the slots of *ret. */

@@ -121,14 +121,17 @@ const char *config_check_sql(void)
 bool config_check_is_due(const struct probe *probe)
 {
     const struct config_check *check = &probe->upkeep->config_check;
+    const int64_t every_us = rest_pace_ms(&probe->rest, CHECK_EVERY_MS, REST_CONFIG_MS) * INT64_C(1000);
 
-    return !check->refused && clock_boot_us() - check->checked_at_us >=
-                                  rest_pace_ms(&probe->rest, CHECK_EVERY_MS, REST_CONFIG_MS) * INT64_C(1000);
+    if (check->refused || clock_boot_us() - check->checked_at_us < every_us)
+        return false;
+    return check->checked_at_us == 0 || config_watch_has_news(probe, check->complete ? check->checked_at_us : 0);
 }
 
 void config_check_begin(struct probe *probe)
 {
     probe->upkeep->config_check.checked_at_us = clock_boot_us();
+    probe->upkeep->config_check.complete = false;
     hba_share_begin(probe);
 }
 
@@ -280,6 +283,7 @@ static void config_check_accept(struct probe *probe, const PGresult *rows)
         return;
     }
     bool saved = start_file_save_accepted(probe->config, PQgetvalue(rows, 0, COLUMN_LINES), NULL) == 0;
+    check->complete = saved;
     if (saved && check->saved_for_us != started_us) {
         check->saved_for_us = started_us;
         last_start_save(probe->config, started_us);

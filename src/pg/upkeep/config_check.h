@@ -16,6 +16,7 @@ struct child;
 struct config_check {
     int64_t loaded_us;       /* the server's last reload that was noticed */
     int64_t checked_at_us;   /* when the last check began */
+    bool complete;           /* it has found no error, and has saved the copy */
     bool refused;            /* raftmgrd's user may not see the configuration */
     struct child *program;   /* tests whether the operator's files are in order again */
     int64_t tested_at_us;    /* when it was started last */

@@ -134,7 +134,9 @@ bool force_keeper_is_due(const struct probe *probe)
                 (keeper->differs_since_us != 0 && !keeper->found.in_files[0]);
     unsigned every_ms = soon ? ASK_SOON_MS : rest_pace_ms(&probe->rest, ASK_EVERY_MS, REST_CONFIG_MS);
 
-    return keeper->shared.text[0] && clock_boot_us() - keeper->asked_at_us >= every_ms * INT64_C(1000);
+    return keeper->shared.text[0] && clock_boot_us() - keeper->asked_at_us >= every_ms * INT64_C(1000) &&
+           (soon || keeper->found.version != keeper->shared.version ||
+            config_watch_has_news(probe, keeper->asked_at_us));
 }
 
 const char *force_keeper_ask(struct probe *probe)

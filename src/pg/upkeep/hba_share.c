@@ -43,6 +43,7 @@ void hba_share_set(struct probe *probe, uint64_t cluster_id, const struct shared
     shared_copy(&share->agreed, shared);
     share->owner.unreported = shared_rules_are_reported(shared) ? NULL : &share->agreed;
     share->retry_at_us = 0;
+    config_watch_stir(probe);
     if (matters)
         hba_share_check_soon(probe);
 }
@@ -172,7 +173,8 @@ static void hba_share_find_suspect(struct probe *probe, const char *file, long n
         (void)text_copy(probe->upkeep->suspect, sizeof probe->upkeep->suspect, row.name);
 }
 
-static bool hba_share_list(struct hba_share *share, const char *path, enum hba_listed which)
+static bool hba_share_list(const struct hba_share *share, const char *path, enum hba_listed which,
+                           struct login_rules *rules)
 {
     AUTO(buf) text = { .max = SETTINGS_BYTES_MAX };
 
@@ -180,7 +182,7 @@ static bool hba_share_list(struct hba_share *share, const char *path, enum hba_l
         return false;
     buf_put_u8(&text, 0);
     if (!text.failed)
-        hba_rules_list(&share->owner, (const char *)text.bytes, which, &share->rules);
+        hba_rules_list(&share->owner, (const char *)text.bytes, which, rules);
     return !text.failed;
 }
 
@@ -190,10 +192,12 @@ static void hba_share_list_all(struct probe *probe)
 
     if (!share->ident_file[0] || !probe->status.answering)
         return;
-    share->rules.count = 0;
-    share->rules.known = hba_share_list(share, probe->hba.operators_file, HBA_CLIENTS);
-    (void)hba_share_list(share, share->ident_file, HBA_IDENT); /* a server runs without it */
-    (void)hba_share_list(share, probe->hba.operators_file, HBA_INTERNAL);
+    struct login_rules rules = share->rules; /* a report may be sent while the files are read */
+    rules.count = 0;
+    rules.known = hba_share_list(share, probe->hba.operators_file, HBA_CLIENTS, &rules);
+    (void)hba_share_list(share, share->ident_file, HBA_IDENT, &rules); /* a server runs without it */
+    (void)hba_share_list(share, probe->hba.operators_file, HBA_INTERNAL, &rules);
+    share->rules = rules;
 }
 
 void hba_share_begin(struct probe *probe)

@@ -161,10 +161,11 @@ static void upkeep_watch_closed(uv_handle_t *watch)
     free(watch);
 }
 
-/* New sessions find what the watch misses: included files, and the targets of links. */
+/* inotify misses included files and the targets of links, so the new session that follows each reload counts too. */
 static bool upkeep_hba_may_differ(const struct probe *probe)
 {
-    return probe->upkeep->hba_edited || upkeep_has_new_session(probe);
+    return probe->upkeep->hba_edited ||
+           (upkeep_has_new_session(probe) && config_watch_has_news(probe, clock_boot_us()));
 }
 
 static void upkeep_renew_hba(struct probe *probe)
@@ -270,6 +271,7 @@ void upkeep_follow_status(struct probe *probe)
     struct upkeep *upkeep = probe->upkeep;
 
     sync_keeper_follow(probe);
+    config_watch_turn(probe);
     for (size_t i = 0; i < ARRAY_LEN(chores); i++)
         if (chores[i].is_due(probe))
             chores[i].run(probe);
@@ -312,6 +314,7 @@ void upkeep_begin(struct upkeep *upkeep, struct probe *probe)
 void upkeep_end(struct probe *probe)
 {
     hba_share_undo(probe);
+    config_watch_end(&probe->upkeep->config_watch);
     sync_keeper_end(&probe->upkeep->sync_keeper);
     volume_keeper_end(&probe->upkeep->volume_keeper);
     if (probe->upkeep->hba_watch)

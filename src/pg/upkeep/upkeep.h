@@ -9,6 +9,7 @@
 
 #include "pg/status/probe.h"
 #include "pg/upkeep/config_check.h"
+#include "pg/upkeep/config_watch.h"
 #include "pg/upkeep/force_keeper.h"
 #include "pg/upkeep/hba_share.h"
 #include "pg/upkeep/sync_keeper.h"
@@ -16,6 +17,7 @@
 
 struct upkeep {
     struct config_check config_check;
+    struct config_watch config_watch;
     struct hba_share hba_share;
     struct force_keeper force_keeper;
     struct sync_keeper sync_keeper;

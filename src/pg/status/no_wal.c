@@ -1,0 +1,88 @@
+/* no_wal.c - see no_wal.h. */
+#include "pg/status/no_wal.h"
+
+#include "base/background.h"
+#include "base/clock.h"
+#include "pg/status/server_log.h"
+
+#define NO_WAL_US 10000000      /* after so long without WAL the reason is searched in the log, */
+#define NO_WAL_EVERY_US 5000000 /* and again after so long */
+
+struct log_search {
+    struct probe probe; /* only the fields that server_log.h needs, which point to the next two */
+    struct pg_config config;
+    char bindir[PATH_SIZE];
+    off_t from; /* the size of the collector's log when WAL ceased to come */
+    char reason[TEXT_SIZE];
+    bool gone;
+};
+
+static void no_wal_measure_log(void *job)
+{
+    struct log_search *search = job;
+
+    search->from = server_log_size(&search->probe);
+    search->reason[0] = '\0';
+    search->gone = false;
+}
+
+static void no_wal_read_log(void *job)
+{
+    struct log_search *search = job;
+
+    search->gone = server_log_reason_without_wal(&search->probe, search->from, search->reason, sizeof search->reason);
+}
+
+static void no_wal_start(const struct probe *probe, background_fn *run)
+{
+    struct log_search *search = probe->log_search;
+
+    search->config = *probe->config;
+    (void)text_copy(search->bindir, sizeof search->bindir, probe->bindir);
+    search->probe.config = &search->config;
+    search->probe.bindir = search->bindir;
+    search->probe.log_from = probe->log_from;
+    search->probe.status.programs_major = probe->status.programs_major;
+    background_start(search, run);
+}
+
+static void no_wal_take_result(struct probe *probe)
+{
+    struct pg_status *status = &probe->status;
+
+    status->wal_gone = probe->log_search->gone;
+    (void)text_copy(status->no_wal_reason, sizeof status->no_wal_reason, probe->log_search->reason);
+}
+
+void no_wal_find_reason(struct probe *probe)
+{
+    struct pg_status *status = &probe->status;
+    int64_t now_us = clock_boot_us();
+    bool runs = status->state == PG_STANDBY || status->state == PG_STARTING;
+    /* Without a receiver, WAL may still come from an archive. And a delayed server does not need any yet. */
+    bool replays = lsn_cmp(status->replayed, probe->replayed_before) != 0 || status->replay_delayed;
+
+    probe->replayed_before = status->replayed;
+    if (!runs || !status->conf_present || status->conf.upstream == 0 || status->receiver_streaming || replays) {
+        probe->check_log_at_us = 0;
+        status->no_wal_reason[0] = '\0';
+        status->wal_gone = false;
+        return;
+    }
+    if (!probe->log_search)
+        probe->log_search = background_new(sizeof *probe->log_search, NULL);
+    if (!background_await(probe->log_search, 0))
+        return;
+    if (probe->check_log_at_us == 0) {
+        probe->check_log_at_us = now_us + NO_WAL_US;
+        no_wal_start(probe, no_wal_measure_log);
+        return;
+    }
+    no_wal_take_result(probe);
+    if (now_us < probe->check_log_at_us)
+        return;
+    probe->check_log_at_us = now_us + NO_WAL_EVERY_US;
+    no_wal_start(probe, no_wal_read_log);
+    if (background_await(probe->log_search, BACKGROUND_GLANCE_US))
+        no_wal_take_result(probe);
+}
