@@ -396,9 +396,24 @@ static bool request_finds_follower(const struct request *request)
     return seen.node->hello && cluster_follows(seen.cluster);
 }
 
+/* Any request makes the members catch up on their comparisons, which the next turn tells them. */
+static bool request_awaits_checks(const struct request *request)
+{
+    const struct control *control = request->control;
+
+    if (!control->manager)
+        return false;
+    if (!manager_is_watched(control->manager, request->now_us) && control->wake)
+        control->wake(control->ctx);
+    return manager_watch(control->manager, request->now_us) && request->kind->shows_problems &&
+           !request_is_late(request);
+}
+
 void request_turn(struct request *request, int64_t now_us)
 {
     request->now_us = now_us;
+    if (request_awaits_checks(request))
+        return;
     if (!request->before && !request->kind->only_looks && request->control->describe)
         request->before = request->control->describe(request);
     if (request->kind->needs_primary && request_finds_follower(request))

@@ -87,6 +87,9 @@ struct report {
     int32_t daemon_pid;
     struct reach reach;
     uint64_t trials_wanted; /* the newest round of trial connections that a switchover has asked for, */
+    bool prepares_stop;     /* ACT_STOP has not told the server to shut down yet, so clients still commit */
+    bool watched;           /* somebody has just looked at the status on this member */
+    bool checks_put_off;    /* its comparisons are older than usual, because nobody has looked (member/watched.c) */
     uint64_t trials_done;   /* and the newest one that `problems` shows (member/upstreams.c) */
 
     /* Format 2: zero in the reports of older programs. */

@@ -44,6 +44,7 @@ static void untrusted_take_report(const struct report *from, struct report *to)
     to->fence.token = from->fence.token;
     to->fence.grants_over = from->fence.grants_over;
     to->daemon_pid = from->daemon_pid;
+    to->watched = from->watched;
     to->reach = from->reach;
     to->contact = from->contact;
     to->service.shut_out = from->service.shut_out;

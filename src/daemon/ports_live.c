@@ -149,7 +149,11 @@ static void port_act(void *ctx, const struct pg_action *action)
 
 static bool port_act_would_wait(void *ctx, enum act_kind kind)
 {
-    return frozen_now(&((struct daemon *)ctx)->settings, kind == ACT_SLOTS ? FROZEN_STATE : FROZEN_DATA);
+    struct daemon *daemon = ctx;
+
+    if (kind != ACT_SLOTS)
+        return frozen_now(&daemon->settings, FROZEN_DATA);
+    return frozen_now(&daemon->settings, FROZEN_STATE) || !pg_may_log_in(daemon->pg);
 }
 
 static void port_act_cancel(void *ctx)
@@ -157,6 +161,11 @@ static void port_act_cancel(void *ctx)
     struct daemon *daemon = ctx;
 
     pg_act_cancel(daemon->pg);
+}
+
+static bool port_prepares_stop(void *ctx)
+{
+    return pg_prepares_stop(((const struct daemon *)ctx)->pg);
 }
 
 static void port_try_upstream(void *ctx, const char *conninfo)
@@ -307,6 +316,7 @@ struct ports live_ports(struct daemon *daemon)
         .raft_change = port_raft_change,
         .act = port_act,
         .act_cancel = port_act_cancel,
+        .prepares_stop = port_prepares_stop,
         .act_would_wait = port_act_would_wait,
         .work = port_work,
         .work_cancel = port_work_cancel,
@@ -494,6 +504,8 @@ static void pg_began_step(void *ctx, enum act_kind kind, const char *name)
     pg_end_step(daemon, kind);
     (void)text_copy(daemon->step, sizeof daemon->step, name);
     daemon->step_begun_us = clock_boot_us();
+    if (kind == ACT_STOP)
+        daemon_wake(daemon); /* the report tells the others when the outage begins */
     event_log(EVENT_PG_STEP, "action=\"%s\" step=\"%s\"", act_name(kind), name);
 }
 

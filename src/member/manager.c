@@ -318,6 +318,7 @@ static void decide_node(struct manager *manager, int64_t now_us)
     manager_compare_wal(manager, now_us);
     manager_watch_source(manager, now_us);
     high_water_observe_others(node, &manager->cluster);
+    manager->observes = false;
     node_decide(&manager->cluster, node, now_us, &manager->node_plan);
     unguarded_decide(manager_known_cluster(manager), node, manager->started_us, now_us, &manager->node_plan);
     manager_tell_why(manager);
@@ -344,6 +345,7 @@ int64_t manager_turn(struct manager *manager, int64_t now_us)
     say_hello(manager, now_us);
     manager_link_reports(manager, now_us);
     manager_heed_witnesses(manager, now_us);
+    manager->observes = true;
     int64_t care_at_us = manager_care_for_wal(manager, now_us);
     decide_node(manager, now_us);
     manager_decide_lead(manager, now_us);

@@ -114,6 +114,10 @@ void manager_tried_upstream(struct manager *manager, const char *reason, int64_t
 /* The result of ports.knock(), and that of ports.try_port(). */
 void manager_knocked(struct manager *manager, bool answered, int64_t now_us);
 void manager_tried_port(struct manager *manager, enum port_state found, int64_t now_us);
+/* Somebody looks at the status here. True: that request should wait a moment, until all comparisons are up to date. */
+bool manager_watch(struct manager *manager, int64_t now_us);
+/* Somebody has just looked at the status on any member. */
+bool manager_is_watched(const struct manager *manager, int64_t now_us);
 /* Asks all data nodes to try the others now. Their reports show the result once trials_done has the returned number. */
 uint64_t manager_ask_for_trials(struct manager *manager);
 /* The guard: whether it runs, and what its page says (a restarted daemon finds it armed). */

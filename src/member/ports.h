@@ -29,6 +29,8 @@ struct ports {
     /* PostgreSQL: one action at a time; manager_acted() follows exactly once, never from inside. */
     void (*act)(void *ctx, const struct pg_action *action);
     void (*act_cancel)(void *ctx);
+    /* Whether the running ACT_STOP has yet to tell the server to shut down. NULL: it does so at once. */
+    bool (*prepares_stop)(void *ctx);
     /* The disk on which an action of this kind writes is frozen now. May be NULL. */
     bool (*act_would_wait)(void *ctx, enum act_kind kind);
     /*

@@ -21,6 +21,7 @@ struct received_report {
 struct upstream_trials {
     uint32_t index; /* of the member that was tried last, or is being tried */
     bool trying;
+    bool put_off, catches_up;     /* trials were left out, and are being made up for */
     uint64_t wanted, begun, done; /* numbers of rounds in which all others are tried at once */
     uint32_t due;                 /* members that the round has yet to try, as bits by index */
     int64_t next_at_us;
@@ -100,7 +101,9 @@ struct manager {
     struct lag_holder lag;            /* this server's WAL position, sent with each lease renewal */
     struct reported_lsn reported_lsn; /* the primary's WAL position, as this voter last received it */
     int64_t started_us;
-    int64_t turned_at_us; /* the newest turn */
+    bool observes; /* files are being read for the node's view, which is incomplete meanwhile */
+    int64_t watched_since_us, watched_until_us; /* see watched.c */
+    int64_t turned_at_us;                       /* the newest turn */
     int64_t work_since_us;
     enum pg_state pg_state; /* last logged */
     enum why told_why;      /* likewise */

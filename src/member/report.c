@@ -392,6 +392,26 @@ static void report_copy(const struct manager *manager, struct copy_status *copy)
         copy->clones = copy->rewinds = false;
 }
 
+/* Fills in the lease and the contact with the others, which also change while the daemon waits for a disk. */
+static void report_presence(struct manager *manager, int64_t now_us, struct report *report)
+{
+    const struct node_view *node = &manager->node;
+
+    report->lease_valid = lease_valid(&node->lease, &manager->cluster, now_us);
+    report->lease_left_us = report->lease_valid ? node->lease.end_us - now_us : 0;
+    report->guard_armed = node->guard_alive && node->guard_mode == WISH_PRIMARY && node->guard_kill_at_us > now_us;
+    report->lease_length_us = leave_reported_length_us(node);
+    report->lease_config = node->lease.held_config;
+    report->reported_lsn = manager->reported_lsn;
+    report->primary_seen_us = -1;
+    if (manager->lead.primary_seen_us != 0)
+        report->primary_seen_us = now_us > manager->lead.primary_seen_us ? now_us - manager->lead.primary_seen_us : 0;
+    silence_report(&manager->lead.silence, &manager->cluster, now_us, &report->silence);
+    report->silence.grace_ms = node->guard_mode == WISH_PRIMARY ? (uint32_t)(node->guard_grace_us / 1000) : 0;
+    manager_list_reached(manager, now_us, &report->reach);
+    manager_report_contacts(manager, now_us, report);
+}
+
 void manager_build_report(struct manager *manager, int64_t now_us)
 {
     const struct node_view *node = &manager->node;
@@ -420,23 +440,14 @@ void manager_build_report(struct manager *manager, int64_t now_us)
     report->service = node->service.report;
     report->no_stream = no_stream_find(node, &manager->cluster, &manager->node_plan, now_us);
     waiting_report(node, &manager->cluster, manager->node_plan.why, now_us, &report->wait);
-    report->lease_valid = lease_valid(&node->lease, &manager->cluster, now_us);
-    report->lease_left_us = report->lease_valid ? node->lease.end_us - now_us : 0;
-    report->guard_armed = node->guard_alive && node->guard_mode == WISH_PRIMARY && node->guard_kill_at_us > now_us;
-    report->lease_length_us = leave_reported_length_us(node);
-    report->lease_config = node->lease.held_config;
     report->requirement_settled = node->sync.settled;
     report->leaving = manager->leaving;
     report->leaderless = survivor_is_leaderless(manager->lead.leaderless_since_us, now_us);
     report->host_stops = node->host_stops;
-    report->reported_lsn = manager->reported_lsn;
-    report->primary_seen_us = -1;
-    if (manager->lead.primary_seen_us != 0)
-        report->primary_seen_us = now_us > manager->lead.primary_seen_us ? now_us - manager->lead.primary_seen_us : 0;
-    silence_report(&manager->lead.silence, &manager->cluster, now_us, &report->silence);
-    report->silence.grace_ms = node->guard_mode == WISH_PRIMARY ? (uint32_t)(node->guard_grace_us / 1000) : 0;
     report->fence = node->fence;
     report->acting = node->acting == ACT_TAKE_BACK ? ACT_CLONE : node->acting;
+    report->prepares_stop =
+        node->acting == ACT_STOP && manager->ports.prepares_stop && manager->ports.prepares_stop(manager->ports.ctx);
     report_copy(manager, &report->copy);
     (void)text_copy(report->waiting, sizeof report->waiting,
                     manager->node_plan.waiting[0] ? manager->node_plan.waiting : why_text(manager->node_plan.why));
@@ -452,8 +463,9 @@ void manager_build_report(struct manager *manager, int64_t now_us)
     report->daemon_pid = manager->config.daemon_pid;
     report->trials_wanted = manager->upstreams.wanted;
     report->trials_done = manager->upstreams.done;
-    manager_list_reached(manager, now_us, &report->reach);
-    manager_report_contacts(manager, now_us, report);
+    report->watched = now_us < manager->watched_until_us;
+    report->checks_put_off = manager->upstreams.put_off || (manager->traits && manager->traits->put_off);
+    report_presence(manager, now_us, report);
 }
 
 /* Copies the report without the figures that always move. A change of any other part is sent at once. */
@@ -551,7 +563,10 @@ int64_t manager_send_report(struct manager *manager, int64_t now_us)
 
     if (cluster->cluster_id == 0)
         return now_us + 1000000;
-    manager_build_report(manager, now_us);
+    if (manager->observes && manager->report.raft_id != 0)
+        report_presence(manager, now_us, &manager->report);
+    else
+        manager_build_report(manager, now_us);
     message.kind = MESSAGE_REPORT;
     message.format = FORMAT_NEWEST;
     report_copy_essence(&manager->report, &message.report);

@@ -102,9 +102,11 @@ void manager_pg_status(struct manager *manager, const struct pg_status *seen, in
     note_dropped_slots(manager, seen);
     note_backups(manager, EVENT_BACKUP_END, &manager->node.pg.copy, &seen->copy);
     note_backups(manager, EVENT_BACKUP_BEGIN, &seen->copy, &manager->node.pg.copy);
+    manager->observes = true;
     confirmed_observe_status(&manager->node, &manager->cluster, seen);
     manager_read_marks(manager, seen);
     node_observe_status(&manager->node, &manager->cluster, seen, now_us);
+    manager->observes = false;
     note_high_water(manager);
     if (manager->node.foreign_walsender_again && !foreign_before)
         note_foreign_walsender(manager);

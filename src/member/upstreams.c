@@ -8,12 +8,16 @@
  * Each node then tries all others without a pause.
  *
  * A connection outlives a change of its password. So the present upstream is tried too, but seldom.
+ *
+ * While nobody looks at the status, trials that have succeeded are put off, and made up for later (watched.c).
  */
 #include "member/parts.h"
 
 #include "core/assess/assess.h"
 
 #define TRY_EVERY_US 10000000
+#define UNWATCHED_US 60000000
+#define UNWATCHED_NODES_MAX 3 /* with more data nodes, each is tried rarely anyway */
 #define TRY_OWN_US 20000000
 #define PASSED_US 15000000   /* a primary with one standby leaves out the trial after one that has succeeded */
 #define NO_ANSWER_US 9000000 /* a trial is given up a moment later */
@@ -38,6 +42,12 @@ static bool upstream_can_be_tried(const struct manager *manager, const struct me
            (!upstream_is_own(manager, member->node_id) || now_us >= manager->upstreams.own_at_us);
 }
 
+/* All members in `due` are being tried without a pause. */
+static bool upstream_hurries(const struct upstream_trials *trials)
+{
+    return trials->done != trials->begun || trials->catches_up;
+}
+
 /* The next member after the last one that was tried. Forgets the failures of those that cannot be tried now. */
 static uint32_t upstream_find_next(struct manager *manager, int64_t now_us)
 {
@@ -49,7 +59,7 @@ static uint32_t upstream_find_next(struct manager *manager, int64_t now_us)
         uint32_t index = (trials->index + i) % count;
         if (!upstream_can_be_tried(manager, &manager->cluster.members[index], now_us))
             trials->failures[index].count = 0;
-        else if (next == MEMBERS_MAX && (trials->done == trials->begun || trials->due >> index & 1))
+        else if (next == MEMBERS_MAX && (!upstream_hurries(trials) || trials->due >> index & 1))
             next = index;
     }
     return next;
@@ -60,9 +70,25 @@ static bool upstream_has_just_passed(const struct manager *manager, const struct
 {
     const struct upstream_trials *trials = &manager->upstreams;
 
-    return cluster_is_primary(&manager->cluster, manager->node.node_id) && trials->done == trials->begun &&
+    return cluster_is_primary(&manager->cluster, manager->node.node_id) && !upstream_hurries(trials) &&
            trials->failures[trials->index].node_id == member->node_id && trials->passed_at_us != 0 &&
            now_us - trials->passed_at_us < PASSED_US;
+}
+
+static bool upstream_may_wait(const struct manager *manager, int64_t now_us)
+{
+    const struct upstream_trials *trials = &manager->upstreams;
+    uint32_t data_nodes = 0;
+
+    if (trials->done != trials->wanted || trials->catches_up || trials->passed_at_us == 0 ||
+        now_us - trials->passed_at_us >= UNWATCHED_US)
+        return false;
+    for (uint32_t i = 0; i < manager->cluster.member_count; i++) {
+        if (trials->failures[i].count > 0)
+            return false;
+        data_nodes += manager->cluster.members[i].kind == NODE_DATA;
+    }
+    return data_nodes <= UNWATCHED_NODES_MAX && !manager_is_watched(manager, now_us);
 }
 
 uint64_t manager_ask_for_trials(struct manager *manager)
@@ -82,7 +108,12 @@ void manager_try_upstreams(struct manager *manager, int64_t now_us)
         !cluster_is_at_rest(&manager->cluster) || trials->trying ||
         (now_us < trials->next_at_us && trials->begun == trials->wanted))
         return;
-    if (trials->begun != trials->wanted) {
+    if (upstream_may_wait(manager, now_us)) {
+        trials->put_off = true;
+        return;
+    }
+    if (trials->begun != trials->wanted || trials->catches_up != trials->put_off) {
+        trials->catches_up = trials->put_off;
         trials->begun = trials->wanted;
         trials->due = UINT32_MAX;
     }
@@ -90,6 +121,7 @@ void manager_try_upstreams(struct manager *manager, int64_t now_us)
     uint32_t next = upstream_find_next(manager, now_us);
     if (next == MEMBERS_MAX) {
         trials->done = trials->begun;
+        trials->put_off = trials->catches_up = false;
         return;
     }
     const struct member *member = &manager->cluster.members[next];
@@ -129,10 +161,10 @@ void manager_tried_upstream(struct manager *manager, const char *reason, int64_t
     (void)text_copy(failure->reason, sizeof failure->reason, reason);
     if (failure->count > 0 && failure->count < FAILURES_TOLD) {
         trials->index = (trials->index + manager->cluster.member_count - 1) % manager->cluster.member_count;
-        trials->next_at_us = now_us + (trials->done != trials->begun ? TRY_SOON_US : TRY_AGAIN_US);
+        trials->next_at_us = now_us + (upstream_hurries(trials) ? TRY_SOON_US : TRY_AGAIN_US);
     } else {
         trials->due &= ~(1u << trials->index);
-        if (trials->done != trials->begun)
+        if (upstream_hurries(trials))
             trials->next_at_us = now_us;
     }
 }

@@ -27,7 +27,7 @@ static void step_judge_spare(void *ctx, const char *name, enum archive_note note
         work->spared |= 1U << (at.at - work->spares.from.at) / work->segment_bytes;
 }
 
-/* One copy in a turn, since it holds up the loop. */
+/* One copy at a time. */
 static void step_spare(struct work *work)
 {
     uint32_t bit = 1;

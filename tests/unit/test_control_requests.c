@@ -277,13 +277,20 @@ static void follows_a_switchover_to_its_end(void)
     switch_to(B);
     struct report *a = &served.manager.peers[0].report;
     *a = world_report(&served.manager.cluster, A);
+    /* The figure is the member's own measurement, whose end the request awaits. */
+    struct outage *outage = &served.manager.outage;
+    *outage = (struct outage){ .counted_to_us = served_now_us, .step_us[OUTAGE_STOP] = 250000 };
+    run_socket();
+    outage->step_us[OUTAGE_CONFIRM] = 70000;
+    outage->counted_to_us = 0;
+    outage->token = served.manager.cluster.token;
     run_socket();
     json_t *line = hear_answer(fd);
     const json_t *result = json_object_get(line, "result");
     CU_ASSERT_EQUAL(json_integer_value(json_object_get(json_object_get(result, "to"), "node_id")), B);
     CU_ASSERT_EQUAL(json_integer_value(json_object_get(result, "token")), 2);
     CU_ASSERT_EQUAL(json_integer_value(json_object_get(result, "timeline")), AGREED_TIMELINE + 1);
-    CU_ASSERT_EQUAL(json_integer_value(json_object_get(result, "outage_ms")), 400);
+    CU_ASSERT_EQUAL(json_integer_value(json_object_get(result, "outage_ms")), 320);
     json_decref(line);
     CU_ASSERT_EQUAL(proposed, 1);
     close_leads(fd);

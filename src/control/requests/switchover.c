@@ -11,15 +11,17 @@
 #include <stdlib.h>
 
 #include "base/path.h"
+#include "core/leader/outage.h"
 #include "core/node/wal_report.h"
 #include "view/notes.h"
 #include "view/overview.h"
 
 #define TRIALS_US 5000000     /* two connections that time out. After this, older results count */
 #define STALE_COPY_US 6000000 /* a standby wakes its copying process within 3 s, and then reports */
+#define CONFIRMED_US 1000000  /* for the report that ends the outage */
 
 enum switchover_step { SWITCHOVER_TRY, SWITCHOVER_CHECK, SWITCHOVER_PROPOSE, SWITCHOVER_RUN, SWITCHOVER_FOLLOW };
-enum switchover_shown { SHOWN_NOTHING, SHOWN_OPEN, SHOWN_STOPPED, SHOWN_ELECTED };
+enum switchover_shown { SHOWN_NOTHING, SHOWN_OPEN, SHOWN_ELECTED };
 
 struct switchover {
     char to[NAME_SIZE];          /* name or number; "": the best standby */
@@ -37,8 +39,7 @@ struct switchover {
     bool failover; /* a failover has taken over */
     bool crashed;  /* the old primary has not shut down cleanly */
     uint64_t held_no, target_held_no;
-    int64_t stopped_us;
-    int64_t promoted_us;
+    int64_t followed_us; /* when the old primary was first seen to stream */
 };
 
 static const struct argument switchover_arguments[] = {
@@ -358,12 +359,11 @@ static void switchover_propose(struct request *request)
     (void)request_propose(request, &command);
 }
 
-/* Reports each stage once, and measures the outage. */
+/* Reports each stage once. */
 static void switchover_watch(struct request *request)
 {
     struct switchover *switchover = request->task;
     const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
-    const struct report *old = request_report(request, switchover->from_id);
     const struct member *from = cluster_member(cluster, switchover->from_id);
     const struct member *to = cluster_member(cluster, cluster->primary.node_id);
     bool elected = cluster->primary.phase == PRIMARY_ELECTED && !token_is(cluster->primary.token, switchover->token);
@@ -375,10 +375,6 @@ static void switchover_watch(struct request *request)
     }
     if (request_tell_held_stop(request, switchover->from_id, &switchover->held_no))
         switchover->crashed = true;
-    if (switchover->shown < SHOWN_STOPPED && old && (old->acting == ACT_STOP || old->pg_state != PG_PRIMARY)) {
-        switchover->shown = SHOWN_STOPPED;
-        switchover->stopped_us = request->now_us;
-    }
     if (switchover->shown < SHOWN_ELECTED && elected) {
         switchover->shown = SHOWN_ELECTED;
         request_tell(request, "NOTICE", "node \"%s\" is elected with fencing token %" PRIu64 ", and is being promoted",
@@ -414,7 +410,6 @@ static void switchover_run(struct request *request)
                                            : "the target did not take over in time",
                        name, primary->token.no);
     } else {
-        switchover->promoted_us = request->now_us;
         switchover->step = SWITCHOVER_FOLLOW;
         request_wait(request, "the old primary to come back as a standby");
     }
@@ -434,12 +429,17 @@ static void switchover_follow(struct request *request)
     }
     (void)request_tell_held_stop(request, switchover->to_id, &switchover->target_held_no);
     if (old && old->pg_state == PG_STANDBY && old->following && old->receiver_streaming) {
+        /* If commits need this standby, the outage ends with the new primary's next report. */
+        const struct outage *outage = manager_snapshot(request->control->manager).outage;
+        switchover->followed_us = switchover->followed_us ? switchover->followed_us : request->now_us;
+        if (outage->counted_to_us != 0 && request->now_us - switchover->followed_us < CONFIRMED_US &&
+            !request_is_late(request))
+            return;
         json_t *result = json_pack("{s:o, s:o, s:I, s:I}", "from", request_node_json(request, switchover->from_id),
                                    "to", request_node_json(request, switchover->to_id), "token",
                                    (json_int_t)primary->token.no, "timeline", (json_int_t)primary->timeline.no);
-        if (switchover->stopped_us != 0)
-            (void)json_object_set_new(result, "outage_ms",
-                                      json_integer((switchover->promoted_us - switchover->stopped_us) / 1000));
+        if (outage->counted_to_us != 0 || token_is(outage->token, primary->token))
+            (void)json_object_set_new(result, "outage_ms", json_integer(outage_total_us(outage) / 1000));
         request_answer(request, result);
         return;
     }

@@ -6,6 +6,7 @@
 /* A member that has had no turn for longer has been away, and cannot know the times. */
 #define AWAY_US INT64_C(5000000)
 #define STATUS_AGE_US INT64_C(100000) /* a report shows the server as it was up to so long before */
+#define PREPARES_FORMAT 7
 
 const struct outage_step_row outage_steps[OUTAGE_STEPS] = {
     [OUTAGE_DETECT] = { "detect", "from the last heartbeat of a healthy primary until the failover began" },
@@ -55,14 +56,16 @@ static enum outage_step outage_find_step(const struct outage *outage, const stru
     if (cluster->operation.kind == OPERATION_SWITCHOVER && current && primary->fence.stopped)
         return OUTAGE_ELECT;
     if (cluster->operation.kind == OPERATION_SWITCHOVER)
-        return in_progress || (current && primary->acting == ACT_STOP) ? OUTAGE_STOP : OUTAGE_STEPS;
+        return in_progress || (current && primary->acting == ACT_STOP && !primary->prepares_stop) ? OUTAGE_STOP
+                                                                                                  : OUTAGE_STEPS;
     return !in_progress || (current && outage_commits_are_confirmed(cluster, primary)) ? OUTAGE_STEPS : OUTAGE_CONFIRM;
 }
 
-/* A planned stop begins with steps during which clients still commit. */
+/* A planned stop begins with steps during which clients still commit. Earlier formats do not report their end. */
 static bool outage_still_serves(const struct cluster *cluster, const struct report *primary)
 {
-    return cluster->operation.kind == OPERATION_SWITCHOVER && primary && primary->acting == ACT_STOP &&
+    return cluster->operation.kind == OPERATION_SWITCHOVER && primary &&
+           primary->release.format_max < PREPARES_FORMAT && primary->acting == ACT_STOP &&
            primary->pg_state == PG_PRIMARY && primary->pg_answering && !primary->pg_from_files;
 }
 
@@ -93,7 +96,8 @@ bool outage_observe(struct outage *outage, const struct cluster *cluster, const 
         return false;
     }
     if (outage->counted_to_us == 0) {
-        if (outage->served_at_us == 0 || step > OUTAGE_ELECT)
+        const bool planned = cluster->operation.kind == OPERATION_SWITCHOVER;
+        if (outage->served_at_us == 0 || (step > OUTAGE_ELECT && !planned))
             return false;
         int64_t detect_us = cluster_fenced(cluster) ? now_us - outage->served_at_us : 0;
         *outage = (struct outage){ .counted_to_us = now_us, .step = step, .step_us[OUTAGE_DETECT] = detect_us };

@@ -404,6 +404,11 @@ static void walk_report(struct walk *walk, struct report *report)
     walk_reach(walk, &report->reach);
     walk_u64(walk, &report->trials_wanted);
     walk_u64(walk, &report->trials_done);
+    if (walk->format >= 7) {
+        walk_bool(walk, &report->prepares_stop);
+        walk_bool(walk, &report->watched);
+        walk_bool(walk, &report->checks_put_off);
+    }
     if (walk->format < 2)
         return;
     walk_release(walk, &report->release);

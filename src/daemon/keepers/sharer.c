@@ -24,16 +24,23 @@ static bool sharer_may_write(const struct sharer *sharer)
            node->pg.state != PG_UNKNOWN && !node_other_system(manager_snapshot(manager).cluster, &node->pg);
 }
 
+static bool sharer_is_due(const struct sharer *sharer, int64_t ran_at_us, int64_t now_us)
+{
+    return now_us - ran_at_us >= CHECK_EVERY_US && pg_config_has_news(sharer->pg, sharer->problem[0] ? 0 : ran_at_us);
+}
+
 /* The checks of a switchover must see a rule that was added a moment ago. */
 static void sharer_read_rules(struct sharer *sharer, int64_t now_us)
 {
     uint64_t trials = manager_snapshot(sharer->manager).report->trials_wanted;
 
-    if (!sharer->pg || (now_us < sharer->read_at_us && sharer->trials == trials))
+    if (!sharer->pg)
         return;
-    sharer->read_at_us = now_us + CHECK_EVERY_US;
-    sharer->trials = trials;
-    manager_logins(sharer->manager, pg_read_rules(sharer->pg));
+    if (sharer_is_due(sharer, sharer->read_at_us, now_us) || sharer->trials != trials) {
+        sharer->read_at_us = now_us;
+        sharer->trials = trials;
+        manager_logins(sharer->manager, pg_read_rules(sharer->pg));
+    }
     manager_hindrance(sharer->manager, HINDRANCE_CERTIFICATE, pg_check_certificate(sharer->pg));
 }
 
@@ -166,15 +173,17 @@ void sharer_turn(struct sharer *sharer, int64_t now_us)
         pg_allow_local_commit(sharer->pg, compatibility_means(cluster, MEANING_LOCAL_COMMIT));
     if (sharer->pg) {
         sharer_answer(sharer, now_us);
+        pg_set_watched(sharer->pg, manager_is_watched(sharer->manager, now_us));
         manager_traits(sharer->manager, sharer_traits(sharer));
         manager_in_force(sharer->manager, pg_in_force(sharer->pg));
         sharer_log_override(sharer, now_us);
     }
-    if (!sharer->pg || (now_us < sharer->next_at_us && sharer->version == version) || !sharer_may_write(sharer))
+    if (!sharer->pg || (!sharer_is_due(sharer, sharer->written_at_us, now_us) && sharer->version == version) ||
+        !sharer_may_write(sharer))
         return;
     if (sharer->version != version && frozen_now(sharer->settings, FROZEN_DATA))
         return;
-    sharer->next_at_us = now_us + CHECK_EVERY_US;
+    sharer->written_at_us = now_us;
     sharer->version = version;
     (void)sharer_replaced(sharer);
     pg_share_rules(sharer->pg, cluster->cluster_id, shared, cluster->inherited_rules);

@@ -16,8 +16,8 @@ struct sharer {
     const struct settings *settings;
     struct manager *manager;
     struct crank *crank;
-    int64_t next_at_us;
-    int64_t read_at_us; /* when the rules of pg_hba.conf are read again */
+    int64_t written_at_us;
+    int64_t read_at_us; /* when the rules of pg_hba.conf were last read */
     uint64_t trials;    /* the round of a switchover for which they were read */
     uint64_t version;   /* of the parameters that were written last */
     bool looked;        /* `replaced` is filled */

@@ -106,8 +106,6 @@ int founding_begin(struct founding *founding, const struct source_link *link, st
 
 void founding_turn(struct founding *founding, int64_t now_us)
 {
-    struct command command = { .kind = COMMAND_FOUND };
-    struct command_found *found = &command.found;
     struct inheritance inheritance;
     struct member self;
     uint64_t cluster_id;
@@ -118,6 +116,8 @@ void founding_turn(struct founding *founding, int64_t now_us)
         founding->pg_status->system_identifier != founding->identity->system_identifier ||
         now_us - founding->proposed_at_us < FOUND_EVERY_US)
         return;
+    struct command command = { .kind = COMMAND_FOUND }; /* too large to be cleared in every turn */
+    struct command_found *found = &command.found;
     founding->proposed_at_us = now_us;
     if (founding_inherit(founding, &inheritance, NULL) < 0 || pg_keep_inheritance(founding->pg, &inheritance, NULL) < 0)
         return;
