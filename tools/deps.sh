@@ -26,7 +26,7 @@ LIBRAFT_PACKAGES="autoconf automake libtool ca-certificates curl"
 DEMO_PACKAGES="postgresql-common python3 util-linux"
 TEST_PACKAGES="libcunit1-dev iproute2 nftables procps python3-jsonschema openssl pgbackrest e2fsprogs"
 CHECK_PACKAGES="clang clang-format clang-tidy mandoc pylint mypy shellcheck clojure git"
-ROUTES_PACKAGES="haproxy libpostgresql-jdbc-java python3-asyncpg barman barman-cli postgresql-postgis chromium chromium-driver"
+ROUTES_PACKAGES="haproxy libpostgresql-jdbc-java python3-asyncpg barman barman-cli postgresql-postgis chromium chromium-driver bindfs strace"
 DEBIAN_PACKAGES="build-essential debhelper dpkg-dev fakeroot lintian"
 
 # shellcheck source=tools/debian.sh

@@ -1,9 +1,12 @@
 """What makes up an outage, and what keeps the return of the old primary short."""
 
+import contextlib
 import json
+import re
 
 from acks import longest_gap
 from checks import expect
+from disturbances import client_session
 from shell import Failure, now_us, wait_for
 from trial import scenario
 
@@ -36,6 +39,29 @@ def outage_is_explained(trial):
     check_steps(trial)
     if trial.cluster.witnesses[0].host.count_in("outage.ended", "daemon.log") != 3:
         raise Failure("the witness's log should have three outages")
+
+
+@scenario(root=True, fresh=True, data=3, witnesses=0, bare="its servers need room for hundreds of sessions")
+def outage_has_one_figure(trial):
+    """in busy switchovers, rmctl and the event name the same outage, which is within 0.3 s of what a client sees"""
+    trial.primary.rmctl("config", "set", "--postgresql", "max_connections", "300")
+    trial.primary.rmctl("restart", "--all", timeout_s=120)
+    for _ in range(3):
+        old = trial.primary = trial.cluster.wait_settled()
+        with contextlib.ExitStack() as idle:
+            for _ in range(200):
+                idle.enter_context(client_session(old, "idle"))
+            old.sql("DROP TABLE IF EXISTS dirty; CREATE TABLE dirty AS SELECT generate_series(1, 300000)", timeout_s=60)
+            trial.writes_again()
+            trial.fault(now_us())
+            told_ms = json.loads(old.rmctl("switchover", "--json", timeout_s=90).stdout)["outage_ms"]
+        trial.failover()
+        waited_ms = longest_gap(trial.main.rows(), trial.fault_us, now_us())[0] / 1000
+        logged_ms = int(re.findall(r"outage.ended .*? ms=(\d+)", old.log_tail(200))[-1])
+        figures = f"client {waited_ms:.0f} ms, rmctl {told_ms} ms, event {logged_ms} ms"
+        if told_ms != logged_ms or abs(waited_ms - told_ms) > 300:
+            raise Failure(figures)
+        trial.note(figures)
 
 
 @scenario(fresh=True)

@@ -1,0 +1,139 @@
+"""File systems that are slow or pause cost no lease, no session and no failover, and status keeps answering."""
+
+import contextlib
+import re
+import signal
+import subprocess
+
+from disturbances import Bystander, client_session
+from helpers.disks import trial_on
+from helpers.host_faults import HTTP, OWN_DISKS, STALL_S
+from helpers.routes import HTTP_PORT
+from helpers.volumes_apart import BINDFS, VOLUMES, ClusterApart
+from injectors import FaultyDisk
+from patience import Patience
+from shell import Failure, now_us, stays, wait_for
+from trial import scenario, variant
+
+PAUSE_S = 6     # longer than a lease, and than the time between two logins
+ANSWER_S = 3
+GUARD_ALONE = "without the module, a lost lease ends all sessions"
+STRACE = "/usr/bin/strace"
+FILE_CALLS = "%file,%fstat,%fstatfs,read,pread64,write,pwrite64,getdents64,fsync,fdatasync,sendfile,flock,close"
+
+
+def answers(trial, node):
+    """rmctl and the health check answer in time, and the primary has its lease."""
+    path = "primary" if node is trial.primary else "liveness"
+    check = trial.cluster.client.run(["curl", "-sSf", "-m", str(ANSWER_S), f"http://{node.host.address}:{HTTP_PORT}/{path}"],
+                                     check=False)
+    status = node.rmctl("status", check=False, timeout_s=ANSWER_S).stdout
+    if check.returncode != 0 or node.name not in status:
+        raise Failure(f"on {node.name}, /{path} gives '{check.stderr.strip()}', and status says: {status}")
+    return trial.primary.ask("status")["lease"]["valid"]
+
+
+@contextlib.contextmanager
+def nobody_notices(trial, what, log=("log", "raftmgrd.log")):
+    bystander, lost = Bystander(trial.primary), trial.primary.host.count_in("lease.lost", *log)
+    trial.fault(now_us())
+    try:
+        yield
+        trial.writes_again()
+        bystander.check()
+        trial.no_failover()
+        if trial.primary.host.count_in("lease.lost", *log) != lost:
+            raise Failure("the primary has lost its lease")
+    except (Failure, OSError) as failure:
+        raise Failure(f"{what}: {failure}") from failure
+
+
+@variant("each_volume_pauses_unfenced", "without the fence module", unfenced=GUARD_ALONE)
+@scenario(durability=(), root=True, bare=OWN_DISKS, program=BINDFS)
+def each_volume_pauses(stage, note):
+    """each directory pauses in turn, on the primary and on the standby, while an operator makes raftmgrd read its files"""
+    with trial_on(stage.new_cluster(kind=ClusterApart, **HTTP), note) as trial:
+        witness = trial.cluster.witnesses[0]
+        for node, volume in ((node, volume) for node in trial.cluster.data_nodes for volume in VOLUMES):
+            with nobody_notices(trial, f"{volume} pauses on {node.name}"), node.volumes[volume].paused():
+                node.daemon.send_signal(signal.SIGHUP)
+                witness.host.start([trial.cluster.program("rmctl"), "-f", witness.conf, "switchover", "--dry-run"], "dry.log")
+                stays("the lease", lambda node=node: answers(trial, node), PAUSE_S, 0.5)
+        trial.check_records()
+
+
+@scenario(durability=(), root=True, bare=OWN_DISKS, program=BINDFS)
+def long_pause(stage, note):
+    """a pause beyond stall_timeout ends in a failover only if clients cannot commit, and that waits for no log or archive"""
+    spare = ("log", "archive", "certificates", "etc")
+    cluster = stage.new_cluster(kind=ClusterApart, volumes=(*spare, "wal"), stall_timeout=f"{STALL_S}s", **HTTP)
+    with trial_on(cluster, note) as trial:
+        primary, standby = trial.primary, trial.standbys[0]
+        trial.silence(15)   # for some seconds after a reload, the loop itself reads the configuration
+        with nobody_notices(trial, "clients commit"), contextlib.ExitStack() as pauses:
+            for volume in spare:
+                pauses.enter_context(primary.volumes[volume].paused())
+            stays("the lease", lambda: answers(trial, primary), 4 * STALL_S, 1)
+            trial.writes_again()
+        with standby.volumes["log"].paused(), standby.volumes["archive"].paused(), primary.volumes["wal"].paused():
+            trial.fault(now_us())
+            trial.failover(4 * STALL_S)
+        cluster.wait_settled()
+        trial.check_records()
+
+
+@variant("uncached_wal_unfenced", "without the fence module", unfenced=GUARD_ALONE)
+@scenario(durability=(), root=True, bare=OWN_DISKS)
+def uncached_wal(stage, note):
+    """the primary's block device completes no read while its WAL, or each file, is out of the cache: queries go on"""
+    cluster = stage.new_cluster(**HTTP)
+    disk = FaultyDisk(cluster.nodes[0], state=True, size_mb=600)
+    with trial_on(cluster, note) as trial, client_session(trial.primary, "reader") as reader:
+        trial.primary.pass_wal(80)
+        reader.sql("SELECT 1")
+        for only_wal in (True, False):
+            with nobody_notices(trial, "reads hang", log=("daemon.log",)), contextlib.ExitStack() as pause:
+                pause.callback(disk.hang_reads(only_wal))
+                stays("the answers", lambda: answers(trial, trial.primary) and reader.sql("SELECT 1"), PAUSE_S, 0.5)
+        trial.check_records()
+
+
+def split_file_calls(trace):
+    """Returns the traced calls on files that went through disk_wraps.c, and those that did not or could not be covered."""
+    covered, bare = [], []
+    for call in re.split(r"\n(?! > )", trace):
+        line = call.split("\n")[0]
+        if not re.match(r'\w+\((AT_FDCWD<[^>]*>, |\d+<anon_inode:inotify>, )?(\d+<|")/(?!proc/|sys/|dev/|memfd:)', line) or \
+                "AT_STATX_DONT_SYNC" in line:
+            continue
+        wrapped = re.search(r"raftmgrd\((__wrap_\w+|read|inotify_add_watch)\+", call) and "(peer_message+" not in call
+        (covered if wrapped else bare).append(call)
+    return covered, bare
+
+
+@scenario(root=True, fresh=True, program=STRACE, **HTTP,
+          patient=Patience("strace slows the daemon down", failure_timeout="10s", lease_ttl="20s"))
+def loop_touches_no_file(trial):
+    """through reloads, a switchover and a crash, the loop's thread touches files only where the lease thread stands in"""
+    node, cluster = trial.primary, trial.cluster
+    trace = node.host.path("trace")
+    with subprocess.Popen([STRACE, "-qq", "-k", "-y", "-e", f"trace={FILE_CALLS}", "-o", trace,
+                           "-p", str(node.daemon.pid)]) as tracer:
+        try:
+            wait_for("strace to attach", lambda: not node.host.count_in("TracerPid:\t0", f"/proc/{node.daemon.pid}/status"), 10)
+            trial.fault(now_us())
+            node.daemon.send_signal(signal.SIGHUP)
+            node.rmctl("config", "set", "--postgresql", "work_mem", "5MB", timeout_s=120)
+            for path in ("ui", "metrics", "status"):
+                cluster.client.run(["curl", "-sSf", f"http://{node.host.address}:{HTTP_PORT}/{path}"])
+            node.rmctl("switchover", timeout_s=120)
+            cluster.wait_settled().kill_postmaster()
+            cluster.wait_primary(not_node=trial.standbys[0], deadline_s=120)
+        finally:
+            tracer.terminate()
+    with open(trace, encoding="utf-8", errors="replace") as file:
+        covered, bare = split_file_calls(file.read())
+    if bare or len(covered) < 100:
+        first = {call.partition("\n")[2]: call[:900] for call in bare}
+        raise Failure(f"{len(bare)} calls at {len(first)} places could hold up the lease:\n" + "\n".join([*first.values()][:5]))
+    trial.note(f"{len(covered)} calls")
