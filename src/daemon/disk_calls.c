@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <pthread.h>
 #include <stdatomic.h>
+#include <stdlib.h>
 #include <sys/timerfd.h>
 #include <unistd.h>
 
@@ -21,6 +22,7 @@ static struct {
     atomic_bool timer_runs;
     int64_t due_us; /* of the next exchange, by libuv's clock */
     bool may_act;   /* the loop has given the lock up */
+    bool marks;     /* see disk_calls_mark() */
     bool waiting;
     bool kept_up; /* during the present call */
     bool gave_up; /* likewise */
@@ -64,6 +66,16 @@ static void disk_calls_deputize(void *argument)
     }
 }
 
+/* With RAFTMGR_MARK_CALLS in the environment, strace shows getpgid(0) before each blocking call, and getppid() after
+ * it. */
+static void disk_calls_mark(bool begins)
+{
+    if (deputy.marks && begins)
+        (void)getpgid(0);
+    else if (deputy.marks)
+        (void)getppid();
+}
+
 /* Many short calls in a row hold the loop up like a long one. So the time counts from the loop's last wake-up. */
 static void disk_calls_leave(struct daemon *daemon)
 {
@@ -78,6 +90,7 @@ static void disk_calls_leave(struct daemon *daemon)
     deputy.may_act = true;
     (void)pthread_mutex_unlock(&deputy.lock);
     disk_calls_wake_at(due_us);
+    disk_calls_mark(true);
 }
 
 static void disk_calls_watch(void *context, bool begins)
@@ -85,6 +98,7 @@ static void disk_calls_watch(void *context, bool begins)
     if (begins) {
         disk_calls_leave(context);
     } else if (deputy.may_act) {
+        disk_calls_mark(false);
         (void)pthread_mutex_lock(&deputy.lock);
         deputy.may_act = false;
         if (deputy.kept_up)
@@ -100,6 +114,7 @@ static void disk_calls_forget(void)
 
 void disk_calls_begin(struct daemon *daemon)
 {
+    deputy.marks = getenv("RAFTMGR_MARK_CALLS") != NULL;
     deputy.timer = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC);
     (void)pthread_mutex_lock(&deputy.lock);
     if (deputy.timer >= 0 && pthread_atfork(NULL, NULL, disk_calls_forget) == 0 &&

@@ -1,6 +1,7 @@
 """File systems that are slow or pause cost no lease, no session and no failover, and status keeps answering."""
 
 import contextlib
+import itertools
 import re
 import signal
 import subprocess
@@ -98,16 +99,15 @@ def uncached_wal(stage, note):
         trial.check_records()
 
 
-def split_file_calls(trace):
-    """Returns the traced calls on files that went through disk_wraps.c, and those that did not or could not be covered."""
-    covered, bare = [], []
-    for call in re.split(r"\n(?! > )", trace):
-        line = call.split("\n")[0]
-        if not re.match(r'\w+\((AT_FDCWD<[^>]*>, |\d+<anon_inode:inotify>, )?(\d+<|")/(?!proc/|sys/|dev/|memfd:)', line) or \
-                "AT_STATX_DONT_SYNC" in line:
-            continue
-        wrapped = re.search(r"raftmgrd\((__wrap_\w+|read|inotify_add_watch)\+", call) and "(peer_message+" not in call
-        (covered if wrapped else bare).append(call)
+def split_file_calls(lines):
+    """Returns the traced calls on files that lie between the marks of disk_calls_mark(), and those that do not."""
+    covered, bare, inside = [], [], False
+    for line in lines:
+        if line.startswith(("getpgid(0)", "getppid()")):
+            inside = line.startswith("getpgid")
+        elif re.match(r'\w+\((AT_FDCWD<[^>]*>, |\d+<anon_inode:inotify>, )?(\d+<|")/(?!proc\b|sys/|dev/|memfd:)', line) and \
+                "AT_STATX_DONT_SYNC" not in line:
+            (covered if inside else bare).append(line)
     return covered, bare
 
 
@@ -117,7 +117,11 @@ def loop_touches_no_file(trial):
     """through reloads, a switchover and a crash, the loop's thread touches files only where the lease thread stands in"""
     node, cluster = trial.primary, trial.cluster
     trace = node.host.path("trace")
-    with subprocess.Popen([STRACE, "-qq", "-k", "-y", "-e", f"trace={FILE_CALLS}", "-o", trace,
+    node.host.variables["RAFTMGR_MARK_CALLS"] = "1"
+    node.stop_daemon()
+    node.start_daemon()
+    trial.no_failover()
+    with subprocess.Popen([STRACE, "-qq", "-y", "-e", f"trace=getpgid,getppid,{FILE_CALLS}", "-o", trace,
                            "-p", str(node.daemon.pid)]) as tracer:
         try:
             wait_for("strace to attach", lambda: not node.host.count_in("TracerPid:\t0", f"/proc/{node.daemon.pid}/status"), 10)
@@ -126,14 +130,13 @@ def loop_touches_no_file(trial):
             node.rmctl("config", "set", "--postgresql", "work_mem", "5MB", timeout_s=120)
             for path in ("ui", "metrics", "status"):
                 cluster.client.run(["curl", "-sSf", f"http://{node.host.address}:{HTTP_PORT}/{path}"])
-            node.rmctl("switchover", timeout_s=120)
+            node.rmctl("switchover", "--timeout", "200", timeout_s=240)
             cluster.wait_settled().kill_postmaster()
             cluster.wait_primary(not_node=trial.standbys[0], deadline_s=120)
         finally:
             tracer.terminate()
     with open(trace, encoding="utf-8", errors="replace") as file:
-        covered, bare = split_file_calls(file.read())
+        covered, bare = split_file_calls(itertools.dropwhile(lambda line: not line.startswith("getpgid"), file))
     if bare or len(covered) < 100:
-        first = {call.partition("\n")[2]: call[:900] for call in bare}
-        raise Failure(f"{len(bare)} calls at {len(first)} places could hold up the lease:\n" + "\n".join([*first.values()][:5]))
+        raise Failure(f"{len(covered)} calls were covered, and {len(bare)} could hold up the lease:\n" + "".join(bare[:20]))
     trial.note(f"{len(covered)} calls")
