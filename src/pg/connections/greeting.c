@@ -9,6 +9,7 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
+#include <netinet/tcp.h>
 #include <stdlib.h>
 #include <sys/socket.h>
 #include <sys/un.h>
@@ -19,6 +20,7 @@
 
 #define AGAIN_MS 50 /* after a refused attempt: the queue of new connections may be full for a moment */
 #define CONNECT_AGAIN_MS 250
+#define HELD_BACK_MS 100 /* Linux holds the last packet of a handshake back for 200 ms */
 
 /* The length of the message, and the code of an SSLRequest (PostgreSQL's manual, "Message Formats"). */
 static const unsigned char ssl_request[] = { 0, 0, 0, 8, 0x04, 0xd2, 0x16, 0x2f };
@@ -49,6 +51,7 @@ struct greeting {
     int fd;
     bool sent;
     bool only_connects;
+    int64_t connected_at_us; /* when the present attempt began */
     int64_t end_at_us;
     greeting_ended_fn ended;
     void *ctx;
@@ -123,6 +126,18 @@ static socklen_t greeting_find_server(const struct greeting *greeting, enum gree
                                 ret);
 }
 
+/*
+ * Ends a trial with a reset in place of the handshake's last packet, as the checks of HAProxy do. The server then never
+ * accepts the connection, and starts no process. If that packet may have left, a reset would be logged as an error.
+ */
+static void greeting_withdraw(const struct greeting *greeting)
+{
+    const struct linger reset = { .l_onoff = 1 };
+
+    if (clock_boot_us() - greeting->connected_at_us < HELD_BACK_MS * INT64_C(1000))
+        (void)setsockopt(greeting->fd, SOL_SOCKET, SO_LINGER, &reset, sizeof reset);
+}
+
 static void greeting_polled(uv_poll_t *poll, int status, int events)
 {
     struct greeting *greeting = poll->data;
@@ -131,6 +146,7 @@ static void greeting_polled(uv_poll_t *poll, int status, int events)
     if (status < 0) {
         greeting_hang_up(greeting);
     } else if (greeting->only_connects) {
+        greeting_withdraw(greeting);
         greeting_end(greeting, true);
     } else if (!greeting->sent) {
         greeting->sent = send(greeting->fd, ssl_request, sizeof ssl_request, MSG_NOSIGNAL) == sizeof ssl_request;
@@ -151,6 +167,9 @@ static void greeting_connect(struct greeting *greeting, enum greeting_place plac
     uv_poll_t *poll = calloc(1, sizeof *poll);
     int fd = size ? socket(address.any.sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0) : -1;
 
+    greeting->connected_at_us = clock_boot_us();
+    if (greeting->only_connects)
+        (void)setsockopt(fd, IPPROTO_TCP, TCP_QUICKACK, &(int){ 0 }, sizeof(int));
     if (!poll || fd < 0 || (connect(fd, &address.any, size) < 0 && errno != EINPROGRESS) ||
         uv_poll_init(greeting->pool->loop, poll, fd) != 0) {
         free(poll);
