@@ -95,10 +95,9 @@ WRAPPER(__real_uv_spawn, __wrap_uv_spawn, WORDS)
 
 ssize_t __read(int fd, void *bytes, size_t size);
 
-/* libuv's signal handler does not read, so this never runs within one. */
 ssize_t read(int fd, void *bytes, size_t size)
 {
-    RETURN_BLOCKING_IF(spawns || blocking_is_file(fd), ssize_t, __read(fd, bytes, size));
+    RETURN_BLOCKING_IF(spawns, ssize_t, __read(fd, bytes, size));
 }
 
 int inotify_add_watch(int fd, const char *path, uint32_t mask)
