@@ -29,6 +29,7 @@ class Contender(ABC):
     manager = ""                    # the name of its daemon's process
     rejoins_by_hand = False
     synchronous = True
+    by_default = False              # it gets no optional route, such as a virtual address
 
     def __init__(self, place: Namespaces, build: str, database: Database, tuned: bool) -> None:
         self.place = place

@@ -23,7 +23,7 @@ class Raftmgr(Contender):
 
     @property
     def has_address(self) -> bool:
-        return os.path.exists(self.cluster.program("raftmgr-address"))
+        return not self.by_default and os.path.exists(self.cluster.program("raftmgr-address"))
 
     def version(self) -> str:
         number = self.cluster.client.run([self.cluster.program("rmctl"), "--version"]).stdout.split()[2]

@@ -27,6 +27,7 @@ def found(entry: Entry, database: Database, stack: contextlib.ExitStack) -> tupl
     place = Namespaces("raftmgr-processor")
     stack.callback(place.close)
     contender = entry.kind(place, entry.build, database, entry.tuned)
+    contender.by_default = True
     contender.found()
     return contender, contender.wait_ready(contender.found_s)
 
