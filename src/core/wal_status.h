@@ -102,6 +102,7 @@ struct wal_status {
     bool more_slots; /* than the list has */
     uint32_t slot_count;
     struct slot_status slots[SERVER_SLOTS_MAX];
+    bool slots_expire;     /* idle_replication_slot_timeout is set */
     uint32_t slots_max;    /* max_replication_slots */
     uint32_t shared_count; /* names that are noted as shared, with or without such a slot */
     int64_t keep_bytes;    /* max_slot_wal_keep_size; negative: no limit */

@@ -6,6 +6,7 @@
 #include "core/wal_limit.h"
 
 #define URGENT_EVERY_US INT64_C(1000000)
+#define RESTING_EVERY_US INT64_C(120000000)
 #define FREE_EVERY_US INT64_C(3000000)
 #define FETCH_AFTER_US INT64_C(2000000) /* mostly the primary is just archiving what a new clone lacks */
 #define DECODING_STANDBY_VERSION 160000 /* from this version on a client can read a logical slot on a standby */
@@ -419,6 +420,44 @@ bool slots_plan_frees_wal(const struct wal_status *wal, const struct slot_plan *
     return slots_rewind_frees_wal(wal);
 }
 
+/* Returns whether the server has exactly the cluster's own slots, and all of them work. */
+static bool slots_are_plain(const struct cluster *cluster, const struct node_view *view)
+{
+    const struct wal_status *wal = &view->pg.wal;
+
+    for (uint32_t i = 0; i < wal->slot_count; i++)
+        if (wal->slots[i].lost || wal->slots[i].kind == SLOT_PHYSICAL || wal->slots[i].kind == SLOT_LOGICAL)
+            return false;
+    for (const struct member *member = cluster->members; member < cluster->members + cluster->member_count; member++)
+        if (member->kind == NODE_DATA && member->node_id != view->node_id && !slots_find(wal, member_slot(member).text))
+            return false;
+    return view->pg.state != PG_PRIMARY || slots_find(wal, REWIND_SLOT);
+}
+
+bool slots_may_rest(const struct cluster *cluster, const struct node_view *view, const struct slot_plan *plan)
+{
+    const struct wal_status *wal = &view->pg.wal;
+
+    if (!view->pg.resting || view->slots_failed || wal->slots_expire || !plan->complete)
+        return false;
+    if (plan->keep_bytes != 0 && plan->keep_bytes != (uint64_t)wal->keep_bytes)
+        return false;
+    for (uint32_t i = 0; i < plan->count; i++)
+        if (plan->orders[i].deed != SLOT_KEEP && plan->orders[i].deed != SLOT_ADVANCE)
+            return false;
+    return slots_are_plain(cluster, view);
+}
+
+static bool slots_pass_is_due(const struct node_turn *turn, int64_t since_us)
+{
+    struct slot_plan plan;
+
+    if (since_us < SLOTS_EVERY_US)
+        return false;
+    (void)slots_plan(turn->cluster, turn->view, turn->now_us, &plan);
+    return since_us >= RESTING_EVERY_US || !slots_may_rest(turn->cluster, turn->view, &plan);
+}
+
 /* After a failure the urgent orders wait for the regular turn, so that they do not hold up the node's other work. */
 static bool slots_are_due(const struct node_turn *turn)
 {
@@ -426,7 +465,7 @@ static bool slots_are_due(const struct node_turn *turn)
     int64_t since_us = turn->now_us - view->slots_at_us;
     struct slot_plan plan;
 
-    if (view->foreign_walsender_again || view->slots_at_us == 0 || since_us >= SLOTS_EVERY_US ||
+    if (view->foreign_walsender_again || view->slots_at_us == 0 || slots_pass_is_due(turn, since_us) ||
         view->slots_for != node_slots(turn->cluster, view->node_id))
         return true;
     if (since_us < URGENT_EVERY_US || view->slots_failed)

@@ -22,6 +22,8 @@ struct lsn slots_released_by(const struct cluster *cluster, const struct node_vi
 
 /* Returns whether the plan should not wait for the next regular turn of the slots. */
 bool slots_plan(const struct cluster *cluster, const struct node_view *view, int64_t now_us, struct slot_plan *ret);
+/* Whether the regular pass can wait: on a server at rest, it would only move slots past the test commits. */
+bool slots_may_rest(const struct cluster *cluster, const struct node_view *view, const struct slot_plan *plan);
 /* Carrying it out lets go of a segment. A busy server gets its turns sooner then, and holds less WAL in vain. */
 bool slots_plan_frees_wal(const struct wal_status *wal, const struct slot_plan *plan);
 

@@ -41,6 +41,7 @@ void wal_watch_parse(const char *text, struct wal_status *ret)
                         &ret->keep_bytes, &ret->slots_max) == 4;
     if (!ret->known)
         return;
+    ret->slots_expire = strstr(text, " EXPIRE") != NULL; /* no slot's name has capitals */
     ret->archive.mode = strcmp(mode, "always") == 0 ? ARCHIVE_ALWAYS
                         : strcmp(mode, "on") == 0   ? ARCHIVE_ON
                                                     : ARCHIVE_OFF;
@@ -111,6 +112,7 @@ void wal_watch_answer(struct wal_watch *watch, const struct pg_config *config, c
     wal->slot_count = answer->slot_count;
     wal->known = answer->known;
     wal->more_slots = answer->more_slots;
+    wal->slots_expire = answer->slots_expire;
     wal->slots_max = answer->slots_max;
     wal->shared_count = watch->shared.count;
     wal->keep_bytes = answer->keep_bytes;

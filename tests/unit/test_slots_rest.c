@@ -1,0 +1,48 @@
+/* test_slots_rest.c - the regular pass over the slots waits only on a server at rest that has nothing to repair. */
+#include "unit.h"
+
+#include "core/node/slots.h"
+#include "node_views.h"
+
+static struct cluster cluster;
+static struct node_view view;
+static struct slot_plan plan;
+
+static void begin(void)
+{
+    const char *const names[] = { "repmgr_slot_2", "repmgr_slot_3", REWIND_SLOT };
+
+    active(&cluster);
+    view = (struct node_view){ .node_id = A, .pg = { .state = PG_PRIMARY, .resting = true, .wal.keep_bytes = 4096 } };
+    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+        struct slot_status *slot = &view.pg.wal.slots[view.pg.wal.slot_count++];
+        slot->kind = slot_kind_of(names[i]);
+        (void)text_copy(slot->name, sizeof slot->name, names[i]);
+    }
+    plan = (struct slot_plan){ .complete = true, .keep_bytes = 4096, .count = 1, .orders[0].deed = SLOT_ADVANCE };
+}
+
+#define RESTS_AFTER(change) (begin(), (change), slots_may_rest(&cluster, &view, &plan))
+
+static void each_difference_ends_the_rest(void)
+{
+    CU_ASSERT(RESTS_AFTER(plan.count = 1));
+    CU_ASSERT(RESTS_AFTER(plan.keep_bytes = 0));
+    CU_ASSERT(RESTS_AFTER((view.pg.state = PG_STANDBY, view.pg.wal.slot_count--)));
+    CU_ASSERT_FALSE(RESTS_AFTER(view.pg.resting = false));
+    CU_ASSERT_FALSE(RESTS_AFTER(view.slots_failed = true));
+    CU_ASSERT_FALSE(RESTS_AFTER(view.pg.wal.slots_expire = true));
+    CU_ASSERT_FALSE(RESTS_AFTER(plan.complete = false));
+    CU_ASSERT_FALSE(RESTS_AFTER(plan.keep_bytes = 1024));
+    CU_ASSERT_FALSE(RESTS_AFTER(plan.orders[0].deed = SLOT_DROP));
+    CU_ASSERT_FALSE(RESTS_AFTER(view.pg.wal.slots[0].lost = true));
+    CU_ASSERT_FALSE(RESTS_AFTER(view.pg.wal.slots[0].name[0] = 'x'));
+    CU_ASSERT_FALSE(RESTS_AFTER(view.pg.wal.slot_count--));
+    CU_ASSERT_FALSE(RESTS_AFTER(view.pg.wal.slots[view.pg.wal.slot_count++].kind = SLOT_LOGICAL));
+    CU_ASSERT_FALSE(RESTS_AFTER(view.pg.wal.slots[view.pg.wal.slot_count++].kind = SLOT_PHYSICAL));
+}
+
+static const struct unit_test tests[] = {
+    { "each difference ends the rest", each_difference_ends_the_rest },
+};
+const struct unit_suite suite_slots_rest = UNIT_SUITE("slots_rest", tests);
