@@ -258,13 +258,11 @@ static void switch_to(int32_t winner)
     run_socket();
     served.manager.peers[0].report.pg_state = PG_STOPPED;
     run_socket();
-    served_now_us += 300000;
     struct requirement requirement;
     const struct directory_id others[] = { agreed_directory(winner == A ? B : A) };
     elect_requirement(cluster, agreed_directory(winner), others, 1, &requirement);
     ACCEPTED(cluster, agreed_elect_over(cluster, winner, requirement));
     run_socket();
-    served_now_us += 100000;
     ACCEPTED(cluster, agreed_promoted(cluster));
     run_socket();
 }
@@ -277,20 +275,15 @@ static void follows_a_switchover_to_its_end(void)
     switch_to(B);
     struct report *a = &served.manager.peers[0].report;
     *a = world_report(&served.manager.cluster, A);
-    /* The figure is the member's own measurement, whose end the request awaits. */
-    struct outage *outage = &served.manager.outage;
-    *outage = (struct outage){ .counted_to_us = served_now_us, .step_us[OUTAGE_STOP] = 250000 };
-    run_socket();
-    outage->step_us[OUTAGE_CONFIRM] = 70000;
-    outage->counted_to_us = 0;
-    outage->token = served.manager.cluster.token;
+    served.manager.outage = (struct outage){ .token = { 2 }, .step_us = { 250000, [OUTAGE_CONFIRM] = 70000 } };
     run_socket();
     json_t *line = hear_answer(fd);
     const json_t *result = json_object_get(line, "result");
     CU_ASSERT_EQUAL(json_integer_value(json_object_get(json_object_get(result, "to"), "node_id")), B);
     CU_ASSERT_EQUAL(json_integer_value(json_object_get(result, "token")), 2);
     CU_ASSERT_EQUAL(json_integer_value(json_object_get(result, "timeline")), AGREED_TIMELINE + 1);
-    CU_ASSERT_EQUAL(json_integer_value(json_object_get(result, "outage_ms")), 320);
+    CU_ASSERT_EQUAL(json_integer_value(json_object_get(result, "outage_ms")), 250);
+    CU_ASSERT_EQUAL(json_integer_value(json_object_get(result, "no_commits_ms")), 320);
     json_decref(line);
     CU_ASSERT_EQUAL(proposed, 1);
     close_leads(fd);

@@ -15,7 +15,8 @@ static void print_done(json_t *result)
     if (done.from.has_node_name)
         say(SAY_DETAIL, "node \"%s\" (ID: %" PRId64 ") is its standby", done.from.node_name, done.from.node_id);
     if (done.has_outage_ms) {
-        say(SAY_DETAIL, "there was no primary for %s", duration_text(done.outage_ms).text);
+        say(SAY_DETAIL, "there was no primary for %s",
+            duration_text(done.has_no_commits_ms ? done.no_commits_ms : done.outage_ms).text);
     }
     say(SAY_NOTICE, "STANDBY SWITCHOVER has completed successfully");
 }

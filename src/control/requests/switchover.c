@@ -438,8 +438,12 @@ static void switchover_follow(struct request *request)
         json_t *result = json_pack("{s:o, s:o, s:I, s:I}", "from", request_node_json(request, switchover->from_id),
                                    "to", request_node_json(request, switchover->to_id), "token",
                                    (json_int_t)primary->token.no, "timeline", (json_int_t)primary->timeline.no);
-        if (outage->counted_to_us != 0 || token_is(outage->token, primary->token))
-            (void)json_object_set_new(result, "outage_ms", json_integer(outage_total_us(outage) / 1000));
+        if (outage->counted_to_us != 0 || token_is(outage->token, primary->token)) {
+            const int64_t total_us = outage_total_us(outage);
+            (void)json_object_set_new(result, "no_commits_ms", json_integer(total_us / 1000));
+            (void)json_object_set_new(result, "outage_ms",
+                                      json_integer((total_us - outage->step_us[OUTAGE_CONFIRM]) / 1000));
+        }
         request_answer(request, result);
         return;
     }

@@ -54,7 +54,7 @@ def outage_has_one_figure(trial):
             old.sql("DROP TABLE IF EXISTS dirty; CREATE TABLE dirty AS SELECT generate_series(1, 300000)", timeout_s=60)
             trial.writes_again()
             trial.fault(now_us())
-            told_ms = json.loads(old.rmctl("switchover", "--json", timeout_s=90).stdout)["outage_ms"]
+            told_ms = json.loads(old.rmctl("switchover", "--json", timeout_s=90).stdout)["no_commits_ms"]
         trial.failover()
         waited_ms = longest_gap(trial.main.rows(), trial.fault_us, now_us())[0] / 1000
         logged_ms = int(re.findall(r"outage.ended .*? ms=(\d+)", old.log_tail(200))[-1])
