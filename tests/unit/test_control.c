@@ -388,7 +388,35 @@ static void replaces_only_what_is_stale(void)
     close_served();
 }
 
+/* Returns whether a request is answered although the loop does not run. */
+static bool is_answered_meanwhile(int fd, const char *request)
+{
+    char first;
+
+    say(fd, request);
+    control_socket_keep_up(served.socket, served_now_us);
+    return recv(fd, &first, 1, MSG_PEEK) == 1;
+}
+
+static void only_status_is_answered_while_the_loop_waits(void)
+{
+    CU_ASSERT_EQUAL_FATAL(open_served(NULL), 0);
+    int changer = dial();
+    CU_ASSERT_FALSE(is_answered_meanwhile(changer, "{\"command\":\"pause\"}\n"));
+    for (int i = 0; i < 2 * CONTROL_CLIENTS_MAX; i++) {
+        int reader = dial();
+        CU_ASSERT(is_answered_meanwhile(reader, "{\"command\":\"status\"}\n"));
+        CU_ASSERT_EQUAL(control_socket_clients(served.socket), 2);
+        (void)close(reader);
+    }
+    served_turn();
+    CU_ASSERT(is_answered_meanwhile(changer, ""));
+    (void)close(changer);
+    close_served();
+}
+
 static const struct unit_test tests[] = {
+    { "only status is answered while the loop waits", only_status_is_answered_while_the_loop_waits },
     { "requests are taken apart, unknown members passed over", takes_requests },
     { "an invalid request is refused with the reason", refuses_invalid_requests },
     { "each request has a name of its own", has_no_name_twice },

@@ -59,7 +59,30 @@ static void following_a_source_is_no_outage(void)
     CU_ASSERT(outage.counted_to_us == 0 && outage_total_us(&outage) == 0);
 }
 
+static void a_switchover_counts_from_the_signal_to_the_server(void)
+{
+    now_us = NOW;
+    outage = (struct outage){ 0 };
+    agreed_four(&bench.cluster, 1);
+    pass(1, false);
+    bench.cluster.operation.kind = OPERATION_SWITCHOVER;
+    struct report *primary = report(&bench, A);
+    primary->release.format_max = FORMAT_NEWEST;
+    primary->pg_state = PG_PRIMARY;
+    primary->acting = ACT_STOP;
+    primary->pg_answering = primary->prepares_stop = true;
+    pass(3, false);
+    CU_ASSERT_EQUAL(outage_total_us(&outage), 0);
+    primary->prepares_stop = false;
+    pass(3, false);
+    CU_ASSERT_EQUAL(outage_total_us(&outage), 2 * SECOND);
+    primary->release.format_max = 6; /* it serves for as long as its server answers */
+    pass(1, false);
+    CU_ASSERT(outage_total_us(&outage) < SECOND);
+}
+
 static const struct unit_test tests[] = {
+    { "a switchover counts from the signal to the server", a_switchover_counts_from_the_signal_to_the_server },
     { "a wait for an operator is not counted as fencing", a_wait_for_an_operator_is_not_counted_as_fencing },
     { "a member that was away counts nothing", a_member_that_was_away_counts_nothing },
     { "following a source is no outage", following_a_source_is_no_outage },

@@ -28,6 +28,7 @@ static void begin(void)
                        world.manager.cluster.members[i].node_id);
     now_us = WORLD_NOW_US;
     trials = 0;
+    world.manager.watched_until_us = INT64_MAX;
 }
 
 static void pass(int64_t seconds)
@@ -175,7 +176,66 @@ static void a_standby_seldom_tries_its_own_upstream(void)
     CU_ASSERT_EQUAL(refusals()->count, 0);
 }
 
+/* One trial has passed, and nobody looks at the status. */
+static void begin_unwatched(uint32_t format)
+{
+    begin();
+    world.manager.cluster.format = format;
+    world.manager.watched_until_us = 0;
+    pass(0);
+    expect_trial(B, "");
+    pass(30);
+}
+
+static void expect_all_at_once(void)
+{
+    expect_trial(C, "");
+    pass(0);
+    expect_trial(B, "");
+    CU_ASSERT(world.manager.upstreams.put_off);
+    pass(0);
+    CU_ASSERT(trials == 0 && !world.manager.upstreams.put_off);
+}
+
+static void trials_wait_for_a_minute_or_a_look(void)
+{
+    begin_unwatched(FORMAT_NEWEST);
+    CU_ASSERT_EQUAL(trials, 0);
+    pass(30);
+    expect_all_at_once();
+    pass(30);
+    CU_ASSERT_EQUAL(trials, 0);
+    (void)manager_watch(&world.manager, now_us);
+    pass(0);
+    expect_all_at_once();
+}
+
+static void failures_and_older_members_keep_the_pace(void)
+{
+    begin_unwatched(6);
+    expect_trial(C, "no entry");
+    world.manager.cluster.format = FORMAT_NEWEST;
+    pass(2);
+    expect_trial(C, "no entry");
+    pass(10);
+    expect_trial(B, "");
+    pass(10);
+    expect_trial(C, "");
+}
+
+static void a_look_waits_only_briefly(void)
+{
+    begin_unwatched(FORMAT_NEWEST);
+    CU_ASSERT_FALSE(manager_watch(&world.manager, now_us));
+    world.manager.report.checks_put_off = true;
+    CU_ASSERT(manager_watch(&world.manager, now_us));
+    CU_ASSERT_FALSE(manager_watch(&world.manager, now_us + 1000000));
+}
+
 static const struct unit_test tests[] = {
+    { "trials wait for a minute, or until somebody looks", trials_wait_for_a_minute_or_a_look },
+    { "failures and older members keep the pace", failures_and_older_members_keep_the_pace },
+    { "a look at the status waits only briefly", a_look_waits_only_briefly },
     { "the other data nodes are tried one after the other", one_after_the_other },
     { "the only standby is tried as often as one of two", the_only_standby_is_tried_as_often_as_one_of_two },
     { "a refusal is told when it lasts, until the node is admitted", a_refusal_is_told_when_it_lasts },
