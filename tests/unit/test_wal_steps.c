@@ -3,6 +3,7 @@
 
 #include <unistd.h>
 
+#include "base/background.h"
 #include "base/file.h"
 #include "member/parts.h"
 #include "node_views.h"
@@ -87,6 +88,7 @@ static struct path history_file(uint32_t timeline)
 /* A is the primary, on timeline 5 since segment 32. Timeline 3 lay within segment 21. */
 static void begin_care(const char *folder, struct archive_mark mark)
 {
+    CU_ASSERT(!adapter.spare_copy || background_await(adapter.spare_copy, 30 * SECOND));
     memset(&manager, 0, sizeof manager);
     (void)unit_path(adapter.config.data_directory, PATH_SIZE, folder);
     (void)text_copy(adapter.config.state_directory, PATH_SIZE, adapter.config.data_directory);
@@ -116,6 +118,14 @@ static void turn(void)
     now_us += 2 * SECOND;
     pg->at_us = now_us;
     (void)manager_care_for_wal(&manager, now_us);
+}
+
+/* A spare copy is made in the background, and counts only once a later turn has seen it. */
+static void turn_until_copied(void)
+{
+    turn();
+    CU_ASSERT_FATAL(!pg->wal.archive.has_spare && background_await(adapter.spare_copy, 30 * SECOND));
+    turn();
 }
 
 static void a_timeline_within_one_segment_is_served(void)
@@ -203,7 +213,7 @@ static void only_the_right_word_ends_a_doubt(void)
     put_segment(25, NOTE_DOUBTED);
     archive_add_doubt(pg, name_of(25));
     put("000000050000000000000020.00000028.backup", 300);
-    turn();
+    turn_until_copied();
     CU_ASSERT(archive_is_damaged(pg) && pg->wal.archive.has_spare && archive_is_sound_from(mark).at == 26 * MB);
     CU_ASSERT_EQUAL(manager_confirm_backup(&manager, (struct lsn){ 26 * MB - 1 }, NULL), 0);
     CU_ASSERT(archive_is_damaged(pg) && look(name_of(25)).notes[NOTE_DOUBTED]);
@@ -243,7 +253,7 @@ static void a_doubted_history_file_costs_no_spare_copy(void)
     CU_ASSERT_EQUAL(manager.ports.wal.note(&adapter, "00000004.history", NOTE_NONE, NOTE_DOUBTED, NULL), 0);
     archive_add_doubt(pg, name_of(25));
     archive_add_doubt(pg, "00000004.history");
-    turn();
+    turn_until_copied();
     CU_ASSERT(pg->wal.archive.has_spare);
     CU_ASSERT_EQUAL(pg->wal.archive.mark.histories.no, 3); /* so the next primary offers it again */
 }

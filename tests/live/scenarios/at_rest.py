@@ -45,10 +45,10 @@ def noticed_at_rest(stage, note):
     def hindrance(name):
         return lambda: witness.ask("status")["hindrance"] == name
     wrong = os.path.join(folder, "new.conf")
-    noticed("an error in a new file", lambda: write_file(wrong, "work_mem = much\n"),
+    noticed("an error in a new file", lambda: write_file(wrong, "temp_buffers = much\n"),
             lambda: "new.conf" in witness.status_text(), 4, lambda: os.unlink(wrong))
     noticed("an override", sql("ALTER SYSTEM SET work_mem = '6MB'"),
-            lambda: primary.host.count_in("pg.overridden", "daemon.log"), 1)
+            lambda: primary.host.count_in("pg.settings_overridden", "daemon.log"), 1)
     noticed("read-only for all roles", sql("ALTER ROLE ALL SET default_transaction_read_only = on"), hindrance("commit"),
             5 + 2, sql("ALTER ROLE ALL RESET default_transaction_read_only"))
     noticed("a refused login", sql("ALTER ROLE repmgr NOLOGIN"), lambda: "own_login_fails" in names(witness), 5 + 6,
