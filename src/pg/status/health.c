@@ -200,7 +200,7 @@ void health_greet_now(struct probe *probe, int64_t now_us)
         return;
     probe->greeted_at_us = now_us;
     probe->greeting_factor = crowd_factor(&probe->crowd);
-    if (health_is_calm(probe) && health_postmaster_listens(probe)) {
+    if (probe->postmaster.detached_at_us == 0 && health_is_calm(probe) && health_postmaster_listens(probe)) {
         probe->progress.postmaster_ran_at_us = now_us;
         health_test_commit(probe);
         return;
