@@ -12,7 +12,7 @@
 #include "view/repmgr_rows.h"
 
 #define CHECK_EVERY_US 200000
-#define VERIFY_EVERY_US 2000000
+#define VERIFY_EVERY_US 5000000
 #define RETRY_US 5000000
 #define REFUSALS_MAX 3 /* a lock, or a first publication of the tables, costs fewer */
 
