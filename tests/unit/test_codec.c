@@ -178,6 +178,9 @@ static void fill_report(struct report *report, uint32_t format)
     if (format >= 7) {
         fill_comparison_of_7(&report->comparison);
         fill_logical_report(&report->wal);
+        report->prepares_stop = number_to(1);
+        report->watched = number_to(1);
+        report->checks_put_off = number_to(1);
     }
     report->underway.adding = number_to(1);
     if (report->underway.adding)
@@ -559,7 +562,7 @@ static void no_field_is_new(void)
     CU_ASSERT_EQUAL(sizeof(struct command_nominate), 16);
     CU_ASSERT_EQUAL(sizeof(struct command), 6200);
     CU_ASSERT_EQUAL(sizeof(struct fence_report), 48);
-    CU_ASSERT_EQUAL(sizeof(struct report), 29280); /* reported_lsn.voted_at is not sent */
+    CU_ASSERT_EQUAL(sizeof(struct report), 29288); /* reported_lsn.voted_at is not sent */
     CU_ASSERT_EQUAL(sizeof(struct lease_ask), 56);
     CU_ASSERT_EQUAL(sizeof(struct lease_reply), 40);
 }

@@ -8,7 +8,7 @@ static struct cluster cluster;
 static struct node_view view;
 static struct slot_plan plan;
 
-static void begin(void)
+static void begin_plain(void)
 {
     const char *const names[] = { "repmgr_slot_2", "repmgr_slot_3", REWIND_SLOT };
 
@@ -22,7 +22,7 @@ static void begin(void)
     plan = (struct slot_plan){ .complete = true, .keep_bytes = 4096, .count = 1, .orders[0].deed = SLOT_ADVANCE };
 }
 
-#define RESTS_AFTER(change) (begin(), (change), slots_may_rest(&cluster, &view, &plan))
+#define RESTS_AFTER(change) (begin_plain(), (change), slots_may_rest(&cluster, &view, &plan))
 
 static void each_difference_ends_the_rest(void)
 {
