@@ -319,6 +319,8 @@ static void a_missing_segment_counts_only_after_a_run_by_hand(void)
     begin_recycled(B, true, true);
     bench.cluster.pause = PAUSE_ON;
     CU_ASSERT_FALSE(is_suspect());
+    bench.cluster.pause = PAUSE_OFF;
+    CU_ASSERT(is_suspect());
     for (int paused = 0; paused <= 1; paused++) { /* single-user mode, or a daemon that has dropped the slots */
         begin_recycled(A, false, true);
         view.pg.clean = true;

@@ -57,7 +57,7 @@ static void continuity_note_blind_spot(struct node_view *view, const struct clus
     if (next.unproved.at == 0 || from.at < next.unproved.at)
         next.unproved = from;
     next.blind = view->pg.timeline;
-    next.slotless = next.slotless || (view->evidence.found.slotless && (mark.wrote || cluster->pause == PAUSE_OFF));
+    next.slotless = next.slotless || view->evidence.found.slotless;
     continuity_store(view, next);
 }
 
@@ -129,8 +129,9 @@ static bool continuity_find_suspect(const struct node_view *view, const struct c
     if (known.blind.no == 0 || known.blind.no != view->pg.timeline.no || view->pg.state == PG_PRIMARY ||
         cluster_follows(cluster))
         return false;
+    /* During a pause, raftmgrd drops the slots itself. A reverted node may first replay a pause that has ended. */
     if (cluster->primary.node_id != view->node_id)
-        return known.slotless;
+        return known.slotless && (high_water_of(view).wrote || cluster->pause == PAUSE_OFF);
     if (!continuity_is_of_primary(view, cluster) || !continuity_is_synchronous(cluster))
         return false;
     for (uint32_t i = 0; i < cluster->member_count; i++) {
