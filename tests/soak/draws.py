@@ -144,7 +144,8 @@ KINDS = {
         name: weights if name[0].isdigit() or name in ("durability", "module", "load.ddl") else {next(iter(weights)): 1}
         for name, weights in all_draws((1, 1, 0.7, 0.2, 0), LOGICAL_EVENTS).items()} | {
         "slot": {"subscriber": 1}, "major": {"18": 3, "17": 1}, "nodes": {"2": 2, "3": 1},
-        **{f"{number}.{name}": {next(iter(STEP[name])): 1} for number in range(1, STEPS + 1) for name in ("hold", "tool", "amid")}},
+        **{f"{number}.{name}": {next(iter(STEP[name])): 1}
+           for number in range(1, STEPS + 1) for name in ("hold", "tool", "amid")}},
     "lasting": {
         **{name: {next(iter(weights)): 1} for name, weights in DRAWS.items()}, **LASTING,
         **{name: INSTALLATION[name] for name in ("major", "untrusted", "durability", "state_on_disk")},

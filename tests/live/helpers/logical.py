@@ -110,14 +110,15 @@ class Subscription:
         if server_major(self.cluster.pg) < FAILOVER_SLOTS_MAJOR:
             places["WITH (failover = true)"] = ""
         self.sql(manual.with_places("\n".join(manual.blocks("Subscribe to the cluster", GUIDE)[0]), places))
-        wait_for("the first copy of the table", lambda: self.sql("SELECT 1 FROM pg_subscription_rel WHERE srsubstate IN ('s', 'r')"),
-                 DELIVERY_S, 0.2)
+        wait_for("the first copy of the table",
+                 lambda: self.sql("SELECT 1 FROM pg_subscription_rel WHERE srsubstate IN ('s', 'r')"), DELIVERY_S, 0.2)
 
     def resynchronize(self):
         self.disable()
         for statement in manual.blocks("Resynchronize a subscription", GUIDE)[0]:
             self.sql(statement.replace("orders", "live_rows"))
-        self.cluster.primary().sql("SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name = 'sales'")
+        self.cluster.primary().sql("SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots"
+                                   " WHERE slot_name = 'sales'")
         self.create()
 
     def disable(self):

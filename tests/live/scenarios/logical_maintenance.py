@@ -108,7 +108,7 @@ def logical_slot_dropped(stage, _note):
     hold("status lists no slot", primary.status()["logical_slots"] == [])
 
 
-@scenario(long=True, **NATIVE)
+@scenario(long=True, unfenced="it begins with an earlier release", **NATIVE)
 def upgrade_6_slots(stage, _note):
     """a copy that 0.6.0 has left behind is kept and reported, and the printed remedy removes it"""
     cluster, subscription = found_with_subscriber(stage, MixedNativeCluster, release=FORMAT_6)
@@ -153,8 +153,8 @@ def logical_only_slot(stage, _note):
     expect(second.rmctl("cluster", "event").stdout, "raftmgr_slot_lost", "nightly")
     subscription.check_rows()
     position = second.value("SELECT pg_current_wal_lsn()")
-    wait_for("the other copy to advance", lambda: insert(second) or has_slot(first, "sales", f"confirmed_flush_lsn > '{position}'"),
-             COPY_S, 1)
+    wait_for("the other copy to advance",
+             lambda: insert(second) or has_slot(first, "sales", f"confirmed_flush_lsn > '{position}'"), COPY_S, 1)
     expect(second.rmctl("slot", "forget", "sales").stderr, "nothing was changed")
     expect(second.rmctl("slot", "forget", "nightly", "--dry-run").stderr, "would end")
     second.rmctl("slot", "forget", "needless")
