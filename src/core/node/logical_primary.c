@@ -30,13 +30,16 @@ static const struct walsender_status *logical_find_stream(const struct cluster *
 static uint32_t logical_choose_synchronous(const struct cluster *cluster, const struct node_view *view, uint32_t named)
 {
     uint32_t streaming = 0;
+    uint32_t count = 0;
 
     if (view->pg.state != PG_PRIMARY || !view->pg.failover_slots)
         return named;
-    for (uint32_t i = 0; i < cluster->member_count; i++)
-        if (named >> i & 1 && logical_find_stream(cluster, view, &cluster->members[i]))
-            streaming |= 1U << i;
-    return named && (uint32_t)__builtin_popcount(streaming) >= cluster_requirement(cluster)->k ? streaming : named;
+    for (uint32_t i = 0; i < cluster->member_count; i++) {
+        uint32_t streams = named >> i & 1 && logical_find_stream(cluster, view, &cluster->members[i]);
+        streaming |= streams << i;
+        count += streams;
+    }
+    return count >= cluster_requirement(cluster)->k ? streaming : named;
 }
 
 void logical_conf_awaited(const struct cluster *cluster, const struct node_view *view, struct pg_conf *conf)
