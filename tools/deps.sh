@@ -9,6 +9,7 @@
 #   routes   only promtool, Barman, Chromium, and the programs by which clients find the primary: they are large
 #   peers    only the other failover managers, and what else `make bench-peers` needs
 #   ansible  only Ansible and its linter
+#   site     only the programs that render the manual
 #
 # Without apt, it names what the build and `make test` lack, and installs nothing.
 #
@@ -26,7 +27,7 @@ LIBRAFT_PACKAGES="autoconf automake libtool ca-certificates curl"
 DEMO_PACKAGES="postgresql-common python3 util-linux"
 TEST_PACKAGES="libcunit1-dev iproute2 nftables procps python3-jsonschema openssl pgbackrest e2fsprogs"
 CHECK_PACKAGES="clang clang-format clang-tidy mandoc pylint mypy shellcheck clojure git"
-ROUTES_PACKAGES="haproxy libpostgresql-jdbc-java python3-asyncpg barman barman-cli postgresql-postgis chromium chromium-driver bindfs strace"
+ROUTES_PACKAGES="haproxy libpostgresql-jdbc-java python3-asyncpg python3-psycopg barman barman-cli postgresql-postgis chromium chromium-driver bindfs strace"
 DEBIAN_PACKAGES="build-essential debhelper dpkg-dev fakeroot lintian"
 
 # shellcheck source=tools/debian.sh
@@ -129,6 +130,11 @@ if [ "${1-}" = ansible ]; then
     exit
 fi
 
+if [ "${1-}" = site ]; then
+    [ -z "$(missing cmark-gfm mandoc python3)" ] || install cmark-gfm mandoc python3
+    exit
+fi
+
 if [ "${1-}" = peers ]; then
     absent=$(missing python3-etcd python3-matplotlib openssh-client pg-auto-failover-cli "postgresql-$(newest_major)-auto-failover")
     # shellcheck disable=SC2086 # a list of words
@@ -145,7 +151,7 @@ case ${1-} in
 strict) wanted="$BUILD_PACKAGES $DEMO_PACKAGES $TEST_PACKAGES $CHECK_PACKAGES" ;;
 demo) wanted="$BUILD_PACKAGES $DEMO_PACKAGES" ;;
 package) wanted="$BUILD_PACKAGES $DEBIAN_PACKAGES" ;;
-*) die "'$1' is none of demo, test, strict, package, routes, peers and ansible" ;;
+*) die "'$1' is none of demo, test, strict, package, routes, peers, ansible and site" ;;
 esac
 wanted="$wanted $LIBRAFT_PACKAGES"
 # shellcheck disable=SC2086 # a list of words

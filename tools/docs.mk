@@ -1,9 +1,14 @@
-# What is generated from tables into the documents.
+# What is generated into the documents, and from them.
 
-.PHONY: docs manual-output
+.PHONY: docs manual-output site
 
 docs: $(BUILD)/bin/rmctl ## write the tables of settings, events and reasons into the documents
 	@tools/docs.sh $(BUILD)/bin/rmctl
 
 manual-output: all helpers ## as root: refresh the manual's sample output from real clusters; T=upgrade and T=screenshots on request
 	tests/demo/record $(T)
+
+site: ## build the manual as a static site with a search, in build/site; a broken link fails
+	@tools/deps.sh site
+	@rm -rf $(BUILD)/site
+	@tools/site/build.py $(BUILD)/site
