@@ -3,6 +3,7 @@
 
     CREATE TABLE orders (request_id uuid PRIMARY KEY, item text NOT NULL);
 """
+# mypy: disable-error-code=import
 
 import random
 import sys

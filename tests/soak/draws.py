@@ -189,7 +189,7 @@ def fit(values):
     fit_disturbances(case, plain)
     if case["archive"] in ("none", "streamed"):
         plain("archive_set_by", "restore_command")
-    if case["archive"] == "careful-script":                 # docs/backups.md asks for it
+    if case["archive"] == "careful-script":                 # backup-tools.md asks for it
         case["restore_command"] = "yes"
     if case["archive"] != "script":
         plain("archive_mode")

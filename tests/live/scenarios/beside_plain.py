@@ -9,7 +9,7 @@ from checks import expect
 from shell import Failure
 from trial import scenario, variant
 
-MANUAL = Path(__file__).parents[3] / "docs/automatic-actions.md"
+MANUAL = Path(__file__).parents[3] / "docs/reference/plain-postgresql.md"
 
 
 def perform_all(pair, group):

@@ -1,4 +1,4 @@
-"""The whole cluster is stopped, moved and started, by the steps of docs/operations.md."""
+"""The whole cluster is stopped, moved and started, by the steps of the manual."""
 
 import re
 import shlex
@@ -12,16 +12,16 @@ from helpers.routes import start_holder
 from shell import now_us, stays, wait_for, write_file
 from trial import scenario, variant
 
-STOP = "Stop and start the whole cluster"
-MOVE = "Move the whole cluster to new addresses"
+STOP = ("Stop and start the whole cluster", "operations.md")
+MOVE = ("Steps", "reference/new-addresses.md")
 NETWORK = "10.1.0"  # the manual's new network; it exists only in the namespaces of the test
 WAIT_S = 60
 ABSENT_S = 8        # a failover would have happened by then
 OPTIONS = {"durability": (), "root": True, "bare": "the certificates and rules of the lived-in hosts contain their addresses"}
 
 
-def steps(heading):
-    return manual.steps(heading, "operations.md")
+def steps(section):
+    return manual.steps(*section)
 
 
 def follow(cluster, block):

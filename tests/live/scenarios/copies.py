@@ -168,7 +168,7 @@ def clone_from_barman(stage, note):
 
 @scenario(durability=(), program="pgbackrest", bare="it has an archive and backups of its own")
 def clone_from_pgbackrest(stage, note):
-    """the recipe of docs/backups.md for pgBackRest, by rmctl and by the daemon"""
+    """the recipe of backup-tools.md for pgBackRest, by rmctl and by the daemon"""
     cluster = stage.new_cluster(data=2, witnesses=0)
     first, second = cluster.data_nodes
     home = first.host.mkdir("pgbackrest")

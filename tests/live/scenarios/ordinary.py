@@ -92,7 +92,7 @@ def incremental_backups(stage, note):
     cluster = new_cluster(stage)
     cluster.found()
     first, second = cluster.data_nodes
-    first.rmctl(*manual.rmctl_words("Incremental backups"))
+    first.rmctl(*manual.rmctl_words("Incremental backups", page="reference/backup-tools.md"))
     wait_for("the summarizers", lambda: all(node.value("SHOW summarize_wal") == "on" for node in (first, second)), PATIENCE_S)
     copy = cluster.stranger(9, "copy")
     backups = [copy.host.path(name) for name in ("full", "after-switchover", "after-failover")]

@@ -87,7 +87,7 @@ def restored_after_switchovers(stage, note):
 
 def printed(heading, prompt):
     """The commands of a section of the manual: the groups of the prompt, and the command."""
-    with open(os.path.join(os.path.dirname(__file__), "../../../docs/backups.md"), encoding="utf-8") as file:
+    with open(os.path.join(os.path.dirname(__file__), "../../../docs/reference/backup-tools.md"), encoding="utf-8") as file:
         section = file.read().partition(f"## {heading}")[2].partition("\n## ")[0]
     return re.findall(rf"^    {prompt} (.*?)(?:  +#.*)?$", section, re.M)
 
@@ -168,7 +168,7 @@ class Restorable(ArchivedCluster):
 
 @scenario(durability=(), bare="it has an archive and a backup of its own")
 def debian_copy_restored(stage, _note):
-    """the steps of docs/backups.md restore a backup without postgresql.conf beside the live server, which notices nothing"""
+    """the steps of backup-tools.md restore a backup without postgresql.conf beside the live server, which notices nothing"""
     cluster = stage.new_cluster(data=1, witnesses=0, kind=RestorableDebian)
     live = cluster.found_first()
     live.sql(f"ALTER SYSTEM SET listen_addresses = '{live.host.address}'")  # as rmctl init does

@@ -40,7 +40,8 @@ def follow_manual(node, store):
     node.host.variables.update(PGBACKREST_CONFIG=conf, PATH=f"{node.cluster.tools}:{node.host.environment()['PATH']}")
     lines = re.findall(r"^      (.*)", section("upgrading.md", "A major version of PostgreSQL"), re.M)
     write_file(script, "\n".join(lines).replace("/etc/pgbackrest.conf", conf) + "\n", 0o755)
-    node.settings.update(re.findall(r"^    (\w+) = '(pgbackrest .*)'$", section("backups.md", "Clone from a backup"), re.M),
+    clone = section("reference/backup-tools.md", "Clone from a backup")
+    node.settings.update(re.findall(r"^    (\w+) = '(pgbackrest .*)'$", clone, re.M),
                          post_upgrade=script)
     hold("the manual has the script and both settings", lines and {"clone_command", "restore_command"} <= set(node.settings))
 
