@@ -22,6 +22,7 @@ static void pass(int seconds, bool grants_over)
 static void a_wait_for_an_operator_is_not_counted_as_fencing(void)
 {
     now_us = NOW;
+    outage = (struct outage){ 0 };
     agreed_four(&bench.cluster, 1);
     pass(1, false);
     agreed_do_fence(&bench.cluster);
@@ -82,9 +83,9 @@ static void a_switchover_counts_from_the_signal_to_the_server(void)
 }
 
 static const struct unit_test tests[] = {
-    { "a switchover counts from the signal to the server", a_switchover_counts_from_the_signal_to_the_server },
     { "a wait for an operator is not counted as fencing", a_wait_for_an_operator_is_not_counted_as_fencing },
     { "a member that was away counts nothing", a_member_that_was_away_counts_nothing },
     { "following a source is no outage", following_a_source_is_no_outage },
+    { "a switchover counts from the signal to the server", a_switchover_counts_from_the_signal_to_the_server },
 };
 const struct unit_suite suite_outage = UNIT_SUITE("outage", tests);
