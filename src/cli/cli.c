@@ -84,7 +84,8 @@ int cli_load_settings(struct cli *cli, struct err *err)
     struct settings_reader *reader = malloc(sizeof *reader);
     if (!reader)
         return err_set(err, ERR_MEMORY, "out of memory");
-    failed = node_config_read(cli->config_given, &cli->settings, reader, err);
+    failed =
+        (cli->only_asks ? node_config_read_file : node_config_read)(cli->config_given, &cli->settings, reader, err);
     if (failed && node_config_read_literally(cli->config_given, &cli->settings)) {
         say(SAY_WARNING, "the configuration is taken literally, and may be misread: %s", err->text);
         failed = 0;

@@ -64,6 +64,7 @@ struct cli {
     char config_given[PATH_SIZE]; /* the same with its links: by this path it is read */
     char cluster[NAME_SIZE];      /* choice.h */
     bool as_repmgr;               /* the program was called as repmgr */
+    bool only_asks;               /* it needs only the daemon's socket, and must work while the node's disks pause */
     bool members_follow;          /* rmctl migrate knows of nodes that will join later */
     char hint[HINT_SIZE];         /* what to do, printed after an error */
     struct advice advice;         /* the next step, if the hint ends with it */

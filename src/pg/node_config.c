@@ -35,8 +35,7 @@ void node_config_begin(const char *path, struct settings_reader *reader, struct 
     host_cluster_put_defaults(path, ret->state_directory, ret->runtime_directory, sizeof ret->state_directory);
 }
 
-static int node_config_read_file(const char *path, struct settings *ret, struct settings_reader *reader,
-                                 struct err *err)
+int node_config_read_file(const char *path, struct settings *ret, struct settings_reader *reader, struct err *err)
 {
     node_config_begin(path, reader, ret);
     int failed = ini_load(path, settings_accept, reader, err);

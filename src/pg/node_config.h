@@ -14,6 +14,8 @@ void node_config_begin(const char *path, struct settings_reader *reader, struct 
 /* Reads the file as it is meant (base/ini_tidy.h, settings_doubt()). reader gets the notes. The paths of
  * the last upgrade or restore win (files/generation_file.h). */
 int node_config_read(const char *path, struct settings *ret, struct settings_reader *reader, struct err *err);
+/* The same without the paths that an upgrade or a restore has changed, so it does not touch the state directory. */
+int node_config_read_file(const char *path, struct settings *ret, struct settings_reader *reader, struct err *err);
 
 /*
  * For a file that node_config_read() refuses: reads it character by character, as the first releases do. True: that

@@ -36,6 +36,7 @@ int run_status(struct cli *cli, struct err *err)
     bool terminal = isatty(STDOUT_FILENO) && !cli->options.json;
     bool repeats = cli->options.given[OPTION_WATCH];
 
+    cli->only_asks = true;
     if (cli->options.nagios && (cli->options.json || repeats))
         return err_set(err, ERR_USAGE, "--nagios cannot be used with --json or --watch");
     if (cli->options.nagios)

@@ -136,8 +136,9 @@ int run_why(struct cli *cli, struct err *err)
 {
     AUTO(why_reply) answer = { 0 };
     json_auto_t *result = NULL;
-    int failed = control_command(cli, "why", NULL, CONTROL_WAIT_MS, &result, err);
 
+    cli->only_asks = true;
+    int failed = control_command(cli, "why", NULL, CONTROL_WAIT_MS, &result, err);
     why_reply_read(result, &answer);
     if (!failed && !cli->options.json)
         why_text_print(&answer, &(struct page){ .out = stdout, .colour = page_wants_colour(stdout) });
