@@ -3,6 +3,7 @@
 
     CREATE TABLE orders (request_id uuid PRIMARY KEY, item text NOT NULL);
 """
+# pylint: disable=not-context-manager
 # mypy: disable-error-code=import
 
 import random

@@ -74,7 +74,7 @@ def render(source: Path) -> str:
         return render_markdown(source)
     if source.parent == MAN:
         body = re.sub(r'<table class="(head|foot)">.*?</table>', "", output("mandoc", "-Thtml", "-Ofragment", source), flags=re.S)
-        return f"<h1>{man_title(source)}</h1>" + re.sub(r"(</?h)([12])", lambda tag: f"{tag[1]}{int(tag[2]) + 1}", body)
+        return f"<h1>{man_title(source)}</h1>" + re.sub(r"(</?)h1", r"\1h2", re.sub(r"(</?)h2", r"\1h3", body))
     if source.is_dir():
         items = "".join(f'<li><a href="{source.name}/{name}">{name}</a></li>' for name in sorted(os.listdir(source)))
         return f"<h1>{source}</h1><ul>{items}</ul>"
@@ -103,7 +103,8 @@ def navigation() -> dict[str, list[Path]]:
     reference = found("docs/reference/*.md")
     internal = found("CONTRIBUTING.md", "docs/ARCHITECTURE.md", "docs/internals/*.md", "docs/decisions/*.md")
     first = [README, *listed(FIRST_PATH)]
-    guides = [page for page in dict.fromkeys(listed("The manual") + found("docs/*.md")) if page not in first + reference + internal]
+    guides = [page for page in dict.fromkeys(listed("The manual") + found("docs/*.md"))
+              if page not in first + reference + internal]
     return {FIRST_PATH: first, "Guides": guides, "Commands and settings": found(f"{MAN}/*"), "Reference": reference,
             CONTRIBUTORS: internal}
 
@@ -162,7 +163,8 @@ class Site:
         for group, pages in self.groups.items():
             for source in pages:
                 tags = "h[1-6]|dt" if source.suffix == ".5" else "h[1-6]"
-                parts = re.split(rf'<(?:{tags})(?: class="\w+")? id="([^"]*)">(.*?)</(?:{tags})>', self.bodies[source], flags=re.S)
+                start = rf'<(?:{tags})(?: class="\w+")? id="([^"]*)">(.*?)</(?:{tags})>'
+                parts = re.split(start, self.bodies[source], flags=re.S)
                 for name, heading, text in zip(parts[1::3], parts[2::3], parts[3::3]):
                     yield {"url": f"{place(source)}#{name}", "page": self.title(source), "heading": plain(heading),
                            "text": plain(text), "minor": group == CONTRIBUTORS or source.stem in ("release-notes", "CHANGELOG")}
