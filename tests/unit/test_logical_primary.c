@@ -56,7 +56,10 @@ static uint32_t pass(int seconds)
         plan.command_count = 0;
         logical_list_slots(&turn);
         command.slots = plan.commands[0].slots;
-        CU_ASSERT(plan.command_count == 0 || (apply(command) == APPLY_OK && apply(command) == APPLY_NOTHING));
+        if (plan.command_count > 0) {
+            CU_ASSERT_EQUAL(apply(command), APPLY_OK);
+            CU_ASSERT_EQUAL(apply(command), APPLY_NOTHING);
+        }
         count += plan.command_count;
     }
     return count;

@@ -40,7 +40,8 @@ def noticed_at_rest(stage, note):
             wait_for(f"the end of {what}", lambda: not seen(), 20, 0.2)
 
     def sql(statement):
-        return lambda: primary.host.run([*primary.psql("repmgr"), "-c", "SET default_transaction_read_only = off", "-c", statement])
+        return lambda: primary.host.run([*primary.psql("repmgr"), "-c", "SET default_transaction_read_only = off",
+                                         "-c", statement])
 
     def hindrance(name):
         return lambda: witness.ask("status")["hindrance"] == name
