@@ -19,6 +19,7 @@
 #define TRIALS_US 5000000     /* two connections that time out. After this, older results count */
 #define STALE_COPY_US 6000000 /* a standby wakes its copying process within 3 s, and then reports */
 #define CONFIRMED_US 1000000  /* for the report that ends the outage */
+#define HELD_UP_US 5000000    /* a daemon without a turn for so long has missed the stages of the outage */
 
 enum switchover_step { SWITCHOVER_TRY, SWITCHOVER_CHECK, SWITCHOVER_PROPOSE, SWITCHOVER_RUN, SWITCHOVER_FOLLOW };
 enum switchover_shown { SHOWN_NOTHING, SHOWN_OPEN, SHOWN_ELECTED };
@@ -39,6 +40,10 @@ struct switchover {
     bool failover; /* a failover has taken over */
     bool crashed;  /* the old primary has not shut down cleanly */
     uint64_t held_no, target_held_no;
+    bool held_up;
+    int64_t turned_us;
+    int64_t served_us;   /* when the old primary was last seen to serve */
+    int64_t promoted_us; /* when the new one was first seen to serve */
     int64_t followed_us; /* when the old primary was first seen to stream */
 };
 
@@ -394,6 +399,12 @@ static void switchover_run(struct request *request)
     const struct record *refused = switchover_find_record(switchover, cluster, RECORD_CALL_OFF);
 
     switchover_watch(request);
+    if (switchover->turned_us != 0 && request->now_us - switchover->turned_us > HELD_UP_US)
+        switchover->held_up = true;
+    switchover->turned_us = request->now_us;
+    if (switchover->served_us == 0 || (!switchover->held_up && token_is(primary->token, switchover->token) &&
+                                       manager_snapshot(request->control->manager).outage->served_at_us != 0))
+        switchover->served_us = request->now_us;
     if (cluster->operation.kind != OPERATION_NONE || primary->phase != PRIMARY_ACTIVE)
         return;
     if (switchover->failover) {
@@ -410,6 +421,7 @@ static void switchover_run(struct request *request)
                                            : "the target did not take over in time",
                        name, primary->token.no);
     } else {
+        switchover->promoted_us = request->now_us;
         switchover->step = SWITCHOVER_FOLLOW;
         request_wait(request, "the old primary to come back as a standby");
     }
@@ -438,11 +450,14 @@ static void switchover_follow(struct request *request)
         json_t *result = json_pack("{s:o, s:o, s:I, s:I}", "from", request_node_json(request, switchover->from_id),
                                    "to", request_node_json(request, switchover->to_id), "token",
                                    (json_int_t)primary->token.no, "timeline", (json_int_t)primary->timeline.no);
-        if (outage->counted_to_us != 0 || token_is(outage->token, primary->token)) {
+        if (!switchover->held_up && (outage->counted_to_us != 0 || token_is(outage->token, primary->token))) {
             const int64_t total_us = outage_total_us(outage);
             (void)json_object_set_new(result, "no_commits_ms", json_integer(total_us / 1000));
             (void)json_object_set_new(result, "outage_ms",
                                       json_integer((total_us - outage->step_us[OUTAGE_CONFIRM]) / 1000));
+        } else { /* This daemon was held up and has no measurement, but scripts rely on the field. */
+            (void)json_object_set_new(result, "outage_ms",
+                                      json_integer((switchover->promoted_us - switchover->served_us) / 1000));
         }
         request_answer(request, result);
         return;

@@ -6,7 +6,7 @@ import re
 
 from acks import longest_gap
 from checks import expect
-from disturbances import client_session
+from disturbances import client_session, suspend
 from shell import Failure, now_us, wait_for
 from trial import scenario
 
@@ -62,6 +62,27 @@ def outage_has_one_figure(trial):
         if told_ms != logged_ms or abs(waited_ms - told_ms) > 300:
             raise Failure(figures)
         trial.note(figures)
+
+
+@scenario(fresh=True, bare="it reads the server's log in English")
+def outage_of_held_daemon(trial):
+    """the result of a switchover has outage_ms, even if the daemon that was asked has been held up meanwhile"""
+    witness = trial.cluster.witnesses[0]
+    stops = trial.primary.host.count_in("fast shutdown", "log", "postgresql.log")
+    trial.fault(now_us())
+    command = witness.host.start([trial.cluster.program("rmctl"), "-f", witness.conf, "switchover", "--json"], "result")
+    wait_for("the stop", lambda: trial.primary.host.count_in("fast shutdown", "log", "postgresql.log") > stops, 30, 0.01)
+    with contextlib.ExitStack() as pause:
+        pause.callback(suspend([witness.daemon.pid]))
+        trial.failover()
+        trial.silence(6)
+    command.wait(60)
+    with open(witness.host.path("result"), encoding="utf-8") as file:
+        figures = {name: int(ms) for name, ms in re.findall(r'"(\w+_ms)": ?(\d+)', file.read())}
+    waited_ms = longest_gap(trial.main.rows(), trial.fault_us, now_us())[0] / 1000
+    if "outage_ms" not in figures or figures.get("no_commits_ms", waited_ms) < waited_ms - 300:
+        raise Failure(f"the writer has waited {waited_ms:.0f} ms, and rmctl has {figures}")
+    trial.note(str(figures))
 
 
 @scenario(fresh=True)
