@@ -18,6 +18,7 @@
 #include "daemon/high_water_file.h"
 #include "daemon/membership/distrust.h"
 #include "member/following.h"
+#include "pg/wal_ports.h"
 
 #include <stdlib.h>
 
@@ -153,7 +154,8 @@ static bool port_act_would_wait(void *ctx, enum act_kind kind)
 
     if (kind != ACT_SLOTS)
         return frozen_now(&daemon->settings, FROZEN_DATA);
-    return frozen_now(&daemon->settings, FROZEN_STATE) || !pg_may_log_in(daemon->pg);
+    return wal_ports_makes_spares(daemon->pg) || frozen_now(&daemon->settings, FROZEN_STATE) ||
+           !pg_may_log_in(daemon->pg);
 }
 
 static void port_act_cancel(void *ctx)

@@ -1,9 +1,12 @@
 /* wal_ports.c - pg_wal, the spare copies and the archiver of the real server. See core/wal_ports.h. */
+#include "pg/wal_ports.h"
+
 #include <errno.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 
 #include "base/background.h"
+#include "base/clock.h"
 #include "base/file.h"
 #include "pg/adapter.h"
 #include "pg/connections/postmaster.h"
@@ -17,6 +20,7 @@
 #define CONNECT_MS 2000
 #define QUERY_MS 2000
 #define SPARES "doubted"                      /* in the state directory */
+#define NEXT_SPARE_US INT64_C(1500000)        /* the next copy, if there is one, begins within this time */
 #define SPARE_ROOM_BYTES (UINT64_C(64) << 20) /* stay free there, for the Raft log */
 
 #define ARCHIVER_SQL "SELECT archived_count, failed_count, last_archived_wal, last_failed_wal FROM pg_stat_archiver"
@@ -61,14 +65,27 @@ static int wal_ports_sync(void *ctx, struct err *err)
 struct spare_copy {
     struct path from, to;
     char name[WAL_NAME_SIZE];
+    bool repeats; /* the last attempt at this file has failed; the thread does not touch this field */
+    bool failed;
+    int64_t ended_us;
 };
 
 static void wal_ports_copy_spare(void *job)
 {
-    const struct spare_copy *copy = job;
+    struct spare_copy *copy = job;
 
-    if (file_make_directory(copy->to.text, 0700, NULL) == 0)
-        (void)wal_folder_copy(copy->from.text, copy->to.text, copy->name, NULL);
+    copy->failed = file_make_directory(copy->to.text, 0700, NULL) < 0 ||
+                   wal_folder_copy(copy->from.text, copy->to.text, copy->name, NULL) < 0;
+    copy->ended_us = clock_boot_us();
+}
+
+bool wal_ports_makes_spares(struct pg *pg)
+{
+    struct spare_copy *copy = pg->spare_copy;
+
+    if (!copy || copy->repeats || pg->probe.status.state != PG_STANDBY || pg->probe.status.conf.apply_delay_ms != 0)
+        return false;
+    return !background_await(copy, 0) || (!copy->failed && clock_boot_us() - copy->ended_us < NEXT_SPARE_US);
 }
 
 /* Only begins the copy, because a failover must not wait for it. A later list shows it, or else it is begun again. */
@@ -79,7 +96,8 @@ static int wal_ports_spare(struct pg *pg, struct path from, struct path spares, 
     if (!pg->spare_copy)
         pg->spare_copy = background_new(sizeof *pg->spare_copy, NULL);
     if (background_await(pg->spare_copy, 0)) {
-        *pg->spare_copy = (struct spare_copy){ .from = from, .to = spares };
+        const bool repeats = pg->spare_copy->failed && strcmp(pg->spare_copy->name, name) == 0;
+        *pg->spare_copy = (struct spare_copy){ .from = from, .to = spares, .repeats = repeats };
         (void)text_copy(pg->spare_copy->name, sizeof pg->spare_copy->name, name);
         background_start(pg->spare_copy, wal_ports_copy_spare);
     }

@@ -9,6 +9,7 @@
 #include "node_views.h"
 #include "pg/adapter.h"
 #include "pg/files/wal.h"
+#include "pg/wal_ports.h"
 
 #define MB (UINT64_C(1) << 20)
 
@@ -245,6 +246,27 @@ static void a_clone_owes_the_histories_that_it_lacks(void)
     CU_ASSERT(!file_exists(history_file(2).text) && !file_exists(history_file(3).text));
 }
 
+static void slots_wait_for_a_spare_copy(void)
+{
+    begin_care("steps-slots-wait", (struct archive_mark){ .timeline = { 5 }, .wal = { 32 * MB } });
+    put_segment(25, NOTE_DONE);
+    adapter.probe.status.state = PG_STANDBY;
+    CU_ASSERT_EQUAL(manager.ports.wal.file(&adapter, name_of(25), DEED_SPARE, NULL), -ERR_TIMEOUT);
+    CU_ASSERT(wal_ports_makes_spares(&adapter));
+    adapter.probe.status.conf.apply_delay_ms = 1000;
+    CU_ASSERT_FALSE(wal_ports_makes_spares(&adapter));
+    adapter.probe.status.conf.apply_delay_ms = 0;
+    CU_ASSERT_FATAL(background_await(adapter.spare_copy, 30 * SECOND));
+
+    /* This segment is missing, so each attempt fails. */
+    (void)manager.ports.wal.file(&adapter, name_of(99), DEED_SPARE, NULL);
+    CU_ASSERT_FATAL(background_await(adapter.spare_copy, 30 * SECOND));
+    CU_ASSERT_FALSE(wal_ports_makes_spares(&adapter));
+    (void)manager.ports.wal.file(&adapter, name_of(99), DEED_SPARE, NULL);
+    CU_ASSERT_FALSE(wal_ports_makes_spares(&adapter));
+    adapter.probe.status.state = PG_UNKNOWN;
+}
+
 static void a_doubted_history_file_costs_no_spare_copy(void)
 {
     begin_care("steps-history", (struct archive_mark){ .timeline = { 5 }, .histories = { 3 }, .wal = { 32 * MB } });
@@ -391,6 +413,7 @@ static const struct unit_test tests[] = {
     { "a full disk loses no WAL that the archive needs", a_full_disk_loses_no_wal_that_the_archive_needs },
     { "only the right word ends a doubt", only_the_right_word_ends_a_doubt },
     { "a clone owes the histories that it lacks", a_clone_owes_the_histories_that_it_lacks },
+    { "the slots of a standby wait for a spare copy, unless it fails", slots_wait_for_a_spare_copy },
     { "a doubted history file costs no spare copy", a_doubted_history_file_costs_no_spare_copy },
     { "placeholders that the archive has are not offered", placeholders_that_the_archive_has_are_not_offered },
     { "refused placeholders do not hold up the WAL", refused_placeholders_do_not_hold_up_the_wal },
