@@ -130,7 +130,7 @@ def source_last_survivor(stage, _note):
     old = source.nodes[0]
     region = second_region(source, 2, 0)
     first, second = region.nodes
-    before = slots(old)
+    before = slots(old) | {"raftmgr_rewind"}    # which a single node creates once it has a standby cluster
     clone(first)
     first.start_daemon()
     region.wait_control(first)
