@@ -340,9 +340,9 @@ static void a_stream_proves_the_wal_of_a_booted_primary(void)
     view.pg.wal.room.oldest.at = 8000;
     view.pg.walsender_count = 1;
     (void)text_copy(view.pg.walsenders[0].name, NAME_SIZE, cluster_member(&bench.cluster, B)->name);
-    view.pg.walsenders[0].replayed = known.end; /* its request is about to fail */
+    view.pg.walsenders[0].flushed = view.pg.walsenders[0].replayed = known.end; /* its request is about to fail */
     CU_ASSERT(!is_suspect() && view.high_water.continuity.unproved.at == 9000);
-    view.pg.walsenders[0].replayed.at = 8500;
+    view.pg.walsenders[0].flushed.at = 8500; /* its replay may be delayed */
     CU_ASSERT(!is_suspect() && view.high_water.continuity.unproved.at == 0);
 }
 

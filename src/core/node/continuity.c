@@ -102,8 +102,9 @@ static bool continuity_streams(const struct node_view *view, const struct cluste
 
     for (uint32_t i = 0; i < pg->walsender_count && pg->state == PG_PRIMARY; i++) {
         const struct walsender_status *walsender = &pg->walsenders[i];
-        if (cluster_member_by_name(cluster, walsender->name) && walsender->replayed.at > pg->wal.room.oldest.at &&
-            walsender->replayed.at <= pg->end.at)
+        /* The replay of a delayed or slow standby may always be older than the primary's oldest segment. */
+        const struct lsn has = lsn_max(walsender->flushed, walsender->replayed);
+        if (cluster_member_by_name(cluster, walsender->name) && has.at > pg->wal.room.oldest.at && has.at <= pg->end.at)
             return true;
     }
     return node_has_streamed(view);

@@ -121,6 +121,39 @@ def recycled_while_streaming(stage, _note):
     hold("no node has raised an alarm", not any(node.host.count_in("pg.wal_damaged", "daemon.log") for node in cluster.nodes))
 
 
+@scenario(durability=(), bare=BARE)
+def recycled_while_delayed(stage, _note):
+    """the only standby is delayed, and has streamed since the primary's reboot: it is rebuilt without a question"""
+    commits = Commits(stage, durability="async")
+    primary, standby = commits.primary, commits.standby
+
+    def pass_segments():
+        commit_alone(primary)
+        for statement in PASS_SEGMENTS:
+            primary.sql(statement, timeout_s=WAIT_S)
+        commit_alone(primary)
+        end = primary.value("SELECT pg_current_wal_flush_lsn()")
+        wait_for("the stream", lambda: primary.sql(f"SELECT 1 FROM pg_stat_replication WHERE flush_lsn >= '{end}'"), WAIT_S)
+        wait_for("the recycling", lambda: primary.value("CHECKPOINT; SELECT min(name) FROM pg_ls_waldir()") >=
+                 primary.value(f"SELECT pg_walfile_name('{end}')"), WAIT_S, 1)
+
+    primary.rmctl("member", "set", standby.name, "recovery_min_apply_delay", "1h")
+    wait_for("the delay", lambda: standby.value("SHOW recovery_min_apply_delay") == "1h", WAIT_S)
+    pass_segments()
+    primary.rmctl("pause")
+    shut_down(primary)
+    primary.boot()
+    pass_segments()
+    primary.rmctl("unpause")
+    shut_down(standby)
+    recycle_wal(primary)
+    standby.boot()
+    wait_for("the standby", lambda: standby.sql("SELECT 1"), WAIT_S)
+    stays("no doubt", lambda: "only copy" not in primary.rmctl("node", "reinit", standby.name, "--dry-run", check=False).stderr,
+          6, 1)
+    primary.rmctl("node", "reinit", standby.name, timeout_s=COPY_S)
+
+
 @variant("overwritten-unmarked", "also if the rows are newer than its high-water mark", {"marked": False})
 @variant("overwritten-partly", "or if the primary has less WAL", {"rows": 1})
 @variant("overwritten-recycled", "or if the primary has recycled the segment since", {"recycled": True})
