@@ -225,6 +225,21 @@ static void with_async_the_winner_must_cover_the_consumers(void)
     }
 }
 
+static void with_async_a_pause_releases_the_consumers(void)
+{
+    begin(true);
+    streams(B, END);
+    CU_ASSERT_TRUE(pass(1) == 1 && load_awaited()[0]);
+    struct command late = agreed_by(&cluster, A, COMMAND_SLOTS);
+    struct command pause = agreed_by(&cluster, W, COMMAND_PAUSE);
+    late.slots = cluster.slots;
+    pause.pause = (struct command_pause){ .state = PAUSE_ON, .pause_version = cluster.pause_version };
+    CU_ASSERT_TRUE(apply(pause) == APPLY_OK && apply(late) == APPLY_NOTHING);
+    CU_ASSERT_TRUE(!load_awaited()[0] && pass(3) == 0);
+    cluster.pause = PAUSE_ENDING;
+    CU_ASSERT_TRUE(pass(1) == 1 && load_awaited()[0]);
+}
+
 static const struct unit_test tests[] = {
     { "nothing is listed needlessly", nothing_is_listed_needlessly },
     { "a dropped slot is listed until its copies are gone", a_dropped_slot_is_listed_until_its_copies_are_gone },
@@ -234,5 +249,6 @@ static const struct unit_test tests[] = {
     { "consumers wait for at least k standbys", consumers_wait_for_at_least_k_standbys },
     { "with async consumers wait for streaming candidates", with_async_consumers_wait_for_streaming_candidates },
     { "with async the winner must cover the consumers", with_async_the_winner_must_cover_the_consumers },
+    { "with async a pause releases the consumers", with_async_a_pause_releases_the_consumers },
 };
 const struct unit_suite suite_logical_primary = UNIT_SUITE("logical_primary", tests);

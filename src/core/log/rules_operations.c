@@ -323,6 +323,10 @@ enum apply_result rules_pause(struct cluster *cluster, const struct command *com
         if (wanted->pause_version != cluster->pause_version)
             return rules_refuse(reason, "another operator has paused or unpaused the cluster at the same time");
         primary->detached = false;
+        /* Consumers of logical slots are released at once, because the majority may be gone in a moment. */
+        if (cluster->slots.awaited_count > 0)
+            cluster->slots.version = cluster->version;
+        cluster->slots.awaited_count = 0;
         cluster->pause = PAUSE_ON;
         cluster->pause_version = cluster->version;
         rules_record(cluster, command, 0, RECORD_PAUSE, "%s", "automatic failover is paused");

@@ -87,7 +87,7 @@ void logical_observe_primary(struct node_view *view, const struct cluster *clust
 
 /*
  * Chooses the awaited standbys for durability = async. The settings follow the log, so a primary that is cut off from
- * the majority cannot release its consumers.
+ * the majority cannot release its consumers. A paused primary serves without a majority, so it awaits no standby.
  */
 static void logical_list_awaited(const struct node_turn *turn, struct slot_list *next)
 {
@@ -99,7 +99,7 @@ static void logical_list_awaited(const struct node_turn *turn, struct slot_list 
         memory->streamed_at_us > view->primary_since_us ? memory->streamed_at_us : view->primary_since_us;
     bool patient = memory->streamed_at_us != view->pg.at_us && view->pg.at_us - since_us < ABSENT_US;
 
-    if (cluster->policy.durability != DURABILITY_ASYNC || !view->pg.failover_slots)
+    if (cluster->policy.durability != DURABILITY_ASYNC || !view->pg.failover_slots || cluster->pause == PAUSE_ON)
         return;
     for (const struct member *member = cluster->members; member < cluster->members + cluster->member_count; member++) {
         const struct awaited_standby *known = slot_list_find_awaited(&cluster->slots, member->directory);

@@ -179,3 +179,15 @@ def logical_subscriber_restarts(stage, _note):
     wait_for("the promotion", lambda: second.in_recovery() is False, 30, 0.3)
     first.boot()
     deliver(cluster.wait_settled())
+
+
+@scenario(**NATIVE)
+def logical_async_paused(stage, _note):
+    """with async, a paused primary feeds its subscriber while all other hosts are down"""
+    cluster, subscription = found_with_subscriber(stage, durability="async")
+    primary = cluster.primary()
+    primary.rmctl("pause")
+    subscription.check_rows(primary)
+    for node in cluster.others(primary):
+        node.host.kill()
+    subscription.check_rows(primary, 20)
