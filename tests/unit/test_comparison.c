@@ -332,6 +332,19 @@ static void a_missing_segment_counts_only_after_a_run_by_hand(void)
     CU_ASSERT(!is_suspect() && be_asked(missing) == MATCH_UNKNOWN && is_suspect());
 }
 
+static void a_suspect_raises_no_alarm_before_the_answer(void)
+{
+    char text[TEXT_SIZE];
+
+    begin_recycled(B, true, true);
+    view.comparison.last = known;
+    CU_ASSERT(is_suspect() && !high_water_describe(&view, text));
+    answer(&other, B, MATCH_UNKNOWN);
+    CU_ASSERT(is_suspect() && high_water_describe(&view, text));
+    view.pg.receiver_streaming = true;
+    CU_ASSERT(is_suspect() && !high_water_describe(&view, text));
+}
+
 static void a_stream_proves_the_wal_of_a_booted_primary(void)
 {
     begin_recycled(A, false, false);
@@ -436,6 +449,7 @@ static const struct unit_test tests[] = {
     { "a replaced record is kept unless the primary has it", a_replaced_record_is_kept_unless_the_primary_has_it },
     { "only a damaged standby waits for the saved WAL", only_a_damaged_standby_waits_for_the_saved_wal },
     { "a missing segment counts only after a run by hand", a_missing_segment_counts_only_after_a_run_by_hand },
+    { "a suspect raises no alarm before the answer", a_suspect_raises_no_alarm_before_the_answer },
     { "a stream proves the WAL of a booted primary", a_stream_proves_the_wal_of_a_booted_primary },
     { "the operator chooses after a run by hand", the_operator_chooses_after_a_run_by_hand },
     { "only evidence prevents an automatic clone", only_evidence_prevents_an_automatic_clone },

@@ -252,6 +252,13 @@ struct wal_check high_water_check(const struct node_view *view)
     };
 }
 
+/* Returns whether a stream or the running primary's answer may still clear this suspect standby. */
+static bool high_water_awaits_proof(const struct node_view *view)
+{
+    return view->pg.receiver_streaming || (view->primary && view->primary->pg_state == PG_PRIMARY &&
+                                           comparison_ask(view, view->primary) == MATCH_PENDING);
+}
+
 bool high_water_describe(const struct node_view *view, char ret_text[TEXT_SIZE])
 {
     const struct wal_check check = high_water_check(view);
@@ -271,6 +278,8 @@ bool high_water_describe(const struct node_view *view, char ret_text[TEXT_SIZE])
     else if (high_water_of(view).strayed)
         (void)text_copy(ret_text, TEXT_SIZE,
                         "its server has run as a primary without standby.signal, so it has WAL of its own");
+    else if (continuity_is_suspect(view) && high_water_awaits_proof(view))
+        return false;
     else if (continuity_is_suspect(view))
         (void)text_copy(ret_text, TEXT_SIZE,
                         "its server has run without raftmgrd, and has removed WAL that a slot should have kept. So it "

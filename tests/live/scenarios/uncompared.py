@@ -121,6 +121,26 @@ def recycled_while_streaming(stage, _note):
     hold("no node has raised an alarm", not any(node.host.count_in("pg.wal_damaged", "daemon.log") for node in cluster.nodes))
 
 
+@scenario(durability=(), bare="it restarts a server by hand")
+def recycled_after_pause(stage, _note):
+    """a standby is restarted by hand during a pause, and its daemon returns after the pause: that raises no alarm"""
+    commits = Commits(stage)
+    primary, standby = commits.primary, commits.standby
+    primary.rmctl("pause")
+    standby.stop_daemon()
+    standby.pg_ctl("restart", "-m", "fast", "-l", standby.host.path("by-hand.log"))
+    primary.rmctl("unpause")
+    commit_alone(primary)
+    recycle_wal(primary)
+    commits.write()
+    standby.sql("CHECKPOINT")
+    standby.start_daemon()
+    commits.check_whole()
+    stays("the log without an alarm", lambda: not standby.host.count_in("pg.wal_damaged", "daemon.log"), 3, 0.5)
+    primary.host.kill()
+    commits.check(commits.cluster.wait_primary(not_node=primary))
+
+
 @scenario(durability=(), bare=BARE)
 def recycled_while_delayed(stage, _note):
     """the only standby is delayed, and has streamed since the primary's reboot: it is rebuilt without a question"""
