@@ -165,6 +165,7 @@ struct overview {
     char lost_slot[NAME_SIZE]; /* a logical slot that a failover would lose; "": none */
     struct lost_slots lost_slots;
     struct slot_outlook logical_slots;
+    bool awaits_slot; /* survives_one_more is false only because a logical slot is being copied */
     struct overview_keys keys;
     struct upgrade upgrade;
     char upgrade_waits_for[NOTE_SIZE]; /* "": no upgrade is under way */

@@ -58,6 +58,7 @@ void overview_await_slots(struct overview *overview, const struct assessment *me
         if (!name)
             continue;
         overview->survives_one_more = false;
+        overview->awaits_slot = true;
         (void)text_print(overview->survives_why, sizeof overview->survives_why,
                          "%s is still copying the logical slot %s, which usually takes up to 30 s", row->member->name,
                          name);

@@ -113,6 +113,7 @@ struct interval {
     const struct status *first; /* of this pass: it has the names */
     const char *again;          /* why the restarts have to begin again in another order; NULL: they do not */
     bool moved;                 /* the primary has changed, and not by this command */
+    bool without_slots;         /* the copy of a logical slot has taken too long, and is not waited for */
 };
 
 static const char *interval_name(const struct interval *interval, int32_t node_id)
@@ -123,9 +124,10 @@ static const char *interval_name(const struct interval *interval, int32_t node_i
 static bool interval_is_over(const struct status *status, void *ctx)
 {
     struct interval *interval = ctx;
-    const struct rolling_view view = restart_view(status);
-    enum rolling_step step = rolling_decide(&interval->rolling, &view);
+    struct rolling_view view = restart_view(status);
 
+    view.survivable = view.survivable || (interval->without_slots && status->survivable.awaits_slot);
+    enum rolling_step step = rolling_decide(&interval->rolling, &view);
     interval->moved = interval->moved || step == ROLLING_AGAIN_MOVED;
     if (step == ROLLING_AGAIN_MOVED)
         interval->again = "another node has become primary";
@@ -138,6 +140,9 @@ static bool interval_is_over(const struct status *status, void *ctx)
 static int restart_await(struct cli *cli, struct interval *interval, struct err *err)
 {
     if (cli->options.dry_run || await_status(cli, cli->options.timeout_s, interval_is_over, interval))
+        return 0;
+    interval->without_slots = true; /* no slot is lost by that, because the primary then restarts in place */
+    if (await_status(cli, 0, interval_is_over, interval))
         return 0;
     (void)text_copy(cli->hint, sizeof cli->hint, "\"rmctl status\" says why");
     return err_set(err, ERR_TIMEOUT,
@@ -251,7 +256,7 @@ static int restart_all(struct cli *cli, struct err *err)
             say(SAY_NOTICE, "the restarts begin again: %s", interval.again);
         int failed = status_command(cli, &status, err);
         if (!failed && i == 0)
-            interval.rolling.survives = status.survivable.one_more_failure;
+            interval.rolling.survives = status.survivable.one_more_failure || status.survivable.awaits_slot;
         if (!failed)
             failed = restart_in_order(cli, &status, &interval, err);
         if (failed)

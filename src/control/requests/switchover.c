@@ -33,6 +33,7 @@ struct switchover {
     enum switchover_step step;
     uint64_t trials; /* the round of trial connections that it has asked for */
     int64_t trials_until_us;
+    bool awaited_slots;
     int32_t from_id, to_id;
     struct token token;    /* the cluster's token before the switchover */
     uint64_t record_count; /* the records of that time: later ones tell what became of the switchover */
@@ -293,8 +294,12 @@ static void switchover_check(struct request *request)
     }
     conditions_check(&sight, to, switchover->dry_run && switchover->ends_pause && cluster->pause == PAUSE_ON,
                      &conditions);
-    if (to && !conditions.failed && switchover_awaits_slots(request, cluster, to))
+    if (to && !conditions.failed && switchover_awaits_slots(request, cluster, to)) {
+        switchover->awaited_slots = true;
         return;
+    }
+    if (switchover->awaited_slots) /* the switchover itself still gets the whole timeout */
+        request->begun_us = request->now_us;
     switchover_tell_conditions(request, &conditions);
     if (to) {
         switchover_warn_of_others(request, &sight, from, to);

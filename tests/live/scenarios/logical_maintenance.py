@@ -1,9 +1,11 @@
 """Routine work loses no failover slot, and leaves no copy of a dropped one."""
 
 import signal
+import time
 
 import named_problems
 from checks import expect, hold, wait_says
+from disturbances import Disk
 from helpers.logical import (COPY_S, NATIVE, NATIVE_BINDIR, WITH_EXTENSION, NativeCluster, found_with_subscriber,
                              has_copy, has_slot, insert, power_off, slot_state, wait_copies, wait_survivable)
 from helpers.releases import wait_format
@@ -201,3 +203,32 @@ def logical_slot_of_standby(stage, _note):
     cluster.wait_settled()
     hold("the slot delivers the rows",
          cluster.client.run([*receiver, "--start", "--no-loop", "-f", "-", "-E", end]).stdout.count("INSERT") == 3)
+
+
+@variant("logical_never_copied_restart", "and does not make a rolling restart fail", {"restarts": True})
+@scenario(**NATIVE)
+def logical_never_copied(stage, note, restarts=False):
+    """the wait for a copy that never comes does not use up the timeout of a switchover to a slow disk"""
+    cluster = stage.cluster = stage.new_cluster(kind=NativeCluster)
+    primary, standby = cluster.data_nodes
+    disk = Disk(standby)
+    cluster.found()
+    create_slot(primary, "sales")
+    insert(primary)
+    standby.rmctl("node", "reinit", standby.name, timeout_s=COMMAND_S)
+    cluster.wait_settled()
+    source = f"{primary.conninfo} dbname=app password={cluster.password}"
+    cluster.client.start([f"{cluster.pg}/pg_recvlogical", "-d", source, "-S", "sales", "--start", "-f", "/dev/null",
+                          "--fsync-interval=0", "--status-interval=0"], "receiver.log")
+    wait_for("the consumer", lambda: has_slot(primary, "sales", "active"), 15, 0.3)
+    stays("the standby without a copy", lambda: not has_copy(standby), 3, 1)
+    if restarts:
+        wait_survivable(primary, 2 * COPY_S)
+        primary.rmctl("restart", "--all", "--force", "--timeout=20", timeout_s=COMMAND_S)
+        hold("the primary has the slot", has_slot(cluster.wait_primary(), "sales"))
+        return
+    disk.throttle(2)
+    begun = time.monotonic()
+    expect(standby.rmctl("switchover", standby.name, "--timeout=24", timeout_s=COMMAND_S).stderr, "left behind")
+    note(f"{time.monotonic() - begun:.1f} s")
+    disk.relieve()
