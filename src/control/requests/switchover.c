@@ -34,6 +34,7 @@ struct switchover {
     uint64_t trials; /* the round of trial connections that it has asked for */
     int64_t trials_until_us;
     bool awaited_slots;
+    struct lsn confirmed; /* by the consumer of the awaited slot, when the wait began */
     int32_t from_id, to_id;
     struct token token;    /* the cluster's token before the switchover */
     uint64_t record_count; /* the records of that time: later ones tell what became of the switchover */
@@ -248,18 +249,33 @@ static void switchover_try(struct request *request)
         request_wait(request, "the nodes to try their replication connections");
 }
 
-/* Waits for the target's copies of logical slots, for at most two thirds of the request's time. */
+/*
+ * Waits for the target's copies of logical slots, for at most two thirds of the request's time. It then refuses rather
+ * than cut off an advancing consumer whose copy is still expected. Returns false if the switchover may begin.
+ */
 static bool switchover_awaits_slots(struct request *request, const struct cluster *cluster, const struct member *to)
 {
-    const struct switchover *switchover = request->task;
+    struct switchover *switchover = request->task;
     const struct report *primary = request_report(request, cluster->primary.node_id);
     const struct report *target = request_report(request, to->node_id);
     int64_t waited_us = request->now_us - request->begun_us;
 
-    if (switchover->hurry || switchover->dry_run || !primary || !target || primary->trouble != TROUBLE_NONE ||
-        waited_us >= request->timeout_ms * 1000 * 2 / 3)
+    if (switchover->hurry || switchover->dry_run || !primary || !target || primary->trouble != TROUBLE_NONE)
         return false;
     const char *name = slot_outlook_find_coming(primary, target);
+    const struct reported_slot *slot = name ? slots_find_reported(&primary->wal, name) : NULL;
+    if (slot && switchover->confirmed.at == 0)
+        switchover->confirmed = slot->confirmed;
+    if (waited_us >= request->timeout_ms * 1000 * 2 / 3) {
+        if (slot && slot->active && slot->confirmed.at > switchover->confirmed.at)
+            request_refuse(
+                request, ERR_REFUSED,
+                "a copy needs the primary's older transactions to end, and the consumer to catch up. Try again "
+                "when \"rmctl status\" does not name the slot",
+                "the switchover was not started, because node \"%s\" is still copying the logical slot %s", to->name,
+                name);
+        return !request->open;
+    }
     if (!name && waited_us < STALE_COPY_US)
         name = slot_outlook_find_stale(cluster, primary, target);
     if (name)

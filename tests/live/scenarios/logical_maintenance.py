@@ -4,12 +4,14 @@ import signal
 import time
 
 import named_problems
+from acks import Writer
 from checks import expect, hold, wait_says
 from disturbances import Disk
 from helpers.logical import (COPY_S, NATIVE, NATIVE_BINDIR, WITH_EXTENSION, NativeCluster, found_with_subscriber,
                              has_copy, has_slot, insert, power_off, slot_state, wait_copies, wait_survivable)
 from helpers.releases import wait_format
 from releases import FORMAT_6, NEWEST, TODAY, MixedCluster
+from session import Session
 from shell import stays, wait_for
 from trial import scenario, variant
 
@@ -88,6 +90,22 @@ def logical_reboots(stage, note, kind=NativeCluster):
         move()
         subscription.check_rows(rebuilt)
     hold("no event about a slot", "raftmgr_slot" not in first.rmctl("cluster", "event", "--all").stdout)
+
+
+@scenario(**NATIVE)
+def logical_copy_delayed(stage, _note):
+    """a switchover refuses while an open transaction delays the copy of a slot, and waits for the copy after its end"""
+    cluster, subscription = found_with_subscriber(stage)
+    first, second = cluster.data_nodes
+    writer = Writer(cluster, 0, cluster.data_nodes, pause_ms=100)
+    with Session(first) as session:
+        session.sql("BEGIN; SELECT txid_current()")
+        second.rmctl("node", "reinit", second.name, timeout_s=COMMAND_S)
+        expect(second.rmctl("status", "--survivable", check=False).stdout, "NOT SURVIVABLE", "still copying")
+        expect(second.rmctl("switchover", second.name, "--timeout=6", check=False).stderr, "not started", "still copying")
+    writer.stop()
+    switch_to(second)
+    subscription.check_rows(second)
 
 
 @scenario(**NATIVE)
