@@ -269,7 +269,8 @@ def source_fork_keeps_wal(stage, _note):
              lambda: all(at >= end for node in region.data_nodes for at, _ in slots(node).values()), FOLLOW_S, 1)
     revert(old, promote=True)
     wait_all(region, "source_diverged")
-    stays("the wait for consent", lambda: rewinds(region) == 0, 2, 0.5)
+    wait_for("the nodes to keep their WAL",
+             lambda: all(node.value("SHOW wal_keep_size") != "0" for node in region.data_nodes), 20)
     first.sql("CHECKPOINT", timeout_s=FOLLOW_S)
     confirmed(first, "cluster", "follow", "--rewind")
     check_follows(region, old)
