@@ -1,8 +1,9 @@
 /*
  * watched.c - tells all members when somebody looks at the status.
  *
- * The survey of a server and the trial connections between nodes only feed warnings, and are expensive. They run once a
- * minute while nobody looks. A request for the status makes all members catch up, and waits briefly for the results.
+ * The survey of a server and the trial connections between nodes are expensive, so they run once a minute while nobody
+ * looks. A request for the status makes all members catch up, and waits briefly for the results. They also catch up
+ * when a host has a fault, because the results then choose the target of a handover.
  */
 #include "member/parts.h"
 
@@ -33,7 +34,7 @@ bool manager_is_watched(const struct manager *manager, int64_t now_us)
 
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         const struct report *report = manager_recent_report(manager, &cluster->members[i], now_us);
-        if (report && report->watched)
+        if (report && (report->watched || report->service.hindered != 0))
             return true;
     }
     return cluster->format < WATCHED_FORMAT || now_us < manager->watched_until_us;

@@ -210,6 +210,14 @@ static void trials_wait_for_a_minute_or_a_look(void)
     expect_all_at_once();
 }
 
+static void a_fault_of_a_host_ends_the_wait(void)
+{
+    begin_unwatched(FORMAT_NEWEST);
+    CU_ASSERT_FALSE(manager_is_watched(&world.manager, now_us));
+    world.manager.report.service.hindered = HINDERED(LOGIN);
+    CU_ASSERT(manager_is_watched(&world.manager, now_us));
+}
+
 static void failures_and_older_members_keep_the_pace(void)
 {
     begin_unwatched(6);
@@ -234,6 +242,7 @@ static void a_look_waits_only_briefly(void)
 
 static const struct unit_test tests[] = {
     { "trials wait for a minute, or until somebody looks", trials_wait_for_a_minute_or_a_look },
+    { "a fault of a host ends the wait", a_fault_of_a_host_ends_the_wait },
     { "failures and older members keep the pace", failures_and_older_members_keep_the_pace },
     { "a look at the status waits only briefly", a_look_waits_only_briefly },
     { "the other data nodes are tried one after the other", one_after_the_other },
