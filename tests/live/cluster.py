@@ -309,6 +309,7 @@ class Cluster:
     """Founds a cluster of data nodes and witnesses, and says what state it is in."""
 
     node_type = Node
+    clone_s = CLONE_S
     lived_in = False
     superuser = bool(os.environ.get("LIVE_SUPERUSER"))  # raftmgr's role is one
     untrusted = bool(os.environ.get("LIVE_UNTRUSTED"))  # its witnesses are
@@ -467,7 +468,7 @@ class Cluster:
         """Runs rmctl standby clone on the node's host."""
         where = ["-h", source.host.address, "-p", str(source.pg_port), "-U", "repmgr", "-d", "repmgr"]
         return node.host.run([self.program("rmctl"), *where, "-f", node.conf, "standby", "clone", *options], check,
-                             timeout_s=CLONE_S)
+                             timeout_s=self.clone_s)
 
     def join(self, node):
         """Clones (a data node), starts the daemon and registers the node."""

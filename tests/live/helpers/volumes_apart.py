@@ -89,6 +89,7 @@ class ClusterApart(Cluster):
     """volumes: those of VOLUMES that can pause."""
 
     node_type = NodeApart
+    clone_s = 300   # FUSE without a cache is slow
 
     def __init__(self, *args, volumes=VOLUMES, **settings):
         super().__init__(*args, **settings)

@@ -21,6 +21,8 @@ ANSWER_S = 3
 GUARD_ALONE = "without the module, a lost lease ends all sessions"
 STRACE = "/usr/bin/strace"
 FILE_CALLS = "%file,%fstat,%fstatfs,read,pread64,write,pwrite64,getdents64,fsync,fdatasync,sendfile,flock,close"
+CALL_ON_FILE = (r'\w+\((AT_FDCWD<[^>]*>, |\d+<anon_inode:inotify>, )?(\d+<|")/'
+                r'(?!proc\b|sys/|dev/(?!shm/[^/">]+/)|memfd:)')    # a directory in /dev/shm is the test's own
 
 
 def answers(trial, node):
@@ -105,8 +107,7 @@ def split_file_calls(lines):
     for line in lines:
         if line.startswith(("getpgid(0)", "getppid()")):
             inside = line.startswith("getpgid")
-        elif re.match(r'\w+\((AT_FDCWD<[^>]*>, |\d+<anon_inode:inotify>, )?(\d+<|")/(?!proc\b|sys/|dev/|memfd:)', line) and \
-                "AT_STATX_DONT_SYNC" not in line:
+        elif re.match(CALL_ON_FILE, line) and "AT_STATX_DONT_SYNC" not in line:
             (covered if inside else bare).append(line)
     return covered, bare
 
@@ -131,8 +132,9 @@ def loop_touches_no_file(trial):
             for path in ("ui", "metrics", "status"):
                 cluster.client.run(["curl", "-sSf", f"http://{node.host.address}:{HTTP_PORT}/{path}"])
             node.rmctl("switchover", "--timeout", "200", timeout_s=240)
-            cluster.wait_settled().kill_postmaster()
-            cluster.wait_primary(not_node=trial.standbys[0], deadline_s=120)
+            primary, promotions = cluster.wait_settled(), node.host.count_in("command=promoted", "daemon.log")
+            primary.kill_postmaster()   # it is elected again if the traced daemon reports too late
+            wait_for("a promotion", lambda: node.host.count_in("command=promoted", "daemon.log") > promotions, 120)
         finally:
             tracer.terminate()
     with open(trace, encoding="utf-8", errors="replace") as file:
