@@ -265,6 +265,8 @@ function check_link(place, target,    from, path, part) {
     }
     if (!(path in files) && system("test -e '" path "'") != 0)
         complain(place, "there is no file '" path "'")
+    else if (path ~ /^docs\/man\//)
+        complain(place, "a browser shows '" path "' as mdoc source: link to its entry in docs/reference/man-pages.md")
     else if (part != "" && !((path "#" part) in headings))
         complain(place, "there is no heading '#" part "' in " path)
 }
