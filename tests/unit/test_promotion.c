@@ -239,7 +239,40 @@ static void the_sender_of_wal_may_be_lost(void)
     CU_ASSERT(holds() && promotion.command.follow.hold.node_id == 0);
 }
 
+static void begin_with_slow_favorite(void)
+{
+    (void)PLANNED(reports[A].fence.data = false, cluster.members[0].priority++);
+}
+
+static void the_preferred_node_gets_its_time(void)
+{
+    begin_with_slow_favorite();
+    CU_ASSERT(waits(PROMOTION_PATIENCE_S - 1) && !waits(1) && elects(B));
+    begin_with_slow_favorite();
+    wish.node_id = B;
+    CU_ASSERT(!waits(2) && elects(B));
+    begin_with_slow_favorite();
+    reports[A].service.hindered = HINDERED(STALL);
+    CU_ASSERT(!waits(2) && elects(B));
+}
+
+static void the_only_reader_of_the_archive_is_awaited(void)
+{
+    begin(false);
+    cluster.following.link.archive[0] = 'x';
+    reports[A].source.state = FOLLOW_ARCHIVE;
+    reports[B].source.state = reports[C].source.state = FOLLOW_UNREACHED;
+    CU_ASSERT(waits(300));
+    reports[B].source.drained = true;
+    CU_ASSERT(holds() && promotion.left_out == 1);
+    reports[B].source.drained = false;
+    reports[A].service.hindered = HINDERED(STALL);
+    CU_ASSERT_EQUAL(next_step(), PROMOTION_UNDRAINED);
+}
+
 static const struct unit_test tests[] = {
+    { "the preferred node gets its time in a planned switch", the_preferred_node_gets_its_time },
+    { "the only node that reads the archive is awaited", the_only_reader_of_the_archive_is_awaited },
     { "only the end that was reported under the hold counts", only_the_end_under_the_hold_counts },
     { "nodes that disagree about the source need a choice", nodes_must_agree_about_the_source },
     { "a late node is left out, unless it is needed", a_late_node_is_left_out },

@@ -55,13 +55,34 @@ static bool promotion_awaits(const struct cluster *cluster, const struct promoti
            (report->source.state == FOLLOW_ARCHIVE || report->source.state == FOLLOW_STARTING);
 }
 
-static bool promotion_is_late(const struct promotion_wish *wish, const struct promotion_wait *wait, int64_t now_us)
+/* Returns whether the operator's settings prefer this node to all that are ready, and nothing shows that it is sick. */
+static bool promotion_is_favorite(const struct sight *sight, const struct promotion_wish *wish,
+                                  const struct member *member)
 {
+    if (wish->node_id != 0 || member_may_be_elected(member) != VERDICT_READY ||
+        report_hangs(sight_recent(sight, member)))
+        return false;
+    for (uint32_t i = 0; i < sight->cluster->member_count; i++) {
+        const struct member *other = &sight->cluster->members[i];
+        const struct report *report = sight_recent(sight, other);
+        if (report && report->source.usable && wish->waits[i].since_us == 0 &&
+            member_may_be_elected(other) == VERDICT_READY && other->priority >= member->priority)
+            return false;
+    }
+    return true;
+}
+
+static bool promotion_is_late(const struct sight *sight, const struct promotion_wish *wish, uint32_t index)
+{
+    const struct promotion_wait *wait = &wish->waits[index];
+    const int64_t now_us = sight->now_us;
+
     if (wait->since_us == 0)
         return false;
-    if (wish->proved_us != 0 && now_us - wish->proved_us >= PROVED_US && now_us - wait->since_us >= PROVED_US)
+    if (now_us - wait->moved_us >= PATIENCE_US || now_us - wait->since_us >= REPLAYS_US)
         return true;
-    return now_us - wait->moved_us >= PATIENCE_US || now_us - wait->since_us >= REPLAYS_US;
+    return wish->proved_us != 0 && now_us - wish->proved_us >= PROVED_US && now_us - wait->since_us >= PROVED_US &&
+           !promotion_is_favorite(sight, wish, &sight->cluster->members[index]);
 }
 
 void promotion_observe(const struct sight *sight, struct promotion_wish *wish)
@@ -87,7 +108,18 @@ void promotion_observe(const struct sight *sight, struct promotion_wish *wish)
         wish->proved_us = proved ? sight->now_us : 0;
     wish->late = 0;
     for (uint32_t i = 0; i < cluster->member_count; i++)
-        wish->late |= (uint32_t)promotion_is_late(wish, &wish->waits[i], sight->now_us) << i;
+        wish->late |= (uint32_t)promotion_is_late(sight, wish, i) << i;
+}
+
+/* Returns whether the archive has to be emptied, and no node has done so. A slow node may be the only one that can. */
+static bool promotion_has_backlog(const struct sight *sight, const struct promotion_wish *wish)
+{
+    for (uint32_t i = 0; i < sight->cluster->member_count; i++) {
+        const struct report *report = sight_recent(sight, &sight->cluster->members[i]);
+        if (report && report->source.usable && report->source.drained && !report_hangs(report))
+            return false;
+    }
+    return sight->cluster->following.link.archive[0] && !wish->skips_archive;
 }
 
 /*
@@ -98,12 +130,13 @@ static uint32_t promotion_find_dispensable(const struct sight *sight, const stru
 {
     const struct cluster *cluster = sight->cluster;
     const struct hold *hold = &cluster->following.hold;
+    const bool backlog = promotion_has_backlog(sight, wish);
     uint32_t found = 0;
 
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         const struct report *report = sight_recent(sight, &cluster->members[i]);
         const bool late = wish->late >> i & 1;
-        if (report && (report_hangs(report) ? late || !hold->on : late && report->node_id != hold->node_id))
+        if (report && (report_hangs(report) ? late || !hold->on : late && !backlog && report->node_id != hold->node_id))
             found |= 1U << i;
     }
     return found;
