@@ -47,10 +47,14 @@ static void check_add_source(const struct status_facts *facts, const struct over
         node.report->usable && (node.follows || state == FOLLOW_UNREACHED || state == FOLLOW_NO_PRIMARY ||
                                 state == FOLLOW_REFUSED || state == FOLLOW_HELD);
     ret_node->lag_bytes = node.lag.bytes;
-    if (node.lag.bytes == NOT_KNOWN)
+    /* A cluster that lists only standbys never knows its lag, so its readers are judged by the listed server. */
+    if (node.lag.bytes == NOT_KNOWN && node.follows &&
+        problems_named(&row->report->problems, PROBLEM_SOURCE_IS_STANDBY))
+        ret_node->lag_bytes = end > row->replayed.at ? (int64_t)(end - row->replayed.at) : 0;
+    if (ret_node->lag_bytes == NOT_KNOWN)
         return;
     const int64_t missing = end > row->lsn.at ? (int64_t)(end - row->lsn.at) : 0;
-    ret_node->missing_bytes = missing < node.lag.bytes ? missing : node.lag.bytes;
+    ret_node->missing_bytes = missing < ret_node->lag_bytes ? missing : ret_node->lag_bytes;
 }
 
 /* A node that is configured never to become primary need not be a candidate, or it would block every update. */
