@@ -15,6 +15,7 @@
 #include "worker/source/source.h"
 
 #define TIMELINES_ASKED 1000
+#define PGBACKREST_INVALID_OPTION 31
 #define GAP_SEARCH_US INT64_C(4000000) /* a promotion waits for the look */
 
 struct archive {
@@ -22,26 +23,35 @@ struct archive {
     struct source_look *look;
     uint64_t segment_bytes;
     char pattern[ARCHIVE_COMMAND_SIZE];
+    int status; /* the exit status of the last command */
     struct path copy;
     struct err err;
 };
 
-static bool archive_fetch(struct archive *archive, const char *name)
+static bool archive_run(struct archive *archive, const char *pattern, const char *name)
 {
-    const char *pattern = archive->pattern;
     char command[ARCHIVE_COMMAND_SIZE];
     const char *const argv[] = { "/bin/sh", "-c", command, NULL };
     const struct program shell = { .argv = argv,
                                    .directory = archive->order->config.data_directory,
                                    .name = "the command",
                                    .log = PROGRAM_SILENT,
-                                   .tied = true };
+                                   .tied = true,
+                                   .ret_status = &archive->status };
 
     (void)file_drop(archive->copy.text, NULL);
     (void)err_set(&archive->err, ERR_COMMAND, "the command has delivered no file");
     return archive_reader_fill(pattern, strlen(pattern), name, our_file_path(OUR_FILE_SOURCE_TMP, "pg_wal").text,
                                command) &&
            program_run(&shell, &archive->err) == 0 && file_size(archive->copy.text) > 0;
+}
+
+/* A script that passes --spool-path to pgBackRest works only in the asynchronous mode, so it runs as it was given. */
+static bool archive_fetch(struct archive *archive, const char *name)
+{
+    return archive_run(archive, archive->pattern, name) ||
+           (archive->status == PGBACKREST_INVALID_OPTION &&
+            archive_run(archive, archive->order->question.link.archive, name));
 }
 
 /* Finds the timeline that the server follows. Like PostgreSQL, this considers only the newest one. */
