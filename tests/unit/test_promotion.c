@@ -253,7 +253,7 @@ static void the_preferred_node_gets_its_time(void)
     CU_ASSERT(!waits(2) && elects(B));
     begin_with_slow_favorite();
     reports[A].service.hindered = HINDERED(STALL);
-    CU_ASSERT(!waits(2) && elects(B));
+    CU_ASSERT(waits(PROMOTION_PATIENCE_S - 1) && !waits(1) && elects(B));
 }
 
 static void the_only_reader_of_the_archive_is_awaited(void)

@@ -55,12 +55,11 @@ static bool promotion_awaits(const struct cluster *cluster, const struct promoti
            (report->source.state == FOLLOW_ARCHIVE || report->source.state == FOLLOW_STARTING);
 }
 
-/* Returns whether the operator's settings prefer this node to all that are ready, and nothing shows that it is sick. */
+/* Returns whether the settings prefer this node to all that are ready. It may hang: a short pause looks the same. */
 static bool promotion_is_favorite(const struct sight *sight, const struct promotion_wish *wish,
                                   const struct member *member)
 {
-    if (wish->node_id != 0 || member_may_be_elected(member) != VERDICT_READY ||
-        report_hangs(sight_recent(sight, member)))
+    if (wish->node_id != 0 || member_may_be_elected(member) != VERDICT_READY)
         return false;
     for (uint32_t i = 0; i < sight->cluster->member_count; i++) {
         const struct member *other = &sight->cluster->members[i];

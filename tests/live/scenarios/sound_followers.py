@@ -14,7 +14,7 @@ from shell import wait_for, write_file
 from trial import scenario
 from wal import SmallWalCluster
 
-BACKLOG_SEGMENTS = 28    # at 2 s each, which is longer than a node may take under the hold
+BACKLOG_SEGMENTS = 36    # at 2 s each, which is longer than a node may take under the hold
 HICCUP_S = 4
 PORT = 8008
 
