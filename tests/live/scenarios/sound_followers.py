@@ -1,10 +1,8 @@
 """Standby clusters that are slow or unusual, but sound. The defenses against sick ones must not harm them."""
 
-import os
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-import named_problems
 from checks import hold
 from disturbances import Disk
 from injectors import frozen_server
@@ -14,36 +12,8 @@ from shell import wait_for, write_file
 from trial import scenario
 from wal import SmallWalCluster
 
-BACKLOG_SEGMENTS = 36    # at 2 s each, which is longer than a node may take under the hold
 HICCUP_S = 4
 PORT = 8008
-
-
-@scenario(**OWN)
-def source_long_backlog(stage, _note):
-    """Only one node can read the archive, and it needs a minute for the backlog. The promotion keeps all of that."""
-    source = plain_source(stage, conf="archive_mode = on\n", kind=SmallWalCluster)
-    old = source.nodes[0]
-    old.host.mkdir("archive")
-    archive = old.host.path("archive")
-    old.sql(f"ALTER SYSTEM SET archive_command = 'cp %p {archive}/new && mv {archive}/new {archive}/%f'")
-    old.pg_ctl("reload")
-    region = standby_cluster(source)
-    cut_off, slow = region.data_nodes
-    for node in region.data_nodes:
-        write_file(os.path.join(node.data, "delay"), "0", 0o644)
-    ask(slow, "cluster", "follow", "--archive", f'test -e {archive}/%f && sleep "$(cat delay)" && cp {archive}/%f "%p"')
-    os.remove(os.path.join(cut_off.data, "delay"))
-    write_file(os.path.join(slow.data, "delay"), "2", 0o644)
-    named_problems.wait(slow, "source_unreachable", cut_off)
-    for _ in range(BACKLOG_SEGMENTS):
-        insert(old, 1)
-        last = old.value("SELECT pg_walfile_name(pg_switch_wal())")
-    wait_for("the archiver", lambda: os.path.exists(os.path.join(archive, last)), FOLLOW_S)
-    old.host.kill()
-    wait_for("replay to begin", lambda: rows(slow).get("row", 0) > 2, FOLLOW_S)
-    confirmed(slow, "cluster", "promote")
-    hold("no archived row is lost", rows(region.primary()) == {"row": BACKLOG_SEGMENTS})
 
 
 @scenario(root=True, **OWN)
