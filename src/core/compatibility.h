@@ -2,7 +2,7 @@
  * compatibility.h - which meaning applies where two releases gave different ones to the same command.
  *
  * The setting `compatibility` names the release whose scripts a cluster serves. An upgrade sets it so that the cluster
- * keeps doing what it did. docs/upgrading.md has the same table for users.
+ * keeps doing what it did. docs/reference/earlier-releases.md has the same table for users.
  *
  * Release 0.5.0 introduced the setting, so its values "0.3" and "0.4" keep the meaning that they have there.
  */

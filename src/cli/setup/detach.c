@@ -219,7 +219,8 @@ static int detach_server(const struct settings *settings, const char *note, bool
     if (!standby && (settings->virtual_address[0] || left.common.virtual_address[0])) {
         say(SAY_WARNING, "the virtual address stays on this host until PostgreSQL stops or raftmgr is uninstalled, and "
                          "then no host has it");
-        say(SAY_HINT, "give the clients another way; before another program moves the primary or the address, run "
+        say(SAY_HINT, "point the clients at the primary's own address. Before another program moves the primary or the "
+                      "address, run "
                       "\"systemctl disable --now raftmgr-address\"");
     }
     if (hba_is_in_use(postmaster))

@@ -36,6 +36,8 @@ static const struct {
     { EVENT_COMMAND_APPLIED, "command=voter", "{about} has gained or lost its vote" },
     { EVENT_COMMAND_APPLIED, "command=add", "a change of the synchronous standbys begins" },
     { EVENT_COMMAND_APPLIED, "command=end", "the change of the synchronous standbys is complete" },
+    { EVENT_COMMAND_APPLIED, "command=part", "{#by} has ended a task of the restore or upgrade" },
+    { EVENT_COMMAND_APPLIED, "command=slots", "{#by} has updated the cluster's list of logical slots" },
     { EVENT_COMMAND_APPLIED, "command=pause",
       "the guard of {#by} is armed again, which completes the end of the pause" },
     { EVENT_COMMAND_APPLIED, "", "the cluster has agreed on a command '{command}' of {#by}" },
