@@ -225,6 +225,7 @@ static void the_order_has_all_settings(void)
     order.history = order.what.source_history =
         (struct history){ 2, { { { 1 }, { 0xFF00 }, 7 }, { { 3 }, { 1 }, 0 } } };
     (void)text_copy(order.what.conf.sync_names[MEMBERS_MAX - 1], NAME_SIZE, "db 3");
+    (void)text_copy(order.what.conf.awaited_slots, sizeof order.what.conf.awaited_slots, "repmgr_slot_3");
     memset(order.config.clone.tablespace_mapping, '\n', SETTING_TEXT_SIZE - 1);
     rejoin_order_write(&order, &words);
     CU_ASSERT_EQUAL(rejoin_order_read((const char *)words.bytes, words.length - 1, &read, NULL), -ERR_USAGE);
@@ -232,6 +233,7 @@ static void the_order_has_all_settings(void)
     CU_ASSERT_EQUAL(read.history.rows[0].end.at, 0xFF00);
     CU_ASSERT_EQUAL(read.what.source_history.rows[1].timeline.no, 3);
     CU_ASSERT_STRING_EQUAL(read.what.conf.sync_names[MEMBERS_MAX - 1], "db 3");
+    CU_ASSERT_STRING_EQUAL(read.what.conf.awaited_slots, "repmgr_slot_3");
     CU_ASSERT_STRING_EQUAL(read.config.clone.tablespace_mapping, order.config.clone.tablespace_mapping);
     CU_ASSERT_EQUAL(rejoin_order_read("later=secret", sizeof "later=secret", &read, &err), -ERR_USAGE);
     CU_ASSERT_STRING_EQUAL(err.text, "the order has 'later', which is not known");
