@@ -42,6 +42,7 @@ static const struct field fields[] = {
     BYTES(what.conf.sync_names),
     NUMBER(what.conf.sync_slot_count),
     BYTES(what.conf.sync_slots),
+    TEXT(what.conf.awaited_slots),
     NUMBER(what.conf.no_archive),
     NUMBER(what.conf.copy_slots),
     NUMBER(what.conf.keeps_copies),
