@@ -40,7 +40,6 @@
 #define LOGIN_FILES_MS 50    /* between checks whether the files for a login have been read */
 #define PATIENCE_MS_MIN 500
 #define RENEW_US (5 * INT64_C(1000000))
-#define RESTING_RENEW_US (15 * INT64_C(1000000))
 #define SESSION_US (300 * INT64_C(1000000))
 #define ARCHIVE_EVERY_US (2 * INT64_C(1000000))
 #define ARCHIVE_HANGS_US (30 * INT64_C(1000000)) /* so long archive_command may take */
@@ -377,21 +376,12 @@ static int64_t probe_retry_us(const struct probe *probe)
     return (probe->refused > quick ? REFUSED_MS : STARTING_MS) * MS;
 }
 
-/* Returns the time between two logins. A resting standby needs fewer, because the loss of its stream ends the
- * rest, and so makes the login due when a failover begins. */
-static int64_t probe_renew_us(const struct probe *probe)
-{
-    bool rests = probe->rest.resting && probe->status.state == PG_STANDBY && probe_session_suffices(probe);
-
-    return rests ? RESTING_RENEW_US : RENEW_US;
-}
-
 /* A full connection is due: there is none, the last one failed, or the open one is old. */
 static bool probe_new_is_due(const struct probe *probe, int64_t now_us)
 {
     bool renew = !probe->conn || !probe->status.answering || probe->status.write_failed ||
                  probe->status.reload_unchecked || probe->status.login != LOGIN_WORKS ||
-                 now_us - probe->renewed_at_us >= probe_renew_us(probe);
+                 now_us - probe->renewed_at_us >= RENEW_US;
     bool hurry = !probe->conn && (!probe->postmaster.role_known || probe->query_soon);
     int64_t every_us = hurry ? probe_retry_us(probe) : (probe->knock_ms - DEFER_MS) * MS;
 

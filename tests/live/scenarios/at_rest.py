@@ -54,9 +54,6 @@ def noticed_at_rest(stage, note):
             5 + 2, sql("ALTER ROLE ALL RESET default_transaction_read_only"))
     noticed("a refused login", sql("ALTER ROLE repmgr NOLOGIN"), lambda: "own_login_fails" in names(witness), 5 + 6,
             sql("ALTER ROLE repmgr LOGIN"))
-    noticed("a login that the standby refuses", sql("ALTER ROLE repmgr NOLOGIN"),
-            lambda: any(row["node_id"] != primary.number and "not permitted to log in" in row["text"] and "login" in row["name"]
-                        for row in witness.ask("status")["named_problems"]), 15 + 6, sql("ALTER ROLE repmgr LOGIN"))
     noticed("a stalled postmaster", lambda: primary.kill_postmaster(signal.SIGSTOP), hindrance("stall"), 2 + 4,
             lambda: primary.kill_postmaster(signal.SIGCONT))
 
