@@ -72,7 +72,8 @@ groups:
         annotations:
           summary: "{{ $labels.name }} is {{ $value | humanize1024 }}B behind the primary"
 
-      # A node that follows an archive has no lag in bytes, and its lag in seconds also grows while the source is idle.
+      # A node that follows an archive, or only standbys of the source, has no lag in bytes, and its lag in seconds also
+      # grows while the source is idle.
       # So it gets an hour. Set that above the source's archive_timeout plus its longest time without a commit.
       - alert: SourceLagHigh
         expr: (raftmgr_source_lag_seconds > 60 and raftmgr_source_lag_bytes) or raftmgr_source_lag_seconds > 3600
