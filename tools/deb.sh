@@ -28,6 +28,20 @@ raftmgr ($VERSION) unstable; urgency=medium
 LOG
 }
 
+# Copies the output of the build into the log, and prints a line for each fifth of the compilation, which takes minutes.
+log_with_progress() {
+    compiled=0
+    tee "$ROOT/log" | while IFS= read -r line; do
+        case $line in
+        '  CC '*)
+            [ $((compiled % (total / 5 + 1))) -ne 0 ] || [ "$total" -lt 50 ] || echo "deb: compiling file $((compiled + 1)) of $total"
+            compiled=$((compiled + 1))
+            ;;
+        *' debian/rules override_dh_auto_install') echo "deb: packing" ;;
+        esac
+    done
+}
+
 # `make deps` brings libraft and the server's headers.
 profile=--build-profiles=pkg.raftmgr.unpacked-headers
 unnamed=
@@ -38,7 +52,12 @@ copy_tree
 [ -z "${REUSE-}" ] || cp -a "$HERE/build/gen" "$HERE/build/obj" "$HERE/build/bin" "$TREE/build"
 # The package of debug symbols would not be kept.
 export DEB_BUILD_OPTIONS="noautodbgsym ${DEB_BUILD_OPTIONS-}"
-(cd "$TREE" && dpkg-buildpackage --build=binary --no-sign --no-pre-clean --check-builddeps "$profile") >"$ROOT/log" 2>&1 || {
+[ -n "${REUSE-}" ] || echo "deb: compiling anew with Debian's flags; REUSE=1 would pack what make has compiled"
+total=$(make -C "$TREE" --dry-run --keep-going all VERSION="${VERSION%%[+~]*}" 2>/dev/null | grep -c "^echo '  CC " || :)
+# A pipeline has only the status of its last command, so a file records the success.
+(cd "$TREE" && dpkg-buildpackage --build=binary --no-sign --no-pre-clean --check-builddeps "$profile" && touch "$ROOT/built") 2>&1 |
+    log_with_progress
+[ -e "$ROOT/built" ] || {
     tail -n 30 "$ROOT/log" >&2
     echo "deb: could not build the package, see $ROOT/log" >&2
     exit 1
