@@ -59,9 +59,9 @@ def bindir_of_major(major):
     return found
 
 
-def repmgr_client():
+def repmgr_client(bindir=None):
     """Where Debian's package postgresql-NN-repmgr has repmgr's client."""
-    return os.path.join(pg_bindir(), "repmgr")
+    return os.path.join(bindir or pg_bindir(), "repmgr")
 
 
 def server_version(bindir=None):

@@ -24,7 +24,7 @@ class Scenario:
     """What `run` knows of a scenario."""
 
     def __init__(self, function, quick, long, durability, data, witnesses, fresh, root, majors, repmgr, program,
-                 bare, lived_in, unfenced, patient, settings):
+                 bare, lived_in, unfenced, patient, pg_range, settings):
         self.name = function.__name__.replace("_", "-")
         self.function = function
         self.quick = quick
@@ -38,7 +38,8 @@ class Scenario:
         self.root = root
         self.majors = majors        # so many major versions of PostgreSQL have to be there
         self.repmgr = repmgr        # it needs repmgr's own client
-        self.program = program      # it needs this program
+        self.program = program      # it needs this program; {major} stands for the version of PostgreSQL
+        self.pg_range = pg_range    # the major versions of PostgreSQL that it can run on
         self.bare = bare            # why it cannot run on the lived-in installation
         self.lived_in = lived_in    # it cannot run on a bare cluster
         self.unfenced = unfenced    # why its servers do not get the fence module
@@ -46,16 +47,20 @@ class Scenario:
 
 
 def scenario(quick=False, long=False, durability=("quorum",), data=2, witnesses=1, fresh=False, root=False, majors=1,
-             repmgr=False, program=None, bare=None, lived_in=False, unfenced=None, patient=None, **settings):
-    """Makes a function a scenario. Without `durability` it gets the stage, not a trial, and founds what it needs."""
+             repmgr=False, program=None, bare=None, lived_in=False, unfenced=None, patient=None, min_pg=0, max_pg=99,
+             **settings):
+    """Makes a function a scenario. Without `durability` it gets the stage, not a trial, and founds what it needs.
+
+    If the PostgreSQL under test is older than min_pg or newer than max_pg, the scenario gets the nearest one that fits.
+    """
     options = {"long": long, "durability": durability, "data": data, "witnesses": witnesses, "fresh": fresh, "root": root,
                "majors": majors, "repmgr": repmgr, "program": program, "bare": bare, "lived_in": lived_in,
-               "unfenced": unfenced, "patient": patient, **settings}
+               "unfenced": unfenced, "patient": patient, "min_pg": min_pg, "max_pg": max_pg, **settings}
 
     def register(function):
         function.options = options
         entry = Scenario(function, quick, long, durability, data, witnesses, fresh, root, majors, repmgr,
-                         program, bare, lived_in, unfenced, patient, settings)
+                         program, bare, lived_in, unfenced, patient, range(min_pg, max_pg + 1), settings)
         if not all(isinstance(why, str) and why for why in (bare, unfenced) if why is not None) or \
                 settings.get("fence_module", "on") != "on":
             raise ValueError(f'{entry.name} must say why it does without: bare="the reason", unfenced="the reason"')

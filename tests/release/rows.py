@@ -33,9 +33,7 @@ SOAK_BUILT = (*BUILT, f"make pg19 && {MAKE} helpers")
 SOAK = "tests/soak/run --jobs ${CLUSTERS:-2}"
 # The commit of each format's release.
 RELEASES = re.search(r"^RELEASES := (.*)", (TOP / "tools/upgrade.mk").read_text("utf-8"), re.M)[1].split()
-FROM_17 = ("incremental-backups", "summarizer-sleeps", "summarizer-is-stuck", "summarizer-goes-back-to-fork",
-           "summarizer-lacks-wal", "slot-sync-holds-up-promotion")
-OTHER_MAJOR = {"crash-in-exclusive-backup": "--pg 13 ", **dict.fromkeys(FROM_17, "--pg 17 ")}
+NEWEST_PG = 18  # for the live scenarios, unless one declares that it needs another. `make test` covers the system's version
 NO_ROOT = "" if os.geteuid() == 0 else "it needs root"
 NO_HOSTS = "" if os.environ.get("HOSTS") else "it needs HOSTS=PROGRAM"
 NO_X86 = "" if os.uname().machine == "x86_64" else "it needs x86_64"
@@ -82,7 +80,7 @@ def live():
             prepare = (*BUILT, f"{MAKE} {BUILD}/releases/{RELEASES[-1]}/built")
         module = SCENARIOS[trial.split("/")[0]].function.__module__
         reads = (f"tests/live/{module.replace('.', '/')}.py", *(f":(glob){folder}/*" for folder in folders_of(module)))
-        yield Test(f"{part}/{trial}", f"tests/live/run {OTHER_MAJOR.get(trial, '')}{trial}", prepare, beside=True,
+        yield Test(f"{part}/{trial}", f"tests/live/run --pg {NEWEST_PG} {trial}", prepare, beside=True,
                    limit_s=LIVE_S, group=group, reads=reads)
     yield Test("formats/stored", f"{MAKE} unit T=format_stored", ("make deps",))
     yield Test("formats/steps", f"{MAKE} unit-bin T=format_steps && tests/upgrade/steps", earlier)

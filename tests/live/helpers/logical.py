@@ -13,12 +13,12 @@ DYNAMIC_LEVEL_MAJOR = 19    # the first logical slot switches logical decoding o
 GUIDE = "logical-replication.md"
 COPY_S = 60
 DELIVERY_S = 40     # a subscriber tries a lost connection again every 5 s
-EXTENSION = os.path.abspath(f"{__file__}/../../../../build/deps/failover-slots/{server_major()}/pg_failover_slots.so")
+EXTENSION = os.path.abspath(__file__ + "/../../../../build/deps/failover-slots/{major}/pg_failover_slots.so")
 # The programs of a version with failover slots: those under test if they have them, and otherwise the oldest ones.
 NATIVE_BINDIR = next((path for major, path in sorted(bindirs().items()) if major >= max(FAILOVER_SLOTS_MAJOR, server_major())),
                      None)
 OWN_CLUSTER = {"durability": (), "root": True, "bare": "it has a subscriber of its own"}
-NATIVE = {**OWN_CLUSTER, "program": f"{NATIVE_BINDIR or 'postgresql-17'}/postgres"}
+NATIVE = {**OWN_CLUSTER, "min_pg": FAILOVER_SLOTS_MAJOR}
 
 
 class LogicalCluster(Cluster):
@@ -59,10 +59,11 @@ class ExtensionCluster(LogicalCluster):
         super().__init__(*args, **kwargs)
         self.more_settings = f"shared_preload_libraries = pg_failover_slots\ndynamic_library_path = '$libdir:{self.bin}'\n" \
                              "hot_standby_feedback = on\n"
-        shutil.copy(EXTENSION, self.bin)
+        shutil.copy(EXTENSION.replace("{major}", str(server_major(self.pg))), self.bin)
 
 
-WITH_EXTENSION = {"difference": "with pg_failover_slots", "given": {"kind": ExtensionCluster}, "program": EXTENSION}
+WITH_EXTENSION = {"difference": "with pg_failover_slots", "given": {"kind": ExtensionCluster}, "program": EXTENSION,
+                  "min_pg": 0}
 
 
 def ids_on(node):

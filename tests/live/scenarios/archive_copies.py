@@ -5,8 +5,7 @@ import shutil
 from pathlib import Path
 
 from checks import expect, hold
-from cluster import server_major
-from helpers.archives import COUNT, NO_ARCHIVE, Archive, await_command, await_rows, lose, remove_old_wal
+from helpers.archives import COUNT, RESTORING_STANDBY_MAJOR, Archive, await_command, await_rows, lose, remove_old_wal
 from shell import Failure, wait_for, write_file
 from trial import scenario
 from wal import BARE, SAID_S, new_cluster, write_segments
@@ -60,25 +59,19 @@ def partial_command(cluster):
     return f"cp {folder}/%f %p || cp {folder}/%f.partial %p"
 
 
-@scenario(durability=(), bare=BARE)
+@scenario(durability=(), bare=BARE, min_pg=RESTORING_STANDBY_MAJOR)
 def archive_serves_partial(stage, note):
     """restore_command in raftmgr.conf serves an outdated .partial file: the failover keeps all rows"""
     cluster = new_cluster(stage)
-    if server_major(cluster.pg) < 14:
-        note(NO_ARCHIVE)
-        return
     cluster.data_nodes[1].settings["restore_command"] = partial_command(cluster)
     cluster.found()
     fail_over_with(cluster, unfinished, ".partial")
 
 
-@scenario(durability=(), bare=BARE)
+@scenario(durability=(), bare=BARE, min_pg=RESTORING_STANDBY_MAJOR)
 def archive_serves_damage(stage, note):
     """restore_command is added to postgresql.conf, and serves a copy with a flipped bit: the failover keeps all rows"""
     cluster = new_cluster(stage)
-    if server_major(cluster.pg) < 14:
-        note(NO_ARCHIVE)
-        return
     cluster.found()
     standby = cluster.data_nodes[1]
     standby.write_local_conf(f"restore_command = '{partial_command(cluster)}; exit # it''s a comment'\n")
@@ -86,14 +79,11 @@ def archive_serves_damage(stage, note):
     fail_over_with(cluster, flipped, "")
 
 
-@scenario(durability=(), bare=BARE)
+@scenario(durability=(), bare=BARE, min_pg=RESTORING_STANDBY_MAJOR)
 def archive_extends_segment(stage, note):
     """a standby catches up from the archive, which completes its last segment and has a zeroed copy of an earlier one"""
     archive = Archive(stage, readable=True)
     cluster = archive.cluster
-    if server_major(cluster.pg) < 14:
-        note(NO_ARCHIVE)
-        return
     archive.found()
     primary, standby = cluster.data_nodes
     commit_rows(primary)
@@ -112,14 +102,11 @@ def archive_extends_segment(stage, note):
     wait_for("the standby to show all rows", lambda: standby.value(COUNT) == primary.value(COUNT), SAID_S, 0.2)
 
 
-@scenario(durability=(), bare=BARE)
+@scenario(durability=(), bare=BARE, min_pg=RESTORING_STANDBY_MAJOR)
 def restore_command_altered(stage, note):
     """a restore_command of ALTER SYSTEM rescues a standby inside the wrapper, outlasts a failover, and can be reset"""
     archive = Archive(stage)
     cluster = archive.cluster
-    if server_major(cluster.pg) < 14:
-        note(NO_ARCHIVE)
-        return
     archive.found()
     primary, standby = cluster.data_nodes
     line = f"restore_command = 'sleep 0.3; cp ''{archive.folder}''/%f %p'"
@@ -150,14 +137,11 @@ def restore_command_altered(stage, note):
     expect(Path(standby.data, "postgresql.auto.conf").read_text(encoding="utf-8"), line)
 
 
-@scenario(durability=(), bare=BARE)
+@scenario(durability=(), bare=BARE, min_pg=RESTORING_STANDBY_MAJOR)
 def altered_command_is_copied(stage, note):
     """a backup with a restore_command of ALTER SYSTEM recovers without raftmgr, and a clone keeps its own command"""
     archive = Archive(stage)
     cluster = archive.cluster
-    if server_major(cluster.pg) < 14:
-        note(NO_ARCHIVE)
-        return
     cluster.found()
     primary, standby = cluster.data_nodes
     line = f"restore_command = 'cp {archive.folder}/%f %p'"

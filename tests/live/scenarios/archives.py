@@ -8,7 +8,6 @@ import shutil
 import signal
 
 import named_problems
-from cluster import server_major
 from helpers.archives import ARCHIVE_S, SLOW_S, Archive, lose, pending
 from patience import WRITES_ALONE
 from shell import Failure, now_us, stays, wait_for, write_file
@@ -115,14 +114,11 @@ def change_primaries(archive, note):
         wait_for(f"no file to wait on {node.name}", lambda node=node: not pending(node, "*"), ARCHIVE_S, 0.5)
 
 
-@scenario(durability=(), bare=BARE, patient=WRITES_ALONE)
+@scenario(durability=(), bare=BARE, patient=WRITES_ALONE, min_pg=15)
 def archive_by_library(stage, note):
     """basic_archive gets files twice after a failover, and has all WAL after a switchover too"""
     for mode in ("on", "always"):
         archive = Archive(stage)
-        if server_major(archive.cluster.pg) < 15:
-            note("left out: archive_library needs PostgreSQL 15")
-            return
         archive.cluster.conf = (f"archive_mode = {mode}\narchive_library = 'basic_archive'\n"
                                 f"basic_archive.archive_directory = '{archive.folder}'\n")
         archive.found()
@@ -170,13 +166,10 @@ def archive_on_each_host(stage, _note):
         raise Failure(f"the archive that was down lacks {missing}")
 
 
-@scenario(durability=(), bare=BARE)
+@scenario(durability=(), bare=BARE, min_pg=18)
 def archive_slot_stays_in_use(stage, note):
     """idle_replication_slot_timeout invalidates an unused slot, but not those that raftmgr keeps for itself"""
     archive = Archive(stage)
-    if server_major(archive.cluster.pg) < 18:
-        note("left out: the parameter needs PostgreSQL 18")
-        return
     archive.cluster.conf += "idle_replication_slot_timeout = 30s\n"
     archive.found()
     primary, standby = archive.cluster.data_nodes

@@ -90,7 +90,7 @@ def full_state_directory(stage, note):
     cluster = stage.new_cluster(data=2, witnesses=1)
     node = cluster.nodes[1]
     disks = SmallDisks([node], cluster.place.owner)
-    fillers = [node.host.path("state", name) for name in ("filler", "more")]
+    fillers = [node.host.path("state", name) for name in ("filler", "filler-more")]
     with trial_on(cluster, note, disks) as trial:
         trial.fault(now_us())
         fill(fillers[0])

@@ -23,12 +23,6 @@ END_BARRIER_MAJOR = 19  # so does the end of recovery
 SUMMARIES = "summarize_wal = on\narchive_mode = on\narchive_command = 'true'\n"
 
 
-def lacks(major, note):
-    if server_major() < major:
-        note(f"left out: all, for it needs PostgreSQL {major}")
-    return server_major() < major
-
-
 def found(stage, conf="", **shape):
     cluster = new_cluster(stage, conf, **shape)
     cluster.found()
@@ -102,11 +96,9 @@ def lull(node):
     return summarizer
 
 
-@scenario(durability=(), bare=BARE, root=True)
+@scenario(durability=(), bare=BARE, root=True, min_pg=INCREMENTAL_MAJOR)
 def summarizer_sleeps(stage, note):
     """summarize_wal and an archive: no failover waits, the summaries get no gap, and a daemon that dies leaves them on"""
-    if lacks(INCREMENTAL_MAJOR, note):
-        return
     cluster = found(stage, SUMMARIES)
     first, second = cluster.data_nodes
     backups = Backups(first)
@@ -132,11 +124,9 @@ def summarizer_sleeps(stage, note):
     is_well(primary)
 
 
-@scenario(durability=(), bare=BARE, root=True)
+@scenario(durability=(), bare=BARE, root=True, min_pg=INCREMENTAL_MAJOR)
 def summarizer_is_stuck(stage, note):
     """it cannot write: status names it, the node is promoted and hands over promptly, and the next backup is whole or refused"""
-    if lacks(INCREMENTAL_MAJOR, note):
-        return
     cluster = found(stage, SUMMARIES)
     first, second = cluster.data_nodes
     backups = Backups(first)
@@ -170,11 +160,9 @@ def summarizer_is_stuck(stage, note):
         backups.check()
 
 
-@scenario(durability=(), bare=BARE, root=True)
+@scenario(durability=(), bare=BARE, root=True, min_pg=INCREMENTAL_MAJOR)
 def summarizer_goes_back_to_fork(stage, note):
     """a segment of an old timeline past its fork sends a restarted summarizer to WAL that is gone: it gets on without a gap"""
-    if lacks(INCREMENTAL_MAJOR, note):
-        return
     cluster = found(stage, SUMMARIES)
     first, second = cluster.data_nodes
     switch_to(cluster, second)
@@ -204,11 +192,9 @@ def summarizer_goes_back_to_fork(stage, note):
     backups.check()
 
 
-@scenario(durability=(), bare=BARE, root=True)
+@scenario(durability=(), bare=BARE, root=True, min_pg=INCREMENTAL_MAJOR)
 def summarizer_lacks_wal(stage, note):
     """a segment that it needs is gone for good: what status advises lets it get on, and frees the WAL"""
-    if lacks(INCREMENTAL_MAJOR, note):
-        return
     cluster = found(stage, "archive_mode = on\narchive_command = 'true'\n")
     primary, standby = cluster.data_nodes
     oldest = standby.host.path("data", "pg_wal", primary.value("SELECT pg_walfile_name(pg_current_wal_lsn())"))
@@ -275,11 +261,9 @@ def processes_hold_up_promotion(stage, note):
     client.kill()
 
 
-@scenario(durability=(), bare=BARE, root=True)
+@scenario(durability=(), bare=BARE, root=True, min_pg=SLOT_SYNC_MAJOR)
 def slot_sync_holds_up_promotion(stage, note):
     """the slot sync worker asks a primary that is gone, or is suspended; and a frozen copy meets the end of recovery"""
-    if lacks(SLOT_SYNC_MAJOR, note):
-        return
     cluster = found(stage, "" if server_major() >= END_BARRIER_MAJOR else "wal_level = logical\n")
     first, second = cluster.data_nodes
     first.sql("SELECT pg_create_logical_replication_slot('live', 'pgoutput', failover => true)", database="app", timeout_s=WAIT_S)

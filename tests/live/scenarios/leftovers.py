@@ -2,7 +2,6 @@
 
 import os
 
-from cluster import server_major
 from helpers.archives import Archive
 from helpers.rewinds import BARE, WAIT_S, come_back_rewound, diverge, expect
 from helpers.server_settings import named
@@ -40,12 +39,9 @@ def foreign_timeline_in_archive(stage, note):
     archive.check_restore(second)
 
 
-@scenario(durability=(), bare=BARE, root=True)
+@scenario(durability=(), bare=BARE, root=True, max_pg=NO_EXCLUSIVE_MAJOR - 1)
 def crash_in_exclusive_backup(stage, note):
     """a primary dies between pg_start_backup() and pg_stop_backup(), and comes back although backup_label is there"""
-    if server_major() >= NO_EXCLUSIVE_MAJOR:
-        note("left out: only PostgreSQL 13 and 14 have exclusive backups")
-        return
     cluster = new_cluster(stage)
     first = cluster.nodes[0]
     cluster.found()

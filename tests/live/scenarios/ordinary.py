@@ -3,7 +3,6 @@
 import os
 
 import manual
-from cluster import server_major
 from helpers.backups import INCREMENTAL_MAJOR, PATIENCE_S, add_row, back_up, start_copy, tool, wait_rows
 from lived.backup import Copy
 from shell import Failure, now_us, wait_for
@@ -83,12 +82,9 @@ def dump_and_checks(stage, note):
     note(f"a dump of {len(dump) // 1000} kB")
 
 
-@scenario(durability=(), bare=BARE)
+@scenario(durability=(), bare=BARE, min_pg=INCREMENTAL_MAJOR)
 def incremental_backups(stage, note):
     """a full backup, and an incremental one after a switchover and after a failover: pg_combinebackup has all rows"""
-    if server_major() < INCREMENTAL_MAJOR:
-        note(f"left out: all, for it needs PostgreSQL {INCREMENTAL_MAJOR}")
-        return
     cluster = new_cluster(stage)
     cluster.found()
     first, second = cluster.data_nodes

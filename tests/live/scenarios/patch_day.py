@@ -15,7 +15,8 @@ from trial import scenario, variant
 
 MINORS = os.path.join(build_directory(), "minors")
 NEW_POSTGRES = (glob.glob(f"{MINORS}/new/usr/lib/postgresql/*/bin/postgres") or [f"{MINORS}/new"])[0]
-OPTIONS = {"long": True, "durability": (), "program": NEW_POSTGRES, "bare": "each host has its own PostgreSQL binaries"}
+OPTIONS = {"long": True, "durability": (), "program": MINORS + "/new/usr/lib/postgresql/{major}/bin/postgres",
+           "bare": "each host has its own PostgreSQL binaries"}
 WAIT_S = 120
 QUIET_S = 10
 TRIGGER = ("CREATE FUNCTION pass() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END';"

@@ -5,8 +5,7 @@ from pathlib import Path
 
 import named_problems
 from checks import hold
-from cluster import server_major
-from helpers.archives import NO_ARCHIVE, Archive, await_rows, remove_old_wal
+from helpers.archives import RESTORING_STANDBY_MAJOR, Archive, await_rows, remove_old_wal
 from shell import wait_for, write_file
 from trial import scenario
 from wal import BARE, SAID_S, write_segments
@@ -92,14 +91,11 @@ def restore_program_missing(stage, _note):
     hold("no node was repaired", not any(node.host.count_in("STANDBY_REPAIR", "daemon.log") for node in cluster.data_nodes))
 
 
-@scenario(durability=(), bare=BARE)
+@scenario(durability=(), bare=BARE, min_pg=RESTORING_STANDBY_MAJOR)
 def restore_command_needed(stage, note):
     """a standby whose WAL is only in the archive waits for a broken restore_command, even with rejoin = clone"""
     archive = Archive(stage)
     cluster = archive.cluster
-    if server_major(cluster.pg) < 14:
-        note(NO_ARCHIVE)
-        return
     primary, standby = cluster.data_nodes
     tool = archive.host.path("tool")
     sound = f"#!/bin/sh\ncp {archive.folder}/$1 $2\n"
@@ -122,13 +118,10 @@ def restore_command_needed(stage, note):
     hold("the standby has kept its data", Path(standby.data).stat().st_ino == directory)
 
 
-@scenario(durability=(), bare=BARE)
+@scenario(durability=(), bare=BARE, min_pg=RESTORING_STANDBY_MAJOR)
 def restore_command_runs_alone(stage, note):
     """a slow restore_command with a fixed temporary file is not disturbed by the request for an absent file"""
     archive = Archive(stage)
-    if server_major(archive.cluster.pg) < 14:
-        note(NO_ARCHIVE)
-        return
     primary, standby = archive.cluster.data_nodes
     tool, download, spoiled = (standby.host.path(name) for name in ("tool", "download", "spoiled"))
     write_file(tool, "#!/bin/sh\nexit 1\n", 0o755)
@@ -149,13 +142,10 @@ def restore_command_runs_alone(stage, note):
     write_file(tool, "#!/bin/sh\nexit 1\n", 0o755)
 
 
-@scenario(durability=(), bare=BARE)
+@scenario(durability=(), bare=BARE, min_pg=RESTORING_STANDBY_MAJOR)
 def restore_command_goes_first(stage, note):
     """the server waits for no test of restore_command: a running one is ended, and none begins during a catch-up"""
     archive = Archive(stage)
-    if server_major(archive.cluster.pg) < 14:
-        note(NO_ARCHIVE)
-        return
     primary, standby = archive.cluster.data_nodes
     tool, calls = standby.host.path("tool"), Path(standby.host.path("calls"))
     write_file(tool, f"#!/bin/sh\necho $1 >>{calls}\ncase $1 in 7FFFFFFF*) sleep 19; echo ended >>{calls};; esac\n"

@@ -5,8 +5,7 @@ import time
 from pathlib import Path
 
 from checks import hold
-from cluster import server_major
-from helpers.archives import ARCHIVE_S, COUNT, NO_ARCHIVE, Archive, await_command, remove_old_wal
+from helpers.archives import ARCHIVE_S, COUNT, RESTORING_STANDBY_MAJOR, Archive, await_command, remove_old_wal
 from helpers.clones import ArchivedCluster, rows
 from helpers.host_faults import serve_certificate
 from helpers.volumes import copy_files
@@ -47,13 +46,10 @@ def fall_behind(archive, delay_s, segments):
 
 
 @variant("hanging-archive-is-bypassed", "that never returns", given={"delay_s": 600})
-@scenario(durability=(), bare=BARE)
+@scenario(durability=(), bare=BARE, min_pg=RESTORING_STANDBY_MAJOR)
 def slow_archive_is_bypassed(stage, note, delay_s=1):
     """a standby of a busy primary streams again in spite of a slow restore_command"""
     archive = Archive(stage)
-    if server_major(archive.cluster.pg) < 14:
-        note(NO_ARCHIVE)
-        return
     allow_streaming = fall_behind(archive, delay_s, 8)
     primary, standby = archive.cluster.data_nodes
     started = standby.value("SELECT pg_postmaster_start_time()")
@@ -70,13 +66,10 @@ def slow_archive_is_bypassed(stage, note, delay_s=1):
         raise Failure("the standby was restarted")
 
 
-@scenario(durability=(), bare=BARE)
+@scenario(durability=(), bare=BARE, min_pg=RESTORING_STANDBY_MAJOR)
 def slow_archive_is_needed(stage, note):
     """a standby that may not stream gets its WAL by a restore_command that takes 8 s"""
     archive = Archive(stage)
-    if server_major(archive.cluster.pg) < 14:
-        note(NO_ARCHIVE)
-        return
     allow_streaming = fall_behind(archive, 8, 2)
     primary, standby = archive.cluster.data_nodes
     wait_for("the standby to show all rows", lambda: standby.value(COUNT) == primary.value(COUNT), ARCHIVE_S, 0.5)
@@ -85,13 +78,10 @@ def slow_archive_is_needed(stage, note):
     allow_streaming()
 
 
-@scenario(durability=(), bare=BARE)
+@scenario(durability=(), bare=BARE, min_pg=RESTORING_STANDBY_MAJOR)
 def archive_hangs_at_start(stage, note):
     """a standby whose host boots streams again, although its restore_command never returns; a new clone names it"""
     archive = Archive(stage)
-    if server_major(archive.cluster.pg) < 14:
-        note(NO_ARCHIVE)
-        return
     allow_streaming = fall_behind(archive, 600, 2)
     primary, standby = archive.cluster.data_nodes
     standby.host.kill()
@@ -114,13 +104,10 @@ def archive_hangs_at_start(stage, note):
     wait_for("the clone to stream", lambda: standby.value(STREAMS) == "1", SAID_S, 0.3)
 
 
-@scenario(durability=(), bare=BARE)
+@scenario(durability=(), bare=BARE, min_pg=15)
 def slow_archive_within_backup(stage, note):
     """a restored standby reboots before it is consistent, and then one request takes 30 s: its recovery goes on"""
     cluster = stage.new_cluster(kind=ArchivedCluster)
-    if server_major(cluster.pg) < 15:
-        note("the backup needs pg_backup_start()")
-        return
     first, second = cluster.data_nodes
     slow, asked, clones = (Path(second.host.path(name)) for name in ("slow", "asked", "clones"))
     write_file(cluster.script, f"echo >>{clones}; cp -a {cluster.backup}/. $1", 0o644)

@@ -8,7 +8,6 @@ from pathlib import Path
 import named_problems
 import restoring
 from checks import hold
-from cluster import server_major
 from helpers.logs import log_lines
 from helpers.volumes import (OWN_CLUSTER, PATIENCE_S, VolumesCluster, copy_files, copy_of, follow, identity, refused, stamps,
                              unmount, volume, waits_for_data)
@@ -241,12 +240,9 @@ class LinkedWalCluster(restoring.ArchivingCluster):
         return [*super().initdb_options(node), "--waldir", node.host.path("wal")]
 
 
-@scenario(**OWN_CLUSTER)
+@scenario(min_pg=15, **OWN_CLUSTER)
 def backup_has_volume_record(stage, note):
     """the only node restores a backup that contains the record of its volumes, and serves the restored data"""
-    if server_major() < 15:
-        note("the backup needs pg_backup_start()")
-        return
     cluster = restoring.new_cluster(stage, 1, 0, kind=LinkedWalCluster)
     node, backup = cluster.nodes[0], os.path.join(cluster.backups, "files")
     node.stop_daemon()

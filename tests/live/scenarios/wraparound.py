@@ -1,21 +1,18 @@
 """A database whose transaction IDs are used up, because VACUUM was hindered for too long."""
 
 from acks import wait_caught_up
-from cluster import server_major
 from helpers.control_data import SAY_S, XIDS_LEFT, use_up_transaction_ids
 from helpers.sessions import HELD_S
 from shell import ms, now_us, stays, wait_for
 from trial import Trial, scenario
 
 
-@scenario(durability=(), bare="pg_resetwal breaks the archive and the slots")
+# The pg_resetwal of PostgreSQL 13 moves the oldest transaction too.
+@scenario(durability=(), bare="pg_resetwal breaks the archive and the slots", min_pg=14)
 def transaction_ids_used_up(stage, note):
     """VACUUM was hindered until no transaction IDs are left: no failover, status says why, and VACUUM ends it"""
     cluster = stage.new_cluster()
     first = cluster.nodes[0]
-    if server_major() < 14:
-        note("left out: pg_resetwal of this version moves the oldest transaction, too")
-        return
     for node in cluster.nodes:
         node.configure(join=[] if node is first else [first])
     cluster.initdb(first)
