@@ -1,12 +1,24 @@
 # shellcheck shell=bash
-# What several tests on hosts share. HOSTS lends the hosts: see the head of tests/packages/run.
+# What the tests on hosts share. With KEEP=1, a test leaves its hosts up.
+#
+# HOSTS names the program that lends the hosts, and defaults to tests/packages/hosts. Another one, for example for virtual
+# machines, must give Debian 12 or 13 with systemd, a journal on disk, and an apt that can install PostgreSQL, repmgr and sudo:
+#
+#   $HOSTS up NAME IP          makes a new host and starts it; the others reach it by this name and address
+#   $HOSTS run NAME COMMAND... runs a command on it as root, with this standard input, and returns its exit status
+#   $HOSTS reboot NAME         returns when the host is up again
+#   $HOSTS cut NAME            cuts its power
+#   $HOSTS boot NAME           starts it again
+#   $HOSTS down NAME           removes the host
 
-: "${HOSTS:?HOSTS names no program that lends hosts; the head of tests/packages/run describes it}"
 HERE=$(cd "$(dirname "$0")/../.." && pwd)
+export HOSTS=${HOSTS:-$HERE/tests/packages/hosts}
 PATIENCE_S=180
+ON_DIRECTORY=/root
 hosts=()
 passed=0
 scratch=$(mktemp -d)
+said=$scratch/said # a test may keep the output of its last step here, which is shown after a failure
 
 passes() {
     passed=$((passed + 1))
@@ -14,33 +26,51 @@ passes() {
 }
 
 on() {
-    $HOSTS run "$1" sh -ec "cd /root; $2"
+    $HOSTS run "$1" sh -ec "cd $ON_DIRECTORY; $2"
 }
 
 remove_hosts() {
+    local host
     for host in "${hosts[@]}"; do
         $HOSTS down "$host" >/dev/null 2>&1 || true
     done
     hosts=()
 }
 
-# The hosts are db1 to db9, and dr1 to dr9.
+# add_host NAME [NUMBER]: makes a new host in place of any with this name, which an interrupted test may have left.
+# Its address ends with the number. The default is 11 for db1 or node1, and 21 for dr1.
+add_host() {
+    local number=1${1: -1}
+    [[ $1 != dr? ]] || number=2${1: -1}
+    $HOSTS down "$1" >/dev/null 2>&1 || true
+    [[ " ${hosts[*]} " == *" $1 "* ]] || hosts+=("$1")
+    $HOSTS up "$1" "10.0.0.${2:-$number}"
+}
+
+# Replaces all hosts of the test by new ones with these names.
 new_hosts() {
+    local host
     remove_hosts
     for host in "$@"; do
-        local number=${host/db/1}
-        $HOSTS up "$host" "10.0.0.${number/dr/2}"
-        hosts+=("$host")
+        add_host "$host"
+    done
+}
+
+# last_look STATUS: shows the state of the hosts if the test has failed. A test may define its own.
+last_look() {
+    local host
+    [ "$1" != 0 ] || return 0
+    [ ! -e "$said" ] || cat "$said"
+    for host in "${hosts[@]}"; do
+        $HOSTS run "$host" sh -c "hostname; journalctl -u 'raftmgr*' -n 25 --no-pager; rmctl status" </dev/null || true
     done
 }
 
 finish() {
     local status=$?
     [ $status = 0 ] || echo "failed: $BASH_COMMAND" >&2
-    for host in "${hosts[@]}"; do
-        [ $status = 0 ] || on "$host" "hostname; journalctl -u 'raftmgr*' -n 25 --no-pager; rmctl status" >&2 || true
-    done
-    remove_hosts
+    last_look $status >&2
+    [ -n "${KEEP-}" ] || remove_hosts
     rm -rf "$scratch"
     echo "$passed passed, $((status != 0)) failed"
 }
