@@ -9,7 +9,8 @@
             [raftmgr.hosts :as hosts]
             [raftmgr.manual :as manual]
             [raftmgr.plan :as plan]
-            [raftmgr.routes :as routes]))
+            [raftmgr.routes :as routes]
+            [raftmgr.status :as status]))
 
 (defn status
   "rmctl status on this host, as :exit and :out."
@@ -17,9 +18,9 @@
   (select-keys (c/ssh* {:cmd "timeout 2 rmctl status 2>&1"}) [:exit :out]))
 
 (defn primary
-  "The node that accepts writes, according to the first of these hosts that names one."
+  "The primary, according to the first of these hosts that knows one."
   [test asked]
-  (some #(second (re-find #"accepts writes on ([^\s,]+?)[.,]?\s" (:out (hosts/on test % (status)))))
+  (some #(status/primary (:out (hosts/on test % (c/ssh* {:cmd "timeout 2 rmctl status --json"}))))
         (shuffle asked)))
 
 (defn patiently
@@ -28,7 +29,7 @@
   (util/await-fn f {:timeout (* 1000 seconds), :retry-interval 1000, :log-interval (* 1000 seconds)}))
 
 (defn await-primary [test]
-  (patiently 30 #(or (primary test (:nodes test)) (throw (ex-info "no node accepts writes" {})))))
+  (patiently 30 #(or (primary test (:nodes test)) (throw (ex-info "there is no primary" {})))))
 
 (defn await-whole!
   "Returns this host's status, as soon as it shows no problem."
@@ -74,7 +75,7 @@
   rewind needs a clone. A removal that has reported an error may have happened all the same, so this is also called for nodes
   that are still members."
   [test host]
-  (let [leading  (or (primary test (:nodes test)) (throw (ex-info "no node accepts writes" {})))
+  (let [leading  (or (primary test (:nodes test)) (throw (ex-info "there is no primary" {})))
         kind     (if (some #{host} (plan/data-hosts (:members test))) "standby" "witness")
         register #(hosts/on test host (hosts/shell! (str "timeout 30 rmctl " kind " register --force" %1) %2))
         admit    #(try (register "" "")

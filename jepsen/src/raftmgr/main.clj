@@ -140,7 +140,7 @@
    (choices "--faults NAMES" "The faults, or none" (keys plan/faults))
    (choice "--aim HOST" "Whom every fault hits" [:primary :any])
    (number "--at-once NUMBER" "How many faults a round has" 1)
-   (number "--fault-time SECONDS" "How long they last" 8)
+   (number "--fault-time SECONDS" "How long they last. The default is 30 for hangs, and 8 for the others" nil)
    (number "--quiet-time SECONDS" "The time between two rounds" 5)
    (number "--rate NUMBER" "Operations in a second, without the pinned readers" 30)])
 

@@ -18,6 +18,9 @@
 (defn- program [fault]
   (programs (second (str/split (name fault) #"-"))))
 
+(defn- hit! [signal fault]
+  (plan/until-hit 30 #(Thread/sleep 1000) #(node! :signal signal (program fault))))
+
 (defn- table [fault]
   (str/replace (name fault) "-" "_"))
 
@@ -42,8 +45,8 @@
   [test fault victim running]
   (case fault
     :kill-host                                     (do (hosts/power-off! test) nil)
-    (:kill-postgres :kill-daemon :kill-guard)       {:killed (node! :signal :KILL (program fault))}
-    (:freeze-postgres :freeze-daemon :freeze-guard) {:stopped (node! :signal :STOP (program fault))}
+    (:kill-postgres :kill-daemon :kill-guard)       {:killed (hit! :KILL fault)}
+    (:freeze-postgres :freeze-daemon :freeze-guard) {:stopped (hit! :STOP fault)}
     :freeze-host                                   (do (node! :freeze) nil)
     (:hang-disk :fill-disk) (let [data? (some #{victim} (plan/data-hosts (:members test)))
                                   disk  (if data? (rand-nth [:postgresql :postgresql :raftmgr]) :raftmgr)]
@@ -135,15 +138,15 @@
   ([f value] {:type :info, :f f, :value value}))
 
 (defn generator
-  "Rounds: some quiet seconds, the faults, their end, and the wait until a node accepts writes."
-  [{:keys [faults at-once aim quiet-time fault-time upgrade-from] :as options}]
+  "Rounds: some quiet seconds, the faults, their end, and the wait for a primary."
+  [{:keys [faults at-once aim quiet-time upgrade-from] :as options}]
   (for [[number round] (map-indexed vector (if (seq faults) (plan/rounds faults at-once) (repeat [])))]
     [(gen/sleep quiet-time)
      (when upgrade-from (op :upgrade))
      (when (= number (plan/upgrade-round options)) [(op :major-upgrade) (gen/sleep quiet-time)])
      (interpose (gen/sleep (rand 2))
                 (for [fault round] (op fault (or aim (rand-nth [:primary :primary :any])))))
-     (gen/sleep fault-time)
+     (gen/sleep (plan/fault-seconds options round))
      (map (comp op plan/end-of) (plan/ending-order round))
      (op :await-writes)]))
 

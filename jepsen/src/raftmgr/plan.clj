@@ -41,11 +41,37 @@
                 (cons round (from (drop (count round) waiting))))))]
     (from (mapcat shuffle (repeat (vec chosen))))))
 
+(def ^:private short-seconds 8)
+
+(def ^:private hang-seconds
+  "raftmgr waits for stall_timeout, 20 s, before it replaces a primary that hangs."
+  30)
+
+(defn fault-seconds
+  "How long the faults of a round last."
+  [{:keys [fault-time]} round]
+  (cond fault-time                                                                  fault-time
+        (some #{:freeze-postgres :freeze-daemon :hang-disk :fill-disk :port} round) hang-seconds
+        :else                                                                       short-seconds))
+
+(defn missed?
+  "Whether this result of a signal says that it has reached no process."
+  [result]
+  (= "0 processes" result))
+
+(defn until-hit
+  "Repeats a signal that finds no process, as on a node that is being rewound. Returns the last result."
+  [tries pause! send!]
+  (let [result (send!)]
+    (if (and (missed? result) (< 1 tries))
+      (do (pause!) (recur (dec tries) pause! send!))
+      result)))
+
 (defn upgrade-round
   "How many rounds come before the major upgrade. It is early, since the restore replays only the WAL after it."
   [{:keys [upgrade-to time-limit quiet-time fault-time]}]
   (when upgrade-to
-    (max 1 (quot time-limit (* 5 (+ quiet-time fault-time))))))
+    (max 1 (quot time-limit (* 5 (+ quiet-time (or fault-time short-seconds)))))))
 
 (defn ending-order
   "A host must be on before anything is repaired there, and a member can join only a cluster that works."

@@ -17,14 +17,34 @@
 (defn- missed?
   "Whether this fault's signal has reached no process."
   [{:keys [value]}]
-  (= "0 processes" (or (:killed value) (:stopped value))))
+  (plan/missed? (or (:killed value) (:stopped value))))
+
+(def ^:private outage-ns
+  "Clients that get no write acknowledged for this long have felt a fault."
+  2000000000)
+
+(defn- felt?
+  "Whether this fault has interrupted the writes before its end, or moved the primary."
+  [history {:keys [f time value] :as op}]
+  (let [[during after] (split-with #(not= (plan/end-of f) (:f %)) (rest (drop-while #(not= op %) history)))
+        moments        (concat [time] (map :time (filter write? during)) (map :time (take 1 after)))
+        next-primary   (:value (second (filter #(= :await-writes (:f %)) after)))]
+    (or (some (fn [[from to]] (<= outage-ns (- to from))) (partition 2 1 moments))
+        (and (string? next-primary) (:primary value) (not= next-primary (:primary value))))))
+
+(defn- idle-fills
+  "The full disks that nobody has felt, since the programs had room in the files that they had already."
+  [history]
+  (set (filter #(and (= :fill-disk (:f %)) (fault? %) (not (felt? history %))) history)))
 
 (defn effect
   "A test proves nothing without acknowledged writes, or if its faults have done nothing. One signal may find its server
-  stopped, so each kind must hit only once. Two faults at once may rightly prevent each failover."
+  stopped, so each kind must hit only once. A full disk counts only if it was felt. Two faults at once may rightly prevent
+  each failover."
   [{:keys [faults at-once]} history]
   (let [writes    (count (filter write? history))
-        begun     (filter fault? history)
+        idle      (idle-fills history)
+        begun     (remove idle (filter fault? history))
         missed    (vec (for [[f ops] (group-by :f begun), :when (every? missed? ops)] f))
         lost?     (fn [{:keys [f value]}] (and (#{:kill-host :freeze-host :partition} f) (= (:victim value) (:primary value))))
         primaries (set (filter string? (concat (map (comp :primary :value) begun)
@@ -33,6 +53,7 @@
     {:valid?    (and (pos? writes) (empty? missed) (not stayed?) (= (empty? faults) (empty? begun)))
      :writes    writes
      :missed    missed
+     :unfelt    (count idle)
      :primaries primaries}))
 
 (def ^:private crash
@@ -74,13 +95,15 @@
   "Valid if each server has got the new version, with acknowledged writes and the test's faults both before and after that."
   [{:keys [upgrade-to faults]} history]
   (let [[before [done & after]] (split-with #(not (result? :major-upgrade %)) history)
+        idle                    (idle-fills history)
+        counted?                (every-pred fault? (complement idle))
         around                  (fn [counts?] (mapv #(count (filter counts? %)) [before after]))]
     (assoc (:value done {:error "the test has ended before the upgrade"})
            :writes-around (around write?)
-           :faults-around (around fault?)
+           :faults-around (around counted?)
            :valid?        (and (= #{upgrade-to} (set (vals (:versions (:value done)))))
                                (every? pos? (around write?))
-                               (or (empty? faults) (every? pos? (around fault?)))))))
+                               (or (empty? faults) (every? pos? (around counted?)))))))
 
 (defn restore
   "Valid if the restored cluster answers exactly as the lost one did at its final read."

@@ -1,11 +1,13 @@
 (ns raftmgr.parts-test
   "The parts that decide without Jepsen: the README's commands, the plan of faults, outcomes, and the verdicts."
   (:require [clojure.java.shell :as shell]
+            [clojure.string :as str]
             [clojure.test :refer [are deftest is]]
             [raftmgr.controls :as controls]
             [raftmgr.manual :as manual]
             [raftmgr.outcome :as outcome]
             [raftmgr.plan :as plan]
+            [raftmgr.status :as status]
             [raftmgr.verdicts :as verdicts]))
 
 (def hosts ["n1" "n2" "n3" "n4" "n5"])
@@ -44,6 +46,33 @@
     (is (every? #(apply distinct? %) rounds))
     (is (not-any? #(= #{:hang-disk :fill-disk} (set %)) rounds)))
   (is (= [[:loss] [:loss]] (take 2 (plan/rounds [:loss] 2)))))
+
+(deftest a-hang-outlasts-stall-timeout
+  (let [stall-ms (parse-long (second (re-find #"#define STALL_MS_DEFAULT (\d+)" (slurp "../src/core/policy.h"))))]
+    (doseq [fault [:freeze-postgres :freeze-daemon :hang-disk :fill-disk :port]]
+      (is (< stall-ms (* 1000 (plan/fault-seconds {} [:loss fault]))))))
+  (is (= 8 (plan/fault-seconds {} [:kill-host])))
+  (is (= 3 (plan/fault-seconds {:fault-time 3} [:hang-disk]))))
+
+(deftest a-signal-that-finds-no-process-is-repeated
+  (are [result sent answers] (let [count (atom 0)]
+                               (and (= result (plan/until-hit 3 #() #(answers (dec (swap! count inc)))))
+                                    (= sent @count)))
+    "10 processes" 1 ["10 processes"]
+    "1 processes"  3 ["0 processes" "0 processes" "1 processes"]
+    "0 processes"  3 ["0 processes" "0 processes" "0 processes" "1 processes"]))
+
+(deftest the-primary-is-found-whatever-the-headline-says
+  (let [healthy (slurp "../tests/golden/status/healthy.json")
+        with    (fn [old new] (is (str/includes? healthy old)) (str/replace healthy old new))]
+    (are [primary json] (= primary (status/primary json))
+      "node1" healthy
+      "node1" (with "\"writable\": true" "\"writable\": false")
+      nil     (with "\"phase\": \"active\"" "\"phase\": \"fenced\"")
+      nil     (with "\"valid\": true" "\"valid\": false")
+      nil     (with "\"paused\": false" "\"cut_off_ms\": 4000")
+      nil     "{\"primary\": null, \"lease\": null}"
+      nil     "")))
 
 (deftest hosts-return-first-and-members-last
   (is (= [:kill-host :loss :member] (plan/ending-order [:member :loss :kill-host]))))
@@ -154,6 +183,19 @@
       false [write (on-primary :kill-host) (primary nil) (primary "n1")]
       true  [write (on-primary :kill-host :victim "n2") (primary "n1")])
     (is (:valid? (verdicts/effect {:faults [], :at-once 1} [write])))))
+
+(deftest a-full-disk-counts-only-if-it-was-felt
+  (let [at     (fn [second op] (assoc op :time (* second 1000000000)))
+        writes (fn [seconds] (for [second seconds] (at second {:type :ok, :f :add, :value second})))
+        round  (fn [seconds primary]
+                 (concat (writes [0]) [(at 1 (on-primary :fill-disk))] (writes seconds) [(at 7 {:type :info, :f :end-fill-disk})]
+                         (for [value [nil primary]] (at 8 {:type :info, :f :await-writes, :value value}))))]
+    (are [verdict history] (= verdict ((juxt :valid? :unfelt) (verdicts/effect {:faults [:fill-disk :loss], :at-once 1} history)))
+      [false 1] (round [2 3 4 5 6] "n1")
+      [true 0]  (round [2 5 6] "n1")
+      [true 0]  (round [2 3] "n1")
+      [true 0]  (round [2 3 4 5 6] "n2")
+      [true 1]  (cons (on-primary :loss) (round [2 3 4 5 6] "n1")))))
 
 (deftest each-crash-counts-unless-a-fault-explains-it
   (let [down  "guard.down node=1"
