@@ -49,13 +49,17 @@ static void disk_calls_keep_up(struct daemon *daemon)
     deputy.due_us = (int64_t)(uv_hrtime() / 1000) + STEP_US;
 }
 
-/* If the loop holds the lock, its next call sets the timer again. So timer_runs is cleared before the lock is tried. */
+/*
+ * If the loop holds the lock, its next call sets the timer again. So timer_runs is cleared before the lock is tried.
+ * That is an exchange and no mere store, because a failed trylock orders nothing. If the loop has just found the flag
+ * set and left the timer alone, the exchange reads what it wrote, and this thread then sees its unlock too.
+ */
 static void disk_calls_deputize(void *argument)
 {
     uint64_t ticks;
 
     while (read(deputy.timer, &ticks, sizeof ticks) > 0 || errno == EINTR) {
-        atomic_store(&deputy.timer_runs, false);
+        (void)atomic_exchange(&deputy.timer_runs, false);
         if (pthread_mutex_trylock(&deputy.lock) != 0)
             continue;
         if (!deputy.gave_up && (int64_t)(uv_hrtime() / 1000) >= deputy.due_us)
