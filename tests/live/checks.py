@@ -3,6 +3,7 @@
 from shell import Failure, wait_for
 
 SAID_S = 90
+REFUSED_S = 120
 
 
 def hold(what, true):
@@ -23,4 +24,18 @@ def wait_says(node, *texts, command="status", deadline_s=SAID_S):
         shown = " ".join(node.rmctl(command, check=False).stdout.split())
         expect(shown, *texts)
         return shown
-    return wait_for(f"rmctl {command} on {node.name} to say {texts}", said, deadline_s)
+    return wait_for(f"rmctl {command} on {node.name} to say {texts}", said, deadline_s, 0.2)
+
+
+def failed(done, *parts):
+    """Fails unless this program has ended with an error, and has printed each part."""
+    if done.returncode == 0:
+        raise Failure(f"{' '.join(done.args)} was accepted: {done.stdout}{done.stderr}")
+    expect(done.stdout + done.stderr, *parts)
+
+
+def refused(node, words, *parts, timeout_s=REFUSED_S, **kwargs):
+    """Fails unless `rmctl WORDS` on the node ends with an error that has each part."""
+    done = node.rmctl(*words, check=False, timeout_s=timeout_s, **kwargs)
+    failed(done)
+    expect(done.stderr, *parts)

@@ -19,6 +19,17 @@ def names(asked, about=None):
     return {row["name"] for row in rows(asked, about)}
 
 
+def texts(asked, about=None):
+    """The sentences of the members' problems in the status of a node or a cluster, optionally those of one node."""
+    return [each for member in (asked.status() or {}).get("members") or []
+            if not about or member["node_id"] == about.number for each in member["problems"]]
+
+
+def text(asked, about=None):
+    """The same as one text."""
+    return " ".join(texts(asked, about))
+
+
 def wait(asked, name, about=None, within_s=SHOWN_S, command=False, quotes=()):
     """Waits until status shows the problem, and returns its row. quotes: names of files or nodes that its text must have."""
     def find():

@@ -75,6 +75,12 @@ def run(argv, check=True, timeout_s=60, shown=None, **kwargs):
     return done
 
 
+def read_file(path):
+    """The text of a file. Bytes that are no UTF-8 are replaced."""
+    with open(path, encoding="utf-8", errors="replace") as file:
+        return file.read()
+
+
 def write_file(path, text, mode=0o644, owner=None):
     """Writes a file with the given mode and owner (uid, gid)."""
     with open(path, "w", encoding="utf-8") as file:

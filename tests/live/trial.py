@@ -194,6 +194,11 @@ class Trial:
         deadline_s += self.primary.spared_s()
         return self.cluster.node(wait_for(f"writes to go on elsewhere than on {self.primary.name}", other, deadline_s))
 
+    def lose_primary(self, deadline_s=FAILOVER_S):
+        """Cuts the power of the primary's host, and waits until the writer has another primary. Returns that node."""
+        self.fault(self.primary.host.kill())
+        return self.failover(deadline_s)
+
     def no_failover(self):
         """Holds that the primary is the same, under the same token."""
         now = self.cluster.wait_settled(SETTLE_S)
@@ -288,8 +293,7 @@ class Trial:
         if not claims_survivable(self.cluster, self.note):
             return
         self.primary = self.cluster.primary()
-        self.fault(self.primary.host.kill())
-        self.failover()
+        self.lose_primary()
         self.heal()
         self.cluster.wait_settled(SETTLE_S)
         self.note("one more failure was survivable")

@@ -5,7 +5,7 @@ from contextlib import contextmanager
 
 from cluster import Cluster
 from helpers.rewinds import slot_rounds
-from shell import Failure, wait_for
+from shell import Failure, Hopeless, wait_for
 
 BARE = "it has slots and an archive of its own"
 CONF = """
@@ -63,16 +63,6 @@ def remove_unheld_wal(primary, standbys):
         node.sql("CHECKPOINT", timeout_s=30)
 
 
-def says(node, *texts):
-    """Waits until `rmctl status` on the node has all these texts."""
-    def found():
-        said = node.status_text()
-        if not all(text in said for text in texts):
-            raise Failure(said)
-        return True
-    wait_for(f"status to say {texts}", found, SAID_S, 0.5)
-
-
 def is_well(node):
     """Waits until `rmctl status` ends with 0."""
     def well():
@@ -82,11 +72,22 @@ def is_well(node):
     wait_for("status to show no problem", well, SAID_S, 0.5)
 
 
+def switch_when_ready(target):
+    """Switches over as soon as the conditions are met, which takes a moment if the target has only just come back."""
+    def done():
+        ended = target.rmctl("propose-switchover", "--to", target.name, check=False, timeout_s=SWITCH_S)
+        if ended.returncode != 0:
+            raise (Failure if "was not started" in ended.stderr else Hopeless)(f"the switchover failed: {ended.stderr}")
+        return True
+    wait_for(f"a switchover to {target.name}", done, SWITCH_S, 0.2)
+
+
 def switch_to(cluster, target):
+    """Switches over once a dry run passes. Returns the primary of the settled cluster."""
     wait_for(f"{target.name} to be ready", lambda: target.rmctl("propose-switchover", "--to", target.name, "--dry-run"),
              SWITCH_S, 0.5)
     target.rmctl("propose-switchover", "--to", target.name, timeout_s=SWITCH_S)
-    cluster.wait_settled()
+    return cluster.wait_settled()
 
 
 @contextmanager

@@ -3,7 +3,6 @@
 import glob
 import os
 
-from checks import hold
 from cluster import Cluster
 from programs import Programs
 from shell import Failure, wait_for, write_file
@@ -123,11 +122,6 @@ class ArchivedCluster(Cluster):
 
 def rows(node):
     return node.value("SELECT count(*) FROM public.used")
-
-
-def refused(node, text, *words):
-    done = node.rmctl(*words, check=False, timeout_s=COPY_S)
-    hold(f"{' '.join(words)} is refused with '{text}': {done.stderr}", done.returncode != 0 and text in done.stderr)
 
 
 def restart_with(node, **settings):

@@ -5,9 +5,9 @@ import re
 import shutil
 import signal
 
+from checks import wait_says
 from session import Session
 from shell import Failure, run, stays, wait_for
-from wal import says
 
 BARE = "an archive would have a sound copy of the damaged WAL"
 ROWS = 100
@@ -71,7 +71,7 @@ class Commits:
                  WAIT_S, 0.3)
         for node in self.cluster.writable_nodes():
             self.check(node)
-        says(self.witness, *texts)
+        wait_says(self.witness, *texts)
         stays("the wait", lambda: not self.cluster.writable_nodes(), 2, 0.3)
 
     def check_whole(self):

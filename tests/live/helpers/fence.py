@@ -243,14 +243,6 @@ def wait_closed(node):
     wait_for("the lease to end", lambda: not node.ask("status")["lease"]["valid"], ANSWER_S)
 
 
-def wait_says(node, words):
-    def says():
-        if words not in node.status_text():
-            raise Failure(node.status_text())
-        return True
-    wait_for(f"status to say {words!r}", says, ANSWER_S)
-
-
 def restart(node, state, libraries, check=True):
     node.rmctl("restart", check=check, timeout_s=PATIENCE_S)
     wait_module(node, state)

@@ -6,6 +6,7 @@ import os
 import signal
 from contextlib import suppress
 
+from checks import wait_says
 from disturbances import Bystander
 from shell import Failure, now_us, run, stays, wait_for
 
@@ -123,10 +124,5 @@ def is_offered(trial, duration_s):
     stays("/primary with 200", lambda: primary_check(trial.primary) == "200", duration_s, 0.5)
 
 
-def says(trial, words):
-    def told():
-        shown = " ".join(trial.cluster.witnesses[0].status_text().split())
-        if words not in shown:
-            raise Failure(shown)
-        return True
-    wait_for(f"status to say '{words}'", told, SHOWN_S, 0.3)
+def witness_says(trial, words):
+    wait_says(trial.cluster.witnesses[0], words, deadline_s=SHOWN_S)

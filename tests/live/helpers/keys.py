@@ -6,7 +6,7 @@ import shutil
 
 from cluster import server_major
 from helpers.hosts import OWN_ROOT
-from shell import Failure, build_directory, run, wait_for, write_file
+from shell import Failure, build_directory, read_file, run, wait_for, write_file
 
 TOLD_S = 30
 REGISTER_S = 60
@@ -54,14 +54,9 @@ class Impostor:
 
 def invite(node, *options):
     line = node.rmctl("member", "invite", *options).stdout
-    if options and (node.cluster.password in json.loads(line)["passfile"] or read(node, "secret").strip() in line):
+    if options and (node.cluster.password in json.loads(line)["passfile"] or read_file(node.host.path("secret")).strip() in line):
         raise Failure(f"this invitation has a lasting secret: {line}")
     return line
-
-
-def read(node, name):
-    with open(node.host.path(name), encoding="ascii") as file:
-        return file.read()
 
 
 def give_secret(node, text):

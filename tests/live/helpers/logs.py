@@ -1,5 +1,6 @@
 """Helpers for scenarios that read a daemon's log, events and status."""
 
+from checks import wait_says
 from shell import Failure, wait_for
 
 RESTART_S = 10          # daemon_restart_time
@@ -42,5 +43,4 @@ def wait_as_table(node, primary):
 
 
 def wait_told(node, *texts):
-    """Waits until the status on this node has all these texts."""
-    wait_for(f"{node.name} to say {texts}", lambda: all(text in node.status_text() for text in texts), TOLD_S, 0.2)
+    wait_says(node, *texts, deadline_s=TOLD_S)

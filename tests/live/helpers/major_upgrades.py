@@ -42,12 +42,6 @@ class Cases:
             raise Failure("\n  ".join([*self.failures, *([str(error)] if error else [])]))
 
 
-def switch_over(cluster):
-    """Returns the new primary, n2."""
-    cluster.primary().rmctl("switchover", "--to", cluster.data_nodes[1].name, timeout_s=WAIT_S)
-    return cluster.wait_settled()
-
-
 def begin(node, *words):
     """Runs rmctl in the background. end() gives its exit status, and what it has said."""
     write_file(node.host.path("rmctl.log"), "", owner=node.host.place.owner)

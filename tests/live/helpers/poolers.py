@@ -5,7 +5,7 @@ import os
 import signal
 
 from cluster import pg_bindir
-from shell import Failure, Hopeless, now_us, wait_for, write_file
+from shell import Failure, now_us, wait_for, write_file
 
 PROGRAM = os.environ.get("PGBOUNCER", "pgbouncer")
 PORT = 6432
@@ -118,16 +118,6 @@ class Bench:
             raise Failure(f"a client of the pooler got an error: {printed[-1000:]}")
         with open(f"{self.log}.{self.process.pid}", encoding="ascii") as file:
             return [int(line.split()[2]) for line in file]
-
-
-def switch_over(to):
-    """Switches over to a node as soon as its conditions are met: the old primary has only just come back."""
-    def done():
-        ended = to.rmctl("propose-switchover", "--to", to.name, check=False, timeout_s=SWITCHOVER_S)
-        if ended.returncode != 0 and "was not started" not in ended.stderr:
-            raise Hopeless(f"the switchover to {to.name} failed: {ended.stderr}")
-        return ended.returncode == 0
-    wait_for(f"a switchover to {to.name}", done, SWITCHOVER_S, 0.2)
 
 
 class ManyDatabases(Pooler):

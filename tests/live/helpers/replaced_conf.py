@@ -5,7 +5,7 @@ import re
 import signal
 
 from cluster import Cluster
-from shell import Failure, wait_for, write_file
+from shell import Failure, read_file, wait_for, write_file
 
 PATIENCE_S = 30
 BARE = "it replaces the server's configuration"
@@ -19,14 +19,9 @@ def main_file(node):
     return os.path.join(node.settings.get("config_directory") or node.data, "postgresql.conf")
 
 
-def read(path):
-    with open(path, encoding="utf-8", errors="replace") as file:
-        return file.read()
-
-
 def template(node):
     """The file as a configuration tool has it: without raftmgr's lines."""
-    return re.sub(r"^include.*raftmgr\..*\n", "", read(main_file(node)), flags=re.M)
+    return re.sub(r"^include.*raftmgr\..*\n", "", read_file(main_file(node)), flags=re.M)
 
 
 def reload(node):
@@ -37,7 +32,7 @@ def reload(node):
 
 def changes(node, names=KEPT):
     return re.findall(rf'parameter "(?:{"|".join(names)})" (?:changed|removed).*',
-                      read(node.host.path("log", "postgresql.log")), re.I)
+                      read_file(node.host.path("log", "postgresql.log")), re.I)
 
 
 class Watch:

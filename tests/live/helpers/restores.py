@@ -7,17 +7,15 @@ import shutil
 from helpers.clones import ARCHIVE, ArchivedCluster, rows
 from helpers.hosts import FILES, PLACES
 from shell import Failure, wait_for, write_file
+from wal import switch_to
 
 RULE = "host app clerk all trust"
 RECOVERY_S = 30
 
 
-def switch_over(cluster, target):
+def switch_and_archive(cluster, target):
     """A switchover, and a row in a segment that the archive then has."""
-    wait_for(f"{target.name} to be ready", lambda: target.rmctl("propose-switchover", "--to", target.name, "--dry-run",
-                                                               check=False).returncode == 0, RECOVERY_S, 0.2)
-    target.rmctl("propose-switchover", "--to", target.name, timeout_s=90)
-    cluster.wait_settled()
+    switch_to(cluster, target)
     target.sql("INSERT INTO public.used VALUES (2)")
     segment = target.value("SELECT pg_walfile_name(pg_switch_wal())")
     wait_for(f"the archive to have {segment}", lambda: segment in os.listdir(cluster.archive), RECOVERY_S)

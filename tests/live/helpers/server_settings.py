@@ -22,21 +22,14 @@ def first_line(node, line, name="postgresql.conf"):
     return lambda: write(before)
 
 
-def problems(cluster, node):
-    """What the cluster's status says of this node, as one text."""
-    status = cluster.status() or {}
-    members = [member for member in status.get("members") or [] if member["node_id"] == node.number]
-    return " ".join(members[0].get("problems") or []) if members else ""
-
-
 def named(cluster, node, *texts, deadline_s=NAMED_S):
     """Waits until status names a problem of this node with all these words."""
     return wait_for(f"a problem of {node.name} that names {texts}",
-                    lambda: all(text in problems(cluster, node) for text in texts), deadline_s, 0.1)
+                    lambda: all(text in named_problems.text(cluster, node) for text in texts), deadline_s, 0.1)
 
 
 def not_named(cluster, node, text, deadline_s=NAMED_S * 2):
-    wait_for(f"{node.name} to be without '{text}'", lambda: text not in problems(cluster, node), deadline_s, 0.1)
+    wait_for(f"{node.name} to be without '{text}'", lambda: text not in named_problems.text(cluster, node), deadline_s, 0.1)
 
 
 def found_without_checksums(stage):

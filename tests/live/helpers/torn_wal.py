@@ -4,11 +4,12 @@ import os
 import shutil
 import signal
 
+from checks import wait_says
 from helpers.logs import actions, log_lines
 from place import send
 from shell import Failure, run, wait_for
 from trial import FAILOVER_S
-from wal import SmallWalCluster, says
+from wal import SmallWalCluster
 
 SEGMENT = 1 << 20
 PAGE = 8192
@@ -94,7 +95,7 @@ def take_snapshot(node):
 
 def check_keeps(node, asked):
     """The node has the rows, and the status and the Nagios line of another one say so."""
-    says(asked, KEEPS, f"rmctl node reinit {node.name}")
+    wait_says(asked, KEEPS, f"rmctl node reinit {node.name}")
     nagios = asked.rmctl("status", "--nagios", check=False)
     if nagios.returncode != CRITICAL or f"{node.name} {KEEPS}" not in nagios.stdout:
         raise Failure(f"Nagios gets {nagios.returncode}: {nagios.stdout}")

@@ -69,7 +69,7 @@ def stamps(node, name="space"):
     return glob.glob(os.path.join(volume(node, name), "**", "pgsql_tmp.raftmgr-*"), recursive=True)
 
 
-def refused(node, words):
+def wait_start_refused(node, words):
     """Waits until status names the fault, and the server is down. Returns the command that status advises."""
     def told():
         if node.postmaster():

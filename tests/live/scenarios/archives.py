@@ -8,11 +8,12 @@ import shutil
 import signal
 
 import named_problems
+from checks import wait_says
 from helpers.archives import ARCHIVE_S, SLOW_S, Archive, lose, pending
 from patience import WRITES_ALONE
 from shell import Failure, now_us, stays, wait_for, write_file
 from trial import scenario
-from wal import BARE, is_well, new_cluster, remove_unheld_wal, says, switch_to, write_segments
+from wal import BARE, is_well, new_cluster, remove_unheld_wal, switch_to, write_segments
 
 BACKLOG = 12
 CRITICAL = 2
@@ -283,13 +284,13 @@ def archive_gap(stage, note):
     cluster.wait_primary(not_node=first, deadline_s=60)
     os.unlink(os.path.join(first.data, "pg_wal", lost))
     archive.set("down", False)
-    says(second, "the archive has a gap", "new base backup")
+    wait_says(second, "the archive has a gap", "new base backup")
     if second.rmctl("node", "check", "--archive-ready", "--nagios", check=False).returncode != CRITICAL:
         raise Failure("node check --archive-ready passes over the gap")
     first.boot()
     cluster.wait_settled(90)
     switch_to(cluster, first)
-    says(first, "the archive has a gap")
+    wait_says(first, "the archive has a gap")
     note("named")
     archive.await_all(first)
     archive.back_up(first)

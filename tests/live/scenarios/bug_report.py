@@ -12,7 +12,7 @@ import manual
 from checks import expect, hold, wait_says
 from cluster import server_major
 from lived.belongings import LANGUAGE, make_locale
-from shell import run, wait_for, write_file
+from shell import read_file, run, wait_for, write_file
 from trial import scenario
 
 WAIT_S = 30
@@ -31,11 +31,6 @@ IN_LOG = ("zqliteral", "zqsecondline", "zqcomment", "zqrole", "zqinput", "zqtabl
 PARAMETERS = (("archive_command", "true --password zqarchive"), ("app.pin", NUMBER), ("app.key", "zqshared"))
 LOCAL = ("restore_command = 'false zqrestore %f'\nssl_passphrase_command = 'echo zqphrase'\n"
          "primary_conninfo = 'postgresql://repmgr:zquri@nowhere/repmgr'\nlog_statement = all\n")
-
-
-def read(path):
-    with open(path, encoding="utf-8", errors="replace") as file:
-        return file.read()
 
 
 def unpack(path):
@@ -74,9 +69,9 @@ def plant(cluster, node):
     logs = glob.glob(node.host.path("log", "postgresql.*"))
     hold(f"the server logs in each format: {logs}", len(logs) >= (3 if server_major() >= 15 else 2))
     for path in logs:
-        wait_for(f"the secrets in {path}", lambda path=path: expect(read(path), *IN_LOG) is None, WAIT_S, 0.2)
+        wait_for(f"the secrets in {path}", lambda path=path: expect(read_file(path), *IN_LOG) is None, WAIT_S, 0.2)
     expect(node.rmctl("config", "export").stdout, "zqarchive", "zqshared", "zqldap", NUMBER)
-    return [invitation, cluster.password, read(node.host.path("secret")).strip()]
+    return [invitation, cluster.password, read_file(node.host.path("secret")).strip()]
 
 
 def found(stage):
@@ -108,10 +103,10 @@ def bug_report(stage, note):
     with open(os.path.join(new.data, "pg_hba.conf"), "a", encoding="utf-8") as file:
         file.write("host all all samenet ldap zqoption\n")
     wait_says(new, "zqoption", "post_promote failed")
-    expect(read(new.settings["log_file"]), "zqhook", NUMBER)
+    expect(read_file(new.settings["log_file"]), "zqhook", NUMBER)
     for statement in STATEMENTS:
         new.host.run([*new.psql("app"), "-c", "SET synchronous_commit = local", "-c", statement], check=False)
-    wait_for("a log in Russian", lambda: "ОШИБКА" in read(new.host.path("log", "postgresql.log")), WAIT_S, 0.2)
+    wait_for("a log in Russian", lambda: "ОШИБКА" in read_file(new.host.path("log", "postgresql.log")), WAIT_S, 0.2)
 
     files = report(new, secrets)
     expect(files["missing.txt"], "Nothing is missing")
@@ -151,8 +146,9 @@ def check_bad_input(old, secrets):
     taken = old.host.path("taken.tar.gz")
     write_file(taken, "mine", owner=old.host.place.owner)
     expect(old.rmctl("report", taken, check=False).stderr, "exists already")
-    hold("a file is not replaced", read(taken) == "mine")
-    write_file(old.conf, read(old.conf) + "conninfo = 'host=a password=zqconf'\npriority = zqtypo\n", owner=old.host.place.owner)
+    hold("a file is not replaced", read_file(taken) == "mine")
+    write_file(old.conf, read_file(old.conf) + "conninfo = 'host=a password=zqconf'\npriority = zqtypo\n",
+               owner=old.host.place.owner)
     old.rmctl("report", "--force", taken)
     files = unpack(taken)
     expect(files["missing.txt"], "raftmgr.conf: ")

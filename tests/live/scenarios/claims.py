@@ -60,8 +60,7 @@ def voter_behind_tunnel(stage, note):
         witness.start_daemon()
         trial.silence(9)
         all_say(cluster.data_nodes, SURVIVABLE)
-        trial.fault(trial.primary.host.kill())
-        trial.failover()
+        trial.lose_primary()
 
 
 @variant("link_drops_large_packets", "but small packets pass", given={"size": 1400})

@@ -1,13 +1,10 @@
 """Status tells what clients would meet, also where the daemon's own session does not."""
 
+import named_problems
 from shell import Failure, now_us, wait_for
 from trial import LEASE_S, scenario
 
 SHOWN_S = 15
-
-
-def problems(cluster):
-    return " ".join(text for member in (cluster.status() or {}).get("members", []) for text in member["problems"])
 
 
 @scenario()
@@ -18,7 +15,7 @@ def read_only_by_default(trial):
     primary.sql("ALTER SYSTEM SET default_transaction_read_only = on")
     try:
         primary.sql("SELECT pg_reload_conf()")
-        wait_for("status to name the setting", lambda: "default_transaction_read_only" in problems(cluster), SHOWN_S)
+        wait_for("status to name the setting", lambda: "default_transaction_read_only" in named_problems.text(cluster), SHOWN_S)
         trial.silence(2 * LEASE_S)
         shown = trial.standbys[0].rmctl("status", check=False)
         if shown.returncode == 0 or "ACCEPTS NO WRITES" not in shown.stdout:

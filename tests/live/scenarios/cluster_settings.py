@@ -4,7 +4,8 @@ import os
 import re
 import signal
 
-from helpers.cluster_settings import WAIT_S, has, refused, same
+from checks import expect, refused
+from helpers.cluster_settings import WAIT_S, same
 from helpers.poolers import PROGRAM, Pooler
 from helpers.routes import VIRTUAL, addresses_of, says, start_holder
 from shell import Failure, stays, wait_for, write_file
@@ -66,7 +67,7 @@ def settings_for_all_nodes(stage, note):
     witness.rmctl("config", "set", "http_listen", "8008")
     address_on(cluster, first)
     start_holder(second)
-    has(cluster.join(second).stderr, "lacks pgbouncer_pause_timeout", "rmctl config set pgbouncer_pause_timeout")
+    expect(cluster.join(second).stderr, "lacks pgbouncer_pause_timeout", "rmctl config set pgbouncer_pause_timeout")
     cluster.wait_settled()
     wait_for("HTTP on all nodes", lambda: all(answers_http(cluster, node, 8008) for node in cluster.nodes), WAIT_S, 0.3)
     note("a node that joins has them")
@@ -85,7 +86,7 @@ def settings_for_all_nodes(stage, note):
 
     reload_with(first, http_listen=f"{first.host.address}:8010")
     wait_for("the file to win", lambda: answers_http(cluster, first, 8010), WAIT_S, 0.3)
-    has(second.rmctl("config", "set", "http_listen", ":8009").stderr, f'"{first.name}" keeps the http_listen')
+    expect(second.rmctl("config", "set", "http_listen", ":8009").stderr, f'"{first.name}" keeps the http_listen')
     wait_for("the new port", lambda: answers_http(cluster, witness, 8009), WAIT_S, 0.3)
     if answers_http(cluster, witness, 8008) or answers_http(cluster, first, 8009):
         raise Failure("a former port is still open, or the file does not win")
@@ -96,7 +97,7 @@ def settings_for_all_nodes(stage, note):
             ("cluster", "file, in place of the cluster's", "default") or \
             order != sorted(order, key=["cluster", "file", "default"].index):
         raise Failure(f"config show says {sources}")
-    has(second.host.run(["cat", os.path.join(second.data, "raftmgr.cluster-settings")]).stdout, VIRTUAL, pooler.console)
+    expect(second.host.run(["cat", os.path.join(second.data, "raftmgr.cluster-settings")]).stdout, VIRTUAL, pooler.console)
     reload_with(second, virtual_address="")
     address_on(cluster, None)
     reload_with(second, virtual_address=None)
@@ -186,7 +187,7 @@ def settings_as_a_file(stage, note):
     check_wrong_files(second, text)
     note("wrong files")
 
-    has(imports(witness, empty, "--dry-run").stdout, "- voters_max = '7'", f"- member = '{second.name} priority 7'")
+    expect(imports(witness, empty, "--dry-run").stdout, "- voters_max = '7'", f"- member = '{second.name} priority 7'")
     same(export(first), text)
     imports(witness, empty)
     same((export(first), second.ask("hba_list")["rules"]), (empty, []))
@@ -211,7 +212,7 @@ def settings_as_a_file(stage, note):
 
     other = stage.new_cluster(1, 1)
     other.found()
-    has(imports(other.nodes[0], text).stderr, f'no node "{second.name}"')
+    expect(imports(other.nodes[0], text).stderr, f'no node "{second.name}"')
     same(export(other.nodes[0]), "".join(line for line in text.splitlines(True) if f"'{second.name} " not in line))
     same(imports(other.nodes[0], text).stdout, "")
     other.nodes[0].rmctl("hba", "add", "host app last all trust")

@@ -56,8 +56,7 @@ def replay_paused(trial):
     paused = trial.standbys[0]
     paused.sql("SELECT pg_wal_replay_pause()")
     trial.writes_again()
-    trial.fault(trial.primary.host.kill())
-    trial.failover()
+    trial.lose_primary()
     if paused.in_recovery():
         receivers = paused.value("SELECT count(*) FROM pg_stat_wal_receiver")
         trial.note(f"{paused.name} stays a standby, {receivers} receiver")
@@ -215,8 +214,7 @@ def certificates(stage, note):
         for node in cluster.nodes:
             node.daemon.send_signal(signal.SIGHUP)
         trial.no_failover()
-        trial.fault(trial.primary.host.kill())
-        trial.failover()
+        trial.lose_primary()
         trial.finish()
     finally:
         trial.stop()

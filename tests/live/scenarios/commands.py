@@ -4,10 +4,10 @@ import signal
 import subprocess
 import sys
 
-from helpers.poolers import switch_over
 from place import alive
 from shell import Failure, now_us, wait_for, write_file
 from trial import scenario
+from wal import switch_when_ready
 
 ROLE_S = 10
 
@@ -44,7 +44,7 @@ def commands(trial):
         trial.outage_below(1_000_000)
         set_commands(cluster, pre_demote="test -d /", pre_demote_failure="refuse",
                      on_role_change='echo "$RAFTMGR_ROLE" >role')
-        switch_over(target)
+        switch_when_ready(target)
         wait_for(f"{target.name} to be told that it is the primary", lambda: role_told(target) == "primary", ROLE_S)
         wait_for("the old primary to be told its role", lambda: role_told(trial.primary) == "standby", ROLE_S)
     finally:
@@ -72,7 +72,7 @@ def unkillable_command(trial):
             raise Failure("pre_demote has not refused the switchover")
         trial.no_failover()
         set_commands(cluster, pre_demote="echo ran >command-pid", pre_demote_failure="refuse")
-        switch_over(target)
+        switch_when_ready(target)
         if command_pid() != "ran":
             raise Failure("the next switchover has left pre_demote out")
         if not alive(pid):

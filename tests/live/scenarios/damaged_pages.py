@@ -8,9 +8,9 @@ import signal
 
 import manual
 import named_problems
-from checks import hold
+from checks import hold, refused
 from cluster import server_major
-from helpers.clones import COPY_S, links, old_data, refused, restart_with
+from helpers.clones import COPY_S, links, old_data, restart_with
 from helpers.damaged_wal import DROP_SLOTS, PASS_SEGMENTS, WAIT_S, Commits, shut_down
 from helpers.logs import actions
 from shell import now_us, stays, wait_for
@@ -98,8 +98,8 @@ def damaged_source(stage, note):
     named_problems.wait(primary, "checksum_failures", primary)
     named_problems.wait(primary, "old_data_kept", standby)
     hold("status offers no cleanup", "node cleanup" not in primary.status_text())
-    refused(primary, "only copy", "node", "cleanup", standby.name)
-    refused(primary, "only copy", "node", "reinit", standby.name, "--discard-old-data")
+    refused(primary, ["node", "cleanup", standby.name], "only copy")
+    refused(primary, ["node", "reinit", standby.name, "--discard-old-data"], "only copy")
     switch_to(commits.cluster, standby)
     standby.rmctl("node", "reinit", primary.name, timeout_s=COPY_S)
     commits.check_whole()

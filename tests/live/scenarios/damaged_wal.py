@@ -5,12 +5,12 @@ import shutil
 import signal
 
 import named_problems
+from checks import wait_says
 from helpers.damaged_wal import BARE, WAIT_S, Commits
 from helpers.emergencies import told
 from session import Session
 from shell import Failure, stays, wait_for
 from trial import scenario, variant
-from wal import says
 
 SHORT = "its WAL is damaged, missing or outdated"
 
@@ -162,7 +162,7 @@ def damaged_primary_without_mark(stage, _note):
     for node in commits.cluster.nodes:
         node.boot()
     commits.check(commits.cluster.wait_primary(deadline_s=WAIT_S))
-    says(commits.witness, SHORT, f"rmctl node reinit {commits.primary.name}")
+    wait_says(commits.witness, SHORT, f"rmctl node reinit {commits.primary.name}")
 
 
 @scenario(durability=(), bare=BARE)
@@ -189,7 +189,7 @@ def missing_segment_comes_back(stage, _note):
     shutil.move(path, commits.primary.host.path("segment"))
     commits.primary.boot()
     commits.witness.boot()
-    says(commits.witness, "damaged or missing")
+    wait_says(commits.witness, "damaged or missing")
     shutil.move(commits.primary.host.path("segment"), path)
     commits.check(commits.cluster.wait_primary(deadline_s=WAIT_S))
 
@@ -234,6 +234,6 @@ def savepoints_standby_boots(stage, _note, command=()):
             commits.primary.sql("SELECT pg_logical_emit_message(true, 'live', 'without a standby')")
             commits.standby.boot()
         commits.cluster.wait_settled()
-        says(commits.witness, "subtransactions", "One more failure: survivable")
+        wait_says(commits.witness, "subtransactions", "One more failure: survivable")
         commits.primary.host.kill()
     commits.check(commits.cluster.wait_primary(deadline_s=WAIT_S))

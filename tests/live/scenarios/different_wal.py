@@ -3,11 +3,12 @@
 import glob
 import os
 
+from checks import wait_says
 from helpers.damaged_wal import (BARE, KEEPS, WAIT_S, Commits, boot, run_by_hand, run_program, shut_down, take_cold_snapshot,
                                  write_by_hand)
 from shell import Failure, run, stays, wait_for
 from trial import scenario, variant
-from wal import run_with_code, says
+from wal import run_with_code
 
 ALARMS = ("pg.wal_damaged", "pg.commits_lost", "PRIMARY_RESCUES", "UPSTREAM_DAMAGED")
 
@@ -38,7 +39,7 @@ def written_by_hand(stage, _note, hidden=False, returns=False):
         run_by_hand(standby)
     if returns:
         standby.boot()
-        says(commits.witness, KEEPS if hidden else "without standby.signal")
+        wait_says(commits.witness, KEEPS if hidden else "without standby.signal")
         primary.kill_postmaster()
     else:
         shut_down(commits.witness)
@@ -47,7 +48,7 @@ def written_by_hand(stage, _note, hidden=False, returns=False):
         commits.check_waits()
         primary.boot()
     commits.check(commits.cluster.wait_primary(deadline_s=WAIT_S))
-    says(commits.witness, f"rmctl node reinit {standby.name}")
+    wait_says(commits.witness, f"rmctl node reinit {standby.name}")
     if primary.host.count_in("pg.wal_damaged", "daemon.log"):
         raise Failure(f"the sound primary calls itself damaged: {primary.log_tail(40)}")
 
@@ -72,10 +73,10 @@ def wal_reset(stage, _note, started=False, mark=True, paused=False):
         os.unlink(primary.host.path("state", "high-water"))
     boot(*commits.cluster.nodes)
     if paused:
-        says(commits.witness, "pg_resetwal", "rmctl unpause")
+        wait_says(commits.witness, "pg_resetwal", "rmctl unpause")
         commits.standby.rmctl("unpause")
     commits.check(commits.cluster.wait_primary(deadline_s=WAIT_S))
-    says(commits.witness, f"rmctl node reinit {primary.name}")
+    wait_says(commits.witness, f"rmctl node reinit {primary.name}")
 
 
 @variant("wal-deleted-primary-lost", "or the standby with the earlier rows, if that host is lost", {"lost": True})
@@ -89,7 +90,7 @@ def wal_deleted(stage, _note, lost=False):
         os.unlink(path)
     for number in range(20):
         primary.sql(f"INSERT INTO public.held VALUES ({number})", timeout_s=WAIT_S)
-    says(commits.witness, "its pg_wal is damaged", "damaged on the primary", f"rmctl node reinit {standby.name}")
+    wait_says(commits.witness, "its pg_wal is damaged", "damaged on the primary", f"rmctl node reinit {standby.name}")
     if lost:
         primary.host.kill()
         standby.host.kill()
@@ -134,7 +135,7 @@ def primary_reverted(stage, _note, standby="late", rows=1):
         keeper.start_daemon()
     else:
         keeper.boot()
-    says(commits.witness, KEEPS)
+    wait_says(commits.witness, KEEPS)
     wait_rows(commits, keeper)
     keeper.host.kill()
     keeper.boot()

@@ -3,10 +3,11 @@
 import os
 
 import named_problems
+from checks import wait_says
 from helpers.stops import WAIT_S, order, switch
 from shell import Failure, stays, wait_for
 from trial import scenario
-from wal import is_well, new_cluster, says
+from wal import is_well, new_cluster
 
 BARE = "it has settings of its own"
 MANY_LOCKS = "BEGIN; SELECT count(pg_advisory_xact_lock(n)) FROM generate_series(1, 30000) AS n; PREPARE TRANSACTION 'locks'"
@@ -34,7 +35,7 @@ def restart_with_too_little(stage, _note):
     first.sql("BEGIN; CREATE TABLE prepared (); PREPARE TRANSACTION 'open'")
     wait_for("the standby to get the value", lambda: second.value("SHOW max_prepared_transactions") == "10", WAIT_S, 0.2)
     switch(cluster)
-    says(second, "rmctl config set --postgresql max_prepared_transactions 10")
+    wait_says(second, "rmctl config set --postgresql max_prepared_transactions 10")
     if "needs a restart" in second.status_text():
         raise Failure(f"status asks for the restart that lowers the value: {second.status_text()}")
     order(second, "restart")
@@ -47,7 +48,7 @@ def restart_with_too_little(stage, _note):
     second.sql(MANY_LOCKS, timeout_s=WAIT_S)
     second.sql("ROLLBACK PREPARED 'open'")
     set_in_file(second, wal_level="logical")
-    says(second, "needs a restart", "max_locks_per_transaction")
+    wait_says(second, "needs a restart", "max_locks_per_transaction")
     order(second, "restart", status=1, names=["not in effect", "max_locks_per_transaction is too low"])
     stays_primary(cluster, second, "max_locks_per_transaction", "1000")
     set_in_file(second, max_locks_per_transaction=1000, wal_level="logical")

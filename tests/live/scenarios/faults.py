@@ -63,8 +63,7 @@ def postmaster_hung(trial):
 @scenario(quick=True, durability=BOTH)
 def host_killed(trial):
     """every process of the primary's host is killed at once; the host boots after the failover"""
-    trial.fault(trial.primary.host.kill())
-    trial.failover()
+    trial.lose_primary()
 
 
 @scenario(durability=BOTH, root=True)
@@ -178,8 +177,7 @@ def standby_daemon_gone(trial):
         "SELECT application_name FROM pg_stat_replication WHERE sync_state <> 'async'") == [[other.name]], UNFIT_S)
     if gone.value("SELECT count(*) FROM pg_stat_wal_receiver WHERE status = 'streaming'") != "1":
         raise Failure(f"{gone.name} does not stream without its daemon")
-    trial.fault(trial.primary.host.kill())
-    trial.failover()
+    trial.lose_primary()
 
 
 @scenario(quick=True)

@@ -7,9 +7,10 @@ import socket
 import struct
 
 import named_problems
+from checks import wait_says
 from cluster import server_major
 from helpers.fence import (ANSWER_S, INSERT, QUIET_S, Session, check_refused, daemons_conninfo, found, install_guest, signal_all,
-                           start_other_server, stay_silent, wait_says, without_lease, writer_conninfo)
+                           start_other_server, stay_silent, without_lease, writer_conninfo)
 from shell import Failure, stays, wait_for
 from trial import scenario
 
@@ -59,7 +60,7 @@ def closed_fence_is_told(stage, _note):
         named_problems.wait(primary, "fence_closed")
         if primary.ask("status")["writable"]:
             raise Failure(primary.status_text())
-    wait_says(primary, "The cluster accepts writes")
+    wait_says(primary, "The cluster accepts writes", deadline_s=ANSWER_S)
     if "fence_closed" in named_problems.names(primary):
         raise Failure(primary.status_text())
 

@@ -2,8 +2,9 @@
 
 import signal
 
+from checks import wait_says
 from helpers.fence import (ANSWER_S, BARE, INSERT, WAITING, Session, daemons_conninfo, found_with_stuck_standby, install_guest,
-                           signal_all, stay_silent, wait_module, wait_says, wait_waiting)
+                           signal_all, stay_silent, wait_module, wait_waiting)
 from patience import COMMITS_WAIT
 from releases import PATIENCE_S
 from shell import Failure, wait_for
@@ -187,7 +188,7 @@ def shutdown_closes_the_fence(stage, _note):
         stay_silent("a reader has a commit that no standby has", reader.send("SELECT 'rows', count(*) FROM once"))
         watcher.ask("SHOW raftmgr.fence_output", "closed: unconfirmed commit")
         primary.daemon.send_signal(signal.SIGCONT)
-        wait_says(primary, "ACCEPTS NO WRITES")
+        wait_says(primary, "ACCEPTS NO WRITES", deadline_s=ANSWER_S)
         reader.wait_ended()
     finally:
         primary.daemon.send_signal(signal.SIGCONT)

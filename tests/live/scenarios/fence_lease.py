@@ -2,7 +2,8 @@
 
 import signal
 
-from helpers.fence import ANSWER_S, Session, ask_for_module, check_refused, restart, stay_silent, wait_closed, wait_says
+from checks import wait_says
+from helpers.fence import ANSWER_S, Session, ask_for_module, check_refused, restart, stay_silent, wait_closed
 from shell import Failure, ms, now_us, stays, wait_for
 from trial import BOTH, LEASE_S, scenario
 
@@ -90,7 +91,7 @@ def short_lease(trial):
     wait_lease(node, short=True)
     restart(node, "off", libraries)
     ask_for_module(node, "on")
-    wait_says(node, f"waits for a restart on {node.name}")
+    wait_says(node, f"waits for a restart on {node.name}", deadline_s=ANSWER_S)
     wait_lease(node, short=False)
     restart(node, "on", libraries)
     wait_lease(node, short=True)

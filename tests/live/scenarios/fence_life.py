@@ -4,9 +4,10 @@ import os
 import signal
 
 import named_problems
+from checks import wait_says
 from cluster import server_major
 from helpers.fence import (ANSWER_S, LIBRARIES, Session, ask_for_module, check_refused, restart, signal_all, stay_silent,
-                           wait_module, wait_says)
+                           wait_module)
 from patience import EARLY_RELEASE
 from releases import FORMAT_1, PATIENCE_S, TODAY, MixedCluster
 from shell import Failure, stays, wait_for, write_file
@@ -30,7 +31,7 @@ def check_operators_libraries(node):
     stays("no wish for a restart", lambda: "restart_pending" not in named_problems.names(node), 3, 0.5)
     alter_libraries(node, f"SET {LIBRARIES} = no_such_library")
     restart(node, "on", "pg_stat_statements, auto_explain", check=False)
-    wait_says(node, "no_such_library")
+    wait_says(node, "no_such_library", deadline_s=ANSWER_S)
     alter_libraries(node, f"RESET {LIBRARIES}")
     restart(node, "on", "")
 
@@ -43,7 +44,7 @@ def fence_loading(stage, note):
     primary, standby = cluster.data_nodes
     wait_module(standby, "off")
     ask_for_module(standby, "on")
-    wait_says(primary, f"Fence module: waits for a restart on {standby.name}; off on {primary.name}")
+    wait_says(primary, f"Fence module: waits for a restart on {standby.name}; off on {primary.name}", deadline_s=ANSWER_S)
     restart(standby, "on", "")
     check_operators_libraries(standby)
 
@@ -53,10 +54,10 @@ def fence_loading(stage, note):
     if not standby.value("SHOW raftmgr.fence").startswith("on"):
         raise Failure("a new session has lost the module with its file")
     restart(standby, "failed", "")
-    wait_says(primary, "could not load library")
+    wait_says(primary, "could not load library", deadline_s=ANSWER_S)
     os.remove(path)
     restart(standby, "failed", "")
-    wait_says(primary, "is not installed")
+    wait_says(primary, "is not installed", deadline_s=ANSWER_S)
     os.rename(path + ".good", path)
     restart(standby, "on", "")
 

@@ -3,6 +3,7 @@
 import os
 
 import named_problems
+from checks import wait_says
 from cluster import server_major
 from helpers.archives import Archive
 from helpers.hba import LATER, RULE, logs_in
@@ -11,7 +12,7 @@ from helpers.server_settings import named
 from patience import WRITES_ALONE
 from shell import Failure, wait_for, write_file
 from trial import scenario
-from wal import is_well, new_cluster, says, slots, switch_to, write_segments
+from wal import is_well, new_cluster, slots, switch_to, write_segments
 
 IN_PLACE_MAJOR = 17
 DECODING_STANDBY_MAJOR = 16
@@ -239,7 +240,7 @@ def cluster_as_subscriber(stage, note):
     subscribe(cluster, publisher, "safe", "WITH (synchronous_commit = on)")
     wait_for("the first rows", lambda: second.value("SELECT count(*) FROM pg_subscription_rel WHERE srsubstate = 'r'",
                                                     database="app") == "2", WAIT_S, 0.2)
-    says(first, "permanently lose rows of the subscription loose", "One more failure: survivable")
+    wait_says(first, "permanently lose rows of the subscription loose", "One more failure: survivable")
 
     first.host.cut([other.host for other in cluster.others(first)])
     end = publisher.value("INSERT INTO loose VALUES (2); INSERT INTO safe VALUES (2); SELECT pg_current_wal_insert_lsn()",
@@ -268,7 +269,7 @@ def logical_slot_left_behind(stage, note):
     switch_to(cluster, second)
     second.sql(create)
     if server_major() >= DECODING_STANDBY_MAJOR:
-        says(first, "pg_drop_replication_slot('feed')")
+        wait_says(first, "pg_drop_replication_slot('feed')")
         note("named")
         return
     wait_for("the old slot to go", lambda: "feed" not in slots(first), WAIT_S, 0.5)

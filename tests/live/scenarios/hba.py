@@ -3,6 +3,7 @@
 import os
 import shutil
 
+from checks import hold, refused
 from helpers.hba import BARE, LATER, RULE, WAIT_S, logs_in, rules_of
 from helpers.server_settings import first_line, named, not_named
 from shell import Failure, wait_for
@@ -10,11 +11,10 @@ from trial import scenario
 from wal import switch_to
 
 
-def refused(node, rule, words):
+def rule_refused(node, rule, words):
     before = rules_of(node)
-    answer = node.rmctl("hba", "add", rule, check=False)
-    if answer.returncode == 0 or words not in answer.stderr or rules_of(node) != before:
-        raise Failure(f"'{rule}' was not refused with '{words}', or has changed the file: {answer.stderr}")
+    refused(node, ["hba", "add", rule], words)
+    hold(f"the refusal of '{rule}' leaves the file as it was", rules_of(node) == before)
 
 
 def differences_are_named(cluster, primary, standby):
@@ -43,9 +43,9 @@ def rules_on_all_nodes(stage, note):
 
     first.rmctl("restart", timeout_s=WAIT_S)  # with a synchronous standby, it then reads raftmgr's copy of the file
     cluster.wait_settled()
-    refused(first, "host app @missing all trust", "missing")
-    refused(second, "host app clerk all trsut", "trsut")
-    refused(first, "host all all all reject", "lock out")
+    rule_refused(first, "host app @missing all trust", "missing")
+    rule_refused(second, "host app clerk all trsut", "trsut")
+    rule_refused(first, "host all all all reject", "lock out")
     second.rmctl("hba", "add", RULE)
     second.rmctl("hba", "add", "host all all 192.0.2.0/24 scram-sha-256")
     switch_to(cluster, second)

@@ -6,7 +6,7 @@ import re
 from checks import expect
 from helpers.clones import ArchivedCluster, rows
 from helpers.hosts import went_well
-from helpers.restores import history, restores_all, switch_over
+from helpers.restores import history, restores_all, switch_and_archive
 from shell import Failure, wait_for, write_file
 from trial import scenario
 from wal import switch_to
@@ -147,7 +147,7 @@ def archive_is_ahead(stage, note):
 
     second.rmctl("restart", timeout_s=WAIT_S)  # the newest history in the archive lacks this server's timeline
     cluster.wait_settled()
-    timelines = [switch_over(cluster, node) for node in (second, first)]
+    timelines = [switch_and_archive(cluster, node) for node in (second, first)]
     if timelines != [own + 3, own + 4]:
         raise Failure(f"the switchovers from timeline {own} have given {timelines}")
     wait_for("a status without problems", lambda: first.rmctl("status"), WAIT_S, 0.5)

@@ -2,12 +2,13 @@
 
 import signal
 
+from checks import wait_says
 from helpers.torn_wal import KEEPS, check_keeps, commit_rows, found, take_snapshot
 from patience import HOST_COPIED
 from place import send
 from shell import wait_for
 from trial import FAILOVER_S, scenario
-from wal import BARE, SAID_S, is_well, run_with_code, says
+from wal import BARE, SAID_S, is_well, run_with_code
 
 
 @scenario(durability=None, root=True, bare=BARE, patient=HOST_COPIED)
@@ -29,7 +30,7 @@ def commits_kept(stage, _note):
     check_keeps(second, first)
     wait_for("an event that names the loss", lambda: "raftmgr_commits_lost" in first.rmctl("cluster", "event").stdout, SAID_S)
     second.host.kill()
-    says(witness, KEEPS)
+    wait_says(witness, KEEPS)
     second.boot()
     check_keeps(second, witness)
     run_with_code(first, "node", "reinit", second.name)

@@ -7,8 +7,8 @@ import signal
 
 from checks import expect
 from helpers.keys import (DAEMONS_ONLY, REGISTER_S, TOLD_S, Impostor, certify, give_secret, init_joining, invite, keys_of,
-                          lose_state, member_of, read, register, start_stranger, wait_event, wait_in_force)
-from shell import Failure, build_directory, now_us, run, wait_for, write_file
+                          lose_state, member_of, register, start_stranger, wait_event, wait_in_force)
+from shell import Failure, build_directory, now_us, read_file, run, wait_for, write_file
 from trial import Trial, scenario
 
 FLOOD_RATE = 2500
@@ -147,7 +147,7 @@ def invitations(trial):
     first, second = start_stranger(cluster, 8), start_stranger(cluster, 9)
     expect(register(first, once.replace('"join":"', '"join":"1'), check=False).stderr, "changed on its way")
     register(first, once)
-    if json.loads(once)["secret"] in read(first, "secret"):
+    if json.loads(once)["secret"] in read_file(first.host.path("secret")):
         raise Failure("the new member has kept its invitation")
     expect(first.rmctl("member", "invite", check=False).stderr, "does not have the cluster's secret")
     before = agreed(cluster)
@@ -177,7 +177,7 @@ def take_id_of(cluster, member, line):
     give_secret(node, json.loads(line)["secret"])
     node.start_daemon()
     wait_event(node, "join.refused")
-    give_secret(node, read(cluster.nodes[0], "secret"))
+    give_secret(node, read_file(cluster.nodes[0].host.path("secret")))
     told = node.rmctl("witness", "register", check=False, timeout_s=REGISTER_S).stderr + node.log_tail(2000)
     wrote = os.path.exists(node.host.path("root/etc/raftmgr/raftmgr.conf"))
     cluster.place.remove(node.host)
@@ -262,8 +262,9 @@ def invited_hosts(stage, note):
     expect(init_joining(standby, invite(first, "--witness")).stderr, "the invitation is for a witness")
     for node, words in ((standby, ()), (witness, ("--witness",))):
         expect(init_joining(node, line, "-v", *words).stderr, "wrote the invitation", "this host is ready")
-        written = {name: read(node, f"root/etc/raftmgr/{name}") for name in os.listdir(node.host.path("root/etc/raftmgr"))}
-        if written.get("pgpass") != (read(first, "passfile") if node.is_data else None):
+        written = {name: read_file(node.host.path(f"root/etc/raftmgr/{name}"))
+                   for name in os.listdir(node.host.path("root/etc/raftmgr"))}
+        if written.get("pgpass") != (read_file(first.host.path("passfile")) if node.is_data else None):
             raise Failure(f"{node.name} has the password file {written.get('pgpass')}")
         give_secret(node, written["secret"])
         cluster.join(node)
@@ -290,7 +291,7 @@ def new_keys_and_secret(trial):
     witness = cluster.witnesses[0]
     wait_in_force(cluster)
     trial.fault(now_us())
-    hostile, old_secret = Impostor(cluster, witness), read(primary, "secret")
+    hostile, old_secret = Impostor(cluster, witness), read_file(primary.host.path("secret"))
     for node in cluster.nodes:
         node.rmctl("member", "new-key")
     primary.rmctl("secret", "rotate")
@@ -305,7 +306,7 @@ def new_keys_and_secret(trial):
     away.stop_daemon()
     for node in (primary, witness, primary):
         node.rmctl("member", "new-key")
-    give_secret(late, read(primary, "secret"))
+    give_secret(late, read_file(primary.host.path("secret")))
     late.rmctl("witness", "register", timeout_s=REGISTER_S)
     late.rmctl("member", "new-key")
     cluster.nodes.append(late)

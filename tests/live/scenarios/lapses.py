@@ -7,9 +7,9 @@ import time
 
 from checks import hold
 from helpers.logs import log_lines
-from helpers.replaced_conf import ADOPTED, INSERT, PATIENCE_S, Watch, adopted, lock, read, reload, template
+from helpers.replaced_conf import ADOPTED, INSERT, PATIENCE_S, Watch, adopted, lock, reload, template
 from helpers.volumes import waits_for_data
-from shell import wait_for
+from shell import read_file, wait_for
 from trial import scenario
 
 NAMES = "synchronous_standby_names"
@@ -47,7 +47,7 @@ def reset_all_when_adopted(stage, note):
         lasted_ms = measure_lapse(primary, *ways[number % len(ways)])
         hold(f"the setting is back soon, and not after {lasted_ms} ms", lasted_ms < LONGEST_MS)
         wait_for("the event", lambda before=before: log_lines(primary, "pg.settings_restored") > before, PATIENCE_S)
-        logged_ms = int(re.findall(r"pg\.settings_restored.* ms=(\d+)", read(primary.host.path("daemon.log")))[before])
+        logged_ms = int(re.findall(r"pg\.settings_restored.* ms=(\d+)", read_file(primary.host.path("daemon.log")))[before])
         hold(f"the logged {logged_ms} ms cover {lasted_ms} ms", logged_ms >= lasted_ms)
         note(f"{lasted_ms} ms, logged {logged_ms}")
         cluster.wait_settled()

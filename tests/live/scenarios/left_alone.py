@@ -9,7 +9,7 @@ from acks import acknowledged
 from disturbances import (Disk, Pool, ProcessLimit, RunDirectories, client_session, dirty_pages, hold_temporary_file, unplug,
                           use_up_locks)
 from helpers.disks import SmallDisks, fill, trial_on
-from helpers.host_faults import HTTP, OWN_DISKS, SHOWN_S, STALL_S, is_offered, left_alone, named, says, set_parameter
+from helpers.host_faults import HTTP, OWN_DISKS, SHOWN_S, STALL_S, is_offered, left_alone, named, set_parameter, witness_says
 from helpers.logical import LogicalCluster
 from helpers.routes import VIRTUAL, listen_everywhere, reload_with, start_holder
 from session import Session
@@ -33,7 +33,7 @@ def stalls_are_no_deaths(stage, note):
         with left_alone(trial):
             disk.freeze()
             is_offered(trial, 5)
-            says(trial, "the primary stalls")
+            witness_says(trial, "the primary stalls")
             disk.thaw()
 
         cluster.config_set("stall_timeout", "3s")
@@ -101,19 +101,19 @@ def lesser_faults_move_nothing(stage, note):
             undo = admit_only_own_host(primary)
             named(cluster, primary, "admits no client")
             is_offered(trial, 1)
-            says(trial, f"The cluster accepts writes on {primary.name}")
+            witness_says(trial, f"The cluster accepts writes on {primary.name}")
             undo()
 
             set_parameter(primary, "session_preload_libraries = 'missing'")
             is_offered(trial, 15)
-            says(trial, f"Clients still commit on {primary.name}, BUT EACH NEW SESSION FAILS")
-            says(trial, "To move it, run: rmctl switchover")
+            witness_says(trial, f"Clients still commit on {primary.name}, BUT EACH NEW SESSION FAILS")
+            witness_says(trial, "To move it, run: rmctl switchover")
             set_parameter(primary, "session_preload_libraries = ''")
 
             trial.load.stop()
             runs[primary].fill()
             is_offered(trial, 13)
-            says(trial, "BUT ITS raftmgrd CANNOT WRITE ITS FILES")
+            witness_says(trial, "BUT ITS raftmgrd CANNOT WRITE ITS FILES")
             runs[primary].relieve()
         trial.begin_load()
         trial.finish(next_failure=False)

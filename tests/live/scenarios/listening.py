@@ -3,6 +3,7 @@
 import os
 
 import named_problems
+from checks import wait_says
 from patience import Patience
 from shell import Failure, now_us, stays, wait_for
 from trial import scenario
@@ -51,21 +52,12 @@ def writes_at_conninfo(node):
     return node.cluster.client.run(["env", "PGCONNECT_TIMEOUT=2", *psql, "-c", "CREATE TEMP TABLE t ()"])
 
 
-def wait_told(node, *texts):
-    def told():
-        shown = node.status_text()
-        if not all(text in shown for text in texts):
-            raise Failure(shown)
-        return shown
-    return wait_for(f"status to say {texts}", told, WAIT_S, 0.2)
-
-
 @scenario(fresh=True, root=True, bare=SECOND_ADDRESS,
           patient=Patience("the address must come before the standby takes over", failure_timeout="8s", lease_ttl="12s"))
 def address_comes_late(trial):
     """the primary's host gets its address after PostgreSQL has started: status promises no writes, and it restarts"""
     boot_without_address(trial)
-    wait_told(trial.cluster.witnesses[0], "THE CLUSTER ACCEPTS NO WRITES", "this host does not have that address")
+    wait_says(trial.cluster.witnesses[0], "THE CLUSTER ACCEPTS NO WRITES", "this host does not have that address")
     change_address(trial.primary, "add")
     wait_for("a client to write", lambda: writes_at_conninfo(trial.primary), WAIT_S, 0.2)
     trial.begin_load()
@@ -97,7 +89,7 @@ def listens_on_localhost(trial):
         done = node.rmctl("restart", check=False, timeout_s=90)
         if done.returncode == 0 or "listen_addresses" not in done.stderr:
             raise Failure(f"rmctl restart does not name the mistake: {done.stderr}")
-        shown = wait_told(node, f"{node.name}: no client can connect to {node.host.address} port 5432, because "
+        shown = wait_says(node, f"{node.name}: no client can connect to {node.host.address} port 5432, because "
                           "PostgreSQL does not listen there, even after a restart", "NOT SURVIVABLE")
         if f"Next primary: {standby.name}" in shown or ("ACCEPTS NO WRITES" in shown) != (node is primary):
             raise Failure(f"status is wrong: {shown}")
@@ -125,7 +117,7 @@ def firewall_refuses_the_daemon(trial):
     primary.sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'repmgr'"
                 " AND backend_type = 'client backend'")
     named_problems.wait(primary, "own_login_fails")
-    wait_told(primary, "The cluster accepts writes")
+    wait_says(primary, "The cluster accepts writes")
     stays("the server", lambda: primary.postmaster() == before, 13)
     trial.writes_again()
     primary.host.heal()

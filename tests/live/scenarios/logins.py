@@ -26,10 +26,9 @@ def refuses(node, database="postgres"):
         return True
 
 
-def lose_primary(trial):
+def fail_over_promptly(trial):
     """The primary's host loses power; another node takes over in the usual time."""
-    trial.fault(trial.primary.host.kill())
-    trial.failover()
+    trial.lose_primary()
     trial.outage_below(ORDINARY_US)
 
 
@@ -38,7 +37,7 @@ def roles_locked(trial):
     """a lock on pg_authid, which the standby replays, stops all logins there: it takes over all the same"""
     hold(trial.primary, "LOCK TABLE pg_authid IN ACCESS EXCLUSIVE MODE")
     wait_for("the standby to replay the lock", lambda: refuses(trial.standbys[0]), 10)
-    lose_primary(trial)
+    fail_over_promptly(trial)
 
 
 def primary_phase(trial):
@@ -64,7 +63,7 @@ def role_without_login(trial):
         "SELECT rolcanlogin FROM pg_roles WHERE rolname = 'repmgr'", database="postgres") == "f", 10)
     restart_daemon(standby)
     with crowd(standby):  # it gives a slow server four times as long
-        lose_primary(trial)
+        fail_over_promptly(trial)
     with open(standby.host.path("daemon.log"), encoding="utf-8", errors="replace") as file:
         waited_ms = int(re.findall(r'pg.failed .* action="(?:detach|configure)" ms=(\d+) error="time is up', file.read())[-1])
     if waited_ms > REFUSED_MS:
@@ -94,7 +93,7 @@ def repmgr_dropped(trial):
     """the database repmgr is dropped, with all its sessions: the standby takes over, and goes on without a session"""
     trial.primary.sql("DROP DATABASE repmgr WITH (FORCE)", database="postgres")
     wait_for("the standby to replay it", lambda: refuses(trial.standbys[0], "repmgr"), 10)
-    lose_primary(trial)
+    fail_over_promptly(trial)
     kept_without_login(trial, 'CREATE DATABASE "repmgr"')
     trial.primary.sql("CREATE DATABASE repmgr OWNER repmgr", database="postgres")
     trial.primary.rmctl("primary", "register", "--force", "--superuser", "postgres")  # rights were in that database
@@ -114,7 +113,7 @@ def replay_held(trial):
         database="app") != "0", 10)
     trial.primary.sql("TRUNCATE held", database="app")
     trial.writes_again()
-    lose_primary(trial)
+    fail_over_promptly(trial)
     standby.sql("ALTER SYSTEM RESET max_standby_streaming_delay", database="postgres")
 
 

@@ -7,7 +7,7 @@ import re
 
 import majors
 from acks import longest_gap, wait_caught_up
-from checks import expect
+from checks import expect, failed
 from cluster import bindir_of_major
 from helpers.emergencies import go_on_alone
 from helpers.major_upgrades import needs
@@ -39,12 +39,8 @@ def under_load(cluster, note):
     majors.check_amcheck(cluster)
 
 
-def refused(cluster, major, *parts, options=("--force",)):
-    """A dry run fails, and names all these."""
-    done = cluster.primary().rmctl(*majors.words(major, "--dry-run", *options), check=False, timeout_s=majors.UPGRADE_S)
-    if done.returncode == 0:
-        raise Failure(f"the dry run has passed, and should have named {parts}: {done.stdout}{done.stderr}")
-    expect(done.stdout + done.stderr, *parts)
+def dry_run_fails(cluster, major, *parts, options=("--force",)):
+    failed(cluster.primary().rmctl(*majors.words(major, "--dry-run", *options), check=False, timeout_s=majors.UPGRADE_S), *parts)
 
 
 def inode(node):
@@ -138,7 +134,7 @@ def refuses_data(cluster, new):
              "schema of database app", "buffers_backend")):
         primary.sql(harm, database="app")
         wait_caught_up(cluster, cluster.data_nodes)
-        refused(cluster, new, *parts, options=() if "scratch" in harm or "slot" in harm else ("--force",))
+        dry_run_fails(cluster, new, *parts, options=() if "scratch" in harm or "slot" in harm else ("--force",))
         primary.sql(repair, database="app")
     wait_caught_up(cluster, cluster.data_nodes)
 
@@ -147,22 +143,22 @@ def refuses_host(cluster, new):
     """A fault of one standby's host is named with that node."""
     node = cluster.others(cluster.primary())[0]
     node.write_local_conf("vacuum_defer_cleanup_age = 0\n")
-    refused(cluster, new, node.name, "vacuum_defer_cleanup_age", "local.conf")
+    dry_run_fails(cluster, new, node.name, "vacuum_defer_cleanup_age", "local.conf")
     node.write_local_conf("shared_preload_libraries = 'adminpack'\n")
-    refused(cluster, new, node.name, "adminpack")
+    dry_run_fails(cluster, new, node.name, "adminpack")
     node.write_local_conf()
     path = os.path.join(node.data, "pg_hba.conf")
     with open(path, encoding="utf-8") as file:
         rules = file.read()
     write_file(path, "local template1 postgres reject\n" + rules, 0o600, cluster.place.owner)
     node.sql("SELECT pg_reload_conf()")
-    refused(cluster, new, node.name, "superuser postgres", "pg_hba.conf")
+    dry_run_fails(cluster, new, node.name, "superuser postgres", "pg_hba.conf")
     write_file(path, rules, 0o600, cluster.place.owner)
     node.sql("SELECT pg_reload_conf()")
     module = cluster.program(f"raftmgr-fence-{new}.so")
     os.rename(module, module + ".away")
     if cluster.has_module:
-        refused(cluster, new, "fence module", "--force", options=())
+        dry_run_fails(cluster, new, "fence module", "--force", options=())
     os.rename(module + ".away", module)
 
 
@@ -181,9 +177,9 @@ def major_refusals(stage, _note):
     refuses_data(cluster, 18)
     refuses_host(cluster, 18)
     primary.sql("BEGIN; PREPARE TRANSACTION 'half done'")
-    refused(cluster, 18, primary.name, "half done", "COMMIT PREPARED")
+    dry_run_fails(cluster, 18, primary.name, "half done", "COMMIT PREPARED")
     primary.sql("ROLLBACK PREPARED 'half done'")
-    refused(cluster, 18, "--max-pause", options=("--max-pause", "1s"))
+    dry_run_fails(cluster, 18, "--max-pause", options=("--max-pause", "1s"))
     standby = cluster.data_nodes[1]
     for checksums in ("--disable", "--enable"):
         standby.stop_daemon()
@@ -192,7 +188,7 @@ def major_refusals(stage, _note):
         standby.start_daemon()
         cluster.wait_settled()
         if checksums == "--disable":
-            refused(cluster, 18, standby.name, "no data checksums", "reinit")
+            dry_run_fails(cluster, 18, standby.name, "no data checksums", "reinit")
     done = primary.rmctl(*majors.words(18, "--dry-run"), timeout_s=majors.UPGRADE_S)
     expect(done.stdout + done.stderr, "pause", "amcheck", "--update-extensions")
     wait_nothing_left(cluster, 18)
@@ -261,7 +257,7 @@ def major_without(stage, note):
         away.host.kill()
         present = cluster.others(away)
         cluster.wait_settled(nodes=present)
-        refused(cluster, 18, away.name, "--without")
+        dry_run_fails(cluster, 18, away.name, "--without")
         majors.upgrade(cluster, 18, "--force", "--without", away.name, nodes=present)
         away.boot()
         wait_for(f"{away.name} to run the new version", lambda: majors.major_of(away) == 18, WAIT_S, 0.5)
@@ -278,7 +274,7 @@ def major_composite_values(stage, note):
     with open(f"{bindir_of_major(18)}/postgres", "rb") as program:
         knows = b"composite_type_mismatch" in program.read()
     if not knows and primary.sql("SELECT 1 FROM pg_attribute WHERE attoptions::text ~ 'pg_attver' LIMIT 1"):
-        refused(cluster, 18, "newest minor release", "kept.nested.value")
+        dry_run_fails(cluster, 18, "newest minor release", "kept.nested.value")
         primary.sql("ALTER TABLE kept.nested ALTER value TYPE text", database="app")
         note("refused until the values were text")
     before = majors.digests(primary)

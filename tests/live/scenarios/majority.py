@@ -164,8 +164,7 @@ def new_primary_outlives_the_majority(trial):
     """the same before the first checkpoint of a new primary, while its control file has one of the old timeline"""
     for node in trial.standbys:
         allow_checkpoints(node, False)
-    trial.fault(trial.primary.host.kill())
-    primary = trial.failover()
+    primary = trial.lose_primary()
     behind = next(node for node in trial.standbys if node is not primary)
     allow_checkpoints(behind, True)
     trial.writes_again(100)

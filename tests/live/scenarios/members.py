@@ -120,8 +120,7 @@ def priority_set(trial):
     wait_for(f"{reserve.name} to say that its file has another priority",
              lambda: "differs from what an operator has set" in reserve.log_tail(), 30)
     trial.cluster.wait_settled()
-    trial.fault(trial.primary.host.kill())
-    winner = trial.failover()
+    winner = trial.lose_primary()
     if winner is not other:
         raise Failure(f"{winner.name} became primary, and not {other.name}")
 

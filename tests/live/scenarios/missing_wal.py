@@ -4,13 +4,14 @@ import os
 from pathlib import Path
 
 import named_problems
+from checks import wait_says
 from helpers.archives import ARCHIVE_S, Archive, await_rows, pending, remove_old_wal, segments
 from helpers.disks import WAL_MB, SmallDisks, WalDiskCluster
 from helpers.emergencies import PROMOTE_S, REGISTER_S, go_on_alone, take_back_code, words_of
 from patience import STANDBY_HELD
 from shell import Failure, run, stays, wait_for
 from trial import scenario, variant
-from wal import BARE, SAID_S, is_well, mounted, new_cluster, remove_unheld_wal, says, switch_to, write_segments
+from wal import BARE, SAID_S, is_well, mounted, new_cluster, remove_unheld_wal, switch_to, write_segments
 
 GONE = "has removed WAL that this standby needs"
 
@@ -53,7 +54,7 @@ def gap_after_full_disks(stage, note):
         only_there = {name[:24] for name in pending(first) if name < min(segments(second))}
         if not only_there:
             raise Failure("the new primary has all WAL")
-        says(second, "the archive has a gap")
+        wait_says(second, "the archive has a gap")
         fill_disk(second, [])
         note(f"{len(only_there)} segments only on {first.name}")
         archive.set("down", False)
@@ -80,7 +81,7 @@ def lose_unarchived_wal(archive):
     archive.cluster.wait_primary(not_node=first, deadline_s=60)
     second.host.heal()
     archive.set("down", False)
-    says(second, "the archive has a gap")
+    wait_says(second, "the archive has a gap")
     return lost
 
 
@@ -225,7 +226,7 @@ def catch_up_impossible(stage, note):
     wait_for("the switchover to warn", lambda: f"rmctl node reinit {third.name}" in words_of(
         second, "switchover", second.name, "--dry-run"), 30, 0.5)
     third.boot()
-    says(first, GONE)
+    wait_says(first, GONE)
     second.rmctl("switchover", second.name, timeout_s=SAID_S)
     wait_for("the cause under the next primary", lambda: GONE in second.status_text(), 5, 0.2)
     stays("the cause", lambda: GONE in second.status_text(), 15, 0.5)

@@ -6,11 +6,12 @@ import re
 import shutil
 import signal
 
+from checks import wait_says
 from helpers.damaged_wal import BARE, WAIT_S, Commits, boot, run_confirmed, run_program, shut_down, write_by_hand
 from patience import Patience
 from shell import Failure, run, stays, wait_for
 from trial import scenario, variant
-from wal import is_well, run_with_code, says
+from wal import is_well, run_with_code
 
 
 def accept_loss(commits, node):
@@ -33,7 +34,7 @@ def last_copy_is_reset(stage, _note):
     for path in glob.glob(os.path.join(primary.data, "pg_wal", "0*")):
         os.truncate(path, 0)
     boot(primary, commits.witness)
-    says(commits.witness, "Start the last copy")
+    wait_says(commits.witness, "Start the last copy")
     primary.host.kill()
     run_program(primary, "pg_resetwal", "-f")
     primary.boot()
@@ -51,7 +52,7 @@ def segment_size_is_changed(stage, _note):
     boot(primary, commits.witness)
     accept_loss(commits, primary)
     standby.boot()
-    says(commits.witness, "its WAL differs from the primary's")
+    wait_says(commits.witness, "its WAL differs from the primary's")
     run_with_code(primary, "node", "reinit", standby.name)
     commits.check_whole()
     if standby.value("SHOW wal_segment_size") != "8MB":
@@ -130,7 +131,7 @@ def host_is_cloned(stage, _note):
     os.unlink(os.path.join(clone.data, "postmaster.pid"))
     server = primary.postmaster()
     clone.boot()
-    says(commits.witness, f"two hosts have the identity of {primary.name}", clone.host.address)
+    wait_says(commits.witness, f"two hosts have the identity of {primary.name}", clone.host.address)
     stays("the service", lambda: "The cluster accepts writes" in commits.standby.status_text(), 5, 0.5)
     commits.write()
     clone.stop_daemon(signal.SIGKILL)

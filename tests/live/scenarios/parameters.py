@@ -34,10 +34,9 @@ def restart_all(trial, expected, option="--all"):
         raise Failure(f"max_connections is {values} after the restarts, and not {expected}")
 
 
-def lose_primary(trial):
+def fail_over_and_heal(trial):
     """A failover while values differ, and the old primary comes back."""
-    trial.fault(trial.primary.host.kill())
-    trial.failover()
+    trial.lose_primary()
     trial.writes_again()
     trial.heal()
     trial.primary = trial.cluster.wait_settled()
@@ -50,11 +49,11 @@ def max_connections_for_all(trial):
     trial.fault(now_us())
     share(trial, "max_connections", "150")
     waits_for_restart(cluster, cluster.data_nodes)
-    lose_primary(trial)
+    fail_over_and_heal(trial)
     restart_all(trial, "150")
     share(trial, "max_connections", "70")
     waits_for_restart(cluster, [trial.primary], ("in place",))
-    lose_primary(trial)
+    fail_over_and_heal(trial)
     restart_all(trial, "70")
     trial.primary.rmctl("config", "reset", "max_connections")
     restart_all(trial, "60")
@@ -103,8 +102,7 @@ def parameter_refused(trial):
     if shown(standby, "superuser_reserved_connections") != "3" or shown(standby, "work_mem") != "5MB":
         raise Failure("the standby has not started with its last configuration")
     cluster.wait_settled()
-    trial.fault(trial.primary.host.kill())
-    trial.failover()
+    trial.lose_primary()
     trial.writes_again()
     trial.heal()
     cluster.wait_settled()

@@ -1,10 +1,11 @@
 """PgBouncer's connections to a primary that has become silent."""
 
 from acks import longest_gap
-from helpers.poolers import KILLED, LED_S, ManyDatabases, switch_over
+from helpers.poolers import KILLED, LED_S, ManyDatabases
 from helpers.routes import Application
 from shell import Failure, ms, now_us, wait_for, write_file
 from trial import scenario
+from wal import switch_when_ready
 
 KILL_MARK = "SET server_login_retry = '0.015625'"
 
@@ -77,11 +78,11 @@ def pooled_half_kill(trial):
     wait_for("the mark to go", lambda: "0.015625" not in pooler.by_hand("SHOW CONFIG"), LED_S, 0.3)
 
     pooler.by_hand(KILL_MARK, "KILL app")
-    switch_over(trial.standbys[0])
+    switch_when_ready(trial.standbys[0])
     pooler.wait_led(trial.standbys[0])
 
     pooler.by_hand("PAUSE quiet")
-    switch_over(trial.primary)
+    switch_when_ready(trial.primary)
     pooler.wait_led(trial.primary)
     pooler.by_hand("RESUME quiet")  # it fails if the database is not paused
     pooler.close()

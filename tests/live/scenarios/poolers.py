@@ -6,10 +6,11 @@ import sys
 import time
 
 from cluster import pg_bindir
-from helpers.poolers import LED_S, PORT, SWITCHOVER_S, Bench, Pooler, switch_over
+from helpers.poolers import LED_S, PORT, SWITCHOVER_S, Bench, Pooler
 from helpers.server_settings import named
 from shell import Failure, ms, now_us, wait_for, write_file
 from trial import scenario
+from wal import switch_when_ready
 
 SWITCHOVERS = 20
 LOOK_S = 2
@@ -46,7 +47,7 @@ def pooled_switchovers(trial):
     """20 switchovers under pgbench through PgBouncer: no client gets an error, none waits for a second"""
     def switch_all():
         for number in range(SWITCHOVERS):
-            switch_over((trial.standbys[0], trial.primary)[number % 2])
+            switch_when_ready((trial.standbys[0], trial.primary)[number % 2])
     busy = is_busy()
     waited_us = longest_wait(trial, switch_all)
     for node in trial.cluster.data_nodes:
@@ -100,7 +101,7 @@ def pooled_failures(trial):
         pooler.process.send_signal(signal.SIGSTOP)
         begun_us = now_us()
         other = next(node for node in cluster.data_nodes if node is not new)
-        switch_over(other)
+        switch_when_ready(other)
         trial.writes_again()
         trial.note(f"outage {ms(trial.load.outage_us(begun_us))} with a PgBouncer that hangs")
         second.wait_led(other)
@@ -161,7 +162,7 @@ def pooled_late_pause(trial):
         pooler.host.start([sys.executable, "-c", RELAY, str(PORT + 1), str(PORT), pooler.host.path("go")], "relay.log")
         pooler.configure(pgbouncer=f"host={pooler.host.address} port={PORT + 1} user=raftmgr")
         wait_for("the primary to use the relay", lambda: logged("RELOAD command issued") > 1, LED_S)
-        switch_over(trial.standbys[0])
+        switch_when_ready(trial.standbys[0])
         pooler.wait_led(trial.standbys[0])
         if not pooler.host.count_in("kept back", "relay.log"):
             raise Failure("the old primary has sent no PAUSE")
@@ -172,7 +173,7 @@ def pooled_late_pause(trial):
 
         by_hand("PAUSE")
         resumes, reloads = logged("RESUME command issued"), logged("RELOAD command issued")
-        switch_over(trial.primary)
+        switch_when_ready(trial.primary)
         wait_for("the new primary to lead the pooler", lambda: logged("RELOAD command issued") > reloads, LED_S)
         trial.silence(11)
         if logged("RESUME command issued") != resumes:

@@ -32,8 +32,7 @@ def prometheus(trial):
     """Prometheus asks all nodes: a failover is told and is no alarm, and each panel of the example dashboard has a value"""
     server = Prometheus(trial.cluster)
     wait_for("all nodes to be asked", lambda: server.values("sum(up)") == ["3"], COLLECTED_S)
-    trial.fault(trial.primary.host.kill())
-    trial.failover()
+    trial.lose_primary()
     wait_for("the failover to be told", lambda: server.values('ALERTS{alertname="FailoverHappened",alertstate="firing"}'),
              COLLECTED_S)
     if server.values('ALERTS{alertname="ClusterNotWritable",alertstate="firing"}'):

@@ -7,11 +7,12 @@ import signal
 
 import manual
 import named_problems
+from checks import wait_says
 from helpers.archives import COUNT, SLOT, Barman, Receivewal, check_copy
 from patience import WRITES_ALONE
 from shell import Failure, wait_for
 from trial import scenario
-from wal import BARE, is_well, new_cluster, position, says, write_segments
+from wal import BARE, is_well, new_cluster, position, write_segments
 
 SEGMENT_BYTES = 1 << 20
 WAIT_S = 60
@@ -203,7 +204,7 @@ def receivewal_follows_lost_winner(stage, _note):
     rival.boot()
     cluster.wait_settled(90)
     if not goes_on(receiver, last):
-        says(last, "lacks the skipped timeline 2")
+        wait_says(last, "lacks the skipped timeline 2")
         resume(receiver, last)
         pass_segment(last, receiver)
         last.rmctl("archive", "repair", receiver.folder)

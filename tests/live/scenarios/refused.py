@@ -7,7 +7,9 @@ import shutil
 import signal
 
 import named_problems
+from checks import failed
 from cluster import bindirs, server_major
+from helpers.control_data import control_value
 from shell import Failure, now_us, wait_for, write_file
 from trial import scenario
 
@@ -16,22 +18,17 @@ REFUSE_S = 15
 PAUSE_S = 5
 
 
-def refused(done, *words):
+def one_error(done, *words):
     """Holds that a program ended in an error that names these words, told once."""
+    failed(done, *words)
     text = done.stderr + done.stdout
-    if done.returncode == 0:
-        raise Failure(f"{' '.join(done.args)} was accepted: {text}")
-    for word in words:
-        if word not in text:
-            raise Failure(f"the error does not say '{word}': {text}")
-    errors = [line for line in text.splitlines() if "ERROR" in line or " error " in line]
-    if len(errors) > 1:
+    if sum("ERROR" in line or " error " in line for line in text.splitlines()) > 1:
         raise Failure(f"more than one error: {text}")
 
 
 def start_refused(node, *words):
     """Starts a daemon that must end with such an error."""
-    refused(node.host.run([node.cluster.program("raftmgrd"), "-f", node.conf], check=False, timeout_s=REFUSE_S), *words)
+    one_error(node.host.run([node.cluster.program("raftmgrd"), "-f", node.conf], check=False, timeout_s=REFUSE_S), *words)
 
 
 def waits(node, *words):
@@ -96,7 +93,7 @@ def bad_configuration(stage, note):
     start_refused(node, "secret")
     node.conf = node.host.path("missing.conf")
     start_refused(node, "missing.conf")
-    refused(node.rmctl("secret", "create", check=False), "missing.conf")
+    one_error(node.rmctl("secret", "create", check=False), "missing.conf")
     note(f"{len(cases) + 3} cases")
 
 
@@ -112,15 +109,15 @@ def foreign_data(stage, note):
     second.configure(join=[first])
     cluster.initdb(second)
     system = control_value(second, "Database system identifier")
-    refused(cluster.clone(second, first, check=False), "server runs in")
+    one_error(cluster.clone(second, first, check=False), "server runs in")
     second.pg_ctl("-m", "fast", "-w", "stop")
-    refused(cluster.clone(second, first, check=False), "holds the data")
+    one_error(cluster.clone(second, first, check=False), "holds the data")
     second.start_daemon()
     waits(second, "another PostgreSQL system")
     if control_value(second, "Database system identifier") != system:
         raise Failure("the foreign data directory was overwritten")
     second.host.run(["rm", "-rf", second.data])
-    refused(cluster.clone(second, first, check=False), "raftmgrd runs on this host")
+    one_error(cluster.clone(second, first, check=False), "raftmgrd runs on this host")
     second.host.kill()
 
     # Another cluster's founder on a database that names the first one.
@@ -132,7 +129,7 @@ def foreign_data(stage, note):
     second.host.mkdir("state", 0o700)
     second.start_daemon()
     cluster.wait_control(second)
-    refused(second.rmctl("primary", "register", check=False), "cluster")
+    one_error(second.rmctl("primary", "register", check=False), "cluster")
     note("clone, join and register refused")
 
 
@@ -146,7 +143,7 @@ def other_major(stage, note):
     cluster.initdb(first)
     cluster.begin(first)
     second.configure(join=[first], pg_bindir=other)
-    refused(cluster.clone(second, first, check=False), f"PostgreSQL {server_major()}", f"PostgreSQL {server_major(other)}")
+    one_error(cluster.clone(second, first, check=False), f"PostgreSQL {server_major()}", f"PostgreSQL {server_major(other)}")
     slots = int(first.value("SELECT count(*) FROM pg_replication_slots"))
     if os.path.exists(second.data) or slots:
         raise Failure(f"a refused clone left {slots} slots, or the data directory")
@@ -162,12 +159,6 @@ def other_major(stage, note):
     if os.path.exists(second.data):
         raise Failure("the daemon cloned another major version")
     note(f"{server_major(other)} refused beside {server_major()}")
-
-
-def control_value(node, name):
-    """A line of pg_controldata."""
-    text = node.host.run([os.path.join(node.cluster.pg, "pg_controldata"), node.data]).stdout
-    return next(line.split(":", 1)[1].strip() for line in text.splitlines() if line.startswith(name))
 
 
 @scenario()
@@ -238,7 +229,7 @@ def node_id_twice_by_force(trial):
     node.start_daemon()
     trial.cluster.wait_control(node)
     trial.fault(now_us())
-    refused(node.rmctl("witness", "register", "--force", check=False, timeout_s=90))
+    one_error(node.rmctl("witness", "register", "--force", check=False, timeout_s=90))
     trial.no_failover()
     trial.cluster.place.remove(node.host)
 

@@ -4,10 +4,11 @@ import os
 import shutil
 
 import named_problems
+from checks import wait_says
 from helpers.archives import ARCHIVE_S, Archive, Barman, lose, pending
 from shell import Failure, stays, wait_for, write_file
 from trial import scenario
-from wal import BARE, is_well, remove_unheld_wal, says, switch_to, write_segments
+from wal import BARE, is_well, remove_unheld_wal, switch_to, write_segments
 
 
 def is_refused(asked, file):
@@ -125,7 +126,7 @@ def archive_doubt_lasts(stage, note):
     named_problems.wait(first, "archive_refuses_file", quotes=[half])
     named_problems.wait(first, "archive_file_on_standby", quotes=[half, f"rmctl switchover {second.name}"])
     switch_to(cluster, second)
-    says(second, f'"rmctl archive repair DIRECTORY --take-out {half}"')
+    wait_says(second, f'"rmctl archive repair DIRECTORY --take-out {half}"')
     second.rmctl("archive", "repair", archive.folder, "--take-out", half)
     is_well(second)
     archive.check_restore(second)

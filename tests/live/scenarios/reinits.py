@@ -5,8 +5,8 @@ import os
 import signal
 
 import named_problems
-from checks import hold
-from helpers.clones import COPY_S, links, old_data, refused, restart_with
+from checks import hold, refused
+from helpers.clones import COPY_S, links, old_data, restart_with
 from programs import Programs
 from shell import now_us, run, wait_for, write_file
 from trial import scenario
@@ -29,10 +29,10 @@ def reinit(trial):
     cluster, primary = trial.cluster, trial.primary
     witness = cluster.witnesses[0]
     node = [other for other in cluster.data_nodes if other is not primary][-1]
-    refused(witness, "is the primary", "node", "reinit", primary.name)
-    refused(node, "is a witness", "node", "reinit", witness.name)
-    refused(node, "there is no node", "node", "reinit", "nobody")
-    refused(node, "rmctl node reinit NODE", "reinit")
+    refused(witness, ["node", "reinit", primary.name], "is the primary")
+    refused(node, ["node", "reinit", witness.name], "is a witness")
+    refused(node, ["node", "reinit", "nobody"], "there is no node")
+    refused(node, ["reinit"], "rmctl node reinit NODE")
     before, paths, server = dict(node.settings), links(node), node.postmaster()
     restart_with(node, pg_basebackup_options="--max-rate=5M", waldir=None, tablespace_mapping=None, rejoin="follow")
     cluster.wait_settled()
@@ -76,7 +76,7 @@ def needs_reinit(cluster, node):
     command = f"rmctl node reinit {node.name}"
     wait_for(f"status to name {command}", lambda: command in witness.status_text(), COPY_S, 0.5)
     begun = now_us()
-    refused(node, command, "node", "rejoin")
+    refused(node, ["node", "rejoin"], command)
     hold("node rejoin fails at once", now_us() - begun < 20_000_000)
 
 
@@ -86,7 +86,7 @@ def reinit_states(trial):
     cluster, primary = trial.cluster, trial.primary
     witness, (node,) = cluster.witnesses[0], cluster.others(primary, *cluster.witnesses)
     trial.fault(now_us())
-    refused(witness, "all commits would wait", "node", "reinit", node.name)
+    refused(witness, ["node", "reinit", node.name], "all commits would wait")
     node.host.kill()
     wait_for("the refusal", lambda: "does not answer" in witness.rmctl("node", "reinit", node.name, check=False).stderr, 20)
     os.unlink(node.data + "/PG_VERSION")
@@ -104,7 +104,7 @@ def reinit_states(trial):
     cluster.wait_primary(primary)
     primary.boot()
     needs_reinit(cluster, primary)
-    refused(witness, "only copy would be deleted", "node", "reinit", primary.name, "--discard-old-data")
+    refused(witness, ["node", "reinit", primary.name, "--discard-old-data"], "only copy would be deleted")
     named_problems.follow(witness, "standby_diverged")
     hold("the diverged data is kept", len(old_data(primary)) == 1)
     cluster.wait_settled()
@@ -146,7 +146,7 @@ def reinit_room(trial):
         on_small_disk(node, used + 80)
         server = node.postmaster()
         for more in (["--dry-run"], []):
-            refused(witness, f"rmctl node reinit {node.name} --discard-old-data", "node", "reinit", node.name, *more)
+            refused(witness, ["node", "reinit", node.name, *more], f"rmctl node reinit {node.name} --discard-old-data")
         hold("the server has gone on", node.postmaster() == server)
         hold("status has no problem", witness.rmctl("status", check=False).returncode == 0)
         witness.rmctl("node", "reinit", node.name, "--discard-old-data", timeout_s=COPY_S)
@@ -163,7 +163,7 @@ def reinit_room(trial):
     needs_reinit(cluster, node)
     options = ["--discard-old-data"]
     for option in ("--forget-mounts", "--set-aside-foreign"):
-        refused(witness, option, "node", "reinit", node.name, *options)
+        refused(witness, ["node", "reinit", node.name, *options], option)
         options.append(option)
     witness.rmctl("node", "reinit", node.name, *options, timeout_s=COPY_S)
     node.rmctl("node", "cleanup", "--force")

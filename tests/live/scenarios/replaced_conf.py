@@ -13,9 +13,9 @@ from cluster import Cluster
 from helpers.hosts import DebianCluster
 from helpers.logs import log_lines
 from helpers.replaced_conf import (ADOPTED, BARE, HOSTILE, INSERT, KEPT, PATIENCE_S, Watch, adopted, changes, lock, main_file,
-                                   read, reload, template)
+                                   reload, template)
 from releases import FORMAT_3, TODAY, MixedCluster
-from shell import Failure, wait_for, write_file
+from shell import Failure, read_file, wait_for, write_file
 from trial import scenario, variant
 
 OWN = ("cpu_tuple_cost", "random_page_cost", "seq_page_cost", "from_collapse_limit", "join_collapse_limit")
@@ -46,7 +46,7 @@ class AdoptedDebian(DebianCluster):
                        node.data, "-R", "-c", "fast", "-d", source.conninfo])
         etc = node.host.path("etc")
         for name in os.listdir(source.host.path("etc")):
-            put(node, read(source.host.path("etc", name)), os.path.join(etc, name))
+            put(node, read_file(source.host.path("etc", name)), os.path.join(etc, name))
         self.own_places(node)
         node.pg_ctl("-w", "-l", node.host.path("log", "start.log"), "-o", f"-c config_file={main_file(node)}", "start")
 
@@ -119,7 +119,7 @@ def include_directory(node, text):
 
 
 WAYS = {
-    "lines at the end": lambda node, _text: write_file(main_file(node), read(main_file(node)) + HOSTILE),
+    "lines at the end": lambda node, _text: write_file(main_file(node), read_file(main_file(node)) + HOSTILE),
     "a rename": put,
     "a file with its own values": lambda node, text: put(node, text + HOSTILE),
     "an empty file": lambda node, _text: put(node, ""),
@@ -151,7 +151,7 @@ def replaced_in_every_way(stage, _note, kind=Cluster):
         raise Failure("the switchover has not come about")
     wait_shown(cluster.data_nodes, "synchronous_commit", "on")
     wait_shown(cluster.data_nodes, "work_mem", "6MB")
-    if "raftmgr" in read(os.path.join(first.data, "postgresql.auto.conf")):
+    if "raftmgr" in read_file(os.path.join(first.data, "postgresql.auto.conf")):
         raise Failure("a server that raftmgrd has started still has the pin")
     for node in cluster.data_nodes:
         os.chmod(node.host.path("locked"), 0o755)
@@ -163,7 +163,7 @@ def commit_level_of_the_file(stage, _note):
     cluster = stage.new_cluster()
     cluster.found()
     primary = cluster.primary()
-    text = read(main_file(primary))
+    text = read_file(main_file(primary))
     put(primary, text + "synchronous_commit = remote_apply\n")
     reload(primary)
     wait_shown([primary], "synchronous_commit", "remote_apply")
@@ -181,8 +181,8 @@ def commit_level_of_the_file(stage, _note):
 
 def wait_pin(node):
     path = os.path.join(node.data, "postgresql.auto.conf")
-    wait_for("the pin", lambda: "include_if_exists 'raftmgr.postgresql.conf'" in read(path), PATIENCE_S, 0.05)
-    return read(path)
+    wait_for("the pin", lambda: "include_if_exists 'raftmgr.postgresql.conf'" in read_file(path), PATIENCE_S, 0.05)
+    return read_file(path)
 
 
 @scenario(**ADOPTED)
@@ -201,7 +201,7 @@ def alter_system_when_adopted(stage, _note):
     left = set(re.findall(r"^([a-z_]+) = ", wait_pin(primary), re.M))
     if left != set(OWN) or log_lines(primary, "pg.settings_overridden"):
         raise Failure(f"postgresql.auto.conf has {left}, or an override was logged")
-    wait_for("the include line", lambda: "raftmgr.postgresql.conf" in read(main_file(primary)), PATIENCE_S, 0.1)
+    wait_for("the include line", lambda: "raftmgr.postgresql.conf" in read_file(main_file(primary)), PATIENCE_S, 0.1)
     primary.sql("ALTER SYSTEM RESET ALL")
     reload(primary)
     wait_pin(primary)
@@ -247,7 +247,7 @@ def shared_not_in_force(stage, _note):
         raise Failure("status ends with 0, or the override is not logged")
     expect(says("datestyle", "iso, dmy"), "on all nodes")
     expect(says("shared_buffers", "40MB"), "not be active yet")
-    text = read(main_file(second))
+    text = read_file(main_file(second))
     put(second, text + "no_such_setting = 1\n")
     expect(says("jit", "false"), f"not be active yet on {second.name}")
     expect(first.status_text(), "the cluster's jit is not active")
@@ -267,7 +267,7 @@ def copy_of_adopted_server(stage, _note):
     wait_pin(primary)
     primary.sql("ALTER SYSTEM SET work_mem = '7MB'")
     expanded = wait_for("the pin's values", lambda: primary.sql("ALTER SYSTEM SET jit = off") or "raftmgr.written" in (
-        text := read(os.path.join(primary.data, "postgresql.auto.conf"))) and text, PATIENCE_S)
+        text := read_file(os.path.join(primary.data, "postgresql.auto.conf"))) and text, PATIENCE_S)
     copy.configure()
     copy.host.run(["env", f"PGPASSFILE={copy.host.path('passfile')}", os.path.join(cluster.pg, "pg_basebackup"), "-D",
                    copy.data, "-c", "fast", "-d", primary.conninfo])
@@ -275,8 +275,8 @@ def copy_of_adopted_server(stage, _note):
     copy.host.run([cluster.program("rmctl"), "detach", copy.data])
     cluster.start_plain(copy)
     copy.sql(INSERT.format(1), database="app")
-    if "raftmgr" in read(path) or copy.value("SHOW work_mem") != "7MB":
-        raise Failure(f"the copy's postgresql.auto.conf has: {read(path)}")
+    if "raftmgr" in read_file(path) or copy.value("SHOW work_mem") != "7MB":
+        raise Failure(f"the copy's postgresql.auto.conf has: {read_file(path)}")
     copy.host.kill()
 
 
@@ -293,7 +293,7 @@ def pin_over_releases(stage, _note):
         cluster.replace(node, TODAY)
     cluster.wait_settled()
     wait_pin(primary)
-    wait_for("the start file", lambda: "shared" in read(os.path.join(cluster.data_nodes[1].data, "raftmgr.start.conf")),
+    wait_for("the start file", lambda: "shared" in read_file(os.path.join(cluster.data_nodes[1].data, "raftmgr.start.conf")),
              PATIENCE_S)
     # A cluster from 0.3.0 has compatibility = 0.3, with which postgresql.conf may set synchronous_commit.
     watch = Watch(cluster.data_nodes, tuple(name for name in KEPT if name != "synchronous_commit"))

@@ -7,7 +7,7 @@ import re
 from checks import expect
 from helpers.clones import ARCHIVE, ArchivedCluster, rows
 from helpers.keys import give_secret, invite, wait_in_force
-from helpers.restores import RECOVERY_S, RULE, RestorableDebian, history, never_changed, restores_all, switch_over
+from helpers.restores import RECOVERY_S, RULE, RestorableDebian, history, never_changed, restores_all, switch_and_archive
 from helpers.server_settings import first_line
 from shell import Failure, now_us, wait_for, write_file
 from trial import scenario
@@ -75,11 +75,11 @@ def restored_after_switchovers(stage, note):
         cluster.join(node)
     cluster.wait_settled()
 
-    timeline = switch_over(cluster, second)
+    timeline = switch_and_archive(cluster, second)
     if timeline != 2 or not os.path.exists(history(cluster, timeline)):
         raise Failure(f"the first switchover has given timeline {timeline}, or the archive lacks its history")
     write_file(history(cluster, timeline + 1), "1\t0/28\tpromoted by hand\n", 0o600, cluster.place.owner)
-    if switch_over(cluster, first) != timeline + 2:
+    if switch_and_archive(cluster, first) != timeline + 2:
         raise Failure("the second switchover has not taken the next free number")
     note("archived")
     restores_all(cluster, first)
@@ -228,7 +228,7 @@ def debian_cluster_restored(stage, note):
     first.host.run([os.path.join(cluster.pg, "pg_basebackup"), "-D", cluster.make("backup"), "-X", "none", "-c", "fast", "-h",
                     first.host.path("sockets"), "-p", str(first.pg_port), "-U", "postgres"])
     wanted, moment = make_mistake(cluster)
-    switch_over(cluster, second)
+    switch_and_archive(cluster, second)
 
     said = restore_as_printed(cluster, cluster.nodes, moment,
                               lambda: first_line(second, OTHER_RULE + OTHER_MARK, "../etc/pg_hba.conf"))
@@ -243,7 +243,7 @@ def debian_cluster_restored(stage, note):
     if found != (wanted, "strict", "150", []):
         raise Failure(f"{rows(second)} of {wanted} rows; a target in {left}; {shown}")
     check_rules(cluster, first, second)
-    switch_over(cluster, second)
+    switch_and_archive(cluster, second)
     wait_for("a status without problems", lambda: first.rmctl("status"), RECOVERY_S, 0.5)
 
 
@@ -260,7 +260,7 @@ def whole_cluster_restored(stage, note):
         give_secret(node, json.loads(invite(first, "--expires", "1h"))["secret"])
         cluster.join(node)
     cluster.wait_settled()
-    switch_over(cluster, second)
+    switch_and_archive(cluster, second)
 
     for hosts in ((first, second, witness), (second, first, witness)):
         wanted, moment = make_mistake(cluster)
@@ -276,5 +276,5 @@ def whole_cluster_restored(stage, note):
         raise Failure(f"no node has a secret, but {holders()} are said to")
     second.rmctl("secret", "rotate")
     wait_for("the first secret to have its holder", lambda: holders() == [second.name], RECOVERY_S, 0.5)
-    switch_over(cluster, first)
+    switch_and_archive(cluster, first)
     wait_for("a status without problems", lambda: first.rmctl("status"), RECOVERY_S, 0.5)

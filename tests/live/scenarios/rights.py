@@ -4,12 +4,13 @@ import os
 import re
 import shutil
 
+import named_problems
 from checks import expect
 from cluster import Cluster, server_major
 from helpers.hosts import OWN_ROOT, SURVEY_S, FreshHosts, lose_daemon, went_well
 from helpers.members import REMOVE_S, gone, no_problem, returns, told
 from helpers.repmgr import begin, migrate, move
-from helpers.server_settings import named, problems
+from helpers.server_settings import named
 from helpers.sessions import take_connections
 from shell import Failure, now_us, run, wait_for, write_file
 from trial import Trial, scenario
@@ -239,7 +240,7 @@ def superuser_as_standby(trial):
          f"host={primary.host.path('sockets')} port={primary.pg_port} user=postgres"
          f" application_name={trial.standbys[0].name}"], "receiver.log")
     wait_for("the end of the program", lambda: program.poll() is not None, SURVEY_S)
-    wait_for("status to name it", lambda: "application_name" in problems(trial.cluster, primary), SURVEY_S)
+    wait_for("status to name it", lambda: "application_name" in named_problems.text(trial.cluster, primary), SURVEY_S)
     primary.stop_daemon()  # it would name the program for five minutes
     primary.start_daemon()
 

@@ -4,8 +4,10 @@ import os
 import re
 import signal
 
+import named_problems
+from checks import expect, refused
 from cluster import server_major
-from helpers.cluster_settings import has, refused, same
+from helpers.cluster_settings import same
 from helpers.hba import passfile
 from shell import Failure, now_us, wait_for, write_file
 from trial import scenario
@@ -69,12 +71,12 @@ def password_changes(trial):
     former = passfile(primary)
     trial.fault(now_us())
     late.sql("SELECT pg_wal_replay_pause()")
-    has(change(witness, "-", input=f"\ufeff{ODD}\r\n"), f'node "{late.name}" accepts the former password')
+    expect(change(witness, "-", input=f"\ufeff{ODD}\r\n"), f'node "{late.name}" accepts the former password')
     all_log_in(nodes)
     late.sql("SELECT pg_wal_replay_resume()")
     is_finished(nodes, former)
     same(own_passwords(passfile(late)), {"n\\:e\\\\w 'pä#ss'"})
-    has(passfile(late), former)
+    expect(passfile(late), former)
     wait_for("the nodes to forget it", lambda: check_nowhere(cluster, "pä#ss") is None, WAIT_S, 0.5)
     trial.no_failover()
     trial.note("a standby that replays late")
@@ -135,10 +137,6 @@ def password_spares_wildcard(stage, _note):
     other_works()
 
 
-def problems_of(asked, node):
-    return next(member["problems"] for member in asked.status()["members"] if member["node_id"] == node.number)
-
-
 @scenario(durability=(), bare="it makes its own replication user, and shuts the superuser out")
 def password_repairs(stage, note):
     """a refused password is one problem for each node, and the command repairs it, an expired one too"""
@@ -152,15 +150,15 @@ def password_repairs(stage, note):
     first.sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'repmgr'")
     for node in nodes:
         def named_once(node=node):
-            same(problems_of(witness, node)[1:], [])
-            has("".join(problems_of(witness, node)), node.host.path("passfile"), "rmctl role password")
+            same(named_problems.texts(witness, node)[1:], [])
+            expect("".join(named_problems.texts(witness, node)), node.host.path("passfile"), "rmctl role password")
             return True
         wait_for(f"one problem of {node.name}", named_once, WAIT_S, 0.5)
     refused(witness, ["role", "password", "--valid-until", "2021-01-01"], "has passed", "nothing has changed")
     refused(witness, ["role", "password", "-"], "one line", input="")
     refused(witness, ["role", "password", "-U", "writer"], "neither")
     same(passfile(first), former)
-    has(change(witness), "valid until 2020-01-01")
+    expect(change(witness), "valid until 2020-01-01")
     is_finished(nodes, former)
     cluster.wait_settled()
     note("expired and wrong everywhere")
@@ -172,7 +170,7 @@ def password_repairs(stage, note):
     if server_major() < 16:
         refused(second, ["role", "password", "--superuser", "nobody"], "must be superuser", "--superuser", "nothing has changed")
         first.sql("ALTER ROLE repmgr SUPERUSER")
-    has(change(second, "--superuser", "nobody"), "2999-01-01")
+    expect(change(second, "--superuser", "nobody"), "2999-01-01")
     is_finished(nodes, former)
     note("without a superuser")
 
@@ -188,10 +186,10 @@ def password_repairs(stage, note):
         node.start_daemon()
         cluster.wait_control(node)
         cluster.wait_settled()
-    has(change(first), "-U streamer")
-    has(passfile(second), ":streamer:stream\n")
+    expect(change(first), "-U streamer")
+    expect(passfile(second), ":streamer:stream\n")
     change(second, "-U", "streamer", "--valid-until", "2999-01-01")
     same(first.value("SELECT rolvaliduntil::date FROM pg_roles WHERE rolname = 'streamer'"), "2999-01-01")
-    has(passfile(first), f"{first.host.address}:{first.pg_port}:*:streamer:")
+    expect(passfile(first), f"{first.host.address}:{first.pg_port}:*:streamer:")
     all_log_in(nodes, "streamer")
     switch_to(cluster, second)

@@ -3,6 +3,7 @@
 import os
 import signal
 
+import named_problems
 from helpers.sessions import HELD_S, Session, restart_daemon, take_connections
 from shell import Failure, now_us, wait_for
 from trial import scenario
@@ -123,8 +124,7 @@ def archive_lost(trial):
     standby.write_local_conf("restore_command = 'sleep 1000'\n")
     standby.sql("SELECT pg_reload_conf()")
     wait_for("the setting", lambda: standby.value("SELECT current_setting('restore_command') ~ 'sleep'") == "t", HELD_S)
-    trial.fault(trial.primary.host.kill())
-    trial.failover()
+    trial.lose_primary()
     trial.writes_again()
     trial.outage_below(REPLACED_US)
     standby.write_local_conf()
@@ -135,11 +135,5 @@ def goes_on_without(trial):
     trial.writes_again()
     trial.outage_below(REPLACED_US)
     name = trial.standbys[0].name
-    wait_for(f"status to name a problem of {name}", lambda: problems(trial.primary, name), HELD_S)
-    trial.note(problems(trial.primary, name))
-
-
-def problems(node, name):
-    """The problems of a member, as a node's status names them."""
-    members = (node.status() or {}).get("members") or []
-    return "; ".join(next((member["problems"] for member in members if member["node_name"] == name), []))
+    wait_for(f"status to name a problem of {name}", lambda: named_problems.text(trial.primary, trial.cluster.node(name)), HELD_S)
+    trial.note(named_problems.text(trial.primary, trial.cluster.node(name)))

@@ -4,12 +4,13 @@ import contextlib
 import signal
 
 import named_problems
+from checks import wait_says
 from disturbances import Bystander, Disk, client_session, stand_still, suspend, unplug
 from helpers.disks import trial_on
 from helpers.fence import ANSWER_S, Session, check_refused
 from helpers.host_faults import HTTP
 from patience import Patience
-from shell import Failure, ms, now_us, stays, wait_for
+from shell import Failure, ms, now_us, stays
 from trial import scenario
 
 STALL_S = 4     # for what lasts beyond stall_timeout
@@ -40,15 +41,6 @@ def lasts(trial, end, duration_s):
         end()
 
 
-def wait_says(node, command, words):
-    def said():
-        shown = " ".join(node.rmctl(command, check=False).stdout.split())
-        if words not in shown:
-            raise Failure(shown)
-        return shown
-    return wait_for(f"rmctl {command} on {node.name} to say '{words}'", said, ANSWER_S, 0.2)
-
-
 @scenario(root=True, fresh=True, fence_module="on")
 def daemon_stands_still(trial):
     """raftmgrd alone stands still or dies, on each node: no session ends before stall_timeout, and then clients learn of it"""
@@ -60,7 +52,7 @@ def daemon_stands_still(trial):
             lasts(trial, suspend([node.daemon.pid]), duration_s)
     with nothing_lost(trial, "raftmgrd on the primary has died"):
         primary.stop_daemon(signal.SIGKILL)
-        wait_says(witness, "status", "does not answer, but its PostgreSQL does")
+        wait_says(witness, "does not answer, but its PostgreSQL does", deadline_s=ANSWER_S)
         lasts(trial, primary.start_daemon, 2)
     if not 7000 < primary.ask("status")["silence"]["longest_stall_ms"] < 20000:
         raise Failure(f"status shows {primary.ask('status')['silence']}")
@@ -76,8 +68,8 @@ def daemon_stands_still(trial):
     asking.send("SELECT 'stale'").wait_ended()
     wait_hung_up(idle)
     go_on()
-    wait_says(witness, "why", f"raftmgrd on {primary.name} was only silent")
-    wait_says(witness, "why", "stall_timeout = ")
+    wait_says(witness, f"raftmgrd on {primary.name} was only silent", command="why", deadline_s=ANSWER_S)
+    wait_says(witness, "stall_timeout = ", command="why", deadline_s=ANSWER_S)
 
 
 def wait_hung_up(session):
@@ -176,7 +168,8 @@ def silence_is_told(trial):
     trial.failover()
     lasts(trial, primary.host.thaw, max(0, 5 - (now_us() - frozen_us) / 1e6))
     silent_ms = (now_us() - frozen_us) / 1000
-    trial.note(wait_says(witness, "why", f"The host of {primary.name} was only silent").split("only ")[1].split(" it")[0])
+    why = wait_says(witness, f"The host of {primary.name} was only silent", command="why", deadline_s=ANSWER_S)
+    trial.note(why.split("only ")[1].split(" it")[0])
     replaced = witness.ask("status")["silence"]["replaced"]
     if replaced["setting"] != "failure_timeout" or not silent_ms - 100 < replaced["silent_ms"] < replaced["value_ms"]:
         raise Failure(f"after {silent_ms:.0f} ms, status shows {replaced}")

@@ -21,8 +21,7 @@ def site_lost(trial):
     behind = flushed_by(trial.primary, near.name)
     wait_for(f"{far[0].name} to have more WAL than {near.name}",
              lambda: flushed_by(trial.primary, far[0].name) > behind + 5_000, 3, 0.02)
-    trial.fault(trial.primary.host.kill())
-    winner = trial.failover()
+    winner = trial.lose_primary()
     if winner is not near:
         raise Failure(f"{winner.name} took over at the other site, and not {near.name}")
     wait_confirmed_by(trial.cluster, far)

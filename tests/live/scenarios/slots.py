@@ -4,10 +4,11 @@ import glob
 import os
 import signal
 
+from checks import wait_says
 from cluster import server_major
 from shell import Failure, stays, wait_for
 from trial import scenario
-from wal import BARE, is_well, new_cluster, position, remove_unheld_wal, says, slots, switch_to, write_segments
+from wal import BARE, is_well, new_cluster, position, remove_unheld_wal, slots, switch_to, write_segments
 
 VACUUM_S = 60       # the slot of an absent standby keeps its xmin for 30 s
 MOVE_S = 60         # raftmgrd moves slots every 20 s
@@ -71,7 +72,7 @@ def invalid_slots(stage, note):
     cluster.found()
     wait_for("the standby's slots", lambda: position(second, "repmgr_slot_3"), MOVE_S)
     third.host.kill()
-    says(second, "n3: no heartbeat from its raftmgrd")
+    wait_says(second, "n3: no heartbeat from its raftmgrd")
     wait_for("the end of its stream", lambda: first.value("SELECT count(*) FROM pg_stat_replication") == "1", MOVE_S, 0.5)
     setting = "idle_replication_slot_timeout = '1s'" if idle else "max_slot_wal_keep_size = '2MB'"
     second.sql(f"ALTER SYSTEM SET {setting}")
@@ -159,18 +160,18 @@ def slots_of_programs(stage, note):
     follow(first, (second, third))
     for name in ("feed_a", "feed_b"):
         first.sql(f"SELECT pg_create_logical_replication_slot('{name}', 'pgoutput')")
-    says(third, "would lose", "'feed_a'", "'feed_b'")
+    wait_says(third, "would lose", "'feed_a'", "'feed_b'")
     if "'backup'" in third.status_text():
         raise Failure(f"a slot that all nodes have is named: {third.status_text()}")
     first.sql("SELECT pg_drop_replication_slot('feed_b')")
 
     write_segments(first, 12)
     remove_unheld_wal(first, (second, third))
-    says(first, "the slot backup holds", "start its client")
+    wait_says(first, "the slot backup holds", "start its client")
     switch_to(cluster, second)
     receive(cluster, second)
     follow(second, (first, third))
-    says(second, "feed_a", "pg_drop_replication_slot")
+    wait_says(second, "feed_a", "pg_drop_replication_slot")
     first.sql("SELECT pg_drop_replication_slot('feed_a')")
     note("switchover")
 

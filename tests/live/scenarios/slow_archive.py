@@ -4,7 +4,7 @@ import os
 import time
 from pathlib import Path
 
-from checks import hold
+from checks import hold, wait_says
 from helpers.archives import ARCHIVE_S, COUNT, RESTORING_STANDBY_MAJOR, Archive, await_command, remove_old_wal
 from helpers.clones import ArchivedCluster, rows
 from helpers.host_faults import serve_certificate
@@ -13,7 +13,7 @@ from injectors import hanging_mount
 from lived.certificates import Authority
 from shell import Failure, wait_for, write_file
 from trial import scenario, variant
-from wal import BARE, SAID_S, says, write_segments
+from wal import BARE, SAID_S, write_segments
 
 STREAMS = "SELECT count(*) FROM pg_stat_wal_receiver WHERE status = 'streaming'"
 # The command sleeps for the seconds in the file `delay`, and only if the archive has the segment.
@@ -97,7 +97,7 @@ def archive_hangs_at_start(stage, note):
     # A copy that has never run may need the archive, so it waits for the operator.
     standby.write_local_conf(f"restore_command = 'sleep $(cat {archive.host.path('delay')}); false %f %p'\n")
     primary.rmctl("node", "reinit", standby.name, "--no-wait")
-    says(primary, "its restore_command does not return")
+    wait_says(primary, "its restore_command does not return")
     write_file(archive.host.path("delay"), "0", 0o644)
     standby.stop_daemon()
     standby.start_daemon()

@@ -9,8 +9,8 @@ import named_problems
 import restoring
 from checks import hold
 from helpers.logs import log_lines
-from helpers.volumes import (OWN_CLUSTER, PATIENCE_S, VolumesCluster, copy_files, copy_of, follow, identity, refused, stamps,
-                             unmount, volume, waits_for_data)
+from helpers.volumes import (OWN_CLUSTER, PATIENCE_S, VolumesCluster, copy_files, copy_of, follow, identity, stamps, unmount,
+                             volume, wait_start_refused, waits_for_data)
 from shell import run, stays, wait_for
 from trial import scenario, variant
 from wal import is_well
@@ -130,7 +130,7 @@ def volumes_move_unstamped(stage, _note):
     unmount(node, substitute=older)
     remove_stamps(node)
     node.start_daemon()
-    refused(node, "was emptied or replaced")
+    wait_start_refused(node, "was emptied or replaced")
     hold("no loss is offered while the primary runs", "pgsql_tmp" not in node.status_text())
     node.stop_daemon()
     wipe(node)
@@ -138,7 +138,7 @@ def volumes_move_unstamped(stage, _note):
     remove_stamps(node)
     node.start_daemon()
     stays("the refusal", lambda: not node.postmaster(), 5, 0.3)
-    refused(node, "was emptied or replaced")
+    wait_start_refused(node, "was emptied or replaced")
 
 
 @scenario(**OWN_CLUSTER)
@@ -153,7 +153,7 @@ def last_volumes_accepted(stage, _note):
         remove_stamps(node)
     reboot(cluster, exchange)
     first, second = cluster.data_nodes
-    advice = refused(second, "was emptied or replaced")
+    advice = wait_start_refused(second, "was emptied or replaced")
     follow(first, ACCEPT)
     cluster.wait_settled(nodes=cluster.others(second))
     first.rmctl(*advice, timeout_s=2 * PATIENCE_S)
@@ -192,7 +192,7 @@ def temporary_tablespace_wiped(stage, _note):
     standby.host.kill()
     wipe(standby)
     standby.boot()
-    refused(standby, "is missing or empty")
+    wait_start_refused(standby, "is missing or empty")
     follow(standby, MKDIR)
     cluster.wait_settled()
     cluster.check_rows()

@@ -74,8 +74,7 @@ def why(trial):
         raise Failure(f"the loss of the primary is said to stop writes: {losses}")
     if not all(loss["primary_stays"] for name, loss in losses.items() if name != trial.primary.name):
         raise Failure(f"the loss of a standby would not leave the primary alone: {losses}")
-    trial.fault(trial.primary.host.kill())
-    winner = trial.failover()
+    winner = trial.lose_primary()
     successor.rmctl("member", "set", reserve.name, "priority", "100")
     if winner is not successor:
         raise Failure(f"{successor.name} was named, and {winner.name} took over")

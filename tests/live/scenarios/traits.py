@@ -4,9 +4,10 @@ import os
 import shutil
 
 import named_problems
+from checks import wait_says
 from shell import Failure, run, wait_for, write_file
 from trial import scenario
-from wal import is_well, new_cluster, says, switch_to
+from wal import is_well, new_cluster, switch_to
 
 BARE = "its nodes must be equal at first"
 WAIT_S = 90
@@ -53,7 +54,7 @@ def notes_before_a_change(stage, note):
     texts = ("statement_timeout", "timezone", "temp_buffers", "unlogged tables", "in database app.", "the whole server",
              "role writer in database app", "subscription feed")
     warns(second, *texts)
-    says(cluster.witnesses[0], *texts)
+    wait_says(cluster.witnesses[0], *texts)
     if "work_mem" in first.status_text():
         raise Failure(f"equal values are said to differ: {first.status_text()}")
     is_well(first)

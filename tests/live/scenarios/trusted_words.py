@@ -5,8 +5,8 @@ import re
 import shlex
 
 import named_problems
+from checks import expect
 from cluster import Cluster, pg_bindir, server_major
-from helpers.cluster_settings import has
 from helpers.fence import ANSWER_S, Session, found, start_other_server, stay_silent, without_lease
 from helpers.hosts import SURVEY_S, Machine
 from helpers.server_settings import first_line
@@ -36,7 +36,7 @@ def advice_is_pasted(cluster, primary):
     first_line(primary, rule, "pg_hba.conf")
     primary.sql("SELECT pg_reload_conf()")
     paste(primary, "rmctl hba add ")
-    has(primary.rmctl("hba", "list").stdout, rule)
+    expect(primary.rmctl("hba", "list").stdout, rule)
     named_problems.wait_gone(cluster, "hba_rule_missing")
     first_line(primary, "host app alice all trust", "pg_hba.conf")
     primary.sql("SELECT pg_reload_conf()")
@@ -72,7 +72,7 @@ def warnings_are_given(primary):
     primary.sql("SELECT pg_create_logical_replication_slot('feed', 'pgoutput')", timeout_s=WAIT_S)
     wait_for("the switchover to name the slot",
              lambda: "has no copy of them: feed" in primary.rmctl("switchover", "--dry-run", check=False).stderr, WAIT_S, 0.5)
-    has(primary.rmctl("role", "password", timeout_s=2 * WAIT_S).stderr, 'the line with "*" for repmgr')
+    expect(primary.rmctl("role", "password", timeout_s=2 * WAIT_S).stderr, 'the line with "*" for repmgr')
     primary.rmctl("pause")
     said = primary.rmctl("switchover", check=False).stderr
     if "failover is paused" not in said or "guard" in said:
@@ -121,7 +121,7 @@ def init_keeps_options(stage, _note):
              """-c port=1 -p 5500 -k /run -c 'search_path=App, "My,Own",public' -c work_mem=2MB --work-mem=9MB -cown.user=a=b"""
              " -c client_min_messages=log -c temp_tablespaces=")
     ask("postgres", "CREATE ROLE app LOGIN; ALTER ROLE postgres SET work_mem = '1MB'")
-    has(machine.init("shop", "--pgdata", host.path("shop")), "the empty temp_tablespaces")
+    expect(machine.init("shop", "--pgdata", host.path("shop")), "the empty temp_tablespaces")
     as_owner(f"{bindir}/pg_ctl", "stop", "-D", "shop")
     as_owner(f"{bindir}/pg_ctl", "start", "-D", "shop", "-l", "shop.log")
     names = "{search_path,work_mem,own.user,client_min_messages}"

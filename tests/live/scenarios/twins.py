@@ -9,7 +9,7 @@ from disturbances import Bystander, Disk, client_session
 from helpers.claims import all_say, await_row, never_says, new_client_commits, resume_load
 from helpers.disks import DATA_MB, SmallDisks, fill, trial_on
 from helpers.host_faults import (HTTP, OWN_DISKS, SHOWN_S, STALL_S, add_tablespace, is_offered, left_alone, remove_shared_memory,
-                                 says, serve_certificate, set_parameter)
+                                 serve_certificate, set_parameter, witness_says)
 from helpers.logical import LogicalCluster
 from helpers.routes import VIRTUAL, listen_everywhere, reload_with, start_holder
 from helpers.sessions import take_connections
@@ -56,7 +56,7 @@ def firewall_blocks_witness(trial):
     trial.fault(now_us())
     trial.writes_again()
     trial.load.stop()
-    says(trial, "The cluster accepts writes")
+    witness_says(trial, "The cluster accepts writes")
     filter_input(primary.host, f"ip saddr {witness.host.address} tcp dport {primary.pg_port} drop")
     never_says([witness], "ACCEPTS NO WRITES", BLOCKED_S)
     new_client_commits(primary)
@@ -136,7 +136,7 @@ def unfelt_tablespace(stage, note, cause=fill_unused_tablespace):
                 start_holder(node)
             trial.silence(60)  # a new address moves nothing in its first minute
         with left_alone(trial):
-            says(trial, cause(trial))
+            witness_says(trial, cause(trial))
             with client_session(trial.primary, "undecided") as session:
                 session.sql("BEGIN; SELECT txid_current(); ROLLBACK")
             is_offered(trial, HANDOVER_S)

@@ -3,7 +3,7 @@
 import os
 import signal
 
-from helpers.cluster_settings import problems
+import named_problems
 from shell import Failure, wait_for, write_file
 from trial import scenario
 
@@ -55,11 +55,11 @@ def typed_configuration(stage, _note):
         raise Failure(f"the reload has lost the included file: {setting('post_promote')}")
 
     link_to("doubtful", "event_notifications = none;\n")
-    reload_until(node, "a problem for the file that was not loaded", lambda: "not loaded" in problems(node))
+    reload_until(node, "a problem for the file that was not loaded", lambda: "not loaded" in named_problems.text(node, node))
     node.stop_daemon()
     node.start_daemon()
-    wait_for("a problem for the doubt", lambda: "taken literally" in problems(node), PATIENCE_S, 0.1)
+    wait_for("a problem for the doubt", lambda: "taken literally" in named_problems.text(node, node), PATIENCE_S, 0.1)
     if setting("event_notifications") != "none;" or node.rmctl("config", "check", check=False).returncode != 1:
         raise Failure("a member must read its file literally, and config check must fail")
     link_to("one", "")
-    reload_until(node, "the end of the problem", lambda: "configuration" not in problems(node))
+    reload_until(node, "the end of the problem", lambda: "configuration" not in named_problems.text(node, node))

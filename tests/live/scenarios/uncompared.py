@@ -5,16 +5,16 @@ import os
 import time
 
 import named_problems
-from checks import hold
+from checks import hold, refused, wait_says
 from cluster import Cluster
 from disturbances import Disk
-from helpers.clones import COPY_S, old_data, refused
+from helpers.clones import COPY_S, old_data
 from helpers.damaged_wal import (BARE, DROP_SLOTS, KEEPS, PASS_SEGMENTS, WAIT_S, Commits, boot, run_by_hand, run_confirmed,
                                  run_program, shut_down, take_cold_snapshot, write_by_hand)
 from patience import Patience
 from shell import stays, wait_for
 from trial import scenario, variant
-from wal import run_with_code, says
+from wal import run_with_code
 
 
 def recycle_wal(primary):
@@ -72,7 +72,7 @@ def recycled_on_standby(stage, _note):
     commits.check_waits()
     primary.boot()
     commits.check(commits.cluster.wait_primary(deadline_s=WAIT_S))
-    says(commits.witness, f"rmctl node reinit {standby.name}")
+    wait_says(commits.witness, f"rmctl node reinit {standby.name}")
 
 
 @variant("recycled-only-behind", "without the revert, it is rebuilt without a question", {"reverted": False})
@@ -206,10 +206,10 @@ def overwritten(stage, _note, marked=True, rows=50000, recycled=False):
         recycle_wal(primary)
         keeper.host.heal()
     keeper.start_daemon()
-    says(commits.witness, KEEPS)
+    wait_says(commits.witness, KEEPS)
     stays("the server", lambda: keeper.postmaster() == server, 5, 0.3)
     named_problems.wait(commits.witness, "restart_would_lose_data")
-    refused(keeper, "only copy", "restart", keeper.name)
+    refused(keeper, ["restart", keeper.name], "only copy")
     commits.check(keeper)
     run_with_code(primary, "node", "reinit", keeper.name)
 
@@ -232,7 +232,7 @@ def overwritten_is_mended(stage, _note):
     keeper.host.heal()
     wait_for("the stream", lambda: keeper.host.count_in("started streaming", "log", "postgresql.log") > streams, WAIT_S)
     keeper.start_daemon()
-    says(commits.witness, KEEPS)
+    wait_says(commits.witness, KEEPS)
     named_problems.wait_gone(commits.witness, "restart_would_lose_data")
     primary.host.kill()
     commits.check_waits(f"{keeper.name} has reported")

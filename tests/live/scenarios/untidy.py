@@ -2,7 +2,7 @@
 
 import os
 
-from helpers.cluster_settings import problems
+import named_problems
 from helpers.hosts import FreshHosts, settings_of
 from shell import Failure, stays, wait_for, write_file
 from trial import scenario
@@ -30,7 +30,7 @@ def restart_with(cluster, what, rules):
     primary = cluster.primary()
     write_file(os.path.join(primary.data, "pg_hba.conf"), rules, 0o600, cluster.place.owner)
     primary.sql("SELECT pg_reload_conf()")
-    stays(f"no problem with {what}", lambda: "configuration" not in problems(primary), CHECK_S, 0.5)
+    stays(f"no problem with {what}", lambda: "configuration" not in named_problems.text(primary, primary), CHECK_S, 0.5)
     said = primary.rmctl("restart", timeout_s=2 * PATIENCE_S).stderr
     if not client_gets_in(primary) or cluster.primary() is not primary:
         raise Failure(f"with {what}, the primary did not come back: {said}")
@@ -62,14 +62,14 @@ def untidy_rules(stage, note):
     good = RULES["a file of names"]
     for wrong in ("host shop clerk samenet scram\n", "host all all samenet scram\n"):
         write_file(path, wrong + good, 0o600, cluster.place.owner)
-        wait_for("the error in the status", lambda: f'{path}", line 1' in problems(primary), PATIENCE_S, 0.2)
+        wait_for("the error in the status", lambda: f'{path}", line 1' in named_problems.text(primary, primary), PATIENCE_S, 0.2)
         if primary.rmctl("restart", "--dry-run", check=False).returncode == 0:
             raise Failure("--dry-run says yes to a restart with an error in pg_hba.conf")
         primary.rmctl("restart", check=False, timeout_s=2 * PATIENCE_S)
         wait_for("clients, with the last rules that were right", lambda: client_gets_in(primary), PATIENCE_S, 0.2)
-        wait_for("the error after the restart", lambda: '"scram"' in problems(primary), PATIENCE_S, 0.2)
+        wait_for("the error after the restart", lambda: '"scram"' in named_problems.text(primary, primary), PATIENCE_S, 0.2)
         write_file(path, good, 0o600, cluster.place.owner)
-        wait_for("the end of the problem", lambda: "configuration" not in problems(primary), PATIENCE_S, 0.2)
+        wait_for("the end of the problem", lambda: "configuration" not in named_problems.text(primary, primary), PATIENCE_S, 0.2)
         cluster.wait_settled()
     if cluster.primary() is not primary:
         raise Failure("an error in pg_hba.conf has caused a failover")
@@ -120,7 +120,8 @@ def untidy_clone(stage, _note):
     found = settings_of(second, "maintenance_work_mem", "shop.part", "shop.plain", "shop.straße")
     if found != ["17MB", "99", "yes", "1"] or len(second.value("SHOW shop.terms")) != 10000:
         raise Failure(f"the standby was started with {found}")
-    stays("no problem with the files", lambda: "configuration" not in problems(first) + problems(second), CHECK_S, 0.5)
+    stays("no problem with the files",
+          lambda: all("configuration" not in named_problems.text(node, node) for node in (first, second)), CHECK_S, 0.5)
 
     second.host.kill()
     write_file(first.host.path("site.conf"), "", 0o640, cluster.place.owner)

@@ -12,9 +12,9 @@ import struct
 import named_problems
 from checks import expect
 from helpers.keys import (DAEMONS_ONLY, REGISTER_S, TOLD_S, Impostor, distrust, give_secret, invite, keys_of, lose_state,
-                          member_of, read, register, start_stranger, wait_event, wait_level)
+                          member_of, register, start_stranger, wait_event, wait_level)
 from patience import Patience
-from shell import Failure, now_us, wait_for
+from shell import Failure, now_us, read_file, wait_for
 from trial import scenario
 
 HARMLESS = ("hello", "key", "file_values")
@@ -43,7 +43,8 @@ def tell_secrets(primary, word):
     if primary.rmctl("hba", "add", rule, check=False).returncode != 0:  # a server without LDAP
         primary.rmctl("hba", "add", f"local all {word[:2]} radius radiusservers=127.0.0.1 radiussecrets={word}-ldap")
     invitation = json.loads(invite(primary, "--expires", "1h"))["secret"]
-    return [f"{word}-archive".encode(), f"{word}-ldap".encode(), answer_to(invitation), answer_to(read(primary, "secret"))]
+    return [f"{word}-archive".encode(), f"{word}-ldap".encode(), answer_to(invitation),
+            answer_to(read_file(primary.host.path("secret")))]
 
 
 def knows_none(witness, primary, secrets):
@@ -93,7 +94,7 @@ def untrusted_by_member_set(trial):
     expect(distrust(cluster), "is yes (was yes)")
     expect(keys_of(primary)["invitations"][0]["state"], "withdrawn")
     stranger = start_stranger(cluster, 8)
-    give_secret(stranger, read(witness, "secret"))
+    give_secret(stranger, read_file(witness.host.path("secret")))
     expect(stranger.rmctl("witness", "register", check=False, timeout_s=REGISTER_S).stderr, "does not know this secret")
     cluster.place.remove(stranger.host)
     secrets = tell_secrets(primary, "after")
@@ -134,7 +135,8 @@ def untrusted_hands_back(trial):
     for node in cluster.others(primary):
         node.start_daemon()
     cluster.wait_primary(not_node=primary, deadline_s=REGISTER_S)
-    wait_for("the parameter", lambda: "true handed back" in read(standby, "data/raftmgr.shared-parameters.conf"), TOLD_S)
+    wait_for("the parameter", lambda: "true handed back" in read_file(standby.host.path("data/raftmgr.shared-parameters.conf")),
+             TOLD_S)
     trial.heal()
     unsuspected(cluster)
 

@@ -18,12 +18,12 @@ import restoring
 from acks import Load, longest_gap, lost_rows, wait_caught_up
 from checks import expect, hold
 from cluster import bindir_of_major
-from helpers.major_upgrades import WAIT_S, Cases, begin, needs, switch_over
+from helpers.major_upgrades import WAIT_S, Cases, begin, needs
 from lived.neighbours import has_slot
 from restoring import BARE, ArchivingCluster, mark
 from shell import Failure, ms, now_us, wait_for, write_file
 from trial import scenario
-from wal import SmallWalCluster
+from wal import SmallWalCluster, switch_to
 
 SLOW_CONSUMER_S = 4  # longer than a switchover waits for one
 BUSY_HOST_MS = 5000  # by which a busy machine may delay the way back
@@ -122,7 +122,7 @@ def add_losses(cluster, primary, standby):
 def major_differences(stage, _note):
     """a dry run names each loss and each setting that would fail, on each node and all at once; each is accepted by name"""
     cluster = found(stage, 17, conf=LOGICAL + "track_commit_timestamp = on\n")
-    primary = switch_over(cluster)
+    primary = switch_to(cluster, cluster.data_nodes[1])
     standby = cluster.data_nodes[0]
     outside = add_losses(cluster, primary, standby)
     module = cluster.program("raftmgr-fence-18.so")
@@ -158,7 +158,7 @@ def major_differences(stage, _note):
 def major_changed_since_check(stage, _note):
     """what comes after the check calls the upgrade off: a slot, a setting; and rmctl names a start that fails after the commit"""
     cluster = found(stage, 15, conf=LOGICAL)
-    primary = switch_over(cluster)
+    primary = switch_to(cluster, cluster.data_nodes[1])
     standby = cluster.data_nodes[0]
 
     def upgrade_despite(node, task, harm):
@@ -270,7 +270,7 @@ def major_keeps_the_rest(stage, _note):
     """an upgrade with a backlog, a blocked standby, slots, a table that fails ANALYZE, and the operator's files"""
     cluster = found(stage, 15, GatedArchive, LOGICAL)
     backups = [cluster.back_up()]
-    primary = switch_over(cluster)
+    primary = switch_to(cluster, cluster.data_nodes[1])
     standby = cluster.data_nodes[0]
     backups.append(cluster.back_up())
     primary.sql(FAILS_TO_ANALYZE + NUMBERS, database="app")
@@ -333,7 +333,7 @@ class BuiltinLocale(SmallWalCluster):
 def major_standby_first(stage, _note):
     """a slow consumer keeps its slot, also if a standby becomes the first primary; warnings are shown, and indexes rebuilt"""
     cluster = found(stage, 17, BuiltinLocale, LOGICAL)
-    primary = switch_over(cluster)
+    primary = switch_to(cluster, cluster.data_nodes[1])
     standby = cluster.data_nodes[0]
     primary.sql(LETTERS, database="app")
     make_slot(primary, "safe", ", false, false, true")
@@ -386,7 +386,7 @@ def restore_keeps_backlog(stage, _note):
     """the archive gets the old primary's backlog; while it fails, --finish deletes none of it; the restore can be undone"""
     cluster = restoring.new_cluster(stage, kind=GatedArchive)
     cluster.back_up()
-    primary = switch_over(cluster)
+    primary = switch_to(cluster, cluster.data_nodes[1])
     target = mark(cluster, "early")
     mark(cluster, "accident")
     cluster.wait_archived()

@@ -9,12 +9,12 @@ import majors
 import restoring
 from checks import expect, hold
 from cluster import bindir_of_major
-from helpers.major_upgrades import WAIT_S, Cases, begin, needs, switch_over
+from helpers.major_upgrades import WAIT_S, Cases, begin, needs
 from manual import section
 from restoring import BARE, check_marks, mark
 from shell import Failure, wait_for, write_file
 from trial import scenario
-from wal import SmallWalCluster
+from wal import SmallWalCluster, switch_to
 
 OLD, NEW = 15, 17
 PGBACKREST = """[global]
@@ -68,7 +68,7 @@ def found(stage, major):
     last.start_daemon()
     cluster.wait_settled()
     restoring.make_marks(cluster)
-    switch_over(cluster)
+    switch_to(cluster, cluster.data_nodes[1])
     back_up(cluster)
     return cluster
 

@@ -38,8 +38,7 @@ def cascade(trial):
     trial.writes_again()
     upstream.boot()
     wait_upstream(trial, node, upstream)
-    trial.fault(trial.primary.host.kill())
-    winner = trial.failover()
+    winner = trial.lose_primary()
     if winner is node:  # it would stream from that standby again after the next failover
         node.rmctl("member", "set", node.name, "upstream_node_id", "0")
         node = upstream
@@ -65,8 +64,7 @@ def delayed(trial):
     trial.primary.sql("CREATE TABLE late (number int)")
     if node.value("SELECT to_regclass('late') IS NULL") != "t":
         raise Failure(f"{node.name} has applied a commit at once")
-    trial.fault(trial.primary.host.kill())
-    trial.failover()
+    trial.lose_primary()
     if trial.cluster.primary() is not other:
         raise Failure(f"{trial.cluster.primary().name} leads, and not {other.name}")
     wait_for("the delayed standby to apply the commit",
@@ -102,8 +100,7 @@ def delayed_receives(trial):
     received = "SELECT pg_last_wal_receive_lsn()"
     wait_for(f"{node.name} to have more WAL than {other.name}",
              lambda: node.value(f"{received} > '{other.value(received)}'") == "t", 2, 0.02)
-    trial.fault(trial.primary.host.kill())
-    trial.failover()
+    trial.lose_primary()
     wait_received(node, other)
     check_late(node)
     other.host.heal()

@@ -7,8 +7,8 @@ import signal
 
 from checks import hold
 from helpers.logs import log_lines
-from helpers.volumes import (OWN_CLUSTER, PATIENCE_S, VolumesCluster, copy_of, follow, identity, refused, stamps, unmount, volume,
-                             waits_for_data)
+from helpers.volumes import (OWN_CLUSTER, PATIENCE_S, VolumesCluster, copy_of, follow, identity, stamps, unmount, volume,
+                             wait_start_refused, waits_for_data)
 from shell import run, wait_for, write_file
 from trial import scenario, variant
 
@@ -29,7 +29,7 @@ def volume_is_late(stage, _note):
     second.host.kill()
     unmount(second)
     second.boot()
-    refused(second, "is missing or empty")
+    wait_start_refused(second, "is missing or empty")
     cluster.insert()
     mount(second)
     cluster.wait_settled()
@@ -65,18 +65,18 @@ def volume_is_wrong(stage, _note):
         second.host.kill()
         unmount(second, name, substitute)
         second.boot()
-        refused(second, words)
+        wait_start_refused(second, words)
         second.host.kill()
         mount(second, name)
     os.chmod(volume(second), 0)
     second.boot()
-    refused(second, "cannot be read")
+    wait_start_refused(second, "cannot be read")
     second.host.kill()
     os.chmod(volume(second), 0o700)
     link = glob.glob(os.path.join(second.data, "pg_tblspc", "*"))[0]
     os.unlink(link)
     second.boot()
-    refused(second, "has lost its link")
+    wait_start_refused(second, "has lost its link")
     follow(second, r"ln -s \S+ \S+")
     cluster.wait_settled()
     cluster.check_rows()
@@ -95,11 +95,11 @@ def volume_vanishes(stage, _note, exchanged=False):
     first.host.kill()
     second.daemon.send_signal(signal.SIGCONT)
     waits_for_data(cluster)
-    refused(second, RAN_WITHOUT)
+    wait_start_refused(second, RAN_WITHOUT)
     second.host.kill()
     mount(second)
     second.boot()
-    advice = refused(second, RAN_WITHOUT)
+    advice = wait_start_refused(second, RAN_WITHOUT)
     first.boot()
     cluster.wait_settled(nodes=cluster.others(second))
     first.rmctl(*advice, timeout_s=2 * PATIENCE_S)
@@ -118,12 +118,12 @@ def primary_loses_volume(stage, _note):
         new = cluster.wait_primary(old, PATIENCE_S)
         cluster.wait_settled(nodes=cluster.others(old))
         cluster.check_rows(new)
-        new.rmctl(*refused(old, volume(old, name)), timeout_s=2 * PATIENCE_S)
+        new.rmctl(*wait_start_refused(old, volume(old, name)), timeout_s=2 * PATIENCE_S)
         cluster.wait_settled()
     wait_for("the stamp", lambda: stamps(old), PATIENCE_S)
     unmount(old)
     new.rmctl("propose-switchover", "--to", old.name, check=False, timeout_s=2 * PATIENCE_S)
-    refused(old, RAN_WITHOUT)
+    wait_start_refused(old, RAN_WITHOUT)
     hold("the primary stays", cluster.wait_settled(nodes=cluster.others(old)) is new)
     cluster.check_rows(new)
 

@@ -4,11 +4,12 @@ import os
 import re
 import signal
 
+from checks import wait_says
 from helpers.disks import WAL_MB, SmallDisks, WalDiskCluster, fill
 from helpers.emergencies import PROMOTE_S, rejoin
 from shell import Failure, wait_for
 from trial import scenario
-from wal import BARE, is_well, mounted, new_cluster, position, remove_unheld_wal, says, write_segments
+from wal import BARE, is_well, mounted, new_cluster, position, remove_unheld_wal, write_segments
 
 MOVE_S = 60
 BATCH = 3           # segments between two checkpoints of the standbys
@@ -42,7 +43,7 @@ def standby_lost_for_long(stage, note):
         wait_for("the standby's slots", lambda: position(second, "repmgr_slot_3"), MOVE_S)
         third.host.kill()
         write_megabytes(first, [second], 30)
-        says(first, "the slot repmgr_slot_3 holds", "rmctl member remove n3")
+        wait_says(first, "the slot repmgr_slot_3 holds", "rmctl member remove n3")
         remove_unheld_wal(first, [second])
         second.rmctl("propose-switchover", "--to", second.name, timeout_s=90)
         third.boot()
@@ -54,12 +55,12 @@ def standby_lost_for_long(stage, note):
         cluster.clone(stray, second, "--fast-checkpoint")
         third.host.kill()
         write_megabytes(second, [first], 18)
-        says(second, "the slot repmgr_slot_9 holds", "register its host")
+        wait_says(second, "the slot repmgr_slot_9 holds", "register its host")
         write_megabytes(second, [first], WAL_MB)
         cluster.wait_settled(nodes=[first, second])
         if second.in_recovery() or position(second, "repmgr_slot_9") or position(first, "repmgr_slot_3"):
             raise Failure("the primary has changed, or a slot still holds WAL")
-        says(first, "has removed the WAL that it kept for n3")
+        wait_says(first, "has removed the WAL that it kept for n3")
         note(f"given up, {free_megabytes(second)} MB free")
 
         third.boot()

@@ -4,8 +4,8 @@ import glob
 import os
 import signal
 
-from checks import hold
-from helpers.clones import COPY_S, links, old_data, refused, restart_with
+from checks import hold, refused
+from helpers.clones import COPY_S, links, old_data, restart_with
 from shell import now_us, wait_for
 from trial import scenario
 
@@ -27,7 +27,7 @@ def cluster_lost(trial):
     for node in (standby, witness):
         node.boot()
         cluster.wait_control(node)
-    refused(standby, "give --join an invitation", "standby", "register", "--force", "--timeout=8")
+    refused(standby, ["standby", "register", "--force", "--timeout=8"], "give --join an invitation")
     hold("the log stays while no member admits the node", not glob.glob(standby.host.path("state", "left-*")))
     for node, role in ((standby, "standby"), (witness, "witness")):
         invitation = cluster.primary().rmctl("member", "invite", "--expires", "1h").stdout

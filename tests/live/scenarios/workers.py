@@ -30,7 +30,7 @@ def put_worker(node, release):
         os.unlink(path)
 
 
-def lose_primary(cluster):
+def lose_diverged_primary(cluster):
     """Its host is lost with WAL of its own, and stays off."""
     node = cluster.wait_settled(PATIENCE_S)
     node.write_alone("CREATE TABLE own AS SELECT 1", database="app")
@@ -65,7 +65,7 @@ def worker_of_another_release(stage, note):
     cluster.found()
     cluster.start_load()
 
-    node = lose_primary(cluster)
+    node = lose_diverged_primary(cluster)
     put_worker(node, TODAY)
     programs.hold()
     node.boot()
@@ -74,7 +74,7 @@ def worker_of_another_release(stage, note):
     cluster.replace(node, TODAY)
     check_rewound(cluster, node)
 
-    node = lose_primary(cluster)
+    node = lose_diverged_primary(cluster)
     cluster.install(node, TODAY)
     put_worker(node, None)
     node.boot()
