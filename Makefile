@@ -20,7 +20,7 @@ SANITIZE ?=
 JOBS ?= $(shell nproc)
 # One suite of unit tests, or one live test, by name.
 T ?=
-# How many clusters `make test-all` and `make test-gate` run side by side.
+# How many clusters `make test-all` and `make test-rotation` run side by side.
 CLUSTERS ?= 2
 # The major versions of PostgreSQL that `make test-matrix` tests.
 MAJORS ?= 13 15 17 18 19
@@ -590,12 +590,12 @@ deb: ## build a Debian package in build/; installs what that needs
 tarball: ## build programs for other distributions with glibc 2.31 or newer, in a Debian 11 below build/deps (root)
 	@tools/tarball.sh $(VERSION)
 
-test-hosts: current-deb ## run the manual's commands for three hosts on new hosts, which HOSTS=PROGRAM lends (docs/internals/testing.md)
+test-hosts: current-deb ## run the manual's commands for three hosts on new hosts with systemd (root; docs/internals/testing.md)
 	for script in $(or $(T),run quick-start sites clusters drill-timer replace-host administration standby); do \
-		HOSTS="$(HOSTS)" tests/packages/$$script $(BUILD)/raftmgr_$(VERSION)_*.deb || exit; done
+		tests/packages/$$script $(BUILD)/raftmgr_$(VERSION)_*.deb || exit; done
 
-test-hosts-major: current-deb ## a major upgrade and a restore on such hosts, whose apt has both versions (FROM=13 TO=15)
-	HOSTS="$(HOSTS)" tests/packages/major $(BUILD)/raftmgr_$(VERSION)_*.deb $(FROM) $(TO)
+test-hosts-major: current-deb ## a major upgrade and a restore on hosts whose apt has both versions (HOSTS=PROGRAM FROM=13 TO=15)
+	tests/packages/major $(BUILD)/raftmgr_$(VERSION)_*.deb $(FROM) $(TO)
 
 dist: ## pack the committed tree and the source of libraft as build/raftmgr-VERSION.tar.gz
 	@tools/dist.sh $(VERSION) $(BUILD)

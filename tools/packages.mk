@@ -20,16 +20,16 @@ IS_SNAPSHOT = $(and $(filter file,$(origin VERSION)),$(shell grep -x '.. Unrelea
 release: ## build a signed apt repository, the source and checksums in build/release (SIGNING_KEY=a key of gpg)
 	@tools/release.sh "$(SIGNING_KEY)" "$(VERSION)$(if $(IS_SNAPSHOT),+git$(shell date -u +%Y%m%d%H%M%S))" "$(RELEASE_DIR)" $(RELEASE_MAJORS)
 
-test-hosts-repository: $(BUILD)/bin/writer ## install from that repository, and upgrade from 0.4.0, on new hosts, which HOSTS=PROGRAM lends
+test-hosts-repository: $(BUILD)/bin/writer ## install from that repository, and upgrade from 0.4.0, on new hosts
 	+@$(MAKE) $(PARALLEL) $(RELEASES_DIR)/a03d0e2/built
-	HOSTS="$(HOSTS)" tests/packages/repository $(RELEASES_DIR)/a03d0e2
+	tests/packages/repository $(RELEASES_DIR)/a03d0e2
 
 rpm: ## build an rpm in build/, for Rocky Linux 9 with PGDG (PG_MAJOR=17); installs what that needs
 	@tools/rpm.sh $(VERSION) $(RPM_RELEASE)
 
-test-hosts-rpm: ## install, upgrade and erase the rpm on new hosts with PGDG's layout, which HOSTS=PROGRAM lends
+test-hosts-rpm: ## install, upgrade and erase the rpm on new hosts with PGDG's layout
 	@tools/rpm.sh $(VERSION) 1 2
-	HOSTS="$(HOSTS)" tests/packages/rpm build/raftmgr-$(VERSION)-1.*.rpm build/raftmgr-$(VERSION)-2.*.rpm
+	tests/packages/rpm build/raftmgr-$(VERSION)-1.*.rpm build/raftmgr-$(VERSION)-2.*.rpm
 
 test-image: ## build the container image, and run it with podman in a QEMU guest (root); T=boot repeats only the run
 	tests/image/run $(T)

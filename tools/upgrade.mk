@@ -60,9 +60,9 @@ test-patch-day: all helpers ## update PostgreSQL under a cluster, from Debian's 
 	tests/live/run patch-day patch-day-strict patch-day-by-hand patch-day-harmless patch-day-other-major \
 		patch-day-one-library
 
-test-patch-day-hosts: current-deb $(BUILD)/bin/writer ## the same by apt, on new hosts, which HOSTS=PROGRAM lends
-	HOSTS="$(HOSTS)" tests/packages/patch-day $(BUILD)/raftmgr_$(VERSION)_*.deb
+test-patch-day-hosts: current-deb $(BUILD)/bin/writer ## the same by apt, on new hosts
+	tests/packages/patch-day $(BUILD)/raftmgr_$(VERSION)_*.deb
 
-test-upgrade-hosts: current-deb $(BUILD)/bin/writer ## upgrade Debian packages of the earlier releases on new hosts, which HOSTS=PROGRAM lends
+test-upgrade-hosts: current-deb $(BUILD)/bin/writer ## upgrade Debian packages of the earlier releases on new hosts
 	+@$(MAKE) $(PARALLEL) releases
-	HOSTS="$(HOSTS)" tests/packages/upgrade $(BUILD)/raftmgr_$(VERSION)_*.deb $(RELEASES_DIR)
+	tests/packages/upgrade $(BUILD)/raftmgr_$(VERSION)_*.deb $(RELEASES_DIR)

@@ -39,9 +39,6 @@ jobs:
       # The tests make network namespaces, control groups and mounts of their own.
       # An overlay cannot keep its changes on Docker's overlay, so /tmp and /var/tmp are volumes.
       options: --privileged --init --volume /tmp --volume /var/tmp
-    env:
-      # The program that lends hosts. Without this variable of the repository, the part "hosts" is skipped, which fails the gate.
-      HOSTS: ${{ vars.HOSTS }}
     steps:
       - run: apt-get update -q && apt-get install -y -q --no-install-recommends git ca-certificates make ${{ matrix.packages }}
       - uses: actions/checkout@v4

@@ -1,5 +1,8 @@
 #!/usr/bin/python3 -B
-"""Lints and renders the Helm chart, without a cluster. tests/kube/run tests it with real pods."""
+"""Lints and renders the Helm chart, without a cluster. tests/kube/run tests it with real pods.
+
+With HELM=no it only compares the chart's files with those that they repeat. The gate does that, since Debian has no Helm.
+"""
 
 import os
 import re
@@ -46,6 +49,10 @@ def main():
     rules = r"^ +((?:http-|acl |option httpchk).*)"
     if find(rules, f"{CHART}/templates/proxy-config.yaml") != find(rules, "docs/examples/haproxy.cfg"):
         sys.exit("chart: the health checks in proxy-config.yaml differ from those in docs/examples/haproxy.cfg")
+    if os.environ.get("HELM") == "no":
+        print("chart: its files agree with the Makefile and the example for HAProxy")
+        return
+    os.environ["PATH"] += os.pathsep + os.path.abspath("build/helm/bin")
     if not shutil.which("helm"):
         print("chart: skipped, helm is missing")
         return

@@ -1,5 +1,9 @@
 #!/usr/bin/python3 -B
-"""Checks tests/release/gate.txt: its rows exist and fit into two hours, and they cover each command and each source folder.
+"""Checks tests/release/gate.txt: its rows exist, fit into two hours, and meet what the documents and the source demand.
+
+The gate must run a harmless twin of each automatic action in interventions.md, a test of each step in proof.md, each
+control, the scripts of each release that has some, and a roll from the last release. It must also cover each command and
+each source folder.
 
 A command counts as covered if a listed scenario, or a helper that it names, passes the command's words to a call.
 That is read from the source, so it does not prove that the call is reached.
@@ -7,6 +11,7 @@ That is read from the source, so it does not prove that the call is reached.
 
 import ast
 import collections
+import fnmatch
 import functools
 import inspect
 import itertools
@@ -18,12 +23,16 @@ TOP = pathlib.Path(__file__).resolve().parents[2]
 sys.path[:0] = [str(TOP / "tests/release"), str(TOP / "tests/live")]
 
 import cluster
+import evidence
 import folders
 import rows  # pylint: disable=import-error
 from trial import SCENARIOS
 
 LIMIT_MINUTES = 120
-CLUSTERS = 2
+# The downloads and builds that rows share, in a fresh clone: Debian's packages, three more versions of PostgreSQL, the
+# fence modules for them, four earlier releases, and the system of the hosts.
+SHARED_MINUTES = 20
+FIRST_SCRIPTS = 3   # the format of 0.3.0, the first release whose scripts are kept as a test
 
 
 def commands():
@@ -79,11 +88,59 @@ def commands_of(definition):
     return words | {noun[:-1] + verb[2:] for noun in words if noun.endswith(" *") for verb in words if verb.startswith("* ")}
 
 
+def scenarios_of(tests):
+    return {test.name.split("/")[1] for test in tests if test.group}
+
+
+def short_scenarios():
+    """Returns the scenarios that the row checks/test runs."""
+    left_out = re.search(r"^NOT_IN_TEST := ((?:.*\\\n)*.*)", (TOP / "Makefile").read_text("utf-8"), re.M)[1].split()
+    return {name for name, scenario in SCENARIOS.items() if scenario.quick and name not in left_out}
+
+
+def unmet_demands(running):
+    """running: the names of all scenarios that the gate runs."""
+    for action, names in evidence.twins():
+        if not running & set(names):
+            yield f'no row is a harmless twin of "{action}" in interventions.md: add one of {", ".join(names)}'
+    for step, found in evidence.steps().items():
+        if not found:
+            yield f"{step} has no row in the table of evidence in proof.md, so no test of it is known"
+        elif not found.computed and not running & set(found.live):
+            yield f"no row tests {step} of proof.md: add one of {', '.join(found.live)}"
+    # A control shows that a check can fail, which means little unless that check runs too. Variants are no controls.
+    controls = [name for name, scenario in SCENARIOS.items() if name.endswith("-control") and inspect.isfunction(scenario.function)]
+    checked = [name for name, scenario in SCENARIOS.items() if f"{name}-control" in controls and not scenario.long]
+    last = len(rows.RELEASES) - 1
+    for name in (*controls, *checked, *(f"upgrade-{number}-scripts" for number in range(FIRST_SCRIPTS, last + 1)),
+                 f"upgrade-{last}-rolling"):
+        if name not in running:
+            yield f"no row runs {name}"
+
+
+def folders_of(name):
+    """Returns the folders of src/ that folders.txt gives for the file of this scenario."""
+    module = inspect.unwrap(SCENARIOS[name].function).__module__
+    return {folder for folder, pattern in folders.table() if fnmatch.fnmatch(module, f"scenarios.{pattern}")}
+
+
+def unselected():
+    """Yields where folders.txt contradicts the proof: a change of a step's code must select one of the step's scenarios."""
+    homes = {name: str(path.parent.relative_to(TOP)) for path in sorted(TOP.glob("src/**/*.c"))
+             for name in re.findall(r"^(?!static )[a-z][^(;=\n]*?\b(\w+)\(", path.read_text("utf-8"), re.M)}
+    for step, found in evidence.steps().items():
+        live = [name for name in found.live if name in SCENARIOS] if found else []
+        wanted = {homes[name] for name in found.functions if name in homes} if live else set()
+        for folder in sorted(wanted.difference(*map(folders_of, live))):
+            files = sorted({inspect.unwrap(SCENARIOS[name].function).__module__.split(".")[1] for name in live})
+            yield f"{folder} has code of {step}, and selects none of its scenarios: add one of {' '.join(files)}"
+
+
 def uncovered(tests):
-    functions = [inspect.unwrap(SCENARIOS[test.name.split("/")[1]].function) for test in tests if test.group]
+    functions = [inspect.unwrap(SCENARIOS[name].function) for name in scenarios_of(tests)]
     used = set().union(*map(commands_of, [cluster.Cluster, *functions]))
     yield from (f"no scenario runs 'rmctl {names[0]}'" for names in commands() if not used & set(names))
-    covered = {folder for function in functions for folder in rows.folders_of(function.__module__)}
+    covered = set().union(*map(folders_of, scenarios_of(tests)))
     yield from (f"no scenario covers {folder}" for folder in sorted(set(dict(folders.table())) - covered))
 
 
@@ -91,11 +148,15 @@ def faults():
     listed, tests = rows.gate_list(), rows.gate()
     yield from (f"{name} is listed twice" for name, count in collections.Counter(name for name, _ in listed).items() if count > 1)
     yield from uncovered(tests)
-    minutes = sum(seconds / (CLUSTERS if test.beside else 1) for test, (_, seconds) in zip(tests, listed)) / 60
-    print(f"gate: {len(tests)} rows, planned for {minutes:.0f} minutes without the builds that they share")
+    yield from unmet_demands(scenarios_of(tests) | short_scenarios())
+    clusters = int(re.search(r"^test-gate: CLUSTERS = (\d+)", (TOP / "tools/release.mk").read_text("utf-8"), re.M)[1])
+    seconds = sum(planned / (clusters if test.beside else 1) for test, (_, planned) in zip(tests, listed))
+    minutes = SHARED_MINUTES + seconds / 60
+    print(f"gate: {len(tests)} rows, planned for {minutes:.0f} minutes with their downloads and builds")
     if minutes > LIMIT_MINUTES:
         yield f"it is planned for more than {LIMIT_MINUTES} minutes"
 
 
 if __name__ == "__main__":
-    sys.exit("\n".join(f"tests/release/gate.txt: {fault}" for fault in faults()) or None)
+    sys.exit("\n".join([*(f"tests/release/gate.txt: {fault}" for fault in faults()),
+                        *(f"tests/live/folders.txt: {fault}" for fault in unselected())]) or None)

@@ -1,7 +1,5 @@
 """Defines the tests of each tier. gate.txt selects the gate from the fixed tests, and the others are the rotation."""
 
-import fnmatch
-import functools
 import itertools
 import os
 import pathlib
@@ -11,15 +9,13 @@ import runpy
 import shutil
 import sys
 
-from inputs import CODE, EVERYTHING
+from inputs import EVERYTHING
 from runner import Test
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
 sys.path.append(str(TOP / "tests/live"))
 
-import folders
 from catalog import load_scenarios, trials_by_cluster
-from trial import SCENARIOS
 
 MAKE = f"make -j{os.cpu_count()}"
 BUILD = os.environ.get("BUILD") or "build"
@@ -35,14 +31,19 @@ SOAK = "tests/soak/run --jobs ${CLUSTERS:-2}"
 RELEASES = re.search(r"^RELEASES := (.*)", (TOP / "tools/upgrade.mk").read_text("utf-8"), re.M)[1].split()
 NEWEST_PG = 18  # for the live scenarios, unless one declares that it needs another. `make test` covers the system's version
 NO_ROOT = "" if os.geteuid() == 0 else "it needs root"
-NO_HOSTS = "" if os.environ.get("HOSTS") else "it needs HOSTS=PROGRAM"
+# The default hosts are namespaces of this machine. Their system is made once, and its apt has one major version of PostgreSQL.
+OWN_HOSTS = bool(os.environ.get("HOSTS"))
+NO_HOSTS = "" if OWN_HOSTS else NO_ROOT
+HOSTS_BUILT = () if OWN_HOSTS else ("tests/packages/host-image",)
+NO_TWO_MAJORS = "" if OWN_HOSTS else "it needs HOSTS=PROGRAM for hosts whose apt has two major versions"
 NO_X86 = "" if os.uname().machine == "x86_64" else "it needs x86_64"
 NO_JEPSEN = NO_ROOT or ("" if shutil.which("lein") or os.environ.get("JEPSEN_CLASSPATH") else "it needs Leiningen")
 NO_CONDA = "" if shutil.which("micromamba") else "it needs micromamba"
 
 
 def checks():
-    yield Test("checks/test", "make test-both SEED=1", ("make deps-all",))
+    yield Test("checks/test", "make test-both SEED=1 HELM=no", ("make deps-all",))
+    yield Test("checks/chart", "tools/helm.sh && make chart", ("make deps",), lacks="" if shutil.which("helm") else NO_CONDA)
     yield Test("checks/documents", "make references texts agreements", ("make deps",), reads=EVERYTHING)
     yield Test("checks/walks-asan", "make walks-asan", ("make deps",))
     for profile, count in (("all", 1000), ("source", 200)):
@@ -55,12 +56,7 @@ def checks():
     yield Test("checks/cover", "make cover", ("make deps",))
     yield Test("checks/live-tsan", "make live-tsan", ("make deps",))
     yield Test("checks/sim-asan", "make sim-asan", ("make deps",))
-
-
-@functools.cache
-def folders_of(module):
-    """Returns the folders of src/ that this module of scenarios covers."""
-    return sorted({folder for folder, pattern in folders.table() if fnmatch.fnmatch(module, f"scenarios.{pattern}")})
+    yield Test("checks/arm64", "make test-arm64", ("make deps",), lacks=NO_X86)
 
 
 def live():
@@ -76,12 +72,9 @@ def live():
             prepare = (*BUILT, f"make pg19 && {MAKE} helpers")
         if re.match(r"upgrade-\d|pin-over-releases|worker-of-", trial):
             part, prepare = "formats", earlier
-        if trial.startswith(f"upgrade-{len(RELEASES) - 1}-"):
-            prepare = (*BUILT, f"{MAKE} {BUILD}/releases/{RELEASES[-1]}/built")
-        module = SCENARIOS[trial.split("/")[0]].function.__module__
-        reads = (f"tests/live/{module.replace('.', '/')}.py", *(f":(glob){folder}/*" for folder in folders_of(module)))
-        yield Test(f"{part}/{trial}", f"tests/live/run --pg {NEWEST_PG} {trial}", prepare, beside=True,
-                   limit_s=LIVE_S, group=group, reads=reads)
+        if release := re.fullmatch(r"upgrade-([3-9])-(rolling|mixed|scripts)", trial):  # these need no other release
+            prepare = (*BUILT, f"{MAKE} {BUILD}/releases/{RELEASES[int(release[1])]}/built")
+        yield Test(f"{part}/{trial}", f"tests/live/run --pg {NEWEST_PG} {trial}", prepare, beside=True, limit_s=LIVE_S, group=group)
     yield Test("formats/stored", f"{MAKE} unit T=format_stored", ("make deps",))
     yield Test("formats/steps", f"{MAKE} unit-bin T=format_steps && tests/upgrade/steps", earlier)
 
@@ -97,18 +90,19 @@ def servers():
 def packages():
     yield Test("packages/patch-day", "make test-patch-day")
     yield Test("packages/deb", "make deb")
+    yield Test("packages/reproducible", "make test-reproducible", BUILT[:2])
     yield Test("packages/tarball", "make tarball", lacks=NO_ROOT)
     yield Test("packages/rpm", "make rpm")
     yield Test("packages/image", "make test-image", lacks=NO_ROOT or NO_X86)
-    yield Test("hosts/rpm", "make test-hosts-rpm", lacks=NO_HOSTS)
+    yield Test("hosts/rpm", "make test-hosts-rpm", HOSTS_BUILT, lacks=NO_HOSTS)
     for script in ("run", "quick-start", "sites", "clusters", "drill-timer", "replace-host", "administration", "standby"):
-        yield Test(f"hosts/{script}", f"make test-hosts T={script}", lacks=NO_HOSTS)
+        yield Test(f"hosts/{script}", f"make test-hosts T={script}", HOSTS_BUILT, lacks=NO_HOSTS)
     for part in ("fleet", "accidents", "disasters", "example", "later"):
-        yield Test(f"hosts/ansible/{part}", f"make test-ansible T={part}", lacks=NO_HOSTS)
-    yield Test("hosts/major", "make test-hosts-major FROM=${FROM:-13} TO=${TO:-15}", lacks=NO_HOSTS)
-    yield Test("hosts/patch-day", "make test-patch-day-hosts", lacks=NO_HOSTS)
-    yield Test("hosts/repository", "make test-hosts-repository", lacks=NO_HOSTS or NO_CONDA)
-    yield Test("hosts/formats", "make test-upgrade-hosts", lacks=NO_HOSTS)
+        yield Test(f"hosts/ansible/{part}", f"make test-ansible T={part}", HOSTS_BUILT, lacks=NO_HOSTS)
+    yield Test("hosts/major", "make test-hosts-major FROM=${FROM:-13} TO=${TO:-15}", lacks=NO_TWO_MAJORS)
+    yield Test("hosts/patch-day", "make test-patch-day-hosts", HOSTS_BUILT, lacks=NO_HOSTS)
+    yield Test("hosts/repository", "make test-hosts-repository", HOSTS_BUILT, lacks=NO_HOSTS or NO_CONDA)
+    yield Test("hosts/formats", "make test-upgrade-hosts", HOSTS_BUILT, lacks=NO_HOSTS)
     for name in ("demo", "test", "deb", "install"):
         yield Test(f"fresh/{name}", f"make test-fresh T={name}", lacks=NO_ROOT)
         yield Test(f"fresh/13-user/{name}", f"make test-fresh T={name} SUITE=trixie LOGIN=tester", lacks=NO_ROOT)
@@ -137,15 +131,15 @@ def gate_list():
 
 
 def gate():
-    """Any change of the code invalidates all these results, so that they are one verdict on one version."""
+    """Returns the tests of gate.txt. A row pg13/NAME is live/NAME on that PostgreSQL."""
     known, tests = fixed(), []
     for name, _ in gate_list():
-        other = re.fullmatch(r"pg(13|17|18)/(.*)", name)
+        other = re.fullmatch(r"pg(13|15|17)/(.*)", name)
         if not (test := known.get(f"live/{other[2]}" if other else name)):
             sys.exit(f"tests/release/gate.txt: there is no test {name}")
         if other:
             test = test._replace(name=name, command=f"tests/live/run --pg {other[1]} {other[2]}", group=other[1] + test.group)
-        tests.append(test._replace(reads=CODE) if test.group else test)
+        tests.append(test)
     return tests
 
 
@@ -163,6 +157,8 @@ def searches():
     fuzz = [Test(f"fuzz/{name}", f"set -x; make fuzz T={name} TIME=30") for name in targets]
     soaks = [Test(f"soak/{kind}", f"set -x; {SOAK} --again --kind {kind} {first}-{first + SOAK_EACH - 1}", SOAK_BUILT,
                   lacks=NO_ROOT) for kind in ("all", "lasting", "plain")]
+    soaks.append(Test("soak/two-clusters",
+                      f"set -x; SOURCE_SEEDS={first}-{first + 1} tests/live/run --pg {NEWEST_PG} source-search", BUILT, lacks=NO_ROOT))
     jepsen = [Test(f"jepsen/{name}", f"set -x; make jepsen WORKLOADS={name} TIME=300", lacks=NO_JEPSEN)
               for name in ("append", "register", "set", "repeat", "ledger")]
     return [test for turn in itertools.zip_longest(seeds, soaks, fuzz, jepsen) for test in turn if test]
