@@ -339,7 +339,37 @@ static void a_weakness_of_keys_is_shown(void)
     json_decref(status);
 }
 
+static bool table_has(const char *first, const char *second, const char *field, const char *cell)
+{
+    json_t *status = read_golden_status("healthy");
+    json_t *members = json_object_get(status, "members");
+
+    (void)json_object_set_new(json_array_get(members, 0), field, json_string(first));
+    (void)json_object_set_new(json_array_get(members, 1), field, json_string(second));
+    char *text = render_plain(status);
+    const bool found = strstr(text, cell) != NULL;
+    free(text);
+    json_decref(status);
+    return found;
+}
+
+static void long_names_keep_their_end(void)
+{
+    const char *pod = "orders-production-eu-central-raftmgr-0", *host = "db1.production.eu-central.example.com";
+
+    CU_ASSERT(table_has(pod, "orders-production-eu-central-raftmgr-1", "node_name", "| orders-pro...l-raftmgr-0 |"));
+    CU_ASSERT(table_has(host, "db2.production.eu-central.example.com", "node_name", "| db1.produc...example.com |"));
+    CU_ASSERT(table_has("exactly-twenty-four-long", "db2", "node_name", "| exactly-twenty-four-long |"));
+    /* These differ only in the part that would be left out. */
+    CU_ASSERT(table_has(pod, "orders-production-us-central-raftmgr-0", "node_name",
+                        "| orders-production-eu-central-raftmgr-0 |"));
+    CU_ASSERT(table_has(pod, "north", "location", "| orders-pro...l-raftmgr-0\n"));
+    CU_ASSERT(
+        table_has("123456789\xc3\xbc-----------\xc3\xbc-123456789", "north", "location", "| 123456789...-123456789\n"));
+}
+
 static const struct unit_test tests[] = {
+    { "long names keep their beginning and their end", long_names_keep_their_end },
     { "a broken library is reported beside the verdict", a_broken_library_is_beside_the_verdict },
     { "a weakness of the keys is shown", a_weakness_of_keys_is_shown },
     { "colour needs a terminal, and NO_COLOR forbids it", colour_needs_a_terminal },

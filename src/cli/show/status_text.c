@@ -14,6 +14,10 @@
 #include "core/units.h"
 #include "core/update_words.h"
 
+#define NAME_WIDTH 24 /* in the table of members */
+#define NAME_HEAD 10
+#define NAME_GAP "..."
+
 struct label status_node_name(const struct status *status, int64_t node_id)
 {
     const char *name = status_member_by_id(status, node_id)->node_name;
@@ -318,6 +322,45 @@ static bool has_several_locations(const struct status *status)
     return false;
 }
 
+static bool continues_character(char byte)
+{
+    return ((unsigned char)byte & 0xC0) == 0x80; /* in UTF-8 */
+}
+
+/* Leaves out the middle of a long name. Host names usually differ at their beginning, and the names of pods at their
+ * end. */
+static struct label shorten_name(const char *name)
+{
+    const size_t length = strlen(name);
+
+    if (length <= NAME_WIDTH)
+        return label_of("%s", name);
+    const char *gap = name + NAME_HEAD, *tail = name + length - (NAME_WIDTH - NAME_HEAD - strlen(NAME_GAP));
+    while (gap > name && continues_character(*gap))
+        gap--;
+    while (continues_character(*tail))
+        tail++;
+    return label_of("%.*s" NAME_GAP "%s", (int)(gap - name), name, tail);
+}
+
+static const char *name_in_column(const struct status_member *member, bool location)
+{
+    return location ? member->location : member->node_name;
+}
+
+/* A member's name or location for the table. It stays whole if its short form would look like another one. */
+static struct label name_text(const struct status *status, const struct status_member *member, bool location)
+{
+    const char *name = name_in_column(member, location);
+    const struct label shortened = shorten_name(name);
+
+    EACH (other, status->members)
+        if (strcmp(name_in_column(other, location), name) != 0 &&
+            strcmp(shorten_name(name_in_column(other, location)).text, shortened.text) == 0)
+            return label_of("%s", name);
+    return shortened;
+}
+
 /* The location comes last, so that the other columns have the same position in every cluster. */
 static void print_members(const struct status *status, const struct page *page)
 {
@@ -332,13 +375,13 @@ static void print_members(const struct status *status, const struct page *page)
     EACH (member, status->members) {
         lag_text(member, lag, sizeof lag);
         table_put(&table, "%" PRId64, member->node_id);
-        table_put(&table, "%.24s", member->node_name);
+        table_put(&table, "%s", name_text(status, member, false).text);
         table_put(&table, "%s", member->former_primary ? "former primary" : member->role);
         table_put(&table, "%s", member->reachable ? member->state : "UNREACHABLE");
         table_put(&table, "%s", receives_text(status, member));
         table_put(&table, "%s", lag);
         if (locations)
-            table_put(&table, "%.24s", member->location);
+            table_put(&table, "%s", name_text(status, member, true).text);
     }
     if (!table.count)
         return;
