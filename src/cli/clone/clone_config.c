@@ -64,6 +64,18 @@ static void clone_config_tell_paths(const struct buf *paths, const char *what)
         say(SAY_WARNING, "\"%s\" %s", (const char *)paths->bytes + at, what);
 }
 
+/*
+ * The error may be in a file that each host has for itself, as in the Helm chart, so it is no reason to refuse the
+ * clone. Returns whether the configuration that is there stays: it is more likely to work than a copy of the source's.
+ */
+static bool clone_config_avoids_error(bool may_keep)
+{
+    say(SAY_WARNING, "the configuration of the source has an error, which \"rmctl status\" names. %s",
+        may_keep ? "It is not copied, and the present one is used"
+                 : "If it is in a file that is copied, correct it on this node too, or PostgreSQL does not start here");
+    return may_keep;
+}
+
 static int clone_config_choose(struct clone_call *call, struct err *err)
 {
     bool asked = call->cli->options.copy_config != NULL;
@@ -75,7 +87,12 @@ static int clone_config_choose(struct clone_call *call, struct err *err)
     if (!failed && asked)
         failed = clone_config_check_place(call, err);
     bool same = !failed && !files->outside && strcmp(files->target, call->config.data_directory) == 0;
-    if (same && !call->rules_apart && !clone_is_restore(&call->options.how)) /* the base backup brings them along */
+    bool brought = same && !call->rules_apart && !clone_is_restore(&call->options.how); /* by the base backup */
+    if (!failed && files->bypassed && clone_config_avoids_error(there && !asked && !brought)) {
+        call->keeps_config = true;
+        return 0;
+    }
+    if (brought)
         return 0;
     if (!failed && used && !asked) {
         say(SAY_INFO, "this node keeps its own configuration in \"%s\"", files->target);

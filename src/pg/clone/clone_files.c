@@ -84,34 +84,26 @@ static int clone_files_fetch(PGconn *connection, const char *path, struct buf *r
 
 /* --- where the configuration is --- */
 
-static int clone_files_take_include(void *context, const char *name, const char *value, struct err *err)
-{
-    char *main_file = context;
-
-    (void)err;
-    if (strcmp(name, "include") == 0 && !main_file[0])
-        (void)text_copy(main_file, PATH_SIZE, value);
-    return 0;
-}
-
-/* raftmgrd starts PostgreSQL with a file of its own, which includes the operator's first. */
-static int clone_files_find_main(PGconn *connection, const char *config_file, char *ret_main, struct err *err)
+/* raftmgrd starts PostgreSQL with a file of its own, which names the operator's even while it bypasses that one. */
+static int clone_files_find_main(PGconn *connection, const char *config_file, char *ret_main, bool *ret_bypassed,
+                                 struct err *err)
 {
     const char *name = strrchr(config_file, '/');
     bool missing;
     AUTO(buf) text = { .max = SETTINGS_BYTES_MAX };
 
     (void)text_copy(ret_main, PATH_SIZE, config_file);
+    *ret_bypassed = false;
     if (!name || strcmp(name + 1, START_FILE) != 0)
         return 0;
-    ret_main[0] = '\0';
     int failed = clone_files_fetch(connection, config_file, &text, &missing, err);
+    if (failed)
+        return failed;
     buf_put_u8(&text, 0);
-    if (!failed)
-        failed = settings_text_each((const char *)text.bytes, clone_files_take_include, ret_main, err);
-    if (!failed && ret_main[0] != '/')
-        failed = err_set(err, ERR_REFUSED, "the postgresql.conf of the source has an error: correct it there first");
-    return failed;
+    if (!start_file_text_find_main((const char *)text.bytes, ret_main, PATH_SIZE))
+        return err_set(err, ERR_CORRUPT, "'%s' of the source does not name postgresql.conf", config_file);
+    *ret_bypassed = start_file_text_uses_accepted((const char *)text.bytes);
+    return 0;
 }
 
 int clone_files_find(struct clone_files *files, const struct clone_options *options, const struct pg_config *config,
@@ -128,7 +120,7 @@ int clone_files_find(struct clone_files *files, const struct clone_options *opti
                                  0, NULL, err);
     if (!rows)
         return -ERR_DB_QUERY;
-    int failed = clone_files_find_main(connection, PQgetvalue(rows, 0, 0), main_file, err);
+    int failed = clone_files_find_main(connection, PQgetvalue(rows, 0, 0), main_file, &files->bypassed, err);
     if (failed)
         return failed;
     clone_files_cut_directory(main_file, files->source);

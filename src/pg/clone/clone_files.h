@@ -23,6 +23,7 @@ struct clone_files {
     char source[PATH_SIZE]; /* the directory of the source's postgresql.conf */
     char target[PATH_SIZE]; /* this node's */
     bool outside;           /* the source's is outside its data directory */
+    bool bypassed;          /* the source's has an error, and its server runs with an earlier configuration */
     char port[16];          /* of the source */
     char listen[SETTING_TEXT_SIZE];
     bool no_lookups;          /* the caller may not wait for a name server */

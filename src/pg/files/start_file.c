@@ -97,6 +97,23 @@ int start_file_write(const struct pg_config *config, bool accepted, struct err *
     return data_directory_write(config->data_directory, path.text, text.bytes, text.length, err);
 }
 
+bool start_file_text_find_main(const char *text, char *ret_path, size_t size)
+{
+    const char *path = strstr(text, NAMES_MAIN);
+    const char *end = path ? strchr(path, '\n') : NULL;
+
+    if (!end)
+        return false;
+    path += strlen(NAMES_MAIN);
+    (void)snprintf(ret_path, size, "%.*s", (int)(end - path) - 1, path);
+    return true;
+}
+
+bool start_file_text_uses_accepted(const char *text)
+{
+    return strstr(text, INCLUDES_ACCEPTED) != NULL;
+}
+
 int start_file_find_main(const char *start_file, char *ret_path, struct err *err)
 {
     AUTO(buf) text = { 0 };
@@ -104,12 +121,8 @@ int start_file_find_main(const char *start_file, char *ret_path, struct err *err
     int failed = file_read_text(start_file, SETTINGS_BYTES_MAX, &text, err);
     if (failed)
         return failed;
-    const char *path = strstr((const char *)text.bytes, NAMES_MAIN);
-    const char *end = path ? strchr(path, '\n') : NULL;
-    if (!end)
+    if (!start_file_text_find_main((const char *)text.bytes, ret_path, FILE_PATH_SIZE))
         return err_set(err, ERR_CORRUPT, "'%s' does not name postgresql.conf", start_file);
-    path += strlen(NAMES_MAIN);
-    (void)snprintf(ret_path, FILE_PATH_SIZE, "%.*s", (int)(end - path) - 1, path);
     return 0;
 }
 
@@ -138,7 +151,7 @@ bool start_file_uses_accepted(const struct pg_config *config)
     AUTO(buf) text = { 0 };
 
     return file_read_text(start_file_path(config).text, SETTINGS_BYTES_MAX, &text, NULL) == 0 &&
-           strstr((const char *)text.bytes, INCLUDES_ACCEPTED) != NULL;
+           start_file_text_uses_accepted((const char *)text.bytes);
 }
 
 /* A new node has no copy yet. The cluster's parameters came with its data directory. */

@@ -36,6 +36,11 @@ int start_file_write(const struct pg_config *config, bool accepted, struct err *
 /* Finds the operator's postgresql.conf, which the start file at this path names. Size FILE_PATH_SIZE. ERR_CORRUPT. */
 int start_file_find_main(const char *start_file, char *ret_path, struct err *err);
 
+/* For the text of another node's start file: finds the operator's postgresql.conf, and tells whether the copy is
+ * included in its place. */
+bool start_file_text_find_main(const char *text, char *ret_path, size_t size);
+bool start_file_text_uses_accepted(const char *text);
+
 /*
  * PostgreSQL reads postgresql.auto.conf after every other file. So a value of ALTER SYSTEM with which no server starts
  * would also keep it from starting with the copy. The file is called raftmgr.auto.conf for the time of such a start.
