@@ -68,6 +68,13 @@ static bool check_backs_failover(const struct overview *overview, const struct m
     return fit && self->registered && overview->survives_one_more && !overview->operation.agreed;
 }
 
+/* A parameter of the cluster does not count. It fails on all nodes at once, and no rolling update could correct it. */
+static bool check_has_config_error(const struct report *report)
+{
+    return problems_named(&report->problems, PROBLEM_CONFIG_ERROR_BYPASSED) ||
+           problems_named(&report->problems, PROBLEM_CONFIG_ERROR);
+}
+
 void check_node_make(const struct status_facts *facts, struct check_node *ret_node)
 {
     struct overview overview;
@@ -85,6 +92,7 @@ void check_node_make(const struct status_facts *facts, struct check_node *ret_no
         ret_node->synchronous = row->synchronous;
         ret_node->witness = row->member->kind == NODE_WITNESS;
         ret_node->backs_failover = check_backs_failover(&overview, row->member);
+        ret_node->config_error = check_has_config_error(row->report);
         if (ret_node->standby && cluster_follows(overview.cluster))
             check_add_source(facts, row, ret_node);
         else if (ret_node->standby)
@@ -210,6 +218,11 @@ static bool check_replication_state(const struct check_node *node, const char *w
     return !wanted || strcmp(wanted, node->streaming ? "streaming" : "in archive recovery") == 0;
 }
 
+static bool check_is_readiness(const char *path)
+{
+    return strcmp(path, "/readiness") == 0 || strcmp(path, "/failover-readiness") == 0;
+}
+
 /*
  * The node as a request sees it. Only the readiness checks take a mode, and only the others a state. A drained standby
  * stays ready, as with Patroni: an orchestrator waits for /readiness before it restarts the next node.
@@ -218,7 +231,7 @@ static struct check_node check_seen_by(const struct check_node *node, const char
 {
     struct check_node seen = *node;
 
-    if (strcmp(path, "/readiness") != 0 && strcmp(path, "/failover-readiness") != 0)
+    if (!check_is_readiness(path))
         seen.standby = node->standby && !node->drained && check_replication_state(node, query->replication_state);
     else if (query->mode && strcmp(query->mode, "write") == 0)
         seen.lag_bytes = seen.missing_bytes;
@@ -246,6 +259,8 @@ unsigned check_status(const struct check_node *node, const char *path, const str
     const struct check_node seen = check_seen_by(node, path, query);
     uint64_t lag_max = check_read_lag(query->lag);
 
+    if (node->config_error && check_is_readiness(path) && query->config && strcmp(query->config, "valid") == 0)
+        return NO;
     for (size_t i = 0; i < ARRAY_LEN(checks); i++) {
         if (strcmp(checks[i].path, path) != 0)
             continue;

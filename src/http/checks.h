@@ -20,6 +20,7 @@ struct check_node {
     bool standby_leader;        /* see source_view_leader() */
     bool follower_ready;        /* in a standby cluster: it follows, or only the source keeps it from that */
     bool backs_failover;        /* one more failure is survivable, and this node can play its part in the failover */
+    bool config_error;          /* PostgreSQL rejects a configuration file of this node */
     int64_t lag_bytes;          /* standby: not replayed yet of the WAL that the primary is known to have; NOT_KNOWN */
     int64_t missing_bytes;      /* not received yet; likewise */
     uint64_t readiness_lag_max; /* maximum_lag_on_failover */
@@ -33,6 +34,7 @@ struct check_query {
     const char *lag;  /* the most bytes that a standby may be behind; NULL: not given */
     const char *mode; /* for the readiness checks. "write": what is received need not be replayed; NULL: not given */
     const char *replication_state; /* "streaming", or "in archive recovery"; likewise */
+    const char *config;            /* for the readiness checks. "valid": config_error fails them; likewise */
     bool other_tags;               /* the node lacks a tag that was asked for */
 };
 

@@ -184,6 +184,7 @@ static unsigned http_check(struct MHD_Connection *connection, const char *path, 
         .lag = MHD_lookup_connection_value(connection, MHD_GET_ARGUMENT_KIND, "lag"),
         .mode = MHD_lookup_connection_value(connection, MHD_GET_ARGUMENT_KIND, "mode"),
         .replication_state = MHD_lookup_connection_value(connection, MHD_GET_ARGUMENT_KIND, "replication_state"),
+        .config = MHD_lookup_connection_value(connection, MHD_GET_ARGUMENT_KIND, "config"),
         .other_tags = tags.lacks,
     };
     return check_status(&node, path, &query);
