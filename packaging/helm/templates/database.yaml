@@ -61,7 +61,7 @@ spec:
           # Readiness paces updates and evictions, and routes no client. There is no liveness or startup probe, because a
           # clone or the replay of WAL can take hours. The entry point restarts a raftmgrd that has crashed.
           readinessProbe:
-            httpGet: {port: http, path: "/failover-readiness?lag=64MB"}
+            httpGet: {port: http, path: "/failover-readiness?lag=64MB&config=valid"}
             periodSeconds: 2
             timeoutSeconds: 2
             failureThreshold: 2
