@@ -17,6 +17,8 @@
 #define PASSWORD_SIZE 256
 /* PostgreSQL's words, by which status knows a refused password. */
 #define PASSWORD_FAILED "password authentication failed for user \""
+/* What a member appends to them, before the options of the command and the closing quote. */
+#define PASSWORD_REMEDY ". Run \"rmctl role password"
 
 enum password_login { PASSWORD_ROLE, PASSWORD_REPLICATION, PASSWORD_LOGINS };
 

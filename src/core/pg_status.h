@@ -156,6 +156,7 @@ struct pg_status {
     char low_parameter[NAME_SIZE]; /* replay has stopped, because this setting is lower than on the primary; "": no */
     bool receiver;                 /* a WAL receiver process is there */
     bool receiver_streaming;       /* and it streams */
+    bool receiver_unproved;        /* from_files: or it only tries to connect, which no session can tell */
     bool has_received;             /* STANDBY: this server has asked an upstream for WAL since its start */
     bool wal_gone;                 /* the upstream has removed WAL that this standby needs */
     char no_wal_reason[TEXT_SIZE]; /* why no WAL has come from the upstream for a while, for people */

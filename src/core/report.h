@@ -90,6 +90,8 @@ struct report {
     bool prepares_stop;     /* ACT_STOP has not told the server to shut down yet, so clients still commit */
     bool watched;           /* somebody has just looked at the status on this member */
     bool checks_put_off;    /* its comparisons are older than usual, because nobody has looked (member/watched.c) */
+    bool stream_unproved;   /* format 7: receiver_streaming may only show an attempt to connect */
+    bool closed;            /* format 7, primary: it has been started in place, and admits no client yet (R22) */
     uint64_t trials_done;   /* and the newest one that `problems` shows (member/upstreams.c) */
 
     /* Format 2: zero in the reports of older programs. */
@@ -134,6 +136,12 @@ static inline size_t report_size(const struct report *report)
 static inline bool report_receives(const struct report *report)
 {
     return report->receiver_streaming || report->acting == ACT_RECEIVE;
+}
+
+/* The same for people. A standby whose raftmgrd has no session takes each attempt of its WAL receiver for a stream. */
+static inline bool report_surely_receives(const struct report *report)
+{
+    return report_receives(report) && !report->stream_unproved;
 }
 
 /* Its server hangs, so the positions and the stream in the report are those from before. */

@@ -342,6 +342,7 @@ static void report_postgres(struct manager *manager, struct report *report)
     report->replayed = pg->replayed;
     /* A WAL receiver that asks for removed WAL calls itself streaming for a moment at each attempt. */
     report->receiver_streaming = pg->receiver && pg->receiver_streaming && manager->node.wal_gone_under.no == 0;
+    report->stream_unproved = report->receiver_streaming && pg->from_files && pg->receiver_unproved;
     report->upstream = pg->conf_present && pg->conf.upstream > 0 ? pg->conf.upstream : 0;
     report->replay_lag_us = pg->replay_lag_us;
     report->timeline_unknown = node_timeline_unknown(cluster, pg);
@@ -354,6 +355,7 @@ static void report_postgres(struct manager *manager, struct report *report)
     report->module = pg->module.state;
     report->server_started_us = pg->postmaster_started_us;
     if (pg->state == PG_PRIMARY) {
+        report->closed = sight_is_closed(&manager->node);
         report->failover_slots = pg->failover_slots;
         (void)text_copy(report->lost_slot, sizeof report->lost_slot, pg->lost_slot);
     }

@@ -473,6 +473,15 @@ static void overview_add_survival(struct overview *overview, const struct leader
     overview->failover_replay_bytes = time.replay_bytes;
 }
 
+/* During a failover, the candidates come from the election itself, which the outlook does not follow step by step. */
+static void overview_demand_candidate(struct overview *overview)
+{
+    if (!overview->survives_one_more || overview_next_primary(overview, NULL) != 0)
+        return;
+    overview->survives_one_more = false;
+    (void)text_copy(overview->survives_why, sizeof overview->survives_why, "no node is ready to become the primary");
+}
+
 void overview_make(const struct status_facts *facts, struct overview *ret)
 {
     const struct cluster *cluster = status_cluster(facts);
@@ -516,6 +525,7 @@ void overview_make(const struct status_facts *facts, struct overview *ret)
     if (cluster_follows(cluster))
         return;
     overview_add_candidates(ret, &plan);
+    overview_demand_candidate(ret);
     const struct report *primary = assessment_report(&plan.members, cluster->primary.node_id);
     (void)text_copy(ret->lost_slot, sizeof ret->lost_slot, primary ? primary->lost_slot : "");
     wal_report_find_lost(cluster, &plan.members, &ret->lost_slots);

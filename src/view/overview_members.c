@@ -178,6 +178,22 @@ static const char *members_find_refused_password(const struct problems *problems
     return found;
 }
 
+/* A member ends its text with the command in quotes. That is replaced by one which status can check and offer. */
+static void members_add_password(const struct member *member, const char *text, struct notes *list)
+{
+    const char *remedy = strstr(text, PASSWORD_REMEDY);
+
+    if (!remedy) {
+        notes_add(list, PROBLEM_PASSWORD_REFUSED, "%s", text);
+        return;
+    }
+    const bool replication = remedy[strlen(PASSWORD_REMEDY)] == ' ' && member->replication_user[0];
+    notes_advise(list, PROBLEM_PASSWORD_REFUSED,
+                 advice_anywhere("rmctl role password%s%s", replication ? " -U " : "",
+                                 replication ? shell_word(member->replication_user).text : ""),
+                 "%.*s. To give the role and all nodes a new one, run", (int)(remedy - text), text);
+}
+
 /* It says that a connection fails, and no more than the refused password does. */
 static bool members_follows_from_password(const struct problem *problem)
 {
@@ -267,7 +283,7 @@ static void member_problems(const struct status_facts *facts, const struct membe
         notes_add(list, trouble_name(report->trouble), "%s", trouble_text(report->trouble));
     const char *password = members_find_refused_password(&report->problems);
     if (password)
-        notes_add(list, PROBLEM_PASSWORD_REFUSED, "%s", password);
+        members_add_password(member, password, list);
     for (uint32_t i = 0; i < report->problems.count; i++)
         if (report->problems.list[i].kind == PROBLEM_KIND_RESTART && report->restart_need != RESTART_NOT_NEEDED)
             members_add_restart(facts, member, list, report->problems.list[i].name,
@@ -296,7 +312,7 @@ static void member_problems(const struct status_facts *facts, const struct membe
         (!primary && (report->service.hindered & HINDERED(DISK) ||
                       (above && above->service.hindered & (HINDERED(NETWORK) | HINDERED(SESSION) | HINDERED(RULES))))))
         return;
-    if (!primary && !(report->pg_state == PG_STANDBY && report->following && report_receives(report)))
+    if (!primary && !(report->pg_state == PG_STANDBY && report->following && report_surely_receives(report)))
         overview_add_no_stream(facts, member, report, list);
     else if (!primary && report->upstream == cluster->primary.node_id)
         members_add_unseen(facts, member, list);
@@ -304,8 +320,9 @@ static void member_problems(const struct status_facts *facts, const struct membe
         !(report->service.hindered & (HINDERED(LOGIN) | HINDERED(OWN_LOGIN) | HINDERED(STALL))))
         notes_add(list, PROBLEM_POSTGRES_SILENT,
                   "its PostgreSQL does not answer raftmgrd, but clients may still write");
-    if (primary && member->raft_id == manager_snapshot(facts->manager).node->raft_id &&
-        report->pg_state == PG_PRIMARY && status_refuses_clients(facts->manager) && !assess_is_unheard(report))
+    bool own = member->raft_id == manager_snapshot(facts->manager).node->raft_id;
+    if (primary && report->pg_state == PG_PRIMARY && (own ? status_refuses_clients(facts->manager) : report->closed) &&
+        !assess_is_unheard(report))
         notes_add(list, PROBLEM_PRIMARY_CLOSED,
                   "is up, but refuses clients until enough synchronous standbys have the WAL that it recovered. If "
                   "this persists, bring a standby back%s",
@@ -368,7 +385,7 @@ static void member_add_replication(const struct overview *overview, struct overv
         row->lag_bytes = lag_bytes(last, row->last, row->cascaded ? -1 : walsender);
     if (row->report) {
         row->upstream = row->report->upstream;
-        row->streaming = report_receives(row->report);
+        row->streaming = report_surely_receives(row->report);
         row->lag_ms = row->streaming ? row->report->replay_lag_us / 1000 : NOT_KNOWN;
     }
     if (walsender >= 0)

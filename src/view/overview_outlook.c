@@ -270,22 +270,6 @@ void overview_add_operation(struct overview *overview, const struct leader_plan 
 
 /* -- candidates --------------------------------------------------------------------------------------------------- */
 
-/* Why this member would not be elected if the primary were lost now; NULL: it could be. */
-static const char *outlook_find_obstacle(const struct assessed *row)
-{
-    if (!row->report)
-        return "is unreachable";
-    if (row->verdict != VERDICT_READY)
-        return verdict_text(row->verdict);
-    if (!assess_is_fit(row->report))
-        return "its disk is full or failing";
-    if (row->lacks_log)
-        return "does not store the Raft log";
-    if (assess_is_unheard(row->report))
-        return "no client can connect to it";
-    return row->streams ? NULL : "does not stream from the primary";
-}
-
 /* Why the current election does not choose this member; NULL: it can be chosen. */
 static const char *election_reason(const struct status_facts *facts, const struct leader_plan *plan,
                                    const struct member *member)

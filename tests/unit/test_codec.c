@@ -181,6 +181,8 @@ static void fill_report(struct report *report, uint32_t format)
         report->prepares_stop = number_to(1);
         report->watched = number_to(1);
         report->checks_put_off = number_to(1);
+        report->stream_unproved = number_to(1);
+        report->closed = number_to(1);
     }
     report->underway.adding = number_to(1);
     if (report->underway.adding)

@@ -141,7 +141,27 @@ static void verdicts_follow_compatibility(void)
     CU_ASSERT_STRING_EQUAL(hindrance_verdict("network", true, ""), ", BUT NO NEW CLIENT CAN CONNECT AT ITS ADDRESS");
 }
 
+static void an_attempt_to_connect_confirms_no_commit(void)
+{
+    static struct cluster cluster;
+    static struct node_view view = { .node_id = A, .hello = true };
+    static struct report standby;
+
+    agreed_four(&cluster, 1);
+    standby = world_report(&cluster, B);
+    standby.pg_from_files = true;
+    view.reports[1] = &standby;
+    view.pg = (struct pg_status){ .state = PG_PRIMARY, .from_files = true, .conf_present = true, .conf.sync_count = 1 };
+    for (int64_t second = 0; second < 60; second++) {
+        standby.stream_unproved = second >= 30;
+        service_observe(&view, &cluster, WORLD_NOW_US + second * 1000000);
+        if (second == 29 || second == 59)
+            CU_ASSERT_EQUAL(view.service.report.hindered, second == 59 ? HINDERED(WAITING) : 0);
+    }
+}
+
 static const struct unit_test tests[] = {
+    { "an attempt to connect confirms no commit", an_attempt_to_connect_confirms_no_commit },
     { "verdicts follow compatibility", verdicts_follow_compatibility },
     { "a wait that flickers follows the settings", a_wait_that_flickers_follows_the_settings },
     { "only known refusals concern raftmgr alone", only_known_refusals_concern_raftmgr_alone },

@@ -312,7 +312,56 @@ static void an_update_waits_for_a_possible_failover(void)
     CU_ASSERT_EQUAL(check_status(&node, "/failover-readiness", &query), 503);
 }
 
+static void all_members_know_of_a_closed_server(void)
+{
+    static struct overview overview;
+
+    world_make(&world);
+    world_hear(&world, A, 0)->closed = true;
+    world_link(&world);
+    overview_make(&world.facts, &overview);
+    CU_ASSERT_EQUAL(overview.writes, WRITES_NO);
+    CU_ASSERT_EQUAL(notes_head(notes_next(&overview.members[0].problems, NULL)).name, PROBLEM_PRIMARY_CLOSED);
+
+    /* Without a session, the daemon never sees the end of the start. Its settings tell whether clients get in. */
+    struct manager *manager = world_be(&world, A);
+    manager->cluster.pause = PAUSE_ON; /* it needs no lease */
+    manager->node.in_place = manager->node.pg.from_files = true;
+    CU_ASSERT_TRUE(state_of_node().primary);
+    manager->node.pg.conf.sync_count = 1;
+    CU_ASSERT_FALSE(state_of_node().primary);
+}
+
+static void an_update_may_stop_at_a_configuration_error(void)
+{
+    static const struct {
+        enum problem_name problem;
+        bool stops;
+    } rows[] = {
+        { PROBLEM_CONFIG_ERROR_BYPASSED, true },
+        { PROBLEM_CONFIG_ERROR, true },
+        { PROBLEM_SHARED_PARAMETER_ERROR, false },
+        { PROBLEM_RESTART_PENDING, false },
+    };
+    const struct check_query plain = { 0 }, valid = { .config = "valid" }, other = { .config = "any" };
+
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        struct manager *manager = world_be(&world, A);
+        manager->cluster.pause = PAUSE_ON; /* it needs no lease */
+        problems_add(&world_hear(&world, B, 0)->problems, PROBLEM_CONFIG_ERROR_BYPASSED, "of another node");
+        problems_add(&manager->report.problems, rows[i].problem, "of this node");
+        const struct check_node node = state_of_node();
+        CU_ASSERT_EQUAL(check_status(&node, "/failover-readiness", &valid), rows[i].stops ? 503 : 200);
+        CU_ASSERT_EQUAL(check_status(&node, "/readiness", &valid), rows[i].stops ? 503 : 200);
+        CU_ASSERT_EQUAL(check_status(&node, "/failover-readiness", &plain), 200);
+        CU_ASSERT_EQUAL(check_status(&node, "/failover-readiness", &other), 200);
+        CU_ASSERT_EQUAL(check_status(&node, "/primary", &valid), 200);
+    }
+}
+
 static const struct unit_test tests[] = {
+    { "an update may stop at a configuration error", an_update_may_stop_at_a_configuration_error },
+    { "all members know that a primary is closed", all_members_know_of_a_closed_server },
     { "a rolling update waits until a failover is possible", an_update_waits_for_a_possible_failover },
     { "a drained standby offers no reads", a_drained_standby_offers_no_reads },
     { "a read-only primary serves readers only", a_read_only_primary_serves_readers_only },

@@ -366,7 +366,40 @@ static void a_standby_that_catches_up_needs_no_restart(void)
     CU_ASSERT(standby_problem_is(PROBLEM_STANDBY_UNSEEN));
 }
 
+static void nothing_is_survivable_without_a_next_primary(void)
+{
+    static struct overview overview;
+    char why[OUTLOOK_WHY_SIZE];
+
+    world_make(&world);
+    world_hear(&world, B, 0)->receiver_streaming = false;
+    CU_ASSERT(survives(why)); /* C streams */
+    for (int attempts = 0; attempts < 2; attempts++) {
+        struct report *other = world_hear(&world, C, 0);
+        other->receiver_streaming = other->stream_unproved = attempts;
+        CU_ASSERT(!survives(why));
+        CU_ASSERT_STRING_EQUAL(why, "if node1 fails, no standby that streams could take over");
+        overview_make(&world.facts, &overview);
+        CU_ASSERT(overview_next_primary(&overview, NULL) == 0 && overview.host_failover_ms == NOT_KNOWN);
+        CU_ASSERT_FALSE(overview.members[2].streaming);
+    }
+
+    /* The same holds at each step of a failover. */
+    for (int step = 0; step < 2; step++) {
+        world_make(&world);
+        world_hear(&world, A, 0)->pg_state = PG_STOPPED;
+        world_hear(&world, B, 0)->receiver_streaming = world_hear(&world, C, 0)->receiver_streaming = false;
+        if (step == 1)
+            agreed_do_fence(&world.manager.cluster);
+        world_link(&world);
+        overview_make(&world.facts, &overview);
+        CU_ASSERT(overview_next_primary(&overview, NULL) == 0 && !overview.survives_one_more);
+        CU_ASSERT(overview.survives_why[0]);
+    }
+}
+
 static const struct unit_test tests[] = {
+    { "no failure is survivable without a next primary", nothing_is_survivable_without_a_next_primary },
     { "it counts what is only proposed", counts_what_is_only_proposed },
     { "between equals, the standby with less to replay goes first", less_to_replay_goes_first },
     { "a failover takes the lease or the replay", a_failover_takes_the_lease_or_the_replay },

@@ -245,6 +245,29 @@ static bool outlook_is_blocked(const struct outlook *outlook, int32_t node_id)
     return primary && contact_report_find(&primary->contact, node_id).port == PORT_BLOCKED;
 }
 
+/* The primary goes on when these members are lost. */
+static bool primary_stays(const struct outlook *outlook, uint32_t lost)
+{
+    const struct cluster *cluster = outlook->cluster;
+    const struct assessed *primary = assessment_member(outlook->members, cluster->primary.node_id);
+
+    return primary && primary->report && !(lost >> (primary - outlook->members->members) & 1) &&
+           !cluster_fenced(cluster) && cluster->primary.phase == PRIMARY_ACTIVE &&
+           primary->report->pg_state == PG_PRIMARY;
+}
+
+/*
+ * The primary runs, and none of the members that are left is a next primary. The election may still succeed, but what
+ * keeps the standbys from streaming, such as a refused password, is likely to keep them from the new primary too.
+ */
+static bool outlook_lacks_successor(const struct outlook *outlook, uint32_t lost)
+{
+    for (uint32_t i = 0; i < outlook->members->count; i++)
+        if (!(lost >> i & 1) && !outlook_find_obstacle(&outlook->members->members[i]))
+            return false;
+    return primary_stays(outlook, 0);
+}
+
 /* Runs the election among the members that are left. NULL: a member can be elected; otherwise the reason why not.
  * *ret_winner: the one that would be elected at once; 0: none. */
 static const char *outlook_try_election(const struct outlook *outlook, uint32_t lost, int32_t *ret_winner)
@@ -279,8 +302,10 @@ static const char *outlook_try_election(const struct outlook *outlook, uint32_t 
     }
     if (candidates > 0 && possible && !outlook_meets_proposals(outlook, &left))
         return "the failover may wait, because a change of the synchronous standbys is under way";
+    if (candidates > 0 && possible && committing < candidates)
+        return COMMITS_WAIT;
     if (candidates > 0 && possible)
-        return committing == candidates ? NULL : COMMITS_WAIT;
+        return outlook_lacks_successor(outlook, lost) ? "no standby that streams could take over" : NULL;
     return ranking.covered ? "no other node may become primary"
                            : "no standby is sure to have every acknowledged commit";
 }
@@ -320,17 +345,6 @@ static bool commits_without(const struct outlook *outlook, uint32_t lost)
             outlook_steps_in(outlook, i, primary);
     }
     return left >= requirement->k;
-}
-
-/* The primary goes on when these members are lost. */
-static bool primary_stays(const struct outlook *outlook, uint32_t lost)
-{
-    const struct cluster *cluster = outlook->cluster;
-    const struct assessed *primary = assessment_member(outlook->members, cluster->primary.node_id);
-
-    return primary && primary->report && !(lost >> (primary - outlook->members->members) & 1) &&
-           !cluster_fenced(cluster) && cluster->primary.phase == PRIMARY_ACTIVE &&
-           primary->report->pg_state == PG_PRIMARY;
 }
 
 /* The primary needs its own links to a majority for its lease, even if the Raft leader has one. */

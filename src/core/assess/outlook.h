@@ -20,6 +20,9 @@
 /* When false, ret_why (size OUTLOOK_WHY_SIZE) says for which hosts, and why; otherwise it is empty. */
 bool outlook_survives_one_more(const struct cluster *cluster, const struct assessment *members, char *ret_why);
 
+/* Why this member is not shown as a next primary; NULL: it could be elected if the primary were lost now. */
+const char *outlook_find_obstacle(const struct assessed *row);
+
 /* What the loss of hosts would mean. */
 struct outlook_loss {
     bool primary_stays; /* the present primary goes on */

@@ -408,6 +408,8 @@ static void walk_report(struct walk *walk, struct report *report)
         walk_bool(walk, &report->prepares_stop);
         walk_bool(walk, &report->watched);
         walk_bool(walk, &report->checks_put_off);
+        walk_bool(walk, &report->stream_unproved);
+        walk_bool(walk, &report->closed);
     }
     if (walk->format < 2)
         return;

@@ -177,7 +177,7 @@ static bool service_commits_wait(struct service *service, const struct node_view
 
     for (uint32_t i = 0; i < MEMBERS_MAX; i++)
         streaming +=
-            view->reports[i] && view->reports[i]->upstream == view->node_id && report_receives(view->reports[i]);
+            view->reports[i] && view->reports[i]->upstream == view->node_id && report_surely_receives(view->reports[i]);
     if (pg->from_files)
         return streaming < pg->conf.sync_count;
     service->confirmed = service_find_confirmed(pg, false);
@@ -428,7 +428,7 @@ void service_observe(struct node_view *view, const struct cluster *cluster, int6
     service->report.hindered = service->report.spared = service->held = 0;
     for (uint32_t i = 0; i < HINDRANCE_COUNT; i++) {
         struct finding *finding = &service->findings[i];
-        /* A standby without a session takes each attempt of its WAL receiver for a stream. */
+        /* Before format 7, a standby without a session reports each attempt of its WAL receiver as a stream. */
         bool flickers = i == HINDRANCE_WAITING && primary && pg->from_files && now_us - finding->seen_us < FLICKER_US;
         bool is = found >> i & 1 || (flickers && finding->since_us != 0);
         if (found >> i & 1)

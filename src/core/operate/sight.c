@@ -61,9 +61,12 @@ int64_t sight_lease_left_us(const struct sight *sight)
     return peer.report->lease_left_us > peer.age_us ? peer.report->lease_left_us - peer.age_us : 0;
 }
 
+/* Only a session ends `in_place`. Without one, a server that needs no standby is as open as its settings say. */
 bool sight_is_closed(const struct node_view *node)
 {
-    return node->in_place || node->pg.conf.agent_only;
+    const bool opened = node->pg.from_files && node->pg.conf_present && node->pg.conf.sync_count == 0;
+
+    return (node->in_place && !opened) || node->pg.conf.agent_only;
 }
 
 bool sight_shows_writes(const struct sight *sight)

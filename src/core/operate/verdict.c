@@ -11,7 +11,7 @@ struct write_verdict verdict_on_writes(const struct sight *sight)
         return verdict;
     uint32_t hindered = report->service.hindered & ~report->service.spared;
     /* The problems also tell of a closed fence, and of a primary whose format has no service_report. */
-    verdict.serves = sight_shows_writes(sight) && !(hindered & hindrances_with_harm(HARM_ALL)) &&
+    verdict.serves = sight_shows_writes(sight) && !report->closed && !(hindered & hindrances_with_harm(HARM_ALL)) &&
                      !problems_find(&report->problems, PROBLEM_KIND_READ_ONLY) && !assess_is_unheard(report);
     verdict.writes = verdict.serves && !(hindered & ~hindrances_with_harm(HARM_NONE));
     verdict.hindrance = hindrance_first(verdict.serves ? hindered : hindered & hindrances_with_harm(HARM_ALL));

@@ -5,6 +5,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/buf.h"
 #include "base/proc.h"
@@ -14,6 +15,7 @@
 #define ALIVE_PIPE_FD_MAX 32
 #define TITLE_SIZE 256
 #define CHILDREN_BYTES_MAX (1 << 20)
+#define RECEIVER_CONNECTS_US INT64_C(12000000) /* longer than the tcp_user_timeout of primary_conninfo */
 
 static enum postmaster_status postmaster_parse_status(const char *word)
 {
@@ -76,6 +78,11 @@ static bool postmaster_title_is_none(const char *title)
 static bool postmaster_title_is_receiver(const char *title)
 {
     return strstr(title, ": walreceiver") != NULL;
+}
+
+static bool postmaster_title_is_streaming_receiver(const char *title)
+{
+    return postmaster_title_is_receiver(title) && strstr(title, " streaming ") != NULL;
 }
 
 static bool postmaster_title_is_startup(const char *title)
@@ -240,6 +247,18 @@ void postmaster_signal_senders(pid_t postmaster, int signal)
 int postmaster_signal_receivers(pid_t postmaster, int signal)
 {
     return postmaster_find_children(postmaster, postmaster_title_is_receiver, signal).count;
+}
+
+/* The title names a position only after the first WAL, and never with update_process_title = off. */
+bool postmaster_receiver_is_proved(pid_t postmaster, int64_t now_us)
+{
+    const pid_t pid = postmaster_find_children(postmaster, postmaster_title_is_receiver, 0).last;
+    struct process receiver;
+
+    if (pid == 0 || !process_look(pid, &receiver))
+        return false;
+    return postmaster_child_is(pid, postmaster_title_is_streaming_receiver) ||
+           now_us - (int64_t)receiver.started * 1000000 / sysconf(_SC_CLK_TCK) >= RECEIVER_CONNECTS_US;
 }
 
 void postmaster_end_child(pid_t postmaster, pid_t child)

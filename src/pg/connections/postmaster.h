@@ -34,6 +34,9 @@ bool postmaster_is_outdated(pid_t postmaster);
 /* Sends a signal to the WAL receivers among the children of this postmaster (0: only counts them); returns their
  * number. Their titles identify them, because update_process_title does not switch off the titles of WAL receivers. */
 int postmaster_signal_receivers(pid_t postmaster, int signal);
+/* Whether a WAL receiver has written WAL, or has outlived every attempt to connect. One that is refused does neither.
+ */
+bool postmaster_receiver_is_proved(pid_t postmaster, int64_t now_us);
 /* Ends the session of this process, if it is a child of the postmaster. */
 void postmaster_end_child(pid_t postmaster, pid_t child);
 /* Ends the connections whose clients have not sent their first message. */

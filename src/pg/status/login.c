@@ -27,7 +27,7 @@ static bool login_ignores_passfile(const char *problem, const char *passfile)
 
 void login_explain_password(const char *role, const char *user, const char *passfile, char *text, size_t size)
 {
-    (void)text_print(text, size, PASSWORD_FAILED "%s\": the password in %s is refused. Run \"rmctl role password%s%s\"",
+    (void)text_print(text, size, PASSWORD_FAILED "%s\": the password in %s is refused" PASSWORD_REMEDY "%s%s\"",
                      user[0] ? user : role, passfile[0] ? passfile : "~/.pgpass", user[0] ? " -U " : "",
                      user[0] ? shell_word(user).text : "");
 }

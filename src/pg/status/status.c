@@ -256,6 +256,8 @@ void pg_status_from_files(struct probe *probe)
     status->needs_wal = false;
     status->state = PG_STANDBY;
     status->receiver = status->receiver_streaming = postmaster_signal_receivers(probe->postmaster.pid, 0) > 0;
+    status->receiver_unproved =
+        status->receiver && !postmaster_receiver_is_proved(probe->postmaster.pid, probe->status_at_us);
     if (control.state == CONTROL_IN_PRODUCTION)
         pg_status_of_primary_files(probe, &control);
 }
