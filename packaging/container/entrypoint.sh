@@ -13,14 +13,20 @@ FOUNDS=$VOLUME/founds         # exists on the node that founds the cluster; an o
 FENCED=$VOLUME/fenced         # exists in a volume whose server gets the fence module
 MEMBER=$STATE/member          # exists when this node belongs to a cluster
 MANAGED=$DATA/raftmgr.postgresql.conf # exists when raftmgrd has taken the server over, and in restored data
+KEPT_PASSFILE=$VOLUME/pgpass  # the password file, to which PASSFILE is a link
+PASSWORD_CHANGES=$STATE/password # exists once "rmctl role password" has been used in this cluster
 INIT_SCRIPTS=/docker-entrypoint-initdb.d
 ETC=/etc/raftmgr
 PASSFILE=$ETC/pgpass
 SECRET=$ETC/secret
+HBA_RULES=$ETC/hba.conf
+HBA_DEFAULT='host all,replication all all scram-sha-256'
 SOCKETS=/var/run/postgresql
 RUN=/run/raftmgr
+REFUSAL=$RUN/password-refused # exists when a refused password has been reported
 PEER_PORT=7654
 PAUSE_S=1
+CORRECTION_PAUSE_S=5
 ID_START=1000 # as in Bitnami's image: pg-0 is node 1000
 
 say() {
@@ -75,6 +81,7 @@ read_variables() {
     [ -n "$PRIMARY" ] || die "set REPMGR_PRIMARY_HOST to the node that founds the cluster"
     CREATES=$(read_variable RAFTMGR_CREATE_CLUSTER yes)
     [ "$CREATES" = yes ] || [ "$CREATES" = no ] || die "RAFTMGR_CREATE_CLUSTER must be yes or no, not '$CREATES'"
+    NEXT_CONF=$(read_variable RAFTMGR_NEXT_CONF_DIR '')
     ID=$(read_variable REPMGR_NODE_ID '')
     if [ -z "$ID" ]; then
         number=${NAME##*[!0-9]}
@@ -152,8 +159,49 @@ write_secrets() {
     source=${ROLE_PASSWORD:-$(od -An -N32 -tx1 /dev/urandom)}
     secret=${CLUSTER_SECRET:-$(printf 'raftmgr %s' "$source" | sha256sum | cut -d ' ' -f 1)}
     (umask 077 && printf '%s\n' "$secret" >"$SECRET")
-    [ "$KIND" = witness ] ||
-        (umask 077 && printf '*:*:*:%s:%s\n' "$ROLE" "$(printf '%s' "$ROLE_PASSWORD" | sed 's/[\\:]/\\&/g')" >"$PASSFILE")
+}
+
+passfile_line() {
+    printf '*:*:*:%s:%s\n' "$ROLE" "$(printf '%s' "$ROLE_PASSWORD" | sed 's/[\\:]/\\&/g')"
+}
+
+# Succeeds if the volume's password file is to stay. Either it or the variable may be outdated, so the primary decides between
+# them. If it cannot, the file is right in a cluster that uses "rmctl role password", and the variable in any other.
+keeps_password() {
+    [ -s "$KEPT_PASSFILE" ] || return 1
+    chmod 600 "$KEPT_PASSFILE"
+    ! passfile_line | grep -qxFf - "$KEPT_PASSFILE" || return 0
+    if ! find_primary >/dev/null 2>&1; then
+        if [ ! -e "$PASSWORD_CHANGES" ] || (export PGPASSWORD="$ROLE_PASSWORD" && find_primary >/dev/null 2>&1); then
+            say "REPMGR_PASSWORD replaces the password in this volume"
+            return 1
+        fi
+    fi
+    say "keeping the password in this volume. REPMGR_PASSWORD differs from it, so a container with a new volume could not join"
+}
+
+# The link gives the file a path in /etc/raftmgr, where raftmgrd regards all of its lines as the cluster's own.
+write_passfile() {
+    ln -sf "$KEPT_PASSFILE" "$PASSFILE"
+    keeps_password || (umask 077 && passfile_line >"$KEPT_PASSFILE" && chmod 600 "$KEPT_PASSFILE" && sync "$KEPT_PASSFILE")
+    rm -f "$REFUSAL"
+}
+
+# Writes RAFTMGR_HBA_RULES to a file, and includes that in pg_hba.conf above the rule that admits everybody. The file is outside
+# of the volume, so its rules end with the container. The nodes' own rule comes first, so that no other can lock them out.
+write_hba_rules() {
+    rules=$(read_variable RAFTMGR_HBA_RULES '')
+    : >"$HBA_RULES"
+    [ -n "$rules" ] || return 0
+    printf 'host all,replication %s all scram-sha-256\n%s\n' "$(identifier "$ROLE")" "$rules" >"$HBA_RULES"
+    include="include_if_exists $HBA_RULES"
+    hba=$DATA/pg_hba.conf
+    [ -e "$hba" ] && ! grep -qxF "$include" "$hba" || return 0
+    awk -v line="$include" -v last="$HBA_DEFAULT" '$0 == last && !done++ { print line } 1; END { if (!done) print line }' \
+        "$hba" >"$hba.new"
+    chmod --reference="$hba" "$hba.new"
+    sync "$hba.new"
+    mv "$hba.new" "$hba"
 }
 
 # An upgrade of the image changes nothing for the server of an older volume.
@@ -218,7 +266,7 @@ port_of() {
 # ask HOST[:PORT] QUERY: the answer of another node's PostgreSQL; fails if there is none.
 ask() {
     PGPASSFILE=$PASSFILE PGCONNECT_TIMEOUT=2 psql -XAtq -h "${1%%:*}" -p "$(port_of "$1")" -U "$ROLE" -d "$ROLE_DATABASE" -c "$2" \
-        2>/dev/null
+        2>"$RUN/ask.error"
 }
 
 # A node with neither data nor a cluster says so on raftmgrd's port, while it waits.
@@ -354,7 +402,7 @@ log_rotation_size = 0
 include_dir = '$VOLUME/conf/conf.d'
 include = '$VOLUME/node.conf'
 CONF
-    printf 'host all,replication all all scram-sha-256\n' >>"$new/pg_hba.conf"
+    echo "$HBA_DEFAULT" >>"$new/pg_hba.conf"
     pg_ctl -D "$new" -w -o "-c listen_addresses=''" start >/dev/null
     make_roles | sql -d postgres
     run_init_scripts
@@ -365,7 +413,15 @@ CONF
 # The cluster takes over a running server.
 prepare_founder() {
     [ -e "$DATA/PG_VERSION" ] || make_data
+    write_hba_rules
     pg_ctl -D "$DATA" -w start >/dev/null
+}
+
+# report_refusal HOST: says once that the last question has failed because of the password, which no waiting corrects.
+report_refusal() {
+    [ ! -e "$REFUSAL" ] && grep -q 'password authentication failed' "$RUN/ask.error" || return 0
+    : >"$REFUSAL"
+    say "$1 refuses the password of $ROLE: set REPMGR_PASSWORD to the cluster's current one, and restart this container"
 }
 
 find_primary() {
@@ -374,6 +430,7 @@ find_primary() {
             echo "$other"
             return 0
         fi
+        report_refusal "$other"
     done
     return 1
 }
@@ -422,6 +479,35 @@ stop() {
     kill -PWR "$daemon" 2>/dev/null || exit 0
 }
 
+# Succeeds if a file in NEXT_CONF differs from its namesake in conf.d.
+has_next_conf() {
+    for next in "$NEXT_CONF"/*.conf; do
+        [ ! -e "$next" ] || cmp -s "$next" "$VOLUME/conf/conf.d/${next##*/}" || return 0
+    done
+    return 1
+}
+
+# Succeeds if this node's configuration may have an error, and the cluster can spare the node. A server that runs with its
+# earlier configuration is still useful, so it waits until one more failure is survivable.
+wants_correction() {
+    [ -e "$REGISTERED" ] || return 0
+    rmctl status --json 2>/dev/null | perl -MJSON::PP -0777 -e '
+        my $status = eval { decode_json(<STDIN>) } or exit 1;
+        my %has = map { $_->{name} => 1 } grep { $_->{node_id} == $ARGV[0] } @{$status->{named_problems}};
+        exit !($has{start_failed} || $has{config_error} ||
+            $has{config_error_bypassed} && $status->{survivable}{one_more_failure})' "$ID"
+}
+
+# Ends the container when its configuration has an error and another one is waiting, so that the engine restarts it with that.
+# Kubernetes would not do so: a rollback skips a pod that it regards as unchanged, and waits for it to become ready.
+await_correction() {
+    until has_next_conf && wants_correction; do
+        sleep $CORRECTION_PAUSE_S
+    done
+    say "stopping, so that the next container gets the configuration in $NEXT_CONF"
+    kill -TERM $$
+}
+
 # PostgreSQL and the guard outlive a failed raftmgrd. It is started again before the lease ends.
 run() {
     stopping=no
@@ -446,6 +532,7 @@ undo_fs_group
 chmod 700 "$STATE"
 PATH=$(find /usr/lib/postgresql -maxdepth 2 -name bin | sort -V | tail -n 1):$PATH
 write_secrets
+[ "$KIND" != data ] || write_passfile
 [ "$KIND" != data ] || write_node_conf
 [ -e "$REGISTERED" ] || [ -e "$MEMBER" ] || : >"$FENCED"
 role=standby
@@ -471,6 +558,8 @@ else
     [ "$role" != standby ] || await "the primary" find_primary
     end_greeting
     [ "$role" != standby ] || prepare_standby
+    write_hba_rules
 fi
 [ -z "$role" ] || register "$role" &
+[ -z "$NEXT_CONF" ] || await_correction 9>&- &
 run

@@ -1,9 +1,12 @@
 /* role_password.c - rmctl role password. */
 #include <errno.h>
+#include <stdlib.h>
 #include <termios.h>
 #include <unistd.h>
 
+#include "base/path.h"
 #include "base/shell.h"
+#include "base/text.h"
 #include "cli/control.h"
 #include "cli/say.h"
 #include "core/password.h"
@@ -48,7 +51,35 @@ static int password_read(const char *path, char text[TEXT_BYTES], struct err *er
     return 0;
 }
 
-static void password_tell(const json_t *result)
+/* Reads a variable of the container image as its entry point does: from the file NAME_FILE, or else from NAME. */
+static bool password_read_variable(const char *name, char text[TEXT_BYTES])
+{
+    const char *path = getenv(text_of("%s_FILE", name).text);
+    const char *value = getenv(name);
+
+    if (path && path[0])
+        return password_read(path, text, NULL) == 0;
+    return value && value[0] && text_copy(text, TEXT_BYTES, value);
+}
+
+/* Warns if a container with a new volume would get another password. Each container needs REPMGR_PRIMARY_HOST. */
+static void password_warn_in_container(const char *password)
+{
+    char value[TEXT_BYTES] = "";
+
+    if (!password_read_variable("REPMGR_PRIMARY_HOST", value))
+        return;
+    bool same = password_read_variable("REPMGR_PASSWORD", value) && strcmp(value, password) == 0;
+    explicit_bzero(value, sizeof value);
+    if (same)
+        return;
+    say(SAY_WARNING, "a container with a new volume cannot join until REPMGR_PASSWORD has the new password. With the "
+                     "Helm chart, that is repmgr-password in a Secret: see \"Containers\" in the manual");
+    if (!password[0])
+        say(SAY_HINT, "the generated password is the last field in /etc/raftmgr/pgpass on each data node");
+}
+
+static void password_tell(const json_t *result, const char *password)
 {
     const char *user = result_text(result, "user");
 
@@ -63,6 +94,7 @@ static void password_tell(const json_t *result)
             advice_anywhere("rmctl role password -U %s", shell_word(result_text(result, "replication_user")).text),
             "the replication user keeps its password. To change it, run");
     say(SAY_HINT, "other programs that log in as this role need it too");
+    password_warn_in_container(password);
 }
 
 int run_role_password(struct cli *cli, struct err *err)
@@ -77,11 +109,12 @@ int run_role_password(struct cli *cli, struct err *err)
                : json_pack("{s:s, s:s*, s:s*, s:s*, s:b, s:b, s:i}", "password", password, "user", options->username,
                            "superuser", options->superuser, "valid_until", options->valid_until, "force",
                            options->force, "dry_run", options->dry_run, "timeout_ms", options->timeout_s * 1000);
-    explicit_bzero(password, sizeof password);
-    if (!arguments)
-        return failed ? failed : err_set(err, ERR_USAGE, "the password or an option is not valid text (UTF-8)");
-    failed = control_command(cli, "role_password", arguments, CONTROL_WAIT_MS, &result, err);
+    if (!arguments && !failed)
+        failed = err_set(err, ERR_USAGE, "the password or an option is not valid text (UTF-8)");
     if (!failed)
-        password_tell(result);
+        failed = control_command(cli, "role_password", arguments, CONTROL_WAIT_MS, &result, err);
+    if (!failed)
+        password_tell(result, password);
+    explicit_bzero(password, sizeof password);
     return failed;
 }

@@ -6,7 +6,7 @@ import re
 import signal
 
 from acks import Client, longest_gap
-from checks import expect
+from checks import expect, hold
 from container import TOP, Container
 from place import send
 from shell import Failure, ms, now_us, run, wait_for, write_file
@@ -277,3 +277,62 @@ def container_volume(stage, _note):
     for each in nodes[1:]:
         each.start()
     start_in_doubt(node, "RAFTMGR_CREATE_CLUSTER is no")
+
+
+@scenario(durability=(), root=True, bare="the entry point of the image makes the installation")
+def container_password(stage, _note):
+    """no restart undoes "rmctl role password"; a changed variable still counts where it is the right one"""
+    _, nodes = make_containers(stage, example_variables)
+
+    def set_variable(password):
+        for node in nodes[:2]:
+            write_file(os.path.join(node.root, "password"), password + "\n", 0o600, node.host.place.owner)
+
+    def restart(*chosen):
+        for node in chosen:
+            node.order_stop()
+        for node in chosen:
+            node.wait_stopped()
+        for node in chosen:
+            node.start()
+        return nodes[NAMES.index(wait_for("the containers to return", lambda: settled(nodes), FOUND_S, 0.5))]
+
+    def change(*arguments):
+        variables = [f"{name}={value}" for name, value in nodes[0].variables.items()]
+        return nodes[0].execute("env", *variables, "rmctl", "role", "password", *arguments, timeout_s=60).stderr
+
+    def has_password(node, password):
+        return node.execute("cat", "/etc/raftmgr/pgpass").stdout == f"*:*:*:repmgr:{password}\n"
+
+    def alter(server, password):
+        server.sql(f"ALTER ROLE repmgr PASSWORD '{password}'")
+        set_variable(password)
+
+    for node in nodes:
+        node.start()
+    wait_for("the containers to form a cluster", lambda: settled(nodes) == "pg-0", FOUND_S, 0.5)
+    alter(nodes[0], "by-hand")
+    restart(*nodes)
+
+    warning = change()
+    generated = nodes[0].execute("cut", "-d:", "-f5", "/etc/raftmgr/pgpass").stdout.strip()
+    primary = restart(*nodes)
+    hold("the nodes have kept the new password", all(has_password(node, generated) for node in nodes[:2]))
+    expect(warning, "a container with a new volume cannot join", "/etc/raftmgr/pgpass")
+
+    standby = nodes[1] if primary is nodes[0] else nodes[0]
+    standby.host.kill()
+    standby.lose_volume()
+    standby.start()
+    wait_for("the refusal in the log", lambda: standby.host.count_in("refuses the password", "container.log"), FOUND_S)
+    set_variable(generated)
+    restart(standby)
+
+    set_variable("too-early")
+    restart(standby)
+    hold("a variable that the primary refuses is not used", has_password(standby, generated))
+    hold("there is no warning if the variable has the password", "new volume" not in change("/password"))
+
+    alter(primary, "by-hand-again")
+    restart(standby)
+    hold("a variable that the primary accepts is used", has_password(standby, "by-hand-again"))
