@@ -35,6 +35,13 @@ resources:
 postgresql:
   # For example, {shared_buffers: 1GB, max_connections: 200}. A change restarts the pods one by one.
   parameters: {}
+  # Rules of pg_hba.conf for your clients, such as ["hostnossl all all all reject"]. A client that matches none of them may
+  # log in with its password. A change restarts the pods one by one.
+  hba: []
+
+tls:
+  # A Secret with the keys tls.crt and tls.key. Setting it makes PostgreSQL accept TLS.
+  existingSecret: ""
 
 raftmgr:
   # Settings of raftmgr.conf. Cluster-wide settings, such as these timeouts for virtual machines, are read only when the
@@ -59,8 +66,11 @@ metrics:
 antiAffinity: required
 topologyKey: kubernetes.io/hostname
 nodeSelector: {}
+nodeAffinity: {}
 tolerations: []
 priorityClassName: ""
+# These two are for the database pods. The proxy has its own.
+podLabels: {}
 podAnnotations: {}
 podSecurityContext:
   runAsNonRoot: true
@@ -86,7 +96,16 @@ proxy:
   maxConnections: 2000
   resources:
     requests: {cpu: 50m, memory: 128Mi}
+  podLabels: {}
+  podAnnotations: {}
+  # A stopping proxy serves its open sessions for at most this long.
+  terminationGracePeriodSeconds: 60
 
 service:
+  # These three apply to both Services.
   type: ClusterIP
   annotations: {}
+  loadBalancerSourceRanges: []
+  # The type and further annotations of one Service, such as {type: LoadBalancer}.
+  write: {}
+  read: {}

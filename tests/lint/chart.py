@@ -9,10 +9,15 @@ import re
 import shutil
 import subprocess
 import sys
+import tempfile
 from pathlib import Path
 
 CHART = "packaging/helm"
 IMAGE = "--set=image.repository=raftmgr"
+EARLIER_VALUES = "tests/kube/values-0.6.0.yaml"
+BALANCER = "--set=service.loadBalancerSourceRanges[0]=192.0.2.0/24"
+# These options give the pods DNS names of 119 characters. In the namespace "default", they have one too many.
+LONGEST = ["--namespace=stages", "--set=fullnameOverride=" + "x" * 43]
 # Options, and what the output must contain with them.
 RENDERED = (
     ([], ["kind: Secret", "failure_timeout = '5s'", 'RAFTMGR_CREATE_CLUSTER, value: "yes"', "requiredDuringScheduling"]),
@@ -20,16 +25,28 @@ RENDERED = (
      ["archive_mode = 'on'", "= '300000000'", "log_checkpoints = 'off'", r"'it''s a \\'", 'RAFTMGR_CREATE_CLUSTER, value: "no"']),
     (["--set=auth.existingSecret=own,antiAffinity=preferred,storage.className=fast,podAnnotations.a=b",
       "--set=extraEnv[0].name=TZ,extraEnv[0].value=UTC"], ['secretName: "own"', 'storageClassName: "fast"', "name: TZ"]),
+    (["-f", "tests/kube/upgrade-values.yaml"],
+     ['"team": "shop"', '"tier": "proxy"', "example.com/owner: shop", "nodeAffinity: {", 'secretName: "db-tls"',
+      r'"hostssl app app all scram-sha-256\nhost all,replication all all reject"']),
+    (["--set=service.write.type=LoadBalancer,service.annotations.a=both,service.read.annotations.a=read", BALANCER],
+     ['annotations: {"a":"both"}\nspec:\n  type: LoadBalancer\n  loadBalancerSourceRanges: ["192.0.2.0/24"]',
+      'annotations: {"a":"read"}\nspec:\n  type: ClusterIP\n  selector']),
+    (["--set=service.type=LoadBalancer"], ["type: LoadBalancer\n  selector"]),
+    (LONGEST, ["x" * 43 + "-2."]),
 )
 # Bad values, and a word of the error.
 REFUSED = (("createcluster=false", "createcluster"), ("createCluster=no", "boolean"), ("storage.size=much", "size"),
            ("postgresql.parameters.port=5433", "port"), ("image.repository=", "set image.repository"),
-           ("fullnameOverride=" + "x" * 53, "too long"))
+           ("fullnameOverride=" + "x" * 53, "too long"),
+           ("fullnameOverride=" + "x" * 43, "too long"),
+           (BALANCER.removeprefix("--set="), "no effect"), ("service.loadBalancerSourceRanges[0]=everybody", "SourceRanges"),
+           ("postgresql.hba[0]=host all all reject", "hba"), ("postgresql.hba[0]=local all all peer map=x", "hba"),
+           (r"podLabels.app\.kubernetes\.io/component=x", "podLabels cannot"), ("service.read.port=1", "port"))
 
 
-def helm(command, options, wanted, succeeds=True):
+def helm(command, options, wanted, succeeds=True, chart=CHART):
     """Runs Helm, and checks its exit status and its output."""
-    done = subprocess.run(["helm", command, CHART, "--kube-version=1.34.0", IMAGE, *options], stdout=subprocess.PIPE,
+    done = subprocess.run(["helm", command, chart, "--kube-version=1.34.0", IMAGE, *options], stdout=subprocess.PIPE,
                           stderr=subprocess.STDOUT, text=True, check=False, env={**os.environ, "KUBECONFIG": os.devnull})
     missing = [text for text in wanted if text not in done.stdout]
     if missing or (done.returncode == 0) != succeeds:
@@ -49,6 +66,9 @@ def main():
     rules = r"^ +((?:http-|acl |option httpchk).*)"
     if find(rules, f"{CHART}/templates/proxy-config.yaml") != find(rules, "docs/examples/haproxy.cfg"):
         sys.exit("chart: the health checks in proxy-config.yaml differ from those in docs/examples/haproxy.cfg")
+    if int(*find(r"\(len \$host\) (\d+)", f"{CHART}/templates/_helpers.tpl")) + 1 != \
+            int(*find(r"ADDRESS_HOST_MAX (\d+)", "src/net/address.h")):
+        sys.exit("chart: the longest host name in _helpers.tpl must be ADDRESS_HOST_MAX - 1")
     if os.environ.get("HELM") == "no":
         print("chart: its files agree with the Makefile and the example for HAProxy")
         return
@@ -61,6 +81,12 @@ def main():
         helm("template", options, wanted)
     for value, word in REFUSED:
         helm("template", [f"--set={value}"], [word], succeeds=False)
+    # "helm upgrade --reuse-values" puts the values of the installed release in the place of values.yaml.
+    with tempfile.TemporaryDirectory() as directory:
+        reused = shutil.copytree(CHART, f"{directory}/raftmgr")
+        shutil.copy(EARLIER_VALUES, f"{reused}/values.yaml")
+        for options, wanted in RENDERED:
+            helm("template", options, [*wanted, "terminationGracePeriodSeconds: 60"], chart=reused)
     print(f"chart: Helm renders {len(RENDERED)} sets of values, and refuses {len(REFUSED)} bad ones")
 
 

@@ -5,6 +5,7 @@
 {{- with .Values.archive.restoreCommand }}
 {{- $parameters = merge $parameters (dict "restore_command" .) }}
 {{- end }}
+{{- $hba := .Values.postgresql.hba | default list | join "\n" }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -13,6 +14,10 @@ metadata:
 data:
   postgresql.conf: |
     {{- include "raftmgr.settings" $parameters | trim | nindent 4 }}
+    {{- if $hba }}
+    # A pod with an error compares only this file to detect a correction, so it covers pg_hba.conf: {{ sha256sum $hba }}
+    {{- end }}
+  pg_hba.conf: {{ toJson $hba }}
   raftmgr.conf: |
     http_listen = '*:8008'
     {{- if .Values.metrics.login }}

@@ -1,5 +1,6 @@
 {{- $name := include "raftmgr.name" . }}
 {{- $labels := include "raftmgr.labels" (list . "database") }}
+{{- $tls := include "raftmgr.tlsSecret" . }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -15,7 +16,7 @@ spec:
     matchLabels: {{- $labels | nindent 6 }}
   template:
     metadata:
-      labels: {{- $labels | nindent 8 }}
+      labels: {{- include "raftmgr.podLabels" (list . "database" .Values.podLabels) | nindent 8 }}
       annotations:
         checksum/config: {{ include (print .Template.BasePath "/database-config.yaml") . | sha256sum }}
         {{- if .Values.metrics.annotations }}
@@ -27,6 +28,9 @@ spec:
       {{- include "raftmgr.pod" . | nindent 6 }}
       terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
       affinity:
+        {{- with .Values.nodeAffinity }}
+        nodeAffinity: {{ toJson . }}
+        {{- end }}
         podAntiAffinity:
           {{- if eq .Values.antiAffinity "required" }}
           requiredDuringSchedulingIgnoredDuringExecution:
@@ -53,10 +57,18 @@ spec:
             - {name: RAFTMGR_SECRET_FILE, value: /etc/raftmgr-secret/cluster-secret}
             - {name: RAFTMGR_CREATE_CLUSTER, value: {{ ternary "yes" "no" .Values.createCluster | quote }}}
             - {name: RAFTMGR_SETTINGS, valueFrom: {configMapKeyRef: {name: {{ $name }}, key: raftmgr.conf}}}
+            # The key is missing after a rollback to the chart of 0.6.0, and a container must still be able to restart.
+            - {name: RAFTMGR_HBA_RULES, valueFrom: {configMapKeyRef: {name: {{ $name }}, key: pg_hba.conf, optional: true}}}
+            - {name: RAFTMGR_NEXT_CONF_DIR, value: /etc/raftmgr-next}
             - {name: POSTGRESQL_USERNAME, value: {{ quote .Values.auth.username }}}
             - {name: POSTGRESQL_DATABASE, value: {{ quote .Values.auth.database }}}
             - {name: POSTGRESQL_PASSWORD_FILE, value: /etc/raftmgr-secret/password}
             - {name: POSTGRESQL_POSTGRES_PASSWORD_FILE, value: /etc/raftmgr-secret/postgres-password}
+            {{- if $tls }}
+            - {name: POSTGRESQL_ENABLE_TLS, value: "yes"}
+            - {name: POSTGRESQL_TLS_CERT_FILE, value: /etc/raftmgr-tls/tls.crt}
+            - {name: POSTGRESQL_TLS_KEY_FILE, value: /etc/raftmgr-tls/tls.key}
+            {{- end }}
             {{- with .Values.extraEnv }}{{ toYaml . | nindent 12 }}{{ end }}
           # Readiness paces updates and evictions, and routes no client. There is no liveness or startup probe, because a
           # clone or the replay of WAL can take hours. The entry point restarts a raftmgrd that has crashed.
@@ -67,14 +79,33 @@ spec:
             failureThreshold: 2
           volumeMounts:
             - {name: data, mountPath: /bitnami/postgresql}
-            # With subPath, a pod sees new parameters only when the rolling update reaches it.
+            # With subPath, a container keeps the parameters with which it has started. The second mount shows it newer ones.
             - {name: config, mountPath: /bitnami/postgresql/conf/conf.d/helm.conf, subPath: postgresql.conf, readOnly: true}
+            - {name: raftmgr-next, mountPath: /etc/raftmgr-next, readOnly: true}
             - {name: secret, mountPath: /etc/raftmgr-secret, readOnly: true}
+            {{- if $tls }}
+            - {name: raftmgr-tls, mountPath: /etc/raftmgr-tls, readOnly: true}
+            {{- end }}
             - {name: shm, mountPath: /dev/shm}
             {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
       volumes:
         - {name: config, configMap: {name: {{ $name }}}}
+        - {name: raftmgr-next, configMap: {name: {{ $name }}, items: [{key: postgresql.conf, path: helm.conf}]}}
+        {{- if .Values.auth.existingSecret }}
         - {name: secret, secret: {secretName: {{ include "raftmgr.secret" . | quote }}, defaultMode: 288}} # 0440
+        {{- else }}
+        # The generated Secret is immutable, so a changed password of the nodes is in a second one, whose file replaces that of
+        # the first. Helm does not manage it, so a rollback cannot bring the old password back.
+        - name: secret
+          projected:
+            defaultMode: 288 # 0440
+            sources:
+              - secret: {name: {{ $name }}}
+              - secret: {name: {{ $name }}-repmgr, optional: true, items: [{key: repmgr-password, path: repmgr-password}]}
+        {{- end }}
+        {{- if $tls }}
+        - {name: raftmgr-tls, secret: {secretName: {{ quote $tls }}, defaultMode: 288}} # 0440
+        {{- end }}
         # Parallel queries need more than the 64 MB that a container gets by default.
         - {name: shm, emptyDir: {medium: Memory}}
         {{- with .Values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}

@@ -11,12 +11,17 @@ spec:
     matchLabels: {{- $labels | nindent 6 }}
   template:
     metadata:
-      labels: {{- $labels | nindent 8 }}
+      labels: {{- include "raftmgr.podLabels" (list . "proxy" .Values.proxy.podLabels) | nindent 8 }}
       annotations:
         checksum/config: {{ include (print .Template.BasePath "/proxy-config.yaml") . | sha256sum }}
+        {{- with .Values.proxy.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
     spec:
       {{- include "raftmgr.pod" . | nindent 6 }}
+      terminationGracePeriodSeconds: {{ .Values.proxy.terminationGracePeriodSeconds | default 60 }}
       affinity:
+        {{- with .Values.nodeAffinity }}
+        nodeAffinity: {{ toJson . }}
+        {{- end }}
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
             - weight: 100
@@ -36,10 +41,16 @@ spec:
             initialDelaySeconds: 5
             periodSeconds: 2
             timeoutSeconds: 2
-          # New connections keep arriving until every Kubernetes node has removed this pod from the Services.
+          # New connections keep arriving until every Kubernetes node has removed this pod from the Services. The hook then
+          # waits until no connection to port 5000 or 5001 (hexadecimal 1388, 1389) is established. HAProxy's own soft stop
+          # would end its health checks, and leave these sessions hanging if the primary were lost meanwhile.
           lifecycle:
             preStop:
-              exec: {command: [sleep, "5"]}
+              exec:
+                command:
+                  - sh
+                  - -c
+                  - sleep 5; while grep -qE ':138[89] [0-9A-F:]+ 01 ' /proc/net/tcp; do sleep 1; done
           volumeMounts:
             - {name: config, mountPath: /etc/haproxy, readOnly: true}
       volumes:
