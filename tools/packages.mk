@@ -35,5 +35,5 @@ test-image: ## build the container image, and run it with podman in a QEMU guest
 	tests/image/run $(T)
 
 test-chart: ## build the container image, and test the Helm chart with real pods (root, Kubernetes' programs); T=CASE
-	tests/image/run base archives
+	tests/image/run base earlier archives
 	tests/kube/run $(T)

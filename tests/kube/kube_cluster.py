@@ -15,7 +15,8 @@ from shell import run, wait_for, write_file
 HERE = os.path.dirname(os.path.abspath(__file__))
 CONTROL = "10.80.0.1"
 SERVICES = "10.82.0.0/24"
-NODES = (1, 2, 3)
+NODES = 3
+NODES_MAX = 9
 START_S = 300
 # As with kubeadm's defaults, an answer may be 30 s old.
 COREFILE = """.:53 {
@@ -27,6 +28,7 @@ COREFILE = """.:53 {
     cache 30
 }
 """
+running_nodes = {}
 
 
 def start(log, *argv):
@@ -65,27 +67,52 @@ def add_volume(nodes, storage_class="local", mode="ReadWriteOnce"):
     return directory
 
 
-def reach_services_by(number):
-    """Sends the test's own connections to Services through this node."""
+def reach_services_without(node=None):
+    """Sends the test's own connections to Services through a running node other than this one."""
+    number = min(set(running_nodes) - {node}).removeprefix("node-")
     ip(f"route replace {SERVICES} via 10.80.0.1{number}")
 
 
 def make_network():
-    """Connects one network namespace for each node to a bridge."""
+    """Makes the bridge for the nodes, and lets the test resolve names as a pod does."""
     run(["mount", "-t", "tmpfs", "tmpfs", "/run"])
     for words in ("link set lo up", "link add switch address 02:00:00:00:00:01 up type bridge",
                   f"address add {CONTROL}/24 dev switch"):
         ip(words)
-    for number in NODES:
-        name = f"node-{number}"
-        ip(f"netns add {name}")
-        ip(f"link add {name} up master switch type veth peer name eth0 netns {name}")
-        ip(f"route add 10.81.{number}.0/24 via 10.80.0.1{number}")
-        routes = [f"route add 10.81.{other}.0/24 via 10.80.0.1{other}" for other in NODES if other != number]
-        for words in ("link set lo up", "link set eth0 up", f"address add 10.80.0.1{number}/24 dev eth0",
-                      f"route add {SERVICES} dev eth0", *routes):
-            ip(f"-n {name} {words}")
-    reach_services_by(1)
+    write_file("resolv.conf", f"nameserver {CONTROL}\nsearch svc.cluster.local\noptions ndots:5\n")
+    target = os.path.realpath("/etc/resolv.conf")
+    if target.startswith("/run/"):  # the target of systemd's link is missing in the test's own /run
+        os.makedirs(os.path.dirname(target), exist_ok=True)
+        write_file(target, "")
+    run(["mount", "--bind", "resolv.conf", target])
+
+
+def add_node():
+    """Starts a node with its own network namespace, and returns its name."""
+    number = len(os.listdir("/run/netns")) + 1 if os.path.exists("/run/netns") else 1
+    name = f"node-{number}"
+    ip(f"netns add {name}")
+    ip(f"link add {name} up master switch type veth peer name eth0 netns {name}")
+    ip(f"route add 10.81.{number}.0/24 via 10.80.0.1{number}")
+    routes = [f"route add 10.81.{other}.0/24 via 10.80.0.1{other}" for other in range(1, NODES_MAX + 1) if other != number]
+    for words in ("link set lo up", "link set eth0 up", f"address add 10.80.0.1{number}/24 dev eth0",
+                  f"route add {SERVICES} dev eth0", *routes):
+        ip(f"-n {name} {words}")
+    running_nodes[name] = start(name, "nsenter", f"--net=/run/netns/{name}", os.path.join(HERE, "node"), str(number))
+    return name
+
+
+def wait_for_nodes():
+    """Waits until each running node is ready."""
+    wait_for("the nodes", lambda: kubectl("get", "nodes", *running_nodes).count(" Ready ") == len(running_nodes), START_S, 3)
+
+
+def power_off(node):
+    """Ends a node for good, without a last packet."""
+    ip(f"link set {node} down")
+    process = running_nodes.pop(node)
+    process.kill()
+    process.wait()
 
 
 def start_control_plane():
@@ -115,14 +142,14 @@ def start_control_plane():
 
 
 def start_cluster():
-    """Returns when all nodes are ready. Each has one volume, and the namespace admits only "restricted" pods."""
+    """Returns when all nodes are ready. The namespace admits only "restricted" pods."""
     make_network()
     start_control_plane()
-    for number in NODES:
-        start(f"node-{number}", "nsenter", f"--net=/run/netns/node-{number}", os.path.join(HERE, "node"), str(number))
-        add_volume([f"node-{number}"])
+    for _ in range(NODES):
+        add_node()
+    reach_services_without()
     create("StorageClass", "local", "storage.k8s.io/v1", provisioner="kubernetes.io/no-provisioner",
            volumeBindingMode="WaitForFirstConsumer")
     kubectl("annotate", "storageclass", "local", "storageclass.kubernetes.io/is-default-class=true")
     kubectl("label", "namespace", "default", "pod-security.kubernetes.io/enforce=restricted")
-    wait_for("the nodes", lambda: kubectl("get", "nodes").count(" Ready ") == len(NODES), START_S, 3)
+    wait_for_nodes()
