@@ -23,7 +23,7 @@ HBA_RULES=$ETC/hba.conf
 HBA_DEFAULT='host all,replication all all scram-sha-256'
 SOCKETS=/var/run/postgresql
 RUN=/run/raftmgr
-REFUSAL=$RUN/password-refused # exists when a refused password has been reported
+REFUSAL=$RUN/refused # exists when a refused login has been reported
 PEER_PORT=7654
 PAUSE_S=1
 CORRECTION_PAUSE_S=5
@@ -417,11 +417,13 @@ prepare_founder() {
     pg_ctl -D "$DATA" -w start >/dev/null
 }
 
-# report_refusal HOST: says once that the last question has failed because of the password, which no waiting corrects.
+# report_refusal HOST[:PORT]: says once why the last question has failed, if that server is up and a second try fails too.
 report_refusal() {
-    [ ! -e "$REFUSAL" ] && grep -q 'password authentication failed' "$RUN/ask.error" || return 0
+    [ ! -e "$REFUSAL" ] && [ -s "$RUN/ask.error" ] && pg_isready -q -t 1 -h "${1%%:*}" -p "$(port_of "$1")" -U "$ROLE" &&
+        ! ask "$1" 'SELECT 1' >/dev/null || return 0
     : >"$REFUSAL"
-    say "$1 refuses the password of $ROLE: set REPMGR_PASSWORD to the cluster's current one, and restart this container"
+    say "$1 refuses this node: $(cat "$RUN/ask.error")"
+    say "if the nodes' password was changed, set REPMGR_PASSWORD to the new one, and restart this container"
 }
 
 find_primary() {
@@ -430,7 +432,7 @@ find_primary() {
             echo "$other"
             return 0
         fi
-        report_refusal "$other"
+        [ -e "$REGISTERED" ] || report_refusal "$other"
     done
     return 1
 }

@@ -324,7 +324,7 @@ def container_password(stage, _note):
     standby.host.kill()
     standby.lose_volume()
     standby.start()
-    wait_for("the refusal in the log", lambda: standby.host.count_in("refuses the password", "container.log"), FOUND_S)
+    wait_for("the refusal in the log", lambda: standby.host.count_in("set REPMGR_PASSWORD to the new one", "container.log"), FOUND_S)
     set_variable(generated)
     restart(standby)
 
