@@ -3,6 +3,7 @@
 #
 # The package is for the Debian release and the architecture of this host, with a fence module for each MAJOR of PostgreSQL.
 # Packages that DIRECTORY already has stay in the repository. So a run on each Debian release adds its own suite.
+# At the end, the commit gets its tag, unless TAG=no is set or the version is a snapshot.
 set -eu
 umask 022
 
@@ -19,6 +20,14 @@ SUITE=$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release)
 
 sign() {
     gpg --yes --local-user "$KEY" --digest-algo SHA512 "$@"
+}
+
+# tag check|make
+tag() {
+    case ${TAG-}:$VERSION in
+    no:* | *:*+*) ;;
+    *) "$HERE/tools/tag.sh" "$1" "$VERSION" ;;
+    esac
 }
 
 # This comes first, because the build takes minutes.
@@ -74,6 +83,7 @@ index_suite() {
 }
 
 check_arguments
+tag check
 build_package "$@"
 pack_source
 [ -z "${GNUPGHOME-}" ] || GNUPGHOME=$(realpath "$GNUPGHOME")
@@ -88,3 +98,4 @@ for signed in dists/*/InRelease; do
     gpgv --quiet --keyring "./$KEYRING" "$signed" 2>/dev/null || die "$KEYRING does not verify $signed"
 done
 say "version $VERSION for $SUITE is in $DIRECTORY"
+tag make

@@ -3,9 +3,11 @@
 import collections
 import json
 import os
+import textwrap
 import time
 
 PASSED, FAILED, SKIPPED, NOT_RUN = VERDICTS = ("passed", "failed", "skipped", "not run")
+OUTDATED = " before its files changed"
 
 # key: identifies the files that the test has read (inputs.py). ended: seconds since 1970.
 Result = collections.namedtuple("Result", "name verdict seconds note commit key ended command",
@@ -58,12 +60,27 @@ class Ledger:
             repeated = (result.verdict, result.key) == (PASSED, key)
             return failure._replace(note="it has passed only when repeated: " * repeated + failure.note)
         if result.key and result.key != key:
-            return result._replace(verdict=NOT_RUN, note=f"{result.verdict} before its files changed")
+            return result._replace(verdict=NOT_RUN, note=result.verdict + OUTDATED)
         if result.verdict == SKIPPED and strict:
             return result._replace(verdict=FAILED, note=f"it was skipped: {result.note}")
         if result.verdict == PASSED and failure:
             return result._replace(note=f"it has also failed with these files: {failure.note}")
         return result
+
+
+def record(tier, results):
+    """Returns a text that counts the tests of a tier that have passed, and names all others by what is known of them."""
+    passed = [result for result in results if result.verdict == PASSED]
+    commits = " on " * bool(passed) + ", ".join(sorted({result.commit for result in passed}))
+    others = collections.defaultdict(list)
+    for result in results:
+        if result.verdict == NOT_RUN and result.note.endswith(OUTDATED):
+            others[f"Not run on this code, and {result.note.removesuffix(OUTDATED)} on {result.commit}"].append(result.name)
+        elif result.verdict != PASSED:
+            others[result.verdict.capitalize()].append(result.name)
+    lists = [f"{what} ({len(names)}):\n" + textwrap.fill(" ".join(names), 100, initial_indent="  ", subsequent_indent="  ",
+                                                         break_on_hyphens=False) for what, names in sorted(others.items())]
+    return "\n\n".join([f"The {tier}: {len(passed)} of {len(results)} tests have passed{commits}.", *lists]) + "\n"
 
 
 def table(results):
