@@ -49,10 +49,15 @@ class Application(Client):
         return self
 
 
+def without_privileges(text):
+    """Removes the lines of haproxy.cfg that need root, or would write to this machine's log."""
+    return re.sub(r"(?m)^    (log /dev/log|chroot|user|group) .*\n", "", text)
+
+
 def example_text(cluster, name, more=""):
     """docs/examples/NAME with the addresses of this cluster. Further nodes get a line like HAProxy's for db2."""
     with open(os.path.join(TOP, "docs", "examples", name), encoding="utf-8") as file:
-        text = file.read() + more
+        text = without_privileges(file.read()) + more
     text = re.sub(r" *server db2 .*\n", lambda line: "".join(
         line[0].replace("db2", f"db{number}") for number in range(2, len(cluster.data_nodes) + 1)), text)
     for number, node in enumerate(cluster.data_nodes, 1):

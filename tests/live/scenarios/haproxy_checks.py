@@ -10,7 +10,7 @@ import tempfile
 import threading
 
 from checks import hold
-from helpers.routes import HAPROXY, TOP
+from helpers.routes import HAPROXY, TOP, without_privileges
 from shell import wait_for
 from trial import scenario
 
@@ -78,6 +78,7 @@ def start_haproxy(stack, first, second):
     with socket.create_server((LOCAL, 0)) as clients, socket.create_server((LOCAL, 0)) as checks:
         port, check_port = clients.getsockname()[1], checks.getsockname()[1]
     text = pathlib.Path(TOP, "docs/examples/haproxy.cfg").read_text(encoding="utf-8").split("listen standbys")[0]
+    text = without_privileges(text)
     for old, new in (("5009\n", f"{check_port}\n"), (" :5000", f" {LOCAL}:{port}"), (":8008", f":{first.http_port}"),
                      ("db1:5432", f"{first.address}:{first.pg_port}"), ("db2:5432", f"{second.address}:{second.pg_port}")):
         hold(f"the example contains {old!r}", old in text)
