@@ -293,7 +293,7 @@ static const struct command debug_commands[] = {
 static const struct command top_commands[] = {
     { .name = "status",
       .topic = TOPIC_LOOK,
-      .takes = OPTIONS(TAKES_CONFIG, OPTION_WATCH, OPTION_NAGIOS, OPTION_SURVIVABLE),
+      .takes = OPTIONS(TAKES_CONFIG, OPTION_WATCH, OPTION_NAGIOS, OPTION_SURVIVABLE, OPTION_BEFORE_REBOOT),
       .brief = "show the state of the cluster, its problems and what is in progress",
       .more =
           "The exit status is 0 if the cluster accepts writes, no operation is in progress and no node has a problem.\n"

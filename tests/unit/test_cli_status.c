@@ -136,6 +136,34 @@ static void expect_verdict(json_t *status, enum check_status nagios, int plain, 
     CU_ASSERT_PTR_NOT_NULL(strstr(line, words));
     CU_ASSERT_EQUAL(status_exit(decoded(status)), plain);
     CU_ASSERT_EQUAL(status_exit_survivable(decoded(status)), nagios == CHECK_OK ? 0 : 25);
+    CU_ASSERT_EQUAL(status_exit_before_reboot(decoded(status)), nagios == CHECK_OK ? 0 : 25);
+}
+
+static void a_reboot_may_cure_a_pending_restart(void)
+{
+    static const struct {
+        const char *name, *change;
+        int before_reboot;
+    } rows[] = {
+        { "restart_pending", "{}", 0 },
+        { "library_broken", "{}", 25 },
+        { "restart_pending", "{\"paused\":true}", 25 },
+        { "restart_pending", "{\"problems\":[\"full\"]}", 25 },
+        { "restart_pending", "{\"survivable\":{\"one_more_failure\":false}}", 25 },
+    };
+
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        json_t *status = read_golden_status("healthy");
+        json_t *member = json_array_get(json_object_get(status, "members"), 1);
+        (void)json_object_set_new(member, "problems", json_pack("[s]", "needs a restart"));
+        (void)json_object_set_new(status, "named_problems",
+                                  json_pack("[{s:s, s:O, s:s}]", "name", rows[i].name, "node_id",
+                                            json_object_get(member, "node_id"), "text", "needs a restart"));
+        CU_ASSERT_EQUAL(json_object_update_new(status, json_loads(rows[i].change, 0, NULL)), 0);
+        CU_ASSERT_EQUAL(status_exit_before_reboot(decoded(status)), rows[i].before_reboot);
+        CU_ASSERT_EQUAL(status_exit_survivable(decoded(status)), 25);
+        json_decref(status);
+    }
 }
 
 static void one_verdict(void)
@@ -376,6 +404,7 @@ static const struct unit_test tests[] = {
     { "a healthy, a fenced, a waiting and an unfounded cluster, word for word", golden_files },
     { "missing fields and fields of another type do not stop the output", anything_missing },
     { "25 for a problem or a lost member of a cluster that writes", exit_status },
+    { "only --before-reboot accepts a pending restart", a_reboot_may_cure_a_pending_restart },
     { "the exit codes and Nagios have one verdict", one_verdict },
     { "several locations and drained standbys are shown", locations_and_drained_standbys },
     { "a pause is shouted", paused },

@@ -18,7 +18,16 @@ static int show_once(struct cli *cli, struct err *err)
     if (!cli->options.json)
         status_text(&status, cli->options.verbose,
                     &(struct page){ .out = stdout, .colour = page_wants_colour(stdout) });
-    return cli->options.survivable ? status_exit_survivable(&status) : status_exit(&status);
+    if (cli->options.before_reboot)
+        return status_exit_before_reboot(&status);
+    if (!cli->options.survivable)
+        return status_exit(&status);
+    int result = status_exit_survivable(&status);
+    if (result != 0 && status_exit_before_reboot(&status) == 0 && !cli->options.json) {
+        (void)fflush(stdout);
+        say(SAY_HINT, "the only problem is a pending restart, which \"rmctl status --before-reboot\" accepts");
+    }
+    return result;
 }
 
 /* Monitoring gets a line in any case, also where the daemon or the configuration file cannot be read. */

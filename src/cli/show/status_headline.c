@@ -36,7 +36,19 @@ static enum problem_severity gravest_severity(const struct status *status)
     return text[0] ? SEVERITY_WARNING : SEVERITY_NOTE;
 }
 
-struct headline status_headline(const struct status *status)
+static bool only_restarts_are_pending(const struct status *status)
+{
+    EACH (member, status->members) {
+        if (!member->reachable)
+            return false;
+        EACH (problem, member->problems)
+            if (status_name_problem(status, member->node_id, *problem) != PROBLEM_RESTART_PENDING)
+                return false;
+    }
+    return status->problems.count == 0;
+}
+
+static struct headline headline_with(const struct status *status, enum problem_severity gravest)
 {
     return headline_make(&(struct headline_facts){
         .in_cluster = status->cluster.given,
@@ -54,6 +66,16 @@ struct headline status_headline(const struct status *status)
         .needs_operator = status->operation.needs_operator,
         .paused = status->paused,
         .survivable = status->survivable.one_more_failure,
-        .gravest = gravest_severity(status),
+        .gravest = gravest,
     });
+}
+
+struct headline status_headline(const struct status *status)
+{
+    return headline_with(status, gravest_severity(status));
+}
+
+struct headline status_headline_without_restarts(const struct status *status)
+{
+    return headline_with(status, only_restarts_are_pending(status) ? SEVERITY_NOTE : gravest_severity(status));
 }

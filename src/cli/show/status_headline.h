@@ -7,6 +7,8 @@
 
 /* The verdict from which the exit status, the line for Nagios and the first line of the text come. */
 struct headline status_headline(const struct status *status);
+/* The same, as if no server had the problem restart_pending. */
+struct headline status_headline_without_restarts(const struct status *status);
 /* Writes the first problem with its node, or "" if there is none. */
 void status_first_problem(const struct status *status, char *text, size_t size);
 /* Writes the first critical problem with its node. Returns false if there is none. */

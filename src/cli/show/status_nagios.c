@@ -81,6 +81,11 @@ int status_exit_survivable(const struct status *status)
     return verdict_exit(status, LEVEL_WELL);
 }
 
+int status_exit_before_reboot(const struct status *status)
+{
+    return status_headline_without_restarts(status).level == LEVEL_WELL ? 0 : err_exit_status(ERR_NODE_STATUS);
+}
+
 /* A daemon that does not answer is CRITICAL, since its host has no part in a failover. */
 enum check_status status_nagios(const struct status *status, const struct err *err, FILE *out)
 {

@@ -15,6 +15,8 @@
 int status_exit(const struct status *status);
 /* For --survivable: 0 exactly if Nagios gets OK, and otherwise 25. */
 int status_exit_survivable(const struct status *status);
+/* For --before-reboot: the same without the problem restart_pending, which the reboots themselves cure. */
+int status_exit_before_reboot(const struct status *status);
 
 /* Prints the line. If the status is empty, err says why. */
 enum check_status status_nagios(const struct status *status, const struct err *err, FILE *out);
