@@ -24,6 +24,7 @@ enum module_output {
 struct module_status {
     enum module_state state;
     enum module_output output;
+    bool outdated;                   /* it is of an earlier release, which behaves differently */
     uint32_t grace_ms;               /* how long a primary with it may outlive its lease */
     char problem[TEXT_SIZE];         /* FAILED: why */
     struct walsender_status refused; /* pid, name and address of a foreign connection that it has just refused */

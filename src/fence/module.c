@@ -35,6 +35,7 @@ static char *state_setting;
 static char *output_setting;
 static char *client_xid_setting;
 static bool dismisses_setting = true;
+static int revision_setting = FENCE_REVISION;
 static char *written_setting;
 
 /*
@@ -156,6 +157,9 @@ void _PG_init(void)
     DefineCustomStringVariable(FENCE_CLIENT_XID_SETTING, "The last transaction that a client has committed.", NULL,
                                &client_xid_setting, "0", PGC_INTERNAL, GUC_DISALLOW_IN_FILE | GUC_NO_SHOW_ALL, NULL,
                                NULL, show_client_xid);
+    DefineCustomIntVariable(FENCE_REVISION_SETTING, "The revision of raftmgr's fence.", NULL, &revision_setting,
+                            FENCE_REVISION, FENCE_REVISION, FENCE_REVISION, PGC_INTERNAL,
+                            GUC_DISALLOW_IN_FILE | GUC_NO_SHOW_ALL, NULL, NULL, NULL);
     fence_output_begin();
     fence_confirm_begin();
     fence_commit_begin();

@@ -44,6 +44,13 @@
  */
 #define FENCE_CLIENT_XID_SETTING "raftmgr.client_xid"
 
+/*
+ * The revision of the loaded module, by which status asks for a restart after an upgrade. Modules of 0.6.0 and earlier
+ * lack this setting. Raise the number in each release that changes what the module does.
+ */
+#define FENCE_REVISION_SETTING "raftmgr.fence_revision"
+#define FENCE_REVISION 1
+
 /* "pid address name" of a replication connection that was refused in the last seconds, or nothing. */
 #define FENCE_REFUSED_SETTING "raftmgr.refused_standby"
 

@@ -214,6 +214,10 @@ static void problems_of_module(const struct manager *manager, struct problems *p
         problems_add(problems, PROBLEM_MODULE_OUTDATED,
                      "its server has the fence module of version 0.2.0, with which a cancel can crash it: \"rmctl "
                      "restart --all\" loads the new one");
+    else if (manager->node.pg.module.outdated && manager->cluster.format >= 2)
+        problems_add(problems, PROBLEM_MODULE_OUTDATED,
+                     "its server has the fence module of an earlier release: when all nodes are upgraded, \"rmctl "
+                     "restart --all\" loads the new one");
 }
 
 static void problems_of_timelines(const struct manager *manager, struct problems *problems)

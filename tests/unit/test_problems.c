@@ -101,6 +101,10 @@ static void a_closed_fence_is_told_with_its_cause(void)
     manager->node.pg.module.output = MODULE_OUTPUT_UNTOLD;
     manager->cluster.format = 2;
     CU_ASSERT(tells_of(manager, "restart --all") && !tells_of(manager, "closed"));
+    manager->node.pg.module.output = MODULE_OUTPUT_OPEN;
+    CU_ASSERT_FALSE(tells_of(manager, "restart --all"));
+    manager->node.pg.module.outdated = true;
+    CU_ASSERT(tells_of(manager, "restart --all"));
 }
 
 static void a_name_conflict_is_told_for_minutes(void)

@@ -39,6 +39,7 @@ static void pg_status_check_module(struct probe *probe)
     module->state = fence_module_judge(probe->config, probe->answer.module_on, module->problem);
     /* The clients of an earlier module learn of a successor only when their server ends. */
     module->grace_ms = probe->answer.module_dismisses ? UINT32_MAX : OLD_MODULE_GRACE_MS;
+    module->outdated = probe->answer.module_outdated;
     if (probe->conn)
         module->refused = probe->answer.refused;
     if (module->state == MODULE_ON && (probe->conn || probe->answer.module_output == MODULE_OUTPUT_UNTOLD))

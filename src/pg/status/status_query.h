@@ -71,6 +71,7 @@ struct status_answer {
     struct walsender_status refused; /* by it */
     enum module_output module_output;
     bool module_dismisses;
+    bool module_outdated;
     uint32_t walsender_count;
     struct walsender_status walsenders[MEMBERS_MAX];
     struct copy_status copy; /* only its backups */
