@@ -373,6 +373,20 @@ static void page_put_moment(FILE *out, int64_t wall_us)
     (void)fprintf(out, "<time>%.19s UTC</time>", clock_wall_text(wall_us).text);
 }
 
+/* Puts the node's name first if the stored text lacks it, as that of a changed setting does. */
+static void page_put_event(FILE *out, const struct cluster *cluster, const struct record *record)
+{
+    const struct member *member = cluster_member(cluster, record->node_id);
+
+    if (member && (record->kind == RECORD_MEMBER_SET || !strstr(record->text, member->name))) {
+        page_put(out, member->name);
+        (void)fputs(": ", out);
+    } else if (!member && record->kind == RECORD_MEMBER_SET) {
+        (void)fprintf(out, "node %" PRId32 ": ", record->node_id);
+    }
+    page_put(out, record->text[0] ? record->text : record_name(record->kind));
+}
+
 static void page_put_events(FILE *out, const struct overview *overview)
 {
     if (overview->history_count == 0)
@@ -382,8 +396,7 @@ static void page_put_events(FILE *out, const struct overview *overview)
         (void)fputs("<li>", out);
         page_put_moment(out, overview->history[i]->wall_us);
         (void)fputs("<span>", out);
-        page_put(out,
-                 overview->history[i]->text[0] ? overview->history[i]->text : record_name(overview->history[i]->kind));
+        page_put_event(out, overview->cluster, overview->history[i]);
         (void)fputs("</span></li>\n", out);
     }
     (void)fputs("</ol></section>\n", out);

@@ -91,7 +91,20 @@ static void writes_texts_as_texts(void)
     expect_text("<script>\"a\"", false);
 }
 
+static void names_the_node_of_an_event(void)
+{
+    world_make(&world);
+    struct record *record = &world.manager.cluster.records[0];
+    *record = (struct record){ .node_id = 2, .kind = RECORD_MEMBER_SET, .text = "location: default -> north" };
+    expect_text("<span>node2: location: default -&gt; north", true);
+    record->node_id = 77; /* removed since */
+    expect_text("<span>node 77: location", true);
+    *record = (struct record){ .node_id = 2, .kind = RECORD_SYNC_ENTER, .text = "commits wait for node2" };
+    expect_text("<span>commits wait for node2", true);
+}
+
 static const struct unit_test tests[] = {
+    { "an event names its node once", names_the_node_of_an_event },
     { "shows the pause of an upgrade, and the limit of a wait", shows_the_pause_of_an_upgrade },
     { "a healthy cluster", shows_a_healthy_cluster },
     { "a failover in progress", shows_a_failover },

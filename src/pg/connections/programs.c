@@ -89,7 +89,9 @@ int programs_version(const char *bindir, unsigned *ret_major, struct err *err)
     const char *const argv[] = { programs_path(bindir, "pg_ctl", program), "--version", NULL };
     AUTO(buf) output = { .max = TEXT_SIZE };
 
-    int failed = program_run(&(struct program){ .argv = argv, .output = &output }, NULL);
+    /* pg_ctl complains if its user cannot enter the working directory, such as root's home. */
+    const char *directory = argv[0][0] == '/' ? "/" : NULL;
+    int failed = program_run(&(struct program){ .argv = argv, .directory = directory, .output = &output }, NULL);
     *ret_major = failed ? 0 : programs_parse_version((const char *)output.bytes);
     return *ret_major ? 0 : err_set(err, ERR_COMMAND, "'%s' does not say what version it is", program);
 }

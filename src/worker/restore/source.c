@@ -36,9 +36,16 @@ void source_add(struct restore *restore, const struct backup *backup)
 struct copying {
     const struct restore *restore;
     uint64_t free_before;
+    uint64_t copied_before;
     int64_t tell_at_us;
     struct err full;
 };
+
+/* The progress so far. One backup may be copied in several steps, such as one for each tar file. */
+static struct {
+    struct label backup;
+    uint64_t bytes;
+} told;
 
 uint64_t source_room(const char *directory)
 {
@@ -91,6 +98,9 @@ static int source_watch_copy(void *ctx, struct err *err)
     if (failed || clock_boot_us() < copying->tell_at_us)
         return failed;
     copying->tell_at_us = clock_boot_us() + SECOND_US;
+    copied += copying->copied_before;
+    copied = copied > told.bytes ? copied : told.bytes; /* or it would fall when another program frees space */
+    told.bytes = copied;
     if (backup->bytes)
         (void)text_print(whole, sizeof whole, " of %" PRIu64 " MB", backup->bytes >> 20);
     work_progress("copying %s: about %" PRIu64 " MB%s", backup->name,
@@ -106,7 +116,12 @@ static void source_watch_program(void *ctx)
 
 static struct copying source_begin_copying(const struct restore *restore)
 {
-    return (struct copying){ restore, file_room(restore->places.data.text, 0),
+    const struct label backup = label_of("%s", restore->copy.backup.name);
+
+    if (strcmp(backup.text, told.backup.text) != 0)
+        told.bytes = 0;
+    told.backup = backup;
+    return (struct copying){ restore, file_room(restore->places.data.text, 0), .copied_before = told.bytes,
                              .tell_at_us = clock_boot_us() + SECOND_US };
 }
 
