@@ -3,6 +3,7 @@
 
 #include "base/file.h"
 #include "base/shell.h"
+#include "base/text.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -13,6 +14,7 @@
 
 #define SECRET_RANDOM_BYTES 32
 #define SECRET_BITS_MIN 64
+#define USERS_BYTES_MAX (1U << 20)
 
 void secret_wipe(char *text, size_t size)
 {
@@ -81,6 +83,57 @@ bool secret_is_weak(const char *text)
     return counted * bits_each < SECRET_BITS_MIN;
 }
 
+/* Returns the name of a local user, or else the number. getpwuid() could wait for a directory server. */
+static struct label secret_name_user(uid_t user)
+{
+    AUTO(buf) users = { 0 };
+    const struct label number = label_of("%u", (unsigned)user);
+    const struct label field = label_of(":x:%s:", number.text);
+
+    if (file_read_text("/etc/passwd", USERS_BYTES_MAX, &users, NULL) < 0)
+        return number;
+    const char *text = (const char *)users.bytes;
+    const char *end = strstr(text, field.text);
+    if (!end)
+        return number;
+    const char *line = end;
+    while (line > text && line[-1] != '\n')
+        line--;
+    return label_of("%.*s", (int)(end - line), line);
+}
+
+/* Returns the command after which this user, and no other, can read the file. */
+static struct advice secret_advise_owning(const char *path, const struct stat *found)
+{
+    uid_t user = geteuid();
+
+    /* Root may only be looking at the file of the daemon's user. */
+    if (found->st_uid == user || user == 0)
+        return advice_here("chmod 600 %s", shell_word(path).text);
+    const struct label name = secret_name_user(user);
+    if ((found->st_mode & 0477) == 0400)
+        return advice_here("chown %s %s", shell_word(name.text).text, shell_word(path).text);
+    return advice_here("chown %s %s && chmod 600 %s", shell_word(name.text).text, shell_word(path).text,
+                       shell_word(path).text);
+}
+
+int secret_check_access(const char *what, const char *path, struct err *err)
+{
+    struct stat found;
+
+    if (access(path, R_OK) == 0 || errno != EACCES)
+        return 0;
+    if (stat(path, &found) < 0)
+        return err_set(err, ERR_CONFIG,
+                       "could not open %s '%s': Permission denied. The user of raftmgrd must be able to enter each "
+                       "directory above it",
+                       what, path);
+    if (!S_ISREG(found.st_mode))
+        return err_set(err, ERR_CONFIG, "%s '%s' is not a regular file", what, path);
+    return err_advise(err, ERR_CONFIG, secret_advise_owning(path, &found),
+                      "could not open %s '%s': Permission denied; as root, run", what, path);
+}
+
 /* Checks that an open file may hold a secret. closed_to: the bits of its mode that are forbidden. */
 static int check_file(int fd, const char *what, const char *path, mode_t closed_to, struct err *err)
 {
@@ -92,8 +145,9 @@ static int check_file(int fd, const char *what, const char *path, mode_t closed_
     if (!S_ISREG(found.st_mode))
         return err_set(err, ERR_CONFIG, "%s '%s' is not a regular file", what, path);
     if (found.st_mode & (found.st_uid == 0 ? closed_to : 077))
-        return err_advise(err, ERR_CONFIG, advice_here("chmod 600 %s", shell_word(path).text),
-                          "other users can read %s '%s' (mode %04o); run", what, path, (unsigned)found.st_mode & 07777);
+        return err_advise(err, ERR_CONFIG, secret_advise_owning(path, &found),
+                          "other users can read %s '%s' (mode %04o); %srun", what, path,
+                          (unsigned)found.st_mode & 07777, found.st_uid == user ? "" : "as root, ");
     if (found.st_uid != user && found.st_uid != 0)
         return err_set(err, ERR_CONFIG,
                        "%s '%s' belongs to user %u: it must belong to the user of raftmgrd (%u) or to root", what, path,
@@ -104,15 +158,19 @@ static int check_file(int fd, const char *what, const char *path, mode_t closed_
 int secret_check_key(const char *path, struct err *err)
 {
     AUTO_FD fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    int number = errno;
 
-    return fd < 0 ? err_set_errno(err, errno, "could not open private key '%s'", path)
-                  : check_file(fd, "private key", path, 037, err);
+    if (fd >= 0)
+        return check_file(fd, "private key", path, 037, err);
+    int failed = secret_check_access("private key", path, err);
+    return failed ? failed : err_set_errno(err, number, "could not open private key '%s'", path);
 }
 
 struct secret_rules {
     const char *what;
     size_t length_min;
     mode_t closed_to;
+    bool any_reader; /* not only the user of raftmgrd reads it */
 };
 
 /* Removes blanks from both ends, checks the rest and copies it. */
@@ -153,6 +211,11 @@ static int read_text(const struct secret_rules *rules, const char *path, char *r
 
     if (fd < 0) {
         int number = errno;
+        struct stat found;
+        /* Any user's rmctl may try to read the secret, and must not advise taking it away from the daemon's user. */
+        bool of_other = rules->any_reader && (stat(path, &found) < 0 || found.st_uid != 0);
+        if (!of_other && secret_check_access(rules->what, path, err) < 0)
+            return -(int)ERR_CONFIG;
         (void)err_set_errno(err, number, "could not open %s '%s'", rules->what, path);
         if (err)
             err->code = ERR_CONFIG;
@@ -178,7 +241,9 @@ static int read_text(const struct secret_rules *rules, const char *path, char *r
 
 int secret_read(const char *path, char *ret_text, struct err *err)
 {
-    static const struct secret_rules rules = { .what = "secret", .length_min = SECRET_TEXT_MIN, .closed_to = 077 };
+    static const struct secret_rules rules = {
+        .what = "secret", .length_min = SECRET_TEXT_MIN, .closed_to = 077, .any_reader = true
+    };
 
     return read_text(&rules, path, ret_text, err);
 }

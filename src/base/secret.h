@@ -32,6 +32,10 @@ bool secret_is_weak(const char *text);
  * PostgreSQL (ssl-cert). ERR_CONFIG, or ERR_SYSTEM when it cannot be opened. */
 int secret_check_key(const char *path, struct err *err);
 
+/* ERR_CONFIG, with the command that helps, if permissions keep this process from reading the file. what: its name in
+ * the message. Any other fault, such as a missing file, is left to the caller's own attempt. */
+int secret_check_access(const char *what, const char *path, struct err *err);
+
 /* Overwrites the text. The compiler cannot remove this step. */
 void secret_wipe(char *text, size_t size);
 

@@ -31,6 +31,8 @@ static const struct {
     [END_MEMBER_AUTHORITY] = { "member_authority", NULL, NULL },
     [END_MEMBER_LIST] = { "member_revocation_list", "the members' revocation list",
                           "renew it, and run 'systemctl reload raftmgrd'" },
+    [END_HTTP_CERTIFICATE] = { "http_certificate", "the HTTP port's certificate",
+                               "renew it or its intermediate certificate, and run 'systemctl reload raftmgrd'" },
     [END_PASSWORD] = { "password", NULL, NULL },
     [END_REPLICATION_PASSWORD] = { "replication_password", NULL, NULL },
 };

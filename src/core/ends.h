@@ -19,6 +19,7 @@ enum end_kind {
     END_MEMBER_CERTIFICATE, /* of the connections between the members */
     END_MEMBER_AUTHORITY,
     END_MEMBER_LIST,
+    END_HTTP_CERTIFICATE, /* with its chain */
     END_PASSWORD,
     END_REPLICATION_PASSWORD,
     END_KINDS

@@ -198,6 +198,7 @@ static void daemon_turn_parts(uv_prepare_t *prepare)
     control_socket_turn(daemon->control_socket, now_us);
     control_socket_turn(daemon->status_socket, now_us);
     certificate_keeper_turn(&daemon->certificate_keeper, daemon->net, now_us);
+    daemon->http_keeper.withheld = http_parity_turn(&daemon->http_parity, now_us);
     http_keeper_turn(&daemon->http_keeper, now_us);
     leave_cluster(daemon, now_us);
     if (daemon->identity.alone || daemon->joins_anew || daemon->work_keeper.switched)
@@ -300,14 +301,16 @@ static void take_admission(void *ctx, const struct identity *identity)
 {
     struct daemon *daemon = ctx;
     bool other_cluster = daemon->identity.cluster_id != identity->cluster_id;
+    struct identity next = *identity;
     struct err err = { 0 };
 
+    next.http_is_new = other_cluster || daemon->identity.http_is_new;
     /* A member that has lost its cluster keeps its log and its vote up to here. */
     int failed = daemon->consensus ? state_aside_ask(daemon->settings.state_directory, false, &err) : 0;
     if (!failed && daemon->identity.removed)
         failed = identity_forget_log(&daemon->identity, &err);
     if (!failed)
-        failed = identity_save(&daemon->identity, identity, &err);
+        failed = identity_save(&daemon->identity, &next, &err);
     if (!failed && other_cluster)
         addresses_forget(&daemon->addresses);
     if (!failed && daemon->consensus) {
@@ -389,7 +392,10 @@ void daemon_connect(struct daemon *daemon)
                                             .refusals = &daemon->refusals,
                                             .manager = daemon->manager,
                                             .consensus = &daemon->consensus };
-    daemon->settings_keeper = (struct settings_keeper){ .settings = &daemon->settings, .manager = daemon->manager };
+    daemon->settings_keeper = (struct settings_keeper){ .settings = &daemon->settings,
+                                                        .manager = daemon->manager,
+                                                        .http_is_new = &daemon->identity.http_is_new };
+    daemon->http_parity = (struct http_parity){ .identity = &daemon->identity, .manager = daemon->manager };
     daemon->password_keeper = (struct password_keeper){ .loop = &daemon->loop,
                                                         .settings = &daemon->settings,
                                                         .manager = daemon->manager,

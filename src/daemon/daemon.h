@@ -38,6 +38,7 @@
 #include "daemon/membership/admission.h"
 #include "daemon/membership/copies.h"
 #include "daemon/membership/founding.h"
+#include "daemon/membership/http_parity.h"
 #include "daemon/membership/identity.h"
 #include "daemon/membership/identity_copy.h"
 #include "daemon/membership/join.h"
@@ -88,6 +89,7 @@ struct daemon {
     struct password_keeper password_keeper;
     struct address_keeper address_keeper;
     struct http_keeper http_keeper;
+    struct http_parity http_parity;
     struct knocker knocker;
     struct hook *hook;
     struct post_promote *post_promote; /* NULL on a witness */

@@ -28,6 +28,7 @@ void daemon_facts(const struct daemon *daemon, int64_t now_us, struct status_fac
         .member = daemon->consensus != NULL,
         .join_problem = daemon->join.problem,
         .join_unreached = daemon->join.unreached,
+        .http_ends = &daemon->http_keeper.ends,
         .member_ends = &daemon->certificate_keeper.ends,
         .guard_attached = guard_alive(&daemon->guard_keeper.guard),
         .now_us = now_us,

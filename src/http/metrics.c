@@ -242,11 +242,11 @@ static void metrics_put_ends(const struct metrics *metrics, const struct status_
     static const char expiry[] = "raftmgr_expiry_timestamp_seconds";
     static const char ids[] = "raftmgr_ids_left";
     const struct traits *traits = manager_snapshot(facts->manager).traits;
-    const struct ends *both[] = { traits ? &traits->ends : NULL, facts->member_ends };
+    const struct ends *all[] = { traits ? &traits->ends : NULL, facts->member_ends, facts->http_ends };
     unsigned rows = 0;
 
-    for (size_t i = 0; i < ARRAY_LEN(both) * END_KINDS; i++) {
-        const struct ends *ends = both[i / END_KINDS];
+    for (size_t i = 0; i < ARRAY_LEN(all) * END_KINDS; i++) {
+        const struct ends *ends = all[i / END_KINDS];
         enum end_kind kind = (enum end_kind)(i % END_KINDS);
         if (!ends || ends->list[kind].ends_s == 0)
             continue;

@@ -51,6 +51,8 @@ static int http_certificate_parse(struct http_certificate *certificate, struct e
     } else {
         certificate->begins_s = http_certificate_seconds(X509_get0_notBefore(own));
         certificate->ends_s = http_certificate_seconds(X509_get0_notAfter(own));
+        certificate->issued_until_s = pem_end_of_path((const char *)certificate->chain.bytes, 1).ends_s;
+        certificate->life = pem_end_of_path((const char *)certificate->chain.bytes, PEM_DEPTH_MAX);
     }
     EVP_PKEY_free(key);
     X509_free(own);
@@ -67,7 +69,9 @@ int http_certificate_read(const char *cert_file, const char *key_file, struct ht
         return 0;
     if (!cert_file[0] || !key_file[0])
         return err_set(err, ERR_CONFIG, "only one of http_cert_file and http_key_file is set");
-    int failed = http_certificate_read_file(cert_file, &ret->chain, err);
+    int failed = secret_check_access("certificate", cert_file, err);
+    if (!failed)
+        failed = http_certificate_read_file(cert_file, &ret->chain, err);
     if (!failed)
         failed = secret_check_key(key_file, err);
     if (!failed)
@@ -81,10 +85,14 @@ int http_certificate_read(const char *cert_file, const char *key_file, struct ht
 
 int http_certificate_check_time(const struct http_certificate *certificate, int64_t now_s, struct err *err)
 {
-    if (!certificate->chain.bytes || (now_s >= certificate->begins_s && now_s <= certificate->ends_s))
+    if (!certificate->chain.bytes)
         return 0;
-    return err_set(err, ERR_CONFIG, "the certificate from http_cert_file %s",
-                   now_s < certificate->begins_s ? "is not valid yet" : "has expired");
+    if (now_s < certificate->begins_s || now_s > certificate->ends_s)
+        return err_set(err, ERR_CONFIG, "the certificate from http_cert_file %s",
+                       now_s < certificate->begins_s ? "is not valid yet" : "has expired");
+    if (certificate->issued_until_s != 0 && now_s > certificate->issued_until_s)
+        return err_set(err, ERR_CONFIG, "the intermediate certificate from http_cert_file has expired");
+    return 0;
 }
 
 /* The keys need no comparison, because each matches its certificate. */

@@ -6,18 +6,22 @@
 #include <sys/stat.h>
 #include <time.h>
 
-#define DEPTH_MAX 8
-
-static STACK_OF(X509_INFO) * pem_read(const char *file)
+/* Frees the source, which may be NULL. */
+static STACK_OF(X509_INFO) * pem_take(BIO *bio)
 {
     static char no_password[] = "";
-    struct stat found;
-    BIO *bio = file && stat(file, &found) == 0 && S_ISREG(found.st_mode) ? BIO_new_file(file, "r") : NULL;
     STACK_OF(X509_INFO) *all = bio ? PEM_X509_INFO_read_bio(bio, NULL, NULL, no_password) : NULL;
 
     BIO_free(bio);
     ERR_clear_error();
     return all;
+}
+
+static STACK_OF(X509_INFO) * pem_read(const char *file)
+{
+    struct stat found;
+
+    return pem_take(file && stat(file, &found) == 0 && S_ISREG(found.st_mode) ? BIO_new_file(file, "r") : NULL);
 }
 
 static int64_t pem_seconds(const ASN1_TIME *moment)
@@ -81,6 +85,22 @@ struct pem_life pem_end_of_chain(const char *file)
     return pem_end_of_first(file, false);
 }
 
+struct pem_life pem_end_of_path(const char *text, int depth)
+{
+    STACK_OF(X509_INFO) *all = pem_take(BIO_new_mem_buf(text, -1));
+    const X509_INFO *info = NULL;
+    struct pem_life first = { 0 };
+
+    for (int i = 0; i < sk_X509_INFO_num(all) && !(info && info->x509); i++)
+        info = sk_X509_INFO_value(all, i);
+    for (int level = 0; level <= depth && info && info->x509; level++) {
+        first = pem_earlier(first, pem_life_of(info, false));
+        info = pem_find_latest(all, X509_get_issuer_name(info->x509), false);
+    }
+    sk_X509_INFO_pop_free(all, X509_INFO_free);
+    return first;
+}
+
 struct pem_life pem_end_of_lists(const char *file)
 {
     return pem_end_of_first(file, true);
@@ -94,7 +114,7 @@ struct pem_life pem_end_of_authorities(const char *file, const char *leaf_file)
 
     for (int i = 0; i < sk_X509_INFO_num(chain); i++) {
         const X509_INFO *info = sk_X509_INFO_value(chain, i);
-        for (int depth = 0; depth < DEPTH_MAX && info && info->x509; depth++) {
+        for (int depth = 0; depth < PEM_DEPTH_MAX && info && info->x509; depth++) {
             info = pem_find_latest(authorities, X509_get_issuer_name(info->x509), false);
             first = pem_earlier(first, pem_life_of(info, false));
         }

@@ -31,13 +31,18 @@ void node_config_find_outdated(const char *path, char *ret_text, size_t size);
 /* Puts these lines into the file, if it belongs to this user and may be written. */
 void node_config_update_paths(const char *path);
 
+/* Which files of the HTTP port are unusable. raftmgrd starts all the same. */
+struct http_faults {
+    bool tls, login;
+};
+
 /*
  * What raftmgrd would miss or refuse on this host: the secret, certificates, its address, its directories, conninfo and
  * PostgreSQL's programs. ERR_CONFIG. remark() gets what keeps no daemon from starting, and what this user cannot check.
  * Root becomes the user of raftmgrd, for good.
  */
 int node_config_check_host(const char *path, const struct settings *settings, void (*remark)(const char *text),
-                           struct err *err);
+                           struct http_faults *ret_http, struct err *err);
 
 /* For the user of raftmgrd: tells what would let other users of this host run commands as that user, and a secret that
  * could be guessed. None of it keeps a daemon from starting. path: of raftmgr.conf. */

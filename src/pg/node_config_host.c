@@ -11,6 +11,7 @@
 #include "base/secret.h"
 #include "base/text.h"
 #include "base/writable.h"
+#include "core/ends.h"
 #include "net/address.h"
 #include "net/http_certificate.h"
 #include "net/tls.h"
@@ -47,23 +48,50 @@ static int host_become(uid_t user, struct err *err)
     return 0;
 }
 
-/* These files only cause warnings, because raftmgrd starts and manages PostgreSQL without them. */
-static void host_check_http_files(const struct settings *settings, remark_fn *remark)
+static void host_remark_expiry(const char *file, struct pem_life life, remark_fn *remark)
 {
-    struct http_certificate certificate;
+    struct ends ends = { .now_s = clock_wall_us() / 1000000 };
+    struct problems near = { 0 };
+
+    end_note(&ends.list[END_HTTP_CERTIFICATE], file, life.begins_s, life.ends_s);
+    ends_list_problems(&ends, false, &near);
+    if (near.count > 0)
+        remark(near.list[0].text);
+}
+
+/* Passes the fault on, if there is one, and returns whether there is. */
+static bool host_remark_fault(int failed, const char *topic, struct err *err, remark_fn *remark)
+{
+    if (!failed)
+        return false;
+    (void)err_wrap(err, "%s", topic);
+    remark(err->text);
+    return true;
+}
+
+/* Names the faults of all three files at once, so that one round of pasted commands corrects them. */
+static void host_check_http_files(const struct settings *settings, remark_fn *remark, struct http_faults *ret)
+{
+    struct http_certificate certificate = { 0 };
     char password[SECRET_TEXT_MAX];
     struct err err = { 0 };
 
-    if (http_certificate_read(settings->http_cert_file, settings->http_key_file, &certificate, &err) < 0 ||
-        http_certificate_check_time(&certificate, clock_wall_us() / 1000000, &err) < 0) {
-        (void)err_wrap(&err, "HTTPS");
-        remark(err.text);
+    if (settings->http_cert_file[0] && settings->http_key_file[0]) {
+        ret->tls = host_remark_fault(secret_check_access("certificate", settings->http_cert_file, &err), "HTTPS", &err,
+                                     remark);
+        ret->tls |= host_remark_fault(secret_check_key(settings->http_key_file, &err), "HTTPS", &err, remark);
     }
+    if (!ret->tls) {
+        int failed = http_certificate_read(settings->http_cert_file, settings->http_key_file, &certificate, &err);
+        failed = failed ? failed : http_certificate_check_time(&certificate, clock_wall_us() / 1000000, &err);
+        ret->tls = host_remark_fault(failed, "HTTPS", &err, remark);
+    }
+    if (!ret->tls)
+        host_remark_expiry(settings->http_cert_file, certificate.life, remark);
     http_certificate_release(&certificate);
-    if (settings->http_password_file[0] && secret_read_password(settings->http_password_file, password, &err) < 0) {
-        (void)err_wrap(&err, "http_password_file");
-        remark(err.text);
-    }
+    if (settings->http_password_file[0])
+        ret->login = host_remark_fault(secret_read_password(settings->http_password_file, password, &err),
+                                       "http_password_file", &err, remark);
     secret_wipe(password, sizeof password);
 }
 
@@ -85,7 +113,6 @@ static int host_check_net(const struct settings *settings, remark_fn *remark, st
         (void)err_wrap(&noted, "http_listen");
         remark(noted.text);
     }
-    host_check_http_files(settings, remark);
     if (!failed && address_check_listen(settings->peer_listen, err) < 0)
         return err_wrap(err, "peer_listen");
     return failed;
@@ -134,7 +161,8 @@ static int host_check_server(const struct settings *settings, remark_fn *remark,
     return failed ? failed : programs_match(settings->data_directory, bindir, major, err);
 }
 
-static int host_check_as_user(const char *path, const struct settings *settings, remark_fn *remark, struct err *err)
+static int host_check_as_user(const char *path, const struct settings *settings, remark_fn *remark,
+                              struct http_faults *ret_http, struct err *err)
 {
     uid_t user = host_find_user(settings);
 
@@ -143,8 +171,10 @@ static int host_check_as_user(const char *path, const struct settings *settings,
         return 0;
     }
     int failed = user == geteuid() ? 0 : host_become(user, err);
-    if (!failed)
+    if (!failed) {
         node_config_tell_exposed(path, settings, remark);
+        host_check_http_files(settings, remark, ret_http);
+    }
     if (!failed)
         failed = host_check_net(settings, remark, err);
     if (!failed)
@@ -153,14 +183,15 @@ static int host_check_as_user(const char *path, const struct settings *settings,
 }
 
 int node_config_check_host(const char *path, const struct settings *settings, void (*remark)(const char *text),
-                           struct err *err)
+                           struct http_faults *ret_http, struct err *err)
 {
     int failed = required_files_of_members(settings, err);
 
+    *ret_http = (struct http_faults){ 0 };
     if (!failed)
         failed = required_files_of_conninfo(settings, err);
     if (!failed)
-        failed = host_check_as_user(path, settings, remark, err);
+        failed = host_check_as_user(path, settings, remark, ret_http, err);
     if (failed)
         err->code = ERR_CONFIG;
     return failed ? -(int)ERR_CONFIG : 0;

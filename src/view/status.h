@@ -33,6 +33,7 @@ struct status_facts {
     char raft_problem[512]; /* "" where there is none */
     const char *join_problem;
     bool join_unreached;            /* that problem is a failed connection, and no refusal */
+    const struct ends *http_ends;   /* of the certificate of the HTTP port; may be NULL */
     const struct ends *member_ends; /* of the certificates between the members; may be NULL */
     uint32_t failed_call_count;
     struct failed_call { /* a member's daemon that this one calls in vain */

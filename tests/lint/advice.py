@@ -16,7 +16,7 @@ import tempfile
 ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", ".."))
 RMCTL = os.path.join(ROOT, os.environ.get("BUILD", "build"), "bin", "rmctl")
 NAME = "o'$(touch ran)' \"`touch ran`\""
-PROGRAMS = ("rmctl", "systemctl", "sudo", "runuser", "chmod", "pg_ctlcluster", "psql")
+PROGRAMS = ("rmctl", "systemctl", "sudo", "runuser", "chmod", "chown", "pg_ctlcluster", "psql")
 STRING = r'"(?:\\.|[^"\\])*"'
 TOKEN = re.compile(rf"/\*.*?\*/|'(?:\\.|[^'\\])'|((?:{STRING}(?:\s|\\\n|PRI\w+)*)+)", re.S)
 ANY = "|".join(PROGRAMS)
@@ -98,7 +98,7 @@ def fault_of(command, names, directory):
         return "a name is run: pass it through shell_word()"
     if done.returncode or sum(word.count(NAME) for word in words) != names:
         return "the shell does not pass its words on"
-    if not re.fullmatch(r"[\w@+=:,./ -]*", re.sub(r"'[^']*'", "", command.replace(shlex.quote(NAME), ""))):
+    if not re.fullmatch(r"[\w@+=:,./ -]*", re.sub(r"'[^']*'| && (?=chmod )", "", command.replace(shlex.quote(NAME), ""))):
         return "it has signs that need quotes"
     if command.startswith("rmctl"):
         asked = subprocess.run([RMCTL, "--help", *(word.replace(NAME, "1") for word in words)], capture_output=True,

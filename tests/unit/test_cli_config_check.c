@@ -2,6 +2,7 @@
  * test_cli_config_check.c - rmctl config check, and the reading of raftmgr.conf by all commands. A check that says yes
  * is right, and a member is never kept from starting by a file that an earlier release has taken.
  */
+#include <fcntl.h>
 #include <sys/stat.h>
 
 #include "certificates.h"
@@ -121,6 +122,60 @@ static void certificates_are_loaded(void)
     check_certificate("node.key", 1, "could not use certificate");
 }
 
+/* The lines of a node with these files for HTTP. port: the line that sets http_listen, if any. */
+static void check_http(const char *port, const char *key, int status, const char *said)
+{
+    char lines[4096];
+
+    (void)snprintf(lines, sizeof lines, "%s\nhttp_cert_file='%s'\n", port, at_host("http.crt"));
+    (void)snprintf(lines + strlen(lines), sizeof lines - strlen(lines), "http_key_file='%s'\nhttp_password_file='%s'",
+                   at_host(key), at_host("http.password"));
+    check(lines, status, said);
+}
+
+/* Makes http.crt, followed by its intermediate certificate and by the root. The numbers are their last days. */
+static void make_chain(int own, int intermediate, int root)
+{
+    char directory[PATH_SIZE];
+    char chain[4096];
+    size_t used = 0;
+
+    (void)text_copy(directory, sizeof directory, at_host("."));
+    certificate_make(directory, "root", "root", -400, root);
+    certificate_make(directory, "middle", "root", -400, intermediate);
+    certificate_make(directory, "http", "middle", -400, own);
+    for (const char *const *name = (const char *const[]){ "http.crt", "middle.crt", "root.crt", NULL }; *name; name++) {
+        ssize_t length = file_read_start(AT_FDCWD, at_host(*name), chain + used, sizeof chain - used);
+        CU_ASSERT_FATAL(length > 0);
+        used += (size_t)length;
+    }
+    put_file("http.crt", chain, 0644);
+}
+
+static void files_of_an_http_port(void)
+{
+    static const char port[] = "http_listen = '127.0.0.1:18008'";
+
+    check_http("", "http.key", 0, "WARNING: HTTPS");
+    check_http("http_listen = ''", "http.key", 0, "WARNING: HTTPS");
+    check_http(port, "http.key", 1, "cannot use http_cert_file and http_key_file, and the HTTP port would refuse all");
+    make_chain(300, 300, 300);
+    check_http(port, "http.key", 1, "would refuse all logins");
+    put_file("http.password", "word\n", 0600);
+    check_http(port, "http.key", 0, "is valid");
+    CU_ASSERT_PTR_NULL(strstr(run.errors, "HTTP"));
+    check_http(port, "root.key", 1, "does not match");
+    check_http("", "root.key", 0, "does not match");
+    make_chain(-1, 300, 300);
+    check_http(port, "http.key", 1, "the certificate from http_cert_file has expired");
+    make_chain(300, -1, 300);
+    check_http(port, "http.key", 1, "the intermediate certificate from http_cert_file has expired");
+    make_chain(300, 10, 300);
+    check_http(port, "http.key", 0, "http.crt' expires in");
+    make_chain(300, 300, -1); /* clients may trust another path */
+    check_http(port, "http.key", 0, "http.crt' has expired");
+}
+
 static void the_host_is_tried(void)
 {
     check("peer_listen = '192.0.2.1:7654'", 1, "peer_listen: could not listen");
@@ -197,6 +252,7 @@ static const struct unit_test tests[] = {
     { "ordinary values are accepted", ordinary_values },
     { "a secret that raftmgrd would refuse is an error", the_secret_is_read },
     { "certificates and keys are loaded, and judged as members judge them", certificates_are_loaded },
+    { "an unusable file of HTTP is an error only if there is a port", files_of_an_http_port },
     { "addresses, directories and programs of this host are tried", the_host_is_tried },
     { "a repmgr.conf passes if it can be migrated", files_of_repmgr },
     { "included files are looked for beside a link", includes_lie_beside_the_link },

@@ -183,6 +183,7 @@ static void fill_report(struct report *report, uint32_t format)
         report->checks_put_off = number_to(1);
         report->stream_unproved = number_to(1);
         report->closed = number_to(1);
+        report->common.http = number_to(15);
     }
     report->underway.adding = number_to(1);
     if (report->underway.adding)
@@ -564,7 +565,7 @@ static void no_field_is_new(void)
     CU_ASSERT_EQUAL(sizeof(struct command_nominate), 16);
     CU_ASSERT_EQUAL(sizeof(struct command), 6200);
     CU_ASSERT_EQUAL(sizeof(struct fence_report), 48);
-    CU_ASSERT_EQUAL(sizeof(struct report), 29288); /* reported_lsn.voted_at is not sent */
+    CU_ASSERT_EQUAL(sizeof(struct report), 29296); /* reported_lsn.voted_at is not sent */
     CU_ASSERT_EQUAL(sizeof(struct lease_ask), 56);
     CU_ASSERT_EQUAL(sizeof(struct lease_reply), 40);
 }

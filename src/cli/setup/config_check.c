@@ -1,12 +1,16 @@
 /* config_check.c - rmctl config check: errors of a configuration file, and what becomes of repmgr's parameters. */
+#include "cli/control.h"
 #include "cli/host/neighbours.h"
 #include "cli/repmgr.h"
 #include "cli/say.h"
 #include "cli/setup/migrate.h"
 #include "cli/warnings.h"
 #include "pg/connections/conninfo.h"
+#include "pg/files/cluster_file.h"
 #include "pg/files/generation_file.h"
 #include "pg/node_config.h"
+
+#define ANSWER_MS 3000
 
 /* What a raftmgr.conf needs and a repmgr.conf cannot have. Returns true if the file looks like a repmgr.conf. */
 static bool complete_repmgrs_file(struct settings *settings)
@@ -91,10 +95,39 @@ static void config_check_remark(const char *text)
     say(SAY_WARNING, "%s", text);
 }
 
+/* Returns whether the node is known to have an HTTP port with these settings, by its own file or by the cluster's. */
+static bool config_check_has_port(const struct settings *settings)
+{
+    static struct inheritance copy; /* too large for the stack */
+    json_auto_t *result = NULL;
+    char path[PATH_SIZE];
+    char hint[HINT_SIZE];
+    struct err ignored;
+
+    if (settings_in_file(settings, settings_find("http_listen")))
+        return settings->http_listen[0] != '\0';
+    if (control_ask(control_socket_path(settings, path), "config_show", NULL, ANSWER_MS, &result, hint, &ignored) == 0)
+        return result_text(json_object_get(result, "all_nodes"), "http_listen")[0] != '\0';
+    return settings->node_kind == NODE_DATA && cluster_file_read(settings->data_directory, &copy, &ignored) == 0 &&
+           copy.common.http_listen[0];
+}
+
+/* Without a port, these files only cause warnings, because they may be installed before it is turned on. */
+static int config_check_http(const struct settings *settings, struct http_faults faults, struct err *err)
+{
+    if (!(faults.tls || faults.login) || !config_check_has_port(settings))
+        return 0;
+    return err_set(err, ERR_CONFIG, "%s%s%s: see the warnings",
+                   faults.tls ? "the HTTP port cannot use http_cert_file and http_key_file" : "",
+                   faults.tls && faults.login ? ", and " : "",
+                   faults.login ? "the HTTP port would refuse all logins" : "");
+}
+
 /* Returns the verdict. *ret_well: it is a good one. */
 static const char *config_check_judge(struct cli *cli, struct config_check *check, bool *ret_well)
 {
     static struct settings literal;
+    struct http_faults faults = { 0 };
     struct err noted;
     char outdated[ERR_TEXT_MAX];
 
@@ -113,9 +146,11 @@ static const char *config_check_judge(struct cli *cli, struct config_check *chec
     if (!check->repmgrs &&
         (generation_file_apply(&cli->settings, &check->problem) < 0 ||
          (cli->cluster[0] && neighbours_check(cli->cluster, &cli->settings, &check->problem) < 0) ||
-         node_config_check_host(cli->config_given, &cli->settings, config_check_remark, &check->problem) < 0))
+         node_config_check_host(cli->config_given, &cli->settings, config_check_remark, &faults, &check->problem) < 0))
         return "raftmgrd cannot work with this configuration on this host";
     warnings_of_node(&cli->settings);
+    if (config_check_http(&cli->settings, faults, &check->problem) < 0)
+        return "raftmgrd cannot serve HTTP with this configuration on this host";
     *ret_well = true;
     return check->repmgrs
                ? "this repmgr.conf can be used: \"rmctl migrate\" makes a raftmgr.conf of it, and adds what is missing"

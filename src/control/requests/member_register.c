@@ -243,6 +243,9 @@ static void member_register_vote(struct request *request)
             request_warn_no_rewind(request);
             common_values_tell_lacking(request);
         }
+        if (manager_problem_text(request->control->manager, SOURCE_HTTP_NEW)[0])
+            request_tell(request, "WARNING", "node \"%s\": %s", self->name,
+                         manager_problem_text(request->control->manager, SOURCE_HTTP_NEW));
         if (!witness && !task->updated)
             inherited_tell_replaced(request, request->control->replaced(request->control->ctx));
         if (outlook_is_pair(cluster) && !task->members_follow)

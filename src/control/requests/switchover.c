@@ -111,6 +111,20 @@ static void switchover_warn_of_poolers(struct request *request, const struct sig
                          report->problems.list[i].text);
 }
 
+/* A load balancer finds the new primary only by its HTTP port. */
+static void switchover_warn_of_http(struct request *request, const struct sight *sight, const struct member *to)
+{
+    const struct report *report = assessment_report(sight->members, to->node_id);
+
+    for (uint32_t i = 0; report && i < report->problems.count; i++) {
+        const struct problem *problem = &report->problems.list[i];
+        if (problem->name == PROBLEM_HTTP_UNPROTECTED || problem->name == PROBLEM_HTTP_CERTIFICATE ||
+            problem->name == PROBLEM_HTTP_FAILS)
+            request_tell(request, "WARNING", "load balancers may not find the new primary. Node \"%s\" says: %s",
+                         to->name, problem->text);
+    }
+}
+
 /* Hosts may differ on purpose, so this is no condition. other_id: the node at the other end of the switchover. */
 static void switchover_warn_of_differences(struct request *request, const struct sight *sight,
                                            const struct member *member, int32_t other_id)
@@ -322,6 +336,7 @@ static void switchover_check(struct request *request)
         switchover_warn_of_slots(request, from, to);
         switchover_warn_of_poolers(request, &sight, from);
         switchover_warn_of_poolers(request, &sight, to);
+        switchover_warn_of_http(request, &sight, to);
         switchover_warn_of_differences(request, &sight, from, to->node_id);
         switchover_warn_of_differences(request, &sight, to, from->node_id);
     }

@@ -410,6 +410,7 @@ static void walk_report(struct walk *walk, struct report *report)
         walk_bool(walk, &report->checks_put_off);
         walk_bool(walk, &report->stream_unproved);
         walk_bool(walk, &report->closed);
+        walk_u32(walk, &report->common.http);
     }
     if (walk->format < 2)
         return;

@@ -23,8 +23,14 @@ static bool http_keeper_has_name(const struct http_keeper *keeper)
 static void http_keeper_note(char problem[TEXT_SIZE], const char *effect, const struct err *err)
 {
     char text[TEXT_SIZE] = "";
+    int sentence = advice_sentence_length(&err->advice, err->text);
 
-    if (err->text[0])
+    /* If the text is too long, this cuts the sentence. A command with a part of a path could do harm. */
+    if (sentence > 0 && strlen(err->advice.command) < sizeof text / 2)
+        advice_print(text, sizeof text, &err->advice, "%s: %.*s", effect, sentence, err->text);
+    else if (sentence > 0)
+        (void)text_print(text, sizeof text, "%s: \"rmctl config check\" shows how", effect);
+    else if (err->text[0])
         (void)text_print(text, sizeof text, "%s: %s", effect, err->text);
     if (text[0] && strcmp(text, problem) != 0)
         event_log(EVENT_CONFIG_NOTICE, "text=%s", log_quoted(text).text);
@@ -36,14 +42,15 @@ static void http_keeper_close_server(struct http_keeper *keeper)
     http_server_close(keeper->server);
     keeper->server = NULL;
     http_certificate_release(&keeper->certificate);
+    keeper->ends = (struct ends){ 0 };
 }
 
-static void http_keeper_take_setting(struct http_keeper *keeper)
+static void http_keeper_take_setting(struct http_keeper *keeper, const char *listen)
 {
     http_keeper_close_server(keeper);
     keeper->problem[0] = keeper->certificate_problem[0] = keeper->login_problem[0] = '\0';
     keeper->reload = true;
-    (void)text_copy(keeper->listen, sizeof keeper->listen, keeper->control->settings->http_listen);
+    (void)text_copy(keeper->listen, sizeof keeper->listen, listen);
 }
 
 /* An unusable file leaves no password, not the previous one, which the operator may have wanted to revoke. */
@@ -85,6 +92,8 @@ static int http_keeper_open(struct http_keeper *keeper, struct http_certificate 
     http_keeper_close_server(keeper);
     keeper->server = server;
     keeper->certificate = *fresh;
+    end_note(&keeper->ends.list[END_HTTP_CERTIFICATE], control->settings->http_cert_file, fresh->life.begins_s,
+             fresh->life.ends_s);
     *fresh = (struct http_certificate){ 0 };
     return 0;
 }
@@ -137,12 +146,30 @@ static bool http_keeper_has_trouble(const struct http_keeper *keeper)
            http_certificate_check_time(&keeper->certificate, clock_wall_us() / 1000000, NULL) < 0;
 }
 
+/* Warns of the end of the certificate in use. After that end, certificate_problem says more. */
+static void http_keeper_watch_expiry(struct http_keeper *keeper)
+{
+    int64_t now_s = clock_wall_us() / 1000000;
+
+    if (now_s == keeper->ends.now_s)
+        return;
+    keeper->ends.now_s = now_s;
+    struct problems near = { 0 };
+    if (!keeper->certificate_problem[0] || http_certificate_check_time(&keeper->certificate, now_s, NULL) == 0)
+        ends_list_problems(&keeper->ends, false, &near);
+    if (near.count > 0 && !keeper->expiry_problem[0])
+        event_log(EVENT_CONFIG_NOTICE, "text=%s", log_quoted(near.list[0].text).text);
+    (void)text_copy(keeper->expiry_problem, sizeof keeper->expiry_problem, near.list[0].text);
+}
+
 void http_keeper_turn(struct http_keeper *keeper, int64_t now_us)
 {
+    const char *listen = keeper->withheld ? "" : keeper->control->settings->http_listen;
+
     if (keeper->closed)
         return;
-    if (strcmp(keeper->listen, keeper->control->settings->http_listen) != 0)
-        http_keeper_take_setting(keeper);
+    if (strcmp(keeper->listen, listen) != 0)
+        http_keeper_take_setting(keeper, listen);
     if (keeper->listen[0] &&
         (keeper->reload || (now_us - keeper->tried_at_us >= AGAIN_US && http_keeper_has_trouble(keeper)))) {
         keeper->reload = false;
@@ -151,6 +178,8 @@ void http_keeper_turn(struct http_keeper *keeper, int64_t now_us)
         http_keeper_renew(keeper);
     }
     keeper->begun = true;
+    http_keeper_watch_expiry(keeper);
+    manager_problem(keeper->manager, SOURCE_HTTP_EXPIRY, keeper->expiry_problem);
     manager_problem(keeper->manager, SOURCE_HTTP, keeper->problem);
     manager_problem(keeper->manager, SOURCE_HTTP_TLS, keeper->certificate_problem);
     manager_problem(keeper->manager, SOURCE_HTTP_LOGIN, keeper->login_problem);

@@ -3,12 +3,13 @@
  * again: another program may have the port, or the host may get the address later. `rmctl status` shows the reason.
  *
  * It reads the certificate and the password at each reload, and repeatedly while one of them is unusable. A bad file
- * never makes the port less secure, and has no effect outside HTTP.
+ * never makes the port less secure, and has no effect outside HTTP. It warns before the certificate in use expires.
  */
 #ifndef RAFTMGR_DAEMON_HTTP_KEEPER_H
 #define RAFTMGR_DAEMON_HTTP_KEEPER_H
 
 #include "control/control.h"
+#include "core/ends.h"
 #include "http/server.h"
 #include "net/http_certificate.h"
 
@@ -22,10 +23,12 @@ struct http_keeper {
     int64_t tried_at_us;
     bool begun, closed;
     bool reload;                         /* set by the owner: the files are read again in the next turn */
+    bool withheld;                       /* set by the owner: the port stays closed, whatever the setting says */
     struct http_certificate certificate; /* the one that the server uses */
+    struct ends ends;                    /* has only that certificate */
     struct http_login login;
     char problem[TEXT_SIZE]; /* why the address cannot be used */
-    char certificate_problem[TEXT_SIZE], login_problem[TEXT_SIZE];
+    char certificate_problem[TEXT_SIZE], login_problem[TEXT_SIZE], expiry_problem[TEXT_SIZE];
 };
 
 /* Call after every turn of the manager: opens the server if it is due, and answers requests. */

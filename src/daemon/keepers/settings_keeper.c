@@ -1,6 +1,7 @@
 /* settings_keeper.c - see settings_keeper.h. */
 #include "daemon/keepers/settings_keeper.h"
 
+#include "core/http_protection.h"
 #include "core/member_settings.h"
 
 #define PROPOSE_AGAIN_US 500000
@@ -12,7 +13,10 @@ void settings_keeper_turn(struct settings_keeper *keeper, int64_t now_us)
 
     /* A restarted daemon applies its log again, and must not go through the values of the past. */
     common_apply(&manager_known_cluster(keeper->manager)->common, keeper->settings);
-    manager_common(keeper->manager, common_of_file(keeper->settings));
+    struct common_report report = common_of_file(keeper->settings);
+    /* Otherwise two new nodes would take each other's lack of protection for the cluster's. */
+    report.http = *keeper->http_is_new ? 0 : http_protection_of(keeper->settings);
+    manager_common(keeper->manager, report);
     if (!self || !self->given_back || !seen.node->hello || now_us < keeper->propose_at_us)
         return;
     struct command command = { .kind = COMMAND_FILE_VALUES, .file_values = member_settings_of_file(keeper->settings) };

@@ -5,10 +5,11 @@
 #include "core/settings.h"
 #include "member/manager.h"
 
-/* The owner fills in the first two fields, which are borrowed. */
+/* The owner fills in the first three fields, which are borrowed. */
 struct settings_keeper {
     struct settings *settings;
     struct manager *manager;
+    const bool *http_is_new; /* see identity.h */
     int64_t propose_at_us;
 };
 

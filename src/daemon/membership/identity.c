@@ -101,6 +101,7 @@ static int read_member(struct identity *identity, struct err *err)
     uint64_t begun = 0;
     uint64_t removed = 0;
     uint64_t alone = 0;
+    uint64_t http_is_new = 0;
     uint64_t timing[2] = { 0 };
     struct identity read = *identity;
 
@@ -122,6 +123,7 @@ static int read_member(struct identity *identity, struct err *err)
     read.begun = begun != 0;
     read.alone = state_file_number(&text, "alone", &alone) && alone != 0;
     read.removed = state_file_number(&text, "removed", &removed) && removed != 0;
+    read.http_is_new = state_file_number(&text, "http_is_new", &http_is_new) && http_is_new != 0;
     if (state_file_number(&text, "raft_election_timeout_ms", &timing[0]) &&
         state_file_number(&text, "raft_heartbeat_ms", &timing[1])) {
         read.raft_election_timeout_ms = (unsigned)timing[0];
@@ -180,6 +182,8 @@ int identity_save(struct identity *identity, const struct identity *next, struct
     size_t used = strlen(text);
     used += text_print(text + used, sizeof text - used, "spared %x\nstays %" PRIx32 "\n", next->spared ? 1U : 0U,
                        next->stays.count);
+    if (next->http_is_new)
+        used += text_print(text + used, sizeof text - used, "http_is_new 1\n");
     for (uint32_t i = 0; i < next->stays.count; i++)
         used +=
             text_print(text + used, sizeof text - used, "stays_%" PRIu32 " %" PRIx64 "\n", i, next->stays.raft_ids[i]);

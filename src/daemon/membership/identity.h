@@ -27,6 +27,7 @@ struct identity {
     bool alone;         /* a new epoch has begun, and the Raft log is not this member's own yet (new_epoch.h) */
     bool removed;       /* the cluster has removed this node, and its daemon takes no part in Raft any more */
     bool spared;        /* it has answered at the forced promotion that has removed it, so its standby goes on */
+    bool http_is_new;   /* since it joined, its HTTP port has not been as protected as the others (http_parity.h) */
     struct stays stays; /* the others that have answered when this node began its epoch */
     unsigned raft_election_timeout_ms; /* as last agreed; 0: not known yet, the file's timings are used */
     unsigned raft_heartbeat_ms;
