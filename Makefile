@@ -591,7 +591,7 @@ tarball: ## build programs for other distributions with glibc 2.31 or newer, in 
 	@tools/tarball.sh $(VERSION)
 
 test-hosts: current-deb ## run the manual's commands for three hosts on new hosts with systemd (root; docs/internals/testing.md)
-	for script in $(or $(T),run quick-start sites clusters drill-timer replace-host administration standby); do \
+	for script in $(or $(T),run quick-start sites clusters drill-timer replace-host routes administration standby); do \
 		tests/packages/$$script $(BUILD)/raftmgr_$(VERSION)_*.deb || exit; done
 
 test-hosts-major: current-deb ## a major upgrade and a restore on hosts whose apt has both versions (HOSTS=PROGRAM FROM=13 TO=15)
