@@ -182,8 +182,7 @@ int identity_save(struct identity *identity, const struct identity *next, struct
     size_t used = strlen(text);
     used += text_print(text + used, sizeof text - used, "spared %x\nstays %" PRIx32 "\n", next->spared ? 1U : 0U,
                        next->stays.count);
-    if (next->http_is_new)
-        used += text_print(text + used, sizeof text - used, "http_is_new 1\n");
+    used += text_print(text + used, sizeof text - used, "http_is_new %x\n", next->http_is_new ? 1U : 0U);
     for (uint32_t i = 0; i < next->stays.count; i++)
         used +=
             text_print(text + used, sizeof text - used, "stays_%" PRIu32 " %" PRIx64 "\n", i, next->stays.raft_ids[i]);
