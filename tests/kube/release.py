@@ -54,8 +54,11 @@ def sql(pod, statement):
 
 
 def status(pod):
-    """Returns the status as this pod sees it."""
-    return json.loads(kubectl("exec", pod, "--", "rmctl", "status", "--json"))
+    """Returns the status as this pod sees it, also if it reports a problem."""
+    done = run(["kubectl", "exec", pod, "--", "rmctl", "status", "--json"], check=False)
+    if not done.stdout:
+        raise Failure(f"{pod} has no status: {done.stderr}")
+    return json.loads(done.stdout)
 
 
 def primary():
@@ -94,9 +97,9 @@ def wait_writes():
 
 
 def is_settled():
-    """Returns whether all pods are ready, and each regards one more failure as survivable."""
+    """Returns whether all pods are ready, and each regards one more failure as survivable. A problem raises Failure."""
     return kubectl("get", "pods", *PODS).split().count("1/1") == len(PODS) and \
-        all((status(pod)["survivable"] or {}).get("one_more_failure") for pod in PODS)
+        all("One more failure: survivable" in kubectl("exec", pod, "--", "rmctl", "status") for pod in PODS)
 
 
 def wait_settled():
