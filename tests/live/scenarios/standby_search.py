@@ -24,6 +24,7 @@ def source_search(stage, _note):
                 for drawn in draw(seed):
                     played.append(drawn)
                     pair.play(*drawn)
+                stage.place.cluster = pair.main    # the checks after a scenario need the side that has the primary
             except Failure as failure:
                 failed.append(seed)
                 result = f"FAILED: {failure} (kept in {stage.close(failed=True)})"
