@@ -7,7 +7,7 @@ import os
 import named_problems
 from checks import hold
 from cluster import CLONE_S, REGISTER_S, Cluster, free_ports
-from shell import Failure, wait_for
+from shell import Failure, now_us, wait_for
 
 FOLLOW_S = 90
 TAG = "west"
@@ -75,9 +75,9 @@ def standby_cluster(source, data=2, witnesses=1, options=(), copy_data=clone):
     return region
 
 
-def insert(node, count, label="row"):
+def insert(node, count, label="row", sent_us=0):
     """Commits so many rows with this label."""
-    node.sql(f"INSERT INTO live_rows SELECT (SELECT least(min(id), 0) FROM live_rows) - n, 0, '{label}'"
+    node.sql(f"INSERT INTO live_rows SELECT (SELECT least(min(id), 0) FROM live_rows) - n, {sent_us}, '{label}'"
              f" FROM generate_series(1, {count}) n", database="app", timeout_s=FOLLOW_S)
 
 
@@ -99,8 +99,12 @@ def wait_rows(nodes, wanted):
 
 def check_follows(region, primary):
     """A new commit of the source reaches all nodes, which then have the source's rows."""
-    insert(primary, 1, "probe")
+    sent_us = now_us()
+    insert(primary, 1, "probe", sent_us)
     wait_rows(region.data_nodes, rows(primary))
+    # A node with another history may have equally many rows.
+    query = f"SELECT 1 FROM live_rows WHERE host = 'probe' AND sent_us = {sent_us}"
+    wait_for("the new row on each node", lambda: all(node.sql(query, "app") for node in region.data_nodes), FOLLOW_S)
     hold("all nodes are standbys", all(node.in_recovery() for node in region.data_nodes))
 
 
