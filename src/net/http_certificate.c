@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <time.h>
 
+#include "base/clock.h"
 #include "base/file.h"
 #include "base/secret.h"
 
@@ -51,8 +52,7 @@ static int http_certificate_parse(struct http_certificate *certificate, struct e
     } else {
         certificate->begins_s = http_certificate_seconds(X509_get0_notBefore(own));
         certificate->ends_s = http_certificate_seconds(X509_get0_notAfter(own));
-        certificate->issued_until_s = pem_end_of_path((const char *)certificate->chain.bytes, 1).ends_s;
-        certificate->life = pem_end_of_path((const char *)certificate->chain.bytes, PEM_DEPTH_MAX);
+        certificate->life = pem_end_of_path((const char *)certificate->chain.bytes, clock_wall_us() / 1000000);
     }
     EVP_PKEY_free(key);
     X509_free(own);
@@ -85,14 +85,10 @@ int http_certificate_read(const char *cert_file, const char *key_file, struct ht
 
 int http_certificate_check_time(const struct http_certificate *certificate, int64_t now_s, struct err *err)
 {
-    if (!certificate->chain.bytes)
+    if (!certificate->chain.bytes || (now_s >= certificate->begins_s && now_s <= certificate->ends_s))
         return 0;
-    if (now_s < certificate->begins_s || now_s > certificate->ends_s)
-        return err_set(err, ERR_CONFIG, "the certificate from http_cert_file %s",
-                       now_s < certificate->begins_s ? "is not valid yet" : "has expired");
-    if (certificate->issued_until_s != 0 && now_s > certificate->issued_until_s)
-        return err_set(err, ERR_CONFIG, "the intermediate certificate from http_cert_file has expired");
-    return 0;
+    return err_set(err, ERR_CONFIG, "the certificate from http_cert_file %s",
+                   now_s < certificate->begins_s ? "is not valid yet" : "has expired");
 }
 
 /* The keys need no comparison, because each matches its certificate. */

@@ -10,7 +10,6 @@
 struct http_certificate {
     struct buf chain, key;    /* PEM texts, each with a terminator */
     int64_t begins_s, ends_s; /* the validity of the server's own certificate, in seconds since 1970 */
-    int64_t issued_until_s;   /* the same end, or that of its issuer in the file if that is earlier; 0: not known */
     struct pem_life life;     /* of the certificate in its chain that ends first */
 };
 
@@ -21,8 +20,8 @@ struct http_certificate {
 int http_certificate_read(const char *cert_file, const char *key_file, struct http_certificate *ret, struct err *err);
 
 /*
- * Returns ERR_CONFIG if the certificate or its issuer has expired, or if it is not valid yet. The rest of the chain
- * does not count here, because clients may trust another path, as with an expired cross-signature.
+ * Returns ERR_CONFIG if the certificate has expired or is not valid yet. The rest of the chain does not count here,
+ * because clients may trust another path, as with an expired cross-signature.
  */
 int http_certificate_check_time(const struct http_certificate *certificate, int64_t now_s, struct err *err);
 

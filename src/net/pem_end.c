@@ -6,6 +6,8 @@
 #include <sys/stat.h>
 #include <time.h>
 
+#define DEPTH_MAX 8
+
 /* Frees the source, which may be NULL. */
 static STACK_OF(X509_INFO) * pem_take(BIO *bio)
 {
@@ -85,7 +87,21 @@ struct pem_life pem_end_of_chain(const char *file)
     return pem_end_of_first(file, false);
 }
 
-struct pem_life pem_end_of_path(const char *text, int depth)
+/*
+ * Returns whether an issuer is an expired leftover, such as a cross-signature, which clients bypass by a root of their
+ * own. Only a direct issuer that is no root, and was valid when the server's certificate began, is taken to be needed.
+ */
+static bool pem_is_leftover(const X509_INFO *issuer, int level, struct pem_life own, int64_t now_s)
+{
+    const int64_t ends_s = pem_life_of(issuer, false).ends_s;
+
+    if (ends_s >= now_s)
+        return false;
+    return level > 1 || ends_s < own.begins_s ||
+           X509_NAME_cmp(X509_get_subject_name(issuer->x509), X509_get_issuer_name(issuer->x509)) == 0;
+}
+
+struct pem_life pem_end_of_path(const char *text, int64_t now_s)
 {
     STACK_OF(X509_INFO) *all = pem_take(BIO_new_mem_buf(text, -1));
     const X509_INFO *info = NULL;
@@ -93,7 +109,9 @@ struct pem_life pem_end_of_path(const char *text, int depth)
 
     for (int i = 0; i < sk_X509_INFO_num(all) && !(info && info->x509); i++)
         info = sk_X509_INFO_value(all, i);
-    for (int level = 0; level <= depth && info && info->x509; level++) {
+    for (int level = 0; level <= DEPTH_MAX && info && info->x509; level++) {
+        if (level > 0 && pem_is_leftover(info, level, first, now_s))
+            break;
         first = pem_earlier(first, pem_life_of(info, false));
         info = pem_find_latest(all, X509_get_issuer_name(info->x509), false);
     }
@@ -114,7 +132,7 @@ struct pem_life pem_end_of_authorities(const char *file, const char *leaf_file)
 
     for (int i = 0; i < sk_X509_INFO_num(chain); i++) {
         const X509_INFO *info = sk_X509_INFO_value(chain, i);
-        for (int depth = 0; depth < PEM_DEPTH_MAX && info && info->x509; depth++) {
+        for (int depth = 0; depth < DEPTH_MAX && info && info->x509; depth++) {
             info = pem_find_latest(authorities, X509_get_issuer_name(info->x509), false);
             first = pem_earlier(first, pem_life_of(info, false));
         }

@@ -4,8 +4,6 @@
 
 #include "base/base.h"
 
-#define PEM_DEPTH_MAX 8
-
 /* Zero: the file is missing, or has nothing of that kind. */
 struct pem_life {
     int64_t begins_s, ends_s;
@@ -16,8 +14,8 @@ struct pem_life pem_end_of_chain(const char *file);
 /* The same for the authorities in `file` that the certificate in `leaf_file` depends on. If it depends on none of them,
  * the one that ends last: a bundle may have old ones that nobody uses. */
 struct pem_life pem_end_of_authorities(const char *file, const char *leaf_file);
-/* Of the first certificate in a PEM text and of its issuers there, up to `depth` of them: the one that ends first. */
-struct pem_life pem_end_of_path(const char *text, int depth);
+/* Of the first certificate in a PEM text and of the issuers there that clients need: the one that ends first. */
+struct pem_life pem_end_of_path(const char *text, int64_t now_s);
 /* Of the list that is due first, unless the file has a later one of the same issuer. */
 struct pem_life pem_end_of_lists(const char *file);
 

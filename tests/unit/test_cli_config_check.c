@@ -133,23 +133,30 @@ static void check_http(const char *port, const char *key, int status, const char
     check(lines, status, said);
 }
 
-/* Makes http.crt, followed by its intermediate certificate and by the root. The numbers are their last days. */
-static void make_chain(int own, int intermediate, int root)
+/* Replaces http.crt with these files, one after the other. */
+static void join_chain(const char *const *names)
 {
-    char directory[PATH_SIZE];
     char chain[4096];
     size_t used = 0;
 
-    (void)text_copy(directory, sizeof directory, at_host("."));
-    certificate_make(directory, "root", "root", -400, root);
-    certificate_make(directory, "middle", "root", -400, intermediate);
-    certificate_make(directory, "http", "middle", -400, own);
-    for (const char *const *name = (const char *const[]){ "http.crt", "middle.crt", "root.crt", NULL }; *name; name++) {
+    for (const char *const *name = names; *name; name++) {
         ssize_t length = file_read_start(AT_FDCWD, at_host(*name), chain + used, sizeof chain - used);
         CU_ASSERT_FATAL(length > 0);
         used += (size_t)length;
     }
     put_file("http.crt", chain, 0644);
+}
+
+/* Makes http.crt, followed by its intermediate certificate and by the root. The numbers are their last days. */
+static void make_chain(int own, int intermediate, int root)
+{
+    char directory[PATH_SIZE];
+
+    (void)text_copy(directory, sizeof directory, at_host("."));
+    certificate_make(directory, "root", "root", -400, root);
+    certificate_make(directory, "middle", "root", -400, intermediate);
+    certificate_make(directory, "http", "middle", -400, own);
+    join_chain((const char *const[]){ "http.crt", "middle.crt", "root.crt", NULL });
 }
 
 static void files_of_an_http_port(void)
@@ -169,11 +176,17 @@ static void files_of_an_http_port(void)
     make_chain(-1, 300, 300);
     check_http(port, "http.key", 1, "the certificate from http_cert_file has expired");
     make_chain(300, -1, 300);
-    check_http(port, "http.key", 1, "the intermediate certificate from http_cert_file has expired");
+    check_http(port, "http.key", 0, "http.crt' has expired");
     make_chain(300, 10, 300);
     check_http(port, "http.key", 0, "http.crt' expires in");
     make_chain(300, 300, -1); /* clients may trust another path */
-    check_http(port, "http.key", 0, "http.crt' has expired");
+    check_http(port, "http.key", 0, "is valid");
+    CU_ASSERT_PTR_NULL(strstr(run.errors, "expire"));
+    certificate_make(at_host("."), "old", "old", -400, -1); /* an expired copy of the root that has issued it */
+    certificate_make(at_host("."), "http", "old", -400, 300);
+    join_chain((const char *const[]){ "http.crt", "old.crt", NULL });
+    check_http(port, "http.key", 0, "is valid");
+    CU_ASSERT_PTR_NULL(strstr(run.errors, "expire"));
 }
 
 static void the_host_is_tried(void)
