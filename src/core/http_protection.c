@@ -35,15 +35,33 @@ static uint32_t protection_find_unmentioned(const struct settings *settings)
     return BOTH & ~(named | http_protection_of(settings));
 }
 
-/* Returns the bits that all known ports of this kind of member share, with HTTP_KNOWN; 0: there is no such port. */
+/*
+ * Returns the bits that all known ports of this kind of member share, with HTTP_KNOWN; 0: there is no such port. New
+ * members do not count, or two of them would take each other's lack of protection for the cluster's.
+ */
 static uint32_t protection_find_shared(const struct http_comparison *comparison, bool of_witnesses)
 {
     uint32_t shared = 0;
 
     for (const struct http_peer *peer = comparison->peers; peer < comparison->peers + comparison->peer_count; peer++)
-        if (peer->is_witness == of_witnesses && (peer->protection & (HTTP_KNOWN | HTTP_NO_PORT)) == HTTP_KNOWN)
+        if (peer->is_witness == of_witnesses &&
+            (peer->protection & (HTTP_KNOWN | HTTP_NO_PORT | HTTP_NEW)) == HTTP_KNOWN)
             shared = shared ? shared & peer->protection : peer->protection;
     return shared;
+}
+
+/* Returns whether no member is left to compare with: all have reported as new, or an established one has no port. */
+static bool protection_has_no_example(const struct http_comparison *comparison)
+{
+    uint32_t reported = 0;
+
+    for (uint32_t i = 0; i < comparison->peer_count; i++) {
+        const uint32_t protection = comparison->peers[i].protection;
+        if ((protection & (HTTP_KNOWN | HTTP_NEW)) == HTTP_KNOWN)
+            return true;
+        reported += protection & HTTP_KNOWN;
+    }
+    return reported == comparison->peer_count;
 }
 
 /*
@@ -62,31 +80,38 @@ static uint32_t protection_find_required(const struct http_comparison *compariso
     if (!comparison->has_waited)
         return 0;
     required = protection_find_shared(comparison, true);
-    for (uint32_t i = 0; i < comparison->peer_count && !required; i++)
-        required = comparison->peers[i].protection & HTTP_KNOWN;
-    return required;
+    return !required && protection_has_no_example(comparison) ? HTTP_KNOWN : required;
 }
 
+/*
+ * If no established member reports in time, the port opens for the health checks. This node may be the primary by
+ * then, and load balancers could not find it otherwise.
+ */
 static void protection_judge_new(const struct http_comparison *comparison, struct http_verdict *verdict)
 {
     const struct settings *settings = comparison->settings;
     uint32_t required = comparison->is_current ? protection_find_required(comparison) : 0;
     uint32_t unmentioned = protection_find_unmentioned(settings);
     uint32_t lacking = required & unmentioned;
+    const bool waits = !required && !comparison->has_waited;
 
     verdict->is_new = required ? lacking != 0 : unmentioned != 0;
     /* A port in the node's own file is open from the start, because probes of a container need it during the join. */
-    verdict->closes = verdict->is_new && !protection_is_in_file(settings, "http_listen");
+    const bool withholds = verdict->is_new && !protection_is_in_file(settings, "http_listen");
+    const uint32_t missing = required ? lacking : unmentioned;
+    verdict->closes = withholds && missing & HTTP_TLS && (required || waits);
+    verdict->locks = withholds && missing & HTTP_LOGIN && !verdict->closes;
     if (!verdict->is_new || !settings->http_listen[0])
         return;
+    const char *effect = verdict->locks ? "refuses all logins, because it " : "";
     if (lacking)
         (void)text_print(verdict->problem, TEXT_SIZE, "its HTTP port %shas %s, unlike the other nodes: " REMEDY,
-                         verdict->closes ? "stays closed, because it " : "", words[lacking].lack,
+                         verdict->closes ? "stays closed, because it " : effect, words[lacking].lack,
                          words[lacking].settings);
-    else if (verdict->closes && comparison->has_waited)
+    else if (verdict->locks && !waits)
         (void)text_copy(verdict->problem, TEXT_SIZE,
-                        "its HTTP port stays closed until another node reports whether it uses TLS and a login: start "
-                        "raftmgrd on the other nodes");
+                        "its HTTP port refuses all logins until an older member reports whether it has a login: start "
+                        "the members that are down, or remove them");
 }
 
 static void protection_note_difference(const struct http_comparison *comparison, struct http_verdict *verdict)

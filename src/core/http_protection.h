@@ -2,8 +2,9 @@
  * http_protection.h - compares the TLS and the login of this node's HTTP port with those of the other members.
  *
  * The port can be a setting of the cluster, but its files belong to each node, so a node that joins would open it
- * without them. Such a node keeps the port closed until it has been as protected as the others once. Any other node
- * only gets a note, because operators turn TLS on one node after the other, and load balancers need the rest meanwhile.
+ * without them. Until such a node has been as protected as the others once, it keeps the port closed if it lacks TLS.
+ * If it only lacks the login, it refuses all logins, because load balancers still need its health checks. Any other
+ * node only gets a note, because operators turn TLS on one node after the other.
  */
 #ifndef RAFTMGR_CORE_HTTP_PROTECTION_H
 #define RAFTMGR_CORE_HTTP_PROTECTION_H
@@ -13,7 +14,7 @@
 #define HTTP_PROTECTION_FORMAT 7U
 
 /* The bits are part of the messages between members. Without the first one, nothing is known. */
-enum { HTTP_KNOWN = 1, HTTP_TLS = 2, HTTP_LOGIN = 4, HTTP_NO_PORT = 8 };
+enum { HTTP_KNOWN = 1, HTTP_TLS = 2, HTTP_LOGIN = 4, HTTP_NO_PORT = 8, HTTP_NEW = 16 };
 
 struct http_peer {
     const char *name;
@@ -34,6 +35,7 @@ struct http_comparison {
 struct http_verdict {
     bool is_new; /* it still is */
     bool closes; /* the port must not be opened */
+    bool locks;  /* the port must refuse all logins */
     char problem[TEXT_SIZE], note[TEXT_SIZE];
 };
 

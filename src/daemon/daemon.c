@@ -198,7 +198,9 @@ static void daemon_turn_parts(uv_prepare_t *prepare)
     control_socket_turn(daemon->control_socket, now_us);
     control_socket_turn(daemon->status_socket, now_us);
     certificate_keeper_turn(&daemon->certificate_keeper, daemon->net, now_us);
-    daemon->http_keeper.withheld = http_parity_turn(&daemon->http_parity, now_us);
+    const struct http_verdict http = http_parity_turn(&daemon->http_parity, now_us);
+    daemon->http_keeper.withheld = http.closes;
+    daemon->http_keeper.locked = http.locks;
     http_keeper_turn(&daemon->http_keeper, now_us);
     leave_cluster(daemon, now_us);
     if (daemon->identity.alone || daemon->joins_anew || daemon->work_keeper.switched)

@@ -16,6 +16,7 @@ enum {
     LOGIN = HTTP_KNOWN | HTTP_LOGIN,
     FULL = TLS | LOGIN,
     OFF = HTTP_KNOWN | HTTP_NO_PORT,
+    NEW = HTTP_KNOWN | HTTP_NEW,
 };
 
 static struct settings settings;
@@ -60,6 +61,7 @@ static void expect(const struct http_comparison *comparison, bool closes, const 
     CU_ASSERT(problem ? strstr(verdict.problem, problem) != NULL : !verdict.problem[0]);
     CU_ASSERT(note ? strstr(verdict.note, note) != NULL : !verdict.note[0]);
     CU_ASSERT(verdict.is_new || !verdict.closes);
+    CU_ASSERT_EQUAL(verdict.locks, strstr(verdict.problem, "refuses all logins") != NULL);
 }
 
 static void a_new_node_needs_what_the_data_nodes_share(void)
@@ -69,12 +71,17 @@ static void a_new_node_needs_what_the_data_nodes_share(void)
         const char *problem, *note;
     } rows[] = {
         { PLAIN, FULL, FULL, FULL, "stays closed, because it has no TLS and no login, unlike", NULL },
-        { PLAIN, LOGIN, LOGIN, LOGIN, "has no login, unlike", NULL },
-        { LOGIN, FULL, FULL, PLAIN, "has no TLS, unlike", NULL },
-        { PLAIN, TLS, UNHEARD, UNHEARD, "has no TLS, unlike", NULL },
-        { PLAIN, TLS, OFF, PLAIN, "has no TLS, unlike", NULL },
-        { PLAIN, UNHEARD, UNHEARD, FULL, "has no TLS and no login", NULL },
-        { PLAIN, UNHEARD, UNHEARD, UNHEARD, "until another node reports", NULL },
+        { PLAIN, LOGIN, LOGIN, LOGIN, "refuses all logins, because it has no login, unlike", NULL },
+        { TLS, FULL, FULL, FULL, "refuses all logins, because it has no login, unlike", NULL },
+        { LOGIN, FULL, FULL, PLAIN, "stays closed, because it has no TLS, unlike", NULL },
+        { PLAIN, TLS, UNHEARD, UNHEARD, "stays closed, because it has no TLS, unlike", NULL },
+        { PLAIN, TLS, OFF, PLAIN, "stays closed, because it has no TLS, unlike", NULL },
+        { PLAIN, UNHEARD, UNHEARD, FULL, "stays closed, because it has no TLS and no login", NULL },
+        { PLAIN, UNHEARD, UNHEARD, UNHEARD, "refuses all logins until an older member reports", NULL },
+        { PLAIN, FULL, NEW, NEW, "stays closed", NULL },
+        { PLAIN, UNHEARD, NEW, NEW, "refuses all logins until an older member reports", NULL },
+        { LOGIN, UNHEARD, NEW, NEW, NULL, NULL },
+        { PLAIN, NEW, NEW, NEW, NULL, NULL },                      /* all older members have been removed */
         { PLAIN, FULL, PLAIN, PLAIN, NULL, "unlike that of db1" }, /* halfway */
         { PLAIN, PLAIN, PLAIN, FULL, NULL, "unlike that of db3" },
         { PLAIN, PLAIN, UNHEARD, UNHEARD, NULL, NULL },
@@ -86,7 +93,7 @@ static void a_new_node_needs_what_the_data_nodes_share(void)
 
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         const struct http_comparison comparison = beside(rows[i].own, rows[i].first, rows[i].second, rows[i].witness);
-        expect(&comparison, rows[i].problem != NULL, rows[i].problem, rows[i].note);
+        expect(&comparison, rows[i].problem && strstr(rows[i].problem, "stays closed"), rows[i].problem, rows[i].note);
     }
 }
 

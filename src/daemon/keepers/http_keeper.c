@@ -57,10 +57,10 @@ static void http_keeper_take_setting(struct http_keeper *keeper, const char *lis
 static void http_keeper_read_password(struct http_keeper *keeper)
 {
     const char *file = keeper->control->settings->http_password_file;
-    struct http_login login = { .required = file[0] != '\0' };
+    struct http_login login = { .required = file[0] != '\0' || keeper->locked };
     struct err err = { 0 };
 
-    if (login.required)
+    if (file[0])
         (void)secret_read_password(file, login.password, &err);
     keeper->login = login; /* only now, because the server answers while the file is read */
     http_keeper_note(keeper->login_problem, "the HTTP port refuses all logins until you correct http_password_file",
@@ -170,6 +170,8 @@ void http_keeper_turn(struct http_keeper *keeper, int64_t now_us)
         return;
     if (strcmp(keeper->listen, listen) != 0)
         http_keeper_take_setting(keeper, listen);
+    if (!keeper->control->settings->http_password_file[0] && keeper->login.required != keeper->locked)
+        keeper->reload = true;
     if (keeper->listen[0] &&
         (keeper->reload || (now_us - keeper->tried_at_us >= AGAIN_US && http_keeper_has_trouble(keeper)))) {
         keeper->reload = false;

@@ -24,6 +24,7 @@ struct http_keeper {
     bool begun, closed;
     bool reload;                         /* set by the owner: the files are read again in the next turn */
     bool withheld;                       /* set by the owner: the port stays closed, whatever the setting says */
+    bool locked;                         /* likewise: without a password file, all logins are refused */
     struct http_certificate certificate; /* the one that the server uses */
     struct ends ends;                    /* has only that certificate */
     struct http_login login;

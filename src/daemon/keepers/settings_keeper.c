@@ -14,8 +14,7 @@ void settings_keeper_turn(struct settings_keeper *keeper, int64_t now_us)
     /* A restarted daemon applies its log again, and must not go through the values of the past. */
     common_apply(&manager_known_cluster(keeper->manager)->common, keeper->settings);
     struct common_report report = common_of_file(keeper->settings);
-    /* Otherwise two new nodes would take each other's lack of protection for the cluster's. */
-    report.http = *keeper->http_is_new ? 0 : http_protection_of(keeper->settings);
+    report.http = http_protection_of(keeper->settings) | (*keeper->http_is_new ? HTTP_NEW : 0U);
     manager_common(keeper->manager, report);
     if (!self || !self->given_back || !seen.node->hello || now_us < keeper->propose_at_us)
         return;

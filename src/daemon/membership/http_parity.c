@@ -1,7 +1,6 @@
 /* http_parity.c - see http_parity.h. */
 #include "daemon/membership/http_parity.h"
 
-#include "core/http_protection.h"
 #include "daemon/common/event_log.h"
 
 #define REPORTS_US 5000000 /* a running member connects and reports within this time */
@@ -21,7 +20,7 @@ static void http_parity_add_peers(const struct http_parity *parity, struct http_
     }
 }
 
-bool http_parity_turn(struct http_parity *parity, int64_t now_us)
+struct http_verdict http_parity_turn(struct http_parity *parity, int64_t now_us)
 {
     struct identity *identity = parity->identity;
 
@@ -45,5 +44,5 @@ bool http_parity_turn(struct http_parity *parity, int64_t now_us)
         event_log(EVENT_CONFIG_NOTICE, "text=%s", log_quoted(verdict.problem).text);
     manager_problem(parity->manager, SOURCE_HTTP_NEW, verdict.problem);
     manager_problem(parity->manager, SOURCE_HTTP_DIFFERS, verdict.note);
-    return verdict.closes;
+    return verdict;
 }

@@ -1,10 +1,11 @@
 /*
- * http_parity.h - keeps the HTTP port of a new member closed while it would be less protected than the others, and
+ * http_parity.h - restricts the HTTP port of a new member while it would be less protected than the others, and
  * reports such differences. core/http_protection.h decides.
  */
 #ifndef RAFTMGR_DAEMON_MEMBERSHIP_HTTP_PARITY_H
 #define RAFTMGR_DAEMON_MEMBERSHIP_HTTP_PARITY_H
 
+#include "core/http_protection.h"
 #include "daemon/membership/identity.h"
 #include "member/manager.h"
 
@@ -15,7 +16,7 @@ struct http_parity {
     int64_t current_since_us; /* when this start had applied the log; 0: not yet */
 };
 
-/* Call after every turn of the manager. Returns whether the port must stay closed. */
-bool http_parity_turn(struct http_parity *parity, int64_t now_us);
+/* Call after every turn of the manager. Returns what the port must do without. */
+struct http_verdict http_parity_turn(struct http_parity *parity, int64_t now_us);
 
 #endif

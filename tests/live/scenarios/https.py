@@ -241,6 +241,34 @@ def https_page(trial):
         browser.close()
 
 
+@scenario(durability=None, root=True, bare="its nodes join with different settings")
+def http_login_on_founder(stage, _note):
+    """a node that joins without the login hides the status, but load balancers find it as the primary, also after a restart"""
+    cluster = stage.new_cluster(2, 1)
+    port, (first, second, _) = Port(cluster), cluster.nodes
+    port.write(first.host, "http.password", PASSWORD + "\n")
+    first.configure(http_password_file=first.host.path("http.password"))
+    cluster.found()
+    first.rmctl("config", "set", "http_listen", str(PORT))
+    named_problems.wait(first, "http_unprotected", second, quotes=["refuses all logins"])
+
+    def answers(wanted, path):
+        wait_for(f"{wanted} for {path}", lambda: port.code(second, path, scheme="http") == wanted, SHOWN_S + 20, 0.3)
+
+    answers(200, "/replica")
+    port.answers(401, second, "/status", scheme="http")
+    first.host.kill()
+    cluster.wait_primary(first, 60)
+    answers(200, "/primary")
+    second.stop_daemon()
+    second.start_daemon()
+    answers(200, "/primary")
+    port.answers(401, second, "/status", scheme="http")
+    second.configure(http_password_file="")
+    second.daemon.send_signal(signal.SIGHUP)
+    answers(200, "/status")
+
+
 @scenario(long=True, durability=None, root=True, bare=OLD_PROGRAMS)
 def upgrade_6_http(stage, _note):
     """a node that joins members of 0.6.0 opens its port; after the upgrade, notes name its lack of a login and the old module"""
