@@ -13,20 +13,22 @@ FOUNDS=$VOLUME/founds         # exists on the node that founds the cluster; an o
 FENCED=$VOLUME/fenced         # exists in a volume whose server gets the fence module
 MEMBER=$STATE/member          # exists when this node belongs to a cluster
 MANAGED=$DATA/raftmgr.postgresql.conf # exists when raftmgrd has taken the server over, and in restored data
-KEPT_PASSFILE=$VOLUME/pgpass  # the password file, to which PASSFILE is a link
+KEPT_PASSFILE=$VOLUME/raftmgr-nodes.pgpass # the password file, to which PASSFILE is a link
 PASSWORD_CHANGES=$STATE/password # exists once "rmctl role password" has been used in this cluster
 INIT_SCRIPTS=/docker-entrypoint-initdb.d
 ETC=/etc/raftmgr
 PASSFILE=$ETC/pgpass
 SECRET=$ETC/secret
-HBA_RULES=$ETC/hba.conf
+HBA_RULES=$ETC/entrypoint-hba-rules.conf
 HBA_DEFAULT='host all,replication all all scram-sha-256'
 SOCKETS=/var/run/postgresql
 RUN=/run/raftmgr
 REFUSAL=$RUN/refused # exists when a refused login has been reported
+ASK_ERROR=$RUN/ask.error
 PEER_PORT=7654
 PAUSE_S=1
 CORRECTION_PAUSE_S=5
+TURN_CHECKS=6 # how many such pauses a node waits for each node that should stop before it
 ID_START=1000 # as in Bitnami's image: pg-0 is node 1000
 
 say() {
@@ -165,26 +167,65 @@ passfile_line() {
     printf '*:*:*:%s:%s\n' "$ROLE" "$(printf '%s' "$ROLE_PASSWORD" | sed 's/[\\:]/\\&/g')"
 }
 
-# Succeeds if the volume's password file is to stay. Either it or the variable may be outdated, so the primary decides between
-# them. If it cannot, the file is right in a cluster that uses "rmctl role password", and the variable in any other.
-keeps_password() {
-    [ -s "$KEPT_PASSFILE" ] || return 1
-    chmod 600 "$KEPT_PASSFILE"
-    ! passfile_line | grep -qxFf - "$KEPT_PASSFILE" || return 0
-    if ! find_primary >/dev/null 2>&1; then
-        if [ ! -e "$PASSWORD_CHANGES" ] || (export PGPASSWORD="$ROLE_PASSWORD" && find_primary >/dev/null 2>&1); then
-            say "REPMGR_PASSWORD replaces the password in this volume"
-            return 1
+# Prints which password the primary accepts: "file", or "variable" if it refuses the file's. Fails if no primary accepts either.
+# A standby's answer does not count, because it may not have replayed the last change of the password.
+accepted_password() {
+    for server in $(others) "$HOST"; do
+        if in_recovery=$(ask "$server" 'SELECT pg_is_in_recovery()'); then
+            [ "$in_recovery" != f ] || { echo file && return; }
+        elif grep -q 'password authentication failed' "$ASK_ERROR"; then
+            in_recovery=$(export PGPASSWORD="$ROLE_PASSWORD" && ask "$server" 'SELECT pg_is_in_recovery()') || continue
+            [ "$in_recovery" != f ] || { echo variable && return; }
         fi
-    fi
-    say "keeping the password in this volume. REPMGR_PASSWORD differs from it, so a container with a new volume could not join"
+    done
+    return 1
 }
 
-# The link gives the file a path in /etc/raftmgr, where raftmgrd regards all of its lines as the cluster's own.
+store_password() {
+    (umask 077 && passfile_line >"$KEPT_PASSFILE" && chmod 600 "$KEPT_PASSFILE" && sync "$KEPT_PASSFILE")
+}
+
+# use_password file|variable
+use_password() {
+    if [ "$1" = variable ]; then
+        say "REPMGR_PASSWORD replaces the password in this volume"
+        store_password
+    else
+        say "keeping the password in this volume. REPMGR_PASSWORD differs from it, so a container with a new volume could not join"
+    fi
+}
+
+# Repeats the comparison until a primary decides it, because no server is up yet when all containers start together.
+await_password() {
+    ASK_ERROR=$RUN/password.error
+    say "REPMGR_PASSWORD differs from the password in this volume, which is used until a primary accepts one of them"
+    until accepted=$(accepted_password); do
+        sleep $CORRECTION_PAUSE_S
+    done
+    use_password "$accepted"
+}
+
+# The link gives the file a path in /etc/raftmgr, where raftmgrd regards all of its lines as the cluster's own. Either the file or
+# the variable may be outdated, so the primary decides between them. Without one, the variable is right unless the cluster uses
+# "rmctl role password".
 write_passfile() {
-    ln -sf "$KEPT_PASSFILE" "$PASSFILE"
-    keeps_password || (umask 077 && passfile_line >"$KEPT_PASSFILE" && chmod 600 "$KEPT_PASSFILE" && sync "$KEPT_PASSFILE")
     rm -f "$REFUSAL"
+    if ! ln -sf "$KEPT_PASSFILE" "$PASSFILE" 2>/dev/null; then # a mounted file cannot be replaced
+        say "$PASSFILE cannot become a link into the volume, so REPMGR_PASSWORD overwrites it at each start"
+        (umask 077 && passfile_line >"$PASSFILE")
+    elif [ ! -s "$KEPT_PASSFILE" ]; then
+        store_password
+    else
+        chmod 600 "$KEPT_PASSFILE"
+        ! passfile_line | grep -qxFf - "$KEPT_PASSFILE" || return 0
+        if accepted=$(accepted_password); then
+            use_password "$accepted"
+        elif [ -e "$PASSWORD_CHANGES" ]; then
+            await_password 9>&- &
+        else
+            use_password variable
+        fi
+    fi
 }
 
 # Writes RAFTMGR_HBA_RULES to a file, and includes that in pg_hba.conf above the rule that admits everybody. The file is outside
@@ -266,7 +307,7 @@ port_of() {
 # ask HOST[:PORT] QUERY: the answer of another node's PostgreSQL; fails if there is none.
 ask() {
     PGPASSFILE=$PASSFILE PGCONNECT_TIMEOUT=2 psql -XAtq -h "${1%%:*}" -p "$(port_of "$1")" -U "$ROLE" -d "$ROLE_DATABASE" -c "$2" \
-        2>"$RUN/ask.error"
+        2>"$ASK_ERROR"
 }
 
 # A node with neither data nor a cluster says so on raftmgrd's port, while it waits.
@@ -419,10 +460,10 @@ prepare_founder() {
 
 # report_refusal HOST[:PORT]: says once why the last question has failed, if that server is up and a second try fails too.
 report_refusal() {
-    [ ! -e "$REFUSAL" ] && [ -s "$RUN/ask.error" ] && pg_isready -q -t 1 -h "${1%%:*}" -p "$(port_of "$1")" -U "$ROLE" &&
+    [ ! -e "$REFUSAL" ] && [ -s "$ASK_ERROR" ] && pg_isready -q -t 1 -h "${1%%:*}" -p "$(port_of "$1")" -U "$ROLE" &&
         ! ask "$1" 'SELECT 1' >/dev/null || return 0
     : >"$REFUSAL"
-    say "$1 refuses this node: $(cat "$RUN/ask.error")"
+    say "$1 refuses this node: $(cat "$ASK_ERROR")"
     say "if the nodes' password was changed, set REPMGR_PASSWORD to the new one, and restart this container"
 }
 
@@ -481,29 +522,49 @@ stop() {
     kill -PWR "$daemon" 2>/dev/null || exit 0
 }
 
-# Succeeds if a file in NEXT_CONF differs from its namesake in conf.d.
+# Succeeds if a file in NEXT_CONF has a namesake in conf.d, and differs from it.
 has_next_conf() {
     for next in "$NEXT_CONF"/*.conf; do
-        [ ! -e "$next" ] || cmp -s "$next" "$VOLUME/conf/conf.d/${next##*/}" || return 0
+        current=$VOLUME/conf/conf.d/${next##*/}
+        [ ! -e "$next" ] || [ ! -e "$current" ] || cmp -s "$next" "$current" || return 0
     done
     return 1
 }
 
-# Succeeds if this node's configuration may have an error, and the cluster can spare the node. A server that runs with its
-# earlier configuration is still useful, so it waits until one more failure is survivable.
-wants_correction() {
-    [ -e "$REGISTERED" ] || return 0
+# Prints how many more checks in a row this node must pass before it stops. Fails if its configuration has no error, or if the
+# cluster cannot spare it. A server that is of no use stops at once. The others take turns while one more failure is survivable:
+# the standbys by their ids, and then the primary. A turn is limited, because the node ahead may never get a correction.
+checks_before_stop() {
+    [ -e "$REGISTERED" ] || { echo 0 && return; }
     rmctl status --json 2>/dev/null | perl -MJSON::PP -0777 -e '
+        my ($id, $turn) = @ARGV;
         my $status = eval { decode_json(<STDIN>) } or exit 1;
-        my %has = map { $_->{name} => 1 } grep { $_->{node_id} == $ARGV[0] } @{$status->{named_problems}};
-        exit !($has{start_failed} || $has{config_error} ||
-            $has{config_error_bypassed} && $status->{survivable}{one_more_failure})' "$ID"
+        my %has;
+        $has{$_->{node_id}}{$_->{name}} = 1 for @{$status->{named_problems}};
+        my ($own) = grep { $_->{node_id} == $id } @{$status->{members}};
+        my $serves = $own->{pg} eq "primary" || $own->{pg} eq "standby" && $own->{streaming};
+        if ($has{$id}{start_failed} || $has{$id}{config_error} && !$serves) {
+            print 0;
+            exit;
+        }
+        my @queue = sort { ($a->{role} eq "primary") <=> ($b->{role} eq "primary") || $a->{node_id} <=> $b->{node_id} }
+            grep { $has{$_->{node_id}}{config_error} || $has{$_->{node_id}}{config_error_bypassed} } @{$status->{members}};
+        my ($ahead) = grep { $queue[$_]{node_id} == $id } 0 .. $#queue;
+        exit 1 unless defined $ahead && $status->{survivable}{one_more_failure};
+        print 1 + $ahead * $turn' "$ID" $TURN_CHECKS
 }
 
 # Ends the container when its configuration has an error and another one is waiting, so that the engine restarts it with that.
 # Kubernetes would not do so: a rollback skips a pod that it regards as unchanged, and waits for it to become ready.
 await_correction() {
-    until has_next_conf && wants_correction; do
+    passed=0
+    while :; do
+        if has_next_conf && needed=$(checks_before_stop); then
+            [ $passed -lt "$needed" ] || break
+            passed=$((passed + 1))
+        else
+            passed=0
+        fi
         sleep $CORRECTION_PAUSE_S
     done
     say "stopping, so that the next container gets the configuration in $NEXT_CONF"
