@@ -27,6 +27,10 @@ mount --bind "$programs" "$root/programs"
 mount -t proc proc "$root/proc"
 mount --bind /dev "$root/dev"
 mount -t tmpfs tmpfs "$root/dev/shm"
+for file in $(ls "$root/mounted"); do
+    touch "$root/etc/raftmgr/$file"
+    mount --bind "$root/mounted/$file" "$root/etc/raftmgr/$file"
+done
 hostname "$name"
 exec chroot "$root" setpriv --reuid=postgres --regid=postgres --init-groups -- env -i \\
     PATH=/programs:/usr/local/bin:/usr/bin:/bin "$@" /entrypoint.sh
@@ -34,14 +38,14 @@ exec chroot "$root" setpriv --reuid=postgres --regid=postgres --init-groups -- e
 
 
 class Container:
-    """One node. Its volume outlives it."""
+    """One node. Its volume outlives it. Each file in /mounted is also mounted in /etc/raftmgr."""
 
     def __init__(self, host, names, variables):
         self.host = host
         self.variables = variables
         self.root = host.path("root")
         self.process = None
-        for directory in ("usr", "programs", "proc", "dev", "etc/raftmgr", "run/postgresql", "tmp", "var",
+        for directory in ("usr", "programs", "proc", "dev", "etc/raftmgr", "run/postgresql", "tmp", "var", "mounted",
                           "bitnami/postgresql", "docker-entrypoint-initdb.d"):
             os.makedirs(os.path.join(self.root, directory))
         for link in ("bin", "sbin", "lib", "lib64"):

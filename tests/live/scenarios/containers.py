@@ -4,6 +4,7 @@ import json
 import os
 import re
 import signal
+import time
 
 from acks import Client, longest_gap
 from checks import expect, hold
@@ -17,6 +18,9 @@ GOES_ON_S = 30
 NAMES = ("pg-0", "pg-1", "pg-2")
 PORT = "5433"
 RULE = "host app clerk all trust"
+GOOD_CONF = "work_mem = 8MB\n"
+BAD_CONF = "work_mme = 8MB\n"
+SELF_STOP = "stopping, so that the next container"
 TABLE = "CREATE TABLE live_rows (id bigint PRIMARY KEY, sent_us bigint NOT NULL, host text NOT NULL);\n"
 OWNER = "words=(ALTER TABLE live_rows OWNER TO customuser)\n" \
         f"psql -h /run/postgresql -p {PORT} -d customdatabase -c \"${{words[*]}}\"\n"  # sh has no such lists
@@ -336,3 +340,155 @@ def container_password(stage, _note):
     alter(primary, "by-hand-again")
     restart(standby)
     hold("a variable that the primary accepts is used", has_password(standby, "by-hand-again"))
+
+
+@scenario(durability=(), root=True, bare="the entry point of the image makes the installation")
+def container_password_late(stage, _note):
+    """all containers restart together after "rmctl role password": the primary decides between the passwords once it is up"""
+    _, nodes = make_containers(stage, example_variables)
+
+    def restart_all():
+        for node in nodes:
+            node.order_stop()
+        for node in nodes:
+            node.wait_stopped()
+        for node in nodes:
+            node.start()
+        return nodes[NAMES.index(wait_for("the containers to return", lambda: settled(nodes), FOUND_S, 0.5))]
+
+    def passwords():
+        return {node.execute("cut", "-d:", "-f5", "/etc/raftmgr/pgpass").stdout.strip() for node in nodes[:2]}
+
+    for node in nodes:
+        node.start()
+    wait_for("the containers to form a cluster", lambda: settled(nodes), FOUND_S, 0.5)
+    nodes[0].execute("rmctl", "role", "password", timeout_s=60)
+    generated = passwords()
+    primary = restart_all()
+    wait_for("the decision", lambda: all(node.host.count_in("keeping the password", "container.log") for node in nodes[:2]), GOES_ON_S)
+    hold("an outdated variable is not used", passwords() == generated)
+
+    primary.sql("ALTER ROLE repmgr PASSWORD 'by-hand'")
+    for node in nodes[:2]:
+        write_file(os.path.join(node.root, "password"), "by-hand\n", 0o600, node.host.place.owner)
+    restart_all()
+    hold("the variable has replaced the refused password", passwords() == {"by-hand"})
+
+
+def offer_conf(node, text):
+    os.makedirs(os.path.join(node.root, "next"), 0o755, exist_ok=True)
+    write_file(os.path.join(node.root, "next", "helm.conf"), text, 0o644)
+
+
+def start_with_offer(node):
+    """Starts a container with the offered file in conf.d, as Kubernetes does."""
+    conf = os.path.join(node.root, "bitnami", "postgresql", "conf")
+    run(["install", "-d", "-o", "postgres", conf, os.path.join(conf, "conf.d")])
+    run(["cp", os.path.join(node.root, "next", "helm.conf"), os.path.join(conf, "conf.d")])
+    node.start()
+
+
+def make_correctable(stage):
+    """Returns a running cluster of three data nodes that watch /next."""
+    _, nodes = make_containers(stage, lambda name: {
+        **example_variables(NAMES[0]), "REPMGR_NODE_NAME": name, "REPMGR_NODE_NETWORK_NAME": name, "RAFTMGR_NEXT_CONF_DIR": "/next",
+        "RAFTMGR_SETTINGS": "lease_ttl = 10s\nfailure_timeout = 5s\nraft_election_timeout = 1s"})
+    for node in nodes:
+        offer_conf(node, GOOD_CONF)
+        start_with_offer(node)
+    wait_for("the containers to form a cluster", lambda: settled(nodes), FOUND_S, 0.5)
+    wait_for("the registrations", lambda: all(node.host.count_in("is registered", "container.log") for node in nodes), GOES_ON_S)
+    return nodes
+
+
+def start_with_error(nodes, chosen):
+    """Restarts the chosen nodes with a mistyped parameter. Returns the name of the primary."""
+    def bypassed():
+        status = json.loads(nodes[2].execute("rmctl", "status", "--json", check=False).stdout or "{}")
+        count = sum(problem["name"] == "config_error_bypassed" for problem in status.get("named_problems", []))
+        return count == len(chosen) and (status["survivable"] or {}).get("one_more_failure") and status["primary"]["node_name"]
+    for node in chosen:
+        offer_conf(node, BAD_CONF)
+        node.order_stop()
+    for node in chosen:
+        node.wait_stopped()
+    for node in chosen:
+        start_with_offer(node)
+    return wait_for("the nodes to run with their earlier configuration", bypassed, FOUND_S, 1)
+
+
+def restart_corrected(nodes, count):
+    """Restarts the containers that stop themselves, until there were `count`. Returns their names in that order."""
+    order = []
+    deadline = time.monotonic() + count * FOUND_S
+    while len(order) < count:
+        stopping = [node for node in nodes if node.host.name not in order and node.host.count_in(SELF_STOP, "container.log")]
+        if len(stopping) > 1 or time.monotonic() > deadline:
+            raise Failure(f"after {order}, one node should stop, not {[node.host.name for node in stopping]}")
+        if stopping and not stopping[0].runs():
+            stopping[0].wait_stopped()
+            start_with_offer(stopping[0])
+            order.append(stopping[0].host.name)
+        time.sleep(0.2)
+    wait_for("the containers to return", lambda: settled(nodes), FOUND_S, 0.5)
+    return order
+
+
+@scenario(durability=(), root=True, bare="the entry point of the image makes the installation")
+def container_correction(stage, note):
+    """all nodes have a bad parameter, and get its correction together: the standbys restart one by one, and the primary last"""
+    nodes = make_correctable(stage)
+    primary = start_with_error(nodes, nodes)
+    for node in nodes:
+        offer_conf(node, GOOD_CONF)
+    order = restart_corrected(nodes, len(nodes))
+    note(f"stopped: {', '.join(order)}")
+    hold("the primary has stopped last", order == [name for name in NAMES if name != primary] + [primary])
+
+
+@scenario(durability=(), root=True, bare="the entry point of the image makes the installation")
+def container_correction_turn(stage, _note):
+    """neither a node that gets no correction nor one with a new volume and a bad parameter holds up a restart for good"""
+    nodes = make_correctable(stage)
+    hold("the first node is the primary", start_with_error(nodes, nodes[1:]) == "pg-0")
+    offer_conf(nodes[0], "work_mem = 9MB\n")
+    offer_conf(nodes[2], GOOD_CONF)
+    wait_for("the second standby to stop", lambda: not nodes[2].runs(), FOUND_S, 0.5)
+    hold("the node without a correction and the one without an error still run", nodes[0].runs() and nodes[1].runs())
+
+    nodes[2].lose_volume()
+    offer_conf(nodes[2], BAD_CONF)
+    start_with_offer(nodes[2])
+    wait_for("the clone", lambda: nodes[2].execute("ls", "/bitnami/postgresql/data/PG_VERSION"), FOUND_S, 0.5)
+    for node in nodes[1:]:
+        offer_conf(node, GOOD_CONF)
+    for node in (nodes[2], nodes[1]):
+        wait_for(f"{node.host.name} to stop", lambda node=node: not node.runs(), FOUND_S, 0.5)
+        start_with_offer(node)
+    wait_for("the containers to return", lambda: settled(nodes), FOUND_S, 0.5)
+
+
+@scenario(durability=(), root=True, bare="the entry point of the image makes the installation")
+def container_own_files(stage, _note):
+    """a container leaves the user's hba.conf and pgpass alone, writes a mounted password file, and runs with a moved volume"""
+    place, (node, *_) = make_containers(stage, example_variables)
+    node.variables.update(REPMGR_PARTNER_NODES="pg-0", POSTGRESQL_VOLUME_DIR="/bitnami/postgresql/moved", RAFTMGR_NEXT_CONF_DIR="/next")
+    offer_conf(node, GOOD_CONF)
+    volume = os.path.join(node.root, "bitnami", "postgresql", "moved")
+    run(["install", "-d", "-o", "postgres", volume])
+    own = "backup:5432:*:barman:other\n"
+    write_file(os.path.join(volume, "pgpass"), own, 0o600, place.owner)
+    write_file(os.path.join(node.root, "mounted", "hba.conf"), RULE, 0o600, place.owner)
+    node.start()
+    wait_for("the registration", lambda: not node.runs() or os.path.exists(os.path.join(volume, "registered")), FOUND_S)
+    hold("a file without a namesake in conf.d is no correction", not node.host.count_in(SELF_STOP, "container.log"))
+    expect(node.execute("cat", "/etc/raftmgr/hba.conf").stdout, RULE)
+    expect(node.execute("cat", "/bitnami/postgresql/moved/pgpass").stdout, own)
+
+    node.order_stop()
+    node.wait_stopped()
+    os.chmod(os.path.join(node.root, "mounted", "hba.conf"), 0o400)
+    write_file(os.path.join(node.root, "mounted", "pgpass"), "", 0o600, place.owner)
+    node.start()
+    wait_for("the server to return", lambda: node.sql("SELECT pg_is_in_recovery()") == "f", FOUND_S, 0.5)
+    expect(node.execute("cat", "/mounted/pgpass").stdout, "*:*:*:repmgr:repmgr")
