@@ -21,6 +21,7 @@
 #include "pg/role_alter.h"
 
 #define LOGIN_MS 3000
+#define SLOW_DOUBLINGS 4 /* of that time, which has to cover a login with each known password */
 #define WRITE_AGAIN_US 2000000
 #define LOGINS_MAX (MEMBERS_MAX * PASSWORD_LOGINS + 64) /* more poolers do not fit into their setting */
 
@@ -32,6 +33,7 @@ struct role_server {
     enum password_login trying;
     char accepts[PASSWORD_LOGINS][PASSWORD_SIZE]; /* in this round; "": not known */
     int64_t tried_at_us;
+    unsigned doublings; /* one for each attempt that has timed out */
 };
 
 struct role_logins {
@@ -281,6 +283,8 @@ static void role_tried(void *ctx, const struct conn_answer *answer)
         server_address_renew(&server->address);
     if (both)
         role_note(server, PASSWORD_REPLICATION, PQpass(connection));
+    if (answer->timed_out && server->doublings < SLOW_DOUBLINGS)
+        server->doublings++;
     conn_drop(server->conn);
     server->conn = NULL;
     if (!both && !answer->timed_out)
@@ -301,7 +305,7 @@ static void role_try(struct role_server *server, enum password_login first)
     (void)conninfo_change(target.conninfo, &user, 1, &conninfo, NULL);
     (void)snprintf(target.conninfo, sizeof target.conninfo, "%.*s", (int)conninfo.length, (const char *)conninfo.bytes);
     target.physical = server->trying == PASSWORD_REPLICATION;
-    server->conn = conn_open(&server->owner->pool, &target, LOGIN_MS, role_tried, server);
+    server->conn = conn_open(&server->owner->pool, &target, (int64_t)LOGIN_MS << server->doublings, role_tried, server);
 }
 
 static void role_take_server(struct role_logins *logins, struct role_server *server, const char *conninfo)

@@ -34,7 +34,7 @@ def promises(node):
     metric = re.search(r"^raftmgr_cluster_writable\S* (\d)", get(node, "/metrics"), re.M)
     said = {"JSON": (node.status() or {}).get("writable"), "metric": metric and metric[1] == "1"}
     for name, shown in (("text", text), ("Nagios", nagios)):
-        if found := re.search(r"the cluster accepts (no )?writes", shown[:80], re.I):
+        if found := re.match(r"(?:RAFTMGR \w+: )?the cluster accepts (no )?writes", shown, re.I):
             said[name] = not found[1]
     return {f"{name} on {node.name}": value for name, value in said.items() if value is not None}, text
 
@@ -83,7 +83,7 @@ def outdate_password(cluster):
 def repair_password(trial):
     named_problems.follow(trial.cluster.nodes[-1], "password_refused")
     trial.cluster.wait_settled()
-    trial.writes_again()
+    new_client_commits(trial.cluster.primary())
     all_say(trial.cluster.nodes, "The cluster accepts writes", SURVIVABLE)
 
 
@@ -93,6 +93,9 @@ def outdated_password(trial, delay_s=0):
     """all hosts restart with an outdated password: every verdict is true, and the command of status repairs the cluster"""
     cluster = trial.cluster
     restore = outdate_password(cluster)
+    trial.check_records()
+    trial.begin_load(pinned=False, limit_ms=200 + 2000 * delay_s)
+    trial.writes_again()
     for node in cluster.nodes:
         trial.fault(node.host.kill())
     for node in cluster.nodes:
@@ -136,9 +139,9 @@ def outdated_password_streams_go_on(trial, idle=False):
         return True
     stays("the promise of writes", promised, WATCH_S / 2, 0.5)
     new_client_commits(trial.primary)
+    repair_password(trial)
     if idle:
         resume_load(trial)
-    repair_password(trial)
     trial.fault(now_us())
     trial.no_failover()
 
