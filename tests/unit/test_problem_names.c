@@ -1,0 +1,113 @@
+/* test_problem_names.c - the faults that users alert on appear in status under their public names. */
+#include "status_world.h"
+#include "view/overview.h"
+
+static struct world world;
+
+static bool has_name(const struct notes *notes, const char *name)
+{
+    for (const char *text = notes_next(notes, NULL); text; text = notes_next(notes, text))
+        if (strcmp(problem_row(notes_head(text).name)->name, name) == 0)
+            return true;
+    return false;
+}
+
+/* Whether the witness shows this problem about that node, or with 0 about the cluster. */
+static bool shows(int32_t node_id, const char *name)
+{
+    static struct overview overview;
+
+    CU_ASSERT(problem_find_name(name) != PROBLEM_NONE);
+    world_link(&world);
+    overview_make(&world.facts, &overview);
+    return has_name(node_id == 0 ? &overview.problems : &overview.members[node_id - A].problems, name);
+}
+
+/* The healthy cluster lacks the problem, and the change brings it about. */
+#define SHOWS(node_id, name, ...)                                                                                      \
+    CU_ASSERT((world_make(&world), !shows(node_id, name)) && (__VA_ARGS__, shows(node_id, name)))
+#define HEARD(node_id) world_hear(&world, node_id, 0)
+
+static void faults_of_the_primary_have_their_names(void)
+{
+    SHOWS(A, "postgres_down", HEARD(A)->trouble = TROUBLE_DOWN);
+    SHOWS(A, "postgres_down", HEARD(A)->trouble = TROUBLE_STOPPED);
+    SHOWS(A, "postgres_hangs", HEARD(A)->trouble = TROUBLE_HUNG);
+    SHOWS(A, "postgres_silent", HEARD(A)->pg_answering = false);
+    SHOWS(A, "commits_refused", HEARD(A)->trouble = TROUBLE_READ_ONLY);
+    SHOWS(A, "promotion_failed", HEARD(A)->trouble = TROUBLE_FAILED);
+    SHOWS(A, "disk_failing", HEARD(A)->trouble = TROUBLE_NO_SPACE);
+    SHOWS(A, "ids_run_out", HEARD(A)->trouble = TROUBLE_NO_XIDS);
+    SHOWS(A, "no_lease", HEARD(A)->lease_valid = false);
+}
+
+static void lose_all_others(void)
+{
+    for (int32_t node_id = A; node_id <= C; node_id++)
+        (void)world_hear(&world, node_id, 30000000);
+}
+
+static void faults_of_the_cluster_have_their_names(void)
+{
+    SHOWS(0, "no_majority", lose_all_others());
+    SHOWS(0, "no_raft_leader", world.manager.lead.raft.leader_id = 0);
+    SHOWS(0, "too_few_synchronous", world.manager.cluster.requirements[0].k = 0);
+    SHOWS(0, "pause_ending", world.manager.cluster.pause = PAUSE_ENDING);
+    SHOWS(B, "promoted_by_hand", HEARD(B)->timeline.no += 7);
+    SHOWS(B, "timeline_unknown", HEARD(B)->timeline_unknown = true);
+}
+
+static struct pg_status *const pg = &world.manager.node.pg;
+
+static bool reports(const char *name)
+{
+    static struct problems problems;
+
+    CU_ASSERT(problem_find_name(name) != PROBLEM_NONE);
+    service_observe(&world.manager.node, &world.manager.cluster, WORLD_NOW_US);
+    service_observe(&world.manager.node, &world.manager.cluster, WORLD_NOW_US + 30000000);
+    manager_list_problems(&world.manager, &problems);
+    return problems_named(&problems, problem_find_name(name)) != NULL;
+}
+
+/* The same for what a node finds on its own server. */
+#define REPORTS(node_id, name, ...)                                                                                    \
+    CU_ASSERT((world_be(&world, node_id), !reports(name)) && (world_be(&world, node_id), __VA_ARGS__, reports(name)))
+
+static void faults_of_a_server_have_their_names(void)
+{
+    REPORTS(A, "logins_fail", pg->full = true);
+    REPORTS(A, "commits_refused", pg->read_only = true);
+    REPORTS(A, "disk_failing", manager_hindrance(&world.manager, HINDRANCE_DISK, "full"));
+    REPORTS(A, "tablespace_failing", manager_hindrance(&world.manager, HINDRANCE_TABLESPACE, "full"));
+    REPORTS(A, "virtual_address_fails", manager_hindrance(&world.manager, HINDRANCE_ADDRESS, "no link"));
+    REPORTS(A, "pooler_fails", manager_hindrance(&world.manager, HINDRANCE_POOLER, "refused"));
+    REPORTS(A, "hba_admits_nobody", manager_hindrance(&world.manager, HINDRANCE_RULES, "no rule"));
+    REPORTS(A, "module_failed", pg->module.state = MODULE_FAILED);
+    REPORTS(B, "receiver_fails", pg->no_wal_reason[0] = 'x');
+    REPORTS(B, "replay_needs_parameter", pg->low_parameter[0] = 'x');
+    REPORTS(B, "standby_not_open", pg->unopened = true);
+    REPORTS(B, "server_error", pg->problem[0] = 'x');
+    REPORTS(B, "other_system", pg->system_identifier = AGREED_SYSTEM + 1);
+}
+
+static void fail_action(enum act_kind kind)
+{
+    world.manager.failed_action.kind = kind;
+    manager_problem(&world.manager, SOURCE_ACTION, "an error");
+}
+
+static void failed_actions_have_their_names(void)
+{
+    REPORTS(B, "rewind_failed", fail_action(ACT_REWIND));
+    REPORTS(B, "clone_failed", fail_action(ACT_CLONE));
+    REPORTS(B, "action_failed", fail_action(ACT_CONFIGURE));
+}
+
+static const struct unit_test tests[] = {
+    { "faults of the primary have their names", faults_of_the_primary_have_their_names },
+    { "faults of the cluster have their names", faults_of_the_cluster_have_their_names },
+    { "faults of a server have their names", faults_of_a_server_have_their_names },
+    { "failed actions have their names", failed_actions_have_their_names },
+};
+const struct unit_suite suite_problem_names = UNIT_SUITE("problem_names", tests);
