@@ -1,52 +1,8 @@
 /* test_comparison.c - different WAL is kept and does not rank, and the last good copy stays (G3.22 to G3.25). */
-#include "core/node/memory.h"
-#include "node_states.h"
-#include "ranking_bench.h"
-#include "standby_view.h"
+#include "comparison_bench.h"
 
-#define SECOND_US INT64_C(1000000)
-
-static const struct wal_record known = { .timeline = { AGREED_TIMELINE }, .checksum = 11, .end = { 2000 } };
 static const struct wal_lookup nothing;
-static struct bench bench;
-static struct node_view view;
-static struct node_plan plan;
-static struct report other;
-static int64_t now_us = 1000 * SECOND_US;
 static uint32_t segment_bytes = 4096;
-
-static struct wal_lookup found(uint32_t checksum)
-{
-    return (struct wal_lookup){ .result = LOOKUP_FOUND, .record = { known.timeline, checksum, known.end } };
-}
-
-static void answer(struct report *report, int32_t node_id, enum wal_match match)
-{
-    report->comparison.count = 1;
-    report->comparison.answers[0] = (struct wal_answer){ node_id, match, known };
-}
-
-/* B's view. Its settings name the running primary A. */
-static void begin_standby(enum pg_state state)
-{
-    active(&bench.cluster);
-    other = (struct report){ .node_id = A,
-                             .token = bench.cluster.token,
-                             .pg_state = PG_PRIMARY,
-                             .timeline = known.timeline,
-                             .end = { 5000 },
-                             .release.format_max = FORMAT_NEWEST };
-    view = standby_view(&bench.cluster, B, &other);
-    view.pg = (struct pg_status){ .state = state,
-                                  .timeline = known.timeline,
-                                  .end = known.end,
-                                  .conf_present = true,
-                                  .has_received = true,
-                                  .conf = { .upstream = A, .token = bench.cluster.token } };
-    view.comparison = (struct comparison_memory){ .directory = view.directory, .last = known };
-    view.high_water =
-        (struct high_water){ .directory = view.directory, .end = { known.timeline, known.end }, .record = known };
-}
 
 static enum act_kind decide(void)
 {
@@ -251,29 +207,6 @@ static void only_a_damaged_standby_waits_for_the_saved_wal(void)
     CU_ASSERT_EQUAL(decide(), ACT_NONE);
     comparison_end_saving(&view, true);
     CU_ASSERT_EQUAL(decide(), ACT_START_STANDBY);
-}
-
-/* A daemon finds the stopped server of this node with more WAL than its mark, and without the marked segment. */
-static void begin_recycled(int32_t node_id, bool restarted, bool slotless)
-{
-    begin_standby(PG_STOPPED);
-    const struct pg_status pg = view.pg;
-    other.node_id = node_id == A ? B : A;
-    view = standby_view(&bench.cluster, node_id, node_id == A ? NULL : &other);
-    view.pg = pg;
-    view.pg.end.at = 9000;
-    view.pg.end_final = true;
-    view.pg.was_primary = node_id == A;
-    view.wal.directory = view.directory;
-    view.high_water = (struct high_water){ .directory = view.directory,
-                                           .end = { known.timeline, known.end },
-                                           .record = known,
-                                           .wrote = node_id == A,
-                                           .continuity.server_us = SECOND_US };
-    view.evidence.expected = known;
-    view.evidence.found = (struct wal_lookup){ .result = LOOKUP_MISSING,
-                                               .started_us = (restarted ? 9 : 1) * SECOND_US,
-                                               .slotless = slotless };
 }
 
 static bool is_suspect(void)

@@ -1,6 +1,7 @@
 /* test_logical_primary.c - the list of logical slots, and the standbys that their consumers wait for (G12.1, G12.2). */
 #include "unit.h"
 
+#include "core/log/rules.h"
 #include "core/node/node.h"
 #include "standby_view.h"
 
@@ -240,7 +241,238 @@ static void with_async_a_pause_releases_the_consumers(void)
     CU_ASSERT_TRUE(pass(1) == 1 && load_awaited()[0]);
 }
 
+#define UNCHANGED (void)0
+#define LISTED cluster.slots.slots[0]
+#define AWAITS(names, ...) CU_ASSERT_STRING_EQUAL((begin(false), streams(B, END), __VA_ARGS__, load_awaited()), names)
+
+static void await(int32_t node_id)
+{
+    cluster.slots.awaited[cluster.slots.awaited_count++].directory = agreed_directory(node_id);
+}
+
+static void consumers_stop_waiting_only_for_a_standby_that_is_replaced(void)
+{
+    AWAITS("", view.pg.walsenders[0].streaming = false);
+    AWAITS("", view.pg.walsenders[0].slot_no++);
+    AWAITS("", view.pg.walsenders[0].slot_node = 0);
+    AWAITS("", view.pg.state = PG_STOPPED);
+    AWAITS("", view.node_id = C, await(A));
+    AWAITS("", view.pg.failover_slots = false, await(B));
+    AWAITS("", cluster.requirements[0] = REQUIREMENT(1, C));
+    AWAITS("repmgr_slot_2", await(A));
+    AWAITS("repmgr_slot_3", cluster.requirements[0].k = 0, await(C));
+    AWAITS("repmgr_slot_3", cluster.requirements[0].k = 0, await(C), view.pg.failover_slots = false);
+}
+
+/* B has just become an awaited standby, and the settings name it. */
+static void begin_awaiting(void)
+{
+    begin(true);
+    streams(B, END);
+    CU_ASSERT(pass(1) == 1 && load_awaited()[0]);
+}
+
+#define COVERS(...) (begin_awaiting(), __VA_ARGS__, (void)pass(3), cluster.slots.awaited[0].covers)
+
+static void a_standby_covers_only_from_settings_that_are_in_force(void)
+{
+    CU_ASSERT(COVERS(UNCHANGED) && !COVERS(view.pg.conf_loaded = false) && !COVERS(view.acting = ACT_CONFIGURE));
+    CU_ASSERT(!COVERS(view.pg.walsender_count = 0));
+    begin_awaiting();
+    view.pg.from_files = true;
+    (void)pass(3);
+    view.pg.from_files = false;
+    CU_ASSERT_EQUAL(pass(1), 0); /* the first status shows the settings, and only the next one the end of WAL */
+    view.pg.walsenders[0].flushed.at--;
+    CU_ASSERT_EQUAL(pass(1), 0);
+    view.pg.walsenders[0].flushed.at++;
+    view.pg.end.at += 100;
+    CU_ASSERT(pass(1) == 1 && cluster.slots.awaited[0].covers);
+    CU_ASSERT(pass(3) == 0 && cluster.slots.awaited[0].covers);
+}
+
+#define STILL_AWAITED(seconds, ...)                                                                                    \
+    (begin_awaiting(), __VA_ARGS__, (void)pass(seconds), cluster.slots.awaited_count == 1)
+
+static void a_standby_is_awaited_while_it_may_return(void)
+{
+    CU_ASSERT(STILL_AWAITED(9, view.pg.walsender_count = 0, view.pg.stopping = true));
+    CU_ASSERT(STILL_AWAITED(9, view.pg.walsender_count = 0, view.primary_since_us += 20 * SECOND));
+    CU_ASSERT(STILL_AWAITED(1, view.pg.end.at *= 2) && !STILL_AWAITED(1, view.pg.failover_slots = false));
+    CU_ASSERT(!STILL_AWAITED(1, view.pg.failover_slots = false, view.pg.wal.slot_count = cluster.slots.count = 0));
+    begin(false);
+    streams(B, END);
+    CU_ASSERT_EQUAL(pass(1), 0);
+    begin(true);
+    streams(A, END);
+    CU_ASSERT_EQUAL(pass(1), 0);
+}
+
+#define LISTS(...) (agreed_four(&cluster, 1), become(A, true), __VA_ARGS__, pass(1) == 1)
+
+static void only_the_serving_primary_lists_its_slots(void)
+{
+    CU_ASSERT(LISTS(UNCHANGED) && LISTS(view.pg.failover_slots = false, view.pg.lost_slot[0] = 's'));
+    CU_ASSERT(!LISTS(view.node_id = B) && !LISTS(cluster.primary.phase = PRIMARY_ELECTED));
+    CU_ASSERT(!LISTS(view.pg.state = PG_STANDBY) && !LISTS(view.pg.wal.known = false));
+    struct node_turn turn = { .cluster = &cluster, .view = &view, .self = &cluster.members[0], .plan = &plan };
+    become(A, true);
+    plan.command_count = 1;
+    logical_list_slots(&turn);
+    CU_ASSERT_EQUAL(plan.command_count, 1);
+}
+
+static void each_change_of_a_slot_is_listed(void)
+{
+    begin(false);
+    view.pg.wal.slots[0].failover = false;
+    CU_ASSERT(pass(1) == 1 && !LISTED.failover);
+    view.pg.wal.slots[0].synced = true;
+    CU_ASSERT(pass(1) == 1 && LISTED.synced);
+    cluster.slots.exposed = true;
+    CU_ASSERT(pass(1) == 1 && LISTED.ahead);
+    become(A, false);
+    CU_ASSERT(pass(1) == 1 && cluster.slots.count == 0); /* no standby has copied it */
+    begin_awaiting();
+    view.pg.walsender_count = 0;
+    view.pg.at_us += 9 * SECOND;
+    streams(C, END);
+    CU_ASSERT(pass(1) == 1 && directory_is(cluster.slots.awaited[0].directory, agreed_directory(C)));
+}
+
+#define AHEAD(...) (begin(false), LISTED.ahead = true, __VA_ARGS__, (void)pass(1), LISTED.ahead)
+
+static void only_a_new_slot_ends_the_doubt_about_its_consumer(void)
+{
+    CU_ASSERT(AHEAD(UNCHANGED) && !AHEAD(LISTED.fate = FATE_DROPPED) && !AHEAD(become(A, false)));
+    CU_ASSERT(AHEAD(LISTED.fate = FATE_LOST, cluster.slots.token.no--) && is_named(RECORD_SLOT_AHEAD));
+    CU_ASSERT(AHEAD(cluster.slots.token.no--) && !is_named(RECORD_SLOT_AHEAD));
+    CU_ASSERT(AHEAD(become(A, false), cluster.slots.token.no--) && !is_named(RECORD_SLOT_AHEAD));
+    begin(false);
+    fail_over(false, true);
+    CU_ASSERT(LISTED.ahead && !is_named(RECORD_SLOT_AHEAD));
+}
+
+static struct report other;
+
+#define STAYS(state, copied, ...)                                                                                      \
+    (begin(false), become(A, false), LISTED.fate = FATE_##state, LISTED.failover = (copied),                           \
+     other = (struct report){ .following = true, .wal = { .listed = true, .slots = { { .name = "sales" } } } },        \
+     view.reports[1] = view.reports[2] = &other, __VA_ARGS__, (void)pass(1), cluster.slots.count == 1)
+
+static void a_missing_slot_is_listed_by_what_the_standbys_have(void)
+{
+    CU_ASSERT(!STAYS(DROPPED, true, UNCHANGED) && STAYS(DROPPED, true, other.wal.slot_count = 1));
+    CU_ASSERT(STAYS(DROPPED, true, other.wal.listed = false));
+    CU_ASSERT(STAYS(LOST, false, UNCHANGED) && STAYS(LOST, false, other.wal.slot_count = 1));
+    CU_ASSERT(STAYS(LOST, false, other.wal.slot_count = other.wal.slots[0].used = true, other.following = false));
+    CU_ASSERT(STAYS(PRESENT, false, other.wal.slot_count = other.wal.slots[0].used = view.pg.wal.more_slots = true));
+}
+
+static struct command listing;
+
+#define APPLIED(result, by, ...)                                                                                       \
+    CU_ASSERT((begin(false), listing = agreed_by(&cluster, by, COMMAND_SLOTS), listing.slots = cluster.slots,          \
+               __VA_ARGS__, apply(listing) == APPLY_##result))
+
+static void the_log_takes_only_a_valid_list_of_the_primary(void)
+{
+    APPLIED(OK, A, UNCHANGED);
+    APPLIED(REFUSED, B, UNCHANGED);
+    APPLIED(OK, A, cluster.slots.exposed = true);
+    CU_ASSERT(!is_named(RECORD_SLOT_AHEAD) && !cluster_find_record(&cluster, A, RECORD_SLOT_LOST, 0));
+    APPLIED(REFUSED, A, listing.slots.token.no--);
+    APPLIED(REFUSED, A, listing.slots.slots[0].name[0] = '/');
+    APPLIED(REFUSED, A, listing.slots.slots[listing.slots.count++] = LISTED);
+    APPLIED(OK, A, listing.slots.slots[0].fate = LISTED.fate = FATE_LOST);
+    CU_ASSERT(!is_named(RECORD_SLOT_LOST));
+    APPLIED(OK, A, listing.slots.slots[0].fate = FATE_LOST, cluster.slots.count = 0);
+    CU_ASSERT(!is_named(RECORD_SLOT_LOST));
+    APPLIED(OK, A, listing.slots.slots[0].ahead = true, cluster.slots.count = 0);
+    CU_ASSERT(!is_named(RECORD_SLOT_AHEAD));
+}
+
+static void a_slot_that_exists_is_not_forgotten(void)
+{
+    begin(false);
+    CU_ASSERT(forget("sales", cluster.slots.version) == APPLY_OK && LISTED.fate == FATE_PRESENT);
+    for (struct slot_list *list = &cluster.slots; list->count < LISTED_SLOTS_MAX; list->count++)
+        (void)text_print(list->slots[list->count].name, NAME_SIZE, "slot_%" PRIu32, list->count);
+    CU_ASSERT_EQUAL(forget("other", cluster.slots.version), APPLY_REFUSED);
+    CU_ASSERT_EQUAL(forget("sales", cluster.slots.version), APPLY_OK);
+}
+
+static bool exposes(enum operation_kind kind, int32_t winner, bool written_off)
+{
+    begin(!written_off);
+    cluster.operation.kind = kind;
+    cluster.operation.overrides.written_off = written_off;
+    rules_slots_elect(&cluster, agreed_directory(winner));
+    return cluster.slots.exposed;
+}
+
+static void only_a_failover_to_other_data_exposes_the_consumers(void)
+{
+    CU_ASSERT(exposes(OPERATION_FAILOVER, B, false) && exposes(OPERATION_FAILOVER, B, true));
+    CU_ASSERT(!exposes(OPERATION_SWITCHOVER, B, false) && !exposes(OPERATION_FAILOVER, A, false));
+}
+
+static void the_list_follows_a_removal_and_a_new_slot(void)
+{
+    begin_awaiting();
+    cluster.slots.awaited[0].directory.no = 77; /* of a member that was removed */
+    CU_ASSERT(pass(1) == 1 && directory_is(cluster.slots.awaited[0].directory, agreed_directory(B)));
+    begin(false);
+    view.pg.wal.slots[0].name[0] = 'm';
+    LISTED.failover = false;
+    CU_ASSERT(pass(1) == 1 && cluster.slots.count == 1 && LISTED.name[0] == 'm');
+    cluster.slots.token.no--;
+    CU_ASSERT(pass(1) == 1 && token_is(cluster.slots.token, cluster.token));
+}
+
+static void a_standby_does_not_cover_by_the_settings_of_an_older_list(void)
+{
+    begin_awaiting();
+    view.pg.walsenders[0].flushed.at--;
+    CU_ASSERT_EQUAL(pass(3), 0);
+    view.pg.walsenders[0].flushed.at++;
+    cluster.slots.version++;
+    struct node_turn turn = { .cluster = &cluster, .view = &view, .self = &cluster.members[0], .plan = &plan };
+    logical_list_slots(&turn);
+    CU_ASSERT_EQUAL(plan.command_count, 0);
+}
+
+static void a_full_list_keeps_the_present_slots_and_names_the_lost_ones(void)
+{
+    begin(false);
+    for (uint32_t i = 0; i < LISTED_SLOTS_MAX; i++) {
+        cluster.slots.slots[i] = (struct listed_slot){ .failover = true };
+        (void)text_print(cluster.slots.slots[i].name, NAME_SIZE, "slot_%02" PRIu32, i);
+    }
+    cluster.slots.count = LISTED_SLOTS_MAX;
+    cluster.slots.token.no--;
+    const uint64_t records = cluster.record_count;
+    CU_ASSERT(pass(1) == 1 && cluster.slots.count == LISTED_SLOTS_MAX && slot_list_find(&cluster.slots, "sales"));
+    CU_ASSERT(cluster.record_count > records + 1); /* the names do not fit into one event */
+}
+
 static const struct unit_test tests[] = {
+    { "the list follows a removal and a new slot", the_list_follows_a_removal_and_a_new_slot },
+    { "a standby does not cover by the settings of an older list",
+      a_standby_does_not_cover_by_the_settings_of_an_older_list },
+    { "a full list keeps the present slots and names the lost ones",
+      a_full_list_keeps_the_present_slots_and_names_the_lost_ones },
+    { "consumers stop waiting only for a standby that is replaced",
+      consumers_stop_waiting_only_for_a_standby_that_is_replaced },
+    { "a standby covers only from settings that are in force", a_standby_covers_only_from_settings_that_are_in_force },
+    { "a standby is awaited while it may return", a_standby_is_awaited_while_it_may_return },
+    { "only the serving primary lists its slots", only_the_serving_primary_lists_its_slots },
+    { "each change of a slot is listed", each_change_of_a_slot_is_listed },
+    { "only a new slot ends the doubt about its consumer", only_a_new_slot_ends_the_doubt_about_its_consumer },
+    { "a missing slot is listed by what the standbys have", a_missing_slot_is_listed_by_what_the_standbys_have },
+    { "the log takes only a valid list of the primary", the_log_takes_only_a_valid_list_of_the_primary },
+    { "a slot that exists is not forgotten", a_slot_that_exists_is_not_forgotten },
+    { "only a failover to other data exposes the consumers", only_a_failover_to_other_data_exposes_the_consumers },
     { "nothing is listed needlessly", nothing_is_listed_needlessly },
     { "a dropped slot is listed until its copies are gone", a_dropped_slot_is_listed_until_its_copies_are_gone },
     { "a lost slot is named until it is back or forgotten", a_lost_slot_is_named_until_it_is_back_or_forgotten },

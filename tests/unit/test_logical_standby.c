@@ -1,6 +1,7 @@
 /* test_logical_standby.c - when a standby copies, keeps and drops failover slots, and what is said of them (G12.3). */
 #include "unit.h"
 
+#include "agreed_following.h"
 #include "core/assess/slot_outlook.h"
 #include "core/node/wal_report.h"
 #include "standby_view.h"
@@ -183,7 +184,247 @@ static void an_old_copy_counts_after_the_replay(void)
     CU_ASSERT_STRING_EQUAL(state_after(1), "ready");
 }
 
+/* Each case changes one thing about a standby whose copy has this fate. */
+#define WITH(fate, ...) (begin(FATE_##fate), __VA_ARGS__)
+#define UNCHANGED (void)0
+#define LISTED cluster.slots.slots[0]
+#define OBSOLETE(fate, ...) (WITH(fate, copy->synced = false, __VA_ARGS__), logical_is_obsolete(&cluster, &view, copy))
+
+static void only_the_present_primary_makes_a_slot_obsolete(void)
+{
+    CU_ASSERT(OBSOLETE(PRESENT, UNCHANGED) && !OBSOLETE(PRESENT, view.primary = NULL));
+    CU_ASSERT(!OBSOLETE(PRESENT, primary.node_id = B) && !OBSOLETE(PRESENT, primary.pg_state = PG_STOPPED));
+    CU_ASSERT(!OBSOLETE(PRESENT, primary.wal.listed = false) && !OBSOLETE(PRESENT, primary.token.no--));
+    CU_ASSERT(!OBSOLETE(PRESENT, copy->failover = false) && !OBSOLETE(PRESENT, copy->active = true));
+    CU_ASSERT(!OBSOLETE(PRESENT, original->failover = LISTED.failover = false));
+    CU_ASSERT(!OBSOLETE(DROPPED, cluster.slots.count = 0));
+}
+
+#define KEEPS(fate, ...) (WITH(fate, __VA_ARGS__), logical_keeps_copies(&cluster, &view))
+
+static void feedback_stays_on_while_a_copy_may_be_needed(void)
+{
+    CU_ASSERT(KEEPS(PRESENT, primary.failover_slots = false) && !KEEPS(PRESENT, view.node_id = A));
+    CU_ASSERT(!KEEPS(PRESENT, primary.failover_slots = LISTED.failover = false));
+    CU_ASSERT(
+        !KEEPS(DROPPED, agreed_standby_cluster(&cluster), view.pg.conf.keeps_copies = primary.failover_slots = true));
+    CU_ASSERT(KEEPS(DROPPED, primary.failover_slots = true));
+    CU_ASSERT(KEEPS(DROPPED, primary.pg_state = PG_STOPPED, view.pg.conf.keeps_copies = true));
+    CU_ASSERT(!KEEPS(LOST, view.pg.failover_slots = false));
+    CU_ASSERT(KEEPS(LOST, view.pg.failover_slots = view.pg.wal.known = false));
+}
+
+#define COPIES(fate, ...) (WITH(fate, __VA_ARGS__), logical_copies(&cluster, &view))
+
+static void copying_does_not_change_while_a_side_is_unknown(void)
+{
+    CU_ASSERT(!COPIES(PRESENT, view.pg.wal.known = false) && !COPIES(PRESENT, view.primary = NULL));
+    CU_ASSERT(COPIES(PRESENT, view.primary = NULL, view.pg.conf.copy_slots = true));
+    CU_ASSERT(!COPIES(PRESENT, view.pg.conf.copy_slots = true, view.pg.state = PG_STOPPED));
+    CU_ASSERT(!COPIES(PRESENT, view.pg.conf.copy_slots = true, view.pg.conf.token.no--));
+    CU_ASSERT(!COPIES(PRESENT, view.pg.conf.upstream = C));
+    CU_ASSERT(COPIES(PRESENT, cluster.slots.count = 0, cluster.slots.token.no--));
+    CU_ASSERT(COPIES(LOST, primary.failover_slots = true, copy->synced = false));
+    CU_ASSERT(!COPIES(DROPPED, copy->synced = false) && COPIES(DROPPED, cluster.slots.count = 0, copy->lost = true));
+    CU_ASSERT(WITH(DROPPED, copy->lost = true, logical_has_dropped_copy(&cluster, &view)));
+}
+
+#define STRANDED(...) (WITH(DROPPED, cluster.slots.count = 0, __VA_ARGS__), logical_is_stranded(&cluster, &view, copy))
+
+static void a_slot_is_stranded_only_if_nothing_will_remove_it(void)
+{
+    CU_ASSERT(!STRANDED(view.primary = NULL) && !STRANDED(copy->failover = false) &&
+              !STRANDED(copy->by_extension = true));
+    CU_ASSERT(STRANDED(view.pg.conf.copy_slots = true, copy->synced = false));
+    CU_ASSERT(STRANDED(view.pg.conf.copy_slots = view.pg.conf.cascaded = true));
+    CU_ASSERT(!STRANDED(original->name[0] = 'x', primary.wal.slot_count = REPORTED_SLOTS_MAX));
+    CU_ASSERT(!STRANDED(primary.wal.slot_count = 1) && !STRANDED(copy->kind = SLOT_PHYSICAL));
+}
+
+#define MARKED(deed, fate, ...) CU_ASSERT((WITH(fate, __VA_ARGS__), mark() == SLOT_##deed))
+
+static void cascade(int32_t upstream)
+{
+    cluster.members[1].replication.upstream = upstream;
+    cluster.requirements[0].count = 0;
+}
+
+static void only_a_direct_standby_marks_copies(void)
+{
+    MARKED(KEEP, PRESENT, view.node_id = A);
+    MARKED(KEEP, PRESENT, view.node_id = 77);
+    MARKED(KEEP, PRESENT, agreed_standby_cluster(&cluster));
+    MARKED(MARK_COPY, PRESENT, cascade(0));
+    MARKED(MARK_COPY, PRESENT, cascade(A));
+    MARKED(MARK_OWN, PRESENT, cascade(C));
+    MARKED(MARK_COPY, PRESENT, agreed_do_fence(&cluster), cascade(C));
+    MARKED(MARK_COPY, PRESENT, primary.wal.slot_count = primary.wal.listed = false);
+    MARKED(MARK_COPY, PRESENT, original->name[0] = 'x', original->failover = false,
+           primary.wal.slot_count = REPORTED_SLOTS_MAX);
+    MARKED(MARK_OWN, LOST, view.primary = NULL);
+    MARKED(KEEP, PRESENT, LISTED.failover = false);
+    MARKED(KEEP, PRESENT, cluster.slots.count = 0, original->failover = false);
+    MARKED(KEEP, PRESENT, cluster.slots.count = 0, original->name[0] = '/');
+}
+
+#define LAG(...) (WITH(PRESENT, view.pg.conf.copy_slots = true, __VA_ARGS__), logical_find_lag(&cluster, &view))
+
+static void the_copying_is_woken_for_each_new_chance(void)
+{
+    const uint64_t without_copy = LAG(copy->synced = false);
+
+    CU_ASSERT(without_copy != 0 && LAG(copy->synced = false, original->from.at++) != without_copy);
+    CU_ASSERT(!LAG(copy->synced = false, view.pg.conf.copy_slots = false) && !LAG(view.primary = NULL));
+    CU_ASSERT(!LAG(copy->synced = original->failover = false) && !LAG(primary.wal.slot_count = copy->synced = false));
+    CU_ASSERT(LAG(view.pg.wal.slot_count = 0) != 0);
+}
+
+#define OBSERVED(...)                                                                                                  \
+    (WITH(PRESENT, copy->unfinished = true, primary.end.at = 500, __VA_ARGS__),                                        \
+     logical_observe_standby(&view, &cluster))
+
+static void the_time_for_a_copy_runs_while_the_standby_streams(void)
+{
+    const struct logical_memory *memory = &view.logical;
+
+    CU_ASSERT((OBSERVED(view.pg.receiver_streaming = false), memory->attached_at.at == 0 && memory->missing != 0));
+    view.pg.at_us = SECOND;
+    logical_observe_standby(&view, &cluster);
+    CU_ASSERT_EQUAL(memory->missing_since_us, SECOND);
+    CU_ASSERT((OBSERVED(view.pg.state = PG_STOPPED), memory->attached_at.at == 0 && memory->missing == 0));
+    CU_ASSERT((OBSERVED(view.pg.conf.token.no--), memory->attached_at.at == 0));
+    CU_ASSERT((OBSERVED(original->failover = false), memory->missing == 0));
+    CU_ASSERT((OBSERVED(original->consumed = false), memory->missing == 0));
+    CU_ASSERT((OBSERVED(view.logical.missing = 1, view.primary = NULL), memory->missing == 1));
+    CU_ASSERT((OBSERVED(view.logical.missing = 1, view.primary = NULL, view.pg.conf.token.no--), memory->missing == 0));
+    CU_ASSERT(
+        (OBSERVED(view.logical.missing = 1, view.primary = NULL, view.pg.state = PG_STOPPED), memory->missing == 0));
+}
+
+#define OVERDUE(...) (OBSERVED(__VA_ARGS__), view.pg.at_us += 50 * SECOND, has_problem(PROBLEM_SLOT_NOT_COPIED))
+
+static void only_a_copy_that_should_be_there_is_overdue(void)
+{
+    CU_ASSERT(OVERDUE(UNCHANGED) && !OVERDUE(view.pg.version_number = 160000) && !OVERDUE(view.node_id = 77));
+    CU_ASSERT(!OVERDUE(view.pg.conf.cascaded = true) && !OVERDUE(cluster.members[1].replication.apply_delay_ms = 1));
+    CU_ASSERT(OVERDUE(UNCHANGED));
+    copy->unfinished = false;
+    CU_ASSERT(!has_problem(PROBLEM_SLOT_NOT_COPIED) && !OVERDUE(view.primary = NULL));
+    begin(FATE_PRESENT);
+    CU_ASSERT(strcmp(state_after(99), "ready") == 0 && !standby.wal.copies_overdue);
+}
+
+static const struct reported_slot *report_row(bool logical, bool failover)
+{
+    standby.wal = (struct wal_report){ .slot_count = 1, .slots = { { .logical = logical, .failover = failover } } };
+    (void)text_copy(standby.wal.slots[0].name, NAME_SIZE, copy->name);
+    logical_report(&view, &standby.wal);
+    return &standby.wal.slots[0];
+}
+
+static void be_old_primary(void)
+{
+    view.pg.state = PG_PRIMARY;
+    view.pg.at_us = 99 * SECOND;
+}
+
+#define CONSUMED(logical, ...) (WITH(PRESENT, be_old_primary(), __VA_ARGS__), report_row(logical, true)->consumed)
+
+static void a_report_tells_of_consumers_and_of_usable_copies(void)
+{
+    CU_ASSERT(!CONSUMED(true, UNCHANGED) && CONSUMED(true, copy->active = true) &&
+              !CONSUMED(false, copy->active = true));
+    CU_ASSERT(CONSUMED(true, copy->read_at_us = 90 * SECOND) && CONSUMED(true, view.primary_since_us = 90 * SECOND));
+    CU_ASSERT(!CONSUMED(true, copy->active = true, view.pg.state = PG_STANDBY));
+    CU_ASSERT(!CONSUMED(true, copy->active = true, (void)text_copy(copy->name, NAME_SIZE, "pg_1_sync_2_3")));
+    CU_ASSERT(WITH(PRESENT, !report_row(true, false)->failover));
+    CU_ASSERT(WITH(PRESENT, be_old_primary(), copy->synced = false, report_row(true, true)->failover));
+    CU_ASSERT(WITH(PRESENT, view.primary = NULL, report_row(true, true)->failover));
+    CU_ASSERT(WITH(LOST, report_row(true, true)->failover));
+}
+
+#define COMING(...)                                                                                                    \
+    (WITH(PRESENT, copy->unfinished = true, (void)state_after(1), __VA_ARGS__),                                        \
+     slot_outlook_find_coming(&primary, &standby) != NULL)
+#define STALE(fate, ...)                                                                                               \
+    (WITH(fate, (void)state_after(1), __VA_ARGS__), slot_outlook_find_stale(&cluster, &primary, &standby) != NULL)
+
+static void status_expects_a_copy_only_if_nothing_prevents_it(void)
+{
+    CU_ASSERT(COMING(UNCHANGED) && !COMING(original->failover = false) && !COMING(standby.wal.listed = false));
+    CU_ASSERT(!COMING(standby.wal.slot_count = REPORTED_SLOTS_MAX) && !COMING(standby.receiver_streaming = false));
+    CU_ASSERT(!COMING(problems_add(&standby.problems, PROBLEM_WAL_LEVEL_DIFFERS, "replica")));
+    CU_ASSERT(STALE(DROPPED, UNCHANGED) && !STALE(LOST, UNCHANGED) && !STALE(DROPPED, cluster.slots.count = 0));
+    CU_ASSERT(!STALE(DROPPED, standby.wal.slots[0].failover = false));
+}
+
+static struct slot_outlook outlook;
+
+/* B has a usable copy. Returns the slot's state if C has this verdict and this report. */
+static enum slot_state state_beside(enum verdict verdict, const struct report *third)
+{
+    const struct assessment members = {
+        .count = 3,
+        .members = { { .member = &cluster.members[0], .report = view.primary, .verdict = VERDICT_PRIMARY },
+                     { .member = &cluster.members[2], .report = third, .verdict = verdict },
+                     { .member = &cluster.members[1], .report = &standby, .verdict = VERDICT_READY } },
+    };
+
+    slot_outlook_make(&cluster, &members, &outlook);
+    return outlook.slots[0].state;
+}
+
+static void a_slot_is_ready_if_each_candidate_has_a_copy(void)
+{
+    static struct report third = { .upstream = A, .wal.listed = true };
+
+    WITH(PRESENT, (void)state_after(1));
+    CU_ASSERT(state_beside(VERDICT_READY, &third) == SLOT_STATE_NO_COPY && outlook.count == 1);
+    CU_ASSERT(state_beside(VERDICT_PRIORITY, &third) == SLOT_STATE_READY &&
+              state_beside(VERDICT_READY, NULL) == SLOT_STATE_READY);
+    third.receiver_streaming = true;
+    CU_ASSERT_EQUAL(state_beside(VERDICT_READY, &third), SLOT_STATE_COPYING);
+    third.wal.listed = false;
+    CU_ASSERT_EQUAL(state_beside(VERDICT_READY, &third), SLOT_STATE_READY);
+    standby.wal.listed = false;
+    CU_ASSERT_EQUAL(state_beside(VERDICT_READY, &third), SLOT_STATE_NO_COPY);
+    view.primary = NULL;
+    CU_ASSERT_EQUAL(state_beside(VERDICT_READY, &third), SLOT_STATE_UNKNOWN);
+}
+
+#define SHOWN(fate, ...) (WITH(fate, __VA_ARGS__), state_after(1)[0] != '\0')
+
+static void only_the_slots_of_consumers_are_shown(void)
+{
+    CU_ASSERT(SHOWN(PRESENT, cluster.slots.count = 0) && !SHOWN(DROPPED, UNCHANGED));
+    CU_ASSERT(!SHOWN(PRESENT, cluster.slots.count = 0, original->logical = false));
+    CU_ASSERT(!SHOWN(PRESENT, cluster.slots.count = 0, original->name[0] = '/'));
+    CU_ASSERT(!SHOWN(PRESENT, cluster.slots.count = 0, (void)text_copy(original->name, NAME_SIZE, "pg_1_sync_2_3")));
+    CU_ASSERT(!slot_copies_table("my_1_sync_2_3") && !slot_copies_table("pg_1_sink_2_3"));
+}
+
+static void a_long_name_leaves_room_for_the_command(void)
+{
+    begin(FATE_DROPPED);
+    memset(copy->name, 'x', NAME_SIZE - 1);
+    CU_ASSERT_FATAL(has_problem(PROBLEM_SLOT_ON_STANDBY));
+    CU_ASSERT_STRING_EQUAL(problem_advice(&standby.problems.list[0], "node2").command, "rmctl switchover node2");
+}
+
 static const struct unit_test tests[] = {
+    { "a long name leaves room for the command", a_long_name_leaves_room_for_the_command },
+    { "only the present primary makes a slot obsolete", only_the_present_primary_makes_a_slot_obsolete },
+    { "feedback stays on while a copy may be needed", feedback_stays_on_while_a_copy_may_be_needed },
+    { "copying does not change while a side is unknown", copying_does_not_change_while_a_side_is_unknown },
+    { "a slot is stranded only if nothing will remove it", a_slot_is_stranded_only_if_nothing_will_remove_it },
+    { "only a direct standby marks copies", only_a_direct_standby_marks_copies },
+    { "the copying is woken for each new chance", the_copying_is_woken_for_each_new_chance },
+    { "the time for a copy runs while the standby streams", the_time_for_a_copy_runs_while_the_standby_streams },
+    { "only a copy that should be there is overdue", only_a_copy_that_should_be_there_is_overdue },
+    { "a report tells of consumers and of usable copies", a_report_tells_of_consumers_and_of_usable_copies },
+    { "status expects a copy only if nothing prevents it", status_expects_a_copy_only_if_nothing_prevents_it },
+    { "a slot is ready if each candidate has a copy", a_slot_is_ready_if_each_candidate_has_a_copy },
+    { "only the slots of consumers are shown", only_the_slots_of_consumers_are_shown },
     { "an old copy counts after the replay", an_old_copy_counts_after_the_replay },
     { "copying waits for the stream and the list", copying_waits_for_the_stream_and_the_list },
     { "only the copy of a dropped slot is removed", only_the_copy_of_a_dropped_slot_is_removed },

@@ -1,12 +1,14 @@
 /* test_wal_lookup.c - each byte of the WAL leads to its record, and only valid WAL is evidence (G3.22, G3.23). */
 #include "unit.h"
 
+#include "base/background.h"
 #include "base/crc.h"
 #include "base/file.h"
 #include "base/tree.h"
 #include "pg/files/saved_wal.h"
 #include "pg/files/wal.h"
 #include "pg/files/wal_lookup.h"
+#include "pg/status/recoverable.h"
 
 #include <stdlib.h>
 
@@ -177,7 +179,50 @@ static void a_damaged_copy_does_not_undo_a_repair(void)
     CU_ASSERT(tree_remove(directory, 0, NULL) == 0);
 }
 
+static void put_control(uint64_t redo)
+{
+    const struct control_head head = { .version = 1300, .checkpoint = redo, .redo = redo };
+    const size_t checksum_at = 288;
+    static uint8_t bytes[8192];
+
+    memcpy(bytes, &head, sizeof head);
+    memcpy(bytes + checksum_at, &(uint32_t){ crc_of(bytes, checksum_at) }, sizeof(uint32_t));
+    const struct path path = path_of("%s/global/pg_control", directory);
+    CU_ASSERT(file_make_parents(path.text, 0700, NULL) == 0 &&
+              file_replace(path.text, bytes, sizeof bytes, 0600, NULL) == 0);
+}
+
+static void a_primary_remembers_lost_wal_until_a_later_checkpoint(void)
+{
+    static struct pg_config config;
+    static struct probe probe = { .config = &config, .status = { .state = PG_PRIMARY, .timeline = { 1 } } };
+
+    begin(SEGMENT);
+    (void)text_copy(config.data_directory, sizeof config.data_directory, directory);
+    probe.status.flushed = append(200, 1).end;
+    put_control(previous);
+    recoverable_check(&probe, SEGMENT); /* the segment is missing */
+    CU_ASSERT_EQUAL(probe.status.unrecoverable.at, next - 1);
+    put_control(next);
+    recoverable_check(&probe, SEGMENT);
+    CU_ASSERT_EQUAL(probe.status.unrecoverable.at, next - 1);
+    put_control(2 * SEGMENT);
+    recoverable_check(&probe, SEGMENT);
+    CU_ASSERT_EQUAL(probe.status.unrecoverable.at, 0);
+
+    store(SEGMENT);
+    put_control(previous);
+    recoverable_check(&probe, SEGMENT);
+    CU_ASSERT(background_await(probe.older_wal, INT64_C(10000000)));
+    recoverable_check(&probe, SEGMENT);
+    CU_ASSERT_EQUAL(probe.status.unrecoverable.at, 0);
+    CU_ASSERT(background_await(probe.older_wal, INT64_C(10000000)));
+    background_drop(probe.older_wal);
+    CU_ASSERT(tree_remove(directory, 0, NULL) == 0);
+}
+
 static const struct unit_test tests[] = {
+    { "a primary remembers lost WAL until a later checkpoint", a_primary_remembers_lost_wal_until_a_later_checkpoint },
     { "each record is found from both of its ends", each_record_is_found_from_both_of_its_ends },
     { "other WAL differs, and damaged WAL does not", other_wal_differs_and_damaged_wal_does_not },
     { "a reset differs, and recycling does not", a_reset_differs_and_recycling_does_not },

@@ -20,11 +20,9 @@ static struct wal_point promotion_end_of(const struct report *report)
     return (struct wal_point){ report->timeline, report->end };
 }
 
-static void promotion_add_source(struct source_report *all, const struct report *report, struct token token)
+static void promotion_add_source(struct source_report *all, const struct source_report *one)
 {
-    const struct source_report *one = &report->source;
-
-    if (one->fresh && token_is(report->token, token)) {
+    if (one->fresh) {
         all->writable = all->writable || one->writable;
         all->answer = one->answer > all->answer ? one->answer : all->answer;
     }
@@ -158,7 +156,7 @@ static void promotion_gather(const struct sight *sight, const struct promotion_w
         if (counts && promotion_awaits(cluster, wish, report))
             promotion->other = member;
         if (report && token_is(report->token, cluster->token))
-            promotion_add_source(&promotion->source, report, cluster->token);
+            promotion_add_source(&promotion->source, &report->source);
         /* Whatever a node that is left out has received, the source has written. */
         if (report && !counts && report->source.usable && lsn_cmp(report->end, promotion->source.end.lsn) > 0 &&
             report->timeline.no >= promotion->source.end.timeline.no)
