@@ -87,7 +87,7 @@ def repair_password(trial):
     all_say(trial.cluster.nodes, "The cluster accepts writes", SURVIVABLE)
 
 
-@variant("outdated_password_slow_logins", "and each refusal takes 2 s, so a WAL receiver nearly always runs", given={"delay_s": 2})
+@variant("outdated_password_slow_logins", "and refusals take 2 s, so a WAL receiver nearly always runs", given={"delay_s": 2})
 @scenario(durability=("quorum", "strict"), data=3, witnesses=0, fresh=True, root=True, bare=OUTAGE, **HTTP)
 def outdated_password(trial, delay_s=0):
     """all hosts restart with an outdated password: every verdict is true, and the command of status repairs the cluster"""
