@@ -108,7 +108,11 @@ def bad_parameter():
     others = [uid_of(pod) for pod in PODS[:2]]
     upgrade_with("--set=postgresql.parameters.work_mme=32MB")
     wait_bypassed(PODS[2])
-    stays("the update's stop at the first pod", lambda: [uid_of(pod) for pod in PODS[:2]] == others, MIN_READY_S + 25, 3)
+
+    def is_stopped():
+        return "0/1" in kubectl("get", "pod", PODS[2]) and [uid_of(pod) for pod in PODS[:2]] == others
+    wait_for("the first pod to be unready", is_stopped, 15, 1)
+    stays("the update's stop at the first pod", is_stopped, MIN_READY_S + 25, 3)
     # A restarted container gets the bad parameter too, but its pod is of the old revision, so Kubernetes never replaces it.
     kubectl("exec", PODS[0], "--", "sh", "-c", "kill -TERM 1")
     wait_bypassed(PODS[0])
