@@ -338,8 +338,12 @@ def container_password(stage, _note):
     hold("there is no warning if the variable has the password", "new volume" not in change("/password"))
 
     alter(primary, "by-hand-again")
-    restart(standby)
-    hold("a variable that the primary accepts is used", has_password(standby, "by-hand-again"))
+    standby.order_stop()
+    standby.wait_stopped()
+    standby.start()
+    wait_for("the standby to use a variable that the primary accepts", lambda: has_password(standby, "by-hand-again"), GOES_ON_S)
+    wait_for("the standby to run", lambda: standby.sql("SELECT 1"), FOUND_S, 0.5)
+    restart(*nodes)  # the primary's daemon has the old password until then
 
 
 @scenario(durability=(), root=True, bare="the entry point of the image makes the installation")
@@ -365,7 +369,8 @@ def container_password_late(stage, _note):
     nodes[0].execute("rmctl", "role", "password", timeout_s=60)
     generated = passwords()
     primary = restart_all()
-    wait_for("the decision", lambda: all(node.host.count_in("keeping the password", "container.log") for node in nodes[:2]), GOES_ON_S)
+    wait_for("the decision",
+             lambda: all(node.host.count_in("keeping the password", "container.log") for node in nodes[:2]), GOES_ON_S)
     hold("an outdated variable is not used", passwords() == generated)
 
     primary.sql("ALTER ROLE repmgr PASSWORD 'by-hand'")
@@ -391,7 +396,8 @@ def start_with_offer(node):
 def make_correctable(stage):
     """Returns a running cluster of three data nodes that watch /next."""
     _, nodes = make_containers(stage, lambda name: {
-        **example_variables(NAMES[0]), "REPMGR_NODE_NAME": name, "REPMGR_NODE_NETWORK_NAME": name, "RAFTMGR_NEXT_CONF_DIR": "/next",
+        **example_variables(NAMES[0]), "REPMGR_NODE_NAME": name, "REPMGR_NODE_NETWORK_NAME": name,
+        "RAFTMGR_NEXT_CONF_DIR": "/next",
         "RAFTMGR_SETTINGS": "lease_ttl = 10s\nfailure_timeout = 5s\nraft_election_timeout = 1s"})
     for node in nodes:
         offer_conf(node, GOOD_CONF)
@@ -472,7 +478,8 @@ def container_correction_turn(stage, _note):
 def container_own_files(stage, _note):
     """a container leaves the user's hba.conf and pgpass alone, writes a mounted password file, and runs with a moved volume"""
     place, (node, *_) = make_containers(stage, example_variables)
-    node.variables.update(REPMGR_PARTNER_NODES="pg-0", POSTGRESQL_VOLUME_DIR="/bitnami/postgresql/moved", RAFTMGR_NEXT_CONF_DIR="/next")
+    node.variables.update(REPMGR_PARTNER_NODES="pg-0", POSTGRESQL_VOLUME_DIR="/bitnami/postgresql/moved",
+                          RAFTMGR_NEXT_CONF_DIR="/next")
     offer_conf(node, GOOD_CONF)
     volume = os.path.join(node.root, "bitnami", "postgresql", "moved")
     run(["install", "-d", "-o", "postgres", volume])
