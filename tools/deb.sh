@@ -1,9 +1,13 @@
 #!/bin/sh
 # deb.sh VERSION - builds a Debian package from this tree, in a copy of it below build/deb, and checks it with lintian.
 #
-# DEBFULLNAME and DEBEMAIL name the maintainer, as for Debian's own tools. Without them the package names this host, which lintian
-# accepts from nobody who publishes a package. With REUSE=1 it packs what `make` has compiled in build, without Debian's flags.
+# DEBFULLNAME and DEBEMAIL name the maintainer, as for Debian's own tools. Without them the package has an invalid address, which
+# lintian accepts from nobody who publishes a package. With REUSE=1 it packs what `make` has compiled in build, without Debian's
+# flags. DEB_BUILD_OPTIONS=nocheck leaves lintian out.
+#
+# Nothing in the package depends on the host, the directory or the day of the build: see tests/packages/reproducible.
 set -eu
+umask 022
 # What raftmgr's own make was told is not meant for the package's.
 unset MAKEFLAGS MFLAGS MAKELEVEL BUILD CFLAGS LDFLAGS
 
@@ -11,7 +15,9 @@ VERSION=$1
 HERE=$(cd "$(dirname "$0")/.." && pwd)
 ROOT=$HERE/build/deb
 TREE=$ROOT/raftmgr-$VERSION
-MAINTAINER="${DEBFULLNAME:-The raftmgr developers} <${DEBEMAIL:-raftmgr@$(uname -n)}>"
+MAINTAINER="${DEBFULLNAME:-The raftmgr developers} <${DEBEMAIL:-raftmgr@localhost}>"
+SOURCE_DATE_EPOCH=$("$HERE/tools/source-date.sh")
+export SOURCE_DATE_EPOCH
 
 copy_tree() {
     rm -rf "$ROOT"
@@ -24,7 +30,7 @@ raftmgr ($VERSION) unstable; urgency=medium
 
   * CHANGELOG.md lists the changes.
 
- -- $MAINTAINER  $(date -R -r "$HERE/CHANGELOG.md")
+ -- $MAINTAINER  $(date -R -u -d "@$SOURCE_DATE_EPOCH")
 LOG
 }
 
@@ -65,7 +71,10 @@ total=$(make -C "$TREE" --dry-run --keep-going all VERSION="${VERSION%%[+~]*}" 2
 mv "$ROOT"/raftmgr_*.deb "$HERE/build/"
 # shellcheck disable=SC2086
 for package in "$HERE/build/raftmgr_$VERSION"_*.deb; do
-    lintian --allow-root --fail-on error,warning $unnamed "$package"
+    case " $DEB_BUILD_OPTIONS " in
+    *" nocheck "*) ;;
+    *) lintian --allow-root --fail-on error,warning $unnamed "$package" ;;
+    esac
     echo "$package"
 done
 rm -rf "$ROOT"

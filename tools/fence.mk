@@ -17,13 +17,15 @@ helpers: $(FENCES) $(subst /raftmgr-fence-,/guest-,$(FENCES))
 FENCE_CFLAGS = -fno-strict-aliasing -fwrapv $(CSTD) -Wall -Wextra -Wshadow -Wvla $(OPT) $(subst =3,=2,$(HARDEN)) $(CFLAGS) $(WERROR)
 
 FENCE_SERVER = $(firstword $(filter $*:%,$(FENCE_SERVERS)))
+# ereport() stores the name of its source file, also in PostgreSQL's headers. That name must not depend on the place of the build.
+FENCE_PATHS = -ffile-prefix-map=$(CURDIR)=. -ffile-prefix-map=$(call fence_part,3,$(FENCE_SERVER))=postgresql
 $(BUILD)/bin/raftmgr-fence-%.so: $(wildcard src/fence/*) src/guard/page_layout.h src/guard/fds.h | need-deps
 	@mkdir -p $(@D) $(BUILD)/fence/$*
 	$(call says,PGXS)
 	$(Q)$(MAKE) $(if $(V),,-s) --no-print-directory -C $(BUILD)/fence/$* -f $(CURDIR)/src/fence/Makefile \
 		PG_CONFIG=$(call fence_part,2,$(FENCE_SERVER)) includedir_server=$(call fence_part,3,$(FENCE_SERVER)) \
 		PGXS=$(call fence_part,4,$(FENCE_SERVER)) CC="$(CC)" \
-		CFLAGS="$(FENCE_CFLAGS) -isystem $(call fence_part,3,$(FENCE_SERVER))" LDFLAGS="-Wl,-z,relro,-z,now $(LDFLAGS)" rpath=
+		CFLAGS="$(FENCE_CFLAGS) $(FENCE_PATHS) -isystem $(call fence_part,3,$(FENCE_SERVER))" LDFLAGS="-Wl,-z,relro,-z,now $(LDFLAGS)" rpath=
 	$(Q)install -m 755 $(BUILD)/fence/$*/fence.so $@
 
 # Another library in the server, for the live tests.

@@ -1,5 +1,7 @@
 #!/bin/sh
-# libraft.sh - builds libraft into build/deps/libraft, unless it is there.
+# libraft.sh [DIRECTORY TRIPLET] - builds libraft into build/deps/libraft, unless it is there.
+#
+# With arguments, it builds into DIRECTORY/libraft for that architecture, by the cross compiler that CC names.
 #
 # libraft-source.sh says where the source comes from. Why neither an older libraft nor a distribution's build is good
 # enough: docs/decisions/0001-libraft.md.
@@ -9,13 +11,14 @@ unset MAKEFLAGS MFLAGS MAKELEVEL BUILD CFLAGS LDFLAGS
 
 NAME=deps
 HERE=$(cd "$(dirname "$0")/.." && pwd)
-ROOT=$HERE/build/deps
+ROOT=${1:-$HERE/build/deps}
+TRIPLET=${2-}
 PREFIX=$ROOT/libraft
 # shellcheck source=tools/debian.sh
 . "$HERE/tools/debian.sh"
 
 unpack() {
-    archive=$("$HERE/tools/libraft-source.sh" "$ROOT")
+    archive=$("$HERE/tools/libraft-source.sh" "$HERE/build/deps")
     version=$(basename "$archive" .tar.gz)
     version=${version#raft-}
     rm -rf "$ROOT/src"
@@ -28,15 +31,16 @@ unpack() {
 # Built in a directory of its own and moved into place at the end, so that half a build is never taken for a whole one.
 build() {
     log=$ROOT/libraft-build.log
-    say "building libraft $version (output in build/deps/libraft-build.log)"
-    options=$("$HERE/tools/hardening.sh" gcc)
+    say "building libraft $version (output in ${log#"$HERE/"})"
+    options=$("$HERE/tools/hardening.sh" "${TRIPLET:+$TRIPLET-}gcc")
     stage=$ROOT/stage
     rm -rf "$stage"
     if ! (
         cd "$ROOT/src/tree" &&
             autoreconf --install &&
             ./configure --prefix="$PREFIX" --libdir="$PREFIX/lib" --disable-shared --enable-static --with-pic \
-                --enable-uv --without-lz4 CFLAGS="-O2 -g -fPIC -UNDEBUG $options" &&
+                --enable-uv --without-lz4 ${TRIPLET:+--host="$TRIPLET"} \
+                CFLAGS="-O2 -g -fPIC -UNDEBUG -ffile-prefix-map=$PWD=libraft $options" &&
             make -j"$(nproc)" libraft.la &&
             make install-libLTLIBRARIES install-data DESTDIR="$stage"
     ) >"$log" 2>&1; then

@@ -1,6 +1,6 @@
 # The files of a release, the rpm, and the tests of the packages and of the container image.
 
-.PHONY: current-deb release rpm test-hosts-repository test-hosts-rpm test-image test-chart
+.PHONY: current-deb test-reproducible release rpm test-hosts-repository test-hosts-rpm test-image test-chart
 
 deb release rpm test-hosts-rpm: $(if $(REUSE),all)
 
@@ -13,12 +13,15 @@ DEB_SOURCES = Makefile src docs packaging tools $(wildcard *.md build/deps/postg
 current-deb:
 	+@[ -n "$(BUILT_DEB)" ] && [ -z "$$(find $(DEB_SOURCES) -newer $(BUILT_DEB) -print -quit)" ] || $(MAKE) deb
 
+test-reproducible: ## two builds of the Debian package, in different directories and on different days, are equal
+	@tests/packages/reproducible $(VERSION)
+
 RELEASE_DIR ?= build/release
 RELEASE_MAJORS ?= 13 14 15 16 17 18 19
 # Between two releases, VERSION is still that of the last one, and apt would not upgrade to a package with it.
 IS_SNAPSHOT = $(and $(filter file,$(origin VERSION)),$(shell grep -x '.. Unreleased' CHANGELOG.md))
-release: ## build a signed apt repository, the source and checksums in build/release (SIGNING_KEY=a key of gpg)
-	@tools/release.sh "$(SIGNING_KEY)" "$(VERSION)$(if $(IS_SNAPSHOT),+git$(shell date -u +%Y%m%d%H%M%S))" "$(RELEASE_DIR)" $(RELEASE_MAJORS)
+release: ## build a signed apt repository, the source and checksums in build/release, and make the tag (SIGNING_KEY=a key of gpg)
+	@tools/release.sh "$(SIGNING_KEY)" "$(VERSION)$(if $(IS_SNAPSHOT),+git$(shell date -u -d @$$(tools/source-date.sh) +%Y%m%d%H%M%S))" "$(RELEASE_DIR)" $(RELEASE_MAJORS)
 
 test-hosts-repository: $(BUILD)/bin/writer ## install from that repository, and upgrade from 0.4.0, on new hosts
 	+@$(MAKE) $(PARALLEL) $(RELEASES_DIR)/a03d0e2/built
