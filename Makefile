@@ -601,8 +601,8 @@ dist: ## pack the committed tree and the source of libraft as build/raftmgr-VERS
 	@tools/dist.sh $(VERSION) $(BUILD)
 
 clean: ## remove what was built, but for the fetched libraft
-	rm -rf $(addprefix $(BUILD)/,obj bin fence gen test lint log deb rpm image kube kube.lock sanitized asan tsan fast clang cover fuzz) $(wildcard $(BUILD)/raftmgr[-_]*)
+	rm -rf $(addprefix $(BUILD)/,obj bin fence gen test lint log arm64 reproducible deb rpm image kube kube.lock sanitized asan tsan fast clang cover fuzz) $(wildcard $(BUILD)/raftmgr[-_]*)
 
-include tools/ansible.mk tools/stops.mk tools/conditions.mk
+include tools/ansible.mk tools/arm64.mk tools/stops.mk tools/conditions.mk
 include tools/docs.mk tools/fuzz.mk tools/lint.mk tools/packages.mk tools/jepsen.mk tools/upgrade.mk tools/release.mk tools/soak.mk
 -include $(wildcard $(BUILD)/obj/*/*.d $(BUILD)/obj/*/*/*.d $(BUILD)/test/*/*.d $(BUILD)/lint/*/*/*.d)

@@ -94,6 +94,7 @@ private_apt() {
 }
 
 # configure_apt TYPE SUITE...: reads the package lists of these releases. TYPE is deb or deb-src.
+# ARCHITECTURE may name another one than this machine's.
 configure_apt() {
     MIRROR=$(debian_archive) || exit 1
     [ -r "$KEYS" ] || die "$KEYS is missing: install debian-archive-keyring"
@@ -118,6 +119,8 @@ Acquire::AllowInsecureRepositories "false";
 Acquire::Retries "3";
 #clear APT::Update;
 CONF
+    [ -z "${ARCHITECTURE-}" ] || printf '%s\n' "APT::Architecture \"$ARCHITECTURE\";" "APT::Architectures \"$ARCHITECTURE\";" \
+        >>"$ROOT/apt/apt.conf"
     private_apt apt-get update || die "could not read the package lists of $*: is the network there?"
 }
 

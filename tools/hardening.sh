@@ -12,8 +12,8 @@ if accepts "$@" -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3; then
 else
     options="$options -D_FORTIFY_SOURCE=2"
 fi
-case $(uname -m) in
-x86_64) options="$options -fcf-protection" ;;
-aarch64) options="$options -mbranch-protection=standard" ;;
+case $("$@" -dumpmachine 2>/dev/null) in
+x86_64-*) options="$options -fcf-protection" ;;
+aarch64-*) options="$options -mbranch-protection=standard" ;;
 esac
 echo "$options"

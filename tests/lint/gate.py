@@ -109,7 +109,8 @@ def unmet_demands(running):
         elif not found.computed and not running & set(found.live):
             yield f"no row tests {step} of proof.md: add one of {', '.join(found.live)}"
     # A control shows that a check can fail, which means little unless that check runs too. Variants are no controls.
-    controls = [name for name, scenario in SCENARIOS.items() if name.endswith("-control") and inspect.isfunction(scenario.function)]
+    controls = [name for name, scenario in SCENARIOS.items()
+                if name.endswith("-control") and inspect.isfunction(scenario.function)]
     checked = [name for name, scenario in SCENARIOS.items() if f"{name}-control" in controls and not scenario.long]
     last = len(rows.RELEASES) - 1
     for name in (*controls, *checked, *(f"upgrade-{number}-scripts" for number in range(FIRST_SCRIPTS, last + 1)),

@@ -20,7 +20,9 @@ MEMBER_FACTS = ("node_id", "node_name", "kind", "location", "priority", "registe
 
 
 def programs_of(release):
-    """Where `make releases` has built them."""
+    """Where `make releases` has built them. A path names a directory of programs."""
+    if os.path.isabs(release):
+        return release
     if release == TODAY:
         return os.path.join(build_directory(), "bin")
     found = os.path.join(build_directory(), "releases", release, "build", "bin")

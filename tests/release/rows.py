@@ -74,7 +74,8 @@ def live():
             part, prepare = "formats", earlier
         if release := re.fullmatch(r"upgrade-([3-9])-(rolling|mixed|scripts)", trial):  # these need no other release
             prepare = (*BUILT, f"{MAKE} {BUILD}/releases/{RELEASES[int(release[1])]}/built")
-        yield Test(f"{part}/{trial}", f"tests/live/run --pg {NEWEST_PG} {trial}", prepare, beside=True, limit_s=LIVE_S, group=group)
+        yield Test(f"{part}/{trial}", f"tests/live/run --pg {NEWEST_PG} {trial}", prepare, beside=True, limit_s=LIVE_S,
+                   group=group)
     yield Test("formats/stored", f"{MAKE} unit T=format_stored", ("make deps",))
     yield Test("formats/steps", f"{MAKE} unit-bin T=format_steps && tests/upgrade/steps", earlier)
 
@@ -159,7 +160,8 @@ def searches():
     soaks = [Test(f"soak/{kind}", f"set -x; {SOAK} --again --kind {kind} {first}-{first + SOAK_EACH - 1}", SOAK_BUILT,
                   lacks=NO_ROOT) for kind in ("all", "lasting", "plain")]
     soaks.append(Test("soak/two-clusters",
-                      f"set -x; SOURCE_SEEDS={first}-{first + 1} tests/live/run --pg {NEWEST_PG} source-search", BUILT, lacks=NO_ROOT))
+                      f"set -x; SOURCE_SEEDS={first}-{first + 1} tests/live/run --pg {NEWEST_PG} source-search",
+                      BUILT, lacks=NO_ROOT))
     jepsen = [Test(f"jepsen/{name}", f"set -x; make jepsen WORKLOADS={name} TIME=300", lacks=NO_JEPSEN)
               for name in ("append", "register", "set", "repeat", "ledger")]
     return [test for turn in itertools.zip_longest(seeds, soaks, fuzz, jepsen) for test in turn if test]
