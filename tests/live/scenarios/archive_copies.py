@@ -60,7 +60,7 @@ def partial_command(cluster):
 
 
 @scenario(durability=(), bare=BARE, min_pg=RESTORING_STANDBY_MAJOR)
-def archive_serves_partial(stage, note):
+def archive_serves_partial(stage, _note):
     """restore_command in raftmgr.conf serves an outdated .partial file: the failover keeps all rows"""
     cluster = new_cluster(stage)
     cluster.data_nodes[1].settings["restore_command"] = partial_command(cluster)
@@ -69,7 +69,7 @@ def archive_serves_partial(stage, note):
 
 
 @scenario(durability=(), bare=BARE, min_pg=RESTORING_STANDBY_MAJOR)
-def archive_serves_damage(stage, note):
+def archive_serves_damage(stage, _note):
     """restore_command is added to postgresql.conf, and serves a copy with a flipped bit: the failover keeps all rows"""
     cluster = new_cluster(stage)
     cluster.found()
@@ -80,7 +80,7 @@ def archive_serves_damage(stage, note):
 
 
 @scenario(durability=(), bare=BARE, min_pg=RESTORING_STANDBY_MAJOR)
-def archive_extends_segment(stage, note):
+def archive_extends_segment(stage, _note):
     """a standby catches up from the archive, which completes its last segment and has a zeroed copy of an earlier one"""
     archive = Archive(stage, readable=True)
     cluster = archive.cluster
@@ -103,7 +103,7 @@ def archive_extends_segment(stage, note):
 
 
 @scenario(durability=(), bare=BARE, min_pg=RESTORING_STANDBY_MAJOR)
-def restore_command_altered(stage, note):
+def restore_command_altered(stage, _note):
     """a restore_command of ALTER SYSTEM rescues a standby inside the wrapper, outlasts a failover, and can be reset"""
     archive = Archive(stage)
     cluster = archive.cluster
@@ -138,7 +138,7 @@ def restore_command_altered(stage, note):
 
 
 @scenario(durability=(), bare=BARE, min_pg=RESTORING_STANDBY_MAJOR)
-def altered_command_is_copied(stage, note):
+def altered_command_is_copied(stage, _note):
     """a backup with a restore_command of ALTER SYSTEM recovers without raftmgr, and a clone keeps its own command"""
     archive = Archive(stage)
     cluster = archive.cluster

@@ -168,7 +168,7 @@ def archive_on_each_host(stage, _note):
 
 
 @scenario(durability=(), bare=BARE, min_pg=18)
-def archive_slot_stays_in_use(stage, note):
+def archive_slot_stays_in_use(stage, _note):
     """idle_replication_slot_timeout invalidates an unused slot, but not those that raftmgr keeps for itself"""
     archive = Archive(stage)
     archive.cluster.conf += "idle_replication_slot_timeout = 30s\n"

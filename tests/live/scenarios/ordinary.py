@@ -83,7 +83,7 @@ def dump_and_checks(stage, note):
 
 
 @scenario(durability=(), bare=BARE, min_pg=INCREMENTAL_MAJOR)
-def incremental_backups(stage, note):
+def incremental_backups(stage, _note):
     """a full backup, and an incremental one after a switchover and after a failover: pg_combinebackup has all rows"""
     cluster = new_cluster(stage)
     cluster.found()

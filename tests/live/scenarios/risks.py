@@ -92,7 +92,7 @@ def restore_program_missing(stage, _note):
 
 
 @scenario(durability=(), bare=BARE, min_pg=RESTORING_STANDBY_MAJOR)
-def restore_command_needed(stage, note):
+def restore_command_needed(stage, _note):
     """a standby whose WAL is only in the archive waits for a broken restore_command, even with rejoin = clone"""
     archive = Archive(stage)
     cluster = archive.cluster
@@ -119,7 +119,7 @@ def restore_command_needed(stage, note):
 
 
 @scenario(durability=(), bare=BARE, min_pg=RESTORING_STANDBY_MAJOR)
-def restore_command_runs_alone(stage, note):
+def restore_command_runs_alone(stage, _note):
     """a slow restore_command with a fixed temporary file is not disturbed by the request for an absent file"""
     archive = Archive(stage)
     primary, standby = archive.cluster.data_nodes
@@ -143,7 +143,7 @@ def restore_command_runs_alone(stage, note):
 
 
 @scenario(durability=(), bare=BARE, min_pg=RESTORING_STANDBY_MAJOR)
-def restore_command_goes_first(stage, note):
+def restore_command_goes_first(stage, _note):
     """the server waits for no test of restore_command: a running one is ended, and none begins during a catch-up"""
     archive = Archive(stage)
     primary, standby = archive.cluster.data_nodes

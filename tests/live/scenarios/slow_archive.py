@@ -67,7 +67,7 @@ def slow_archive_is_bypassed(stage, note, delay_s=1):
 
 
 @scenario(durability=(), bare=BARE, min_pg=RESTORING_STANDBY_MAJOR)
-def slow_archive_is_needed(stage, note):
+def slow_archive_is_needed(stage, _note):
     """a standby that may not stream gets its WAL by a restore_command that takes 8 s"""
     archive = Archive(stage)
     allow_streaming = fall_behind(archive, 8, 2)
@@ -105,7 +105,7 @@ def archive_hangs_at_start(stage, note):
 
 
 @scenario(durability=(), bare=BARE, min_pg=15)
-def slow_archive_within_backup(stage, note):
+def slow_archive_within_backup(stage, _note):
     """a restored standby reboots before it is consistent, and then one request takes 30 s: its recovery goes on"""
     cluster = stage.new_cluster(kind=ArchivedCluster)
     first, second = cluster.data_nodes

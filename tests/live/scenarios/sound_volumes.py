@@ -241,7 +241,7 @@ class LinkedWalCluster(restoring.ArchivingCluster):
 
 
 @scenario(min_pg=15, **OWN_CLUSTER)
-def backup_has_volume_record(stage, note):
+def backup_has_volume_record(stage, _note):
     """the only node restores a backup that contains the record of its volumes, and serves the restored data"""
     cluster = restoring.new_cluster(stage, 1, 0, kind=LinkedWalCluster)
     node, backup = cluster.nodes[0], os.path.join(cluster.backups, "files")
