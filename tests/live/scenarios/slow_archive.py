@@ -47,7 +47,7 @@ def fall_behind(archive, delay_s, segments):
 
 @variant("hanging-archive-is-bypassed", "that never returns", given={"delay_s": 600})
 @scenario(durability=(), bare=BARE, min_pg=RESTORING_STANDBY_MAJOR)
-def slow_archive_is_bypassed(stage, note, delay_s=1):
+def slow_archive_is_bypassed(stage, _note, delay_s=1):
     """a standby of a busy primary streams again in spite of a slow restore_command"""
     archive = Archive(stage)
     allow_streaming = fall_behind(archive, delay_s, 8)
