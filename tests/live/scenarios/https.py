@@ -155,7 +155,7 @@ def check_renewal(port, node):
         reload(node, problem)
         port.serves(node, "second")
     port.issue(node, "expired", days=0)
-    wait_for("the expiry", lambda: "has expired" in node.rmctl("config", "check").stderr, SHOWN_S)
+    wait_for("the expiry", lambda: node.rmctl("config", "check", check=False).returncode == 1, SHOWN_S)
     reload(node, "has expired")
     port.serves(node, "second")
     port.issue(node, "third")
