@@ -32,7 +32,7 @@ class Cases:
         try:
             yield
         except Failure as failure:
-            self.failures.append(f"{name}: {str(failure)[:700]}")
+            self.failures.append(f"{name}: {failure}")
 
     def __enter__(self):
         return self
