@@ -6,7 +6,7 @@ import shutil
 from checks import hold, refused
 from helpers.hba import BARE, LATER, RULE, WAIT_S, logs_in, rules_of
 from helpers.server_settings import first_line, named, not_named
-from shell import Failure, wait_for
+from shell import Failure, run, wait_for
 from trial import scenario
 from wal import switch_to
 
@@ -65,9 +65,24 @@ def rules_on_all_nodes(stage, note):
     cluster.wait_settled()
 
 
-def install_postgres(node):
+def link_installation(node):
+    """Gives the node a directory of programs that links to the real ones, and returns it.
+
+    A copy of postgres looks for its libraries and shared files relative to itself, so those are linked too.
+    """
+    real = [os.path.realpath(path) for path in run([os.path.join(node.cluster.pg, "pg_config"), "--bindir", "--pkglibdir",
+                                                    "--sharedir"]).stdout.splitlines()]
+    own = [node.host.path("programs", os.path.relpath(path, os.path.commonpath(real))) for path in real]
+    for source, target in zip(real, own):
+        os.makedirs(target)
+        for name in os.listdir(source):
+            os.symlink(os.path.join(source, name), os.path.join(target, name))
+    return own[0]
+
+
+def install_postgres(node, bindir):
     """As dpkg does it."""
-    path = node.host.path("programs", "postgres")
+    path = os.path.join(bindir, "postgres")
     shutil.copy(os.path.join(node.cluster.pg, "postgres"), f"{path}.new")
     os.rename(f"{path}.new", path)
 
@@ -77,11 +92,9 @@ def group_rule_and_new_program(stage, note):
     """status asks for a restart when postgres is replaced; raftmgr, admitted as the member of a group, performs it"""
     cluster = stage.new_cluster(1, 0)
     node = cluster.data_nodes[0]
-    node.host.mkdir("programs", 0o755)
-    for name in os.listdir(cluster.pg):
-        os.symlink(os.path.join(cluster.pg, name), node.host.path("programs", name))
-    install_postgres(node)
-    node.configure(pg_bindir=node.host.path("programs"))
+    bindir = link_installation(node)
+    install_postgres(node, bindir)
+    node.configure(pg_bindir=bindir)
     cluster.found()
     node.sql("CREATE ROLE agents; CREATE ROLE others; GRANT agents TO repmgr")
     first_line(node, "host all +others all reject\nhost all +agents all trust\nhost all repmgr all reject", "pg_hba.conf")
@@ -96,7 +109,7 @@ def group_rule_and_new_program(stage, note):
     note("group")
 
     not_named(cluster, node, "new postgres program")
-    install_postgres(node)
+    install_postgres(node, bindir)
     named(cluster, node, "needs a restart", "new postgres program")
     node.rmctl("restart", timeout_s=WAIT_S)
     not_named(cluster, node, "new postgres program")
