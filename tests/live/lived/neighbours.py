@@ -149,11 +149,14 @@ class Subscriber:
         self.script(f"CREATE SUBSCRIPTION {self.SLOT} CONNECTION '{self.conninfo} dbname=app' PUBLICATION reports {options}")
 
     def look_after(self, primary):
-        """What the manual asks of the operator: if the primary has no slot, subscribe anew and copy the table."""
-        if not has_slot(primary, self.SLOT):
-            primary.sql(f"SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name = '{self.SLOT}'")
+        """Follows the manual: subscribes anew if the primary has no slot, or if status says that the subscriber may be ahead."""
+        states = {slot["name"]: slot["state"] for slot in (primary.status() or {}).get("logical_slots", ())}
+        if not has_slot(primary, self.SLOT) or states.get(self.SLOT) == "ahead":
             self.script(f"ALTER SUBSCRIPTION {self.SLOT} DISABLE", f"ALTER SUBSCRIPTION {self.SLOT} SET (slot_name = NONE)",
                         f"DROP SUBSCRIPTION {self.SLOT}", "TRUNCATE shop.live_rows")
+            wait_for("the subscriber's slot to be dropped", lambda: primary.sql(
+                f"SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name = '{self.SLOT}'") is not None,
+                     DELIVERY_S)
             self.subscribe()
         elif self.conninfo != primary_conninfo(self.cluster):
             self.conninfo = primary_conninfo(self.cluster)
