@@ -246,6 +246,17 @@ static int clone_copy_tell(void *ctx, enum clone_stage stage, struct err *err)
     return clone_copy_check_signal(err); /* removing the remains of another copy may have taken long */
 }
 
+/* A backup tool may refuse each attempt, as pgBackRest does when a restore has abandoned its newest backup. */
+static void clone_copy_name_other_ways(const struct clone_call *call)
+{
+    char *hint = call->cli->hint;
+
+    (void)text_append(hint, sizeof call->cli->hint, hint[0] ? ". If" : "if");
+    (void)text_append(hint, sizeof call->cli->hint, " the backup cannot be used, take a new one, or copy the source: ");
+    (void)text_append(hint, sizeof call->cli->hint,
+                      call->options.how.command[0] ? "remove clone_command from raftmgr.conf" : "add --without-barman");
+}
+
 /* raftmgrd sets the start latch. Until then, standby.signal prevents a start as a primary. */
 static int clone_copy_run_job(struct clone_call *call, struct err *err)
 {
@@ -285,6 +296,9 @@ static int clone_copy_run_job(struct clone_call *call, struct err *err)
                             ? "the copy is complete but not usable yet: when the reason is gone, clone again"
                             : "this user must be able to write to data_directory and state_directory, or to what is "
                               "above them");
+    if (failed && job->stage == CLONE_COPIES && clone_is_restore(&call->options.how) && !call->offline &&
+        !clone_copy_signal)
+        clone_copy_name_other_ways(call);
     return failed;
 }
 

@@ -130,7 +130,17 @@ def clone_recipe(stage, _note):
         with case("a node that has missed a restore"):
             cluster.wait_settled()
             hold("it has copied the primary", made_by(node) == "raftmgr")
-        with case("the same by rmctl"):
+        with case("rmctl names a way past a command that fails"):
+            command = node.settings["clone_command"]
+            node.host.kill()
+            shutil.rmtree(node.data)
+            node.configure(clone_command=f"{command} --set=20000101-000000F")
+            refused = cluster.clone(node, cluster.primary(), "--fast-checkpoint", check=False)
+            # With this option, a newer pgBackRest does not refuse the abandoned backup itself.
+            node.configure(clone_command=f"{command} --target-timeline=current")
+            os.makedirs(node.data, exist_ok=True)
+            expect(refused.stderr, "pgbackrest failed", "remove clone_command from raftmgr.conf")
+        with case("a backup of the abandoned history, by rmctl"):
             expect(clone_by_hand(cluster, node, "raftmgr"), "not part of the cluster's history", "using pg_basebackup")
             check_marks(cluster, "kept")
 
