@@ -14,7 +14,7 @@
 %global __provides_exclude_from ^%{lib}/raftmgr/
 
 Name:           raftmgr
-Version:        0.6.0
+Version:        0.7.0
 Release:        1%{?dist}
 Summary:        Failover manager for PostgreSQL streaming replication
 Group:          Applications/Databases
@@ -148,6 +148,9 @@ set -- remove
 %{_mandir}/man[158]/*
 
 %changelog
+* Fri Jan 01 2027 The raftmgr developers - 0.7.0-1
+- CHANGELOG.md lists the changes.
+
 * Thu Dec 31 2026 The raftmgr developers - 0.6.0-1
 - CHANGELOG.md lists the changes.
 
