@@ -45,7 +45,8 @@ def barman_streams(trial):
     if has_postgis:
         trial.primary.sql("CREATE EXTENSION postgis; CREATE TABLE places (at geometry)", database="app", timeout_s=WAIT_S)
     else:
-        trial.note("left out: PostGIS is not installed")
+        # `make deps-all` installs it only for the system's PostgreSQL, and the fetched versions come without it.
+        trial.note("left out: PostGIS is not installed" if trial.cluster.pg.startswith("/usr/") else "without PostGIS")
     backup = BarmanBackup(cluster).begin()
     for fault in (None, lambda node: node.kill_postmaster(), None, lambda node: node.host.kill(), None):
         change_primary(trial, fault)
