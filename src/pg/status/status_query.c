@@ -52,7 +52,7 @@
     ", (wait_event_type = 'IO')::int), E'\\n'"                                                                         \
     " ORDER BY coalesce(sync_priority, 0) = 0, coalesce(slot_name, '') !~ '" SLOT_PATTERN "', application_name, pid)"  \
     " FROM pg_stat_get_activity(NULL) JOIN pg_stat_get_wal_senders() w USING (pid)"                                    \
-    " LEFT JOIN pg_get_replication_slots() ON active_pid = pid WHERE w.state IS NOT NULL)"
+    " LEFT JOIN pg_get_replication_slots() ON active_pid = pid WHERE w.state IS NOT NULL AND usesysid IS NOT NULL)"
 /* A value for raftmgrd's role or database says nothing about clients. */
 #define STATUS_READ_ONLY                                                                                               \
     "CASE WHEN NOT r AND current_setting('default_transaction_read_only')::boolean THEN (SELECT source NOT IN"         \

@@ -16,9 +16,13 @@
 #define DAEMON_NAME_FORMAT "raftmgrd %d node %" PRId32 " upstream %" PRId32 "%s"
 #define DAEMON_NAME_PATTERN "^raftmgrd ([0-9]+) node ([0-9]+) upstream ([0-9]+)( paused)?$"
 
-/* SQL: a client backend other than raftmgr's has begun or ended a statement within this interval, or may have. */
+/*
+ * SQL: a client backend other than raftmgr's has begun or ended a statement within this interval, or may have.
+ * PostgreSQL 18 also lists logins in progress, including raftmgrd's own. They have neither a role nor a name yet.
+ */
 #define CLIENT_ACTIVE_SQL(interval)                                                                                    \
     "EXISTS (SELECT FROM pg_stat_get_activity(NULL) WHERE backend_type = 'client backend'"                             \
+    " AND usesysid IS NOT NULL"                                                                                        \
     " AND application_name NOT IN ('raftmgr', 'rmctl') AND application_name NOT LIKE 'raftmgrd %'"                     \
     " AND coalesce(state_change > now() - interval '" interval "', true))"
 

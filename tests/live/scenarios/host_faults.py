@@ -171,6 +171,13 @@ def block_port(node, which):
                      f"{which} tcp dport 5432 reject with tcp reset; }}\n}}\n")
 
 
+def begin_login(node):
+    """Starts a login on the node's own host that never sends its password. It must not count as a client."""
+    program = ("import socket, struct, sys, time; server = socket.create_connection((sys.argv[1], 5432));"
+               "words = b'user\\0repmgr\\0\\0'; server.send(struct.pack('!ii', 8 + len(words), 3 << 16) + words); time.sleep(60)")
+    node.host.start(["python3", "-c", program, node.host.address], "login.log", group="clients")
+
+
 @scenario(root=True, fresh=True, bare=OUTAGE, **HTTP)
 def firewall_blocks_the_port(trial):
     """a firewall refuses the primary's port to all, then only to other hosts: a standby takes over, and status names it"""
@@ -181,6 +188,7 @@ def firewall_blocks_the_port(trial):
     old.host.heal()
     trial.cluster.wait_settled()
     blocked = trial.primary
+    begin_login(blocked)
     block_port(blocked, "iif eth0")
     moves(trial, old, orderly=False)
     named_problems.wait(trial.cluster, "port_blocked", blocked)
