@@ -39,7 +39,7 @@ $(patsubst %,$(RELEASES_DIR)/%/built,e1b0a56 a03d0e2 31aa709 afce6ae): $(RELEASE
 
 # The recorder for this tree, which has the newest format.
 RECORDED_SUITES := cluster_settings cluster_keys cluster_change manifest node_confirmed reinit returning schedule untrusted \
-	cluster_member_set lapse releases safeguards cluster_following promotion
+	cluster_member_set lapse releases safeguards cluster_following promotion logical_primary
 LINK_RECORDED = $(CC) $(LDFLAGS_ALL) -Wl,--wrap=cluster_apply $(BUILD)/test/upgrade/recorder.o
 
 .PHONY: recorders

@@ -164,6 +164,20 @@ static void put_trust_and_change(void)
             drills->took_us / 1000, LSN_PARTS(drills->reached));
 }
 
+static int compare_slots(const void *left, const void *right)
+{
+    return strcmp(((const struct listed_slot *)left)->name, ((const struct listed_slot *)right)->name);
+}
+
+static void put_logical_slots(void)
+{
+    struct slot_list list = cluster.slots;
+
+    qsort(list.slots, list.count, sizeof list.slots[0], compare_slots);
+    for (const struct listed_slot *slot = list.slots; slot < list.slots + list.count; slot++)
+        put("logical slot %s failover %d lost %d\n", slot->name, slot->failover, slot->fate == FATE_LOST);
+}
+
 /* The settings that the release had. */
 static void put_settings(const char *expected)
 {
@@ -203,6 +217,7 @@ static void check_lines(const struct identity *identity, const char *expected)
             cluster.primary.timeline.no);
     put_members();
     put_trust_and_change();
+    put_logical_slots();
     put_settings(expected);
     put_events();
     if (strcmp(lines, expected) != 0)
@@ -374,11 +389,21 @@ static void format_5_opens(void)
     open_with_witness(5);
 }
 
+static void open_with_standby_cluster(uint32_t format)
+{
+    open_with_witness(format);
+    open_stored(format, "standby-log");
+    open_stored(format, "standby-snapshot");
+}
+
 static void format_6_opens(void)
 {
-    open_with_witness(6);
-    open_stored(6, "standby-log");
-    open_stored(6, "standby-snapshot");
+    open_with_standby_cluster(6);
+}
+
+static void format_7_opens(void)
+{
+    open_with_standby_cluster(7);
 }
 
 static enum apply_result apply_today(enum command_kind kind, uint32_t format)
@@ -438,6 +463,7 @@ static const struct unit_test tests[] = {
     { "the files of format 4 lead to the state that its daemons showed", format_4_opens },
     { "the files of format 5 lead to the state that its daemons showed", format_5_opens },
     { "the files of format 6 lead to the state that its daemons showed", format_6_opens },
+    { "the files of format 7 lead to the state that its daemons showed", format_7_opens },
     { "a log of format 0 takes no newer command before FORMAT, and all after it", only_format_ends_format_0 },
 };
 
