@@ -10,6 +10,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/aio_abi.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <sys/inotify.h>
 #include <sys/socket.h>
@@ -85,11 +86,21 @@ WRAP_IF(statx, (int)c != (AT_EMPTY_PATH | AT_STATX_DONT_SYNC)) /* blocking_is_fi
  */
 static _Thread_local bool spawns;
 
+/*
+ * Signals wait meanwhile, because libuv's handler calls read() too. It would release and take the loop's lock in the
+ * middle of the loop's own use of it, and the loop could then wait for itself. libuv unblocks them in the new program.
+ */
 WRAPPER(__real_uv_spawn, __wrap_uv_spawn, WORDS)
 {
+    sigset_t all;
+    sigset_t before;
+
+    (void)sigfillset(&all);
+    (void)pthread_sigmask(SIG_SETMASK, &all, &before);
     spawns = true;
     long result = REAL(uv_spawn);
     spawns = false;
+    (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
     return result;
 }
 

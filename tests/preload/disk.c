@@ -8,6 +8,8 @@
  * While a file of that name with ".slow" exists, each sync of raftmgrd takes as many milliseconds as the file has
  * bytes. With RAFTMGR_LIVE_NO_SYNC set, syncs do nothing: for a host whose files are thrown away after one use.
  *
+ * With RAFTMGR_LIVE_SIGNALS and RAFTMGR_MARK_CALLS set, raftmgrd gets SIGCHLD at the end of each blocking call.
+ *
  * Each shared memory segment that a server creates is listed in the file RAFTMGR_LIVE_SEGMENTS. A killed server leaves
  * its segments in /dev/shm, where nothing else shows to which test they belong.
  */
@@ -105,6 +107,21 @@ __attribute__((visibility("default"))) int shm_open(const char *name, int flags,
         (void)close(list);
     }
     return fd;
+}
+
+/* This is the mark of src/daemon/disk_calls.c. A call within the signal's handler raises no further signal. */
+__attribute__((visibility("default"))) pid_t getppid(void)
+{
+    static volatile sig_atomic_t raises;
+    pid_t (*next)(void);
+
+    if (slow[0] && !raises && getenv("RAFTMGR_LIVE_SIGNALS")) {
+        raises = true;
+        (void)raise(SIGCHLD);
+        raises = false;
+    }
+    *(void **)&next = disk_next("getppid");
+    return next();
 }
 
 #define DISK_CALL(wait, skip, type, name, parameters, arguments)                                                       \

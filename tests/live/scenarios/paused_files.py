@@ -142,3 +142,19 @@ def loop_touches_no_file(trial):
     if bare or len(covered) < 100:
         raise Failure(f"{len(covered)} calls were covered, and {len(bare)} could hold up the lease:\n" + "".join(bare[:20]))
     trial.note(f"{len(covered)} calls")
+
+
+@scenario(durability=(), bare="it needs only a daemon that starts programs")
+def signal_during_spawn(stage, _note):
+    """a signal that arrives just when the loop takes its lock back, as after the start of a program, stops no daemon"""
+    cluster = stage.new_cluster()
+    cluster.found()
+    standby = cluster.data_nodes[1]
+    server = standby.postmaster()
+    standby.host.variables.update(RAFTMGR_MARK_CALLS="1", RAFTMGR_LIVE_SIGNALS="1")
+    standby.stop_daemon()
+    standby.start_daemon()
+    cluster.wait_settled()
+    standby.kill_postmaster()
+    wait_for("a new server", lambda: standby.postmaster() not in (None, server), 60)
+    cluster.wait_settled()
