@@ -10,7 +10,9 @@
 #include "pg/files/wal_lookup.h"
 #include "pg/status/recoverable.h"
 
+#include <fcntl.h>
 #include <stdlib.h>
+#include <sys/file.h>
 
 #define SEGMENT UINT64_C(1048576)
 #define SEGMENTS 6
@@ -179,6 +181,20 @@ static void a_damaged_copy_does_not_undo_a_repair(void)
     CU_ASSERT(tree_remove(directory, 0, NULL) == 0);
 }
 
+/* The wrapper of restore_command and its check lock pg_wal itself (worker/archive_get.c). */
+static void saving_excludes_only_other_savers(void)
+{
+    begin(SEGMENT);
+    const struct path notes = path_of("%s/pg_wal/archive_status", directory);
+    CU_ASSERT(file_make_directory(notes.text, 0700, NULL) == 0);
+    AUTO_FD saver = saved_wal_lock(directory);
+    AUTO_FD server = open(path_of("%s/pg_wal", directory).text, O_RDONLY | O_CLOEXEC);
+    AUTO_FD other = open(notes.text, O_RDONLY | O_CLOEXEC);
+    CU_ASSERT(saver >= 0 && flock(server, LOCK_EX | LOCK_NB) == 0);
+    CU_ASSERT(other >= 0 && flock(other, LOCK_SH | LOCK_NB) < 0);
+    CU_ASSERT(tree_remove(directory, 0, NULL) == 0);
+}
+
 static void put_control(uint64_t redo)
 {
     const struct control_head head = { .version = 1300, .checkpoint = redo, .redo = redo };
@@ -229,5 +245,6 @@ static const struct unit_test tests[] = {
     { "an abandoned record is no damage", an_abandoned_record_is_no_damage },
     { "saved WAL returns only to its own data", saved_wal_returns_only_to_its_own_data },
     { "a damaged copy does not undo a repair", a_damaged_copy_does_not_undo_a_repair },
+    { "saving excludes only other savers", saving_excludes_only_other_savers },
 };
 const struct unit_suite suite_wal_lookup = UNIT_SUITE("wal_lookup", tests);

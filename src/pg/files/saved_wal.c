@@ -53,9 +53,10 @@ bool saved_wal_reaches(const struct segments *segments, struct directory_id dire
     return bytes == 0 || file_size(saved_wal_path(segments, directory, end).text) >= bytes;
 }
 
+/* A lock on pg_wal itself would hold up the server's calls of restore_command (worker/archive_get.c). */
 int saved_wal_lock(const char *data_directory)
 {
-    int lock = open(path_of("%s/pg_wal", data_directory).text, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    int lock = open(path_of("%s/pg_wal/archive_status", data_directory).text, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
     if (lock >= 0)
         (void)flock(lock, LOCK_EX); /* not every file system locks a directory */

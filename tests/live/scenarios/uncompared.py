@@ -278,3 +278,34 @@ def saving_on_slow_disk(stage, note, fails_over=True):
         hold("the daemon has not waited for the copy", not saved_wal(standby))
     disk.relieve()
     wait_for("the end of the copy", lambda: not saved_wal(standby, "*") if fails_over else saved_wal(standby), WAIT_S)
+
+
+@scenario(durability=(), root=True, bare="it throttles a disk")
+def saving_spares_stream(stage, note):
+    """a standby with a restore_command streams again while it still saves 55 MB of WAL on a slow disk"""
+    cluster = stage.new_cluster(kind=LargeSegments)
+    primary, standby = cluster.data_nodes
+    standby.settings["restore_command"] = f"cp {standby.host.mkdir('archive')}/%f %p"
+    disk = Disk(standby)
+    cluster.found()
+    primary.sql("SELECT pg_switch_wal()")
+    primary.sql("SELECT pg_logical_emit_message(true, 'live', repeat('x', 1000000)) FROM generate_series(1, 55)",
+                timeout_s=WAIT_S)
+    end = primary.value("SELECT pg_current_wal_lsn()")
+    wait_for("the replay", lambda: standby.sql(f"SELECT 1 WHERE pg_last_wal_replay_lsn() >= '{end}'"), WAIT_S)
+    streams = standby.host.count_in("started streaming", "log", "postgresql.log")
+    changes = standby.host.count_in('"restore_command" changed', "log", "postgresql.log")
+    disk.throttle(4)
+    primary.sql("SET synchronous_commit = local; ALTER ROLE repmgr NOREPLICATION")
+    primary.sql("SELECT pg_terminate_backend(pid) FROM pg_stat_replication")
+    wait_for("the copy to begin", lambda: saved_wal(standby, "*"), WAIT_S)
+    primary.sql("SET synchronous_commit = local; ALTER ROLE repmgr REPLICATION")
+    begun = time.monotonic()
+    wait_for("the stream", lambda: standby.host.count_in("started streaming", "log", "postgresql.log") > streams, WAIT_S)
+    took = f"the stream began after {time.monotonic() - begun:.1f} s"
+    hold(f"restore_command has not been turned off for being slow ({took})",
+         standby.host.count_in('"restore_command" changed', "log", "postgresql.log") == changes)
+    hold(f"the stream has not waited for the copy ({took})", not saved_wal(standby))
+    note(took)
+    disk.relieve()
+    cluster.wait_settled()
