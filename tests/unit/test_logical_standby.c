@@ -19,6 +19,7 @@ static struct reported_slot *const original = &primary.wal.slots[0];
 static void begin(enum slot_fate fate)
 {
     agreed_four(&cluster, 1);
+    cluster.format = FORMAT_NEWEST;
     cluster.slots = (struct slot_list){ .token = cluster.token, .count = 1 };
     cluster.slots.slots[0] = (struct listed_slot){ .name = "sales", .fate = fate, .failover = true };
     primary = (struct report){ .node_id = A, .token = cluster.token, .pg_state = PG_PRIMARY, .wal.listed = true };
@@ -55,6 +56,7 @@ static const char *state_after(int seconds)
     view.pg.at_us += seconds * SECOND;
     logical_observe_standby(&view, &cluster);
     standby = (struct report){ .receiver_streaming = true, .upstream = view.pg.conf.upstream };
+    standby.release.format_max = FORMAT_NEWEST;
     wal_report_make(&view.pg, &standby.wal);
     logical_report(&view, &standby.wal);
     members.members[0] =
@@ -97,6 +99,9 @@ static void a_copy_of_unknown_origin_is_kept_and_reported(void)
     begin(FATE_DROPPED);
     cluster.slots.count = 0;
     CU_ASSERT_TRUE(!logical_copies(&cluster, &view) && has_problem(PROBLEM_SLOT_ON_STANDBY));
+    cluster.format = 6; /* "rmctl slot forget" would be refused */
+    CU_ASSERT_TRUE(!logical_copies(&cluster, &view) && !has_problem(PROBLEM_SLOT_ON_STANDBY));
+    cluster.format = 7;
     view.pg.conf.copy_slots = true; /* the same primary had the slot a moment ago */
     CU_ASSERT_TRUE(logical_copies(&cluster, &view) && !has_problem(PROBLEM_SLOT_ON_STANDBY));
 }
@@ -353,6 +358,7 @@ static void status_expects_a_copy_only_if_nothing_prevents_it(void)
 {
     CU_ASSERT(COMING(UNCHANGED) && !COMING(original->failover = false) && !COMING(standby.wal.listed = false));
     CU_ASSERT(!COMING(standby.wal.slot_count = REPORTED_SLOTS_MAX) && !COMING(standby.receiver_streaming = false));
+    CU_ASSERT(COMING(standby.release.format_max = 7) && !COMING(standby.release.format_max = 6));
     CU_ASSERT(!COMING(problems_add(&standby.problems, PROBLEM_WAL_LEVEL_DIFFERS, "replica")));
     CU_ASSERT(STALE(DROPPED, UNCHANGED) && !STALE(LOST, UNCHANGED) && !STALE(DROPPED, cluster.slots.count = 0));
     CU_ASSERT(!STALE(DROPPED, standby.wal.slots[0].failover = false));
@@ -376,7 +382,7 @@ static enum slot_state state_beside(enum verdict verdict, const struct report *t
 
 static void a_slot_is_ready_if_each_candidate_has_a_copy(void)
 {
-    static struct report third = { .upstream = A, .wal.listed = true };
+    static struct report third = { .upstream = A, .wal.listed = true, .release.format_max = FORMAT_NEWEST };
 
     WITH(PRESENT, (void)state_after(1));
     CU_ASSERT(state_beside(VERDICT_READY, &third) == SLOT_STATE_NO_COPY && outlook.count == 1);

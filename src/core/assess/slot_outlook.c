@@ -2,6 +2,7 @@
 #include "core/assess/slot_outlook.h"
 
 #define NATIVE_VERSION 170000
+#define OVERDUE_FORMAT 7 /* a standby of an earlier release never says that a copy takes too long */
 
 const char *slot_state_name(enum slot_state state)
 {
@@ -22,9 +23,9 @@ static const struct reported_slot *slot_outlook_find_copy(const struct report *s
 static bool slot_outlook_is_coming(const struct report *primary, const struct report *standby,
                                    const struct reported_slot *slot)
 {
-    return slot->failover && slot->consumed && standby->wal.listed && standby->wal.slot_count < REPORTED_SLOTS_MAX &&
-           !slot_outlook_find_copy(standby, slot->name) && !standby->wal.copies_overdue &&
-           standby->receiver_streaming && standby->upstream == primary->node_id &&
+    return slot->failover && slot->consumed && standby->release.format_max >= OVERDUE_FORMAT && standby->wal.listed &&
+           standby->wal.slot_count < REPORTED_SLOTS_MAX && !slot_outlook_find_copy(standby, slot->name) &&
+           !standby->wal.copies_overdue && standby->receiver_streaming && standby->upstream == primary->node_id &&
            !problems_named(&standby->problems, PROBLEM_WAL_LEVEL_DIFFERS);
 }
 
