@@ -328,6 +328,17 @@ static void only_a_primary_shows_the_lag(void)
     CU_ASSERT(lag_is(-1, -1));
     look.incomplete = false; /* the operator has listed only standbys */
     CU_ASSERT(lag_is(-1, 500));
+    look.incomplete = true; /* and one of them is down */
+    CU_ASSERT(lag_is(-1, 500));
+    look.primary = true;
+    CU_ASSERT(lag_is(0, 0));
+    look.primary = false;
+    CU_ASSERT(lag_is(-1, -1));
+    look.incomplete = false;
+    CU_ASSERT(lag_is(-1, 500));
+    look.incomplete = true;
+    (void)text_copy(view.source.inquiry.question.link.conninfo, CONNINFO_SIZE, "host=earlier");
+    CU_ASSERT(lag_is(-1, -1));
 }
 
 static void wal_is_kept_before_the_stop(void)

@@ -239,6 +239,19 @@ static void source_observe_level(struct source_memory *memory)
         memory->level_at_us = memory->inquiry.at_us;
 }
 
+/* A listed host that gives no answer counts as the missing primary, unless the list is known to have only standbys. */
+static void source_take_look(struct source_memory *memory, const struct source_inquiry *inquiry,
+                             const struct source_look *look)
+{
+    if (look->primary || strcmp(inquiry->question.link.conninfo, memory->inquiry.question.link.conninfo) != 0)
+        memory->only_standbys = false;
+    if (look->answer == ANSWER_GIVEN && !look->primary && !look->incomplete)
+        memory->only_standbys = true;
+    memory->inquiry = *inquiry;
+    memory->look = *look;
+    memory->look.incomplete = look->incomplete && !memory->only_standbys;
+}
+
 void source_observe_look(struct node_view *view, const struct cluster *cluster, const struct source_inquiry *inquiry,
                          const struct source_look *look, int64_t now_us)
 {
@@ -264,8 +277,7 @@ void source_observe_look(struct node_view *view, const struct cluster *cluster, 
         memory->drained_under = inquiry->token;
     else if (!cluster->following.hold.on)
         memory->drained_under.no = 0;
-    memory->inquiry = *inquiry;
-    memory->look = *look;
+    source_take_look(memory, inquiry, look);
     memory->looked_at_us = now_us;
     if (look->answer != ANSWER_GIVEN || state == FOLLOW_OTHER_SYSTEM)
         return;

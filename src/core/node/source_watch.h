@@ -20,6 +20,7 @@ struct source_memory {
     int64_t tried_stream_us;       /* when a replication login last succeeded */
     bool observed;                 /* this memory is in use */
     bool contradicts;
+    bool only_standbys; /* all listed hosts have answered as standbys, and none as a primary since */
     struct token drained_under;
     struct token rewinds_under;
     uint32_t failed_rewinds; /* under that token */

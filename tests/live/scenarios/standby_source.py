@@ -9,6 +9,7 @@ from contextlib import ExitStack
 import named_problems
 from acks import Writer
 from checks import expect, hold
+from helpers.routes import HTTP_PORT
 from regions import (FOLLOW_S, OWN, check_follows, confirmed, conninfo, demote, insert, last_checkpoint, plain_source,
                      raftmgr_source, refusal, rewinds, rows, standby_cluster, wait_rows)
 from session import Session
@@ -315,6 +316,29 @@ def source_primary_unseen(stage, _note):
     is_well(node)
     old.sql(re.search(r"SELECT pg_drop[^;]*;", said).group())
     hold("the printed SQL has dropped the slot that was left", not slots(old))
+
+
+@scenario(root=True, **OWN)
+def source_standby_down(stage, _note):
+    """A cluster that lists two standbys of its source keeps its readers and its status while one of them is down."""
+    source = plain_source(stage, 3, kind=SmallWalCluster, conf=KEEP)
+    region = standby_cluster(source, 1, 0)
+    node = region.nodes[0]
+
+    def serves():
+        url = f"http://{node.host.address}:{HTTP_PORT}/replica?lag=10MB"
+        return node.host.run(["curl", "-sSf", url]) and node.rmctl("status")
+
+    def unused():
+        return [server for server in source.nodes[1:] if not server.sql("SELECT 1 FROM pg_stat_replication")]
+
+    node.rmctl("config", "set", "http_listen", str(HTTP_PORT))
+    node.rmctl("cluster", "follow", "--source", conninfo(source.nodes[1:]), timeout_s=FOLLOW_S)
+    check_follows(region, source.nodes[0])
+    wait_for("the readers", serves, FOLLOW_S, 0.5)
+    wait_for("a stream from one standby", lambda: len(unused()) == 1, FOLLOW_S)
+    unused()[0].pg_ctl("-w", "stop")
+    stays("the readers and the status", serves, 15, 1)
 
 
 @scenario(**OWN)
