@@ -10,6 +10,7 @@
 
 #include "base/file.h"
 #include "base/linux.h"
+#include "core/mentions.h"
 
 enum { LINE_PID = 1, LINE_PORT = 4, LINE_ADDRESS = 6, LINE_STATUS = 8 };
 
@@ -87,6 +88,5 @@ int server_check_listening(const char *data_directory, const struct ip *ip, stru
         !server_runs(data_directory))
         return 0;
     return err_set(err, ERR_CONFIG,
-                   "PostgreSQL does not listen at %s: set listen_addresses = '*', and run \"rmctl restart NODE\"",
-                   ip->text);
+                   "PostgreSQL does not listen at %s: set listen_addresses = '*', and " MENTION_RESTART, ip->text);
 }

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/text.h"
+#include "core/mentions.h"
 #include "core/shared_rules.h"
 
 #define EXPONENT_MAX 308
@@ -131,13 +132,12 @@ void in_force_list_problems(const struct in_force *own, const struct pg_status *
     /* A standby keeps some values as long as its primary has them. */
     if (own->on_command_line[0] && !strstr(pg->pending_restart, own->on_command_line) &&
         !strstr(pg->pending_parameters, own->on_command_line))
-        problems_add(problems, PROBLEM_SHARED_PARAMETER_OVERRIDDEN,
-                     "its command line overrides the cluster's %s: run \"rmctl restart %s\"", own->on_command_line,
-                     pg->state == PG_STANDBY ? "--all" : "NODE");
+        problems_add(problems, PROBLEM_SHARED_PARAMETER_OVERRIDDEN, "its command line overrides the cluster's %s: %s",
+                     own->on_command_line, pg->state == PG_STANDBY ? MENTION_RESTART_ALL : MENTION_RESTART);
     if (own->in_files[0])
         problems_add(problems, PROBLEM_SHARED_PARAMETER_OVERRIDDEN, "the cluster's %s is not active: %s", own->in_files,
                      pg->config_error[0] ? "correct the error in its configuration, and reload"
-                                         : "run ALTER SYSTEM RESET for it there, or \"rmctl restart NODE\"");
+                                         : "run ALTER SYSTEM RESET for it there, " MENTION_OR_RESTART);
     if (notes && own->commit_overruled)
         problems_add(problems, PROBLEM_SYNCHRONOUS_COMMIT_IGNORED,
                      "synchronous_commit in its postgresql.conf has no effect, because a failover could lose commits: "

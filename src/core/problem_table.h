@@ -33,7 +33,9 @@ enum problem_offer {
     OFFER_RESTART,
     OFFER_REINIT,
     OFFER_SWITCHOVER,
-    OFFER_REWIND, /* of a standby cluster onto its source */
+    OFFER_REWIND,     /* of a standby cluster onto its source */
+    OFFER_CLEANUP,    /* of the data from before a clone */
+    OFFER_NEW_MODULE, /* a restart of all nodes, which helps only when all have been upgraded */
 };
 
 /* What a problem means for a failover. The numbers are part of the messages between members. */

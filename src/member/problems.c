@@ -4,6 +4,7 @@
 #include "base/shell.h"
 #include "base/text.h"
 #include "core/log/generation.h"
+#include "core/mentions.h"
 #include "core/node/wal_report.h"
 #include "core/skipped.h"
 
@@ -211,13 +212,12 @@ static void problems_of_module(const struct manager *manager, struct problems *p
                      "the fence is closed, because a shutdown has ended the wait of a commit: clients get no answer "
                      "until a standby has that commit");
     if (output == MODULE_OUTPUT_UNTOLD && manager->cluster.format >= 2)
-        problems_add(problems, PROBLEM_MODULE_OUTDATED,
-                     "its server has the fence module of version 0.2.0, with which a cancel can crash it: \"rmctl "
-                     "restart --all\" loads the new one");
+        problems_add(
+            problems, PROBLEM_MODULE_OUTDATED,
+            "its server has the fence module of version 0.2.0, with which a cancel can crash it" MENTION_NEW_MODULE);
     else if (manager->node.pg.module.outdated && manager->cluster.format >= 2)
         problems_add(problems, PROBLEM_MODULE_OUTDATED,
-                     "its server has the fence module of an earlier release: when all nodes are upgraded, \"rmctl "
-                     "restart --all\" loads the new one");
+                     "its server has the fence module of an earlier release" MENTION_NEW_MODULE_LATER);
 }
 
 static void problems_of_timelines(const struct manager *manager, struct problems *problems)
@@ -247,7 +247,7 @@ static void problems_of_room(const struct manager *manager, struct problems *pro
     if (least < others)
         problems_add(problems, PROBLEM_TOO_FEW_SENDERS,
                      "could not accept all standbys if it became the primary: raise %s by %" PRId32
-                     ", and run \"rmctl restart NODE\"",
+                     ", and " MENTION_RESTART,
                      least == room->slots ? "max_replication_slots" : "max_wal_senders", others - least);
 }
 

@@ -1,8 +1,9 @@
-/* overview_offers.c - takes the commands out of the overview that would be refused at this moment. */
+/* overview_offers.c - offers the next step of each problem, unless its check refuses it at this moment. */
 #include "view/parts.h"
 
 #include "core/operate/offers.h"
 #include "core/operate/reinit.h"
+#include "view/overview_mentions.h"
 
 /* Replaces a note that mentions the cleanup, if the old data may still be needed. Returns whether it has done so. */
 static bool offers_keep_old_data(const struct sight *sight, struct note_head head, struct notes *to)
@@ -19,31 +20,41 @@ static bool offers_keep_old_data(const struct sight *sight, struct note_head hea
     return true;
 }
 
+/* Returns false if the note has no next step, neither as advice nor as a mention. */
+static bool offers_find_step(const struct cluster *cluster, const char *text, struct next_step *ret_step)
+{
+    ret_step->advice = notes_advice(text);
+    ret_step->target = cluster_member(cluster, notes_head(text).node_id);
+    const int length = advice_sentence_length(&ret_step->advice, text);
+    if (length == 0)
+        return mentions_find_step(cluster, text, ret_step);
+    (void)text_print(ret_step->sentence, sizeof ret_step->sentence, "%.*s", length, text);
+    return true;
+}
+
 /* Copies a note. Its sentence ends with "run", so a command that is withheld needs words in its place. */
 static void offers_copy_note(const struct sight *sight, const char *text, struct notes *to)
 {
     const struct note_head head = notes_head(text);
-    const enum problem_offer offer = problem_row(head.name)->offer;
     const struct member *self = cluster_member(sight->cluster, sight->node->node_id);
     const struct member *primary = cluster_member(sight->cluster, sight->cluster->primary.node_id);
-    struct advice advice = notes_advice(text);
-    int length = advice_sentence_length(&advice, text);
+    struct next_step step;
 
     to->about = head.node_id;
     if (offers_keep_old_data(sight, head, to))
         return;
-    if (length == 0) {
+    if (!offers_find_step(sight->cluster, text, &step)) {
         notes_add(to, head.name, "%s", text);
         return;
     }
     /* An untrusted witness accepts no command that changes the cluster. */
-    if (!advice.host[0] && self && self->keys.untrusted && primary)
-        (void)text_copy(advice.host, sizeof advice.host, primary->name);
-    const char *obstacle = offer_find_obstacle(sight, offer, cluster_member(sight->cluster, head.node_id));
+    if (!step.advice.host[0] && self && self->keys.untrusted && primary)
+        (void)text_copy(step.advice.host, sizeof step.advice.host, primary->name);
+    const char *obstacle = offer_find_obstacle(sight, problem_row(head.name)->offer, step.target);
     if (obstacle)
-        notes_add(to, head.name, "%.*s the command that appears here when %s", length, text, obstacle);
+        notes_add(to, head.name, "%s the command that appears here when %s", step.sentence, obstacle);
     else
-        notes_advise(to, head.name, advice, "%.*s", length, text);
+        notes_advise(to, head.name, step.advice, "%s", step.sentence);
 }
 
 static void offers_check_list(const struct sight *sight, struct notes *notes)

@@ -3,8 +3,12 @@
 
 A search is suspect if it looks into a message, or if it looks for words that the source also prints. searches.txt lists
 those that are allowed, with the reason.
+
+A sentence that tells the operator to run rmctl needs an offer, so that status checks the command first. mentions.txt
+lists the sentences that have none, with the reason.
 """
 
+import collections
 import pathlib
 import re
 import sys
@@ -17,6 +21,14 @@ MESSAGE = re.compile(r"problem|waiting\b|reason|refusals|failure|\bnote$|\bcause
 CONSTANT = re.compile(r'"|\b[A-Z]{2}[A-Z_]+\b|why_text')
 SCRIPT_SEARCH = re.compile(r"""(?:grep(?: -\w+)* |re\.\w+\(r)["']([^"']+)["']|["']([^"']+)["'] (?:not )?in """)
 OLDER = "src/core/older_problems.c"
+COMMENT_OR_STRING = re.compile(rf"/\*.*?\*/|'(?:\\.|[^'\\])'|({STRING})", re.S)
+RAISES = re.compile(rf'\b(?:problems|notes)_add\(\s*[^,]+,\s*PROBLEM_(\w+),((?:{STRING}|[^";])*);')
+TELLS = re.compile(r'(?:[\w%-]+[.,:;]? ){0,3}[Rr]un \\"rmctl [^\\"]*|\b(?:RUN_REINIT|DISCARD_COMMAND|PASSWORD_REMEDY)\b')
+QUOTES = re.compile(r'(?<![Rr]un )\\"rmctl [^\\"]*')
+# The texts of these files are answers to commands, lines of a log, or the endings that status replaces by an offer.
+NO_PROBLEMS = ("src/cli/", "src/control/", "src/fence/", "src/core/log/rules_", "src/core/leader/change.c",
+               "src/core/join_right.c", "src/daemon/membership/", "src/daemon/daemon.c", "src/daemon/peers_live.c",
+               "src/worker/restore/", "src/pg/repmgr/", "src/core/mentions.h")
 
 
 def read(*patterns):
@@ -31,6 +43,8 @@ def check_table(sources):
     code = "".join(sources.values())
     raised = set(re.findall(r"PROBLEM_(\w+)", code))
     advised = set(re.findall(r"_advise\(\s*[^,]+,\s*PROBLEM_(\w+)", code))
+    advised |= set(re.findall(r"PROBLEM_(\w+)", sources["src/view/overview_mentions.c"]))
+    advised |= {name for name, arguments in RAISES.findall(code) if "MENTION_" in arguments}
     calls = re.findall(r'named_problems\.(follow|wait|wait_gone)\([^,]+,\s*"(\w+)"', "".join(read("tests/live/**/*.py").values()))
     for name, offer in offers.items():
         if name.upper() not in raised:
@@ -63,12 +77,43 @@ def find_searches(sources):
                 yield f'{path} "{match[1] or match[2]}"'
 
 
+def find_mentions(sources):
+    """Yields the file and the words of each unchecked command.
+
+    Many sentences are made far from the call that raises their problem, so `run "rmctl` counts in the whole file.
+    Within such a call, any quoted command counts.
+    """
+    for path, text in sources.items():
+        if path.startswith(NO_PROBLEMS) or path.endswith(".def"):
+            continue
+        code = COMMENT_OR_STRING.sub(lambda token: token[1] or "", text)
+        code = re.sub(r'(?<!\\)"[\s\\]*\n\s*"', "", re.sub(r"#define \w+", "", code))
+        found = TELLS.findall(code) + [one for _, arguments in RAISES.findall(code) for one in QUOTES.findall(arguments)]
+        yield from (f"{path} {words.strip()}".replace('\\"', '"') for words in found)
+
+
+def check_mentions(sources):
+    """Each unchecked command is listed, in a paragraph that begins with the reason."""
+    found, listed = collections.Counter(find_mentions(sources)), collections.Counter()
+    for paragraph in (ROOT / "tests/lint/mentions.txt").read_text("utf-8").strip().split("\n\n"):
+        listed.update(line for line in paragraph.splitlines() if line[0] != "#")
+        if paragraph[0] != "#":
+            yield f"{paragraph.splitlines()[0]}: mentions.txt has no reason for it"
+    for one in sorted(found - listed):
+        yield f"{one}: give the problem an offer, or list the reason in tests/lint/mentions.txt"
+    for one in sorted(listed - found):
+        yield f"{one}: mentions.txt lists it, but the sentence has changed"
+    planted = 'problems_add(all, PROBLEM_OTHER, "it is slow: run \\"rmctl "\n "restart NODE\\""); /* run \\"rmctl pause */'
+    if list(find_mentions({"a.c": planted})) != ['a.c it is slow: run "rmctl restart NODE']:
+        yield "an unchecked command is not noticed, or a comment is taken for one"
+
+
 def main():
     """Prints the faults."""
     sources = read("src/**/*.[ch]", "src/**/*.def")
     listed = {line for line in (ROOT / "tests/lint/searches.txt").read_text("utf-8").splitlines() if line and line[0] != "#"}
     found = set(find_searches(sources))
-    faults = [*check_table(sources),
+    faults = [*check_table(sources), *check_mentions(sources),
               *(f"{one}: use a name or a code instead of searching a message (tests/lint/searches.txt)"
                 for one in sorted(found - listed)),
               *(f"{one}: searches.txt lists it, but the search or its words have changed" for one in sorted(listed - found))]

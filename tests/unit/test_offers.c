@@ -6,6 +6,10 @@
 #include "view/overview.h"
 
 #define REINIT_C "rmctl node reinit node3"
+#define RESTART_C "rmctl restart node3"
+#define RESTART_ALL "rmctl restart --all"
+#define CLEANUP_C "rmctl node cleanup node3"
+#define OLD_DATA_ENDING ": \"rmctl node cleanup NODE\" removes it"
 
 static struct world world;
 static struct overview overview;
@@ -101,6 +105,161 @@ static void a_restart_needs_a_running_server(void)
     CU_ASSERT(offers(""));
 }
 
+static const char *shown;
+
+/* Returns the command that the witness offers for this problem, or "". Its text is then in `shown`. */
+static const char *command_for(int32_t node_id, enum problem_name name)
+{
+    static struct advice advice;
+    const struct notes *list =
+        problem_row(name)->severity == SEVERITY_NOTE ? &overview.notes : &overview.members[node_id - A].problems;
+
+    world_link(&world);
+    overview_make(&world.facts, &overview);
+    for (shown = notes_next(list, NULL); shown; shown = notes_next(list, shown))
+        if (notes_head(shown).name == name && notes_head(shown).node_id == node_id)
+            break;
+    CU_ASSERT_PTR_NOT_NULL_FATAL(shown);
+    advice = notes_advice(shown);
+    return advice.command;
+}
+
+/* The problem is shown without any command, and says what that waits for. */
+static bool withholds(int32_t node_id, enum problem_name name, const char *condition)
+{
+    return !command_for(node_id, name)[0] && !strstr(shown, "rmctl") && strstr(shown, condition);
+}
+
+static struct report *report_of(int32_t node_id)
+{
+    return &world.manager.peers[node_id - A].report;
+}
+
+static void hear_problem(int32_t node_id, enum problem_name name, const char *text)
+{
+    world_make(&world);
+    problems_add(&world_hear(&world, node_id, 0)->problems, name, "%s", text);
+}
+
+/* The endings are spelled out, because released members send these words. */
+static const struct {
+    enum problem_name name;
+    const char *beginning, *ending, *command;
+} reported[] = {
+    { PROBLEM_TOO_FEW_SENDERS, "raise max_wal_senders by 1, and ", "run \"rmctl restart NODE\"", RESTART_C },
+    { PROBLEM_ARCHIVE_MODE_OFF, "set archive_mode, and ", "run \"rmctl restart NODE\"", RESTART_C },
+    { PROBLEM_MODULE_FAILED, "install raftmgr again, and ", "run \"rmctl restart NODE\"", RESTART_C },
+    { PROBLEM_NOT_REACHABLE, "check listen_addresses and port, and ", "run \"rmctl restart NODE\"", RESTART_C },
+    { PROBLEM_VIRTUAL_ADDRESS_FAILS, "set listen_addresses = '*', and ", "run \"rmctl restart NODE\"", RESTART_C },
+    { PROBLEM_SHARED_PARAMETER_OVERRIDDEN, "the cluster's jit: ", "run \"rmctl restart NODE\"", RESTART_C },
+    { PROBLEM_SHARED_PARAMETER_OVERRIDDEN, "the cluster's jit: ", "run \"rmctl restart --all\"", RESTART_ALL },
+    { PROBLEM_SHARED_PARAMETER_OVERRIDDEN, "RESET for it there, ", "or \"rmctl restart NODE\"", RESTART_C },
+    { PROBLEM_MODULE_OUTDATED, "can crash it", ": \"rmctl restart --all\" loads the new one", RESTART_ALL },
+    { PROBLEM_MODULE_OUTDATED, "an earlier release",
+      ": when all nodes are upgraded, \"rmctl restart --all\" loads the new one", RESTART_ALL },
+    { PROBLEM_ARCHIVE_FILE_ON_STANDBY, "which the primary lacks",
+      ": run \"rmctl switchover NODE\", so that it can archive that", "rmctl switchover node3" },
+    { PROBLEM_OLD_DATA_KEPT, "uses disk space in '/old'", OLD_DATA_ENDING, CLEANUP_C },
+    { PROBLEM_HISTORY_UNREADABLE, "is missing or damaged: ", "run \"rmctl node reinit NODE\"", REINIT_C },
+};
+
+static void a_mention_is_offered_only_while_it_is_possible(void)
+{
+    char text[TEXT_SIZE];
+
+    for (size_t i = 0; i < ARRAY_LEN(reported); i++) {
+        (void)text_print(text, sizeof text, "%s%s", reported[i].beginning, reported[i].ending);
+        hear_problem(C, reported[i].name, text);
+        CU_ASSERT_STRING_EQUAL(command_for(C, reported[i].name), reported[i].command);
+        CU_ASSERT(strstr(shown, reported[i].beginning) && !strchr(shown, '"') && !strstr(shown, "when all"));
+        agreed_do_fence(&world.manager.cluster);
+        CU_ASSERT(withholds(C, reported[i].name, "run the command that appears here when"));
+        CU_ASSERT_PTR_NOT_NULL(strstr(shown, reported[i].beginning));
+    }
+}
+
+static void other_sentences_stay_as_they_are(void)
+{
+    hear_problem(C, PROBLEM_MODULE_FAILED, "short");
+    CU_ASSERT(!command_for(C, PROBLEM_MODULE_FAILED)[0] && strcmp(shown, "short") == 0);
+    hear_problem(C, PROBLEM_MODULE_FAILED, "a file is named run \"rmctl restart node1\"");
+    CU_ASSERT_STRING_EQUAL(command_for(C, PROBLEM_MODULE_FAILED), "");
+    hear_problem(C, PROBLEM_SERVER_ERROR, "run \"rmctl restart NODE\"");
+    CU_ASSERT_STRING_EQUAL(command_for(C, PROBLEM_SERVER_ERROR), "");
+    hear_problem(A, PROBLEM_HISTORY_UNREADABLE, "run \"rmctl switchover\", then \"rmctl node reinit NODE\"");
+    CU_ASSERT(!command_for(A, PROBLEM_HISTORY_UNREADABLE)[0] && strstr(shown, "rmctl switchover"));
+}
+
+static void a_restart_is_checked_on_the_node_that_it_names(void)
+{
+    hear_problem(A, PROBLEM_WAL_LEVEL_DIFFERS, "set wal_level = logical there, and run \"rmctl restart node3\"");
+    report_of(B)->pg_state = PG_STOPPED;
+    CU_ASSERT_STRING_EQUAL(command_for(A, PROBLEM_WAL_LEVEL_DIFFERS), RESTART_C);
+    report_of(C)->pg_state = PG_STOPPED;
+    CU_ASSERT(withholds(A, PROBLEM_WAL_LEVEL_DIFFERS, "its PostgreSQL is running"));
+}
+
+static void a_switchover_is_checked_for_its_target(void)
+{
+    world_make(&world);
+    problems_advise(&report_of(C)->problems, PROBLEM_SLOT_ON_STANDBY, advice_anywhere("rmctl switchover node3"), "Run");
+    problems_advise(&report_of(A)->problems, PROBLEM_PRIMARY_KEEPS_FAULT, advice_anywhere("rmctl switchover"), "Run");
+    CU_ASSERT_STRING_EQUAL(command_for(C, PROBLEM_SLOT_ON_STANDBY), "rmctl switchover node3");
+    report_of(C)->receiver_streaming = false;
+    CU_ASSERT(withholds(C, PROBLEM_SLOT_ON_STANDBY, "a switchover to it is possible"));
+    CU_ASSERT_STRING_EQUAL(command_for(A, PROBLEM_PRIMARY_KEEPS_FAULT), "rmctl switchover");
+    report_of(B)->receiver_streaming = false;
+    CU_ASSERT(withholds(A, PROBLEM_PRIMARY_KEEPS_FAULT, "a switchover is possible"));
+}
+
+static void a_cleanup_needs_a_working_copy(void)
+{
+    struct member *member = &world.manager.cluster.members[2];
+
+    hear_problem(C, PROBLEM_OLD_DATA_KEPT, "old data" OLD_DATA_ENDING);
+    report_of(C)->receiver_streaming = false;
+    CU_ASSERT(withholds(C, PROBLEM_OLD_DATA_KEPT, "the node streams"));
+    report_of(C)->receiver_streaming = true;
+    member->reinit = (struct reinit){ .at = 1, .task = REINIT_CLEANUP, .step = REINIT_ORDERED };
+    CU_ASSERT(withholds(C, PROBLEM_OLD_DATA_KEPT, "has ended"));
+    member->reinit = (struct reinit){ 0 };
+    member->kept.no = member->directory.no + 1;
+    CU_ASSERT(withholds(C, PROBLEM_OLD_DATA_KEPT, "the only copy"));
+    member->kept.no = 0;
+    world.manager.cluster.format = command_since(COMMAND_REINIT) - 1;
+    CU_ASSERT(withholds(C, PROBLEM_OLD_DATA_KEPT, "all members are upgraded"));
+    hear_problem(A, PROBLEM_OLD_DATA_KEPT, "old data" OLD_DATA_ENDING);
+    CU_ASSERT_STRING_EQUAL(command_for(A, PROBLEM_OLD_DATA_KEPT), "rmctl node cleanup node1");
+}
+
+static void a_new_module_needs_upgraded_nodes(void)
+{
+    hear_problem(C, PROBLEM_MODULE_OUTDATED, "old: \"rmctl restart --all\" loads the new one");
+    report_of(A)->release = report_of(B)->release = report_of(C)->release = release_this;
+    CU_ASSERT_STRING_EQUAL(command_for(C, PROBLEM_MODULE_OUTDATED), RESTART_ALL);
+    report_of(B)->release.format_max--;
+    CU_ASSERT(withholds(C, PROBLEM_MODULE_OUTDATED, "all nodes are upgraded"));
+    report_of(B)->release = release_this;
+    (void)text_copy(report_of(B)->release.version, VERSION_SIZE, "0.0.1");
+    CU_ASSERT(withholds(C, PROBLEM_MODULE_OUTDATED, "all nodes are upgraded"));
+    (void)world_hear(&world, B, 30000000);
+    CU_ASSERT_STRING_EQUAL(command_for(C, PROBLEM_MODULE_OUTDATED), RESTART_ALL);
+}
+
+/* A 0.6.0 member would offer a reported command without a check, so today's members must only mention it. */
+static void a_member_reports_the_released_sentence(void)
+{
+    static struct problems problems;
+    struct manager *manager = world_be(&world, C);
+
+    manager->node.pg.room = (struct standby_room){ .known = true, .slots = 1, .walsenders = 9 };
+    manager_list_problems(manager, &problems);
+    const struct problem *problem = problems_named(&problems, PROBLEM_TOO_FEW_SENDERS);
+    CU_ASSERT_PTR_NOT_NULL_FATAL(problem);
+    CU_ASSERT_EQUAL(problem->command_at, 0);
+    CU_ASSERT_PTR_NOT_NULL(strstr(problem->text, "raise max_replication_slots by 1, and run \"rmctl restart NODE\""));
+}
+
 static enum problem_name name_for(enum why why)
 {
     world.manager.node_plan.why = why;
@@ -182,6 +341,13 @@ static const struct unit_test tests[] = {
     { "a rebuild needs evidence", a_rebuild_needs_evidence },
     { "a rebuild needs a sound primary", a_rebuild_needs_a_sound_primary },
     { "a restart needs a running server", a_restart_needs_a_running_server },
+    { "a mention is offered only while it is possible", a_mention_is_offered_only_while_it_is_possible },
+    { "other sentences stay as they are", other_sentences_stay_as_they_are },
+    { "a restart is checked on the node that it names", a_restart_is_checked_on_the_node_that_it_names },
+    { "a switchover is checked for its target", a_switchover_is_checked_for_its_target },
+    { "a cleanup needs a working copy", a_cleanup_needs_a_working_copy },
+    { "a new module needs upgraded nodes", a_new_module_needs_upgraded_nodes },
+    { "a member reports the released sentence", a_member_reports_the_released_sentence },
     { "only a lasting error needs an operator", only_a_lasting_error_needs_an_operator },
     { "a failed rebuild is not repeated", a_failed_rebuild_is_not_repeated },
     { "a restore needs lost data", a_restore_needs_lost_data },

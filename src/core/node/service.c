@@ -3,6 +3,7 @@
 
 #include "base/shell.h"
 #include "base/text.h"
+#include "core/mentions.h"
 
 #define SECOND_US INT64_C(1000000)
 #define STANDBYS_LOOK_US (4 * SECOND_US) /* by then a standby has found a fault that it shares */
@@ -44,7 +45,7 @@ static uint32_t service_find_network(struct service *service, const struct node_
     if (fault == LISTENING_NOT)
         (void)text_print(text, TEXT_SIZE,
                          "no client can connect to %s, because PostgreSQL does not listen there%s: check "
-                         "listen_addresses and port, and run \"rmctl restart NODE\"",
+                         "listen_addresses and port, and " MENTION_RESTART,
                          view->pg.listening_at, view->listening.restarted ? ", even after a restart" : "");
     else
         (void)text_print(text, TEXT_SIZE, "no client can connect to %s, because %s", view->pg.listening_at,

@@ -4,6 +4,7 @@
 #include "base/shell.h"
 #include "base/text.h"
 #include "core/archive.h"
+#include "core/mentions.h"
 #include "core/node/gap.h"
 #include "core/node/slots.h"
 #include "core/units.h"
@@ -368,14 +369,12 @@ static void wal_report_archive(const struct cluster *cluster, const struct node_
         wal_report_damage(mark, gap_find_holder(cluster, view), problems);
     if (pg->state == PG_STANDBY && mark->doubted[0] && mark->doubter.no != mark->timeline.no && archive->has_spare)
         problems_add(problems, PROBLEM_ARCHIVE_FILE_ON_STANDBY,
-                     "has a whole copy of %s, which the primary lacks: run \"rmctl switchover NODE\", so that it can "
-                     "archive that",
-                     mark->doubted);
+                     "has a whole copy of %s, which the primary lacks" MENTION_SWITCHOVER, mark->doubted);
     if (pg->state != PG_STANDBY || mark->wal.at == 0)
         return;
     if (archive->mode == ARCHIVE_OFF)
         problems_add(problems, PROBLEM_ARCHIVE_MODE_OFF,
-                     "would not archive WAL as the primary does: set archive_mode, and run \"rmctl restart NODE\"");
+                     "would not archive WAL as the primary does: set archive_mode, and " MENTION_RESTART);
     else if (archive->lacks_since_us != 0 && pg->at_us - archive->lacks_since_us >= LACKS_US)
         problems_add(problems, PROBLEM_UNARCHIVED_WAL_MISSING,
                      "lacks WAL that the primary has not archived yet, so its promotion would leave a gap in the "

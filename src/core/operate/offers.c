@@ -46,6 +46,39 @@ static const char *offer_judge_reinit(const struct sight *sight, const struct me
     return evidence != LAST_COPY_NO ? "the primary is known to have all commits of this node" : NULL;
 }
 
+static const char *offer_judge_cleanup(const struct sight *sight, const struct member *member)
+{
+    struct command command;
+
+    if (!sight_recent(sight, member))
+        return "the node answers";
+    if (sight->cluster->format < command_since(COMMAND_REINIT))
+        return "all members are upgraded";
+    if (reinit_is_open(&member->reinit))
+        return "its present rebuild or cleanup has ended";
+    const enum reinit_obstacle obstacle =
+        reinit_prepare(sight, member, (struct reinit){ .task = REINIT_CLEANUP }, false, &command);
+    if (obstacle != REINIT_MAY_BEGIN)
+        return obstacle == REINIT_NO_PRIMARY ? "a primary is running" : "the node streams";
+    return reinit_find_last_copy(sight, member, REINIT_CLEANUP) != LAST_COPY_NO ? "that data cannot be the only copy"
+                                                                                : NULL;
+}
+
+/* A server that restarts before its host is upgraded loads the old module again. A silent node is not restarted. */
+static const char *offer_judge_new_module(const struct sight *sight, const struct member *member)
+{
+    const struct report *own = sight_recent(sight, member);
+
+    for (uint32_t i = 0; own && i < sight->cluster->member_count; i++) {
+        const struct member *other = &sight->cluster->members[i];
+        const struct report *report = other->kind == NODE_DATA ? sight_recent(sight, other) : NULL;
+        if (report && (report->release.format_max != own->release.format_max ||
+                       strcmp(report->release.version, own->release.version) != 0))
+            return "all nodes are upgraded";
+    }
+    return offer_judge_restart(sight, member);
+}
+
 bool offer_may_switch_to(const struct sight *sight, const struct member *to)
 {
     struct conditions conditions;
@@ -57,8 +90,10 @@ bool offer_may_switch_to(const struct sight *sight, const struct member *to)
     return conditions.failed == 0;
 }
 
-static const char *offer_judge_switchover(const struct sight *sight)
+static const char *offer_judge_switchover(const struct sight *sight, const struct member *about)
 {
+    if (about && about->node_id != sight->cluster->primary.node_id)
+        return offer_may_switch_to(sight, about) ? NULL : "a switchover to it is possible";
     for (uint32_t i = 0; i < sight->cluster->member_count; i++)
         if (offer_may_switch_to(sight, &sight->cluster->members[i]))
             return NULL;
@@ -84,5 +119,9 @@ const char *offer_find_obstacle(const struct sight *sight, enum problem_offer of
         return offer_judge_rewind(sight);
     if (offer == OFFER_REINIT)
         return offer_judge_reinit(sight, about);
-    return offer == OFFER_SWITCHOVER ? offer_judge_switchover(sight) : NULL;
+    if (offer == OFFER_CLEANUP)
+        return offer_judge_cleanup(sight, about);
+    if (offer == OFFER_NEW_MODULE)
+        return offer_judge_new_module(sight, about);
+    return offer == OFFER_SWITCHOVER ? offer_judge_switchover(sight, about) : NULL;
 }

@@ -2,6 +2,7 @@
 #include "daemon/keepers/data_inspection.h"
 
 #include "base/text.h"
+#include "core/mentions.h"
 #include "pg/clone/old_data.h"
 #include "pg/connections/environment.h"
 #include "pg/files/clone_paths.h"
@@ -49,7 +50,7 @@ static void inspection_tell_history(struct data_inspection *found, const struct 
     if (found->runs && timeline.no > 1 && history_read(config->data_directory, timeline, &history, NULL) < 0)
         (void)text_print(text, sizeof text, "pg_wal/%08" PRIX32 ".history is missing or damaged: %s", timeline.no,
                          found->state == PG_PRIMARY ? "run \"rmctl switchover\", then \"rmctl node reinit NODE\""
-                                                    : RUN_REINIT);
+                                                    : MENTION_REBUILD);
     inspection_tell(found, SOURCE_HISTORY, "no node could follow it, or be rewound or cloned from it", text);
 }
 
@@ -63,10 +64,8 @@ static void inspection_tell_old_data(struct data_inspection *found, const struct
     if (old.large > 1)
         (void)text_print(more, sizeof more, " and %u more", old.large - 1);
     if (old.large > 0)
-        (void)text_print(
-            text, sizeof text,
-            "data from before a clone uses disk space in '%.130s'%s: \"rmctl node cleanup NODE\" removes it",
-            old.paths[0], more);
+        (void)text_print(text, sizeof text, "data from before a clone uses disk space in '%.130s'%s" MENTION_CLEANUP,
+                         old.paths[0], more);
     inspection_note(found, SOURCE_OLD_DATA, text);
 }
 

@@ -10,6 +10,7 @@
 #include "base/our_file.h"
 #include "base/path.h"
 #include "base/text.h"
+#include "core/mentions.h"
 #include "fence/protocol.h"
 #include "pg/connections/programs.h"
 #include "pg/files/data_directory.h"
@@ -92,7 +93,7 @@ enum module_state fence_module_judge(const struct pg_config *config, bool in_for
     if (file_read_start(AT_FDCWD, fence_module_error_path(config).text, error, sizeof error) <= 0)
         return MODULE_PENDING;
     (void)text_print(ret_problem, TEXT_SIZE,
-                     "runs without the fence module: %s; install raftmgr again, and run \"rmctl restart NODE\"", error);
+                     "runs without the fence module: %s; install raftmgr again, and " MENTION_RESTART, error);
     return MODULE_FAILED;
 }
 

@@ -132,11 +132,15 @@ def wait_all(trial, applications, since_us, what):
     trial.note(f"{what}: " + ", ".join(gaps))
 
 
+def set_listen_everywhere(node):
+    with open(os.path.join(node.data, "postgresql.conf"), "a", encoding="utf-8") as file:
+        file.write("listen_addresses = '*'\n")
+
+
 def listen_everywhere(trial):
     """The servers have to accept connections to an address that they get later."""
     for node in trial.cluster.data_nodes:
-        with open(os.path.join(node.data, "postgresql.conf"), "a", encoding="utf-8") as file:
-            file.write("listen_addresses = '*'\n")
+        set_listen_everywhere(node)
         node.rmctl("restart")
     trial.cluster.wait_settled()
 

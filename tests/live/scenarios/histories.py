@@ -3,6 +3,7 @@
 import os
 import re
 
+import named_problems
 from checks import expect
 from helpers.clones import ArchivedCluster, rows
 from helpers.hosts import went_well
@@ -175,6 +176,8 @@ def history_is_lost(stage, _note):
     first.rmctl("primary", "register", timeout_s=WAIT_S)
     cluster.join(second)
     cluster.join(witness)
+    os.remove(os.path.join(second.data, "pg_wal", os.path.basename(path)))
+    named_problems.follow(witness, "history_unreadable", second)
     switch_to(cluster, second)
 
     path, text = history_of(second)

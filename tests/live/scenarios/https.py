@@ -9,7 +9,7 @@ import named_problems
 from browser import Browser
 from checks import expect
 from helpers.monitoring import Prometheus, example
-from helpers.releases import OLD_PROGRAMS, found, join_witness, load_new_module, replace_and_settle, wait_format
+from helpers.releases import OLD_PROGRAMS, found, join_witness, replace_and_settle, wait_format
 from helpers.routes import HAPROXY, example_text
 from releases import FORMAT_6, NEWEST, TODAY
 from shell import Failure, now_us, run, wait_for, write_file
@@ -289,7 +289,8 @@ def upgrade_6_http(stage, _note):
     named_problems.wait(primary, "module_outdated", primary)
     wait_for("notes to leave the exit code alone", lambda: primary.rmctl("status"), SHOWN_S, 0.5)
     port.answers(200, witness, "/status", scheme="http")
-    load_new_module(cluster)
+    named_problems.follow(primary, "module_outdated", primary)
+    cluster.wait_settled()
     named_problems.wait_gone(primary, "module_outdated")
 
 

@@ -102,7 +102,7 @@ def listens_on_localhost(trial):
     stays("the servers", no_loop, 30)
     for node in (primary, standby):
         listen_at(node, node.host.address)
-        node.rmctl("restart", timeout_s=90)
+        named_problems.follow(node, "not_reachable", node)
     trial.no_failover()
 
 

@@ -111,8 +111,10 @@ def switchover_without_slots(trial):
     refused = target.rmctl("propose-switchover", "--to", target.name, check=False, timeout_s=SWITCHOVER_S)
     if refused.returncode == 0 or "max_replication_slots" not in refused.stderr:
         raise Failure(f"the switchover was not refused: {refused.stderr}")
-    target.sql("SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots")
-    named_problems.wait_gone(trial.cluster, "too_few_senders", target)
+    more = int(target.value("SHOW max_replication_slots")) + 1
+    named_problems.follow(trial.primary, "too_few_senders", target,
+                          first=lambda: target.sql(f"ALTER SYSTEM SET max_replication_slots = {more}"))
+    target.sql("SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name ~ '^other_'")
     trial.no_failover()
 
 

@@ -60,12 +60,10 @@ def reinit(trial):
 
     node.settings = before
     restart_with(node)
-    wait_for("status to name the old data", lambda: f'"rmctl node cleanup {node.name}"' in witness.status_text(), 30, 0.5)
-    wait_for("its stream", lambda: witness.rmctl("node", "cleanup", node.name, check=False).returncode == 0, 30, 0.5)
+    named_problems.follow(witness, "old_data_kept", node)
     left = [old for path in (node.data, *paths) for old in glob.glob(path + ".old-*")]
     hold(f"no old data is left: {left}", not left)
     wait_for("the log to name the removal", lambda: node.host.count_in(f"{node.name} has removed old data", "daemon.log"), 30)
-    wait_for("the end of the note", lambda: "node cleanup" not in witness.status_text(), 30, 0.5)
     events = witness.rmctl("cluster", "event", "--event", "raftmgr_reinit", "--csv").stdout
     hold(f"one order has begun and ended: {events}", events.count("raftmgr_reinit") == 2)
 

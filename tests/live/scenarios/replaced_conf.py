@@ -252,7 +252,7 @@ def shared_not_in_force(stage, _note):
     expect(says("jit", "false"), f"not be active yet on {second.name}")
     expect(first.status_text(), "the cluster's jit is not active")
     put(second, text)
-    first.rmctl("restart", "--all", timeout_s=120)
+    named_problems.follow(first, "shared_parameter_overridden", second)
     cluster.wait_settled()
     expect(says("work_mem", "5MB"), "on all nodes")
     wait_for("a status without problems", lambda: first.rmctl("status", check=False).returncode == 0, PATIENCE_S, 0.3)

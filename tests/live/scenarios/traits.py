@@ -130,7 +130,9 @@ def unlike_standby(stage, note):
         named_problems.wait(cluster, name, first)
     note("named")
 
-    alter_system(second, "RESET ALL")
+    named_problems.follow(first, "wal_level_differs",
+                          first=lambda: alter_system(second, "RESET ALL", "SET archive_mode = off"))
+    named_problems.follow(first, "archive_mode_off", second, first=lambda: alter_system(second, "RESET ALL"))
     restart_with(second, "LOCPATH = '/nowhere'")
     warns(second, "lacks the locale", LOCALE)
     restart_with(second, "")

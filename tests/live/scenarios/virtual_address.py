@@ -5,7 +5,7 @@ import signal
 import named_problems
 from acks import lost_rows
 from helpers.poolers import SWITCHOVER_S
-from helpers.routes import MOVE_S, VIRTUAL, follow, only_on, prepare, reload_with, says, start_holder
+from helpers.routes import MOVE_S, VIRTUAL, follow, only_on, prepare, reload_with, says, set_listen_everywhere, start_holder
 from shell import Failure, now_us, stays, wait_for
 from trial import scenario
 
@@ -61,6 +61,7 @@ def address_hindered(trial):
         facts = dict(line.split()[:2] for line in file if len(line.split()) > 1)
     if facts["Uid:"] == "0" or facts["CapPrm:"] != CAPABILITIES:
         raise Failure(f"raftmgr-address has too many rights: {facts}")
+    named_problems.follow(primary, "virtual_address_fails", standby, first=lambda: set_listen_everywhere(standby))
     reload_with(standby, "192.0.2.1")
     says(standby, f"{cannot} 192.0.2.1 is in no network of this host")
     reload_with(standby, standby.host.address)
