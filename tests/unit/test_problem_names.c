@@ -20,6 +20,8 @@ static bool shows(int32_t node_id, const char *name)
     CU_ASSERT(problem_find_name(name) != PROBLEM_NONE);
     world_link(&world);
     overview_make(&world.facts, &overview);
+    if (problem_row(problem_find_name(name))->severity == SEVERITY_NOTE)
+        return has_name(&overview.notes, name);
     return has_name(node_id == 0 ? &overview.problems : &overview.members[node_id - A].problems, name);
 }
 
@@ -27,6 +29,13 @@ static bool shows(int32_t node_id, const char *name)
 #define SHOWS(node_id, name, ...)                                                                                      \
     CU_ASSERT((world_make(&world), !shows(node_id, name)) && (__VA_ARGS__, shows(node_id, name)))
 #define HEARD(node_id) world_hear(&world, node_id, 0)
+
+static void refuse_start(struct report *report)
+{
+    report->trouble = TROUBLE_FAILED;
+    report->pg_state = PG_STOPPED;
+    report->pg_was_primary = true;
+}
 
 static void faults_of_the_primary_have_their_names(void)
 {
@@ -38,6 +47,8 @@ static void faults_of_the_primary_have_their_names(void)
     SHOWS(A, "promotion_failed", HEARD(A)->trouble = TROUBLE_FAILED);
     SHOWS(A, "disk_failing", HEARD(A)->trouble = TROUBLE_NO_SPACE);
     SHOWS(A, "ids_run_out", HEARD(A)->trouble = TROUBLE_NO_XIDS);
+    SHOWS(A, "primary_not_started", refuse_start(HEARD(A)));
+    SHOWS(A, "more_problems", HEARD(A)->problems.unlisted = 1);
     SHOWS(A, "no_lease", HEARD(A)->lease_valid = false);
 }
 
@@ -47,12 +58,21 @@ static void lose_all_others(void)
         (void)world_hear(&world, node_id, 30000000);
 }
 
+static void call_in_vain(int32_t node_id)
+{
+    world.facts.failed_calls[world.facts.failed_call_count++] = (struct failed_call){ node_id, "a host", "refused" };
+}
+
 static void faults_of_the_cluster_have_their_names(void)
 {
     SHOWS(0, "no_majority", lose_all_others());
     SHOWS(0, "no_raft_leader", world.manager.lead.raft.leader_id = 0);
     SHOWS(0, "too_few_synchronous", world.manager.cluster.requirements[0].k = 0);
     SHOWS(0, "pause_ending", world.manager.cluster.pause = PAUSE_ENDING);
+    SHOWS(0, "member_call_fails", lose_all_others(), call_in_vain(A));
+    SHOWS(B, "module_off", HEARD(B)->module = MODULE_OFF);
+    SHOWS(B, "change_node_behind", world.manager.cluster.members[1].part.data = DATA_LEFT);
+    SHOWS(0, "change_unfinished", world.manager.cluster.members[1].part.old = OLD_KEPT);
     SHOWS(B, "promoted_by_hand", HEARD(B)->timeline.no += 7);
     SHOWS(B, "timeline_unknown", HEARD(B)->timeline_unknown = true);
 }
@@ -87,6 +107,9 @@ static void faults_of_a_server_have_their_names(void)
     REPORTS(B, "receiver_fails", pg->no_wal_reason[0] = 'x');
     REPORTS(B, "replay_needs_parameter", pg->low_parameter[0] = 'x');
     REPORTS(B, "standby_not_open", pg->unopened = true);
+    REPORTS(B, "change_task_fails", world.manager.node.work.failure[0] = 'x');
+    REPORTS(B, "volume_last_copy", pg->volume_way = WAY_OF_VOLUME_ACCEPT,
+            memset(world.manager.node.reports, 0, sizeof world.manager.node.reports));
     REPORTS(B, "server_error", pg->problem[0] = 'x');
     REPORTS(B, "other_system", pg->system_identifier = AGREED_SYSTEM + 1);
 }
@@ -104,10 +127,63 @@ static void failed_actions_have_their_names(void)
     REPORTS(B, "action_failed", fail_action(ACT_CONFIGURE));
 }
 
+#define TELLS(source, name) REPORTS(B, name, manager_problem(&world.manager, source, "an error"))
+
+static void faults_of_the_daemon_have_their_names(void)
+{
+    TELLS(SOURCE_OLDER_PEERS, "members_too_old");
+    TELLS(SOURCE_COPY, "member_duplicated");
+    TELLS(SOURCE_WAL_FOLDER, "wal_directory_missing");
+    TELLS(SOURCE_WAL_DAMAGE, "wal_damaged");
+    TELLS(SOURCE_HIGH_WATER, "high_water_unsaved");
+    TELLS(SOURCE_PASSWORD, "password_change_stuck");
+    TELLS(SOURCE_CERTIFICATE, "member_certificate");
+    TELLS(SOURCE_POST_PROMOTE, "post_promote_failed");
+    TELLS(SOURCE_ROLE_CHANGE, "role_change_failed");
+    TELLS(SOURCE_HTTP, "http_fails");
+    TELLS(SOURCE_HTTP_EXPIRY, "expires_soon");
+    TELLS(SOURCE_CONFIG, "own_config_error");
+    TELLS(SOURCE_UNREADABLE, "copy_would_fail");
+    TELLS(SOURCE_NO_BACKUP, "backup_would_fail");
+    TELLS(SOURCE_TIMELINE, "archive_foreign_timeline");
+    TELLS(SOURCE_CONTROL, "control_file_unknown");
+    TELLS(SOURCE_BRIDGE, "archive_segment_missing");
+    TELLS(SOURCE_ENVIRONMENT, "environment_error");
+    TELLS(SOURCE_UNIT, "foreign_unit");
+    TELLS(SOURCE_NAME, "certificate_unnamed");
+    TELLS(SOURCE_EXPOSED, "files_exposed");
+    TELLS(SOURCE_FORMER_PATHS, "former_paths");
+}
+
+static struct traits traits;
+
+/* Gives the node a survey of its server that has found nothing. */
+static struct traits *survey(void)
+{
+    static const struct login_rules rules;
+
+    traits = (struct traits){ .known = true };
+    manager_logins(&world.manager, &rules);
+    manager_traits(&world.manager, &traits);
+    return &traits;
+}
+
+static void findings_of_a_survey_have_their_names(void)
+{
+    REPORTS(A, "locale_missing", survey()->locale_error[0] = 'x');
+    REPORTS(A, "limits_would_drop", survey()->limits[0] = 'x');
+    REPORTS(A, "some_read_only", survey()->read_only[0] = 'x');
+    REPORTS(A, "subscription_unconfirmed", survey()->subscriptions[0] = 'x');
+    REPORTS(A, "privilege_advised", survey()->rights.count = 1);
+    REPORTS(A, "privilege_missing", survey()->rights.count = 1, traits.rights.list[0].needed = true);
+}
+
 static const struct unit_test tests[] = {
     { "faults of the primary have their names", faults_of_the_primary_have_their_names },
     { "faults of the cluster have their names", faults_of_the_cluster_have_their_names },
     { "faults of a server have their names", faults_of_a_server_have_their_names },
+    { "faults of the daemon have their names", faults_of_the_daemon_have_their_names },
+    { "findings of a survey have their names", findings_of_a_survey_have_their_names },
     { "failed actions have their names", failed_actions_have_their_names },
 };
 const struct unit_suite suite_problem_names = UNIT_SUITE("problem_names", tests);

@@ -219,6 +219,9 @@ static void a_lost_slot_holds_wal_again_when_its_node_reports(void)
     CU_ASSERT(is_ordered(SLOT_OF_C, SLOT_KEEP, 0) && has_problem(PROBLEM_MEMBER_SLOT_LOST));
     view.reports[place_of(C)] = &primary;
     CU_ASSERT(is_ordered(SLOT_OF_C, SLOT_RENEW, 0));
+    CU_ASSERT_FALSE(has_problem(PROBLEM_SLOT_INVALIDATED));
+    has("backup", 900)->lost = true;
+    CU_ASSERT(has_problem(PROBLEM_SLOT_INVALIDATED));
 }
 
 static void a_standby_copies_the_primarys_physical_slots(void)
@@ -354,6 +357,12 @@ static void status_names_what_endangers_the_archive(void)
     CU_ASSERT(has_problem(PROBLEM_ARCHIVING_FAILS));
     archive->mark.gap_to.at = END;
     CU_ASSERT(says("new base backup"));
+
+    begin_as(A);
+    *archive = (struct archive_status){ .mode = ARCHIVE_ON, .own = true, .stalled_since_us = 1 };
+    CU_ASSERT(has_problem(PROBLEM_ARCHIVING_STALLS));
+    *archive = (struct archive_status){ .mode = ARCHIVE_ON, .own = true, .error = "no space" };
+    CU_ASSERT(has_problem(PROBLEM_ARCHIVE_BACKLOG_FAILS));
 
     begin_as(B);
     archive->mark.wal.at = END;
