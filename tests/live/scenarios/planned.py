@@ -103,8 +103,10 @@ def switchover_without_slots(trial):
     target = trial.standbys[0]
     trial.fault(now_us())
     # raftmgrd makes its slots again at any moment, and may win the race for a free one.
-    target.sql("DO $$ DECLARE n int := 0; BEGIN WHILE n < current_setting('max_replication_slots')::int LOOP BEGIN"
-               " PERFORM pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name !~ '^other_';"
+    # The copy of a failover slot cannot be dropped, and takes a place too.
+    target.sql("DO $$ DECLARE n int := 0; BEGIN WHILE n + (SELECT count(*) FROM pg_replication_slots WHERE slot_type = 'logical')"
+               " < current_setting('max_replication_slots')::int LOOP BEGIN PERFORM pg_drop_replication_slot(slot_name)"
+               " FROM pg_replication_slots WHERE slot_name !~ '^other_' AND slot_type = 'physical';"
                " PERFORM pg_create_physical_replication_slot('other_' || n); n := n + 1;"
                " EXCEPTION WHEN configuration_limit_exceeded OR object_in_use THEN NULL; END; END LOOP; END $$")
     named(trial.cluster, target, "raise max_replication_slots by 1")
