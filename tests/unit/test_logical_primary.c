@@ -456,7 +456,18 @@ static void a_full_list_keeps_the_present_slots_and_names_the_lost_ones(void)
     CU_ASSERT(cluster.record_count > records + 1); /* the names do not fit into one event */
 }
 
+static void before_format_7_async_leaves_the_list_to_the_operator(void)
+{
+    for (int i = 0; i < 3; i++) {
+        begin(i > 0);
+        cluster.format = i < 2 ? 6 : 7;
+        (void)load_awaited();
+        CU_ASSERT_EQUAL(view.pg.conf.leaves_awaited, i == 1);
+    }
+}
+
 static const struct unit_test tests[] = {
+    { "before format 7 async leaves the list to the operator", before_format_7_async_leaves_the_list_to_the_operator },
     { "the list follows a removal and a new slot", the_list_follows_a_removal_and_a_new_slot },
     { "a standby does not cover by the settings of an older list",
       a_standby_does_not_cover_by_the_settings_of_an_older_list },
