@@ -218,6 +218,8 @@ static void an_answer_is_sent_if_it_is_bad_or_awaited(void)
     CU_ASSERT(ANSWERS(other.comparison.suspect = true) && ANSWERS(memory->questions[0].answer.match = MATCH_DIFFERENT));
     CU_ASSERT(ANSWERS(answer_as_primary()) && !ANSWERS(answer_as_primary(), other.receiver_streaming = true));
     CU_ASSERT(!ANSWERS(answer_as_primary(), agreed_do_fence(&bench.cluster)));
+    CU_ASSERT(ANSWERS(agreed_do_fence(&bench.cluster), memory->streamed_by = 0));
+    CU_ASSERT(!ANSWERS(agreed_do_fence(&bench.cluster), memory->streamed_by = view.pg.postmaster_started_us = 5));
     CU_ASSERT(!ANSWERS(agreed_standby_cluster(&bench.cluster)) && !ANSWERS(bench.cluster.following.hold.on = true));
     CU_ASSERT(ANSWERS(agreed_standby_cluster(&bench.cluster), bench.cluster.following.hold.on = true));
 }

@@ -110,6 +110,78 @@ static void a_standby_of_the_location_may_report_first(void)
     CU_ASSERT(leader_elects(&bench) && bench.plan.commands[0].elect.node_id == C);
 }
 
+/* B has more WAL than C, and its daemon has not seen where that came from. */
+static struct report *begin_comparison(struct bench *bench)
+{
+    writer_silent(bench);
+    struct report *b = &bench->reports[index_of(bench, B)];
+    struct report *c = &bench->reports[index_of(bench, C)];
+    has_data(c, &bench->cluster, MISSED);
+    c->fence.grants_over = true;
+    c->comparison = (struct comparison_report){ .last = { c->fence.timeline, 11, c->fence.end }, .watched = true };
+    b->release.format_max = FORMAT_NEWEST;
+    b->comparison.answers[0] = (struct wal_answer){ C, MATCH_SAME, c->comparison.last };
+    return b;
+}
+
+static void the_longest_wal_is_compared_before_it_wins(void)
+{
+    static struct bench bench;
+
+    struct report *b = begin_comparison(&bench);
+    CU_ASSERT(!leader_elects(&bench) && bench.plan.why == WHY_COMPARE_FIRST);
+    leader_observe_plan(&bench.view, &bench.cluster, &bench.plan, NOW - 5 * SECOND + 1);
+    CU_ASSERT(!leader_elects(&bench) && bench.plan.why == WHY_COMPARE_FIRST);
+    leader_observe_plan(&bench.view, &bench.cluster, &bench.plan, NOW);
+    bench.view.compares_since_us--;
+    CU_ASSERT(leader_elects(&bench) && bench.plan.compares);
+
+    for (enum wal_match match = MATCH_UNKNOWN; match <= MATCH_DIFFERENT; match++) {
+        b = begin_comparison(&bench);
+        b->comparison.count = 1;
+        b->comparison.answers[0].match = match;
+        CU_ASSERT_EQUAL(leader_elects(&bench) && bench.plan.commands[0].elect.node_id == B, match != MATCH_DIFFERENT);
+        bench.view.compares_since_us = NOW - 1;
+        leader_observe_plan(&bench.view, &bench.cluster, &bench.plan, NOW);
+        CU_ASSERT_EQUAL(bench.view.compares_since_us, 0);
+    }
+
+    b = begin_comparison(&bench); /* its WAL is not copied either */
+    bench.cluster.members[index_of(&bench, B)].manual = true;
+    CU_ASSERT(!leader_elects(&bench) && bench.plan.why == WHY_COMPARE_FIRST && bench.plan.fetch.node_id == 0);
+    b = begin_comparison(&bench);
+    (void)text_copy(bench.cluster.members[index_of(&bench, B)].location, NAME_SIZE, "elsewhere");
+    bench.cluster.requirements[0] = REQUIREMENT(1, B);
+    bench.view.writer_over_since_us = NOW - 1;
+    CU_ASSERT(!leader_elects(&bench) && bench.plan.why == WHY_COMPARE_FIRST && bench.plan.fetch.node_id == 0);
+    b->comparison.watched = true;
+    CU_ASSERT(!leader_elects(&bench) && bench.plan.fetch.node_id == C);
+}
+
+static void an_election_waits_for_no_needless_answer(void)
+{
+    static struct bench bench;
+
+    begin_comparison(&bench)->comparison.watched = true;
+    CU_ASSERT(leader_elects(&bench));
+    begin_comparison(&bench)->release.format_max = 6;
+    CU_ASSERT(leader_elects(&bench));
+    (void)begin_comparison(&bench);
+    bench.reports[index_of(&bench, C)].comparison.last.end.at = 0;
+    CU_ASSERT(leader_elects(&bench));
+    struct report *b = begin_comparison(&bench); /* nobody asks it about its own record */
+    b->comparison.count = 1;
+    b->comparison.last = (struct wal_record){ b->fence.timeline, 12, b->fence.end };
+    CU_ASSERT(leader_elects(&bench));
+    (void)begin_comparison(&bench); /* the record of a node that has not reported may still change */
+    bench.cluster.requirements[0] = REQUIREMENT(1, B);
+    bench.reports[index_of(&bench, C)].fence.data = false;
+    CU_ASSERT(leader_elects(&bench));
+    (void)begin_comparison(&bench);
+    bench.cluster.operation.overrides.accepted = true;
+    CU_ASSERT(leader_elects(&bench));
+}
+
 /* C is at the old primary's location and lacks a little WAL. It copies that from B unless the election needs its
  * report. */
 static void a_standby_of_the_location_copies_what_it_lacks(void)
@@ -412,6 +484,8 @@ static const struct unit_test tests[] = {
     { "a winner has time as long as it replays WAL", a_winner_has_time_while_it_replays },
     { "a standby of the old primary's location may report first", a_standby_of_the_location_may_report_first },
     { "a standby of the old primary's location copies what it lacks", a_standby_of_the_location_copies_what_it_lacks },
+    { "the longest WAL is compared before it wins", the_longest_wal_is_compared_before_it_wins },
+    { "an election waits for no needless answer", an_election_waits_for_no_needless_answer },
     { "a primary without its data is fenced", a_primary_without_its_data_is_fenced },
     { "a longer lease ends while a requirement settles", a_longer_lease_ends_while_a_requirement_settles },
     { "a switchover elects the directory that is known", a_switchover_elects_the_directory_that_is_known },

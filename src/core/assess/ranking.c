@@ -6,6 +6,7 @@
 #include "core/wal_held.h"
 
 #define REPLAY_STEP_BYTES (16u << 20) /* less than this is replayed in a moment */
+#define ANSWERS_FORMAT 7              /* a standby of an earlier release reports only the answers that are bad */
 
 /* The WAL that this member reported is the cluster's own. Its history comes from a separate status query, which may be
  * newer, so the history counts only if it is of the same timeline. */
@@ -411,6 +412,25 @@ void ranking_make(const struct cluster *cluster, const struct assessment *assess
         }
     }
     *ret_ranking = ranking;
+}
+
+bool ranking_lacks_answer(const struct cluster *cluster, const struct assessment *assessment,
+                          const struct ranking *ranking)
+{
+    const struct assessed *most = assessment_member(assessment, ranking->furthest);
+
+    if (!most || most->primary || most->report->comparison.watched ||
+        most->report->release.format_max < ANSWERS_FORMAT || cluster->operation.overrides.accepted)
+        return false;
+    for (const struct assessed *row = assessment->members; row < assessment->members + assessment->count; row++) {
+        if (row == most || judge_report(cluster, row, cluster->token) != VERDICT_READY ||
+            row->report->comparison.last.end.at == 0)
+            continue;
+        if (wal_answer_find(&most->report->comparison, row->member->node_id, row->report->comparison.last) ==
+            MATCH_PENDING)
+            return true;
+    }
+    return false;
 }
 
 int32_t ranking_most_advanced(const struct cluster *cluster, const struct assessment *assessment,

@@ -13,8 +13,9 @@
 
 #define FETCH_REPORT_US 5000000 /* for a standby that has copied WAL, until it reports again */
 #define RESTART_FIRST_US 1000000
-#define STANDBYS_FIRST_US 500000       /* for the standbys' reports, before the old primary is asked for its data */
-#define LOCATION_FIRST_US 1000000      /* for standbys at the old primary's location, before one elsewhere is elected */
+#define STANDBYS_FIRST_US 500000  /* for the standbys' reports, before the old primary is asked for its data */
+#define LOCATION_FIRST_US 1000000 /* for standbys at the old primary's location, before one elsewhere is elected */
+#define COMPARE_FIRST_US 5000000  /* for a standby's answer, which never comes if it does not hear the other node */
 #define LOCATION_LAG_BYTES (16u << 20) /* such a standby copies this in less time */
 
 /*
@@ -406,7 +407,10 @@ static void operation_elect_or_wait(struct leader_turn *turn)
     bool more_wal = lag_rule && !blind && plan->writer_over && leader_awaits_more_wal(turn, avoid, async_lsn);
     plan->want_primary_data = plan->ranking.want_primary_data && reports_due_us(turn) >= STANDBYS_FIRST_US;
     plan->wake_at_us = turn->now_us + 100000;
-    bool location_first = plan->ranking.covered && location_comes_first(turn);
+    plan->compares = ranking_lacks_answer(cluster, &plan->members, &plan->ranking);
+    bool compare_first = plan->compares && (turn->view->compares_since_us == 0 ||
+                                            turn->now_us - turn->view->compares_since_us < COMPARE_FIRST_US);
+    bool location_first = plan->ranking.covered && !compare_first && location_comes_first(turn);
     if (!plan->writer_over) {
         leader_because(turn, WHY_WRITER_LIVE, NULL);
         bool endless = cluster->pause != PAUSE_OFF && !leader_report(turn, cluster->primary.node_id);
@@ -420,6 +424,8 @@ static void operation_elect_or_wait(struct leader_turn *turn)
     } else if (!plan->ranking.covered || more_wal || (lag_rule && !blind && !async_ready(turn))) {
         name_missing(turn, &plan->ranking, blind, missing);
         leader_because(turn, WHY_REQUIREMENTS_UNMET, missing);
+    } else if (compare_first) {
+        leader_because(turn, WHY_COMPARE_FIRST, NULL);
     } else if (location_first) {
         leader_because(turn, WHY_LOCATION_FIRST, NULL);
     } else if (nominee_comes_first(turn)) {

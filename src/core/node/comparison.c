@@ -168,6 +168,9 @@ void comparison_report(const struct node_view *view, const struct cluster *clust
     const struct comparison_memory *memory = &view->comparison;
     const struct pg_status *pg = &view->pg;
     const int32_t primary = cluster->primary.node_id;
+    /* An election waits for all answers of such a standby (ranking_lacks_answer()). */
+    const bool examined =
+        cluster_fenced(cluster) && !cluster_follows(cluster) && primary != view->node_id && !node_has_streamed(view);
 
     if (memory->last.checksum != 0)
         ret->last = memory->last;
@@ -186,8 +189,8 @@ void comparison_report(const struct node_view *view, const struct cluster *clust
             continue;
         const bool awaited = primary == view->node_id ? !cluster_fenced(cluster) && !other->receiver_streaming
                                                       : primary == other->node_id && other->pg_state == PG_STOPPED;
-        if (awaited || other->comparison.suspect || (cluster_follows(cluster) && cluster->following.hold.on) ||
-            answer->match >= MATCH_DIFFERENT)
+        if (awaited || examined || other->comparison.suspect ||
+            (cluster_follows(cluster) && cluster->following.hold.on) || answer->match >= MATCH_DIFFERENT)
             ret->answers[ret->count++] = *answer;
     }
 }

@@ -82,7 +82,8 @@ static bool pending_failover_goes_on(const struct cluster *cluster, const struct
 {
     if (plan->why == WHY_WRITER_LIVE)
         return cluster->pause == PAUSE_OFF && (!plan->ranked || plan->ranking.winner != 0);
-    return plan->why == WHY_ELECT || plan->why == WHY_WINNER_WORKS || plan->why == WHY_LOCATION_FIRST;
+    return plan->why == WHY_ELECT || plan->why == WHY_WINNER_WORKS || plan->why == WHY_LOCATION_FIRST ||
+           plan->why == WHY_COMPARE_FIRST;
 }
 
 /* Who gets a vote while a member is away depends on how long the Raft leader has missed it. */
