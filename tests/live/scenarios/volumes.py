@@ -91,6 +91,8 @@ def volume_vanishes(stage, _note, exchanged=False):
     first, second = cluster.data_nodes
     second.daemon.send_signal(signal.SIGSTOP)
     unmount(second, substitute=volume(second) if exchanged else None)
+    # The next rows may crash the standby before it has written anything there, which would be harmless.
+    first.sql("CREATE TABLE misplaced TABLESPACE space AS SELECT 1", database="app")
     cluster.insert()
     first.host.kill()
     second.daemon.send_signal(signal.SIGCONT)
