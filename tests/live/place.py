@@ -23,7 +23,8 @@ import tempfile
 import time
 
 from cgroups import Cgroup
-from machine import account, lacking, namespaces_need, process_file, process_link, run_as_account, temporary_directory
+from machine import (account, lacking, namespaces_need, pg_bindir, process_file, process_link, run_as_account,
+                     temporary_directory)
 from shell import Failure, now_us, run, uninterrupted, wait_for, write_file
 
 MARK = "RAFTMGR_LIVE_HOST"
@@ -120,7 +121,7 @@ class Host:
         return self.path(name)
 
     def environment(self):
-        return {"PATH": "/usr/local/bin:/usr/bin:/bin:/usr/sbin:/sbin", "HOME": self.place.home, "LANG": "C.UTF-8",
+        return {"PATH": self.place.search_path, "HOME": self.place.home, "LANG": "C.UTF-8",
                 "USER": self.place.user, "TZ": "UTC", MARK: self.directory,
                 "LD_PRELOAD": os.path.join(self.place.directory, "bin", "disk.so"),
                 "RAFTMGR_LIVE_DISK": self.path("disk"), "RAFTMGR_LIVE_SEGMENTS": self.place.segments, **self.variables}
@@ -377,6 +378,12 @@ class Place:
         self.prefix = os.path.basename(self.directory).replace("raftmgr-", "")
         self.segments = os.path.join(self.directory, "shm-segments")
         write_file(self.segments, "", owner=self.owner)
+        self.search_path = "/usr/local/bin:/usr/bin:/bin:/usr/sbin:/sbin"
+        if os.path.exists(newer := os.path.join(pg_bindir(), "pgbackrest")):  # the system's does not know this server
+            tools = os.path.join(self.directory, "tools")
+            os.mkdir(tools, 0o755)
+            os.symlink(newer, os.path.join(tools, "pgbackrest"))
+            self.search_path = f"{tools}:{self.search_path}"
 
     def host(self, name):
         """A new host."""
