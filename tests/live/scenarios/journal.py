@@ -9,7 +9,8 @@ from trial import scenario
 PRIORITIES = {"error": 3, "warn": 4, "info": 6, "debug": 7}
 PATIENCE_S = 60
 # systemd names the device and the inode of standard error in JOURNAL_STREAM, if that is the journal.
-AS_SYSTEMD = 'JOURNAL_STREAM=$(stat -L -c %d:%i /proc/$$/fd/2) exec "$@"'
+# That is never a regular file, so the lines go through a pipe.
+AS_SYSTEMD = 'exec 2> >(cat); JOURNAL_STREAM=$(stat -L -c %d:%i /proc/$$/fd/2) exec "$@"'
 
 
 @scenario(root=True)
@@ -28,7 +29,7 @@ def journal(trial):
         raise Failure("a node warns of a command that no node has")
 
     witness.stop_daemon()
-    witness.daemon = witness.host.start(["sh", "-c", AS_SYSTEMD, "sh", cluster.program("raftmgrd"), "-f", witness.conf],
+    witness.daemon = witness.host.start(["bash", "-c", AS_SYSTEMD, "bash", cluster.program("raftmgrd"), "-f", witness.conf],
                                         "journal.log")
     wait_for("the witness to take part", lambda: (witness.status() or {}).get("node", {}).get("hello_applied"), PATIENCE_S)
     old.stop_daemon(signal.SIGKILL)

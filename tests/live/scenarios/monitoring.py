@@ -76,6 +76,7 @@ def monitoring_user(trial):
     trial.cluster.wait_control(witness)
     expect(as_agent(witness, "status"), 1, "Permission denied", "status_access")
     expect(as_agent(witness, "node", "check", "--repmgrd"), 3, "Permission denied")
+    trial.cluster.wait_settled()
 
     trial.fault(now_us())
     flood = Flood(node.host.path("run", "control.sock.status"))
