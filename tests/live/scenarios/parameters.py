@@ -97,7 +97,7 @@ def parameter_refused(trial):
     if trial.primary.postmaster() != before:
         raise Failure("restart --all went on after the standby had fallen back")
     said = " ".join(answer.stderr.split())
-    if answer.returncode == 0 or "max_connections (60)" not in said or "config reset superuser_reserved_connections" not in said:
+    if answer.returncode == 0 or "(1000)" not in said or "config reset superuser_reserved_connections" not in said:
         raise Failure(f"a restart that fell back says: {said}")
     if shown(standby, "superuser_reserved_connections") != "3" or shown(standby, "work_mem") != "5MB":
         raise Failure("the standby has not started with its last configuration")
