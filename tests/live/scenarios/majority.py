@@ -127,6 +127,9 @@ def promoted_apart(trial):
         tables = node.value("SELECT string_agg(relname, ' ') FROM pg_class WHERE relname ~ '^written_by'")
         if tables != f"written_by_{winner.name}":
             raise Failure(f"{node.name} has the tables {tables}, and {winner.name} went on")
+    # As the manual says, because the archive's newest timeline may be the loser's.
+    winner.rmctl("switchover", "--to", (second if winner is first else first).name, timeout_s=120)
+    cluster.wait_settled()
     trial.begin_load()
 
 
