@@ -448,7 +448,7 @@ LINT_GOALS = purity circles observers one-way file-calls hardening hdr-check for
 	chart commands advice rmctl-page agreements formats $(LINTERS)
 # Steps with "&" have no time limits, and use the processors while the later steps wait (tools/tally.sh).
 LINT_STEPS = $(foreach goal,$(LINT_GOALS) jepsen-check,"$(goal)&=$(MAKE) --keep-going $(PARALLEL) $(goal)")
-SIM_STEPS = "stories&=tests/stories/run" "sim&=$(SIM_BIN) --many 200 --from $(SEED) $(SIM_FLAGS)"
+SIM_STEPS = "stories&=tests/stories/run" "sim&=$(SIM_BIN) --many $(N) --from $(SEED) $(SIM_FLAGS)"
 # One suite of unit tests takes only a sample with sanitizers, and so runs without them, too.
 WALK_STEP = "unit-walk&=$(MAKE) unit T=decide_node"
 # Meanwhile no other make may read or write their build directory.
