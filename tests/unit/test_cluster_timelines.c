@@ -402,6 +402,15 @@ static void gaps_of_a_history_are_found(void)
     CU_ASSERT_EQUAL(last_skipped(&cluster, "1 0/10\n3 0/20\n", 4), 2);
 }
 
+static void only_a_physical_slot_can_feed_an_archive(void)
+{
+    static struct pg_status pg = { .wal = { .slot_count = 1, .slots = { { .name = "sales", .kind = SLOT_LOGICAL } } } };
+
+    CU_ASSERT_PTR_NULL(skipped_find_receiver(&pg));
+    pg.wal.slots[0].kind = SLOT_PHYSICAL;
+    CU_ASSERT_PTR_NOT_NULL(skipped_find_receiver(&pg));
+}
+
 static const struct unit_test tests[] = {
     { "an election takes the next number, and its stamp tells a twin", an_election_takes_the_next_number },
     { "a winner passes over a number that the archive has", a_winner_passes_over_a_number_of_the_archive },
@@ -411,6 +420,7 @@ static const struct unit_test tests[] = {
     { "WAL is compared with the timelines that were given out", wal_is_compared_with_known_timelines },
     { "a promotion says where it begins", a_promotion_says_where_it_begins },
     { "old timelines are forgotten in order", old_timelines_are_forgotten_in_order },
+    { "only a physical slot can feed an archive", only_a_physical_slot_can_feed_an_archive },
 };
 
 const struct unit_suite suite_cluster_timelines = UNIT_SUITE("cluster_timelines", tests);

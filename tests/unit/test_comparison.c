@@ -272,6 +272,12 @@ static void a_suspect_raises_no_alarm_before_the_answer(void)
     begin_recycled(B, true, true);
     view.comparison.last = known;
     CU_ASSERT(is_suspect() && !high_water_describe(&view, text));
+    other.pg_state = PG_STOPPED; /* then no answer will come */
+    CU_ASSERT(high_water_describe(&view, text));
+    view.primary = NULL;
+    CU_ASSERT(high_water_describe(&view, text));
+    view.primary = &other;
+    other.pg_state = PG_PRIMARY;
     answer(&other, B, MATCH_UNKNOWN);
     CU_ASSERT(is_suspect() && high_water_describe(&view, text));
     view.pg.receiver_streaming = true;
@@ -306,6 +312,13 @@ static void the_operator_chooses_after_a_run_by_hand(void)
     make_ranking(&bench);
     CU_ASSERT(bench.ranking.winner == 0 && !bench.ranking.covered);
     bench.cluster.operation.overrides.accepted = true;
+    make_ranking(&bench);
+    CU_ASSERT_EQUAL(bench.ranking.winner, B);
+    bench.cluster.operation.overrides.accepted = false;
+    bench.cluster.members[index_of(&bench, A)].written_off = true;
+    make_ranking(&bench);
+    CU_ASSERT_EQUAL(bench.ranking.winner, B);
+    bench.cluster.primary.node_id = E; /* the replaced primary is no member any more */
     make_ranking(&bench);
     CU_ASSERT_EQUAL(bench.ranking.winner, B);
 }

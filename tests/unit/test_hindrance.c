@@ -160,6 +160,50 @@ static void an_attempt_to_connect_confirms_no_commit(void)
     }
 }
 
+static void a_cascaded_stream_confirms_no_commit(void)
+{
+    static struct cluster cluster;
+    static struct node_view view = { .node_id = A, .hello = true };
+    static struct report standby;
+
+    agreed_four(&cluster, 1);
+    standby = world_report(&cluster, B);
+    standby.upstream = C;
+    view.reports[1] = &standby;
+    view.pg = (struct pg_status){ .state = PG_PRIMARY, .from_files = true, .conf_present = true, .conf.sync_count = 1 };
+    for (int64_t second = 0; second < 30; second++)
+        service_observe(&view, &cluster, WORLD_NOW_US + second * 1000000);
+    CU_ASSERT_EQUAL(view.service.report.hindered, HINDERED(WAITING));
+}
+
+static void a_primary_that_is_closed_or_has_no_lease_serves_nobody(void)
+{
+    static struct world world;
+
+    for (int fault = 0; fault <= 2; fault++) {
+        world_make(&world);
+        struct report *primary = world_hear(&world, A, 0);
+        primary->closed = fault == 1;
+        primary->lease_valid = fault != 2;
+        world_link(&world);
+        const struct sight sight = status_sight(&world.facts);
+        CU_ASSERT_EQUAL(verdict_on_writes(&sight).serves, fault == 0);
+    }
+}
+
+#define CLOSED(...)                                                                                                    \
+    (node = (struct node_view){ .in_place = true, .pg = { .from_files = true, .conf_present = true } }, __VA_ARGS__,   \
+     sight_is_closed(&node))
+
+static void a_server_without_a_session_is_as_open_as_its_settings(void)
+{
+    static struct node_view node;
+
+    CU_ASSERT(!CLOSED(node.pg.conf.sync_count = 0) && CLOSED(node.pg.conf.sync_count = 1));
+    CU_ASSERT(CLOSED(node.pg.from_files = false) && CLOSED(node.pg.conf_present = false));
+    CU_ASSERT(!CLOSED(node.pg.from_files = node.in_place = false) && CLOSED(node.pg.conf.agent_only = true));
+}
+
 static const struct unit_test tests[] = {
     { "an attempt to connect confirms no commit", an_attempt_to_connect_confirms_no_commit },
     { "verdicts follow compatibility", verdicts_follow_compatibility },
@@ -169,6 +213,10 @@ static const struct unit_test tests[] = {
     { "a primary that serves some clients stays in the balancer", a_primary_that_serves_some_stays_in_the_balancer },
     { "it finds whom the rules of pg_hba.conf admit", finds_whom_the_rules_admit },
     { "a copy is cut after a word", a_copy_is_cut_after_a_word },
+    { "a cascaded stream confirms no commit", a_cascaded_stream_confirms_no_commit },
+    { "a primary that is closed or has no lease serves nobody",
+      a_primary_that_is_closed_or_has_no_lease_serves_nobody },
+    { "a server without a session is as open as its settings", a_server_without_a_session_is_as_open_as_its_settings },
 };
 
 const struct unit_suite suite_hindrance = UNIT_SUITE("hindrance", tests);

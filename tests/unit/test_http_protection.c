@@ -87,6 +87,7 @@ static void a_new_node_needs_what_the_data_nodes_share(void)
         { PLAIN, PLAIN, UNHEARD, UNHEARD, NULL, NULL },
         { PLAIN, UNHEARD, UNHEARD, PLAIN, NULL, NULL },
         { PLAIN, OFF | HTTP_TLS, OFF, OFF, NULL, NULL },
+        { PLAIN, OFF, UNHEARD, UNHEARD, NULL, NULL },
         { TLS, TLS, TLS, TLS, NULL, NULL },
         { FULL, UNHEARD, UNHEARD, UNHEARD, NULL, NULL },
     };
@@ -141,12 +142,43 @@ static void the_own_file_has_the_last_word(void)
     CU_ASSERT_EQUAL(http_protection_of(&settings), OFF);
 }
 
+static void a_node_without_peers_waits_for_nobody(void)
+{
+    struct http_comparison comparison = beside(PLAIN, UNHEARD, UNHEARD, UNHEARD);
+
+    comparison.has_waited = false;
+    comparison.peer_count = 0;
+    expect(&comparison, false, NULL, NULL);
+}
+
+static void the_first_wait_locks_logins_without_an_alarm(void)
+{
+    struct http_comparison comparison = beside(TLS, UNHEARD, UNHEARD, UNHEARD);
+
+    comparison.has_waited = false;
+    const struct http_verdict verdict = http_protection_judge(&comparison);
+    CU_ASSERT(verdict.locks && !verdict.closes && !verdict.problem[0]);
+}
+
+static void a_node_reports_what_its_settings_ask_for(void)
+{
+    memset(&settings, 0, sizeof settings); /* it would take a port that the cluster gets later */
+    CU_ASSERT_EQUAL(http_protection_of(&settings), PLAIN);
+    put("http_listen", "127.0.0.1:8008");
+    CU_ASSERT_EQUAL(http_protection_of(&settings), PLAIN);
+    put("http_key_file", "/http.key");
+    CU_ASSERT_EQUAL(http_protection_of(&settings), TLS);
+}
+
 static const struct unit_test tests[] = {
     { "a new node needs what the data nodes share", a_new_node_needs_what_the_data_nodes_share },
     { "it waits for the log and the reports, but not for an earlier release", it_waits_for_the_present_state },
     { "an established node keeps its port, and gets a note", an_established_node_keeps_its_port },
     { "a port that is turned on later stays closed too", a_port_that_is_turned_on_later_stays_closed },
     { "what the node's own file says is obeyed", the_own_file_has_the_last_word },
+    { "a node without peers waits for nobody", a_node_without_peers_waits_for_nobody },
+    { "the first wait locks logins without an alarm", the_first_wait_locks_logins_without_an_alarm },
+    { "a node reports what its settings ask for", a_node_reports_what_its_settings_ask_for },
 };
 
 const struct unit_suite suite_http_protection = UNIT_SUITE("http_protection", tests);

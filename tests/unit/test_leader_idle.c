@@ -303,6 +303,23 @@ static void standbys_that_wait_their_turn_stay_synchronous(void)
     CU_ASSERT(leader_proposes(COMMAND_ADD) && bench.plan.commands[0].add.requirement.k == 0);
 }
 
+static void only_the_wait_for_a_distant_answer_keeps_the_leader(void)
+{
+    begin_healthy();
+    bench.cluster.policy.failure_timeout_ms = 200;
+    bench.cluster.policy.stall_timeout_ms = 1000;
+    bench.view.silence.knock_trip_us = 3 * SECOND / 2;
+    bench.view.peers[index_of(&bench, A)].age_us = 3 * SECOND / 2;
+    bench.view.unreached_since_us = NOW - 20 * SECOND;
+    CU_ASSERT(proposes_nothing() && bench.plan.wait.kind == WAIT_PRIMARY_SILENT && bench.plan.transfer_to != 0);
+    for (int32_t node = B; node <= C; node++)
+        report_of(node)->primary_seen_us = -1;
+    CU_ASSERT(proposes_nothing() && bench.plan.why == WHY_PRIMARY_LATE && bench.plan.transfer_to == 0);
+    report_of(B)->following = report_of(C)->following = false;
+    (void)proposes_nothing();
+    CU_ASSERT(bench.plan.wait.kind == WAIT_NO_SUCCESSOR && bench.plan.why != WHY_PRIMARY_LATE);
+}
+
 static const struct unit_test tests[] = {
     { "standbys that wait their turn stay synchronous", standbys_that_wait_their_turn_stay_synchronous },
     { "one voter's sign is enough", one_voters_sign_is_enough },
@@ -318,5 +335,6 @@ static const struct unit_test tests[] = {
     { "lease_max comes down late", lease_max_comes_down_late },
     { "changes of a large set are gathered", changes_of_a_large_set_are_gathered },
     { "a proposal is waited for", a_proposal_is_waited_for },
+    { "only the wait for a distant answer keeps the leader", only_the_wait_for_a_distant_answer_keeps_the_leader },
 };
 const struct unit_suite suite_leader_idle = UNIT_SUITE("leader_idle", tests);

@@ -466,6 +466,34 @@ static void before_format_7_async_leaves_the_list_to_the_operator(void)
     }
 }
 
+static void a_client_without_a_slot_is_no_standby(void)
+{
+    begin(false);
+    streams(B, END);
+    streams(C, END);
+    view.pg.walsenders[1].slot_node = 0;
+    CU_ASSERT_STRING_EQUAL(load_awaited(), "repmgr_slot_2");
+}
+
+static void a_pause_leaves_a_list_without_awaited_standbys_alone(void)
+{
+    begin(false);
+    const uint64_t version = cluster.slots.version;
+    CU_ASSERT_EQUAL(apply(agreed_pause(&cluster, W, PAUSE_ON)), APPLY_OK);
+    CU_ASSERT_EQUAL(cluster.slots.version, version);
+}
+
+static void a_list_from_a_stranger_is_refused(void)
+{
+    char reason[TEXT_SIZE];
+
+    begin(false);
+    struct command command = agreed_by(&cluster, A, COMMAND_SLOTS);
+    command.slots = cluster.slots;
+    command.raft_id = 77;
+    CU_ASSERT_EQUAL(rules_slots(&cluster, &command, reason), APPLY_REFUSED);
+}
+
 static const struct unit_test tests[] = {
     { "before format 7 async leaves the list to the operator", before_format_7_async_leaves_the_list_to_the_operator },
     { "the list follows a removal and a new slot", the_list_follows_a_removal_and_a_new_slot },
@@ -493,5 +521,8 @@ static const struct unit_test tests[] = {
     { "with async consumers wait for streaming candidates", with_async_consumers_wait_for_streaming_candidates },
     { "with async the winner must cover the consumers", with_async_the_winner_must_cover_the_consumers },
     { "with async a pause releases the consumers", with_async_a_pause_releases_the_consumers },
+    { "a client without a slot is no standby", a_client_without_a_slot_is_no_standby },
+    { "a pause leaves a list without awaited standbys alone", a_pause_leaves_a_list_without_awaited_standbys_alone },
+    { "a list from a stranger is refused", a_list_from_a_stranger_is_refused },
 };
 const struct unit_suite suite_logical_primary = UNIT_SUITE("logical_primary", tests);

@@ -3,6 +3,8 @@
 
 #include "agreed_following.h"
 #include "core/assess/slot_outlook.h"
+#include "core/node/node.h"
+#include "core/node/slots.h"
 #include "core/node/wal_report.h"
 #include "standby_view.h"
 
@@ -417,6 +419,84 @@ static void a_long_name_leaves_room_for_the_command(void)
     CU_ASSERT_STRING_EQUAL(problem_advice(&standby.problems.list[0], "node2").command, "rmctl switchover node2");
 }
 
+static void the_plan_drops_an_original_that_the_successor_has(void)
+{
+    static struct slot_plan plan;
+
+    begin(FATE_PRESENT);
+    CU_ASSERT(!slots_plan(&cluster, &view, SECOND, &plan) && plan.count == 0);
+    copy->synced = false;
+    CU_ASSERT(slots_plan(&cluster, &view, SECOND, &plan) && plan.count == 1 && plan.orders[0].deed == SLOT_DROP);
+}
+
+static bool tends_slots_after(int seconds)
+{
+    static struct node_plan plan;
+    struct node_turn turn = {
+        .cluster = &cluster, .view = &view, .self = &cluster.members[1], .now_us = (1 + seconds) * SECOND, .plan = &plan
+    };
+
+    view.slots_at_us = SECOND;
+    view.slots_for = node_slots(&cluster, B);
+    return node_keep_slots(&turn, WHY_STANDBY_SLOTS);
+}
+
+static void a_lagging_copy_wakes_its_process_once(void)
+{
+    begin(FATE_PRESENT);
+    view.pg.conf.copy_slots = true;
+    original->confirmed.at = 500;
+    CU_ASSERT(!tends_slots_after(2) && tends_slots_after(3));
+    view.logical.woken_for = logical_find_lag(&cluster, &view);
+    CU_ASSERT_FALSE(tends_slots_after(3));
+    copy->confirmed = original->confirmed;
+    CU_ASSERT_FALSE(tends_slots_after(3));
+}
+
+#define REPORTED(...)                                                                                                  \
+    (begin(FATE_PRESENT), __VA_ARGS__, standby.wal.slot_count = 0, wal_report_make(&view.pg, &standby.wal),            \
+     standby.wal.slots[0])
+
+static void a_standby_reports_its_copies_and_a_primary_its_consumers(void)
+{
+    CU_ASSERT(REPORTED(copy->active = true).failover && !standby.wal.slots[0].active);
+    CU_ASSERT(!REPORTED(copy->synced = false).failover);
+    CU_ASSERT(REPORTED(view.pg.state = PG_PRIMARY, copy->active = true).active);
+    CU_ASSERT(!REPORTED(view.pg.state = PG_PRIMARY).active);
+    CU_ASSERT(!REPORTED(view.pg.state = PG_PRIMARY, copy->active = true, copy->kind = SLOT_PHYSICAL).active);
+}
+
+/* The slot has been idle for a minute. It holds no WAL unless `from` is set. */
+static bool warns(enum problem_name name)
+{
+    view.pg.at_us = 61 * SECOND;
+    view.pg.replayed.at = 9000;
+    view.pg.wal.keep_bytes = -1;
+    standby.problems.count = 0;
+    wal_report_problems(&cluster, &view, &standby.problems);
+    return problems_named(&standby.problems, name) != NULL;
+}
+
+#define HOLDS_WAL(...) (begin(FATE_PRESENT), copy->from.at = 1, __VA_ARGS__, warns(PROBLEM_SLOT_HOLDS_WAL))
+#define UNUSED(fate, ...) (begin(fate), copy->synced = false, __VA_ARGS__, warns(PROBLEM_SLOT_UNUSED))
+
+static void a_copy_is_not_blamed_for_the_wal_of_its_original(void)
+{
+    CU_ASSERT(!HOLDS_WAL(copy->synced = true) && HOLDS_WAL(copy->synced = false));
+    CU_ASSERT(!HOLDS_WAL(copy->synced = false, copy->kind = SLOT_PHYSICAL, copy->shared = true));
+    CU_ASSERT(HOLDS_WAL(view.pg.state = PG_PRIMARY));
+}
+
+static void only_an_idle_logical_slot_of_a_standby_is_called_unused(void)
+{
+    CU_ASSERT(UNUSED(FATE_PRESENT, copy->idle_since_us = SECOND));
+    CU_ASSERT(!UNUSED(FATE_PRESENT, copy->idle_since_us = 60 * SECOND));
+    CU_ASSERT(!UNUSED(FATE_PRESENT, copy->kind = SLOT_PHYSICAL));
+    CU_ASSERT(!UNUSED(FATE_PRESENT, view.pg.state = PG_PRIMARY));
+    CU_ASSERT(!UNUSED(FATE_PRESENT, copy->used = true));
+    CU_ASSERT(!UNUSED(FATE_LOST, copy->idle_since_us = SECOND)); /* it may be the only one that is left */
+}
+
 static const struct unit_test tests[] = {
     { "a long name leaves room for the command", a_long_name_leaves_room_for_the_command },
     { "only the present primary makes a slot obsolete", only_the_present_primary_makes_a_slot_obsolete },
@@ -439,5 +519,12 @@ static const struct unit_test tests[] = {
     { "a start marks what the successor has", a_start_marks_what_the_successor_has },
     { "a copy is awaited only while it can come", a_copy_is_awaited_only_while_it_can_come },
     { "a copy is hurried when its consumer has left", a_copy_is_hurried_when_its_consumer_has_left },
+    { "the plan drops an original that the successor has", the_plan_drops_an_original_that_the_successor_has },
+    { "a lagging copy wakes its process once", a_lagging_copy_wakes_its_process_once },
+    { "a standby reports its copies and a primary its consumers",
+      a_standby_reports_its_copies_and_a_primary_its_consumers },
+    { "a copy is not blamed for the WAL of its original", a_copy_is_not_blamed_for_the_wal_of_its_original },
+    { "only an idle logical slot of a standby is called unused",
+      only_an_idle_logical_slot_of_a_standby_is_called_unused },
 };
 const struct unit_suite suite_logical_standby = UNIT_SUITE("logical_standby", tests);

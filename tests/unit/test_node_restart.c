@@ -230,6 +230,21 @@ static void a_host_without_connections_believes_its_standby(void)
     CU_ASSERT_EQUAL(listening_count_shut_out(&view), 0);
 }
 
+static void a_primary_writes_other_names_into_its_settings(void)
+{
+    static struct cluster cluster;
+    static struct node_view view;
+    static struct node_plan plan;
+    char *const names[] = { view.pg.conf.sync_names[0], view.pg.conf.awaited_slots };
+
+    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+        settle_primary(&cluster, &view, &plan);
+        names[i][0] = 'x';
+        node_decide(&cluster, &view, NOW, &plan);
+        CU_ASSERT_EQUAL(plan.action.kind, ACT_CONFIGURE);
+    }
+}
+
 static const struct unit_test tests[] = {
     { "a restart waits for no action that fails", a_restart_waits_for_no_failing_action },
     { "a server is restarted or replaced only when nobody has reached it for a while",
@@ -238,6 +253,7 @@ static const struct unit_test tests[] = {
     { "a restart waits until its clients are paused", a_restart_waits_for_its_clients },
     { "a restart that has not begun ends with an operation or its time", a_restart_ends_with_its_reason },
     { "a host without connections believes its standby", a_host_without_connections_believes_its_standby },
+    { "a primary writes other names into its settings", a_primary_writes_other_names_into_its_settings },
 };
 
 const struct unit_suite suite_node_restart = UNIT_SUITE("node_restart", tests);

@@ -183,6 +183,21 @@ static void a_clone_copies_a_standby_of_its_location(void)
     }
 }
 
+static void the_copy_of_a_dropped_slot_needs_the_primary(void)
+{
+    static struct bench bench;
+
+    begin(&bench);
+    bench.cluster.slots = (struct slot_list){ .token = bench.cluster.token, .count = 1 };
+    bench.cluster.slots.slots[0] = (struct listed_slot){ .name = "sales", .fate = FATE_PRESENT, .failover = true };
+    bench.view.pg.wal.slot_count = 1;
+    bench.view.pg.wal.slots[0] =
+        (struct slot_status){ .name = "sales", .kind = SLOT_LOGICAL, .failover = true, .synced = true };
+    CU_ASSERT_EQUAL(next_upstream(&bench), B);
+    bench.cluster.slots.slots[0].fate = FATE_DROPPED;
+    CU_ASSERT_EQUAL(next_upstream(&bench), A);
+}
+
 static const struct unit_test tests[] = {
     { "it streams from a standby that follows", it_streams_from_a_standby_that_follows },
     { "it returns to the primary", it_returns_to_the_primary },
@@ -190,5 +205,6 @@ static const struct unit_test tests[] = {
     { "a copy during a failover is no cascade", a_copy_during_a_failover_is_no_cascade },
     { "a silent upstream is left for a while", a_silent_upstream_is_left_for_a_while },
     { "a clone copies a standby of its location", a_clone_copies_a_standby_of_its_location },
+    { "the copy of a dropped slot needs the primary", the_copy_of_a_dropped_slot_needs_the_primary },
 };
 const struct unit_suite suite_node_upstream = UNIT_SUITE("node_upstream", tests);

@@ -1,5 +1,6 @@
 /* test_offers.c - status offers a command only with evidence, and only while the command would be accepted. */
 #include "core/node/no_stream.h"
+#include "core/operate/offers.h"
 #include "core/operate/outage.h"
 #include "core/operate/reinit.h"
 #include "status_world.h"
@@ -88,6 +89,9 @@ static void the_last_good_copy_is_not_offered(void)
     risks_list_pages(&(struct page_failures){ .count = 1 }, &world_hear(&world, A, 0)->problems);
     CU_ASSERT(offers("") && !needs_code(REINIT_CLONE, 0, false) && needs_code(REINIT_CLONE, REINIT_DISCARD, false));
     CU_ASSERT(needs_code(REINIT_CLEANUP, 0, false) && !needs_code(REINIT_CLEANUP, 0, true));
+    const struct sight sight = status_sight(&world.facts);
+    CU_ASSERT_STRING_EQUAL(offer_find_obstacle(&sight, OFFER_REINIT, &world.manager.cluster.members[2]),
+                           "the primary has no damaged page");
     strand(PROBLEM_STANDBY_RECONNECTING, PG_STANDBY)->comparison.fragile = true;
     CU_ASSERT(offers(""));
 }

@@ -82,10 +82,72 @@ static void a_switchover_counts_from_the_signal_to_the_server(void)
     CU_ASSERT(outage_total_us(&outage) < SECOND);
 }
 
+/* The primary has served, unless this member has only just started. Returns its report, as of an earlier release. */
+static struct report *begin_serving(bool seen)
+{
+    now_us = NOW;
+    outage = (struct outage){ 0 };
+    agreed_four(&bench.cluster, 1);
+    struct report *primary = report(&bench, A);
+    primary->pg_state = PG_PRIMARY;
+    pass(seen, false);
+    return primary;
+}
+
+static bool counts(void)
+{
+    pass(1, false);
+    return outage.counted_to_us != 0;
+}
+
+static void a_switchover_counts_once_the_present_primary_stops(void)
+{
+    struct report *primary = begin_serving(true);
+
+    ACCEPTED(&bench.cluster, agreed_switchover(&bench.cluster, B));
+    CU_ASSERT_FALSE(counts());
+    primary->acting = ACT_STOP;
+    primary->token.no--;
+    CU_ASSERT_FALSE(counts());
+    primary->token.no++;
+    CU_ASSERT(counts());
+    primary->acting = ACT_NONE;
+    pass(2, false);
+    bench.view.peers[index_of(&bench, A)].report = NULL;
+    pass(1, false);
+    CU_ASSERT_EQUAL(outage.step_us[OUTAGE_STOP], 3 * SECOND);
+}
+
+static void a_fenced_primary_that_answers_does_not_serve(void)
+{
+    begin_serving(true)->acting = ACT_STOP;
+    agreed_do_fence(&bench.cluster);
+    pass(3, false);
+    CU_ASSERT_EQUAL(outage.step_us[OUTAGE_STOP], 2 * SECOND);
+}
+
+static void a_failover_counts_only_if_its_beginning_was_seen(void)
+{
+    (void)begin_serving(false);
+    agreed_do_fence(&bench.cluster);
+    CU_ASSERT_FALSE(counts());
+    (void)begin_serving(true);
+    agreed_do_fence(&bench.cluster);
+    ACCEPTED(&bench.cluster, agreed_elect(&bench.cluster, B, REQUIREMENT(1, A, C)));
+    CU_ASSERT_FALSE(counts());
+    (void)begin_serving(true); /* the stop of a switchover may be over between two reports */
+    ACCEPTED(&bench.cluster, agreed_switchover(&bench.cluster, B));
+    ACCEPTED(&bench.cluster, agreed_elect_over(&bench.cluster, B, REQUIREMENT(1, A, C)));
+    CU_ASSERT(counts());
+}
+
 static const struct unit_test tests[] = {
     { "a wait for an operator is not counted as fencing", a_wait_for_an_operator_is_not_counted_as_fencing },
     { "a member that was away counts nothing", a_member_that_was_away_counts_nothing },
     { "following a source is no outage", following_a_source_is_no_outage },
     { "a switchover counts from the signal to the server", a_switchover_counts_from_the_signal_to_the_server },
+    { "a switchover counts once the present primary stops", a_switchover_counts_once_the_present_primary_stops },
+    { "a fenced primary that answers does not serve", a_fenced_primary_that_answers_does_not_serve },
+    { "a failover counts only if its beginning was seen", a_failover_counts_only_if_its_beginning_was_seen },
 };
 const struct unit_suite suite_outage = UNIT_SUITE("outage", tests);

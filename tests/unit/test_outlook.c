@@ -398,6 +398,78 @@ static void nothing_is_survivable_without_a_next_primary(void)
     }
 }
 
+static struct outlook_loss lose(uint32_t lost)
+{
+    world_link(&world);
+    return outlook_lose(&world.manager.cluster, &world.manager.leader_plan.members, lost);
+}
+
+static bool loss_is(uint32_t lost, const char *problem)
+{
+    return lose(lost).problem && strcmp(lose(lost).problem, problem) == 0;
+}
+
+static void only_an_active_primary_that_runs_stays(void)
+{
+    struct cluster *cluster = &world.manager.cluster;
+
+    CU_ASSERT((world_make(&world), lose(0).primary_stays));
+    CU_ASSERT((world_make(&world), cluster->primary.node_id = 0, !lose(0).primary_stays));
+    CU_ASSERT((world_make(&world), agreed_do_fence(cluster), !lose(0).primary_stays));
+    CU_ASSERT((world_make(&world), cluster->primary.phase = PRIMARY_ELECTED, !lose(0).primary_stays));
+    CU_ASSERT((world_make(&world), world_hear(&world, A, 0)->pg_state = PG_STOPPED, !lose(0).primary_stays));
+}
+
+static void a_standby_that_is_lost_too_is_no_successor(void)
+{
+    const uint32_t a_and_c = 1U << 0 | 1U << 2;
+
+    world_make(&world);
+    world.manager.cluster.requirements[0] = REQUIREMENT(1, B);
+    world.manager.cluster.members[2].voter = false;
+    CU_ASSERT_PTR_NULL(lose(a_and_c).problem);
+    world_hear(&world, B, 0)->receiver_streaming = false;
+    CU_ASSERT(loss_is(a_and_c, "no standby that streams could take over"));
+}
+
+static void missing_commits_are_named_before_waiting_ones(void)
+{
+    world_make(&world);
+    world.manager.cluster.policy.durability = DURABILITY_STRICT;
+    world_hear(&world, C, 0)->following = false;
+    CU_ASSERT(loss_is(1U << 0, "no standby is sure to have every acknowledged commit"));
+}
+
+static void each_obstacle_of_a_successor_is_named(void)
+{
+    world_make(&world);
+    struct report *report = world_hear(&world, B, 0);
+    struct assessed row = { .report = report, .verdict = VERDICT_READY, .streams = true };
+    CU_ASSERT_PTR_NULL(outlook_find_obstacle(&row));
+    row.streams = false; /* its stream comes from an earlier primary */
+    CU_ASSERT_STRING_EQUAL(outlook_find_obstacle(&row), "does not stream from the primary");
+    problems_add_as(&report->problems, PROBLEM_OTHER, PROBLEM_KIND_UNHEARD, "it does not listen");
+    CU_ASSERT_STRING_EQUAL(outlook_find_obstacle(&row), "no client can connect to it");
+    row.lacks_log = true;
+    CU_ASSERT_STRING_EQUAL(outlook_find_obstacle(&row), "does not store the Raft log");
+}
+
+#define MAY_PROMOTE(...)                                                                                               \
+    (world_make(&world), report = world_hear(&world, B, 0), report->source.usable = true, __VA_ARGS__,                 \
+     outlook_may_promote(member, report))
+
+static void a_standby_cluster_counts_only_on_sound_nodes(void)
+{
+    struct member *member = &world.manager.cluster.members[1];
+    struct report *report;
+
+    CU_ASSERT(MAY_PROMOTE(report->service.hindered = HINDERED(LOGIN)) && !outlook_may_promote(member, NULL));
+    CU_ASSERT(!MAY_PROMOTE(report->service.hindered = HINDERED(STALL)));
+    CU_ASSERT(!MAY_PROMOTE(report->trouble = TROUBLE_NO_SPACE));
+    CU_ASSERT(!MAY_PROMOTE(member->being_removed = true));
+    CU_ASSERT(!MAY_PROMOTE(member->replication.apply_delay_ms = 1000));
+}
+
 static const struct unit_test tests[] = {
     { "no failure is survivable without a next primary", nothing_is_survivable_without_a_next_primary },
     { "it counts what is only proposed", counts_what_is_only_proposed },
@@ -415,5 +487,10 @@ static const struct unit_test tests[] = {
     { "one more failure: strict commits wait for k", strict_commits_wait },
     { "strict counts a cascaded standby", strict_counts_a_cascaded_standby },
     { "one more failure: strict commits wait for another location", strict_commits_wait_for_another_location },
+    { "only an active primary that runs stays", only_an_active_primary_that_runs_stays },
+    { "a standby that is lost too is no successor", a_standby_that_is_lost_too_is_no_successor },
+    { "missing commits are named before waiting ones", missing_commits_are_named_before_waiting_ones },
+    { "each obstacle of a successor is named", each_obstacle_of_a_successor_is_named },
+    { "a standby cluster counts only on sound nodes", a_standby_cluster_counts_only_on_sound_nodes },
 };
 const struct unit_suite suite_outlook = UNIT_SUITE("outlook", tests);

@@ -105,6 +105,8 @@ static void a_closed_fence_is_told_with_its_cause(void)
     CU_ASSERT_FALSE(tells_of(manager, "restart --all"));
     manager->node.pg.module.outdated = true;
     CU_ASSERT(tells_of(manager, "restart --all"));
+    manager->cluster.format = 1; /* a member of that release may still run */
+    CU_ASSERT_FALSE(tells_of(manager, "restart --all"));
 }
 
 static void a_name_conflict_is_told_for_minutes(void)
@@ -139,6 +141,15 @@ static void advice_may_be_empty_or_surplus(void)
     CU_ASSERT(problems.unlisted > 0 && problems.count + problems.unlisted == PROBLEMS_MAX + 1);
 }
 
+static void a_full_list_only_counts_further_problems(void)
+{
+    static struct problems problems;
+
+    for (int i = 0; i <= PROBLEMS_MAX; i++)
+        problems_add_as(&problems, PROBLEM_OTHER, problem_row(PROBLEM_OTHER)->kind, "a problem");
+    CU_ASSERT(problems.unlisted > 0 && problems.count + problems.unlisted == PROBLEMS_MAX + 1);
+}
+
 static const struct unit_test tests[] = {
     { "names arrive, or are derived for an older member", names_arrive_or_are_derived },
     { "empty advice marks no command, and surplus advice is only counted", advice_may_be_empty_or_surplus },
@@ -147,5 +158,6 @@ static const struct unit_test tests[] = {
     { "the seventh problem is kept", the_seventh_problem_is_kept },
     { "a flood hides no decision", a_flood_hides_no_decision },
     { "an older member gets those that decide", an_older_member_gets_those_that_decide },
+    { "a full list only counts further problems", a_full_list_only_counts_further_problems },
 };
 const struct unit_suite suite_problems = UNIT_SUITE("problems", tests);

@@ -170,6 +170,19 @@ static void only_the_leader_seals_a_demotion(void)
     CU_ASSERT_EQUAL(proposal_check_sender(cluster_member(&cluster, B), &seal, NULL), -(int)ERR_REFUSED);
 }
 
+static void a_witness_says_nothing_of_a_server(void)
+{
+    static const enum command_kind kinds[] = { COMMAND_KEEP, COMMAND_LAPSE, COMMAND_SLOTS };
+    static struct cluster cluster;
+
+    agreed_four(&cluster, 1);
+    for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
+        const struct command command = { .kind = kinds[i] };
+        CU_ASSERT_EQUAL(proposal_check_sender(cluster_member(&cluster, B), &command, NULL), 0);
+        CU_ASSERT_EQUAL(proposal_check_sender(cluster_member(&cluster, W), &command, NULL), -(int)ERR_REFUSED);
+    }
+}
+
 static const struct unit_test tests[] = {
     { "a member signs for itself alone", a_member_signs_for_itself },
     { "start numbers are not used up by one command", start_numbers_are_not_used_up },
@@ -180,5 +193,6 @@ static const struct unit_test tests[] = {
     { "a source has one line, and a demotion a limit", a_source_has_one_line_and_a_demotion_a_limit },
     { "a cleanup has no negative number", a_cleanup_has_no_negative_number },
     { "only the leader seals a demotion", only_the_leader_seals_a_demotion },
+    { "a witness says nothing of a server", a_witness_says_nothing_of_a_server },
 };
 const struct unit_suite suite_proposal = UNIT_SUITE("proposal", tests);

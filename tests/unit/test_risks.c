@@ -97,6 +97,11 @@ static void an_absent_file_is_no_failure(void)
     CU_ASSERT(risks_fetch_failed("pgbackrest archive-get %f %p", 103, ""));
     CU_ASSERT(risks_fetch_failed("script %f %p", 37, "P00  ERROR: [037]: archive-get command requires option"));
     CU_ASSERT(risks_fetch_failed("script %f %p", 127, ""));
+    CU_ASSERT(!risks_fetch_failed("script %f %p", 1, "Connection problem with ssh, so the local copy was searched"));
+    CU_ASSERT(!risks_fetch_failed("script %f %p", 1, "ERROR: [001]"));
+    CU_ASSERT(!risks_fetch_failed("script archive-get %f %p", 74, ""));
+    CU_ASSERT(!risks_fetch_failed("pgbackrest --compress-type=new archive-push %p", 32, "ERROR: [032]"));
+    CU_ASSERT(!risks_fetch_failed("timeout 5 barman-cloud-wal-restore s3://wal main %f %p", 124, ""));
 }
 
 static void only_commands_in_use_count(void)

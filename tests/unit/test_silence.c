@@ -177,6 +177,19 @@ static void only_a_distant_server_gets_more_time_to_answer(void)
     CU_ASSERT(first_answer_ms(0, 300) <= cluster.policy.failure_timeout_ms);
     CU_ASSERT_EQUAL(first_answer_ms(300, 300), 1375);
     CU_ASSERT_EQUAL(first_answer_ms(UINT32_MAX, 0), 2125);
+    CU_ASSERT_EQUAL(first_answer_ms(300, 0), 1375); /* a near witness may have no access to PostgreSQL */
+    CU_ASSERT_EQUAL(first_answer_ms(100, 900), 1275);
+    cluster.members[SELF].voter = false;
+    pass_well();
+    CU_ASSERT_EQUAL(silence_first_answer_us(&silence, &cluster), 875 * MS);
+}
+
+static void a_server_that_has_never_answered_is_not_vouched_for(void)
+{
+    begin(60000);
+    silence.answered_at_us = 0;
+    now_us = STEP_US; /* the host has just booted */
+    CU_ASSERT_FALSE(is_vouched());
 }
 
 static const struct unit_test tests[] = {
@@ -190,5 +203,6 @@ static const struct unit_test tests[] = {
       a_replaced_primary_was_only_silent_if_the_same_daemon_returns },
     { "renewals in vain are no signs of health for ever", renewals_in_vain_are_no_signs_of_health_for_ever },
     { "only a distant server gets more time to answer", only_a_distant_server_gets_more_time_to_answer },
+    { "a server that has never answered is not vouched for", a_server_that_has_never_answered_is_not_vouched_for },
 };
 const struct unit_suite suite_silence = UNIT_SUITE("silence", tests);

@@ -240,6 +240,51 @@ static void a_look_waits_only_briefly(void)
     CU_ASSERT_FALSE(manager_watch(&world.manager, now_us + 1000000));
 }
 
+static void a_failed_trial_is_repeated_after_two_seconds(void)
+{
+    begin();
+    pass(0);
+    expect_trial(B, "no entry");
+    pass(1);
+    CU_ASSERT_EQUAL(trials, 0);
+    pass(1);
+    expect_trial(B, "");
+}
+
+static void a_switchover_a_large_cluster_and_the_first_trial_need_no_look(void)
+{
+    begin_unwatched(FORMAT_NEWEST);
+    (void)manager_ask_for_trials(&world.manager);
+    pass(0);
+    expect_trial(C, "");
+    begin_unwatched(FORMAT_NEWEST);
+    agreed_grow(&world.manager.cluster, D);
+    pass(0);
+    expect_trial(C, "");
+    begin();
+    world.manager.cluster.format = FORMAT_NEWEST;
+    world.manager.watched_until_us = now_us = 0; /* the host has just booted */
+    pass(1);
+    expect_trial(B, "");
+}
+
+static void a_look_at_another_node_ends_the_wait(void)
+{
+    begin_unwatched(FORMAT_NEWEST);
+    world_hear(&world, B, WORLD_NOW_US - now_us)->watched = true;
+    CU_ASSERT(manager_is_watched(&world.manager, now_us));
+}
+
+static void a_look_does_not_wait_for_trials_that_cannot_run(void)
+{
+    begin_unwatched(FORMAT_NEWEST);
+    world.manager.report.checks_put_off = world.manager.report.contact.held_up = true;
+    CU_ASSERT_FALSE(manager_watch(&world.manager, now_us));
+    world.manager.report.contact.held_up = false;
+    agreed_do_fence(&world.manager.cluster);
+    CU_ASSERT_FALSE(manager_watch(&world.manager, now_us));
+}
+
 static const struct unit_test tests[] = {
     { "trials wait for a minute, or until somebody looks", trials_wait_for_a_minute_or_a_look },
     { "a fault of a host ends the wait", a_fault_of_a_host_ends_the_wait },
@@ -252,6 +297,11 @@ static const struct unit_test tests[] = {
     { "a refusal stays with its node when a member is removed", a_refusal_stays_with_its_node },
     { "one refusal counts while a switchover waits", one_refusal_counts_while_a_switchover_waits },
     { "a standby seldom tries the server that it streams from", a_standby_seldom_tries_its_own_upstream },
+    { "a failed trial is repeated after two seconds", a_failed_trial_is_repeated_after_two_seconds },
+    { "a switchover a large cluster and the first trial need no look",
+      a_switchover_a_large_cluster_and_the_first_trial_need_no_look },
+    { "a look at another node ends the wait", a_look_at_another_node_ends_the_wait },
+    { "a look does not wait for trials that cannot run", a_look_does_not_wait_for_trials_that_cannot_run },
 };
 
 const struct unit_suite suite_upstreams = UNIT_SUITE("upstreams", tests);

@@ -400,10 +400,99 @@ static void a_standby_settles_what_its_archive_refuses(void)
     const char *ahead = "000000010000000000000006";
 
     CU_ASSERT_FALSE(archive_may_tick_off(&wal, passed, NOTE_ASIDE));
+    CU_ASSERT(archive_may_tick_off(&wal, passed, NOTE_DOUBTED) && !archive_may_tick_off(&wal, ahead, NOTE_DOUBTED));
     CU_ASSERT_EQUAL(archive_judge_standby_proof(&wal, ahead, PROOF_EQUAL), NOTE_DONE);
     CU_ASSERT_EQUAL(archive_judge_standby_proof(&wal, ahead, PROOF_NONE), NOTE_ASIDE);
     CU_ASSERT_EQUAL(archive_judge_standby_proof(&wal, passed, PROOF_NONE), NOTE_DONE);
     CU_ASSERT_EQUAL(archive_judge_standby_proof(&wal, passed, PROOF_DIFFERS), NOTE_READY);
+    wal.archive.mode = ARCHIVE_ON;
+    CU_ASSERT(archive_may_tick_off(&wal, passed, NOTE_READY));
+}
+
+static enum archive_proof compare_with_other(void *ctx, const char *name)
+{
+    (void)ctx;
+    (void)name;
+    return PROOF_DIFFERS;
+}
+
+/* The server archives, and its archiver has failed at this segment. No regular step is due. */
+static void begin_refused(enum pg_state state, uint64_t segment, enum archive_note note)
+{
+    static int folders;
+
+    begin_care(text_of("steps-refused-%d", folders++).text,
+               (struct archive_mark){ .timeline = { 5 }, .wal = { 32 * MB } });
+    pg->state = state;
+    pg->was_primary = state == PG_PRIMARY;
+    pg->receiver_streaming = state == PG_STANDBY;
+    pg->wal.archive.mode = ARCHIVE_ALWAYS;
+    put_segment(segment, note);
+    memset(&careful, 0, sizeof careful);
+    (void)text_copy(careful.counts.last_failed, NAME_SIZE, name_of(segment));
+    manager.ports.wal.ask_archiver = careful_counts;
+    manager.ports.wal.compare = compare_with_other;
+    manager.wal_care.next_at_us = INT64_MAX;
+}
+
+static bool is_refused_into(enum archive_note note)
+{
+    for (int i = 0; i < 2; i++) {
+        careful.counts.failures += 3;
+        manager.wal_care.asks = true;
+        turn();
+    }
+    return look(careful.counts.last_failed).notes[note];
+}
+
+static void only_a_primary_takes_its_mark_for_the_archive(void)
+{
+    CU_ASSERT((begin_refused(PG_PRIMARY, 25, NOTE_READY), is_refused_into(NOTE_DONE)));
+    CU_ASSERT((begin_refused(PG_STANDBY, 25, NOTE_READY), is_refused_into(NOTE_ASIDE)));
+    CU_ASSERT((begin_refused(PG_STANDBY, 33, NOTE_READY), is_refused_into(NOTE_READY)));
+    CU_ASSERT(
+        (begin_refused(PG_STANDBY, 25, NOTE_DONE), is_refused_into(NOTE_DONE) && !manager.wal_care.aside_since_us));
+}
+
+static void a_standby_keeps_offering_a_file_that_differs(void)
+{
+    for (int doubted = 0; doubted <= 1; doubted++) {
+        begin_refused(PG_STANDBY, 25, doubted ? NOTE_DOUBTED : NOTE_ASIDE);
+        (void)text_copy(manager.wal_care.compared, NAME_SIZE, name_of(25));
+        turn();
+        CU_ASSERT_STRING_EQUAL(manager.wal_care.differing, doubted ? "" : name_of(25));
+        CU_ASSERT(is_refused_into(doubted ? NOTE_DOUBTED : NOTE_READY));
+    }
+    begin_refused(PG_PRIMARY, 25, NOTE_READY); /* it has been promoted since */
+    (void)text_copy(manager.wal_care.differing, NAME_SIZE, name_of(25));
+    CU_ASSERT(is_refused_into(NOTE_DONE));
+}
+
+static bool compares(void)
+{
+    struct care_plan plan;
+
+    wal_care_decide(&manager.node, &manager.wal_care, true, now_us, &plan);
+    return plan.steps[CARE_COMPARE];
+}
+
+static bool polls(void)
+{
+    return wal_care_due_us(&manager.node, &manager.wal_care, now_us) < INT64_MAX;
+}
+
+#define COMPARING(state, ...)                                                                                          \
+    (begin_refused(state, 25, NOTE_ASIDE), (void)text_copy(manager.wal_care.compared, NAME_SIZE, name_of(25)),         \
+     __VA_ARGS__)
+
+static void a_standby_compares_only_while_it_streams(void)
+{
+    CU_ASSERT(COMPARING(PG_PRIMARY, compares() && polls()) && COMPARING(PG_STANDBY, compares() && polls()));
+    CU_ASSERT(COMPARING(PG_STANDBY, pg->receiver_streaming = false, !compares() && !polls()));
+    CU_ASSERT(COMPARING(PG_STANDBY, pg->wal.archive.mode = ARCHIVE_ON, !compares()));
+    CU_ASSERT(COMPARING(PG_PRIMARY, manager.wal_care.compared[0] = '\0', !compares() && !polls()));
+    manager.wal_care.asks = true;
+    CU_ASSERT(polls());
 }
 
 static const struct unit_test tests[] = {
@@ -419,6 +508,9 @@ static const struct unit_test tests[] = {
     { "refused placeholders do not hold up the WAL", refused_placeholders_do_not_hold_up_the_wal },
     { "Barman gets time for a file that it has", barman_gets_time_for_a_file_that_it_has },
     { "a standby settles what its archive refuses", a_standby_settles_what_its_archive_refuses },
+    { "only a primary takes its mark for the archive", only_a_primary_takes_its_mark_for_the_archive },
+    { "a standby keeps offering a file that differs", a_standby_keeps_offering_a_file_that_differs },
+    { "a standby compares only while it streams", a_standby_compares_only_while_it_streams },
 };
 
 const struct unit_suite suite_wal_steps = UNIT_SUITE("wal_steps", tests);

@@ -302,7 +302,7 @@ static const char *outlook_try_election(const struct outlook *outlook, uint32_t 
     }
     if (candidates > 0 && possible && !outlook_meets_proposals(outlook, &left))
         return "the failover may wait, because a change of the synchronous standbys is under way";
-    if (candidates > 0 && possible && committing < candidates)
+    if (possible && committing < candidates)
         return COMMITS_WAIT;
     if (candidates > 0 && possible)
         return outlook_lacks_successor(outlook, lost) ? "no standby that streams could take over" : NULL;
