@@ -11,9 +11,11 @@ arm64_server = $(call fence_part,1,$(1)):$(call fence_part,2,$(1)):$(2):$(call f
 ARM64_SERVERS = $(foreach server,$(FENCE_SYSTEM),$(foreach headers,\
 	$(shell ls -d $(ARM64_ROOT)/usr/include/postgresql/$(call fence_part,1,$(server))/server 2>/dev/null),\
 	$(call arm64_server,$(server),$(headers))))
+ARM64_LDFLAGS := -Wl,-rpath-link=$(ARM64_LIBS):$(ARM64_ROOT)/lib/aarch64-linux-gnu -Wl,--wrap=file_read_start
+# Each program links the objects of REPORTS.
 ARM64_MAKE = PKG_CONFIG_SYSROOT_DIR=$(ARM64_ROOT) PKG_CONFIG_LIBDIR=$(ARM64_LIBS)/pkgconfig $(MAKE) $(PARALLEL) BUILD=$(ARM64) \
 	CC="$(ARM64_CC)" OPT="$(filter-out -g,$(OPT))" WERROR=-Werror RAFT_DIR=build/deps/arm64/libraft \
-	FENCE_SERVERS="$(strip $(ARM64_SERVERS))" LDFLAGS=-Wl,-rpath-link=$(ARM64_LIBS):$(ARM64_ROOT)/lib/aarch64-linux-gnu
+	FENCE_SERVERS="$(strip $(ARM64_SERVERS))" LDFLAGS="$(ARM64_LDFLAGS)" REPORTS=$(ARM64)/test/arm64/own_stat.o
 
 .PHONY: deps-arm64
 deps-arm64: deps

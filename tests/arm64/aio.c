@@ -10,6 +10,7 @@
 #include <linux/aio_abi.h>
 #include <stdarg.h>
 #include <stdint.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
@@ -24,6 +25,12 @@ union argument {
 };
 
 static _Thread_local struct io_event last_write;
+
+/* The programs that this one starts, such as PostgreSQL, could not load a library for arm64. */
+__attribute__((constructor)) static void aio_spare_children(void)
+{
+    (void)unsetenv("LD_PRELOAD");
+}
 
 static long aio_submit(const struct iocb *request)
 {

@@ -34,6 +34,15 @@ struct fake {
     char other[FAKE_PATH_SIZE];   /* a program of another name that sleeps */
 };
 
+/* Skips the checks that need the guard's own name, arguments or program in /proc, if qemu-user runs it. */
+static inline bool fake_guard_is_hidden(void)
+{
+    if (!getenv("UNIT_EMULATED"))
+        return false;
+    unit_skip("/proc shows the emulator in place of the guard");
+    return true;
+}
+
 static inline void fake_copy(const char *from, const char *to)
 {
     AUTO(buf) program;

@@ -155,10 +155,11 @@ static void all_that_libraft_sends_passes(void)
     for (int i = 0; i < 4; i++)
         propose(&members[0], largest, &outcomes);
     consensus_flush(members[0].consensus);
-    RUN_UNTIL(outcomes.committed == 4 && same_log(&members[0], &members[1]));
+    /* The leader repeats these entries until they are confirmed, and an emulator needs long for so many bytes. */
+    RUN_WITHIN(8 * DEADLINE_MS, outcomes.committed == 4 && same_log(&members[0], &members[1]));
     CU_ASSERT(members[1].restored > 0);
     CU_ASSERT_EQUAL(consensus_transfer(members[0].consensus, 2, NULL), 0);
-    RUN_UNTIL(leads(&members[1]));
+    RUN_WITHIN(8 * DEADLINE_MS, leads(&members[1]));
     end_all();
 }
 

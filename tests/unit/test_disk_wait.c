@@ -1,6 +1,7 @@
 /* test_disk_wait.c - a process that waits without getting on. vfork() makes one that looks as if it waited for a disk.
  */
 #include <signal.h>
+#include <stdlib.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -26,6 +27,10 @@ static void one_wait_is_found_and_timed(void)
     struct disk_wait wait = { 0 };
     int ends[2];
 
+    if (getenv("UNIT_EMULATED")) {
+        unit_skip("the emulator turns vfork() into fork(), so the parent does not wait");
+        return;
+    }
     for (int waits = 0; waits < 2; waits++) {
         CU_ASSERT_FATAL(pipe(ends) == 0);
         pid_t child = fork();

@@ -428,6 +428,8 @@ static void is_found_without_its_lock(void)
     struct guard_order order;
     char path[FAKE_PATH_SIZE + 16];
 
+    if (fake_guard_is_hidden())
+        return;
     fake_init(&fake, "guard-no-lock");
     attach_guard(&guard, &fake, false);
     int64_t kill_at_us = set_primary(&guard, LATER_US);
@@ -465,6 +467,8 @@ static void refuses_to_be_the_second(void)
     char path[FAKE_PATH_SIZE + 16];
     int page_fd = -1;
 
+    if (fake_guard_is_hidden())
+        return;
     fake_init(&fake, "guard-second");
     fake_init(&elsewhere, "guard-neighbour");
     attach_guard(&guard, &fake, false);

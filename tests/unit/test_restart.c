@@ -130,8 +130,12 @@ static void the_end_waits_for_no_lookup(void)
 {
     static struct daemon daemon;
     static uv_work_t lookup;
-    pid_t child = fork();
 
+    if (getenv("UNIT_EMULATED")) {
+        unit_skip("qemu-user 7.2 aborts if the child of a process with threads starts a thread");
+        return;
+    }
+    pid_t child = fork();
     CU_ASSERT_FATAL(child >= 0);
     if (child == 0) {
         (void)alarm(3);
