@@ -154,9 +154,8 @@ class Subscriber:
         if not has_slot(primary, self.SLOT) or states.get(self.SLOT) == "ahead":
             self.script(f"ALTER SUBSCRIPTION {self.SLOT} DISABLE", f"ALTER SUBSCRIPTION {self.SLOT} SET (slot_name = NONE)",
                         f"DROP SUBSCRIPTION {self.SLOT}", "TRUNCATE shop.live_rows")
-            wait_for("the subscriber's slot to be dropped", lambda: primary.sql(
-                f"SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name = '{self.SLOT}'") is not None,
-                     DELIVERY_S)
+            drop = f"SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name = '{self.SLOT}'"
+            wait_for("the subscriber's slot to be dropped", lambda: primary.sql(drop) is not None, DELIVERY_S)
             self.subscribe()
         elif self.conninfo != primary_conninfo(self.cluster):
             self.conninfo = primary_conninfo(self.cluster)

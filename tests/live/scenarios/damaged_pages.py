@@ -118,7 +118,9 @@ def damaged_source_unasked(stage, _note):
     named_problems.wait(primary, "clone_source_damaged", standby, quotes=[name])
     commits.check(standby)
     named_problems.wait(primary, "standby_keeps_data", standby)
-    stays("the one attempt", lambda: actions(standby, "clone") == 1, 5, 0.5)
+    attempts = actions(standby, "clone")  # earlier ones may have failed because the dropped slot was not back yet
+    stays("the number of attempts", lambda: actions(standby, "clone") == attempts, 5, 0.5)
+    hold("one attempt has met the page", standby.host.count_in(f'error="the source {primary.name} has a page', "daemon.log") == 1)
     commits.check(standby)
 
 
