@@ -365,8 +365,9 @@ class Cluster:
 
     def initdb(self, node, checksums=True):
         """Makes and starts an ordinary PostgreSQL server with a user and a database repmgr, as an operator would."""
+        unchecked = ["--no-data-checksums"] if server_major(self.pg) >= 18 else []  # from 18 on, they are the default
         node.host.run([os.path.join(self.pg, "initdb"), "-D", node.data, "-U", "postgres", "--auth-local=trust",
-                       "--auth-host=scram-sha-256", "-E", "UTF8", "--locale=C", *(["-k"] if checksums else []),
+                       "--auth-host=scram-sha-256", "-E", "UTF8", "--locale=C", *(["-k"] if checksums else unchecked),
                        *self.initdb_options(node)], timeout_s=60)
         with open(os.path.join(node.data, "postgresql.conf"), "a", encoding="utf-8") as file:
             file.write(POSTGRESQL_CONF)
