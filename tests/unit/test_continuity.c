@@ -125,7 +125,12 @@ static void only_a_member_can_end_the_doubt(void)
     CU_ASSERT(PROVED(A, send_to("node2", 8500)) && !PROVED(A, send_to("barman", 8500)));
     CU_ASSERT(!PROVED(A, send_to("node2", 9001)) && !PROVED(B, send_to("node3", 8500), view.pg.state = PG_STANDBY));
     CU_ASSERT(PROVED(B, find_record_of(A, MATCH_SAME)) && !PROVED(B, find_record_of(C, MATCH_SAME)));
-    CU_ASSERT(PROVED(B, find_record_of(A, MATCH_UNKNOWN), answer(&other, B, MATCH_SAME)));
+    CU_ASSERT(
+        PROVED(B, find_record_of(A, MATCH_UNKNOWN), answer(&other, B, MATCH_SAME), view.evidence.expected.end.at = 1));
+    CU_ASSERT(PROVED(B, find_record_of(A, MATCH_UNKNOWN), answer(&other, B, MATCH_SAME),
+                     view.evidence.found.result = LOOKUP_FOUND));
+    /* The other node has the record that this one has lost, which proves nothing. */
+    CU_ASSERT(!PROVED(B, find_record_of(A, MATCH_UNKNOWN), answer(&other, B, MATCH_SAME)));
     CU_ASSERT(!PROVED(B, find_record_of(A, MATCH_SAME), noted->blind.no = 0));
     CU_ASSERT(PROVED(A, send_to("node2", 8500), noted->unproved.at = 0) && !view.high_water_unsaved);
 }

@@ -113,11 +113,15 @@ static bool continuity_streams(const struct node_view *view, const struct cluste
 /* Another node shares a record with this one. That record lies after the blind spot, since pg_wal still has it. */
 static bool continuity_is_vouched_for(const struct node_view *view, const struct cluster *cluster)
 {
+    /* Until it has read its end of WAL, a node names the marked record, which is the very one that it has lost. */
+    const bool names_lost = view->evidence.found.result == LOOKUP_MISSING &&
+                            wal_record_equals(view->evidence.expected, view->comparison.last);
+
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         const struct wal_answer *own = &view->comparison.questions[i].answer;
         const struct report *other = view->reports[i];
-        if (other &&
-            ((own->node_id == other->node_id && own->match == MATCH_SAME) || comparison_ask(view, other) == MATCH_SAME))
+        if (other && ((own->node_id == other->node_id && own->match == MATCH_SAME) ||
+                      (!names_lost && comparison_ask(view, other) == MATCH_SAME)))
             return true;
     }
     return false;
