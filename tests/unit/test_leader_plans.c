@@ -135,15 +135,23 @@ static void the_longest_wal_is_compared_before_it_wins(void)
     leader_observe_plan(&bench.view, &bench.cluster, &bench.plan, NOW);
     bench.view.compares_since_us--;
     CU_ASSERT(leader_elects(&bench) && bench.plan.compares);
+    struct report *a = report(&bench, A); /* the old primary stops, and is a new question */
+    a->comparison.last = b->comparison.answers[0].record;
+    a->fence.token = bench.cluster.token;
+    CU_ASSERT(leader_elects(&bench));
+    a->fence.stopped = true;
+    CU_ASSERT(!leader_elects(&bench) && bench.plan.why == WHY_COMPARE_FIRST);
+    leader_observe_plan(&bench.view, &bench.cluster, &bench.plan, NOW);
+    CU_ASSERT(!leader_elects(&bench) && bench.plan.why == WHY_COMPARE_FIRST);
 
     for (enum wal_match match = MATCH_UNKNOWN; match <= MATCH_DIFFERENT; match++) {
         b = begin_comparison(&bench);
         b->comparison.count = 1;
         b->comparison.answers[0].match = match;
         CU_ASSERT_EQUAL(leader_elects(&bench) && bench.plan.commands[0].elect.node_id == B, match != MATCH_DIFFERENT);
-        bench.view.compares_since_us = NOW - 1;
+        bench.view.compared = 1;
         leader_observe_plan(&bench.view, &bench.cluster, &bench.plan, NOW);
-        CU_ASSERT_EQUAL(bench.view.compares_since_us, 0);
+        CU_ASSERT_EQUAL(bench.view.compared, 0);
     }
 
     b = begin_comparison(&bench); /* its WAL is not copied either */

@@ -414,23 +414,28 @@ void ranking_make(const struct cluster *cluster, const struct assessment *assess
     *ret_ranking = ranking;
 }
 
-bool ranking_lacks_answer(const struct cluster *cluster, const struct assessment *assessment,
-                          const struct ranking *ranking)
+uint32_t ranking_lacks_answer(const struct cluster *cluster, const struct assessment *assessment,
+                              const struct ranking *ranking)
 {
     const struct assessed *most = assessment_member(assessment, ranking->furthest);
+    uint32_t lacking = 0;
 
     if (!most || most->primary || most->report->comparison.watched ||
         most->report->release.format_max < ANSWERS_FORMAT || cluster->operation.overrides.accepted)
-        return false;
+        return 0;
     for (const struct assessed *row = assessment->members; row < assessment->members + assessment->count; row++) {
-        if (row == most || judge_report(cluster, row, cluster->token) != VERDICT_READY ||
-            row->report->comparison.last.end.at == 0)
+        const enum verdict verdict = judge_report(cluster, row, cluster->token);
+        /* With async, the election needs no data of the replaced primary, which names its record once it has stopped.
+         */
+        const bool named =
+            verdict == VERDICT_READY || (verdict == VERDICT_NO_DATA && row->primary && row->fence.stopped);
+        if (row == most || !named || row->report->comparison.last.end.at == 0)
             continue;
         if (wal_answer_find(&most->report->comparison, row->member->node_id, row->report->comparison.last) ==
             MATCH_PENDING)
-            return true;
+            lacking |= 1U << (row - assessment->members) | 1U << (most - assessment->members);
     }
-    return false;
+    return lacking;
 }
 
 int32_t ranking_most_advanced(const struct cluster *cluster, const struct assessment *assessment,

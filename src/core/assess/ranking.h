@@ -42,11 +42,11 @@ int32_t ranking_most_advanced(const struct cluster *cluster, const struct assess
                               struct timeline *ret_timeline, struct lsn *ret_end);
 
 /*
- * Returns whether the member with the most WAL has yet to look for the last record of another one that has reported.
- * That matters only if its daemon has not seen it stream, because another program may then have written its WAL
- * (G3.22).
+ * Returns the members, as bits by index, whose last record the one with the most WAL has yet to look for, and that one.
+ * The result is 0 if there are none. That matters only if its daemon has not seen it stream, because another program
+ * may then have written its WAL (G3.22).
  */
-bool ranking_lacks_answer(const struct cluster *cluster, const struct assessment *assessment,
-                          const struct ranking *ranking);
+uint32_t ranking_lacks_answer(const struct cluster *cluster, const struct assessment *assessment,
+                              const struct ranking *ranking);
 
 #endif

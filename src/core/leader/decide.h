@@ -82,7 +82,8 @@ struct leader_view {
     int64_t lost_since_us;   /* since when its standbys have lost its server meanwhile; 0: they have not */
     int64_t operation_since_us;   /* when the operation's present step was first seen */
     int64_t writer_over_since_us; /* since when the replaced primary surely writes nothing more; 0: it may write */
-    int64_t compares_since_us;    /* since when the plans have had `compares`; 0: the last one had not */
+    uint32_t compared;            /* all that the plans have had in `compares` since one had nothing there, */
+    int64_t compares_since_us;    /* and since when no member was added */
     struct token operation_token; /* this and the next two identify the step */
     enum primary_phase operation_phase;
     uint64_t operation_permitted_at;
@@ -146,7 +147,7 @@ struct leader_plan {
     enum raft_role raft_role; /* its new role; NONE: it is removed */
     char raft_address[ADDRESS_SIZE];
     uint64_t transfer_to; /* raft id; 0: keep the leadership */
-    bool compares;        /* during a failover: ranking_lacks_answer() */
+    uint32_t compares;    /* during a failover: ranking_lacks_answer() */
     bool writer_over;     /* during a failover: the replaced primary surely writes nothing more */
     bool want_primary_data;
     struct fetch fetch;     /* the copy of WAL to remember and report; node 0: none */

@@ -320,7 +320,8 @@ static void observe_operation(struct leader_view *view, const struct cluster *cl
                view->operation_phase != cluster->primary.phase ||
                view->operation_permitted_at != cluster->primary.permitted_at) {
         view->operation_since_us = now_us;
-        view->writer_over_since_us = view->compares_since_us = 0;
+        view->writer_over_since_us = 0;
+        view->compared = 0;
         view->operation_token = cluster->token;
         view->operation_phase = cluster->primary.phase;
         view->operation_permitted_at = cluster->primary.permitted_at;
@@ -474,8 +475,9 @@ void leader_observe_plan(struct leader_view *view, const struct cluster *cluster
     }
     if (plan->writer_over && view->writer_over_since_us == 0)
         view->writer_over_since_us = now_us;
-    if (!plan->compares || view->compares_since_us == 0)
-        view->compares_since_us = plan->compares ? now_us : 0;
+    if (plan->compares & ~view->compared)
+        view->compares_since_us = now_us;
+    view->compared = plan->compares ? view->compared | plan->compares : 0;
     if (plan->raft_change != 0) {
         view->raft.changing = true;
         view->asked = (struct asked_change){ plan->raft_change, plan->raft_role, now_us };

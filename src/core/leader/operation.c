@@ -408,7 +408,7 @@ static void operation_elect_or_wait(struct leader_turn *turn)
     plan->want_primary_data = plan->ranking.want_primary_data && reports_due_us(turn) >= STANDBYS_FIRST_US;
     plan->wake_at_us = turn->now_us + 100000;
     plan->compares = ranking_lacks_answer(cluster, &plan->members, &plan->ranking);
-    bool compare_first = plan->compares && (turn->view->compares_since_us == 0 ||
+    bool compare_first = plan->compares && ((plan->compares & ~turn->view->compared) ||
                                             turn->now_us - turn->view->compares_since_us < COMPARE_FIRST_US);
     bool location_first = plan->ranking.covered && !compare_first && location_comes_first(turn);
     if (!plan->writer_over) {
