@@ -7,6 +7,8 @@
 #ifndef RAFTMGR_CORE_MENTIONS_H
 #define RAFTMGR_CORE_MENTIONS_H
 
+#include "core/types.h"
+
 #define MENTION_RESTART "run \"rmctl restart NODE\""
 #define MENTION_RESTART_ALL "run \"rmctl restart --all\""
 #define MENTION_OR_RESTART "or \"rmctl restart NODE\""

@@ -157,6 +157,10 @@ class Survey:
             wait_for("a healthy cluster", lambda node=node: node.rmctl("status"), PATIENCE_S, 0.5)
             self.look(node, "healthy")
         primary = self.cluster.primary()
+        if ("reason", "STANDBY_LAST_COPY") in self.known:  # from 0.7.0 on, a metric needs the first periodic check
+            wait_for("the count of damaged pages", lambda: "raftmgr_checksum_failures{" in self.get(primary, "/metrics")[1],
+                     2 * PATIENCE_S, 0.5)
+            self.look(primary)
         self.try_candidates(primary)
         self.items |= {tuple(row) for row in primary.sql("SET search_path = '';" + SQL_OBJECTS)}
         self.items.add(("exit status", f"usage={primary.rmctl('status', '--none', check=False).returncode}"))
