@@ -12,11 +12,19 @@ RULE = "host app clerk all trust"
 UPGRADE_S = 120
 
 
+def has_column_versions(major):
+    with open(os.path.join(bindirs()[major], "postgres"), "rb") as file:
+        return b"pg_attver" in file.read()
+
+
 def choose_majors():
-    """The version that is tested and the next one that is here, or the one before it for the newest."""
-    here = sorted(bindirs())
-    old = server_major() if server_major() < here[-1] else here[-2]
-    return old, next(major for major in here if major > old)
+    """The version that is tested and the next one that is here, or the one before it for the newest.
+
+    Plain pg_upgrade fails from a minor release with the option pg_attver to one without it, so such a pair comes last.
+    """
+    tested, here = server_major(), sorted(bindirs())
+    pairs = [(tested, new) for new in here if new > tested] + [(old, tested) for old in reversed(here) if old < tested]
+    return min(pairs, key=lambda pair: has_column_versions(pair[0]) and not has_column_versions(pair[1]))
 
 
 def give_up(cluster):
