@@ -70,7 +70,8 @@ def logical_slot_lost(stage, _note):
     cluster.wait_primary(not_node=first)
     problem = "slot_lost" if native else "slot_left_behind"
     named_problems.wait(cluster.witnesses[0], problem, quotes=["sales"])
-    expect(second.rmctl("cluster", "event").stdout, "raftmgr_slot_lost", "slots: plain, sales")
+    wait_for("the event", lambda: "raftmgr_slot_lost" in second.rmctl("cluster", "event").stdout, 30, 0.3)  # status is quicker
+    expect(second.rmctl("cluster", "event").stdout, "slots: plain, sales")
     subscription.resynchronize()
     wait_for("that report to end", lambda: not any("sales" in row["text"] for row in named_problems.rows(second)), 10, 0.2)
     named_problems.follow(second, "slot_left_behind")
