@@ -57,8 +57,12 @@ def position(node, name):
 def remove_unheld_wal(primary, standbys):
     """Lets raftmgrd move the standbys' slots. Then each server removes the WAL that no slot holds."""
     before = {node: slot_rounds(node) for node in standbys}
-    wait_for("the standbys to look after their slots",
-             lambda: all(slot_rounds(node) > count for node, count in before.items()), SAID_S, 0.5)
+
+    def looked():
+        # Uses some transaction IDs, because a standby at rest looks after its slots only every two minutes.
+        primary.sql("BEGIN; SELECT txid_current(); ROLLBACK;" * 4)
+        return all(slot_rounds(node) > count for node, count in before.items())
+    wait_for("the standbys to look after their slots", looked, SAID_S, 0.5)
     for node in (primary, *standbys) * 2:
         node.sql("CHECKPOINT", timeout_s=30)
 
