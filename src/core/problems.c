@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "base/utf8.h"
 
+#define REPAIR_COMMAND "archive repair DIRECTORY "
 #define PLACES_RESERVED (MEMBERS_MAX + PROBLEM_KINDS)
 _Static_assert(PROBLEMS_MAX - PLACES_RESERVED >= 16, "most problems must be listed: raise PROBLEMS_MAX");
 
@@ -39,6 +40,18 @@ static struct problem *problems_append(struct problems *problems, enum problem_n
     return problem;
 }
 
+/*
+ * Makes the text printable, and lets `rmctl archive repair` accept the options that it advises. These are read from the
+ * text, because some sentences come from the worker or from a keeper, which pass on nothing else.
+ */
+static void problem_finish(struct problem *problem)
+{
+    utf8_make_printable(problem->text, "");
+    const char *command = strstr(problem->text, REPAIR_COMMAND);
+    if (command)
+        problem->repair = problem_digest(command + strlen(REPAIR_COMMAND));
+}
+
 void problems_add(struct problems *problems, enum problem_name name, const char *format, ...)
 {
     struct problem *problem = problems_append(problems, name, problem_row(name)->kind);
@@ -46,7 +59,7 @@ void problems_add(struct problems *problems, enum problem_name name, const char 
     if (!problem)
         return;
     TEXT_PRINT_ARGUMENTS(problem->text, sizeof problem->text, format);
-    utf8_make_printable(problem->text, "");
+    problem_finish(problem);
 }
 
 void problems_advise(struct problems *problems, enum problem_name name, struct advice advice, const char *format, ...)
@@ -57,7 +70,7 @@ void problems_advise(struct problems *problems, enum problem_name name, struct a
     if (!problem)
         return;
     ADVICE_PRINT_ARGUMENTS(problem->text, sizeof problem->text, &advice, format);
-    utf8_make_printable(problem->text, "");
+    problem_finish(problem);
     if (advice_sentence_length(&advice, problem->text) == 0)
         return;
     problem->command_at = (uint32_t)(strlen(problem->text) - strlen(advice.command));
@@ -71,7 +84,7 @@ void problems_add_as(struct problems *problems, enum problem_name name, enum pro
     if (!problem)
         return;
     (void)text_print(problem->text, sizeof problem->text, "%s", text);
-    utf8_make_printable(problem->text, "");
+    problem_finish(problem);
 }
 
 uint32_t problem_digest(const char *options)

@@ -150,7 +150,21 @@ static void a_full_list_only_counts_further_problems(void)
     CU_ASSERT(problems.unlisted > 0 && problems.count + problems.unlisted == PROBLEMS_MAX + 1);
 }
 
+static void each_advised_repair_is_permitted(void)
+{
+    static const char advice[] = "Run \"rmctl archive repair DIRECTORY --take-out 0A\", then \"rmctl restart NODE\"";
+    static struct problems problems;
+
+    problems_add(&problems, PROBLEM_CHANGE_TASK_FAILS, "a task fails. %s", advice);
+    problems_add_as(&problems, PROBLEM_OTHER, problem_row(PROBLEM_OTHER)->kind, advice);
+    problems_add(&problems, PROBLEM_CHANGE_TASK_FAILS, "cp: unrecognized option --take-out 0A");
+    CU_ASSERT_EQUAL(problems.list[0].repair, problem_digest("--take-out 0A"));
+    CU_ASSERT_EQUAL(problems.list[1].repair, problem_digest("--take-out 0A"));
+    CU_ASSERT_EQUAL(problems.list[2].repair, 0);
+}
+
 static const struct unit_test tests[] = {
+    { "each advised repair of the archive is permitted", each_advised_repair_is_permitted },
     { "names arrive, or are derived for an older member", names_arrive_or_are_derived },
     { "empty advice marks no command, and surplus advice is only counted", advice_may_be_empty_or_surplus },
     { "a name conflict is told for minutes", a_name_conflict_is_told_for_minutes },

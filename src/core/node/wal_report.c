@@ -239,13 +239,6 @@ static bool wal_report_is_stranded(const struct cluster *cluster, const struct n
     return slot->from.at <= fork.at;
 }
 
-/* Lets `rmctl archive repair` accept these options without --force, if the problem has found a place in the list. */
-static void wal_report_permit_repair(struct problems *problems, uint32_t added, const char *options)
-{
-    if (added < problems->count)
-        problems->list[added].repair = problem_digest(options);
-}
-
 /*
  * pg_receivewal begins where its folder ends. The server refuses that beyond the end of a timeline, and pg_receivewal
  * gives up exactly at that end. It had all WAL before the slot's segment, and the server has all from there on. Only a
@@ -273,12 +266,10 @@ static void wal_report_stranded(const struct pg_status *pg, const struct slot_st
                     wal_file_name(row < history->count ? history->rows[row].timeline : pg->timeline, from,
                                   pg->wal.room.segment_bytes)
                         .text);
-    uint32_t added = problems->count;
     problems_add(problems, PROBLEM_SLOT_STRANDED,
                  "no program has used the slot %s since the promotion. If pg_receivewal or Barman fails, run "
                  "\"rmctl archive repair DIRECTORY --resume %s:%s\", and take a base backup",
                  slot->name, shell_word(names[0]).text, shell_word(names[1]).text);
-    wal_report_permit_repair(problems, added, label_of("--resume %s:%s", names[0], names[1]).text);
 }
 
 static void wal_report_slot(const struct cluster *cluster, const struct node_view *view, const struct slot_status *slot,
@@ -345,12 +336,10 @@ static void wal_report_damage(const struct archive_mark *mark, const struct memb
                      "ends there. Take %s",
                      lsn_to_text(mark->gap_from).text, lsn_to_text(mark->gap_to).text, backup);
     if (mark->doubted[0] && mark->doubter.no == mark->timeline.no) {
-        uint32_t added = problems->count;
         problems_add(problems, PROBLEM_ARCHIVE_REFUSES_FILE,
                      "the archive refuses %s, so a restore may end there. Run \"rmctl archive repair DIRECTORY "
                      "--take-out %s\", or take %s",
                      mark->doubted, shell_word(mark->doubted).text, backup);
-        wal_report_permit_repair(problems, added, label_of("--take-out %s", mark->doubted).text);
     } else if (mark->doubted[0]) {
         problems_add(problems, PROBLEM_ARCHIVE_REFUSES_FILE,
                      "the archive refuses %s, and may have it damaged: a restore ends there. Take %s", mark->doubted,

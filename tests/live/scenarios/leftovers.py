@@ -31,7 +31,7 @@ def foreign_timeline_in_archive(stage, note):
     cluster.wait_settled()
     named(cluster, second, "00000002.history", deadline_s=WAIT_S)
     note("streams")
-    os.unlink(os.path.join(archive.folder, "00000002.history"))
+    second.rmctl("archive", "repair", archive.folder, "--take-out", "00000002")
     second.rmctl("restart", timeout_s=WAIT_S)
     is_well(second)
     expect(second, f"SELECT strpos(current_setting('restore_command'), 'cp {archive.folder}/%f %p') > 0", "t")
