@@ -35,8 +35,9 @@ def with_places(text, places):
 
 
 def rmctl_words(heading, places=None, page="backups.md"):
-    """The arguments of the last command of a section."""
-    return [with_places(word, places) for word in shlex.split(blocks(heading, page)[-1][-1])[1:]]
+    """The arguments of the last rmctl command of a section."""
+    commands = [line for block in blocks(heading, page) for line in block if line.startswith("rmctl ")]
+    return [with_places(word, places) for word in shlex.split(commands[-1])[1:]]
 
 
 def steps(heading, page):
