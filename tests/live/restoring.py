@@ -7,7 +7,7 @@ import re
 import shutil
 
 from acks import acknowledged, stored_ids, wait_caught_up
-from shell import Failure, now_us, wait_for, write_file
+from shell import Failure, now_us, read_file, wait_for, write_file
 from streamed import end_segment
 from wal import SmallWalCluster
 
@@ -119,8 +119,12 @@ def check_load(cluster, load, target_us, given_up_us, resumed_us):
     wait_caught_up(cluster, cluster.data_nodes)
     rows = acknowledged(load.rows())
     newest = max(row.timeline for row in rows)
-    wanted = {row.id for row in rows if row.done_us < target_us or row.timeline == newest}
-    undone = {row.id for row in rows if row.sent_us > given_up_us and row.timeline != newest}
+    # A failover may follow the restore, so the new data can have several timelines.
+    at_target = max(row.timeline for row in rows if row.done_us < target_us)
+    history = read_file(os.path.join(cluster.primary().data, "pg_wal", f"{newest:08X}.history"))
+    restored = {newest, *(int(number) for number in re.findall(r"^(\d+)\t", history, re.M) if int(number) > at_target)}
+    wanted = {row.id for row in rows if row.done_us < target_us or row.timeline in restored}
+    undone = {row.id for row in rows if row.sent_us > given_up_us and row.timeline not in restored}
     for node in cluster.data_nodes:
         stored = stored_ids(node, load.writers)
         if wanted - stored or undone & stored or not undone:
