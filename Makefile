@@ -142,7 +142,7 @@ deps: ## install what is missing with apt, and build libraft
 deps-strict: ## the same, and what `make check` and `make test-strict` need: clang, the linters, Clojure
 	@tools/deps.sh strict
 
-deps-all: deps-strict ## the same, and what only `make test-all` needs: Barman, Chromium, HAProxy, Java, pgx, promtool, vip-manager
+deps-all: deps-strict ## the same, and what only `make test-all` needs: Barman, Chromium, HAProxy, Java, Patroni, pgx, promtool, vip-manager
 	@tools/deps.sh routes
 	@tools/failover-slots.sh
 

@@ -6,7 +6,7 @@
 #   (none)   the same, and repmgr's client for further live tests
 #   strict   the same, and clang, the linters and Clojure
 #   package  the build with libraft, and Debian's packaging tools
-#   routes   only promtool, Barman, Chromium, and the programs by which clients find the primary: they are large
+#   routes   only promtool, Barman, Chromium, Patroni, and the programs by which clients find the primary: they are large
 #   peers    only the other failover managers, and what else `make bench-peers` needs
 #   ansible  only Ansible and its linter
 #   site     only the programs that render the manual
@@ -27,7 +27,7 @@ LIBRAFT_PACKAGES="autoconf automake libtool ca-certificates curl"
 DEMO_PACKAGES="postgresql-common python3 util-linux"
 TEST_PACKAGES="libcunit1-dev iproute2 nftables procps python3-jsonschema openssl pgbackrest e2fsprogs"
 CHECK_PACKAGES="clang clang-format clang-tidy mandoc pylint mypy shellcheck clojure git"
-ROUTES_PACKAGES="haproxy libpostgresql-jdbc-java python3-asyncpg python3-psycopg barman barman-cli postgresql-postgis chromium chromium-driver bindfs strace"
+ROUTES_PACKAGES="haproxy libpostgresql-jdbc-java python3-asyncpg python3-psycopg barman barman-cli postgresql-postgis chromium chromium-driver bindfs strace python3-etcd"
 DEBIAN_PACKAGES="build-essential debhelper dpkg-dev fakeroot lintian"
 
 # shellcheck source=tools/debian.sh
@@ -121,6 +121,8 @@ if [ "${1-}" = routes ]; then
     # shellcheck disable=SC2086
     [ -z "$absent" ] || install $absent
     install_stopped prometheus # for promtool, which checks metrics, alerts and queries
+    install_stopped etcd-server etcd
+    install_stopped patroni # for the migration from it, and as the source of a standby cluster
     "$HERE/tools/pgx.sh"
     exec "$HERE/tools/vip-manager.sh"
 fi
