@@ -46,6 +46,22 @@ static void each_version_is_read(void)
     CU_ASSERT(control.timeline.no == 5 && !control.is_whole && control.minimum.at == 0);
 }
 
+static void an_erased_checkpoint_is_no_position(void)
+{
+    static const uint64_t rows[][2] = { { 0xDEAD, 0x2000028 }, { 0x200DEA8, 0x200DEA8 } };
+    const uint64_t redo = 0x2000028;
+    uint8_t bytes[HOST_CONTROL_BYTES];
+    struct control control;
+
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        make_control(bytes, 1800, 136, 292);
+        memcpy(bytes + offsetof(struct control_head, checkpoint), &rows[i][0], sizeof rows[i][0]);
+        memcpy(bytes + offsetof(struct control_head, redo), &redo, sizeof redo);
+        put_u32(bytes, 292, crc_of(bytes, 292));
+        CU_ASSERT(control_parse(bytes, sizeof bytes, &control, NULL) == 0 && control.checkpoint.at == rows[i][1]);
+    }
+}
+
 static void a_strange_control_file_is_refused(void)
 {
     uint8_t bytes[HOST_CONTROL_BYTES];
@@ -127,6 +143,7 @@ static void only_a_known_slot_is_changed(void)
 }
 
 static const struct unit_test tests[] = {
+    { "the checkpoint that pgBackRest erases is no position", an_erased_checkpoint_is_no_position },
     { "each version of the control file is read, a later one only in front", each_version_is_read },
     { "a control file with a wrong version, length, checksum or state is refused", a_strange_control_file_is_refused },
     { "only a known control file is changed", only_a_known_control_file_is_changed },

@@ -13,6 +13,9 @@
 #define CONTROL_VERSION_MIN 1300
 #define TORN_READS_MAX 10
 #define TORN_WAIT_US 1000
+/* pgBackRest restores this in place of the checkpoint's position, so that the copy cannot start without its
+ * backup_label. The redo position is then the nearest one that is known. */
+#define ERASED_CHECKPOINT 0xDEAD
 
 static const struct control_layout {
     uint32_t version;
@@ -85,7 +88,7 @@ int control_parse(const void *bytes, size_t length, struct control *ret, struct 
         .catalog = head.catalog,
         .state = head.state,
         .changed_s = head.changed_s,
-        .checkpoint = { head.checkpoint },
+        .checkpoint = { head.checkpoint == ERASED_CHECKPOINT ? head.redo : head.checkpoint },
         .redo = { head.redo },
         .timeline = { head.timeline },
     };
