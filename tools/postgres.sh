@@ -100,6 +100,9 @@ unpack_from_debian() {
     done
     programs=$TREE/usr/lib/postgresql/$MAJOR
     rm -f "$programs"/lib/llvmjit.so
+    # raftmgrd looks for the server's translations in /usr/share and beside its programs.
+    mkdir "$programs/share"
+    ln -s "$TREE/usr/share/locale" "$programs/share/locale"
     [ -z "$backup" ] || mv "$TREE/usr/bin/$backup" "$programs/bin"
     loader=$(find "$TREE" -name 'ld-linux*.so.*' | sort | head -n 1)
     libraries=$(find "$TREE" -name 'lib*.so.*' -path '*-linux-gnu/*' -printf '%h\n' | sort -u | tr '\n' ':')
