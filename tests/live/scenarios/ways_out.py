@@ -2,6 +2,7 @@
 
 import glob
 import os
+import re
 import signal
 
 from checks import hold, refused
@@ -97,7 +98,10 @@ def hidden_writes(trial):
     node.start_daemon()
     command = f"rmctl node reinit {node.name}"
     wait_for(f"status to name {command}", lambda: command in trial.primary.status_text(), 40, 0.5)
-    trial.primary.rmctl("node", "reinit", node.name, timeout_s=COPY_S)
+    # No trace shows which side of the fork was written by hand, so the rebuild needs a code.
+    code = re.search(r"--confirm=\w+", trial.primary.rmctl("node", "reinit", node.name, check=False).stderr)
+    hold("the rebuild asks for a code", code)
+    trial.primary.rmctl("node", "reinit", node.name, code[0], timeout_s=COPY_S)
     hold("its own rows are gone", node.value("SELECT count(*) FROM pg_class WHERE relname = 'by_hand'") == "0")
 
 
