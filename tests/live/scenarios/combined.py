@@ -120,7 +120,7 @@ def rewound_far_back(trial):
     trial.writes_again()
     # The standby's slots hold WAL from about now on: raftmgrd moves them along, from time to time.
     trial.standbys[0].sql("SELECT pg_replication_slot_advance(slot_name, pg_last_wal_replay_lsn())"
-                          " FROM pg_replication_slots WHERE restart_lsn IS NOT NULL")
+                          " FROM pg_replication_slots WHERE restart_lsn IS NOT NULL AND slot_type = 'physical'")
     senders = trial.diverge()
     winner = trial.failover()
     trial.fenced(old)
