@@ -25,7 +25,7 @@ def needs_of(scenario, major, bindir):
         return f"another version of PostgreSQL (make pg{nearest})"
     if scenario.repmgr and not os.path.exists(repmgr_client(bindir)):
         return "the client of repmgr for this PostgreSQL (make deps)"
-    if scenario.program and not shutil.which(scenario.program.replace("{major}", str(major))):
+    if scenario.program and not all(map(shutil.which, scenario.program.replace("{major}", str(major)).split())):
         return "a program that is not there (make deps-all)"
     return None
 

@@ -38,7 +38,7 @@ class Scenario:
         self.root = root
         self.majors = majors        # so many major versions of PostgreSQL have to be there
         self.repmgr = repmgr        # it needs repmgr's own client
-        self.program = program      # it needs this program; {major} stands for the version of PostgreSQL
+        self.program = program      # it needs these programs, with spaces between; {major} stands for the version of PostgreSQL
         self.pg_range = pg_range    # the major versions of PostgreSQL that it can run on
         self.bare = bare            # why it cannot run on the lived-in installation
         self.lived_in = lived_in    # it cannot run on a bare cluster

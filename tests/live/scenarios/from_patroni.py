@@ -233,7 +233,9 @@ def go_back(cluster, load, steps):
     hold("Patroni has all rows", {row.id for row in acknowledged(load.rows())} <= stored_ids(standby, load.writers))
 
 
-@variant("from-patroni-debian", "with the layout of pg_createconfig_patroni", {"kind": DebianCluster})
+# Debian's tools know only the servers that its packages have installed.
+@variant("from-patroni-debian", "with the layout of pg_createconfig_patroni", {"kind": DebianCluster},
+         program=PATRONI + " /usr/lib/postgresql/{major}/bin/initdb")
 @scenario(durability=(), root=True, program=PATRONI, bare="Patroni creates the servers")
 def from_patroni(stage, _note, kind=PatroniCluster):
     """the manual's steps move a cluster of Patroni to raftmgr and back, with a switchover and a failover in between"""
