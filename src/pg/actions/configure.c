@@ -7,6 +7,9 @@
  * have asked for another receiver with the old settings, which appears a moment later. So several checks in a row must
  * find no receiver. They count only after the postmaster has answered a new connection, which it does after its pending
  * signals. A stalled postmaster has not passed the reload on, and may start that receiver much later.
+ *
+ * The answer comes from a new process, which may first wait for the name service (log_hostname). So if the answer is
+ * late, it is enough that the postmaster has handled all its signals.
  */
 #include <signal.h>
 
@@ -16,6 +19,7 @@
 #include "pg/connections/postmaster.h"
 #include "pg/status/health.h"
 
+#define ANSWER_LATE_US INT64_C(200000)
 #define CHECK_EVERY_MS 2
 #define CHECKS_WITHOUT_RECEIVER 4
 #define SESSIONS_END_MS 250 /* then the startup process is woken, and the action may be repeated */
@@ -82,6 +86,8 @@ static int detach_end_receiver(struct action *action, struct err *err)
     (void)err;
     if (!postmaster)
         return 0;
+    if (action_step_us(action) >= ANSWER_LATE_US && health_postmaster_is_idle(action->probe))
+        action->probe->postmaster.detached_at_us = 0;
     const bool reloads = action->probe->postmaster.detached_at_us != 0;
     action_waits_for(action, "%s", reloads ? "the postmaster to answer" : "the WAL receiver to end");
     if (reloads)

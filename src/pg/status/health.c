@@ -186,6 +186,28 @@ static bool health_postmaster_listens(const struct probe *probe)
            (strstr(place, "poll") || strstr(place, "select"));
 }
 
+static bool health_postmaster_shows(const struct probe *probe, const char *file, const char *wanted)
+{
+    char text[4096];
+
+    return proc_read(probe->postmaster.pid, file, text, sizeof text) > 0 && strstr(text, wanted);
+}
+
+/*
+ * The order of the reads matters: a postmaster that has taken a signal sleeps in its main loop only after it has acted
+ * on it. From PostgreSQL 16 on, that loop uses epoll, and SIGURG is always blocked. Earlier versions use select(),
+ * which looks like a name lookup within a reload, but they block signals everywhere else.
+ */
+bool health_postmaster_is_idle(const struct probe *probe)
+{
+    if (!health_postmaster_shows(probe, "status", "\nShdPnd:\t0000000000000000\n"))
+        return false;
+    if (health_postmaster_shows(probe, "wchan", "ep_poll") || health_postmaster_shows(probe, "wchan", "epoll"))
+        return true;
+    return health_postmaster_listens(probe) &&
+           health_postmaster_shows(probe, "status", "\nSigBlk:\t0000000000000000\n");
+}
+
 void health_greet(struct probe *probe, int64_t now_us)
 {
     crowd_look(&probe->crowd, now_us);

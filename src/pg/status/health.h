@@ -8,6 +8,8 @@
 void health_greet(struct probe *probe, int64_t now_us);
 /* Asks the postmaster for an answer at once, unless it is being asked already. */
 void health_greet_now(struct probe *probe, int64_t now_us);
+/* Returns whether the postmaster has handled all signals that were sent before this call. False if that is unknown. */
+bool health_postmaster_is_idle(const struct probe *probe);
 /* Tests whether a commit returns. If the session is busy, the test follows as soon as it is free. */
 void health_test_commit(struct probe *probe);
 /*

@@ -7,7 +7,9 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from checks import hold
+from cluster import SETTLE_S
 from helpers.keys import certify
+from helpers.logs import actions, log_lines
 from shell import Failure, now_us, run, stays, wait_for
 from trial import LEASE_S, Trial, scenario
 
@@ -81,6 +83,22 @@ def detach_awaits_postmaster(trial):
     stays("no election of the stalled server", is_not_elected, 5, 0.05)
     with contextlib.suppress(ProcessLookupError):
         os.kill(postmaster, signal.SIGCONT)
+    trial.failover()
+
+
+@scenario(fresh=True, root=True, bare="each new connection takes seconds")
+def detach_with_slow_name_service(trial):
+    """new connections to a standby wait 10 s for their first answer: its detach does not, and it is not restarted"""
+    standby = trial.standbys[0]
+    postmaster = standby.postmaster()
+    standby.write_local_conf("pre_auth_delay = 10\n")
+    os.kill(postmaster, signal.SIGHUP)
+    trial.fault(trial.primary.host.kill())
+    wait_for("the promotion", lambda: actions(standby, "promote"), SETTLE_S)
+    hold("the detach has not timed out", not log_lines(standby, f'pg.failed node={standby.number} action="detach"'))
+    hold("the server was not restarted", standby.postmaster() == postmaster)
+    standby.write_local_conf()
+    os.kill(postmaster, signal.SIGHUP)
     trial.failover()
 
 
