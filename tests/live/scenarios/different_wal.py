@@ -2,15 +2,20 @@
 
 import glob
 import os
+import signal
+from datetime import datetime
 
-from checks import wait_says
+from checks import hold, wait_says
 from helpers.damaged_wal import (BARE, KEEPS, WAIT_S, Commits, boot, run_by_hand, run_program, shut_down, take_cold_snapshot,
                                  write_by_hand)
+from helpers.logs import daemon_log
+from injectors import prevent_start
 from shell import Failure, run, stays, wait_for
 from trial import scenario, variant
 from wal import run_with_code
 
 ALARMS = ("pg.wal_damaged", "pg.commits_lost", "PRIMARY_RESCUES", "UPSTREAM_DAMAGED")
+COMPARE_FIRST_S = 5     # an election waits this long for an answer that does not come
 
 
 def wait_rows(commits, node):
@@ -182,3 +187,39 @@ def same_wal_is_left_alone(stage, _note):
     run(["cp", "-a", *(f"{primary.data}/{name}" for name in ("base", "global", "pg_wal", "pg_xact")), standby.data])
     boot(*commits.cluster.nodes)
     commits.check_whole()
+
+
+def comparison_waits_s(node):
+    """Returns how long each election that this node has led waited for a comparison."""
+    steps = [(datetime.fromisoformat(line[:len("2000-01-01 00:00:00.000")]), line)
+             for line in daemon_log(node).splitlines() if " leader.why " in line]
+    return [(ended - begun).total_seconds()
+            for (begun, line), (ended, _) in zip(steps, steps[1:]) if "why=COMPARE_FIRST" in line]
+
+
+@scenario(durability=(), bare="it keeps its servers from starting")
+def restarted_standby_is_elected(stage, _note):
+    """the primary crashes while a standby's daemon or host restarts: the comparison does not hold up the election"""
+    commits = Commits(stage)
+    cluster = commits.cluster
+    commits.write()
+    for durability, reboots in (("quorum", False), ("quorum", True), ("async", False)):
+        cluster.config_set("durability", durability)
+        primary = cluster.wait_settled()
+        standby, = cluster.others(primary, commits.witness)
+        wait_for("the witness to lead", lambda: cluster.leader() is commits.witness, WAIT_S)
+        permit_start = prevent_start(primary)
+        if reboots:
+            standby.host.kill()
+        else:
+            standby.stop_daemon(signal.SIGKILL)
+        primary.kill_postmaster()
+        if reboots:
+            standby.boot()
+        else:
+            standby.start_daemon()
+        cluster.wait_primary(not_node=primary, deadline_s=WAIT_S)
+        waits_s = [wait_s for node in cluster.nodes for wait_s in comparison_waits_s(node)]
+        hold(f"the waits for a comparison are short: {waits_s}", max(waits_s, default=0) < COMPARE_FIRST_S / 2)
+        permit_start()
+        check_no_alarm(commits)
