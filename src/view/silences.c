@@ -39,12 +39,16 @@ static void silences_add_note(struct notes *notes, const char *what, uint32_t si
                               int64_t limit_us)
 {
     uint32_t value_s = silences_find_value_s(name, silent_ms);
+    const uint32_t calm_s = silent_ms / (10 * NEAR_PERCENT) + 1;
     struct advice advice = { .is_cut = false };
 
     if (silent_ms * INT64_C(1000) * 100 < limit_us * NEAR_PERCENT)
         return;
     if (value_s * INT64_C(1000000) < limit_us + 1000000 && value_s != 0)
         value_s = silences_find_value_s(name, (uint32_t)(limit_us / 1000));
+    /* With a lower value the same silence would still be near the limit, and the note would stay. */
+    if (value_s < calm_s && calm_s * INT64_C(1000) <= settings_find(name)->max)
+        value_s = calm_s;
     if (value_s * INT64_C(1000000) > limit_us)
         advice = advice_anywhere("rmctl config set %s %" PRIu32 "s", shell_word(name).text, value_s);
     notes_advise(notes, PROBLEM_NEAR_TIMEOUT, advice,

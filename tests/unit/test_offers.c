@@ -5,6 +5,7 @@
 #include "core/operate/reinit.h"
 #include "status_world.h"
 #include "view/overview.h"
+#include "view/silences.h"
 
 #define REINIT_C "rmctl node reinit node3"
 #define RESTART_C "rmctl restart node3"
@@ -340,7 +341,29 @@ static void a_restore_needs_lost_data(void)
     CU_ASSERT(!offers_restore());
 }
 
+static void the_offered_timeout_ends_its_note(void)
+{
+    static const uint32_t rows[][2] = { { 1900, 5 }, { 2300, 4 }, { 2400, 5 }, { 2900, 5 } };
+
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        struct notes before = { 0 };
+        struct notes after = { 0 };
+        world_make(&world);
+        world_hear(&world, C, 0)->silence.record.host_ms = rows[i][0];
+        world_link(&world);
+        world.manager.cluster.policy.failure_timeout_ms = 3000;
+        silences_add_notes(&world.facts, &before);
+        CU_ASSERT_PTR_NOT_NULL_FATAL(notes_next(&before, NULL));
+        CU_ASSERT_STRING_EQUAL(notes_advice(notes_next(&before, NULL)).command,
+                               label_of("rmctl config set failure_timeout %" PRIu32 "s", rows[i][1]).text);
+        world.manager.cluster.policy.failure_timeout_ms = rows[i][1] * 1000;
+        silences_add_notes(&world.facts, &after);
+        CU_ASSERT_PTR_NULL(notes_next(&after, NULL));
+    }
+}
+
 static const struct unit_test tests[] = {
+    { "the offered timeout ends its note", the_offered_timeout_ends_its_note },
     { "the last good copy is not offered", the_last_good_copy_is_not_offered },
     { "a rebuild needs evidence", a_rebuild_needs_evidence },
     { "a rebuild needs a sound primary", a_rebuild_needs_a_sound_primary },
