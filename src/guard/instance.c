@@ -124,6 +124,8 @@ static enum look is_server(const struct instance *instance, pid_t pid)
 {
     char text[PATH_MAX];
 
+    if (process_is_between_programs(pid))
+        return LOOK_NO;
     enum look looked = process_link(instance, pid, "exe", text, sizeof text);
     if (looked != LOOK_YES)
         return looked;

@@ -11,6 +11,8 @@
 #include "base/proc.h"
 
 #define STAT_BYTES_MAX 1024
+#define STATM_BYTES_MAX 160
+#define ARGUMENT_PAGES_MAX 1600 /* Linux permits 6 MB of arguments, and each server maps more */
 #define FIELD_PARENT 4
 #define FIELD_SESSION 6
 #define FIELD_STARTED 22
@@ -24,6 +26,21 @@ static const char *field_of(const char *fields, int number)
             fields++;
     }
     return fields;
+}
+
+/* Such a process has mapped its arguments and no code. The size is checked too, since an emulated /proc may show no
+ * code for any process. */
+bool process_is_between_programs(pid_t pid)
+{
+    char text[STATM_BYTES_MAX];
+    char *next = text;
+
+    if (proc_read(pid, "statm", text, sizeof text) <= 0)
+        return false;
+    const uint64_t pages = strtoull(next, &next, 10);
+    (void)strtoull(next, &next, 10); /* resident */
+    (void)strtoull(next, &next, 10); /* shared */
+    return pages > 0 && pages <= ARGUMENT_PAGES_MAX && strtoull(next, NULL, 10) == 0;
 }
 
 bool process_look(pid_t pid, struct process *ret_process)

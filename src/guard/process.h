@@ -21,6 +21,13 @@ struct process {
 /* Reads the data of a living process. False when there is none, it is a zombie, or /proc cannot be read. */
 bool process_look(pid_t pid, struct process *ret_process);
 
+/*
+ * Returns whether the process is inside execve(), where it has left its old program and has not loaded the new one.
+ * It stays there while it closes a file on a file system that hangs. Reading its "stat" in /proc would wait as long,
+ * and on newer kernels so would "exe" and "cwd". So a search through all processes asks this first, which never waits.
+ */
+bool process_is_between_programs(pid_t pid);
+
 /* A pidfd, close-on-exec, of exactly this process; -1 when it is gone. The descriptor is the caller's. */
 int process_open(pid_t pid, uint64_t started);
 

@@ -52,7 +52,7 @@ void family_read(struct family *family, pid_t postmaster)
 
     buf_init(&family->all, ALL_BYTES_MAX);
     for (AUTO(folder) processes = folder_of("/proc"); proc_next(&processes, &pid);) {
-        if (!process_look(pid, &seen))
+        if (process_is_between_programs(pid) || !process_look(pid, &seen))
             continue;
         buf_put(&family->all, &seen, sizeof seen);
         count += seen.pid == postmaster || seen.parent == postmaster;

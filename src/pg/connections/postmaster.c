@@ -59,12 +59,15 @@ bool postmaster_read(const char *data_directory, struct postmaster_file *ret)
            postmaster_parse((const char *)text.bytes, ret);
 }
 
-/* 0: it is gone. */
+/* Returns 0 if the process has ended. This reads "status", because "stat" can wait (process_is_between_programs()). */
 static pid_t postmaster_parent_of(pid_t pid)
 {
-    struct process process;
+    char text[512];
 
-    return process_look(pid, &process) ? process.parent : 0;
+    const char *parent = proc_read(pid, "status", text, sizeof text) > 0 ? strstr(text, "\nPPid:\t") : NULL;
+    if (!parent || strstr(text, "\nState:\tZ") || strstr(text, "\nState:\tX"))
+        return 0;
+    return (pid_t)strtol(parent + strlen("\nPPid:\t"), NULL, 10);
 }
 
 typedef bool (*title_fn)(const char *title);

@@ -5,20 +5,25 @@ import itertools
 import re
 import signal
 import subprocess
+import sys
 
+from checks import hold
 from disturbances import Bystander, client_session
 from helpers.disks import trial_on
 from helpers.host_faults import HTTP, OWN_DISKS, STALL_S
 from helpers.routes import HTTP_PORT
-from helpers.volumes_apart import BINDFS, VOLUMES, ClusterApart
+from helpers.volumes_apart import BINDFS, VOLUMES, ClusterApart, PausingMount
 from injectors import FaultyDisk
 from patience import Patience
-from shell import Failure, now_us, stays, wait_for
+from place import process_state
+from shell import Failure, now_us, read_file, stays, wait_for
 from trial import scenario, variant
 
 PAUSE_S = 6     # longer than a lease, and than the time between two logins
 ANSWER_S = 3
 GUARD_ALONE = "without the module, a lost lease ends all sessions"
+# Opens a file, and executes another program when it is told to. That closes the file, which waits for its file system.
+STRANGER = "import os, sys; file = open(sys.argv[1], 'w'); print(flush=True); input(); os.execv('/bin/true', ['true'])"
 STRACE = "/usr/bin/strace"
 FILE_CALLS = "%file,%fstat,%fstatfs,read,pread64,write,pwrite64,getdents64,fsync,fdatasync,sendfile,flock,close"
 CALL_ON_FILE = (r'\w+\((AT_FDCWD<[^>]*>, |\d+<anon_inode:inotify>, )?(\d+<|")/'
@@ -158,3 +163,22 @@ def signal_during_spawn(stage, _note):
     standby.kill_postmaster()
     wait_for("a new server", lambda: standby.postmaster() not in (None, server), 60)
     cluster.wait_settled()
+
+
+@scenario(root=True, fresh=True, bare=OWN_DISKS, unfenced="the guard alone must stop the server", program=BINDFS)
+def stranger_hangs_in_exec(trial):
+    """an unrelated program hangs in execve(), which locks its files in /proc: the guard still stops a primary without a lease"""
+    mount = PausingMount(trial.cluster.client, "share")
+    with subprocess.Popen([sys.executable, "-c", STRANGER, f"{mount.path}/file"], stdin=subprocess.PIPE,
+                          stdout=subprocess.PIPE, bufsize=0) as stranger:
+        stranger.stdout.readline()
+        trial.primary.rmctl("restart")  # the guard meets the processes by their numbers, and so the stranger first
+        trial.no_failover()
+        with mount.paused():
+            wait_for("bindfs to stop", lambda: process_state(mount.server.pid) == "T", ANSWER_S)
+            stranger.stdin.write(b"\n")
+            wait_for("the program to hang", lambda: not read_file(f"/proc/{stranger.pid}/cmdline"), ANSWER_S)
+            trial.fault(trial.primary.stop_daemon(signal.SIGKILL))
+            trial.all_silent(trial.primary)
+            trial.failover()
+            hold("the program still hangs", stranger.poll() is None)
