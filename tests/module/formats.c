@@ -101,7 +101,13 @@ EQUAL(0, offsetof(xl_xact_commit, xact_time) + offsetof(xl_xact_abort, xact_time
 EQUAL(INFO_CREATE, XLOG_TBLSPC_CREATE);
 EQUAL(sizeof(uint32_t), offsetof(xl_tblspc_create_rec, ts_path));
 EQUAL(INFO_LOCK, XLOG_STANDBY_LOCK);
+EQUAL(INFO_RUNNING, XLOG_RUNNING_XACTS);
 EQUAL(INFO_IN_PLACE, XLOG_HEAP_INPLACE);
+
+#if PG_VERSION_NUM < 170000
+EQUAL(RUNNING_NEXT_XID, offsetof(xl_running_xacts, nextXid));
+EQUAL(RUNNING_OLDEST_XID, offsetof(xl_running_xacts, oldestRunningXid));
+#endif
 
 EQUAL(PREPARED_XID, offsetof(xl_xact_prepare, xid));
 EQUAL(PREPARED_NAME(PG_VERSION_NUM / 10000), MAXALIGN(sizeof(xl_xact_prepare)));

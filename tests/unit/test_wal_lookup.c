@@ -237,7 +237,46 @@ static void a_primary_remembers_lost_wal_until_a_later_checkpoint(void)
     CU_ASSERT(tree_remove(directory, 0, NULL) == 0);
 }
 
+/* Appends a record with the data of INFO_RUNNING, and returns its position. */
+static struct lsn append_running(uint8_t manager, uint8_t running)
+{
+    (void)append(50, 0);
+    wal[previous + RECORD_MANAGER] = manager;
+    wal[previous + RECORD_INFO] = INFO_RUNNING;
+    wal[previous + RECORD_HEADER_BYTES] = DATA_SHORT;
+    wal[previous + RECORD_HEADER_BYTES + 2 + RUNNING_NEXT_XID] = running;
+    return (struct lsn){ previous };
+}
+
+static void decoding_needs_an_idle_moment_before_the_first_unconfirmed_commit(void)
+{
+    static struct history history;
+    const struct segments later = { directory, { 2 }, SEGMENT };
+
+    begin(SEGMENT);
+    const struct lsn busy = append_running(MANAGER_STANDBY, 1);
+    const struct lsn commit = append_running(MANAGER_TRANSACTION, 0);
+    (void)append(RECORD_HEADER_BYTES, 0);
+    const struct lsn idle = append_running(MANAGER_STANDBY, 0);
+    const struct lsn end = { next };
+    CU_ASSERT(!wal_lookup_idle(&segments, &history, idle, idle, end));
+    store(SEGMENT);
+    CU_ASSERT(wal_lookup_idle(&segments, &history, idle, idle, end));
+    CU_ASSERT(wal_lookup_idle(&segments, &history, busy, idle, end));
+    CU_ASSERT(!wal_lookup_idle(&segments, &history, busy, commit, end));
+    CU_ASSERT(!wal_lookup_idle(&segments, &history, idle, idle, idle));
+    history = (struct history){ .count = 1, .rows = { { .timeline = { 1 }, .end = idle } } };
+    CU_ASSERT(file_rename(segment_path(&segments, idle.at).text, segment_path(&later, idle.at).text, 0, NULL) == 0);
+    CU_ASSERT(wal_lookup_idle(&later, &history, busy, idle, end));
+    wal[commit.at + RECORD_PREVIOUS] ^= 8;
+    store(SEGMENT);
+    CU_ASSERT(!wal_lookup_idle(&later, &history, busy, idle, end));
+    CU_ASSERT(tree_remove(directory, 0, NULL) == 0);
+}
+
 static const struct unit_test tests[] = {
+    { "decoding needs an idle moment before the first unconfirmed commit",
+      decoding_needs_an_idle_moment_before_the_first_unconfirmed_commit },
     { "a primary remembers lost WAL until a later checkpoint", a_primary_remembers_lost_wal_until_a_later_checkpoint },
     { "each record is found from both of its ends", each_record_is_found_from_both_of_its_ends },
     { "other WAL differs, and damaged WAL does not", other_wal_differs_and_damaged_wal_does_not },

@@ -117,7 +117,13 @@ static inline bool page_is_known(const void *page)
 #define INFO_LAST_WITH_TIME 0x40 /* commits and aborts, also of prepared transactions */
 #define INFO_CREATE 0x00         /* of MANAGER_TABLESPACE */
 #define INFO_LOCK 0x00           /* of MANAGER_STANDBY */
+#define INFO_RUNNING 0x10        /* likewise */
 #define INFO_IN_PLACE 0x70       /* of MANAGER_HEAP */
+
+/* --- the data of INFO_RUNNING up to PostgreSQL 16: xl_running_xacts --- */
+
+#define RUNNING_NEXT_XID 12
+#define RUNNING_OLDEST_XID 16
 
 /* --- pg_twophase/XID, and the data of INFO_PREPARE: xl_xact_prepare --- */
 

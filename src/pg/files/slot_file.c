@@ -45,6 +45,11 @@ bool slot_file_read(const char *data_directory, const char *name, struct slot_fi
     return true;
 }
 
+bool slot_file_has_snapshot(const char *data_directory, const struct slot_file *slot)
+{
+    return file_exists(path_of("%s/pg_logical/snapshots/%X-%X.snap", data_directory, LSN_PARTS(slot->restart)).text);
+}
+
 int slot_file_write(const char *data_directory, const char *name, struct slot_file *slot, struct err *err)
 {
     assert(u32_at(slot->bytes, SLOT_CHECKSUM_AT) == slot_file_checksum(slot));

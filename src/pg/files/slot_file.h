@@ -21,6 +21,9 @@ struct path slot_file_path(const char *data_directory, const char *name);
 /* False: that is no slot, or the file's magic number, length or checksum is wrong. */
 bool slot_file_read(const char *data_directory, const char *name, struct slot_file *ret);
 
+/* Returns whether logical decoding has stored its snapshot for the slot's restart_lsn. */
+bool slot_file_has_snapshot(const char *data_directory, const struct slot_file *slot);
+
 /* Writes a slot that was read, with the present `is_synced`, and as a physical one unless `is_logical`. Only while no
  * server runs. ERR_CORRUPT: its version is not that of PostgreSQL 17 to 19. */
 int slot_file_write(const char *data_directory, const char *name, struct slot_file *slot, struct err *err);

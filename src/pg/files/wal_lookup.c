@@ -6,6 +6,7 @@
 #include "pg/files/wal.h"
 
 #define VERIFIED_BYTES_MAX 65536 /* the checksum of a longer record is taken on trust, because the event loop waits */
+#define IDLE_RECORDS_MAX 256     /* a promotion waits for this search */
 
 static enum lookup_result lookup_read(const struct segments *segments, uint64_t at, void *ret_bytes, size_t length)
 {
@@ -138,4 +139,40 @@ struct wal_lookup wal_lookup_record(const struct segments *segments, struct lsn 
     if (result != LOOKUP_FOUND)
         return (struct wal_lookup){ .result = result };
     return (struct wal_lookup){ .result = LOOKUP_FOUND, .record = record, .shutdown = shutdown };
+}
+
+/* Returns whether the record with this header lists the running transactions, and there were none. */
+static bool lookup_is_idle(const struct segments *segments, uint64_t start, const uint8_t *header)
+{
+    uint8_t bytes[RECORD_HEADER_BYTES + 2 + RUNNING_OLDEST_XID + sizeof(uint32_t)];
+    const uint8_t *data = bytes + RECORD_HEADER_BYTES + 2;
+
+    return header[RECORD_MANAGER] == MANAGER_STANDBY && (header[RECORD_INFO] & INFO_MASK) == INFO_RUNNING &&
+           lookup_gather(segments, start, bytes, sizeof bytes) == LOOKUP_FOUND &&
+           bytes[RECORD_HEADER_BYTES] == DATA_SHORT &&
+           u32_at(data, RUNNING_OLDEST_XID) == u32_at(data, RUNNING_NEXT_XID);
+}
+
+bool wal_lookup_idle(const struct segments *segments, const struct history *history, struct lsn from,
+                     struct lsn confirmed, struct lsn end)
+{
+    struct segments files = *segments;
+    uint64_t previous = 0;
+
+    for (uint32_t i = 0; i < IDLE_RECORDS_MAX && files.bytes != 0 && from.at < end.at; i++) {
+        const struct lsn start = { wal_record_end(from.at, 1, files.bytes) - 1 };
+        const struct lsn segment_end = { start.at - start.at % files.bytes + files.bytes };
+        uint8_t header[RECORD_HEADER_BYTES];
+        files.timeline = history_timeline_at(history, segments->timeline, segment_end);
+        if (lookup_gather(&files, start.at, header, sizeof header) != LOOKUP_FOUND ||
+            (i > 0 && u64_at(header, RECORD_PREVIOUS) != previous) ||
+            wal_read_record_end(files.data_directory, files.timeline, start, files.bytes, &from, NULL) < 0)
+            return false;
+        if (header[RECORD_MANAGER] == MANAGER_TRANSACTION && start.at >= confirmed.at)
+            return false;
+        if (lookup_is_idle(&files, start.at, header))
+            return true;
+        previous = start.at;
+    }
+    return false;
 }
