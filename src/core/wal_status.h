@@ -34,6 +34,7 @@ struct slot_status {
     bool failover;         /* LOGICAL: standbys can copy it, */
     bool synced;           /* and this is such a copy */
     bool by_extension;     /* LOGICAL: pg_failover_slots copies it, and does not mark its copies */
+    bool decodable;        /* by_extension: this server's promotion has found that decoding skips no commit */
     bool unfinished;       /* LOGICAL: it is still being created */
     bool shared;           /* PHYSICAL: it was made as a copy of the primary's, or this server had it as the primary */
     bool whole;            /* `from` does not lie within a record */

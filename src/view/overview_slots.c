@@ -41,8 +41,8 @@ void overview_add_slots(struct overview *overview, const struct assessment *memb
         else if (slot->ahead)
             notes_advise(&overview->problems, PROBLEM_SLOT_CONSUMER_AHEAD,
                          advice_anywhere("rmctl slot forget %s", shell_word(slot->name).text),
-                         "the consumer of the logical slot %s may have commits that a failover has lost, and may have "
-                         "skipped later ones. Create the slot again, and resynchronize the consumer. If its data is "
+                         "the consumer of the logical slot %s may miss commits since the primary changed, or have "
+                         "some that were lost. Create the slot again, and resynchronize the consumer. If its data is "
                          "correct, run",
                          slot->name);
     }

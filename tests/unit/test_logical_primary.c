@@ -494,7 +494,28 @@ static void a_list_from_a_stranger_is_refused(void)
     CU_ASSERT_EQUAL(rules_slots(&cluster, &command, reason), APPLY_REFUSED);
 }
 
+#define COPY view.pg.wal.slots[0]
+#define SKIPS(...)                                                                                                     \
+    (begin(false), cluster.token.no = cluster.primary.token.no += 2, cluster.slots.token.no++, LISTED.node_id = B,     \
+     COPY.by_extension = true, __VA_ARGS__, (void)pass(3), LISTED.ahead)
+
+static void a_copy_of_the_extension_is_named_unless_it_is_decodable(void)
+{
+    CU_ASSERT_FATAL(SKIPS(UNCHANGED) && is_named(RECORD_SLOT_AHEAD));
+    CU_ASSERT(strstr(cluster_find_record(&cluster, A, RECORD_SLOT_AHEAD, 0)->text, "pg_failover_slots") != NULL);
+    CU_ASSERT(forget("sales", cluster.slots.version) == APPLY_OK && pass(3) == 0 && !LISTED.ahead);
+    CU_ASSERT(!SKIPS(COPY.decodable = true) && !is_named(RECORD_SLOT_AHEAD));
+    CU_ASSERT(!SKIPS(COPY.by_extension = false));
+    CU_ASSERT(!SKIPS(LISTED.node_id = A));
+    CU_ASSERT(SKIPS(LISTED.node_id = A, LISTED.fate = FATE_LOST));
+    CU_ASSERT(SKIPS(COPY.decodable = true, cluster.slots.token.no--));
+    CU_ASSERT(!SKIPS(cluster.slots.token.no++));
+    CU_ASSERT(!SKIPS(view.unseen = ACT_PROMOTE) && !token_is(cluster.slots.token, cluster.token));
+}
+
 static const struct unit_test tests[] = {
+    { "a copy of the extension is named unless it is decodable",
+      a_copy_of_the_extension_is_named_unless_it_is_decodable },
     { "before format 7 async leaves the list to the operator", before_format_7_async_leaves_the_list_to_the_operator },
     { "the list follows a removal and a new slot", the_list_follows_a_removal_and_a_new_slot },
     { "a standby does not cover by the settings of an older list",

@@ -80,6 +80,7 @@ static const struct {
                    "asking the archive for the timeline\n"
                    "adding the old primary's last WAL\n"
                    "waiting for replay to reach the elected position\n"
+                   "examining the copies of logical slots\n"
                    "bridging skipped timelines\n"
                    "reserving the timeline\n"
                    "limiting recovery_end_command\n"
@@ -88,7 +89,8 @@ static const struct {
                    "waking the startup process\n"
                    "ordering the promotion\n"
                    "waiting for the end of recovery\n"
-                   "checking the new timeline\n" },
+                   "checking the new timeline\n"
+                   "noting the usable copies of logical slots\n" },
     { ACT_REWIND, "checking the data directory\n"
                   "noting the end of the crashed server's WAL\n"
                   "recovering the crashed server\n"

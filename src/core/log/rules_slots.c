@@ -5,6 +5,8 @@
 
 #define NAMES_SIZE 90 /* leaves room for the rest of an event's text */
 
+enum slot_news { NEWS_NONE, NEWS_LOST, NEWS_AHEAD, NEWS_SKIPS };
+
 const struct listed_slot *slot_list_find(const struct slot_list *list, const char *name)
 {
     for (uint32_t i = 0; i < list->count; i++)
@@ -34,25 +36,34 @@ void fields_slots(struct walk *walk, struct command *command)
     walk_slot_list(walk, &command->slots);
 }
 
-static bool slots_is_news(const struct slot_list *before, const struct listed_slot *slot, enum record_kind kind)
+static enum slot_news slots_find_news(const struct slot_list *before, const struct listed_slot *slot)
 {
     const struct listed_slot *known = slot_list_find(before, slot->name);
 
-    if (kind == RECORD_SLOT_LOST)
-        return slot->fate == FATE_LOST && known && known->fate != FATE_LOST;
-    return slot->fate == FATE_PRESENT && slot->ahead && known && (before->exposed || known->fate != FATE_PRESENT);
+    if (!known)
+        return NEWS_NONE;
+    if (slot->fate == FATE_LOST && known->fate != FATE_LOST)
+        return NEWS_LOST;
+    if (slot->fate != FATE_PRESENT || !slot->ahead)
+        return NEWS_NONE;
+    if (before->exposed)
+        return NEWS_AHEAD;
+    if (!known->ahead)
+        return NEWS_SKIPS;
+    return known->fate != FATE_PRESENT ? NEWS_AHEAD : NEWS_NONE;
 }
 
 /* Names several slots in each event, because the state keeps only the newest events. */
-static void slots_record(struct cluster *cluster, const struct command *command, enum record_kind kind,
-                         const char *what, const char *remedy)
+static void slots_record(struct cluster *cluster, const struct command *command, enum slot_news news, const char *what,
+                         const char *remedy)
 {
     const struct slot_list *next = &command->slots;
+    enum record_kind kind = news == NEWS_LOST ? RECORD_SLOT_LOST : RECORD_SLOT_AHEAD;
 
     for (uint32_t i = 0; i < next->count;) {
         char names[NAMES_SIZE] = "";
         for (; i < next->count && strlen(names) + strlen(next->slots[i].name) + 2 < sizeof names; i++)
-            if (slots_is_news(&cluster->slots, &next->slots[i], kind))
+            if (slots_find_news(&cluster->slots, &next->slots[i]) == news)
                 text_add(names, sizeof names, ", ", "%s", next->slots[i].name);
         if (!names[0])
             continue;
@@ -73,12 +84,14 @@ enum apply_result rules_slots(struct cluster *cluster, const struct command *com
     for (uint32_t i = 0; i < next->count; i++)
         if (!slot_name_is_valid(next->slots[i].name) || slot_list_find(next, next->slots[i].name) != &next->slots[i])
             return rules_refuse(reason, "the name of a slot is invalid, or is listed twice");
-    slots_record(cluster, command, RECORD_SLOT_LOST, "the new primary lacks these logical slots",
+    slots_record(cluster, command, NEWS_LOST, "the new primary lacks these logical slots",
                  "Unless \"rmctl status\" names a node that has them, create them again and resynchronize their "
                  "consumers");
-    slots_record(cluster, command, RECORD_SLOT_AHEAD,
-                 "the consumers of these logical slots may be ahead of the new primary",
+    slots_record(cluster, command, NEWS_AHEAD, "the consumers of these logical slots may be ahead of the new primary",
                  "They would then skip new commits, so resynchronize them");
+    slots_record(cluster, command, NEWS_SKIPS,
+                 "pg_failover_slots may have copied these logical slots without a snapshot",
+                 "Their consumers would then skip commits, so resynchronize them");
     cluster->slots = *next;
     cluster->slots.version = cluster->version;
     cluster->slots.exposed = false;

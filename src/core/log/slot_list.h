@@ -24,7 +24,7 @@ struct listed_slot {
     int32_t node_id; /* the last primary that had it */
     bool failover;   /* standbys copy it */
     bool synced;     /* it was a copy once, which distinguishes it from a new slot with the same name */
-    bool ahead;      /* its consumer may have received commits that a failover has lost */
+    bool ahead;      /* its consumer may have received commits that a failover has lost, or may skip some */
 };
 
 /* With durability = async, consumers receive a commit only after each of these standbys has it. */

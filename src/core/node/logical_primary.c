@@ -132,6 +132,19 @@ static bool logical_is_elsewhere(const struct node_turn *turn, const char *name,
     return false;
 }
 
+/*
+ * Returns whether a change of the primary may make the consumer of a slot of pg_failover_slots skip commits (G12.5).
+ * Each election takes one token. If a token has no list, nothing is known of the copy that its primary may have served.
+ */
+static bool logical_may_skip(const struct node_turn *turn, const struct slot_status *slot,
+                             const struct listed_slot *known)
+{
+    uint64_t elections = turn->cluster->token.no - turn->cluster->slots.token.no;
+    bool is_original = known->fate == FATE_PRESENT && known->node_id == turn->view->node_id;
+
+    return slot->by_extension && (elections > 1 || (elections == 1 && !is_original && !slot->decodable));
+}
+
 static void logical_list_present(const struct node_turn *turn, const struct slot_status *slot, struct slot_list *next)
 {
     const struct slot_list *list = &turn->cluster->slots;
@@ -144,7 +157,7 @@ static void logical_list_present(const struct node_turn *turn, const struct slot
         return;
     bool recreated =
         token_is(list->token, next->token) && (known->fate == FATE_LOST || (known->synced && !slot->synced));
-    row->ahead = list->exposed || (known->ahead && !recreated);
+    row->ahead = list->exposed || (known->ahead && !recreated) || logical_may_skip(turn, slot, known);
 }
 
 static void logical_list_missing(const struct node_turn *turn, struct listed_slot row, struct slot_list *next)
@@ -191,6 +204,8 @@ void logical_list_slots(struct node_turn *turn)
         cluster->primary.phase != PRIMARY_ACTIVE || pg->state != PG_PRIMARY || !slots_are_known(pg) ||
         turn->plan->command_count > 0)
         return;
+    if (node_acts(turn->view, ACT_PROMOTE))
+        return; /* the status does not show yet which slots are decodable */
     struct slot_list next = { .version = list->version, .token = cluster->token };
     _Static_assert(SERVER_SLOTS_MAX <= LISTED_SLOTS_MAX, "the list has room for all slots of a server");
     for (const struct slot_status *slot = pg->wal.slots; slot < pg->wal.slots + pg->wal.slot_count; slot++)

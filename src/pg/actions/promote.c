@@ -12,6 +12,7 @@
  */
 #include "pg/actions/promote.h"
 
+#include "base/background.h"
 #include "base/clock.h"
 #include "base/text.h"
 #include "pg/actions/common_steps.h"
@@ -41,6 +42,7 @@ static void promote_release(void *state)
     wal_end_forget(&promote->verify.read);
     bridge_release(&promote->bridge);
     start_release(&promote->start);
+    background_drop(promote->slots);
 }
 
 static bool promote_begins_stopped(const struct action *action)
@@ -303,6 +305,7 @@ static const struct step promote_steps[] = {
     { "asking the archive for the timeline", promote_check_number, promote_is_consecutive },
     { "adding the old primary's last WAL", promote_take_tail, promote_wants_tail },
     { "waiting for replay to reach the elected position", promote_await_position, promote_goes_on },
+    { "examining the copies of logical slots", promote_examine_slots, promote_has_extension_slots },
     { "bridging skipped timelines", promote_bridge, promote_may_bridge },
     { "reserving the timeline", promote_reserve_timeline, promote_goes_on },
     { "limiting recovery_end_command", promote_limit_end_command, promote_may_have_end_command },
@@ -312,6 +315,7 @@ static const struct step promote_steps[] = {
     { "ordering the promotion", promote_order, promote_goes_on },
     { "waiting for the end of recovery", promote_await_end, promote_goes_on },
     { "checking the new timeline", promote_check_timeline, promote_goes_on },
+    { "noting the usable copies of logical slots", promote_note_slots, promote_has_extension_slots },
 };
 
 const struct procedure promote_procedure = { promote_steps, ARRAY_LEN(promote_steps), sizeof(struct promote),

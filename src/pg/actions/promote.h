@@ -38,6 +38,7 @@ struct promote {
     bool summaries_off;
     pid_t summarizer; /* 0: none is known */
     struct hurry hurry;
+    struct promote_slots *slots; /* NULL: they were not examined */
 };
 
 /* promote_archive.c: sets the result's `taken` if another server's history has the reserved number. */
@@ -61,6 +62,11 @@ bool promote_may_summarize(const struct action *action);
 int promote_pass_summarizer(struct action *action, struct err *err);
 /* Call it often, until recovery has ended. */
 void promote_wake_summarizer(struct action *action);
+
+/* promote_slots.c: one step runs before the order to promote, and the other after the end of recovery. */
+bool promote_has_extension_slots(const struct action *action);
+int promote_examine_slots(struct action *action, struct err *err);
+int promote_note_slots(struct action *action, struct err *err);
 
 /* promote_bridge.c: has the server take the skipped numbers into its history. If it cannot, the promotion goes on. */
 bool promote_may_bridge(const struct action *action);

@@ -106,6 +106,8 @@ void wal_watch_answer(struct wal_watch *watch, const struct pg_config *config, c
     for (uint32_t i = 0; i < answer->slot_count; i++) {
         slots[i] = answer->slots[i];
         slots[i].shared = slots[i].kind == SLOT_PHYSICAL && wal_records_has_slot(&watch->shared, slots[i].name);
+        slots[i].decodable =
+            pg->timeline.no == watch->decodable_on.no && wal_records_has_slot(&watch->decodable, slots[i].name);
         wal_watch_remember(&slots[i], wal, now_us);
     }
     memcpy(wal->slots, slots, answer->slot_count * sizeof slots[0]);

@@ -34,6 +34,8 @@
 struct wal_watch {
     bool begun; /* the file in the state directory has been read */
     struct shared_slots shared;
+    struct shared_slots decodable;   /* the logical slots that skip no commit (actions/promote_slots.c), */
+    struct timeline decodable_on;    /* after the promotion to this timeline */
     int64_t server_started_us;       /* of the server whose slots the status shows */
     int64_t looked_at_us;            /* at pg_wal */
     struct temporary_sum *temporary; /* the background job that adds up the temporary files of queries, */

@@ -1,17 +1,21 @@
 """Helpers for scenarios that use logical replication."""
 
 import os
+import re
 import shutil
 import signal
 
 import manual
+import named_problems
 from cluster import Cluster, bindirs, server_major
-from shell import Failure, run, wait_for
+from session import Session
+from shell import Failure, run, stays, wait_for
 
 FAILOVER_SLOTS_MAJOR = 17
 DYNAMIC_LEVEL_MAJOR = 19    # the first logical slot switches logical decoding on
 GUIDE = "logical-replication.md"
 COPY_S = 60
+LISTED_S = 3
 DELIVERY_S = 40     # a subscriber tries a lost connection again every 5 s
 EXTENSION = os.path.abspath(__file__ + "/../../../../build/deps/failover-slots/{major}/pg_failover_slots.so")
 # The programs of a version with failover slots: those under test if they have them, and otherwise the oldest ones.
@@ -140,6 +144,58 @@ class Subscription:
                 raise Failure(f"the subscriber lacks {len(wanted - found)} rows, and has {len(found - wanted)} too many")
             return True
         wait_for("the same rows at the subscriber", same, within_s, 0.3)
+
+    def follow_report(self):
+        """Applies the remedy if status names a slot of pg_failover_slots. Afterwards, every row must arrive."""
+        if not isinstance(self.cluster, ExtensionCluster):
+            return
+        primary = self.cluster.wait_settled()
+        if is_named(primary):
+            named_problems.follow(primary, "slot_consumer_ahead")
+            self.resynchronize()
+            wait_copies(self.cluster, within_s=2 * COPY_S)
+            self.move_copies()
+
+    def move_copies(self):
+        """Moves the restart_lsn of the slot and of its copies beyond the present end of WAL, without a transaction."""
+        primary = self.cluster.primary()
+        position = primary.value("SELECT pg_current_wal_insert_lsn()")
+
+        def moved():
+            primary.sql("CHECKPOINT", timeout_s=30)
+            for node in self.cluster.data_nodes:
+                node.sql("SELECT pg_reload_conf()")     # wakes the copying process
+            return all(has_slot(node, "sales", f"restart_lsn > '{position}'") for node in self.cluster.data_nodes)
+        wait_for("the copies to move", moved, 2 * COPY_S, 0.7)
+
+    def settle_copies(self):
+        """Moves the copies of pg_failover_slots to a position without an open transaction, where they skip nothing."""
+        def is_idle(node):
+            position = node.value("SELECT restart_lsn FROM pg_replication_slots WHERE slot_name = 'sales'")
+            timeline = primary.value("SELECT timeline_id FROM pg_control_checkpoint()")
+            record = run([f"{self.cluster.pg}/pg_waldump", "-p", primary.data, "-t", timeline, "-s", position, "-n", "1"]).stdout
+            return re.search(r"nextXid (\d+) .* oldestRunningXid \1\b", record)
+
+        def settled():
+            self.move_copies()
+            return all(is_idle(node) for node in self.cluster.data_nodes)
+        if isinstance(self.cluster, ExtensionCluster):
+            primary = self.cluster.primary()
+            wait_for("a position between raftmgrd's test commits", settled, 2 * COPY_S)
+
+    def disable_within_transaction(self):
+        """Leaves the slot and its copies at a position with an open transaction, which then commits the row 1."""
+        with Session(self.cluster.primary()) as session:
+            session.sql("BEGIN; SELECT txid_current()")
+            self.move_copies()
+            self.disable()
+            session.sql("INSERT INTO live_rows VALUES (1, 0, ''); COMMIT")
+
+
+def is_named(primary):
+    """Returns whether status doubts the consumer's data, after the time in which a new primary lists its slots."""
+    stays("the primary", lambda: primary.in_recovery() is False, LISTED_S, 0.5)
+    return "slot_consumer_ahead" in named_problems.names(primary)
 
 
 def has_slot(node, name, condition="true"):

@@ -5,7 +5,7 @@ from checks import expect, hold, wait_says
 from cluster import server_major
 from helpers.logical import (DELIVERY_S, EXTENSION, FAILOVER_SLOTS_MAJOR, NATIVE, OWN_CLUSTER, WITH_EXTENSION, ExtensionCluster,
                              LogicalCluster, NativeCluster, Subscription, found_with_subscriber, has_slot, ids_on, insert,
-                             plain_server, publish, wait_copies, wait_survivable)
+                             is_named, plain_server, publish, wait_copies, wait_survivable)
 from injectors import filter_input, lose_host
 from shell import now_us, stays, wait_for
 from trial import Trial, scenario, variant
@@ -14,12 +14,13 @@ FAILOVERS = 2       # the second one needs the slot on the node that had it firs
 
 
 def wait_delivery(trial, subscription):
-    """Waits until the subscriber has a row that was sent from now on; returns the seconds that took."""
+    """Waits until the subscriber has any row that was sent from now on; returns the seconds that took."""
     begun_us = now_us()
     trial.writes_again()
-    row = next(row for row in trial.main.acks() if row.sent_us > begun_us)
-    wait_for(f"row {row.id} at the subscriber", lambda: subscription.sql(f"SELECT 1 FROM live_rows WHERE id = {row.id}"),
-             DELIVERY_S, 0.1)
+
+    def delivered():
+        return ids_on(subscription.server) & {row.id for row in trial.main.acks() if row.sent_us > begun_us}
+    wait_for("a new row at the subscriber", delivered, DELIVERY_S, 0.2)
     return (now_us() - begun_us) / 1e6
 
 
@@ -35,6 +36,7 @@ def logical_slot(stage, note, kind=NativeCluster):
         for _ in range(FAILOVERS):
             trial.heal()
             trial.primary = cluster.wait_settled()
+            subscription.follow_report()
             wait_survivable(trial.primary)
             trial.fault(now_us())
             plug = lose_host(trial.primary.host)
@@ -43,9 +45,54 @@ def logical_slot(stage, note, kind=NativeCluster):
             plug()
             trial.primary.host.kill()
         trial.finish()
+        subscription.follow_report()
         subscription.check_rows()
     finally:
         trial.stop()
+
+
+@variant("logical_busy_extension", **WITH_EXTENSION)
+@scenario(**NATIVE)
+def logical_busy(stage, note, kind=NativeCluster):
+    """a slot that was copied during a transaction delivers its commit after a failover, or status and an event name it"""
+    cluster, subscription = found_with_subscriber(stage, kind)
+    first, second = cluster.data_nodes
+    subscription.disable_within_transaction()
+    first.host.kill()
+    subscription.enable()
+    cluster.wait_primary(not_node=first)
+    if kind is ExtensionCluster:
+        before = ids_on(second)
+        wait_for("a later row at the subscriber", lambda: insert(second) or ids_on(subscription.server) - before, DELIVERY_S, 1)
+        note(f"the commit was skipped: {1 not in ids_on(subscription.server)}")
+        named_problems.wait(second, "slot_consumer_ahead", quotes=["sales"])
+        expect(second.rmctl("cluster", "event").stdout, "raftmgr_slot_ahead", "pg_failover_slots")
+        named_problems.follow(second, "slot_consumer_ahead")
+        subscription.resynchronize()
+    subscription.check_rows(second)
+    hold("no report about the slot", not is_named(second))
+
+
+@scenario(**{**OWN_CLUSTER, "program": EXTENSION})
+def logical_harmless_copies(stage, _note):
+    """with pg_failover_slots, status names neither the copy from a quiet primary, nor a slot that has its own snapshot"""
+    cluster, subscription = found_with_subscriber(stage, ExtensionCluster)
+    first, second = cluster.data_nodes
+    subscription.disable_within_transaction()
+    second.rmctl("switchover", second.name, timeout_s=120)
+    named_problems.follow(second, "slot_consumer_ahead")
+    first.rmctl("switchover", first.name, timeout_s=120)
+    subscription.enable()
+    subscription.check_rows(first)
+    hold("no report on the former primary", not is_named(first))
+    subscription.settle_copies()
+    subscription.disable()
+    insert(first)
+    wait_survivable(first)
+    first.host.kill()
+    subscription.enable()
+    subscription.check_rows(cluster.wait_primary(not_node=first))
+    hold("no report after a quiet primary", not is_named(second))
 
 
 @scenario(**OWN_CLUSTER)
@@ -92,6 +139,7 @@ def logical_async(stage, _note, kind=NativeCluster):
     """with async, a subscriber gets no commit that a failover loses; without a standby it goes on, and a failover names it"""
     cluster, subscription = found_with_subscriber(stage, kind, durability="async")
     first, second = cluster.data_nodes
+    subscription.settle_copies()
     wait_awaited(first)
     first.host.cut([second.host])
     insert(first, 500)

@@ -60,6 +60,7 @@ def logical_there_and_back(stage, _note, kind=NativeCluster):
     """a switchover and back keep the failover slot of a stopped subscriber"""
     cluster, subscription = found_with_subscriber(stage, kind)
     subscription.check_rows()
+    subscription.settle_copies()
     subscription.disable()
     said = ""
     for node in reversed(cluster.data_nodes):
@@ -79,10 +80,12 @@ def logical_reboots(stage, note, kind=NativeCluster):
     first, second = cluster.data_nodes
     for change in (subscription.disable, subscription.enable):
         change()
-        reboot(first)
-        reboot(second)
+        for node in (first, second):
+            reboot(node)
+            subscription.follow_report()
     subscription.check_rows()
     first.rmctl("restart", "--all", "--force", timeout_s=COMMAND_S)
+    subscription.follow_report()
     subscription.check_rows(second)
     for rebuilt, move in ((first, lambda: reboot(second)), (second, lambda: switch_to(second))):
         subscription.disable()
@@ -93,8 +96,10 @@ def logical_reboots(stage, note, kind=NativeCluster):
         wait_for("the consumer to be seen", lambda: slot_state(first) != "no_copy" != slot_state(second), 10, 0.1)
         note(f"after the rebuild: {slot_state(rebuilt)}")
         move()
+        subscription.follow_report()
         subscription.check_rows(rebuilt)
-    hold("no event about a slot", "raftmgr_slot" not in first.rmctl("cluster", "event", "--all").stdout)
+    event = "raftmgr_slot_lost" if kind is ExtensionCluster else "raftmgr_slot"
+    hold("no event about a slot", event not in first.rmctl("cluster", "event", "--all").stdout)
 
 
 @scenario(**NATIVE)
