@@ -23,9 +23,10 @@ $(RELEASES_DIR)/%/build/recorder.o: tests/upgrade/recorder.c tests/upgrade/step_
 	$(Q)$(CC) $(CSTD) $(WARN) $(OPT) -fPIE -I$(RELEASES_DIR)/$*/src -Itests -c -o $@ $<
 
 # The simulator of a release, and its suite that applies commands at random, get the recorder in front of the rules.
+# In format 2, only the target `helpers` builds the fence modules for fetched servers.
 $(RELEASES_DIR)/%/built: $(RELEASES_DIR)/%/build/recorder.o
 	@rm -f $(@D)/build/bin/raftmgr-sim $(@D)/build/bin/unit-cluster_settings
-	+$(MAKE) -C $(@D) BUILD=build WERROR= all
+	+$(MAKE) -C $(@D) BUILD=build WERROR= all $(if $(filter aa441fe,$*),helpers)
 	+$(MAKE) -C $(@D) BUILD=build WERROR= LDFLAGS="-Wl,--wrap=cluster_apply build/recorder.o" T=cluster_settings \
 		UNIT_DIRS="base core" sim-bin unit-bin
 	@touch $@
