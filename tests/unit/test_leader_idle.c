@@ -141,6 +141,23 @@ static void an_unreachable_primary_is_replaced(void)
     CU_ASSERT(!leader_proposes(COMMAND_FENCE) && bench.plan.transfer_to == 0);
 }
 
+static void a_primary_with_a_slow_disk_gets_few_new_terms(void)
+{
+    static const struct {
+        int64_t behind_s, leads_s, report_age_s;
+        bool gives_way;
+    } rows[] = { { 2, 60, 0, true }, { 5, 3, 0, false }, { 7, 5, 0, true }, { 16, 6, 0, true }, { 5, 3, 3, true } };
+
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        begin_healthy();
+        bench.view.behind_since_us = NOW - rows[i].behind_s * SECOND;
+        bench.view.leader_since_us = bench.view.transfer_at_us = NOW - rows[i].leads_s * SECOND;
+        bench.view.peers[index_of(&bench, A)].age_us = rows[i].report_age_s * SECOND;
+        report_of(A)->lease_valid = true;
+        CU_ASSERT(proposes_nothing() && (bench.plan.why == WHY_PRIMARY_UNREACHED) == rows[i].gives_way);
+    }
+}
+
 /* The older requirement ends when the primary with this token has put the newest one into effect, not before. */
 static void a_requirement_ends_when_the_newest_is_seen_through(void)
 {
@@ -321,6 +338,7 @@ static void only_the_wait_for_a_distant_answer_keeps_the_leader(void)
 }
 
 static const struct unit_test tests[] = {
+    { "a primary with a slow disk gets few new terms", a_primary_with_a_slow_disk_gets_few_new_terms },
     { "standbys that wait their turn stay synchronous", standbys_that_wait_their_turn_stay_synchronous },
     { "one voter's sign is enough", one_voters_sign_is_enough },
     { "a FENCE needs a standby that can take over", a_fence_needs_a_ready_standby },

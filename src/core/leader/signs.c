@@ -177,6 +177,24 @@ static struct wait signs_find_unreached_wait(const struct leader_turn *turn, con
     return wait_since(WAIT_PRIMARY_UNREACHED, &turn->cluster->policy, since_us);
 }
 
+/*
+ * Returns how long this leader tries to reach the primary before it gives way. A primary that reports but applies no
+ * entry may be waiting for its disk, where it must also store the term of each new leader. So each leader waits longer
+ * than the one before. Otherwise new terms could arrive faster than that disk stores them, until a failover.
+ */
+static int64_t signs_find_patience_us(const struct leader_turn *turn, const struct report *report)
+{
+    const struct leader_view *view = turn->view;
+    const int64_t most_us = policy_stall_us(&turn->cluster->policy) / 4;
+    int64_t patience_us = 0;
+
+    if (report && view->behind_since_us != 0)
+        patience_us = 2 * (view->leader_since_us - view->behind_since_us);
+    if (patience_us > most_us)
+        patience_us = most_us;
+    return patience_us > leader_failure_us(turn) ? patience_us : leader_failure_us(turn);
+}
+
 /* Voters have signs of the primary, but its reports or the log's entries do not get through. */
 static bool watch_reach(struct leader_turn *turn, const struct report *report)
 {
@@ -204,7 +222,7 @@ static bool watch_reach(struct leader_turn *turn, const struct report *report)
     /* A new leader first tries itself, or two voters would pass the leadership back and forth without a pause. */
     int64_t tried_us =
         report && view->leader_since_us > view->transfer_at_us ? view->leader_since_us : view->transfer_at_us;
-    if (relay == 0 || turn->now_us - tried_us <= leader_failure_us(turn) || leader_was_away(turn))
+    if (relay == 0 || turn->now_us - tried_us <= signs_find_patience_us(turn, report) || leader_was_away(turn))
         return false;
     turn->plan->transfer_to = relay;
     leader_because(turn, WHY_PRIMARY_UNREACHED, NULL);
