@@ -77,7 +77,8 @@ static void older_name_problem(struct problem *problem, bool by_sentence)
     if (problem->name == PROBLEM_NONE)
         problem->name = by_sentence ? older_problem_name(problem->text) : PROBLEM_OTHER;
     const char *options = strstr(problem->text, " --");
-    if (options && (problem->name == PROBLEM_SLOT_STRANDED || problem->name == PROBLEM_ARCHIVE_REFUSES_FILE))
+    if (options && (problem->name == PROBLEM_SLOT_STRANDED || problem->name == PROBLEM_ARCHIVE_REFUSES_FILE ||
+                    problem->name == PROBLEM_CHANGE_TASK_FAILS))
         problem->repair = problem_digest(options + 1);
 }
 

@@ -161,6 +161,12 @@ static void each_advised_repair_is_permitted(void)
     CU_ASSERT_EQUAL(problems.list[0].repair, problem_digest("--take-out 0A"));
     CU_ASSERT_EQUAL(problems.list[1].repair, problem_digest("--take-out 0A"));
     CU_ASSERT_EQUAL(problems.list[2].repair, 0);
+
+    struct problem *older = &received.report.problems.list[0];
+    (void)send_problems(5, 2, 1);
+    (void)text_print(older->text, TEXT_SIZE, "a task of the last upgrade or restore keeps failing: %s", advice);
+    older_problems_name_report(&received.report, 5);
+    CU_ASSERT_EQUAL(older->repair, problem_digest("--take-out 0A"));
 }
 
 static const struct unit_test tests[] = {
