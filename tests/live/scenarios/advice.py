@@ -150,9 +150,10 @@ def promotion_offers_next_step(trial):
     old.boot()
     wait_for("the host to learn its fate", lambda: "member take-back" in old.status_text(), TOLD_S)
     wait_for("the survivor to see it", lambda: "member take-back" in survivor.status_text(), TOLD_S)
+    slot = "(\nrmctl slot forget reports)?"    # a forced promotion puts the consumer of a failover slot in doubt
     expect_offers([("standby promote", asked, r"rmctl standby promote --confirm=\w+"),
                    ("the returned host", old.rmctl("status", check=False), "(rmctl member take-back)?"),
-                   ("the survivor", survivor.rmctl("status", check=False), "rmctl member take-back")])
+                   ("the survivor", survivor.rmctl("status", check=False), f"rmctl member take-back{slot}")])
     if f"run on {survivor.name}:" not in asked.stderr:
         raise Failure(f"the confirmation does not name its host: {asked.stderr}")
     rejoin(old)
