@@ -447,7 +447,10 @@ BUILD_STEPS = "layers=$(MAKE) layers" "build=$(MAKE) $(PARALLEL) all helpers sim
 LINT_GOALS = purity circles observers one-way file-calls hardening hdr-check format-check limits man-check references texts schemas monitoring \
 	chart commands advice rmctl-page agreements formats $(LINTERS)
 # Steps with "&" have no time limits, and use the processors while the later steps wait (tools/tally.sh).
-LINT_STEPS = $(foreach goal,$(LINT_GOALS) jepsen-check,"$(goal)&=$(MAKE) --keep-going $(PARALLEL) $(goal)")
+lint_steps = $(foreach goal,$(1),"$(goal)&=$(MAKE) --keep-going $(PARALLEL) $(goal)")
+LINT_STEPS = $(call lint_steps,$(LINT_GOALS) jepsen-check)
+# The short ones fit into the time in which the unit tests wait. clang-tidy needs that of the live tests.
+SHORT_LINT_STEPS = $(call lint_steps,$(filter-out lint-c,$(LINT_GOALS)) jepsen-check)
 SIM_STEPS = "stories&=tests/stories/run" "sim&=$(SIM_BIN) --many $(N) --from $(SEED) $(SIM_FLAGS)"
 # One suite of unit tests takes only a sample with sanitizers, and so runs without them, too.
 WALK_STEP = "unit-walk&=$(MAKE) unit T=decide_node"
@@ -464,10 +467,10 @@ RUN_SUITES = BUILD=$(SANITIZED) tools/sanitized.sh $(SANITIZED) unit
 WAITING_SUITES = $(filter-out $(PURE_SUITES),$(UNIT_NAMES))
 # $(call strict_steps,STEP) runs that step while the first build goes on.
 strict_steps = "layers=$(MAKE) layers" "build-asan&=$(MAKE_BESIDE) sanitized" $(1) wait \
-	"build&=$(MAKE) $(PARALLEL) all helpers sim-bin" "fuzz=$(MAKE_BESIDE) fuzz-seeded" \
+	"build&=$(MAKE) $(PARALLEL) all helpers sim-bin" $(SHORT_LINT_STEPS) "fuzz=$(MAKE_BESIDE) fuzz-seeded" \
 	"live-asan=$(MAKE_BESIDE) live-asan" "unit-pure-asan&=$(RUN_SUITES) $(filter-out $(WALKING_SUITES),$(PURE_SUITES))" \
 	"unit-asan=$(RUN_SUITES) $(WAITING_SUITES)" "runners=tests/release/self-test" wait \
-	"setup=tests/fresh/self-test" "draws=tests/soak/self-test" $(LINT_STEPS) "stops&=$(MAKE) stops-seeded"
+	"setup=tests/fresh/self-test" "draws=tests/soak/self-test" $(call lint_steps,lint-c) "stops&=$(MAKE) stops-seeded"
 # Only `make test-matrix` runs all short live tests. `make test-strict` runs the first of these with the sanitizers.
 NOT_IN_TEST := daemon-stopped daemon-restarted standby-hung settings-overridden stopped-smartly partitioned-unfenced tail-taken untrusted-invited \
 	stale-read register-and-clone postmaster-killed
