@@ -168,7 +168,7 @@ class Node:
 
     def spared_s(self):
         """How much later than usual this primary is replaced: by stall_timeout, if only its daemon has failed."""
-        if self.daemon_runs():
+        if self.daemon_runs() and not self.daemon.suspended:
             with open(f"/proc/{self.daemon.pid}/status", encoding="ascii") as file:
                 if not re.search(r"^State:\tT|^ShdPnd:\t0*[1-9a-f]", file.read(), re.M):     # stopped, or about to be
                     return 0

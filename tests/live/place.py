@@ -45,6 +45,17 @@ def process_state(pid):
         return "X"
 
 
+class Process(subprocess.Popen):
+    """A process that remembers SIGSTOP, because /proc shows no trace of it between its delivery and the stop."""
+
+    suspended = False
+
+    def send_signal(self, sig):
+        super().send_signal(sig)
+        if sig in (signal.SIGSTOP, signal.SIGCONT):
+            self.suspended = sig == signal.SIGSTOP
+
+
 def alive(pid):
     """True while the process exists and is no zombie."""
     return process_state(pid) not in "ZX"
@@ -151,8 +162,8 @@ class Host:
     def start(self, argv, log, group="programs", **kwargs):
         """Starts a program on the host; its output is appended to the file log in the host's directory."""
         with open(self.path(log), "ab") as output:
-            child = subprocess.Popen(self.wrap(argv, group, **kwargs), stdin=subprocess.DEVNULL, stdout=output, stderr=output,
-                                     cwd=self.directory, env=self.environment(), start_new_session=True)
+            child = Process(self.wrap(argv, group, **kwargs), stdin=subprocess.DEVNULL, stdout=output, stderr=output,
+                            cwd=self.directory, env=self.environment(), start_new_session=True)
         self.children.append(child)
         return child
 
