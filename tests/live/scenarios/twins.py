@@ -202,7 +202,7 @@ def ordinary_work_is_spared(stage, note):
             report.sql("BEGIN; TABLE reported")
             primary.sql("DROP TABLE reported", "app")  # its replay waits for the report
             try:
-                primary.sql("SET work_mem = '64kB'; SELECT count(*) FROM generate_series(1, 1000000000)")
+                primary.sql("SET work_mem = '64kB'; SELECT count(*) FROM generate_series(1, 1000000000)", timeout_s=90)
             except Failure as failure:
                 expect(str(failure), "No space left")
             stays("the report and the WAL client", lambda: report.sql("SELECT 1") and receiver.poll() is None, BLOCKED_S, 1)
