@@ -128,6 +128,7 @@ struct probe {
     uint64_t settings_loaded;             /* raftmgr.written, as a new connection saw it last */
     int64_t confirmed_at_us;              /* when an action's connection saw it */
     bool as_written;                      /* and no other program has changed its settings */
+    uint64_t postmaster_loaded;           /* like settings_loaded, but never from a standby's open session */
     char conninfo[SETTINGS_CONNINFO_MAX]; /* primary_conninfo in the settings file */
     struct timespec settings_mtime;
     int64_t check_log_at_us;       /* when to search the log for the reason why no WAL comes; 0: WAL comes */

@@ -72,7 +72,7 @@ void probe_settings_written(struct probe *probe, uint64_t written)
 
 void probe_settings_loaded(struct probe *probe, uint64_t written)
 {
-    probe->settings_loaded = written;
+    probe->settings_loaded = probe->postmaster_loaded = written;
     probe->confirmed_at_us = clock_boot_us();
     probe->as_written = true;
 }
@@ -133,6 +133,11 @@ void probe_check_settings(struct probe *probe, const struct status_answer *answe
     bool lost = status->conf_present && !present && probe->settings_loaded == probe->settings_written &&
                 probe->status_at_us > probe->confirmed_at_us;
 
+    /* If only the open session has confirmed the file, the postmaster may just not have read it yet. */
+    if (new_conn && answer->conf_written != 0 && probe->postmaster_loaded != probe->settings_written)
+        lost = false;
+    if (new_conn)
+        probe->postmaster_loaded = answer->conf_written;
     /* A server without any number has lost the file, whether or not this daemon has seen it loaded. */
     lost = lost || (answer->conf_written == 0 && probe_requires_standbys(probe));
     probe_check_reload(probe, answer, new_conn);
