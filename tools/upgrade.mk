@@ -32,8 +32,9 @@ $(RELEASES_DIR)/%/built: $(RELEASES_DIR)/%/build/recorder.o
 	@touch $@
 
 # From format 3 on, the steps come from `make recorders`, so these releases need only the programs.
+# Debugging information would lengthen their build by a quarter.
 $(patsubst %,$(RELEASES_DIR)/%/built,e1b0a56 a03d0e2 31aa709 afce6ae): $(RELEASES_DIR)/%/built: $(RELEASES_DIR)/%/Makefile
-	+$(MAKE) -C $(@D) BUILD=build WERROR= all
+	+$(MAKE) -C $(@D) BUILD=build WERROR= OPT="$(filter-out -g,$(OPT))" all
 	@touch $@
 
 .PRECIOUS: $(RELEASES_DIR)/%/Makefile $(RELEASES_DIR)/%/build/recorder.o

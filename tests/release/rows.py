@@ -24,6 +24,8 @@ SEEDS_EACH, SOAK_EACH = 500, 4  # each search takes only minutes, so that a budg
 PROFILES = ("archives", "full-disks", "changes", "upgrades", "untrusted", "untrusted-any", "takeovers", "volumes",
             "lasting", "lasting-untrusted", "source", "source-wide", "rewrites", "damage")
 LIVE_S = 3600
+# These scenarios run alone. The first blocks other programs that search /proc, and the others measure times.
+ALONE = ("stranger-hangs-in-exec", "pooled-switchovers", "ten-clusters")
 BUILT = ("make deps-all", "make pg13 pg15 pg17 pg18", f"{MAKE} all helpers")
 SOAK_BUILT = (*BUILT, f"make pg19 && {MAKE} helpers")
 SOAK = "tests/soak/run --jobs ${CLUSTERS:-2}"
@@ -72,10 +74,11 @@ def live():
             prepare = (*BUILT, f"make pg19 && {MAKE} helpers")
         if re.match(r"upgrade-\d|pin-over-releases|worker-of-", trial):
             part, prepare = "formats", earlier
-        if release := re.fullmatch(r"upgrade-([3-9])-(rolling|mixed|scripts)", trial):  # these need no other release
-            prepare = (*BUILT, f"{MAKE} {BUILD}/releases/{RELEASES[int(release[1])]}/built")
-        yield Test(f"{part}/{trial}", f"tests/live/run --pg {NEWEST_PG} {trial}", prepare, beside=True, limit_s=LIVE_S,
-                   group=group)
+        if re.fullmatch(r"upgrade-[3-9]-(rolling|mixed|scripts)", trial):  # one build for all, so that they run side by side
+            prepare = (*BUILT, " ".join([MAKE, *(f"{BUILD}/releases/{commit}/built" for commit in RELEASES[3:])]))
+        beside = not trial.startswith(ALONE)
+        yield Test(f"{part}/{trial}", f"tests/live/run --pg {NEWEST_PG} {trial}", prepare, beside=beside, limit_s=LIVE_S,
+                   group=group if beside else "")
     yield Test("formats/stored", f"{MAKE} unit T=format_stored", ("make deps",))
     yield Test("formats/steps", f"{MAKE} unit-bin T=format_steps && tests/upgrade/steps", earlier)
 
