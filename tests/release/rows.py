@@ -23,6 +23,7 @@ SEEDS_EACH, SOAK_EACH = 500, 4  # each search takes only minutes, so that a budg
 # The default draws them seldom, or never.
 PROFILES = ("archives", "full-disks", "changes", "upgrades", "untrusted", "untrusted-any", "takeovers", "volumes",
             "lasting", "lasting-untrusted", "source", "source-wide", "rewrites", "damage")
+SOAK_KINDS = ("all", "logical", "lasting", "changes", "disturbances", "plain")
 LIVE_S = 3600
 # These scenarios run alone. The first blocks other programs that search /proc, and the others measure times.
 ALONE = ("stranger-hangs-in-exec", "pooled-switchovers", "ten-clusters")
@@ -161,10 +162,10 @@ def searches():
     targets = sorted(path.stem.removeprefix("fuzz_") for path in TOP.glob("tests/fuzz/fuzz_*.c"))
     fuzz = [Test(f"fuzz/{name}", f"set -x; make fuzz T={name} TIME=30") for name in targets]
     soaks = [Test(f"soak/{kind}", f"set -x; {SOAK} --again --kind {kind} {first}-{first + SOAK_EACH - 1}", SOAK_BUILT,
-                  lacks=NO_ROOT) for kind in ("all", "lasting", "plain")]
-    soaks.append(Test("soak/two-clusters",
-                      f"set -x; SOURCE_SEEDS={first}-{first + 1} tests/live/run --pg {NEWEST_PG} source-search",
-                      BUILT, lacks=NO_ROOT))
+                  lacks=NO_ROOT) for kind in SOAK_KINDS]
+    soaks.insert(2, Test("soak/two-clusters",
+                         f"set -x; SOURCE_SEEDS={first}-{first + 1} tests/live/run --pg {NEWEST_PG} source-search",
+                         BUILT, lacks=NO_ROOT))
     jepsen = [Test(f"jepsen/{name}", f"set -x; make jepsen WORKLOADS={name} TIME=300", lacks=NO_JEPSEN)
               for name in ("append", "register", "set", "repeat", "ledger")]
     return [test for turn in itertools.zip_longest(seeds, soaks, fuzz, jepsen) for test in turn if test]
