@@ -3,13 +3,23 @@
 
 #define AFTERMATH_US (20 * SEC) /* the last faults end, and each node is compared with the primary */
 
+/*
+ * Returns whether a node has commits that the primary really lacks, under the primary's timeline number. That follows
+ * if the source has returned from a snapshot, or if it and the cluster have each begun a timeline with one number.
+ */
+static bool alarm_shares_timeline_only(const struct world *world, struct wal wal, struct wal primary)
+{
+    return wal_fork_is_hidden(world, wal, primary) ||
+           (wal_common(world, primary, wal) < wal.end &&
+            wal_timeline(world, wal) == wal_timeline(world, (struct wal){ primary.branch, wal.end }));
+}
+
 void alarm_check_event(const struct host *host, enum event event)
 {
     struct world *world = host->world;
 
-    /* A snapshot of the source has left this node with commits that the promoted one really lacks. */
     if (world->source.on && world->check.present >= 0 &&
-        wal_fork_is_hidden(world, host->server.wal, world->hosts[world->check.present].server.wal))
+        alarm_shares_timeline_only(world, host->server.wal, world->hosts[world->check.present].server.wal))
         return;
     if (event == EVENT_PG_WAL_DAMAGED && world->plant == PLANT_NONE && !(world->damage.ever >> host->index & 1))
         check_fail(world, "ALARM", "n%u says that its WAL is damaged, and it is not", host->index + 1);
