@@ -347,6 +347,28 @@ static void a_standby_waits_for_the_answer_before_it_acts(void)
     CU_ASSERT(!AWAITS(memory->waits_since_us = now_us - timeout_us, view.primary = NULL));
 }
 
+/* The node has followed a source, its cluster was promoted, and the usual wait for the primary's answer is over. */
+static void is_promoted_from_source(void)
+{
+    memory->directory = view.directory;
+    view.pg.conf.upstream = 0;
+    view.source.observed = true;
+    comparison_observe(&view, now_us);
+    view.source.observed = false;
+    memory->waits_since_us = 1;
+}
+
+#define AWAITS_AFTER_SOURCE(...) AWAITS(is_promoted_from_source(), __VA_ARGS__, comparison_observe(&view, now_us))
+
+static void wal_of_a_source_waits_for_a_silent_primary(void)
+{
+    CU_ASSERT(AWAITS_AFTER_SOURCE(view.primary = NULL) && !plan.awaits_answer);
+    CU_ASSERT(!AWAITS_AFTER_SOURCE(UNCHANGED));
+    CU_ASSERT(!AWAITS_AFTER_SOURCE(view.primary = NULL, view.pg.conf.upstream = A));
+    CU_ASSERT(!AWAITS_AFTER_SOURCE(view.primary = NULL, view.pg.state = PG_PRIMARY));
+    CU_ASSERT(!AWAITS_AFTER_SOURCE(view.primary = NULL, stream(), agreed_do_fence(&bench.cluster)));
+}
+
 #define KEEPS_AWAY(act, ...)                                                                                           \
     CU_ASSERT((WITH(__VA_ARGS__), node_keeps_own_wal(new_turn()) && plan.action.kind == ACT_##act))
 #define MAY_FOLLOW(...) CU_ASSERT((WITH(__VA_ARGS__), !node_keeps_own_wal(new_turn())))
@@ -414,6 +436,7 @@ static const struct unit_test tests[] = {
     { "a start waits for the copy after a sign of damage", a_start_waits_for_the_copy_after_a_sign_of_damage },
     { "only known damage is described", only_known_damage_is_described },
     { "a standby waits for the answer before it acts", a_standby_waits_for_the_answer_before_it_acts },
+    { "a node with the WAL of a source waits for a silent primary", wal_of_a_source_waits_for_a_silent_primary },
     { "a standby is cut off from WAL that differs", a_standby_is_cut_off_from_wal_that_differs },
     { "a working stream is not left for damage on the primary",
       a_working_stream_is_not_left_for_damage_on_the_primary },

@@ -30,7 +30,10 @@ bool node_awaits_comparison(struct node_turn *turn)
     /* The first commits wait for a standby that has streamed until this election, which has compared it. */
     if (node_has_streamed(view) && turn->cluster->operation.kind != OPERATION_NONE)
         return false;
-    if ((match != MATCH_PENDING && !reading) ||
+    if (match != MATCH_PENDING && !reading)
+        return false;
+    /* A reverted source may have sent the promoted node other WAL. So this wait has no limit until that one reports. */
+    if ((primary || !view->comparison.of_source) &&
         !node_awaits_answer(turn, assess_current_us(turn->cluster) + (primary ? ANSWER_PATIENCE_US : 0)))
         return false;
     node_because(turn, WHY_STANDBY_COMPARE, NULL);
