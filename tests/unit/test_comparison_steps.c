@@ -348,25 +348,27 @@ static void a_standby_waits_for_the_answer_before_it_acts(void)
 }
 
 /* The node has followed a source, its cluster was promoted, and the usual wait for the primary's answer is over. */
-static void is_promoted_from_source(void)
+static void is_promoted_from_source(bool contradicts)
 {
     memory->directory = view.directory;
     view.pg.conf.upstream = 0;
     view.source.observed = true;
+    view.source.contradicts = contradicts;
     comparison_observe(&view, now_us);
-    view.source.observed = false;
+    view.source = (struct source_memory){ 0 };
     memory->waits_since_us = 1;
 }
 
-#define AWAITS_AFTER_SOURCE(...) AWAITS(is_promoted_from_source(), __VA_ARGS__, comparison_observe(&view, now_us))
+#define AWAITS_AFTER_SOURCE(...) AWAITS(is_promoted_from_source(true), __VA_ARGS__, comparison_observe(&view, now_us))
 
-static void wal_of_a_source_waits_for_a_silent_primary(void)
+static void wal_beyond_the_source_waits_for_a_silent_primary(void)
 {
     CU_ASSERT(AWAITS_AFTER_SOURCE(view.primary = NULL) && !plan.awaits_answer);
     CU_ASSERT(!AWAITS_AFTER_SOURCE(UNCHANGED));
     CU_ASSERT(!AWAITS_AFTER_SOURCE(view.primary = NULL, view.pg.conf.upstream = A));
     CU_ASSERT(!AWAITS_AFTER_SOURCE(view.primary = NULL, view.pg.state = PG_PRIMARY));
-    CU_ASSERT(!AWAITS_AFTER_SOURCE(view.primary = NULL, stream(), agreed_do_fence(&bench.cluster)));
+    CU_ASSERT(AWAITS_AFTER_SOURCE(view.primary = NULL, stream(), agreed_do_fence(&bench.cluster)));
+    CU_ASSERT(!AWAITS(is_promoted_from_source(false), view.primary = NULL));
 }
 
 #define KEEPS_AWAY(act, ...)                                                                                           \
@@ -436,7 +438,7 @@ static const struct unit_test tests[] = {
     { "a start waits for the copy after a sign of damage", a_start_waits_for_the_copy_after_a_sign_of_damage },
     { "only known damage is described", only_known_damage_is_described },
     { "a standby waits for the answer before it acts", a_standby_waits_for_the_answer_before_it_acts },
-    { "a node with the WAL of a source waits for a silent primary", wal_of_a_source_waits_for_a_silent_primary },
+    { "WAL that the source lacked waits for a silent primary", wal_beyond_the_source_waits_for_a_silent_primary },
     { "a standby is cut off from WAL that differs", a_standby_is_cut_off_from_wal_that_differs },
     { "a working stream is not left for damage on the primary",
       a_working_stream_is_not_left_for_damage_on_the_primary },

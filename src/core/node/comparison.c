@@ -21,9 +21,9 @@ void comparison_observe(struct node_view *view, int64_t now_us)
     if (memory->directory.no != view->directory.no)
         *memory = (struct comparison_memory){ .directory = view->directory };
     if (view->source.observed)
-        memory->of_source = true;
+        memory->beyond_source = view->source.contradicts;
     else if (pg->state == PG_PRIMARY || pg->conf.upstream > 0)
-        memory->of_source = false;
+        memory->beyond_source = false;
     /* Replay checks the link between two records, so only WAL that it has passed fits the upstream's. */
     if (pg->state == PG_STANDBY && pg->receiver_streaming && advanced && memory->replayed.at != 0)
         memory->streamed_by = pg->postmaster_started_us;

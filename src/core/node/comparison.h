@@ -31,7 +31,7 @@ struct comparison_memory {
     struct lsn saved;                           /* the WAL was saved up to here; 0: not by this daemon */
     bool tidy;                                  /* no saved WAL is left on disk */
     bool overwritten;                           /* the running server has replayed other WAL than pg_wal has now */
-    bool of_source;                             /* the WAL is a source's, and no member has been the upstream since */
+    bool beyond_source;                         /* the source lacked this WAL, and no member was followed since */
     enum saving saving;                         /* the task that runs */
     bool mend_tried;                            /* SAVING_MEND has begun since the difference was found */
     bool restartable;                           /* that task has succeeded, or the server was stopped since */

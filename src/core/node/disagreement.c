@@ -27,13 +27,15 @@ bool node_awaits_comparison(struct node_turn *turn)
 
     if (view->acting == ACT_START_STANDBY || view->acting == ACT_REWIND || view->acting == ACT_CLONE)
         return false;
+    /* Waits without a limit for the promoted node's report, because a reverted source may have sent that other WAL. */
+    if (!primary && view->comparison.beyond_source) {
+        node_because(turn, WHY_STANDBY_COMPARE, NULL);
+        return true;
+    }
     /* The first commits wait for a standby that has streamed until this election, which has compared it. */
     if (node_has_streamed(view) && turn->cluster->operation.kind != OPERATION_NONE)
         return false;
-    if (match != MATCH_PENDING && !reading)
-        return false;
-    /* A reverted source may have sent the promoted node other WAL. So this wait has no limit until that one reports. */
-    if ((primary || !view->comparison.of_source) &&
+    if ((match != MATCH_PENDING && !reading) ||
         !node_awaits_answer(turn, assess_current_us(turn->cluster) + (primary ? ANSWER_PATIENCE_US : 0)))
         return false;
     node_because(turn, WHY_STANDBY_COMPARE, NULL);
