@@ -47,8 +47,13 @@ static void differences_are_named(void)
 
     in_force_list_problems(&own, &pg, false, &problems);
     CU_ASSERT_EQUAL_FATAL(problems.count, 2);
-    CU_ASSERT(strstr(problems.list[0].text, "work_mem") && strstr(problems.list[0].text, "rmctl restart"));
+    CU_ASSERT(strstr(problems.list[0].text, "work_mem") && strstr(problems.list[0].text, "rmctl restart NODE"));
     CU_ASSERT(strstr(problems.list[1].text, "jit") && problems.list[1].kind == PROBLEM_KIND_OTHER);
+    problems.count = 0;
+    pg.state = PG_STANDBY;
+    in_force_list_problems(&own, &pg, false, &problems);
+    CU_ASSERT_PTR_NOT_NULL(strstr(problems.list[0].text, "rmctl restart --all"));
+    pg.state = PG_PRIMARY;
     problems.count = 0;
     (void)text_copy(pg.pending_parameters, sizeof pg.pending_parameters, "work_mem");
     in_force_list_problems(&own, &pg, true, &problems);

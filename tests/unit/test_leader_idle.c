@@ -158,6 +158,29 @@ static void a_primary_with_a_slow_disk_gets_few_new_terms(void)
     }
 }
 
+/* Returns whether the leader gives way, if the primary's report and its last attempt to do so have these ages. */
+static bool gives_way(int64_t report_age_us, int64_t tried_us)
+{
+    bench.view.peers[index_of(&bench, A)].age_us = report_age_us;
+    bench.view.leader_since_us = bench.view.transfer_at_us = NOW - tried_us;
+    bench.view.behind_since_us = 0;
+    return proposes_nothing() && bench.plan.why == WHY_PRIMARY_UNREACHED;
+}
+
+static void a_leader_gives_way_only_after_its_own_attempt(void)
+{
+    begin_healthy();
+    const int64_t failure_us = bench.cluster.policy.failure_timeout_ms * (SECOND / 1000);
+    CU_ASSERT(gives_way(3 * failure_us, failure_us + 1) && !gives_way(3 * failure_us, failure_us));
+    CU_ASSERT(gives_way(failure_us * 3 / 4, failure_us + 1));
+    bench.view.silence.excused_until_us = NOW + 1;
+    CU_ASSERT(!gives_way(3 * failure_us, failure_us + 1));
+    bench.view.silence.excused_until_us = 0;
+    for (int32_t node = B; node <= C; node++)
+        report_of(node)->primary_seen_us = -1;
+    CU_ASSERT(!gives_way(3 * failure_us, failure_us + 1));
+}
+
 /* The older requirement ends when the primary with this token has put the newest one into effect, not before. */
 static void a_requirement_ends_when_the_newest_is_seen_through(void)
 {
@@ -339,6 +362,7 @@ static void only_the_wait_for_a_distant_answer_keeps_the_leader(void)
 
 static const struct unit_test tests[] = {
     { "a primary with a slow disk gets few new terms", a_primary_with_a_slow_disk_gets_few_new_terms },
+    { "a leader gives way only after its own attempt", a_leader_gives_way_only_after_its_own_attempt },
     { "standbys that wait their turn stay synchronous", standbys_that_wait_their_turn_stay_synchronous },
     { "one voter's sign is enough", one_voters_sign_is_enough },
     { "a FENCE needs a standby that can take over", a_fence_needs_a_ready_standby },

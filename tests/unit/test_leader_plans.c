@@ -184,10 +184,27 @@ static void an_election_waits_for_no_needless_answer(void)
     (void)begin_comparison(&bench); /* the record of a node that has not reported may still change */
     bench.cluster.requirements[0] = REQUIREMENT(1, B);
     bench.reports[index_of(&bench, C)].fence.data = false;
+    bench.reports[index_of(&bench, C)].fence.stopped = true;
     CU_ASSERT(leader_elects(&bench));
     (void)begin_comparison(&bench);
     bench.cluster.operation.overrides.accepted = true;
     CU_ASSERT(leader_elects(&bench));
+
+    b = begin_comparison(&bench); /* the answer ends a wait that has begun */
+    CU_ASSERT(!leader_elects(&bench));
+    leader_observe_plan(&bench.view, &bench.cluster, &bench.plan, NOW);
+    b->comparison.count = 1;
+    CU_ASSERT(leader_elects(&bench));
+    struct report *a = report(&bench, A); /* the old primary has stopped under an earlier fence */
+    a->comparison.last = b->comparison.answers[0].record;
+    a->fence.token.no = bench.cluster.token.no - 1;
+    a->fence.stopped = true;
+    CU_ASSERT(leader_elects(&bench));
+    has_data(a, &bench.cluster, HELD + 1); /* it has the most WAL, and has written that itself */
+    a->fence.stopped = true;
+    a->release.format_max = FORMAT_NEWEST;
+    (void)leader_elects(&bench);
+    CU_ASSERT_EQUAL(ranking_lacks_answer(&bench.cluster, &bench.plan.members, &(struct ranking){ .furthest = A }), 0);
 }
 
 /* C is at the old primary's location and lacks a little WAL. It copies that from B unless the election needs its

@@ -347,6 +347,9 @@ static void only_a_new_slot_ends_the_doubt_about_its_consumer(void)
     CU_ASSERT(AHEAD(UNCHANGED) && !AHEAD(LISTED.fate = FATE_DROPPED) && !AHEAD(become(A, false)));
     CU_ASSERT(AHEAD(LISTED.fate = FATE_LOST, cluster.slots.token.no--) && is_named(RECORD_SLOT_AHEAD));
     CU_ASSERT(AHEAD(cluster.slots.token.no--) && !is_named(RECORD_SLOT_AHEAD));
+    CU_ASSERT(AHEAD(cluster.slots.token.no--, cluster.slots.exposed = true) && is_named(RECORD_SLOT_AHEAD));
+    CU_ASSERT(AHEAD(LISTED.fate = FATE_LOST, become(A, false), cluster.slots.token.no--) &&
+              !is_named(RECORD_SLOT_AHEAD));
     CU_ASSERT(AHEAD(become(A, false), cluster.slots.token.no--) && !is_named(RECORD_SLOT_AHEAD));
     begin(false);
     fail_over(false, true);

@@ -339,6 +339,14 @@ static void only_a_primary_shows_the_lag(void)
     look.incomplete = true;
     (void)text_copy(view.source.inquiry.question.link.conninfo, CONNINFO_SIZE, "host=earlier");
     CU_ASSERT(lag_is(-1, -1));
+
+    look.incomplete = false; /* neither a primary nor silence shows that only standbys are listed */
+    look.primary = true;
+    CU_ASSERT(lag_is(0, 0) && !view.source.only_standbys && !view.source.look.incomplete);
+    look.primary = false;
+    look.answer = ANSWER_NONE;
+    (void)lag_is(-1, -1);
+    CU_ASSERT_FALSE(view.source.only_standbys);
 }
 
 static void wal_is_kept_before_the_stop(void)

@@ -251,6 +251,19 @@ static void a_new_module_needs_upgraded_nodes(void)
     CU_ASSERT_STRING_EQUAL(command_for(C, PROBLEM_MODULE_OUTDATED), RESTART_ALL);
 }
 
+static void a_silent_node_gets_no_offer(void)
+{
+    const struct member *member = &world.manager.cluster.members[2];
+
+    world_make(&world);
+    (void)world_hear(&world, C, 30000000);
+    world_link(&world);
+    const struct sight sight = status_sight(&world.facts);
+    CU_ASSERT_STRING_EQUAL(offer_find_obstacle(&sight, OFFER_CLEANUP, member), "the node answers");
+    CU_ASSERT_STRING_EQUAL(offer_find_obstacle(&sight, OFFER_NEW_MODULE, member), "the node answers");
+    CU_ASSERT_PTR_NULL(offer_find_obstacle(&sight, OFFER_SWITCHOVER, NULL)); /* the other standby can take over */
+}
+
 /* A 0.6.0 member would offer a reported command without a check, so today's members must only mention it. */
 static void a_member_reports_the_released_sentence(void)
 {
@@ -365,6 +378,7 @@ static void the_offered_timeout_ends_its_note(void)
 static const struct unit_test tests[] = {
     { "the offered timeout ends its note", the_offered_timeout_ends_its_note },
     { "the last good copy is not offered", the_last_good_copy_is_not_offered },
+    { "a silent node gets no offer", a_silent_node_gets_no_offer },
     { "a rebuild needs evidence", a_rebuild_needs_evidence },
     { "a rebuild needs a sound primary", a_rebuild_needs_a_sound_primary },
     { "a restart needs a running server", a_restart_needs_a_running_server },

@@ -97,8 +97,11 @@ static void it_waits_for_a_failover_only_while_that_proceeds(void)
     agreed_do_fence(&bench.cluster);
     for (uint32_t i = 0; i < bench.cluster.member_count; i++)
         bench.reports[i].applied = bench.cluster.version;
-    bench.plan.why = WHY_WINNER_WORKS;
-    CU_ASSERT_EQUAL(count_waits(0), 1);
+    const enum why passing[] = { WHY_COMPARE_FIRST, WHY_LOCATION_FIRST, WHY_ELECT, WHY_WINNER_WORKS };
+    for (size_t i = 0; i < ARRAY_LEN(passing); i++) {
+        bench.plan.why = passing[i];
+        CU_ASSERT_EQUAL(count_waits(0), 1);
+    }
     bench.plan.why = WHY_WRITER_LIVE;
     CU_ASSERT_EQUAL(count_waits(0), 1);
     bench.plan.ranked = true; /* and there is no winner, so the failover needs an operator */

@@ -150,6 +150,17 @@ static void a_full_list_only_counts_further_problems(void)
     CU_ASSERT(problems.unlisted > 0 && problems.count + problems.unlisted == PROBLEMS_MAX + 1);
 }
 
+/* Returns the repair that is derived from this sentence of a member with format 5. */
+static uint64_t find_older_repair(const char *beginning, const char *ending)
+{
+    struct problem *older = &received.report.problems.list[0];
+
+    (void)send_problems(5, 2, 1);
+    (void)text_print(older->text, TEXT_SIZE, "%s%s", beginning, ending);
+    older_problems_name_report(&received.report, 5);
+    return older->repair;
+}
+
 static void each_advised_repair_is_permitted(void)
 {
     static const char advice[] = "Run \"rmctl archive repair DIRECTORY --take-out 0A\", then \"rmctl restart NODE\"";
@@ -162,11 +173,11 @@ static void each_advised_repair_is_permitted(void)
     CU_ASSERT_EQUAL(problems.list[1].repair, problem_digest("--take-out 0A"));
     CU_ASSERT_EQUAL(problems.list[2].repair, 0);
 
-    struct problem *older = &received.report.problems.list[0];
-    (void)send_problems(5, 2, 1);
-    (void)text_print(older->text, TEXT_SIZE, "a task of the last upgrade or restore keeps failing: %s", advice);
-    older_problems_name_report(&received.report, 5);
-    CU_ASSERT_EQUAL(older->repair, problem_digest("--take-out 0A"));
+    static const char task[] = "a task of the last upgrade or restore keeps failing: ";
+    CU_ASSERT_EQUAL(find_older_repair(task, advice), problem_digest("--take-out 0A"));
+    CU_ASSERT_EQUAL(find_older_repair(task, "no room"), 0);
+    CU_ASSERT_EQUAL(find_older_repair("run ", "\"rmctl archive repair D --resume s\""), problem_digest("--resume s"));
+    CU_ASSERT_EQUAL(find_older_repair("cp: ", "unrecognized option --fast"), 0);
 }
 
 static const struct unit_test tests[] = {
