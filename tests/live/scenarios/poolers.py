@@ -5,6 +5,7 @@ import signal
 import sys
 import time
 
+from acks import longest_gap
 from cluster import pg_bindir
 from helpers.poolers import LED_S, PORT, SWITCHOVER_S, Bench, Pooler
 from helpers.server_settings import named
@@ -14,7 +15,7 @@ from wal import switch_when_ready
 
 SWITCHOVERS = 20
 LOOK_S = 2
-PAUSE_MAX_US = 1_000_000
+ADDED_MAX_US = 1_000_000
 
 
 def is_busy():
@@ -44,7 +45,7 @@ def longest_wait(trial, disturb):
 
 @scenario(root=True, program="pgbouncer")
 def pooled_switchovers(trial):
-    """20 switchovers under pgbench through PgBouncer: no client gets an error, none waits for a second"""
+    """20 switchovers under pgbench through PgBouncer: no error, and no wait of a second more than without a pooler"""
     def switch_all():
         for number in range(SWITCHOVERS):
             switch_when_ready((trial.standbys[0], trial.primary)[number % 2])
@@ -54,9 +55,11 @@ def pooled_switchovers(trial):
         if node.host.count_in("points its clients at", "daemon.log") != \
                 node.host.count_in(f"points its clients at {node.name} now", "daemon.log"):
             raise Failure(f"the log of {node.name} says that it has led the pooler to another node")
-    if waited_us >= PAUSE_MAX_US:
+    # Compares with a direct client of the same run, because the duration of a switchover depends on the machine.
+    direct_us = longest_gap(trial.main.rows(), trial.fault_us, now_us())[0]
+    if waited_us - direct_us >= ADDED_MAX_US:
         if not busy:
-            raise Failure(f"a client of the pooler waited {ms(waited_us)}")
+            raise Failure(f"a client of the pooler waited {ms(waited_us)}, and a direct one {ms(direct_us)}")
         trial.note("left out: the limit on a client's wait, because the machine is busy")
 
 
