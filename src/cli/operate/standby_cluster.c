@@ -2,11 +2,14 @@
 #include "base/file.h"
 #include "base/our_file.h"
 #include "base/shell.h"
+#include "cli/await.h"
 #include "cli/control.h"
 #include "cli/host/node_claim.h"
 #include "cli/host/system.h"
 #include "cli/say.h"
 #include "core/source.h"
+
+#define FIRST_COMMIT_S 5
 
 static int standby_cluster_ask(struct cli *cli, const char *name, json_t *arguments, json_t **ret_result,
                                struct err *err)
@@ -111,6 +114,17 @@ static void standby_cluster_tell_promoted(const json_t *result, const char *node
             result_text(result, "slot_prefix"));
 }
 
+/* Also counts the standbys that can confirm a commit, because status reports waiting commits only after a delay. */
+static bool standby_cluster_is_writable(const struct status *status, void *ctx)
+{
+    int64_t confirming = 0;
+
+    (void)ctx;
+    EACH (member, status->members)
+        confirming += member->synchronous && member->upstream_sends;
+    return status->writable && (status->requirements.count == 0 || confirming >= status->requirements.at[0].k);
+}
+
 int run_cluster_promote(struct cli *cli, struct err *err)
 {
     const struct options *options = &cli->options;
@@ -125,6 +139,9 @@ int run_cluster_promote(struct cli *cli, struct err *err)
     const char *node = result_text(json_object_get(result, "node"), "node_name");
     if (result_true(result, "promoted")) {
         standby_cluster_tell_promoted(result, node, !options->source_end);
+        /* Checks the result as a client sees it, because with durability = strict a commit also needs a standby. */
+        if (!await_status(cli, FIRST_COMMIT_S, standby_cluster_is_writable, NULL))
+            say(SAY_WARNING, "the node is promoted, but commits may still wait: \"rmctl status\" says why");
     } else if (result_has(result, "confirm")) {
         say(SAY_NOTICE, "nothing was changed");
         say_advice(SAY_HINT,

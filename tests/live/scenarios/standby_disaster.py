@@ -160,3 +160,20 @@ def source_archiver_is_slow(stage, _note, works=True):
     said = node.rmctl("cluster", "demote", "--source", conninfo(new.data_nodes), timeout_s=2 * FOLLOW_S).stderr
     hold(f"the last commit is archived: {said}", os.path.exists(node.host.path("archive", last)) == works)
     hold(f"only a backlog is told: {said}", bool(re.search(r"WARNING: the archiver", said)) != works)
+
+
+@variant("source_strict_with_standby", "it does not warn if a standby confirms them", {"alone": False})
+@scenario(root=True, **OWN)
+def source_strict_alone(stage, _note, alone=True):
+    """A promotion with durability = strict warns that commits wait, because no standby follows."""
+    source = plain_source(stage, durability="strict")
+    region = standby_cluster(source)
+    node, other = region.data_nodes
+    check_follows(region, source.nodes[0])
+    source.nodes[0].host.kill()
+    if alone:
+        other.host.kill()
+    wait_for("the nodes that are left", lambda: len(promotable(node)) == (1 if alone else 2), FOLLOW_S)
+    words = ("cluster", "promote", "--node", node.name)
+    said = node.rmctl(*words, "--confirm", ask(node, *words)["confirm"], timeout_s=2 * FOLLOW_S).stderr
+    hold(f"it warns only without a standby: {said}", ("commits may still wait" in said) == alone)
