@@ -1,4 +1,5 @@
 /* standby_cluster.c - rmctl cluster follow, demote and promote. */
+#include "base/clock.h"
 #include "base/file.h"
 #include "base/our_file.h"
 #include "base/shell.h"
@@ -125,8 +126,19 @@ static bool standby_cluster_is_writable(const struct status *status, void *ctx)
     return status->writable && (status->requirements.count == 0 || confirming >= status->requirements.at[0].k);
 }
 
+/* Checks the result as a client sees it, because with durability = strict a commit also needs a standby. */
+static void standby_cluster_check_commits(const struct cli *cli, int64_t begun_us)
+{
+    const int32_t left_s = cli->options.timeout_s - (int32_t)((clock_boot_us() - begun_us) / 1000000) - 1;
+    const bool is_short = cli->options.given[OPTION_TIMEOUT] && left_s < FIRST_COMMIT_S;
+
+    if (!await_status(cli, is_short ? left_s : FIRST_COMMIT_S, standby_cluster_is_writable, NULL))
+        say(SAY_WARNING, "the node is promoted, but commits may still wait: \"rmctl status\" says why");
+}
+
 int run_cluster_promote(struct cli *cli, struct err *err)
 {
+    const int64_t begun_us = clock_boot_us();
     const struct options *options = &cli->options;
     json_auto_t *result = NULL;
     json_t *arguments =
@@ -139,9 +151,7 @@ int run_cluster_promote(struct cli *cli, struct err *err)
     const char *node = result_text(json_object_get(result, "node"), "node_name");
     if (result_true(result, "promoted")) {
         standby_cluster_tell_promoted(result, node, !options->source_end);
-        /* Checks the result as a client sees it, because with durability = strict a commit also needs a standby. */
-        if (!await_status(cli, FIRST_COMMIT_S, standby_cluster_is_writable, NULL))
-            say(SAY_WARNING, "the node is promoted, but commits may still wait: \"rmctl status\" says why");
+        standby_cluster_check_commits(cli, begun_us);
     } else if (result_has(result, "confirm")) {
         say(SAY_NOTICE, "nothing was changed");
         say_advice(SAY_HINT,

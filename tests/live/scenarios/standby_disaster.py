@@ -10,7 +10,7 @@ from helpers.stops import process_of
 from injectors import frozen_server
 from regions import (FOLLOW_S, OWN, ask, check_follows, confirmed, conninfo, demote, insert, last_checkpoint, plain_source,
                      promotable, raftmgr_source, refusal, rewinds, rows, standby_cluster, wait_rows)
-from shell import stays, wait_for
+from shell import now_us, stays, wait_for
 from trial import scenario, variant
 from wal import SmallWalCluster, is_well, write_segments
 
@@ -175,5 +175,7 @@ def source_strict_alone(stage, _note, alone=True):
         other.host.kill()
     wait_for("the nodes that are left", lambda: len(promotable(node)) == (1 if alone else 2), FOLLOW_S)
     words = ("cluster", "promote", "--node", node.name)
-    said = node.rmctl(*words, "--confirm", ask(node, *words)["confirm"], timeout_s=2 * FOLLOW_S).stderr
+    code, begun_us = ask(node, *words)["confirm"], now_us()
+    said = node.rmctl(*words, "--confirm", code, "--timeout", "4" if alone else "30", timeout_s=2 * FOLLOW_S).stderr
+    hold("--timeout shortens the wait of 5 s", not alone or now_us() - begun_us < 5e6)
     hold(f"it warns only without a standby: {said}", ("commits may still wait" in said) == alone)
