@@ -216,12 +216,24 @@ static void step_save_mark(struct work *work)
         work->care->save_at_us = work->now_us + REGULAR_US;
 }
 
+/* Looks again before it notes the segment as ready, because a checkpoint may just have removed the file and its note.
+ */
+static void step_renew_note(struct work *work, const char *name)
+{
+    const struct wal_file file = work_look(work, name);
+
+    if (archive_lacks_note(work->pg, &file) && work_note(work, name, NOTE_NONE, NOTE_READY))
+        work_wake(work);
+}
+
 static void step_move_mark(struct work *work)
 {
     struct archive_mark *mark = &work->archive->mark;
 
     for (unsigned i = 0; i < FILES_MAX && mark->wal.at + work->segment_bytes <= work->pg->end.at; i++) {
         const struct wal_file file = work_look_at(work, mark->wal);
+        if (work->plan.primary && archive_lacks_note(work->pg, &file))
+            step_renew_note(work, file.name);
         if (!archive_may_pass(work->pg, &file))
             return;
         mark->wal.at += work->segment_bytes;

@@ -10,8 +10,10 @@ static void port_look(void *ctx, const char *name, struct wal_file *ret_file)
     (void)text_copy(ret_file->name, sizeof ret_file->name, name);
     if (file)
         memcpy(ret_file->notes, file->notes, sizeof file->notes);
-    if (host->world->plant == PLANT_MARK_RUNS_AHEAD)
+    if (host->world->plant == PLANT_MARK_RUNS_AHEAD && ret_file->notes[NOTE_READY]) {
         ret_file->notes[NOTE_READY] = false;
+        ret_file->notes[NOTE_DONE] = true;
+    }
 }
 
 static bool port_each(void *ctx, enum wal_list list, wal_visit_fn visit, void *visit_ctx)

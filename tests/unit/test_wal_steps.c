@@ -176,6 +176,24 @@ static void a_new_primary_offers_its_debt_at_once(void)
     }
 }
 
+static void a_segment_that_lost_its_note_is_archived(void)
+{
+    begin_care("steps-unnoted", (struct archive_mark){ .timeline = { 5 }, .wal = { 32 * MB } });
+    pg->end.at = 37 * MB + 500;
+    put_segment(33, NOTE_DONE); /* 32 was archived and removed */
+    put_segment(34, NOTE_DOUBTED);
+    put_segment(35, NOTE_NONE);
+    put_segment(36, NOTE_DONE);
+    put_segment(37, NOTE_NONE); /* the server still writes this one */
+    turn();
+    CU_ASSERT_EQUAL(pg->wal.archive.mark.wal.at, 35 * MB);
+    CU_ASSERT_EQUAL(manager.ports.wal.note(&adapter, name_of(35), NOTE_READY, NOTE_DONE, NULL), 0);
+    turn();
+    CU_ASSERT_EQUAL(pg->wal.archive.mark.wal.at, 37 * MB);
+    for (uint64_t segment = 32; segment <= 37; segment++)
+        CU_ASSERT(!look(name_of(segment)).notes[NOTE_READY]);
+}
+
 static void fill_disk(void)
 {
     pg->wal.room.total_bytes = 100 * MB;
@@ -499,6 +517,7 @@ static const struct unit_test tests[] = {
     { "a timeline within one segment is served", a_timeline_within_one_segment_is_served },
     { "without a mark few files are ready at a time", without_a_mark_few_files_are_ready_at_a_time },
     { "a new primary offers its debt at once", a_new_primary_offers_its_debt_at_once },
+    { "a segment that lost its note is archived", a_segment_that_lost_its_note_is_archived },
     { "a full disk loses no WAL that the archive needs", a_full_disk_loses_no_wal_that_the_archive_needs },
     { "only the right word ends a doubt", only_the_right_word_ends_a_doubt },
     { "a clone owes the histories that it lacks", a_clone_owes_the_histories_that_it_lacks },

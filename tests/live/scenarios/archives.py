@@ -46,6 +46,31 @@ def archive_after_failovers(stage, note):
             "node", "check", "--archive-ready", "--nagios", check=False).stdout, ARCHIVE_S, 0.5)
 
 
+@scenario(durability=(), bare=BARE)
+def archive_note_lost(stage, _note):
+    """A power cut takes the .ready file of a segment. The primary returns, and is lost before it archives that segment."""
+    archive = Archive(stage)
+    cluster = archive.cluster
+    archive.found()
+    first = cluster.primary()
+    first.rmctl("service", "pause")
+    first.sql("ALTER SYSTEM SET wal_keep_size = '128MB'")   # so that no checkpoint makes the note again
+    archive.await_all(first)
+    archive.set("down")
+    write_segments(first, 3)
+    segment = pending(first)[0][:24]
+    first.host.kill()
+    os.unlink(os.path.join(first.data, "pg_wal", "archive_status", f"{segment}.ready"))
+    first.boot()
+    cluster.wait_control(first)
+    wait_for("the end of the pause", lambda: first.rmctl("service", "unpause", check=False).returncode == 0, ARCHIVE_S)
+    cluster.wait_settled(90)
+    stays("the same primary", lambda: cluster.primary() is first, 3)
+    second = lose(cluster, first)
+    archive.set("down", False)
+    archive.check_restore(second)
+
+
 def outage_s(node):
     said = node.rmctl("propose-switchover", "--to", node.name, timeout_s=120).stderr
     number, unit = re.search(r"no primary for ([\d.]+) (m?s)", said).groups()
