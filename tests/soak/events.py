@@ -26,13 +26,14 @@ STATEMENTS = {"reset-all": "RESET ALL", "primary_conninfo": "SET primary_conninf
               "synchronous_standby_names": "SET synchronous_standby_names = ''"}
 
 
-def event(estimate=None, planned=False, harm=None):
+def event(estimate=None, planned=False, harm=None, before=None):
     """estimate: the key of status that covers this event on the primary. harm: its kind, as in excuses.py.
 
     planned: it is no failure, so it may lose nothing, also with async.
+    before: the operator's check. It runs before the step stops any process, because it would wait for that one.
     """
     def register(function):
-        function.estimate, function.planned, function.harm = estimate, planned, harm
+        function.estimate, function.planned, function.harm, function.before = estimate, planned, harm, before
         EVENTS[function.__name__.replace("_", "-")] = function
         return function
     return register
@@ -211,11 +212,14 @@ def switchover(play, _node, step):
     operate(play, target, step, ["switchover", target.name], lambda: target.in_recovery() is False)
 
 
-@event(planned=True, harm="end")
-def reboot(play, node, _step):
-    """Follows "Reboot a host" in the manual: the check for scripts, and then an orderly shutdown."""
+def wait_survivable(play, node):
     if not play.until(lambda: node.rmctl("status", "--survivable", check=False).returncode == 0, CHECK_S, 0.5):
         raise Failure(f"the check before a reboot keeps failing: {node.status_text()}")
+
+
+@event(planned=True, harm="end", before=wait_survivable)
+def reboot(play, node, _step):
+    """Follows "Reboot a host" in the manual: the check for scripts, and then an orderly shutdown."""
     daemon = node.daemon
     daemon.send_signal(signal.SIGPWR)
     play.later(lambda: daemon.poll() is not None, lambda: node.daemon is daemon and (node.host.kill(), node.boot()))

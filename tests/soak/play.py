@@ -306,6 +306,8 @@ class Play:
             self.clients.watch_servers()
             self.clients.rest()
         self.logs = Logs(self.cluster)
+        if event.before:
+            event.before(self, node)
         afterwards = self.lead_up(step)
         if step["hold"] != "nothing":
             self.hold(step)
