@@ -216,6 +216,16 @@ static void a_full_disk_loses_no_wal_that_the_archive_needs(void)
     for (uint64_t segment = 10; segment <= 16; segment++)
         CU_ASSERT_EQUAL(look(name_of(segment)).size < 0, segment == 10 || segment == 14 || segment == 15);
 
+    begin_care(
+        "steps-room-gap",
+        (struct archive_mark){ .timeline = { 5 }, .wal = { 15 * MB }, .gap_from = { 11 * MB }, .gap_to = { 14 * MB } });
+    put_segment(10, NOTE_NONE); /* a rewind has removed the note of this archived one */
+    put_segment(11, NOTE_NONE); /* an operator has just copied it here */
+    put_segment(12, NOTE_DONE);
+    fill_disk();
+    turn();
+    CU_ASSERT(look(name_of(10)).size < 0 && look(name_of(11)).notes[NOTE_READY] && look(name_of(12)).size < 0);
+
     begin_care("steps-room-new", (struct archive_mark){ .timeline = { 4 }, .wal = { 12 * MB } });
     put_segment(11, NOTE_DONE);
     put_segment(12, NOTE_DONE); /* as it was received */

@@ -121,6 +121,10 @@ bool wal_care_may_remove(const struct pg_status *pg, const struct care_plan *pla
         at.at + pg->wal.room.segment_bytes > plan->remove_before.at || wal_file_is_pending(file) ||
         file->notes[NOTE_DOUBTED])
         return false;
+    /* Keeps a segment that was copied here to fill a gap, because it gets its note only in a later step. */
+    if (pg->was_primary && archive->mark.wal.at != 0 && archive_lacks_note(pg, file) &&
+        !archive_is_behind_mark(&pg->wal, file->name))
+        return false;
     if (!pg->was_primary || archive->mark.wal.at == 0 || at.at < archive->mark.wal.at)
         return true;
     /* Until a primary has taken over, its notes are those of a standby, which takes all WAL for archived. */
