@@ -108,16 +108,17 @@ bool archive_fill_gap(struct archive_mark *mark, const struct wal_file *file, ui
 
 bool archive_lacks_note(const struct pg_status *pg, const struct wal_file *file)
 {
-    return file->size == (int64_t)pg->wal.room.segment_bytes && !wal_file_is_pending(file) && !file->notes[NOTE_DONE] &&
-           !file->notes[NOTE_DOUBTED];
+    const bool whole =
+        wal_file_is_history(file->name) ? file->size >= 0 : file->size == (int64_t)pg->wal.room.segment_bytes;
+
+    return whole && !wal_file_is_pending(file) && !file->notes[NOTE_DONE] && !file->notes[NOTE_DOUBTED];
 }
 
 /* The server notes a segment as ready before it shows a later position as flushed. It removes none that is pending. One
  * that was killed may have left a segment without a note. */
 bool archive_may_pass(const struct pg_status *pg, const struct wal_file *file)
 {
-    return !wal_file_is_pending(file) && !archive_lacks_note(pg, file) &&
-           (pg->state != PG_STOPPED || file->notes[NOTE_DONE] || file->size < 0);
+    return !wal_file_is_pending(file) && (pg->state != PG_STOPPED || file->notes[NOTE_DONE] || file->size < 0);
 }
 
 static bool archive_is_in_gap(const struct archive_mark *mark, struct lsn at)

@@ -49,8 +49,8 @@ void archive_note_gap(struct archive_mark *mark, struct lsn segment, uint64_t se
 bool archive_fill_gap(struct archive_mark *mark, const struct wal_file *file, uint64_t segment_bytes);
 
 /*
- * Returns whether a finished segment is neither archived nor waiting for that. A crash can leave one, because
- * PostgreSQL creates the note after the segment and does not sync it. It makes up for that only when it wants to remove
+ * Returns whether a finished file is neither archived nor waiting for that. A crash can leave one, because
+ * PostgreSQL creates the note after the file and does not sync it. It makes up for that only when it wants to remove
  * the file.
  */
 bool archive_lacks_note(const struct pg_status *pg, const struct wal_file *file);

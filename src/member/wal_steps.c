@@ -216,30 +216,47 @@ static void step_save_mark(struct work *work)
         work->care->save_at_us = work->now_us + REGULAR_US;
 }
 
-/* Looks again before it notes the segment as ready, because a checkpoint may just have removed the file and its note.
- */
-static void step_renew_note(struct work *work, const char *name)
+/* Notes the file as ready if it has lost its note, and returns whether it had. */
+static bool step_renew_note(struct work *work, struct wal_file file)
 {
-    const struct wal_file file = work_look(work, name);
-
-    if (archive_lacks_note(work->pg, &file) && work_note(work, name, NOTE_NONE, NOTE_READY))
+    if (!wal_care_note_is_lost(work->pg, work->care, &file))
+        return false;
+    /* Looks again, because a checkpoint may have removed the file and its note during the first look. */
+    if (work->plan.primary && work_look(work, file.name).size >= 0 && work_note(work, file.name, NOTE_NONE, NOTE_READY))
         work_wake(work);
+    return true;
+}
+
+/* Renews only a few notes at a time, because pgBackRest drops a long queue. */
+static void step_renew_notes(struct work *work, struct lsn at)
+{
+    for (unsigned i = 0; i < CARE_READY_MAX && at.at + work->segment_bytes <= work->pg->end.at; i++) {
+        (void)step_renew_note(work, work_look_at(work, at));
+        at.at += work->segment_bytes;
+    }
 }
 
 static void step_move_mark(struct work *work)
 {
     struct archive_mark *mark = &work->archive->mark;
+    bool skipped = false;
 
     for (unsigned i = 0; i < FILES_MAX && mark->wal.at + work->segment_bytes <= work->pg->end.at; i++) {
         const struct wal_file file = work_look_at(work, mark->wal);
-        if (work->plan.primary && archive_lacks_note(work->pg, &file))
-            step_renew_note(work, file.name);
+        if (wal_care_note_is_lost(work->pg, work->care, &file)) {
+            step_renew_notes(work, mark->wal);
+            break;
+        }
         if (!archive_may_pass(work->pg, &file))
-            return;
+            break;
+        skipped = skipped || archive_lacks_note(work->pg, &file);
         mark->wal.at += work->segment_bytes;
         if (file.size < 0)
             mark->wal = lsn_max(mark->wal, work->pg->wal.room.oldest);
     }
+    /* Saves the mark at once, because the next daemon would not know that these segments have never had a note. */
+    if (skipped)
+        (void)work_commit(work, mark);
 }
 
 /* -- the notes ---------------------------------------------------------------------------------------------------- */
@@ -356,7 +373,8 @@ static void step_tend_notes(struct work *work)
         care->aside_since_us = 0;
     if (claimed)
         step_keep_doubt(work);
-    if (claimed && !tally->history_pending)
+    if (claimed && !tally->history_pending && work->archive->mark.histories.no != work->pg->timeline.no &&
+        !step_renew_note(work, work_look(work, wal_file_name_history(work->pg->timeline).text)))
         work->archive->mark.histories = work->pg->timeline;
     step_release_queued(work);
     work->archive->waiting = tally->look.waiting + tally->look.aside;
@@ -508,6 +526,7 @@ int64_t manager_care_for_wal(struct manager *manager, int64_t now_us)
     if (!work.ports->ctx || manager_is_behind(manager) || work_owns_data(&manager->node.work))
         return INT64_MAX;
     wal_care_observe(&manager->node, now_us);
+    wal_care_observe_mode(work.pg, work.care);
     wal_care_decide(&manager->node, work.care, manager_serves_writes(manager, now_us), now_us, &work.plan);
     if (work.plan.regular)
         work.care->next_at_us = now_us + REGULAR_US;

@@ -93,7 +93,7 @@ static void begin_care(const char *folder, struct archive_mark mark)
     memset(&manager, 0, sizeof manager);
     (void)unit_path(adapter.config.data_directory, PATH_SIZE, folder);
     (void)text_copy(adapter.config.state_directory, PATH_SIZE, adapter.config.data_directory);
-    put("archive_status/none", 0);
+    put("archive_status/00000005.history.done", 0);
     CU_ASSERT_EQUAL(file_replace(history_file(5).text, HISTORY_5, strlen(HISTORY_5), 0600, NULL), 0);
     adapter.probe.status.timeline.no = 5;
     active(&manager.cluster);
@@ -192,6 +192,40 @@ static void a_segment_that_lost_its_note_is_archived(void)
     CU_ASSERT_EQUAL(pg->wal.archive.mark.wal.at, 37 * MB);
     for (uint64_t segment = 32; segment <= 37; segment++)
         CU_ASSERT(!look(name_of(segment)).notes[NOTE_READY]);
+}
+
+static void a_history_that_lost_its_note_is_archived(void)
+{
+    begin_care("steps-unnoted-history",
+               (struct archive_mark){ .timeline = { 5 }, .histories = { 4 }, .wal = { 32 * MB } });
+    CU_ASSERT_EQUAL(manager.ports.wal.note(&adapter, "00000005.history", NOTE_DONE, NOTE_NONE, NULL), 0);
+    turn();
+    CU_ASSERT_EQUAL(pg->wal.archive.mark.histories.no, 4);
+    CU_ASSERT_EQUAL(manager.ports.wal.note(&adapter, "00000005.history", NOTE_READY, NOTE_DONE, NULL), 0);
+    turn();
+    CU_ASSERT_EQUAL(pg->wal.archive.mark.histories.no, 5);
+}
+
+static void wal_from_before_archiving_holds_no_mark_back(void)
+{
+    for (int known = 0; known <= 1; known++) {
+        begin_care(known ? "steps-off" : "steps-unknown",
+                   (struct archive_mark){ .timeline = { 5 }, .wal = { 32 * MB } });
+        for (uint64_t segment = 32; segment <= 41; segment++)
+            put_segment(segment, NOTE_NONE);
+        pg->wal.known = known;
+        pg->wal.archive.mode = ARCHIVE_OFF;
+        pg->end.at = 40 * MB + 500;
+        turn();
+        pg->wal.archive.mode = ARCHIVE_ON;
+        pg->end.at += MB;
+        turn();
+        const uint64_t first = known ? 40 : 32;
+        const uint64_t end = known ? 41 : 32 + CARE_READY_MAX;
+        CU_ASSERT_EQUAL(pg->wal.archive.mark.wal.at, first * MB);
+        for (uint64_t segment = 32; segment <= 41; segment++)
+            CU_ASSERT_EQUAL(look(name_of(segment)).notes[NOTE_READY], segment >= first && segment < end);
+    }
 }
 
 static void fill_disk(void)
@@ -372,6 +406,7 @@ static int64_t archive_placeholders(const char *folder, bool is_readable, uint64
     manager.ports.wal.compare = careful_compare;
     pg->timeline = own;
     pg->wal.archive.own = true;
+    CU_ASSERT_EQUAL(manager.ports.wal.note(&adapter, "00000005.history", NOTE_DONE, NOTE_NONE, NULL), 0);
     for (struct timeline at = { 2 }; at.no < own.no; at.no++) {
         put(wal_file_name_history(at).text, 16);
         CU_ASSERT_EQUAL(manager.ports.wal.note(&adapter, wal_file_name_history(at).text, NOTE_NONE, NOTE_QUEUED, NULL),
@@ -528,6 +563,8 @@ static const struct unit_test tests[] = {
     { "without a mark few files are ready at a time", without_a_mark_few_files_are_ready_at_a_time },
     { "a new primary offers its debt at once", a_new_primary_offers_its_debt_at_once },
     { "a segment that lost its note is archived", a_segment_that_lost_its_note_is_archived },
+    { "a history that lost its note is archived", a_history_that_lost_its_note_is_archived },
+    { "WAL from before archiving holds no mark back", wal_from_before_archiving_holds_no_mark_back },
     { "a full disk loses no WAL that the archive needs", a_full_disk_loses_no_wal_that_the_archive_needs },
     { "only the right word ends a doubt", only_the_right_word_ends_a_doubt },
     { "a clone owes the histories that it lacks", a_clone_owes_the_histories_that_it_lacks },

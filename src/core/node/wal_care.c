@@ -26,6 +26,23 @@ void wal_care_observe(struct node_view *view, int64_t now_us)
         archive->lacks_since_us = now_us;
 }
 
+void wal_care_observe_mode(const struct pg_status *pg, struct wal_care *care)
+{
+    const struct archive_status *archive = &pg->wal.archive;
+
+    if (pg->state == PG_PRIMARY && pg->wal.known && (archive->mode == ARCHIVE_OFF || archive->mark.timeline.no == 0))
+        care->archives_from = (struct wal_point){ .timeline = pg->timeline, .lsn = pg->end };
+}
+
+bool wal_care_note_is_lost(const struct pg_status *pg, const struct wal_care *care, const struct wal_file *file)
+{
+    struct lsn at = { 0 }; /* a history file comes before all segments */
+
+    (void)wal_file_position(file->name, pg->wal.room.segment_bytes, &at);
+    return archive_lacks_note(pg, file) && (care->archives_from.timeline.no != pg->timeline.no ||
+                                            at.at + pg->wal.room.segment_bytes > care->archives_from.lsn.at);
+}
+
 static bool wal_care_has_files(const struct pg_status *pg)
 {
     return (pg->state == PG_PRIMARY || pg->state == PG_STANDBY || pg->state == PG_STOPPED) &&

@@ -60,7 +60,14 @@ struct wal_care {
     int64_t aside_since_us; /* 0: no file of an earlier timeline was refused and still waits */
     int64_t retry_at_us;    /* when a doubted file is offered again; 0: there is none */
     int64_t removed_at_us;  /* when room was last made: only a later status shows the result */
+
+    struct wal_point archives_from; /* this primary wrote earlier WAL without archiving, or before its first mark */
 };
+
+/* Moves archives_from along while the primary does not archive. Its files of that time have never had a note. */
+void wal_care_observe_mode(const struct pg_status *pg, struct wal_care *care);
+/* Returns whether a crash has taken the note of this finished file, so that the mark must wait for it (G8.1). */
+bool wal_care_note_is_lost(const struct pg_status *pg, const struct wal_care *care, const struct wal_file *file);
 
 struct care_plan {
     bool steps[CARE_STEPS];

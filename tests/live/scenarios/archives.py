@@ -46,29 +46,73 @@ def archive_after_failovers(stage, note):
             "node", "check", "--archive-ready", "--nagios", check=False).stdout, ARCHIVE_S, 0.5)
 
 
+def crash_and_lose(cluster, primary, notes):
+    """Cuts the primary's power, removes these files from archive_status, and lets it start in place."""
+    primary.rmctl("service", "pause")
+    primary.host.kill()
+    for name in notes:
+        os.unlink(os.path.join(primary.data, "pg_wal", "archive_status", name))
+    primary.boot()
+    wait_for("the start in place", lambda: primary.in_recovery() is False, 90)
+    cluster.wait_settled(90)
+    primary.rmctl("service", "unpause")
+
+
 @scenario(durability=(), bare=BARE)
 def archive_note_lost(stage, _note):
-    """A power cut takes the .ready file of a segment. The primary returns, and is lost before it archives that segment."""
+    """A power cut takes two .ready files. The primary returns, and is lost before it archives these segments."""
     archive = Archive(stage)
     cluster = archive.cluster
+    cluster.conf += "wal_keep_size = 128MB\n"   # so that no checkpoint makes the notes again
     archive.found()
     first = cluster.primary()
-    first.rmctl("service", "pause")
-    first.sql("ALTER SYSTEM SET wal_keep_size = '128MB'")   # so that no checkpoint makes the note again
     archive.await_all(first)
     archive.set("down")
     write_segments(first, 3)
-    segment = pending(first)[0][:24]
-    first.host.kill()
-    os.unlink(os.path.join(first.data, "pg_wal", "archive_status", f"{segment}.ready"))
-    first.boot()
-    cluster.wait_control(first)
-    wait_for("the end of the pause", lambda: first.rmctl("service", "unpause", check=False).returncode == 0, ARCHIVE_S)
-    cluster.wait_settled(90)
+    crash_and_lose(cluster, first, pending(first)[:2])
     stays("the same primary", lambda: cluster.primary() is first, 3)
     second = lose(cluster, first)
     archive.set("down", False)
     archive.check_restore(second)
+
+
+@scenario(durability=(), bare=BARE)
+def history_note_lost(stage, _note):
+    """A power cut takes the .ready file of the primary's history file, without which a restore misses its timeline."""
+    archive = Archive(stage)
+    cluster = archive.cluster
+    archive.found()
+    first, second = cluster.data_nodes
+    archive.await_all(first)
+    archive.set("down")
+    switch_to(cluster, second)
+    crash_and_lose(cluster, second, ["00000002.history.ready"])
+    archive.set("down", False)
+    write_segments(second, 2)
+    archive.check_restore(second)
+
+
+@scenario(durability=(), bare=BARE)
+def archive_turned_on(stage, _note):
+    """Segments from before archive_mode = on have no notes either. They are not offered, and hold no WAL on the standby."""
+    archive = Archive(stage)
+    cluster = archive.cluster
+    cluster.conf += "archive_mode = off\nwal_keep_size = 128MB\n"
+    cluster.found()
+    primary, standby = cluster.data_nodes
+    write_segments(primary, BACKLOG)
+    early = primary.value("SELECT pg_walfile_name(pg_current_wal_lsn())")
+    write_segments(primary, 2)
+    for node in (standby, primary):
+        node.sql("ALTER SYSTEM SET archive_mode = on")
+        node.rmctl("restart", timeout_s=90)
+    cluster.wait_settled()
+    begun = primary.value("SELECT pg_current_wal_lsn()")
+    write_segments(primary, 3)
+    wait_for("the standby's slot to follow the archiver", lambda: standby.sql(
+        f"SELECT 1 FROM pg_replication_slots WHERE slot_name = 'raftmgr_archive' AND restart_lsn > '{begun}'"), ARCHIVE_S)
+    if old := [name for name in os.listdir(archive.folder) if name <= early]:
+        raise Failure(f"the archive has got WAL from before it was turned on: {old}")
 
 
 def outage_s(node):
