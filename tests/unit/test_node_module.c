@@ -71,6 +71,24 @@ static void both_need_the_servers_word(void)
     }
 }
 
+/* The only voter grants its own lease, between its decision and its order to the guard. */
+static void a_renewal_within_the_turn_keeps_the_grace(void)
+{
+    for (int dropped = 0; dropped <= 1; dropped++) {
+        serve(MODULE_ON);
+        const int64_t later_us = lease_kill_at_us(&view.lease) - 100 * MS;
+        node_decide(&cluster, &view, later_us, &plan);
+        if (dropped)
+            lease_drop(&view.lease);
+        else
+            renew(later_us);
+        CU_ASSERT_NOT_EQUAL(plan.guard_kill_at_us, lease_kill_at_us(&view.lease));
+        (void)node_order_guard(&cluster, &view, later_us, &plan);
+        (void)node_order_grace(&view, &plan);
+        CU_ASSERT_EQUAL(plan.guard_grace_us, dropped ? 0 : GRACE_US);
+    }
+}
+
 static void both_end_with_the_server(void)
 {
     serve(MODULE_ON);
@@ -169,6 +187,7 @@ static void slow_renewals_keep_the_lease(void)
 
 static const struct unit_test tests[] = {
     { "the lease is short only for a failover", the_lease_is_short_only_for_a_failover },
+    { "a renewal within the turn keeps the grace", a_renewal_within_the_turn_keeps_the_grace },
     { "slow renewals keep the lease", slow_renewals_keep_the_lease },
     { "both need the server's word", both_need_the_servers_word },
     { "both end with the server", both_end_with_the_server },

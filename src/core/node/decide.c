@@ -71,6 +71,7 @@ void node_kill(struct node_turn *turn, enum why why)
 {
     turn->plan->guard = WISH_PRIMARY;
     turn->plan->guard_kill_at_us = turn->now_us;
+    turn->plan->guard_by_lease = false;
     (void)node_want(turn, ACT_KILL, STOP_TIMEOUT_US, NULL);
     node_because(turn, why, NULL);
 }

@@ -28,6 +28,7 @@ struct node_plan {
     bool healthy; /* its PostgreSQL serves as primary, or will in a moment: lease renewals are its signs of life */
     enum guard_wish guard;
     int64_t guard_kill_at_us;
+    bool guard_by_lease;         /* that moment is from the lease, as it was at the decision */
     int64_t guard_fast_us;       /* the guard begins with a fast shutdown, so long before that moment; 0: it does not */
     int64_t guard_grace_us;      /* the guard does all that so much later, because the fence module is in force */
     bool module_closed;          /* the fence module keeps clients waiting for the lease */

@@ -449,8 +449,7 @@ void node_switchover_primary(struct node_turn *turn)
         if (node_trouble(turn) == TROUBLE_HUNG)
             turn->plan->trouble = TROUBLE_HUNG;
         if (lease_valid(&view->lease, turn->cluster, turn->now_us)) {
-            turn->plan->guard = WISH_PRIMARY;
-            turn->plan->guard_kill_at_us = lease_kill_at_us(&view->lease);
+            node_guard_by_lease(turn);
         } else if (view->pg.state == PG_PRIMARY && node_lease_missed(turn)) {
             turn->plan->trouble = TROUBLE_GIVING_UP;
             node_kill(turn, WHY_PRIMARY_NO_LEASE);

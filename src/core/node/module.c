@@ -18,10 +18,20 @@ int64_t node_module_grace_us(const struct node_view *view)
                                                                                             : 0;
 }
 
+void node_guard_by_lease(struct node_turn *turn)
+{
+    turn->plan->guard = WISH_PRIMARY;
+    turn->plan->guard_kill_at_us = lease_kill_at_us(&turn->view->lease);
+    turn->plan->guard_by_lease = true;
+}
+
 bool node_order_grace(const struct node_view *view, struct node_plan *plan)
 {
+    const int64_t kill_at_us = lease_kill_at_us(&view->lease);
+    /* Accepts the deadline from before a renewal too, because the only voter renews its lease after its decision. */
+    const bool renewed = plan->guard_by_lease && plan->guard_kill_at_us < kill_at_us;
     /* node_kill() names the present moment, which is no end of a lease. */
-    bool by_lease = plan->guard == WISH_PRIMARY && plan->guard_kill_at_us == lease_kill_at_us(&view->lease) &&
+    bool by_lease = plan->guard == WISH_PRIMARY && (plan->guard_kill_at_us == kill_at_us || renewed) &&
                     plan->action.kind != ACT_KILL && !node_acts(view, ACT_KILL);
 
     plan->guard_grace_us = by_lease ? node_module_grace_us(view) : 0;

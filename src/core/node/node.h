@@ -162,6 +162,7 @@ void node_keep_serving(struct node_turn *turn);
 
 /* How long after the guard's deadline the running primary may live on, silent; 0: it has no fence module (module.c). */
 int64_t node_module_grace_us(const struct node_view *view);
+void node_guard_by_lease(struct node_turn *turn); /* arms the guard with the deadline of the lease */
 /* The module keeps its clients waiting now. */
 bool node_module_is_closed(const struct node_turn *turn);
 /* Asks for the short lease, where the module allows it. */

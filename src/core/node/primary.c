@@ -18,8 +18,7 @@ static void arm_guard(struct node_turn *turn)
     if (turn->cluster->pause == PAUSE_ON) {
         turn->plan->guard = WISH_PAUSED;
     } else if (node_lease_valid(turn)) {
-        turn->plan->guard = WISH_PRIMARY;
-        turn->plan->guard_kill_at_us = lease_kill_at_us(&turn->view->lease);
+        node_guard_by_lease(turn);
     }
 }
 
