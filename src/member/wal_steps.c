@@ -176,6 +176,8 @@ static void step_fill_gap(struct work *work)
         if (!archive_fill_gap(&next, &file, work->segment_bytes) ||
             (!file.notes[NOTE_DONE] && !work_owe(work, &file, NOTE_READY)))
             break;
+        /* The mark goes back over archived segments, which an operator may have copied along with those of the gap. */
+        wal_care_expect_no_notes(work->pg, work->care, (struct wal_range){ next.wal, mark.wal });
         mark = next;
     }
     if ((mark.gap_from.at != work->archive->mark.gap_from.at || mark.gap_to.at != work->archive->mark.gap_to.at) &&

@@ -1,125 +1,7 @@
 /* test_wal_steps.c - the plan for pg_wal and the archive, carried out on real files. G8. */
 #include "unit.h"
 
-#include <unistd.h>
-
-#include "base/background.h"
-#include "base/file.h"
-#include "member/parts.h"
-#include "node_views.h"
-#include "pg/adapter.h"
-#include "pg/files/wal.h"
-#include "pg/wal_ports.h"
-
-#define MB (UINT64_C(1) << 20)
-
-static struct manager manager;
-static struct pg adapter;
-static struct pg_status *const pg = &manager.node.pg;
-static int64_t now_us;
-static unsigned wakes;
-
-static void drop_event(void *ctx, enum event event, const char *text)
-{
-    (void)ctx;
-    (void)event;
-    (void)text;
-}
-
-static void wake_nobody(void *ctx)
-{
-    (void)ctx;
-    wakes++;
-}
-
-static enum archiver_answer ask_nobody(void *ctx, struct archiver_counts *ret_counts)
-{
-    (void)ctx;
-    (void)ret_counts;
-    return ARCHIVER_SILENT;
-}
-
-/* The adapter is not open, so it has no connection or timer to end. */
-static void end_nothing(void *ctx)
-{
-    (void)ctx;
-}
-
-static void put(const char *name, uint64_t bytes)
-{
-    char path[2 * PATH_SIZE];
-
-    (void)snprintf(path, sizeof path, "%s/pg_wal/%s", adapter.config.data_directory, name);
-    CU_ASSERT_EQUAL_FATAL(file_make_parents(path, 0700, NULL), 0);
-    CU_ASSERT_EQUAL_FATAL(file_replace(path, "", 0, 0600, NULL), 0);
-    CU_ASSERT_EQUAL(truncate(path, (off_t)bytes), 0);
-}
-
-static const char *name_of(uint64_t segment)
-{
-    static char name[WAL_NAME_SIZE];
-
-    (void)text_copy(name, WAL_NAME_SIZE, wal_file_name_segment(pg, (struct lsn){ segment * MB }).text);
-    return name;
-}
-
-static struct wal_file look(const char *name)
-{
-    struct wal_file file;
-
-    manager.ports.wal.look(&adapter, name, &file);
-    return file;
-}
-
-static void put_segment(uint64_t segment, enum archive_note note)
-{
-    put(name_of(segment), MB);
-    CU_ASSERT(note == NOTE_NONE || manager.ports.wal.note(&adapter, name_of(segment), NOTE_NONE, note, NULL) == 0);
-}
-
-#define HISTORY_3 "1\t0/1500064\tno recovery target specified\n"
-#define HISTORY_4 HISTORY_3 "\n3\t0/1500384\tno recovery target specified\n"
-#define HISTORY_5 HISTORY_4 "\n4\t0/2000064\tno recovery target specified\n"
-
-static struct path history_file(uint32_t timeline)
-{
-    return history_path(adapter.config.data_directory, (struct timeline){ timeline });
-}
-
-/* A is the primary, on timeline 5 since segment 32. Timeline 3 lay within segment 21. */
-static void begin_care(const char *folder, struct archive_mark mark)
-{
-    CU_ASSERT(!adapter.spare_copy || background_await(adapter.spare_copy, 30 * SECOND));
-    memset(&manager, 0, sizeof manager);
-    (void)unit_path(adapter.config.data_directory, PATH_SIZE, folder);
-    (void)text_copy(adapter.config.state_directory, PATH_SIZE, adapter.config.data_directory);
-    put("archive_status/00000005.history.done", 0);
-    CU_ASSERT_EQUAL(file_replace(history_file(5).text, HISTORY_5, strlen(HISTORY_5), 0600, NULL), 0);
-    adapter.probe.status.timeline.no = 5;
-    active(&manager.cluster);
-    manager.cluster.pause = PAUSE_ON;
-    manager.ports = (struct ports){ .event = drop_event, .wal = pg_wal_ports(&adapter) };
-    manager.ports.wal.wake_archiver = wake_nobody;
-    manager.ports.wal.ask_archiver = ask_nobody;
-    manager.ports.wal.rest = end_nothing;
-    manager.node.node_id = A;
-    manager.node.hello = true;
-    *pg = (struct pg_status){ .state = PG_PRIMARY, .was_primary = true, .conf_present = true, .timeline = { 5 } };
-    pg->end.at = 32 * MB + 500;
-    pg->history.count = 3;
-    pg->history.rows[0] = (struct history_row){ .timeline = { 1 }, .end = { 21 * MB + 100 } };
-    pg->history.rows[1] = (struct history_row){ .timeline = { 3 }, .end = { 21 * MB + 900 } };
-    pg->history.rows[2] = (struct history_row){ .timeline = { 4 }, .end = { 32 * MB + 100 } };
-    pg->wal.room = (struct wal_room){ .segment_bytes = MB, .oldest = { 10 * MB }, .redo = { 32 * MB } };
-    pg->wal.archive = (struct archive_status){ .mode = ARCHIVE_ON, .mark = mark, .own = mark.timeline.no == 5 };
-}
-
-static void turn(void)
-{
-    now_us += 2 * SECOND;
-    pg->at_us = now_us;
-    (void)manager_care_for_wal(&manager, now_us);
-}
+#include "wal_bench.h"
 
 /* A spare copy is made in the background, and counts only once a later turn has seen it. */
 static void turn_until_copied(void)
@@ -173,58 +55,6 @@ static void a_new_primary_offers_its_debt_at_once(void)
         CU_ASSERT_EQUAL(manager.ports.wal.note(&adapter, name_of(31), NOTE_READY, NOTE_DONE, NULL), 0);
         turn();
         CU_ASSERT(!archive_is_unclaimed(pg) && look(name_of(31)).notes[NOTE_DONE]); /* it is not offered twice */
-    }
-}
-
-static void a_segment_that_lost_its_note_is_archived(void)
-{
-    begin_care("steps-unnoted", (struct archive_mark){ .timeline = { 5 }, .wal = { 32 * MB } });
-    pg->end.at = 37 * MB + 500;
-    put_segment(33, NOTE_DONE); /* 32 was archived and removed */
-    put_segment(34, NOTE_DOUBTED);
-    put_segment(35, NOTE_NONE);
-    put_segment(36, NOTE_DONE);
-    put_segment(37, NOTE_NONE); /* the server still writes this one */
-    turn();
-    CU_ASSERT_EQUAL(pg->wal.archive.mark.wal.at, 35 * MB);
-    CU_ASSERT_EQUAL(manager.ports.wal.note(&adapter, name_of(35), NOTE_READY, NOTE_DONE, NULL), 0);
-    turn();
-    CU_ASSERT_EQUAL(pg->wal.archive.mark.wal.at, 37 * MB);
-    for (uint64_t segment = 32; segment <= 37; segment++)
-        CU_ASSERT(!look(name_of(segment)).notes[NOTE_READY]);
-}
-
-static void a_history_that_lost_its_note_is_archived(void)
-{
-    begin_care("steps-unnoted-history",
-               (struct archive_mark){ .timeline = { 5 }, .histories = { 4 }, .wal = { 32 * MB } });
-    CU_ASSERT_EQUAL(manager.ports.wal.note(&adapter, "00000005.history", NOTE_DONE, NOTE_NONE, NULL), 0);
-    turn();
-    CU_ASSERT_EQUAL(pg->wal.archive.mark.histories.no, 4);
-    CU_ASSERT_EQUAL(manager.ports.wal.note(&adapter, "00000005.history", NOTE_READY, NOTE_DONE, NULL), 0);
-    turn();
-    CU_ASSERT_EQUAL(pg->wal.archive.mark.histories.no, 5);
-}
-
-static void wal_from_before_archiving_holds_no_mark_back(void)
-{
-    for (int known = 0; known <= 1; known++) {
-        begin_care(known ? "steps-off" : "steps-unknown",
-                   (struct archive_mark){ .timeline = { 5 }, .wal = { 32 * MB } });
-        for (uint64_t segment = 32; segment <= 41; segment++)
-            put_segment(segment, NOTE_NONE);
-        pg->wal.known = known;
-        pg->wal.archive.mode = ARCHIVE_OFF;
-        pg->end.at = 40 * MB + 500;
-        turn();
-        pg->wal.archive.mode = ARCHIVE_ON;
-        pg->end.at += MB;
-        turn();
-        const uint64_t first = known ? 40 : 32;
-        const uint64_t end = known ? 41 : 32 + CARE_READY_MAX;
-        CU_ASSERT_EQUAL(pg->wal.archive.mark.wal.at, first * MB);
-        for (uint64_t segment = 32; segment <= 41; segment++)
-            CU_ASSERT_EQUAL(look(name_of(segment)).notes[NOTE_READY], segment >= first && segment < end);
     }
 }
 
@@ -562,9 +392,6 @@ static const struct unit_test tests[] = {
     { "a timeline within one segment is served", a_timeline_within_one_segment_is_served },
     { "without a mark few files are ready at a time", without_a_mark_few_files_are_ready_at_a_time },
     { "a new primary offers its debt at once", a_new_primary_offers_its_debt_at_once },
-    { "a segment that lost its note is archived", a_segment_that_lost_its_note_is_archived },
-    { "a history that lost its note is archived", a_history_that_lost_its_note_is_archived },
-    { "WAL from before archiving holds no mark back", wal_from_before_archiving_holds_no_mark_back },
     { "a full disk loses no WAL that the archive needs", a_full_disk_loses_no_wal_that_the_archive_needs },
     { "only the right word ends a doubt", only_the_right_word_ends_a_doubt },
     { "a clone owes the histories that it lacks", a_clone_owes_the_histories_that_it_lacks },

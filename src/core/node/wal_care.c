@@ -26,21 +26,42 @@ void wal_care_observe(struct node_view *view, int64_t now_us)
         archive->lacks_since_us = now_us;
 }
 
-void wal_care_observe_mode(const struct pg_status *pg, struct wal_care *care)
+void wal_care_expect_no_notes(const struct pg_status *pg, struct wal_care *care, struct wal_range range)
 {
-    const struct archive_status *archive = &pg->wal.archive;
+    if (care->unnoted_on.no != pg->timeline.no)
+        care->unnoted = range;
+    if (range.from.at < care->unnoted.from.at)
+        care->unnoted.from = range.from;
+    care->unnoted.to = lsn_max(care->unnoted.to, range.to);
+    care->unnoted_on = pg->timeline;
+}
 
-    if (pg->state == PG_PRIMARY && pg->wal.known && (archive->mode == ARCHIVE_OFF || archive->mark.timeline.no == 0))
-        care->archives_from = (struct wal_point){ .timeline = pg->timeline, .lsn = pg->end };
+void wal_care_observe_mode(struct pg_status *pg, struct wal_care *care)
+{
+    struct archive_status *archive = &pg->wal.archive;
+    struct wal_range range = { .to = pg->end };
+
+    if (pg->state != PG_PRIMARY || !pg->wal.known)
+        return;
+    if (archive->mode == ARCHIVE_OFF && archive->own) {
+        archive->own = false;
+        care->saved = (struct timeline){ 0 };
+    }
+    if (!archive_is_unclaimed(pg) || (pg->timeline.no > 1 && pg->history.count == 0))
+        return;
+    if (archive->mark.timeline.no != 0 && pg->history.count > 0)
+        range.from = pg->history.rows[pg->history.count - 1].end;
+    wal_care_expect_no_notes(pg, care, range);
 }
 
 bool wal_care_note_is_lost(const struct pg_status *pg, const struct wal_care *care, const struct wal_file *file)
 {
-    struct lsn at = { 0 }; /* a history file comes before all segments */
+    struct lsn end = { 1 }; /* a history file comes before all segments */
 
-    (void)wal_file_position(file->name, pg->wal.room.segment_bytes, &at);
-    return archive_lacks_note(pg, file) && (care->archives_from.timeline.no != pg->timeline.no ||
-                                            at.at + pg->wal.room.segment_bytes > care->archives_from.lsn.at);
+    if (wal_file_position(file->name, pg->wal.room.segment_bytes, &end))
+        end.at += pg->wal.room.segment_bytes;
+    return archive_lacks_note(pg, file) &&
+           (care->unnoted_on.no != pg->timeline.no || end.at <= care->unnoted.from.at || end.at > care->unnoted.to.at);
 }
 
 static bool wal_care_has_files(const struct pg_status *pg)

@@ -61,11 +61,17 @@ struct wal_care {
     int64_t retry_at_us;    /* when a doubted file is offered again; 0: there is none */
     int64_t removed_at_us;  /* when room was last made: only a later status shows the result */
 
-    struct wal_point archives_from; /* this primary wrote earlier WAL without archiving, or before its first mark */
+    struct wal_range unnoted;   /* a missing note in this range is no sign of a crash, */
+    struct timeline unnoted_on; /* while the primary is on this timeline */
 };
 
-/* Moves archives_from along while the primary does not archive. Its files of that time have never had a note. */
-void wal_care_observe_mode(const struct pg_status *pg, struct wal_care *care);
+/* Extends that range. One that begins at 0 includes the history file. */
+void wal_care_expect_no_notes(const struct pg_status *pg, struct wal_care *care, struct wal_range range);
+/*
+ * Adds the WAL that a primary has written before its claim, because it may not have archived then. A primary that does
+ * not archive gives up its claim, so that the next daemon knows this too.
+ */
+void wal_care_observe_mode(struct pg_status *pg, struct wal_care *care);
 /* Returns whether a crash has taken the note of this finished file, so that the mark must wait for it (G8.1). */
 bool wal_care_note_is_lost(const struct pg_status *pg, const struct wal_care *care, const struct wal_file *file);
 
