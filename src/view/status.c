@@ -64,11 +64,36 @@ const struct assessed *status_assessed(const struct status_facts *facts, uint64_
     return member ? assessment_member(seen.members, member->node_id) : NULL;
 }
 
+/* Returns whether another member has applied decisions that this node has not. */
+static bool status_is_behind(const struct status_facts *facts)
+{
+    const struct cluster *cluster = status_cluster(facts);
+
+    for (uint32_t i = 0; i < cluster->member_count; i++) {
+        const struct report *report = status_fresh(facts, &cluster->members[i]);
+        if (report && report->applied > cluster->version)
+            return true;
+    }
+    return false;
+}
+
+/* Returns whether this daemon may have missed the end of an outage. While it waits for its disk, it assesses nothing.
+ */
+static bool status_is_held_in_outage(const struct status_facts *facts)
+{
+    const struct report *own = status_fresh(facts, cluster_member(status_cluster(facts), facts->settings->node_id));
+
+    if (!own || !own->contact.held_up || !status_is_behind(facts))
+        return false;
+    const struct sight sight = status_sight(facts);
+    return !sight_shows_writes(&sight);
+}
+
 bool status_may_be_outdated(const struct status_facts *facts)
 {
     const struct assessed *own = status_assessed(facts, manager_snapshot(facts->manager).node->raft_id);
 
-    return status_isolated_us(facts) != 0 || (own && own->lacks_log);
+    return status_isolated_us(facts) != 0 || (own && own->lacks_log) || status_is_held_in_outage(facts);
 }
 
 bool status_runs_unheard(const struct status_facts *facts, const struct member *member)
@@ -162,19 +187,6 @@ static bool status_waits_alone(const struct status_facts *facts)
            status_cluster(facts)->primary.node_id == facts->settings->node_id;
 }
 
-/* Another member has applied decisions that do not reach this node. */
-static bool status_misses_change(const struct status_facts *facts)
-{
-    const struct cluster *cluster = status_cluster(facts);
-
-    for (uint32_t i = 0; status_may_be_outdated(facts) && i < cluster->member_count; i++) {
-        const struct report *report = status_fresh(facts, &cluster->members[i]);
-        if (report && report->applied > cluster->version)
-            return true;
-    }
-    return false;
-}
-
 enum writes status_writes(const struct status_facts *facts)
 {
     const struct cluster *cluster = status_cluster(facts);
@@ -185,7 +197,8 @@ enum writes status_writes(const struct status_facts *facts)
         return WRITES_UNKNOWN;
     if (sight_shows_writes(&sight))
         return verdict_on_writes(&sight).writes ? WRITES_YES : WRITES_NO;
-    if (status_cut_off_us(facts) != 0 || !manager_snapshot(facts->manager).node->hello || status_misses_change(facts))
+    if (status_cut_off_us(facts) != 0 || !manager_snapshot(facts->manager).node->hello ||
+        (status_may_be_outdated(facts) && status_is_behind(facts)))
         return WRITES_UNKNOWN;
     if (cluster_fenced(cluster) && cluster->pause != PAUSE_OFF && !cluster->operation.overrides.host_off &&
         !status_fresh(facts, primary))

@@ -129,6 +129,19 @@ static void an_old_observation_promises_nothing(void)
               names(0, PROBLEM_DAEMON_WAITS_FOR_DISK));
 }
 
+static void a_held_daemon_admits_that_it_is_behind(void)
+{
+    for (int held = 0; held <= 1; held++) {
+        for (uint64_t ahead = 0; ahead <= 1; ahead++) {
+            world_make(&world);
+            world_hear(&world, A, 0)->pg_state = PG_STOPPED;
+            world_hear(&world, B, 0)->applied = world.manager.cluster.version + ahead;
+            world.manager.report.contact.held_up = held;
+            CU_ASSERT_EQUAL(status_writes(&world.facts), held && ahead ? WRITES_UNKNOWN : WRITES_NO);
+        }
+    }
+}
+
 static void a_minority_promises_nothing(void)
 {
     world_make(&world);
@@ -244,6 +257,7 @@ static const struct unit_test tests[] = {
     { "a voter that applies nothing does not count", a_voter_that_applies_nothing_does_not_count },
     { "a broken link is named", a_broken_link_is_named },
     { "an old observation promises nothing", an_old_observation_promises_nothing },
+    { "a held daemon admits that it is behind", a_held_daemon_admits_that_it_is_behind },
     { "a minority promises nothing", a_minority_promises_nothing },
     { "no rebuild for a fault of the primary", no_rebuild_for_a_fault_of_the_primary },
     { "a standby that hangs does not count", a_standby_that_hangs_does_not_count },
