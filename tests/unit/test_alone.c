@@ -59,6 +59,26 @@ static void it_waits_for_the_other_node(void)
     CU_ASSERT_TRUE(waits_after(&two, AWAY_US, true, 0)); /* its host stood still */
 }
 
+/* B's reports have waited in the socket during A's stall, so B may have been promoted since. */
+static void reports_from_before_a_stall_prove_nothing(void)
+{
+    static struct two two;
+
+    begin_two(&two);
+    two.cluster.policy.failure_timeout_ms = 30000; /* so that a report stays current */
+    struct peer_report *peer = &two.peers[cluster_member(&two.cluster, B) - two.cluster.members];
+    answers(&two, true);
+    CU_ASSERT_FALSE(waits_after(&two, 0, true, 0));
+    CU_ASSERT_TRUE(waits_after(&two, AWAY_US, true, 0));
+    CU_ASSERT_TRUE(waits_after(&two, 2 * SECOND, true, 0)); /* it reads the rest after another stall */
+    for (peer->age_us = SECOND; peer->age_us < 60 * SECOND; peer->age_us += SECOND)
+        CU_ASSERT_TRUE(waits_after(&two, SECOND, true, 0));
+    peer->age_us = 0; /* from now on, B keeps reporting */
+    CU_ASSERT_TRUE(waits_after(&two, SECOND, true, 0));
+    CU_ASSERT_TRUE(waits_after(&two, SECOND, true, 0));
+    CU_ASSERT_FALSE(waits_after(&two, SECOND / 2, true, 0));
+}
+
 static void a_setting_turns_it_off(void)
 {
     static struct two two;
@@ -168,6 +188,7 @@ static void a_pause_proves_nothing(void)
 }
 
 static const struct unit_test tests[] = {
+    { "reports from before a stall prove nothing", reports_from_before_a_stall_prove_nothing },
     { "an operator ends one wait, and not the next", an_operator_ends_one_wait },
     { "after an absence it waits for the other node", it_waits_for_the_other_node },
     { "the other node counts once it has said hello", a_node_counts_once_it_has_said_hello },

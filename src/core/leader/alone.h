@@ -15,6 +15,9 @@
 
 struct alone {
     int64_t sure_until_us; /* this node is sure of itself until then; 0: it has just started */
+    bool was_sure;         /* so its connections may be older than an absence */
+    int64_t turned_at_us;
+    int64_t hears_since_us; /* since when it has had current reports without a break, while it waits; 0: it has none */
 };
 
 /*

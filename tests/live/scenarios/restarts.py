@@ -63,6 +63,23 @@ def planned_restart_of_only_voter(trial):
     restart_slowly(trial)
 
 
+@scenario(durability=(), bare="it founds a cluster of its own")
+def only_voter_stalls(stage, _note):
+    """Of two hosts, the primary's daemon stalls for longer than its lease. The same server goes on afterwards."""
+    cluster = stage.new_cluster(2, 0, fence_module="on")
+    cluster.found()
+    primary = cluster.primary()
+    postmaster = primary.postmaster()
+    for number in range(3):
+        primary.daemon.send_signal(signal.SIGSTOP)
+        time.sleep(4)
+        primary.daemon.send_signal(signal.SIGCONT)
+        wait_for("an answer of the primary", lambda: primary.in_recovery() is False, LONG_FAILOVER_S)
+        primary.sql(f"CREATE TABLE after_stall_{number} ()", timeout_s=LONG_FAILOVER_S)
+    if primary.postmaster() != postmaster:
+        raise Failure("the server was restarted")
+
+
 @variant("planned-cut-off-unfenced", "without the fence module", unfenced="it tests the guard alone")
 @scenario(durability=BOTH, root=True)
 def planned_restart_cut_off(trial):
