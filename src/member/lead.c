@@ -56,6 +56,7 @@ void manager_decide_lead(struct manager *manager, int64_t now_us)
     enum why before = manager->leader_plan.why;
 
     manager_link_leader(manager, now_us);
+    manager_ask_if_alone(manager, now_us);
     leader_decide(&manager->cluster, &manager->lead, now_us, &manager->leader_plan);
     if (manager->leader_plan.why != before && manager->lead.raft.leader)
         manager_event(manager, EVENT_LEADER_WHY, "node=%d why=%s token=%" PRIu64, manager->node.node_id,

@@ -65,20 +65,6 @@ void manager_restart_server(struct manager *manager, int64_t until_us)
     node_observe_restart(&manager->node, until_us);
 }
 
-const struct member *manager_find_awaited(const struct manager *manager, int64_t now_us)
-{
-    int32_t self = manager->node.node_id;
-
-    if (!manager->node.hello || !alone_must_wait(&manager->lead.alone, &manager->cluster, self, now_us))
-        return NULL;
-    return alone_find_missing(&manager->cluster, self, manager->lead.peers);
-}
-
-void manager_start_alone(struct manager *manager, int64_t now_us)
-{
-    alone_make_sure(&manager->lead.alone, &manager->cluster, now_us);
-}
-
 void manager_left_behind(struct manager *manager, bool stays)
 {
     manager->node.left_behind = true;

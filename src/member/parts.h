@@ -30,6 +30,10 @@ bool manager_is_behind(const struct manager *manager);
 int64_t manager_care_for_wal(struct manager *manager, int64_t now_us);
 /* Answers a lease renewal of another node or of this node itself, and notes the sign of life. */
 void manager_answer_lease(struct manager *manager, uint64_t from_raft_id, const struct lease_ask *ask, int64_t now_us);
+/* Sends the only voter's question if it is due (core/leader/alone.h). */
+void manager_ask_if_alone(struct manager *manager, int64_t now_us);
+/* Notes the answer to that question. Returns false for any other reply. */
+bool manager_take_alone_answer(struct manager *manager, uint64_t from_raft_id, const struct lease_reply *reply);
 /* Points the node's view at the primary's and the leader's newest reports. */
 void manager_link_reports(struct manager *manager, int64_t now_us);
 /* Fills the leader's view: every member's report with its age, and what is remembered from turn to turn. */

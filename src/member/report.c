@@ -158,7 +158,8 @@ void manager_message(struct manager *manager, uint64_t from_raft_id, const struc
         manager_answer_lease(manager, from_raft_id, &message->ask, now_us);
         break;
     case MESSAGE_LEASE_REPLY:
-        take_lease_reply(manager, &message->reply, now_us);
+        if (!manager_take_alone_answer(manager, from_raft_id, &message->reply))
+            take_lease_reply(manager, &message->reply, now_us);
         break;
     case MESSAGE_FORWARD:
         take_forward(manager, from_raft_id, message, now_us);
@@ -258,6 +259,7 @@ static void report_link_peers(struct manager *manager, int64_t now_us)
         if (peer) {
             entry->report = &peer->report;
             entry->age_us = now_us - peer->at_us;
+            entry->answered_for_us = peer->answered_for_us;
         }
     }
 }

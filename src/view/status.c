@@ -77,8 +77,7 @@ static bool status_is_behind(const struct status_facts *facts)
     return false;
 }
 
-/* Returns whether this daemon may have missed the end of an outage. While it waits for its disk, it assesses nothing.
- */
+/* Returns whether this daemon may have missed the end of an outage, as it assesses nothing while its disk hangs. */
 static bool status_is_held_in_outage(const struct status_facts *facts)
 {
     const struct report *own = status_fresh(facts, cluster_member(status_cluster(facts), facts->settings->node_id));

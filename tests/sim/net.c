@@ -95,7 +95,7 @@ void net_send(struct host *host, uint64_t raft_id, const struct message *message
         return;
     slot->from = host->raft.raft_id;
     net_copy_message(&slot->message, message);
-    if (message->kind == MESSAGE_LEASE_ASK)
+    if (message->kind == MESSAGE_LEASE_ASK && message->ask.length_us != 0)
         check_asked(host, &message->ask);
     send_slot(host, to, number, TRAFFIC_PEER, 0);
     host->world->check.messages++;

@@ -331,11 +331,9 @@ bool words_say_off(struct host *leader)
  */
 static void override_start_alone(struct world *world, struct host *leader)
 {
-    const struct cluster *cluster = &leader->manager.cluster;
-
     if (!world->healed || leader->manager.leader_plan.why != WHY_ALONE)
         return;
-    const struct member *missing = alone_find_missing(cluster, leader->node_id, leader->manager.lead.peers);
+    const struct member *missing = manager_find_awaited(&leader->manager, clock_of(leader));
     bool lost = missing && override_data_is_lost(world, missing->node_id);
     if (!lost && !override_is_needed(world))
         return;

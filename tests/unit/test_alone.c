@@ -50,7 +50,7 @@ static void it_waits_for_the_other_node(void)
     begin_two(&two);
     CU_ASSERT_TRUE(waits_after(&two, 0, true, 0));
     CU_ASSERT_TRUE(waits_after(&two, 3600 * SECOND, true, 0));
-    CU_ASSERT(alone_find_missing(&two.cluster, A, two.peers)->node_id == B);
+    CU_ASSERT(alone_find_missing(&two.alone, &two.cluster, A, two.peers, two.now_us)->node_id == B);
     answers(&two, true);
     CU_ASSERT_FALSE(waits_after(&two, SECOND, true, 0));
     answers(&two, false); /* the other node is lost while this one is there */
@@ -59,24 +59,57 @@ static void it_waits_for_the_other_node(void)
     CU_ASSERT_TRUE(waits_after(&two, AWAY_US, true, 0)); /* its host stood still */
 }
 
-/* B's reports have waited in the socket during A's stall, so B may have been promoted since. */
+/* A has stalled, and reads a report of B that may have waited in the socket since before a promotion. */
+static void begin_after_stall(struct two *two)
+{
+    begin_two(two);
+    answers(two, true);
+    CU_ASSERT_FALSE(waits_after(two, 0, true, 0));
+    CU_ASSERT_FALSE(two->alone.asks);
+    CU_ASSERT_TRUE(waits_after(two, AWAY_US, true, 0));
+}
+
+static struct lease_reply ask_and_answer(struct two *two)
+{
+    struct lease_voter voter = { 0 };
+    struct lease_ask ask = { 0 };
+
+    CU_ASSERT_TRUE(alone_ask(&two->alone, A, 1, two->now_us, &ask));
+    CU_ASSERT_FALSE(alone_ask(&two->alone, A, 1, two->now_us + 1, &ask));
+    const struct lease_reply reply = lease_voter_answer(&voter, &two->cluster, B, true, &ask, 1);
+    CU_ASSERT_FALSE(reply.granted);
+    two->peers[cluster_member(&two->cluster, B) - two->cluster.members].answered_for_us =
+        alone_read_answer(&two->alone, 1, &reply);
+    return reply;
+}
+
 static void reports_from_before_a_stall_prove_nothing(void)
 {
     static struct two two;
 
-    begin_two(&two);
-    two.cluster.policy.failure_timeout_ms = 30000; /* so that a report stays current */
-    struct peer_report *peer = &two.peers[cluster_member(&two.cluster, B) - two.cluster.members];
-    answers(&two, true);
-    CU_ASSERT_FALSE(waits_after(&two, 0, true, 0));
-    CU_ASSERT_TRUE(waits_after(&two, AWAY_US, true, 0));
-    CU_ASSERT_TRUE(waits_after(&two, 2 * SECOND, true, 0)); /* it reads the rest after another stall */
-    for (peer->age_us = SECOND; peer->age_us < 60 * SECOND; peer->age_us += SECOND)
+    begin_after_stall(&two);
+    for (int i = 0; i < 60; i++)
         CU_ASSERT_TRUE(waits_after(&two, SECOND, true, 0));
-    peer->age_us = 0; /* from now on, B keeps reporting */
-    CU_ASSERT_TRUE(waits_after(&two, SECOND, true, 0));
-    CU_ASSERT_TRUE(waits_after(&two, SECOND, true, 0));
-    CU_ASSERT_FALSE(waits_after(&two, SECOND / 2, true, 0));
+    CU_ASSERT_PTR_NOT_NULL(alone_find_missing(&two.alone, &two.cluster, A, two.peers, two.now_us));
+    struct lease_reply reply = ask_and_answer(&two);
+    CU_ASSERT_TRUE(waits_after(&two, AWAY_US, true, 0));      /* the answer has waited in another stall */
+    CU_ASSERT(alone_read_answer(&two.alone, 2, &reply) == 0); /* another start has asked */
+    reply.round++;
+    CU_ASSERT(alone_read_answer(&two.alone, 1, &reply) == 0); /* nobody has asked that */
+    reply.round = 7;
+    CU_ASSERT(alone_read_answer(&two.alone, 1, &reply) == 0); /* an ordinary renewal */
+}
+
+static void one_answer_ends_the_wait(void)
+{
+    static struct two two;
+
+    for (int64_t turn_us = 0; turn_us <= 2 * SECOND; turn_us += SECOND) {
+        begin_after_stall(&two);
+        (void)ask_and_answer(&two);
+        CU_ASSERT_FALSE(waits_after(&two, turn_us, true, 0));
+        CU_ASSERT_FALSE(two.alone.asks);
+    }
 }
 
 static void a_setting_turns_it_off(void)
@@ -189,6 +222,7 @@ static void a_pause_proves_nothing(void)
 
 static const struct unit_test tests[] = {
     { "reports from before a stall prove nothing", reports_from_before_a_stall_prove_nothing },
+    { "one answer ends the wait, also on a slow host", one_answer_ends_the_wait },
     { "an operator ends one wait, and not the next", an_operator_ends_one_wait },
     { "after an absence it waits for the other node", it_waits_for_the_other_node },
     { "the other node counts once it has said hello", a_node_counts_once_it_has_said_hello },

@@ -22,6 +22,8 @@ struct peer_report {
     bool on_probation;   /* commits have waited for it, and it has not proved itself since (leader/flaps.h) */
     bool lacks_log;      /* it has not stored or applied recent entries of the Raft log (contact.h) */
     uint32_t misses;     /* the running members whose reports do not reach it, as bits by index */
+
+    int64_t answered_for_us; /* when the newest question that it has answered was asked (leader/alone.h) */
 };
 
 /* Why a member is not elected, or VERDICT_READY. */

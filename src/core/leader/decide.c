@@ -541,7 +541,7 @@ void leader_decide(const struct cluster *cluster, const struct leader_view *view
         return;
     }
     if (alone_must_wait(&view->alone, cluster, view->node_id, now_us)) {
-        const struct member *missing = alone_find_missing(cluster, view->node_id, view->peers);
+        const struct member *missing = alone_find_missing(&view->alone, cluster, view->node_id, view->peers, now_us);
         /* The other node may have lost its log. It can only report once Raft has a server for it. */
         leader_keep_servers(&turn);
         leader_because(&turn, WHY_ALONE, missing ? missing->name : NULL);

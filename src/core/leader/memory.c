@@ -429,7 +429,7 @@ void leader_observe_turn(struct leader_view *view, const struct cluster *cluster
     }
     silence_observe(&view->silence, cluster, view->peers, view->primary_seen_us, now_us);
     /* Does not count the primary as silent while this node itself refuses the lease after a stall. */
-    if (view->alone.hears_since_us != 0)
+    if (view->alone.asks)
         leader_observe_lease(view, now_us);
 }
 
