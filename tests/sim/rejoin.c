@@ -68,6 +68,22 @@ static bool rejoin_fork_is_hidden(const struct world *world, struct wal wal, str
     return false;
 }
 
+/*
+ * Returns whether this former primary counts as promoted by hand, because the promotion of a standby cluster has
+ * replaced the log's record of who owned its timeline. The daemon cannot know better, so it must keep the data.
+ */
+static bool rejoin_owner_is_forgotten(const struct host *host)
+{
+    const struct known_timeline *first = &host->world->check.reference.known_timelines[0];
+
+    if (!directory_is_unpermitted(host->directory) || host->server.wal.branch < 0 || first->parent.no != 0)
+        return false;
+    const struct branch *branch = &host->world->branches[host->server.wal.branch];
+    return host->world->check.reference.epoch == 0 && branch->host == host->index &&
+           (branch->timeline < first->timeline.no ||
+            (branch->timeline == first->timeline.no && first->node_id != host->node_id));
+}
+
 bool rejoin_is_stranded(const struct host *host)
 {
     struct world *world = host->world;
@@ -84,7 +100,7 @@ bool rejoin_is_stranded(const struct host *host)
     struct wal belongs = server_needs_wal(host) ? server->needs : server->wal;
     if (server->receiver.running)
         return false;
-    if (rejoin_fork_is_hidden(world, belongs, primary->server.wal))
+    if (rejoin_fork_is_hidden(world, belongs, primary->server.wal) || rejoin_owner_is_forgotten(host))
         return true;
     if (wal_holds(world, primary->server.wal, belongs) && !rejoin_is_written_off(host))
         return server->wal.end < primary->server.oldest;
