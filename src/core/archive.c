@@ -31,7 +31,8 @@ struct archive_debt archive_find_debt(const struct pg_status *pg)
         debt.from = room->oldest;
         debt.trusted = pg->timeline;
     } else {
-        if (debt.mark.wal.at > debt.to.at)
+        /* Owes nothing without a predecessor. Such a mark is this server's own, from before archiving was off. */
+        if (debt.mark.wal.at > debt.to.at || pg->history.count == 0)
             debt.mark.wal = debt.to;
         /* This server was the last primary too, so its notes are its own archiver's. */
         bool again = archive->own && archive->mark.timeline.no == parent.timeline.no;

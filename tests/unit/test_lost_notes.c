@@ -58,6 +58,27 @@ static void wal_from_before_archiving_holds_no_mark_back(void)
     }
 }
 
+/* An operator turns archiving off for a bulk load, whose first segments are removed before it is turned on again. */
+static void a_time_without_archiving_is_no_gap(void)
+{
+    for (uint32_t timeline = 1; timeline <= 5; timeline += 4) {
+        begin_care(timeline == 1 ? "steps-load-first" : "steps-load-later",
+                   (struct archive_mark){ .timeline = { timeline }, .wal = { 32 * MB } });
+        pg->timeline.no = timeline;
+        pg->history.count = timeline == 1 ? 0 : pg->history.count;
+        pg->wal.known = pg->wal.archive.own = true;
+        pg->wal.archive.mode = ARCHIVE_OFF;
+        turn();
+        pg->wal.room.oldest.at = pg->wal.room.redo.at = 40 * MB;
+        pg->end.at = 40 * MB + 500;
+        pg->wal.archive.mode = ARCHIVE_ON;
+        turn();
+        turn();
+        CU_ASSERT(pg->wal.archive.own && pg->wal.archive.mark.wal.at == 40 * MB);
+        CU_ASSERT_EQUAL(pg->wal.archive.mark.gap_to.at, 0);
+    }
+}
+
 static void a_primary_that_is_elected_again_renews_its_notes(void)
 {
     begin_care("steps-again", (struct archive_mark){ .timeline = { 4 }, .histories = { 4 }, .wal = { 31 * MB } });
@@ -85,6 +106,7 @@ static const struct unit_test tests[] = {
     { "a segment that lost its note is archived", a_segment_that_lost_its_note_is_archived },
     { "a history that lost its note is archived", a_history_that_lost_its_note_is_archived },
     { "WAL from before archiving holds no mark back", wal_from_before_archiving_holds_no_mark_back },
+    { "a time without archiving is no gap", a_time_without_archiving_is_no_gap },
     { "a primary that is elected again renews its notes", a_primary_that_is_elected_again_renews_its_notes },
     { "segments copied beside a gap are not offered", segments_copied_beside_a_gap_are_not_offered },
 };
