@@ -147,8 +147,10 @@ static bool lasting_operate(const struct lasting_run *run)
     bool lag_unknown =
         profile->policy.durability == DURABILITY_ASYNC && run->victim->index == 0 &&
         (absence_waits_for_disk(run->victim) || server_mute(run->victim) || server_hangs(run->victim, HANG_WHOLLY));
+    /* Confirms the loss that the operator's own promotion asks about. The stopped server shows no fault by then. */
+    bool begun = world_awaits_nominee(world);
 
-    if (world->plant == PLANT_NO_WAY_OUT || !(none_elected || none_confirms || lag_unknown))
+    if (world->plant == PLANT_NO_WAY_OUT || !(none_elected || none_confirms || lag_unknown || begun))
         return false;
     for (uint32_t i = 0; i < profile->data; i++)
         if (i != run->victim->index && lasting_follow_status(run, &world->hosts[i]))

@@ -294,7 +294,7 @@ static const struct host *world_find_delaying(const struct world *world)
     return NULL;
 }
 
-static bool world_awaits_nominee(const struct world *world)
+bool world_awaits_nominee(const struct world *world)
 {
     for (const struct host *host = world->hosts; host < world->hosts + world->profile.hosts; host++)
         if (host->daemon_up && host->manager.lead.raft.leader &&

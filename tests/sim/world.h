@@ -176,6 +176,8 @@ int64_t clock_until(const struct host *host, int64_t local_us); /* true time lef
 struct host *world_host(struct world *world, int32_t node_id);
 /* The host with this raft id. Two new clusters may have given it out: then the one of the asking host's epoch. */
 struct host *world_host_by_raft(const struct host *asking, uint64_t raft_id);
+/* Returns whether the standby that an operator has chosen waits for the confirmation of a loss. */
+bool world_awaits_nominee(const struct world *world);
 bool host_frozen(const struct host *host);
 
 /* picture.c */
