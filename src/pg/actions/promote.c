@@ -223,6 +223,18 @@ static int promote_free_startup(struct action *action, struct err *err)
                : 0;
 }
 
+/* Wakes the startup process at each look at first, and then seldom. Each SIGHUP makes it read the configuration, so on
+ * a busy host it would otherwise never be seen to wait for WAL. */
+static void promote_wake_replay(struct action *action, struct promote_verify *verify)
+{
+    const int64_t step_us = action_step_us(action);
+
+    if (step_us >= HELD_US && step_us - verify->woken_us < HELD_EVERY_US)
+        return;
+    verify->woken_us = step_us;
+    probe_wake_startup(action->probe);
+}
+
 /* After the order to promote, recovery would end at the first record that it cannot read, without an error (G3.19). */
 static int promote_await_position(struct action *action, struct err *err)
 {
@@ -240,7 +252,7 @@ static int promote_await_position(struct action *action, struct err *err)
     failed = promote_free_startup(action, err);
     if (failed)
         return failed;
-    probe_wake_startup(action->probe);
+    promote_wake_replay(action, &promote->verify);
     probe_refresh(action->probe);
     return action_later(action, action_step_us(action) < SOON_US ? CHECK_EVERY_MS : QUERY_EVERY_MS,
                         promote_await_position);

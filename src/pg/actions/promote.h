@@ -17,9 +17,11 @@ struct promote_tail {
 struct promote_verify {
     bool done;           /* the server has the elected position */
     bool waited;         /* it did not have it at the first look */
-    bool slept;          /* the startup process was seen asleep since replay last moved */
+    bool slept;          /* the startup process was seen asleep since it last worked */
     struct lsn replayed; /* by the newest status query */
-    int64_t moved_at_us; /* the last status query before replay was known to wait for WAL */
+    int64_t seen_at_us;  /* the time of that query */
+    int64_t starved_us;  /* how long replay has been seen to wait for WAL at that position */
+    int64_t woken_us;    /* when the startup process last got SIGHUP, after the step's begin */
     struct wal_end read; /* of the WAL that is not replayed yet */
 };
 

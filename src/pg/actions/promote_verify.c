@@ -56,17 +56,22 @@ static bool promote_verify_without_session(const struct action *action)
 /*
  * Whether replay has looked for more WAL and found none. A startup process that is suspended, swapped out or without a
  * CPU keeps its last wait event. So the time counts only after the process was woken and has gone to sleep again.
+ * Each retry wakes it too. That only pauses the count, because on a busy host it may never sleep for a whole second.
  */
 static bool promote_verify_has_ended(const struct probe *probe, struct promote_verify *verify)
 {
     const struct pg_status *status = &probe->status;
-    const bool stands = lsn_cmp(probe->answer.replayed, verify->replayed) == 0 && status->replay_starved;
+    const bool moved = lsn_cmp(probe->answer.replayed, verify->replayed) != 0;
+    const bool stands = !moved && status->replay_starved;
 
-    if (!stands || !verify->slept)
-        verify->moved_at_us = status->at_us;
+    if (moved)
+        verify->starved_us = 0;
+    else if (stands && verify->slept)
+        verify->starved_us += status->at_us - verify->seen_at_us;
+    verify->seen_at_us = status->at_us;
     verify->slept = stands && (verify->slept || postmaster_startup_sleeps(probe->postmaster.pid));
     verify->replayed = probe->answer.replayed;
-    return status->at_us - verify->moved_at_us > PATIENCE_US;
+    return verify->starved_us > PATIENCE_US;
 }
 
 int promote_verify(struct action *action, struct err *err)

@@ -26,11 +26,20 @@ def hold_replay(commits):
     return session
 
 
+def slow_down_reloads(node):
+    """Lengthens the configuration, so that each SIGHUP keeps the startup process awake as long as on a busy host."""
+    with open(node.value("SHOW config_file"), "a", encoding="ascii") as file:
+        file.write("# a comment that takes time to read\n" * 250000)
+
+
+@variant("flipped-bit-slow-reload", "while the startup process is slow to go back to sleep", {"slow": True})
 @variant("flipped-bit-paused", "while an operator has paused replay", {"paused": True})
 @scenario(quick=True, durability=(), bare=BARE)
-def flipped_bit(stage, _note, paused=False):
+def flipped_bit(stage, _note, paused=False, slow=False):
     """one bit of the standby's unreplayed WAL flips, and the primary crashes: the old primary is elected again"""
     commits = Commits(stage)
+    if slow:
+        slow_down_reloads(commits.standby)
     with hold_replay(commits):
         if paused:
             commits.standby.sql("SELECT pg_wal_replay_pause()")
@@ -76,11 +85,14 @@ def stalled_replay_of_standby(stage, _note):
     commits.check_whole()
 
 
+@variant("stalled-replay-slow-reload", "and is slow to go back to sleep", {"slow": True})
 @scenario(durability=(), root=True, bare=BARE)
-def stalled_replay(stage, _note):
+def stalled_replay(stage, _note, slow=False):
     """the elected node's startup process does not run for a while: its WAL is not taken for damaged"""
     commits = Commits(stage)
     standby = commits.standby
+    if slow:
+        slow_down_reloads(standby)
     startup = suspend_replay(standby)
     commits.write()
     commits.primary.host.kill()
@@ -88,6 +100,8 @@ def stalled_replay(stage, _note):
     stays("the promotion", lambda: "before the elected position" not in standby.log_tail(500), 3, 0.3)
     os.kill(startup, signal.SIGCONT)
     commits.check(commits.cluster.wait_primary(deadline_s=WAIT_S))
+    if standby.host.count_in("before the elected position", "daemon.log"):
+        raise Failure(f"sound WAL was taken for damaged: {standby.log_tail(40)}")
     commits.primary.boot()
     commits.check_whole()
 
