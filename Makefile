@@ -474,15 +474,21 @@ strict_steps = "layers=$(MAKE) layers" "build-asan&=$(MAKE_BESIDE) sanitized" $(
 # Only `make test-matrix` runs all short live tests. `make test-strict` runs the first of these with the sanitizers.
 NOT_IN_TEST := daemon-stopped daemon-restarted standby-hung settings-overridden stopped-smartly partitioned-unfenced tail-taken untrusted-invited \
 	stale-read register-and-clone postmaster-killed
+# LONG_LIVE=no also omits the restore and the major upgrade, which take a fifth of the time of `make test-both`.
+ifeq ($(LONG_LIVE),no)
+NOT_IN_TEST += restore-lived-in
+else
+UPGRADE_STEP = "live-upgrade=tests/live/run major-15-to-17"
+endif
 SHORT_LIVE_STEP = "live=tests/live/run --quick $(addprefix --without=,$(NOT_IN_TEST))"
 # The reaper ends the guards and servers of a unit test that is interrupted.
 RUN_PLAIN = UNIT_SAMPLE=1 $(BUILD)/bin/reaper $(UNIT_BIN)
 # $(call test_steps,LIVE STEPS). Two rows of steps compute beside the live tests, so only the first may call make.
 test_steps = "build-unit&=$(MAKE) $(PARALLEL) unit-bin" "unit-pure&=$(RUN_PLAIN) $(PURE_SUITES)" \
-	"live-upgrade=tests/live/run major-15-to-17" $(SIM_STEPS) $(1) wait "unit=$(RUN_PLAIN) $(WAITING_SUITES)"
+	start $(UPGRADE_STEP) $(SIM_STEPS) $(1) wait "unit=$(RUN_PLAIN) $(WAITING_SUITES)"
 # The same without the unit suites that strict_steps have run with the sanitizers, which saves their second build.
 remaining_steps = $(foreach suite,$(WALKING_SUITES),"unit-$(suite)&=$(MAKE) unit T=$(suite)") \
-	"live-upgrade=tests/live/run major-15-to-17" $(SIM_STEPS) $(1)
+	start $(UPGRADE_STEP) $(SIM_STEPS) $(1)
 
 test: ## the unit tests, the simulator and the short live tests; sets up what they need
 	@tools/deps.sh test

@@ -8,6 +8,7 @@
 #
 # A row of steps NAME&=COMMAND runs one by one beside the steps that follow, with the processor time that these leave. The
 # word "wait", or the end, waits for them and counts them. That is for steps that compute, and have no time limit.
+# The word "start" only ends a row, so that the next row runs beside it.
 #
 # PERMITTED_SKIPS may name files with one text on each line. A skip whose reason contains none of them is then a failure.
 set -u
@@ -118,6 +119,7 @@ for step in "$@" wait; do
         continue
     fi
     start_queued
+    [ "$step" != start ] || continue
     if [ "$step" = wait ]; then
         show_beside
         continue
