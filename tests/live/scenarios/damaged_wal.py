@@ -85,15 +85,16 @@ def stalled_replay_of_standby(stage, _note):
     commits.check_whole()
 
 
-@variant("stalled-replay-slow-reload", "and is slow to go back to sleep", {"slow": True})
+@variant("stalled-replay-slow-reload", "with a backlog, and a configuration that is slow to read", {"slow": True})
 @scenario(durability=(), root=True, bare=BARE)
 def stalled_replay(stage, _note, slow=False):
     """the elected node's startup process does not run for a while: its WAL is not taken for damaged"""
     commits = Commits(stage)
     standby = commits.standby
-    if slow:
-        slow_down_reloads(standby)
     startup = suspend_replay(standby)
+    if slow:
+        commits.primary.sql("CREATE TABLE public.backlog AS SELECT generate_series(1, 50000)")
+        slow_down_reloads(standby)
     commits.write()
     commits.primary.host.kill()
     wait_for("the promotion to begin", lambda: standby.host.count_in('action="promote"', "daemon.log"), WAIT_S)
