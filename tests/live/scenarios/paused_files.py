@@ -23,7 +23,8 @@ PAUSE_S = 6     # longer than a lease, and than the time between two logins
 ANSWER_S = 3
 GUARD_ALONE = "without the module, a lost lease ends all sessions"
 # Opens a file, and executes another program when it is told to. That closes the file, which waits for its file system.
-STRANGER = "import os, sys; file = open(sys.argv[1], 'w'); print(flush=True); input(); os.execv('/bin/true', ['true'])"
+STRANGER = ("import os, sys; file = open(sys.argv[1], 'w'); print(flush=True); input(); print(flush=True);"
+            " os.execv('/bin/true', ['true'])")
 STRACE = "/usr/bin/strace"
 FILE_CALLS = "%file,%fstat,%fstatfs,read,pread64,write,pwrite64,getdents64,fsync,fdatasync,sendfile,flock,close"
 CALL_ON_FILE = (r'\w+\((AT_FDCWD<[^>]*>, |\d+<anon_inode:inotify>, )?(\d+<|")/'
@@ -177,7 +178,11 @@ def stranger_hangs_in_exec(trial):
         with mount.paused():
             wait_for("bindfs to stop", lambda: process_state(mount.server.pid) == "T", ANSWER_S)
             stranger.stdin.write(b"\n")
-            wait_for("the program to hang", lambda: not read_file(f"/proc/{stranger.pid}/cmdline"), ANSWER_S)
+            stranger.stdout.readline()
+            stays("the program's hang", lambda: stranger.poll() is None, 1, 0.1)
+            # Linux 7.3 flushes the file before it leaves the old program and takes the lock.
+            if read_file(f"/proc/{stranger.pid}/cmdline"):
+                trial.note("on this kernel, the program hangs before it locks its files in /proc")
             trial.fault(trial.primary.stop_daemon(signal.SIGKILL))
             trial.all_silent(trial.primary)
             trial.failover()
