@@ -224,13 +224,15 @@ static int promote_free_startup(struct action *action, struct err *err)
 }
 
 /* Wakes the startup process at each look at first, and then seldom and only if it waits. Each SIGHUP makes it read the
- * configuration, so on a busy host it would otherwise neither replay nor be seen to wait for WAL. */
+ * configuration, so on a busy host it would otherwise neither replay nor be seen to wait for WAL. A process that waits
+ * for a query is always woken: it reads nothing then, and would notice the query's end up to a second late. */
 static void promote_wake_replay(struct action *action, struct promote_verify *verify)
 {
     const int64_t step_us = action_step_us(action);
-    const bool waits = action->probe->answer.waiting || action->probe->answer.delayed;
+    const struct status_answer *answer = &action->probe->answer;
+    const bool waits = answer->waiting || answer->delayed;
 
-    if (step_us >= HELD_US && (!waits || step_us - verify->woken_us < HELD_EVERY_US))
+    if (step_us >= HELD_US && !answer->blocked && (!waits || step_us - verify->woken_us < HELD_EVERY_US))
         return;
     verify->woken_us = step_us;
     probe_wake_startup(action->probe);

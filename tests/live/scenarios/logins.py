@@ -125,3 +125,24 @@ def replay_held_without_titles(trial):
     standby.rmctl("restart", timeout_s=90)
     trial.cluster.wait_settled()
     replay_held(trial)
+
+
+@scenario(durability=("async",), fresh=True, bare="hot_standby_feedback would prevent the conflict")
+def replay_held_by_snapshot(trial):
+    """a query's snapshot holds up the replay: it goes on at once after the query was ended, which does not wake it"""
+    standby = trial.standbys[0]
+    trial.primary.sql("CREATE TABLE vacuumed AS SELECT generate_series(1, 1000)", database="app")
+    wait_for("the table", lambda: standby.sql("SELECT count(*) FROM vacuumed", database="app"), 10)
+    hold(standby, "SELECT count(*) FROM vacuumed", "app")
+    wait_for("the snapshot", lambda: standby.sql("SELECT 1 FROM pg_stat_activity WHERE wait_event = 'PgSleep'"), 10)
+    trial.primary.sql("DELETE FROM vacuumed", database="app")
+
+    def conflict():
+        trial.primary.sql("VACUUM (TRUNCATE false) vacuumed", database="app")
+        return standby.sql("SELECT 1 FROM pg_stat_activity WHERE wait_event = 'RecoveryConflictSnapshot'")
+    wait_for("the conflict", conflict, 10)
+    fail_over_promptly(trial)
+    # Sessions are ended four times a second while replay waits. raftmgrd's own one comes back each time.
+    rounds = standby.host.count_in("upstream 0 FATAL:  terminating connection due to administrator", "log", "postgresql.log")
+    if rounds != 1:
+        raise Failure(f"the sessions were ended {rounds} times, and not once")
