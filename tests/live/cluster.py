@@ -563,6 +563,8 @@ class Cluster:
         if wanted and synchronous != (self.durability != "async"):
             raise Failure(f"durability is {self.durability}, but pg_stat_replication shows {rows},"
                           f" requirements {json.dumps(status.get('requirements'))}")
+        if any(bool(one["k"]) != synchronous for one in status.get("requirements") or []):
+            status = self.status() or status  # it was read before the rows, and a change may have begun in between
         if len(status.get("requirements") or []) > 1:
             raise Failure(f"an older requirement is still in effect: {json.dumps(status['requirements'])}")
 
