@@ -146,9 +146,10 @@ class Node:
 
     def write_local_conf(self, more=""):
         """PostgreSQL's settings of this host, and more of them."""
-        write_file(self.host.path("local.conf"), LOCAL_CONF.format(
+        write_file(self.host.path("local.conf.new"), LOCAL_CONF.format(
             listen=self.host.address, port=self.pg_port, sockets=self.host.path("sockets"),
             log=self.host.path("log")) + more, 0o644, self.host.place.owner)
+        os.replace(self.host.path("local.conf.new"), self.host.path("local.conf"))  # a reload must never find it empty
 
     # --- programs ---
 
