@@ -315,8 +315,9 @@ void manager_list_problems(const struct manager *manager, struct problems *ret_p
     const char *node_name = self ? self->name : manager->config.self.name;
 
     problems->count = problems->unlisted = 0;
-    /* Once the log has it, each member's status names it from there. */
-    if (confirmed_are_missed(&manager->node) && self && !member_keeps_commits(self))
+    /* Reports lost commits even when the log has KEEP, because another member may not have applied that yet. Members
+     * before format 7 would show the problem twice. */
+    if (confirmed_are_missed(&manager->node) && self && (manager->cluster.format >= 7 || !member_keeps_commits(self)))
         problems_add(problems, PROBLEM_COMMITS_LOST, KEEPS_COMMITS);
     keeping_list_problems(&manager->node, &manager->cluster, problems);
     manager_list_distrust(manager, problems);

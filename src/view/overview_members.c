@@ -226,6 +226,8 @@ static void members_add_restart(const struct status_facts *facts, const struct m
 static void members_add_reported(const struct status_facts *facts, const struct member *member, struct notes *list,
                                  const struct problem *problem, bool outdated)
 {
+    if (problem->name == PROBLEM_COMMITS_LOST && (member_keeps_commits(member) || member->written_off))
+        return; /* the log decides: member_problems() has named it, or an operator has accepted the loss */
     if (problem->name == PROBLEM_COMMITS_WAIT && status_isolated_us(facts) != 0)
         notes_add(list, PROBLEM_COMMITS_WAIT_CUT_OFF,
                   "commits wait for a synchronous standby, which cannot be changed without a majority");

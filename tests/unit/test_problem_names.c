@@ -114,6 +114,36 @@ static void faults_of_a_server_have_their_names(void)
     REPORTS(B, "other_system", pg->system_identifier = AGREED_SYSTEM + 1);
 }
 
+/* Returns how many problems the witness shows for B, whose heartbeat names lost commits. */
+static uint32_t count_alarms(bool applied, bool written_off)
+{
+    static struct overview overview;
+    struct member *member = &world.manager.cluster.members[1];
+
+    world_make(&world);
+    member->kept.no = applied ? member->directory.no : 0;
+    member->written_off = written_off;
+    problems_add(&HEARD(B)->problems, PROBLEM_COMMITS_LOST, KEEPS_COMMITS);
+    world_link(&world);
+    overview_make(&world.facts, &overview);
+    return has_name(&overview.members[1].problems, "commits_lost") ? overview.members[1].problems.count : 0;
+}
+
+static void lost_commits_are_shown_once_whoever_applies_keep_first(void)
+{
+    struct member *self = &world.manager.cluster.members[1];
+
+    REPORTS(B, "commits_lost", world.manager.node.confirmed.missed = world.manager.node.directory = self->directory);
+    self->kept = self->directory;
+    world.manager.cluster.format = 7;
+    CU_ASSERT(reports("commits_lost"));
+    world.manager.cluster.format = 6;
+    CU_ASSERT_FALSE(reports("commits_lost"));
+    CU_ASSERT_EQUAL(count_alarms(false, false), 1);
+    CU_ASSERT_EQUAL(count_alarms(true, false), 1);
+    CU_ASSERT_EQUAL(count_alarms(true, true), 0);
+}
+
 static void fail_action(enum act_kind kind)
 {
     world.manager.failed_action.kind = kind;
@@ -184,6 +214,8 @@ static const struct unit_test tests[] = {
     { "faults of a server have their names", faults_of_a_server_have_their_names },
     { "faults of the daemon have their names", faults_of_the_daemon_have_their_names },
     { "findings of a survey have their names", findings_of_a_survey_have_their_names },
+    { "lost commits are shown once, whoever applies KEEP first",
+      lost_commits_are_shown_once_whoever_applies_keep_first },
     { "failed actions have their names", failed_actions_have_their_names },
 };
 const struct unit_suite suite_problem_names = UNIT_SUITE("problem_names", tests);
