@@ -15,6 +15,7 @@
 #include "base/background.h"
 #include "base/clock.h"
 #include "base/text.h"
+#include "guard/process.h"
 #include "pg/actions/common_steps.h"
 #include "pg/actions/procedures.h"
 #include "pg/connections/postmaster.h"
@@ -261,6 +262,16 @@ static int promote_await_position(struct action *action, struct err *err)
                         promote_await_position);
 }
 
+/* Whether the startup process is seen to run or to wait for its disk. SIGHUP would then only make it read the
+ * configuration, and if that is slow, it would replay one record for each signal. */
+static bool promote_startup_works(const struct probe *probe)
+{
+    struct process process;
+
+    return probe->answer.startup > 0 && process_look(probe->answer.startup, &process) &&
+           (process.state == 'R' || process.state == 'D');
+}
+
 /* The control file shows the end of recovery, and needs no connection: a lock or a role that the old primary's WAL has
  * brought may refuse them all. */
 static int promote_await_end(struct action *action, struct err *err)
@@ -276,7 +287,8 @@ static int promote_await_end(struct action *action, struct err *err)
     int failed = promote_free_startup(action, err);
     if (failed < 0)
         return failed;
-    probe_wake_startup(action->probe);
+    if (action_step_us(action) < HELD_US || !promote_startup_works(action->probe))
+        probe_wake_startup(action->probe);
     return action_later(action, CHECK_EVERY_MS, promote_await_end);
 }
 

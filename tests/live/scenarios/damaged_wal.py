@@ -85,6 +85,18 @@ def stalled_replay_of_standby(stage, _note):
     commits.check_whole()
 
 
+@scenario(durability=(), bare=BARE)
+def paused_replay_slow_reload(stage, _note):
+    """paused replay has a backlog, and the configuration is slow to read: it is replayed after the order to promote"""
+    commits = Commits(stage)
+    commits.standby.sql("SELECT pg_wal_replay_pause()")
+    commits.primary.sql("CREATE TABLE public.backlog AS SELECT generate_series(1, 200000)")
+    slow_down_reloads(commits.standby)
+    commits.write()
+    commits.primary.host.kill()
+    commits.check(commits.cluster.wait_primary(deadline_s=WAIT_S))
+
+
 @variant("stalled-replay-slow-reload", "with a backlog, and a configuration that is slow to read", {"slow": True})
 @scenario(durability=(), root=True, bare=BARE)
 def stalled_replay(stage, _note, slow=False):
