@@ -38,21 +38,27 @@ def half_installed(trial):
 
 
 def refusing_units(starts):
-    """Runs the generator for servers with these texts in start.conf. Returns the units that refuse a stop."""
+    """Runs the generator for servers with these texts in start.conf, on a host that has only the programs of version 99.
+    Returns the units that refuse a stop."""
     with tempfile.TemporaryDirectory() as root:
+        Path(root, "lib", "99", "bin").mkdir(parents=True)
+        write_file(Path(root, "lib", "99", "bin", "postgres"), "", 0o755)
         for name, text in starts.items():
-            etc = Path(root, "etc", "99", name)
+            etc = Path(root, "etc", name)
             etc.mkdir(parents=True)
             write_file(etc / "postgresql.conf", f"data_directory = '{root}/{name}'\n")
             write_file(etc / "start.conf", text)
-        run(["unshare", "--mount", "sh", "-c", 'mount --bind "$1/etc" /etc/postgresql && "$2" "$1"', "sh", root, str(GENERATOR)])
+        script = 'mount --bind "$1/etc" /etc/postgresql && mount --bind "$1/lib" /usr/lib/postgresql && "$2" "$1"'
+        run(["unshare", "--mount", "sh", "-c", script, "sh", root, str(GENERATOR)])
         return {path.parent.stem for path in Path(root).glob("*.d/*") if b"RefuseManualStop" in path.read_bytes()}
 
 
 @scenario(durability=(), root=True, program="pg_lsclusters", bare="it needs no cluster")
 def units_spare_other_servers(_stage, _note):
     """postgresql.service refuses a restart only if it controls no server of the host"""
-    member, own = {"main": "# raftmgrd starts this server\nmanual\n"}, {"postgresql@99-main.service"}
-    hold("a plain host is left alone", not refusing_units({"other": "auto\n"}))
-    hold("an unused server does not count", refusing_units({**member, "old": "manual\n"}) == {*own, "postgresql.service"})
-    hold("another server can be restarted", refusing_units({**member, "other": "auto\n"}) == own)
+    member, own = {"99/main": "# raftmgrd starts this server\nmanual\n"}, {"postgresql@99-main.service"}
+    hold("a plain host is left alone", not refusing_units({"99/other": "auto\n"}))
+    hold("an unused server does not count", refusing_units({**member, "99/old": "manual\n"}) == {*own, "postgresql.service"})
+    hold("another server can be restarted", refusing_units({**member, "99/other": "auto\n"}) == own)
+    hold("the configuration of a removed version does not count",
+         refusing_units({**member, "98/main": "auto\n"}) == {*own, "postgresql.service"})
