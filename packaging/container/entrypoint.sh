@@ -205,6 +205,20 @@ await_password() {
     use_password "$accepted"
 }
 
+passfile_has_variable() {
+    passfile_line | grep -qxFf - "$KEPT_PASSFILE"
+}
+
+# Changes to the variable's password once the primary demands it, because an operator may restart the containers first and run
+# ALTER ROLE afterwards. After "rmctl role password", a variable that differs is expected to be outdated.
+await_altered_role() {
+    ASK_ERROR=$RUN/password.error
+    until [ -e "$PASSWORD_CHANGES" ] || passfile_has_variable; do
+        [ "$(accepted_password)" != variable ] || use_password variable
+        sleep $CORRECTION_PAUSE_S
+    done
+}
+
 # The link gives the file a path in /etc/raftmgr, where raftmgrd regards all of its lines as the cluster's own. Either the file or
 # the variable may be outdated, so the primary decides between them. Without one, the variable is right unless the cluster uses
 # "rmctl role password".
@@ -217,9 +231,10 @@ write_passfile() {
         store_password
     else
         chmod 600 "$KEPT_PASSFILE"
-        ! passfile_line | grep -qxFf - "$KEPT_PASSFILE" || return 0
+        ! passfile_has_variable || return 0
         if accepted=$(accepted_password); then
             use_password "$accepted"
+            await_altered_role 9>&- &
         elif [ -e "$PASSWORD_CHANGES" ]; then
             await_password 9>&- &
         else

@@ -315,6 +315,12 @@ def container_password(stage, _note):
     for node in nodes:
         node.start()
     wait_for("the containers to form a cluster", lambda: settled(nodes) == "pg-0", FOUND_S, 0.5)
+    set_variable("before-the-role")
+    restart(nodes[1])
+    hold("the variable is not used before the role has its password", not has_password(nodes[1], "before-the-role"))
+    alter(nodes[0], "before-the-role")
+    wait_for("the standby to use its variable without another restart", lambda: has_password(nodes[1], "before-the-role"), GOES_ON_S)
+
     alter(nodes[0], "by-hand")
     restart(*nodes)
 
