@@ -113,6 +113,11 @@ lock_volume() {
     wait $! || die "cannot lock $VOLUME/container.lock"
 }
 
+# Runs a function in the background, without the lock of the volume. With "FUNCTION 9>&-", dash would keep a copy of the descriptor.
+in_background() {
+    (exec 9>&- && "$@") &
+}
+
 # restrict_group PATH MODE: applies MODE to PATH and its contents if the group may write to PATH. PATH itself comes last, so an
 # interrupted run is repeated at the next start.
 restrict_group() {
@@ -173,7 +178,7 @@ accepted_password() {
     for server in $(others) "$HOST"; do
         if in_recovery=$(ask "$server" 'SELECT pg_is_in_recovery()'); then
             [ "$in_recovery" != f ] || { echo file && return; }
-        elif grep -q 'password authentication failed' "$ASK_ERROR"; then
+        elif grep -q 'password retrieved from file' "$ASK_ERROR"; then # libpq's words, because the server's may be translated
             in_recovery=$(export PGPASSWORD="$ROLE_PASSWORD" && ask "$server" 'SELECT pg_is_in_recovery()') || continue
             [ "$in_recovery" != f ] || { echo variable && return; }
         fi
@@ -234,9 +239,9 @@ write_passfile() {
         ! passfile_has_variable || return 0
         if accepted=$(accepted_password); then
             use_password "$accepted"
-            await_altered_role 9>&- &
+            in_background await_altered_role
         elif [ -e "$PASSWORD_CHANGES" ]; then
-            await_password 9>&- &
+            in_background await_password
         else
             use_password variable
         fi
@@ -321,8 +326,8 @@ port_of() {
 
 # ask HOST[:PORT] QUERY: the answer of another node's PostgreSQL; fails if there is none.
 ask() {
-    PGPASSFILE=$PASSFILE PGCONNECT_TIMEOUT=2 psql -XAtq -h "${1%%:*}" -p "$(port_of "$1")" -U "$ROLE" -d "$ROLE_DATABASE" -c "$2" \
-        2>"$ASK_ERROR"
+    LC_ALL=C PGPASSFILE=$PASSFILE PGCONNECT_TIMEOUT=2 \
+        psql -XAtq -h "${1%%:*}" -p "$(port_of "$1")" -U "$ROLE" -d "$ROLE_DATABASE" -c "$2" 2>"$ASK_ERROR"
 }
 
 # A node with neither data nor a cluster says so on raftmgrd's port, while it waits.
@@ -639,5 +644,5 @@ else
     write_hba_rules
 fi
 [ -z "$role" ] || register "$role" &
-[ -z "$NEXT_CONF" ] || await_correction 9>&- &
+[ -z "$NEXT_CONF" ] || in_background await_correction
 run

@@ -355,7 +355,8 @@ def container_password(stage, _note):
 @scenario(durability=(), root=True, bare="the entry point of the image makes the installation")
 def container_password_late(stage, _note):
     """all containers restart together after "rmctl role password": the primary decides between the passwords once it is up"""
-    _, nodes = make_containers(stage, example_variables)
+    # Where PostgreSQL's translations are installed, the server refuses a password in German.
+    _, nodes = make_containers(stage, lambda name: {**example_variables(name), "LANG": "C.UTF-8", "LANGUAGE": "de"})
 
     def restart_all():
         for node in nodes:
