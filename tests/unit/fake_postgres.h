@@ -25,6 +25,15 @@
 #define FAKE_PATIENCE_MS 10000
 #define FAKE_PROGRAM_BYTES_MAX (16 << 20)
 
+/* Waits until the expression is true, FAKE_PATIENCE_MS at most, and asserts that it became so. */
+#define FAKE_AWAIT(expression)                                                                                         \
+    do {                                                                                                               \
+        int64_t fake_end_us = clock_boot_us() + FAKE_PATIENCE_MS * 1000;                                               \
+        while (!(expression) && clock_boot_us() < fake_end_us)                                                         \
+            (void)usleep(1000);                                                                                        \
+        CU_ASSERT_TRUE(expression);                                                                                    \
+    } while (0)
+
 /* Directories of one test, made below the run's own. */
 struct fake {
     char data[FAKE_PATH_SIZE];    /* the data directory */
@@ -105,6 +114,8 @@ static inline pid_t fake_run(const char *program, const char *directory, const c
     (void)close(executed[1]);
     CU_ASSERT_EQUAL(read(executed[0], &nothing, 1), 0); /* closed by the execution */
     (void)close(executed[0]);
+    /* The kernel may close the pipe before it loads the program. Until then, the guard does not count the process. */
+    FAKE_AWAIT(!process_is_between_programs(pid));
     return pid;
 }
 
@@ -148,14 +159,5 @@ static inline bool fake_end_guard(struct guard *guard)
     guard_forget(guard);
     return ended;
 }
-
-/* Waits until the expression is true, FAKE_PATIENCE_MS at most, and asserts that it became so. */
-#define FAKE_AWAIT(expression)                                                                                         \
-    do {                                                                                                               \
-        int64_t fake_end_us = clock_boot_us() + FAKE_PATIENCE_MS * 1000;                                               \
-        while (!(expression) && clock_boot_us() < fake_end_us)                                                         \
-            (void)usleep(1000);                                                                                        \
-        CU_ASSERT_TRUE(expression);                                                                                    \
-    } while (0)
 
 #endif
