@@ -176,6 +176,28 @@ static void a_cascaded_stream_confirms_no_commit(void)
     CU_ASSERT_EQUAL(view.service.report.hindered, HINDERED(WAITING));
 }
 
+/* The status shows a commit in transit. Then the daemon waits for its disk, and turns before it has a newer status. */
+static void an_old_status_proves_no_wait(void)
+{
+    static struct cluster cluster;
+    static struct node_view view;
+
+    agreed_four(&cluster, 1);
+    for (int repeated = 0; repeated <= 1; repeated++) {
+        view = (struct node_view){ .node_id = A, .hello = true };
+        view.pg = (struct pg_status){ .state = PG_PRIMARY, .conf.sync_count = 1, .end.at = 2000, .walsender_count = 1 };
+        view.pg.walsenders[0] = (struct walsender_status){ .synchronous = true, .streaming = true, .flushed.at = 1900 };
+        view.pg.at_us = WORLD_NOW_US;
+        service_observe(&view, &cluster, WORLD_NOW_US);
+        service_observe(&view, &cluster, WORLD_NOW_US + 1);
+        const int64_t later_us = WORLD_NOW_US + assess_current_us(&cluster) + 2000000;
+        if (repeated)
+            view.pg.at_us = later_us;
+        service_observe(&view, &cluster, later_us);
+        CU_ASSERT_EQUAL(view.service.report.hindered, repeated ? HINDERED(WAITING) : 0);
+    }
+}
+
 static void a_primary_that_is_closed_or_has_no_lease_serves_nobody(void)
 {
     static struct world world;
@@ -205,6 +227,7 @@ static void a_server_without_a_session_is_as_open_as_its_settings(void)
 }
 
 static const struct unit_test tests[] = {
+    { "an old status proves no wait", an_old_status_proves_no_wait },
     { "an attempt to connect confirms no commit", an_attempt_to_connect_confirms_no_commit },
     { "verdicts follow compatibility", verdicts_follow_compatibility },
     { "a wait that flickers follows the settings", a_wait_that_flickers_follows_the_settings },

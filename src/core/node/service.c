@@ -438,7 +438,10 @@ void service_observe(struct node_view *view, const struct cluster *cluster, int6
             finding->since_us = is ? now_us : 0;
             service->steady_since_us = hindrances_weigh(1U << i) ? now_us : service->steady_since_us;
         }
-        if (is && (!primary || now_us - finding->since_us >= service_patience_us(cluster, pg, i)))
+        /* A wait counts only up to the newest status. Any one status may show a commit in transit, and it grows old
+         * while the daemon waits for a disk. */
+        int64_t known_us = i == HINDRANCE_WAITING && !pg->from_files ? pg->at_us : now_us;
+        if (is && (!primary || known_us - finding->since_us >= service_patience_us(cluster, pg, i)))
             service->report.hindered |= 1U << i;
     }
     if ((!primary && pg->state != PG_STANDBY) || cluster->operation.kind != OPERATION_NONE || !view->hello)
