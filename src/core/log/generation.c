@@ -146,3 +146,12 @@ bool generation_begins(const struct cluster *cluster)
 {
     return cluster->primary.from_timeline.no <= cluster->generation.timeline_before.no;
 }
+
+bool generation_upgrades(const struct cluster *cluster, struct token token)
+{
+    enum { TOKENS_OF_A_CHANGE = 3 }; /* SEAL takes one, and COMMIT two */
+    const struct generation *generation = &cluster->generation;
+
+    return generation->wish.kind == CHANGE_UPGRADE && token_is(generation->token, cluster->token) &&
+           token.no + TOKENS_OF_A_CHANGE == cluster->token.no;
+}

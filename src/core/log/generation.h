@@ -42,5 +42,7 @@ bool generation_gave_up(const struct cluster *cluster, const struct member *memb
 bool generation_awaits_timeline(const struct cluster *cluster, const struct member *member, struct timeline own);
 /* The elected node begins the first timeline of the generation. The numbers that it skips are of earlier ones. */
 bool generation_begins(const struct cluster *cluster);
+/* Returns whether the present token is the first one after the upgrade of the primary that had `token`. */
+bool generation_upgrades(const struct cluster *cluster, struct token token);
 
 #endif

@@ -1,6 +1,7 @@
 /* logical_primary.c - the primary lists its logical slots, and chooses the standbys that their consumers wait for. */
 #include "core/node/logical.h"
 
+#include "core/log/generation.h"
 #include "core/node/memory.h"
 #include "core/node/node.h"
 #include "core/node/slots.h"
@@ -157,7 +158,9 @@ static void logical_list_present(const struct node_turn *turn, const struct slot
         return;
     bool recreated =
         token_is(list->token, next->token) && (known->fate == FATE_LOST || (known->synced && !slot->synced));
-    row->ahead = list->exposed || (known->ahead && !recreated) || logical_may_skip(turn, slot, known);
+    /* The election after an upgrade exposes the list, but a slot exists only if its consumer had all changes. */
+    bool verified = generation_upgrades(turn->cluster, list->token);
+    row->ahead = (known->ahead && !recreated) || (!verified && (list->exposed || logical_may_skip(turn, slot, known)));
 }
 
 static void logical_list_missing(const struct node_turn *turn, struct listed_slot row, struct slot_list *next)
