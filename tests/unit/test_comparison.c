@@ -254,11 +254,12 @@ static void a_missing_segment_counts_only_after_a_run_by_hand(void)
     CU_ASSERT_FALSE(is_suspect());
     bench.cluster.pause = PAUSE_OFF;
     CU_ASSERT(is_suspect());
-    for (int paused = 0; paused <= 1; paused++) { /* single-user mode, or a daemon that has dropped the slots */
-        begin_recycled(A, false, true);
+    for (unsigned i = 0; i < 4; i++) { /* single-user mode, or only a clean stop; a pause makes no difference */
+        const bool slotless = i & 1;
+        begin_recycled(A, false, slotless);
         view.pg.clean = true;
-        bench.cluster.pause = paused ? PAUSE_ON : PAUSE_OFF;
-        CU_ASSERT_EQUAL(is_suspect(), !paused);
+        bench.cluster.pause = i & 2 ? PAUSE_ON : PAUSE_OFF;
+        CU_ASSERT_EQUAL(is_suspect(), slotless);
     }
     begin_recycled(A, false, false);
     view.high_water = (struct high_water){ 0 };

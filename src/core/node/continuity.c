@@ -39,9 +39,10 @@ static bool continuity_ran_unwatched(const struct node_view *view, const struct 
         return false;
     if (mark.continuity.server_us != 0 && found->started_us > mark.continuity.server_us + START_SLACK_US)
         return true;
-    /* Single-user mode starts no postmaster. But only during a pause does raftmgrd drop the slots itself. */
+    /* Single-user mode starts no postmaster, so the missing slots are its only trace. A pause does not explain them,
+     * because raftmgrd drops the slots of other nodes only on a standby (own_slots.c). */
     return view->pg.state == PG_STOPPED && view->pg.clean && !view->stop_watched && found->slotless &&
-           cluster->pause == PAUSE_OFF && continuity_is_of_primary(view, cluster) && continuity_is_synchronous(cluster);
+           continuity_is_of_primary(view, cluster) && continuity_is_synchronous(cluster);
 }
 
 static void continuity_note_blind_spot(struct node_view *view, const struct cluster *cluster)

@@ -109,6 +109,15 @@ def write_by_hand(node, *statements):
     os.rename(node.host.path("signal"), signal_file)
 
 
+def write_in_single_user_mode(node, *statements):
+    """Runs the statements without a postmaster, which leaves no trace in postmaster.opts."""
+    signal_file = os.path.join(node.data, "standby.signal")
+    os.rename(signal_file, node.host.path("signal"))
+    script = 'printf "%s\\n" "$2" | "$0" --single -D "$1" -c synchronous_standby_names= postgres'
+    node.host.run(["sh", "-c", script, os.path.join(node.cluster.pg, "postgres"), node.data, "\n".join(statements)])
+    os.rename(node.host.path("signal"), signal_file)
+
+
 def run_program(node, program, *options):
     node.host.run(["rm", "-f", os.path.join(node.data, "postmaster.pid")])
     node.host.run([os.path.join(node.cluster.pg, program), *options, node.data])

@@ -2,6 +2,7 @@
 
 import glob
 import os
+import shutil
 import time
 
 import named_problems
@@ -10,7 +11,7 @@ from cluster import Cluster
 from disturbances import Disk
 from helpers.clones import COPY_S, old_data
 from helpers.damaged_wal import (BARE, DROP_SLOTS, KEEPS, PASS_SEGMENTS, WAIT_S, Commits, boot, run_by_hand, run_confirmed,
-                                 run_program, shut_down, take_cold_snapshot, write_by_hand)
+                                 run_program, shut_down, take_cold_snapshot, write_by_hand, write_in_single_user_mode)
 from patience import Patience
 from shell import stays, wait_for
 from trial import scenario, variant
@@ -55,6 +56,46 @@ def recycled_after_reset(stage, _note, reset=True):
         named_problems.wait(commits.witness, "standby_keeps_data")
         run_with_code(primary, "node", "reinit", standby.name)
     commits.check_whole()
+
+
+@scenario(durability=(), bare=BARE)
+def recycled_in_single_user(stage, _note):
+    """pg_resetwal and single-user mode on the primary during a pause: it does not serve again without the rows"""
+    commits = Commits(stage)
+    primary, standby = commits.primary, commits.standby
+    primary.rmctl("pause")
+    primary.sql("CHECKPOINT")
+    commits.write()
+    commits.cut_power()
+    for slot in glob.glob(f"{primary.data}/pg_replslot/*"):
+        shutil.rmtree(slot)
+    run_program(primary, "pg_resetwal", "-f")
+    write_in_single_user_mode(primary, *PASS_SEGMENTS)
+    boot(*commits.cluster.nodes)
+    wait_for("a decision", lambda: commits.cluster.writable_nodes() or "has run without raftmgrd" in commits.witness.status_text(),
+             WAIT_S, 0.3)
+    for node in commits.cluster.writable_nodes():
+        commits.check(node)
+    commits.witness.rmctl("unpause")
+    commits.check_waits("has run without raftmgrd", f"{standby.name} has reported", "waits for an operator")
+    run_confirmed(standby, "standby", "promote")
+    commits.check(commits.cluster.wait_primary(deadline_s=WAIT_S))
+
+
+@scenario(durability=(), bare="it stops its servers by hand")
+def recycled_during_pause(stage, _note):
+    """a paused primary recycles its mark without raftmgrd and is shut down: it serves again without a question"""
+    commits = Commits(stage)
+    cluster, primary, standby = commits.cluster, commits.primary, commits.standby
+    primary.rmctl("pause")
+    primary.stop_daemon()
+    commit_alone(primary)
+    recycle_wal(primary)
+    commits.write()
+    shut_down(commits.witness, primary, standby)
+    boot(*cluster.nodes)
+    commits.check_whole()
+    hold("no node has raised an alarm", not any(node.host.count_in("pg.wal_damaged", "daemon.log") for node in cluster.nodes))
 
 
 @scenario(durability=(), bare=BARE)
