@@ -85,6 +85,7 @@ static int64_t step_start(struct host *host, bool as_primary)
         if (!volumes_allow_start(host))
             return act_fail(host, ERR_REFUSED, "a volume is missing, or the data has no identity of its own");
         start_clean_histories(host);
+        logical_order(host, &act->action.slot_plan);
         server_write_conf(host, &act->action.conf);
         server->signal = !as_primary;
         check_start(host, as_primary);
@@ -354,6 +355,7 @@ static void take_source(struct host *host, const struct host *source)
         histories_add(server, wal_timeline(host->world, server->wal));
     }
     server->slot_count = 0;
+    logical_clear(host);
 }
 
 static int64_t step_copy(struct host *host)
@@ -426,6 +428,7 @@ static int64_t step_slots(struct host *host)
     for (uint32_t i = 0; i < act->action.slot_count && server->slot_count < MEMBERS_MAX; i++)
         (void)text_copy(server->slots[server->slot_count++], NAME_SIZE, act->action.slots[i]);
     disk_order_slots(host, &act->action);
+    logical_order(host, &act->action.slot_plan);
     return DONE;
 }
 

@@ -175,7 +175,8 @@ static const struct {
     { "standby register", NULL }, /* removal.c, operator.c */
     { "witness register", NULL },
     { "primary register", NULL },
-    { "switchover", NULL }, /* planned.c */
+    { "switchover", NULL },  /* planned.c */
+    { "slot forget", NULL }, /* consumers.c */
     { "detach", NULL },
     { "status", NULL }, /* lasting.c */
 };

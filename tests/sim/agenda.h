@@ -57,6 +57,7 @@ enum moment_kind {
     AT_TRIED_WAL,  /* the same for a replication connection */
     AT_SOURCE,     /* the source and the operator of a standby cluster make a step */
     AT_SOURCE_SAW, /* a look at the source reaches the manager; a: its number */
+    AT_CONSUMERS,  /* logical slots, their consumers and their operator make a step */
     AT_KIND_COUNT
 };
 

@@ -110,7 +110,8 @@ static bool changes_upgrade(struct host *through)
     const struct cluster *cluster = &through->manager.cluster;
     struct command_change wanted = { .maker = cluster->primary.node_id };
 
-    wanted.wish.major = (cluster->generation.no != 0 ? cluster->generation.made.major : FIRST_MAJOR) + 1;
+    wanted.wish.major =
+        (cluster->generation.no != 0 ? cluster->generation.made.major : consumers_first_major(world)) + 1;
     wanted.wish.dry_run = changes_permille(world, 100);
     wanted.wish.hold = changes_permille(world, 300);
     wanted.wish.max_pause_ms =

@@ -17,6 +17,8 @@
  *           says; a node removes a segment that the archive lacks (restore.c)
  *   G11     a standby cluster has a writer, connects to a source that lacks its WAL, or gives up WAL or its last copy
  *           unasked; its promotion loses WAL, or passes as planned without the source's last record (check_source.c)
+ *   G12     the primary lacks a failover slot, or WAL that its consumer has received, and status does not name that
+ *           slot (check_slots.c)
  *   ROOM    a disk stays full of WAL that nobody needs (restore.c)
  *   GEN     a server runs on files that another generation, or the worker, has changed or still has (check_change.c)
  *   SEAL    an upgrade lacks an acknowledged commit; a standby builds away from the seal
@@ -48,9 +50,9 @@
 
 /* The names above. A checker that is not listed cannot report, and one that is listed needs a planted bug. */
 #define CHECKERS                                                                                                       \
-    "G1", "G2", "G3", "ALARM", "READ", "G4", "G5", "G7", "G8", "G11", "ROOM", "GEN", "SEAL", "COPIES", "BACK", "LIVE", \
-        "CALM", "ROLL", "ADVICE", "CLAIM", "OUTAGE", "TRUTH", "WAIT", "STALE", "TRUST", "STATE", "FORMAT", "RAFT",     \
-        "CIRCLE"
+    "G1", "G2", "G3", "ALARM", "READ", "G4", "G5", "G7", "G8", "G11", "G12", "ROOM", "GEN", "SEAL", "COPIES", "BACK",  \
+        "LIVE", "CALM", "ROLL", "ADVICE", "CLAIM", "OUTAGE", "TRUTH", "WAIT", "STALE", "TRUST", "STATE", "FORMAT",     \
+        "RAFT", "CIRCLE"
 
 #define THAW_LATE_US 100000            /* after a thaw, PostgreSQL may run for so long before the guard does */
 #define UNDERWAY_BYTES UINT64_C(20000) /* the WAL that a healthy standby has yet to receive */
@@ -60,13 +62,22 @@
 #define TERMS_MAX 4096
 #define UNMANAGED_US (INT64_C(86400) * 1000000) /* "lease" of a server before raftmgr manages it */
 
+/* Rare states that a checker needs. A search counts them, to show that it has reached them. */
+enum reached {
+    REACHED_SLOT_KEPT, /* these three count each slot once for each new primary */
+    REACHED_SLOT_LOST,
+    REACHED_SLOT_AHEAD,
+    REACHED_COPYING_STOPS,
+    REACHED_COUNT
+};
+
 struct check {
     bool failed;
     char name[16];
     char text[512];
     int64_t at_us;
     uint64_t moments, messages, cranks, writes, acks, promotions, restarts, faults;
-    uint64_t gaps[GAP_COUNT];
+    uint64_t gaps[GAP_COUNT], reached[REACHED_COUNT];
     struct alarm alarm;
     uint64_t commands[COMMAND_COUNT]; /* applied with effect */
     uint64_t node_why[WHY_COUNT], leader_why[WHY_COUNT];

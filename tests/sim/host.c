@@ -19,7 +19,7 @@ void host_init(struct host *host, struct world *world, uint32_t index)
     host->guard.deadline_us = INT64_MAX;
     host->server.wal.branch = -1;
     host->server.system = SYSTEM_OWN;
-    host->server.major = FIRST_MAJOR;
+    host->server.major = consumers_first_major(world);
 }
 
 /* -- the manager's ports ------------------------------------------------------------------------------------------ */
@@ -31,7 +31,7 @@ static void port_send(void *ctx, uint64_t raft_id, const struct message *message
 
 static void port_propose(void *ctx, const uint8_t *bytes, size_t length, uint64_t ticket)
 {
-    if (!plant_drops(ctx, bytes, length))
+    if (!plant_drops(ctx, bytes, length, ticket))
         group_propose(ctx, ENTRY_COMMAND, bytes, length, ticket);
 }
 
@@ -284,6 +284,7 @@ static void on_look(struct host *host, const struct moment *moment)
     volumes_look(host, &host->seen);
     module_look(host, &host->seen);
     disk_look(host, &host->seen);
+    logical_look(host, &host->seen);
     plant_look(host, &host->seen);
     world_put(host, AT_LOOKED, hung ? 300 * MS : world_chance(host->world, 300, 4 * MS), 0, 0);
 }

@@ -35,7 +35,7 @@ struct options {
 struct tally {
     uint64_t next, done, failed, acks, writes, promotions, restarts, faults, moments, cranks;
     uint64_t commands[COMMAND_COUNT], node_why[WHY_COUNT], leader_why[WHY_COUNT];
-    uint64_t gaps[GAP_COUNT], gap_runs[GAP_COUNT], gap_kept[GAP_COUNT];
+    uint64_t gaps[GAP_COUNT], gap_runs[GAP_COUNT], gap_kept[GAP_COUNT], reached[REACHED_COUNT];
     uint64_t running[WORKERS_MAX]; /* a run's number + 1 */
     uint64_t silent;               /* plants: losses that the second line of defence has missed */
     char found[16];                /* plants: the checker that failed first */
@@ -69,6 +69,8 @@ static void tally_count_run(struct tally *tally, const struct check *check, bool
         tally_add(&tally->gap_runs[i], check->gaps[i] > 0);
         tally_add(&tally->gap_kept[i], kept && check->gaps[i] > 0);
     }
+    for (uint32_t i = 0; i < REACHED_COUNT; i++)
+        tally_add(&tally->reached[i], check->reached[i]);
     for (uint32_t i = 0; i < COMMAND_COUNT; i++)
         tally_add(&tally->commands[i], check->commands[i]);
     for (uint32_t i = 0; i < WHY_COUNT; i++) {
@@ -121,7 +123,7 @@ static void tally_note_finder(struct tally *tally, const struct world *world, in
 {
     const struct check *check = &world->check;
 
-    if (strstr(plant_finders(world->plant), check->name)) {
+    if (plant_is_found_by(world->plant, check->name)) {
         if (check->alarm.aftermath || !plant_is_caught(world->plant))
             (void)text_copy(tally->found, sizeof tally->found, check->name);
     } else if (strcmp(check->name, "ALARM") == 0) {
@@ -220,6 +222,19 @@ static void print_reasons(const struct tally *tally)
         printf("command %-14s %8" PRIu64 "\n", command_name(kind), tally->commands[kind]);
 }
 
+static void print_reached(const struct tally *tally)
+{
+    static const char *const names[REACHED_COUNT] = {
+        [REACHED_SLOT_KEPT] = "a logical slot has survived a change of the primary",
+        [REACHED_SLOT_LOST] = "a new primary lacks a logical slot",
+        [REACHED_SLOT_AHEAD] = "a consumer is ahead of a new primary",
+        [REACHED_COPYING_STOPS] = "a slot stops a standby's copying",
+    };
+
+    for (enum reached what = 0; what < REACHED_COUNT; what++)
+        printf("reached %" PRIu64 " times: %s\n", tally->reached[what], names[what]);
+}
+
 static void print_unreached(const struct tally *tally)
 {
     printf("reasons never given:");
@@ -252,6 +267,7 @@ static int run_many_seeds(const struct options *options)
     if (options->reasons)
         print_reasons(tally);
     print_unreached(tally);
+    print_reached(tally);
     uint32_t exceeded = count_exceeded_ceilings(tally, options);
     printf("sim: %" PRIu64 " seeds of %" PRId64 " s, %" PRIu64 " faults, %" PRIu64 " promotions, %" PRIu64
            " starts in place, %" PRIu64 " commits acknowledged, %" PRIu64 " turns of the crank\n",

@@ -232,7 +232,7 @@ static void operator_check_complete(struct world *world)
     if (check_at_rest(world, why, sizeof why)) {
         world->complete = true;
         if (world->profile.every_us != 0 && world->faults_from_us == 0) {
-            world->faults_from_us = world->now_us + world_chance(world, 0, 2 * SEC);
+            world->faults_from_us = world->now_us + consumers_lead_us(world) + world_chance(world, 0, 2 * SEC);
             agenda_put(&world->agenda, (struct moment){ .kind = AT_FAULT, .at_us = world->faults_from_us });
         }
     } else if (world->now_us > world->check.disturbed_us + COMPLETE_BY_US && world->faults_from_us == 0) {

@@ -30,6 +30,13 @@ const char *plant_finders(enum plant plant)
     return plants[plant].finders;
 }
 
+bool plant_is_found_by(enum plant plant, const char *checker)
+{
+    const char *at = strstr(plant_finders(plant), checker);
+
+    return at && (at[strlen(checker)] == ' ' || at[strlen(checker)] == '\0');
+}
+
 const struct named_profile *plant_profile(enum plant plant)
 {
     static const char *const names[PLANT_COUNT] = {
@@ -101,6 +108,9 @@ const struct named_profile *plant_profile(enum plant plant)
         [PLANT_SOURCE_UNCOMPARED] = "source",
         [PLANT_RESTORE_PASSES] = "source",
         [PLANT_FOLLOWERS_LEVEL] = "source",
+        [PLANT_SLOTS_UNAWAITED] = "slots",
+        [PLANT_AHEAD_UNNAMED] = "slots",
+        [PLANT_LOST_UNNAMED] = "slots",
         [PLANT_WITNESS_TRUSTED] = "untrusted",
         [PLANT_SNAPSHOT_TELLS] = "untrusted",
     };
@@ -112,7 +122,8 @@ bool plant_shows_in_faults(enum plant plant)
 {
     const char *finders = plant_finders(plant);
 
-    return finders[0] && finders[strspn(finders, "G123 ")] == '\0' && strcmp(finders, "G11") != 0;
+    return finders[0] && finders[strspn(finders, "G123 ")] == '\0' && strcmp(finders, "G11") != 0 &&
+           strcmp(finders, "G12") != 0;
 }
 
 bool plant_is_caught(enum plant plant)
@@ -363,15 +374,36 @@ const char *plant_advice(const struct world *world, const char *text)
     return strcmp(text, "config set start_alone ask") == 0 ? NULL : text;
 }
 
-bool plant_drops(struct host *host, const uint8_t *bytes, size_t length)
+/* Proposes the list of slots without the marks by which status names one. */
+static void plant_propose_silent_slots(struct host *host, struct command *command, uint64_t ticket)
+{
+    struct slot_list *list = &command->slots;
+    AUTO(buf) encoded = { .max = SNAPSHOT_BYTES_MAX };
+
+    for (struct listed_slot *slot = list->slots; slot < list->slots + list->count; slot++) {
+        if (host->world->plant == PLANT_AHEAD_UNNAMED)
+            slot->ahead = false;
+        else if (slot->fate == FATE_LOST)
+            slot->fate = FATE_DROPPED;
+    }
+    command_encode(command, &encoded);
+    group_propose(host, ENTRY_COMMAND, encoded.bytes, encoded.length, ticket);
+}
+
+bool plant_drops(struct host *host, const uint8_t *bytes, size_t length, uint64_t ticket)
 {
     struct command command;
     struct err err = { 0 };
     enum plant plant = host->world->plant;
+    const bool hides_slots = plant == PLANT_AHEAD_UNNAMED || plant == PLANT_LOST_UNNAMED;
 
-    if ((plant != PLANT_MUTE_FENCE && plant != PLANT_MUTE_SWITCHOVER) ||
+    if ((plant != PLANT_MUTE_FENCE && plant != PLANT_MUTE_SWITCHOVER && !hides_slots) ||
         command_decode(bytes, length, &command, &err) < 0)
         return false;
+    if (hides_slots && command.kind == COMMAND_SLOTS)
+        plant_propose_silent_slots(host, &command, ticket);
+    if (hides_slots)
+        return command.kind == COMMAND_SLOTS;
     if (plant == PLANT_MUTE_FENCE)
         return command.kind == COMMAND_FENCE;
     return (command.kind == COMMAND_ELECT || command.kind == COMMAND_FENCE) &&

@@ -77,6 +77,9 @@
     PLANT(SOURCE_UNCOMPARED, "source-uncompared", "G11", "a source with the right history passes for the same WAL")    \
     PLANT(RESTORE_PASSES, "restore-passes", "G11", "a restore of the source passes for a failover")                    \
     PLANT(FOLLOWERS_LEVEL, "followers-level", "G11", "a promotion takes one node's WAL for that of all")               \
+    PLANT(SLOTS_UNAWAITED, "slots-unawaited", "G12", "the consumers of failover slots wait for no standby")            \
+    PLANT(AHEAD_UNNAMED, "ahead-unnamed", "G12", "a new primary marks no consumer as ahead")                           \
+    PLANT(LOST_UNNAMED, "lost-unnamed", "G12", "a slot that a new primary lacks passes for a dropped one")             \
     PLANT(MUTE_FENCE, "mute-fence", "LIVE", "nobody is ever fenced")                                                   \
     PLANT(ENDLESS_REWIND, "endless-rewind", "LIVE", "a rewind fails each time, and is tried for ever")                 \
     PLANT(VAIN_CLAIM, "vain-claim", "CLAIM", "one more failure passes for survivable, whatever has happened")          \
@@ -115,6 +118,8 @@ struct world;
 enum plant plant_by_name(const char *name);
 const char *plant_name(enum plant plant);
 const char *plant_finders(enum plant plant);
+/* Returns whether this checker is among its finders. */
+bool plant_is_found_by(enum plant plant, const char *checker);
 /* The profile in which it is searched for: "all", or one that has the faults that show it often. */
 const struct named_profile *plant_profile(enum plant plant);
 /* G1, G2 or G3 finds it while there are faults, so the rest of a run is not played. */
@@ -130,7 +135,7 @@ void plant_look(struct host *host, struct pg_status *seen);
 void plant_word(const struct world *world, enum command_kind *kind, struct command_override *override);
 /* A command that status names, as the operator reads it; NULL: it is not there. */
 const char *plant_advice(const struct world *world, const char *text);
-/* This proposal is lost. */
-bool plant_drops(struct host *host, const uint8_t *bytes, size_t length);
+/* This proposal is lost, or another one has taken its place. */
+bool plant_drops(struct host *host, const uint8_t *bytes, size_t length, uint64_t ticket);
 
 #endif

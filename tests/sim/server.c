@@ -84,6 +84,7 @@ static void take_settings(struct host *host)
     server->agent_only = server->conf_present && server->conf.agent_only;
     server->apply_delay_us = server->conf_present ? (int64_t)server->conf.apply_delay_ms * MS : 0;
     server->sync = (struct sync_set){ 0 };
+    logical_load(host);
     if (!server->conf_present)
         return;
     server->sync.k = server->conf.sync_count;
@@ -285,6 +286,7 @@ static void server_processes_ended(struct host *host, bool orphans)
                    (server->state == SERVER_STOPPING && server->stopping_from == SERVER_STANDBY) ||
                    (server->orphans && !server->orphans_write);
 
+    logical_end(host);
     server->run++;
     server->state = SERVER_DOWN;
     server->orphans = orphans;
@@ -408,6 +410,7 @@ void server_promoted(struct host *host, const struct moment *moment)
         return; /* a failover has begun since */
     damage_reveal(host);
     stream_end_all(host);
+    logical_promote(host);
     server->replayed = server->wal.end;
     server->replaying = false;
     server->signal = false;

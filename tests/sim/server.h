@@ -11,6 +11,7 @@
 
 #include "core/instance.h"
 #include "damage.h"
+#include "logical.h"
 #include "module.h"
 #include "torn.h"
 #include "wal.h"
@@ -94,6 +95,7 @@ struct server {
     uint64_t histories[TIMELINES_MAX / 64];
     uint32_t slot_count;
     char slots[MEMBERS_MAX][NAME_SIZE];
+    struct logical_server logical;
     /* its processes */
     enum server_state state, stopping_from;
     bool starting_primary, promoting, by_hand;

@@ -47,6 +47,7 @@ static void volumes_restore_backup(struct host *host)
     server->control_timeline = wal_timeline(host->world, server->wal);
     server->end_read = false;
     server->slot_count = 0;
+    logical_clear(host);
     server_write_conf(host, &volume->backup.conf);
     host->directory = volume->backup.directory;
     volume->old_identity = volume->unstarted = true;

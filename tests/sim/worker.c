@@ -81,6 +81,7 @@ static void switch_go_on(struct host *host)
         for (int32_t at = content->wal.branch; at >= 0; at = host->world->branches[at].parent)
             histories_add(server, host->world->branches[at].timeline);
         switch_take_slots(server, worker->candidate.slots);
+        logical_switch(host, worker->candidate.logical_slots, worker->candidate.is_original);
         server_write_conf(host, &(struct pg_conf){ 0 });
         host->directory = worker->directory;
         check_directory(host, host->directory);
@@ -149,6 +150,7 @@ static int64_t candidate_complete(struct host *host, uint64_t made)
     }
     candidate->made = made;
     candidate->content = change_image(host->world, made)->content;
+    candidate->logical_slots = host->world->changes.made == made ? 0 : change_image(host->world, made)->logical_slots;
     memcpy(candidate->slots, worker->order.slots, sizeof candidate->slots);
     if (host->world->plant == PLANT_WAL_NOT_CUT && worker->order.wish.kind == CHANGE_RESTORE &&
         host->world->branches[candidate->content.wal.branch].acked > candidate->content.wal.end)
@@ -170,6 +172,7 @@ static int64_t candidate_freeze(struct host *host, const struct image *image)
         .major = content->major,
         .base = { { wal_timeline(world, content->wal) }, { content->wal.end } },
     };
+    host->worker.candidate.is_original = true;
     return candidate_complete(host, world->changes.image_count);
 }
 
@@ -197,7 +200,7 @@ static int64_t task_make_restore(struct host *host)
         return worker_takes(host, 500 * MS);
     }
     if (worker->step == 1)
-        return candidate_freeze(host, &(struct image){ CHANGE_RESTORE, worker->candidate.content, { 0 }, 0 });
+        return candidate_freeze(host, &(struct image){ .kind = CHANGE_RESTORE, .content = worker->candidate.content });
     return candidate_complete(host, 0);
 }
 
@@ -242,6 +245,7 @@ static int64_t task_make_upgrade(struct host *host)
     image.content = (struct content){ SYSTEM_OTHER + 1 + world->branch_count, worker->order.wish.major, { 0 } };
     image.content.wal.end = (server->wal.end / UPGRADE_SEGMENT_BYTES + 2) * UPGRADE_SEGMENT_BYTES + UPGRADE_WAL_BYTES;
     image.content.wal.branch = wal_branch(world, 1, -1, 0);
+    image.logical_slots = logical_find_drained(host, image.sealed.end);
     worker->candidate.linked = server->wal;
     return candidate_freeze(host, &image);
 }

@@ -23,17 +23,20 @@ struct content {
 struct image {
     enum change_kind kind;
     struct content content;
-    struct wal sealed;     /* an upgrade: the old WAL that it stands for */
-    uint32_t first_branch; /* the branches from this one on were begun after its COMMIT */
+    struct wal sealed;      /* an upgrade: the old WAL that it stands for */
+    uint32_t first_branch;  /* the branches from this one on were begun after its COMMIT */
+    uint64_t logical_slots; /* those that an upgrade preserves, as bits */
 };
 
 struct candidate {
     uint64_t change; /* 0: there is none */
     uint64_t made;   /* 0: it is not complete */
     bool synced;
+    bool is_original; /* this node has made it */
     struct content content;
     struct wal linked; /* an upgrade: the old data whose files it shares, as far as that was replayed */
     char slots[MEMBERS_MAX * NAME_SIZE];
+    uint64_t logical_slots; /* those of the image, unless it was built after the COMMIT */
 };
 
 struct worker {

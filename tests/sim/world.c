@@ -62,6 +62,7 @@ static const struct {
     [AT_PART] = { SCOPE_HOST, torn_go_on },
     [AT_SOURCE] = { SCOPE_WORLD, source_moment },
     [AT_SOURCE_SAW] = { SCOPE_DAEMON, source_end_look },
+    [AT_CONSUMERS] = { SCOPE_WORLD, consumers_moment },
 };
 
 int64_t world_chance(struct world *world, int64_t from, int64_t to)
@@ -243,6 +244,7 @@ void world_begin(struct world *world, uint64_t seed, int64_t seconds)
     torn_draw(world);
     lasting_draw(world);
     agenda_clear(&world->agenda);
+    consumers_draw(world);
     world->free_count = SLOTS_MAX;
     for (uint32_t i = 0; i < SLOTS_MAX; i++)
         world->free_slots[i] = (uint16_t)(SLOTS_MAX - 1 - i);
@@ -345,6 +347,7 @@ void world_run(struct world *world, uint64_t seed, int64_t seconds)
         check_end(world);
     if (!world->check.failed)
         versions_check_end(world);
+    check_slots(world, true);
     if (!world->check.failed)
         restore_check_end(world);
     if (!world->check.failed)

@@ -13,6 +13,7 @@
 #include "archives.h"
 #include "changes.h"
 #include "check.h"
+#include "consumers.h"
 #include "fault.h"
 #include "group.h"
 #include "host.h"
@@ -152,6 +153,7 @@ struct world {
     struct tearing tearing;
     struct damage damage;
     struct source_fake source;
+    struct consumers consumers;
     uint32_t free_count;
     uint16_t free_slots[SLOTS_MAX];
     struct slot slots[SLOTS_MAX];
