@@ -13,14 +13,15 @@ class Session:
 
     family = socket.AF_UNIX
 
-    def __init__(self, node, database="app", timeout_s=10, name="soak", user="postgres"):
+    def __init__(self, node, database="app", timeout_s=10, name="soak", user="postgres", **more):
         self.node = node
         self.warned = False     # the last query got a WARNING
         self.pid = None
         self.socket = socket.socket(self.family)
         self.socket.settimeout(timeout_s)
         self.input = self.socket.makefile("rb")
-        login = struct.pack("!I", PROTOCOL) + f"user\0{user}\0database\0{database}\0application_name\0{name}\0\0".encode()
+        fields = {"user": user, "database": database, "application_name": name, **more}
+        login = struct.pack("!I", PROTOCOL) + "".join(f"{key}\0{value}\0" for key, value in fields.items()).encode() + b"\0"
         try:
             self.socket.connect(self.address())
             self.send(b"", login)

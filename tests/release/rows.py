@@ -23,7 +23,7 @@ SEEDS_EACH, SOAK_EACH = 500, 4  # each search takes only minutes, so that a budg
 # The default draws them seldom, or never.
 PROFILES = ("archives", "full-disks", "changes", "upgrades", "untrusted", "untrusted-any", "takeovers", "volumes",
             "lasting", "lasting-untrusted", "source", "source-wide", "rewrites", "damage")
-SOAK_KINDS = ("all", "logical", "lasting", "changes", "disturbances", "plain")
+SOAK_KINDS = ("all", "logical", "lasting", "changes", "disturbances", "plain", "pairs")
 LIVE_S = 3600
 # These scenarios run alone. The first blocks other programs that search /proc, and the others measure times.
 ALONE = ("stranger-hangs-in-exec", "pooled-switchovers", "ten-clusters")
@@ -119,6 +119,8 @@ def packages():
 def soak():
     yield Test("soak/controls", f"{SOAK} --controls", SOAK_BUILT, lacks=NO_ROOT)
     yield Test("soak/kept", f"{SOAK} --again --no-retry kept", BUILT, lacks=NO_ROOT)
+    yield Test("soak/all-pairs", f"{SOAK} --again --pg {NEWEST_PG} pairs", SOAK_BUILT, lacks=NO_ROOT)
+    yield Test("soak/slot-pairs-17", f"{SOAK} --again --pg 17 pairs:slots", SOAK_BUILT, lacks=NO_ROOT)
     for what in (*runpy.run_path(str(TOP / "tests/soak/matrix.py"))["WHAT"], "node"):
         yield Test(f"soak/matrix-{what}", f"{SOAK} --again matrix:{what}", SOAK_BUILT, lacks=NO_ROOT)
 

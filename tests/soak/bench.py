@@ -15,6 +15,7 @@ import traceback
 import draws
 import judges
 import lasting
+import week
 from drawn_cluster import DrawnCluster
 from outages import Pressure
 from place import Namespaces
@@ -22,7 +23,7 @@ from play import Play
 from shell import Failure, build_directory, run, write_file
 
 ROOM_BYTES = 16 << 30   # with less free room, a failed case keeps its logs only
-CASE_S = 900
+CASE_S = 1200
 HELPERS = ("writer", "disk.so")     # of the tests: always those of this tree
 
 
@@ -69,6 +70,8 @@ class Bench:
         result, pressure = {"complaints": {}}, Pressure(place)
         if player is Play and case["lasting"] != "none":
             judge, player = lasting.Lasting.verdicts, lasting.Lasting
+        elif player is Play and case["week"] == "yes":
+            judge, player = week.Week.verdicts, week.Week
         try:
             write_file(os.path.join(place.directory, "case"), draws.text(case))
             cluster = DrawnCluster(place, self.directory, case, self.directory, self.debug)
@@ -79,7 +82,7 @@ class Bench:
         except Failure as failure:
             result["complaints"] = {"harness" if play else "founding": str(failure)}
         except Exception:  # pylint: disable=broad-except
-            result["complaints"] = {"harness": traceback.format_exc()}
+            result["complaints"] = {**getattr(play, "complaints", {}), "harness": traceback.format_exc()}
         finally:
             for number in (signal.SIGTERM, signal.SIGINT, signal.SIGALRM):  # nothing may cut the cleaning off
                 signal.signal(number, signal.SIG_IGN)

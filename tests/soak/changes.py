@@ -59,6 +59,7 @@ class Change(ABC):
         self.archive = cluster.archive
         self.fault = Fault(cluster)
         self.marks = 0
+        self.answers = []   # of all its commands
         self.base = set()   # CONTENTS before the change
         self.node = self.primary = cluster.primary()
         if self.case["change.on"] == "standby":
@@ -97,6 +98,7 @@ class Change(ABC):
         ended = self.play.until(lambda: process.poll() is not None or meanwhile(), COMMAND_S, 0.05)
         with open(self.node.host.path(log), encoding="utf-8", errors="replace") as file:
             answer = Answer(" ".join(words), process.poll(), " ".join(file.read().split()))
+        self.answers.append(answer)
         self.play.tell(f"exit status {answer.status}: {answer.said}")
         if not ended:
             process.kill()

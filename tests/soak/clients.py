@@ -9,7 +9,7 @@ from acks import WRITER_SPAN, Client, Row, Writer, acknowledged
 from session import Session
 from shell import Failure, now_us
 
-PAUSE_MS = {"none": 40, "trickle": 40, "heavy": 8}  # between two rows of a writer
+PAUSE_MS = {"none": 40, "light": 300, "trickle": 40, "heavy": 8}  # between two rows of a writer
 LIMIT_MS = 400      # for a writer's connection and answer
 SESSION_S = 3
 PREPARED_SERIAL = 20
@@ -31,7 +31,7 @@ class Clients:
         case = cluster.case
         self.cluster = cluster
         self.idle = case["load"] == "none"
-        timing = {"pause_ms": PAUSE_MS[case["load"]] * (5 if serial else 1), "limit_ms": LIMIT_MS}
+        timing = {"pause_ms": min(PAUSE_MS[case["load"]] * (5 if serial else 1), PAUSE_MS["light"]), "limit_ms": LIMIT_MS}
         self.main = Writer(cluster, serial, cluster.data_nodes, **timing)
         self.writers = [self.main, *(Writer(cluster, serial + node.number, [node], pinned=True, **timing)
                                      for node in cluster.data_nodes)]

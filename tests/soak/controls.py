@@ -11,8 +11,10 @@ import changes
 import draws
 import judges
 import matrix
+import named_problems
 import observers
 import parameters
+import week_judges
 from acks import wait_caught_up
 from cell import CellRun, Cells
 from cluster import bindirs
@@ -21,10 +23,13 @@ from disturbances import suspend
 from injectors import filter_input
 from lasting import Lasting
 from play import Play
+from session import Session
 from shell import Failure, now_us, run, wait_for, write_file
+from week import Week, Work
 
 CONTROLS = []
 WAIT_S = 30
+NOTICED_S = 6
 HELD_US = 8_000_000
 MARK = b"a row of the control"
 
@@ -391,6 +396,90 @@ def upgrade_loses_a_row(play):
         play.cluster.primary().sql("DELETE FROM kept WHERE id = 1", database="app")
         return rmctl(*words)
     complains(lying(play, lose).run, "rows or tables that it lacks")
+
+
+def is_silent(play):
+    if play.complaints:
+        raise Failure(f"there are complaints before the damage: {play.complaints}")
+
+
+def has_noticed(play, name, text, judge, *arguments):
+    """A judge of the week adds this complaint. The damage lasts, so a short wait is enough."""
+    is_silent(play)
+    limits_s, play.limits_s = play.limits_s, dict.fromkeys(play.limits_s, NOTICED_S)
+    judge(play, *arguments)
+    if text not in play.complaints.get(name, ""):
+        raise Failure(f"{name} was to say '{text}', and the complaints are: {play.complaints}")
+    play.limits_s, play.complaints, play.given_up = limits_s, {}, set()
+
+
+@control("plain_slots=1", "1.what=switchover", player=Week)
+def week_has_a_false_alarm(play):
+    """The switchover's true warning passes. Then come a loss without a warning, a needless warning, and a lasting problem."""
+    cluster = play.cluster
+    play.begin()
+    before = week_judges.Before(play)
+    play.do(*play.agenda()[0])
+    before.warnings = ""
+    play.consumers.drop(cluster.primary(), ["feed_001"])
+    has_noticed(play, "alarm", "nothing had warned", week_judges.losses, Work("switchover"), before)
+    has_noticed(play, "alarm", "has warned: the logical slot", week_judges.alarm, cluster, play.work, set())
+    cluster.node("n1").sql("SELECT pg_wal_replay_pause()")
+    named_problems.wait(cluster, "replay_paused")
+    has_noticed(play, "alarm", "replay_paused", week_judges.alarm, cluster, Work("reboot"), {"feed_001"})
+    has_noticed(play, "alarm", "exits with 25", week_judges.all_clear, cluster, "reboot")
+
+
+@control("week=yes", player=Week)
+def week_gets_useless_advice(play):
+    """The real restart ends the problem. Then a script that does nothing stands in for it."""
+    def need_restart(value):
+        standby.sql(f"ALTER SYSTEM SET shared_buffers = '{value}'")
+        standby.sql("SELECT pg_reload_conf()")
+        named_problems.wait(play.cluster, "restart_pending", command=True)
+    standby = play.cluster.node("n2")
+    need_restart("20MB")
+    play.follow_commands(play.cluster)
+    need_restart("24MB")
+    replace_rmctl(play.cluster, '[ "$3" = restart ] || exec "$0.real" "$@"')
+    has_noticed(play, "advice", "does not end it", Week.follow_commands, play.cluster)
+
+
+@control("week=yes", player=Week)
+def week_wastes_room(play):
+    """The case knows nothing of an old snapshot, of wal_keep_size, and of a slot that nobody reads."""
+    primary = play.cluster.primary()
+    play.look_for_waste(primary)
+    with Session(primary) as session:
+        session.sql("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1")
+        has_noticed(play, "vacuum", "keeps 1000 dead rows", week_judges.vacuum, primary)
+    primary.rmctl("config", "set", "--postgresql", "wal_keep_size", "1GB")
+    has_noticed(play, "kept", "although no slot needs it", week_judges.kept, primary)
+    primary.sql("SELECT pg_create_physical_replication_slot('forgotten', true)")
+    has_noticed(play, "kept", "keeps WAL for forgotten", week_judges.kept, primary)
+
+
+@control("failover_slots=3", "major=18", "consumers=away", player=Week)
+def week_harms_slots(play):
+    """A slot skips commits, the copies stand still, and a slot disappears. A script keeps status from naming any."""
+    primary, consumers = play.cluster.primary(), play.consumers
+    play.begin()
+    play.clients.main.wait_acks(3, now_us())
+    judges.come_to_rest(play)
+    week_judges.delivered(play)
+    consumers.take_leave()
+    primary.sql("INSERT INTO live_rows VALUES (-1, 0, '')", database="app")
+    wait_for("the gap", lambda: primary.sql("SELECT pg_replication_slot_advance('tenant_002', pg_current_wal_lsn())",
+                                            database="app"), WAIT_S)
+    has_noticed(play, "consumers", "tenant_002 miss commits", week_judges.delivered)
+    replace_rmctl(play.cluster, '"$0.real" "$@" | sed s/tenant_/other_/g')
+    go_on = suspend(play.cluster.node("n2").processes("slotsync"))
+    has_noticed(play, "copies", "on n2, the copies of tenant_001", week_judges.copies)
+    go_on()
+    before = week_judges.Before(play)
+    consumers.drop(primary, ["tenant_003"])
+    has_noticed(play, "slots", "had in good order", week_judges.losses, Work("failover", False), before)
+    has_noticed(play, "slots", "status does not say so", week_judges.losses, Work("failover", False), before)
 
 
 @control(f"major={draws.NEWEST}")

@@ -1,13 +1,16 @@
 """The cluster that a case has drawn."""
 
+import copy
 import glob
 import os
 import shutil
 import tempfile
 
+import consumers
 import draws
 import lasting_faults
 import parameters
+import regions
 from backups import new_archive
 from cluster import REGISTER_S, Cluster, Node, bindir_of_major, bindirs
 from disturbances import Disk, RunDirectories
@@ -16,7 +19,7 @@ from helpers.poolers import Pooler
 from lived.certificates import Authority
 from place import remove_shared_memory, shared_memory
 from session import Session
-from shell import run, write_file
+from shell import run, wait_for, write_file
 
 SCHEMA = """
 CREATE EXTENSION amcheck;
@@ -25,6 +28,9 @@ INSERT INTO bulk SELECT n, 0, md5(n::text) FROM generate_series(1, 3000) n;
 CREATE INDEX ON bulk (turn);
 CREATE TABLE kept AS SELECT n AS id, md5(n::text) AS filler FROM generate_series(1, 1000) n;
 """
+# Several large clusters share the processors, and no judge of `week` measures an outage.
+PATIENT = {"failure_timeout": "4s", "lease_ttl": "8s"}
+DELAY = "1h"
 
 
 class DrawnNode(Node):
@@ -69,10 +75,13 @@ class DrawnCluster(Cluster):
     """templates: a directory in which cases share what initdb has made."""
 
     node_type = DrawnNode
+    delayed = cascaded = None   # the nodes that have these settings now
+    region = None               # its standby cluster
 
     def __init__(self, place, build, case, templates, debug=False):
-        super().__init__(place, build, int(case["nodes"]), int(case["witness"] == "yes"), debug, durability=case["durability"],
-                         synchronous_count=case["synchronous_count"], fence_module=case["module"], rejoin=case["rejoin"])
+        super().__init__(place, build, int(case["nodes"]) + (case["delayed"] == "yes"), int(case["witness"] == "yes"), debug,
+                         durability=case["durability"], synchronous_count=case["synchronous_count"], fence_module=case["module"],
+                         rejoin=case["rejoin"], **(PATIENT if case["week"] == "yes" else {}))
         self.case = case
         self.untrusted = case["untrusted"] == "yes"
         self.major = int(case["major"])
@@ -94,6 +103,24 @@ class DrawnCluster(Cluster):
             for node in self.data_nodes:
                 node.settings["tablespace_mapping"] = [f"{other.space}={node.space}" for other in self.data_nodes
                                                        if other is not node]
+
+    @property
+    def data_nodes(self):
+        """A delayed standby is left out, because it neither has the present rows nor can become the primary."""
+        return [node for node in self.servers if node is not self.delayed]
+
+    @property
+    def servers(self):
+        return super().data_nodes
+
+    def settled(self, nodes=None):
+        """A cascaded standby need not stream from the primary, and raftmgrd may receive the WAL of a delayed one."""
+        super().settled(nodes or self.others(self.delayed, self.cascaded))
+        if self.cascaded and self.cascaded is not (primary := self.primary()):
+            status = self.status()
+            self.check_member(next(member for member in status["members"] if member["node_id"] == self.cascaded.number),
+                              primary, status["primary"]["timeline"])
+        return True
 
     @property
     def has_module(self):
@@ -128,7 +155,7 @@ class DrawnCluster(Cluster):
             node.sql("ALTER TABLE live_rows SET TABLESPACE space; ALTER TABLE bulk SET TABLESPACE space", database="app")
 
     def write_operators_conf(self, node):
-        settings = {"max_prepared_transactions": "10", **self.archive.settings(),
+        settings = {"max_prepared_transactions": "10", **self.archive.settings(), **consumers.settings(self.case),
                     **{name[3:]: value for name, value in self.case.items() if name.startswith("pg.") and value != "default"}}
         if settings.get("ssl") == "on":
             for name, content in zip(("server.key", "server.crt"), Authority(self.place).issue(node.host.address)):
@@ -167,6 +194,34 @@ class DrawnCluster(Cluster):
         self.archive.begin(primary)
         if self.case["pooler"] == "yes":
             self.pooler = Pooler(self)
+        if self.case["standby_cluster"] == "yes":
+            self.found_region()
+        if self.case["cascaded"] == "yes":
+            self.cascaded = self.node("n3")
+            primary.rmctl("member", "set", "n3", "upstream_node_id", "2")
+        if self.case["delayed"] == "yes":
+            self.delayed = self.servers[-1]
+            primary.rmctl("member", "set", self.delayed.name, "recovery_min_apply_delay", DELAY)
+            wait_for("the delay", lambda: self.delayed.value("SHOW recovery_min_apply_delay") == DELAY, REGISTER_S, 0.2)
+
+    def found_region(self):
+        """Creates a standby cluster of one node, which is enough for a planned switch."""
+        def clone(node):
+            if self.case["tablespace"] == "yes":
+                node.configure(tablespace_mapping=[f"{other.space}={node.space}" for other in self.servers])
+            regions.clone(node)
+        source = copy.copy(self)
+        source.settings = {**self.settings, "durability": "async"}
+        source.delayed = source.cascaded = None
+        source.nodes = self.others(self.delayed)
+        self.region = regions.standby_cluster(source, 1, 0, copy_data=clone)
+
+    def retire_region(self):
+        """Removes the standby cluster's host, and drops its slot as the guide says."""
+        self.place.remove(self.region.nodes[0].host)
+        self.region = None
+        self.primary().sql("SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots"
+                           " WHERE slot_name ^@ 'rmctl_follower_'")
 
     def lose_all_data(self):
         """The hosts boot without their data directories and tablespaces."""

@@ -41,12 +41,25 @@ INSTALLATION = {
     "links": chance(0.2),                       # the hosts are at different sites: LINKS
     "state_on_disk": chance(0.5),               # the state directory freezes and slows down with the data
 }
+# Only the kind `pairs` draws these, so the seeds of the other kinds keep their cases. Each of them turns `week` on.
+FEATURES = {
+    "failover_slots": {"0": 2, "1": 3, "3": 3, "60": 3, "200": 0},
+    "plain_slots": {"0": 4, "1": 3, "3": 3, "60": 2.5, "200": 0},
+    "consumers": {"running": 4, "idle": 3, "away": 3, "one-leaves": 3},    # of the logical slots: consumers.py
+    "physical_slots": chance(0.5),              # two other programs stream WAL
+    "delayed": chance(0.45),                    # one more data node, which applies WAL after an hour
+    "cascaded": chance(0.4),                    # n3 streams from n2
+    "standby_cluster": chance(0.3),
+    "parameter": chance(0.35),                  # max_connections is raised before the first step, and lowered before the last
+    "week": {"no": 0, "yes": 1},                # an operator looks at the cluster after each step: week.py
+}
+FAILOVER_SLOTS_MAJOR = 17
 # Of the link between each host and the switch, in each direction. A round trip between two hosts passes four such ways.
 LINK = {"delay_ms": {"0": 2, "2": 1, "8": 3, "20": 1}, "loss_percent": {"0": 3, "0.1": 1, "0.5": 2},
         "mbit": {"0": 3, "200": 1, "50": 2}}
 LINKS = {f"link{number}.{name}": weights for number in range(1, 6) for name, weights in LINK.items()}
 LOAD = {
-    "load": {"trickle": 3, "none": 2, "heavy": 1},
+    "load": {"trickle": 3, "none": 2, "heavy": 1, "light": 0},
     "load.large_records": chance(0.2),
     "load.ddl": chance(0.3),
     "load.prepared": chance(0.3),
@@ -58,8 +71,9 @@ EVENTS = {
     "cable": 6, "partition": 5, "deaf": 2, "replication-cut": 2,
     "freeze": 4, "disk-hangs": 2, "daemon-stalls": 2, "daemon-killed": 3, "daemon-restarted": 2,
     "switchover": 7, "restart": 3, "restart-all": 1, "reinit": 1, "sessions-ended": 2,
-    "config-tool": 10, "alter-system": 4, "config-set": 2, "reboot": 0,
+    "config-tool": 10, "alter-system": 4, "config-set": 2, "reboot": 0, "failover": 0, "pause": 0, "demotion": 0,
 }
+OPERATIONS = {"switchover": 4, "failover": 4, "reboot": 3, "restart-all": 3, "reinit": 3, "pause": 3, "demotion": 2}
 DISTURBANCES = {
     "bulk-load": 3, "slow-checkpoint": 3, "disk-frozen": 6, "processes-used-up": 3, "locks-used-up": 3, "run-full": 3,
     "temporary-file": 2, "host-pauses": 4, "network-away": 4, "majority-away": 1, "standby-flaps": 3,
@@ -94,6 +108,7 @@ CHANGE = {
     "change.then": {"commit": 3, "cancel": 1, "undo": 3},
     "change.amcheck": chance(0.3),
     "change.to": {"next": 1, "newest": 1},
+    "change.when": {"last": 1, "first": 0},     # with `week`, the steps can follow it
 }
 # In place of the steps: one fault that is never repaired.
 LASTING = {
@@ -117,7 +132,8 @@ BACKUP_NEWEST = 18          # no pgBackRest of `make pg18` knows a later version
 
 def all_draws(step_chances, events, more=None):
     """The weights of the values, by the name of the draw."""
-    draws = {**INSTALLATION, **LINKS, **LOAD, **CHANGE, **LASTING}
+    draws = {**INSTALLATION, **LINKS, **LOAD, **CHANGE, **LASTING,
+             **{name: {**dict.fromkeys(weights, 0), next(iter(weights)): 1} for name, weights in FEATURES.items()}}
     for name, (_, *values) in parameters.DRAWN.items():
         draws[f"pg.{name}"] = {"default": 1 - PARAMETER_CHANGES, **{value: PARAMETER_CHANGES / len(values) for value in values}}
     for number, happens in zip(range(1, STEPS + 1), step_chances):
@@ -151,14 +167,23 @@ KINDS = {
         **{name: INSTALLATION[name] for name in ("major", "untrusted", "durability", "state_on_disk")},
         "lasting": {name: fault.weight for name, fault in FAULTS.items()},
         "nodes": {"2": 13, "3": 4, "4": 3}, "witness": {"yes": 1, "no": 1}, "module": {"on": 5, "off": 1}},
+    "pairs": {
+        **{name: {next(iter(weights)): 1} for name, weights in DRAWS.items()}, **FEATURES,
+        **{f"{number}.{name}": weights for number in range(1, 5) for name, weights in (
+            ("what", OPERATIONS), ("which", {"0": 1, "1": 1}), ("lasts_ms", {"long": 1, "300": 1}))},
+        **{name: chance(0.45) for name in ("untrusted", "adopted", "checksums", "pooler", "tablespace", "restore_command")},
+        "major": {"18": 1}, "load": {"light": 1}, "nodes": {"2": 4, "3": 1}, "witness": {"yes": 2, "no": 1},
+        "durability": {"quorum": 4, "strict": 3, "async": 3}, "module": {"on": 3, "off": 2}, "rejoin": {"rewind": 3, "clone": 2},
+        "archive": {"none": 1, "script": 2, "pgbackrest": 3, "streamed": 3}, "change.on": CHANGE["change.on"],
+        "change": {"none": 2, "restore": 1, "upgrade": 1}, "change.when": {"last": 1, "first": 1}},
 }
 PLAIN = {name: next(iter(weights)) for name, weights in DRAWS.items()}
 
 
 def draw(seed, draws=None):
     """All values of a seed. They may not fit together yet: see fit()."""
-    return {name: random.Random(f"{seed}/{name}").choices(list(weights), list(weights.values()))[0]
-            for name, weights in (draws or DRAWS).items()}
+    return {name: random.Random(f"{seed}/{name}").choices(list(weights), list(weights.values()))[0] if len(weights) > 1
+            else next(iter(weights)) for name, weights in (draws or DRAWS).items()}
 
 
 def parse(lines):
@@ -183,6 +208,7 @@ def fit(values):
     major = int(case["major"])
     plain(*(f"pg.{name}" for name, (since, *_) in parameters.DRAWN.items() if major < since))
     fit_lasting(case, plain)
+    fit_features(case, plain)
     if case["archive"] == "pgbackrest" and major + (case["change"] == "upgrade") > BACKUP_NEWEST:
         case["archive"] = "script"
     fit_change(case, plain)
@@ -214,6 +240,28 @@ def fit(values):
         if (what := case[f"{number}.what"]) != "nothing":
             first = what in DISTURBANCES or what == "site-lost"
     return case
+
+
+def fit_features(case, plain):
+    whats = {step["what"] for step in steps(case)}
+    if case["lasting"] != "none":
+        plain(*FEATURES)
+    if "demotion" in whats:
+        case["standby_cluster"] = "yes"
+    if any(case[name] != PLAIN[name] for name in FEATURES):
+        case["week"] = "yes"
+    if case["week"] == "no":
+        plain("change.when")
+        return
+    plain("slot", "change.disaster")
+    if int(case["major"]) < FAILOVER_SLOTS_MAJOR:
+        case.update(plain_slots=max(case["plain_slots"], case["failover_slots"], key=int), failover_slots="0")
+    if case["failover_slots"] == case["plain_slots"] == "0":
+        plain("consumers")
+    else:
+        case["pg.wal_level"] = "logical"
+    if case["nodes"] == "2" and (case["cascaded"] == "yes" or not survives_a_loss(case)):
+        case["nodes"] = "3"
 
 
 def fit_lasting(case, plain):
@@ -285,7 +333,8 @@ def survives_a_loss(case):
     """Whether the whole cluster of this case commits again, without an operator, after the loss of any one host."""
     nodes = int(case["nodes"])
     needed = 1 + (int(case["synchronous_count"]) if case["durability"] == "strict" else 0)
-    return nodes + (case["witness"] == "yes") > 2 and nodes > needed and case["lasting.failover"] == "automatic"
+    voters = nodes + (case["witness"] == "yes") + (case["delayed"] == "yes")
+    return voters > 2 and nodes > needed and case["lasting.failover"] == "automatic"
 
 
 def new_major(case, majors):
@@ -309,10 +358,11 @@ def unused(step, first):
     names = ["when"] if first or what == "reboot" else []
     if what != "alter-system":
         names.append("statement")
-    if what in ("blackout", "switchover", "restart-all", "reinit", "config-tool", "config-set"):
+    if what in ("blackout", "switchover", "restart-all", "reinit", "config-tool", "config-set", "failover", "pause",
+                "demotion"):
         names.append("who")
     if what not in ("power-cut", "blackout", "cable", "partition", "deaf", "replication-cut", "freeze", "disk-hangs",
-                    "daemon-stalls", "daemon-killed"):
+                    "daemon-stalls", "daemon-killed", "demotion"):
         names.append("lasts_ms")
     if step["amid"] == "large-record" and (what not in ("crash", "power-cut", "blackout", "cable", "freeze") or
                                            what != "blackout" and step["who"] != "primary"):
@@ -347,5 +397,8 @@ def brief(case):
         return f"{shape}, {case['lasting.failover']}; {case['lasting']} on the {case['lasting.who']}"
     events = " ".join(("; " if step["when"] == "whole" else f"-{step['when']}-> ") + step["what"] for step in steps(case))
     if case["change"] != "none":
-        events += f"; {case['change']}{' after a disaster' * (case['change.disaster'] == 'yes')}, {case['change.fault']}"
+        change = f"; {case['change']}{' after a disaster' * (case['change.disaster'] == 'yes')}, {case['change.fault']}"
+        events = change + events if case["change.when"] == "first" else events + change
+    shape += "".join(f", {name}" + f" {case[name]}" * (case[name] != "yes") for name in FEATURES
+                     if name != "week" and case[name] != PLAIN[name])
     return f"{shape}, archive {case['archive']}, load {case['load']}{events.replace(' ;', ';')}"

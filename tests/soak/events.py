@@ -92,6 +92,14 @@ def power_cut(_play, node, _step):
 
 
 @event(harm="end")
+def failover(play, node, _step):
+    """The primary's host stays off until another node is the primary."""
+    node.host.kill()
+    play.cluster.wait_primary(node, play.settle_s)
+    return lambda: revive(node)
+
+
+@event(harm="end")
 def blackout(play, _node, _step):
     for node in play.cluster.nodes:
         node.host.freeze()
@@ -223,6 +231,27 @@ def reboot(play, node, _step):
     daemon = node.daemon
     daemon.send_signal(signal.SIGPWR)
     play.later(lambda: daemon.poll() is not None, lambda: node.daemon is daemon and (node.host.kill(), node.boot()))
+
+
+@event(planned=True, harm="end")
+def pause(play, primary, _step):
+    """Follows "Stop and start the whole cluster" in the manual."""
+    nodes = [primary, *play.cluster.others(primary)]
+    play.must(primary, "pause")
+    for node in nodes:
+        node.daemon.send_signal(signal.SIGPWR)
+        wait_for(f"the shutdown of {node.name}", lambda node=node: not node.daemon_runs(), CHECK_S)
+        node.host.kill()
+    for node in reversed(nodes):
+        node.boot()
+    play.cluster.wait_settled(play.settle_s)
+    play.must(primary, "unpause")
+
+
+@event(planned=True, harm="end")
+def demotion(play, _node, step):
+    """A planned switch to the standby cluster, and back. It needs the operator of week.py."""
+    play.switch_and_back(stays=step["lasts_ms"] == "long")
 
 
 @event(planned=True, harm="end")

@@ -94,6 +94,15 @@ class Play:
     def tell(self, text):
         tell(self.cluster, text)
 
+    def must(self, node, *words):
+        """Runs rmctl to its end, and returns what it has printed. Raises Failure if it fails."""
+        done = node.rmctl(*words, check=False, timeout_s=3 * self.settle_s)
+        said = done.stdout + done.stderr
+        self.tell(f"on {node.host.name}, rmctl {' '.join(words)} has ended with {done.returncode}: {said.strip()}")
+        if done.returncode:
+            raise Failure(f"rmctl {' '.join(words)} has ended with {done.returncode}: {' '.join(said.split())[-500:]}")
+        return said
+
     def record(self):
         """What the ledger keeps beside the complaints."""
         return {"outages": self.outages, "followed": self.followed, "outcomes": self.outcomes, "periods": self.watch.judged}
@@ -222,9 +231,11 @@ class Play:
 
     def wait_ready(self):
         """A cluster that can survive a loss must say so. The next step does not wait for the copy of a subscriber's slot."""
+        has_slots = self.cluster.subscription or self.cluster.case["failover_slots"] != "0"
+
         def is_ready():
             said = self.estimates()
-            return said.get("one_more_failure") or self.cluster.subscription and "still copying" in (said.get("why") or "")
+            return said.get("one_more_failure") or has_slots and "still copying" in (said.get("why") or "")
         if draws.survives_a_loss(self.cluster.case) and not self.until(is_ready, min(CLAIM_S, self.settle_s), 0.2):
             self.denials.append(f"the cluster is whole, but one more failure is not survivable: {self.estimates().get('why')}")
 
