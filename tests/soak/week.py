@@ -34,6 +34,7 @@ class Work:
     planned: bool = True
     accepts_losses: bool = False    # the operator has confirmed what the command gives up
     said: str = ""                  # by its commands
+    lingers: bool = True            # status had not recovered when the cluster was whole again
 
 
 class Week(Play):
@@ -156,6 +157,8 @@ class Week(Play):
             return
         self.calm = False
         self.make_whole()
+        sight = Sight(self.cluster)     # a command waits only 2 s for status, which a busy machine may exceed
+        work.lingers = bool(sight.problems) or not sight.status["survivable"]["one_more_failure"]
         self.review(before, last)
         if failures == len(self.failed_commands) and work.name not in self.refused:
             self.ran.append([work.name, major])
