@@ -23,7 +23,7 @@ from sight import Sight, key_of, slots_in, some, unmentioned
 from week_judges import Before, remedy_of
 
 SETTLE_S = 120      # a rolling restart waits for the copies of slots
-RAISED, LOWERED = "150", "60"
+RAISED, LOWERED = "150", "50"    # the clusters begin with 60
 LOST = ("slot_lost", "slot_left_behind")
 MOVES = re.compile("rmctl (switchover|restart|node reinit)")
 
@@ -34,6 +34,7 @@ class Work:
     planned: bool = True
     accepts_losses: bool = False    # the operator has confirmed what the command gives up
     said: str = ""                  # by its commands
+    announced: str = ""             # by status and the commands of a planned switch, which may pass a parameter on
     lingers: bool = True            # status had not recovered when the cluster was whole again
 
 
@@ -138,7 +139,7 @@ class Week(Play):
         week_judges.all_clear(self, cluster, work.name)
         if cluster.region:
             expected = work.name in ("restore", "failover")     # it may be ahead of its source
-            week_judges.alarm(self, cluster.region, Work(work.name, not expected), set(),
+            week_judges.alarm(self, cluster.region, Work(work.name, not expected, announced=work.announced), set(),
                               ("source_diverged",) * (work.name == "restore"))
             self.follow_commands(cluster.region)
             week_judges.all_clear(self, cluster.region, work.name)
@@ -185,8 +186,10 @@ class Week(Play):
         self.must(primary, "restart", "--pending")
 
     def switch(self, old, new):
+        notes = Sight(old).reports() + Sight(new).reports()
         said = self.must(old.primary(), "cluster", "demote", "--source", regions.conninfo(new.data_nodes))
-        self.must(new.nodes[0], "cluster", "promote", "--source-end", re.search(r"--source-end (\S+)", said)[1])
+        said += self.must(new.nodes[0], "cluster", "promote", "--source-end", re.search(r"--source-end (\S+)", said)[1])
+        self.work.announced = notes + said if self.cluster.case["parameter"] == "yes" else ""
         return new.wait_primary()
 
     def switch_and_back(self, stays):
@@ -201,14 +204,14 @@ class Week(Play):
         self.ask("rows", judges.rows, self, primary)
         left = set(consumers.all) | ({WalReceiver.SLOT} if isinstance(cluster.archive, Streamed) else set())
         week_judges.alarm(self, cluster, self.work, left)
-        week_judges.alarm(self, region, Work("demotion"), set())
-        self.follow_commands(cluster)
+        week_judges.alarm(self, region, Work("demotion", announced=self.work.announced), set())
+        for side in (cluster, region):
+            self.follow_commands(side)
         if stays:
             self.look_for_waste(primary)
         for side in (cluster, region):
             week_judges.all_clear(self, side, "the switch to the standby cluster")
-        self.work.said = ""
-        self.work.accepts_losses = True
+        self.work.said, self.work.accepts_losses = "", True
         primary = self.switch(region, cluster)
         if isinstance(cluster.archive, Streamed):
             self.begin_stream_anew(primary)

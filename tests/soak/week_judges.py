@@ -27,7 +27,8 @@ LOOK_S = 1
 SNAPSHOT_MAJOR = 16
 DROP = re.compile(r"SELECT pg_drop_replication_slot\('\w+'\)")
 # These warnings are true of each case in which they appear.
-TRUE_WARNINGS = re.compile("unlogged")
+TRUE_WARNINGS = re.compile("unlogged|it is the only synchronous standby")
+PARAMETER = "max_connections"
 
 
 def remaining(play, limit, find):
@@ -104,10 +105,14 @@ def is_true(play, row, harmed):
 
 
 def alarm(play, cluster, work, harmed, expected=()):
-    """After planned work, each warning of the command and each lasting problem of status must be true."""
+    """After planned work, each warning of the command and each lasting problem of status must be true.
+
+    harmed: the slots that the work has lost or left behind. expected: the names of problems that the manual announces.
+    """
     def untrue():
         return [row for row in Sight(cluster).problems
-                if key_of(row) not in play.given_up and row["name"] not in expected and not is_true(play, row, harmed)]
+                if key_of(row) not in play.given_up and row["name"] not in expected and not is_true(play, row, harmed) and
+                not (PARAMETER in row["text"] and PARAMETER in work.announced)]
     false = remaining(play, "named", untrue)
     if any(row["passes"] for row in false):
         false = remaining(play, "passing", untrue)
@@ -118,7 +123,7 @@ def alarm(play, cluster, work, harmed, expected=()):
     for line in re.findall(r"WARNING: (.*?)(?= ?\b(?:INFO|NOTICE|WARNING|HINT|DETAIL): |$)", " ".join(work.said.split())):
         if "timed out" in line:
             wrong = work.lingers and not ("a new problem" in line and (harmed or false or play.given_up))
-        elif work.accepts_losses or TRUE_WARNINGS.search(line):
+        elif work.accepts_losses or TRUE_WARNINGS.search(line) or PARAMETER in line and PARAMETER in work.announced:
             wrong = False
         else:
             wrong = not ("slot" in line and harmed and slots_in(line) <= harmed)
