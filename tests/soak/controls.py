@@ -423,7 +423,7 @@ def week_has_a_false_alarm(play):
     before.warnings = ""
     play.consumers.drop(cluster.primary(), ["feed_001"])
     has_noticed(play, "alarm", "nothing had warned", week_judges.losses, Work("switchover"), before)
-    has_noticed(play, "alarm", "has warned: the logical slot", week_judges.alarm, cluster, play.work, set())
+    has_noticed(play, "alarm", "has warned: logical slots", week_judges.alarm, cluster, play.work, set())
     cluster.node("n1").sql("SELECT pg_wal_replay_pause()")
     named_problems.wait(cluster, "replay_paused")
     has_noticed(play, "alarm", "replay_paused", week_judges.alarm, cluster, Work("reboot"), {"feed_001"})

@@ -71,6 +71,12 @@ class Week(Play):
         """The other kinds of cases measure outages, with the default timeouts."""
         return None
 
+    def standby(self, step):
+        """The product refuses a switchover to a standby that does not stream from the primary."""
+        node = super().standby(step)
+        is_indirect = node is self.cluster.cascaded and self.last_primary.name != "n2"
+        return self.cluster.node("n2") if step["what"] == "switchover" and is_indirect else node
+
     def must(self, node, *words):
         said = super().must(node, *words)
         self.work.said += said

@@ -120,7 +120,7 @@ def alarm(play, cluster, work, harmed, expected=()):
         return
     if false:
         play.complain("alarm", f"after {work.name}, status on {cluster.nodes[0].host.name} says: {describe(false)}")
-    for line in re.findall(r"WARNING: (.*?)(?= ?\b(?:INFO|NOTICE|WARNING|HINT|DETAIL): |$)", " ".join(work.said.split())):
+    for line in re.findall(r"WARNING: (.*?)(?= ?\b(?:INFO|NOTICE|WARNING|ERROR|HINT|DETAIL): |$)", " ".join(work.said.split())):
         if "timed out" in line:
             wrong = work.lingers and not ("a new problem" in line and (harmed or false or play.given_up))
         elif work.accepts_losses or TRUE_WARNINGS.search(line) or PARAMETER in line and PARAMETER in work.announced:
