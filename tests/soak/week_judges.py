@@ -134,6 +134,7 @@ def alarm(play, cluster, work, harmed, expected=()):
 def all_clear(play, cluster, what):
     """The operator has done all that status asks for, so it exits with 0."""
     def amiss():
+        play.follow_commands(cluster, lambda row: row["name"] == "slot_unused")     # status names these late, and in batches
         sight = Sight(cluster)
         known = [row for row in sight.problems if key_of(row) in play.given_up]
         return sight.exit_status != 0 and (not known or len(known) < len(sight.problems)) and sight
