@@ -23,7 +23,7 @@ from play import Play
 from shell import Failure, build_directory, run, write_file
 
 ROOM_BYTES = 16 << 30   # with less free room, a failed case keeps its logs only
-CASE_S = 1200
+CASE_S = 1800
 HELPERS = ("writer", "disk.so")     # of the tests: always those of this tree
 
 

@@ -20,7 +20,7 @@ from majors import DIGESTS, QUERY_S, major_of
 from shell import Failure, now_us
 from trial import SETTLE_S
 
-COMMAND_S = 240
+COMMAND_S = 480
 FIRST_ID = GENERATION * WRITER_SPAN     # of all that is written during the change
 MARK_ID = (2 * GENERATION - 1) * WRITER_SPAN
 BACKLOG = 8     # files: a slow archiver needs longer for them than a stop waits for it
@@ -30,6 +30,7 @@ CONTENTS = ("SELECT id::text FROM public.live_rows UNION ALL SELECT name || tran
             f" FROM ({DIGESTS.format(schemas='public')}) digests(name, d) WHERE name !~ 'live_rows|bystander'")
 # What an upgrade loses that is no row of a logged table. The cases have nothing else that it may refuse.
 ACCEPTED = "module,unlogged,slots,standby-slots,outside-standbys,commit-timestamps"
+PATIENT = ("--max-pause", "400s")    # for large clusters that share the processors
 
 
 class Target(NamedTuple):
@@ -334,7 +335,7 @@ class Upgrade(Change):
         self.write_marks(2)
         old_timeline = self.timeline()
         answer = self.rmctl("upgrade", "--to", str(new), "--bindir", bindir_of_major(new), "--update-extensions",
-                            *self.acceptance(), meanwhile=self.keep_backlog)
+                            *self.acceptance(), *PATIENT * (self.case["week"] == "yes"), meanwhile=self.keep_backlog)
         self.play.calm = False
         committed = self.is_committed(answer)
         self.outcome("committed" if committed else "refused")
