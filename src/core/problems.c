@@ -87,6 +87,18 @@ void problems_add_as(struct problems *problems, enum problem_name name, enum pro
     problem_finish(problem);
 }
 
+void problems_add_about(struct problems *problems, const struct problems *found, int32_t node_id)
+{
+    problems->unlisted += found->unlisted;
+    for (uint32_t i = 0; i < found->count; i++) {
+        struct problem *problem = problems_append(problems, found->list[i].name, found->list[i].kind);
+        if (!problem)
+            continue;
+        *problem = found->list[i];
+        problem->node_id = node_id;
+    }
+}
+
 uint32_t problem_digest(const char *options)
 {
     uint32_t digest = UINT32_C(2166136261); /* FNV-1a */

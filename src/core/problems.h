@@ -40,6 +40,8 @@ void problems_advise(struct problems *problems, enum problem_name name, struct a
     PRINTF_LIKE(4, 5);
 /* Appends a problem whose meaning for a failover depends on more than its row. */
 void problems_add_as(struct problems *problems, enum problem_name name, enum problem_kind kind, const char *text);
+/* Appends all problems of `found`, which concern this other node. */
+void problems_add_about(struct problems *problems, const struct problems *found, int32_t node_id);
 /* A number other than 0 that stands for these options of a command. They end at a double quote, if there is one. */
 uint32_t problem_digest(const char *options);
 /* The next step of a problem that this node reports. Its command is empty if there is none. */

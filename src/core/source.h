@@ -66,6 +66,8 @@ struct source_look {
     bool forks_at_segment;         /* the fork is at the end of a segment, where backups and archives end */
     bool checkpointed;             /* it has a checkpoint on its timeline, which pg_rewind needs */
     bool can_rewind;               /* it has data checksums or wal_log_hints */
+    bool has_checksums;            /* it has data checksums */
+    bool adds_checksums;           /* and this node has none, so a rewind would make its pages unreadable */
     bool counts_us;                /* synchronous_standby_names matches this node */
     bool unlimited;                /* max_slot_wal_keep_size sets no limit */
     struct lsn replayed;           /* by this node's server, just after `end` was read; 0: not known */

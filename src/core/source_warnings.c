@@ -18,4 +18,8 @@ void source_list_warnings(const struct source_look *look, struct problems *probl
         problems_add(problems, PROBLEM_SOURCE_NO_HINTS,
                      "the source has neither data checksums nor wal_log_hints, so a node that is ahead after its "
                      "failover needs a new clone. Set wal_log_hints = on there");
+    if (look->adds_checksums)
+        problems_add(problems, PROBLEM_CHECKSUMS_DIFFER,
+                     "the source has data checksums and this node has none, so it needs a new clone instead of a "
+                     "rewind if it is ahead after the source's failover. Enable them here with pg_checksums");
 }

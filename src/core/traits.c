@@ -79,6 +79,8 @@ static bool traits_matters(const struct trait *trait, bool primary, bool found)
     case TRAIT_COLLATION:
     case TRAIT_LOGICAL:
         return primary && found;
+    case TRAIT_CHECKSUMS: /* traits_compare_checksums() */
+        break;
     }
     return false;
 }
@@ -121,6 +123,8 @@ static void traits_tell(enum trait_kind kind, const char *names, const char *oth
                      "\"rmctl restart %s\"",
                      other, shell_word(other).text);
         break;
+    case TRAIT_CHECKSUMS:
+        break;
     }
 }
 
@@ -128,7 +132,7 @@ void traits_compare(const struct traits *own, bool primary, const struct trait_r
                     const char *other_name, struct problems *problems)
 {
     char names[TRAIT_LOGICAL + 1][TRAITS_NAMES_SIZE] = { "" };
-    uint32_t before = problems->count;
+    struct problems told;
     uint32_t at = 0;
 
     if (!own->known || own->outdated || !other->known)
@@ -143,11 +147,37 @@ void traits_compare(const struct traits *own, bool primary, const struct trait_r
         if (differs && traits_matters(trait, primary, found))
             traits_add_name(names[trait->kind], trait->name);
     }
+    told.count = told.unlisted = 0;
     for (enum trait_kind kind = TRAIT_SETTING; kind <= TRAIT_LOGICAL; kind++)
         if (names[kind][0])
-            traits_tell(kind, names[kind], other_name, problems);
-    for (; before < problems->count; before++)
-        problems->list[before].node_id = other_id;
+            traits_tell(kind, names[kind], other_name, &told);
+    problems_add_about(problems, &told, other_id);
+}
+
+void traits_compare_checksums(const struct traits *own, const struct trait_report *other, int32_t other_id,
+                              const char *other_name, struct problems *problems)
+{
+    const struct trait *trait = own->list;
+    const struct trait_digest *theirs = other->list;
+    struct problems told;
+
+    if (!own->known || !other->known)
+        return;
+    while (trait < own->list + own->count && trait->kind != TRAIT_CHECKSUMS)
+        trait++;
+    if (trait == own->list + own->count)
+        return;
+    while (theirs < other->list + other->count && theirs->key != trait->digest.key)
+        theirs++;
+    if (theirs == other->list + other->count || theirs->value == trait->digest.value)
+        return;
+    const bool here = trait->digest.value == traits_digest(DIGEST_BEGIN, "t");
+    told.count = told.unlisted = 0;
+    problems_add(&told, PROBLEM_CHECKSUMS_DIFFER,
+                 "%s has data checksums and %s has none, so after a failover the latter may need a rebuild instead "
+                 "of a rewind. Enable them on all nodes",
+                 here ? "this node" : other_name, here ? other_name : "this node");
+    problems_add_about(problems, &told, other_id);
 }
 
 void traits_list_rights(const struct traits *own, bool notes, struct problems *problems)

@@ -57,7 +57,8 @@ void manager_check(struct manager *manager, const struct value_check *check)
     manager->check = *check;
 }
 
-/* The primary compares itself with each standby that may be elected, and such a standby with the primary. */
+/* The primary compares itself with each standby that may be elected, and such a standby with the primary. Data
+ * checksums are compared with every standby, because each may need a rewind. */
 static void problems_of_differences(const struct manager *manager, struct problems *problems)
 {
     const struct cluster *cluster = &manager->cluster;
@@ -86,10 +87,14 @@ static void problems_of_differences(const struct manager *manager, struct proble
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         const struct member *other = &cluster->members[i];
         const struct member *standby = primary ? other : self;
-        if (primary == cluster_is_primary(cluster, other->node_id) || standby->priority == 0 || standby->being_removed)
+        if (primary == cluster_is_primary(cluster, other->node_id) || standby->being_removed)
             continue;
         const struct report *report = manager_recent_report(manager, other, manager->turned_at_us);
         if (!report || !report->pg_answering)
+            continue;
+        if (traits && primary)
+            traits_compare_checksums(traits, &report->traits, other->node_id, other->name, problems);
+        if (standby->priority == 0)
             continue;
         logins_compare(manager->logins, primary, &report->logins, other->node_id, other->name, problems);
         if (traits)

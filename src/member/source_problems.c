@@ -41,7 +41,9 @@ static void source_list_divergence(const struct manager *manager, struct problem
             text);
         return;
     }
-    const char *obstacle = memory->look.lacks_wal ? "WAL that the source has removed" : "wal_log_hints at the source";
+    const char *obstacle = memory->look.lacks_wal        ? "WAL that the source has removed"
+                           : memory->look.adds_checksums ? "data checksums on this node, because the source has them"
+                                                         : "wal_log_hints at the source";
     text_add(text, sizeof text, ", ", "and a rewind would need %s",
              memory->look.primary ? obstacle : "the source's primary");
     source_advise_rebuild(manager, problems, PROBLEM_SOURCE_DIFFERENT, text);

@@ -70,6 +70,7 @@ static const char unlogged_script[] =
     "SELECT 'wal_level', current_setting('wal_level') = 'logical'"                                                     \
     " OR current_setting('server_version_num')::int >= " LOGICAL_ON_DEMAND_VERSION " WHERE pg_is_in_recovery()"        \
     " OR EXISTS (SELECT FROM pg_get_replication_slots() WHERE slot_type = 'logical')"
+#define CHECKSUMS_SQL "SELECT 'data_checksums', current_setting('data_checksums') = 'on'"
 /* The counters outlive a repair, so old failures are left out. The OID 0 stands for the shared catalogs. */
 #define UNSAFE_SQL                                                                                                     \
     "SELECT current_setting('fsync'), current_setting('full_page_writes'), current_setting('data_checksums')"          \
@@ -130,6 +131,7 @@ static const struct question {
     { .sql = UNSAFE_SQL, .use = USE_UNSAFE },
     { .sql = ARCHIVER_SQL, .use = USE_TRAIT, .kind = TRAIT_ARCHIVER },
     { .sql = LOGICAL_SQL, .use = USE_TRAIT, .kind = TRAIT_LOGICAL },
+    { .sql = CHECKSUMS_SQL, .use = USE_TRAIT, .kind = TRAIT_CHECKSUMS },
     { .sql = COLLATION_SQL, .use = USE_TRAIT, .kind = TRAIT_COLLATION, .old_sql = OLD_COLLATION_SQL },
     { .sql = SETTINGS_SQL, .use = USE_TRAIT, .kind = TRAIT_SETTING },
     { .sql = EXTENSIONS_SQL, .use = USE_TRAIT, .kind = TRAIT_EXTENSION },

@@ -14,6 +14,7 @@
 
 #define HOST_CONTROL_BYTES 512
 #define HOST_CONTROL_CHECKSUM_AT 288
+#define HOST_DATA_CHECKSUMS_AT 252
 #define HOST_SEGMENT_BYTES (1 << 20)
 
 static char host_top[512];
@@ -91,11 +92,17 @@ static inline void host_put_control_numbers(uint64_t numbers[HOST_CONTROL_BYTES 
     host_put_bytes("data/global/pg_control", numbers, HOST_CONTROL_BYTES, 0600);
 }
 
-static inline void host_put_control(enum control_state state)
+static inline void host_put_control_with(enum control_state state, uint32_t data_checksums)
 {
     uint64_t numbers[HOST_CONTROL_BYTES / 8] = { 7300000000000000001, 1300, state, 0, 0x2000028, 0x2000028, 5 };
 
+    memcpy((uint8_t *)numbers + HOST_DATA_CHECKSUMS_AT, &data_checksums, sizeof data_checksums);
     host_put_control_numbers(numbers);
+}
+
+static inline void host_put_control(enum control_state state)
+{
+    host_put_control_with(state, 1);
 }
 
 /* A server that was shut down on timeline 5. */

@@ -46,6 +46,8 @@ static void an_automatic_rewind_has_limits(void)
     CU_ASSERT_FALSE(REWINDS(cluster.following.demoted_at.at = OWN_END - 100));
     CU_ASSERT_FALSE(REWINDS(look.match = MATCH_UNKNOWN));
     CU_ASSERT_FALSE(REWINDS(look.can_rewind = false));
+    CU_ASSERT(REWINDS(look.has_checksums = true));
+    CU_ASSERT_FALSE(REWINDS(look.has_checksums = look.adds_checksums = true));
     CU_ASSERT_FALSE(REWINDS(look.checkpointed = false));
     CU_ASSERT_FALSE(REWINDS(view.rejoin = REJOIN_FOLLOW));
 }

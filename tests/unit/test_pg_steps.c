@@ -365,6 +365,7 @@ static void put_standby(uint64_t minimum)
 
     numbers[17] = minimum;
     numbers[18] = 5;
+    memcpy((uint8_t *)numbers + HOST_DATA_CHECKSUMS_AT, &(uint32_t){ 1 }, sizeof(uint32_t));
     host_put_control_numbers(numbers);
 }
 

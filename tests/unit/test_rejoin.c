@@ -21,7 +21,7 @@
 #define LOOK                                                                                                           \
     "asking for restore_command\n"                                                                                     \
     "looking for a checkpoint on the newest timeline\n"
-#define FORK "finding the fork\n"
+#define FORK "finding the fork\ncomparing the state of data checksums\n"
 #define SAVE                                                                                                           \
     "removing what an earlier rewind has saved\n"                                                                      \
     "saving the diverged WAL\n"                                                                                        \
@@ -105,6 +105,37 @@ static void steps_of_rewinds(void)
                           "saving the diverged WAL before a base backup\n"
                           "continuing with a base backup\n" ASK COPY STANDBY);
     CU_ASSERT_FALSE(host_has("data.old-7"));
+    host_close(pg);
+}
+
+static void put_source(const char *checksums)
+{
+    host_put("source", text_of("#!/bin/sh\ncase $1 in *data_checksums) %s ;; *listen_addresses*) echo '5432|*' ;; "
+                               "*) echo 1000000 ;; esac\n",
+                               checksums)
+                           .text);
+}
+
+static void a_rewind_never_turns_checksums_on(void)
+{
+    struct pg *pg = begin("rejoin-checksums");
+    const struct pg_action action = host_action(ACT_REWIND);
+
+    host_put_control_with(CONTROL_SHUT_DOWN, 0);
+    put_source("echo on");
+    expect(pg, action, -ERR_REJOIN, CHECK SETTINGS LOOK FORK);
+    CU_ASSERT(host.result.unchanged && strstr(host.result.text, "data checksums"));
+    put_source("exit 1");
+    expect(pg, action, -ERR_DB_CONN, CHECK SETTINGS LOOK FORK);
+    put_source("echo on");
+    host_put("pg_rewind", "#!/bin/sh\necho 'pg_rewind: no rewind required' >&2\n");
+    host_run(pg, &action);
+    CU_ASSERT_EQUAL(host.result.code, 0);
+    put_source("echo off");
+    host_put("pg_rewind", DRY_RUN "exit 1\n");
+    expect(pg, action, -ERR_REJOIN, CHECK SETTINGS LOOK FORK SAVE REWIND);
+    put_source("echo on"); /* the interrupted rewind continues from another source */
+    expect(pg, action, 0, CHECK UNDO SETTINGS LOOK FORK ASK COPY STANDBY);
     host_close(pg);
 }
 
@@ -261,6 +292,7 @@ static void the_list_of_files_is_that_of_find(void)
 
 static const struct unit_test tests[] = {
     { "the steps of each kind of rewind come in this order", steps_of_rewinds },
+    { "a rewind never turns data checksums on", a_rewind_never_turns_checksums_on },
     { "the steps of each kind of clone come in this order", steps_of_clones },
     { "all that a canceled worker has said counts, and its programs end", a_canceled_worker_is_heard_out },
     { "the programs end with a worker that is killed", the_programs_end_with_a_killed_worker },

@@ -35,6 +35,7 @@ static void a_rewind_is_advised_until_it_has_failed_for_the_data(void)
 {
     TELLS(DIVERGED, SOURCE_DIVERGED, UNCHANGED);
     TELLS(DIVERGED, SOURCE_DIFFERENT, memory->failed_rewinds = 1);
+    TELLS(DIVERGED, SOURCE_DIFFERENT, look->adds_checksums = true);
     TELLS(DIVERGED, SOURCE_DIVERGED, memory->failed_rewinds = 1, memory->rewind_unreached = true);
 }
 

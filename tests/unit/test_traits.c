@@ -45,6 +45,7 @@ static void differences_have_their_weight(void)
         { TRAIT_ARCHIVER, "f", "t", true, PROBLEM_KIND_OTHER },
         { TRAIT_LOGICAL, "t", "f", true, PROBLEM_KIND_UNLIKE },
         { TRAIT_LOGICAL, "f", "t", false, PROBLEM_KIND_OTHER },
+        { TRAIT_CHECKSUMS, "t", "f", true, PROBLEM_KIND_OTHER },
     };
 
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
@@ -72,6 +73,32 @@ static void a_missing_virtual_address_is_named(void)
         CU_ASSERT(problems.list[0].name == PROBLEM_VIRTUAL_ADDRESS_MISSING &&
                   strstr(problems.list[0].text, " 10.0.0.101,"));
     }
+}
+
+/* other_value: NULL for a member of an earlier release. */
+static uint32_t compare_checksums(const char *own_value, const char *other_value)
+{
+    struct trait_report report = { 0 };
+
+    begin();
+    traits_add(&own, TRAIT_SETTING, "a", "1");
+    traits_add(&other, TRAIT_SETTING, "a", "2");
+    traits_add(&own, TRAIT_CHECKSUMS, "data_checksums", own_value);
+    if (other_value)
+        traits_add(&other, TRAIT_CHECKSUMS, "data_checksums", other_value);
+    problems.count = 0;
+    traits_report(&other, &report);
+    traits_compare_checksums(&own, &report, 2, "db2", &problems);
+    return problems.count;
+}
+
+static void different_checksums_are_a_note(void)
+{
+    CU_ASSERT(compare_checksums("t", "f") == 1 && strstr(problems.list[0].text, "db2 has none"));
+    CU_ASSERT(compare_checksums("f", "t") == 1 && strstr(problems.list[0].text, "this node has none"));
+    CU_ASSERT(problems.list[0].kind == PROBLEM_KIND_NOTE && problems.list[0].node_id == 2);
+    CU_ASSERT(compare_checksums("t", "t") == 0 && compare_checksums("f", "f") == 0);
+    CU_ASSERT(compare_checksums("t", NULL) == 0 && compare_checksums("f", NULL) == 0);
 }
 
 static void many_differences_keep_their_remedy(void)
@@ -116,6 +143,7 @@ static void an_asynchronous_cluster_promises_no_commit(void)
 static const struct unit_test tests[] = {
     { "a missing virtual address is named", a_missing_virtual_address_is_named },
     { "a difference is a problem, a note, or nothing", differences_have_their_weight },
+    { "a difference in data checksums is a note", different_checksums_are_a_note },
     { "wording: a long list of names is cut before the remedy", many_differences_keep_their_remedy },
     { "an unknown or full report lacks nothing", what_is_not_known_is_not_named },
     { "synchronous_commit matters on the primary of a synchronous cluster",

@@ -135,7 +135,7 @@ bool source_allows_rewind(const struct node_view *view)
 {
     const struct source_look *look = &view->source.look;
 
-    return look->primary && !look->lacks_wal && look->can_rewind && view->pg.can_rewind;
+    return look->primary && !look->lacks_wal && look->can_rewind && !look->adds_checksums && view->pg.can_rewind;
 }
 
 void source_make_question(const struct pg_status *pg, const struct source_link *link, struct source_question *ret)

@@ -25,6 +25,7 @@ enum {
     COLUMN_CLOCK,
     COLUMN_SEGMENT,
     COLUMN_HINTS,
+    COLUMN_CHECKSUMS,
     COLUMN_UNLIMITED,
     COLUMN_SYNCHRONOUS,
     COLUMN_IDLE_SLOTS
@@ -38,6 +39,7 @@ static const char host_sql[] =
     " timeline_id, EXISTS (SELECT FROM pg_stat_wal_receiver WHERE status = 'streaming'),"
     " (1000 * extract(epoch FROM now() - pg_postmaster_start_time()))::int8, (1000 * extract(epoch FROM now()))::int8,"
     " bytes_per_wal_segment, data_page_checksum_version > 0 OR current_setting('wal_log_hints')::bool,"
+    " current_setting('data_checksums') = 'on',"
     " current_setting('max_slot_wal_keep_size', true) = '-1', current_setting('synchronous_standby_names'),"
     " (SELECT string_agg(slot_name, ' ') FROM pg_get_replication_slots() WHERE slot_name ^@ '" SOURCE_SLOT_START "'"
     " AND NOT active AND coalesce(xmin, catalog_xmin) IS NOT NULL)"
@@ -166,6 +168,7 @@ static void source_host_take(struct source_host *host, const PGresult *rows)
     look->receives = value_is_true(rows, 0, COLUMN_RECEIVES);
     look->uptime_ms = source_number(rows, COLUMN_UPTIME);
     look->can_rewind = value_is_true(rows, 0, COLUMN_HINTS);
+    look->has_checksums = value_is_true(rows, 0, COLUMN_CHECKSUMS);
     look->unlimited = value_is_true(rows, 0, COLUMN_UNLIMITED);
     host->clock_ms = (int64_t)source_number(rows, COLUMN_CLOCK);
     host->segment_bytes = source_number(rows, COLUMN_SEGMENT);

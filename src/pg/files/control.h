@@ -67,6 +67,12 @@ static inline bool control_was_primary(const struct control *control)
            control->state == CONTROL_IN_PRODUCTION;
 }
 
+/* Returns whether the server is known to have no data checksums. */
+static inline bool control_lacks_checksums(const struct control *control)
+{
+    return control->is_whole && !control->has_checksums;
+}
+
 /* Recovery that ends here has read the checkpoint record, and has reached the minimum recovery point. */
 static inline bool control_is_consistent_at(const struct control *control, struct lsn end)
 {

@@ -50,6 +50,8 @@ static const struct field look_fields[] = {
     LOOK(forks_at_segment, NUMBER),
     LOOK(checkpointed, NUMBER),
     LOOK(can_rewind, NUMBER),
+    LOOK(has_checksums, NUMBER),
+    LOOK(adds_checksums, NUMBER),
     LOOK(counts_us, NUMBER),
     LOOK(unlimited, NUMBER),
     LOOK(replayed, NUMBER),

@@ -248,6 +248,8 @@ static void rewind_steps(struct rewind *rewind)
         step(rewind, "saving the diverged WAL", save_diverged_wal);
         step(rewind, "cutting off WAL that was not applied", rewind_cut_wal);
     }
+    if (rewind->fork == REWIND_FORK_FOUND)
+        step(rewind, "comparing the state of data checksums", rewind_checksums_check);
     if (rewind->fork == REWIND_FORK_FOUND && !rewind->again) { /* else all was saved before the first one */
         step(rewind, "removing what an earlier rewind has saved", rewind_again_clear);
         step(rewind, "saving the diverged WAL", save_diverged_wal);

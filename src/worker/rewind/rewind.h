@@ -4,6 +4,7 @@
 
 #include "base/file.h"
 #include "core/source.h"
+#include "pg/connections/client.h"
 #include "pg/connections/conninfo.h"
 #include "pg/files/wal.h"
 #include "worker/rejoin.h"
@@ -66,6 +67,8 @@ int rewind_copy(struct rewind *rewind, struct err *err);
 /* Has the server recover and end in single-user mode, with these options. They end with NULL. promotes: the recovery
  * ends on a new timeline. */
 int rewind_run_alone(struct rewind *rewind, bool promotes, const char *const *options, struct err *err);
+/* Connects to the source as pg_rewind does. Returns NULL after an error. */
+PGconn *rewind_connect(const struct rewind *rewind, struct err *err);
 /* No page of the server is newer than this position. */
 bool rewind_is_unapplied(struct lsn fork, const struct control *control);
 
@@ -74,6 +77,9 @@ bool rewind_whole_may_pay(const struct rewind *rewind);
 int rewind_whole_ask(struct rewind *rewind, struct err *err);
 /* The task goes on as a clone that gives the data up, whose diverged WAL is saved. */
 int rewind_whole(struct rewind *rewind, struct err *err);
+
+/* rewind_checksums.c: fails with ERR_REJOIN if only the source has data checksums. */
+int rewind_checksums_check(struct rewind *rewind, struct err *err);
 
 /* rewind_twin.c: makes pg_rewind see a fork between two timelines of the same number. */
 int rewind_twin_leave(struct rewind *rewind, struct err *err);

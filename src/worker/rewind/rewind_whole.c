@@ -54,9 +54,6 @@ bool rewind_whole_may_pay(const struct rewind *rewind)
 /* Without an answer, pg_rewind does the work, or names the cause. */
 int rewind_whole_ask(struct rewind *rewind, struct err *err)
 {
-    static const char *const keys[] = { "dbname", "password", NULL };
-    const char *password = strchr(rewind->password, '=');
-    const char *const values[] = { (const char *)rewind->conninfo.bytes, password ? password + 1 : NULL, NULL };
     const struct lsn fork = rewind->what->fork;
     char sql[sizeof PAYS_SQL + NAME_SIZE + 32];
     struct control control;
@@ -67,8 +64,7 @@ int rewind_whole_ask(struct rewind *rewind, struct err *err)
     uint64_t redo = control.redo.at < fork.at ? control.redo.at : fork.at;
     (void)snprintf(sql, sizeof sql, PAYS_SQL, rewind->what->conf.slot, (uint32_t)(redo >> 32), (uint32_t)redo,
                    (uint32_t)(fork.at >> 32), (uint32_t)fork.at);
-    rejoin_waits(rewind->task, COPY_WAITS_SOURCE);
-    AUTO_CONNECTION source = client_connect(keys, values, "the source", NULL);
+    AUTO_CONNECTION source = rewind_connect(rewind, NULL);
     AUTO_ROWS rows = source ? client_ask_within(source, sql, ASK_LIMIT_MS, "", NULL) : NULL;
     rewind->whole_pays = rows && strcmp(PQgetvalue(rows, 0, 0), "t") == 0;
     if (rewind->whole_pays)

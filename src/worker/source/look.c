@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/our_file.h"
 #include "pg/connections/rights.h"
+#include "pg/files/control.h"
 #include "worker/source/source.h"
 
 #define OWN_SERVER_MS 2000
@@ -82,6 +83,13 @@ static void look_at_host(const struct source_order *order, struct source_host *h
         look_hurry_checkpoint(host);
 }
 
+static bool look_lacks_checksums(const struct pg_config *config)
+{
+    struct control control;
+
+    return control_read(config->data_directory, &control, NULL) == 0 && control_lacks_checksums(&control);
+}
+
 static void look_at_servers(const struct source_order *order, PGconn *own, struct source_look *ret)
 {
     const struct source_question *question = &order->question;
@@ -97,6 +105,7 @@ static void look_at_servers(const struct source_order *order, PGconn *own, struc
     if (best->look.answer == ANSWER_GIVEN && best->look.system_identifier == question->system_identifier) {
         look_ask_own_server(own, best->clock_ms, &best->look);
         best->look.own_member = question->cluster_id != 0 && look_finds_member(best, question->cluster_id);
+        best->look.adds_checksums = best->look.has_checksums && look_lacks_checksums(&order->config);
         look_at_host(order, best);
     }
     *ret = best->look;

@@ -9,6 +9,7 @@ from contextlib import ExitStack
 import named_problems
 from acks import Writer
 from checks import expect, hold
+from helpers.damaged_wal import run_program
 from helpers.routes import HTTP_PORT
 from regions import (FOLLOW_S, OWN, check_follows, confirmed, conninfo, demote, insert, last_checkpoint, plain_source,
                      raftmgr_source, refusal, rewinds, rows, standby_cluster, wait_rows)
@@ -69,6 +70,25 @@ def source_fails_over(stage, _note):
     check_follows(region, new)
     hold("each node was rewound once", rewinds(region) == 2)
     hold("its WAL was saved", all(os.listdir(node.host.path("state", "diverged")) for node in region.data_nodes))
+
+
+@scenario(root=True, **OWN)
+def source_gains_checksums(stage, _note):
+    """The source fails over to a server with data checksums. A node without them is not rewound, and stays readable."""
+    source = plain_source(stage, 2, checksums=False, conf=KEEP + "wal_log_hints = on\n")
+    source.nodes[1].pg_ctl("-w", "stop")
+    run_program(source.nodes[1], "pg_checksums", "--enable", "--no-sync")
+    source.start_plain(source.nodes[1])
+    region = standby_cluster(source)
+    new = fail_over_behind(source, region)
+    for node in region.data_nodes:
+        wait_for("a decision", lambda node=node: rewinds(region) or "source_different" in named_problems.names(node, node),
+                 FOLLOW_S)
+        hold("no node is rewound", rewinds(region) == 0 and rows(node)["lost"] == 100)
+        named_problems.wait(node, "checksums_differ", node)
+    for node in region.data_nodes:
+        named_problems.follow(node, "source_different", node)
+    check_follows(region, new)
 
 
 @scenario(**OWN)
