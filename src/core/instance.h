@@ -9,6 +9,7 @@
 
 #include "core/holders.h"
 #include "core/pg_status.h"
+#include "core/slot_plan.h"
 #include "core/tail.h"
 
 enum act_kind {
@@ -71,7 +72,6 @@ struct pg_action {
     enum twin twin;                /* REWIND: how much the server's own timeline at `fork` looks like the primary's */
     uint32_t slot_count;
     char slots[MEMBERS_MAX][NAME_SIZE];
-    struct slot_plan slot_plan; /* SLOTS, START_STANDBY */
     uint32_t dropped_count;
     char dropped[MEMBERS_MAX][NAME_SIZE];   /* SLOTS: of removed nodes */
     struct connection_id foreign_walsender; /* SLOTS: a foreign connection to terminate; pid 0: none */
@@ -85,7 +85,11 @@ struct pg_action {
     bool may_be_reset;    /* START_STANDBY, PROMOTE: it is known to lack WAL, so only an accepted loss can elect it */
     bool drops_histories; /* START_STANDBY: the history files of timelines of which it has no WAL are removed */
     bool once; /* CLONE: refused (ERR_REJOIN) while data set aside by an earlier clone under this token still exists */
+    struct slot_plan slot_plan; /* SLOTS, START_STANDBY. The last field: see PG_ACTION_CLEARED */
 };
+
+/* A new action clears so many bytes. The rest are orders for slots, of which most are unused. */
+#define PG_ACTION_CLEARED offsetof(struct pg_action, slot_plan.orders)
 
 struct pg_result {
     uint64_t id;

@@ -166,7 +166,6 @@ struct pg_status {
     uint32_t walsender_count;
     struct walsender_status walsenders[MEMBERS_MAX];
     struct standby_room room; /* STANDBY */
-    struct wal_status wal;
     struct module_status module;
     struct copy_status copy;
     int64_t summarizer_fails_since_us; /* the WAL summarizer has had an error then, and has not caught up since; */
@@ -190,6 +189,7 @@ struct pg_status {
     bool can_rewind;                    /* wal_log_hints or data checksums are on */
     bool failover_slots;                /* PRIMARY: it has logical slots that standbys can copy (PostgreSQL 17) */
     char lost_slot[NAME_SIZE];          /* PRIMARY: a logical slot that no standby copies; "": none */
+    struct wal_status wal;              /* the last field: see wal_status_size() */
 };
 
 #endif

@@ -96,7 +96,6 @@ struct report {
 
     /* Format 2: zero in the reports of older programs. */
     struct release release;
-    struct wal_report wal;
     struct login_report logins;
     enum module_state module;
     struct trait_report traits;
@@ -123,14 +122,9 @@ struct report {
     struct comparison_report comparison; /* format 6 */
     struct source_report source;         /* format 6 */
     enum problem_name no_stream;         /* format 6: what keeps a standby from streaming */
-    struct problems problems;            /* the last field: see report_size() */
+    struct wal_report wal;               /* format 2. These two are the last fields: see report_memory.h */
+    struct problems problems;
 };
-
-/* How many bytes of a report are in use. Most of the list of problems is not, and is neither cleared nor copied. */
-static inline size_t report_size(const struct report *report)
-{
-    return offsetof(struct report, problems.list) + report->problems.count * sizeof report->problems.list[0];
-}
 
 /* The standby gets new WAL: by its server, or by raftmgrd in place of a delayed one. */
 static inline bool report_receives(const struct report *report)

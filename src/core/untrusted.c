@@ -30,7 +30,7 @@ static enum problem_name untrusted_take_name(const struct problem *problem)
 /* A field that is added to reports does not count until it is named here. */
 static void untrusted_take_report(const struct report *from, struct report *to)
 {
-    memset(to, 0, offsetof(struct report, problems.list));
+    report_clear(to);
     to->node_id = from->node_id;
     to->raft_id = from->raft_id;
     to->start_no = from->start_no;

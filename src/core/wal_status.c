@@ -41,6 +41,11 @@ bool slot_is_usable_logical(const struct slot_status *slot)
     return slot->kind == SLOT_LOGICAL && !slot->lost && !slot->unfinished;
 }
 
+bool slot_has_consumer(const struct slot_status *slot)
+{
+    return slot_is_usable_logical(slot) && !slot_copies_table(slot->name);
+}
+
 bool slot_is_copy(const struct slot_status *slot)
 {
     return slot->synced || slot->by_extension;
@@ -48,16 +53,43 @@ bool slot_is_copy(const struct slot_status *slot)
 
 const struct reported_slot *slots_find_reported(const struct wal_report *report, const char *name)
 {
-    for (uint32_t i = 0; i < report->slot_count; i++)
+    uint32_t i = 0;
+
+    for (; i < report->slot_count && !report->slots[i].logical; i++)
         if (strcmp(report->slots[i].name, name) == 0)
             return &report->slots[i];
-    return NULL;
+    return slot_rows_find(report->slots + i, report->slot_count - i, sizeof report->slots[0], name);
 }
 
 const struct slot_status *slots_find(const struct wal_status *wal, const char *name)
 {
-    for (uint32_t i = 0; i < wal->slot_count; i++)
+    uint32_t i = 0;
+
+    for (; i < wal->slot_count && wal->slots[i].kind != SLOT_LOGICAL; i++)
         if (strcmp(wal->slots[i].name, name) == 0)
             return &wal->slots[i];
-    return NULL;
+    return slot_rows_find(wal->slots + i, wal->slot_count - i, sizeof wal->slots[0], name);
+}
+
+bool slots_lack(const struct wal_status *wal, const char *name)
+{
+    const struct slot_status *last = wal->slot_count > 0 ? &wal->slots[wal->slot_count - 1] : NULL;
+
+    if (slots_find(wal, name))
+        return false;
+    return !wal->more_logical || (last && last->kind == SLOT_LOGICAL && strcmp(name, last->name) < 0);
+}
+
+bool slots_report_lacks(const struct wal_report *report, const char *name)
+{
+    const struct reported_slot *last = report->slot_count > 0 ? &report->slots[report->slot_count - 1] : NULL;
+
+    if (slots_find_reported(report, name))
+        return false;
+    return !report->more_logical || (last && last->logical && strcmp(name, last->name) < 0);
+}
+
+size_t wal_status_size(const struct wal_status *wal)
+{
+    return offsetof(struct wal_status, slots) + wal->slot_count * sizeof wal->slots[0];
 }

@@ -1,15 +1,17 @@
 /*
  * wal_status.h - what holds WAL on a server: replication slots and the archive, and how much room there is for it.
- * Also what members tell each other about this, and the orders for slots.
+ * Also what members tell each other about this.
  */
 #ifndef RAFTMGR_CORE_WAL_STATUS_H
 #define RAFTMGR_CORE_WAL_STATUS_H
 
-#include "core/types.h"
+#include "core/slot_rows.h"
 
-#define SERVER_SLOTS_MAX 48   /* of one server; raftmgr's own come first, logical ones last */
-#define REPORTED_SLOTS_MAX 24 /* slots of other programs in a report */
-#define SLOT_ORDERS_MAX (SERVER_SLOTS_MAX + REPORTED_SLOTS_MAX + 1)
+#define PHYSICAL_SLOTS_MAX 48 /* of one server; raftmgr's own come first */
+#define SHARED_SLOTS_MAX 24   /* physical slots of other programs in a report */
+#define OLDER_REPORT_SLOTS 24 /* before format 8, a report has so many slots of both kinds together */
+#define SERVER_SLOTS_MAX (PHYSICAL_SLOTS_MAX + LOGICAL_SLOTS_MAX)
+#define REPORTED_SLOTS_MAX (SHARED_SLOTS_MAX + LOGICAL_SLOTS_MAX)
 
 #define SLOT_NAME_LETTERS "abcdefghijklmnopqrstuvwxyz0123456789_"
 #define REWIND_SLOT "raftmgr_rewind"   /* on the primary: the WAL for its own rewind */
@@ -42,6 +44,7 @@ struct slot_status {
     int64_t idle_since_us; /* since when no client was seen; 0: it is active */
     struct lsn confirmed;  /* LOGICAL: confirmed_flush_lsn */
     int64_t read_at_us;    /* LOGICAL: when it was first seen, was last active, or has last moved */
+    int64_t moved_at_us;   /* LOGICAL: when it was first seen, or `confirmed` has last changed */
 };
 
 /* pg_wal and its file system, at one moment. */
@@ -99,16 +102,18 @@ struct archive_status {
 };
 
 struct wal_status {
-    bool known;      /* a session has shown the slots */
-    bool more_slots; /* than the list has */
-    uint32_t slot_count;
-    struct slot_status slots[SERVER_SLOTS_MAX];
+    bool known;            /* a session has shown the slots */
+    bool more_slots;       /* the server has more physical ones than the list, */
+    bool more_logical;     /* or more logical ones; */
+    uint32_t unlisted;     /* so many of both kinds */
     bool slots_expire;     /* idle_replication_slot_timeout is set */
     uint32_t slots_max;    /* max_replication_slots */
     uint32_t shared_count; /* names that are noted as shared, with or without such a slot */
     int64_t keep_bytes;    /* max_slot_wal_keep_size; negative: no limit */
     struct wal_room room;
     struct archive_status archive;
+    uint32_t slot_count;
+    struct slot_status slots[SERVER_SLOTS_MAX]; /* the physical ones, and then the logical ones by name */
 };
 
 struct reported_slot {
@@ -123,10 +128,9 @@ struct reported_slot {
 };
 
 struct wal_report {
-    bool listed;     /* the server answers, and these are the slots of other programs */
-    bool more_slots; /* it has further physical ones */
-    uint32_t slot_count;
-    struct reported_slot slots[REPORTED_SLOTS_MAX];
+    bool listed;                 /* the server answers, and these are the slots of other programs */
+    bool more_slots;             /* it has further physical ones */
+    bool more_logical;           /* it may have further logical ones, whose names sort after those in the list */
     bool archives;               /* archive_mode is not off */
     bool has_unarchived;         /* standby: it has all WAL that the primary has not archived */
     struct lsn oldest;           /* primary: its pg_wal has nothing before this; 0: not known */
@@ -134,41 +138,9 @@ struct wal_report {
     struct lsn whole_from;       /* format 5: it has each segment of its history from here on; 0: not known */
     struct wal_range held;       /* format 5: the part of the archive's gap that it has */
     bool copies_overdue;         /* format 7, standby: a copy of a failover slot takes too long to be waited for */
-};
-
-enum slot_deed {
-    SLOT_KEEP,
-    SLOT_DROP,
-    SLOT_EMPTY,     /* it is made anew, and holds no WAL until a client uses it */
-    SLOT_RENEW,     /* it is made anew, and holds the WAL from the last checkpoint on */
-    SLOT_ADVANCE,   /* forward to `to` */
-    SLOT_PLACE,     /* it is made if it is missing or lost, is set to `to` in either direction, and loses its xmin */
-    SLOT_MARK_COPY, /* before a start: the failover slot becomes a copy of the primary's */
-    SLOT_MARK_OWN,  /* before a start: it is not a copy, so PostgreSQL does not remove it */
-};
-
-/* No order changes a slot while a client uses it. */
-struct slot_order {
-    char name[NAME_SIZE];
-    enum slot_deed deed;
-    bool shared;        /* the name is noted before anything is done; names without such an order are forgotten */
-    bool keeps_catalog; /* PLACE: the slot keeps its catalog_xmin */
-    struct lsn to;      /* PLACE: 0 leaves its position */
-};
-
-struct slot_plan {
-    bool complete; /* false: the slots were not known, and the notes of shared names stay */
-    uint32_t count;
-    struct slot_order orders[SLOT_ORDERS_MAX];
-    uint64_t keep_bytes;          /* for max_slot_wal_keep_size, unless the operator has set it; 0: leave it */
-    struct lsn fetch_from;        /* the missing segments from here on are fetched from another member; 0: none */
-    struct lsn fetch_to;          /* up to here; 0: without a limit */
-    int32_t fetch_node;           /* that member; 0: the primary */
-    bool keeps_wal;               /* the server must remove no WAL, whatever its slots and their limit say */
-    struct archive_record record; /* is saved first: the slot for the archive follows it */
-    bool saves_record;
-    bool checkpoint;     /* WAL is given up, and a checkpoint has to remove it */
-    uint64_t copies_lag; /* unless this is 0, the process that copies logical slots is woken (node/logical.h) */
+    uint32_t slot_count;
+    struct reported_slot
+        slots[REPORTED_SLOTS_MAX]; /* in the order of the server's list; not cleared beyond slot_count */
 };
 
 /* Whose a physical slot of this name is. */
@@ -179,11 +151,19 @@ bool slot_name_is_valid(const char *name);
 bool slot_copies_table(const char *name);
 /* Returns whether this is a logical slot that is complete and has not been invalidated. */
 bool slot_is_usable_logical(const struct slot_status *slot);
+/* Returns whether it is usable, and does not merely serve the first copy of a table. The log lists these slots. */
+bool slot_has_consumer(const struct slot_status *slot);
 /* Returns whether a standby's logical slot follows that of the primary. */
 bool slot_is_copy(const struct slot_status *slot);
 /* These return the slot with this name, or NULL. */
 const struct slot_status *slots_find(const struct wal_status *wal, const char *name);
 const struct reported_slot *slots_find_reported(const struct wal_report *report, const char *name);
+/* These return whether the server surely has no such logical slot. A list that was cut off proves nothing about its
+ * rest. */
+bool slots_lack(const struct wal_status *wal, const char *name);
+bool slots_report_lacks(const struct wal_report *report, const char *name);
+/* Returns how many bytes of a status are in use. Most of its list of slots is not, and need not be copied. */
+size_t wal_status_size(const struct wal_status *wal);
 /* The beginning of the segment that holds this position. */
 struct lsn wal_segment_of(const struct wal_room *room, struct lsn at);
 

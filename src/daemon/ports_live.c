@@ -477,7 +477,7 @@ static void pg_has_status(void *ctx, const struct pg_status *status)
 {
     struct daemon *daemon = ctx;
 
-    daemon->seen = *status;
+    memcpy(&daemon->seen, status, offsetof(struct pg_status, wal) + wal_status_size(&status->wal));
     if (pg_data_is_in_place(daemon, status))
         identity_copy_keep(&daemon->identity_copy, &daemon->identity);
     identity_add_to_status(&daemon->identity, &daemon->seen);

@@ -12,6 +12,7 @@
 #include "core/compatibility.h"
 #include "core/epoch.h"
 #include "core/leader/memory.h"
+#include "core/leader/upgrade.h"
 #include "core/log/apply.h"
 #include "core/log/check.h"
 #include "core/log/codec.h"
@@ -44,9 +45,22 @@ struct manager *manager_new(void)
     return manager;
 }
 
+/* Leaves out the unused rows of the peers' reports, which would otherwise take a megabyte of memory. */
+static void manager_clear(struct manager *manager)
+{
+    char *const rest = (char *)&manager->peers[MEMBERS_MAX];
+
+    memset(manager, 0, offsetof(struct manager, peers));
+    for (struct received_report *peer = manager->peers; peer < manager->peers + MEMBERS_MAX; peer++) {
+        memset(peer, 0, offsetof(struct received_report, report));
+        report_clear(&peer->report);
+    }
+    memset(rest, 0, (size_t)((char *)(manager + 1) - rest));
+}
+
 void manager_init(struct manager *manager, const struct manager_config *config, const struct ports *ports)
 {
-    memset(manager, 0, sizeof *manager);
+    manager_clear(manager);
     manager->ports = *ports;
     manager->config = *config;
     manager->started_us = config->now_us;
@@ -78,7 +92,7 @@ void manager_sign(struct manager *manager, struct command *command)
     command->start_no = manager->node.start_no;
     command->wall_us = manager->ports.wall_us(manager->ports.ctx);
     if (command->kind == COMMAND_FOUND)
-        command->format = manager->lead.releases.own.format_max;
+        command->format = upgrade_useful_format(&manager->cluster, &manager->lead.releases.own);
     else if (command->kind != COMMAND_FORMAT)
         command->format = manager->cluster.format;
 }

@@ -13,9 +13,9 @@
 
 struct received_report {
     uint64_t raft_id;
-    struct report report;
     int64_t at_us;           /* receipt; 0: never */
     int64_t answered_for_us; /* see struct peer_report */
+    struct report report;
 };
 
 /* Whether this node could stream from each of the others, if that became the primary: upstreams.c. */

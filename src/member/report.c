@@ -73,7 +73,7 @@ static void take_report(struct manager *manager, uint64_t from_raft_id, const st
         return;
     report_note_stream(manager, peer, report);
     peer->raft_id = from_raft_id;
-    memcpy(&peer->report, report, report_size(report));
+    report_copy(&peer->report, report);
     older_problems_name_report(&peer->report, format_or_newest(message->format));
     peer->at_us = now_us;
     if (report->trials_wanted > manager->upstreams.wanted)
@@ -375,7 +375,7 @@ static void report_postgres(struct manager *manager, struct report *report)
 }
 
 /* A rewind or clone is shown before it begins too, since it may wait for long. */
-static void report_copy(const struct manager *manager, struct copy_status *copy)
+static void report_progress(const struct manager *manager, struct copy_status *copy)
 {
     const struct node_view *node = &manager->node;
     enum why why = manager->node_plan.why;
@@ -421,7 +421,7 @@ void manager_build_report(struct manager *manager, int64_t now_us)
     const struct node_view *node = &manager->node;
     struct report *report = &manager->report;
 
-    memset(report, 0, offsetof(struct report, problems.list));
+    report_clear(report);
     report->release = manager->lead.releases.own;
     report->node_id = node->node_id;
     report->raft_id = node->raft_id;
@@ -452,7 +452,7 @@ void manager_build_report(struct manager *manager, int64_t now_us)
     report->acting = node->acting == ACT_TAKE_BACK ? ACT_CLONE : node->acting;
     report->prepares_stop =
         node->acting == ACT_STOP && manager->ports.prepares_stop && manager->ports.prepares_stop(manager->ports.ctx);
-    report_copy(manager, &report->copy);
+    report_progress(manager, &report->copy);
     (void)text_copy(report->waiting, sizeof report->waiting,
                     manager->node_plan.waiting[0] ? manager->node_plan.waiting : why_text(manager->node_plan.why));
     manager_list_problems(manager, &report->problems);
@@ -475,7 +475,7 @@ void manager_build_report(struct manager *manager, int64_t now_us)
 /* Copies the report without the figures that always move. A change of any other part is sent at once. */
 static void report_copy_essence(const struct report *report, struct report *ret_essence)
 {
-    memcpy(ret_essence, report, report_size(report));
+    report_copy(ret_essence, report);
     ret_essence->lease_left_us = 0;
     ret_essence->wait.left_ms = 0;
     ret_essence->reported_lsn.round = 0;
@@ -506,11 +506,10 @@ static void report_copy_essence(const struct report *report, struct report *ret_
 static bool report_has_changed(struct manager *manager, const struct message *essence)
 {
     AUTO(buf) now = { 0 };
-    size_t size = report_size(&essence->report);
 
-    if (memcmp(&manager->essence, &essence->report, size) == 0)
+    if (report_is_same(&manager->essence, &essence->report))
         return false;
-    memcpy(&manager->essence, &essence->report, size);
+    report_copy(&manager->essence, &essence->report);
     buf_init(&now, sizeof manager->reported);
     message_encode(essence, &now);
     assert(!now.failed);
@@ -586,7 +585,7 @@ int64_t manager_send_report(struct manager *manager, int64_t now_us)
     manager->reported_only_to = to_all ? 0 : manager->lead.raft.leader_id;
     if (to_all)
         manager->reported_at_us = now_us;
-    memcpy(&message.report, &manager->report, report_size(&manager->report));
+    report_copy(&message.report, &manager->report);
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         uint64_t raft_id = cluster->members[i].raft_id;
         if (raft_id != manager->node.raft_id && (to_all || report_is_urgent_for(manager, cluster, raft_id)))

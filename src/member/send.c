@@ -24,7 +24,7 @@ void manager_send(struct manager *manager, uint64_t raft_id, struct message *mes
     const bool hides = message->kind == MESSAGE_REPORT && send_hides_extension(&message->report, format);
     if (withholds || hides) {
         shown.kind = MESSAGE_REPORT;
-        memcpy(&shown.report, &message->report, report_size(&message->report));
+        report_copy(&shown.report, &message->report);
         message = &shown;
     }
     if (withholds)

@@ -70,10 +70,10 @@ static void note_dropped_slots(struct manager *manager, const struct pg_status *
 {
     const struct wal_status *before = &manager->node.pg.wal;
 
-    if (seen->state != PG_STANDBY || !seen->wal.known || seen->wal.more_slots)
+    if (seen->state != PG_STANDBY || !seen->wal.known)
         return;
     for (const struct slot_status *slot = before->slots; slot < before->slots + before->slot_count; slot++)
-        if (slot->kind == SLOT_LOGICAL && !slot->unfinished && !slots_find(&seen->wal, slot->name))
+        if (slot->kind == SLOT_LOGICAL && !slot->unfinished && slots_lack(&seen->wal, slot->name))
             manager_event(manager, EVENT_PG_SLOT_DROPPED, "node=%d slot=%s", manager->node.node_id, slot->name);
 }
 

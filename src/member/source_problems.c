@@ -82,8 +82,13 @@ static void source_list_state(const struct manager *manager, struct problems *pr
     case FOLLOW_HELD:
         break;
     case FOLLOW_STARTING:
-        problems_add(problems, PROBLEM_SOURCE_CONNECTING,
-                     "does not follow the source yet: it starts, replays its own WAL, or connects");
+        if (manager->node.pg.replay_delayed && !manager->node.pg.receiver)
+            problems_add(problems, PROBLEM_SOURCE_DELAYED,
+                         "connects to the source only when its recovery_min_apply_delay lets it replay the WAL that it "
+                         "has. Until then the source has to keep the WAL for it");
+        else
+            problems_add(problems, PROBLEM_SOURCE_CONNECTING,
+                         "does not follow the source yet: it starts, replays its own WAL, or connects");
         break;
     case FOLLOW_REPAIRING:
         problems_add(problems, PROBLEM_SOURCE_CONNECTING,

@@ -374,7 +374,7 @@ static bool survey_sees_overdue_slot(const struct pg_status *status)
         if (slot->active && (slot->lost || (status->wal.keep_bytes >= 0 &&
                                             slot->from.at + (uint64_t)status->wal.keep_bytes < status->end.at)))
             return true;
-    return status->wal.more_slots;
+    return status->wal.unlisted > 0;
 }
 
 /* Its other results only feed warnings, so it can wait while nobody looks and no configuration file changes. */

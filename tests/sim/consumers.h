@@ -35,7 +35,7 @@ struct consumer {
 struct consumers {
     struct rand rand;
     uint32_t count; /* 0: this run has no logical slots */
-    struct consumer of[LOGICAL_SLOTS_MAX];
+    struct consumer of[SIMULATED_SLOTS];
 };
 
 /* consumers.c */

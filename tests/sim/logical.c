@@ -246,7 +246,7 @@ void logical_look(const struct host *host, struct pg_status *seen)
         (seen->state != PG_PRIMARY && seen->state != PG_STANDBY))
         return;
     wal->known = true;
-    wal->slots_max = LOGICAL_SLOTS_MAX + MEMBERS_MAX;
+    wal->slots_max = SIMULATED_SLOTS + MEMBERS_MAX;
     wal->keep_bytes = -1;
     wal->room.checkpoint_bytes = MAX_WAL_BYTES;
     for (uint32_t i = 0; i < host->world->consumers.count; i++) {

@@ -9,7 +9,7 @@
 
 #include "core/instance.h"
 
-#define LOGICAL_SLOTS_MAX 60 /* a set of slots fits into 64 bits */
+#define SIMULATED_SLOTS 60 /* a set of slots fits into 64 bits */
 
 struct host;
 struct world;
@@ -30,7 +30,7 @@ struct logical_slot {
 };
 
 struct logical_server {
-    struct logical_slot slots[LOGICAL_SLOTS_MAX];
+    struct logical_slot slots[SIMULATED_SLOTS];
     /* The settings that the server has loaded. */
     bool copies;                                 /* sync_replication_slots */
     char awaited[MEMBERS_MAX * (NAME_SIZE + 1)]; /* synchronized_standby_slots */

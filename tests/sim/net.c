@@ -38,7 +38,7 @@ static size_t net_message_size(const struct message *message)
 {
     switch (message->kind) {
     case MESSAGE_REPORT:
-        return offsetof(struct message, report) + report_size(&message->report);
+        return offsetof(struct message, report); /* net_copy_message() adds the parts that are in use */
     case MESSAGE_RELEASE:
         return offsetof(struct message, named) + sizeof message->named;
     case MESSAGE_LEASE_ASK:
@@ -58,6 +58,8 @@ void net_copy_message(struct message *to, const struct message *from)
     size_t size = net_message_size(from);
 
     memcpy(to, from, size);
+    if (from->kind == MESSAGE_REPORT)
+        report_copy(&to->report, &from->report);
     if (from->kind != MESSAGE_FORWARD || from->forward.length == 0)
         return;
     assert(size + from->forward.length <= sizeof *to);

@@ -89,7 +89,7 @@ static inline void fill_cluster(struct cluster *cluster, uint32_t members_max)
     if (cluster->format >= 6)
         fill_following(&cluster->following);
     if (cluster->format >= 7)
-        fill_slot_list(&cluster->slots);
+        fill_slot_list(&cluster->slots, cluster->format);
     cluster->pause = (enum pause_state)number_to(PAUSE_ENDING);
     cluster->pause_version = rand_next(&chance);
     cluster->shared.version = rand_next(&chance);

@@ -4,11 +4,11 @@
 
 #include "fill_values.h"
 
-static inline void fill_slot_list(struct slot_list *list)
+static inline void fill_slot_list(struct slot_list *list, uint32_t format)
 {
     FILL2(list, version, token);
     list->exposed = number_to(1);
-    list->count = number_to(LISTED_SLOTS_MAX);
+    list->count = number_to(format >= SLOTS_FORMAT ? 2 * FEW_SLOTS : FEW_SLOTS);
     for (struct listed_slot *slot = list->slots; slot < list->slots + list->count; slot++) {
         fill_text(slot->name, sizeof slot->name);
         FILL(slot, node_id);
@@ -27,7 +27,7 @@ static inline void fill_slot_list(struct slot_list *list)
 static inline void fill_slots_command(struct command *command)
 {
     if (command->kind == COMMAND_SLOTS) {
-        fill_slot_list(&command->slots);
+        fill_slot_list(&command->slots, command->format);
         return;
     }
     fill_text(command->forget_slot.name, sizeof command->forget_slot.name);
@@ -41,7 +41,8 @@ static inline void fill_wal_report(struct wal_report *wal)
     wal->more_slots = number_to(1);
     wal->archives = number_to(1);
     wal->has_unarchived = number_to(1);
-    wal->slot_count = number_to(REPORTED_SLOTS_MAX);
+    wal->slot_count = number_to(OLDER_REPORT_SLOTS);
+    wal->more_logical = wal->slot_count == OLDER_REPORT_SLOTS; /* as it is read before format 8 */
     for (uint32_t i = 0; i < wal->slot_count; i++) {
         fill_text(wal->slots[i].name, sizeof wal->slots[i].name);
         wal->slots[i].logical = number_to(1);

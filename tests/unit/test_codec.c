@@ -185,6 +185,8 @@ static void fill_report(struct report *report, uint32_t format)
         report->closed = number_to(1);
         report->common.http = number_to(15);
     }
+    if (format >= SLOTS_FORMAT)
+        report->wal.more_logical = number_to(1);
     report->underway.adding = number_to(1);
     if (report->underway.adding)
         fill_requirement(&report->underway.requirement, DIRECTORIES_MAX);
@@ -365,7 +367,8 @@ static void messages_come_back(void)
         CU_ASSERT_FATAL(message_decode(bytes.bytes, bytes.length, &decoded, &err) == 0);
         if (message.kind == MESSAGE_FORWARD)
             expect_borrowed(&decoded.forward, message.forward);
-        CU_ASSERT(memcmp(&decoded, &message, sizeof decoded) == 0);
+        CU_ASSERT(memcmp(&decoded, &message, offsetof(struct message, report.wal.slots)) == 0);
+        CU_ASSERT(message.kind != MESSAGE_REPORT || report_is_same(&decoded.report, &message.report));
         CU_ASSERT(accepted(redo_message, bytes.bytes, bytes.length));
     }
 }
@@ -536,7 +539,7 @@ static void no_field_is_new(void)
     CU_ASSERT_EQUAL(sizeof(struct primary), 56);
     CU_ASSERT_EQUAL(sizeof(struct operation), 312);
     CU_ASSERT_EQUAL(sizeof(struct record), 296);
-    CU_ASSERT_EQUAL(sizeof(struct cluster), 220656);
+    CU_ASSERT_EQUAL(sizeof(struct cluster), 255920);
     CU_ASSERT_EQUAL(sizeof(struct node_profile), 2328);
     CU_ASSERT_EQUAL(sizeof(struct command_found), 6160);
     CU_ASSERT_EQUAL(sizeof(struct command_join), 2496);
@@ -563,9 +566,9 @@ static void no_field_is_new(void)
     CU_ASSERT_EQUAL(sizeof(struct command_call_off), 264);
     CU_ASSERT_EQUAL(sizeof(struct command_connection), 16);
     CU_ASSERT_EQUAL(sizeof(struct command_nominate), 16);
-    CU_ASSERT_EQUAL(sizeof(struct command), 6200);
+    CU_ASSERT_EQUAL(sizeof(struct command), 39240);
     CU_ASSERT_EQUAL(sizeof(struct fence_report), 48);
-    CU_ASSERT_EQUAL(sizeof(struct report), 29296); /* reported_lsn.voted_at is not sent */
+    CU_ASSERT_EQUAL(sizeof(struct report), 74344); /* reported_lsn.voted_at is not sent */
     CU_ASSERT_EQUAL(sizeof(struct lease_ask), 56);
     CU_ASSERT_EQUAL(sizeof(struct lease_reply), 40);
 }

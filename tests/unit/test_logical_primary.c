@@ -131,9 +131,9 @@ static void a_dropped_slot_is_listed_until_its_copies_are_gone(void)
 
     begin(false);
     become(A, false);
-    view.pg.wal.more_slots = true;
+    view.pg.wal.more_logical = true;
     CU_ASSERT_EQUAL(pass(1), 0);
-    view.pg.wal.more_slots = false;
+    view.pg.wal.more_logical = false;
     view.reports[1] = &without;
     CU_ASSERT_TRUE(pass(3) == 1 && cluster.slots.slots[0].fate == FATE_DROPPED && !is_named(RECORD_SLOT_LOST));
     view.reports[2] = &without;
@@ -369,7 +369,7 @@ static void a_missing_slot_is_listed_by_what_the_standbys_have(void)
     CU_ASSERT(STAYS(DROPPED, true, other.wal.listed = false));
     CU_ASSERT(STAYS(LOST, false, UNCHANGED) && STAYS(LOST, false, other.wal.slot_count = 1));
     CU_ASSERT(STAYS(LOST, false, other.wal.slot_count = other.wal.slots[0].used = true, other.following = false));
-    CU_ASSERT(STAYS(PRESENT, false, other.wal.slot_count = other.wal.slots[0].used = view.pg.wal.more_slots = true));
+    CU_ASSERT(STAYS(PRESENT, false, other.wal.slot_count = other.wal.slots[0].used = view.pg.wal.more_logical = true));
 }
 
 static struct command listing;
@@ -399,7 +399,8 @@ static void a_slot_that_exists_is_not_forgotten(void)
 {
     begin(false);
     CU_ASSERT(forget("sales", cluster.slots.version) == APPLY_OK && LISTED.fate == FATE_PRESENT);
-    for (struct slot_list *list = &cluster.slots; list->count < LISTED_SLOTS_MAX; list->count++)
+    cluster.format = 7;
+    for (struct slot_list *list = &cluster.slots; list->count < FEW_SLOTS; list->count++)
         (void)text_print(list->slots[list->count].name, NAME_SIZE, "slot_%" PRIu32, list->count);
     CU_ASSERT_EQUAL(forget("other", cluster.slots.version), APPLY_REFUSED);
     CU_ASSERT_EQUAL(forget("sales", cluster.slots.version), APPLY_OK);
@@ -445,18 +446,22 @@ static void a_standby_does_not_cover_by_the_settings_of_an_older_list(void)
     CU_ASSERT_EQUAL(plan.command_count, 0);
 }
 
-static void a_full_list_keeps_the_present_slots_and_names_the_lost_ones(void)
+static void a_full_list_names_all_lost_slots_before_it_takes_a_new_one(void)
 {
     begin(false);
-    for (uint32_t i = 0; i < LISTED_SLOTS_MAX; i++) {
+    for (uint32_t i = 0; i < FEW_SLOTS; i++) {
         cluster.slots.slots[i] = (struct listed_slot){ .failover = true };
         (void)text_print(cluster.slots.slots[i].name, NAME_SIZE, "slot_%02" PRIu32, i);
     }
-    cluster.slots.count = LISTED_SLOTS_MAX;
+    cluster.slots.count = FEW_SLOTS;
+    cluster.format = 7;
     cluster.slots.token.no--;
     const uint64_t records = cluster.record_count;
-    CU_ASSERT(pass(1) == 1 && cluster.slots.count == LISTED_SLOTS_MAX && slot_list_find(&cluster.slots, "sales"));
+    CU_ASSERT(pass(1) == 1 && cluster.slots.count == FEW_SLOTS && !slot_list_find(&cluster.slots, "sales"));
+    CU_ASSERT(cluster.slots.slots[FEW_SLOTS - 1].fate == FATE_LOST);
     CU_ASSERT(cluster.record_count > records + 1); /* the names do not fit into one event */
+    cluster.format = SLOTS_FORMAT;
+    CU_ASSERT(pass(1) == 1 && cluster.slots.count == FEW_SLOTS + 1 && slot_list_find(&cluster.slots, "sales"));
 }
 
 static void before_format_7_async_leaves_the_list_to_the_operator(void)
@@ -523,8 +528,8 @@ static const struct unit_test tests[] = {
     { "the list follows a removal and a new slot", the_list_follows_a_removal_and_a_new_slot },
     { "a standby does not cover by the settings of an older list",
       a_standby_does_not_cover_by_the_settings_of_an_older_list },
-    { "a full list keeps the present slots and names the lost ones",
-      a_full_list_keeps_the_present_slots_and_names_the_lost_ones },
+    { "a full list names all lost slots before it takes a new one",
+      a_full_list_names_all_lost_slots_before_it_takes_a_new_one },
     { "consumers stop waiting only for a standby that is replaced",
       consumers_stop_waiting_only_for_a_standby_that_is_replaced },
     { "a standby covers only from settings that are in force", a_standby_covers_only_from_settings_that_are_in_force },

@@ -47,7 +47,7 @@ static enum slot_deed mark(void)
     struct slot_plan plan = { 0 };
 
     logical_plan_start(&cluster, &view, &plan);
-    return plan.count == 1 ? plan.orders[0].deed : SLOT_KEEP;
+    return plan.count == 1 ? plan.orders[0].deed : plan.others;
 }
 
 static const char *state_after(int seconds)
@@ -244,7 +244,9 @@ static void a_slot_is_stranded_only_if_nothing_will_remove_it(void)
               !STRANDED(copy->by_extension = true));
     CU_ASSERT(STRANDED(view.pg.conf.copy_slots = true, copy->synced = false));
     CU_ASSERT(STRANDED(view.pg.conf.copy_slots = view.pg.conf.cascaded = true));
-    CU_ASSERT(!STRANDED(original->name[0] = 'x', primary.wal.slot_count = REPORTED_SLOTS_MAX));
+    CU_ASSERT(!STRANDED(original->name[0] = 'a', primary.wal.slot_count = primary.wal.more_logical = true));
+    CU_ASSERT(STRANDED(original->name[0] = 'x', primary.wal.slot_count = primary.wal.more_logical = true));
+    CU_ASSERT(!STRANDED(copy->synced = false, (void)text_copy(copy->name, NAME_SIZE, "pg_1_sync_2_3")));
     CU_ASSERT(!STRANDED(primary.wal.slot_count = 1) && !STRANDED(copy->kind = SLOT_PHYSICAL));
 }
 
@@ -254,6 +256,12 @@ static void cascade(int32_t upstream)
 {
     cluster.members[1].replication.upstream = upstream;
     cluster.requirements[0].count = 0;
+}
+
+static void list_sales(void)
+{
+    cluster.slots.count = 1;
+    LISTED = (struct listed_slot){ .name = "sales", .failover = true };
 }
 
 static void only_a_direct_standby_marks_copies(void)
@@ -266,8 +274,9 @@ static void only_a_direct_standby_marks_copies(void)
     MARKED(MARK_OWN, PRESENT, cascade(C));
     MARKED(MARK_COPY, PRESENT, agreed_do_fence(&cluster), cascade(C));
     MARKED(MARK_COPY, PRESENT, primary.wal.slot_count = primary.wal.listed = false);
-    MARKED(MARK_COPY, PRESENT, original->name[0] = 'x', original->failover = false,
-           primary.wal.slot_count = REPORTED_SLOTS_MAX);
+    MARKED(MARK_COPY, PRESENT, original->name[0] = 'a', original->failover = false, primary.wal.more_logical = true);
+    MARKED(MARK_OWN, PRESENT, cluster.members[1].replication.apply_delay_ms = 1);
+    MARKED(MARK_OWN, PRESENT, agreed_standby_cluster(&cluster), list_sales());
     MARKED(MARK_OWN, LOST, view.primary = NULL);
     MARKED(KEEP, PRESENT, LISTED.failover = false);
     MARKED(KEEP, PRESENT, cluster.slots.count = 0, original->failover = false);
@@ -359,7 +368,7 @@ static void a_report_tells_of_consumers_and_of_usable_copies(void)
 static void status_expects_a_copy_only_if_nothing_prevents_it(void)
 {
     CU_ASSERT(COMING(UNCHANGED) && !COMING(original->failover = false) && !COMING(standby.wal.listed = false));
-    CU_ASSERT(!COMING(standby.wal.slot_count = REPORTED_SLOTS_MAX) && !COMING(standby.receiver_streaming = false));
+    CU_ASSERT(!COMING(standby.wal.more_logical = true) && !COMING(standby.receiver_streaming = false));
     CU_ASSERT(COMING(standby.release.format_max = 7) && !COMING(standby.release.format_max = 6));
     CU_ASSERT(!COMING(problems_add(&standby.problems, PROBLEM_WAL_LEVEL_DIFFERS, "replica")));
     CU_ASSERT(STALE(DROPPED, UNCHANGED) && !STALE(LOST, UNCHANGED) && !STALE(DROPPED, cluster.slots.count = 0));
@@ -497,7 +506,58 @@ static void only_an_idle_logical_slot_of_a_standby_is_called_unused(void)
     CU_ASSERT(!UNUSED(FATE_LOST, copy->idle_since_us = SECOND)); /* it may be the only one that is left */
 }
 
+static void delay(void)
+{
+    cluster.members[1].replication.apply_delay_ms = view.pg.conf.apply_delay_ms = 3600000;
+    view.pg.conf.keeps_copies = true;
+}
+
+static void a_delayed_standby_copies_nothing(void)
+{
+    CU_ASSERT(!COPIES(PRESENT, delay()) && !COPIES(PRESENT, delay(), view.pg.conf.copy_slots = true));
+    CU_ASSERT(COPIES(PRESENT, cluster.members[1].priority = 0)); /* a switchover may still choose it */
+    CU_ASSERT(OBSOLETE(PRESENT, delay()) && !OBSOLETE(LOST, delay()));
+    CU_ASSERT(OBSOLETE(PRESENT, delay(), copy->by_extension = true));
+    CU_ASSERT(!OBSOLETE(PRESENT, delay(), copy->by_extension = view.pg.conf.copy_slots = true));
+}
+
+#define ABANDONED(fate, ...) (WITH(fate, __VA_ARGS__), has_problem(PROBLEM_SLOT_COPY_ABANDONED))
+
+static void a_copy_that_nothing_advances_is_named(void)
+{
+    CU_ASSERT(!ABANDONED(PRESENT, UNCHANGED) && ABANDONED(PRESENT, delay()));
+    CU_ASSERT_STRING_EQUAL(problem_advice(&standby.problems.list[0], "node2").command, "rmctl restart node2");
+    CU_ASSERT(!ABANDONED(PRESENT, delay(), copy->synced = false) && !ABANDONED(LOST, delay()));
+    CU_ASSERT(ABANDONED(PRESENT, cascade(C), view.pg.conf.cascaded = true));
+    CU_ASSERT(!ABANDONED(PRESENT, cascade(C)) && !ABANDONED(PRESENT, view.pg.conf.cascaded = true)); /* for a while */
+    CU_ASSERT(ABANDONED(PRESENT, agreed_standby_cluster(&cluster), list_sales(), view.primary = NULL));
+    CU_ASSERT(!ABANDONED(PRESENT, agreed_standby_cluster(&cluster), view.primary = NULL)); /* the source's slot */
+}
+
+static bool stalls_after(int seconds)
+{
+    view.pg.at_us += seconds * SECOND;
+    logical_observe_standby(&view, &cluster);
+    return has_problem(PROBLEM_SLOT_COPY_STALLED);
+}
+
+static void a_copy_that_stands_behind_its_slot_is_named(void)
+{
+    begin(FATE_PRESENT);
+    CU_ASSERT(!stalls_after(1) && !stalls_after(3600)); /* its consumer is idle */
+    original->confirmed.at = 500;
+    CU_ASSERT(!stalls_after(1) && !stalls_after(49));
+    copy->confirmed.at = original->confirmed.at++;
+    copy->moved_at_us = view.pg.at_us;
+    CU_ASSERT(!stalls_after(1) && !stalls_after(49) && stalls_after(1));
+    view.pg.receiver_streaming = false;
+    CU_ASSERT_FALSE(stalls_after(1));
+}
+
 static const struct unit_test tests[] = {
+    { "a delayed standby copies nothing", a_delayed_standby_copies_nothing },
+    { "a copy that nothing advances is named", a_copy_that_nothing_advances_is_named },
+    { "a copy that stands behind its slot is named", a_copy_that_stands_behind_its_slot_is_named },
     { "a long name leaves room for the command", a_long_name_leaves_room_for_the_command },
     { "only the present primary makes a slot obsolete", only_the_present_primary_makes_a_slot_obsolete },
     { "feedback stays on while a copy may be needed", feedback_stays_on_while_a_copy_may_be_needed },

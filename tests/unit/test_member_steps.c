@@ -224,7 +224,7 @@ static void only_a_logical_slot_that_has_left_a_standby_is_logged(void)
 {
     CU_ASSERT(LOGS_DROP(UNCHANGED) && !LOGS_DROP(seen.wal.slot_count = 1));
     CU_ASSERT(!LOGS_DROP(seen.state = PG_STOPPED) && !LOGS_DROP(seen.wal.known = false));
-    CU_ASSERT(!LOGS_DROP(seen.wal.more_slots = true));
+    CU_ASSERT(!LOGS_DROP(seen.wal.more_logical = true));
     CU_ASSERT(!LOGS_DROP(pg->wal.slots[0].kind = SLOT_PHYSICAL) && !LOGS_DROP(pg->wal.slots[0].unfinished = true));
 }
 

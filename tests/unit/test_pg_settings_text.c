@@ -247,6 +247,10 @@ static void a_standby_copies_slots_from_the_primary_only(void)
     struct pg_conf conf = example_conf();
 
     CU_ASSERT(!settings_have(&conf, 17, "hot_standby_feedback")); /* the operator's value holds */
+    conf.keeps_copies = true;
+    CU_ASSERT(conf.apply_delay_ms != 0 && !settings_have(&conf, 17, "hot_standby_feedback"));
+    CU_ASSERT(settings_have(&conf, 17, "\nsync_replication_slots = 'off'\n"));
+    conf.apply_delay_ms = 0;
     conf.copy_slots = true;
     CU_ASSERT(settings_have(&conf, 17, "\nsync_replication_slots = 'on'\nhot_standby_feedback = 'on'\n"));
     CU_ASSERT(!settings_have(&conf, 16, "hot_standby_feedback"));

@@ -111,6 +111,8 @@ static const struct {
                  "placing slots\n"
                  "resetting wal_keep_size\n"
                  "beginning a checkpoint\n"
+                 "connecting to advance logical slots\n"
+                 "advancing logical slots to their copies\n"
                  "fetching WAL that is not archived\n"
                  "reporting a failure\n" },
     { ACT_CHECKPOINT, "letting a WAL summarizer that fails end\n"

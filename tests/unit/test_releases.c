@@ -124,13 +124,21 @@ static void the_format_waits_for_every_member(void)
     CU_ASSERT_EQUAL(next_format(), 0);
     expect_waiting_for("a heartbeat from raftmgrd on node3 (start it, or run \"rmctl member remove NODE\")");
     (void)world_hear(&world, C, 0);
-    CU_ASSERT_EQUAL(next_format(), FORMAT_NEWEST);
+    CU_ASSERT_EQUAL(next_format(), FORMAT_USUAL);
     struct command format = agreed_by(&world.manager.cluster, W, COMMAND_FORMAT);
-    format.format = FORMAT_NEWEST;
+    format.format = FORMAT_USUAL;
     CU_ASSERT_EQUAL(agreed_apply(&world.manager.cluster, &format), APPLY_OK);
     CU_ASSERT_EQUAL(agreed_apply(&world.manager.cluster, &format), APPLY_NOTHING);
-    CU_ASSERT(world.manager.cluster.format == FORMAT_NEWEST && next_format() == 0);
+    CU_ASSERT(world.manager.cluster.format == FORMAT_USUAL && next_format() == 0);
     expect_waiting_for("");
+    /* Only a full list of logical slots needs format 8, and then every member must have it. */
+    world.manager.cluster.slots.count = FEW_SLOTS - 1;
+    CU_ASSERT_EQUAL(next_format(), 0);
+    world.manager.cluster.slots.count = FEW_SLOTS;
+    CU_ASSERT_EQUAL(next_format(), SLOTS_FORMAT);
+    hear(B, &(struct release){ 1, 7, "0.7.0" });
+    CU_ASSERT_EQUAL(next_format(), 0);
+    expect_waiting_for("the upgrade of raftmgr on node2");
 }
 
 static void an_upgrade_keeps_the_meanings(void)
@@ -185,7 +193,7 @@ static void a_host_that_goes_back_stops_the_upgrade(void)
     hello.format = 1;
     command_encode(&hello, &bytes);
     forward.forward = (struct borrowed){ bytes.bytes, bytes.length };
-    CU_ASSERT_EQUAL(next_format(), FORMAT_NEWEST);
+    CU_ASSERT_EQUAL(next_format(), FORMAT_USUAL);
     manager_message(&world.manager, hello.raft_id, &forward, WORLD_NOW_US);
     CU_ASSERT_EQUAL(next_format(), 0);
 }

@@ -455,7 +455,7 @@ static void each_slot_that_a_failover_would_lose_is_named(void)
 static void status_names_more_slots_than_are_copied(void)
 {
     begin_as(A);
-    for (int i = 0; i < REPORTED_SLOTS_MAX; i++)
+    for (int i = 0; i < SHARED_SLOTS_MAX; i++)
         (void)has("backup", 990);
     (void)has(SLOT_OF_C, 990);
     CU_ASSERT_FALSE(has_problem(PROBLEM_TOO_MANY_SLOTS));

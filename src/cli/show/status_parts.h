@@ -21,4 +21,7 @@ void status_waits(const struct status *status, const struct page *page);
 /* If this node has no majority, prints since when, and what follows for its data. */
 void status_print_cut_off(const struct status *status, const struct page *page);
 
+/* status_slots.c: prints the slots that a failover would lose, and with many slots those that one has harmed. */
+void status_print_slots(const struct status *status, const struct page *page);
+
 #endif

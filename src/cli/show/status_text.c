@@ -246,18 +246,6 @@ static void print_copies(const struct status *status, const struct page *page)
     }
 }
 
-static void print_lost_slot(const struct page *page, const char *name, bool logical, const char *missing_on)
-{
-    if (missing_on[0])
-        page_put(page, PAGE_PLAIN, "", "A failover would lose the %s slot '%s': %s has no copy of it.",
-                 logical ? "logical" : "physical", name, missing_on);
-    else
-        page_put(page, PAGE_PLAIN, "",
-                 "A failover would lose the logical slot '%s': standbys copy only slots with failover = true, from "
-                 "PostgreSQL 17 on.",
-                 name);
-}
-
 static void print_outlook(const struct status *status, const struct page *page)
 {
     const struct status_survivable *survivable = &status->survivable;
@@ -269,19 +257,7 @@ static void print_outlook(const struct status *status, const struct page *page)
                  status->source.given ? ", the cluster could still be promoted" : "");
     else
         page_put(page, PAGE_WARNING, "One more failure: ", "NOT SURVIVABLE: %s", survivable->why);
-    EACH (slot, survivable->lost_slots)
-        print_lost_slot(page, slot->name, slot->logical, slot->missing_on);
-    if (survivable->has_lost_slot && survivable->lost_slots.count == 0)
-        print_lost_slot(page, survivable->lost_slot, true, "");
-    EACH (slot, status->logical_slots) {
-        if (!slot->has_conversion)
-            continue;
-        page_put(page, PAGE_PLAIN, "",
-                 "To convert '%s', stop its consumer, and run this on the primary in a session with "
-                 "replication=database:",
-                 slot->name);
-        page_put(page, PAGE_PLAIN, "    ", "%s", slot->conversion);
-    }
+    status_print_slots(status, page);
 }
 
 /* "0 B, 0 ms"; empty for the primary and for a witness. */

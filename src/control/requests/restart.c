@@ -142,11 +142,13 @@ static bool restart_serves(const struct request *request, const struct report *r
 {
     const struct restart *restart = request->task;
     const struct node_view *own = manager_snapshot(request->control->manager).node;
+    const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
+    const struct member *member = cluster_member(cluster, restart->node_id);
     bool serves = primary ? report->lease_valid : report_receives(report) && report->following;
 
-    /* A node of a standby cluster serves reads even if its source is lost. */
-    if (cluster_follows(manager_snapshot(request->control->manager).cluster))
-        serves = report->source.state != FOLLOW_STARTING;
+    /* A node of a standby cluster serves reads even if its source is lost, or its delay keeps it from connecting. */
+    if (cluster_follows(cluster))
+        serves = report->source.state != FOLLOW_STARTING || (member && member->replication.apply_delay_ms != 0);
     /* Under synchronous durability, a primary that was started in place is closed to clients at first. */
     if (primary && restart_is_local(request))
         serves = serves && !own->in_place && !own->pg.conf.agent_only;

@@ -17,6 +17,7 @@
 #include "view/overview.h"
 
 #define TRIALS_US 5000000     /* two connections that time out. After this, older results count */
+#define SLOT_NAMES_SIZE 1024  /* in a warning */
 #define STALE_COPY_US 6000000 /* a standby wakes its copying process within 3 s, and then reports */
 #define CONFIRMED_US 1000000  /* for the report that ends the outage */
 #define HELD_UP_US 5000000    /* a daemon without a turn for so long has missed the stages of the outage */
@@ -34,7 +35,6 @@ struct switchover {
     uint64_t trials; /* the round of trial connections that it has asked for */
     int64_t trials_until_us;
     bool awaited_slots;
-    struct lsn confirmed; /* by the consumer of the awaited slot, when the wait began */
     int32_t from_id, to_id;
     struct token token;    /* the cluster's token before the switchover */
     uint64_t record_count; /* the records of that time: later ones tell what became of the switchover */
@@ -154,19 +154,27 @@ static void switchover_warn_of_slots(struct request *request, const struct membe
 {
     const struct report *primary = request_report(request, from->node_id);
     const struct report *target = request_report(request, to->node_id);
-    char names[TEXT_SIZE] = "";
+    char names[SLOT_NAMES_SIZE] = "";
+    uint32_t further = 0;
 
     if (!primary || !target || target->pg_from_files)
         return;
     for (const struct reported_slot *slot = primary->wal.slots; slot < primary->wal.slots + primary->wal.slot_count;
-         slot++)
-        if (slot->logical && wal_report_lacks_slot(target, slot))
-            (void)text_append(names, sizeof names, text_of("%s%s", names[0] ? ", " : "", slot->name).text);
-    if (names[0] || primary->lost_slot[0])
-        request_tell(request, "WARNING",
-                     "logical slots are left behind, since node \"%s\" has no copy of them: %s. Their consumers have "
-                     "to be initialized again, unless \"rmctl status\" then offers a switchover back",
-                     to->name, names[0] ? names : primary->lost_slot);
+         slot++) {
+        if (!slot->logical || !wal_report_lacks_slot(target, slot))
+            continue;
+        if (strlen(names) + NAME_SIZE + 2 < sizeof names)
+            text_add(names, sizeof names, ", ", "%s", slot->name);
+        else
+            further++;
+    }
+    if (!names[0] && !primary->lost_slot[0])
+        return;
+    request_tell(request, "WARNING",
+                 "logical slots are left behind, since node \"%s\" has no copy of them: %s%s. Their consumers have "
+                 "to be initialized again, unless \"rmctl status\" then offers a switchover back",
+                 to->name, names[0] ? names : primary->lost_slot,
+                 further > 0 ? text_of(", and %" PRIu32 " more that \"rmctl status\" lists", further).text : "");
 }
 
 /* Tells why the nodes of this location cannot become primary. */
@@ -264,32 +272,22 @@ static void switchover_try(struct request *request)
 }
 
 /*
- * Waits for the target's copies of logical slots, for at most two thirds of the request's time. It then refuses rather
- * than cut off an advancing consumer whose copy is still expected. Returns false if the switchover may begin.
+ * Waits for the target's copies of logical slots, for at most two thirds of the request's time. It does not
+ * refuse then, because any long transaction would block an urgent switchover. Returns false if the switchover may
+ * begin.
  */
 static bool switchover_awaits_slots(struct request *request, const struct cluster *cluster, const struct member *to)
 {
-    struct switchover *switchover = request->task;
+    const struct switchover *switchover = request->task;
     const struct report *primary = request_report(request, cluster->primary.node_id);
     const struct report *target = request_report(request, to->node_id);
     int64_t waited_us = request->now_us - request->begun_us;
 
     if (switchover->hurry || switchover->dry_run || !primary || !target || primary->trouble != TROUBLE_NONE)
         return false;
+    if (waited_us >= request->timeout_ms * 1000 * 2 / 3)
+        return false;
     const char *name = slot_outlook_find_coming(primary, target);
-    const struct reported_slot *slot = name ? slots_find_reported(&primary->wal, name) : NULL;
-    if (slot && switchover->confirmed.at == 0)
-        switchover->confirmed = slot->confirmed;
-    if (waited_us >= request->timeout_ms * 1000 * 2 / 3) {
-        if (slot && slot->active && slot->confirmed.at > switchover->confirmed.at)
-            request_refuse(
-                request, ERR_REFUSED,
-                "a copy needs the primary's older transactions to end, and the consumer to catch up. Try again "
-                "when \"rmctl status\" does not name the slot",
-                "the switchover was not started, because node \"%s\" is still copying the logical slot %s", to->name,
-                name);
-        return !request->open;
-    }
     if (!name && waited_us < STALE_COPY_US)
         name = slot_outlook_find_stale(cluster, primary, target);
     if (name)

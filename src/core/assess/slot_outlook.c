@@ -19,12 +19,18 @@ static const struct reported_slot *slot_outlook_find_copy(const struct report *s
     return copy && copy->failover ? copy : NULL;
 }
 
+/* Returns whether the standby's report would show a copy. That of an earlier release has room for only a few slots. */
+static bool slot_outlook_is_told(const struct report *standby, const char *name)
+{
+    return slots_find_reported(&standby->wal, name) || slots_report_lacks(&standby->wal, name);
+}
+
 /* A new copy needs a running consumer, a direct connection to the primary, and wal_level = logical. */
 static bool slot_outlook_is_coming(const struct report *primary, const struct report *standby,
                                    const struct reported_slot *slot)
 {
     return slot->failover && slot->consumed && standby->release.format_max >= OVERDUE_FORMAT && standby->wal.listed &&
-           standby->wal.slot_count < REPORTED_SLOTS_MAX && !slot_outlook_find_copy(standby, slot->name) &&
+           slot_outlook_is_told(standby, slot->name) && !slot_outlook_find_copy(standby, slot->name) &&
            !standby->wal.copies_overdue && standby->receiver_streaming && standby->upstream == primary->node_id &&
            !problems_named(&standby->problems, PROBLEM_WAL_LEVEL_DIFFERS);
 }
@@ -45,7 +51,8 @@ const char *slot_outlook_find_stale(const struct cluster *cluster, const struct 
         const struct reported_slot *slot = slots_find_reported(&primary->wal, copy->name);
         const struct listed_slot *listed = slot_list_find(&cluster->slots, copy->name);
         if (copy->failover &&
-            (slot ? !slot->active && copy->confirmed.at < slot->confirmed.at : listed && listed->fate != FATE_LOST))
+            (slot ? !slot->active && copy->confirmed.at < slot->confirmed.at
+                  : listed && listed->fate != FATE_LOST && slots_report_lacks(&primary->wal, copy->name)))
             return copy->name;
     }
     return NULL;
@@ -57,6 +64,7 @@ static struct slot_prospect slot_outlook_judge(const struct assessment *members,
     struct slot_prospect prospect = { .name = slot->name, .failover = slot->failover };
     bool copied = false;
     bool coming = false;
+    bool untold = false;
 
     if (!slot->failover) {
         prospect.state = SLOT_STATE_NO_FAILOVER;
@@ -69,12 +77,16 @@ static struct slot_prospect slot_outlook_judge(const struct assessment *members,
             continue;
         if (slot_outlook_find_copy(standby, slot->name))
             copied = true;
-        else
+        else if (slot_outlook_is_told(standby, slot->name))
             prospect.missing_on |= 1U << i;
+        else
+            untold = true;
         coming = coming || slot_outlook_is_coming(primary, standby, slot);
     }
     if (coming)
         prospect.state = SLOT_STATE_COPYING;
+    else if (untold && !prospect.missing_on)
+        prospect.state = SLOT_STATE_UNKNOWN;
     else
         prospect.state = copied && !prospect.missing_on ? SLOT_STATE_READY : SLOT_STATE_NO_COPY;
     return prospect;

@@ -12,7 +12,7 @@ enum slot_state {
     SLOT_STATE_NO_FAILOVER, /* standbys do not copy this slot */
     SLOT_STATE_AHEAD,       /* its consumer may be ahead of the primary */
     SLOT_STATE_LOST,        /* the primary lacks it */
-    SLOT_STATE_UNKNOWN,     /* the primary does not report it at the moment */
+    SLOT_STATE_UNKNOWN,     /* the primary does not report it at the moment, or a standby cannot */
 };
 
 struct slot_outlook {
@@ -23,7 +23,7 @@ struct slot_outlook {
         bool failover;
         bool convertible;    /* this version of PostgreSQL could copy it, if it had `failover` */
         uint32_t missing_on; /* the standbys that could be elected and have no copy, as bits by index */
-    } slots[LISTED_SLOTS_MAX + REPORTED_SLOTS_MAX];
+    } slots[LOGICAL_SLOTS_MAX + REPORTED_SLOTS_MAX];
 };
 
 void slot_outlook_make(const struct cluster *cluster, const struct assessment *members, struct slot_outlook *ret);
@@ -33,7 +33,8 @@ const char *slot_state_name(enum slot_state state);
 const char *slot_outlook_find_coming(const struct report *primary, const struct report *standby);
 /*
  * Returns the name of a copy that has not caught up with the end of its consumer or with the drop of its slot, or NULL.
- * After a switchover, the former primary's slot would be ahead of it, and PostgreSQL would stop copying all slots.
+ * After a switchover, the former primary's slot would be ahead of it, and PostgreSQL would stop copying until the
+ * successor's slot has caught up.
  */
 const char *slot_outlook_find_stale(const struct cluster *cluster, const struct report *primary,
                                     const struct report *standby);

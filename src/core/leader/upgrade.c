@@ -14,6 +14,13 @@ uint32_t upgrade_held_at(const struct cluster *cluster)
     return format != 0 ? format : FORMAT_OLDEST;
 }
 
+uint32_t upgrade_useful_format(const struct cluster *cluster, const struct release *release)
+{
+    const bool needs_room = cluster->format >= SLOTS_FORMAT || cluster->slots.count == FEW_SLOTS;
+
+    return release->format_max == SLOTS_FORMAT && !needs_room ? FORMAT_USUAL : release->format_max;
+}
+
 /* The program that this member runs now; NULL: not known. */
 static const struct release *upgrade_release_of(const struct member *member, const struct report *report,
                                                 const struct releases *releases, uint64_t own_raft_id)
@@ -35,7 +42,7 @@ struct upgrade upgrade_assess(const struct cluster *cluster, const struct assess
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         const struct report *report = i < members->count ? members->members[i].report : NULL;
         const struct release *release = upgrade_release_of(&cluster->members[i], report, releases, own_raft_id);
-        formats[i] = release ? release->format_max : 0;
+        formats[i] = release ? upgrade_useful_format(cluster, release) : 0;
         upgrade.wanted = formats[i] > upgrade.wanted ? formats[i] : upgrade.wanted;
         common = formats[i] < common ? formats[i] : common;
     }

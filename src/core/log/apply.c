@@ -53,12 +53,16 @@ void cluster_copy(struct cluster *to, const struct cluster *from)
 {
     size_t members_end = offsetof(struct cluster, members) + sizeof from->members;
     size_t shared_end = offsetof(struct cluster, shared) + sizeof from->shared;
+    size_t slots_end = offsetof(struct cluster, slots) + sizeof from->slots;
 
     memcpy(to, from, offsetof(struct cluster, members) + from->member_count * sizeof from->members[0]);
     memcpy((char *)to + members_end, (const char *)from + members_end, offsetof(struct cluster, shared) - members_end);
     to->shared.text[0] = '\0';
     shared_copy(&to->shared, &from->shared);
-    memcpy((char *)to + shared_end, (const char *)from + shared_end, sizeof *to - shared_end);
+    memcpy((char *)to + shared_end, (const char *)from + shared_end,
+           offsetof(struct cluster, slots.slots) - shared_end);
+    memcpy(to->slots.slots, from->slots.slots, from->slots.count * sizeof from->slots.slots[0]);
+    memcpy((char *)to + slots_end, (const char *)from + slots_end, sizeof *to - slots_end);
 }
 
 /* The invariant that the command would break; NULL: none. */

@@ -14,12 +14,12 @@
 #include "base/buf.h"
 #include "base/err.h"
 #include "core/log/command.h"
-#include "core/report.h"
+#include "core/report_memory.h"
 
 #define COMMAND_BYTES_MAX (SHARED_TEXT_SIZE + 8192)
 #define SNAPSHOT_BYTES_MAX (512 * 1024)
-#define REPORT_BYTES_MAX 65536
-#define MESSAGE_BYTES_MAX (COMMAND_BYTES_MAX + 64)
+#define REPORT_BYTES_MAX (160 * 1024)
+#define MESSAGE_BYTES_MAX REPORT_BYTES_MAX
 
 /* Appends the command's bytes to *to (initialised by the caller). */
 void command_encode(const struct command *command, struct buf *to);

@@ -4,7 +4,9 @@
 
 _Static_assert(COMMAND_COUNT - 1 <= UINT8_MAX, "the kind of a command is one byte");
 /* An encoding is longer than its struct by a few bytes for each text. */
-_Static_assert(sizeof(struct command) + 512 + (size_t)SHARED_TEXT_SIZE <= COMMAND_BYTES_MAX,
+_Static_assert(sizeof(struct command) + 512 <= COMMAND_BYTES_MAX &&
+                   sizeof(struct command_found) + 1024 + (size_t)SHARED_TEXT_SIZE <= COMMAND_BYTES_MAX &&
+                   sizeof(struct command_settings) + 1024 + (size_t)SHARED_TEXT_SIZE <= COMMAND_BYTES_MAX,
                "every command must fit, or a decision could be lost");
 
 static void walk_command(struct walk *walk, struct command *command)

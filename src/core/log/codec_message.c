@@ -4,7 +4,7 @@
 
 #define PROBLEMS_OF_FORMAT_1 6
 
-_Static_assert(2 * sizeof(struct report) <= REPORT_BYTES_MAX && REPORT_BYTES_MAX <= MESSAGE_BYTES_MAX,
+_Static_assert(2 * sizeof(struct report) <= REPORT_BYTES_MAX && COMMAND_BYTES_MAX + 64 <= MESSAGE_BYTES_MAX,
                "every message must fit");
 
 static void walk_history(struct walk *walk, struct history *history)
@@ -153,12 +153,29 @@ static void walk_reach(struct walk *walk, struct reach *reach)
     }
 }
 
+/* Returns the number of slots in the message. Before format 8, only a full list shows that there may be more. */
+static uint32_t walk_reported_count(struct walk *walk, struct wal_report *wal)
+{
+    const uint32_t max = walk->format >= SLOTS_FORMAT ? REPORTED_SLOTS_MAX : OLDER_REPORT_SLOTS;
+    uint32_t count = wal->slot_count < max ? wal->slot_count : max;
+
+    walk_slot_count(walk, &count, max);
+    if (walk->format >= SLOTS_FORMAT)
+        walk_bool(walk, &wal->more_logical);
+    if (walk->to)
+        return count;
+    wal->more_logical = wal->more_logical || (walk->format < SLOTS_FORMAT && count == max);
+    wal->slot_count = count;
+    memset(wal->slots, 0, count * sizeof wal->slots[0]);
+    return count;
+}
+
 static void walk_wal(struct walk *walk, struct wal_report *wal)
 {
     walk_bool(walk, &wal->listed);
     walk_bool(walk, &wal->more_slots);
-    walk_small(walk, &wal->slot_count, REPORTED_SLOTS_MAX);
-    for (uint32_t i = 0; i < wal->slot_count; i++) {
+    const uint32_t count = walk_reported_count(walk, wal);
+    for (uint32_t i = 0; i < count; i++) {
         walk_text(walk, wal->slots[i].name, sizeof wal->slots[i].name);
         walk_bool(walk, &wal->slots[i].logical);
         walk_bool(walk, &wal->slots[i].failover);
@@ -184,7 +201,7 @@ static void walk_wal(struct walk *walk, struct wal_report *wal)
     if (walk->format < 7)
         return;
     walk_bool(walk, &wal->copies_overdue);
-    for (uint32_t i = 0; i < wal->slot_count; i++) {
+    for (uint32_t i = 0; i < count; i++) {
         walk_bool(walk, &wal->slots[i].active);
         walk_bool(walk, &wal->slots[i].consumed);
         walk_lsn(walk, &wal->slots[i].confirmed);
@@ -518,13 +535,16 @@ int message_decode(const uint8_t *bytes, size_t length, struct message *ret_mess
     struct walk walk = walk_reader(bytes, length);
     struct message message;
 
-    memset(&message, 0, sizeof message);
+    memset(&message, 0, offsetof(struct message, report.wal.slots));
+    memset(&message.report.problems, 0, sizeof message.report.problems);
     message.format = walk.format;
     walk_message(&walk, &message);
     if (walk_end(&walk, "message", err) < 0)
         return -(int)ERR_CORRUPT;
     if (message.kind < MESSAGE_REPORT)
         return err_set(err, ERR_CORRUPT, "could not decode a message of %zu bytes: it has no kind", length);
-    *ret_message = message;
+    memcpy(ret_message, &message, offsetof(struct message, report.wal.slots));
+    if (message.kind == MESSAGE_REPORT)
+        report_copy(&ret_message->report, &message.report);
     return 0;
 }

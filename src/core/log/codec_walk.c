@@ -372,12 +372,26 @@ void walk_requirement(struct walk *walk, struct requirement *requirement)
         walk_directory(walk, &requirement->directories[i]);
 }
 
+void walk_slot_count(struct walk *walk, uint32_t *count, uint32_t max)
+{
+    if (walk->format < SLOTS_FORMAT) {
+        walk_small(walk, count, max);
+        return;
+    }
+    assert(!walk->to || *count <= max);
+    walk_u32(walk, count);
+    if (*count > max) {
+        walk_fail(walk, "a number is out of range");
+        *count = 0;
+    }
+}
+
 void walk_slot_list(struct walk *walk, struct slot_list *list)
 {
     walk_u64(walk, &list->version);
     walk_token(walk, &list->token);
     walk_bool(walk, &list->exposed);
-    walk_small(walk, &list->count, LISTED_SLOTS_MAX);
+    walk_slot_count(walk, &list->count, slot_list_capacity(walk->format));
     for (struct listed_slot *slot = list->slots; slot < list->slots + list->count; slot++) {
         walk_text(walk, slot->name, sizeof slot->name);
         WALK_ENUM(walk, &slot->fate, FATE_DROPPED);

@@ -86,6 +86,8 @@ void walk_change(struct walk *walk, struct change *change);
 void walk_generation(struct walk *walk, struct generation *generation);
 void walk_member(struct walk *walk, struct member *member);
 void walk_requirement(struct walk *walk, struct requirement *requirement);
+/* The length of a list of slots, which format 8 writes in four bytes. */
+void walk_slot_count(struct walk *walk, uint32_t *count, uint32_t max);
 void walk_slot_list(struct walk *walk, struct slot_list *list);
 void walk_job(struct walk *walk, struct job *job);
 void walk_source_link(struct walk *walk, struct source_link *link);

@@ -18,7 +18,13 @@
 #include "base/base.h"
 
 #define FORMAT_OLDEST 1u /* that this program reads and writes */
-#define FORMAT_NEWEST 7u
+#define FORMAT_NEWEST 8u
+/*
+ * Format 8 only makes room for more logical slots. A cluster stays at format 7 until it needs that room, so that its
+ * hosts can still go back to the release before.
+ */
+#define SLOTS_FORMAT 8u
+#define FORMAT_USUAL 7u
 
 /*
  * The setting `format_max` holds the cluster at an older format, so that a host can go back. It has to survive in the

@@ -4,15 +4,25 @@
 #include "core/wal_status.h"
 
 #define NAMES_SIZE 90 /* leaves room for the rest of an event's text */
+#define NAMING_EVENTS 5
 
 enum slot_news { NEWS_NONE, NEWS_LOST, NEWS_AHEAD, NEWS_SKIPS };
 
 const struct listed_slot *slot_list_find(const struct slot_list *list, const char *name)
 {
-    for (uint32_t i = 0; i < list->count; i++)
-        if (strcmp(list->slots[i].name, name) == 0)
-            return &list->slots[i];
-    return NULL;
+    return slot_rows_find(list->slots, list->count, sizeof list->slots[0], name);
+}
+
+/* An insertion sort, because only the last few rows are out of order. */
+void slot_list_sort(struct slot_list *list)
+{
+    for (uint32_t i = 1; i < list->count && list->count > FEW_SLOTS; i++) {
+        const struct listed_slot row = list->slots[i];
+        uint32_t at = i;
+        for (; at > 0 && strcmp(list->slots[at - 1].name, row.name) > 0; at--)
+            list->slots[at] = list->slots[at - 1];
+        list->slots[at] = row;
+    }
 }
 
 const struct awaited_standby *slot_list_find_awaited(const struct slot_list *list, struct directory_id directory)
@@ -53,15 +63,23 @@ static enum slot_news slots_find_news(const struct slot_list *before, const stru
     return known->fate != FATE_PRESENT ? NEWS_AHEAD : NEWS_NONE;
 }
 
-/* Names several slots in each event, because the state keeps only the newest events. */
+/*
+ * Names several slots in each event, because the state keeps only the newest events. For the same reason, the last
+ * event of a long list only counts the remaining slots: the events of the failover itself must reach their hooks.
+ */
 static void slots_record(struct cluster *cluster, const struct command *command, enum slot_news news, const char *what,
                          const char *remedy)
 {
     const struct slot_list *next = &command->slots;
     enum record_kind kind = news == NEWS_LOST ? RECORD_SLOT_LOST : RECORD_SLOT_AHEAD;
 
-    for (uint32_t i = 0; i < next->count;) {
+    for (uint32_t i = 0, events = 0; i < next->count; events++) {
         char names[NAMES_SIZE] = "";
+        uint32_t further = 0;
+        for (; i < next->count && next->count > FEW_SLOTS && events == NAMING_EVENTS; i++)
+            further += slots_find_news(&cluster->slots, &next->slots[i]) == news;
+        if (further > 0)
+            (void)text_print(names, sizeof names, "%" PRIu32 " more, which \"rmctl status\" lists", further);
         for (; i < next->count && strlen(names) + strlen(next->slots[i].name) + 2 < sizeof names; i++)
             if (slots_find_news(&cluster->slots, &next->slots[i]) == news)
                 text_add(names, sizeof names, ", ", "%s", next->slots[i].name);
@@ -81,6 +99,8 @@ enum apply_result rules_slots(struct cluster *cluster, const struct command *com
         return rules_refuse(reason, "only the present primary can list its logical slots");
     if (next->version != cluster->slots.version)
         return APPLY_NOTHING;
+    if (next->count > slot_list_capacity(cluster->format))
+        return rules_refuse(reason, "the list of logical slots is full");
     for (uint32_t i = 0; i < next->count; i++)
         if (!slot_name_is_valid(next->slots[i].name) || slot_list_find(next, next->slots[i].name) != &next->slots[i])
             return rules_refuse(reason, "the name of a slot is invalid, or is listed twice");
@@ -115,7 +135,7 @@ enum apply_result rules_forget_slot(struct cluster *cluster, const struct comman
         return rules_refuse(reason, "that is not a valid name of a replication slot");
     if (forget->version != list->version)
         return rules_refuse(reason, "the logical slots have changed meanwhile");
-    if (!known && list->count == LISTED_SLOTS_MAX)
+    if (!known && list->count >= slot_list_capacity(cluster->format))
         return rules_refuse(reason, "the list of logical slots is full");
     struct listed_slot *slot = known ? &list->slots[known - list->slots] : &list->slots[list->count++];
     if (!known) {
@@ -128,6 +148,7 @@ enum apply_result rules_forget_slot(struct cluster *cluster, const struct comman
     list->version = cluster->version;
     rules_record(cluster, command, cluster->primary.node_id, RECORD_SLOT_FORGET,
                  "an operator has ended the report about the logical slot %s", slot->name);
+    slot_list_sort(list);
     return APPLY_OK;
 }
 

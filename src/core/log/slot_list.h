@@ -8,9 +8,8 @@
 #ifndef RAFTMGR_CORE_LOG_SLOT_LIST_H
 #define RAFTMGR_CORE_LOG_SLOT_LIST_H
 
-#include "core/types.h"
-
-#define LISTED_SLOTS_MAX 48
+#include "core/log/format.h"
+#include "core/slot_rows.h"
 
 enum slot_fate {
     FATE_PRESENT = 0,
@@ -37,11 +36,16 @@ struct slot_list {
     uint64_t version;   /* the cluster's version at the last change */
     struct token token; /* of the primary that last wrote the list */
     bool exposed;       /* an election since then may have lost WAL that a consumer has received */
-    uint32_t count;
-    struct listed_slot slots[LISTED_SLOTS_MAX];
     uint32_t awaited_count;
     struct awaited_standby awaited[MEMBERS_MAX];
+    uint32_t count;
+    struct listed_slot slots[LOGICAL_SLOTS_MAX]; /* see slot_list_sort() */
 };
+
+static inline uint32_t slot_list_capacity(uint32_t format)
+{
+    return format >= SLOTS_FORMAT ? LOGICAL_SLOTS_MAX : FEW_SLOTS;
+}
 
 /* An operator gives a slot up, or has checked its consumer. */
 struct command_forget_slot {
@@ -52,6 +56,8 @@ struct command_forget_slot {
 /* These return NULL if the list has no such entry. */
 const struct listed_slot *slot_list_find(const struct slot_list *list, const char *name);
 const struct awaited_standby *slot_list_find_awaited(const struct slot_list *list, struct directory_id directory);
+/* Sorts a list of more than FEW_SLOTS by name, which slot_list_find() needs. A shorter one keeps its order. */
+void slot_list_sort(struct slot_list *list);
 /* Returns whether the list has a failover slot with this fate. */
 bool slot_list_has_failover(const struct slot_list *list, enum slot_fate fate);
 

@@ -34,7 +34,10 @@ struct pg_action *node_want(struct node_turn *turn, enum act_kind kind, int64_t 
 {
     struct pg_action *action = &turn->plan->action;
 
-    *action = (struct pg_action){ .kind = kind, .timeout_us = timeout_us, .token = turn->cluster->token };
+    memset(action, 0, PG_ACTION_CLEARED);
+    action->kind = kind;
+    action->timeout_us = timeout_us;
+    action->token = turn->cluster->token;
     action->seen = turn->view->pg.timeline;
     action->directory = turn->view->directory;
     action->cluster_id = turn->cluster->cluster_id;
@@ -567,7 +570,7 @@ void node_decide(const struct cluster *cluster, const struct node_view *view, in
     };
 
     /* The commands are large, and most plans have none. */
-    memset(plan, 0, offsetof(struct node_plan, commands));
+    memset(plan, 0, offsetof(struct node_plan, action) + PG_ACTION_CLEARED);
     plan->guard = WISH_LEAVE;
     plan->wake_at_us = now_us + 1000000;
     node_decide_member(&turn);

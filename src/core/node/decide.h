@@ -18,7 +18,6 @@ struct node_plan {
     enum source_state source; /* in a standby cluster */
     char waiting[TEXT_SIZE];
     enum problem_name problem; /* what keeps a standby from streaming, if `why` does not tell */
-    struct pg_action action;   /* kind ACT_NONE: nothing new */
     bool cancel;               /* cancel the running action first */
     bool prepare_stop;         /* the server stops for a switchover as soon as node_observe_prepared() is called */
     bool restart;              /* restart the server, as if an operator had ordered it */
@@ -50,6 +49,7 @@ struct node_plan {
     bool work_left;              /* to be remembered: this delayed standby will never reach the seal */
     uint32_t command_count;
     int64_t wake_at_us;
+    struct pg_action action;                /* kind ACT_NONE: nothing new */
     struct command commands[PLAN_COMMANDS]; /* proposals of this member itself; not cleared beyond command_count */
     struct work_order work;                 /* not cleared either */
 };

@@ -116,7 +116,7 @@ struct wal_range gap_find_surplus(const struct node_view *view)
     const struct wal_status *wal = &pg->wal;
     const struct wal_range none = { 0 };
 
-    if (pg->state != PG_STANDBY || !wal->known || wal->more_slots || wal->archive.own ||
+    if (pg->state != PG_STANDBY || !wal->known || wal->unlisted > 0 || wal->archive.own ||
         wal->archive.mark.gap_to.at == 0 || !gap_keeps_wal(view))
         return none;
     /* pg_receivewal reads a little beyond the last segment that it fetches. */

@@ -9,6 +9,7 @@
 #define CAUGHT_UP_BYTES (16U << 20)
 /* Consumers wait so long for the last awaited standby. It may only reconnect, or the primary may be about to fail. */
 #define ABSENT_US INT64_C(5000000)
+#define RECONNECT_US INT64_C(10000000) /* a subscriber reconnects every 5 s */
 
 /* Returns the member's connection to this server if it streams and replies, and otherwise NULL. */
 static const struct walsender_status *logical_find_stream(const struct cluster *cluster, const struct node_view *view,
@@ -127,7 +128,8 @@ static bool logical_is_elsewhere(const struct node_turn *turn, const char *name,
         const struct reported_slot *there = report ? slots_find_reported(&report->wal, name) : NULL;
         if (&turn->cluster->members[i] == turn->self || turn->cluster->members[i].kind != NODE_DATA)
             continue;
-        if (used ? there && there->used && report->following : there || !report || !report->wal.listed)
+        if (used ? there && there->used && report->following
+                 : !report || !report->wal.listed || !slots_report_lacks(&report->wal, name))
             return true;
     }
     return false;
@@ -146,10 +148,10 @@ static bool logical_may_skip(const struct node_turn *turn, const struct slot_sta
     return slot->by_extension && (elections > 1 || (elections == 1 && !is_original && !slot->decodable));
 }
 
-static void logical_list_present(const struct node_turn *turn, const struct slot_status *slot, struct slot_list *next)
+static void logical_list_present(const struct node_turn *turn, const struct slot_status *slot,
+                                 const struct listed_slot *known, struct slot_list *next)
 {
     const struct slot_list *list = &turn->cluster->slots;
-    const struct listed_slot *known = slot_list_find(list, slot->name);
     struct listed_slot *row = &next->slots[next->count++];
 
     *row = (struct listed_slot){ .node_id = turn->view->node_id, .failover = slot->failover, .synced = slot->synced };
@@ -166,8 +168,12 @@ static void logical_list_present(const struct node_turn *turn, const struct slot
 static void logical_list_missing(const struct node_turn *turn, struct listed_slot row, struct slot_list *next)
 {
     const struct slot_list *list = &turn->cluster->slots;
+    const struct wal_status *wal = &turn->view->pg.wal;
+    const struct slot_status *slot = slots_find(wal, row.name);
 
-    if (row.fate == FATE_PRESENT && !turn->view->pg.wal.more_slots)
+    if (slot && slot_has_consumer(slot))
+        return;
+    if (row.fate == FATE_PRESENT && (slot || slots_lack(wal, row.name)))
         row.fate = token_is(list->token, next->token) ? FATE_DROPPED : FATE_LOST;
     row.ahead = row.fate != FATE_DROPPED && (row.ahead || list->exposed);
     if (row.fate == FATE_DROPPED && !(row.failover && logical_is_elsewhere(turn, row.name, false)))
@@ -195,6 +201,24 @@ static bool logical_lists_agree(const struct slot_list *list, const struct slot_
     return same;
 }
 
+/* Each listed slot keeps its place, so a new slot never displaces the report about a lost one. */
+static void logical_list_rows(const struct node_turn *turn, struct slot_list *next)
+{
+    const struct slot_list *list = &turn->cluster->slots;
+    const struct wal_status *wal = &turn->view->pg.wal;
+    uint32_t vacant = slot_list_capacity(turn->cluster->format) - list->count;
+
+    for (const struct slot_status *slot = wal->slots; slot < wal->slots + wal->slot_count; slot++) {
+        const struct listed_slot *known = slot_list_find(list, slot->name);
+        if (!slot_has_consumer(slot) || (!known && vacant == 0))
+            continue;
+        vacant -= !known;
+        logical_list_present(turn, slot, known, next);
+    }
+    for (uint32_t i = 0; i < list->count; i++)
+        logical_list_missing(turn, list->slots[i], next);
+}
+
 void logical_list_slots(struct node_turn *turn)
 {
     const struct cluster *cluster = turn->cluster;
@@ -208,16 +232,44 @@ void logical_list_slots(struct node_turn *turn)
         turn->plan->command_count > 0)
         return;
     if (node_acts(turn->view, ACT_PROMOTE))
-        return; /* the status does not show yet which slots are decodable */
-    struct slot_list next = { .version = list->version, .token = cluster->token };
-    _Static_assert(SERVER_SLOTS_MAX <= LISTED_SLOTS_MAX, "the list has room for all slots of a server");
-    for (const struct slot_status *slot = pg->wal.slots; slot < pg->wal.slots + pg->wal.slot_count; slot++)
-        if (slot_is_usable_logical(slot) && !slot_copies_table(slot->name))
-            logical_list_present(turn, slot, &next);
-    for (uint32_t i = 0; i < list->count && next.count < LISTED_SLOTS_MAX; i++)
-        if (!slot_list_find(&next, list->slots[i].name))
-            logical_list_missing(turn, list->slots[i], &next);
+        return;            /* the status does not show yet which slots are decodable */
+    struct slot_list next; /* its rows are not cleared, because this runs in every turn */
+    memset(&next, 0, offsetof(struct slot_list, slots));
+    next.version = list->version;
+    next.token = cluster->token;
+    logical_list_rows(turn, &next);
     logical_list_awaited(turn, &next);
-    if (!logical_lists_agree(list, &next))
-        node_propose(turn, COMMAND_SLOTS)->slots = next;
+    if (logical_lists_agree(list, &next))
+        return;
+    slot_list_sort(&next);
+    memcpy(&node_propose(turn, COMMAND_SLOTS)->slots, &next,
+           offsetof(struct slot_list, slots) + next.count * sizeof next.slots[0]);
+}
+
+/*
+ * A promoted copy is older than its original was. Another node can have a later position, and PostgreSQL then copies
+ * no further slot to that node until the consumer has passed it. If the consumer stays away, the slot is moved there.
+ * That skips nothing: the consumer has confirmed the position, and it lies on this primary's history (G12.6).
+ */
+struct lsn logical_find_confirmed(const struct cluster *cluster, const struct node_view *view,
+                                  const struct slot_status *slot)
+{
+    const struct pg_status *pg = &view->pg;
+    struct lsn confirmed = { 0 };
+
+    if (!slot->synced || !slot->failover || slot->active || !slot_is_usable_logical(slot) || pg->history.count == 0)
+        return confirmed;
+    if (view->primary_since_us == 0 || pg->at_us - view->primary_since_us < RECONNECT_US)
+        return confirmed;
+    const struct lsn fork = pg->history.rows[pg->history.count - 1].end;
+    for (uint32_t i = 0; i < cluster->member_count && slot->confirmed.at < fork.at; i++) {
+        const struct report *report = view->reports[i];
+        if (!report || !report->following || report->upstream != view->node_id ||
+            report->timeline.no != pg->timeline.no)
+            continue;
+        const struct reported_slot *copy = slots_find_reported(&report->wal, slot->name);
+        if (copy && copy->failover && copy->confirmed.at > slot->confirmed.at && copy->confirmed.at <= fork.at)
+            confirmed = lsn_max(confirmed, copy->confirmed);
+    }
+    return confirmed;
 }

@@ -7,7 +7,6 @@
  */
 #include "core/node/logical.h"
 
-#include "base/shell.h"
 #include "core/node/node.h"
 #include "core/node/slots.h"
 
@@ -17,8 +16,7 @@
 #define EXTENSION_RESTART_US INT64_C(60000000) /* pg_failover_slots restarts its process so long after an error */
 #define NATIVE_VERSION 170000
 
-/* Returns the slots of the running primary if that is another node, and otherwise NULL. */
-static const struct wal_report *logical_find_primary(const struct cluster *cluster, const struct node_view *view)
+const struct wal_report *logical_find_primary(const struct cluster *cluster, const struct node_view *view)
 {
     const struct report *primary = view->primary;
 
@@ -48,6 +46,25 @@ bool logical_has_dropped_copy(const struct cluster *cluster, const struct node_v
     return logical_has_copy_with(cluster, &view->pg.wal, FATE_DROPPED);
 }
 
+/* Copies need hot_standby_feedback. On a delayed standby, that would keep the primary's dead rows for the whole delay.
+ */
+bool logical_can_copy(const struct cluster *cluster, const struct node_view *view)
+{
+    const struct member *self = cluster_member(cluster, view->node_id);
+
+    return self && self->replication.apply_delay_ms == 0 && !cluster_follows(cluster) &&
+           !cluster_is_primary(cluster, view->node_id);
+}
+
+bool logical_marks_copies(const struct cluster *cluster, const struct node_view *view)
+{
+    if (!logical_can_copy(cluster, view))
+        return false;
+    const struct member *self = cluster_member(cluster, view->node_id);
+    return self->replication.upstream == 0 || self->replication.upstream == cluster->primary.node_id ||
+           cluster_requires(cluster, self) || cluster_fenced(cluster);
+}
+
 bool logical_keeps_copies(const struct cluster *cluster, const struct node_view *view)
 {
     if (cluster_follows(cluster) || cluster_is_primary(cluster, view->node_id))
@@ -64,6 +81,8 @@ bool logical_copies(const struct cluster *cluster, const struct node_view *view)
     const struct slot_list *list = &cluster->slots;
     bool runs = pg->state == PG_STANDBY && pg->conf.copy_slots && token_is(pg->conf.token, cluster->token);
 
+    if (!logical_can_copy(cluster, view))
+        return false;
     if (!slots_are_known(pg) || !logical_find_primary(cluster, view))
         return runs;
     /* Before the standby streams, the process would fail, and would be restarted only after a long pause. */
@@ -81,8 +100,11 @@ bool logical_copies(const struct cluster *cluster, const struct node_view *view)
 bool logical_is_obsolete(const struct cluster *cluster, const struct node_view *view, const struct slot_status *slot)
 {
     const struct wal_report *primary = logical_find_primary(cluster, view);
+    /* pg_failover_slots does not mark its copies, so they can be dropped as soon as it is paused. */
+    const bool abandoned = slot->by_extension && view->pg.conf.apply_delay_ms != 0 && view->pg.conf.keeps_copies &&
+                           !view->pg.conf.copy_slots && !logical_can_copy(cluster, view);
 
-    if (!primary || !slot->failover || slot_is_copy(slot) || slot->active)
+    if (!primary || !slot->failover || (slot_is_copy(slot) && !abandoned) || slot->active)
         return false;
     const struct reported_slot *next = slots_find_reported(primary, slot->name);
     const struct listed_slot *listed = slot_list_find(&cluster->slots, slot->name);
@@ -94,7 +116,7 @@ bool logical_is_stranded(const struct cluster *cluster, const struct node_view *
 {
     const struct wal_report *primary = logical_find_primary(cluster, view);
 
-    if (!primary || !slot->failover || !slot_is_usable_logical(slot) || slots_find_reported(primary, slot->name))
+    if (!primary || !slot->failover || !slot_has_consumer(slot) || slots_find_reported(primary, slot->name))
         return false;
     /* Without its remedy, the problem would stop the very upgrade that brings the remedy. */
     if (cluster->format < command_since(COMMAND_FORGET_SLOT))
@@ -103,42 +125,51 @@ bool logical_is_stranded(const struct cluster *cluster, const struct node_view *
         return logical_has_fate(cluster, slot->name, FATE_LOST);
     /* Without a setting of raftmgr, the extension runs as the operator has configured it. */
     bool is_removed = slot->by_extension || (slot->synced && view->pg.conf.copy_slots && !view->pg.conf.cascaded);
-    return !is_removed && primary->slot_count < REPORTED_SLOTS_MAX;
+    return !is_removed && slots_report_lacks(primary, slot->name);
 }
 
 static void logical_order_mark(struct slot_plan *plan, const char *name, bool is_copy)
 {
+    if (plan->count == SLOT_ORDERS_MAX)
+        return; /* only beyond LOGICAL_SLOTS_MAX, which status reports */
     struct slot_order *order = &plan->orders[plan->count++];
-
-    _Static_assert(LISTED_SLOTS_MAX + REPORTED_SLOTS_MAX <= SLOT_ORDERS_MAX, "a plan has room for all marks");
     *order = (struct slot_order){ .deed = is_copy ? SLOT_MARK_COPY : SLOT_MARK_OWN };
     (void)text_copy(order->name, sizeof order->name, name);
 }
 
 /*
  * A former primary keeps its slots as copies, because a new copy would need the consumer. A slot that the successor
- * lacks becomes the standby's own instead, so that the copying of the others can go on. So does each slot of a cascaded
- * standby, where PostgreSQL would never advance a copy. The successor may not be promoted yet.
+ * lacks becomes the standby's own instead, so that the copying of the others can go on. So does each slot of a node on
+ * which nothing would advance a copy, since only such a slot can be dropped. The successor may not be promoted yet.
  */
 void logical_plan_start(const struct cluster *cluster, const struct node_view *view, struct slot_plan *plan)
 {
     const struct slot_list *list = &cluster->slots;
-    const struct member *self = cluster_member(cluster, view->node_id);
     const struct wal_report *next = view->primary && view->primary->wal.listed ? &view->primary->wal : NULL;
 
-    if (!self || cluster_follows(cluster) || cluster_is_primary(cluster, view->node_id))
+    if (!cluster_member(cluster, view->node_id) || cluster_is_primary(cluster, view->node_id))
         return;
-    bool direct = self->replication.upstream == 0 || self->replication.upstream == cluster->primary.node_id ||
-                  cluster_requires(cluster, self) || cluster_fenced(cluster);
-    for (const struct listed_slot *slot = list->slots; slot < list->slots + list->count; slot++) {
-        bool lacks = next && next->slot_count < REPORTED_SLOTS_MAX && !slots_find_reported(next, slot->name);
-        if (slot->failover)
-            logical_order_mark(plan, slot->name, direct && slot->fate == FATE_PRESENT && !lacks);
+    if (cluster_follows(cluster)) { /* an operator may let it copy the source's slots, which the list does not have */
+        for (const struct listed_slot *slot = list->slots; slot < list->slots + list->count; slot++)
+            if (slot->failover)
+                logical_order_mark(plan, slot->name, false);
+        return;
     }
+    if (!logical_marks_copies(cluster, view)) {
+        plan->others = SLOT_MARK_OWN;
+        return;
+    }
+    for (const struct listed_slot *slot = list->slots; slot < list->slots + list->count; slot++)
+        if (slot->failover)
+            logical_order_mark(plan, slot->name,
+                               slot->fate == FATE_PRESENT && !(next && slots_report_lacks(next, slot->name)));
     for (uint32_t i = 0; next && i < next->slot_count; i++)
         if (next->slots[i].failover && slot_name_is_valid(next->slots[i].name) &&
             !slot_list_find(list, next->slots[i].name))
-            logical_order_mark(plan, next->slots[i].name, direct);
+            logical_order_mark(plan, next->slots[i].name, true);
+    /* If no list is complete, the others are taken for copies: one that is not would stop the copying of all slots. */
+    if (next ? next->more_logical : list->count == slot_list_capacity(cluster->format))
+        plan->others = SLOT_MARK_COPY;
 }
 
 static const struct slot_status *logical_find_copy(const struct wal_status *wal, const char *name)
@@ -166,7 +197,7 @@ uint64_t logical_find_lag(const struct cluster *cluster, const struct node_view 
             lag = node_mix_text(lag + (copy ? slot->confirmed.at : slot->from.at), slot->name);
     }
     for (const struct slot_status *slot = wal->slots; slot < wal->slots + wal->slot_count; slot++)
-        if (slot_is_copy(slot) && !slots_find_reported(primary, slot->name))
+        if (slot_is_copy(slot) && slots_report_lacks(primary, slot->name))
             lag = node_mix_text(lag, slot->name);
     return lag;
 }
@@ -175,12 +206,35 @@ uint64_t logical_find_lag(const struct cluster *cluster, const struct node_view 
  * Returns whether a slot with a consumer has no dependable copy here. If the slot has moved on while this server was
  * down, the WAL of that time may remove catalog rows that the copy needs. Only its replay shows that.
  */
-static bool logical_is_missing(const struct node_view *view, const struct reported_slot *slot)
+bool logical_is_missing(const struct node_view *view, const struct reported_slot *slot)
 {
     if (!slot || !slot->failover || !slot->consumed)
         return false;
     const struct slot_status *copy = logical_find_copy(&view->pg.wal, slot->name);
     return !copy || (copy->from.at < slot->from.at && view->pg.replayed.at < view->logical.attached_at.at);
+}
+
+const struct slot_status *logical_find_behind(const struct node_view *view, const struct reported_slot *slot)
+{
+    const struct slot_status *copy = slot->failover ? logical_find_copy(&view->pg.wal, slot->name) : NULL;
+
+    return copy && copy->confirmed.at < slot->confirmed.at ? copy : NULL;
+}
+
+/* Watches one copy at a time: of those that lag, the one that has stood still longest. */
+static void logical_observe_behind(struct node_view *view, const struct wal_report *primary)
+{
+    const struct slot_status *oldest = NULL;
+
+    for (uint32_t i = 0; primary && view->pg.receiver_streaming && i < primary->slot_count; i++) {
+        const struct slot_status *copy = logical_find_behind(view, &primary->slots[i]);
+        if (copy && (!oldest || copy->moved_at_us < oldest->moved_at_us))
+            oldest = copy;
+    }
+    const uint64_t behind = oldest ? node_mix_text(oldest->confirmed.at, oldest->name) : 0;
+    if (behind != view->logical.behind)
+        view->logical.behind_since_us = view->pg.at_us;
+    view->logical.behind = behind;
 }
 
 void logical_observe_standby(struct node_view *view, const struct cluster *cluster)
@@ -200,13 +254,22 @@ void logical_observe_standby(struct node_view *view, const struct cluster *clust
     if (missing != view->logical.missing || !view->pg.receiver_streaming)
         view->logical.missing_since_us = view->pg.at_us;
     view->logical.missing = missing;
+    logical_observe_behind(view, primary);
 }
 
-static bool logical_is_overdue(const struct node_view *view)
+static int64_t logical_patience_us(const struct node_view *view)
 {
-    int64_t limit_us = COPY_US + (view->pg.version_number < NATIVE_VERSION ? EXTENSION_RESTART_US : 0);
+    return COPY_US + (view->pg.version_number < NATIVE_VERSION ? EXTENSION_RESTART_US : 0);
+}
 
-    return view->logical.missing != 0 && view->pg.at_us - view->logical.missing_since_us >= limit_us;
+bool logical_is_overdue(const struct node_view *view)
+{
+    return view->logical.missing != 0 && view->pg.at_us - view->logical.missing_since_us >= logical_patience_us(view);
+}
+
+bool logical_has_stalled(const struct node_view *view)
+{
+    return view->logical.behind != 0 && view->pg.at_us - view->logical.behind_since_us >= logical_patience_us(view);
 }
 
 void logical_report(const struct node_view *view, struct wal_report *report)
@@ -221,28 +284,4 @@ void logical_report(const struct node_view *view, struct wal_report *report)
         row->consumed = slot->active || view->pg.at_us - slot->read_at_us < CONSUMED_US ||
                         view->pg.at_us - view->primary_since_us < CONSUMED_US;
     }
-}
-
-void logical_list_problems(const struct cluster *cluster, const struct node_view *view, struct problems *problems)
-{
-    const struct wal_report *primary = logical_find_primary(cluster, view);
-    const struct member *self = cluster_member(cluster, view->node_id);
-    const struct wal_status *wal = &view->pg.wal;
-
-    if (!primary || !self)
-        return;
-    for (const struct slot_status *slot = wal->slots; slot < wal->slots + wal->slot_count; slot++)
-        if (logical_is_stranded(cluster, view, slot))
-            problems_advise(problems, PROBLEM_SLOT_ON_STANDBY,
-                            advice_anywhere("rmctl switchover %s", shell_word(self->name).text),
-                            "has the logical slot %s, which the primary lacks. \"rmctl slot forget %s\" drops it. To "
-                            "bring it back, run",
-                            slot->name, shell_word(strlen(slot->name) < NAME_SIZE / 2 ? slot->name : "SLOT").text);
-    bool should_copy = !view->pg.conf.cascaded && self->replication.apply_delay_ms == 0;
-    for (uint32_t i = 0; i < primary->slot_count && should_copy && logical_is_overdue(view); i++)
-        if (logical_is_missing(view, &primary->slots[i]))
-            problems_add(problems, PROBLEM_SLOT_NOT_COPIED,
-                         "still has no copy of the logical slot %s. If its consumer is receiving changes, read the "
-                         "server's log on this standby",
-                         primary->slots[i].name);
 }

@@ -235,7 +235,7 @@ void node_observe_status(struct node_view *view, const struct cluster *cluster, 
         view->closed_under = cluster->token;
     struct archive_status archive = view->pg.wal.archive;
     archive.mode = seen->wal.archive.mode;
-    view->pg = *seen;
+    memmove(&view->pg, seen, offsetof(struct pg_status, wal) + wal_status_size(&seen->wal));
     view->pg.wal.archive = archive;
     node_observe_volumes(view, cluster);
     high_water_observe_status(view, cluster);

@@ -66,7 +66,7 @@ static void slots_order(struct planner *planner, const char *name, enum slot_dee
     struct slot_order *order = &plan->orders[plan->count++];
     *order = (struct slot_order){ .deed = deed, .to = to };
     (void)text_copy(order->name, sizeof order->name, name);
-    planner->urgent = planner->urgent || (deed != SLOT_KEEP && deed != SLOT_ADVANCE);
+    planner->urgent = planner->urgent || (deed != SLOT_KEEP && deed != SLOT_ADVANCE && deed != SLOT_CONFIRM);
 }
 
 /* Has the name noted as shared, together with the order that was just given for it, if there is one. */
@@ -212,10 +212,10 @@ static void slots_plan_on_primary(struct planner *planner, const struct slot_sta
 static bool slots_is_superseded(const struct planner *planner, const struct slot_status *slot)
 {
     const struct pg_status *pg = &planner->view->pg;
-    const struct reported_slot *next = planner->primary ? slots_find_reported(planner->primary, slot->name) : NULL;
 
     if (slot->failover)
         return logical_is_obsolete(planner->cluster, planner->view, slot);
+    const struct reported_slot *next = planner->primary ? slots_find_reported(planner->primary, slot->name) : NULL;
     if (!next || !next->logical || pg->history.count == 0 || pg->version_number >= DECODING_STANDBY_VERSION ||
         pg->timeline.no != planner->cluster->primary.timeline.no)
         return false;
@@ -223,12 +223,24 @@ static bool slots_is_superseded(const struct planner *planner, const struct slot
     return !slot->used && !slot->active && slot->from.at < fork.at && next->from.at >= fork.at;
 }
 
+static void slots_plan_logical(struct planner *planner, const struct slot_status *slot)
+{
+    const struct lsn confirmed = logical_find_confirmed(planner->cluster, planner->view, slot);
+
+    if (confirmed.at != 0)
+        slots_order(planner, slot->name, SLOT_CONFIRM, confirmed);
+    else if (slots_is_superseded(planner, slot))
+        slots_order(planner, slot->name, SLOT_DROP, (struct lsn){ 0 });
+}
+
+/* If the server has more physical slots than its list, one that seems to be missing may belong to a client. */
 static void slots_plan_missing_copies(struct planner *planner)
 {
-    for (uint32_t i = 0; planner->primary && i < planner->primary->slot_count; i++) {
+    for (uint32_t i = 0; planner->primary && !planner->wal->more_slots && i < planner->primary->slot_count; i++) {
         const struct reported_slot *original = &planner->primary->slots[i];
-        bool foreign = slot_name_is_valid(original->name) && slot_kind_of(original->name) == SLOT_PHYSICAL;
-        if (foreign && !original->logical && !slots_find(planner->wal, original->name) && planner->vacant-- > 0)
+        bool foreign =
+            !original->logical && slot_name_is_valid(original->name) && slot_kind_of(original->name) == SLOT_PHYSICAL;
+        if (foreign && !slots_find(planner->wal, original->name) && planner->vacant-- > 0)
             slots_copy(planner, original, NULL);
     }
 }
@@ -290,16 +302,16 @@ static void slots_plan_one(struct planner *planner, const struct slot_status *sl
         slots_plan_on_standby(planner, slot);
     else if (slot->kind == SLOT_PHYSICAL)
         slots_plan_on_primary(planner, slot);
-    else if ((strcmp(slot->name, REWIND_SLOT) == 0 &&
-              ((planner->standby && !slots_await_source(planner)) || slot->lost)) ||
-             (slot->kind == SLOT_LOGICAL && slots_is_superseded(planner, slot)))
+    else if (slot->kind == SLOT_LOGICAL)
+        slots_plan_logical(planner, slot);
+    else if (strcmp(slot->name, REWIND_SLOT) == 0 && ((planner->standby && !slots_await_source(planner)) || slot->lost))
         slots_order(planner, slot->name, SLOT_DROP, (struct lsn){ 0 });
 }
 
 static int64_t slots_count_vacant(const struct cluster *cluster, const struct node_view *view)
 {
     const struct wal_status *wal = &view->pg.wal;
-    int64_t vacant = wal->more_slots ? 0 : (int64_t)wal->slots_max - wal->slot_count;
+    int64_t vacant = (int64_t)wal->slots_max - wal->slot_count - wal->unlisted;
 
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         const struct member *member = &cluster->members[i];
@@ -473,7 +485,8 @@ static bool slots_are_due(const struct node_turn *turn)
     if (slots_plan(turn->cluster, view, turn->now_us, &plan))
         return true;
     bool wakes = plan.copies_lag != 0 && plan.copies_lag != view->logical.woken_for;
-    return since_us >= FREE_EVERY_US && (wakes || slots_plan_frees_wal(&view->pg.wal, &plan));
+    return since_us >= FREE_EVERY_US &&
+           (wakes || slot_plan_has(&plan, SLOT_CONFIRM) || slots_plan_frees_wal(&view->pg.wal, &plan));
 }
 
 bool node_keep_slots(struct node_turn *turn, enum why why)

@@ -7,6 +7,7 @@
 #include "core/mentions.h"
 #include "core/node/gap.h"
 #include "core/node/slots.h"
+#include "core/slot_tally.h"
 #include "core/units.h"
 #include "core/wal_limit.h"
 
@@ -15,6 +16,7 @@
 #define LACKS_US INT64_C(30000000)   /* a new clone lacks what the primary is just archiving */
 #define STARVED_US INT64_C(10000000) /* restore_command may still bring the WAL */
 #define SIZE_TEXT 32
+#define LIST_SQL "SELECT slot_name FROM pg_replication_slots WHERE "
 
 /*
  * Where the standbys place their copies of a slot. If a standby cluster is promoted by force, they may need a rewind,
@@ -48,17 +50,20 @@ void wal_report_make(const struct pg_status *pg, struct wal_report *ret)
     ret->archives = wal->archive.mode != ARCHIVE_OFF;
     ret->has_unarchived = pg->state == PG_STANDBY && wal->archive.mark.wal.at != 0 && wal->archive.lacks_since_us == 0;
     ret->more_slots = wal->more_slots;
+    ret->more_logical = wal->more_logical;
     for (uint32_t i = 0; i < wal->slot_count; i++) {
         const struct slot_status *slot = &wal->slots[i];
         bool logical = slot->kind == SLOT_LOGICAL;
         if ((!logical && slot->kind != SLOT_PHYSICAL) || (logical && !slot_is_usable_logical(slot)))
             continue;
-        if (ret->slot_count == REPORTED_SLOTS_MAX) {
-            ret->more_slots = ret->more_slots || !logical;
+        if (!logical && ret->slot_count >= SHARED_SLOTS_MAX) {
+            ret->more_slots = true;
             continue;
         }
+        assert(ret->slot_count < REPORTED_SLOTS_MAX);
         struct reported_slot *reported = &ret->slots[ret->slot_count++];
-        (void)text_copy(reported->name, sizeof reported->name, slot->name);
+        memset(reported, 0, sizeof *reported);
+        memcpy(reported->name, slot->name, sizeof reported->name);
         reported->logical = logical;
         reported->failover = pg->state == PG_PRIMARY ? slot->failover : slot_is_copy(slot);
         reported->active = logical && slot->active && pg->state == PG_PRIMARY;
@@ -130,7 +135,11 @@ bool wal_report_lacks_slot(const struct report *standby, const struct reported_s
 {
     const struct reported_slot *copy = slots_find_reported(&standby->wal, slot->name);
 
-    return !copy || copy->logical != slot->logical || (slot->logical && !(slot->failover && copy->failover));
+    if (slot->logical && slot_copies_table(slot->name))
+        return false; /* the subscription copies that table again */
+    if (!copy)
+        return !slot->logical || !slot->failover || slots_report_lacks(&standby->wal, slot->name);
+    return copy->logical != slot->logical || (slot->logical && !(slot->failover && copy->failover));
 }
 
 static const struct member *wal_report_find_lacking(const struct assessment *members, const struct reported_slot *slot)
@@ -152,18 +161,25 @@ void wal_report_find_lost(const struct cluster *cluster, const struct assessment
     ret->count = 0;
     for (uint32_t i = 0; primary && primary->pg_state == PG_PRIMARY && i < primary->wal.slot_count; i++) {
         const struct reported_slot *slot = &primary->wal.slots[i];
-        bool copied = !slot->logical || slot->failover;
+        bool copied = !slot->logical || slot->failover || slot_copies_table(slot->name);
         const struct member *lacking = copied ? wal_report_find_lacking(members, slot) : NULL;
         if (copied && !lacking)
             continue;
-        struct lost_slot *lost = &ret->list[ret->count++];
-        lost->logical = slot->logical;
-        (void)text_copy(lost->name, sizeof lost->name, slot->name);
-        (void)text_copy(lost->missing_on, sizeof lost->missing_on, lacking ? lacking->name : "");
+        ret->list[ret->count++] = (struct lost_slot){ slot->name, slot->logical, lacking ? lacking->name : "" };
     }
 }
 
 /* -- problems ----------------------------------------------------------------------------------------------------- */
+
+/* The problems of a server's logical slots. */
+struct slot_tallies {
+    struct slot_tally invalidated, holding, unused;
+};
+
+static bool wal_report_names(struct slot_tally *tally, const struct slot_status *slot)
+{
+    return slot->kind != SLOT_LOGICAL || slot_tally_names(tally);
+}
 
 /* Who has to act, for a slot that holds much WAL; false: it is no problem of this server. */
 static bool wal_report_advise(const struct cluster *cluster, const struct node_view *view,
@@ -199,7 +215,7 @@ static bool wal_report_advise(const struct cluster *cluster, const struct node_v
 }
 
 static bool wal_report_much_wal(const struct cluster *cluster, const struct node_view *view,
-                                const struct slot_status *slot, struct problems *problems)
+                                const struct slot_status *slot, struct slot_tally *tally, struct problems *problems)
 {
     const struct wal_status *wal = &view->pg.wal;
     uint64_t held =
@@ -213,6 +229,8 @@ static bool wal_report_much_wal(const struct cluster *cluster, const struct node
         limit = (uint64_t)wal->keep_bytes;
     if ((held <= much && held <= limit / 2) || !wal_report_advise(cluster, view, slot, advice, sizeof advice))
         return false;
+    if (!wal_report_names(tally, slot))
+        return true;
     (void)text_copy(sizes[0], SIZE_TEXT, bytes_text((int64_t)held).text);
     (void)text_copy(sizes[1], SIZE_TEXT, bytes_text((int64_t)(limit < INT64_MAX ? limit : 0)).text);
     problems_add(problems, PROBLEM_SLOT_HOLDS_WAL, "the slot %s holds %s of WAL%s%s: %s", slot->name, sizes[0],
@@ -273,7 +291,7 @@ static void wal_report_stranded(const struct pg_status *pg, const struct slot_st
 }
 
 static void wal_report_slot(const struct cluster *cluster, const struct node_view *view, const struct slot_status *slot,
-                            struct problems *problems)
+                            struct slot_tallies *tallies, struct problems *problems)
 {
     bool primary = view->pg.state == PG_PRIMARY;
     bool foreign = slot->kind == SLOT_PHYSICAL || slot->kind == SLOT_LOGICAL;
@@ -286,17 +304,37 @@ static void wal_report_slot(const struct cluster *cluster, const struct node_vie
         problems_add(problems, PROBLEM_MEMBER_SLOT_LOST,
                      "has removed the WAL that it kept for %s: without an archive, that node needs a new copy",
                      member->name);
-    else if (foreign && slot->lost && (primary || !(slot->shared || slot->synced)))
+    else if (foreign && slot->lost && (primary || !(slot->shared || slot->synced)) &&
+             wal_report_names(&tallies->invalidated, slot))
         problems_add(problems, PROBLEM_SLOT_INVALIDATED,
                      "PostgreSQL has invalidated the slot %s: drop it, and set its client up again", slot->name);
-    else if (slot->lost || wal_report_much_wal(cluster, view, slot, problems))
+    else if (slot->lost || wal_report_much_wal(cluster, view, slot, &tallies->holding, problems))
         return;
     else if (slot->kind == SLOT_LOGICAL && !primary && !slot_is_copy(slot) && !slot->used && idle &&
-             !logical_is_stranded(cluster, view, slot))
+             !logical_is_stranded(cluster, view, slot) && slot_tally_names(&tallies->unused))
         problems_add(problems, PROBLEM_SLOT_UNUSED,
                      "no client uses the logical slot %s on this standby, and it holds WAL and old rows: run \"SELECT "
                      "pg_drop_replication_slot('%s')\" there",
                      slot->name, slot->name);
+}
+
+static void wal_report_further(const struct slot_tallies *tallies, struct problems *problems)
+{
+    if (tallies->invalidated.further > 0)
+        problems_add(problems, PROBLEM_SLOT_INVALIDATED,
+                     "PostgreSQL has invalidated %" PRIu32
+                     " more logical slots. To list them, run this there: " LIST_SQL "wal_status = 'lost'",
+                     tallies->invalidated.further);
+    if (tallies->holding.further > 0)
+        problems_add(problems, PROBLEM_SLOT_HOLDS_WAL,
+                     "%" PRIu32 " more logical slots hold much WAL. To list the oldest first, run this there: " LIST_SQL
+                     "plugin IS NOT NULL ORDER BY restart_lsn",
+                     tallies->holding.further);
+    if (tallies->unused.further > 0)
+        problems_add(problems, PROBLEM_SLOT_UNUSED,
+                     "no client uses %" PRIu32 " more logical slots on this standby. To list the idle slots, run this "
+                     "there: " LIST_SQL "plugin IS NOT NULL AND NOT active",
+                     tallies->unused.further);
 }
 
 static void wal_report_archiver(const struct pg_status *pg, struct problems *problems)
@@ -373,6 +411,8 @@ static void wal_report_archive(const struct cluster *cluster, const struct node_
 void wal_report_problems(const struct cluster *cluster, const struct node_view *view, struct problems *problems)
 {
     const struct wal_range *held = &view->pg.wal.archive.held;
+    const struct slot_tally tally = slot_tally_begin(view->pg.wal.slot_count, NAMED_SLOTS);
+    struct slot_tallies tallies = { tally, tally, tally };
     uint32_t physical = 0;
 
     if (held->to.at != 0 && view->pg.state != PG_PRIMARY)
@@ -385,12 +425,13 @@ void wal_report_problems(const struct cluster *cluster, const struct node_view *
     wal_report_archive(cluster, view, problems);
     logical_list_problems(cluster, view, problems);
     for (uint32_t i = 0; i < view->pg.wal.slot_count; i++) {
-        wal_report_slot(cluster, view, &view->pg.wal.slots[i], problems);
+        wal_report_slot(cluster, view, &view->pg.wal.slots[i], &tallies, problems);
         physical += view->pg.wal.slots[i].kind == SLOT_PHYSICAL;
     }
-    if (view->pg.state == PG_PRIMARY && physical > REPORTED_SLOTS_MAX)
+    wal_report_further(&tallies, problems);
+    if (view->pg.state == PG_PRIMARY && physical > SHARED_SLOTS_MAX)
         problems_add(problems, PROBLEM_TOO_MANY_SLOTS,
                      "other programs have more than %d physical slots here, and a failover would lose the further "
                      "ones: drop those that are not used",
-                     REPORTED_SLOTS_MAX);
+                     SHARED_SLOTS_MAX);
 }

@@ -24,9 +24,9 @@ bool wal_report_takes_archive(const struct cluster *cluster, const struct node_v
 struct lost_slots {
     uint32_t count;
     struct lost_slot {
-        char name[NAME_SIZE];
+        const char *name; /* both names are borrowed from the assessment */
         bool logical;
-        char missing_on[NAME_SIZE]; /* a standby that could be elected, and has no copy; "": no standby can have one */
+        const char *missing_on; /* a standby that could be elected, and has no copy; "": no standby can have one */
     } list[REPORTED_SLOTS_MAX];
 };
 

@@ -10,12 +10,10 @@
 #include <signal.h>
 #include <stdlib.h>
 
-#include "base/file.h"
 #include "base/path.h"
 #include "base/text.h"
 #include "pg/connections/rights.h"
 #include "pg/files/limit_file.h"
-#include "pg/files/slot_file.h"
 
 #define SQL_SIZE 1024
 #define OBJECT_IN_USE "55006"
@@ -24,10 +22,12 @@
 
 #define UNUSED_SLOT " FROM pg_replication_slots WHERE slot_name = '%s' AND slot_type = 'physical' AND NOT active"
 /* Since the order was given, nobody can have made a failover slot on a standby, nor any logical one before version 16.
+ * With pg_failover_slots, no name of a slot of the primary is free for another use.
  */
 #define DROP_ANY_SQL                                                                                                   \
     "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots AS s WHERE slot_name = '%s' AND NOT active"  \
     " AND (slot_type = 'physical' OR (pg_is_in_recovery() AND (current_setting('server_version_num')::int < 160000"    \
+    " OR (current_setting('pg_failover_slots.version', true) IS NOT NULL AND NOT to_jsonb(s) ? 'failover')"            \
     " OR to_jsonb(s) @> '{\"failover\": true, \"synced\": false}')))"
 /* The slot's catalog_xmin with its epoch. It lies within 2^31 of the newest transaction ID. */
 #define CATALOG_XMIN_SQL                                                                                               \
@@ -65,7 +65,7 @@ static const struct slot_order *slot_orders_next(struct action *action, bool pla
     while (work->next < plan->count) {
         const struct slot_order *order = &plan->orders[work->next++];
         assert(slot_name_is_valid(order->name));
-        if (order->deed != SLOT_KEEP && (order->deed == SLOT_PLACE) == placing)
+        if (order->deed != SLOT_KEEP && order->deed != SLOT_CONFIRM && (order->deed == SLOT_PLACE) == placing)
             return order;
     }
     work->next = 0;
@@ -210,12 +210,7 @@ int slot_orders_set_limit(struct action *action, struct err *err)
 
 bool slot_orders_place_any(const struct action *action)
 {
-    const struct slot_plan *plan = &action->what.slot_plan;
-
-    for (uint32_t i = 0; i < plan->count; i++)
-        if (plan->orders[i].deed == SLOT_PLACE)
-            return true;
-    return false;
+    return slot_plan_has(&action->what.slot_plan, SLOT_PLACE);
 }
 
 int slot_orders_connect(struct action *action, struct err *err)
@@ -274,30 +269,6 @@ int slot_orders_place(struct action *action, struct err *err)
     const struct path sql =
         text_of(DROP_SQL " AND wal_status = 'lost'; " MAKE_SQL, order->name, order->name, "true", order->name);
     return action_query(action, sql.text, slot_orders_made);
-}
-
-/* --- orders for a stopped server --- */
-
-bool slot_orders_mark_any(const struct action *action)
-{
-    return action->what.slot_plan.count > 0;
-}
-
-/* A failure does not prevent the start. The running standby then drops the slot, and gets a new copy. */
-int slot_orders_mark(struct action *action, struct err *err)
-{
-    const struct slot_plan *plan = &action->what.slot_plan;
-    struct slot_file file;
-
-    (void)err;
-    for (const struct slot_order *order = plan->orders; order < plan->orders + plan->count; order++) {
-        if (!slot_file_read(action->config->data_directory, order->name, &file) || !file.fails_over || !file.lasts ||
-            file.is_synced == (order->deed == SLOT_MARK_COPY))
-            continue;
-        file.is_synced = order->deed == SLOT_MARK_COPY;
-        (void)slot_file_write(action->config->data_directory, order->name, &file, NULL);
-    }
-    return 0;
 }
 
 /* --- the end --- */

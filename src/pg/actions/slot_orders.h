@@ -18,13 +18,9 @@ int slot_orders_answered(struct action *action, const struct conn_answer *answer
 /* The statement has failed because a client has taken or dropped the slot since it was seen. */
 bool slot_orders_is_outdated(const struct conn_answer *answer);
 
-/* Before the start of a standby: sets or clears `synced` in the files of its failover slots. */
-bool slot_orders_mark_any(const struct action *action);
-int slot_orders_mark(struct action *action, struct err *err);
-
 /* Writes down what has to be known after a crash, before any slot changes. */
 int slot_orders_note(struct action *action, struct err *err);
-/* All orders but SLOT_PLACE. */
+/* All orders but SLOT_PLACE, and those of logical_orders.h. */
 int slot_orders_run(struct action *action, struct err *err);
 
 bool slot_orders_have_limit(const struct action *action);

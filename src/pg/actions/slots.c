@@ -20,6 +20,7 @@
 #include "base/path.h"
 #include "core/source.h"
 #include "pg/actions/fetch_wal.h"
+#include "pg/actions/logical_orders.h"
 #include "pg/actions/procedures.h"
 #include "pg/actions/slot_orders.h"
 #include "pg/connections/postmaster.h"
@@ -271,6 +272,8 @@ static const struct step slots_steps[] = {
     { "placing slots", slot_orders_place, slot_orders_place_any },
     { "resetting wal_keep_size", slot_orders_set_keeping, slot_orders_suffice },
     { "beginning a checkpoint", slot_orders_checkpoint, slot_orders_want_checkpoint },
+    { "connecting to advance logical slots", action_connect_once, logical_orders_confirm_any },
+    { "advancing logical slots to their copies", logical_orders_confirm, logical_orders_confirm_any },
     { "fetching WAL that is not archived", fetch_wal, fetch_wal_is_wanted },
     { "reporting a failure", slot_orders_end, ALWAYS },
 };

@@ -17,9 +17,9 @@
 #include "pg/actions/await_package.h"
 #include "pg/actions/common_steps.h"
 #include "pg/actions/in_worker.h"
+#include "pg/actions/logical_orders.h"
 #include "pg/actions/procedures.h"
 #include "pg/actions/server.h"
-#include "pg/actions/slot_orders.h"
 #include "pg/actions/stale_locks.h"
 #include "pg/actions/start.h"
 #include "pg/connections/postmaster.h"
@@ -537,7 +537,7 @@ static const struct step start_standby_steps[] = {
     { "extending truncated WAL segments", start_extend_segments, ALWAYS },
     { "preparing WAL that was overwritten or reset", start_mend_wal, ALWAYS },
     { "making standby.signal", start_make_signal, ALWAYS },
-    { "marking the copies of logical slots", slot_orders_mark, slot_orders_mark_any },
+    { "marking the copies of logical slots", logical_orders_mark, logical_orders_mark_any },
     { "writing the settings file", start_write_settings, ALWAYS },
     { "reading the primary's parameters", start_read_parameters, ALWAYS },
     { "looking for the fence module", start_find_module, ALWAYS },

@@ -14,9 +14,12 @@
 static bool wal_watch_parse_slot(const char *line, struct slot_status *ret)
 {
     char flags[16];
+    char own[2 * NAME_SIZE]; /* sscanf() measures its whole input, which would be all further lines */
 
     *ret = (struct slot_status){ 0 };
-    if (sscanf(line, "%63s %" SCNu64 " %15s %" SCNu64, ret->name, &ret->from.at, flags, &ret->confirmed.at) < 3)
+    const size_t length = strcspn(line + 1, "\n");
+    (void)snprintf(own, sizeof own, "%.*s", (int)length, line + 1);
+    if (sscanf(own, "%63s %" SCNu64 " %15s %" SCNu64, ret->name, &ret->from.at, flags, &ret->confirmed.at) < 3)
         return false;
     ret->kind = strchr(flags, 'l') ? SLOT_LOGICAL : slot_kind_of(ret->name);
     ret->whole = page_flush_is_whole(ret->from);
@@ -34,9 +37,10 @@ static bool wal_watch_parse_slot(const char *line, struct slot_status *ret)
 void wal_watch_parse(const char *text, struct wal_status *ret)
 {
     char mode[16];
+    uint32_t logical = 0;
 
-    ret->slot_count = 0;
-    ret->more_slots = false;
+    ret->slot_count = ret->unlisted = 0;
+    ret->more_slots = ret->more_logical = false;
     ret->known = sscanf(text, "%15s %" SCNu64 " %" SCNd64 " %" SCNu32, mode, &ret->room.checkpoint_bytes,
                         &ret->keep_bytes, &ret->slots_max) == 4;
     if (!ret->known)
@@ -46,10 +50,18 @@ void wal_watch_parse(const char *text, struct wal_status *ret)
                         : strcmp(mode, "on") == 0   ? ARCHIVE_ON
                                                     : ARCHIVE_OFF;
     for (const char *at = strchr(text, '\n'); at; at = strchr(at + 1, '\n')) {
-        if (ret->slot_count == SERVER_SLOTS_MAX)
-            ret->more_slots = true;
-        else if (wal_watch_parse_slot(at, &ret->slots[ret->slot_count]))
-            ret->slot_count++;
+        struct slot_status slot;
+        if (!wal_watch_parse_slot(at, &slot))
+            continue;
+        const bool is_logical = slot.kind == SLOT_LOGICAL;
+        if (is_logical ? logical < LOGICAL_SLOTS_MAX : ret->slot_count - logical < PHYSICAL_SLOTS_MAX) {
+            ret->slots[ret->slot_count++] = slot;
+            logical += is_logical;
+            continue;
+        }
+        ret->unlisted++;
+        ret->more_logical = ret->more_logical || is_logical;
+        ret->more_slots = ret->more_slots || !is_logical;
     }
 }
 
@@ -64,18 +76,19 @@ static void wal_watch_begin(struct wal_watch *watch, const struct pg_config *con
 /* A client that reads a logical slot by SQL is seldom seen, but it moves the slot. */
 static void wal_watch_remember(struct slot_status *slot, const struct wal_status *before, int64_t now_us)
 {
+    const struct slot_status *old = slots_find(before, slot->name);
+    const bool stands = old && old->confirmed.at == slot->confirmed.at;
+
     slot->used = slot->active;
     slot->read_at_us = slot->kind == SLOT_LOGICAL ? now_us : 0;
+    slot->moved_at_us = stands ? old->moved_at_us : slot->read_at_us;
     slot->idle_since_us = slot->active ? 0 : now_us;
-    for (uint32_t i = 0; i < before->slot_count && !slot->active; i++) {
-        const struct slot_status *old = &before->slots[i];
-        if (strcmp(old->name, slot->name) != 0)
-            continue;
-        slot->used = old->used || (slot->kind == SLOT_LOGICAL && old->from.at != slot->from.at);
-        slot->idle_since_us = old->idle_since_us ? old->idle_since_us : now_us;
-        if (old->confirmed.at == slot->confirmed.at)
-            slot->read_at_us = old->read_at_us;
-    }
+    if (!old || slot->active)
+        return;
+    slot->used = old->used || (slot->kind == SLOT_LOGICAL && old->from.at != slot->from.at);
+    slot->idle_since_us = old->idle_since_us ? old->idle_since_us : now_us;
+    if (stands)
+        slot->read_at_us = old->read_at_us;
 }
 
 static void wal_watch_sum_up_logical(struct pg_status *pg)
@@ -85,7 +98,7 @@ static void wal_watch_sum_up_logical(struct pg_status *pg)
     for (uint32_t i = 0; i < pg->wal.slot_count; i++) {
         const struct slot_status *slot = &pg->wal.slots[i];
         pg->failover_slots = pg->failover_slots || slot->failover;
-        if (slot->kind == SLOT_LOGICAL && !slot->failover && !pg->lost_slot[0])
+        if (slot->kind == SLOT_LOGICAL && !slot->failover && !pg->lost_slot[0] && !slot_copies_table(slot->name))
             (void)text_copy(pg->lost_slot, sizeof pg->lost_slot, slot->name);
     }
 }
@@ -114,6 +127,8 @@ void wal_watch_answer(struct wal_watch *watch, const struct pg_config *config, c
     wal->slot_count = answer->slot_count;
     wal->known = answer->known;
     wal->more_slots = answer->more_slots;
+    wal->more_logical = answer->more_logical;
+    wal->unlisted = answer->unlisted;
     wal->slots_expire = answer->slots_expire;
     wal->slots_max = answer->slots_max;
     wal->shared_count = watch->shared.count;

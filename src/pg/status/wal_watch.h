@@ -8,7 +8,7 @@
 
 /*
  * A column of the status query: a line of settings, and one for each slot. raftmgrd's own use of a slot does not count.
- * Before PostgreSQL 17 there are no columns `failover` and `synced`: hence to_jsonb(). The extension
+ * Before PostgreSQL 17 there are no columns `failover` and `synced`, and these names find the outer row. The extension
  * pg_failover_slots copies the slots that its list of names matches. raftmgr empties that list to pause it.
  */
 #define WAL_WATCH_FILTER "current_setting('pg_failover_slots.synchronize_slot_names')"
@@ -16,11 +16,11 @@
     "concat_ws(' ', current_setting('archive_mode'), pg_size_bytes(current_setting('max_wal_size'))"                   \
     ", pg_size_bytes(current_setting('max_slot_wal_keep_size')), current_setting('max_replication_slots')"             \
     ", CASE WHEN current_setting('idle_replication_slot_timeout', true) <> '0' THEN 'EXPIRE' END)"                     \
-    " || coalesce((SELECT string_agg(concat_ws(' ', E'\\n', slot_name, coalesce(restart_lsn - '0/0', 0)"               \
+    " || coalesce((SELECT (SELECT string_agg(concat_ws(' ', E'\\n', slot_name, coalesce(restart_lsn - '0/0', 0)"       \
     ", concat('-', CASE WHEN plugin IS NOT NULL THEN concat('l'"                                                       \
-    "  , CASE WHEN to_jsonb(s) ->> 'failover' = 'true' THEN 'f' END"                                                   \
-    "  , CASE WHEN to_jsonb(s) ->> 'synced' = 'true' THEN 's' END"                                                     \
-    "  , CASE WHEN current_setting('pg_failover_slots.version', true) IS NULL OR to_jsonb(s) ? 'failover' THEN ''"     \
+    "  , CASE WHEN failover THEN 'f' END"                                                                              \
+    "  , CASE WHEN synced THEN 's' END"                                                                                \
+    "  , CASE WHEN current_setting('pg_failover_slots.version', true) IS NULL OR failover IS NOT NULL THEN ''"         \
     "   WHEN " WAL_WATCH_FILTER " ~ ('^$|plugin:' || plugin) OR slot_name LIKE ANY (string_to_array("                  \
     "    regexp_replace(" WAL_WATCH_FILTER ", 'name(_like)?:|[ \"]', '', 'g'), ',')) THEN 'e' END) END"                \
     " , CASE WHEN active AND (plugin IS NOT NULL OR EXISTS (SELECT FROM pg_stat_get_activity(active_pid) AS a"         \
@@ -28,8 +28,10 @@
     " , CASE WHEN wal_status = 'lost' THEN 'i' END"                                                                    \
     " , CASE WHEN xmin IS NOT NULL THEN 'x' WHEN catalog_xmin IS NOT NULL THEN 'c' END)"                               \
     ", coalesce(confirmed_flush_lsn - '0/0', 0)), ''"                                                                  \
-    " ORDER BY slot_name !~ '^(repmgr_slot|raftmgr)_', plugin IS NOT NULL, slot_name)"                                 \
-    " FROM pg_get_replication_slots() AS s WHERE NOT temporary), '')"
+    " ORDER BY CASE WHEN plugin IS NOT NULL THEN 2 WHEN slot_name !~ '^(repmgr_slot|raftmgr)_' THEN 1 ELSE 0 END"      \
+    ", slot_name)"                                                                                                     \
+    " FROM pg_get_replication_slots() WHERE NOT temporary)"                                                            \
+    " FROM (VALUES (NULL::bool, NULL::bool)) AS older (failover, synced)), '')"
 
 struct wal_watch {
     bool begun; /* the file in the state directory has been read */

@@ -104,7 +104,7 @@ def logical_reboots(stage, note, kind=NativeCluster):
 
 @scenario(**NATIVE)
 def logical_copy_delayed(stage, _note):
-    """a switchover refuses while an open transaction delays the copy of a slot, and waits for the copy after its end"""
+    """if an open transaction delays the copy of a slot, a switchover waits for a while, and then warns instead of refusing"""
     cluster, subscription = found_with_subscriber(stage)
     first, second = cluster.data_nodes
     writer = Writer(cluster, 0, cluster.data_nodes, pause_ms=100)
@@ -112,10 +112,10 @@ def logical_copy_delayed(stage, _note):
         session.sql("BEGIN; SELECT txid_current()")
         second.rmctl("node", "reinit", second.name, timeout_s=COMMAND_S)
         expect(second.rmctl("status", "--survivable", check=False).stdout, "NOT SURVIVABLE", "still copying")
-        expect(second.rmctl("switchover", second.name, "--timeout=6", check=False).stderr, "not started", "still copying")
+        expect(second.rmctl("switchover", second.name, "--timeout=24", timeout_s=COMMAND_S).stderr, "left behind", "sales")
     writer.stop()
-    switch_to(second)
-    subscription.check_rows(second)
+    named_problems.follow(second, "slot_on_standby")
+    subscription.check_rows(first)
 
 
 @scenario(**NATIVE)
