@@ -199,6 +199,9 @@ static void logical_order_one(struct host *host, const struct slot_order *order)
     if (order->deed == SLOT_MARK_COPY || order->deed == SLOT_MARK_OWN) {
         world_trace(host, "pg: the slot %s is %s", order->name, order->deed == SLOT_MARK_COPY ? "a copy" : "its own");
         slot->synced = order->deed == SLOT_MARK_COPY;
+    } else if (order->deed == SLOT_CONFIRM && slot->synced && !slot->active && slot->confirmed < order->to.at) {
+        world_trace(host, "pg: the slot %s is advanced", order->name);
+        slot->confirmed = order->to.at;
     } else if (order->deed == SLOT_DROP && !slot->active && !(slot->synced && host->server.state == SERVER_STANDBY)) {
         world_trace(host, "pg: the slot %s is dropped", order->name);
         *slot = (struct logical_slot){ 0 };
@@ -209,6 +212,8 @@ void logical_order(struct host *host, const struct slot_plan *plan)
 {
     if (host->world->consumers.count == 0)
         return;
+    for (uint32_t i = 0; i < host->world->consumers.count && plan->others != SLOT_KEEP; i++)
+        host->server.logical.slots[i].synced = plan->others == SLOT_MARK_COPY;
     for (uint32_t i = 0; i < plan->count; i++)
         logical_order_one(host, &plan->orders[i]);
     if (plan->copies_lag != 0)
@@ -253,10 +258,7 @@ void logical_look(const struct host *host, struct pg_status *seen)
         if (host->server.logical.slots[i].state != LOGICAL_PERSISTENT)
             continue;
         seen->failover_slots = true;
-        if (wal->slot_count == SERVER_SLOTS_MAX)
-            wal->more_slots = true;
-        else
-            wal->slots[wal->slot_count++] = logical_describe(host, i);
+        wal->slots[wal->slot_count++] = logical_describe(host, i);
     }
 }
 

@@ -8,6 +8,7 @@
 #include "unit.h"
 
 #include "core/assess/slot_outlook.h"
+#include "core/epoch.h"
 #include "core/log/codec.h"
 #include "core/log/rules.h"
 #include "core/node/node.h"
@@ -198,6 +199,24 @@ static void an_accepted_loss_doubts_each_consumer(void)
     CU_ASSERT(agreed_apply(&cluster, &command) == APPLY_OK && slot_list_find(&cluster.slots, "older"));
 }
 
+/* The primary has a copy that its log does not list. */
+static bool doubts_unlisted(uint32_t epoch, const char *flags)
+{
+    agreed_four(&cluster, 1);
+    cluster.epoch = epoch;
+    cluster.token.no = cluster.primary.token.no = epoch_token(epoch, cluster.token.no);
+    become(A, OWN_SLOTS, 1, flags);
+    struct node_turn turn = { .cluster = &cluster, .view = &view, .self = &cluster.members[0], .plan = &plan };
+    plan.command_count = 0;
+    logical_list_slots(&turn);
+    return plan.command_count == 1 && plan.commands[0].slots.slots[0].ahead;
+}
+
+static void a_forced_promotion_doubts_a_copy_that_the_log_lacks(void)
+{
+    CU_ASSERT(doubts_unlisted(1, "fs") && !doubts_unlisted(0, "fs") && !doubts_unlisted(1, "f"));
+}
+
 static void plan_start(void)
 {
     plan.action.slot_plan.count = 0;
@@ -336,6 +355,7 @@ static const struct unit_test tests[] = {
     { "each slot has a state", each_slot_has_a_state },
     { "a failover names each slot that it loses", a_failover_names_each_slot_that_it_loses },
     { "an accepted loss doubts each consumer", an_accepted_loss_doubts_each_consumer },
+    { "a forced promotion doubts a copy that the log lacks", a_forced_promotion_doubts_a_copy_that_the_log_lacks },
     { "a former primary keeps each slot", a_former_primary_keeps_each_slot },
     { "the same holds if the successor runs an earlier release",
       the_same_holds_if_the_successor_runs_an_earlier_release },

@@ -1,6 +1,7 @@
 /* logical_primary.c - the primary lists its logical slots, and chooses the standbys that their consumers wait for. */
 #include "core/node/logical.h"
 
+#include "core/epoch.h"
 #include "core/log/generation.h"
 #include "core/node/memory.h"
 #include "core/node/node.h"
@@ -156,6 +157,10 @@ static void logical_list_present(const struct node_turn *turn, const struct slot
 
     *row = (struct listed_slot){ .node_id = turn->view->node_id, .failover = slot->failover, .synced = slot->synced };
     (void)text_copy(row->name, sizeof row->name, slot->name);
+    /* After a forced promotion, this node's log may lack a slot of which its server has a copy. */
+    if (!known)
+        row->ahead = slot->synced && (list->exposed || list->token.no < epoch_token(turn->cluster->epoch, 0)) &&
+                     !generation_upgrades(turn->cluster, list->token);
     if (!known || known->fate == FATE_DROPPED)
         return;
     bool recreated =
