@@ -59,7 +59,6 @@ void logins_compare(const struct login_rules *own, bool primary, const struct lo
         problems_add(problems, PROBLEM_HBA_NOT_COMPARED,
                      "has more rules for logins than raftmgr compares: compare pg_hba.conf and pg_ident.conf with %s's",
                      other_name);
-    uint32_t before = problems->count;
     if (!own->known || !other->known || logins_are_equal(own, other))
         return;
     for (uint32_t i = 0; i < own->count && i < limit; i++) {
@@ -75,26 +74,27 @@ void logins_compare(const struct login_rules *own, bool primary, const struct lo
         return;
     if (count > 1)
         (void)text_print(more, sizeof more, " (and %" PRIu32 " more)", count - 1);
+    struct problems told;
+    told.count = told.unlisted = 0;
     if (!primary)
-        problems_add(problems, PROBLEM_HBA_DIFFERS,
+        problems_add(&told, PROBLEM_HBA_DIFFERS,
                      "its pg_hba.conf rejects clients by a rule%s that the primary lacks: remove '%s', and reload",
                      more, first->text);
     else if (logins_find(other, first->digest) < LOGIN_RULES_MAX)
-        problems_add(problems, PROBLEM_HBA_DIFFERS,
+        problems_add(&told, PROBLEM_HBA_DIFFERS,
                      "%s has a rule of this node's pg_hba.conf%s behind a \"reject\": move '%s' up there, and reload",
                      other_name, more, first->text);
     else if (first->ident)
-        problems_add(problems, PROBLEM_HBA_DIFFERS,
+        problems_add(&told, PROBLEM_HBA_DIFFERS,
                      "%s lacks a line of this node's pg_ident.conf%s: add '%s' there, and reload", other_name, more,
                      first->text);
     else if (first->rejects || strstr(first->text, "..."))
-        problems_add(problems, PROBLEM_HBA_DIFFERS,
+        problems_add(&told, PROBLEM_HBA_DIFFERS,
                      "%s lacks a rule of this node's pg_hba.conf%s: add it there, and reload: '%s'", other_name, more,
                      first->text);
     else /* the rule is shown whole: it has no password, and was not cut */
-        problems_advise(problems, PROBLEM_HBA_RULE_MISSING,
+        problems_advise(&told, PROBLEM_HBA_RULE_MISSING,
                         advice_anywhere("rmctl hba add %s", shell_word(first->text).text),
                         "%s lacks a rule of this node's pg_hba.conf%s. Run", other_name, more);
-    if (problems->count > before)
-        problems->list[before].node_id = other_id;
+    problems_add_about(problems, &told, other_id);
 }

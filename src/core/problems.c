@@ -5,8 +5,17 @@
 #include "base/utf8.h"
 
 #define REPAIR_COMMAND "archive repair DIRECTORY "
-#define PLACES_RESERVED (MEMBERS_MAX + PROBLEM_KINDS)
-_Static_assert(PROBLEMS_MAX - PLACES_RESERVED >= 16, "most problems must be listed: raise PROBLEMS_MAX");
+
+/* Code looks for these problems by name, so each always has a place. `make advice` checks that none is missing here. */
+static const enum problem_name sought_names[] = {
+    PROBLEM_CHECKSUM_FAILURES,   PROBLEM_CLONE_SOURCE_DAMAGED, PROBLEM_CONFIG_ERROR,    PROBLEM_CONFIG_ERROR_BYPASSED,
+    PROBLEM_HBA_NOT_APPLIED,     PROBLEM_HTTP_CERTIFICATE,     PROBLEM_HTTP_FAILS,      PROBLEM_HTTP_UNPROTECTED,
+    PROBLEM_OLD_DATA_INSIDE,     PROBLEM_RECEIVER_FAILS,       PROBLEM_SLOT_ON_STANDBY, PROBLEM_SOURCE_IS_STANDBY,
+    PROBLEM_STANDBY_NOT_REWOUND, PROBLEM_STANDBY_WAL_GONE,     PROBLEM_START_FAILED,    PROBLEM_VOLUME_MISSING,
+    PROBLEM_WAL_LEVEL_DIFFERS,
+};
+_Static_assert(PROBLEM_KINDS + MEMBERS_MAX + ARRAY_LEN(sought_names) < PROBLEMS_MAX,
+               "all problems that code looks for must fit into a report");
 
 /* PROBLEM_KIND_LOGIN is none: a failover needs no login. */
 static bool problem_is_obstacle(enum problem_kind kind)
@@ -21,20 +30,63 @@ bool problem_decides(enum problem_kind kind)
            kind == PROBLEM_KIND_ARCHIVE || kind == PROBLEM_KIND_ROOM || kind == PROBLEM_KIND_UNARCHIVED;
 }
 
-/* Returns NULL if the problem is only counted. */
-static struct problem *problems_append(struct problems *problems, enum problem_name name, enum problem_kind kind)
+static bool problem_is_sought(enum problem_name name)
 {
-    bool reserved = kind == PROBLEM_KIND_UPSTREAM || !problems_find(problems, kind);
+    for (size_t i = 0; i < ARRAY_LEN(sought_names); i++)
+        if (sought_names[i] == name)
+            return true;
+    return false;
+}
 
-    if (problems->count >= (reserved ? PROBLEMS_MAX : PROBLEMS_MAX - PLACES_RESERVED)) {
-        problems->unlisted++;
-        return NULL;
+/* Returns whether a search would find this problem, given the `count` problems that precede it. */
+static bool problems_need(const struct problems *problems, uint32_t count, enum problem_name name,
+                          enum problem_kind kind, int32_t node_id)
+{
+    bool first_of_kind = true;
+    bool first_of_name = problem_is_sought(name);
+
+    for (const struct problem *earlier = problems->list; earlier < problems->list + count; earlier++) {
+        if (earlier->kind == kind && (kind != PROBLEM_KIND_UPSTREAM || earlier->node_id == node_id))
+            first_of_kind = false;
+        if (earlier->name == name)
+            first_of_name = false;
     }
+    return first_of_kind || first_of_name;
+}
+
+/* Removes the last problem that no search would find. */
+static void problems_make_room(struct problems *problems)
+{
+    uint32_t chosen = problems->count;
+
+    for (uint32_t i = 0; i < problems->count; i++) {
+        const struct problem *problem = &problems->list[i];
+        if (!problems_need(problems, i, problem->name, problem->kind, problem->node_id))
+            chosen = i;
+    }
+    if (chosen == problems->count)
+        return;
+    problems->count--;
+    memmove(&problems->list[chosen], &problems->list[chosen + 1],
+            (problems->count - chosen) * sizeof problems->list[0]);
+}
+
+/* Returns NULL if the problem is only counted. */
+static struct problem *problems_append(struct problems *problems, enum problem_name name, enum problem_kind kind,
+                                       int32_t node_id)
+{
+    if (problems->count == PROBLEMS_MAX) {
+        problems->unlisted++;
+        if (problems_need(problems, problems->count, name, kind, node_id))
+            problems_make_room(problems);
+    }
+    if (problems->count == PROBLEMS_MAX)
+        return NULL;
     struct problem *problem = &problems->list[problems->count++];
     problem->name = name;
     problem->repair = 0;
     problem->kind = kind;
-    problem->node_id = 0;
+    problem->node_id = node_id;
     problem->command_at = 0;
     problem->runs_here = false;
     return problem;
@@ -54,7 +106,7 @@ static void problem_finish(struct problem *problem)
 
 void problems_add(struct problems *problems, enum problem_name name, const char *format, ...)
 {
-    struct problem *problem = problems_append(problems, name, problem_row(name)->kind);
+    struct problem *problem = problems_append(problems, name, problem_row(name)->kind, 0);
 
     if (!problem)
         return;
@@ -64,7 +116,7 @@ void problems_add(struct problems *problems, enum problem_name name, const char 
 
 void problems_advise(struct problems *problems, enum problem_name name, struct advice advice, const char *format, ...)
 {
-    struct problem *problem = problems_append(problems, name, problem_row(name)->kind);
+    struct problem *problem = problems_append(problems, name, problem_row(name)->kind, 0);
 
     assert(!advice.host[0] || strcmp(advice.host, ADVICE_HERE) == 0);
     if (!problem)
@@ -79,7 +131,7 @@ void problems_advise(struct problems *problems, enum problem_name name, struct a
 
 void problems_add_as(struct problems *problems, enum problem_name name, enum problem_kind kind, const char *text)
 {
-    struct problem *problem = problems_append(problems, name, kind);
+    struct problem *problem = problems_append(problems, name, kind, 0);
 
     if (!problem)
         return;
@@ -91,7 +143,7 @@ void problems_add_about(struct problems *problems, const struct problems *found,
 {
     problems->unlisted += found->unlisted;
     for (uint32_t i = 0; i < found->count; i++) {
-        struct problem *problem = problems_append(problems, found->list[i].name, found->list[i].kind);
+        struct problem *problem = problems_append(problems, found->list[i].name, found->list[i].kind, node_id);
         if (!problem)
             continue;
         *problem = found->list[i];

@@ -31,8 +31,8 @@ struct problems {
 };
 
 /*
- * Appends a problem. Decisions ask for the first problem of a kind, and for each refused upstream: these always have a
- * place. Others are only counted when the list is nearly full.
+ * Appends a problem. A full list only counts it, unless one of the searches below would find it. Then it replaces the
+ * last problem that none would find, so no decision depends on room in the list, and a caller must keep no index.
  */
 void problems_add(struct problems *problems, enum problem_name name, const char *format, ...) PRINTF_LIKE(3, 4);
 /* The same, with the next step on this member's host or on any. The format ends with the word "run". */

@@ -177,7 +177,7 @@ void manager_list_refusals(const struct manager *manager, struct problems *probl
     for (uint32_t i = 0; i < manager->cluster.member_count; i++) {
         const struct member *member = &manager->cluster.members[i];
         const struct upstream_failure *failure = &manager->upstreams.failures[i];
-        uint32_t before = problems->count;
+        struct problems refusal;
         if (failure->count < told || failure->node_id != member->node_id)
             continue;
         if (upstream_is_own(manager, member->node_id)) {
@@ -185,9 +185,9 @@ void manager_list_refusals(const struct manager *manager, struct problems *probl
                          "streams from %s, but could not connect to it again: %s", member->name, failure->reason);
             continue;
         }
-        problems_add(problems, PROBLEM_COULD_NOT_FOLLOW, "could not stream from %s, if that became the primary: %s",
+        refusal.count = refusal.unlisted = 0;
+        problems_add(&refusal, PROBLEM_COULD_NOT_FOLLOW, "could not stream from %s, if that became the primary: %s",
                      member->name, failure->reason);
-        if (problems->count > before)
-            problems->list[before].node_id = member->node_id;
+        problems_add_about(problems, &refusal, member->node_id);
     }
 }

@@ -6,6 +6,8 @@ those that are allowed, with the reason.
 
 A sentence that tells the operator to run rmctl needs an offer, so that status checks the command first. mentions.txt
 lists the sentences that have none, with the reason.
+
+A problem that code looks for by name must be in sought_names, or a full list could hide it from a decision.
 """
 
 import collections
@@ -108,12 +110,34 @@ def check_mentions(sources):
         yield "an unchecked command is not noticed, or a comment is taken for one"
 
 
+def find_sought(sources):
+    """Yields the file and the name of each search in a list of problems. A comparison in src/view only words a text."""
+    for path, text in sources.items():
+        if path == "src/core/problems.c" or path.endswith((".h", ".def")):
+            continue
+        names = re.findall(rf"problems_named\({ARGUMENT},\s*({ARGUMENT})\)", text)
+        if not path.startswith(("src/view/", OLDER)):
+            names += re.findall(r"(?:->|\.)name [!=]= (PROBLEM_\w+)", text)
+        yield from ((path, name.strip()) for name in names)
+
+
+def check_sought(sources):
+    """Each name that code looks for always has a place in a report."""
+    listed = re.findall(r"PROBLEM_\w+", re.search(r"sought_names\[\] = {(.*?)}", sources["src/core/problems.c"], re.S)[1])
+    for path, name in sorted(set(find_sought(sources))):
+        if name not in listed:
+            yield f"{path} looks for {name}: add it to sought_names in src/core/problems.c, so that a full list keeps it"
+    planted = "problems_named(&of(a, b)->problems,\n PROBLEM_A) || all.list[i].name == PROBLEM_B"
+    if [name for _, name in find_sought({"a.c": planted})] != ["PROBLEM_A", "PROBLEM_B"]:
+        yield "a search for a problem's name is not noticed"
+
+
 def main():
     """Prints the faults."""
     sources = read("src/**/*.[ch]", "src/**/*.def")
     listed = {line for line in (ROOT / "tests/lint/searches.txt").read_text("utf-8").splitlines() if line and line[0] != "#"}
     found = set(find_searches(sources))
-    faults = [*check_table(sources), *check_mentions(sources),
+    faults = [*check_table(sources), *check_mentions(sources), *check_sought(sources),
               *(f"{one}: use a name or a code instead of searching a message (tests/lint/searches.txt)"
                 for one in sorted(found - listed)),
               *(f"{one}: searches.txt lists it, but the search or its words have changed" for one in sorted(listed - found))]

@@ -1,6 +1,7 @@
 /* test_problems.c - however many problems a member has, those on which a decision depends reach the others. */
 #include "core/log/codec.h"
 
+#include "core/assess/last_copy.h"
 #include "core/older_problems.h"
 #include "status_world.h"
 #include "unit.h"
@@ -18,8 +19,10 @@ static const struct problems *send_problems(uint32_t format, uint32_t others, in
         problems_add(problems, PROBLEM_OTHER, "problem %" PRIu32, i);
     problems_add(problems, PROBLEM_REPLAY_PAUSED, "replay is paused");
     for (int32_t node_id = 2; node_id < 2 + refusals; node_id++) {
-        problems_add(problems, PROBLEM_COULD_NOT_FOLLOW, "could not stream");
-        problems->list[problems->count - 1].node_id = node_id;
+        static struct problems refusal;
+        refusal.count = 0;
+        problems_add(&refusal, PROBLEM_COULD_NOT_FOLLOW, "could not stream");
+        problems_add_about(problems, &refusal, node_id);
     }
     message_encode(&message, &bytes);
     CU_ASSERT_EQUAL_FATAL(message_decode(bytes.bytes, bytes.length, &received, NULL), 0);
@@ -130,6 +133,40 @@ static void a_name_conflict_is_told_for_minutes(void)
     CU_ASSERT_FALSE(tells_of(manager, "\"node2\""));
 }
 
+static void a_flood_hides_no_damaged_page(void)
+{
+    static const uint32_t floods[] = { 0, 29, PROBLEMS_MAX - 1, PROBLEMS_MAX, 500 };
+    static struct report primary;
+    const struct member standby = { .node_id = 2 };
+
+    for (size_t i = 0; i < ARRAY_LEN(floods); i++) {
+        primary.problems = *send_problems(2, floods[i], MEMBERS_MAX - 1);
+        CU_ASSERT_EQUAL(last_copy_find(GIVE_UP_OLD_DATA, &standby, NULL, &primary), LAST_COPY_NO);
+        problems_add(&primary.problems, PROBLEM_CHECKSUM_FAILURES, "a page");
+        CU_ASSERT_EQUAL(last_copy_find(GIVE_UP_OLD_DATA, &standby, NULL, &primary), LAST_COPY_OF_PAGES);
+    }
+}
+
+static void all_that_is_sought_fits_at_once(void)
+{
+    static const enum problem_name sought[] = { PROBLEM_CHECKSUM_FAILURES, PROBLEM_CLONE_SOURCE_DAMAGED,
+                                                PROBLEM_START_FAILED,      PROBLEM_WAL_LEVEL_DIFFERS,
+                                                PROBLEM_HBA_NOT_APPLIED,   PROBLEM_CONFIG_ERROR_BYPASSED };
+    static struct problems problems;
+
+    problems = *send_problems(7, 500, MEMBERS_MAX - 1);
+    for (enum problem_name name = PROBLEM_NAMES - 1; name > PROBLEM_NONE; name--)
+        problems_add(&problems, name, "a problem");
+    CU_ASSERT_EQUAL(problems.count + problems.unlisted, 500 + MEMBERS_MAX + PROBLEM_NAMES - 1);
+    for (size_t i = 0; i < ARRAY_LEN(sought); i++)
+        CU_ASSERT_PTR_NOT_NULL(problems_named(&problems, sought[i]));
+    for (enum problem_name name = PROBLEM_NONE + 1; name < PROBLEM_NAMES; name++)
+        CU_ASSERT_PTR_NOT_NULL(problems_find(&problems, problem_row(name)->kind));
+    for (int32_t node_id = 2; node_id <= MEMBERS_MAX; node_id++)
+        CU_ASSERT_PTR_NOT_NULL(problems_upstream(&problems, node_id));
+    CU_ASSERT_STRING_EQUAL(problems.list[1].text, "problem 1");
+}
+
 static void advice_may_be_empty_or_surplus(void)
 {
     static struct problems problems;
@@ -181,6 +218,8 @@ static void each_advised_repair_is_permitted(void)
 }
 
 static const struct unit_test tests[] = {
+    { "a flood of problems hides no damaged page, and is none itself", a_flood_hides_no_damaged_page },
+    { "all problems that code looks for fit at once", all_that_is_sought_fits_at_once },
     { "each advised repair of the archive is permitted", each_advised_repair_is_permitted },
     { "names arrive, or are derived for an older member", names_arrive_or_are_derived },
     { "empty advice marks no command, and surplus advice is only counted", advice_may_be_empty_or_surplus },
