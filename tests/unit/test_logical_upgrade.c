@@ -105,7 +105,7 @@ static void an_upgrade_names_a_slot_that_it_has_lost(void)
     begin();
     change(CHANGE_UPGRADE, A);
     list(ABSENT);
-    CU_ASSERT(LISTED.fate == FATE_LOST && has_event(RECORD_SLOT_LOST));
+    CU_ASSERT(LISTED.fate == FATE_LOST && !LISTED.ahead && has_event(RECORD_SLOT_LOST));
 }
 
 static void a_restore_names_the_consumer(void)

@@ -180,7 +180,8 @@ static void logical_list_missing(const struct node_turn *turn, struct listed_slo
         return;
     if (row.fate == FATE_PRESENT && (slot || slots_lack(wal, row.name)))
         row.fate = token_is(list->token, next->token) ? FATE_DROPPED : FATE_LOST;
-    row.ahead = row.fate != FATE_DROPPED && (row.ahead || list->exposed);
+    bool exposed = list->exposed && !generation_upgrades(turn->cluster, list->token);
+    row.ahead = row.fate != FATE_DROPPED && (row.ahead || exposed);
     if (row.fate == FATE_DROPPED && !(row.failover && logical_is_elsewhere(turn, row.name, false)))
         return;
     /* From PostgreSQL 16 on, a consumer that knows one host continues there when it becomes a standby. */
