@@ -144,7 +144,7 @@ deps-strict: ## the same, and what `make check` and `make test-strict` need: cla
 
 deps-all: deps-strict ## the same, and what only `make test-all` needs: Barman, Chromium, HAProxy, Java, Patroni, pgx, promtool, vip-manager
 	@tools/deps.sh routes
-	@tools/failover-slots.sh
+	@tools/failover-slots.sh --optional
 
 # Says what is missing instead of a compiler's error, and builds libraft; asked before anything is compiled.
 need-deps: $(filter deps,$(MAKECMDGOALS))
