@@ -18,6 +18,7 @@ struct settle {
     bool keeps;       /* the request should leave the cluster as it was, */
     bool survivable;  /* with this outlook, */
     int32_t problems; /* and no more than these */
+    bool awaits_slot; /* only the copy of a logical slot is missing, which takes longer than a command waits */
     char waits[TEXT_SIZE];
     int64_t since_us; /* it has waited for that */
 };
@@ -50,6 +51,7 @@ static void settle_look(const struct request *request, struct settle *ret)
     pending_list(status_cluster(&facts), &plan, ret->pending);
     overview_make(&facts, &overview);
     ret->survivable = overview.survives_one_more;
+    ret->awaits_slot = overview.awaits_slot;
     ret->problems = (int32_t)overview.problems.count + (overview.writes != WRITES_YES);
     for (uint32_t i = 0; i < overview.member_count; i++)
         ret->problems += settle_count(&overview.members[i].problems);
@@ -76,7 +78,7 @@ static int64_t settle_find_wait(const struct request *request, char ret_waits[TE
         if (!strstr(before->pending, ret_waits))
             return PENDING_PATIENCE_US;
     }
-    bool weaker = before->survivable && !now.survivable;
+    bool weaker = before->survivable && !now.survivable && !now.awaits_slot;
     (void)text_copy(ret_waits, TEXT_SIZE, weaker ? "one more failure to be survivable" : "a new problem to end");
     return before->keeps && (weaker || now.problems > before->problems) ? AFTERMATH_US : 0;
 }
