@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "base/shell.h"
 #include "base/text.h"
 #include "core/mentions.h"
 #include "core/shared_rules.h"
@@ -124,16 +125,35 @@ bool in_force_differs(const struct differing *differing, const struct shared_par
     return differing->words[place / 32] >> place % 32 & 1;
 }
 
-void in_force_list_problems(const struct in_force *own, const struct pg_status *pg, bool notes,
+/* A standby keeps a raised value as long as its primary has it. A standby cluster cannot restart that primary. */
+static void in_force_list_command_line(const struct in_force *own, const struct pg_status *pg, bool follows,
+                                       struct problems *problems)
+{
+    char names[TRAITS_NAMES_SIZE];
+
+    (void)text_copy(names, sizeof names, own->on_command_line);
+    for (const struct raised_parameter *raised = own->raised; raised < own->raised + own->raised_count; raised++) {
+        if (follows)
+            problems_advise(problems, PROBLEM_SOURCE_PARAMETER_HIGHER,
+                            advice_anywhere("rmctl config set --postgresql %s %" PRIu32, shell_word(raised->name).text,
+                                            raised->value),
+                            "it runs with a higher %s than the cluster's, because the source needs that. To keep the "
+                            "value after a promotion, run",
+                            raised->name);
+        else
+            traits_add_name(names, raised->name);
+    }
+    if (names[0] && !strstr(pg->pending_restart, names) && !strstr(pg->pending_parameters, names))
+        problems_add(problems, PROBLEM_SHARED_PARAMETER_OVERRIDDEN, "its command line overrides the cluster's %s: %s",
+                     names, pg->state == PG_STANDBY ? MENTION_RESTART_ALL : MENTION_RESTART);
+}
+
+void in_force_list_problems(const struct in_force *own, const struct pg_status *pg, bool notes, bool follows,
                             struct problems *problems)
 {
     if (pg->state != PG_PRIMARY && pg->state != PG_STANDBY)
         return;
-    /* A standby keeps some values as long as its primary has them. */
-    if (own->on_command_line[0] && !strstr(pg->pending_restart, own->on_command_line) &&
-        !strstr(pg->pending_parameters, own->on_command_line))
-        problems_add(problems, PROBLEM_SHARED_PARAMETER_OVERRIDDEN, "its command line overrides the cluster's %s: %s",
-                     own->on_command_line, pg->state == PG_STANDBY ? MENTION_RESTART_ALL : MENTION_RESTART);
+    in_force_list_command_line(own, pg, follows, problems);
     if (own->in_files[0])
         problems_add(problems, PROBLEM_SHARED_PARAMETER_OVERRIDDEN, "the cluster's %s is not active: %s", own->in_files,
                      pg->config_error[0] ? "correct the error in its configuration, and reload"

@@ -28,12 +28,22 @@ enum difference {
     DIFFERENCE_FILES, /* a later line wins, or the server has not loaded the file */
 };
 
+#define RAISED_MAX 5 /* the parameters that a standby must have at least as high as its primary */
+
+/* raftmgrd starts the standby with this value, because the cluster's is lower than the primary's. */
+struct raised_parameter {
+    char name[NAME_SIZE];
+    uint32_t value;
+};
+
 /* What a node knows of its own server. */
 struct in_force {
     uint64_t version; /* of the shared parameters that were compared; 0: none were */
     struct differing differing;
     char on_command_line[TRAITS_NAMES_SIZE]; /* their names, by cause */
     char in_files[TRAITS_NAMES_SIZE];
+    uint32_t raised_count; /* these are on the command line too, and not in the names above */
+    struct raised_parameter raised[RAISED_MAX];
     char overridden[NAME_SIZE]; /* one that another program has changed, until it is in force again */
     bool commit_overruled;      /* postgresql.conf has a synchronous_commit that waits for no standby */
     bool lacks_include;         /* postgresql.conf does not include raftmgr's files, and cannot be written */
@@ -45,8 +55,8 @@ enum difference in_force_judge(const char *wanted, const struct shown_value *sho
 void in_force_note(struct differing *differing, const struct shared_parameters *shared, const char *name);
 bool in_force_differs(const struct differing *differing, const struct shared_parameters *shared, const char *name);
 
-/* notes: the cluster's format has them. */
-void in_force_list_problems(const struct in_force *own, const struct pg_status *pg, bool notes,
+/* notes: the cluster's format has them. follows: this is a standby cluster. */
+void in_force_list_problems(const struct in_force *own, const struct pg_status *pg, bool notes, bool follows,
                             struct problems *problems);
 
 #endif

@@ -72,7 +72,8 @@ static void problems_of_differences(const struct manager *manager, struct proble
     if (manager->traits && manager->traits->known)
         ends_list_problems(&manager->traits->ends, primary, problems);
     if (manager->in_force)
-        in_force_list_problems(manager->in_force, &manager->node.pg, traits != NULL, problems);
+        in_force_list_problems(manager->in_force, &manager->node.pg, traits != NULL, cluster_follows(cluster),
+                               problems);
     if (primary && manager->traits) /* the standbys have the same roles */
         traits_list_rights(manager->traits, traits != NULL, problems);
     if (traits)

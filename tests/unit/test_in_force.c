@@ -45,19 +45,38 @@ static void differences_are_named(void)
     static struct problems problems;
     const struct in_force own = { .on_command_line = "work_mem", .in_files = "jit", .commit_overruled = true };
 
-    in_force_list_problems(&own, &pg, false, &problems);
+    in_force_list_problems(&own, &pg, false, false, &problems);
     CU_ASSERT_EQUAL_FATAL(problems.count, 2);
     CU_ASSERT(strstr(problems.list[0].text, "work_mem") && strstr(problems.list[0].text, "rmctl restart NODE"));
     CU_ASSERT(strstr(problems.list[1].text, "jit") && problems.list[1].kind == PROBLEM_KIND_OTHER);
     problems.count = 0;
     pg.state = PG_STANDBY;
-    in_force_list_problems(&own, &pg, false, &problems);
+    in_force_list_problems(&own, &pg, false, false, &problems);
     CU_ASSERT_PTR_NOT_NULL(strstr(problems.list[0].text, "rmctl restart --all"));
     pg.state = PG_PRIMARY;
     problems.count = 0;
     (void)text_copy(pg.pending_parameters, sizeof pg.pending_parameters, "work_mem");
-    in_force_list_problems(&own, &pg, true, &problems);
+    in_force_list_problems(&own, &pg, true, false, &problems);
     CU_ASSERT(problems.count == 2 && problems.list[1].kind == PROBLEM_KIND_NOTE);
+}
+
+static void a_raised_value_is_a_note_only_in_a_standby_cluster(void)
+{
+    static const struct pg_status pg = { .state = PG_STANDBY };
+    static struct problems problems;
+    struct in_force own = { .raised_count = 1, .raised = { { "max_connections", 150 } } };
+
+    in_force_list_problems(&own, &pg, true, true, &problems);
+    CU_ASSERT_FATAL(problems.count == 1 && problems.list[0].kind == PROBLEM_KIND_NOTE);
+    CU_ASSERT_STRING_EQUAL(problem_advice(&problems.list[0], "db1").command,
+                           "rmctl config set --postgresql max_connections 150");
+    problems.count = 0;
+    in_force_list_problems(&own, &pg, true, false, &problems);
+    CU_ASSERT(problems.count == 1 && strstr(problems.list[0].text, "max_connections: run \"rmctl restart --all"));
+    problems.count = 0;
+    (void)text_copy(own.on_command_line, sizeof own.on_command_line, "work_mem");
+    in_force_list_problems(&own, &pg, true, true, &problems);
+    CU_ASSERT(problems.count == 2 && problems_named(&problems, PROBLEM_SHARED_PARAMETER_OVERRIDDEN));
 }
 
 static void each_has_its_bit(void)
@@ -80,6 +99,7 @@ static void each_has_its_bit(void)
 static const struct unit_test tests[] = {
     { "units and spellings do not matter", values_are_compared },
     { "a difference is named once, with its remedy", differences_are_named },
+    { "a raised value is a note only in a standby cluster", a_raised_value_is_a_note_only_in_a_standby_cluster },
     { "each parameter has its bit", each_has_its_bit },
 };
 const struct unit_suite suite_in_force = UNIT_SUITE("in_force", tests);

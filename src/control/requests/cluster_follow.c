@@ -14,6 +14,8 @@
 #include "member/sight.h"
 
 #define STOP_MS 60000
+#define NAMED_SLOTS_MAX 3
+#define LOGICAL_SLOTS_SQL "SELECT slot_name, database FROM pg_replication_slots WHERE slot_type = 'logical'"
 #define FOLLOWS_US INT64_C(45000000) /* so long the answer waits for the nodes */
 
 struct follow {
@@ -329,6 +331,32 @@ static void follow_step(struct request *request)
         follow_answer(request, waiting);
 }
 
+/* Only the primary has the complete list. Any other node knows the slots that the agreed state has room for. */
+static void demote_warn_of_slots(struct request *request)
+{
+    const struct slot_list *agreed = &follow_cluster(request)->slots;
+    const struct pg_status *pg = request->control->pg_status;
+    const bool own = pg->state == PG_PRIMARY && pg->wal.known;
+    char names[TEXT_SIZE] = "";
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < (own ? pg->wal.slot_count : agreed->count); i++) {
+        const char *name = own ? pg->wal.slots[i].name : agreed->slots[i].name;
+        const bool stays = own ? slot_is_usable_logical(&pg->wal.slots[i]) && !slot_copies_table(name)
+                               : agreed->slots[i].fate == FATE_PRESENT;
+        if (stays && count++ < NAMED_SLOTS_MAX)
+            text_add(names, sizeof names, ", ", "%s", name);
+    }
+    if (count == 0)
+        return;
+    request_tell(request, "WARNING",
+                 "%s%" PRIu32 " logical %s behind: %s%s. Unless the other side has copies of its own, their consumers "
+                 "have to be initialized again there",
+                 own && !pg->wal.more_slots ? "" : "at least ", count, count == 1 ? "slot stays" : "slots stay", names,
+                 count > NAMED_SLOTS_MAX ? " and others" : "");
+    request_tell(request, "WARNING", "to list them, run on this cluster's primary: " LOGICAL_SLOTS_SQL ";");
+}
+
 static void demote_begin(struct request *request)
 {
     struct follow *task = request->task;
@@ -344,8 +372,10 @@ static void demote_begin(struct request *request)
             request, "WARNING",
             "the source %s accepts writes already. What only this cluster has stays until you confirm a rewind",
             look->host);
-    if (look)
-        follow_prepare(request, STEP_STOP);
+    if (!look)
+        return;
+    demote_warn_of_slots(request);
+    follow_prepare(request, STEP_STOP);
 }
 
 /* Returns true once the new source has been asked for slots, so that it keeps WAL even if this cluster is then away. */

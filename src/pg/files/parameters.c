@@ -29,6 +29,14 @@ void parameters_from_settings(const char *text, struct parameters *ret)
     }
 }
 
+uint32_t parameters_get(const struct parameters *values, const char *name)
+{
+    for (size_t i = 0; i < PARAMETERS; i++)
+        if (strcmp(parameters[i], name) == 0)
+            return values->values[i];
+    return 0;
+}
+
 const char *parameters_find_low(const struct parameters *own, const struct parameters *required)
 {
     for (size_t i = 0; i < PARAMETERS; i++)

@@ -28,6 +28,9 @@ void parameters_parse(const char *text, struct parameters *ret);
 /* The values that a settings file of raftmgr sets; 0 for the others. */
 void parameters_from_settings(const char *text, struct parameters *ret);
 
+/* Returns the value of the setting with this name, or 0 if it is none of the five. */
+uint32_t parameters_get(const struct parameters *values, const char *name);
+
 /* The name of the first setting that is lower than required; NULL: there is none. */
 const char *parameters_find_low(const struct parameters *own, const struct parameters *required);
 

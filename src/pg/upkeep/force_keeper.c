@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "base/path.h"
 #include "base/text.h"
+#include "pg/files/control.h"
 #include "pg/files/passing_line.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/shared_file.h"
@@ -124,6 +125,7 @@ void force_keeper_forget(struct force_keeper *keeper)
 {
     keeper->found.version = keeper->asked_version = 0;
     keeper->found.on_command_line[0] = keeper->found.in_files[0] = '\0';
+    keeper->found.raised_count = 0;
     keeper->differs_since_us = 0;
 }
 
@@ -135,7 +137,7 @@ bool force_keeper_is_due(const struct probe *probe)
     unsigned every_ms = soon ? ASK_SOON_MS : rest_pace_ms(&probe->rest, ASK_EVERY_MS, REST_CONFIG_MS);
 
     return keeper->shared.text[0] && clock_boot_us() - keeper->asked_at_us >= every_ms * INT64_C(1000) &&
-           (soon || keeper->found.version != keeper->shared.version ||
+           (soon || keeper->found.version != keeper->shared.version || keeper->found.raised_count > 0 ||
             config_watch_has_news(probe, keeper->asked_at_us));
 }
 
@@ -175,6 +177,24 @@ static bool force_keeper_is_loaded(const struct probe *probe, const struct share
     return file_loaded && !(error[0] && start_file_uses_accepted(probe->config));
 }
 
+/* Notes a value that a standby has only because its primary has it. A restart would give it the same value again. */
+static bool force_keeper_note_raised(const struct probe *probe, const struct shared_parameter *row, const char *shown,
+                                     struct in_force *found)
+{
+    _Static_assert(RAISED_MAX == PARAMETERS, "each parameter has room");
+    struct control control;
+
+    if (probe->status.state != PG_STANDBY || control_read(probe->config->data_directory, &control, NULL) < 0)
+        return false;
+    const uint32_t required = parameters_get(&control.required, row->name);
+    if (required <= strtoul(row->value, NULL, 0) || required != strtoul(shown, NULL, 10))
+        return false;
+    struct raised_parameter *raised = &found->raised[found->raised_count++];
+    (void)text_copy(raised->name, sizeof raised->name, row->name);
+    raised->value = required;
+    return true;
+}
+
 static void force_keeper_compare(struct probe *probe, const PGresult *rows, int i, struct in_force *found)
 {
     const struct shared_parameters *shared = &probe->upkeep->force_keeper.shared;
@@ -196,7 +216,8 @@ static void force_keeper_compare(struct probe *probe, const PGresult *rows, int 
         in_force_note(&found->differing, shared, row.name);
     if (difference == DIFFERENCE_NONE || difference == DIFFERENCE_RESTART)
         return;
-    traits_add_name(difference == DIFFERENCE_FILES ? found->in_files : found->on_command_line, row.name);
+    if (difference == DIFFERENCE_FILES || !force_keeper_note_raised(probe, &row, shown.setting, found))
+        traits_add_name(difference == DIFFERENCE_FILES ? found->in_files : found->on_command_line, row.name);
     /* An error is logged as such, and raftmgrd's own command line is no override. */
     bool foreign = difference == DIFFERENCE_FILES ? !probe->status.config_error[0] : force_keeper_pin(probe) == PIN_PUT;
     if (foreign && !found->overridden[0])

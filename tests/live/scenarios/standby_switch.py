@@ -1,10 +1,13 @@
 """A standby cluster becomes writable: by a planned switch, or by force."""
 
+import re
 import signal
 
 import named_problems
 from acks import Writer, overlap_us, stored_ids
 from checks import expect, hold
+from helpers.logical import LogicalCluster
+from helpers.major_upgrades import Cases
 from regions import (FOLLOW_S, OWN, ask, check_follows, confirmed, conninfo, demote, insert, last_checkpoint,
                      plain_source, promotable, raftmgr_source, refusal, remove_wal, rewinds, rows, standby_cluster, switch,
                      wait_rows)
@@ -100,6 +103,37 @@ def source_last_record_late(stage, _note):
     ask(new.nodes[0], "cluster", "promote", "--source-end", end)
     hold("the promotion has waited for them", rows(new.nodes[0]) == {"row": 100})
     check_follows(old, new.nodes[0])
+
+
+@scenario(**OWN)
+def source_switch_leaves(stage, _note):
+    """A demotion names the logical slots that stay behind. A parameter that the new source needs is only a note."""
+    old = raftmgr_source(stage, 2, 0, kind=LogicalCluster)
+    old.primary().rmctl("config", "set", "--postgresql", "max_connections", "50")
+    old.primary().rmctl("restart", "--pending", timeout_s=FOLLOW_S)
+    primary = old.wait_settled()
+    standby = next(node for node in old.data_nodes if node is not primary)
+    new = standby_cluster(old, 1, 0)
+    new.nodes[0].rmctl("config", "set", "--postgresql", "max_connections", "70")
+    new.nodes[0].rmctl("restart", "--pending", timeout_s=FOLLOW_S)
+    words = ("cluster", "demote", "--source", conninfo(new.data_nodes))
+    hold("no slot, no warning", "logical" not in primary.rmctl(*words, "--dry-run").stderr)
+    primary.sql("SELECT pg_create_logical_replication_slot('tenant_' || n, 'pgoutput') FROM generate_series(1, 5) n", "app")
+    with Cases() as case:
+        with case("the slots"):
+            wait_for("the standby's warning", lambda: "at least 5 logical" in standby.rmctl(*words, "--dry-run").stderr, 10, 0.5)
+            expect(primary.rmctl(*words, "--dry-run").stderr, "WARNING: 5 logical slots stay behind: tenant_1, ")
+        said = primary.rmctl(*words, timeout_s=FOLLOW_S).stderr
+        ask(new.nodes[0], "cluster", "promote", "--source-end", re.search(r"shutdown checkpoint (\S+)", said)[1])
+        check_follows(old, new.primary())
+        with case("their query"):
+            expect(said, "5 logical slots stay behind")
+            hold("it lists them", len(primary.sql(re.search(r"SELECT slot_name.*", said)[0])) == 5)
+        with case("the parameter"):
+            for node in old.data_nodes:
+                named_problems.wait(primary, "source_parameter_higher", node, FOLLOW_S)
+            hold("it is no problem", "shared_parameter_overridden" not in named_problems.names(primary))
+            named_problems.follow(primary, "source_parameter_higher")
 
 
 @scenario(**OWN)
