@@ -43,10 +43,25 @@ void hurry_begin(struct hurry *hurry, const char *data_directory, const struct p
     for (uint32_t i = 0; status && i < hurry->sender_count; i++) {
         hurry->senders[i] = status->walsenders[i];
         hurry->sender_kinds[i] = hurry_kind_of_known(&status->walsenders[i], what, status);
-        hurry->senders[i].streaming = hurry->senders[i].streaming && kill(hurry->senders[i].pid, 0) == 0;
         if (hurry->sender_kinds[i] == HOLDER_TARGET && kill(hurry->senders[i].pid, 0) == 0)
             hurry->other_senders = HOLDER_STANDBY;
     }
+}
+
+void hurry_watch_decoders(struct hurry *hurry, struct buf *decoders)
+{
+    hurry->decoders = (void *)decoders->bytes;
+    hurry->decoder_count = decoders->length / sizeof *hurry->decoders;
+    for (size_t i = 0; i < hurry->decoder_count; i++)
+        hurry->decoders[i].drains = hurry->decoders[i].drains && kill(hurry->decoders[i].pid, 0) == 0;
+}
+
+static struct decoder *hurry_find_decoder(const struct hurry *hurry, pid_t pid)
+{
+    for (size_t i = 0; i < hurry->decoder_count; i++)
+        if (hurry->decoders[i].pid == pid)
+            return &hurry->decoders[i];
+    return NULL;
 }
 
 static const struct walsender_status *hurry_find_sender(const struct hurry *hurry, pid_t pid)
@@ -64,6 +79,8 @@ static enum holder_kind hurry_kind(const struct hurry *hurry, const struct relat
 
     if (strncmp(process->title, "postgres: ", strlen("postgres: ")) != 0)
         return HOLDER_HELPER; /* the postmaster, or a connection that it refuses */
+    if (strstr(process->title, ": walsender ") && hurry_find_decoder(hurry, process->pid))
+        return HOLDER_DECODER;
     if (strstr(process->title, ": walsender "))
         return sender                                         ? hurry->sender_kinds[sender - hurry->senders]
                : strstr(process->title, " START_REPLICATION") ? HOLDER_DECODER /* a physical one says "streaming" */
@@ -174,6 +191,10 @@ static void hurry_describe(const struct hurry *hurry, const struct relative *pro
 static void hurry_carry_out(struct hurry *hurry, const struct family *family, const struct relative *process,
                             struct hurry_known *known, enum holder_remedy remedy)
 {
+    struct decoder *decoder = hurry_find_decoder(hurry, process->pid);
+
+    if (decoder && remedy != REMEDY_CONTINUE)
+        decoder->drains = false;
     if (!known->name[0])
         hurry_describe(hurry, process, remedy, known->name);
     if (known->remedy != REMEDY_CONTINUE || remedy == REMEDY_GIVE_UP)
@@ -239,16 +260,12 @@ bool hurry_turn(struct hurry *hurry, pid_t postmaster, char ret_names[HOLDERS_TE
 
 void hurry_note_drained(const struct hurry *hurry, const char *state_directory, struct lsn end, int64_t begun_us)
 {
-    struct drained drained = { .end = end, .took_us = hurry->decoder_at_us ? hurry->decoder_at_us - begun_us : 0 };
+    AUTO(drained) drained = { .end = end, .took_us = hurry->decoder_at_us ? hurry->decoder_at_us - begun_us : 0 };
 
-    for (uint32_t i = 0; i < hurry->sender_count; i++) {
-        bool whole = hurry->sender_kinds[i] == HOLDER_DECODER && hurry->senders[i].streaming;
-        for (const struct hurry_known *known = hurry->known; known < hurry->known + hurry->known_count; known++)
-            whole = whole && (known->pid != hurry->senders[i].pid || known->remedy <= REMEDY_CONTINUE);
-        if (whole && hurry->known_count < HURRY_KNOWN_MAX) {
-            (void)text_append(drained.slots, sizeof drained.slots, ",");
-            (void)text_append(drained.slots, sizeof drained.slots, hurry->senders[i].slot);
-        }
-    }
+    buf_init(&drained.slots, DRAINED_BYTES_MAX);
+    for (size_t i = 0; i < hurry->decoder_count; i++)
+        if (hurry->decoders[i].drains)
+            buf_print(&drained.slots, ",%s", hurry->decoders[i].slot);
+    buf_put_u8(&drained.slots, 0);
     drained_write(state_directory, &drained);
 }

@@ -6,6 +6,7 @@
 #include <sys/types.h>
 
 #include "core/instance.h"
+#include "pg/status/status_query.h"
 
 #define HURRY_EVERY_MS 50
 #define HURRY_KNOWN_MAX 64
@@ -20,6 +21,8 @@ struct hurry {
     struct walsender_status senders[MEMBERS_MAX];
     enum holder_kind sender_kinds[MEMBERS_MAX];
     enum holder_kind other_senders;
+    struct decoder *decoders; /* borrowed: see hurry_watch_decoders() */
+    size_t decoder_count;
     int64_t look_at_us, phase_at_us, ended_at_us;
     int64_t decoder_at_us; /* when a logical walsender was seen last */
     size_t process_count;
@@ -37,6 +40,8 @@ struct hurry {
 /* what: an ACT_STOP, ACT_CHECKPOINT or ACT_PROMOTE. status: the server's newest; NULL: there is none. */
 void hurry_begin(struct hurry *hurry, const char *data_directory, const struct pg_action *what,
                  const struct pg_status *status);
+/* Notes in this list of struct decoder which ones do not end by themselves. The list must outlast the hurry. */
+void hurry_watch_decoders(struct hurry *hurry, struct buf *decoders);
 /* Call it often: it keeps its own pace. ret_names gets all processes that it has touched so far. False: the
  * shutdown will not end cleanly, and should become an immediate one. */
 bool hurry_turn(struct hurry *hurry, pid_t postmaster, char ret_names[HOLDERS_TEXT_SIZE]);

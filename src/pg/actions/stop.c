@@ -28,8 +28,16 @@ struct stop {
     bool ran;             /* the control file did not say "shut down" at the beginning */
     bool orderly;         /* after the fast shutdown */
     bool hands_over;      /* for a switchover, and the server was a running primary */
+    struct buf decoders;  /* as the last status has shown them */
     struct hurry hurry;
 };
+
+static void stop_release(void *state)
+{
+    struct stop *stop = state;
+
+    buf_release(&stop->decoders);
+}
 
 static bool stop_has_processes(const struct action *action)
 {
@@ -123,6 +131,10 @@ static int stop_shut_down(struct action *action, struct err *err)
     stop->ran = stop_control_says(action, CONTROL_IN_PRODUCTION) || stop_control_says(action, CONTROL_ARCHIVE_RECOVERY);
     stop->hands_over = action->what.hands_over && stop_control_says(action, CONTROL_IN_PRODUCTION);
     hurry_begin(&stop->hurry, action->config->data_directory, &action->what, &action->probe->status);
+    buf_init(&stop->decoders, action->probe->decoders.length);
+    if (action->probe->status.walsender_count > 0 && action->probe->decoders.length > 0)
+        buf_put(&stop->decoders, action->probe->decoders.bytes, action->probe->decoders.length);
+    hurry_watch_decoders(&stop->hurry, &stop->decoders);
     if (probe_find_postmaster(action->probe) && action->what.rest_archiver)
         postmaster_rest_archiver(action->probe->postmaster.pid);
     (void)probe_signal_postmaster(action->probe, SIGINT);
@@ -205,5 +217,5 @@ static const struct step stop_steps[] = {
     { "finding the end of the WAL on disk", step_read_end, stop_is_asked_for_end },
 };
 
-const struct procedure stop_procedure = { stop_steps, ARRAY_LEN(stop_steps), sizeof(struct stop), NULL };
+const struct procedure stop_procedure = { stop_steps, ARRAY_LEN(stop_steps), sizeof(struct stop), stop_release };
 const struct procedure kill_procedure = { stop_steps + 3, ARRAY_LEN(stop_steps) - 3, sizeof(struct stop), NULL };

@@ -170,7 +170,7 @@ static void probe_watch_standbys(struct probe *probe, const struct status_answer
     bool silent = health_standby_is_silent(&probe->status, row);
 
     /* The leader lets commits go on without a lost standby only after a test commit has returned. */
-    if (row->walsender_count < probe->status.walsender_count && !row->in_recovery)
+    if (status_query_lacks_walsender(row, probe->status.walsenders, probe->status.walsender_count) && !row->in_recovery)
         probe->commit_owed = true;
     if (silent && !probe->standby_silent) {
         probe->commit_owed = true;
@@ -198,6 +198,7 @@ static void probe_conn_answered(void *ctx, const struct conn_answer *answer)
     probe->status_at_us = probe->asked_at_us;
     probe_watch_standbys(probe, &row);
     rest_observe(&probe->rest, &probe->answer, &row, probe->asked_at_us);
+    status_query_list_decoders(answer->rows, &probe->decoders);
     pg_status_from_answer(probe, &row, false);
     wal_end_find(probe, &row);
     if (probe->commit_owed || row.module_output == MODULE_OUTPUT_NO_LEASE)
@@ -307,6 +308,7 @@ static void probe_new_answered(void *ctx, const struct conn_answer *answer)
     rest_observe(&probe->rest, &probe->answer, &row, probe->new_asked_at_us);
     probe->status.version_number = conn_version(probe->new_conn);
     probe->status_at_us = probe->new_asked_at_us;
+    status_query_list_decoders(answer->rows, &probe->decoders);
     pg_status_from_answer(probe, &row, true);
     wal_end_find(probe, &row);
     if (row.in_recovery)
@@ -517,6 +519,7 @@ void probe_end(struct probe *probe)
 {
     probe->closed = true;
     buf_release(&probe->tail.pages);
+    buf_release(&probe->decoders);
     background_drop(probe->older_wal);
     background_drop(probe->log_search);
     background_drop(probe->wal_watch.temporary);

@@ -112,6 +112,7 @@ struct probe {
         struct tail_offer offer;
         struct buf pages;
     } tail;
+    struct buf decoders; /* a struct decoder for each logical walsender of the last answer */
     enum stall stall;
     struct progress progress;
     struct test_commits commits;

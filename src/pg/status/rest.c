@@ -10,6 +10,7 @@ void rest_observe(struct rest *rest, const struct status_answer *before, const s
     /* A standby replays the test commits of its primary. */
     uint32_t own = now->in_recovery ? 2 : rest->own_commits;
     bool same = now->in_recovery == before->in_recovery && now->walsender_count == before->walsender_count &&
+                !status_query_lacks_walsender(now, before->walsenders, before->walsender_count) &&
                 now->receiver_streaming == now->in_recovery;
     uint64_t used = now->next_xid > before->next_xid ? now->next_xid - before->next_xid : 0;
 

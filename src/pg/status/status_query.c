@@ -10,6 +10,7 @@
  * pg_authid and pg_database, and would wait for locks on them.
  *
  * Walsenders are sorted by importance, so that foreign connections cannot displace a member's, however many there are.
+ * Logical ones come last, because there may be hundreds. They also have a list of their own, which has no limit.
  */
 #include "pg/status/status_query.h"
 
@@ -49,8 +50,9 @@
     ", 0), (w.state = 'streaming')::int, coalesce(sync_priority, 0), coalesce(flush_lsn - '0/0', 0)"                   \
     ", coalesce(replay_lsn - '0/0', 0), coalesce((extract(epoch FROM reply_time) " US ", 0)"                           \
     ", coalesce((extract(epoch FROM replay_lag) " US ", 0), coalesce(slot_name, '-'), coalesce(host(client_addr), '')" \
-    ", (wait_event_type = 'IO')::int), E'\\n'"                                                                         \
-    " ORDER BY coalesce(sync_priority, 0) = 0, coalesce(slot_name, '') !~ '" SLOT_PATTERN "', application_name, pid)"  \
+    ", coalesce((wait_event_type = 'IO')::int, 0), slot_type), E'\\n'"                                                 \
+    " ORDER BY coalesce(sync_priority, 0) = 0, coalesce(slot_name, '') !~ '" SLOT_PATTERN "'"                          \
+    ", slot_type IS NOT DISTINCT FROM 'logical', application_name, pid)"                                               \
     " FROM pg_stat_get_activity(NULL) JOIN pg_stat_get_wal_senders() w USING (pid)"                                    \
     " LEFT JOIN pg_get_replication_slots() ON active_pid = pid WHERE w.state IS NOT NULL AND usesysid IS NOT NULL)"
 /* A value for raftmgrd's role or database says nothing about clients. */
@@ -242,6 +244,42 @@ uint32_t status_query_parse_walsenders(const char *text, struct walsender_status
         text += *text == '\n';
     }
     return count;
+}
+
+bool status_query_lacks_walsender(const struct status_answer *answer, const struct walsender_status *before,
+                                  uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        bool found = false;
+        for (uint32_t j = 0; j < answer->walsender_count; j++)
+            found = found || answer->walsenders[j].pid == before[i].pid;
+        if (!found)
+            return true;
+    }
+    return false;
+}
+
+void status_query_parse_decoders(const char *text, struct buf *ret_decoders)
+{
+    static const char ending[] = "\tlogical";
+
+    buf_release(ret_decoders);
+    buf_init(ret_decoders, SIZE_MAX / 2);
+    for (size_t length; *text; text += length + (text[length] == '\n')) {
+        struct walsender_status sender = { 0 };
+        length = strcspn(text, "\n");
+        if (length < strlen(ending) || memcmp(text + length - strlen(ending), ending, strlen(ending)) != 0)
+            continue;
+        (void)status_query_parse_walsenders(text, &sender, 1);
+        struct decoder decoder = { .pid = sender.pid, .drains = sender.streaming };
+        (void)text_copy(decoder.slot, sizeof decoder.slot, sender.slot);
+        buf_put(ret_decoders, &decoder, sizeof decoder);
+    }
+}
+
+void status_query_list_decoders(const PGresult *rows, struct buf *ret_decoders)
+{
+    status_query_parse_decoders(status_query_text(rows, COLUMN_WALSENDERS), ret_decoders);
 }
 
 static void status_query_parse_backups(const char *text, struct copy_status *copy)

@@ -4,6 +4,7 @@
 
 #include <libpq-fe.h>
 
+#include "base/buf.h"
 #include "core/instance.h"
 #include "pg/files/parameters.h"
 #include "pg/files/settings_text.h"
@@ -30,6 +31,13 @@ struct daemon_name {
     int32_t node_id;
     int32_t upstream;
     bool paused;
+};
+
+/* A walsender that uses a logical slot. */
+struct decoder {
+    int32_t pid;
+    bool drains; /* it streams, so a shutdown waits until its consumer has confirmed all changes */
+    char slot[NAME_SIZE];
 };
 
 struct status_answer {
@@ -95,7 +103,16 @@ void status_query_write(const struct daemon_name *name, enum status_form form, c
 /* False when the row is not as expected. */
 bool status_query_parse(const PGresult *rows, struct status_answer *ret);
 
+/* Returns whether one of these walsenders has left. The count cannot tell, because another may have taken its place. */
+bool status_query_lacks_walsender(const struct status_answer *answer, const struct walsender_status *before,
+                                  uint32_t count);
+
 /* Parses the text of the walsenders: tab-separated fields, one line each. For status_query_parse and its test. */
 uint32_t status_query_parse_walsenders(const char *text, struct walsender_status *ret, uint32_t max);
+
+/* Replaces the buffer by a struct decoder for each logical walsender of a row that status_query_parse() accepts. */
+void status_query_list_decoders(const PGresult *rows, struct buf *ret_decoders);
+/* The same from the text of the walsenders. */
+void status_query_parse_decoders(const char *text, struct buf *ret_decoders);
 
 #endif

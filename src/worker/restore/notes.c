@@ -13,9 +13,12 @@
 #define LOCKED_TABLES_SQL                                                                                              \
     "SELECT string_agg(oid::regclass::text, ', ') FROM pg_class WHERE relkind IN ('r', 'p', 'm') AND oid IN"           \
     " (SELECT relation " LOCKS " AND database = (SELECT oid FROM pg_database WHERE datname = current_database()))"
+/* Names as many slots as a note has room for, and counts the others. */
 #define SLOTS_SQL(kind)                                                                                                \
-    "SELECT string_agg(slot_name, ', ' ORDER BY slot_name) FROM pg_replication_slots WHERE NOT temporary"              \
-    " AND slot_type = '" kind "' AND slot_name !~ '^raftmgr_' AND NOT " OWN_SLOTS_OF_A_NODE
+    "SELECT concat(string_agg(slot_name, ', ' ORDER BY slot_name) FILTER (WHERE fits)"                                 \
+    ", ' and ' || nullif(count(*) FILTER (WHERE NOT fits), 0) || ' more') FROM (SELECT slot_name"                      \
+    ", sum(length(slot_name) + 2) OVER (ORDER BY slot_name) < 220 AS fits FROM pg_replication_slots"                   \
+    " WHERE NOT temporary AND slot_type = '" kind "' AND slot_name !~ '^raftmgr_' AND NOT " OWN_SLOTS_OF_A_NODE ") s"
 
 static void notes_name_locks(struct restore *restore, PGconn *session)
 {

@@ -52,7 +52,7 @@ static int differences_visit(void *ctx, PGconn *database, struct err *err)
 
 int differences_of_primary(struct upgrade *upgrade, const struct local_login *old, struct err *err)
 {
-    struct names unlogged = { "" };
+    struct names unlogged = { 0 };
     AUTO_CONNECTION server = login_connect(old, "template1", err);
 
     int failed = server ? login_visit_databases(old, differences_visit, &unlogged, err) : -ERR_DB_CONN;
@@ -60,7 +60,7 @@ int differences_of_primary(struct upgrade *upgrade, const struct local_login *ol
     if (!failed)
         failed = slots_judge(upgrade, old, server, err);
     for (size_t i = 0; i < ARRAY_LEN(of_cluster) && !failed; i++) {
-        struct names names = { "" };
+        struct names names = { 0 };
         failed = names_ask(&names, server, of_cluster[i].sql, err);
         differences_tell(upgrade, of_cluster[i].kind, of_cluster[i].loss, &names, of_cluster[i].remedy);
     }
@@ -69,8 +69,8 @@ int differences_of_primary(struct upgrade *upgrade, const struct local_login *ol
 
 int differences_of_followers(struct upgrade *upgrade, PGconn *old, struct err *err)
 {
-    struct names outside = { "" };
-    struct names idle = { "" };
+    struct names outside = { 0 };
+    struct names idle = { 0 };
 
     int failed = names_ask(&outside, old, outside_sql, err);
     differences_tell(upgrade, LOSS_OUTSIDE_STANDBYS, "standbys outside the cluster stream no more, and need a new copy",

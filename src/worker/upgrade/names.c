@@ -6,10 +6,17 @@
 
 void names_add(struct names *names, const char *name)
 {
-    if (!strstr(names->text, "..."))
-        (void)text_print(names->text, sizeof names->text, "%s",
-                         path_of("%s%s%s", names->text, names->text[0] ? ", " : "", name).text);
-    utf8_make_printable(names->text, "");
+    const size_t room = sizeof names->text - sizeof " and 4294967295 more" - names->length;
+    char *end = names->text + names->length;
+
+    names->sum = names->sum * 31 + crc_of((const uint8_t *)name, strlen(name));
+    if (names->length == 0 || (names->omitted == 0 && strlen(", ") + strlen(name) < room)) {
+        (void)text_print(end, room, "%s%s", names->length ? ", " : "", name);
+        utf8_make_printable(end, "");
+        names->length += strlen(end);
+    } else {
+        (void)text_print(end, sizeof names->text - names->length, " and %u more", ++names->omitted);
+    }
 }
 
 int names_ask(struct names *names, PGconn *server, const char *sql, struct err *err)
@@ -26,7 +33,6 @@ void differences_tell(struct upgrade *upgrade, enum loss kind, const char *loss,
                       const char *remedy)
 {
     struct work *work = upgrade->work;
-    uint32_t sum = crc_of((const uint8_t *)names->text, strlen(names->text));
     bool by_force = !work->order.all_compare; /* before format 4, no loss can be accepted by its name */
 
     if (!names->text[0])
@@ -34,7 +40,7 @@ void differences_tell(struct upgrade *upgrade, enum loss kind, const char *loss,
     if (!loss_is_accepted(&work->order.wish, kind) && !(by_force && work->order.wish.force))
         work_refuse(work, "these %s: %s; %s, or accept that (--%s%s)", loss, names->text, remedy,
                     by_force ? "force" : "accept ", by_force ? "" : loss_name(kind));
-    else if (upgrade->plan.told[kind] != sum)
+    else if (upgrade->plan.told[kind] != names->sum)
         work_note(work, "These %s: %s", loss, names->text);
-    upgrade->plan.told[kind] = sum;
+    upgrade->plan.told[kind] = names->sum;
 }

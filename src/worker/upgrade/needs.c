@@ -106,7 +106,7 @@ int needs_check(struct upgrade *upgrade, const struct local_login *old, PGconn *
 {
     struct needs needs = { .upgrade = upgrade, .fresh = fresh };
     struct work *work = upgrade->work;
-    struct names preloaded = { "" };
+    struct names preloaded = { 0 };
     struct path cause;
 
     int failed = login_visit_databases(old, needs_visit, &needs, err);

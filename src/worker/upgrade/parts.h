@@ -32,8 +32,8 @@ struct upgrade {
     const char *old_data;
     unsigned old_major;
     char old_bindir[PATH_SIZE];
-    PGresult *slots;         /* MAKE: the logical slots at the seal, */
-    struct words left_slots; /* and those that do not go on */
+    PGresult *slots;        /* MAKE: the logical slots at the seal, */
+    struct buf slots_go_on; /* and a byte for each row: whether the new version gets that slot */
 };
 
 /* Where a server of this host is reached. */
@@ -96,7 +96,10 @@ int column_versions_bindir(const struct upgrade *upgrade, struct path *ret, stru
 /* differences.c. What these and the following functions find is a note or a refusal of the task, and no error. */
 
 struct names {
-    char text[NAMES_SIZE]; /* with commas; a long list ends in "..." */
+    char text[NAMES_SIZE]; /* with commas; a long list ends in " and 7 more" */
+    size_t length;         /* of the text without that ending */
+    unsigned omitted;
+    uint32_t sum; /* of all names, also the omitted ones */
 };
 void names_add(struct names *names, const char *name);
 /* Adds the first column of a query. */

@@ -57,17 +57,17 @@ int slots_judge(struct upgrade *upgrade, const struct local_login *old, PGconn *
     struct work *work = upgrade->work;
     bool sealed = work->order.task == WORK_MAKE;
     bool moves = upgrade->old_major >= SLOTS_MOVE_MAJOR;
-    struct names lost = { "" };
-    struct names moved = { "" };
-    struct drained drained;
+    struct names lost = { 0 };
+    struct names moved = { 0 };
+    AUTO(drained) drained = { 0 };
 
     drained_read(work->config.state_directory, work->order.seal.lsn, &drained);
     const struct path took = text_of("%" PRId64, drained.took_us);
-    const char *const values[] = { drained.slots, took.text };
+    const char *const values[] = { drained.slots.bytes ? (const char *)drained.slots.bytes : "", took.text };
     PGresult *rows = upgrade->slots =
         client_query(server, slots_sql, 2, values, "could not list the logical slots", err);
-    int failed = rows ? 0 : -ERR_DB_QUERY;
-    for (int i = 0; !failed && i < PQntuples(rows); i++) {
+    buf_init(&upgrade->slots_go_on, (size_t)PQntuples(rows));
+    for (int i = 0; i < PQntuples(rows); i++) {
         const char *name = PQgetvalue(rows, i, SLOT_NAME);
         bool goes_on = moves && value_is_true(rows, i, SLOT_CONSUMED);
         if (sealed && value_is_true(rows, i, SLOT_USABLE))
@@ -76,7 +76,7 @@ int slots_judge(struct upgrade *upgrade, const struct local_login *old, PGconn *
         /* One that is made anew counts as accepted, since its consumer cannot be asked. */
         goes_on = goes_on && (moves || loss_is_accepted(&work->order.wish, LOSS_SLOTS));
         names_add(goes_on ? &moved : &lost, name);
-        failed = sealed && !goes_on ? words_add(&upgrade->left_slots, name, err) : 0;
+        buf_put_u8(&upgrade->slots_go_on, goes_on);
     }
     if (moved.text[0] && !sealed)
         work_note(work, "These logical slots move along, if their consumers stay connected: %s", moved.text);
@@ -87,7 +87,14 @@ int slots_judge(struct upgrade *upgrade, const struct local_login *old, PGconn *
         : moves ? "logical slots without a consumer are lost"
                 : "logical slots are lost, and recreated only if their consumers confirm all changes at the stop";
     differences_tell(upgrade, LOSS_SLOTS, loss, &lost, moves ? "start their consumers, drop them" : "drop them");
-    return failed;
+    if (upgrade->slots_go_on.failed)
+        return err_set(err, ERR_TOO_BIG, "could not list the logical slots: out of memory");
+    return rows ? 0 : -ERR_DB_QUERY;
+}
+
+static bool slots_is_left(const struct upgrade *upgrade, int row)
+{
+    return !upgrade->slots_go_on.bytes[row];
 }
 
 /* Without a database the slot is a physical one. That still holds its WAL and its rows of the catalog. */
@@ -95,10 +102,10 @@ int slots_hide(const struct upgrade *upgrade, const char *kept, struct err *err)
 {
     int failed = 0;
 
-    for (size_t i = 0; !failed && upgrade->old_major >= SLOTS_MOVE_MAJOR && i < upgrade->left_slots.count; i++) {
-        const char *name = upgrade->left_slots.items[i];
+    for (int i = 0; !failed && upgrade->old_major >= SLOTS_MOVE_MAJOR && i < PQntuples(upgrade->slots); i++) {
+        const char *name = PQgetvalue(upgrade->slots, i, SLOT_NAME);
         struct slot_file state;
-        if (!slots_read(upgrade->old_data, name, &state))
+        if (!slots_is_left(upgrade, i) || !slots_read(upgrade->old_data, name, &state))
             continue;
         failed = file_replace(path_of("%s/%s", kept, name).text, state.bytes, state.length, 0600, err);
         state.is_logical = false;
@@ -106,14 +113,6 @@ int slots_hide(const struct upgrade *upgrade, const char *kept, struct err *err)
             failed = slot_file_write(upgrade->old_data, name, &state, err);
     }
     return failed;
-}
-
-static bool slots_is_left(const struct upgrade *upgrade, const char *name)
-{
-    for (size_t i = 0; i < upgrade->left_slots.count; i++)
-        if (strcmp(upgrade->left_slots.items[i], name) == 0)
-            return true;
-    return false;
 }
 
 /* The new version may lack the plugin. The comparison names that slot then. */
@@ -127,7 +126,7 @@ static int slots_make_anew(const struct upgrade *upgrade, struct err *err)
         const char *const values[] = { PQgetvalue(rows, i, SLOT_NAME), PQgetvalue(rows, i, SLOT_PLUGIN),
                                        PQgetvalue(rows, i, SLOT_TWO_PHASE) };
         AUTO_CONNECTION session =
-            slots_is_left(upgrade, values[0]) ? NULL : login_connect(&fresh, PQgetvalue(rows, i, SLOT_DATABASE), NULL);
+            slots_is_left(upgrade, i) ? NULL : login_connect(&fresh, PQgetvalue(rows, i, SLOT_DATABASE), NULL);
         if (session)
             PQclear(client_query(session, "SELECT pg_create_logical_replication_slot($1, $2, false, $3)", 3, values, "",
                                  NULL));
@@ -137,14 +136,15 @@ static int slots_make_anew(const struct upgrade *upgrade, struct err *err)
 
 int slots_complete(struct upgrade *upgrade, struct err *err)
 {
-    bool anew = upgrade->old_major < SLOTS_MOVE_MAJOR && (size_t)PQntuples(upgrade->slots) > upgrade->left_slots.count;
-    struct names there = { "" };
-    struct names missing = { "" };
+    bool anew = upgrade->old_major < SLOTS_MOVE_MAJOR && PQntuples(upgrade->slots) > 0 &&
+                memchr(upgrade->slots_go_on.bytes, true, upgrade->slots_go_on.length);
+    struct names there = { 0 };
+    struct names missing = { 0 };
 
     int failed = anew ? slots_make_anew(upgrade, err) : 0;
     for (int i = 0; !failed && i < PQntuples(upgrade->slots); i++) {
         const char *name = PQgetvalue(upgrade->slots, i, SLOT_NAME);
-        if (!slots_is_left(upgrade, name))
+        if (!slots_is_left(upgrade, i))
             names_add(file_exists(slot_file_path(upgrade->places.data.text, name).text) ? &there : &missing, name);
     }
     if (anew && there.text[0])
@@ -159,7 +159,7 @@ int slots_complete(struct upgrade *upgrade, struct err *err)
 /* A slot with `failover` is the primary's, and an invalid one is lost already. */
 void slots_judge_standby(struct upgrade *upgrade)
 {
-    struct names own = { "" };
+    struct names own = { 0 };
 
     if (upgrade->old_major < STANDBY_SLOTS_MAJOR)
         return;
