@@ -342,8 +342,7 @@ static void demote_warn_of_slots(struct request *request)
 
     for (uint32_t i = 0; i < (own ? pg->wal.slot_count : agreed->count); i++) {
         const char *name = own ? pg->wal.slots[i].name : agreed->slots[i].name;
-        const bool stays = own ? slot_is_usable_logical(&pg->wal.slots[i]) && !slot_copies_table(name)
-                               : agreed->slots[i].fate == FATE_PRESENT;
+        const bool stays = own ? slot_has_consumer(&pg->wal.slots[i]) : agreed->slots[i].fate == FATE_PRESENT;
         if (stays && count++ < NAMED_SLOTS_MAX)
             text_add(names, sizeof names, ", ", "%s", name);
     }
@@ -352,8 +351,8 @@ static void demote_warn_of_slots(struct request *request)
     request_tell(request, "WARNING",
                  "%s%" PRIu32 " logical %s behind: %s%s. Unless the other side has copies of its own, their consumers "
                  "have to be initialized again there",
-                 own && !pg->wal.more_slots ? "" : "at least ", count, count == 1 ? "slot stays" : "slots stay", names,
-                 count > NAMED_SLOTS_MAX ? " and others" : "");
+                 own && !pg->wal.more_logical ? "" : "at least ", count, count == 1 ? "slot stays" : "slots stay",
+                 names, count > NAMED_SLOTS_MAX ? " and others" : "");
     request_tell(request, "WARNING", "to list them, run on this cluster's primary: " LOGICAL_SLOTS_SQL ";");
 }
 
