@@ -260,7 +260,7 @@ def copies(play):
     def behind_on(node):
         direct = node is not cluster.cascaded or primary.name == "n2"
         there = slots_on(node)
-        return {name for name in consumers.names(FAILOVER, PHYSICAL, present=True) if (node.name, name) not in play.given_up and
+        return {name for name in consumers.names(FAILOVER, PHYSICAL, present=True) if (node, name) not in play.given_up and
                 (not (slot := there.get(name)) and (direct or name.startswith(PHYSICAL)) or
                  slot and not (slot.usable and (slot.confirmed if slot.logical else slot.restart) >= mark))}
 
@@ -271,7 +271,7 @@ def copies(play):
         return
     primary.sql("SELECT pg_logical_emit_message(false, 'soak', 'x'), pg_switch_wal()")
     for node, names in remaining(play, "copies", behind).items():
-        play.given_up |= {(node.name, name) for name in names}
+        play.given_up |= {(node, name) for name in names}
         if stuck := {name for name, slot in slots_on(primary).items()
                      if name in names and (slot.confirmed if slot.logical else slot.restart) < mark}:
             play.complain("consumers", f"the consumers of {some(stuck)} do not advance")
