@@ -47,17 +47,16 @@ def logical_many_slots(stage, _note):
     tenants.wait_copied(cluster)
     wait_states(first, ready=MANY + 1)
     second.rmctl("status", "--survivable")
-    # Slots that no consumer reads get no copy if the standby has already passed their position.
     lost = range(MANY + 1, MANY + 61)
     worker = int(first.value("SELECT pid FROM pg_stat_activity WHERE backend_type = 'slotsync worker'"))
-    first.host.signal(worker, signal.SIGSTOP)
+    wait_for("the worker to sleep", lambda: first.sql(f"SELECT 1 FROM pg_stat_activity WHERE pid = {worker}"
+                                                      " AND wait_event_type = 'Activity'"), 20)
+    first.host.signal(worker, signal.SIGSTOP)   # so these slots get no copies
     tenants.create(second, lost)
-    second.sql("CREATE TABLE later (id int); CHECKPOINT", database="app", timeout_s=30)
-    wait_for("the standby to replay that", lambda: first.value("SELECT to_regclass('later')", database="app"), 20, 0.3)
-    first.host.signal(worker, signal.SIGCONT)
     wait_for("status to list the new slots", lambda: sum(map(len, tenants.states(first).values())) == MANY + 61, 20, 0.5)
     expect(second.status_text(), "A failover would lose 57 more logical slots", tenant(lost[-1]))
     second.host.kill()
+    first.host.signal(worker, signal.SIGCONT)
     cluster.wait_primary(not_node=second)
     wait_for("the lost slots in status", lambda: tenants.states(first).get("lost") == set(map(tenant, lost)), 20, 0.5)
     hold("the others are there", len(tenants.usable(first)) == MANY + 1)
