@@ -140,12 +140,19 @@ static void in_force_list_command_line(const struct in_force *own, const struct 
                             "it runs with a higher %s than the cluster's, because the source needs that. To keep the "
                             "value after a promotion, run",
                             raised->name);
+        else if (pg->conf.apply_delay_ms != 0)
+            problems_add(problems, PROBLEM_PARAMETER_AWAITS_DELAY,
+                         "it runs with a higher %s than the cluster's, because the WAL that waits for its delay needs "
+                         "that. Status asks for its restart when it has replayed the change",
+                         raised->name);
         else
             traits_add_name(names, raised->name);
     }
+    /* A delayed standby gets here only after it has replayed the lower value, so the primary has restarted already. */
+    const bool with_primary = pg->state == PG_STANDBY && pg->conf.apply_delay_ms == 0;
     if (names[0] && !strstr(pg->pending_restart, names) && !strstr(pg->pending_parameters, names))
         problems_add(problems, PROBLEM_SHARED_PARAMETER_OVERRIDDEN, "its command line overrides the cluster's %s: %s",
-                     names, pg->state == PG_STANDBY ? MENTION_RESTART_ALL : MENTION_RESTART);
+                     names, with_primary ? MENTION_RESTART_ALL : MENTION_RESTART);
 }
 
 void in_force_list_problems(const struct in_force *own, const struct pg_status *pg, bool notes, bool follows,

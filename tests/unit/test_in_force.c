@@ -79,6 +79,20 @@ static void a_raised_value_is_a_note_only_in_a_standby_cluster(void)
     CU_ASSERT(problems.count == 2 && problems_named(&problems, PROBLEM_SHARED_PARAMETER_OVERRIDDEN));
 }
 
+static void a_delayed_standby_needs_no_restart_before_it_has_replayed_the_value(void)
+{
+    static const struct pg_status pg = { .state = PG_STANDBY, .conf.apply_delay_ms = 3600000 };
+    static struct problems problems;
+    const struct in_force waits = { .raised_count = 1, .raised = { { "max_connections", 150 } } };
+    const struct in_force replayed = { .on_command_line = "max_connections" };
+
+    in_force_list_problems(&waits, &pg, true, false, &problems);
+    CU_ASSERT(problems.count == 1 && problems.list[0].name == PROBLEM_PARAMETER_AWAITS_DELAY);
+    problems.count = 0;
+    in_force_list_problems(&replayed, &pg, true, false, &problems);
+    CU_ASSERT(problems.count == 1 && strstr(problems.list[0].text, "rmctl restart NODE"));
+}
+
 static void each_has_its_bit(void)
 {
     static struct shared_parameters shared;
@@ -97,6 +111,8 @@ static void each_has_its_bit(void)
 }
 
 static const struct unit_test tests[] = {
+    { "a delayed standby needs no restart before it has replayed the value",
+      a_delayed_standby_needs_no_restart_before_it_has_replayed_the_value },
     { "units and spellings do not matter", values_are_compared },
     { "a difference is named once, with its remedy", differences_are_named },
     { "a raised value is a note only in a standby cluster", a_raised_value_is_a_note_only_in_a_standby_cluster },
