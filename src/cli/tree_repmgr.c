@@ -210,7 +210,7 @@ const struct command node_commands[] = {
       .args_max = 1,
       .takes = OPTIONS(OPTION_CONFIRM, TAKES_CONFIG, OPTION_DRY_RUN, OPTION_TIMEOUT, OPTION_FORCE, OPTION_ALL),
       .brief = "remove the old data that clones have kept",
-      .more = "--all also removes the WAL that rewinds have saved: the only copy of commits that a failover lost.\n"
+      .more = "--all also removes the WAL that rewinds have saved, which may be the only copy of lost commits.\n"
               "--force removes it from a node that does not stream; without NODE it then needs no raftmgrd.",
       .run = run_node_cleanup },
     { .name = "forget",

@@ -349,7 +349,8 @@ static void only_evidence_prevents_an_automatic_clone(void)
     CU_ASSERT_EQUAL(decide(), ACT_START_STANDBY);
     begin_left_behind();
     problems_add(&other.problems, PROBLEM_CHECKSUM_FAILURES, "a page");
-    CU_ASSERT_EQUAL(decide(), ACT_START_STANDBY);
+    CU_ASSERT(decide() == ACT_CLONE && !plan.action.discard && !plan.action.may_copy);
+    CU_ASSERT_EQUAL(last_copy_find(GIVE_UP_OLD_DATA, &bench.cluster.members[1], NULL, &other), LAST_COPY_OF_PAGES);
     CU_ASSERT_EQUAL(last_copy_find(GIVE_UP_WAL, &bench.cluster.members[1], NULL, &other), LAST_COPY_NO);
     view.pg.state = PG_ABSENT;
     CU_ASSERT_EQUAL(decide(), ACT_CLONE);

@@ -331,8 +331,8 @@ static void promote_tell(struct request *request, const struct status_facts *fac
         promote_tell_source(request, &cluster->following.link);
     if (survivor->wal.timeline.no == 0)
         request_tell(request, "WARNING",
-                     "where the data of this node ends is not known, because its PostgreSQL accepts no login: later "
-                     "commits are lost, even if clients were told that they succeeded");
+                     "where the data of this node ends is not known, because its PostgreSQL accepts no login: any "
+                     "later commits are lost, even if clients were told that they succeeded");
     else if (survivor->wal.wrote)
         request_tell(request, "WARNING",
                      "this node was the primary, and keeps all that it wrote. If a missing node took over from it, the "

@@ -185,7 +185,7 @@ const char *verdict_text(enum verdict verdict)
         [VERDICT_WRITTEN_OFF] = "its data was given up by an operator",
         [VERDICT_PRIMARY] = "is the primary",
         [VERDICT_NO_STANDBY] = "its PostgreSQL is not a running standby of the primary",
-        [VERDICT_DAMAGED] = "has lost WAL that it had flushed, or has WAL of its own",
+        [VERDICT_DAMAGED] = "may lack WAL that it had flushed, or have WAL of its own",
     };
 
     assert((size_t)verdict < ARRAY_LEN(texts));

@@ -36,11 +36,11 @@ bool node_refuses_copy(struct node_turn *turn, enum act_kind kind)
     const enum last_copy evidence = keeping_find(turn, kind == ACT_REWIND ? GIVE_UP_WAL : GIVE_UP_DATA);
     const char *reason = NULL;
 
-    if (evidence == LAST_COPY_OF_PAGES)
-        reason = "it is not cloned, because the primary has a damaged page that may be sound here";
-    else if (evidence == LAST_COPY_OF_WAL)
+    /* A damaged page of the primary is no reason, because it may have been repaired. If it has not, the clone fails on
+     * it, and the node takes back the data that the clone has set aside. */
+    if (evidence == LAST_COPY_OF_WAL)
         reason = "it is not cloned while the primary could not recover from a crash";
-    else if (evidence != LAST_COPY_NO)
+    else if (evidence != LAST_COPY_NO && evidence != LAST_COPY_OF_PAGES)
         reason = "it may have commits that the primary lacks: that server was started without a comparison, and has "
                  "removed the WAL for one. Compare their data, copy what you need, and only then rebuild this node";
     else if (kind == ACT_CLONE && keeping_shuns_source(turn->view, turn->cluster) &&

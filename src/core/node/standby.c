@@ -76,7 +76,9 @@ void node_rewind_or_clone(struct node_turn *turn, enum act_kind kind, enum why w
     action->from_standby = near != NULL;
     action->no_backup = node_has_unproved_backup(turn);
     action->last_try = turn->view->failed_kind == ACT_CLONE && turn->view->failed_count + 1 >= BACKUP_TRIES;
-    action->may_copy = turn->view->rejoin == REJOIN_CLONE && !node_refuses_copy(turn, ACT_CLONE);
+    /* A base backup in the place of a rewind keeps no old data, so even a damaged page of the primary prevents it. */
+    action->may_copy = turn->view->rejoin == REJOIN_CLONE && !node_is_last_copy(turn, GIVE_UP_DATA) &&
+                       !node_refuses_copy(turn, ACT_CLONE);
     action->source_id = (near ? near : primary)->node_id;
     (void)text_copy(action->source_name, sizeof action->source_name, (near ? near : primary)->name);
     action->source_history = report->history;

@@ -11,7 +11,7 @@ import named_problems
 from checks import hold, refused
 from cluster import server_major
 from helpers.clones import COPY_S, links, old_data, restart_with
-from helpers.damaged_wal import DROP_SLOTS, PASS_SEGMENTS, WAIT_S, Commits, shut_down
+from helpers.damaged_wal import DROP_SLOTS, PASS_SEGMENTS, ROWS, WAIT_S, Commits, shut_down
 from helpers.logs import actions
 from shell import now_us, stays, wait_for
 from trial import scenario, variant
@@ -105,19 +105,46 @@ def damaged_source(stage, note):
     commits.check_whole()
 
 
+def leave_behind(commits):
+    """The standby returns after the primary has removed the WAL that it needs."""
+    shut_down(commits.standby)
+    for statement in ("INSERT INTO public.held VALUES (1)", *PASS_SEGMENTS, "CHECKPOINT", DROP_SLOTS, "CHECKPOINT"):
+        commits.primary.sql(statement, timeout_s=WAIT_S)
+    commits.standby.boot()
+
+
 @scenario(durability=(), bare=BARE)
-def damaged_source_unasked(stage, _note):
+def repaired_source_is_cloned(stage, _note):
+    """the warning about a page that has been repaired does not prevent an automatic clone, which keeps the old data"""
+    commits = Commits(stage, rejoin="clone")
+    primary, standby = commits.primary, commits.standby
+    damage_page(commits, primary)
+    read_damage(primary)
+    primary.sql(f"TRUNCATE public.kept; INSERT INTO public.kept SELECT generate_series(1, {ROWS})")
+    named_problems.wait(primary, "checksum_failures", primary)
+    leave_behind(commits)
+    wait_for("a decision", lambda: actions(standby, "clone") or "standby_keeps_data" in named_problems.names(primary), WAIT_S)
+    hold(f"the standby is cloned: {primary.status_text()}", actions(standby, "clone"))
+    commits.check_whole()
+    named_problems.wait(primary, "checksum_failures", primary)
+    refused(primary, ["node", "cleanup", standby.name], "only copy")
+
+
+@variant("damaged-source-known", "also if the primary has reported that page", {"known": True})
+@scenario(durability=(), bare=BARE)
+def damaged_source_unasked(stage, _note, known=False):
     """an automatic clone that meets a damaged page is not repeated, and the node serves its old rows"""
     commits = Commits(stage, rejoin="clone")
     primary, standby = commits.primary, commits.standby
     name = damage_page(commits, primary)
-    shut_down(standby)
-    for statement in ("INSERT INTO public.held VALUES (1)", *PASS_SEGMENTS, "CHECKPOINT", DROP_SLOTS, "CHECKPOINT"):
-        primary.sql(statement, timeout_s=WAIT_S)
-    standby.boot()
+    if known:
+        read_damage(primary)
+        named_problems.wait(primary, "checksum_failures", primary)
+    leave_behind(commits)
     named_problems.wait(primary, "clone_source_damaged", standby, quotes=[name])
     commits.check(standby)
     named_problems.wait(primary, "standby_keeps_data", standby)
+    hold("status claims no loss", "commits that the primary lacks" not in primary.status_text())
     attempts = actions(standby, "clone")  # earlier ones may have failed because the dropped slot was not back yet
     stays("the number of attempts", lambda: actions(standby, "clone") == attempts, 5, 0.5)
     hold("one attempt has met the page", standby.host.count_in(f'error="the source {primary.name} has a page', "daemon.log") == 1)

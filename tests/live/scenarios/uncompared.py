@@ -133,6 +133,8 @@ def recycled_after_revert(stage, _note, reverted=True):
     standby.boot()
     if reverted:
         named_problems.wait(commits.witness, "standby_keeps_data", within_s=WAIT_S)
+        wait_says(commits.witness, "may have commits that the primary lacks", "the primary may lack a part of it")
+        hold("a doubt is not called a loss", "has acknowledged commits" not in commits.witness.status_text())
         stays("the data", lambda: not old_data(standby) and "node reinit" not in commits.witness.status_text(), 3, 0.5)
         commits.check(standby)
         run_with_code(primary, "node", "reinit", standby.name)
