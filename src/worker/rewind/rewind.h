@@ -67,14 +67,14 @@ int rewind_copy(struct rewind *rewind, struct err *err);
 /* Has the server recover and end in single-user mode, with these options. They end with NULL. promotes: the recovery
  * ends on a new timeline. */
 int rewind_run_alone(struct rewind *rewind, bool promotes, const char *const *options, struct err *err);
-/* Connects to the source as pg_rewind does. Returns NULL after an error. */
-PGconn *rewind_connect(const struct rewind *rewind, struct err *err);
 /* No page of the server is newer than this position. */
 bool rewind_is_unapplied(struct lsn fork, const struct control *control);
 
 /* rewind_whole.c: finds out whether a base backup is faster than pg_rewind. */
 bool rewind_whole_may_pay(const struct rewind *rewind);
 int rewind_whole_ask(struct rewind *rewind, struct err *err);
+/* Connects to the source as pg_rewind does. Returns NULL after an error. */
+PGconn *rewind_connect(const struct rewind *rewind, struct err *err);
 /* The task goes on as a clone that gives the data up, whose diverged WAL is saved. */
 int rewind_whole(struct rewind *rewind, struct err *err);
 

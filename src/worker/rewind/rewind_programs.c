@@ -168,16 +168,6 @@ int rewind_write_checkpoint(struct rewind *rewind, struct err *err)
 
 /* --- pg_rewind --- */
 
-PGconn *rewind_connect(const struct rewind *rewind, struct err *err)
-{
-    static const char *const keys[] = { "dbname", "password", NULL };
-    const char *password = strchr(rewind->password, '=');
-    const char *const values[] = { (const char *)rewind->conninfo.bytes, password ? password + 1 : NULL, NULL };
-
-    rejoin_waits(rewind->task, COPY_WAITS_SOURCE);
-    return client_connect(keys, values, "the source", err);
-}
-
 static int rewind_run_pg_rewind(struct rewind *rewind, bool dry_run, struct err *err)
 {
     const char *data_directory = rewind->config->data_directory;

@@ -51,6 +51,16 @@ bool rewind_whole_may_pay(const struct rewind *rewind)
            !how->basebackup_options[0];
 }
 
+PGconn *rewind_connect(const struct rewind *rewind, struct err *err)
+{
+    static const char *const keys[] = { "dbname", "password", NULL };
+    const char *password = strchr(rewind->password, '=');
+    const char *const values[] = { (const char *)rewind->conninfo.bytes, password ? password + 1 : NULL, NULL };
+
+    rejoin_waits(rewind->task, COPY_WAITS_SOURCE);
+    return client_connect(keys, values, "the source", err);
+}
+
 /* Without an answer, pg_rewind does the work, or names the cause. */
 int rewind_whole_ask(struct rewind *rewind, struct err *err)
 {
