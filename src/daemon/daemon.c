@@ -11,6 +11,7 @@
 #include "daemon/common/event_log.h"
 #include "daemon/common/manager_begin.h"
 #include "daemon/membership/distrust.h"
+#include "daemon/membership/identity_keeper.h"
 #include "daemon/membership/new_epoch.h"
 #include "daemon/run.h"
 #include "pg/files/wal_records.h"
@@ -150,6 +151,10 @@ static void daemon_turn_parts(uv_prepare_t *prepare)
         live_note_raft(daemon);
         if (daemon_end_if_broken(daemon))
             return;
+        if (identity_keeper_turn(&daemon->identity, daemon->manager, now_us)) {
+            execute_again(daemon);
+            return;
+        }
     }
     if (daemon_is_managed(daemon)) {
         settings_keeper_turn(&daemon->settings_keeper, now_us);

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "daemon/common/event_log.h"
 #include "daemon/disk_calls.h"
+#include "daemon/membership/identity_keeper.h"
 #include "daemon/membership/state_aside.h"
 #include "daemon/notify.h"
 #include "daemon/priority.h"
@@ -141,6 +142,7 @@ static void main_reload_settings(struct daemon *daemon)
     settings_reload(&daemon->settings, fresh);
     settings_keeper_turn(&daemon->settings_keeper, clock_boot_us());
     note_exposed(daemon);
+    identity_keeper_report(daemon->config_path, daemon->manager);
     if (daemon->pg)
         pg_set_module(daemon->pg, &daemon->settings);
     daemon->certificate_keeper.loaded_at_us = 0;
@@ -353,6 +355,7 @@ int main(int argc, char **argv)
     resident_lock_code();
     log_begin_relay(priority_start_thread);
     note_exposed(&daemon);
+    identity_keeper_report(daemon.config_path, daemon.manager);
     launch_keep_privileges();
     daemon_end_process(main_run_daemon(&daemon, argv));
 }

@@ -273,10 +273,6 @@ static void problems_of_membership(const struct manager *manager, struct problem
         problems_advise(problems, PROBLEM_STATE_OUTDATED,
                         advice_here("rmctl %s register --force", node->kind == NODE_WITNESS ? "witness" : "standby"),
                         "its state directory is an old copy. To register the node again, run");
-    if (self && strcmp(self->name, manager->config.self.name) != 0)
-        problems_add(problems, PROBLEM_NODE_NAME_IGNORED,
-                     "node_name '%s' in its file is ignored: a node keeps the name with which it has joined",
-                     manager->config.self.name);
 }
 
 static bool problems_sees_other_data(const struct manager *manager)

@@ -42,10 +42,19 @@ int node_config_read_file(const char *path, struct settings *ret, struct setting
     return failed ? failed : settings_finish(reader, err);
 }
 
+/* The identity comes before the check, because a file that is meant for another kind of node might not pass that. */
+static int node_config_finish_member(struct settings_reader *reader, struct err *err)
+{
+    identity_file_apply(reader->settings, NULL, NULL);
+    return settings_finish(reader, err);
+}
+
 int node_config_read(const char *path, struct settings *ret, struct settings_reader *reader, struct err *err)
 {
-    int failed = node_config_read_file(path, ret, reader, err);
-
+    node_config_begin(path, reader, ret);
+    int failed = ini_load(path, settings_accept, reader, err);
+    if (!failed)
+        failed = node_config_finish_member(reader, err);
     return failed ? failed : generation_file_apply(ret, err);
 }
 
@@ -58,7 +67,8 @@ static bool node_config_read_file_literally(const char *path, struct settings *r
         return false;
     node_config_begin(path, reader, ret);
     reader->literal = true;
-    bool read = ini_load_literally(path, settings_accept, reader, &err) == 0 && settings_finish(reader, &err) == 0;
+    bool read =
+        ini_load_literally(path, settings_accept, reader, &err) == 0 && node_config_finish_member(reader, &err) == 0;
     free(reader);
     return read && (access(our_file_path(OUR_FILE_MEMBER, ret->state_directory).text, F_OK) == 0 || errno == EACCES);
 }
@@ -76,6 +86,22 @@ bool node_config_read_as_written(const char *path, struct settings *ret)
 
     free(reader);
     return read || node_config_read_file_literally(path, ret);
+}
+
+void node_config_find_ignored(const char *path, identity_file_ignored_fn *ignored, void *ctx)
+{
+    static struct settings_reader reader; /* too large for the stack */
+    static struct settings written;
+    struct err err;
+
+    node_config_begin(path, &reader, &written);
+    if (ini_load(path, settings_accept, &reader, &err) < 0) {
+        node_config_begin(path, &reader, &written);
+        reader.literal = true;
+        if (ini_load_literally(path, settings_accept, &reader, &err) < 0)
+            return;
+    }
+    identity_file_apply(&written, ignored, ctx);
 }
 
 void node_config_find_outdated(const char *path, char *ret_text, size_t size)

@@ -3,6 +3,7 @@
 #define RAFTMGR_PG_NODE_CONFIG_H
 
 #include "core/settings.h"
+#include "pg/files/identity_file.h"
 
 /* The path as it was given, made absolute. Links stay, so that each reading follows them anew, and included files are
  * looked for beside the link. Size PATH_SIZE. ERR_CONFIG. */
@@ -12,9 +13,10 @@ int node_config_path(const char *given, char *ret_path, struct err *err);
 void node_config_begin(const char *path, struct settings_reader *reader, struct settings *ret);
 
 /* Reads the file as it is meant (base/ini_tidy.h, settings_doubt()). reader gets the notes. The paths of
- * the last upgrade or restore win (files/generation_file.h). */
+ * the last upgrade or restore win (files/generation_file.h), and so does a member's identity (files/identity_file.h).
+ */
 int node_config_read(const char *path, struct settings *ret, struct settings_reader *reader, struct err *err);
-/* The same without the paths that an upgrade or a restore has changed, so it does not touch the state directory. */
+/* The same without these paths and that identity, so it does not touch the state directory. */
 int node_config_read_file(const char *path, struct settings *ret, struct settings_reader *reader, struct err *err);
 
 /*
@@ -26,6 +28,8 @@ bool node_config_read_literally(const char *path, struct settings *ret);
 
 /* Either of the two, without the paths of an upgrade or a restore. */
 bool node_config_read_as_written(const char *path, struct settings *ret);
+/* Tells each setting of the file that a member's recorded identity overrides. */
+void node_config_find_ignored(const char *path, identity_file_ignored_fn *ignored, void *ctx);
 /* A sentence with the lines that the file should have after an upgrade or a restore. "": it has them. */
 void node_config_find_outdated(const char *path, char *ret_text, size_t size);
 /* Puts these lines into the file, if it belongs to this user and may be written. */

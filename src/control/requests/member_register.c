@@ -296,6 +296,12 @@ static void member_register_next(struct request *request)
 {
     const struct member_register *task = request->task;
 
+    /* On a copy of a member's host, a new join would take the place of that member. */
+    if (manager_problem_text(request->control->manager, SOURCE_IDENTITY)[0]) {
+        request_refuse(request, ERR_REFUSED, NULL, "this node is a member already, and %s",
+                       manager_problem_text(request->control->manager, SOURCE_IDENTITY));
+        return;
+    }
     if (member_register_anew(request))
         return;
     if (task->step == MEMBER_REGISTER_ADMISSION)

@@ -1,0 +1,21 @@
+/*
+ * identity_keeper.h - records who this member is (pg/files/identity_file.h), and reports what raftmgr.conf says
+ * instead.
+ *
+ * The Raft log is the authority. So a member that has joined under an earlier release gets the right record, even if
+ * its raftmgr.conf is already wrong.
+ */
+#ifndef RAFTMGR_DAEMON_MEMBERSHIP_IDENTITY_KEEPER_H
+#define RAFTMGR_DAEMON_MEMBERSHIP_IDENTITY_KEEPER_H
+
+#include "daemon/membership/identity.h"
+#include "member/manager.h"
+
+/* Names the settings of this raftmgr.conf that are overridden, in the log and in status. */
+void identity_keeper_report(const char *config_path, struct manager *manager);
+
+/* Call it in each turn, before the member acts. It writes the record once the log knows this member. Returns true if
+ * the daemon runs with another identity than the log's, and has to start again. */
+bool identity_keeper_turn(const struct identity *identity, struct manager *manager, int64_t now_us);
+
+#endif

@@ -1,0 +1,109 @@
+/* identity_file.c - see identity_file.h. */
+#include "pg/files/identity_file.h"
+
+#include "base/our_file.h"
+#include "base/path.h"
+#include "base/state_file.h"
+#include "base/text.h"
+
+#define RECORD_BYTES_MAX 16384
+
+enum identity_part { PART_FIXED, PART_ADDRESS, PART_SERVER };
+
+static const struct identity_row {
+    const char *name;
+    enum identity_part part;
+} rows[] = {
+    { "node_id", PART_FIXED },          { "node_name", PART_FIXED },         { "node_kind", PART_FIXED },
+    { "peer_listen", PART_ADDRESS },    { "peer_advertise", PART_ADDRESS },  { "conninfo", PART_SERVER },
+    { "data_directory", PART_SERVER },  { "config_directory", PART_SERVER }, { "pg_bindir", PART_SERVER },
+    { "server_log_file", PART_SERVER }, { "replication_user", PART_SERVER }, { "passfile", PART_SERVER },
+    { "waldir", PART_SERVER },
+};
+
+/* Reads the record. Returns false unless it describes the present membership. A removed node may become another. */
+static bool identity_file_read(const char *state_directory, struct buf *ret_record)
+{
+    static const char *const fields[] = { "cluster", "raft_id" };
+    AUTO(buf) member = { 0 };
+    uint64_t recorded = 0;
+    uint64_t present = 0;
+
+    if (state_file_read(our_file_path(OUR_FILE_IDENTITY, state_directory).text, ret_record, NULL) < 0 ||
+        state_file_read(our_file_path(OUR_FILE_MEMBER, state_directory).text, &member, NULL) < 0)
+        return false;
+    for (size_t i = 0; i < ARRAY_LEN(fields); i++)
+        if (!state_file_number(ret_record, fields[i], &recorded) || !state_file_number(&member, fields[i], &present) ||
+            recorded != present)
+            return false;
+    return !state_file_number(&member, "removed", &present) || present == 0;
+}
+
+/* Returns whether the record has this setting with another value. Both texts have the size SETTING_TEXT_SIZE. */
+static bool identity_file_differs(const struct buf *record, const struct settings *settings, const char *name,
+                                  char *ret_written, char *ret_kept)
+{
+    settings_get(settings, settings_find(name), ret_written, SETTING_TEXT_SIZE);
+    return state_file_text(record, name, ret_kept, SETTING_TEXT_SIZE) && strcmp(ret_written, ret_kept) != 0;
+}
+
+/* Returns whether the settings have the address of another member. Each line of that list has it between blanks, or at
+ * the end. */
+static bool identity_file_has_other_address(const struct buf *record, const struct settings *settings)
+{
+    const char *address = settings->peer_advertise[0] ? settings->peer_advertise : settings->peer_listen;
+    char own[ADDRESS_SIZE];
+    AUTO(buf) known = { 0 };
+
+    if (!state_file_text(record, "peer_advertise", own, sizeof own) || strcmp(own, address) == 0 ||
+        state_file_read(our_file_path(OUR_FILE_ADDRESSES, settings->state_directory).text, &known, NULL) < 0)
+        return false;
+    return strstr((const char *)known.bytes, text_of(" %s\n", address).text) ||
+           strstr((const char *)known.bytes, text_of(" %s ", address).text);
+}
+
+void identity_file_apply(struct settings *settings, identity_file_ignored_fn *ignored, void *ctx)
+{
+    char written[SETTING_TEXT_SIZE];
+    char kept[SETTING_TEXT_SIZE];
+    AUTO(buf) record = { 0 };
+
+    if (!identity_file_read(settings->state_directory, &record))
+        return;
+    const bool other_kind = identity_file_differs(&record, settings, "node_kind", written, kept);
+    /* Members may exchange their addresses, so an address alone does not show that the file is a copy. */
+    const bool copied = identity_file_differs(&record, settings, "node_id", written, kept) &&
+                        identity_file_has_other_address(&record, settings);
+    for (const struct identity_row *row = rows; row < rows + ARRAY_LEN(rows); row++) {
+        if (!identity_file_differs(&record, settings, row->name, written, kept))
+            continue;
+        const bool misfits = other_kind && row->part == PART_SERVER && (!written[0] || !kept[0]);
+        if ((row->part == PART_FIXED || copied || misfits) &&
+            settings_put(settings, settings_find(row->name), kept, NULL) == 0 && ignored)
+            ignored(ctx, row->name, written, kept);
+    }
+    if (other_kind && settings->node_kind == NODE_WITNESS)
+        settings->virtual_address[0] = '\0'; /* a witness would not start with one */
+}
+
+int identity_file_write(const struct settings *settings, uint64_t cluster_id, uint64_t raft_id, struct err *err)
+{
+    const struct path path = our_file_path(OUR_FILE_IDENTITY, settings->state_directory);
+    char value[SETTING_TEXT_SIZE];
+    AUTO(buf) lines = { .max = RECORD_BYTES_MAX };
+    AUTO(buf) old = { 0 };
+
+    buf_print(&lines, "cluster %" PRIx64 "\nraft_id %" PRIx64 "\n", cluster_id, raft_id);
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        settings_get(settings, settings_find(rows[i].name), value, sizeof value);
+        buf_print(&lines, "%s %s\n", rows[i].name, value);
+    }
+    buf_put_u8(&lines, 0);
+    if (lines.failed)
+        return err_set(err, ERR_MEMORY, "out of memory");
+    if (state_file_read(path.text, &old, NULL) == 0 && old.length >= lines.length &&
+        memcmp(old.bytes, lines.bytes, lines.length - 1) == 0)
+        return 0;
+    int failed = state_file_write_checked(path.text, (const char *)lines.bytes, err);
+    return failed ? failed : 1;
+}

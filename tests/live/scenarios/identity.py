@@ -1,0 +1,101 @@
+"""A member stays itself when its raftmgr.conf is regenerated, or replaced by that of another member."""
+
+import os
+import signal
+
+import named_problems
+from checks import expect, hold, refused
+from helpers.damaged_wal import WAIT_S, Commits
+from helpers.logs import daemon_log
+from shell import wait_for
+from trial import scenario, variant
+from wal import is_well, switch_to
+
+BARE = "it rewrites raftmgr.conf"
+
+
+def restart_daemons(cluster, before_start=lambda node: None):
+    for node in cluster.nodes:
+        node.stop_daemon()
+        before_start(node)
+        node.start_daemon()
+        cluster.wait_control(node)
+
+
+def put_lines(node, **settings):
+    """Writes raftmgr.conf with these settings in the place of the node's own, and remembers none of them."""
+    before = dict(node.settings)
+    node.configure(**settings)
+    node.settings = before
+
+
+def check_named(cluster, node, name, written, kept):
+    named_problems.wait(cluster.nodes[0], "node_identity_ignored", node, WAIT_S, quotes=[f"{name} = {written} instead of {kept}"])
+    expect(daemon_log(node), f"{name} '{written}' in raftmgr.conf is ignored", f"it keeps '{kept}'")
+
+
+@variant("identity-is-shuffled-unrecorded", "also if they have joined under an earlier release", {"recorded": False})
+@scenario(durability=(), bare=BARE)
+def identity_is_shuffled(stage, _note, recorded=True):
+    """all hosts get the node_id and node_name of another: the cluster serves and fails over, and status names both values"""
+    commits = Commits(stage)
+    cluster = commits.cluster
+    commits.write()
+    others = dict(zip(cluster.nodes, cluster.nodes[1:] + cluster.nodes[:1]))
+
+    def shuffle(node):
+        put_lines(node, node_id=others[node].number, node_name=others[node].name)
+        if not recorded and os.path.exists(node.host.path("state", "identity")):
+            os.unlink(node.host.path("state", "identity"))
+
+    restart_daemons(cluster, shuffle)
+    hold("the primary is the same", cluster.wait_settled() is commits.primary)
+    for node in cluster.nodes:
+        check_named(cluster, node, "node_id", others[node].number, node.number)
+        named_problems.wait(node, "node_name_ignored", node, WAIT_S, quotes=[f"'{others[node].name}'", f"'{node.name}'"])
+    refused(commits.standby, ["standby", "register", "--force"], "node_id")
+    commits.primary.host.kill()
+    commits.check(cluster.wait_primary(commits.primary, WAIT_S))
+    commits.primary.boot()
+    commits.check_whole()
+    for node in cluster.nodes:
+        node.configure()
+        node.daemon.send_signal(signal.SIGHUP)
+    is_well(commits.witness)
+
+
+@scenario(durability=(), bare=BARE)
+def identity_is_copied(stage, _note):
+    """the witness gets the primary's file, and the standby the witness's: both keep their kind, address and data"""
+    commits = Commits(stage)
+    cluster, primary, standby, witness = commits.cluster, commits.primary, commits.standby, commits.witness
+    commits.write()
+    for node, other in ((witness, primary), (standby, witness)):
+        node.stop_daemon()
+        put_lines(node, node_id=other.number, node_name=other.name, node_kind=other.kind, peer_listen=other.peer,
+                  peer_advertise=other.peer, conninfo=other.conninfo if other.is_data else None,
+                  data_directory=other.data if other.is_data else None)
+        node.start_daemon()
+        wait_for("a daemon that answers", node.status, WAIT_S)
+        check_named(cluster, node, "node_kind", other.kind, node.kind)
+        expect(daemon_log(node), f"peer_advertise '{other.peer}' in raftmgr.conf is ignored")
+    cluster.wait_settled()
+    hold("the standby can take over", switch_to(cluster, standby) is standby)
+    commits.check_whole()
+
+
+@scenario(durability=(), bare=BARE)
+def identity_of_removed_node(stage, _note):
+    """a node that was removed joins again under another node_id and node_name, and no problem remains"""
+    commits = Commits(stage)
+    cluster, witness = commits.cluster, commits.witness
+    commits.primary.rmctl("witness", "unregister", f"--node-id={witness.number}", timeout_s=WAIT_S)
+    wait_for("the witness to learn of it", lambda: witness.host.count_in("removed 1", "state", "member"), WAIT_S)
+    witness.stop_daemon()
+    witness.number, witness.name = 9, "w9"
+    witness.configure(join=[commits.primary])
+    witness.start_daemon()
+    cluster.wait_control(witness)
+    witness.rmctl("witness", "register", "--force", timeout_s=WAIT_S)
+    hold("it has the new ID", 9 in [member["node_id"] for member in commits.primary.status()["members"]])
+    is_well(commits.primary)
