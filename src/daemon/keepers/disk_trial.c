@@ -28,6 +28,8 @@
 #define NO_FILES (-1)                  /* beside the values of errno */
 #define NO_ANSWER (-2)
 
+static const enum hindrance kinds[] = { HINDRANCE_OWN_FILES, HINDRANCE_DISK, HINDRANCE_TABLESPACE };
+
 /* The background job. While it hangs, the loop reads where it has stopped. */
 struct disk_results {
     struct path runtime, state, data; /* data: "" if it must not be touched */
@@ -36,15 +38,28 @@ struct disk_results {
     bool runs;                        /* the server. Otherwise a missing directory is named by whatever needs it */
     bool vacant;                      /* the tablespaces that are missing have no tables, so no commit needs them */
     bool syncs;                       /* the trial of the data goes beyond the kernel's cache */
-    int64_t synced_us;                /* when the last such trial began */
-    _Atomic enum hindrance at;        /* what the child tries now */
-    uint64_t room_bytes;              /* how much must be free there, */
-    _Atomic dev_t device;             /* and on which device that is; 0: not known */
+    bool commits;                     /* the server is the primary, whose test commits already reach the WAL's device */
+    _Atomic dev_t data_device, wal_device; /* as last seen; 0: not known */
+    int64_t synced_us;                     /* when the last such trial began */
+    _Atomic enum hindrance at;             /* what the child tries now */
+    uint64_t room_bytes;                   /* how much must be free there, */
+    _Atomic dev_t device;                  /* and on which device that is; 0: not known */
     struct {
         char path[PATH_MAX];
         _Atomic int error;
     } places[HINDRANCE_COUNT];
 };
+
+/*
+ * Returns whether this write has to reach the device. On a primary, the WAL's device is left to the test commits, which
+ * allow a busy server more time (core/node/stall.h). They never touch a disk that has only data.
+ */
+static bool disk_trial_syncs(const struct disk_results *trial)
+{
+    if (!trial->syncs || trial->at == HINDRANCE_OWN_FILES)
+        return false;
+    return !trial->commits || (trial->wal_device != 0 && trial->device != trial->wal_device);
+}
 
 /* Returns errno, or 0. The file has no name where the file system allows that, so no backup program meets it. */
 static int disk_trial_write(const char *directory, const struct disk_results *trial)
@@ -57,7 +72,7 @@ static int disk_trial_write(const char *directory, const struct disk_results *tr
         return errno;
     if (room.f_blocks > 0 && (uint64_t)room.f_bavail * room.f_frsize < trial->room_bytes)
         return ENOSPC;
-    int flags = O_WRONLY | O_CLOEXEC | (trial->syncs && trial->at != HINDRANCE_OWN_FILES ? O_DSYNC : 0);
+    int flags = O_WRONLY | O_CLOEXEC | (disk_trial_syncs(trial) ? O_DSYNC : 0);
     int fd = open(directory, O_TMPFILE | flags, 0600);
     if (fd < 0 && (errno == EOPNOTSUPP || errno == EISDIR)) {
         const struct path path = path_of("%s/" TRIAL_NAME, directory);
@@ -116,8 +131,10 @@ static void disk_trial_try_main(struct disk_results *results, const char *data_d
     if (!data_directory)
         return;
     disk_trial_try(results, HINDRANCE_DISK, data_directory, "");
+    results->data_device = results->device;
     disk_trial_try(results, HINDRANCE_DISK, data_directory, "/base");
     disk_trial_try(results, HINDRANCE_DISK, data_directory, "/pg_wal");
+    results->wal_device = results->device;
 }
 
 static void disk_trial_try_version(struct disk_results *results, const char *directory)
@@ -218,19 +235,32 @@ static bool disk_trial_hangs(struct disk_trial *trial, const struct cluster *clu
     return now_us - trial->moved_us > (standby ? limit_us / 2 : limit_us);
 }
 
+/* Reports the results so far. hangs: the place that is being tried does not answer. */
+static void disk_trial_tell_all(const struct disk_results *results, struct manager *manager, bool hangs)
+{
+    /* The state directory is tried first, so it would hide a dead data disk on which it lies. */
+    const bool shares = hangs && results->commits && results->at == HINDRANCE_OWN_FILES && results->device != 0 &&
+                        results->device == results->data_device && results->device != results->wal_device;
+
+    for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
+        const bool silent = (hangs && results->at == kinds[i]) || (shares && kinds[i] == HINDRANCE_DISK);
+        disk_trial_tell(manager, kinds[i],
+                        shares && kinds[i] == HINDRANCE_DISK ? results->data.text : results->places[kinds[i]].path,
+                        silent ? NO_ANSWER : results->places[kinds[i]].error);
+    }
+}
+
 bool disk_trial_turn(struct disk_trial *trial, const struct settings *settings, struct manager *manager, bool with_data,
                      int64_t now_us)
 {
-    static const enum hindrance kinds[] = { HINDRANCE_OWN_FILES, HINDRANCE_DISK, HINDRANCE_TABLESPACE };
     enum pg_state state = manager_snapshot(manager).node->pg.state;
     struct disk_results *results = trial->results;
 
     if (trial->runs) {
         bool ended = background_await(results, 0);
         bool hangs = !ended && disk_trial_hangs(trial, manager_snapshot(manager).cluster, state == PG_STANDBY, now_us);
-        for (size_t i = 0; i < ARRAY_LEN(kinds) && (ended ? results->complete : hangs); i++)
-            disk_trial_tell(manager, kinds[i], results->places[kinds[i]].path,
-                            hangs && results->at == kinds[i] ? NO_ANSWER : results->places[kinds[i]].error);
+        if (ended ? results->complete : hangs)
+            disk_trial_tell_all(results, manager, hangs);
         trial->runs = !ended;
         return ended;
     }
@@ -239,14 +269,15 @@ bool disk_trial_turn(struct disk_trial *trial, const struct settings *settings, 
         return false;
     if (!results)
         results = trial->results = background_new(sizeof *results, NULL);
-    /* A standby can stream for long beside a dead data disk, which its promotion would need. */
+    results->runs = state == PG_PRIMARY || state == PG_STANDBY;
+    results->commits = state == PG_PRIMARY;
+    /* Beside a dead data disk, a standby can stream for long, and a primary completes its test commits. */
     results->syncs =
-        state == PG_STANDBY && (now_us - results->synced_us >= SYNC_EVERY_US || results->places[HINDRANCE_DISK].error ||
-                                results->places[HINDRANCE_TABLESPACE].error);
+        results->runs && (now_us - results->synced_us >= SYNC_EVERY_US || results->places[HINDRANCE_DISK].error ||
+                          results->places[HINDRANCE_TABLESPACE].error);
     results->synced_us = results->syncs ? now_us : results->synced_us;
     for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
         results->places[kinds[i]].error = 0;
-    results->runs = state == PG_PRIMARY || state == PG_STANDBY;
     results->vacant = manager_snapshot(manager).node->pg.volume_way == WAY_OF_VOLUME_CREATE;
     trial->begun_us = trial->moved_us = now_us;
     trial->counters.at_us = 0;
