@@ -200,10 +200,11 @@ static void an_accepted_loss_doubts_each_consumer(void)
 }
 
 /* The primary has a copy that its log does not list. */
-static bool doubts_unlisted(uint32_t epoch, const char *flags)
+static bool doubts_unlisted(uint32_t epoch, const char *flags, uint64_t elected_at)
 {
     agreed_four(&cluster, 1);
     cluster.epoch = epoch;
+    cluster.primary.position.at = elected_at;
     cluster.token.no = cluster.primary.token.no = epoch_token(epoch, cluster.token.no);
     become(A, OWN_SLOTS, 1, flags);
     struct node_turn turn = { .cluster = &cluster, .view = &view, .self = &cluster.members[0], .plan = &plan };
@@ -214,7 +215,9 @@ static bool doubts_unlisted(uint32_t epoch, const char *flags)
 
 static void a_forced_promotion_doubts_a_copy_that_the_log_lacks(void)
 {
-    CU_ASSERT(doubts_unlisted(1, "fs") && !doubts_unlisted(0, "fs") && !doubts_unlisted(1, "f"));
+    CU_ASSERT(doubts_unlisted(1, "fs", 1) && !doubts_unlisted(0, "fs", FORK));
+    CU_ASSERT(doubts_unlisted(1, "f", FORK) && !doubts_unlisted(1, "f", 1)); /* that one was created since */
+    CU_ASSERT(!doubts_unlisted(1, "", FORK)); /* its consumer has read only from this server */
 }
 
 static void plan_start(void)

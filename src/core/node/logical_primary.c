@@ -149,6 +149,16 @@ static bool logical_may_skip(const struct node_turn *turn, const struct slot_sta
     return slot->by_extension && (elections > 1 || (elections == 1 && !is_original && !slot->decodable));
 }
 
+/* After a forced promotion, this node's log may lack a failover slot that its server has had since before. */
+static bool logical_doubts_unlisted(const struct cluster *cluster, const struct slot_status *slot)
+{
+    const struct slot_list *list = &cluster->slots;
+    const bool may_have_lost = list->exposed || list->token.no < epoch_token(cluster->epoch, 0);
+    const bool is_older = slot->synced || (slot->failover && slot->from.at < cluster->primary.position.at);
+
+    return may_have_lost && is_older && !generation_upgrades(cluster, list->token);
+}
+
 static void logical_list_present(const struct node_turn *turn, const struct slot_status *slot,
                                  const struct listed_slot *known, struct slot_list *next)
 {
@@ -157,10 +167,8 @@ static void logical_list_present(const struct node_turn *turn, const struct slot
 
     *row = (struct listed_slot){ .node_id = turn->view->node_id, .failover = slot->failover, .synced = slot->synced };
     (void)text_copy(row->name, sizeof row->name, slot->name);
-    /* After a forced promotion, this node's log may lack a slot of which its server has a copy. */
     if (!known)
-        row->ahead = slot->synced && (list->exposed || list->token.no < epoch_token(turn->cluster->epoch, 0)) &&
-                     !generation_upgrades(turn->cluster, list->token);
+        row->ahead = logical_doubts_unlisted(turn->cluster, slot);
     if (!known || known->fate == FATE_DROPPED)
         return;
     bool recreated =
