@@ -106,7 +106,8 @@ class Week(Play):
         """Runs the command of each problem. Of the reports of lost slots, one is enough: the others end with the new slots."""
         tried = set()
         while rows := [row for row in Sight(cluster).rows
-                       if (row["name"] not in self.pasted if row["name"] in LOST else row["severity"] != "note") and
+                       if (row["name"] not in self.pasted if row["name"] in LOST else
+                        row["severity"] != "note" or row["name"] == week_judges.ABANDONED) and
                        remedy_of(row) and wanted(row) and key_of(row) not in tried | self.given_up]:
             commands = self.next_commands(rows)
             tried |= {key_of(row) for row, _ in commands}

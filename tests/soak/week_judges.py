@@ -29,6 +29,7 @@ DROP = re.compile(r"SELECT pg_drop_replication_slot\('\w+'\)")
 # These warnings are true of each case in which they appear.
 TRUE_WARNINGS = re.compile("unlogged|it is the only synchronous standby")
 PARAMETER = "max_connections"
+ABANDONED = "slot_copy_abandoned"   # the only note whose command the operator always runs
 
 
 def remaining(play, limit, find):
@@ -265,6 +266,7 @@ def copies(play):
                  slot and not (slot.usable and (slot.confirmed if slot.logical else slot.restart) >= mark))}
 
     def behind():
+        play.follow_commands(cluster, lambda row: row["name"] == ABANDONED)
         let_time_pass(primary, standbys)
         return {node: names for node in standbys if (names := behind_on(node))}
     if not consumers.names(FAILOVER, PHYSICAL, present=True):
