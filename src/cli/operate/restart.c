@@ -74,7 +74,10 @@ static struct rolling_view restart_view(const struct status *status)
 
     EACH (member, status->members) {
         enum restart_need need = member->has_restart ? RESTART_NEEDED : RESTART_NOT_NEEDED;
-        if (!member->is_data || view.count == MEMBERS_MAX)
+        /* Until its delay has passed, such a node has no server of the cluster. Its new one gets the present settings.
+         */
+        const bool awaits_change = member->has_old_version && member->apply_delay_ms != 0;
+        if (!member->is_data || awaits_change || view.count == MEMBERS_MAX)
             continue;
         view.nodes[view.count++] = (struct rolling_node){
             .node_id = (int32_t)member->node_id,
