@@ -107,6 +107,7 @@ struct wal_status {
     bool more_logical;     /* or more logical ones; */
     uint32_t unlisted;     /* so many of both kinds */
     bool slots_expire;     /* idle_replication_slot_timeout is set */
+    bool copies_nothing;   /* a session has shown that sync_replication_slots is off */
     uint32_t slots_max;    /* max_replication_slots */
     uint32_t shared_count; /* names that are noted as shared, with or without such a slot */
     int64_t keep_bytes;    /* max_slot_wal_keep_size; negative: no limit */

@@ -207,6 +207,8 @@ static bool doubts_unlisted(uint32_t epoch, const char *flags, uint64_t elected_
     cluster.primary.position.at = elected_at;
     cluster.token.no = cluster.primary.token.no = epoch_token(epoch, cluster.token.no);
     become(A, OWN_SLOTS, 1, flags);
+    if (elected_at != 0)
+        view.logical.elected = cluster.token;
     struct node_turn turn = { .cluster = &cluster, .view = &view, .self = &cluster.members[0], .plan = &plan };
     plan.command_count = 0;
     logical_list_slots(&turn);
@@ -217,6 +219,7 @@ static void a_forced_promotion_doubts_a_copy_that_the_log_lacks(void)
 {
     CU_ASSERT(doubts_unlisted(1, "fs", 1) && !doubts_unlisted(0, "fs", FORK));
     CU_ASSERT(doubts_unlisted(1, "f", FORK) && !doubts_unlisted(1, "f", 1)); /* that one was created since */
+    CU_ASSERT(!doubts_unlisted(1, "fs", 0));  /* the promotion was before the start of this daemon */
     CU_ASSERT(!doubts_unlisted(1, "", FORK)); /* its consumer has read only from this server */
 }
 

@@ -258,12 +258,6 @@ static void cascade(int32_t upstream)
     cluster.requirements[0].count = 0;
 }
 
-static void list_sales(void)
-{
-    cluster.slots.count = 1;
-    LISTED = (struct listed_slot){ .name = "sales", .failover = true };
-}
-
 static void only_a_direct_standby_marks_copies(void)
 {
     MARKED(KEEP, PRESENT, view.node_id = A);
@@ -276,7 +270,7 @@ static void only_a_direct_standby_marks_copies(void)
     MARKED(MARK_COPY, PRESENT, primary.wal.slot_count = primary.wal.listed = false);
     MARKED(MARK_COPY, PRESENT, original->name[0] = 'a', original->failover = false, primary.wal.more_logical = true);
     MARKED(MARK_OWN, PRESENT, cluster.members[1].replication.apply_delay_ms = 1);
-    MARKED(MARK_OWN, PRESENT, agreed_standby_cluster(&cluster), list_sales());
+    MARKED(MARK_OWN, PRESENT, agreed_standby_cluster(&cluster), view.pg.wal.copies_nothing = true);
     MARKED(MARK_OWN, LOST, view.primary = NULL);
     MARKED(KEEP, PRESENT, LISTED.failover = false);
     MARKED(KEEP, PRESENT, cluster.slots.count = 0, original->failover = false);
@@ -530,8 +524,10 @@ static void a_copy_that_nothing_advances_is_named(void)
     CU_ASSERT(!ABANDONED(PRESENT, delay(), copy->synced = false) && !ABANDONED(LOST, delay()));
     CU_ASSERT(ABANDONED(PRESENT, cascade(C), view.pg.conf.cascaded = true));
     CU_ASSERT(!ABANDONED(PRESENT, cascade(C)) && !ABANDONED(PRESENT, view.pg.conf.cascaded = true)); /* for a while */
-    CU_ASSERT(ABANDONED(PRESENT, agreed_standby_cluster(&cluster), list_sales(), view.primary = NULL));
-    CU_ASSERT(!ABANDONED(PRESENT, agreed_standby_cluster(&cluster), view.primary = NULL)); /* the source's slot */
+    CU_ASSERT(
+        ABANDONED(PRESENT, agreed_standby_cluster(&cluster), view.pg.wal.copies_nothing = true, view.primary = NULL));
+    CU_ASSERT(
+        !ABANDONED(PRESENT, agreed_standby_cluster(&cluster), view.primary = NULL)); /* the operator lets it copy */
 }
 
 static bool stalls_after(int seconds)

@@ -20,6 +20,7 @@ struct logical_memory {
     uint64_t loaded_version; /* of the list of slots whose awaited standbys are in effect; 0: none */
     struct lsn loaded_end;   /* the end of WAL in a later status query; 0: there was none yet */
     int64_t streamed_at_us;  /* when an awaited standby was last seen to stream */
+    struct token elected;    /* the last election of this node that this daemon has seen happen */
     /* On a standby. */
     struct lsn attached_at;   /* the primary's end of WAL when the running server began to stream; 0: it has not */
     uint64_t missing;         /* a digest of the slots that have a consumer but no copy here; 0: there are none */

@@ -149,14 +149,19 @@ static bool logical_may_skip(const struct node_turn *turn, const struct slot_sta
     return slot->by_extension && (elections > 1 || (elections == 1 && !is_original && !slot->decodable));
 }
 
-/* After a forced promotion, this node's log may lack a failover slot that its server has had since before. */
-static bool logical_doubts_unlisted(const struct cluster *cluster, const struct slot_status *slot)
+/*
+ * After a forced promotion, this node's log may lack a failover slot that its server has had since before. One that
+ * this daemon has not seen may be long past: a cluster from before format 7 has no list yet either.
+ */
+static bool logical_doubts_unlisted(const struct node_turn *turn, const struct slot_status *slot)
 {
+    const struct cluster *cluster = turn->cluster;
     const struct slot_list *list = &cluster->slots;
-    const bool may_have_lost = list->exposed || list->token.no < epoch_token(cluster->epoch, 0);
+    const bool was_forced =
+        list->token.no < epoch_token(cluster->epoch, 0) && token_is(turn->view->logical.elected, cluster->token);
     const bool is_older = slot->synced || (slot->failover && slot->from.at < cluster->primary.position.at);
 
-    return may_have_lost && is_older && !generation_upgrades(cluster, list->token);
+    return (list->exposed || was_forced) && is_older && !generation_upgrades(cluster, list->token);
 }
 
 static void logical_list_present(const struct node_turn *turn, const struct slot_status *slot,
@@ -168,7 +173,7 @@ static void logical_list_present(const struct node_turn *turn, const struct slot
     *row = (struct listed_slot){ .node_id = turn->view->node_id, .failover = slot->failover, .synced = slot->synced };
     (void)text_copy(row->name, sizeof row->name, slot->name);
     if (!known)
-        row->ahead = logical_doubts_unlisted(turn->cluster, slot);
+        row->ahead = logical_doubts_unlisted(turn, slot);
     if (!known || known->fate == FATE_DROPPED)
         return;
     bool recreated =

@@ -149,12 +149,8 @@ void logical_plan_start(const struct cluster *cluster, const struct node_view *v
 
     if (!cluster_member(cluster, view->node_id) || cluster_is_primary(cluster, view->node_id))
         return;
-    if (cluster_follows(cluster)) { /* an operator may let it copy the source's slots, which the list does not have */
-        for (const struct listed_slot *slot = list->slots; slot < list->slots + list->count; slot++)
-            if (slot->failover)
-                logical_order_mark(plan, slot->name, false);
-        return;
-    }
+    if (cluster_follows(cluster) && !view->pg.wal.copies_nothing)
+        return; /* the operator may let it copy the source's slots */
     if (!logical_marks_copies(cluster, view)) {
         plan->others = SLOT_MARK_OWN;
         return;

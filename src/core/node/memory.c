@@ -27,7 +27,7 @@ static void observe_election(struct node_view *view, const struct cluster *clust
 
     if (view->hello && !token_is(view->seen_elected, primary->token) && cluster_is_primary(cluster, view->node_id) &&
         !(cluster->operation.kind == OPERATION_SWITCHOVER && cluster->operation.from == view->node_id))
-        view->unpromoted = primary->token;
+        view->unpromoted = view->logical.elected = primary->token;
     view->seen_elected = primary->token;
 }
 

@@ -46,6 +46,7 @@ void wal_watch_parse(const char *text, struct wal_status *ret)
     if (!ret->known)
         return;
     ret->slots_expire = strstr(text, " EXPIRE") != NULL; /* no slot's name has capitals */
+    ret->copies_nothing = strstr(text, " NOSYNC") != NULL;
     ret->archive.mode = strcmp(mode, "always") == 0 ? ARCHIVE_ALWAYS
                         : strcmp(mode, "on") == 0   ? ARCHIVE_ON
                                                     : ARCHIVE_OFF;
@@ -130,6 +131,7 @@ void wal_watch_answer(struct wal_watch *watch, const struct pg_config *config, c
     wal->more_logical = answer->more_logical;
     wal->unlisted = answer->unlisted;
     wal->slots_expire = answer->slots_expire;
+    wal->copies_nothing = answer->copies_nothing;
     wal->slots_max = answer->slots_max;
     wal->shared_count = watch->shared.count;
     wal->keep_bytes = answer->keep_bytes;

@@ -15,7 +15,8 @@
 #define WAL_WATCH_SQL                                                                                                  \
     "concat_ws(' ', current_setting('archive_mode'), pg_size_bytes(current_setting('max_wal_size'))"                   \
     ", pg_size_bytes(current_setting('max_slot_wal_keep_size')), current_setting('max_replication_slots')"             \
-    ", CASE WHEN current_setting('idle_replication_slot_timeout', true) <> '0' THEN 'EXPIRE' END)"                     \
+    ", CASE WHEN current_setting('idle_replication_slot_timeout', true) <> '0' THEN 'EXPIRE' END"                      \
+    ", CASE WHEN current_setting('sync_replication_slots', true) = 'off' THEN 'NOSYNC' END)"                           \
     " || coalesce((SELECT (SELECT string_agg(concat_ws(' ', E'\\n', slot_name, coalesce(restart_lsn - '0/0', 0)"       \
     ", concat('-', CASE WHEN plugin IS NOT NULL THEN concat('l'"                                                       \
     "  , CASE WHEN failover THEN 'f' END"                                                                              \
