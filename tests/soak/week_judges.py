@@ -212,9 +212,15 @@ def standing_slots(play, node, primary, mark):
     """The slots of a node that keep WAL from before the mark. Those of a delayed standby cannot pass its replay."""
     wanted = play.consumers.names(FAILOVER, PLAIN, present=False) if primary.cluster is play.cluster else set()
     originals = slots_on(primary)
+    delayed = play.cluster.delayed
+    if delayed and any(row["name"] == "source_delayed" for row in Sight(play.cluster).rows):
+        # The case has asked for a node that needs this WAL later, and status says so.
+        wanted = wanted | {name for name in slots_on(node)
+                           if re.fullmatch(rf"(repmgr_slot|rmctl_follower_\w+)_{delayed.number}|raftmgr_rewind", name)}
+        play.given_up.add("wal")
     return {name for name, slot in slots_on(node).items() if (node.host.name, name) not in play.given_up and
             (name not in originals and slot.logical if node is play.cluster.delayed else
-             0 < slot.restart < mark and not (name in wanted and (node is primary or name.startswith(FAILOVER))))}
+             0 < slot.restart < mark and not (name in wanted and (node is primary or not name.startswith(PLAIN))))}
 
 
 def kept(play, primary):
