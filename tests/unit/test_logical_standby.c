@@ -530,6 +530,19 @@ static void a_copy_that_nothing_advances_is_named(void)
         !ABANDONED(PRESENT, agreed_standby_cluster(&cluster), view.primary = NULL)); /* the operator lets it copy */
 }
 
+#define PHYSICAL_LEFT(...)                                                                                             \
+    (begin(FATE_PRESENT), agreed_standby_cluster(&cluster), view.primary = NULL,                                       \
+     *copy = (struct slot_status){ .name = "barman", .kind = SLOT_PHYSICAL, .shared = true, .from = { 9000 } },        \
+     __VA_ARGS__, warns(PROBLEM_SLOT_COPY_ABANDONED))
+
+static void a_demoted_node_names_the_slot_of_a_backup_tool(void)
+{
+    CU_ASSERT(PHYSICAL_LEFT(UNCHANGED) && !PHYSICAL_LEFT(agreed_four(&cluster, 1)));
+    CU_ASSERT(!PHYSICAL_LEFT(copy->shared = false) && !PHYSICAL_LEFT(copy->used = true));
+    CU_ASSERT(!PHYSICAL_LEFT(copy->idle_since_us = 60 * SECOND) && !PHYSICAL_LEFT(copy->from.at = 0));
+    CU_ASSERT(!PHYSICAL_LEFT((void)text_copy(copy->name, NAME_SIZE, SOURCE_SLOT_START "west_1")));
+}
+
 static bool stalls_after(int seconds)
 {
     view.pg.at_us += seconds * SECOND;
@@ -551,6 +564,7 @@ static void a_copy_that_stands_behind_its_slot_is_named(void)
 }
 
 static const struct unit_test tests[] = {
+    { "a demoted node names the slot of a backup tool", a_demoted_node_names_the_slot_of_a_backup_tool },
     { "a delayed standby copies nothing", a_delayed_standby_copies_nothing },
     { "a copy that nothing advances is named", a_copy_that_nothing_advances_is_named },
     { "a copy that stands behind its slot is named", a_copy_that_stands_behind_its_slot_is_named },

@@ -168,6 +168,11 @@ static void switchover_warn_of_slots(struct request *request, const struct membe
         else
             further++;
     }
+    if (primary->wal.more_logical || target->wal.more_logical)
+        request_tell(request, "WARNING",
+                     "there are more logical slots than node \"%s\" can report, and one without a copy there would be "
+                     "lost. Upgrade raftmgr on all hosts first, and keep at most %d slots",
+                     target->wal.more_logical ? to->name : from->name, LOGICAL_SLOTS_MAX);
     if (!names[0] && !primary->lost_slot[0])
         return;
     request_tell(request, "WARNING",

@@ -316,6 +316,12 @@ static void wal_report_slot(const struct cluster *cluster, const struct node_vie
                      "no client uses the logical slot %s on this standby, and it holds WAL and old rows: run \"SELECT "
                      "pg_drop_replication_slot('%s')\" there",
                      slot->name, slot->name);
+    else if (cluster_follows(cluster) && slot->shared && !slot->used && idle && slot->from.at != 0 &&
+             !source_is_slot(slot->name))
+        problems_add(problems, PROBLEM_SLOT_COPY_ABANDONED,
+                     "its physical slot %s holds WAL, and has had no client since the demotion. Unless you switch "
+                     "back soon, run \"SELECT pg_drop_replication_slot('%s')\" there",
+                     slot->name, slot->name);
 }
 
 static void wal_report_further(const struct slot_tallies *tallies, struct problems *problems)

@@ -2,9 +2,11 @@
 #include "pg/actions/logical_orders.h"
 
 #include "base/buf.h"
+#include "base/clock.h"
 #include "base/path.h"
 #include "pg/files/slot_file.h"
 
+#define MARKING_US 50000
 #define CONFIRM_SQL_MAX (SLOT_ORDERS_MAX * (NAME_SIZE + 32) + 1024)
 /*
  * The conditions are checked again for each slot just before it moves, because its consumer may have come back. The
@@ -33,10 +35,14 @@ static enum slot_deed logical_orders_find_mark(const struct slot_plan *plan, con
     return plan->others;
 }
 
-/* A failure does not prevent the start. The running standby then drops the slot, and gets a new copy. */
+/*
+ * A failure does not prevent the start. The running standby then drops the slot, and gets a new copy. Each mark needs
+ * two syncs, so the step lets the loop run in between, and then skips the slots that have their mark.
+ */
 int logical_orders_mark(struct action *action, struct err *err)
 {
     const char *data_directory = action->config->data_directory;
+    const int64_t pause_at_us = clock_boot_us() + MARKING_US;
     struct slot_file file;
 
     (void)err;
@@ -46,7 +52,8 @@ int logical_orders_mark(struct action *action, struct err *err)
             !file.lasts || file.is_synced == (mark == SLOT_MARK_COPY))
             continue;
         file.is_synced = mark == SLOT_MARK_COPY;
-        (void)slot_file_write(data_directory, slots.name, &file, NULL);
+        if (slot_file_write(data_directory, slots.name, &file, NULL) == 0 && clock_boot_us() >= pause_at_us)
+            return action_later(action, 1, logical_orders_mark);
     }
     return 0;
 }
