@@ -290,7 +290,7 @@ class Week(Play):
         self.look_for_waste(self.cluster.primary())
         week_judges.delivered(self)
         if self.cluster.delayed:
-            self.do(Work("the end of the delay"), self.end_delay)
+            self.do(Work("the end of the delay", announced=Sight(self.cluster).reports()), self.end_delay)
         self.follow_commands(self.cluster)
         week_judges.all_clear(self, self.cluster, "the week")
         self.wait_ready()
