@@ -536,6 +536,7 @@ void act_begin(struct host *host, const struct pg_action *action)
     world_trace(host, "act: %s begins (upstream %d, ANY %u, token %" PRIu64 ")", act_name(action->kind),
                 action->conf.upstream, action->conf.sync_count, action->conf.token.no);
     plant_action(host, &act->action);
+    last_copies_check_action(host, &act->action);
     if (action->kind != ACT_CONFIGURE && action->kind != ACT_SLOTS && action->kind != ACT_CHECKPOINT)
         fault_strike(host);
     if (world_permille(host->world, permille) && action->kind != ACT_KILL && action->kind != ACT_STOP) {

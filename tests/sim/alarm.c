@@ -6,7 +6,7 @@
 /*
  * Returns whether a node has commits that the primary really lacks, under the primary's timeline number. That follows
  * if the source has returned from a snapshot, or if it and the cluster have each begun a timeline with one number.
- * The same holds for the two sides of a forced promotion.
+ * The same holds for the two sides of a forced promotion, and for the forks of last_copies.c.
  */
 static bool alarm_shares_timeline_only(const struct world *world, struct wal wal, struct wal primary)
 {
@@ -19,7 +19,7 @@ void alarm_check_event(const struct host *host, enum event event)
 {
     struct world *world = host->world;
 
-    if ((world->source.on || world->check.reference.epoch != 0) && world->check.present >= 0 &&
+    if ((world->source.on || world->check.reference.epoch != 0 || world->last_copies.on) && world->check.present >= 0 &&
         alarm_shares_timeline_only(world, host->server.wal, world->hosts[world->check.present].server.wal))
         return;
     if (event == EVENT_PG_WAL_DAMAGED && world->plant == PLANT_NONE && !(world->damage.ever >> host->index & 1))

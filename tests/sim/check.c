@@ -333,6 +333,7 @@ void check_cranked(struct host *host)
         check->logged_pause_us[host->index] = host->world->now_us;
     check_lease(host);
     check_address(host);
+    last_copies_check_plan(host);
 }
 
 /* The guard begins guard_kill_time before the lease's end, or now. */

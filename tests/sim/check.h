@@ -6,7 +6,8 @@
  *   G2      a promotion or start without a committed permission; a token that goes back; a token or timeline used twice
  *   G3      an acknowledged commit that the present primary lacks, or that its requirement does not cover
  *   ALARM   a node says that it keeps lost commits, and none is lost; a loss is silent, or its last copy goes (alarm.h)
- *   READ    a commit that readers saw on a primary, and that the next primary lacks
+ *   LAST    a standby that may never start again is stopped, or a last copy is rewound or cloned; the final gate has
+ * had to prevent that (last_copies.h) READ    a commit that readers saw on a primary, and that the next primary lacks
  *   G4      with durability=async, a failover that loses more than maximum_lag_on_failover, counted from the position
  *           that the primary reported last; a node that returns gives up WAL of which no operator was told
  *   G5      a switchover that loses a commit, or does not end within its deadline;
@@ -50,9 +51,9 @@
 
 /* The names above. A checker that is not listed cannot report, and one that is listed needs a planted bug. */
 #define CHECKERS                                                                                                       \
-    "G1", "G2", "G3", "ALARM", "READ", "G4", "G5", "G7", "G8", "G11", "G12", "ROOM", "GEN", "SEAL", "COPIES", "BACK",  \
-        "LIVE", "CALM", "ROLL", "ADVICE", "CLAIM", "OUTAGE", "TRUTH", "WAIT", "STALE", "TRUST", "STATE", "FORMAT",     \
-        "RAFT", "CIRCLE"
+    "G1", "G2", "G3", "ALARM", "LAST", "READ", "G4", "G5", "G7", "G8", "G11", "G12", "ROOM", "GEN", "SEAL", "COPIES",  \
+        "BACK", "LIVE", "CALM", "ROLL", "ADVICE", "CLAIM", "OUTAGE", "TRUTH", "WAIT", "STALE", "TRUST", "STATE",       \
+        "FORMAT", "RAFT", "CIRCLE"
 
 #define THAW_LATE_US 100000            /* after a thaw, PostgreSQL may run for so long before the guard does */
 #define UNDERWAY_BYTES UINT64_C(20000) /* the WAL that a healthy standby has yet to receive */
@@ -68,6 +69,11 @@ enum reached {
     REACHED_SLOT_LOST,
     REACHED_SLOT_AHEAD,
     REACHED_COPYING_STOPS,
+    REACHED_FRAGILE, /* these count once for each episode of last_copies.c */
+    REACHED_MENDED,
+    REACHED_FORKED,
+    REACHED_LAST_WAL,
+    REACHED_LAST_PAGE,
     REACHED_COUNT
 };
 

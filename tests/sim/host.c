@@ -134,7 +134,7 @@ static struct wal_lookup port_find_record(void *ctx, struct wal_point end)
 {
     const struct host *host = ctx;
 
-    return wal_find_record(host->world, host->server.wal, end);
+    return last_copies_overlay(host, wal_find_record(host->world, host->server.wal, end));
 }
 
 static void port_save_high_water(void *ctx, const struct high_water *mark)
@@ -285,6 +285,7 @@ static void on_look(struct host *host, const struct moment *moment)
     module_look(host, &host->seen);
     disk_look(host, &host->seen);
     logical_look(host, &host->seen);
+    last_copies_look(host, &host->seen);
     plant_look(host, &host->seen);
     world_put(host, AT_LOOKED, hung ? 300 * MS : world_chance(host->world, 300, 4 * MS), 0, 0);
 }
@@ -363,6 +364,7 @@ void host_daemon_start(struct host *host)
     host_describe_member(host, &config.self);
     config.now_us = clock_of(host);
     ports.wal = disk_ports(host, &config.archive);
+    last_copies_add_ports(host, &ports);
     config.removed = host->removed;
     config.stays = host->stays;
     config.trail = host->trail;

@@ -50,6 +50,7 @@ static void look_at_standby(const struct host *host, struct pg_status *seen)
     seen->replay_paused = host->world->now_us < server->replay_stuck_until_us;
     bool held = stream_replay_held(host);
     seen->receiver = seen->receiver_streaming = server->receiver.running && !server->receiver.beside;
+    seen->has_received = server->received;
     seen->replay_delayed = held && !seen->replay_paused;
     /* After its delay, a real server replays at once. The model does so only at its next check of the receiver. */
     bool due = server->apply_delay_us != 0 && server->added_from == 0 && server->replayed < server->wal.end;

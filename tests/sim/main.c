@@ -229,6 +229,11 @@ static void print_reached(const struct tally *tally)
         [REACHED_SLOT_LOST] = "a new primary lacks a logical slot",
         [REACHED_SLOT_AHEAD] = "a consumer is ahead of a new primary",
         [REACHED_COPYING_STOPS] = "a slot stops a standby's copying",
+        [REACHED_FRAGILE] = "a standby is fragile",
+        [REACHED_MENDED] = "a fragile standby has got its WAL back",
+        [REACHED_FORKED] = "a standby keeps forked WAL",
+        [REACHED_LAST_WAL] = "no clone, because the primary could not recover",
+        [REACHED_LAST_PAGE] = "no clone, because the primary has a damaged page",
     };
 
     for (enum reached what = 0; what < REACHED_COUNT; what++)

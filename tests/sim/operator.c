@@ -308,6 +308,7 @@ void operator_moment(struct world *world)
         twins_moment(world);
         torn_moment(world);
         damage_moment(world);
+        last_copies_moment(world);
         versions_moment(world);
         planned_moment(world);
         advice_moment(world);

@@ -75,6 +75,8 @@ const struct named_profile *plant_profile(enum plant plant)
         [PLANT_WINNER_FORGETS] = "forks",
         [PLANT_LAST_COPY] = "forks",
         [PLANT_FALSE_ALARM] = "forks",
+        [PLANT_FRAGILE_RESTARTS] = "last-copies",
+        [PLANT_DAMAGE_UNSEEN] = "last-copies",
         [PLANT_UNVERIFIED] = "damage",
         [PLANT_NO_HIGH_WATER] = "damage",
         [PLANT_LENGTH_ONLY] = "rewrites",
@@ -303,6 +305,12 @@ void plant_look(struct host *host, struct pg_status *seen)
         break;
     case PLANT_PROMOTED_UNSEEN:
         seen->state = seen->state == PG_PRIMARY && cluster_follows(cluster) ? PG_STANDBY : seen->state;
+        break;
+    case PLANT_FRAGILE_RESTARTS:
+        seen->has_received = false;
+        break;
+    case PLANT_DAMAGE_UNSEEN:
+        seen->unrecoverable.at = 0;
         break;
     case PLANT_TORN_COUNTS:
         count_torn_record(host, seen);

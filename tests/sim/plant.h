@@ -48,6 +48,9 @@
     PLANT(FALSE_ALARM, "false-alarm", "ALARM", "a node takes all its WAL beyond a fork for confirmed")                 \
     PLANT(WINNER_FORGETS, "winner-forgets", "G3", "the only standby loses confirmed WAL and its high-water mark")      \
     PLANT(LAST_COPY, "last-copy-rewound", "ALARM", "winner-forgets, and a reboot loses the confirmed position")        \
+    PLANT(FRAGILE_RESTARTS, "fragile-restarts", "LAST",                                                                \
+          "a standby with overwritten WAL passes for one that can restart")                                            \
+    PLANT(DAMAGE_UNSEEN, "damage-unseen", "LAST", "a primary that could not recover passes for a sound source")        \
     PLANT(SHORT_MEMORY, "short-memory", "G4", "voters forget how far the primary had come")                            \
     PLANT(RETURNS_UNSEEN, "returns-unseen", "G4", "a node that was left behind shows no WAL of its own")               \
     PLANT(MUTE_SWITCHOVER, "mute-switchover", "G5", "nothing ends a switchover")                                       \

@@ -191,6 +191,8 @@ bool stream_may_connect(struct host *host, const struct host *upstream)
 
     if (upstream->node_id == UPSTREAM_SOURCE && strcmp(host->server.conf.upstream_conninfo, upstream->conninfo) != 0)
         return false; /* the settings name a machine that is lost */
+    if (last_copies_blocks(host))
+        return false;
     return upstream->data && upstream != host && upstream->up && !host_frozen(upstream) &&
            path_open(host->world, host->index, upstream->index) &&
            (server->state == SERVER_PRIMARY || server->state == SERVER_STANDBY) &&

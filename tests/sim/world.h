@@ -17,6 +17,7 @@
 #include "fault.h"
 #include "group.h"
 #include "host.h"
+#include "last_copies.h"
 #include "lasting.h"
 #include "member/private.h"
 #include "misuse.h"
@@ -154,6 +155,7 @@ struct world {
     struct damage damage;
     struct source_fake source;
     struct consumers consumers;
+    struct last_copies last_copies;
     uint32_t free_count;
     uint16_t free_slots[SLOTS_MAX];
     struct slot slots[SLOTS_MAX];

@@ -18,6 +18,7 @@ struct node_plan {
     enum source_state source; /* in a standby cluster */
     char waiting[TEXT_SIZE];
     enum problem_name problem; /* what keeps a standby from streaming, if `why` does not tell */
+    enum act_kind withheld;    /* a rule has planned this action, and final_gate.c has dropped it */
     bool cancel;               /* cancel the running action first */
     bool prepare_stop;         /* the server stops for a switchover as soon as node_observe_prepared() is called */
     bool restart;              /* restart the server, as if an operator had ordered it */

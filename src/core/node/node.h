@@ -173,6 +173,8 @@ void node_leave(struct node_turn *turn);
 /* The guard's time to stop the server has come, its fast shutdown included. */
 bool node_guard_is_due(const struct node_view *view, const struct cluster *cluster, int64_t now_us);
 
+/* final_gate.c: drops a stop, rewind or clone that would give up the last copy. */
+void node_protect_last_copy(struct node_turn *turn);
 /* One action runs at a time. An urgent action cancels the running one, and any other action waits for it. */
 void node_pace_action(struct node_turn *turn);
 /* Takes the proposals out of the plan, if the last ones are too recent. */

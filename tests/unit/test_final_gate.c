@@ -1,0 +1,201 @@
+/* test_final_gate.c - the gate drops what would give up a last copy, never delays fencing, and no rule relies on it. */
+#include "agreed_following.h"
+#include "comparison_bench.h"
+
+static struct member *self(void)
+{
+    return &bench.cluster.members[cluster_member(&bench.cluster, B) - bench.cluster.members];
+}
+
+/* A WAL receiver has overwritten what the running standby B has replayed. */
+static void begin_fragile(void)
+{
+    begin_standby(PG_STANDBY);
+    view.comparison.overwritten = true;
+}
+
+static void begin_keeper(void)
+{
+    begin_standby(PG_STOPPED);
+    self()->kept = self()->directory;
+}
+
+static void begin_damaged_source(void)
+{
+    begin_standby(PG_STOPPED);
+    other.comparison.unrecoverable = true;
+}
+
+/* Returns whether the gate drops this action, which a rule has planned for this reason. */
+static bool gate_drops(struct pg_action action, enum why why)
+{
+    struct node_turn *turn = new_turn();
+
+    plan.action = action;
+    plan.why = why;
+    plan.forget_directory = true;
+    node_protect_last_copy(turn);
+    if (plan.withheld == ACT_NONE) {
+        CU_ASSERT(plan.action.kind == action.kind && plan.why == why && plan.problem == PROBLEM_NONE);
+        return false;
+    }
+    CU_ASSERT(plan.withheld == action.kind && plan.action.kind == ACT_NONE && !plan.forget_directory);
+    CU_ASSERT(plan.why == WHY_STANDBY_LAST_COPY && plan.problem == PROBLEM_STANDBY_KEEPS_DATA);
+    return true;
+}
+
+#define DROPS(act, ...) (__VA_ARGS__, gate_drops((struct pg_action){ .kind = ACT_##act }, WHY_STANDBY_REWIND))
+
+static void a_last_copy_is_neither_stopped_nor_replaced(void)
+{
+    CU_ASSERT(DROPS(STOP, begin_fragile()) && !DROPS(STOP, begin_standby(PG_STANDBY)));
+    CU_ASSERT(DROPS(REWIND, begin_keeper()) && !DROPS(REWIND, begin_standby(PG_STOPPED)));
+    CU_ASSERT(DROPS(CLONE, begin_keeper()) && !DROPS(CLONE, begin_standby(PG_STOPPED)));
+    CU_ASSERT(!DROPS(STOP, begin_fragile(), view.comparison.restartable = true));
+    CU_ASSERT(!DROPS(STOP, begin_keeper(), view.pg.state = PG_STANDBY));
+    CU_ASSERT(!DROPS(DETACH, begin_fragile()) && !DROPS(START_STANDBY, begin_keeper()));
+}
+
+static void a_damaged_primary_prevents_only_a_full_copy(void)
+{
+    CU_ASSERT(DROPS(CLONE, begin_damaged_source()) && !DROPS(REWIND, begin_damaged_source()));
+    CU_ASSERT(gate_drops((struct pg_action){ .kind = ACT_REWIND, .may_copy = true }, WHY_STANDBY_REWIND));
+    CU_ASSERT(!DROPS(CLONE, begin_damaged_source(), view.pg.state = PG_ABSENT));
+}
+
+static void fencing_is_never_held_back(void)
+{
+    CU_ASSERT(!DROPS(KILL, begin_fragile()));
+    CU_ASSERT(!DROPS(STOP, begin_fragile(), view.pg.state = PG_PRIMARY));
+    CU_ASSERT(!DROPS(STOP, begin_fragile(), view.acting = ACT_PROMOTE));
+    CU_ASSERT(!DROPS(STOP, begin_fragile(), view.unseen = ACT_PROMOTE));
+    CU_ASSERT(!DROPS(STOP, begin_fragile(), elected_b(&bench.cluster)));
+}
+
+static void follow_with_consent(bool consents)
+{
+    struct consent *consent = &bench.cluster.following.consent;
+
+    agreed_standby_cluster(&bench.cluster);
+    view.directory = view.comparison.directory = self()->directory;
+    view.source.look.end.timeline.no = consent->timeline.no = 9;
+    consent->directories[0] = self()->directory;
+    consent->count = consents;
+}
+
+static void only_the_listed_cases_are_exempt(void)
+{
+    CU_ASSERT(!DROPS(STOP, begin_fragile(), view.host_stops = true));
+    CU_ASSERT(!DROPS(STOP, begin_fragile(), view.pg.stopping = true));
+    CU_ASSERT(!DROPS(STOP, begin_fragile(), view.removed = true));
+    CU_ASSERT(!DROPS(STOP, begin_fragile(), view.pg.system_identifier = bench.cluster.system_identifier + 1));
+    CU_ASSERT(!DROPS(STOP, begin_fragile(), self()->written_off = true));
+    CU_ASSERT(!DROPS(STOP, begin_fragile(), self()->reinit = (struct reinit){ .at = 1, .step = REINIT_CHECKED }));
+    CU_ASSERT(!DROPS(CLONE, begin_keeper(), self()->reinit = (struct reinit){ .at = 1, .step = REINIT_CHECKED }));
+    CU_ASSERT(!DROPS(STOP, begin_fragile(), follow_with_consent(true)));
+    CU_ASSERT(DROPS(STOP, begin_fragile(), follow_with_consent(false)));
+    CU_ASSERT(DROPS(STOP, begin_fragile(), view.restart = RESTART_STOP));
+    CU_ASSERT(DROPS(CLONE, begin_keeper(), view.host_stops = true));
+    begin_fragile();
+    CU_ASSERT(!gate_drops((struct pg_action){ .kind = ACT_STOP }, WHY_CHANGE_STOPS));
+}
+
+/* The reasons for which a rule stops, rewinds or clones an ordinary standby. */
+enum trigger { NO_TRIGGER, LOW_PARAMETER, ORDERED_RESTART, WAL_GONE, DIVERGED, NO_LOGIN, BROKEN_WAL, TRIGGER_COUNT };
+
+static void apply_trigger(enum trigger trigger)
+{
+    view.rejoin = REJOIN_CLONE;
+    view.pg.can_rewind = other.checkpointed = true;
+    other.token = bench.cluster.token;
+    answer(&other, B, MATCH_SAME);
+    if (trigger == LOW_PARAMETER)
+        (void)text_copy(view.pg.low_parameter, sizeof view.pg.low_parameter, "max_connections");
+    if (trigger == ORDERED_RESTART)
+        view.restart = RESTART_STOP;
+    if (trigger == WAL_GONE)
+        view.wal_gone_under = bench.cluster.primary.token;
+    if (trigger == DIVERGED)
+        view.diverged_under = bench.cluster.primary.token;
+    if (trigger == DIVERGED || trigger == NO_LOGIN)
+        view.pg.conf.token.no = 0;
+    if (trigger == NO_LOGIN)
+        view.closed_under = bench.cluster.token;
+    if (trigger == BROKEN_WAL)
+        view.wal = (struct wal_memory){ .directory = view.directory, .broken = true };
+}
+
+static bool plan_gives_up(void)
+{
+    return plan.action.kind == ACT_STOP || plan.action.kind == ACT_REWIND || plan.action.kind == ACT_CLONE;
+}
+
+static void begin_running(void)
+{
+    begin_standby(PG_STANDBY);
+}
+
+static void begin_stopped(void)
+{
+    begin_standby(PG_STOPPED);
+}
+
+/* Plans in each state of the cluster, and returns how many of these plans stop, rewind or clone. */
+static uint32_t count_plans_that_give_up(void (*begin)(void), enum trigger trigger)
+{
+    static void (*const agreed[])(struct cluster * cluster) = { active, paused, switching, fenced, elected_a };
+    uint32_t count = 0;
+
+    for (size_t i = 0; i < ARRAY_LEN(agreed); i++) {
+        begin();
+        const struct directory_id kept = self()->kept;
+        agreed[i](&bench.cluster);
+        self()->kept = kept;
+        apply_trigger(trigger);
+        node_decide(&bench.cluster, &view, now_us, &plan);
+        CU_ASSERT_EQUAL(plan.withheld, ACT_NONE);
+        count += plan_gives_up();
+    }
+    return count;
+}
+
+static void each_rule_asks_before_the_gate(void)
+{
+    for (enum trigger trigger = NO_TRIGGER; trigger < TRIGGER_COUNT; trigger++) {
+        const uint32_t ordinary =
+            count_plans_that_give_up(begin_running, trigger) + count_plans_that_give_up(begin_stopped, trigger);
+        CU_ASSERT((ordinary > 0) == (trigger != NO_TRIGGER));
+        CU_ASSERT_EQUAL(count_plans_that_give_up(begin_fragile, trigger), 0);
+        (void)count_plans_that_give_up(begin_keeper, trigger);
+        (void)count_plans_that_give_up(begin_damaged_source, trigger);
+    }
+}
+
+/* B is to fetch WAL from C, whose history leaves B's timeline within B's last, incomplete record. */
+static bool is_stopped_for_a_torn_record(void (*begin)(void))
+{
+    begin();
+    fenced(&bench.cluster);
+    other.node_id = view.fetch_from = C;
+    other.history = (struct history){ .count = 1, .rows = { { .timeline = known.timeline, .end = known.end } } };
+    view.primary = NULL;
+    view.reports[cluster_member(&bench.cluster, C) - bench.cluster.members] = &other;
+    view.pg.torn_end.at = known.end.at + 1000;
+    node_decide(&bench.cluster, &view, now_us, &plan);
+    return plan.action.kind == ACT_STOP;
+}
+
+static void a_fragile_standby_is_not_stopped_for_a_torn_record(void)
+{
+    CU_ASSERT(is_stopped_for_a_torn_record(begin_running) && !is_stopped_for_a_torn_record(begin_fragile));
+}
+
+static const struct unit_test tests[] = {
+    { "a last copy is neither stopped nor replaced", a_last_copy_is_neither_stopped_nor_replaced },
+    { "a damaged primary prevents only a full copy", a_damaged_primary_prevents_only_a_full_copy },
+    { "fencing is never held back", fencing_is_never_held_back },
+    { "only the listed cases are exempt", only_the_listed_cases_are_exempt },
+    { "each rule asks before the gate", each_rule_asks_before_the_gate },
+    { "a fragile standby is not stopped for a torn record", a_fragile_standby_is_not_stopped_for_a_torn_record },
+};
+const struct unit_suite suite_final_gate = UNIT_SUITE("final_gate", tests);
