@@ -69,6 +69,7 @@ enum reached {
     REACHED_SLOT_LOST,
     REACHED_SLOT_AHEAD,
     REACHED_COPYING_STOPS,
+    REACHED_SLOT_ADVANCED,
     REACHED_FRAGILE, /* these count once for each episode of last_copies.c */
     REACHED_MENDED,
     REACHED_FORKED,

@@ -9,7 +9,7 @@
 
 void consumers_draw(struct world *world)
 {
-    static const uint32_t counts[] = { 1, 3, 3 };
+    static const uint32_t counts[] = { 1, 3, 3, SIMULATED_SLOTS };
     struct consumers *consumers = &world->consumers;
 
     memset(consumers, 0, sizeof *consumers);
@@ -64,6 +64,7 @@ static void consumer_receive(struct host *host, uint32_t index, uint64_t sendabl
     while (world->branches[consumer->received.branch].fork >= sendable)
         consumer->received.branch = world->branches[consumer->received.branch].parent;
     slot->confirmed = sendable;
+    slot->moved_at_us = clock_of(host);
 }
 
 /* Consumers are clients, so they reach a server only where the others do. A shutdown keeps their connections. */
@@ -106,11 +107,13 @@ static void consumer_create(struct host *primary, uint32_t index)
     world_trace(primary, "operator: creates the slot %s", logical_name(index).text);
     primary->server.logical.slots[index] =
         (struct logical_slot){ LOGICAL_PERSISTENT, .confirmed = end, .saved = end, .read_at_us = clock_of(primary) };
+    primary->server.logical.slots[index].moved_at_us = clock_of(primary);
     world->consumers.of[index] = (struct consumer){
         .state = CONSUMER_NEW,
         .stays_away = stays_away,
         .away_from_us = consumers_draw_time(world, SEC, stays_away ? 6 * SEC : 40 * SEC),
         .created_us = world->now_us,
+        .epoch = world->check.reference.epoch,
         .created_under = world->check.reference.token.no,
         .judged_under = world->check.reference.token.no,
     };

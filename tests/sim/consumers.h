@@ -27,6 +27,8 @@ struct consumer {
     int64_t away_from_us; /* it is not connected between these two times */
     int64_t away_until_us;
     int64_t created_us;
+    uint32_t epoch;
+    bool is_unlisted;       /* the log with which that epoch has begun does not have its slot */
     uint64_t created_under; /* the token of the primary on which the slot was created */
     uint64_t judged_under;  /* the last token for which the checker has counted it */
     int64_t next_us;        /* the operator does nothing for it before this time */

@@ -20,6 +20,7 @@ static const struct {
     [GAP_DELAYED] = { "LIVE (a delayed standby returns after its delay)", 20, 0 },
     [GAP_PROMOTED_APART] = { "G1 to G3 (an operator has promoted a node beside a running cluster)", 380, 0 },
     [GAP_OTHER_SNAPSHOT] = { "G11 (the promoted node is lost before the others are compared with it)", 0, 0 },
+    [GAP_SLOT_UNKNOWN] = { "G12 (the survivor of a forced promotion does not know the slot)", 40, 0 },
 };
 
 const char *check_gap_name(enum gap gap)

@@ -19,6 +19,7 @@ enum gap {
     GAP_DELAYED,         /* LIVE: a delayed standby can come back only after its delay */
     GAP_PROMOTED_APART,  /* G1 to G3, STALE: a host of the cluster that a forced promotion has left still runs */
     GAP_OTHER_SNAPSHOT,  /* G11: the promoted node is lost, and one with other WAL of the same timeline is elected */
+    GAP_SLOT_UNKNOWN,    /* G12: a forced promotion loses a slot that the survivor has never heard of */
     GAP_COUNT
 };
 

@@ -73,12 +73,11 @@ static bool logical_copy_one(struct host *host, uint32_t index, const struct log
     }
     if (original->confirmed <= own->confirmed || original->confirmed > host->server.replayed)
         return false;
-    if (own->state == LOGICAL_TEMPORARY) {
+    if (own->state == LOGICAL_TEMPORARY)
         world_trace(host, "pg: has a copy of %s", logical_name(index).text);
-        own->read_at_us = clock_of(host);
-    }
     own->state = LOGICAL_PERSISTENT;
     own->saved = own->confirmed = original->confirmed;
+    own->read_at_us = own->moved_at_us = clock_of(host);
     return true;
 }
 
@@ -202,6 +201,8 @@ static void logical_order_one(struct host *host, const struct slot_order *order)
     } else if (order->deed == SLOT_CONFIRM && slot->synced && !slot->active && slot->confirmed < order->to.at) {
         world_trace(host, "pg: the slot %s is advanced", order->name);
         slot->confirmed = order->to.at;
+        slot->moved_at_us = clock_of(host);
+        host->world->check.reached[REACHED_SLOT_ADVANCED]++;
     } else if (order->deed == SLOT_DROP && !slot->active && !(slot->synced && host->server.state == SERVER_STANDBY)) {
         world_trace(host, "pg: the slot %s is dropped", order->name);
         *slot = (struct logical_slot){ 0 };
@@ -213,7 +214,8 @@ void logical_order(struct host *host, const struct slot_plan *plan)
     if (host->world->consumers.count == 0)
         return;
     for (uint32_t i = 0; i < host->world->consumers.count && plan->others != SLOT_KEEP; i++)
-        host->server.logical.slots[i].synced = plan->others == SLOT_MARK_COPY;
+        if (host->server.logical.slots[i].state == LOGICAL_PERSISTENT)
+            host->server.logical.slots[i].synced = plan->others == SLOT_MARK_COPY;
     for (uint32_t i = 0; i < plan->count; i++)
         logical_order_one(host, &plan->orders[i]);
     if (plan->copies_lag != 0)
@@ -237,6 +239,7 @@ static struct slot_status logical_describe(const struct host *host, uint32_t ind
         .confirmed = { slot->confirmed },
         .idle_since_us = slot->active ? 0 : read_at_us,
         .read_at_us = read_at_us,
+        .moved_at_us = slot->moved_at_us > host->server.started_us ? slot->moved_at_us : host->server.started_us,
     };
 
     (void)text_copy(shown.name, sizeof shown.name, logical_name(index).text);

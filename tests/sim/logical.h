@@ -25,7 +25,8 @@ struct logical_slot {
     bool synced; /* it is a copy, or was one before a promotion */
     bool active, used;
     uint64_t confirmed;
-    uint64_t saved;     /* a crash sets `confirmed` back to this position */
+    uint64_t saved; /* a crash sets `confirmed` back to this position */
+    int64_t moved_at_us;
     int64_t read_at_us; /* when it was last active, by the host's clock */
 };
 

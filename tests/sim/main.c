@@ -229,6 +229,7 @@ static void print_reached(const struct tally *tally)
         [REACHED_SLOT_LOST] = "a new primary lacks a logical slot",
         [REACHED_SLOT_AHEAD] = "a consumer is ahead of a new primary",
         [REACHED_COPYING_STOPS] = "a slot stops a standby's copying",
+        [REACHED_SLOT_ADVANCED] = "raftmgrd advances an unused slot",
         [REACHED_FRAGILE] = "a standby is fragile",
         [REACHED_MENDED] = "a fragile standby has got its WAL back",
         [REACHED_FORKED] = "a standby keeps forked WAL",
