@@ -74,7 +74,6 @@ enum reached {
     REACHED_MENDED,
     REACHED_FORKED,
     REACHED_LAST_WAL,
-    REACHED_LAST_PAGE,
     REACHED_COUNT
 };
 

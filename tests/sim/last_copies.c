@@ -18,7 +18,6 @@ void last_copies_draw(struct world *world)
     copies->episode = (struct episode){ 0 };
     if (!copies->on)
         return;
-    memset(copies->traits, 0, sizeof copies->traits);
     world->profile.rejoin = REJOIN_CLONE;
     world->profile.attended = false;
 }
@@ -31,12 +30,12 @@ static bool episode_concerns(const struct host *host)
     return episode->standby == host && directory_is(host->directory, episode->directory);
 }
 
-static bool episode_damages(const struct host *host, enum episode_kind kind)
+static bool episode_damages(const struct host *host)
 {
     const struct episode *episode = &host->world->last_copies.episode;
 
-    return episode->kind == kind && episode->primary == host && host->world->now_us < episode->until_us &&
-           host->server.state == SERVER_PRIMARY;
+    return episode->kind == EPISODE_UNRECOVERABLE && episode->primary == host &&
+           host->world->now_us < episode->until_us && host->server.state == SERVER_PRIMARY;
 }
 
 /* -- what the daemon sees ----------------------------------------------------------------------------------------- */
@@ -75,19 +74,11 @@ void last_copies_add_ports(const struct host *host, struct ports *ports)
     ports->saving_result = port_saving_result;
 }
 
-void last_copies_look(struct host *host, struct pg_status *seen)
+void last_copies_look(const struct host *host, struct pg_status *seen)
 {
-    static const struct login_rules no_logins;
-    struct last_copies *copies = &host->world->last_copies;
-    struct traits *traits = &copies->traits[host->index];
+    const struct last_copies *copies = &host->world->last_copies;
 
-    if (!copies->on)
-        return;
-    traits->known = true;
-    traits->pages.count = episode_damages(host, EPISODE_PAGE);
-    manager_traits(&host->manager, traits);
-    manager_logins(&host->manager, &no_logins);
-    if (episode_damages(host, EPISODE_UNRECOVERABLE))
+    if (episode_damages(host))
         seen->unrecoverable.at = host->server.checkpoint;
     if (episode_concerns(host) && copies->episode.overwritten && copies->episode.run == host->server.run)
         (void)text_copy(seen->low_parameter, sizeof seen->low_parameter, "max_connections");
@@ -140,13 +131,11 @@ static void episode_begin(struct world *world)
     struct episode *episode = &world->last_copies.episode;
     struct host *primary = world_host(world, world->check.reference.primary.node_id);
     struct host *standby = &world->hosts[rand_below(&world->rand, world->profile.data)];
-    const int64_t kind =
-        world_permille(world, 500) ? EPISODE_FORK : world_chance(world, EPISODE_PAGE, EPISODE_UNRECOVERABLE);
 
     if (standby == primary || standby->server.wal.branch != primary->server.wal.branch)
         return;
     *episode = (struct episode){
-        .kind = (enum episode_kind)kind,
+        .kind = world_permille(world, 650) ? EPISODE_FORK : EPISODE_UNRECOVERABLE,
         .standby = standby,
         .primary = primary,
         .directory = standby->directory,
@@ -159,7 +148,7 @@ static void episode_begin(struct world *world)
     if (episode->kind == EPISODE_FORK)
         episode_fork(episode);
     else
-        world_trace(primary, "fault: %s", episode->kind == EPISODE_PAGE ? "a damaged page" : "could not recover");
+        world_trace(primary, "fault: it could not recover from a crash");
 }
 
 static void episode_strike(struct episode *episode)
@@ -204,7 +193,6 @@ static void episode_count(struct episode *episode, enum give_up what)
         [LAST_COPY_RUNNING] = REACHED_FRAGILE,
         [LAST_COPY_FORKED] = REACHED_FORKED,
         [LAST_COPY_OF_WAL] = REACHED_LAST_WAL,
-        [LAST_COPY_OF_PAGES] = REACHED_LAST_PAGE,
     };
     const struct manager *manager = &episode->standby->manager;
     const struct member *self = cluster_member(&manager->cluster, episode->standby->node_id);
@@ -279,6 +267,6 @@ void last_copies_check_action(const struct host *host, const struct pg_action *a
         check_fail(world, "LAST", "n%u stops a server that may never start again", host->index + 1);
     if ((action->kind == ACT_REWIND || action->kind == ACT_CLONE) && episode->kind == EPISODE_FORK)
         check_fail(world, "LAST", "n%u gives up WAL that only it has, without an operator", host->index + 1);
-    if (action->kind == ACT_CLONE && episode->kind != EPISODE_FORK && episode_damages(episode->primary, episode->kind))
+    if (action->kind == ACT_CLONE && episode_damages(episode->primary))
         check_fail(world, "LAST", "n%u replaces its data with that of a damaged primary", host->index + 1);
 }

@@ -6,7 +6,6 @@
 #ifndef RAFTMGR_TESTS_SIM_LAST_COPIES_H
 #define RAFTMGR_TESTS_SIM_LAST_COPIES_H
 
-#include "core/traits.h"
 #include "member/ports.h"
 #include "profile.h"
 #include "wal.h"
@@ -20,8 +19,7 @@ enum episode_kind {
      * its receiver overwrites that WAL. It then needs a restart for a parameter, and an operator orders one too.
      */
     EPISODE_FORK,
-    EPISODE_PAGE,          /* the primary has a damaged page, and the standby needs a clone */
-    EPISODE_UNRECOVERABLE, /* likewise, but the primary could not recover from a crash */
+    EPISODE_UNRECOVERABLE, /* the primary could not recover from a crash, and the standby needs a clone */
 };
 
 struct episode {
@@ -48,15 +46,14 @@ struct last_copies {
     bool on;
     struct episode episode;
     struct saving_fake savings[HOSTS_MAX];
-    struct traits traits[HOSTS_MAX];
 };
 
 void last_copies_draw(struct world *world);
 void last_copies_moment(struct world *world);
 /* Adds the ports that save WAL. */
 void last_copies_add_ports(const struct host *host, struct ports *ports);
-/* Adds the episode's signs to a status, and to the survey of that host. */
-void last_copies_look(struct host *host, struct pg_status *seen);
+/* Adds the episode's signs to a status. */
+void last_copies_look(const struct host *host, struct pg_status *seen);
 /* Returns the record that pg_wal has in place of this one. */
 struct wal_lookup last_copies_overlay(const struct host *host, struct wal_lookup found);
 /* Returns whether the episode keeps this standby from streaming. */

@@ -234,7 +234,6 @@ static void print_reached(const struct tally *tally)
         [REACHED_MENDED] = "a fragile standby has got its WAL back",
         [REACHED_FORKED] = "a standby keeps forked WAL",
         [REACHED_LAST_WAL] = "no clone, because the primary could not recover",
-        [REACHED_LAST_PAGE] = "no clone, because the primary has a damaged page",
     };
 
     for (enum reached what = 0; what < REACHED_COUNT; what++)

@@ -63,7 +63,7 @@ static const struct named_profile profiles[] = {
     { "rewrites", "one node at a time boots with other WAL of the same timeline, which is at least as long",
       .always = FAMILY_DAMAGE | FAMILY_REWRITES, .faults = FAULT(POSTGRES) | FAULT(SWITCHOVER), .every_ms = 4000,
       .settings = "durability=strict" },
-    { "last-copies", "a standby has the last copy of WAL or of a page, and is due for a restart or a clone",
+    { "last-copies", "a standby has the last copy of some WAL, and is due for a restart or a clone",
       .has_last_copies = true, .faults = FAULT(DAEMON_CRASH) | FAULT(SWITCHOVER), .every_ms = 8000, .hosts = 3,
       .data = 3, .settings = "durability=quorum synchronous_count=1" },
     { "elections", "Raft leaders are cut off in a bad network", .faults = FAULT(ISOLATE) | FAULT(BAD_NET),

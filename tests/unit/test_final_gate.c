@@ -26,6 +26,12 @@ static void begin_damaged_source(void)
     other.comparison.unrecoverable = true;
 }
 
+static void begin_damaged_page(void)
+{
+    begin_standby(PG_STOPPED);
+    problems_add(&other.problems, PROBLEM_CHECKSUM_FAILURES, "PostgreSQL has read a damaged page");
+}
+
 /* Returns whether the gate drops this action, which a rule has planned for this reason. */
 static bool gate_drops(struct pg_action action, enum why why)
 {
@@ -61,6 +67,8 @@ static void a_damaged_primary_prevents_only_a_full_copy(void)
     CU_ASSERT(DROPS(CLONE, begin_damaged_source()) && !DROPS(REWIND, begin_damaged_source()));
     CU_ASSERT(gate_drops((struct pg_action){ .kind = ACT_REWIND, .may_copy = true }, WHY_STANDBY_REWIND));
     CU_ASSERT(!DROPS(CLONE, begin_damaged_source(), view.pg.state = PG_ABSENT));
+    CU_ASSERT(!DROPS(CLONE, begin_damaged_page()) && !DROPS(REWIND, begin_damaged_page()));
+    CU_ASSERT(gate_drops((struct pg_action){ .kind = ACT_REWIND, .may_copy = true }, WHY_STANDBY_REWIND));
 }
 
 static void fencing_is_never_held_back(void)
@@ -168,6 +176,7 @@ static void each_rule_asks_before_the_gate(void)
         CU_ASSERT_EQUAL(count_plans_that_give_up(begin_fragile, trigger), 0);
         (void)count_plans_that_give_up(begin_keeper, trigger);
         (void)count_plans_that_give_up(begin_damaged_source, trigger);
+        (void)count_plans_that_give_up(begin_damaged_page, trigger);
     }
 }
 

@@ -51,24 +51,31 @@ static bool gate_is_exempt(const struct node_turn *turn)
     return gate_is_ordered(turn);
 }
 
+/* A clone sets the old data aside, whereas the base backup that may replace a rewind keeps none of it. */
+static bool gate_finds_last_copy(struct node_turn *turn)
+{
+    const struct pg_action *action = &turn->plan->action;
+
+    if (action->kind == ACT_STOP)
+        return node_is_last_copy(turn, GIVE_UP_SERVER);
+    if (action->kind == ACT_CLONE)
+        return node_refuses_copy(turn, ACT_CLONE);
+    return node_is_last_copy(turn, action->may_copy ? GIVE_UP_DATA : GIVE_UP_WAL);
+}
+
 void node_protect_last_copy(struct node_turn *turn)
 {
     struct pg_action *action = &turn->plan->action;
-    enum give_up what = GIVE_UP_DATA;
 
-    if ((action->kind != ACT_STOP && action->kind != ACT_REWIND && action->kind != ACT_CLONE) || gate_is_exempt(turn))
+    if (action->kind != ACT_STOP && action->kind != ACT_REWIND && action->kind != ACT_CLONE)
         return;
-    if (action->kind == ACT_STOP)
-        what = GIVE_UP_SERVER;
-    else if (action->kind == ACT_REWIND && !action->may_copy)
-        what = GIVE_UP_WAL;
-    if (!node_is_last_copy(turn, what))
+    if (gate_is_exempt(turn) || !gate_finds_last_copy(turn))
         return;
     turn->plan->withheld = action->kind;
     turn->plan->forget_directory = false;
     action->kind = ACT_NONE;
     node_because_of(turn, WHY_STANDBY_LAST_COPY, PROBLEM_STANDBY_KEEPS_DATA,
-                    what == GIVE_UP_SERVER
+                    turn->plan->withheld == ACT_STOP
                         ? "its server is not stopped, because it may not start again. Copy what you need while it runs"
                         : "it is not rewound or cloned, because it may have data that the primary lacks");
 }
