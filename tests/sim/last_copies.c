@@ -131,8 +131,11 @@ static void episode_begin(struct world *world)
     struct episode *episode = &world->last_copies.episode;
     struct host *primary = world_host(world, world->check.reference.primary.node_id);
     struct host *standby = &world->hosts[rand_below(&world->rand, world->profile.data)];
+    const struct member *member = cluster_member(&world->check.reference, standby->node_id);
 
-    if (standby == primary || standby->server.wal.branch != primary->server.wal.branch)
+    /* An open order for a rebuild has given the data up already. */
+    if (standby == primary || standby->server.wal.branch != primary->server.wal.branch ||
+        reinit_is_open(&member->reinit))
         return;
     *episode = (struct episode){
         .kind = world_permille(world, 650) ? EPISODE_FORK : EPISODE_UNRECOVERABLE,
@@ -260,7 +263,10 @@ void last_copies_check_action(const struct host *host, const struct pg_action *a
     const struct episode *episode = &world->last_copies.episode;
     const struct member *member = cluster_member(&world->check.reference, host->node_id);
 
-    if (!episode_concerns(host) || !member || reinit_clones(&member->reinit))
+    /* The identity is removed just before a rewind or clone begins. */
+    if (episode->standby != host || (host->directory.no != 0 && !episode_concerns(host)) || host->server.incomplete)
+        return;
+    if (!member || reinit_clones(&member->reinit))
         return;
     if (action->kind == ACT_STOP && episode->overwritten && host->server.run == episode->run &&
         host->manager.node.pg.at_us > episode->struck_us)
