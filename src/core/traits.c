@@ -30,14 +30,30 @@ void traits_add(struct traits *traits, enum trait_kind kind, const char *name, c
     traits->count++;
 }
 
+/* Removes an extension or else a setting from a full list, because a difference in those is only a note. */
+static void traits_make_room(struct traits *traits)
+{
+    uint32_t chosen = TRAITS_MAX;
+
+    for (uint32_t i = 0; i < traits->count && traits->count == TRAITS_MAX; i++)
+        if (traits->list[i].kind == TRAIT_EXTENSION || (traits->list[i].kind == TRAIT_SETTING && chosen == TRAITS_MAX))
+            chosen = i;
+    if (chosen == TRAITS_MAX)
+        return;
+    traits->count--;
+    memmove(&traits->list[chosen], &traits->list[chosen + 1], (traits->count - chosen) * sizeof traits->list[0]);
+}
+
 void traits_add_addresses(struct traits *traits, const char *setting)
 {
     struct ip_list addresses;
 
     if (ip_list_read(setting, &addresses, NULL) < 0)
         return;
-    for (size_t i = 0; i < addresses.count; i++)
+    for (size_t i = 0; i < addresses.count; i++) {
+        traits_make_room(traits);
         traits_add(traits, TRAIT_ADDRESS, addresses.at[i].text, "");
+    }
 }
 
 void traits_add_name(char names[TRAITS_NAMES_SIZE], const char *name)
@@ -128,6 +144,20 @@ static void traits_tell(enum trait_kind kind, const char *names, const char *oth
     }
 }
 
+/*
+ * Returns whether the report has all of the node's traits of this kind. A full one may lack some. It has all addresses,
+ * unless it comes from a release up to 0.7.0, which is known by its silence about data checksums.
+ */
+static bool traits_are_complete(const struct trait_report *report, enum trait_kind kind)
+{
+    if (report->count < TRAITS_MAX)
+        return true;
+    for (uint32_t i = 0; i < report->count && kind == TRAIT_ADDRESS; i++)
+        if (report->list[i].key == traits_digest(DIGEST_BEGIN + TRAIT_CHECKSUMS, "data_checksums"))
+            return true;
+    return false;
+}
+
 void traits_compare(const struct traits *own, bool primary, const struct trait_report *other, int32_t other_id,
                     const char *other_name, struct problems *problems)
 {
@@ -142,8 +172,7 @@ void traits_compare(const struct traits *own, bool primary, const struct trait_r
         while (at < other->count && other->list[at].key < trait->digest.key)
             at++;
         bool found = at < other->count && other->list[at].key == trait->digest.key;
-        /* A full report may lack traits that the node has. */
-        bool differs = found ? other->list[at].value != trait->digest.value : other->count < TRAITS_MAX;
+        bool differs = found ? other->list[at].value != trait->digest.value : traits_are_complete(other, trait->kind);
         if (differs && traits_matters(trait, primary, found))
             traits_add_name(names[trait->kind], trait->name);
     }
@@ -151,6 +180,12 @@ void traits_compare(const struct traits *own, bool primary, const struct trait_r
     for (enum trait_kind kind = TRAIT_SETTING; kind <= TRAIT_LOGICAL; kind++)
         if (names[kind][0])
             traits_tell(kind, names[kind], other_name, &told);
+    if (primary && (own->count == TRAITS_MAX || other->count == TRAITS_MAX))
+        problems_add(
+            &told, PROBLEM_EXTENSIONS_NOT_COMPARED,
+            "this node or %s has more extensions and changed parameters than raftmgr compares, so a difference "
+            "may go unreported: compare pg_available_extensions and pg_settings yourself",
+            other_name);
     problems_add_about(problems, &told, other_id);
 }
 

@@ -1,5 +1,8 @@
 /* test_traits.c - members name what differs between their servers, and only what harms data or backups is a problem. */
 #include "core/traits.h"
+
+#include "base/path.h"
+#include "base/text.h"
 #include "unit.h"
 
 static struct traits own;
@@ -110,7 +113,7 @@ static void many_differences_keep_their_remedy(void)
         (void)snprintf(name, sizeof name, "a_long_setting_%u", i);
         traits_add(&own, TRAIT_SETTING, name, "1");
     }
-    CU_ASSERT_EQUAL(compare(true), 1);
+    CU_ASSERT(compare(true) == 2 && problems.list[1].name == PROBLEM_EXTENSIONS_NOT_COMPARED);
     CU_ASSERT(strstr(problems.list[0].text, ", ...") && strstr(problems.list[0].text, "on all nodes"));
 }
 
@@ -122,9 +125,35 @@ static void what_is_not_known_is_not_named(void)
     CU_ASSERT_EQUAL(compare(true), 0);
     other.known = true;
     CU_ASSERT(compare(true) == 1 && strstr(problems.list[0].text, "postgis"));
-    while (other.count < TRAITS_MAX)
+    while (other.count < TRAITS_MAX - 1)
         traits_add(&other, TRAIT_SETTING, "a", "1");
-    CU_ASSERT_EQUAL(compare(true), 0);
+    CU_ASSERT(compare(true) == 1 && problems.list[0].name == PROBLEM_EXTENSIONS_DIFFER);
+    traits_add(&other, TRAIT_SETTING, "a", "1");
+    CU_ASSERT(compare(true) == 1 && problems.list[0].name == PROBLEM_EXTENSIONS_NOT_COMPARED);
+    CU_ASSERT(problems.list[0].kind == PROBLEM_KIND_NOTE && compare(false) == 0);
+}
+
+/* earlier: the other node runs a release whose full list has no room for addresses. */
+static bool misses_address(const char *other_address, bool earlier)
+{
+    begin();
+    if (!earlier)
+        traits_add(&other, TRAIT_CHECKSUMS, "data_checksums", "t");
+    for (unsigned i = 0; i <= TRAITS_MAX; i++) {
+        traits_add(&own, TRAIT_EXTENSION, label_of("e%u", i).text, "1");
+        traits_add(&other, TRAIT_EXTENSION, label_of("e%u", i).text, "1");
+    }
+    traits_add_addresses(&own, "10.0.0.100");
+    traits_add_addresses(&other, other_address);
+    (void)compare(true);
+    return problems_named(&problems, PROBLEM_VIRTUAL_ADDRESS_MISSING) != NULL;
+}
+
+static void a_full_list_has_room_for_addresses(void)
+{
+    CU_ASSERT(misses_address("", false));
+    CU_ASSERT_FALSE(misses_address("10.0.0.100", false));
+    CU_ASSERT_FALSE(misses_address("", true));
 }
 
 static void an_asynchronous_cluster_promises_no_commit(void)
@@ -144,6 +173,7 @@ static const struct unit_test tests[] = {
     { "a missing virtual address is named", a_missing_virtual_address_is_named },
     { "a difference is a problem, a note, or nothing", differences_have_their_weight },
     { "a difference in data checksums is a note", different_checksums_are_a_note },
+    { "a full list has room for the virtual addresses", a_full_list_has_room_for_addresses },
     { "wording: a long list of names is cut before the remedy", many_differences_keep_their_remedy },
     { "an unknown or full report lacks nothing", what_is_not_known_is_not_named },
     { "synchronous_commit matters on the primary of a synchronous cluster",

@@ -1,6 +1,9 @@
 /* data_inspection.c - see data_inspection.h. */
 #include "daemon/keepers/data_inspection.h"
 
+#include <sys/stat.h>
+
+#include "base/our_file.h"
 #include "base/text.h"
 #include "core/mentions.h"
 #include "pg/clone/old_data.h"
@@ -10,6 +13,8 @@
 #include "pg/files/own_files.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/wal.h"
+
+#define LARGE_LOG_MB 256
 
 static void inspection_note(struct data_inspection *found, enum problem_source source, const char *text)
 {
@@ -69,6 +74,22 @@ static void inspection_tell_old_data(struct data_inspection *found, const struct
     inspection_note(found, SOURCE_OLD_DATA, text);
 }
 
+/* Nothing rotates the default log. The file also remains when server_log_file names another one. */
+static void inspection_tell_log(struct data_inspection *found, const struct pg_config *config)
+{
+    const struct path path = our_file_path(OUR_FILE_SERVER_LOG, config->data_directory);
+    struct stat file;
+    char text[TEXT_SIZE] = "";
+
+    if (found->has_data && lstat(path.text, &file) == 0 && file.st_size > (off_t)LARGE_LOG_MB << 20)
+        (void)text_print(
+            text, sizeof text,
+            "raftmgr-server.log in its data directory is larger than %d MB, and each rewind or clone from "
+            "this node copies it. Truncate it, and set server_log_file to a file elsewhere that is rotated",
+            LARGE_LOG_MB);
+    inspection_note(found, SOURCE_LARGE_LOG, text);
+}
+
 /* An upgrade or restore that is at work keeps its candidate there too, but not for long. */
 static void inspection_tell_old_inside(struct data_inspection *found)
 {
@@ -95,6 +116,7 @@ void data_inspection_run(void *job)
     }
     inspection_tell_old_data(found, config);
     inspection_tell_old_inside(found);
+    inspection_tell_log(found, config);
     (void)environment_check_file(settings_file_environment_path(config).text, &environment);
     inspection_tell(found, SOURCE_WAL_FOLDER, "PostgreSQL cannot run", wal.text);
     inspection_tell(found, SOURCE_REWIND, "pg_rewind could not repair it after a failover", files.obstacle);

@@ -12,21 +12,36 @@
  */
 #include <signal.h>
 
+#include "base/background.h"
 #include "pg/actions/in_worker.h"
 #include "pg/actions/procedures.h"
 #include "pg/actions/server.h"
 #include "pg/connections/postmaster.h"
 #include "pg/connections/programs.h"
 #include "pg/files/data_directory.h"
+#include "pg/files/data_sync.h"
 #include "pg/files/restored.h"
 #include "pg/status/server_log.h"
 #include "pg/status/wal_end.h"
 
 #define CHECK_EVERY_MS 10
 
+/* A background job, because both counting the files and syncfs() may wait for a disk. */
+struct flush {
+    struct path data_directory;
+    bool tried; /* false: there are few files, so each is flushed separately */
+    bool failed;
+};
+
 struct crashed {
     bool noted; /* the control file has the end of the WAL, so no server is needed */
+    struct flush *flush;
 };
+
+static void rewind_crashed_release(void *state)
+{
+    background_drop(((struct crashed *)state)->flush);
+}
 
 static bool rewind_is_crashed(const struct action *action)
 {
@@ -60,24 +75,54 @@ static bool rewind_crashed_knows_end(const struct action *action)
 }
 
 /* After a failure the server recovers. */
-static int rewind_crashed_synced(struct action *action, const struct child_end *end, struct err *err)
+static int rewind_crashed_note_synced(struct action *action, bool synced)
 {
     struct crashed *crashed = action->state;
 
-    (void)err;
-    if (!end->problem[0] && rewind_crashed_knows_end(action))
+    if (synced && rewind_crashed_knows_end(action))
         crashed->noted = control_note_recovered(action->config->data_directory, action->probe->wal_end.end, NULL) == 0;
     return 0;
 }
 
-static int rewind_crashed_note_end(struct action *action, struct err *err)
+static int rewind_crashed_synced(struct action *action, const struct child_end *end, struct err *err)
 {
+    (void)err;
+    return rewind_crashed_note_synced(action, !end->problem[0]);
+}
+
+static void rewind_crashed_flush(void *job)
+{
+    struct flush *flush = job;
+
+    flush->tried = data_sync_prefers_syncfs(flush->data_directory.text);
+    flush->failed = flush->tried && data_sync_file_systems(flush->data_directory.text, NULL) < 0;
+}
+
+static int rewind_crashed_await_flush(struct action *action, struct err *err)
+{
+    struct crashed *crashed = action->state;
     char program[PROGRAM_PATH_SIZE];
-    const char *const argv[] = { action_program(action, "initdb", program), "--sync-only", "--pgdata",
-                                 action->config->data_directory, NULL };
 
     (void)err;
-    return rewind_crashed_knows_end(action) ? action_run(action, argv, NULL, rewind_crashed_synced) : 0;
+    if (!background_await(crashed->flush, 0))
+        return action_later(action, CHECK_EVERY_MS, rewind_crashed_await_flush);
+    if (crashed->flush->tried)
+        return rewind_crashed_note_synced(action, !crashed->flush->failed);
+    const char *const argv[] = { action_program(action, "initdb", program), "--sync-only", "--pgdata",
+                                 action->config->data_directory, NULL };
+    return action_run(action, argv, NULL, rewind_crashed_synced);
+}
+
+static int rewind_crashed_note_end(struct action *action, struct err *err)
+{
+    struct crashed *crashed = action->state;
+
+    if (!rewind_crashed_knows_end(action))
+        return 0;
+    crashed->flush = background_new(sizeof *crashed->flush, NULL);
+    crashed->flush->data_directory = path_of("%s", action->config->data_directory);
+    background_start(crashed->flush, rewind_crashed_flush);
+    return rewind_crashed_await_flush(action, err);
 }
 
 /* --- by a start as a standby --- */
@@ -143,4 +188,5 @@ static const struct step rewind_steps[] = {
     { "asking for restore_command", in_worker_run, rewind_is_crashed },
 };
 
-const struct procedure rewind_procedure = { rewind_steps, ARRAY_LEN(rewind_steps), sizeof(struct crashed), NULL };
+const struct procedure rewind_procedure = { rewind_steps, ARRAY_LEN(rewind_steps), sizeof(struct crashed),
+                                            rewind_crashed_release };
