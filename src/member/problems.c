@@ -145,15 +145,15 @@ static void problems_of_server(const struct pg_status *pg, const char *node_name
     /* Data checksums serve pg_rewind as well as wal_log_hints, so this restart has a problem of its own or is none. */
     bool hints_only = strcmp(pg->pending_restart, "wal_log_hints") == 0 && !pg->pending_parameters[0];
     bool known = (pg->state == PG_PRIMARY || pg->state == PG_STANDBY) && !pg->from_files;
+    const char *kept = pg->state == PG_STOPPED ? "the configuration of PostgreSQL has an error"
+                                               : "PostgreSQL keeps its earlier configuration because of an error";
 
     if (pg->config_error[0] && pg->config_culprit[0])
         problems_advise(problems, PROBLEM_SHARED_PARAMETER_ERROR,
                         advice_anywhere("rmctl config reset %s", shell_word(pg->config_culprit).text),
-                        "PostgreSQL keeps its earlier configuration because of an error: %s; to undo it, run",
-                        pg->config_error);
+                        "%s: %s; to undo it, run", kept, pg->config_error);
     else if (pg->config_error[0] && pg->config_kept)
-        problems_add(problems, PROBLEM_CONFIG_ERROR_BYPASSED,
-                     "PostgreSQL keeps its earlier configuration because of an error: %s", pg->config_error);
+        problems_add(problems, PROBLEM_CONFIG_ERROR_BYPASSED, "%s: %s", kept, pg->config_error);
     else if (pg->config_error[0])
         problems_add(problems, PROBLEM_CONFIG_ERROR,
                      "PostgreSQL loads no settings, not even raftmgr's, until you correct an error: %s",

@@ -113,7 +113,26 @@ static void the_reason_is_found_in_another_language(void)
         expect_reason(&rows[i]);
 }
 
+static void an_error_in_the_configuration_is_quoted(void)
+{
+    static const struct log_case rows[] = {
+        { "stderr",
+          "[7] LOG:  invalid value for parameter \"TimeZone\": \"US/Eastern\"\n[7] HINT:  none\n"
+          "[7] LOG:  skipping missing configuration file \"/b\"\n"
+          "[7] FATAL:  configuration file \"/a\" contains errors\n[7] LOG:  database system is shut down\n",
+          "invalid value for parameter \"TimeZone\": \"US/Eastern\"; FATAL:  configuration file \"/a\" contains", false,
+          false, false },
+        { "stderr", "[7] FATAL:  configuration file \"/a\" contains errors\n", "FATAL:  conf", false, false, false },
+        { "stderr", "[7] LOG:  starting\n[7] FATAL:  could not load pg_hba.conf\n", "FATAL:  could", false, false,
+          false },
+    };
+
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++)
+        expect_reason(&rows[i]);
+}
+
 static const struct unit_test tests[] = {
+    { "an error in the configuration is quoted", an_error_in_the_configuration_is_quoted },
     { "the reason is found in each format", the_reason_is_found_in_each_format },
     { "the reason is found in another language", the_reason_is_found_in_another_language },
     { "a file that the primary lacks means that a clone is needed",

@@ -39,6 +39,7 @@ static const struct {
     { LOG_MEANS_OUTER_CAUSE, true, "signal 9" },
     { LOG_MEANS_OUTER_CAUSE, true, "Killed" },
     { LOG_MEANS_OUTER_CAUSE, false, "could not map" },
+    { LOG_MEANS_CONFIG, true, "configuration file \"%s\" contains errors" },
     { LOG_MEANS_PREPARED, true, "maximum number of prepared transactions reached" },
     { LOG_MEANS_LOCKS, true, "out of shared memory" },
     { LOG_MEANS_SLOTS, true, "too many replication slots active before shutdown" },

@@ -14,6 +14,7 @@ enum log_meaning {
     LOG_MEANS_NO_REASON,   /* a client was turned away, or the WAL receiver was told to end */
     LOG_MEANS_PARAMETER,   /* a setting is lower than on the primary */
     LOG_MEANS_OUTER_CAUSE, /* the host lacks room, memory or rights */
+    LOG_MEANS_CONFIG,      /* a configuration file is at fault, and an earlier line says why */
     /* The data has more than a setting allows: */
     LOG_MEANS_PREPARED,
     LOG_MEANS_LOCKS,

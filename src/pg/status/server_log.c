@@ -20,6 +20,8 @@
 
 #define TAIL_BYTES 16384
 #define PROGRAM_PREFIX "postgres: "
+#define LOG_SEVERITY "LOG:  "
+#define HARMLESS_LINE LOG_SEVERITY "skipping missing configuration file"
 #define SEGMENT_DIGITS 24
 #define TIMELINE_DIGITS 8
 #define ORIGINS_MAJOR 18                    /* from this version on replication origins have a limit of their own */
@@ -107,12 +109,31 @@ static void server_log_read(const struct probe *probe, off_t from, struct server
     server_log_find_reason(log);
 }
 
+/*
+ * A server that refuses its configuration logs each error, and then ends with a line that names only the file. Returns
+ * the last of these errors, or NULL.
+ */
+static const char *server_log_find_config_error(const struct server_log *log)
+{
+    const char *error = NULL;
+
+    if (!log->reason || !log_words_find(&log->words, LOG_MEANS_CONFIG, log->reason, strcspn(log->reason, "\n")))
+        return NULL;
+    for (const char *at = log->tail; (at = strstr(at, LOG_SEVERITY)) && at < log->reason; at++)
+        if (strncmp(at, HARMLESS_LINE, strlen(HARMLESS_LINE)) != 0)
+            error = at + strlen(LOG_SEVERITY);
+    return error;
+}
+
 static void server_log_reason_from(const struct probe *probe, off_t from, char *text, size_t size)
 {
     AUTO(server_log) log = { 0 };
 
     server_log_read(probe, from, &log);
-    (void)text_print(text, size, "%.*s", log.reason ? (int)strcspn(log.reason, "\n") : 0, log.reason ? log.reason : "");
+    const char *error = server_log_find_config_error(&log);
+    const size_t used = error ? text_print(text, size, "%.*s; ", (int)strcspn(error, "\n"), error) : 0;
+    (void)text_print(text + used, size - used, "%.*s", log.reason ? (int)strcspn(log.reason, "\n") : 0,
+                     log.reason ? log.reason : "");
 }
 
 void server_log_reason(const struct probe *probe, char *text, size_t size)
