@@ -375,7 +375,18 @@ static void the_offered_timeout_ends_its_note(void)
     }
 }
 
+static void no_reset_is_advised_for_a_shared_catalog(void)
+{
+    static struct problems problems;
+
+    risks_list_pages(&(struct page_failures){ .count = 1, .databases = "database a shared catalog" }, &problems);
+    risks_list_pages(&(struct page_failures){ .count = 2, .databases = "a shared catalog, database app" }, &problems);
+    CU_ASSERT_PTR_NOT_NULL(strstr(problems.list[0].text, "pg_stat_reset"));
+    CU_ASSERT(!strstr(problems.list[1].text, "pg_stat_reset") && strstr(problems.list[1].text, "as a standby"));
+}
+
 static const struct unit_test tests[] = {
+    { "no reset is advised for a shared catalog", no_reset_is_advised_for_a_shared_catalog },
     { "the offered timeout ends its note", the_offered_timeout_ends_its_note },
     { "the last good copy is not offered", the_last_good_copy_is_not_offered },
     { "a silent node gets no offer", a_silent_node_gets_no_offer },
