@@ -116,6 +116,8 @@ struct interval {
     const struct status *first; /* of this pass: it has the names */
     const char *again;          /* why the restarts have to begin again in another order; NULL: they do not */
     bool moved;                 /* the primary has changed, and not by this command */
+    enum rolling_step step;     /* the last decision, */
+    bool next_streams;          /* and whether the next node streamed then */
     bool without_slots;         /* the copy of a logical slot has taken too long, and is not waited for */
 };
 
@@ -131,12 +133,38 @@ static bool interval_is_over(const struct status *status, void *ctx)
 
     view.survivable = view.survivable || (interval->without_slots && status->survivable.awaits_slot);
     enum rolling_step step = rolling_decide(&interval->rolling, &view);
+    interval->step = step;
+    interval->next_streams = status_member_by_id(status, interval->rolling.order[interval->rolling.next])->streaming;
     interval->moved = interval->moved || step == ROLLING_AGAIN_MOVED;
     if (step == ROLLING_AGAIN_MOVED)
         interval->again = "another node has become primary";
     else if (step == ROLLING_AGAIN_LOWERED)
         interval->again = "the primary has to restart before the standbys";
     return !rolling_waits(step);
+}
+
+/* Returns the error for a wait that has taken too long. */
+static int restart_explain_wait(struct cli *cli, const struct interval *interval, struct err *err)
+{
+    const struct rolling *rolling = &interval->rolling;
+    const char *next = interval_name(interval, rolling->order[rolling->next]);
+    const bool replays = interval->step == ROLLING_WAIT_NEXT && interval->next_streams;
+    char why[TEXT_SIZE] = "the cluster would not survive one more failure";
+
+    if (replays)
+        (void)text_print(why, sizeof why, "node \"%s\" has not replayed the primary's WAL", next);
+    else if (interval->step == ROLLING_WAIT_NEXT)
+        (void)text_print(why, sizeof why, "node \"%s\" does not stream from the primary", next);
+    else if (interval->step == ROLLING_WAIT_FORMER)
+        (void)text_print(why, sizeof why, "node \"%s\" does not stream again after its restart",
+                         interval_name(interval, rolling->restarted));
+    else if (interval->step == ROLLING_WAIT_PRIMARY)
+        (void)text_copy(why, sizeof why, "no primary is known");
+    (void)text_copy(cli->hint, sizeof cli->hint,
+                    replays ? "a query on that standby can hold replay up for max_standby_streaming_delay. End it, or "
+                              "try again with a longer --timeout"
+                            : "\"rmctl status\" says why");
+    return err_set(err, ERR_TIMEOUT, "the other nodes are not restarted: %s", why);
 }
 
 /* The caller restarts nothing more if interval->again is set then. */
@@ -147,11 +175,7 @@ static int restart_await(struct cli *cli, struct interval *interval, struct err 
     interval->without_slots = true; /* no slot is lost by that, because the primary then restarts in place */
     if (await_status(cli, 0, interval_is_over, interval))
         return 0;
-    (void)text_copy(cli->hint, sizeof cli->hint, "\"rmctl status\" says why");
-    return err_set(err, ERR_TIMEOUT,
-                   interval->rolling.survives
-                       ? "the other nodes are not restarted: the cluster would not survive one more failure"
-                       : "the other nodes are not restarted: a standby does not stream from the primary");
+    return restart_explain_wait(cli, interval, err);
 }
 
 static void restart_tell_omitted(const struct cli *cli, const struct interval *interval)

@@ -4,6 +4,7 @@ import os
 import signal
 
 import named_problems
+from checks import expect
 from helpers.sessions import HELD_S, Session, restart_daemon, take_connections
 from shell import Failure, now_us, wait_for
 from trial import scenario
@@ -137,3 +138,19 @@ def goes_on_without(trial):
     name = trial.standbys[0].name
     wait_for(f"status to name a problem of {name}", lambda: named_problems.text(trial.primary, trial.cluster.node(name)), HELD_S)
     trial.note(named_problems.text(trial.primary, trial.cluster.node(name)))
+
+
+@scenario(fresh=True)
+def restart_awaits_replay(trial):
+    """a query holds up replay on a standby: restart --all names that as the reason for its wait"""
+    primary, standby = trial.primary, trial.standbys[0]
+    standby.sql("ALTER SYSTEM SET max_standby_streaming_delay = '20min'")
+    standby.sql("SELECT pg_reload_conf()")
+    primary.sql("CREATE TABLE held ()", database="postgres")
+    wait_for("the table", lambda: standby.sql("SELECT 1 FROM pg_class WHERE relname = 'held'", database="postgres"), 20)
+    session = Session(standby)
+    session.run("BEGIN; TABLE held")
+    primary.sql("DROP TABLE held", database="postgres")
+    said = primary.rmctl("restart", "--all", "--timeout=3", check=False).stderr
+    session.close()
+    expect(said, f'node "{standby.name}" has not replayed', "max_standby_streaming_delay")
