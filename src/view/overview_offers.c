@@ -1,6 +1,7 @@
 /* overview_offers.c - offers the next step of each problem, unless its check refuses it at this moment. */
 #include "view/parts.h"
 
+#include "base/shell.h"
 #include "core/operate/offers.h"
 #include "core/operate/reinit.h"
 #include "view/overview_mentions.h"
@@ -68,10 +69,32 @@ static void offers_check_list(const struct sight *sight, struct notes *notes)
     notes->about = all.about;
 }
 
+/* The operator decides, because only a database that nobody uses may need the locale. */
+static void offers_add_locale(struct overview *overview, const struct sight *sight)
+{
+    const struct cluster *cluster = sight->cluster;
+    const struct member *primary = cluster_member(cluster, cluster->primary.node_id);
+    const struct report *own = primary ? sight_recent(sight, primary) : NULL;
+
+    if (!own || own->pg_state != PG_PRIMARY || !problems_named(&own->problems, PROBLEM_LOCALE_MISSING))
+        return;
+    for (const struct member *member = cluster->members; member < cluster->members + cluster->member_count; member++) {
+        const struct report *report = sight_recent(sight, member);
+        if (!report || problems_named(&report->problems, PROBLEM_LOCALE_MISSING) || !offer_may_switch_to(sight, member))
+            continue;
+        notes_advise(&overview->notes, PROBLEM_LOCALE_ON_STANDBY,
+                     advice_anywhere("rmctl switchover %s", shell_word(member->name).text),
+                     "%s does not lack the locale that the primary lacks. To let clients connect to that database, run",
+                     member->name);
+        return;
+    }
+}
+
 void overview_check_offers(struct overview *overview)
 {
     const struct sight sight = status_sight(overview->facts);
 
+    offers_add_locale(overview, &sight);
     offers_check_list(&sight, &overview->problems);
     offers_check_list(&sight, &overview->notes);
     for (uint32_t i = 0; i < overview->member_count; i++)

@@ -396,7 +396,21 @@ static void long_names_keep_their_end(void)
         table_has("123456789\xc3\xbc-----------\xc3\xbc-123456789", "north", "location", "| 123456789...-123456789\n"));
 }
 
+static void the_verdict_names_a_missing_locale(void)
+{
+    for (int node_id = 1; node_id <= 2; node_id++) {
+        json_t *status = read_golden_status("healthy");
+        (void)json_object_set_new(status, "named_problems",
+                                  json_pack("[{s:s, s:i}]", "name", "locale_missing", "node_id", node_id));
+        char *text = render_plain(status);
+        CU_ASSERT_EQUAL(strstr(text, "survivable, but node2 lacks the locale") != NULL, node_id == 2);
+        free(text);
+        json_decref(status);
+    }
+}
+
 static const struct unit_test tests[] = {
+    { "the verdict names a missing locale", the_verdict_names_a_missing_locale },
     { "long names keep their beginning and their end", long_names_keep_their_end },
     { "a broken library is reported beside the verdict", a_broken_library_is_beside_the_verdict },
     { "a weakness of the keys is shown", a_weakness_of_keys_is_shown },

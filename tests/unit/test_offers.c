@@ -385,7 +385,19 @@ static void no_reset_is_advised_for_a_shared_catalog(void)
     CU_ASSERT(!strstr(problems.list[1].text, "pg_stat_reset") && strstr(problems.list[1].text, "as a standby"));
 }
 
+static void a_standby_with_the_locale_is_offered(void)
+{
+    hear_problem(A, PROBLEM_LOCALE_MISSING, "lacks the locale");
+    problems_add(&report_of(B)->problems, PROBLEM_LOCALE_MISSING, "lacks the locale");
+    CU_ASSERT_STRING_EQUAL(command_for(0, PROBLEM_LOCALE_ON_STANDBY), "rmctl switchover node3");
+    problems_add(&report_of(C)->problems, PROBLEM_LOCALE_MISSING, "lacks the locale");
+    (void)command_for(A, PROBLEM_LOCALE_MISSING);
+    for (const char *text = notes_next(&overview.notes, NULL); text; text = notes_next(&overview.notes, text))
+        CU_ASSERT(notes_head(text).name != PROBLEM_LOCALE_ON_STANDBY);
+}
+
 static const struct unit_test tests[] = {
+    { "a standby with the locale is offered", a_standby_with_the_locale_is_offered },
     { "no reset is advised for a shared catalog", no_reset_is_advised_for_a_shared_catalog },
     { "the offered timeout ends its note", the_offered_timeout_ends_its_note },
     { "the last good copy is not offered", the_last_good_copy_is_not_offered },

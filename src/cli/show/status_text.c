@@ -252,7 +252,10 @@ static void print_outlook(const struct status *status, const struct page *page)
 
     if (!status->survivable.given)
         return;
-    if (survivable->one_more_failure)
+    const char *heir = status_find_heir_with(status, PROBLEM_LOCALE_MISSING);
+    if (survivable->one_more_failure && heir)
+        page_put(page, PAGE_WARNING, "", "One more failure: survivable, but %s lacks the locale of a database.", heir);
+    else if (survivable->one_more_failure)
         page_put(page, PAGE_PLAIN, "", "One more failure: survivable%s.",
                  status->source.given ? ", the cluster could still be promoted" : "");
     else

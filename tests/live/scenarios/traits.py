@@ -135,6 +135,8 @@ def unlike_standby(stage, note):
     named_problems.follow(first, "archive_mode_off", second, first=lambda: alter_system(second, "RESET ALL"))
     restart_with(second, "LOCPATH = '/nowhere'")
     warns(second, "lacks the locale", LOCALE)
+    first.rmctl("switchover", second.name, timeout_s=WAIT_S)
+    named_problems.follow(first, "locale_on_standby")
     restart_with(second, "")
     warns(second)
     is_well(first)
