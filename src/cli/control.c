@@ -88,7 +88,8 @@ static int control_connect(const char *path, char *ret_hint, struct err *err)
         else
             (void)snprintf(ret_hint, HINT_SIZE,
                            "is raftmgrd running on this host, with the same configuration? Start it with \"sudo "
-                           "systemctl enable --now raftmgrd\", or without systemd with \"raftmgrd -f raftmgr.conf\"");
+                           "systemctl enable --now raftmgrd\", or without systemd with \"raftmgrd -f raftmgr.conf\". "
+                           "If it is running, restart it");
         (void)err_set_errno(err, number, "could not reach the local daemon at '%s'", path);
         err->code = number == EACCES || number == EPERM ? ERR_REFUSED : number == EAGAIN ? ERR_TIMEOUT : ERR_DAEMON;
         return -(int)err->code;

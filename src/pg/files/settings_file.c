@@ -28,7 +28,7 @@
 #define COMMIT "synchronous_commit"
 #define LATCH_TEXT "# Written by raftmgrd. While this file is missing, PostgreSQL does not start.\n"
 
-static struct path settings_file_latch_path(const struct pg_config *config)
+struct path settings_file_latch_path(const struct pg_config *config)
 {
     return our_file_numbered(OUR_FILE_LATCH_CONF, config->runtime_directory, config->node_id);
 }

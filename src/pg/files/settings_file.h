@@ -35,6 +35,7 @@ void settings_file_read_conninfo(const struct pg_config *config, char *conninfo)
 
 /* Writes the latch file if config->start_latch is on. */
 int settings_file_write_latch(const struct pg_config *config, struct err *err);
+struct path settings_file_latch_path(const struct pg_config *config);
 
 /* Removes raftmgr's settings from postgresql.auto.conf, and wraps its restore_command. is_new: raftmgr has not run on
  * this data, so that command is removed too. ret_first: NAME_SIZE bytes for the first of them, or NULL. */

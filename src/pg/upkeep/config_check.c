@@ -316,6 +316,10 @@ void config_check_answered(struct probe *probe, const struct conn_answer *answer
                     PQgetvalue(rows, 0, COLUMN_PARAMETERS));
     (void)text_copy(probe->status.inherited, sizeof probe->status.inherited, PQgetvalue(rows, 0, COLUMN_INHERITED));
     probe->status.lowered = PQgetvalue(rows, 0, COLUMN_LOWERED)[0] == 't';
+    /* A cleaner may have deleted the latch. This server runs, so the new one permits no start by hand. */
+    if (!file_exists(settings_file_latch_path(probe->config).text) && probe->config->start_latch &&
+        probe_find_postmaster(probe) && settings_file_write_latch(probe->config, NULL) == 0)
+        return; /* the next check judges the files with it */
     const struct path start_file = start_file_path(probe->config);
     bool ours = strcmp(PQgetvalue(rows, 0, COLUMN_CONFIG_FILE), start_file.text) == 0;
     if (ours && start_file_uses_accepted(probe->config)) {

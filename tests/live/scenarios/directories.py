@@ -1,15 +1,17 @@
 """Directories that vanish or fill up under a running member."""
 
+import glob
 import os
 import re
 import shutil
 import signal
 
+from checks import expect
 from cluster import Cluster
 from helpers.disks import CHANGES, DATA_MB, STATE_MB, SmallDisks, churn, fill, trial_on
 from helpers.rewinds import Rewinds, lose_with_wal_of_its_own, streams
 from helpers.server_settings import named
-from shell import Failure, now_us, run, wait_for
+from shell import Failure, now_us, run, stays, wait_for
 from trial import LEASE_S, SETTLE_S, scenario
 
 REWIND_MB = 160     # of a state directory: room for some segments of WAL
@@ -42,6 +44,23 @@ def runtime_emptied(trial):
     trial.cluster.config_set("durability", "async")
     wait_for("the start latch", lambda: os.path.exists(primary.host.path("run", f"latch-{primary.number}.conf")), 20)
     trial.cluster.config_set("durability", "quorum")
+
+
+@scenario(durability=("quorum",), fresh=True)
+def runtime_files_deleted(trial):
+    """a cleaner deletes the latch and the socket under a running daemon: the latch returns, and rmctl advises a restart"""
+    primary, standby = trial.primary, trial.standbys[0]
+    latch = primary.host.path("run", f"latch-{primary.number}.conf")
+    os.unlink(latch)
+    wait_for("the start latch", lambda: os.path.exists(latch), 30)
+    stays("a status without problems", lambda: standby.rmctl("status", check=False).returncode == 0, 3, 0.5)
+    for socket in glob.glob(primary.host.path("run", "*.sock")):
+        os.unlink(socket)
+    expect(primary.rmctl("status", check=False).stderr, "If it is running, restart it")
+    primary.stop_daemon()
+    primary.start_daemon()
+    trial.cluster.wait_control(primary)
+    trial.no_failover()
 
 
 def fill_and_work(trial, node):
