@@ -409,7 +409,23 @@ static void the_verdict_names_a_missing_locale(void)
     }
 }
 
+static void a_standby_streams_without_its_daemon(void)
+{
+    for (int attached = 0; attached < 2; attached++) {
+        json_t *status = read_golden_status("healthy");
+        json_t *standby = json_array_get(json_object_get(status, "members"), 1);
+        (void)json_object_set_new(standby, "reachable", json_false());
+        (void)json_object_set_new(standby, "streaming", json_false());
+        (void)json_object_set_new(standby, "attached", attached ? json_string("streaming") : json_null());
+        char *text = render_plain(status);
+        CU_ASSERT_EQUAL(strstr(text, "DISCONNECTED") == NULL, attached);
+        free(text);
+        json_decref(status);
+    }
+}
+
 static const struct unit_test tests[] = {
+    { "a standby streams without its daemon", a_standby_streams_without_its_daemon },
     { "the verdict names a missing locale", the_verdict_names_a_missing_locale },
     { "long names keep their beginning and their end", long_names_keep_their_end },
     { "a broken library is reported beside the verdict", a_broken_library_is_beside_the_verdict },

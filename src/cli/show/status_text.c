@@ -288,9 +288,11 @@ static const char *receives_text(const struct status *status, const struct statu
         return "";
     if (member->source.following && status->source.is_archive)
         return "from archive";
+    /* A server streams without its raftmgrd too. Only its upstream can tell then. */
+    const bool streams = member->streaming || (!member->reachable && member->upstream_sends);
     if (member->synchronous)
-        return member->streaming ? "synchronous" : expected ? "no" : "DISCONNECTED";
-    return member->streaming ? "yes" : "no";
+        return streams ? "synchronous" : expected ? "no" : "DISCONNECTED";
+    return streams ? "yes" : "no";
 }
 
 static bool has_several_locations(const struct status *status)
