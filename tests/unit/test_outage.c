@@ -141,7 +141,36 @@ static void a_failover_counts_only_if_its_beginning_was_seen(void)
     CU_ASSERT(counts());
 }
 
+static void a_stall_before_the_failover_counts(void)
+{
+    for (int recovers = 0; recovers < 2; recovers++) {
+        struct report *primary = begin_serving(true);
+        primary->service.hindered = HINDERED(STALL);
+        pass(15, false);
+        primary->service.hindered = recovers ? 0 : HINDERED(STALL);
+        pass(1, false);
+        agreed_do_fence(&bench.cluster);
+        CU_ASSERT(counts());
+        CU_ASSERT_EQUAL(outage.step_us[OUTAGE_DETECT] >= 17 * SECOND + assess_current_us(&bench.cluster), !recovers);
+        CU_ASSERT_EQUAL(outage.step_us[OUTAGE_DETECT] < 5 * SECOND, recovers);
+    }
+}
+
+static void a_member_that_thaws_into_a_failover_counts_nothing(void)
+{
+    for (int awake_s = 1; awake_s <= 4; awake_s += 3) {
+        (void)begin_serving(true);
+        now_us += 3 * SECOND;
+        pass(awake_s, false);
+        agreed_do_fence(&bench.cluster);
+        pass(3, false);
+        CU_ASSERT_EQUAL(counts(), awake_s > 1);
+    }
+}
+
 static const struct unit_test tests[] = {
+    { "a member that thaws into a failover counts nothing", a_member_that_thaws_into_a_failover_counts_nothing },
+    { "a stall before the failover counts", a_stall_before_the_failover_counts },
     { "a wait for an operator is not counted as fencing", a_wait_for_an_operator_is_not_counted_as_fencing },
     { "a member that was away counts nothing", a_member_that_was_away_counts_nothing },
     { "following a source is no outage", following_a_source_is_no_outage },

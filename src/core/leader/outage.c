@@ -5,7 +5,9 @@
 
 /* A member that has had no turn for longer has been away, and cannot know the times. */
 #define AWAY_US INT64_C(5000000)
-#define STATUS_AGE_US INT64_C(100000) /* a report shows the server as it was up to so long before */
+#define STANDSTILL_US INT64_C(2000000)   /* a daemon has a turn each second */
+#define STALL_MARGIN_US INT64_C(1000000) /* that service_find_stall() adds to failure_timeout */
+#define STATUS_AGE_US INT64_C(100000)    /* a report shows the server as it was up to so long before */
 #define PREPARES_FORMAT 7
 
 const struct outage_step_row outage_steps[OUTAGE_STEPS] = {
@@ -81,25 +83,54 @@ static void outage_note_signs(struct outage *outage, const struct cluster *clust
     }
 }
 
+/* A stalled primary keeps renewing its lease. It reports the stall once its clients have waited for a known time. */
+static void outage_note_stall(struct outage *outage, const struct cluster *cluster, const struct report *primary,
+                              int64_t now_us)
+{
+    if (!primary || primary->trouble != TROUBLE_NONE)
+        return;
+    if (!(primary->service.hindered & ~primary->service.spared & (HINDERED(STALL) | HINDERED(DISK))))
+        outage->stalled_at_us = 0;
+    else if (outage->stalled_at_us == 0 && primary->service.hindered & HINDERED(STALL))
+        outage->stalled_at_us = now_us - assess_current_us(cluster) - STALL_MARGIN_US;
+}
+
+/* After its own standstill, a member gets old messages that look new. They do not show when an outage has begun. */
+static bool outage_was_away(struct outage *outage, int64_t now_us)
+{
+    if (outage->observed_at_us != 0 && now_us - outage->observed_at_us > STANDSTILL_US)
+        outage->returned_at_us = now_us;
+    outage->observed_at_us = now_us;
+    return outage->returned_at_us != 0 && now_us - outage->returned_at_us < STANDSTILL_US;
+}
+
 bool outage_observe(struct outage *outage, const struct cluster *cluster, const struct peer_report peers[MEMBERS_MAX],
                     int64_t now_us)
 {
     const struct report *primary = outage_primary_report(cluster, peers);
     enum outage_step step = outage_find_step(outage, cluster, peers, primary);
 
+    if (outage_was_away(outage, now_us) && cluster->operation.kind != OPERATION_SWITCHOVER) {
+        outage->served_at_us = 0;
+        if (outage->counted_to_us == 0)
+            return false;
+    }
     if (cluster_follows(cluster)) { /* months as a standby cluster are no outage */
         *outage = (struct outage){ 0 };
         return false;
     }
     if (outage->counted_to_us == 0 && step == OUTAGE_STEPS) {
         outage_note_signs(outage, cluster, peers, now_us);
+        outage_note_stall(outage, cluster, primary, now_us);
         return false;
     }
     if (outage->counted_to_us == 0) {
         const bool planned = cluster->operation.kind == OPERATION_SWITCHOVER;
         if (outage->served_at_us == 0 || (step > OUTAGE_ELECT && !planned))
             return false;
-        int64_t detect_us = cluster_fenced(cluster) ? now_us - outage->served_at_us : 0;
+        const bool stalled = outage->stalled_at_us != 0 && outage->stalled_at_us < outage->served_at_us;
+        int64_t detect_us =
+            cluster_fenced(cluster) ? now_us - (stalled ? outage->stalled_at_us : outage->served_at_us) : 0;
         *outage = (struct outage){ .counted_to_us = now_us, .step = step, .step_us[OUTAGE_DETECT] = detect_us };
         return false;
     }

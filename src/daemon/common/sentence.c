@@ -136,6 +136,8 @@ static void sentence_add_value(const char *key, size_t length, const char *pairs
         words = strcmp(why_name(why), value) == 0 ? why_text(why) : words;
     for (size_t i = 0; mark == '!' && i < ARRAY_LEN(actions); i++)
         words = strcmp(actions[i][0], value) == 0 ? actions[i][1] : words;
+    if (!value[0] && strncmp(key, "address}", length + 1) == 0)
+        words = "the Unix socket";
     const char *before = member                          ? ""
                          : mark == '#'                   ? "the member with raft id "
                          : is_node                       ? "node "
