@@ -7,7 +7,8 @@
  * From PostgreSQL 19 on, received_tli is NULL until the WAL receiver has received something.
  *
  * The walsenders come from the functions behind pg_stat_replication and pg_replication_slots. The views would also read
- * pg_authid and pg_database, and would wait for locks on them.
+ * pg_authid and pg_database, and would wait for locks on them. A view can be locked itself, and a blocked query keeps a
+ * lost standby synchronous. So the regular query uses no view at all.
  *
  * Walsenders are sorted by importance, so that foreign connections cannot displace a member's, however many there are.
  * Logical ones come last, because there may be hundreds. They also have a list of their own, which has no limit.
@@ -35,11 +36,12 @@
     ", CASE WHEN r THEN pg_last_wal_replay_lsn() - '0/0' END"                                                          \
     ", CASE WHEN NOT r THEN pg_walfile_name(pg_current_wal_insert_lsn()) END"                                          \
     ", r AND pg_is_wal_replay_paused()"                                                                                \
-    ", CASE WHEN r AND pg_is_wal_replay_paused() THEN (SELECT string_agg(setting, ' ' ORDER BY name) FROM pg_settings" \
-    "  WHERE name IN " PARAMETERS_SQL ") END"                                                                          \
+    ", CASE WHEN r AND pg_is_wal_replay_paused() THEN (SELECT string_agg(setting, ' ' ORDER BY name)"                  \
+    "  FROM pg_show_all_settings() WHERE name IN " PARAMETERS_SQL ") END"                                              \
     ", CASE WHEN r AND pg_last_wal_receive_lsn() > pg_last_wal_replay_lsn()"                                           \
     "  THEN (extract(epoch FROM clock_timestamp() - pg_last_xact_replay_timestamp()) " US " END"                       \
-    ", (SELECT concat_ws(' ', pid, coalesce(received_tli, 0), status) FROM pg_stat_wal_receiver)"                      \
+    ", (SELECT concat_ws(' ', pid, coalesce(received_tli, 0), status) FROM pg_stat_get_wal_receiver()"                 \
+    " WHERE pid IS NOT NULL)"                                                                                          \
     ", pg_size_bytes(current_setting('wal_segment_size'))"                                                             \
     ", current_setting('data_checksums') = 'on' OR current_setting('wal_log_hints') = 'on'"                            \
     ", current_setting('recovery_end_command') <> ''"                                                                  \
@@ -58,7 +60,8 @@
 /* A value for raftmgrd's role or database says nothing about clients. */
 #define STATUS_READ_ONLY                                                                                               \
     "CASE WHEN NOT r AND current_setting('default_transaction_read_only')::boolean THEN (SELECT source NOT IN"         \
-    " ('database', 'user', 'database user') FROM pg_settings WHERE name = 'default_transaction_read_only') END"
+    " ('database', 'user', 'database user') FROM pg_show_all_settings()"                                               \
+    " WHERE name = 'default_transaction_read_only') END"
 /* Clients can write if another role or database turns it off. Only a new session asks, because its login has just read
  * this catalog without waiting for a lock. */
 #define STATUS_WRITERS                                                                                                 \

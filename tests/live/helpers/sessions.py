@@ -55,11 +55,11 @@ class LocalSessions:
 class Session:
     """A superuser's connection over the server's own socket, without a program."""
 
-    def __init__(self, node, user="postgres"):
+    def __init__(self, node, user="postgres", database="postgres"):
         self.stream = socket.socket(socket.AF_UNIX)
         self.stream.settimeout(10)
         self.stream.connect(os.path.join(node.host.path("sockets"), f".s.PGSQL.{node.pg_port}"))
-        body = struct.pack(">I", 3 << 16) + f"user\0{user}\0database\0postgres\0\0".encode()
+        body = struct.pack(">I", 3 << 16) + f"user\0{user}\0database\0{database}\0\0".encode()
         self.stream.sendall(struct.pack(">I", len(body) + 4) + body)
         self.open = self.wait_ready()
 

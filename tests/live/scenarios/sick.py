@@ -154,3 +154,15 @@ def restart_awaits_replay(trial):
     said = primary.rmctl("restart", "--all", "--timeout=3", check=False).stderr
     session.close()
     expect(said, f'node "{standby.name}" has not replayed', "max_standby_streaming_delay")
+
+
+@scenario(fresh=True)
+def views_locked(trial):
+    """a superuser locks statistics views on the primary, and the standby is lost: commits continue without it"""
+    session = Session(trial.primary, database="repmgr")
+    session.run("BEGIN; LOCK pg_stat_wal_receiver, pg_settings, pg_stat_replication, pg_replication_slots, pg_stat_activity")
+    lost_us = trial.fault(trial.standbys[0].host.kill())
+    wait_for("commits without the standby", lambda: any(row.sent_us > lost_us + 500_000 for row in trial.main.acks()), 20, 0.5)
+    session.close()
+    trial.standbys[0].boot()
+    trial.no_failover()
