@@ -201,8 +201,8 @@ static bool promote_may_go_on(struct request *request, const struct survivor *su
         [SURVIVOR_COPYING] = { "this node is being rewound or cloned",
                                "wait until \"rmctl status\" shows the end of that. Without a source it takes 30 s" },
         [SURVIVOR_RECEIVES] = { "this standby still receives data, so another server runs",
-                                "if that server is lost, wait 10 s; if not, repair the connections between the "
-                                "raftmgrd of the members" },
+                                "if that server is lost, wait 10 s. If not, start raftmgrd on its host, stop its "
+                                "PostgreSQL, or repair the connections between the raftmgrd of the members" },
         [SURVIVOR_MORE_DATA] = { "has more data, or was the last primary",
                                  "run this command there. If its PostgreSQL cannot run any more, stop its raftmgrd. "
                                  "Then this node can be promoted, without the commits that it lacks" },
