@@ -464,7 +464,8 @@ include_dir = '$VOLUME/conf/conf.d'
 include = '$VOLUME/node.conf'
 CONF
     echo "$HBA_DEFAULT" >>"$new/pg_hba.conf"
-    pg_ctl -D "$new" -w -o "-c listen_addresses=''" start >/dev/null
+    # The server inherits this output, and writes an error in its configuration there.
+    pg_ctl -D "$new" -s -w -o "-c listen_addresses=''" start
     make_roles | sql -d postgres
     run_init_scripts
     pg_ctl -D "$new" -m fast -w stop >/dev/null
@@ -475,7 +476,7 @@ CONF
 prepare_founder() {
     [ -e "$DATA/PG_VERSION" ] || make_data
     write_hba_rules
-    pg_ctl -D "$DATA" -w start >/dev/null
+    pg_ctl -D "$DATA" -s -w start
 }
 
 # report_refusal HOST[:PORT]: says once why the last question has failed, if that server is up and a second try fails too.

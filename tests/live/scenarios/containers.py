@@ -400,6 +400,18 @@ def start_with_offer(node):
     node.start()
 
 
+@scenario(durability=(), root=True, bare="the entry point of the image makes the installation")
+def container_first_error(stage, _note):
+    """a bad parameter at the first installation ends the container, whose log quotes PostgreSQL's error"""
+    _, (founder, *_) = make_containers(stage, example_variables)
+    offer_conf(founder, "shared_buffers = 1gb\n")
+    start_with_offer(founder)
+    wait_for("the founder's doubt", lambda: founder.host.count_in("founding no cluster", "container.log"), FOUND_S)
+    founder.execute("touch", "/bitnami/postgresql/founds")
+    wait_for("the end of the container", lambda: not founder.runs(), FOUND_S)
+    hold("the log names the parameter", founder.host.count_in('invalid value for parameter "shared_buffers"', "container.log"))
+
+
 def make_correctable(stage):
     """Returns a running cluster of three data nodes that watch /next."""
     _, nodes = make_containers(stage, lambda name: {
