@@ -486,6 +486,7 @@ report_refusal() {
     : >"$REFUSAL"
     say "$1 refuses this node: $(cat "$ASK_ERROR")"
     say "if the nodes' password was changed, set REPMGR_PASSWORD to the new one, and restart this container"
+    say "with the Helm chart, follow \"Change the password in Kubernetes\" in the manual instead"
 }
 
 find_primary() {
