@@ -215,7 +215,11 @@ static void members_add_restart(const struct status_facts *facts, const struct m
         const struct report *report = status_fresh(facts, &cluster->members[i]);
         waiting += report && report->restart_need != RESTART_NOT_NEEDED;
     }
-    if (waiting > 1)
+    const struct report *own = status_fresh(facts, member);
+    /* The restart would fail at the same error, and fall back to the earlier configuration again. */
+    if (name == PROBLEM_RESTART_PENDING && own && problems_named(&own->problems, PROBLEM_CONFIG_ERROR_BYPASSED))
+        notes_add(list, name, "%s. Correct the error in its configuration first", text);
+    else if (waiting > 1)
         notes_advise(list, name, advice_anywhere("rmctl restart --pending"), "%s. %s, run", text, when);
     else
         notes_advise(list, name, advice_anywhere("rmctl restart %s", shell_word(member->name).text), "%s. %s, run",

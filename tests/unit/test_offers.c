@@ -396,7 +396,17 @@ static void a_standby_with_the_locale_is_offered(void)
         CU_ASSERT(notes_head(text).name != PROBLEM_LOCALE_ON_STANDBY);
 }
 
+static void no_restart_is_offered_with_a_bypassed_error(void)
+{
+    hear_problem(C, PROBLEM_RESTART_PENDING, "needs a restart of PostgreSQL: shared_preload_libraries");
+    report_of(C)->restart_need = RESTART_NEEDED;
+    CU_ASSERT_STRING_EQUAL(command_for(C, PROBLEM_RESTART_PENDING), RESTART_C);
+    problems_add(&report_of(C)->problems, PROBLEM_CONFIG_ERROR_BYPASSED, "could not access file");
+    CU_ASSERT(withholds(C, PROBLEM_RESTART_PENDING, "Correct the error"));
+}
+
 static const struct unit_test tests[] = {
+    { "no restart is offered with a bypassed error", no_restart_is_offered_with_a_bypassed_error },
     { "a standby with the locale is offered", a_standby_with_the_locale_is_offered },
     { "no reset is advised for a shared catalog", no_reset_is_advised_for_a_shared_catalog },
     { "the offered timeout ends its note", the_offered_timeout_ends_its_note },
