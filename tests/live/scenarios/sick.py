@@ -140,10 +140,12 @@ def goes_on_without(trial):
     trial.note(named_problems.text(trial.primary, trial.cluster.node(name)))
 
 
-@scenario(fresh=True)
-def restart_awaits_replay(trial):
+@scenario(durability=(), bare="it has settings of its own")
+def restart_awaits_replay(stage, _note):
     """a query holds up replay on a standby: restart --all names that as the reason for its wait"""
-    primary, standby = trial.primary, trial.standbys[0]
+    cluster = stage.new_cluster(2, 0)
+    cluster.found()
+    primary, standby = cluster.data_nodes
     standby.sql("ALTER SYSTEM SET max_standby_streaming_delay = '20min'")
     standby.sql("SELECT pg_reload_conf()")
     primary.sql("CREATE TABLE held ()", database="postgres")
@@ -151,6 +153,9 @@ def restart_awaits_replay(trial):
     session = Session(standby)
     session.run("BEGIN; TABLE held")
     primary.sql("DROP TABLE held", database="postgres")
+    dropped = primary.value("SELECT pg_current_wal_flush_lsn()")
+    wait_for("status to show that commit",
+             lambda: primary.value(f"SELECT '{primary.status()['members'][0]['lsn']}' >= '{dropped}'::pg_lsn") == "t", 20, 0.2)
     said = primary.rmctl("restart", "--all", "--timeout=3", check=False).stderr
     session.close()
     expect(said, f'node "{standby.name}" has not replayed', "max_standby_streaming_delay")
