@@ -191,6 +191,7 @@ static bool is_stopped_for_a_torn_record(void (*begin)(void))
     view.reports[cluster_member(&bench.cluster, C) - bench.cluster.members] = &other;
     view.pg.torn_end.at = known.end.at + 1000;
     node_decide(&bench.cluster, &view, now_us, &plan);
+    CU_ASSERT_EQUAL(plan.withheld, ACT_NONE);
     return plan.action.kind == ACT_STOP;
 }
 

@@ -241,9 +241,10 @@ void node_fenced_standby(struct node_turn *turn)
     }
     turn->plan->guard = WISH_STANDBY;
     turn->plan->lease = fenced_asks_in_advance(turn);
-    if (from && fenced_drops_torn_record(turn, from))
+    const bool is_last_copy = node_is_last_copy(turn, GIVE_UP_SERVER);
+    if (from && !is_last_copy && fenced_drops_torn_record(turn, from))
         return;
-    if (node_is_last_copy(turn, GIVE_UP_SERVER))
+    if (is_last_copy)
         fenced_stay_readable(turn);
     else if (from && turn->view->pg.state == PG_STANDBY && turn->view->pg.conf_present)
         fenced_copy_wal(turn, from);
