@@ -213,7 +213,7 @@ def standing_slots(play, node, primary, mark):
     wanted = play.consumers.names(FAILOVER, PLAIN, present=False) if primary.cluster is play.cluster else set()
     originals = slots_on(primary)
     delayed = play.cluster.delayed
-    if delayed and any(row["name"] == "source_delayed" for row in Sight(play.cluster).rows):
+    if delayed and any(row["name"] in ("source_delayed", "change_node_behind") for row in Sight(play.cluster).rows):
         # The case has asked for a node that needs this WAL later, and status says so.
         wanted = wanted | {name for name in slots_on(node)
                            if re.fullmatch(rf"(repmgr_slot|rmctl_follower_\w+)_{delayed.number}|raftmgr_rewind", name)}
