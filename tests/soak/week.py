@@ -103,10 +103,14 @@ class Week(Play):
         return [(each, remedy_of(each)) for each in rows if each["name"] == row["name"]]
 
     def follow_commands(self, cluster, wanted=lambda row: True):
-        """Runs the command of each problem. Of the reports of lost slots, one is enough: the others end with the new slots."""
+        """Runs the command of each problem. Of the reports of lost slots, one is enough: the others end with the new slots.
+
+        A slot that was created and dropped between two looks of raftmgrd has no successor, so its report needs the command.
+        """
         tried = set()
         while rows := [row for row in Sight(cluster).rows
-                       if (row["name"] not in self.pasted if row["name"] in LOST else
+                       if (row["name"] not in self.pasted or not slots_in(row["text"]) & set(self.consumers.all)
+                        if row["name"] in LOST else
                         row["severity"] != "note" or row["name"] == week_judges.ABANDONED) and
                        remedy_of(row) and wanted(row) and key_of(row) not in tried | self.given_up]:
             commands = self.next_commands(rows)

@@ -29,6 +29,7 @@ DROP = re.compile(r"SELECT pg_drop_replication_slot\('\w+'\)")
 # These warnings are true of each case in which they appear.
 TRUE_WARNINGS = re.compile("unlogged|it is the only synchronous standby")
 PARAMETER = "max_connections"
+LATE = ("slot_unused", "slot_invalidated")
 ABANDONED = "slot_copy_abandoned"   # the only note whose command the operator always runs
 
 
@@ -135,7 +136,7 @@ def alarm(play, cluster, work, harmed, expected=()):
 def all_clear(play, cluster, what):
     """The operator has done all that status asks for, so it exits with 0."""
     def amiss():
-        play.follow_commands(cluster, lambda row: row["name"] == "slot_unused")     # status names these late, and in batches
+        play.follow_commands(cluster, lambda row: row["name"] in LATE)     # status names these late, and in batches
         sight = Sight(cluster)
         known = [row for row in sight.problems if key_of(row) in play.given_up]
         return sight.exit_status != 0 and (not known or len(known) < len(sight.problems)) and sight
