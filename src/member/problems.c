@@ -139,6 +139,31 @@ static void problems_of_sources(const struct manager *manager, struct problems *
 }
 
 /* What PostgreSQL's state would do to a failover, although nothing has failed yet. */
+/* A standby cluster learns of this before its promotion, which would otherwise end with a warning. */
+static void problems_of_inherited(const struct manager *manager, struct problems *problems)
+{
+    const struct pg_status *pg = &manager->node.pg;
+    const bool is_noted = manager->in_force && manager->in_force->raised_count > 0;
+    char name[NAME_SIZE];
+
+    if (!pg->inherited[0])
+        return;
+    size_t length = text_print(name, sizeof name, "%.*s", (int)strcspn(pg->inherited, " "), pg->inherited);
+    const char *value = pg->inherited + length + (pg->inherited[length] == ' ');
+    const struct advice keep =
+        advice_anywhere("rmctl config set --postgresql %s %s", shell_word(name).text, shell_word(value).text);
+    if (pg->state == PG_PRIMARY)
+        problems_advise(problems, PROBLEM_PARAMETER_WOULD_DROP, keep,
+                        "its configuration files set a lower %s than the running server uses, so a restart would "
+                        "lower it. To keep the value, run",
+                        name);
+    else if (cluster_follows(&manager->cluster) && !is_noted)
+        problems_advise(problems, PROBLEM_SOURCE_PARAMETER_HIGHER, keep,
+                        "it runs with a higher %s than its files set, because the source has needed that. To keep the "
+                        "value after a promotion, run",
+                        name);
+}
+
 static void problems_of_server(const struct pg_status *pg, const char *node_name, bool follows,
                                struct problems *problems)
 {
@@ -183,17 +208,6 @@ static void problems_of_server(const struct pg_status *pg, const char *node_name
                         advice_anywhere("rmctl restart %s", shell_word(node_name).text),
                         "pg_rewind could not repair it after a failover, because it has no data checksums and "
                         "wal_log_hints is not active yet. To activate that, run");
-    if (pg->inherited[0] && pg->state == PG_PRIMARY) {
-        char name[NAME_SIZE];
-        size_t length = text_print(name, sizeof name, "%.*s", (int)strcspn(pg->inherited, " "), pg->inherited);
-        const char *value = pg->inherited + length + (pg->inherited[length] == ' ');
-        problems_advise(
-            problems, PROBLEM_PARAMETER_WOULD_DROP,
-            advice_anywhere("rmctl config set --postgresql %s %s", shell_word(name).text, shell_word(value).text),
-            "its configuration files set a lower %s than the running server uses, so a restart would lower it. To keep "
-            "the value, run",
-            name);
-    }
     if (pg->broken_library[0])
         problems_add(problems, PROBLEM_LIBRARY_BROKEN,
                      "needs a restart of PostgreSQL: since an update, it cannot load the library %s, so functions, "
@@ -373,6 +387,8 @@ void manager_list_problems(const struct manager *manager, struct problems *ret_p
         problems_add(problems, PROBLEM_VOLUME_MISSING, "%s", pg->volume_problem);
     else
         problems_of_server(pg, node_name, cluster_follows(&manager->cluster), problems);
+    if (!node_other_system(&manager->cluster, pg) && pg->volumes == VOLUMES_COMPLETE)
+        problems_of_inherited(manager, problems);
     problems_of_volume_way(manager, problems);
     problems_of_room(manager, problems);
     wal_report_problems(&manager->cluster, &manager->node, problems);

@@ -92,6 +92,18 @@ static void note_high_water(struct manager *manager)
     manager_problem(manager, SOURCE_WAL_DAMAGE, damage);
 }
 
+/* ACT_RECEIVE lasts for minutes. An earlier failure is over as soon as the primary sends WAL to the present one. */
+static void note_receiving(struct manager *manager)
+{
+    const struct report *primary = manager->node.primary;
+
+    if (!primary || manager->failed_action.kind != ACT_RECEIVE || !node_acts(&manager->node, ACT_RECEIVE))
+        return;
+    for (uint32_t i = 0; i < primary->walsender_count; i++)
+        if (primary->walsenders[i].node_id == manager->node.node_id && primary->walsenders[i].streaming)
+            manager_problem(manager, SOURCE_ACTION, "");
+}
+
 void manager_pg_status(struct manager *manager, const struct pg_status *seen, int64_t now_us)
 {
     bool foreign_before = manager->node.foreign_walsender_again;
@@ -100,6 +112,7 @@ void manager_pg_status(struct manager *manager, const struct pg_status *seen, in
     note_config_error(manager, seen);
     note_override(manager, seen);
     note_dropped_slots(manager, seen);
+    note_receiving(manager);
     note_backups(manager, EVENT_BACKUP_END, &manager->node.pg.copy, &seen->copy);
     note_backups(manager, EVENT_BACKUP_BEGIN, &seen->copy, &manager->node.pg.copy);
     manager->observes = true;

@@ -241,6 +241,47 @@ static void a_damaged_source_is_not_told_as_a_failed_action_too(void)
     CU_ASSERT(is_failed_action(-1, false) && !is_failed_action(0, false) && !is_failed_action(-1, true));
 }
 
+/* An earlier action of this kind has failed, and ACT_RECEIVE runs now. */
+static bool still_fails(enum act_kind kind, bool streams)
+{
+    static struct report primary;
+    static struct pg_status seen;
+
+    begin(B);
+    manager_acted(manager, &(struct pg_result){ .kind = kind, .code = -1 }, NOW);
+    primary = (struct report){ .walsender_count = 1, .walsenders = { { .node_id = B, .streaming = streams } } };
+    manager->node.primary = &primary;
+    manager->node.acting = ACT_RECEIVE;
+    manager->node.acted_at_us = 0;
+    seen = *pg;
+    manager_pg_status(manager, &seen, NOW);
+    return manager->problems[SOURCE_ACTION][0] != '\0';
+}
+
+static void a_failure_to_receive_ends_with_the_next_stream(void)
+{
+    CU_ASSERT(!still_fails(ACT_RECEIVE, true) && still_fails(ACT_RECEIVE, false) && still_fails(ACT_CONFIGURE, true));
+}
+
+static bool notes_higher_value(bool follows, const char *inherited)
+{
+    static struct problems problems;
+
+    begin(B);
+    if (follows)
+        manager->cluster.operation.kind = OPERATION_FOLLOW;
+    (void)text_copy(pg->inherited, sizeof pg->inherited, inherited);
+    problems.count = 0;
+    manager_list_problems(manager, &problems);
+    return problems_named(&problems, PROBLEM_SOURCE_PARAMETER_HIGHER) != NULL;
+}
+
+static void a_standby_cluster_notes_a_value_that_only_its_source_has_set(void)
+{
+    CU_ASSERT(notes_higher_value(true, "max_connections 150") && !notes_higher_value(true, ""));
+    CU_ASSERT(!notes_higher_value(false, "max_connections 150"));
+}
+
 static bool reads(void)
 {
     outside.reads = 0;
@@ -284,6 +325,9 @@ static void the_worker_is_asked_only_for_a_task(void)
 }
 
 static const struct unit_test tests[] = {
+    { "a failure to receive ends with the next stream", a_failure_to_receive_ends_with_the_next_stream },
+    { "a standby cluster notes a value that only its source has set",
+      a_standby_cluster_notes_a_value_that_only_its_source_has_set },
     { "only a stream without a session can be unproved", only_a_stream_without_a_session_can_be_unproved },
     { "an update is reported with its effect", an_update_is_reported_with_its_effect },
     { "only a living guard of a primary is armed", only_a_living_guard_of_a_primary_is_armed },

@@ -306,8 +306,11 @@ static void wal_report_slot(const struct cluster *cluster, const struct node_vie
                      member->name);
     else if (foreign && slot->lost && (primary || !(slot->shared || slot->synced)) &&
              wal_report_names(&tallies->invalidated, slot))
-        problems_add(problems, PROBLEM_SLOT_INVALIDATED,
-                     "PostgreSQL has invalidated the slot %s: drop it, and set its client up again", slot->name);
+        problems_add(
+            problems, PROBLEM_SLOT_INVALIDATED,
+            "PostgreSQL has invalidated the slot %s: run \"SELECT pg_drop_replication_slot('%s')\" there, and set "
+            "its client up again",
+            slot->name, slot->name);
     else if (slot->lost || wal_report_much_wal(cluster, view, slot, &tallies->holding, problems))
         return;
     else if (slot->kind == SLOT_LOGICAL && !primary && !slot_is_copy(slot) && !slot->used && idle &&
