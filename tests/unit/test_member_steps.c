@@ -245,7 +245,6 @@ static void a_damaged_source_is_not_told_as_a_failed_action_too(void)
 static bool still_fails(enum act_kind kind, bool streams)
 {
     static struct report primary;
-    static struct pg_status seen;
 
     begin(B);
     manager_acted(manager, &(struct pg_result){ .kind = kind, .code = -1 }, NOW);
