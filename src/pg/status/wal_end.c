@@ -46,19 +46,30 @@ static uint64_t wal_end_segment_bytes(const struct probe *probe)
 
 static void wal_end_run_waldump(struct wal_end *run, struct timeline timeline, struct lsn from);
 
-/* Finds the newer timeline along which the log goes on from `end`, and its fork. False when the log ends there. */
+/*
+ * Finds the newer timeline along which the log goes on from `end`, and its fork. False when the log ends there. A
+ * timeline that began and ended within one segment may have no file, because that of its successor has its WAL too.
+ */
 static bool wal_end_next_timeline(struct probe *probe, struct timeline *timeline, struct lsn end, struct lsn *ret_fork)
 {
+    const char *data_directory = probe->config->data_directory;
+    const uint64_t bytes = wal_end_segment_bytes(probe);
+    struct timeline next = history_follow(data_directory, *timeline, (struct lsn){ end.at + 1 }, bytes);
+    struct lsn fork = *ret_fork;
     struct history history;
-    struct timeline next = history_follow(probe->config->data_directory, *timeline, (struct lsn){ end.at + 1 },
-                                          wal_end_segment_bytes(probe));
 
-    if (next.no == timeline->no || history_read(probe->config->data_directory, next, &history, NULL) < 0)
+    const bool skips = next.no == timeline->no && bytes != 0;
+    if (skips)
+        next = history_follow(data_directory, *timeline, (struct lsn){ end.at - end.at % bytes + bytes }, bytes);
+    if (next.no == timeline->no || history_read(data_directory, next, &history, NULL) < 0)
         return false;
     for (uint32_t i = 0; i < history.count; i++) {
         if (history.rows[i].timeline.no == timeline->no)
-            *ret_fork = history.rows[i].end;
+            fork = history.rows[i].end;
     }
+    if (skips && fork.at != end.at)
+        return false;
+    *ret_fork = fork;
     *timeline = next;
     return true;
 }

@@ -1,0 +1,47 @@
+"""A delayed standby beside changes of the primary."""
+
+from checks import hold
+from helpers.logical import power_off
+from shell import wait_for
+from trial import scenario
+
+COMMAND_S = 60
+RECEIVES_S = 40
+
+
+def wait_received(primary, delayed):
+    """Writes a segment, and waits until the delayed standby's slot has passed it."""
+    primary.sql("SELECT pg_logical_emit_message(true, 'test', 'x'), pg_switch_wal()")
+    position = primary.value("SELECT pg_current_wal_lsn()")
+    primary.sql("SELECT pg_logical_emit_message(true, 'test', 'x')")
+    query = f"SELECT 1 FROM pg_replication_slots WHERE slot_name = 'repmgr_slot_{delayed.number}' AND restart_lsn > '{position}'"
+    wait_for("the delayed standby to receive WAL", lambda: primary.sql(query), RECEIVES_S, 0.3)
+
+
+@scenario(durability=(), root=True, bare="an archive would end the segment at each switchover")
+def delayed_misses_two_switchovers(stage, _note):
+    """a delayed standby that has missed two switchovers within one segment still knows its end of WAL after a restart"""
+    cluster = stage.cluster = stage.new_cluster(3, 0)
+    cluster.found()
+    first, second, delayed = cluster.data_nodes
+    first.rmctl("member", "set", delayed.name, "recovery_min_apply_delay", "1h")
+    wait_for("the delay", lambda: delayed.value("SHOW recovery_min_apply_delay") == "1h", RECEIVES_S)
+    wait_received(first, delayed)
+    power_off(delayed)
+    for node in (second, first):
+        node.rmctl("switchover", node.name, timeout_s=COMMAND_S)
+    segment = first.value("SELECT pg_walfile_name(pg_current_wal_lsn())")
+    delayed.boot()
+
+    def is_removed():
+        wait_received(first, delayed)
+        return not any(node.sql(f"CHECKPOINT; SELECT 1 FROM pg_ls_waldir() WHERE substr(name, 9) = '{segment[8:]}'",
+                                timeout_s=COMMAND_S) for node in (first, second))
+    wait_for("the others to remove that segment", is_removed, COMMAND_S, 2)
+    power_off(delayed)
+    second.rmctl("switchover", second.name, timeout_s=COMMAND_S)
+    delayed.boot()      # it reads its end from disk, to compare it with the new timeline
+    wait_received(second, delayed)
+    hold("it has found its end on the third timeline", delayed.host.count_in("from=stopped to=starting timeline=3", "daemon.log"))
+    first.rmctl("member", "set", delayed.name, "recovery_min_apply_delay", "0")
+    cluster.wait_settled()
