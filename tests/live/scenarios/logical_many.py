@@ -71,7 +71,7 @@ def logical_many_slots(stage, _note):
 
 @scenario(**NATIVE)
 def logical_consumer_stays_away(stage, _note):
-    """after a switchover, a consumer that stays away holds up no other copy, and later gets each change that it had not confirmed"""
+    """after a switchover, a consumer that stays away holds up no other copy, and later gets all that it had not confirmed"""
     cluster = found(stage, 2)
     first, second = cluster.data_nodes
     source = f"{first.conninfo} dbname=app password={cluster.password}"
@@ -140,3 +140,4 @@ def logical_copies_after_demotion(stage, _note):
                  lambda about=node: named_problems.names(asked, about) & {"slot_unused", "slot_invalidated"}, COPY_S, 1)
         node.sql(f"SELECT pg_drop_replication_slot('{tenant(0)}')")
     wait_for("status to pass", lambda: asked.rmctl("status"), 30, 0.5)
+    stage.place.cluster = region    # the checks after a scenario need the side that has the primary

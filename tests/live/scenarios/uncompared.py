@@ -72,7 +72,8 @@ def recycled_in_single_user(stage, _note):
     run_program(primary, "pg_resetwal", "-f")
     write_in_single_user_mode(primary, *PASS_SEGMENTS)
     boot(*commits.cluster.nodes)
-    wait_for("a decision", lambda: commits.cluster.writable_nodes() or "has run without raftmgrd" in commits.witness.status_text(),
+    wait_for("a decision",
+             lambda: commits.cluster.writable_nodes() or "has run without raftmgrd" in commits.witness.status_text(),
              WAIT_S, 0.3)
     for node in commits.cluster.writable_nodes():
         commits.check(node)
