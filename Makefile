@@ -462,7 +462,8 @@ FETCH_STEP = "postgres=tools/postgres.sh 15 && tools/postgres.sh 17 || echo 'pos
 # These suites only compute. The others mostly wait, and meanwhile the programs are built.
 PURE_SUITES = $(filter cluster_% decide_% node_% sync_set% manager% codec lag_limit lease,$(UNIT_NAMES))
 # These of them try all combinations, which takes ten times as long with the sanitizers. `make check` and the gate have the time.
-WALKING_SUITES := cluster_check cluster_override cluster_settings cluster_timelines decide_leader lag_limit lease
+WALKING_SUITES := cluster_check cluster_override cluster_requirements cluster_settings cluster_timelines decide_leader lag_limit \
+	lease sync_set
 RUN_SUITES = BUILD=$(SANITIZED) tools/sanitized.sh $(SANITIZED) unit
 WAITING_SUITES = $(filter-out $(PURE_SUITES),$(UNIT_NAMES))
 # $(call strict_steps,STEP) runs that step while the first build goes on.
