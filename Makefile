@@ -466,18 +466,19 @@ WALKING_SUITES := cluster_check cluster_override cluster_requirements cluster_se
 	lease sync_set
 RUN_SUITES = BUILD=$(SANITIZED) tools/sanitized.sh $(SANITIZED) unit
 WAITING_SUITES = $(filter-out $(PURE_SUITES),$(UNIT_NAMES))
-# $(call strict_steps,STEP) runs that step while the first build goes on.
+# $(call strict_steps,STEP,MORE) runs STEP while the first build goes on. MORE comes before clang-tidy, which ends the row
+# because it can use all processors when the live tests are over.
 strict_steps = "layers=$(MAKE) layers" "build-asan&=$(MAKE_BESIDE) sanitized" $(1) wait \
 	"build&=$(MAKE) $(PARALLEL) all helpers sim-bin" $(SHORT_LINT_STEPS) "fuzz=$(MAKE_BESIDE) fuzz-seeded" \
 	"live-asan=$(MAKE_BESIDE) live-asan" "unit-pure-asan&=$(RUN_SUITES) $(filter-out $(WALKING_SUITES),$(PURE_SUITES))" \
 	"unit-asan=$(RUN_SUITES) $(WAITING_SUITES)" "runners=tests/release/self-test" wait \
-	"setup=tests/fresh/self-test" "draws=tests/soak/self-test" $(call lint_steps,lint-c) "stops&=$(MAKE) stops-seeded"
+	"setup=tests/fresh/self-test" "draws=tests/soak/self-test" "stops&=$(MAKE) stops-seeded" $(2) $(call lint_steps,lint-c)
 # Only `make test-matrix` runs all short live tests. `make test-strict` runs the first of these with the sanitizers.
 NOT_IN_TEST := daemon-stopped daemon-restarted standby-hung settings-overridden stopped-smartly partitioned-unfenced tail-taken untrusted-invited \
 	stale-read register-and-clone postmaster-killed
-# LONG_LIVE=no also omits the restore and the major upgrade, which take a fifth of the time of `make test-both`.
+# LONG_LIVE=no also omits the restore, the major upgrade and two slow tests of damaged WAL. The gate runs them.
 ifeq ($(LONG_LIVE),no)
-NOT_IN_TEST += restore-lived-in
+NOT_IN_TEST += restore-lived-in flipped-bit savepoints-power-cut
 else
 UPGRADE_STEP = "live-upgrade=tests/live/run major-15-to-17"
 endif
@@ -487,9 +488,8 @@ RUN_PLAIN = UNIT_SAMPLE=1 $(BUILD)/bin/reaper $(UNIT_BIN)
 # $(call test_steps,LIVE STEPS). Two rows of steps compute beside the live tests, so only the first may call make.
 test_steps = "build-unit&=$(MAKE) $(PARALLEL) unit-bin" "unit-pure&=$(RUN_PLAIN) $(PURE_SUITES)" \
 	start $(UPGRADE_STEP) $(SIM_STEPS) $(1) wait "unit=$(RUN_PLAIN) $(WAITING_SUITES)"
-# The same without the unit suites that strict_steps have run with the sanitizers, which saves their second build.
-remaining_steps = $(foreach suite,$(WALKING_SUITES),"unit-$(suite)&=$(MAKE) unit T=$(suite)") \
-	start $(UPGRADE_STEP) $(SIM_STEPS) $(1)
+# The unit suites that strict_steps do not run with the sanitizers. Only these are built a second time.
+WALKING_STEPS = $(foreach suite,$(WALKING_SUITES),"unit-$(suite)&=$(MAKE) unit T=$(suite)")
 
 test: ## the unit tests, the simulator and the short live tests; sets up what they need
 	@tools/deps.sh test
@@ -501,7 +501,8 @@ test-strict: deps-strict ## the linters, the fuzz targets, and tests with the sa
 	+@tools/tally.sh $(BUILD)/log $(call strict_steps)
 
 test-both: deps-strict ## what a change must pass: test and test-strict side by side, with a second PostgreSQL
-	+@tools/tally.sh $(BUILD)/log $(call strict_steps,$(FETCH_STEP)) $(call remaining_steps,$(SHORT_LIVE_STEP))
+	+@tools/tally.sh $(BUILD)/log $(call strict_steps,$(FETCH_STEP),$(WALKING_STEPS)) \
+		start $(UPGRADE_STEP) $(SIM_STEPS) $(SHORT_LIVE_STEP)
 
 test-all: deps-all ## the same with the simulator's planted bugs and all live tests
 	+@tools/tally.sh $(BUILD)/log $(call strict_steps,$(FETCH_STEP)) \
