@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-"""Files that no test here can run agree with the source: limits.md, the rpm, and the nightly workflow.
+"""Files that no test here can run agree with the source: limits.md, the rpm, the nightly workflow, and the floors of coverage.
 
 An argument names another tree, whose files are then held against this source.
 """
@@ -74,5 +74,12 @@ def nightly():
         yield f"nightly.yml does not run the part {part}"
 
 
+def floors():
+    """`make cover` fails for a file of src/core without a floor, but only after a long run."""
+    listed = {line.partition(" ")[0] for line in text_of("tests/lint/cover-floors.txt").splitlines()}
+    for path in sorted({str(path.relative_to(SOURCE)) for path in SOURCE.glob("src/core/**/*.c")} - listed):
+        yield f'tests/lint/cover-floors.txt has no floor for a new file: add the line "{path} 0" at its place in the order'
+
+
 if __name__ == "__main__":
-    sys.exit("\n".join(f"agreements: {fault}" for fault in (*limits(), *rpm(), *nightly())) or None)
+    sys.exit("\n".join(f"agreements: {fault}" for fault in (*limits(), *rpm(), *nightly(), *floors())) or None)
