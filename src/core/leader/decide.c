@@ -416,12 +416,18 @@ bool leader_raise_format(struct leader_turn *turn)
  */
 static bool paused_restart(struct leader_turn *turn)
 {
-    const struct report *report = leader_report(turn, turn->cluster->primary.node_id);
+    const struct cluster *cluster = turn->cluster;
+    const struct report *report = leader_report(turn, cluster->primary.node_id);
 
-    if (!report || report->pg_state != PG_STOPPED || (!report->pg_was_primary && turn->cluster->format < 6) ||
-        !token_is(report->token, turn->cluster->token) || report->applied < turn->cluster->primary.permitted_at ||
-        (report->trouble != TROUBLE_STOPPED && report->trouble != TROUBLE_DOWN) ||
-        !directory_is(report->directory, turn->cluster->primary.directory))
+    if (!report)
+        return false;
+    const bool is_current = token_is(report->token, cluster->token) && report->applied >= cluster->primary.permitted_at;
+    const bool has_stopped =
+        report->pg_state == PG_STOPPED && (report->trouble == TROUBLE_STOPPED || report->trouble == TROUBLE_DOWN);
+    const bool has_same_data = directory_is(report->directory, cluster->primary.directory);
+    const bool role_permits_start = report->pg_was_primary || cluster->format >= 6;
+
+    if (!is_current || !has_stopped || !has_same_data || !role_permits_start)
         return false;
     restart_in_place(turn, report);
     return true;

@@ -153,11 +153,18 @@ void fields_join(struct walk *walk, struct command *command)
 
 bool cluster_readmits_in_failover(const struct cluster *cluster, const struct member *member)
 {
-    return cluster->format >= 6 && member && cluster_fenced(cluster) && !change_is_open(&cluster->change) &&
-           !part_is_behind(&member->part) && !member->written_off && member->kind == NODE_DATA &&
-           (member->node_id == cluster->primary.node_id || cluster_requires(cluster, member) ||
-            (member->registered && member->start_no == 0)) &&
-           (!member->voter || cluster->config_version < cluster->operation.at || cluster_follows(cluster));
+    const bool in_failover = cluster_fenced(cluster) && !change_is_open(&cluster->change);
+
+    if (cluster->format < 6 || !member || !in_failover)
+        return false;
+    const bool data_counts = member->kind == NODE_DATA && !member->written_off && !part_is_behind(&member->part);
+    const bool was_primary = member->node_id == cluster->primary.node_id;
+    const bool awaits_hello = member->registered && member->start_no == 0;
+    const bool data_is_needed = was_primary || cluster_requires(cluster, member) || awaits_hello;
+    /* The voters may change once in a failover (R11). A standby cluster has no lease that a change could endanger. */
+    const bool voters_may_change = cluster->config_version < cluster->operation.at || cluster_follows(cluster);
+
+    return data_counts && data_is_needed && (!member->voter || voters_may_change);
 }
 
 static enum apply_result join_refused(const struct cluster *cluster, const struct command *command, char *reason)

@@ -152,10 +152,19 @@ static bool follower_rewinds_unasked(const struct node_turn *turn, struct lsn fo
     const struct wal_point end = view->source.inquiry.question.end;
     const bool shallow = end.lsn.at - fork.at <= cluster->policy.maximum_lag_on_failover_bytes;
     const bool own = lsn_cmp(fork, cluster->following.demoted_at) <= 0;
+    const bool shares_history = look->match == MATCH_SAME || view->pg.needs_wal;
 
-    return view->rejoin != REJOIN_FOLLOW && shallow && !own && (look->match == MATCH_SAME || view->pg.needs_wal) &&
-           look->end.timeline.no > end.timeline.no && !follower_suspects_restore(turn) &&
-           follower_count_others(turn, false, 0) > 0 && !node_is_last_copy(turn, GIVE_UP_WAL);
+    if (view->rejoin == REJOIN_FOLLOW)
+        return false;
+    /* The rewind would remove more WAL than a failover may lose, or WAL that this cluster wrote. */
+    if (!shallow || own)
+        return false;
+    const bool source_failed_over =
+        shares_history && look->end.timeline.no > end.timeline.no && !follower_suspects_restore(turn);
+    if (!source_failed_over)
+        return false;
+    const bool another_copy_remains = follower_count_others(turn, false, 0) > 0 && !node_is_last_copy(turn, GIVE_UP_WAL);
+    return another_copy_remains;
 }
 
 static bool follower_rewind_fails(const struct node_turn *turn)

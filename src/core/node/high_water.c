@@ -48,11 +48,18 @@ static bool high_water_ran_as_primary(const struct node_view *view, const struct
 {
     const struct pg_status *pg = &view->pg;
     const struct high_water mark = high_water_of(view);
+    const bool stopped_as_primary = pg->state == PG_STOPPED && pg->was_primary && !pg->unstarted_copy;
+    const bool standby_at_mark = mark.end.lsn.at != 0 && !mark.wrote;
+    const bool on_timeline_of_mark = pg->timeline.no == mark.end.timeline.no;
 
-    return pg->state == PG_STOPPED && pg->was_primary && !pg->unstarted_copy && !mark.wrote && mark.end.lsn.at != 0 &&
-           pg->timeline.no == mark.end.timeline.no &&
-           (!view->hello ||
-            (cluster->primary.node_id != view->node_id && !cluster_gave_to(cluster, view->node_id, pg->timeline)));
+    if (!stopped_as_primary || !standby_at_mark || !on_timeline_of_mark)
+        return false;
+    /* Before this node's HELLO, the agreed state may be outdated, and so proves no permission (R10). */
+    if (!view->hello)
+        return true;
+    const bool had_permission =
+        cluster->primary.node_id == view->node_id || cluster_gave_to(cluster, view->node_id, pg->timeline);
+    return !had_permission;
 }
 
 /* A later timeline ends the finding, since only an accepted loss leads there. So does the return of the right files. */
@@ -313,10 +320,12 @@ bool node_replaces_damaged(struct node_turn *turn)
     const enum wal_match match = comparison_ask(view, node_primary_report(turn));
     /* If the primary lacks the marked record too, its stream has replaced that record, and the data is kept. */
     const bool replaced = high_water_differs(view) && match != MATCH_PENDING && match != MATCH_DIFFERENT;
+    const bool lost_own_wal = check.is_short && mark.wrote;
+    const bool needs_clone = check.broken || replaced || lost_own_wal;
+    const bool must_be_kept = mark.forked || node_is_last_copy(turn, GIVE_UP_SERVER);
+    const bool stopped_or_standby = view->pg.state == PG_STOPPED || view->pg.state == PG_STANDBY;
 
-    if (mark.forked || node_is_last_copy(turn, GIVE_UP_SERVER) ||
-        !(check.broken || replaced || (check.is_short && mark.wrote)) ||
-        (view->pg.state != PG_STOPPED && view->pg.state != PG_STANDBY))
+    if (!needs_clone || must_be_kept || !stopped_or_standby)
         return false;
     if (mark.strayed && (view->acting == ACT_STOP || node_awaits_comparison(turn))) {
         node_because(turn, WHY_STANDBY_COMPARE, NULL);
