@@ -1,6 +1,7 @@
 /* join_right.c - see join_right.h. */
 #include "core/join_right.h"
 
+#include "base/fixed_words.h"
 #include "base/text.h"
 
 enum join_right join_right_of_permit(const struct permit *permit, int64_t wall_us)
@@ -78,7 +79,7 @@ const char *join_right_reason(enum join_right right)
 {
     static const char *const reasons[] = {
         [RIGHT_GRANTED] = "",
-        [RIGHT_NONE] = "the cluster does not know this secret or invitation",
+        [RIGHT_NONE] = JOIN_UNKNOWN,
         [RIGHT_USED] = "the invitation was used already",
         [RIGHT_EXPIRED] = "the invitation has expired",
         [RIGHT_WITHDRAWN] = "the invitation was withdrawn",

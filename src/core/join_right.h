@@ -33,7 +33,7 @@ enum join_right join_right_find(const struct cluster *cluster, const struct join
                                 struct command_join *join);
 /* Whether this permit admits anybody now. NULL is RIGHT_NONE. */
 enum join_right join_right_of_permit(const struct permit *permit, int64_t wall_us);
-/* For people: why the caller is refused; and that together with what helps. */
+/* Why the caller is refused; and that together with what helps. The reason for RIGHT_NONE is protocol. */
 const char *join_right_reason(enum join_right right);
 void join_right_explain(enum join_right right, char *ret_text, size_t size);
 

@@ -2,14 +2,11 @@
 #include "daemon/daemon.h"
 
 #include "base/clock.h"
+#include "base/fixed_words.h"
 #include "core/epoch.h"
 #include "core/log/codec.h"
 #include "daemon/common/event_log.h"
 #include "daemon/disk_calls.h"
-
-/* In the refusal of a member of the older epoch. By these words it knows that its standby may go on. A refusal has no
- * other field, so they are part of the protocol, and must never change. */
-#define STAYS_TEXT "a node was promoted by force, and this member has answered then: it joins again by itself"
 
 /* An address is new: live_keep_peers() calls it. */
 static void live_call_peers(struct daemon *daemon)
@@ -127,7 +124,7 @@ static void live_expelled(void *ctx, const char *reason)
 
     if (!daemon->consensus || daemon->closing)
         return;
-    if (strcmp(reason, STAYS_TEXT) == 0)
+    if (fixed_words_stays(reason))
         manager_left_behind(daemon->manager, true);
     manager_removed(daemon->manager);
     daemon_wake(daemon);

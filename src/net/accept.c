@@ -5,11 +5,11 @@
  * new one replaces one of the address that has most of them, and first one that has sent nothing. So a flood displaces
  * its own connections, and a member has all its time for the handshake.
  */
+#include "base/fixed_words.h"
 #include "net/address.h"
 #include "net/hello.h"
 #include "net/private.h"
 #include "net/proof.h"
-#include "net/seek.h"
 
 #include <errno.h>
 #include <netdb.h>

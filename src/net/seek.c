@@ -1,15 +1,16 @@
 /* seek.c - see seek.h. */
 #include "net/seek.h"
 
+#include "base/fixed_words.h"
 #include "net/private.h"
 
 #define SEEK_AFTER_MS 3000 /* a restart or a failover is usually over by then */
 
 static void seek_take_hint(struct seek *seek, const struct conn *refused)
 {
-    const char *hint = strstr(refused->why.text, SEEK_HINT);
+    const char *hint = fixed_words_hinted_address(refused->why.text);
 
-    if (hint && !text_copy(seek->hint, sizeof seek->hint, hint + strlen(SEEK_HINT)))
+    if (hint && !text_copy(seek->hint, sizeof seek->hint, hint))
         seek->hint[0] = '\0';
 }
 

@@ -13,9 +13,6 @@
 
 #include "net/conn.h"
 
-/* In the refusal of a call for another member, before that member's address. */
-#define SEEK_HINT ", which is at "
-
 struct seek {
     struct conn *conn; /* the call in progress; NULL: none */
     uint64_t since;    /* uv_now() of the first failure; 0: the peer is connected */

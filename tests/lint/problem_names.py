@@ -2,7 +2,7 @@
 """Holds the table of problems against the source and the tests, and finds code that searches raftmgr's own messages.
 
 A search is suspect if it looks into a message, or if it looks for words that the source also prints. searches.txt lists
-those that are allowed, with the reason.
+those that are allowed, with the reason. Only fixed_words.h may search for the sentences that it defines.
 
 A sentence that tells the operator to run rmctl needs an offer, so that status checks the command first. mentions.txt
 lists the sentences that have none, with the reason.
@@ -18,11 +18,12 @@ import sys
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 STRING = r'"(?:\\.|[^"\\])*"'
 ARGUMENT = rf'(?:{STRING}|[^,()"]|\((?:{STRING}|[^()"])*\))+'
-SEARCH = re.compile(rf"\b(strstr|strcasestr|strncmp|strcmp)\(({ARGUMENT}),\s*({ARGUMENT})")
+SEARCH = re.compile(rf"\b(strstr|strcasestr|strncmp|strcmp|memcmp)\(({ARGUMENT}),\s*({ARGUMENT})")
 MESSAGE = re.compile(r"problem|waiting\b|reason|refusals|failure|\bnote$|\bcause\b|\b(err|was|why)(->|\.)text")
 CONSTANT = re.compile(r'"|\b[A-Z]{2}[A-Z_]+\b|why_text')
 SCRIPT_SEARCH = re.compile(r"""(?:grep(?: -\w+)* |re\.\w+\(r)["']([^"']+)["']|["']([^"']+)["'] (?:not )?in """)
 OLDER = "src/core/older_problems.c"
+FIXED = "src/base/fixed_words.h"
 COMMENT_OR_STRING = re.compile(rf"/\*.*?\*/|'(?:\\.|[^'\\])'|({STRING})", re.S)
 RAISES = re.compile(rf'\b(?:problems|notes)_add\(\s*[^,]+,\s*PROBLEM_(\w+),((?:{STRING}|[^";])*);')
 TELLS = re.compile(r'(?:[\w%-]+[.,:;]? ){0,3}[Rr]un \\"rmctl [^\\"]*|\b(?:RUN_REINIT|DISCARD_COMMAND|PASSWORD_REMEDY)\b')
@@ -63,20 +64,29 @@ def find_searches(sources):
     """Yields the file and the sought text of each suspect search. A macro is followed by its value."""
     code = "".join(text for path, text in sources.items() if path != OLDER)
     macros = dict(re.findall(rf"#define (\w+)[\s\\]+({STRING})", code))
+    fixed = re.findall(r"#define (\w+) ", sources[FIXED])
     printed = re.sub(r'"\s+"', "", re.sub(rf"strlen\({STRING}\)|/\*.*?\*/", "", SEARCH.sub("", code), flags=re.S))
 
     def is_own(words):
         return re.search(r"[a-z]{2} [a-z]|rmctl ", words) and words in printed
 
     for path, text in sources.items():
-        for function, within, sought in SEARCH.findall(text) if path != OLDER else ():
+        for function, within, sought in SEARCH.findall(text) if path not in (OLDER, FIXED) else ():
             looks_into = MESSAGE.search(within) and (CONSTANT.search(sought) or function.endswith("str"))
-            if looks_into or (function != "strcmp" and is_own(macros.get(sought, sought).strip('"'))):
+            if looks_into or sought in fixed or (function != "strcmp" and is_own(macros.get(sought, sought).strip('"'))):
                 yield f"{path} {' '.join(sought.split())} {macros.get(sought, '')}".strip()
     for path, text in read("packaging/**/*", "docs/examples/**/*", "src/**/*.sh").items():
         for match in SCRIPT_SEARCH.finditer(text):
             if is_own((match[1] or match[2]).strip("^$")):
                 yield f'{path} "{match[1] or match[2]}"'
+
+
+def check_fixed(sources):
+    """A search for a sentence that is protocol is noticed wherever it stands, and a comparison of other bytes is not."""
+    planted = "memcmp(line, CHANGE_INCOMPLETE, length) || memcmp(page, MAGIC, 4)"
+    found = [one for one in find_searches({FIXED: sources[FIXED], "a.c": planted}) if one.startswith("a.c ")]
+    if found != ['a.c CHANGE_INCOMPLETE "Incomplete: "']:
+        yield "a search for a fixed sentence is not noticed, or another comparison is taken for one"
 
 
 def find_mentions(sources):
@@ -137,7 +147,7 @@ def main():
     sources = read("src/**/*.[ch]", "src/**/*.def")
     listed = {line for line in (ROOT / "tests/lint/searches.txt").read_text("utf-8").splitlines() if line and line[0] != "#"}
     found = set(find_searches(sources))
-    faults = [*check_table(sources), *check_mentions(sources), *check_sought(sources),
+    faults = [*check_table(sources), *check_fixed(sources), *check_mentions(sources), *check_sought(sources),
               *(f"{one}: use a name or a code instead of searching a message (tests/lint/searches.txt)"
                 for one in sorted(found - listed)),
               *(f"{one}: searches.txt lists it, but the search or its words have changed" for one in sorted(listed - found))]

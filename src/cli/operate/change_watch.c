@@ -2,6 +2,7 @@
 #include "cli/operate/change_watch.h"
 
 #include "base/clock.h"
+#include "base/fixed_words.h"
 #include "base/our_file.h"
 #include "base/shell.h"
 #include "base/text.h"
@@ -58,7 +59,7 @@ static void watch_show_note(const char *note)
 {
     bool warns = strncmp(note, CHANGE_WARNING, strlen(CHANGE_WARNING)) == 0;
 
-    if (strncmp(note, CHANGE_INCOMPLETE, strlen(CHANGE_INCOMPLETE)) != 0)
+    if (!fixed_words_shortfall(note))
         say(warns ? SAY_WARNING : SAY_NOTICE, "%s", note + (warns ? strlen(CHANGE_WARNING) : 0));
 }
 

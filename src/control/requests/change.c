@@ -4,6 +4,7 @@
  *
  * The request ends when the command is in the log. The status shows what becomes of it.
  */
+#include "base/fixed_words.h"
 #include "base/moment.h"
 #include "base/shell.h"
 #include "control/confirm.h"
@@ -190,8 +191,7 @@ static void change_tell_loss(struct request *request, const struct status_facts 
 
     for (const char *line = change->notes; *line; line += strspn(line, "\n")) {
         int length = (int)strcspn(line, "\n");
-        if (strncmp(line, CHANGE_INCOMPLETE, strlen(CHANGE_INCOMPLETE)) == 0 ||
-            strncmp(line, CHANGE_WARNING, strlen(CHANGE_WARNING)) == 0)
+        if (fixed_words_shortfall(line) || strncmp(line, CHANGE_WARNING, strlen(CHANGE_WARNING)) == 0)
             request_tell(request, "WARNING", "%.*s", length - (int)strcspn(line, " ") - 1, strchr(line, ' ') + 1);
         line += length;
     }

@@ -17,9 +17,8 @@
 #define CHANGE_FINDINGS_SIZE 4096
 #define FINDING_REFUSES '!' /* the first letter of a finding */
 #define FINDING_WARNS '+'
-#define CHANGE_INCOMPLETE "Incomplete: " /* begins the first note of a copy that may lack commits up to its target */
-#define CHANGE_WARNING "Warning: "       /* begins a note that `restore --commit` repeats */
-#define PAST_BRANCHES_MAX 8              /* earlier generations that are remembered */
+#define CHANGE_WARNING "Warning: " /* begins a note that `restore --commit` repeats */
+#define PAST_BRANCHES_MAX 8        /* earlier generations that are remembered */
 
 enum change_kind { CHANGE_UPGRADE = 0, CHANGE_RESTORE = 1 };
 

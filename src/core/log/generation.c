@@ -1,6 +1,7 @@
 /* generation.c - see generation.h. */
 #include "core/log/generation.h"
 
+#include "base/fixed_words.h"
 #include "core/log/timelines.h"
 
 struct directory_id change_directory(const struct cluster *cluster, uint64_t change_at, const struct member *member)
@@ -68,11 +69,7 @@ bool change_gives_way(const struct cluster *cluster, const struct change_wish *w
 
 const char *change_shortfall(const struct change *change)
 {
-    size_t length = sizeof CHANGE_INCOMPLETE - 1;
-
-    return change->wish.kind == CHANGE_RESTORE && memcmp(change->notes, CHANGE_INCOMPLETE, length) == 0
-               ? change->notes + length
-               : NULL;
+    return change->wish.kind == CHANGE_RESTORE ? fixed_words_shortfall(change->notes) : NULL;
 }
 
 bool change_is_held(const struct cluster *cluster)

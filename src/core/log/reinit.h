@@ -7,10 +7,8 @@
 #ifndef RAFTMGR_CORE_LOG_REINIT_H
 #define RAFTMGR_CORE_LOG_REINIT_H
 
+#include "base/fixed_words.h"
 #include "core/types.h"
-
-/* The `failure` of an order that was canceled. It is stored in the log, so it must not change. */
-#define REINIT_CANCELED "an operator has canceled it"
 
 enum reinit_task {
     REINIT_CLONE = 0,
@@ -57,7 +55,7 @@ static inline bool reinit_clones(const struct reinit *order)
 /* The order was a rebuild, and it has failed by itself. */
 static inline bool reinit_has_failed(const struct reinit *order)
 {
-    return order->task == REINIT_CLONE && order->step == REINIT_FAILED && strcmp(order->failure, REINIT_CANCELED) != 0;
+    return order->task == REINIT_CLONE && order->step == REINIT_FAILED && !fixed_words_canceled(order->failure);
 }
 
 #endif

@@ -163,7 +163,8 @@ static bool follower_rewinds_unasked(const struct node_turn *turn, struct lsn fo
         shares_history && look->end.timeline.no > end.timeline.no && !follower_suspects_restore(turn);
     if (!source_failed_over)
         return false;
-    const bool another_copy_remains = follower_count_others(turn, false, 0) > 0 && !node_is_last_copy(turn, GIVE_UP_WAL);
+    const bool another_copy_remains =
+        follower_count_others(turn, false, 0) > 0 && !node_is_last_copy(turn, GIVE_UP_WAL);
     return another_copy_remains;
 }
 

@@ -2,11 +2,11 @@
 #include "daemon/membership/join.h"
 
 #include "base/clock.h"
+#include "base/fixed_words.h"
 #include "base/path.h"
 #include "base/rand.h"
 #include "base/shell.h"
 #include "base/text.h"
-#include "core/join_right.h"
 #include "daemon/common/event_log.h"
 #include "daemon/membership/join_message.h"
 
@@ -104,9 +104,8 @@ static void join_receive_answer(void *ctx, int status, const uint8_t *bytes, siz
         join_message_take(bytes, length, join_take_answer, join);
         return;
     }
-    const char *unknown = join_right_reason(RIGHT_NONE);
-    if (strstr(err->text, unknown) && !join->identity->removed && keys_used_invitation(join->keys)) {
-        join_note_answer(join, join_advise_replacement(join->identity->settings, unknown).text, true);
+    if (fixed_words_join_unknown(err->text) && !join->identity->removed && keys_used_invitation(join->keys)) {
+        join_note_answer(join, join_advise_replacement(join->identity->settings, JOIN_UNKNOWN).text, true);
         return;
     }
     (void)text_print(text, sizeof text, "could not ask '%s': %s", join->asked, err->text);

@@ -1,5 +1,6 @@
 /* notes.c - what the operator should know about the candidate before committing it. */
 #include "base/clock.h"
+#include "base/fixed_words.h"
 #include "base/text.h"
 #include "pg/actions/own_slots.h"
 #include "pg/connections/programs.h"
