@@ -58,6 +58,27 @@ static void a_new_primary_offers_its_debt_at_once(void)
     }
 }
 
+/* The mark is still the predecessor's. With `was_off`, this primary has run without archiving since its promotion. */
+static void a_note_is_lost_before_the_claim(void)
+{
+    for (int was_off = 0; was_off <= 1; was_off++) {
+        begin_care(was_off ? "steps-promoted-off" : "steps-promoted",
+                   (struct archive_mark){ .timeline = { 4 }, .histories = { 4 }, .wal = { 32 * MB } });
+        for (uint64_t segment = 32; segment <= 33; segment++)
+            put_segment(segment, NOTE_NONE);
+        pg->wal.known = true;
+        pg->end.at = 34 * MB + 500;
+        pg->wal.archive.mode = was_off ? ARCHIVE_OFF : ARCHIVE_ON;
+        turn();
+        pg->wal.archive.mode = ARCHIVE_ON;
+        turn();
+        turn();
+        CU_ASSERT_EQUAL(pg->wal.archive.mark.wal.at, (was_off ? 34 : 32) * MB);
+        for (uint64_t segment = 32; segment <= 33; segment++)
+            CU_ASSERT_EQUAL(look(name_of(segment)).notes[NOTE_READY], !was_off);
+    }
+}
+
 static void fill_disk(void)
 {
     pg->wal.room.total_bytes = 100 * MB;
@@ -392,6 +413,7 @@ static const struct unit_test tests[] = {
     { "a timeline within one segment is served", a_timeline_within_one_segment_is_served },
     { "without a mark few files are ready at a time", without_a_mark_few_files_are_ready_at_a_time },
     { "a new primary offers its debt at once", a_new_primary_offers_its_debt_at_once },
+    { "a note is lost before the claim", a_note_is_lost_before_the_claim },
     { "a full disk loses no WAL that the archive needs", a_full_disk_loses_no_wal_that_the_archive_needs },
     { "only the right word ends a doubt", only_the_right_word_ends_a_doubt },
     { "a clone owes the histories that it lacks", a_clone_owes_the_histories_that_it_lacks },

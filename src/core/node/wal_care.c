@@ -43,11 +43,15 @@ void wal_care_observe_mode(struct pg_status *pg, struct wal_care *care)
 
     if (pg->state != PG_PRIMARY || !pg->wal.known)
         return;
-    if (archive->mode == ARCHIVE_OFF && archive->own) {
+    /* The mark has an earlier timeline only if the cluster has archived until this promotion. */
+    const bool inherited = archive->mark.timeline.no != 0 && archive->mark.timeline.no < pg->timeline.no;
+    if (archive->mode == ARCHIVE_OFF && (archive->own || inherited)) {
         archive->own = false;
+        if (inherited)
+            archive->mark.timeline = pg->timeline;
         care->saved = (struct timeline){ 0 };
     }
-    if (!archive_is_unclaimed(pg) || (pg->timeline.no > 1 && pg->history.count == 0))
+    if (inherited || !archive_is_unclaimed(pg) || (pg->timeline.no > 1 && pg->history.count == 0))
         return;
     if (archive->mark.timeline.no != 0 && pg->history.count > 0)
         range.from = pg->history.rows[pg->history.count - 1].end;

@@ -68,8 +68,8 @@ struct wal_care {
 /* Extends that range. One that begins at 0 includes the history file. */
 void wal_care_expect_no_notes(const struct pg_status *pg, struct wal_care *care, struct wal_range range);
 /*
- * Adds the WAL that a primary has written before its claim, because it may not have archived then. A primary that does
- * not archive gives up its claim, so that the next daemon knows this too.
+ * Adds the WAL that a primary has written before its claim, unless it has archived since its promotion. A primary that
+ * does not archive gives up its claim and puts its timeline into the mark, so that the next daemon knows this too.
  */
 void wal_care_observe_mode(struct pg_status *pg, struct wal_care *care);
 /* Returns whether a crash has taken the note of this finished file, so that the mark must wait for it (G8.1). */

@@ -3,6 +3,7 @@
 import filecmp
 import glob
 import os
+import pathlib
 import re
 import shutil
 import signal
@@ -46,10 +47,11 @@ def archive_after_failovers(stage, note):
             "node", "check", "--archive-ready", "--nagios", check=False).stdout, ARCHIVE_S, 0.5)
 
 
-def crash_and_lose(cluster, primary, notes):
+def crash_and_lose(cluster, primary, notes, meanwhile=lambda: None):
     """Cuts the primary's power, removes these files from archive_status, and lets it start in place."""
     primary.rmctl("service", "pause")
     primary.host.kill()
+    meanwhile()
     for name in notes:
         os.unlink(os.path.join(primary.data, "pg_wal", "archive_status", name))
     primary.boot()
@@ -74,6 +76,28 @@ def archive_note_lost(stage, _note):
     second = lose(cluster, first)
     archive.set("down", False)
     archive.check_restore(second)
+
+
+@scenario(durability=(), bare=BARE)
+def archive_note_lost_unclaimed(stage, _note):
+    """The same just after a promotion, while the new primary's stored position in the archive is still its predecessor's."""
+    archive = Archive(stage)
+    cluster = archive.cluster
+    cluster.conf += "wal_keep_size = 128MB\n"
+    archive.found()
+    first, second = cluster.data_nodes
+    archive.await_all(first)
+    archive.set("down")
+    record = pathlib.Path(second.host.path("state", "archive"))
+    inherited = wait_for("the standby to store the position", lambda: record.exists() and record.read_bytes(), ARCHIVE_S)
+    switch_to(cluster, second)
+    write_segments(second, 3)
+    own = [name for name in pending(second) if re.fullmatch(r"00000002\w{16}\.ready", name)]
+    crash_and_lose(cluster, second, own[:2], lambda: record.write_bytes(inherited))
+    stays("the same primary", lambda: cluster.primary() is second, 3)
+    third = lose(cluster, second)
+    archive.set("down", False)
+    archive.check_restore(third)
 
 
 @scenario(durability=(), bare=BARE)
