@@ -125,6 +125,27 @@ static void the_server_gets_all_that_was_received(void)
     CU_ASSERT_TRUE(host_has("data/pg_wal/000000070000000000000004"));
 }
 
+/* One run has passed through all of timeline 6. The order in which a directory lists its files must not matter. */
+static void a_timeline_that_was_passed_is_whole(void)
+{
+    struct history history = { 0 };
+
+    begin("received_passed");
+    host_make_directory(RECEIVED);
+    host_put(RECEIVED "/00000008.history", "5\t0/3A0000\tx\n\n6\t0/4B0000\tx\n");
+    host_put_zeros(RECEIVED "/000000060000000000000003", HOST_SEGMENT_BYTES);
+    host_put_zeros(RECEIVED "/000000060000000000000004.partial", HOST_SEGMENT_BYTES);
+    host_put_zeros(RECEIVED "/000000080000000000000004.partial", HOST_SEGMENT_BYTES);
+    CU_ASSERT_EQUAL(received_give(data(), NULL), 0);
+    host_put(RECEIVED "/00000006.history", "5\t0/3A0000\tx\n");
+    CU_ASSERT_EQUAL(received_give(data(), NULL), 0);
+    CU_ASSERT_EQUAL(history_read(data(), (struct timeline){ 6 }, &history, NULL), 0);
+    CU_ASSERT(history.count == 1 && history.rows[0].timeline.no == 5 && history.rows[0].end.at == 0x3A0000);
+    CU_ASSERT_TRUE(host_has("data/pg_wal/00000007.history"));
+    CU_ASSERT_TRUE(host_has("data/pg_wal/000000060000000000000004"));
+    CU_ASSERT_FALSE(host_has(RECEIVED "/000000060000000000000004.partial") || host_has(RECEIVED "/00000008.history"));
+}
+
 /* pg_receivewal was killed while it filled a new file with zeroes. It would refuse to continue there. */
 static void a_file_without_its_length_is_begun_anew(void)
 {
@@ -140,6 +161,7 @@ static void a_file_without_its_length_is_begun_anew(void)
 static const struct unit_test tests[] = {
     { "the last segment is the same file", the_last_segment_is_the_same_file },
     { "the server gets all that was received", the_server_gets_all_that_was_received },
+    { "a timeline that was passed is whole", a_timeline_that_was_passed_is_whole },
     { "a file that is used again is left alone", a_file_that_is_used_again_is_left_alone },
     { "a file without its length is begun anew", a_file_without_its_length_is_begun_anew },
 };

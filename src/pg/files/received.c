@@ -129,18 +129,34 @@ static int received_give_unfinished(const char *data_directory, const char *segm
     return failed ? failed : file_rename(second.text, path_of("%s/pg_wal/%s", data_directory, segment).text, 0, err);
 }
 
-/* The server looks for newer timelines number by number. So numbers that no node has used get a placeholder. */
+/* The last segment of a timeline that has ended. The search for the end of WAL needs it in order to reach the fork. */
+static int received_give_ended(const char *data_directory, const char *segment, uint64_t segment_bytes, struct err *err)
+{
+    int failed = received_give_unfinished(data_directory, segment, segment_bytes, err);
+
+    if (!failed)
+        (void)file_drop(path_of("%s" UNFINISHED, received_path(data_directory, segment).text).text, NULL);
+    return failed;
+}
+
+/*
+ * Gives the server a history, and one for each lower number, because it looks for newer timelines number by number.
+ * The files come in any order, so an ancestor's history is made from this one. Only unused numbers get a placeholder.
+ */
 static int received_give_history(const char *data_directory, const char *name, struct err *err)
 {
+    const struct path path = received_path(data_directory, name);
     struct timeline timeline = { 0 };
+    int failed = 0;
 
     (void)sscanf(name, "%8" SCNx32, &timeline.no);
-    if (history_exists(data_directory, timeline)) {
-        (void)file_drop(received_path(data_directory, name).text, NULL);
-        return 0;
-    }
-    int failed = history_reserve(data_directory, (struct timeline){ 1 }, timeline, err);
-    return failed ? failed : received_move(data_directory, name, err);
+    if (!history_exists(data_directory, timeline))
+        failed = file_link(path.text, history_path(data_directory, timeline).text, 0, err);
+    if (!failed)
+        failed = history_recall(data_directory, (struct timeline){ 2 }, timeline, err);
+    if (!failed)
+        (void)file_drop(path.text, NULL);
+    return failed;
 }
 
 int received_give(const char *data_directory, struct err *err)
@@ -156,7 +172,7 @@ int received_give(const char *data_directory, struct err *err)
     received_find_unfinished(data_directory, newest);
     while (!failed && folder_next(&files)) {
         if (received_is_unfinished(files.name, segment) && strcmp(segment, newest) != 0)
-            (void)file_drop(files.path.text, NULL); /* its timeline has ended, and the next one has this WAL too */
+            failed = received_give_ended(data_directory, segment, segment_bytes, err);
         else if (strlen(files.name) == 16 && strcmp(files.name + 8, ".history") == 0)
             failed = received_give_history(data_directory, files.name, err);
         else if (wal_file_is_segment(files.name))
