@@ -143,12 +143,19 @@ static void in_force_list_command_line(const struct in_force *own, const struct 
         else if (pg->conf.apply_delay_ms != 0)
             problems_add(problems, PROBLEM_PARAMETER_AWAITS_DELAY,
                          "it runs with a higher %s than the cluster's, because the WAL that waits for its delay needs "
-                         "that. Status asks for its restart when it has replayed the change",
+                         "that. It can be restarted with the lower value when it has replayed the change",
                          raised->name);
         else
             traits_add_name(names, raised->name);
     }
-    /* A delayed standby gets here only after it has replayed the lower value, so the primary has restarted already. */
+    /* A delayed standby replays the lower value long after the operator's work, and the higher one does no harm. */
+    if (own->left_higher[0] && pg->conf.apply_delay_ms != 0)
+        problems_add(problems, PROBLEM_PARAMETER_LEFT_HIGHER,
+                     "it still runs with a higher %s than the cluster's, which its delayed WAL has needed. To lower "
+                     "that: " MENTION_RESTART,
+                     own->left_higher);
+    else if (own->left_higher[0])
+        traits_add_name(names, own->left_higher);
     const bool with_primary = pg->state == PG_STANDBY && pg->conf.apply_delay_ms == 0;
     if (names[0] && !strstr(pg->pending_restart, names) && !strstr(pg->pending_parameters, names))
         problems_add(problems, PROBLEM_SHARED_PARAMETER_OVERRIDDEN, "its command line overrides the cluster's %s: %s",

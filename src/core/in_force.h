@@ -44,9 +44,10 @@ struct in_force {
     char in_files[TRAITS_NAMES_SIZE];
     uint32_t raised_count; /* these are on the command line too, and not in the names above */
     struct raised_parameter raised[RAISED_MAX];
-    char overridden[NAME_SIZE]; /* one that another program has changed, until it is in force again */
-    bool commit_overruled;      /* postgresql.conf has a synchronous_commit that waits for no standby */
-    bool lacks_include;         /* postgresql.conf does not include raftmgr's files, and cannot be written */
+    char left_higher[TRAITS_NAMES_SIZE]; /* so are these, which the primary has lowered since */
+    char overridden[NAME_SIZE];          /* one that another program has changed, until it is in force again */
+    bool commit_overruled;               /* postgresql.conf has a synchronous_commit that waits for no standby */
+    bool lacks_include;                  /* postgresql.conf does not include raftmgr's files, and cannot be written */
 };
 
 /* wanted: as in a configuration file. Units, and the spellings of numbers and truth values, do not matter. */

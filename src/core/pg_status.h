@@ -184,7 +184,7 @@ struct pg_status {
     bool updated;                       /* another postgres binary is installed than the one that runs */
     char broken_library[NAME_SIZE];     /* an installed library that only that binary can load; "": none */
     bool lowered;                       /* PRIMARY: one of these is lower in the files than in effect */
-    char inherited[TEXT_SIZE];          /* PRIMARY: "name value" of one that only the command line keeps so high */
+    char inherited[TEXT_SIZE];          /* "name value" of one that only the command line keeps so high */
     bool has_end_command;               /* recovery_end_command is set */
     bool can_rewind;                    /* wal_log_hints or data checksums are on */
     bool failover_slots;                /* PRIMARY: it has logical slots that standbys can copy (PostgreSQL 17) */

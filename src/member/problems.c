@@ -138,7 +138,6 @@ static void problems_of_sources(const struct manager *manager, struct problems *
                          "%s", manager->problems[source]);
 }
 
-/* What PostgreSQL's state would do to a failover, although nothing has failed yet. */
 /* A standby cluster learns of this before its promotion, which would otherwise end with a warning. */
 static void problems_of_inherited(const struct manager *manager, struct problems *problems)
 {
@@ -164,6 +163,7 @@ static void problems_of_inherited(const struct manager *manager, struct problems
                         name);
 }
 
+/* What PostgreSQL's state would do to a failover, although nothing has failed yet. */
 static void problems_of_server(const struct pg_status *pg, const char *node_name, bool follows,
                                struct problems *problems)
 {

@@ -6,8 +6,9 @@
  *   G2      a promotion or start without a committed permission; a token that goes back; a token or timeline used twice
  *   G3      an acknowledged commit that the present primary lacks, or that its requirement does not cover
  *   ALARM   a node says that it keeps lost commits, and none is lost; a loss is silent, or its last copy goes (alarm.h)
- *   LAST    a standby that may never start again is stopped, or a last copy is rewound or cloned; the final gate has
- * had to prevent that (last_copies.h) READ    a commit that readers saw on a primary, and that the next primary lacks
+ *   LAST    a standby that may never start again is stopped, or a last copy is rewound or cloned;
+ *           the final gate has had to prevent that (last_copies.h)
+ *   READ    a commit that readers saw on a primary, and that the next primary lacks
  *   G4      with durability=async, a failover that loses more than maximum_lag_on_failover, counted from the position
  *           that the primary reported last; a node that returns gives up WAL of which no operator was told
  *   G5      a switchover that loses a commit, or does not end within its deadline;

@@ -84,13 +84,17 @@ static void a_delayed_standby_needs_no_restart_before_it_has_replayed_the_value(
     static const struct pg_status pg = { .state = PG_STANDBY, .conf.apply_delay_ms = 3600000 };
     static struct problems problems;
     const struct in_force waits = { .raised_count = 1, .raised = { { "max_connections", 150 } } };
-    const struct in_force replayed = { .on_command_line = "max_connections" };
+    const struct in_force replayed = { .left_higher = "max_connections" };
+    static const struct pg_status prompt = { .state = PG_STANDBY };
 
     in_force_list_problems(&waits, &pg, true, false, &problems);
     CU_ASSERT(problems.count == 1 && problems.list[0].name == PROBLEM_PARAMETER_AWAITS_DELAY);
     problems.count = 0;
     in_force_list_problems(&replayed, &pg, true, false, &problems);
-    CU_ASSERT(problems.count == 1 && strstr(problems.list[0].text, "rmctl restart NODE"));
+    CU_ASSERT(problems.count == 1 && problems.list[0].name == PROBLEM_PARAMETER_LEFT_HIGHER);
+    problems.count = 0;
+    in_force_list_problems(&replayed, &prompt, true, false, &problems);
+    CU_ASSERT(problems.count == 1 && problems.list[0].name == PROBLEM_SHARED_PARAMETER_OVERRIDDEN);
 }
 
 static void each_has_its_bit(void)

@@ -93,7 +93,7 @@
     "  UNION SELECT u FROM me, pg_hba_file_rules, unnest(user_name) AS u WHERE CASE WHEN u LIKE '/%'"                  \
     "  AND current_setting('server_version_num')::int >= 160000 THEN pg_get_userbyid(id) ~ substr(u, 2) END)"          \
     "  AS n(name))"                                                                                                    \
-    ", (SELECT name || ' ' || now FROM five WHERE own < now AND inherited AND NOT pg_is_in_recovery()"                 \
+    ", (SELECT name || ' ' || now FROM five WHERE own < now AND inherited"                                             \
     "  ORDER BY name <> 'max_prepared_transactions' LIMIT 1)"
 
 enum {
@@ -181,7 +181,7 @@ static void config_check_start_error(struct probe *probe)
     if (!error[0])
         return;
     (void)snprintf(suspects, sizeof suspects, "%s%s", probe->upkeep->config_check.pending, tls ? " " TLS_SETTINGS : "");
-    if (suspects[0] || probe->status.inherited[0])
+    if (suspects[0] || (probe->status.inherited[0] && probe->status.state == PG_PRIMARY))
         config_check_note_with_remedy(probe, error, suspects);
     else
         last_start_note_error(probe->config, "");

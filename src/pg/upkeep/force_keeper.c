@@ -124,7 +124,7 @@ int force_keeper_write(struct probe *probe, const struct shared_parameters *shar
 void force_keeper_forget(struct force_keeper *keeper)
 {
     keeper->found.version = keeper->asked_version = 0;
-    keeper->found.on_command_line[0] = keeper->found.in_files[0] = '\0';
+    keeper->found.on_command_line[0] = keeper->found.in_files[0] = keeper->found.left_higher[0] = '\0';
     keeper->found.raised_count = 0;
     keeper->differs_since_us = 0;
 }
@@ -177,7 +177,8 @@ static bool force_keeper_is_loaded(const struct probe *probe, const struct share
     return file_loaded && !(error[0] && start_file_uses_accepted(probe->config));
 }
 
-/* Notes a value that a standby has only because its primary has it. A restart would give it the same value again. */
+/* Notes a value that a standby has only because its primary has it, or had it. In the first case a restart would give
+ * it the same value again. */
 static bool force_keeper_note_raised(const struct probe *probe, const struct shared_parameter *row, const char *shown,
                                      struct in_force *found)
 {
@@ -187,7 +188,13 @@ static bool force_keeper_note_raised(const struct probe *probe, const struct sha
     if (probe->status.state != PG_STANDBY || control_read(probe->config->data_directory, &control, NULL) < 0)
         return false;
     const uint32_t required = parameters_get(&control.required, row->name);
-    if (required <= strtoul(row->value, NULL, 0) || required != strtoul(shown, NULL, 10))
+    const unsigned long wanted = strtoul(row->value, NULL, 0);
+    const unsigned long present = strtoul(shown, NULL, 10);
+    if (required != 0 && required <= wanted && wanted < present) {
+        traits_add_name(found->left_higher, row->name);
+        return true;
+    }
+    if (required <= wanted || required != present)
         return false;
     struct raised_parameter *raised = &found->raised[found->raised_count++];
     (void)text_copy(raised->name, sizeof raised->name, row->name);
