@@ -111,7 +111,7 @@ class Week(Play):
         while rows := [row for row in Sight(cluster).rows
                        if (row["name"] not in self.pasted or not slots_in(row["text"]) & set(self.consumers.all)
                         if row["name"] in LOST else
-                        row["severity"] != "note" or row["name"] == week_judges.ABANDONED) and
+                        row["severity"] != "note" or row["name"] in week_judges.FOLLOWED_NOTES) and
                        remedy_of(row) and wanted(row) and key_of(row) not in tried | self.given_up]:
             commands = self.next_commands(rows)
             tried |= {key_of(row) for row, _ in commands}
@@ -259,9 +259,9 @@ class Week(Play):
                 cluster.found_region()
 
     def end_delay(self, _before):
-        """The delayed standby catches up, so that the last judges can compare its rows."""
+        """The delayed standby catches up, as if its hour had passed, so that the last judges can compare its rows."""
         node, self.cluster.delayed = self.cluster.delayed, None
-        self.must(self.cluster.primary(), "member", "set", node.name, "recovery_min_apply_delay", "0")
+        self.must(self.cluster.primary(), "member", "set", node.name, "recovery_min_apply_delay", "10ms")
 
     def agenda(self):
         """Each piece of work, with the function that does it."""
@@ -293,8 +293,9 @@ class Week(Play):
         self.tell("--- the week passes")
         self.look_for_waste(self.cluster.primary())
         week_judges.delivered(self)
-        if self.cluster.delayed:
-            self.do(Work("the end of the delay", announced=Sight(self.cluster).reports()), self.end_delay)
+        if delayed := self.cluster.delayed:
+            self.do(Work("the end of the delay"), self.end_delay)
+            self.must(self.cluster.primary(), "member", "set", delayed.name, "recovery_min_apply_delay", "0")
         self.follow_commands(self.cluster)
         week_judges.all_clear(self, self.cluster, "the week")
         self.wait_ready()

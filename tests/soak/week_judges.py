@@ -20,7 +20,7 @@ LIMITS_S = {
     "advice": 25,   # for the end of a problem after its command
     "copies": 45,   # the manual says 30 s
     "vacuum": 30,
-    "kept": 55,     # status names an unused slot after 30 s
+    "kept": 75,     # status names an unused slot after 30 s. A position may pass through three nodes, in 20 s each
     "consumers": 45,
 }
 LOOK_S = 1
@@ -30,7 +30,8 @@ DROP = re.compile(r"SELECT pg_drop_replication_slot\('\w+'\)")
 TRUE_WARNINGS = re.compile("unlogged|it is the only synchronous standby")
 PARAMETER = "max_connections"
 LATE = ("slot_unused", "slot_invalidated")
-ABANDONED = "slot_copy_abandoned"   # the only note whose command the operator always runs
+ABANDONED = "slot_copy_abandoned"
+FOLLOWED_NOTES = (ABANDONED, "parameter_left_higher")   # the operator always runs their commands
 
 
 def remaining(play, limit, find):
@@ -230,13 +231,14 @@ def kept(play, primary):
     nodes = [node for side in sides for node in side.servers]
     mark, segment = position_of(primary), primary.value("SELECT substr(pg_walfile_name(pg_current_wal_insert_lsn()), 9)")
 
-    def move_on():
+    def move_on(checkpoint=True):
         primary.sql("SELECT pg_logical_emit_message(false, 'soak', 'x'), pg_switch_wal()")
-        primary.sql("CHECKPOINT", timeout_s=30)
+        if checkpoint:
+            primary.sql("CHECKPOINT", timeout_s=30)
         let_time_pass(primary, [node for node in nodes if node is not primary])
 
     def standing():
-        move_on()
+        move_on(checkpoint=False)   # the slot for a rewind moves only when all nodes have received the newest one
         found = {node: names for node in nodes if (names := standing_slots(play, node, primary, mark))}
         for side in {node.cluster for node in found}:
             play.follow_commands(side, lambda row: "slot" in row["name"])
@@ -246,6 +248,7 @@ def kept(play, primary):
         move_on()
         return [node.host.name for node in nodes if node is not play.cluster.delayed and node.sql(
             f"CHECKPOINT; SELECT 1 FROM pg_ls_waldir() WHERE length(name) = 24 AND substr(name, 9) <= '{segment}'", timeout_s=30)]
+    move_on()
     for node, names in remaining(play, "kept", standing).items():
         said = "names it without a remedy" if not unmentioned(names, Sight(node.cluster).reports(node)) else "does not say so"
         play.complain("kept", f"{node.host.name} keeps WAL for {some(names)}, which nobody reads, and status {said}")
