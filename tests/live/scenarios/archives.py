@@ -81,7 +81,7 @@ def archive_note_lost(stage, _note):
 @scenario(durability=(), bare=BARE)
 def archive_note_lost_unclaimed(stage, _note):
     """The same just after a promotion, while the new primary's stored position in the archive is still its predecessor's."""
-    archive = Archive(stage)
+    archive = Archive(stage, readable=True)     # an old position offers some files twice
     cluster = archive.cluster
     cluster.conf += "wal_keep_size = 128MB\n"
     archive.found()
@@ -94,10 +94,13 @@ def archive_note_lost_unclaimed(stage, _note):
     write_segments(second, 3)
     own = [name for name in pending(second) if re.fullmatch(r"00000002\w{16}\.ready", name)]
     crash_and_lose(cluster, second, own[:2], lambda: record.write_bytes(inherited))
-    stays("the same primary", lambda: cluster.primary() is second, 3)
-    third = lose(cluster, second)
     archive.set("down", False)
-    archive.check_restore(third)
+    archive.await_all(second)
+    end = second.value("SELECT pg_current_wal_lsn()")
+    write_segments(second, 2)
+    wait_for("the standby to let that WAL go", lambda: first.sql(
+        f"SELECT 1 FROM pg_replication_slots WHERE slot_name = 'raftmgr_archive' AND restart_lsn >= '{end}'"), ARCHIVE_S)
+    archive.check_restore(lose(cluster, second))
 
 
 @scenario(durability=(), bare=BARE)

@@ -1,9 +1,10 @@
 """A delayed standby beside changes of the primary."""
 
+import named_problems
 from checks import hold
 from helpers.logical import power_off
 from shell import wait_for
-from trial import scenario
+from trial import scenario, variant
 
 COMMAND_S = 60
 RECEIVES_S = 40
@@ -18,18 +19,25 @@ def wait_received(primary, delayed):
     wait_for("the delayed standby to receive WAL", lambda: primary.sql(query), RECEIVES_S, 0.3)
 
 
+def set_delay(primary, node, delay):
+    primary.rmctl("member", "set", node.name, "recovery_min_apply_delay", delay)
+    wait_for("the delay", lambda: node.value("SHOW recovery_min_apply_delay") == delay, RECEIVES_S)
+
+
+@variant("delayed-misses-a-timeline", "also if the timeline between them has several segments", {"segments": 2})
 @scenario(durability=(), root=True, bare="an archive would end the segment at each switchover")
-def delayed_misses_two_switchovers(stage, _note):
+def delayed_misses_two_switchovers(stage, _note, segments=0):
     """a delayed standby that has missed two switchovers within one segment still knows its end of WAL after a restart"""
     cluster = stage.cluster = stage.new_cluster(3, 0)
     cluster.found()
     first, second, delayed = cluster.data_nodes
-    first.rmctl("member", "set", delayed.name, "recovery_min_apply_delay", "1h")
-    wait_for("the delay", lambda: delayed.value("SHOW recovery_min_apply_delay") == "1h", RECEIVES_S)
+    set_delay(first, delayed, "1h")
     wait_received(first, delayed)
     power_off(delayed)
     for node in (second, first):
         node.rmctl("switchover", node.name, timeout_s=COMMAND_S)
+        for _ in range(segments):
+            node.sql("SELECT pg_logical_emit_message(true, 'test', 'x'), pg_switch_wal()")
     segment = first.value("SELECT pg_walfile_name(pg_current_wal_lsn())")
     delayed.boot()
 
@@ -45,3 +53,24 @@ def delayed_misses_two_switchovers(stage, _note):
     hold("it has found its end on the third timeline", delayed.host.count_in("from=stopped to=starting timeline=3", "daemon.log"))
     first.rmctl("member", "set", delayed.name, "recovery_min_apply_delay", "0")
     cluster.wait_settled()
+
+
+@scenario(durability=(), bare="it changes a parameter of the cluster")
+def delayed_replays_parameter(stage, _note):
+    """max_connections is raised and lowered again within the delay. Replaying that leaves a note, and status exits with 0"""
+    cluster = stage.cluster = stage.new_cluster(3, 0)
+    cluster.found()
+    delayed = cluster.data_nodes[2]
+    set_delay(cluster.primary(), delayed, "1h")
+    wait_received(cluster.primary(), delayed)
+    usual = delayed.value("SHOW max_connections")
+    for value in ("150", usual):
+        cluster.primary().rmctl("config", "set", "--postgresql", "max_connections", value)
+        named_problems.wait(cluster.primary(), "restart_pending")
+        cluster.primary().rmctl("restart", "--pending", timeout_s=2 * COMMAND_S)
+    primary = cluster.primary()
+    set_delay(primary, delayed, "10ms")
+    named_problems.wait(primary, "parameter_left_higher", delayed, COMMAND_S)
+    wait_for("status to exit with 0", lambda: primary.rmctl("status", check=False).returncode == 0, COMMAND_S, 0.5)
+    named_problems.follow(primary, "parameter_left_higher", delayed)
+    hold("it has the cluster's value", delayed.value("SHOW max_connections") == usual)
