@@ -188,6 +188,8 @@ static void daemon_turn_parts(uv_prepare_t *prepare)
             job_runner_turn(&daemon->job_runner, now_us);
         if (daemon->settings.node_kind == NODE_DATA) {
             address_keeper_turn(&daemon->address_keeper, now_us);
+            struct disk_trial *disks = &daemon->data_keeper.disks;
+            disks->client_is_stuck = disks->tablespace_hangs && pg_client_is_stuck(daemon->pg, now_us);
             if (has_data)
                 data_keeper_turn(&daemon->data_keeper, now_us);
             history_keeper_turn(&daemon->history_keeper, daemon->manager, &daemon->settings, now_us);

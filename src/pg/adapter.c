@@ -269,6 +269,11 @@ void pg_set_paused(struct pg *pg, bool paused)
     pg->probe.paused = paused;
 }
 
+bool pg_client_is_stuck(struct pg *pg, int64_t now_us)
+{
+    return progress_client_is_stuck(&pg->probe.progress, pg->probe.postmaster.pid, now_us);
+}
+
 void pg_use_passwords(struct pg *pg, const struct passwords *passwords)
 {
     pg->pool.passwords = passwords;

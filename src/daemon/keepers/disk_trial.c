@@ -236,17 +236,23 @@ static bool disk_trial_hangs(struct disk_trial *trial, const struct cluster *clu
 }
 
 /* Reports the results so far. hangs: the place that is being tried does not answer. */
-static void disk_trial_tell_all(const struct disk_results *results, struct manager *manager, bool hangs)
+static void disk_trial_tell_all(struct disk_trial *trial, struct manager *manager, bool hangs)
 {
+    const struct disk_results *results = trial->results;
     /* The state directory is tried first, so it would hide a dead data disk on which it lies. */
     const bool shares = hangs && results->commits && results->at == HINDRANCE_OWN_FILES && results->device != 0 &&
                         results->device == results->data_device && results->device != results->wal_device;
+    const char *dead = shares ? results->data.text : NULL;
 
+    trial->tablespace_hangs = hangs && results->commits && results->at == HINDRANCE_TABLESPACE;
+    if (trial->tablespace_hangs && trial->client_is_stuck)
+        dead = results->places[HINDRANCE_TABLESPACE].path;
     for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
-        const bool silent = (hangs && results->at == kinds[i]) || (shares && kinds[i] == HINDRANCE_DISK);
-        disk_trial_tell(manager, kinds[i],
-                        shares && kinds[i] == HINDRANCE_DISK ? results->data.text : results->places[kinds[i]].path,
-                        silent ? NO_ANSWER : results->places[kinds[i]].error);
+        if (dead && kinds[i] == HINDRANCE_DISK)
+            disk_trial_tell(manager, kinds[i], dead, NO_ANSWER);
+        else
+            disk_trial_tell(manager, kinds[i], results->places[kinds[i]].path,
+                            hangs && results->at == kinds[i] ? NO_ANSWER : results->places[kinds[i]].error);
     }
 }
 
@@ -260,7 +266,7 @@ bool disk_trial_turn(struct disk_trial *trial, const struct settings *settings, 
         bool ended = background_await(results, 0);
         bool hangs = !ended && disk_trial_hangs(trial, manager_snapshot(manager).cluster, state == PG_STANDBY, now_us);
         if (ended ? results->complete : hangs)
-            disk_trial_tell_all(results, manager, hangs);
+            disk_trial_tell_all(trial, manager, hangs);
         trial->runs = !ended;
         return ended;
     }

@@ -11,6 +11,7 @@
 #define LOOK_EVERY_US 450000
 #define CROWD 5
 #define CLIENTS_QUIET_US INT64_C(3000000)
+#define STUCK_US INT64_C(5000000)
 #define CROWD_MAX_US INT64_C(20000000) /* readers may also keep a server busy whose commits hang for good */
 
 struct server_census {
@@ -117,4 +118,31 @@ bool progress_sees_clients(struct progress *progress, pid_t postmaster, int64_t 
         progress->clients_counted_at_us = now_us;
     }
     return now_us - progress->clients_ran_at_us < CLIENTS_QUIET_US;
+}
+
+static bool progress_waits_for_client(pid_t pid, pid_t postmaster, uint64_t *ret_sleeps)
+{
+    struct process_state state;
+
+    if (!disk_wait_read_state(pid, &state) || state.parent != postmaster || !progress_waits_for_disk(pid, &state))
+        return false;
+    *ret_sleeps = state.sleeps;
+    return progress_is_client(pid) || progress_file_has(pid, "cmdline", ": io worker");
+}
+
+bool progress_client_is_stuck(struct progress *progress, pid_t postmaster, int64_t now_us)
+{
+    struct disk_wait *wait = &progress->client_wait;
+    uint64_t sleeps = 0;
+    pid_t pid;
+
+    if (now_us - progress->searched_at_us >= LOOK_EVERY_US) {
+        progress->searched_at_us = now_us;
+        if (wait->pid == 0 || !progress_waits_for_client(wait->pid, postmaster, &sleeps) || sleeps != wait->sleeps) {
+            *wait = (struct disk_wait){ .since_us = now_us };
+            for (AUTO(folder) processes = folder_of("/proc"); wait->pid == 0 && proc_next(&processes, &pid);)
+                wait->pid = progress_waits_for_client(pid, postmaster, &wait->sleeps) ? pid : 0;
+        }
+    }
+    return wait->pid != 0 && now_us - wait->since_us >= STUCK_US;
 }

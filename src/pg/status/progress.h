@@ -10,6 +10,7 @@
 #define RAFTMGR_PG_STATUS_PROGRESS_H
 
 #include "base/disk_counters.h"
+#include "pg/status/disk_wait.h"
 
 struct progress {
     int64_t got_on_at_us;         /* the last sign of either kind; 0: never */
@@ -24,11 +25,16 @@ struct progress {
     uint64_t client_sleeps;        /* of all client backends together, */
     int64_t clients_counted_at_us; /* at this moment */
     int64_t clients_ran_at_us;
+    struct disk_wait client_wait;
+    int64_t searched_at_us; /* for such a wait */
 };
 
 /* Call it often. It looks at a server that is late twice a second. */
 void progress_look(struct progress *progress, const char *data_directory, pid_t postmaster, bool late, int64_t now_us);
 /* Whether a client backend has run in the last seconds. For a server in which raftmgrd has no session. */
 bool progress_sees_clients(struct progress *progress, pid_t postmaster, int64_t now_us);
+/* Returns whether a client's backend, or an I/O worker, has been in one wait for a disk for seconds. A file system that
+ * is frozen for a snapshot does not count. Call it often, for as long as the answer matters. */
+bool progress_client_is_stuck(struct progress *progress, pid_t postmaster, int64_t now_us);
 
 #endif

@@ -98,16 +98,18 @@ def serve_certificate(node, authority, days):
     set_parameter(node, f"ssl = on\nssl_cert_file = '{certificate}'\nssl_key_file = '{key}'")
 
 
-def add_tablespace(trial):
-    """Each server has it on a disk of its own, although all hosts see the same files."""
+def add_tablespace(trial, places=None):
+    """Each server has it on a disk of its own, although all hosts see the same files. places: other directories, by node."""
     trial.primary.host.run(["env", "PGOPTIONS=-c allow_in_place_tablespaces=on", *trial.primary.psql("app"), "-c",
                             "CREATE TABLESPACE space LOCATION ''"])
     for node in trial.cluster.data_nodes:
         links = os.path.join(node.data, "pg_tblspc")
         found = wait_for("the tablespace", lambda links=links: glob.glob(f"{links}/*/PG_*"), SHOWN_S)[0]
-        node.host.run(["mv", found, node.host.path("space")])
+        place = (places or {}).get(node, node.host.path("space"))
+        node.host.run(["mkdir", "-p", place])
+        node.host.run(["mv", found, place])
         os.rmdir(os.path.dirname(found))
-        node.host.run(["ln", "-s", node.host.path("space"), os.path.dirname(found)])
+        node.host.run(["ln", "-s", place, os.path.dirname(found)])
 
 
 @contextlib.contextmanager

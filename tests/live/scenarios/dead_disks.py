@@ -1,20 +1,23 @@
-"""The primary's data and its WAL are on different disks. A dead data disk ends in a failover, and a busy one costs nothing."""
+"""The primary's data, WAL and tablespace are on different disks. A dead one ends in a failover, and a busy one costs nothing."""
 
 import contextlib
 import os
 import shutil
+import threading
 
+import named_problems
 from cluster import Cluster
 from disturbances import dirty_pages
 from helpers.disks import trial_on
-from helpers.host_faults import HTTP, OWN_DISKS, is_offered, left_alone
+from helpers.host_faults import HTTP, OWN_DISKS, add_tablespace, is_offered, left_alone
 from injectors import FaultyDisk
 from session import Session
-from shell import ms, now_us, run, wait_for
+from shell import Failure, ms, now_us, run, wait_for
 from trial import SETTLE_S, scenario, variant
 
 SYNC_EVERY_S = 15   # the disk trial reaches the device so often
 STALL_S = 5
+UNCACHED_ROWS = 300000   # more than CREATE TABLE AS leaves in shared_buffers
 NOTICED_S = SYNC_EVERY_S + STALL_S + 30
 
 
@@ -35,30 +38,56 @@ class XfsDisk(FaultyDisk):
 
 
 @contextlib.contextmanager
-def data_disk(stage, note, kind=FaultyDisk, state=False):
-    """Yields a trial without clients, and the data disk of its primary."""
+def own_disk(stage, note, place="data", xfs=False, state=False):
+    """Yields a trial without clients, and the disk on which its primary has the data, the WAL or a tablespace."""
+    if xfs and not shutil.which("mkfs.xfs"):
+        note("left out: XFS, for mkfs.xfs is missing")
+        xfs = False
     cluster = stage.new_cluster(kind=WalApart, **HTTP)
-    disk = kind(cluster.data_nodes[0], state=state, size_mb=600)
+    first = cluster.data_nodes[0]
+    disk = (XfsDisk if xfs else FaultyDisk)(first, data=place == "data", state=state, size_mb=600)
+    if place == "wal":
+        os.symlink(first.host.mkdir("pg/pg_wal", 0o700), first.host.path("wal"))
     with trial_on(cluster, note) as trial, contextlib.ExitStack() as ending:
         ending.callback(disk.relieve)
         cluster.config_set("stall_timeout", f"{STALL_S}s")
         trial.load.stop()
+        if place == "tablespace":
+            add_tablespace(trial, {first: first.host.path("pg", "space")})
         yield trial, disk
+
+
+def keep_working(session):
+    """A client that reads its table and commits, until its session ends."""
+    with contextlib.suppress(Failure, OSError):
+        while True:
+            session.sql("INSERT INTO public.kept SELECT count(*) FROM public.kept")
+            session.sql("SELECT pg_sleep(0.5)")
 
 
 @variant("data-disk-dies-on-ext4", "also on ext4", {"xfs": False})
 @variant("data-disk-dies-with-state", "and if the state directory is on that disk", {"xfs": False, "state": True})
+@variant("data-disk-dies-uncached", "and while a client waits for its table", {"client": True})
+@variant("data-disk-dies-uncached-on-ext4", "the same on ext4", {"client": True, "xfs": False})
+@variant("wal-disk-dies", "the WAL's disk dies instead", {"place": "wal"})
+@variant("wal-disk-dies-on-ext4", "the same on ext4", {"place": "wal", "xfs": False})
+@variant("tablespace-disk-dies", "a tablespace's disk dies, and a client waits for it", {"place": "tablespace", "client": True})
+@variant("tablespace-disk-dies-on-ext4", "the same on ext4", {"place": "tablespace", "client": True, "xfs": False})
 @scenario(durability=(), root=True, bare=OWN_DISKS)
-def data_disk_dies(stage, note, xfs=True, state=False):
+def data_disk_dies(stage, note, client=False, **where):
     """the data disk dies while the WAL's disk works, so that raftmgrd's test commits succeed: a standby takes over"""
-    if xfs and not shutil.which("mkfs.xfs"):
-        note("left out: XFS, for mkfs.xfs is missing")
-        xfs = False
-    with data_disk(stage, note, XfsDisk if xfs else FaultyDisk, state) as (trial, disk):
+    with own_disk(stage, note, **{"xfs": True, **where}) as (trial, disk), contextlib.ExitStack() as ending:
         primary, standby = trial.primary, trial.standbys[0]
-        primary.sql("CREATE TABLE public.kept AS SELECT generate_series(1, 100); CHECKPOINT")
+        space = "TABLESPACE space" * (where.get("place") == "tablespace")
+        primary.sql(f"CREATE TABLE public.kept {space} AS SELECT generate_series(1, {UNCACHED_ROWS if client else 100})", "app")
+        primary.sql("CHECKPOINT")
+        session = ending.enter_context(Session(primary, timeout_s=2 * NOTICED_S))
         begun = now_us()
+        if client:
+            disk.evict()
         disk.die()
+        if client:
+            threading.Thread(target=keep_working, args=[session], daemon=True).start()
         wait_for("a failover", lambda: standby.in_recovery() is False, NOTICED_S, 0.5)
         note(f"the standby was promoted after {ms(now_us() - begun)}")
         disk.relieve()
@@ -66,9 +95,21 @@ def data_disk_dies(stage, note, xfs=True, state=False):
 
 
 @scenario(durability=(), root=True, bare=OWN_DISKS)
+def unused_tablespace_dies(stage, note):
+    """no client waits for a tablespace whose disk is dead: status names it, and no session ends"""
+    with own_disk(stage, note, "tablespace") as (trial, disk):
+        trial.primary.sql("CHECKPOINT")
+        with left_alone(trial):
+            disk.die()
+            named_problems.wait(trial.cluster.witnesses[0], "tablespace_failing", within_s=NOTICED_S)
+            is_offered(trial, 3 * STALL_S)
+            disk.relieve()
+
+
+@scenario(durability=(), root=True, bare=OWN_DISKS)
 def data_disk_is_busy(stage, note):
     """a checkpoint saturates the data disk, and raftmgrd's writes wait behind another program's: no session ends"""
-    with data_disk(stage, note) as (trial, disk):
+    with own_disk(stage, note) as (trial, disk):
         with left_alone(trial):
             dirty_pages(trial.primary, 20)
             disk.throttle(1)
