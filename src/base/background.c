@@ -12,6 +12,10 @@
 #include "base/blocking.h"
 #include "base/memory.h"
 
+#ifdef __SANITIZE_THREAD__
+#include <sanitizer/tsan_interface.h>
+#endif
+
 #define SECOND_US INT64_C(1000000)
 
 struct background {
@@ -97,6 +101,10 @@ bool background_await(void *job, int64_t wait_us)
     do
         background->runs = sem_clockwait(&background->ended, CLOCK_MONOTONIC, &until) < 0;
     while (background->runs && errno == EINTR);
+#ifdef __SANITIZE_THREAD__ /* gcc's ThreadSanitizer does not know that sem_clockwait() orders the two threads */
+    if (!background->runs)
+        __tsan_acquire(&background->ended);
+#endif
     blocking_end();
     return !background->runs;
 }
