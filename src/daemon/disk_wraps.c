@@ -79,6 +79,14 @@ WRAP_REMOVAL(rmdir)
 WRAP_IF(connect, ((const struct sockaddr *)b)->sa_family == AF_UNIX)
 WRAP_IF(statx, (int)c != (AT_EMPTY_PATH | AT_STATX_DONT_SYNC)) /* blocking_is_file() makes this call */
 
+/* With 32 bits, the result of this function is wider than a machine word. */
+__attribute__((weak)) off64_t __real_lseek64(int fd, off64_t offset, int whence);
+off64_t __wrap_lseek64(int fd, off64_t offset, int whence);
+off64_t __wrap_lseek64(int fd, off64_t offset, int whence)
+{
+    RETURN_BLOCKING_IF(blocking_is_file(fd), off64_t, __real_lseek64(fd, offset, whence));
+}
+
 /*
  * Two functions of libuv wait for files and also change the loop, so the lease thread may run during only a part of
  * them. uv_spawn() reads from a pipe until the kernel has loaded the program, and uv_fs_event_start() looks a path up.
