@@ -20,6 +20,8 @@ SANITIZE ?=
 JOBS ?= $(shell nproc)
 # One suite of unit tests, or one live test, by name.
 T ?=
+# One unit test, by its name or a part of it.
+CASE :=
 # How many clusters `make test-all` and `make test-rotation` run side by side.
 CLUSTERS ?= 2
 # The major versions of PostgreSQL that `make test-matrix` tests.
@@ -124,8 +126,8 @@ DOCUMENTS := $(sort $(wildcard *.md */*.md docs/*/*.md))
 .DEFAULT_GOAL := all
 .DELETE_ON_ERROR:
 .SUFFIXES:
-.PHONY: all deps deps-strict deps-all need-deps test test-strict test-both test-all test-fresh check demo bench bench-peers install uninstall deb tarball test-hosts test-hosts-major dist clean help helpers FORCE
-.PHONY: layers circles observers one-way file-calls purity hardening hdr-check man-check rmctl-page references texts format format-check limits examples schemas monitoring chart commands agreements advice unit unit-bin sim sim-bin \
+.PHONY: all deps deps-strict deps-all need-deps test test-strict test-both test-all test-fresh check demo cluster bench bench-peers install uninstall deb tarball test-hosts test-hosts-major dist clean help helpers FORCE
+.PHONY: layers circles observers one-way file-calls purity hardening hdr-check man-check rmctl-page references texts format format-check limits examples schemas monitoring chart commands agreements advice unit unit-bin unit-gdb sim sim-bin \
 	sim-many sim-fast sim-self-test stories live test-matrix pg13 pg14 pg15 pg16 pg17 pg18 pg19 \
 	sanitized unit-asan live-asan live-tsan asan sim-asan clang cover
 
@@ -172,10 +174,18 @@ $(BUILD)/test/%.o: tests/%.c | need-deps $(COMMANDS)
 	$(call says,CC)
 	$(Q)$(CC) $(CFLAGS_ALL) $(WERROR) -Itests -I$(<D) -MMD -MP -c -o $@ $< $(keep_warnings)
 
+# This file defines read(). Link-time optimization would inline that into its callers before --wrap applies.
+WRAPS_OBJECT := $(BUILD)/obj/daemon/disk_wraps.o
+WITHOUT_LTO := -fno-lto
+$(WRAPS_OBJECT): CFLAGS_ALL += $(WITHOUT_LTO)
+OBJDUMP ?= $(shell $(CC) -print-prog-name=objdump)
+
+# Each link is checked, and so is each package. Only builds with sanitizers are not: they are large, and never installed.
 $(BUILD)/bin/raftmgrd: $(DAEMON_MAIN) $(DAEMON) $(SHELL_PARTS) $(MEMBER) $(PG) $(CONSENSUS) $(NET) $(GUARD) $(CORE) $(BASE)
 	@mkdir -p $(@D)
 	$(call says,LD)
 	$(Q)$(CC) $(LDFLAGS_ALL) $(DAEMON_WRAPS) -o $@ $^ $(LIBS_ALL)
+	$(if $(SANITIZE),,$(Q)tools/check-wraps.sh $(OBJDUMP) $@ $(WRAPS_OBJECT))
 
 $(BUILD)/bin/rmctl: $(CLI_MAIN) $(CLI) $(PG) $(NET) $(GUARD) $(CORE) $(BASE)
 	@mkdir -p $(@D)
@@ -317,8 +327,20 @@ limits: ## files stay readable: lengths of files and lines
 
 # --- unit tests ------------------------------------------------------------------------------------------------------
 
-unit: unit-bin ## run the unit tests, or one suite of them (T=buf)
-	@$(UNIT_BIN)
+# The name reaches the shell in the environment, because it may contain quotes.
+UNIT_CASE = $(if $(CASE),--case "$$CASE")
+
+unit: unit-bin ## run the unit tests, one suite of them (T=buf), or one test (T=buf CASE="words of its name")
+	@$(UNIT_BIN) $(UNIT_CASE)
+
+GDB ?= gdb
+DEBUG := $(BUILD)/debug
+unit-gdb: ## the same in gdb, without optimization; it stops at the beginning of the first test
+	@command -v $(firstword $(GDB)) >/dev/null || { echo "unit-gdb: $(firstword $(GDB)) is missing: install it" >&2; exit 1; }
+	+@tools/progress.sh $(MAKE) $(PARALLEL) BUILD=$(DEBUG) OPT="-O0 -g -Wno-format-truncation" HARDEN= unit-bin
+	@$(DEBUG)/bin/$(notdir $(UNIT_BIN)) --list $(UNIT_CASE) >/dev/null
+	@$(GDB) -q -ex 'tbreak main.c:on_start' -ex run -ex 'tbreak *test->pTestFunc' -ex continue -ex next \
+		--args $(DEBUG)/bin/$(notdir $(UNIT_BIN)) $(UNIT_CASE)
 
 unit-bin: $(UNIT_BIN) $(BUILD)/bin/raftmgr-guard $(if $(filter worker,$(UNIT_DIRS)),$(BUILD)/bin/raftmgr-worker)
 
@@ -424,10 +446,12 @@ test-matrix: deps ## the short live tests with each PostgreSQL of MAJORS="13 15 
 		"pg$(major)-fence=tests/live/run --pg $(major) $(FENCE_GAPS) $(FENCE_GAPS:%=%-control)")
 
 demo: ## a cluster on this machine that loses its primary before your eyes; sets up what it needs
+cluster: ## the same cluster, left running to play with until Ctrl-C
+demo cluster:
 	@tools/deps.sh demo
 	@tests/live/machine.py
 	+@tools/progress.sh $(MAKE) $(PARALLEL) all helpers
-	@tests/demo/demo
+	@tests/demo/demo $(if $(filter cluster,$@),--play)
 
 bench: deps $(if $(ARGS),,pg15 pg17) ## measure failover, switchover, the lease, an upgrade and a restore (ARGS=--help)
 	+@$(MAKE) $(PARALLEL) all helpers
@@ -612,8 +636,8 @@ dist: ## pack the committed tree and the source of libraft as build/raftmgr-VERS
 	@tools/dist.sh $(VERSION) $(BUILD)
 
 clean: ## remove what was built, but for the fetched libraft
-	rm -rf $(addprefix $(BUILD)/,obj bin fence gen test lint log arm64 reproducible deb rpm image kube kube.lock sanitized asan tsan fast clang cover fuzz) $(wildcard $(BUILD)/raftmgr[-_]*)
+	rm -rf $(addprefix $(BUILD)/,obj bin fence gen test lint log arm64 reproducible deb rpm image kube kube.lock sanitized asan tsan debug fast clang cover fuzz) $(wildcard $(BUILD)/raftmgr[-_]*)
 
-include tools/ansible.mk tools/arm64.mk tools/stops.mk tools/conditions.mk
+include tools/ansible.mk tools/arm64.mk tools/editor.mk tools/stops.mk tools/conditions.mk
 include tools/docs.mk tools/fuzz.mk tools/lint.mk tools/packages.mk tools/jepsen.mk tools/upgrade.mk tools/release.mk tools/soak.mk
 -include $(wildcard $(BUILD)/obj/*/*.d $(BUILD)/obj/*/*/*.d $(BUILD)/test/*/*.d $(BUILD)/lint/*/*/*.d)

@@ -8,7 +8,7 @@ function group(heading, names) {
 
 BEGIN {
     FS = ":.*## "
-    group("Every day", "all|help|deps|demo|check|test|unit|stories|live|format|docs|clean")
+    group("Every day", "all|help|deps|demo|cluster|check|test|unit|unit-gdb|stories|live|format|docs|compile_commands.json|clean")
     group("Install and package", "install|uninstall|deb|rpm|tarball|dist|release")
     group("Fetch tools and servers", "deps-.*|pg[0-9].*")
     group("Search for faults", "(sim|soak|stops|fuzz|jepsen).*|.*[at]san")
@@ -17,7 +17,7 @@ BEGIN {
     group("Check the sources and documents", ".*")
 }
 
-/^[a-z][a-z0-9 -]*:.*## / {
+/^[a-z][a-z0-9 ._-]*:.*## / {
     for (i = 1; $1 !~ patterns[i]; i++)
         continue
     lines[i] = lines[i] sprintf("  %-22s %s\n", $1, $2)

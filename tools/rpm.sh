@@ -47,7 +47,7 @@ pack_tree() {
     rm -rf "$ROOT/BUILD" "$ROOT/BUILDROOT" "$ROOT/RPMS" "$ROOT/SRPMS"
     mkdir -p "$ROOT/SOURCES"
     tar -C "$HERE" -czf "$ROOT/SOURCES/raftmgr-$VERSION.tar.gz" --exclude=./build --exclude=./.git --exclude=./jepsen/store \
-        --owner=0 --group=0 --transform "s,^\.,raftmgr-$VERSION,S" .
+        --exclude=./.cache --exclude=./compile_commands.json --owner=0 --group=0 --transform "s,^\.,raftmgr-$VERSION,S" .
 }
 
 # write_spec RELEASE

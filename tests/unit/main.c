@@ -1,13 +1,17 @@
 /*
- * main.c - runs the unit tests: unit [SUITE...], all suites without an argument.
+ * main.c - runs the unit tests: unit [--list] [--case WORDS] [SUITE...], all suites without a name.
+ *
+ * --case selects the tests with exactly that name. If there are none, it selects those whose name contains the words.
+ * --list prints the selected tests instead of running them.
  *
  * It prints only what failed or was skipped, and the result in the last line. The exit status is 1 if a test failed or
- * no test was run.
+ * no test was selected.
  */
 #include "unit.h"
 
 #include <CUnit/TestRun.h>
 #include <ftw.h>
+#include <getopt.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/prctl.h>
@@ -95,30 +99,100 @@ static void on_complete(const CU_pTest test, const CU_pSuite suite, const CU_pFa
     (void)fflush(stdout);
 }
 
-static bool is_wanted(const struct unit_suite *suite, int count, char *const names[])
+struct selection {
+    char *const *suites;
+    int suite_count;   /* 0: all */
+    const char *words; /* "": all tests */
+    bool exact;        /* the words are the whole name */
+    bool lists;
+};
+
+static bool suite_is_wanted(const struct selection *selection, const struct unit_suite *suite)
 {
-    for (int i = 0; i < count; i++) {
-        if (strcmp(names[i], suite->name) == 0)
+    for (int i = 0; i < selection->suite_count; i++) {
+        if (strcmp(selection->suites[i], suite->name) == 0)
             return true;
     }
-    return count == 0;
+    return selection->suite_count == 0;
 }
 
-static void add_suite(const struct unit_suite *suite)
+static bool test_is_wanted(const struct selection *selection, const struct unit_test *test)
 {
-    CU_pSuite added = CU_add_suite(suite->name, NULL, NULL);
+    return selection->exact ? strcmp(test->name, selection->words) == 0 : strstr(test->name, selection->words) != NULL;
+}
 
-    assert(added);
+/* Registers the selected tests of a suite, lists them if that is wanted, and returns their number. */
+static size_t add_suite(const struct selection *selection, const struct unit_suite *suite)
+{
+    CU_pSuite added = NULL;
+    size_t count = 0;
+
     for (size_t i = 0; i < suite->count; i++) {
+        if (!test_is_wanted(selection, &suite->tests[i]))
+            continue;
+        added = added ? added : CU_add_suite(suite->name, NULL, NULL);
         CU_pTest test = CU_add_test(added, suite->tests[i].name, suite->tests[i].run);
         assert(test);
-        (void)test;
+        if (selection->lists)
+            printf("%s: %s\n", suite->name, test->pName);
+        count++;
     }
+    return count;
+}
+
+static bool add_selected(const struct selection *selection)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < ARRAY_LEN(suites); i++) {
+        if (suite_is_wanted(selection, suites[i]))
+            count += add_suite(selection, suites[i]);
+    }
+    return count > 0;
+}
+
+static bool read_arguments(int argc, char *argv[], struct selection *ret)
+{
+    static const struct option options[] = { { "case", required_argument, NULL, 'c' },
+                                             { "list", no_argument, NULL, 'l' },
+                                             { 0 } };
+    int letter;
+
+    *ret = (struct selection){ .words = "", .exact = true };
+    while ((letter = getopt_long(argc, argv, "", options, NULL)) != -1) {
+        if (letter == 'c')
+            ret->words = optarg;
+        else if (letter == 'l')
+            ret->lists = true;
+        else
+            return false;
+    }
+    ret->suites = argv + optind;
+    ret->suite_count = argc - optind;
+    return true;
+}
+
+static bool select_tests(struct selection *selection, const char *program)
+{
+    if (add_selected(selection))
+        return true;
+    selection->exact = false;
+    if (add_selected(selection))
+        return true;
+    (void)fprintf(stderr, "unit: no test matches; \"%s --list\" prints their names\n", program);
+    return false;
 }
 
 int main(int argc, char *argv[])
 {
-    if (CU_initialize_registry() != CUE_SUCCESS || !mkdtemp(directory))
+    struct selection selection;
+
+    if (!read_arguments(argc, argv, &selection) || CU_initialize_registry() != CUE_SUCCESS ||
+        !select_tests(&selection, argv[0]))
+        return 1;
+    if (selection.lists)
+        return 0;
+    if (!mkdtemp(directory))
         return 1;
     (void)umask(022); /* tests check the modes of their files, and some use them as another user */
     (void)atexit(remove_directory);
@@ -126,10 +200,6 @@ int main(int argc, char *argv[])
 #ifndef __SANITIZE_ADDRESS__ /* which reports it better */
     (void)signal(SIGSEGV, on_crash);
 #endif
-    for (size_t i = 0; i < ARRAY_LEN(suites); i++) {
-        if (is_wanted(suites[i], argc - 1, argv + 1))
-            add_suite(suites[i]);
-    }
     CU_set_test_start_handler(on_start);
     CU_set_test_complete_handler(on_complete);
     CU_ErrorCode ran = CU_run_all_tests();
