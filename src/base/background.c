@@ -11,6 +11,7 @@
 
 #include "base/blocking.h"
 #include "base/memory.h"
+#include "base/no_core.h"
 
 #ifdef __SANITIZE_THREAD__
 #include <sanitizer/tsan_interface.h>
@@ -54,36 +55,38 @@ void background_drop(void *job)
     free(background);
 }
 
-static void *background_run(void *argument)
+static void background_work(struct background *background)
 {
-    struct background *background = argument;
-
     background->run(background->job);
     (void)sem_post(&background->ended);
     background_drop(background->job);
+}
+
+static void *background_run(void *background)
+{
+    no_core_begin_thread();
+    background_work(background);
     return NULL;
 }
 
-/* The thread blocks all signals, because one that the kernel gave to it would wait for the disk too. */
+/* The thread blocks signals, because one that the kernel gave to it would wait for the disk too. */
 void background_start(void *job, background_fn *run)
 {
     struct background *background = background_of(job);
     pthread_t thread;
-    sigset_t all;
     sigset_t before;
 
     assert(!background->runs);
     background->run = run;
     background->runs = true;
     atomic_fetch_add(&background->owners, 1);
-    (void)sigfillset(&all);
-    (void)pthread_sigmask(SIG_SETMASK, &all, &before);
+    no_core_block_signals(&before);
     bool started = pthread_create(&thread, NULL, background_run, background) == 0;
     (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
     if (started)
         (void)pthread_detach(thread);
     else
-        (void)background_run(background);
+        background_work(background);
 }
 
 bool background_await(void *job, int64_t wait_us)

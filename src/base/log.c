@@ -3,6 +3,7 @@
 
 #include "base/blocking.h"
 #include "base/clock.h"
+#include "base/disk_child.h"
 #include "base/host_cluster.h"
 #include "base/utf8.h"
 
@@ -19,10 +20,10 @@
 #define RELAY_BYTES 65536 /* a pipe holds so much, so one read takes whole lines */
 #define FLUSH_MS 1000
 
-static enum log_level highest = LOG_INFO;
+static _Atomic enum log_level highest = LOG_INFO;
 static _Atomic int target = STDERR_FILENO;
-static int file_fd = -1;   /* keeps its number, since the relay may be writing to it */
-static unsigned long lost; /* lines that were lost since the last successful write */
+static int file_fd = -1;           /* keeps its number, since the relay may be writing to it */
+static _Atomic unsigned long lost; /* lines that were lost since the last successful write */
 
 static const char *const level_names[] = { "error", "warn", "info", "debug" };
 
@@ -43,7 +44,10 @@ int log_set_file(const char *path)
         target = STDERR_FILENO;
         return 0;
     }
-    int fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0640);
+    /* O_CREAT may wait for a frozen file system even if the file exists. */
+    int fd = open(path, O_WRONLY | O_APPEND | O_CLOEXEC);
+    if (fd < 0 && errno == ENOENT)
+        fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0640);
     if (fd < 0)
         return -errno;
     int number = file_fd >= 0 && dup3(fd, file_fd, O_CLOEXEC) < 0 ? errno : 0;
@@ -56,15 +60,28 @@ int log_set_file(const char *path)
     return -number;
 }
 
+struct log_batch {
+    int fd;
+    ssize_t length;
+    char lines[RELAY_BYTES];
+};
+
+static bool log_write_batch(void *argument)
+{
+    const struct log_batch *batch = argument;
+
+    return write(batch->fd, batch->lines, (size_t)batch->length) >= 0;
+}
+
 static void log_relay_lines(void *unused)
 {
-    static char lines[RELAY_BYTES];
-    ssize_t length;
+    static struct log_batch batch;
 
     (void)unused;
-    while ((length = read(relay.ends[0], lines, sizeof lines)) > 0) {
-        (void)!write(target, lines, (size_t)length);
-        relay.waiting_bytes -= (size_t)length;
+    while ((batch.length = read(relay.ends[0], batch.lines, sizeof batch.lines)) > 0) {
+        batch.fd = target;
+        (void)disk_child_run(&(struct disk_child){ .work = log_write_batch, .argument = &batch, .kept_fd = batch.fd });
+        relay.waiting_bytes -= (size_t)batch.length;
     }
 }
 
@@ -130,7 +147,7 @@ static bool log_report_lost(void)
     char line[128];
 
     size_t used = log_format_head(line, sizeof line, LOG_WARN, "log.lost");
-    used += (size_t)snprintf(line + used, sizeof line - used, "lines=%lu\n", lost);
+    used += (size_t)snprintf(line + used, sizeof line - used, "lines=%lu\n", (unsigned long)lost);
     return log_write(line, used);
 }
 

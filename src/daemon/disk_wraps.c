@@ -20,6 +20,7 @@
 #include <unistd.h>
 
 #include "base/blocking.h"
+#include "base/no_core.h"
 
 /* NOLINTBEGIN: the linker chooses the names, and the macros take lists of parameters. */
 #define RETURN_BLOCKING_IF(condition, type, call)                                                                      \
@@ -100,11 +101,9 @@ static _Thread_local bool spawns;
  */
 WRAPPER(__real_uv_spawn, __wrap_uv_spawn, WORDS)
 {
-    sigset_t all;
     sigset_t before;
 
-    (void)sigfillset(&all);
-    (void)pthread_sigmask(SIG_SETMASK, &all, &before);
+    no_core_block_signals(&before);
     spawns = true;
     long result = REAL(uv_spawn);
     spawns = false;

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/no_core.h"
 
 #define NICE (-15)
 #define NICE_TEXT "-15"
@@ -48,6 +49,7 @@ static void *priority_run_thread(void *argument)
     struct thread_start start = *(struct thread_start *)argument;
 
     free(argument);
+    no_core_begin_thread();
     (void)setpriority(PRIO_PROCESS, 0, start.nice);
     start.run(start.argument);
     return NULL;
@@ -57,14 +59,12 @@ bool priority_start_thread(void (*run)(void *argument), void *argument)
 {
     struct thread_start *start = malloc(sizeof *start);
     pthread_t thread;
-    sigset_t all;
     sigset_t before;
 
     if (!start)
         return false;
     *start = (struct thread_start){ run, argument, getpriority(PRIO_PROCESS, 0) };
-    (void)sigfillset(&all);
-    (void)pthread_sigmask(SIG_SETMASK, &all, &before);
+    no_core_block_signals(&before);
     bool started = pthread_create(&thread, NULL, priority_run_thread, start) == 0;
     (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
     if (!started)

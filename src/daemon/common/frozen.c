@@ -1,4 +1,4 @@
-/* frozen.c - see frozen.h. A thread removes a directory that does not exist, which waits for a freeze like any write.
+/* frozen.c - see frozen.h. A child removes a directory that does not exist, which waits for a freeze like any write.
  */
 #include "daemon/common/frozen.h"
 
@@ -6,15 +6,21 @@
 #include <unistd.h>
 
 #include "base/background.h"
+#include "base/disk_child.h"
 #include "base/path.h"
 
 #define PATIENCE_US 20000
 
 static struct path *trials[FROZEN_PLACES]; /* background jobs; NULL: none is under way */
 
+static bool frozen_remove(void *path)
+{
+    return unlinkat(AT_FDCWD, ((const struct path *)path)->text, AT_REMOVEDIR) == 0;
+}
+
 static void frozen_try(void *job)
 {
-    (void)unlinkat(AT_FDCWD, ((const struct path *)job)->text, AT_REMOVEDIR);
+    (void)disk_child_run(&(struct disk_child){ .work = frozen_remove, .argument = job });
 }
 
 /* A trial that has ended late counts: on a busy host the next one would be late too. */

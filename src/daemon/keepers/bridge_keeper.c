@@ -1,17 +1,30 @@
 /* bridge_keeper.c - see bridge_keeper.h. */
 #include "daemon/keepers/bridge_keeper.h"
 
+#include "base/disk_child.h"
+#include "base/path.h"
 #include "base/text.h"
 #include "pg/files/bridge.h"
 
 #define AGAIN_US (10 * INT64_C(1000000))
 
+static bool bridge_keeper_copy(void *argument)
+{
+    struct bridge_keeper *keeper = argument;
+
+    return bridge_copy_segments(keeper->data_directory, keeper->timeline, &keeper->err) == 0;
+}
+
 static void bridge_keeper_work(uv_work_t *work)
 {
     struct bridge_keeper *keeper = work->data;
+    const struct path turn = path_of("%s/pg_wal/archive_status", keeper->data_directory);
+    const struct disk_child child = { .work = bridge_keeper_copy, .argument = keeper, .exclusive = turn.text };
 
     keeper->err = (struct err){ 0 };
-    (void)bridge_copy_segments(keeper->data_directory, keeper->timeline, &keeper->err);
+    if (!disk_child_run(&child) && !keeper->err.code)
+        (void)err_set(&keeper->err, ERR_TIMEOUT,
+                      "the copy was interrupted, or an earlier one still waits for the disk");
 }
 
 static void bridge_keeper_done(uv_work_t *work, int status)

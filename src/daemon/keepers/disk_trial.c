@@ -5,18 +5,14 @@
 #include <fcntl.h>
 #include <glob.h>
 #include <limits.h>
-#include <signal.h>
 #include <stdlib.h>
-#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/background.h"
-#include "base/blocking.h"
+#include "base/disk_child.h"
 #include "base/file.h"
-#include "base/linux.h"
 #include "base/text.h"
 
 #define EVERY_US INT64_C(2000000)
@@ -142,26 +138,27 @@ static void disk_trial_try_version(struct disk_results *results, const char *dir
     disk_trial_note(results, disk_trial_write(directory, results));
 }
 
-/*
- * Runs the writes in a child process, because a thread that waits for a frozen disk would keep the daemon from ending.
- * After fork(), the daemon's next write to each of its pages would fault, which costs more than the trial itself. So
- * the child shares the memory, and `write_to` must neither allocate nor take a lock. The calling thread blocks all
- * signals.
- */
+struct disk_writes {
+    void (*write_to)(struct disk_results *results, const char *directory);
+    struct disk_results *results;
+    const char *directory;
+};
+
+static bool disk_trial_make_writes(void *argument)
+{
+    const struct disk_writes *writes = argument;
+
+    writes->write_to(writes->results, writes->directory);
+    return true;
+}
+
 static bool disk_trial_in_child(void (*write_to)(struct disk_results *, const char *), struct disk_results *results,
                                 const char *directory)
 {
-    /* NOLINTBEGIN(*vfork, *Vfork): only this thread is suspended, and Linux permits system calls in the child. */
-    pid_t child = vfork();
-    if (child == 0) {
-        (void)close_range(0, UINT_MAX, 0); /* locks and sockets must end with the daemon */
-        (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
-        (void)prctl(PR_SET_NAME, "raftmgr-disks");
-        write_to(results, directory);
-        _exit(0);
-    }
-    /* NOLINTEND(*vfork, *Vfork) */
-    return child > 0 && waitpid(child, NULL, 0) == child;
+    struct disk_writes writes = { write_to, results, directory };
+
+    return disk_child_try(&(struct disk_child){ .work = disk_trial_make_writes, .argument = &writes }) ==
+           DISK_CHILD_DONE;
 }
 
 /* A tablespace whose disk is not mounted lacks the directory of its version. */
@@ -187,7 +184,7 @@ static void disk_trial_run(void *job)
     glob_t links = { 0 };
 
     results->device = 0;
-    results->complete = !blocking_is_watched() && disk_trial_in_child(disk_trial_try_main, results, data_directory);
+    results->complete = disk_trial_in_child(disk_trial_try_main, results, data_directory);
     if (!results->complete || !data_directory)
         return;
     (void)glob(path_of("%s/pg_tblspc/[0-9]*", data_directory).text, GLOB_NOESCAPE, NULL, &links);

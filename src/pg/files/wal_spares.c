@@ -10,6 +10,7 @@
 
 #include "base/file.h"
 #include "base/memory.h"
+#include "base/no_core.h"
 #include "pg/files/wal.h"
 
 #define HELD_MAX 8192    /* the promotion removes the rest */
@@ -85,12 +86,10 @@ static void *spares_free_later(void *argument)
 /* The thread takes no signal. False: there is none. */
 static bool spares_give_to_thread(struct spares *spares)
 {
-    sigset_t all;
     sigset_t before;
     pthread_t thread;
 
-    (void)sigfillset(&all);
-    (void)pthread_sigmask(SIG_SETMASK, &all, &before);
+    no_core_block_signals(&before);
     bool runs = pthread_create(&thread, NULL, spares_free_later, spares) == 0;
     (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
     if (runs)

@@ -5,6 +5,7 @@
 
 #include "base/background.h"
 #include "base/clock.h"
+#include "base/disk_child.h"
 #include "base/shell.h"
 #include "base/text.h"
 #include "pg/files/clone_paths.h"
@@ -26,7 +27,7 @@
 struct volume_job {
     struct volume_scan scan;
     bool beside_writer; /* the stamps were advancing when it began */
-    int failed;
+    bool failed;
 };
 
 /* --- the threads --- */
@@ -67,11 +68,22 @@ static void volume_job_read(void *argument)
         volume_stamps_scan(scan);
 }
 
+static bool volume_job_advance(void *scan)
+{
+    return volume_stamps_advance(scan, NULL) == 0;
+}
+
+/*
+ * The child of an earlier daemon may make one late change. That leaves a stamp ahead of the record by one at most, as a
+ * crash does, because no stamp advances further while that child exists.
+ */
 static void volume_job_write(void *argument)
 {
     struct volume_job *job = argument;
+    const struct path global = path_of("%s/global", job->scan.data_directory);
+    const struct disk_child child = { .work = volume_job_advance, .argument = &job->scan, .exclusive = global.text };
 
-    job->failed = volume_stamps_advance(&job->scan, NULL);
+    job->failed = !disk_child_run(&child);
 }
 
 /* --- checks --- */
@@ -83,7 +95,7 @@ static void volume_keeper_begin_read(struct probe *probe, struct volume_keeper *
     int64_t wait_us = postmaster == 0 ? keeper->written_at_us + WRITER_US - clock_boot_us() : 0;
 
     if (keeper->writer && background_await(keeper->writer, wait_us)) {
-        keeper->write_failed = keeper->writer->failed != 0;
+        keeper->write_failed = keeper->writer->failed;
         background_drop(keeper->writer);
         keeper->writer = NULL;
     }
