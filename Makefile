@@ -116,7 +116,7 @@ SIM_OBJECTS = $(call tests,sim) $(SIM_VIEW) $(MEMBER) $(CORE) $(BASE)
 
 # Each C file of the live tests, the demonstration and the measurements is a program of its own.
 HELPER_FILES := $(wildcard tests/live/*.c tests/demo/*.c tests/bench/*.c)
-HELPERS := $(addprefix $(BUILD)/bin/,$(basename $(notdir $(HELPER_FILES))) disk.so)
+HELPERS := $(addprefix $(BUILD)/bin/,$(basename $(notdir $(HELPER_FILES))) disk.so hang.so)
 
 MAN_PAGES := $(sort $(wildcard docs/man/*.[158]))
 HEADERS := $(sort $(wildcard src/*/*.h src/*/*/*.h tests/*/*.h))
@@ -421,8 +421,8 @@ $(BUILD)/bin/$(basename $(notdir $(1))): $(patsubst tests/%.c,$(BUILD)/test/%.o,
 endef
 $(foreach file,$(HELPER_FILES),$(eval $(call helper_rule,$(file))))
 
-# Preloaded into the servers of the live tests.
-$(BUILD)/bin/disk.so: tests/preload/disk.c src/base/base.h
+# Preloaded into the servers and daemons of the live tests.
+$(BUILD)/bin/disk.so $(BUILD)/bin/hang.so: $(BUILD)/bin/%.so: tests/preload/%.c src/base/base.h
 	@mkdir -p $(@D)
 	$(call says,LD)
 	$(Q)$(CC) $(CSTD) $(WARN) -O1 -fPIC -shared -Isrc -o $@ $<
@@ -625,8 +625,8 @@ deb: ## build a Debian package in build/; installs what that needs
 tarball: ## build programs for other distributions with glibc 2.31 or newer, in a Debian 11 below build/deps (root)
 	@tools/tarball.sh $(VERSION)
 
-test-hosts: current-deb ## run the manual's commands for three hosts on new hosts with systemd (root; docs/internals/testing.md)
-	for script in $(or $(T),run quick-start sites clusters drill-timer replace-host routes administration standby); do \
+test-hosts: current-deb $(BUILD)/bin/writer $(BUILD)/bin/hang.so ## run the manual's commands for three hosts on new hosts with systemd (root; docs/internals/testing.md)
+	for script in $(or $(T),run quick-start sites clusters drill-timer replace-host routes administration standby deadlocks); do \
 		tests/packages/$$script $(BUILD)/raftmgr_$(VERSION)_*.deb || exit; done
 
 test-hosts-major: current-deb ## a major upgrade and a restore on hosts whose apt has both versions (HOSTS=PROGRAM FROM=13 TO=15)

@@ -593,6 +593,23 @@ await_correction() {
     kill -TERM $$
 }
 
+# Sets `status` to the daemon's exit status. A trap interrupts `wait`, and the shell's own message could block it.
+await_daemon() {
+    while :; do
+        status=0
+        wait "$daemon" 2>/dev/null || status=$?
+        kill -0 "$daemon" 2>/dev/null || break
+    done
+}
+
+# A log whose reader has stalled must not delay the next start by more than a second.
+tell_end() {
+    how="with exit status $status"
+    [ "$status" -le 128 ] || how="by signal $((status - 128)) ($(kill -l "$status"))"
+    [ $stopping = yes ] || how="$how, and is started again"
+    say "raftmgrd has ended $how" 2>&1 | timeout $PAUSE_S cat >&2 || true
+}
+
 # PostgreSQL and the guard outlive a failed raftmgrd. It is started again before the lease ends.
 run() {
     stopping=no
@@ -602,9 +619,8 @@ run() {
     while [ $stopping = no ]; do
         raftmgrd -f "$ETC/raftmgr.conf" &
         daemon=$!
-        while kill -0 "$daemon" 2>/dev/null; do
-            wait "$daemon" || true
-        done
+        await_daemon
+        tell_end
         [ $stopping = yes ] || sleep $PAUSE_S
     done
 }

@@ -23,6 +23,7 @@ static struct {
     int64_t due_us; /* of the next exchange, by libuv's clock */
     bool may_act;   /* the loop has given the lock up */
     bool marks;     /* see disk_calls_mark() */
+    atomic_bool holds_loop;
     bool waiting;
     bool kept_up; /* during the present call */
     bool gave_up; /* likewise */
@@ -99,8 +100,10 @@ static void disk_calls_leave(struct daemon *daemon)
 
 static void disk_calls_watch(void *context, bool begins)
 {
+    deputy.holds_loop = false;
     if (begins) {
         disk_calls_leave(context);
+        deputy.holds_loop = true;
     } else if (deputy.may_act) {
         disk_calls_mark(false);
         (void)pthread_mutex_lock(&deputy.lock);
@@ -129,4 +132,9 @@ void disk_calls_begin(struct daemon *daemon)
 bool disk_calls_are_waiting(void)
 {
     return deputy.waiting;
+}
+
+bool disk_calls_hold_loop(void)
+{
+    return deputy.holds_loop;
 }

@@ -16,5 +16,7 @@
 void disk_calls_begin(struct daemon *daemon);
 /* Messages are being delivered in the middle of other work. */
 bool disk_calls_are_waiting(void);
+/* The loop is within a blocking call. Any thread may ask. */
+bool disk_calls_hold_loop(void);
 
 #endif

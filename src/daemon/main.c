@@ -5,7 +5,10 @@
 #include "base/no_core.h"
 #include "base/text.h"
 #include "daemon/common/event_log.h"
+#include "daemon/crash.h"
 #include "daemon/disk_calls.h"
+#include "daemon/hang_watch.h"
+#include "daemon/library_output.h"
 #include "daemon/membership/identity_keeper.h"
 #include "daemon/membership/state_aside.h"
 #include "daemon/notify.h"
@@ -194,6 +197,7 @@ static void main_execute_again(const struct daemon *daemon, char *const *argv)
     if (daemon->has_led)
         restart_note_lead();
     log_flush();
+    hang_watch_end();
     restart_execute(argv, count, pause_ms);
 }
 
@@ -219,7 +223,9 @@ static int main_run_daemon(struct daemon *daemon, char *const *argv)
         (void)state_aside_after_start(daemon->settings.state_directory, false);
         (void)notify_ready();
     }
+    hang_watch_begin(daemon);
     uv_run(&daemon->loop, UV_RUN_DEFAULT);
+    hang_watch_close_timer();
     uv_close((uv_handle_t *)&daemon->timer, NULL);
     uv_run(&daemon->loop, UV_RUN_NOWAIT);
     uv_loop_close(&daemon->loop);
@@ -322,6 +328,7 @@ int main(int argc, char **argv)
     struct err err = { 0 };
 
     no_core_begin();
+    crash_begin();
     daemon.manager = manager_new();
     daemon.restart_count = restart_count();
     daemon.has_led = restart_has_led();
@@ -351,6 +358,8 @@ int main(int argc, char **argv)
         log_warnings();
     /* Up to four lookups of names may hang, and the Raft log needs a thread too. */
     (void)setenv("UV_THREADPOOL_SIZE", "5", 0);
+    crash_keep_in(daemon.settings.runtime_directory);
+    library_output_begin();
     priority_raise();
     resident_lock_code();
     log_begin_relay(priority_start_thread);

@@ -10,11 +10,13 @@
 
 #include "base/file.h"
 #include "base/ini.h"
+#include "base/our_file.h"
 #include "base/program.h"
 #include "base/text.h"
 #include "cli/host/system.h"
 #include "cli/report/daemon_log.h"
 #include "cli/report/server_log.h"
+#include "cli/report/threads.h"
 #include "cli/report/values.h"
 #include "core/log/format.h"
 #include "pg/connections/programs.h"
@@ -232,6 +234,15 @@ static int parts_collect_daemon_log(const struct report_source *source, struct b
     return failed;
 }
 
+/* In a container, this copy is all that can be read of the log. */
+static int parts_collect_backtrace(const struct report_source *source, struct buf *ret, struct err *err)
+{
+    const struct path path = our_file_path(OUR_FILE_BACKTRACE, source->settings.runtime_directory);
+
+    return file_exists(path.text) ? parts_filter_file(path.text, parts_put_daemon_line, &source->redactor, ret, err)
+                                  : 0;
+}
+
 /* How the last run has ended is known only to systemd. */
 static int parts_collect_service(const struct report_source *source, struct buf *ret, struct err *err)
 {
@@ -351,6 +362,8 @@ const struct report_part report_parts[] = {
     { "raftmgr.conf", false, parts_collect_settings },
     { "service.txt", false, parts_collect_service },
     { "raftmgrd.log", false, parts_collect_daemon_log },
+    { "backtrace.log", false, parts_collect_backtrace },
+    { "threads.txt", false, threads_collect },
     { "postgresql.conf", true, parts_collect_parameters },
     { "pg_controldata.txt", true, parts_collect_control_file },
     { "postgresql.log", true, parts_collect_server_log },

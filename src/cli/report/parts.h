@@ -13,6 +13,7 @@ struct report_source {
     struct settings settings;
     char config_path[PATH_SIZE];
     struct redactor redactor;
+    bool daemon_answers;
 };
 
 struct report_part {

@@ -164,6 +164,7 @@ static void report_collect_from_daemon(struct report_work *work)
 {
     json_auto_t *status = report_ask(work, "status", NULL, "status, events and the cluster's settings");
 
+    work->source->daemon_answers = status != NULL;
     if (!status)
         return;
     values_allow_members(&work->source->redactor, status);

@@ -9,8 +9,9 @@ import time
 from acks import Client, longest_gap
 from checks import expect, hold
 from container import TOP, Container
+from helpers.hangs import END_S, LIBRARY, SHORT_LIMIT, TURN, check_record, install_library
 from place import send
-from shell import Failure, ms, now_us, run, wait_for, write_file
+from shell import Failure, ms, now_us, read_file, run, wait_for, write_file
 from trial import Trial, scenario
 
 FOUND_S = 90
@@ -21,6 +22,7 @@ RULE = "host app clerk all trust"
 GOOD_CONF = "work_mem = 8MB\n"
 BAD_CONF = "work_mme = 8MB\n"
 SELF_STOP = "stopping, so that the next container"
+RESTARTED = "entrypoint: raftmgrd has ended by signal 6 (ABRT), and is started again"
 TABLE = "CREATE TABLE live_rows (id bigint PRIMARY KEY, sent_us bigint NOT NULL, host text NOT NULL);\n"
 OWNER = "words=(ALTER TABLE live_rows OWNER TO customuser)\n" \
         f"psql -h /run/postgresql -p {PORT} -d customdatabase -c \"${{words[*]}}\"\n"  # sh has no such lists
@@ -518,3 +520,37 @@ def container_own_files(stage, _note):
     node.start()
     wait_for("the server to return", lambda: node.sql("SELECT pg_is_in_recovery()") == "f", FOUND_S, 0.5)
     expect(node.execute("cat", "/mounted/pgpass").stdout, "*:*:*:repmgr:repmgr")
+
+
+@scenario(durability=(), root=True, bare="the entry point of the image makes the installation")
+def deadlocks_in_containers(stage, note):
+    """a deadlock on the standby, the witness and the primary ends without an operator, and no commit is lost"""
+    def variables(name):
+        return {**example_variables(name), "LD_PRELOAD": f"/programs/{LIBRARY}", "RAFTMGR_LIVE_HANG": "/tmp/fault",
+                "RAFTMGR_SETTINGS": "\n".join(f"{key} = {value}" for key, value in SHORT_LIMIT.items())}
+    place, nodes = make_containers(stage, variables)
+    install_library(stage, place)
+    for node in nodes:
+        node.start()
+    wait_for("the containers to form a cluster", lambda: settled(nodes) == "pg-0", FOUND_S, 0.5)
+    writer = Client(place.host("client"), "writer", Trial.serial)
+    Trial.serial += 1
+    writer.start_writer({"dsn": f"host={nodes[0].host.address},{nodes[1].host.address} port={PORT} user=customuser "
+                         "dbname=customdatabase password=custompassword connect_timeout=2"}, "--application")
+    writer.wait_acks(100)
+    started = nodes[1].sql("SELECT pg_postmaster_start_time()")
+    for node in (nodes[1], nodes[2], nodes[0]):
+        write_file(os.path.join(node.root, "tmp", "fault"), "deadlock")
+        wait_for(f"a new daemon on {node.host.name}", lambda node=node: node.host.count_in(RESTARTED, "container.log"), END_S)
+        check_record(read_file(node.host.path("container.log")), "hung", TURN)
+        primary = wait_for("the cluster to recover", lambda: settled(nodes), FOUND_S, 0.5)
+        hold("only the primary's hang causes a failover", (primary == "pg-0") == (node is not nodes[0]))
+        writer.wait_acks(20, now_us())
+    hold("the standby's server was not restarted", nodes[1].sql("SELECT pg_postmaster_start_time()") == started)
+    writer.stop()
+    stored = set(nodes[1].sql("SELECT id FROM live_rows", "customdatabase").split())
+    hold("no acknowledged row is lost", all(str(row.id) in stored for row in writer.acks()))
+    note(f"{len(writer.acks())} acknowledged")
+    nodes[2].order_stop()
+    nodes[2].wait_stopped()
+    hold("the entry point logs a clean end", nodes[2].host.count_in("raftmgrd has ended with exit status 0\n", "container.log"))
