@@ -47,7 +47,8 @@ build_programs() {
         LIB_JSON="$libraries/libjansson.a" \
         LIB_LZ4="$libraries/liblz4.a" \
         LIB_TLS="$PREFIX/lib/libssl.a $PREFIX/lib/libcrypto.a -pthread -ldl"
-    strip "$stage"/usr/local/bin/*
+    strip "$stage"/usr/local/bin/raftmgr-* "$stage/usr/local/bin/rmctl"
+    strip --strip-debug "$stage/usr/local/bin/raftmgrd" # it names the functions of a backtrace from its symbol table
     tar -C "$stage" --owner=0 --group=0 -czf "$HERE/raftmgr.tar.gz" usr
 }
 

@@ -11,6 +11,9 @@
 %global units raftmgr-address.service 'raftmgr-address@*.service' raftmgrd.service 'raftmgrd@*.service'
 # The Makefile has its own hardening, and links the guard statically.
 %undefine _auto_set_build_flags
+# raftmgrd names the functions of a backtrace from its own symbol table, so only the debug information is split off.
+%global _find_debuginfo_opts -g
+%undefine _include_minidebuginfo
 %global __provides_exclude_from ^%{lib}/raftmgr/
 
 Name:           raftmgr
@@ -77,7 +80,8 @@ LIBRAFT_SOURCE=%{SOURCE1} tools/libraft.sh
 export PKG_CONFIG_PATH=%{_prefix}/pgsql-%{pgmajorversion}/lib/pkgconfig
 %make_install PREFIX=%{_prefix}
 chmod 755 %{buildroot}%{lib}/raftmgr/*.so
-%{!?_enable_debug_packages:strip %{buildroot}%{_bindir}/* %{buildroot}%{lib}/raftmgr/*.so}
+%{!?_enable_debug_packages:strip %{buildroot}%{_bindir}/raftmgr-* %{buildroot}%{_bindir}/rmctl %{buildroot}%{lib}/raftmgr/*.so}
+%{!?_enable_debug_packages:strip --strip-debug %{buildroot}%{_bindir}/raftmgrd}
 gzip -9n %{buildroot}%{_mandir}/man?/*
 (cd %{buildroot}%{_docdir}/raftmgr/examples &&
     ln -sf monitoring/alerts.yml monitoring/prometheus.yml monitoring/grafana-dashboard.json ../reference/raftmgr.conf.sample .)
@@ -90,6 +94,7 @@ sed -i 's,var-lib-postgresql.mount,var-lib-pgsql.mount,' %{buildroot}%{lib}/syst
 
 %check
 %{buildroot}%{_bindir}/rmctl --version | grep -F %{version}
+nm %{buildroot}%{_bindir}/raftmgrd | grep ' t hang_watch_run$'
 
 %post
 systemd-sysusers raftmgr.conf || :

@@ -102,7 +102,7 @@ def packages():
     yield Test("packages/image", "make test-image", lacks=NO_ROOT or NO_X86)
     yield Test("hosts/rpm", "make test-hosts-rpm", HOSTS_BUILT, lacks=NO_HOSTS)
     for script in ("run", "quick-start", "sites", "clusters", "drill-timer", "replace-host", "routes", "administration",
-                   "standby"):
+                   "standby", "deadlocks"):
         yield Test(f"hosts/{script}", f"make test-hosts T={script}", HOSTS_BUILT, lacks=NO_HOSTS)
     for part in ("fleet", "accidents", "disasters", "example", "later"):
         yield Test(f"hosts/ansible/{part}", f"make test-ansible T={part}", HOSTS_BUILT, lacks=NO_HOSTS)
