@@ -13,4 +13,12 @@ static inline void *memory_new(size_t size)
     return memory;
 }
 
+static inline void memory_release_text(char *const *text)
+{
+    free(*text);
+}
+
+/* A text from memory_new() that is freed at the end of its scope. */
+#define AUTO_TEXT __attribute__((cleanup(memory_release_text))) char *
+
 #endif

@@ -112,6 +112,49 @@ bool history_next_row(const char **text, const char *end, struct history_row *re
     return false;
 }
 
+struct history_rows history_parse_whole(const char *text, size_t length, struct buf *storage)
+{
+    const char *end = text + length;
+
+    buf_release(storage);
+    buf_init(storage, (length + 1) * sizeof(struct history_row));
+    for (struct history_row row; history_next_row(&text, end, &row);)
+        buf_put(storage, &row, sizeof row);
+    struct history_row *rows = (struct history_row *)(void *)storage->bytes;
+    const size_t count = storage->failed ? 0 : storage->length / sizeof *rows;
+    for (size_t i = count; i > 1; i--)
+        if (rows[i - 2].end.at > rows[i - 1].end.at)
+            rows[i - 2].end = rows[i - 1].end;
+    return (struct history_rows){ rows, count };
+}
+
+const struct history_row *history_find_row(struct history_rows history, struct lsn end)
+{
+    size_t low = 0;
+
+    for (size_t high = history.count; low < high;) {
+        const size_t middle = low + (high - low) / 2;
+        if (history.rows[middle].end.at < end.at)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low < history.count ? &history.rows[low] : NULL;
+}
+
+void history_reach_back(struct history *history, struct history_rows whole, struct timeline timeline)
+{
+    if (!history_may_omit(history, timeline))
+        return;
+    for (size_t i = 0; i < whole.count && whole.rows[i].timeline.no <= timeline.no; i++)
+        history->rows[0] = whole.rows[i];
+}
+
+bool history_may_omit(const struct history *history, struct timeline timeline)
+{
+    return history->count == HISTORY_MAX && timeline.no < history->rows[0].timeline.no;
+}
+
 bool history_leaves_before(const struct history *history, struct timeline timeline, struct lsn at)
 {
     for (uint32_t i = 0; i < history->count; i++)

@@ -9,6 +9,7 @@
 #ifndef RAFTMGR_HISTORY_H
 #define RAFTMGR_HISTORY_H
 
+#include "base/buf.h"
 #include "base/err.h"
 #include "core/types.h"
 
@@ -27,6 +28,21 @@
  */
 int history_parse(const char *text, size_t length, struct timeline timeline, struct history *ret_history,
                   struct err *err);
+
+/*
+ * Returns all rows of a text that history_parse() accepts, with the same correction of positions. They are kept in
+ * `storage`, whose content is replaced.
+ */
+struct history_rows history_parse_whole(const char *text, size_t length, struct buf *storage);
+/* Returns the first row that ends at or after this position, or NULL. */
+const struct history_row *history_find_row(struct history_rows history, struct lsn end);
+/*
+ * Makes a history comparable with a server on `timeline`, if it has dropped that row as too old: the row replaces the
+ * oldest one. The rows between them are missing then, so only `whole` gives the names of their segments.
+ */
+void history_reach_back(struct history *history, struct history_rows whole, struct timeline timeline);
+/* Returns whether this history may have dropped the row of `timeline` as too old. It then says nothing about it. */
+bool history_may_omit(const struct history *history, struct timeline timeline);
 
 /* Takes the next row off a text that history_parse() accepts, as it stands there. False: there is none. */
 bool history_next_row(const char **text, const char *end, struct history_row *ret_row);

@@ -128,8 +128,9 @@ struct pg_status {
     uint32_t programs_major; /* of this host's PostgreSQL programs, 0 = unknown */
     int64_t postmaster_started_us;
 
-    struct timeline timeline; /* of the last whole record on disk */
-    struct history history;   /* of that timeline */
+    struct timeline timeline;                 /* of the last whole record on disk */
+    struct history history;                   /* of that timeline */
+    const struct history_rows *whole_history; /* all rows, if `history` has dropped some: see wal_file_history() */
     struct lsn end;           /* PRIMARY: pg_current_wal_flush_lsn, which may lie within a record; STANDBY: of the last
                                  whole record; STOPPED: latest checkpoint's position, a lower bound */
     struct lsn torn_end;      /* STANDBY, STOPPED with end_final: a record that begins at `end` is there up to here. If
@@ -168,6 +169,7 @@ struct pg_status {
     struct standby_room room; /* STANDBY */
     struct module_status module;
     struct copy_status copy;
+    uint32_t unlisted_backups;         /* that the server sends, and for which `copy` has no room */
     int64_t summarizer_fails_since_us; /* the WAL summarizer has had an error then, and has not caught up since; */
     int64_t summarizer_failed_at_us;   /* when it was last seen after one. Both 0: it works, or is off */
 

@@ -14,7 +14,7 @@ struct server_details {
     char problem[TEXT_SIZE]; /* why nothing else is known; "": it is */
     char data_directory[PATH_SIZE];
     char archive_mode[16]; /* off, on, always */
-    char archive_command[CONNINFO_SIZE];
+    char archive_command[ARCHIVE_SETTING_SIZE];
     int32_t archive_ready; /* WAL files that wait for archiving */
     int32_t walsenders;    /* in use */
     int32_t walsenders_max;

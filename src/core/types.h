@@ -13,6 +13,8 @@
 #define CONNINFO_SIZE 1024
 #define PATH_SIZE 1024
 #define TEXT_SIZE 256
+#define ARCHIVE_SETTING_SIZE 8192 /* of an archive_command or restore_command that raftmgr runs itself */
+#define ARCHIVE_TEXT_SIZE 16384   /* of a command that is derived from one, which is never twice as long */
 /* In a text about one node. Status puts the node's name in the place of NODE. */
 #define RUN_REINIT "run \"rmctl node reinit NODE\""
 #define HISTORY_MAX 32 /* timelines of a server's history that are compared; older ones are common by construction */
@@ -97,6 +99,12 @@ struct history_row {
 struct history {
     uint32_t count;
     struct history_row rows[HISTORY_MAX];
+};
+
+/* Any number of such rows. They are borrowed. */
+struct history_rows {
+    const struct history_row *rows;
+    size_t count;
 };
 
 /*

@@ -3,6 +3,8 @@
 
 #include <stdlib.h>
 
+#include "core/history.h"
+
 #define HEX_DIGITS "0123456789ABCDEF"
 #define NUMBER_DIGITS 8
 
@@ -21,15 +23,32 @@ struct wal_name wal_file_name(struct timeline timeline, struct lsn at, uint64_t 
     return name;
 }
 
+struct history_rows wal_file_history(const struct pg_status *pg)
+{
+    const struct history_rows listed = { pg->history.rows, pg->history.count };
+    struct history_rows whole = pg->whole_history ? *pg->whole_history : (struct history_rows){ 0 };
+
+    /* The observer may have read the history of a later timeline already. */
+    while (whole.count > 0 && whole.rows[whole.count - 1].timeline.no >= pg->timeline.no)
+        whole.count--;
+    if (whole.count == 0 || listed.count == 0)
+        return listed;
+    return whole.rows[whole.count - 1].timeline.no == listed.rows[listed.count - 1].timeline.no ? whole : listed;
+}
+
+struct timeline wal_file_timeline_at(const struct pg_status *pg, struct lsn end)
+{
+    const struct history_row *row = history_find_row(wal_file_history(pg), end);
+
+    return row ? row->timeline : pg->timeline;
+}
+
 /* A segment in which a timeline ends goes by the next one, whose first file has all of it. */
 struct wal_name wal_file_name_segment(const struct pg_status *pg, struct lsn at)
 {
     uint64_t segment_bytes = pg->wal.room.segment_bytes;
-    uint32_t row = 0;
 
-    while (row < pg->history.count && pg->history.rows[row].end.at < at.at + segment_bytes)
-        row++;
-    return wal_file_name(row < pg->history.count ? pg->history.rows[row].timeline : pg->timeline, at, segment_bytes);
+    return wal_file_name(wal_file_timeline_at(pg, (struct lsn){ at.at + segment_bytes }), at, segment_bytes);
 }
 
 struct wal_name wal_file_name_history(struct timeline timeline)
@@ -46,9 +65,11 @@ bool wal_file_is_past_fork(const struct pg_status *pg, const char *name)
 
     if (!wal_file_is_segment(name) || !wal_file_position(name, pg->wal.room.segment_bytes, &at))
         return false;
-    for (uint32_t i = 0; i < pg->history.count; i++)
-        if (pg->history.rows[i].timeline.no == wal_file_timeline(name).no)
-            return at.at >= pg->history.rows[i].end.at;
+    const struct history_rows history = wal_file_history(pg);
+    const struct timeline timeline = wal_file_timeline(name);
+    for (size_t i = history.count; i-- > 0 && history.rows[i].timeline.no >= timeline.no;)
+        if (history.rows[i].timeline.no == timeline.no)
+            return at.at >= history.rows[i].end.at;
     return false;
 }
 

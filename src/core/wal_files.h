@@ -36,6 +36,13 @@ struct wal_file {
 /* The file still has to go to the archiver. */
 bool wal_file_is_pending(const struct wal_file *file);
 
+/*
+ * Returns the rows of the server's history. pg_wal may have segments of more timelines than pg->history has room for.
+ * The observer then keeps all rows, and the result is valid until its next status.
+ */
+struct history_rows wal_file_history(const struct pg_status *pg);
+/* The timeline of the server's record that ends at `end`. */
+struct timeline wal_file_timeline_at(const struct pg_status *pg, struct lsn end);
 /* The file of the segment that begins at `at`, on the server's history. */
 struct wal_name wal_file_name_segment(const struct pg_status *pg, struct lsn at);
 /* The same on any timeline. */

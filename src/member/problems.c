@@ -252,6 +252,14 @@ static void problems_of_timelines(const struct manager *manager, struct problems
                      skipped_find_receiver(pg), last.no);
 }
 
+static void problems_of_backups(const struct pg_status *pg, struct problems *problems)
+{
+    if (pg->unlisted_backups > 0)
+        problems_add(problems, PROBLEM_BACKUPS_NOT_SHOWN,
+                     "sends %" PRIu32 " base backups, of which status shows %d: see pg_stat_progress_basebackup there",
+                     BACKUPS_MAX + pg->unlisted_backups, BACKUPS_MAX);
+}
+
 static void problems_of_room(const struct manager *manager, struct problems *problems)
 {
     const struct standby_room *room = &manager->node.pg.room;
@@ -391,6 +399,7 @@ void manager_list_problems(const struct manager *manager, struct problems *ret_p
         problems_of_inherited(manager, problems);
     problems_of_volume_way(manager, problems);
     problems_of_room(manager, problems);
+    problems_of_backups(pg, problems);
     wal_report_problems(&manager->cluster, &manager->node, problems);
     problems_of_membership(manager, problems);
     manager_list_refusals(manager, problems);

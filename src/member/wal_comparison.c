@@ -1,6 +1,8 @@
 /* wal_comparison.c - reads the records that core/node/comparison.h and the high-water mark ask for, and saves WAL. */
 #include "member/parts.h"
 
+#include "core/wal_files.h"
+
 static struct wal_lookup comparison_read(struct manager *manager, struct timeline timeline, struct lsn end)
 {
     if (!manager->ports.find_record || end.at == 0)
@@ -16,8 +18,7 @@ static struct wal_lookup comparison_read_history(struct manager *manager, struct
     struct timeline timeline = wanted.timeline;
 
     if (bytes != 0 && timeline.no < pg->timeline.no)
-        timeline = history_timeline_at(&pg->history, pg->timeline,
-                                       (struct lsn){ (wanted.end.at + bytes - 1) / bytes * bytes });
+        timeline = wal_file_timeline_at(pg, (struct lsn){ (wanted.end.at + bytes - 1) / bytes * bytes });
     return comparison_read(manager, timeline, wanted.end);
 }
 
@@ -70,8 +71,7 @@ static void comparison_save(struct manager *manager, int64_t now_us)
         return;
     const struct lsn end = node->pg.replayed;
     comparison_begin_saving(node, task);
-    ports->save_wal(ports->ctx, task, node->directory,
-                    (struct wal_point){ history_timeline_at(&node->pg.history, node->pg.timeline, end), end });
+    ports->save_wal(ports->ctx, task, node->directory, (struct wal_point){ wal_file_timeline_at(&node->pg, end), end });
 }
 
 void manager_compare_wal(struct manager *manager, int64_t now_us)

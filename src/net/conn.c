@@ -387,12 +387,9 @@ static void socket_ready(void *owner, int events)
         struct err why;
         (void)err_set_errno(&why, number ? number : ECONNRESET,
                             conn->phase == CONN_CONNECTING ? "could not connect" : "connection broke");
-        if (conn->phase == CONN_CONNECTING && conn->establish->unreachable) {
-            conn->why = why;
-            if (conn->establish->unreachable(conn))
-                return;
-        }
-        conn_fail(conn, &why);
+        conn->why = why;
+        if (conn->phase != CONN_CONNECTING || !conn->establish->unreachable || !conn->establish->unreachable(conn))
+            conn_fail(conn, NULL);
         return;
     }
     if (conn->phase == CONN_CONNECTING) {

@@ -80,6 +80,9 @@ static bool dial_try_next(struct conn *conn)
         conn_deadline(conn, dial->next < dial->resolved.count && left_ms > TRY_MS ? TRY_MS : left_ms);
         return true;
     }
+    if (dial->resolved.more)
+        (void)err_wrap(&conn->why, "'%s' has more than %d addresses, and further ones are not tried",
+                       dial->address.host, RESOLVED_MAX);
     resolver_doubt(conn->net->resolver, &dial->address);
     return false;
 }

@@ -68,6 +68,7 @@ bool resolver_known(const struct resolver *resolver, const struct address *addre
 
     if (address_literal(address, &literal, &length)) {
         ret_resolved->count = 1;
+        ret_resolved->more = false;
         ret_resolved->entries[0].socket = literal;
         ret_resolved->entries[0].length = length;
         return true;
@@ -124,16 +125,23 @@ void resolver_confirm(struct resolver *resolver, const struct address *address)
         entry->recalled = false;
 }
 
+void resolved_take(struct resolved *resolved, const struct addrinfo *found)
+{
+    *resolved = (struct resolved){ 0 };
+    for (; found && resolved->count < RESOLVED_MAX; found = found->ai_next) {
+        memcpy(&resolved->entries[resolved->count].socket, found->ai_addr, found->ai_addrlen);
+        resolved->entries[resolved->count++].length = found->ai_addrlen;
+    }
+    resolved->more = found != NULL;
+}
+
 static void lookup_ended(uv_getaddrinfo_t *request, int status, struct addrinfo *found)
 {
     struct lookup *lookup = request->data;
     struct resolver *resolver = lookup->resolver;
-    struct resolved resolved = { 0 };
+    struct resolved resolved;
 
-    for (struct addrinfo *each = found; each && resolved.count < RESOLVED_MAX; each = each->ai_next) {
-        memcpy(&resolved.entries[resolved.count].socket, each->ai_addr, each->ai_addrlen);
-        resolved.entries[resolved.count++].length = each->ai_addrlen;
-    }
+    resolved_take(&resolved, found);
     uv_freeaddrinfo(found);
     if (resolver) {
         struct lookup **link = &resolver->lookups;

@@ -12,13 +12,14 @@
 
 #include <uv.h>
 
-#define RESOLVED_MAX 4
+#define RESOLVED_MAX 64
 #define LOOKUPS_MAX 2
 #define RESOLVE_FRESH_MS 30000
 #define RESOLVE_PATIENCE_MS 1000
 
 struct resolved {
     unsigned count;
+    bool more; /* the name has further addresses */
     struct {
         struct sockaddr_storage socket;
         socklen_t length;
@@ -27,6 +28,9 @@ struct resolved {
 
 struct resolver;
 struct lookup;
+
+/* Keeps the first addresses of an answer of the name service. */
+void resolved_take(struct resolved *resolved, const struct addrinfo *found);
 
 struct resolver *resolver_new(uv_loop_t *loop);
 /* Frees the resolver. Pending lookups end by themselves, and their done is not called. */

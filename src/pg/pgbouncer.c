@@ -457,8 +457,8 @@ static int pgbouncer_read_address(struct pgbouncer *bouncer, const char *conninf
         return failed;
     if (facts.several)
         return err_set(err, ERR_CONFIG, "it names several hosts: set pgbouncer once for each of them");
-    (void)snprintf(bouncer->name, sizeof bouncer->name, "%s:%s", facts.host[0] ? facts.host : facts.hostaddr,
-                   facts.port);
+    (void)text_print(bouncer->name, sizeof bouncer->name, "%s:%s", facts.host[0] ? facts.host : facts.hostaddr,
+                     facts.port);
     bouncer->address.pool = &bouncer->pool;
     bouncer->address.resolved = pgbouncer_resolved;
     bouncer->address.ctx = bouncer;

@@ -33,7 +33,6 @@ struct backlog {
     struct archive_reader reader;
     struct environment environment;
     struct buf files; /* struct waiting */
-    bool library;     /* archive_library is set, and only a server can run that */
     bool was_primary;
     bool upgraded; /* pg_upgrade has run a server there, whose WAL is nobody's */
 };
@@ -99,9 +98,13 @@ static int backlog_hand_over(const struct backlog *backlog, const char *name, st
 
     if (!backlog->was_primary && backlog_is_archived(backlog, name, NULL))
         return 0;
-    int failed = backlog->library || !text[0] || !archive_reader_fill(text, strlen(text), name, path.text, command)
-                     ? err_set(err, ERR_CONFIG, "there is no archive_command")
-                     : backlog_run(backlog, argv, NULL, err);
+    int failed;
+    if (backlog->reader.archive_too_long || !archive_reader_fill(text, strlen(text), name, path.text, command))
+        failed = err_set(err, ERR_TOO_BIG, "archive_command is too long for raftmgr");
+    else if (backlog->reader.has_library || !text[0])
+        failed = err_set(err, ERR_CONFIG, "there is no archive_command");
+    else
+        failed = backlog_run(backlog, argv, NULL, err);
     if (!failed || backlog_is_archived(backlog, name, &proof))
         return 0;
     if (proof == ARCHIVE_DIFFERS)
@@ -142,17 +145,12 @@ static bool backlog_open(struct backlog *backlog)
     /* Without its copy of an upgrade or a restore, a node has its settings only in the old directory. */
     bool has_data = file_exists(path_of("%s/PG_VERSION", work->config.data_directory).text);
     backlog->config = has_data ? work->config : layout_view(work, backlog->directory, work->config.config_directory);
-    backlog->library = work_setting(&backlog->config, "archive_library").text[0];
-    const struct path command =
-        backlog->library ? path_of("%s/%%f", work_setting(&backlog->config, "basic_archive.archive_directory").text)
-                         : work_setting(&backlog->config, "archive_command");
-    archive_reader_open(&backlog->reader, &backlog->config, command.text,
-                        work_setting(&backlog->config, "restore_command").text);
+    archive_reader_read(&backlog->reader, &backlog->config, "", "");
     environment_of_server(&backlog->environment, settings_file_environment_path(&backlog->config).text,
                           backlog->config.data_directory);
 
     /* Tools do not show WAL of another system, and an upgrade has waited for the primary's backlog. */
-    bool readable = (backlog->reader.restore_command[0] || strstr(command.text, "/%f")) &&
+    bool readable = (backlog->reader.restore_command[0] || strstr(backlog->reader.archive_command, "/%f")) &&
                     control.system_identifier == work->order.made.system_identifier;
     bool owes = backlog->was_primary || readable || work->order.seal.lsn.at == 0;
     return owes && work_setting_is_on(&backlog->config, "archive_mode");

@@ -3,6 +3,7 @@
  * new identity. R37.
  */
 #include "agreed_steps.h"
+#include "core/node/lineage.h"
 #include "core/node/memory.h"
 #include "core/node/node.h"
 
@@ -147,6 +148,33 @@ static void a_directory_not_rewound_is_compared(void)
     bench.view.unchanged_under = bench.cluster.token;
     CU_ASSERT(!starts(&bench));
     CU_ASSERT(bench.plan.action.kind == ACT_START_STANDBY && bench.plan.action.conf.upstream == 0);
+}
+
+/* The primary's report begins with a later timeline than the standby's, so only pg_rewind can compare them. */
+static void a_standby_far_behind_follows_if_pg_rewind_agrees(void)
+{
+    static struct bench bench;
+    struct history *history = &bench.primary.history;
+
+    begin_rewound(&bench);
+    ACCEPTED(&bench.cluster, agreed_directory_is(&bench.cluster, B, bench.view.directory));
+    bench.view.rewound_under.no = 0;
+    bench.view.rejoin = REJOIN_REWIND;
+    bench.view.pg.state = PG_STANDBY;
+    bench.view.pg.end_final = bench.view.pg.conf_present = bench.view.pg.conf_loaded = true;
+    const uint32_t own = bench.view.pg.timeline.no;
+    for (; history->count < HISTORY_MAX; history->count++)
+        history->rows[history->count] =
+            (struct history_row){ { own + 1 + history->count }, { 200 + history->count }, 0 };
+    bench.primary.timeline.no = bench.cluster.primary.timeline.no = own + 1 + HISTORY_MAX;
+    const struct node_turn turn = {
+        .cluster = &bench.cluster, .view = &bench.view, .self = cluster_member(&bench.cluster, B), .plan = &bench.plan
+    };
+    CU_ASSERT_EQUAL(standby_compare_wal(&turn), COMPARE_DIVERGED);
+    bench.view.unchanged_under = bench.cluster.token;
+    CU_ASSERT_EQUAL(standby_compare_wal(&turn), COMPARE_FOLLOW);
+    history->rows[0] = (struct history_row){ { own }, { 50 }, 0 }; /* the report itself shows a fork */
+    CU_ASSERT_EQUAL(standby_compare_wal(&turn), COMPARE_DIVERGED);
 }
 
 /* B, rewound from a former primary that went away before B had all the WAL that it needs. */
@@ -318,6 +346,7 @@ static void orphans_do_not_cancel_a_standbys_stop(void)
 }
 
 static const struct unit_test tests[] = {
+    { "a standby far behind follows if pg_rewind agrees", a_standby_far_behind_follows_if_pg_rewind_agrees },
     { "a start that fails is not cancelled", a_start_that_fails_is_not_cancelled },
     { "orphans do not cancel a standby's stop", orphans_do_not_cancel_a_standbys_stop },
     { "a standby whose WAL is gone is cloned", a_standby_whose_wal_is_gone_is_cloned },

@@ -207,12 +207,14 @@ static void the_kernel_tells_who_listens(void)
     (void)text_copy(address.host, sizeof address.host, "db1");
     (void)text_copy(address.target.hostaddr, sizeof address.target.hostaddr, SILENT);
     CU_ASSERT_EQUAL(server_address_find_listener(&address), LISTENING_UNKNOWN); /* the name has not resolved */
-    (void)text_copy(address.known[address.known_count++], sizeof address.known[0], SILENT);
+    char known[2][SERVER_NUMBER_SIZE] = { SILENT, LISTENS };
+    address.known = known;
+    address.known_count = 1;
     CU_ASSERT_EQUAL(server_address_find_listener(&address), LISTENING_NOT);
     address.doubtful = true;
     CU_ASSERT_EQUAL(server_address_find_listener(&address), LISTENING_UNKNOWN);
     address.doubtful = false;
-    (void)text_copy(address.known[address.known_count++], sizeof address.known[0], LISTENS);
+    address.known_count = 2;
     CU_ASSERT_EQUAL(server_address_find_listener(&address), LISTENING_YES);
     (void)close(listener);
     CU_ASSERT_EQUAL(server_address_find_listener(&address), LISTENING_NOT);

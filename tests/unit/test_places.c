@@ -432,6 +432,8 @@ static void refuses(void)
         { "put lib/18/main/PG_VERSION 18", "lib/18/main' is needed" },
         { "put etc/18/main/postgresql.conf theirs", "etc/18/main' is needed" },
         { "put ts/one/PG_18_1/1 foreign", "PG_18_1' is needed for a tablespace" },
+        { "for n in $(seq 125); do ln -s $P/many/$n $D/pg_tblspc/$n; done; mkdir -p $(seq -f many/%g 125)",
+          "more than 125 tablespaces" },
         { "rm -r pg/18", "name their directory by --bindir" },
 
         { "put ./far.conf \"hba_file = '$P/$C/hba'\"; put $C/postgresql.conf \"include '$P/far.conf'\"",

@@ -527,6 +527,20 @@ static void an_absent_member_keeps_its_catalog_rows(void)
     CU_ASSERT_TRUE(is_ordered(SLOT_OF_C, SLOT_KEEP, 0));
 }
 
+static void a_slot_of_a_forgotten_removal_is_named(void)
+{
+    begin_as(B);
+    (void)has("repmgr_slot_1", 990);
+    cluster.removed_count = REMOVED_MAX + 1;
+    view.pg.at_us += 3600 * INT64_C(1000000);
+    CU_ASSERT_FALSE(has_problem(PROBLEM_SLOT_OF_NO_MEMBER));
+    (void)has("repmgr_slot_77", 990);
+    view.pg.at_us += 3600 * INT64_C(1000000);
+    CU_ASSERT(has_problem(PROBLEM_SLOT_OF_NO_MEMBER) && says("pg_drop_replication_slot('repmgr_slot_77')"));
+    cluster.removed_count = REMOVED_MAX; /* no removal is forgotten, so it is the slot of a new clone */
+    CU_ASSERT_FALSE(has_problem(PROBLEM_SLOT_OF_NO_MEMBER));
+}
+
 static const struct unit_test tests[] = {
     { "a doubt that grows needs new spare copies", a_doubt_that_grows_needs_new_spare_copies },
     { "status reports a slot that is unused since the promotion",
@@ -552,6 +566,7 @@ static const struct unit_test tests[] = {
     { "status names what endangers the archive", status_names_what_endangers_the_archive },
     { "status names a logical slot that a standby has left", status_names_a_logical_slot_that_a_standby_has_left },
     { "a report lists the slots of other programs", a_report_lists_the_slots_of_other_programs },
+    { "a slot of a forgotten removal is named", a_slot_of_a_forgotten_removal_is_named },
 };
 
 const struct unit_suite suite_slots = UNIT_SUITE("slots", tests);

@@ -32,7 +32,7 @@ int clone_call_read_origin(struct clone_call *call, struct err *err)
         return err_set(err, ERR_USAGE, "give only one of --source, --archive, and the options -h, -p, -U and -d");
     if (given->archive) {
         if (!strstr(given->archive, "%f") || !strstr(given->archive, "%p") ||
-            !text_copy(call->config.restore_command, sizeof call->config.restore_command, given->archive))
+            !text_copy(call->config.restore_command, CONNINFO_SIZE, given->archive))
             return err_set(err, ERR_USAGE, "--archive needs a restore_command, with %%f and %%p");
         given->no_upstream = true;
         given->conf_only = given->conf_only || !clone_is_restore(&call->options.how);

@@ -2,6 +2,7 @@
 #include "core/node/comparison.h"
 
 #include "core/node/node.h"
+#include "core/wal_files.h"
 
 #define SAVE_AFTER_US INT64_C(2000000) /* most interruptions of a stream are shorter */
 #define WAL_PAGE_BYTES 8192
@@ -60,7 +61,7 @@ struct wal_record comparison_choose_last(const struct node_view *view, const str
     if (high_water_differs(view) && !high_water_of(view).strayed)
         return marked; /* the answer shows whether this node or the primary has left the known WAL */
     if (pg->state == PG_STANDBY && !pg->from_files && (pg->replay_starved || view->wal.stuck.lasts))
-        end = (struct wal_point){ history_timeline_at(&pg->history, pg->timeline, pg->replayed), pg->replayed };
+        end = (struct wal_point){ wal_file_timeline_at(pg, pg->replayed), pg->replayed };
     else if (end.lsn.at == 0)
         end = (struct wal_point){ marked.timeline, marked.end };
     /* The primary cannot have what follows a fork. But pg_rewind relies on equal WAL up to there. */

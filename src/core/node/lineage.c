@@ -113,6 +113,10 @@ enum comparison standby_compare_wal(const struct node_turn *turn)
         return COMPARE_UNKNOWN;
     if (pg->timeline.no == primary->timeline.no && lsn_cmp(pg->end, primary->end) > 0)
         return COMPARE_UNKNOWN;
+    /* The primary's report does not reach back to this timeline. pg_rewind has compared the whole histories. */
+    if (history_may_omit(&primary->history, pg->timeline) &&
+        token_is(turn->view->unchanged_under, turn->cluster->primary.token))
+        return COMPARE_FOLLOW;
     struct fork fork = standby_fork_from(pg, primary);
     return fork.diverged || fork.timeline.no == 0 ? COMPARE_DIVERGED : COMPARE_FOLLOW;
 }

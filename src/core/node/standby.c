@@ -146,6 +146,14 @@ static void standby_name_twin(const struct node_turn *turn, struct pg_action *ac
         action->fork = last->end;
 }
 
+/* Returns whether only pg_rewind could tell if the WAL differs, because the primary's report lacks its timeline. */
+static bool standby_is_beyond_history(const struct node_turn *turn)
+{
+    const struct report *primary = node_primary_report(turn);
+
+    return primary && turn->view->pg.timeline.no != 0 && history_may_omit(&primary->history, turn->view->pg.timeline);
+}
+
 static void standby_rejoin_diverged(struct node_turn *turn)
 {
     const struct node_view *view = turn->view;
@@ -161,7 +169,10 @@ static void standby_rejoin_diverged(struct node_turn *turn)
         return;
     if (view->rejoin == REJOIN_FOLLOW) {
         node_because(turn, WHY_STANDBY_DIVERGED,
-                     "its WAL differs from the primary's, and rejoin=follow allows no repair");
+                     standby_is_beyond_history(turn)
+                         ? "no difference is known, but it is more than 32 timelines behind, so only pg_rewind can "
+                           "compare it, and rejoin=follow allows no repair"
+                         : "its WAL differs from the primary's, and rejoin=follow allows no repair");
         return;
     }
     if (view->rejoin == REJOIN_REWIND && in_vain) {
@@ -170,7 +181,10 @@ static void standby_rejoin_diverged(struct node_turn *turn)
     }
     if (view->rejoin == REJOIN_REWIND && !view->pg.can_rewind) {
         node_because(turn, WHY_STANDBY_DIVERGED,
-                     "pg_rewind needs data checksums or wal_log_hints, and the server ran without them");
+                     standby_is_beyond_history(turn)
+                         ? "no difference is known, but it is more than 32 timelines behind, and to compare it "
+                           "pg_rewind needs data checksums or wal_log_hints"
+                         : "pg_rewind needs data checksums or wal_log_hints, and the server ran without them");
         return;
     }
     if (node_pg_runs(&view->pg)) {

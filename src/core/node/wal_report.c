@@ -44,7 +44,8 @@ void wal_report_make(const struct pg_status *pg, struct wal_report *ret)
     if (!slots_are_known(pg))
         return;
     /* Without the complete history, the names of older segments are not known. */
-    bool named = pg->history.count < HISTORY_MAX && (pg->history.count > 0 || pg->timeline.no == 1);
+    bool named =
+        (pg->history.count < HISTORY_MAX || pg->whole_history) && (pg->history.count > 0 || pg->timeline.no == 1);
     ret->whole_from = named ? wal->room.whole_from : wal->room.oldest;
     ret->listed = true;
     ret->archives = wal->archive.mode != ARCHIVE_OFF;
@@ -264,26 +265,26 @@ static bool wal_report_is_stranded(const struct cluster *cluster, const struct n
  */
 static void wal_report_stranded(const struct pg_status *pg, const struct slot_status *slot, struct problems *problems)
 {
-    const struct history *history = &pg->history;
+    const struct history_rows history = wal_file_history(pg);
     struct lsn from =
         wal_segment_of(&pg->wal.room, lsn_max(slot->from, lsn_max(pg->wal.room.oldest, pg->wal.room.whole_from)));
     char names[2][WAL_NAME_SIZE];
     uint32_t row = 0;
 
     /* It never gets past a timeline of zero length at the beginning of a segment. */
-    for (uint32_t i = 1; i < history->count; i++)
-        if (history->rows[i].end.at == wal_segment_of(&pg->wal.room, history->rows[i - 1].end).at)
-            from = lsn_max(from, history->rows[i].end);
-    while (row + 1 < history->count && history->rows[row].end.at < from.at)
+    for (uint32_t i = 1; i < history.count; i++)
+        if (history.rows[i].end.at == wal_segment_of(&pg->wal.room, history.rows[i - 1].end).at)
+            from = lsn_max(from, history.rows[i].end);
+    while (row + 1 < history.count && history.rows[row].end.at < from.at)
         row++;
     (void)text_copy(names[0], sizeof names[0],
-                    wal_file_name(history->rows[row].timeline, from, pg->wal.room.segment_bytes).text);
-    while (row < history->count && history->rows[row].end.at <= from.at)
+                    wal_file_name(history.rows[row].timeline, from, pg->wal.room.segment_bytes).text);
+    while (row < history.count && history.rows[row].end.at <= from.at)
         row++;
-    (void)text_copy(names[1], sizeof names[1],
-                    wal_file_name(row < history->count ? history->rows[row].timeline : pg->timeline, from,
-                                  pg->wal.room.segment_bytes)
-                        .text);
+    (void)text_copy(
+        names[1], sizeof names[1],
+        wal_file_name(row < history.count ? history.rows[row].timeline : pg->timeline, from, pg->wal.room.segment_bytes)
+            .text);
     problems_add(problems, PROBLEM_SLOT_STRANDED,
                  "no program has used the slot %s since the promotion. If pg_receivewal or Barman fails, run "
                  "\"rmctl archive repair DIRECTORY --resume %s:%s\", and take a base backup",
@@ -325,6 +326,11 @@ static void wal_report_slot(const struct cluster *cluster, const struct node_vie
                      "its physical slot %s holds WAL, and has had no client since the demotion. Unless you switch "
                      "back soon, run \"SELECT pg_drop_replication_slot('%s')\" there",
                      slot->name, slot->name);
+    else if (slot->kind == SLOT_OF_NODE && !member && idle && cluster->removed_count > REMOVED_MAX)
+        problems_add(problems, PROBLEM_SLOT_OF_NO_MEMBER,
+                     "the slot %s may belong to a removed node, but the cluster remembers only the last %d. Unless its "
+                     "node is about to join, run \"SELECT pg_drop_replication_slot('%s')\" there",
+                     slot->name, REMOVED_MAX, slot->name);
 }
 
 static void wal_report_further(const struct slot_tallies *tallies, struct problems *problems)

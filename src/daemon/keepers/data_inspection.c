@@ -8,10 +8,12 @@
 #include "core/mentions.h"
 #include "pg/clone/old_data.h"
 #include "pg/connections/environment.h"
+#include "pg/files/archive_reader.h"
 #include "pg/files/clone_paths.h"
 #include "pg/files/foreign_timeline.h"
 #include "pg/files/own_files.h"
 #include "pg/files/settings_file.h"
+#include "pg/files/volume_stamps.h"
 #include "pg/files/wal.h"
 
 #define LARGE_LOG_MB 256
@@ -90,6 +92,36 @@ static void inspection_tell_log(struct data_inspection *found, const struct pg_c
     inspection_note(found, SOURCE_LARGE_LOG, text);
 }
 
+static void inspection_tell_commands(struct data_inspection *found)
+{
+    struct archive_reader reader;
+    struct err excess = { 0 };
+
+    archive_reader_read(&reader, &found->config, "", "");
+    (void)archive_reader_check(&reader, &excess);
+    inspection_tell(found, SOURCE_LONG_COMMAND, "a restore, and raftmgr's checks of the archive, may fail",
+                    excess.text);
+}
+
+static void inspection_tell_counts(struct data_inspection *found, const struct own_files *files)
+{
+    char entries[TEXT_SIZE] = "";
+    char volumes[TEXT_SIZE] = "";
+
+    if (files->incomplete)
+        (void)text_print(entries, sizeof entries,
+                         "its data directory has more than %d entries that are not PostgreSQL's. Further ones are not "
+                         "checked, and may make a rewind or clone from this node fail: move them out",
+                         OWN_ENTRIES_MAX);
+    inspection_note(found, SOURCE_MANY_ENTRIES, entries);
+    if (found->has_data && volume_stamps_count(found->config.data_directory) > VOLUMES_MAX)
+        (void)text_print(volumes, sizeof volumes,
+                         "has more than %d tablespaces, counting a separate WAL directory. Further ones are only "
+                         "checked for their presence, so an outdated copy of one would not be noticed",
+                         VOLUMES_MAX);
+    inspection_note(found, SOURCE_MANY_VOLUMES, volumes);
+}
+
 /* An upgrade or restore that is at work keeps its candidate there too, but not for long. */
 static void inspection_tell_old_inside(struct data_inspection *found)
 {
@@ -112,11 +144,13 @@ void data_inspection_run(void *job)
     data_directory_follow_links(config->data_directory);
     if (found->has_data) {
         found->has_wal = data_directory_check_wal(config->data_directory, &wal) == 0;
-        own_files_find_hindrances(config, &files);
+        own_files_find_hindrances(config, OWN_ENTRIES_MAX, &files);
     }
     inspection_tell_old_data(found, config);
     inspection_tell_old_inside(found);
     inspection_tell_log(found, config);
+    inspection_tell_commands(found);
+    inspection_tell_counts(found, &files);
     (void)environment_check_file(settings_file_environment_path(config).text, &environment);
     inspection_tell(found, SOURCE_WAL_FOLDER, "PostgreSQL cannot run", wal.text);
     inspection_tell(found, SOURCE_REWIND, "pg_rewind could not repair it after a failover", files.obstacle);

@@ -100,7 +100,7 @@ static void data_keeper_clear_way(struct data_keeper *keeper, bool runs, int64_t
         struct pg_config config = { 0 };
         struct own_files files;
         pg_config_take(&config, keeper->settings);
-        own_files_find_hindrances(&config, &files);
+        own_files_find_hindrances(&config, OWN_ENTRIES_MAX, &files);
         aside_move(config.data_directory, &files, rewind);
         keeper->aside_for_rewind = rewind;
     }

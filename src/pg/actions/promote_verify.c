@@ -5,6 +5,7 @@
  * the remaining WAL instead, with the same checks of each record as in recovery.
  */
 #include "base/clock.h"
+#include "core/wal_files.h"
 #include "pg/actions/promote.h"
 #include "pg/connections/postmaster.h"
 #include "pg/status/wal_end.h"
@@ -28,8 +29,7 @@ static int promote_verify_on_disk(struct action *action, struct promote_verify *
         /* The segment with a fork is read from the later timeline's file, as recovery does. */
         const uint64_t bytes = probe->answer.segment_bytes;
         const struct lsn segment_end = { from.at - from.at % bytes + bytes };
-        wal_end_begin(probe, &verify->read,
-                      history_timeline_at(&probe->status.history, probe->status.timeline, segment_end), from);
+        wal_end_begin(probe, &verify->read, wal_file_timeline_at(&probe->status, segment_end), from);
     }
     if (verify->read.waldump)
         return 0;

@@ -208,8 +208,10 @@ int server_start(struct action *action, const char *const *extra, struct err *er
     args[used++] = data_directory;
     args[used++] = dash_c;
     args[used++] = config_file;
-    for (; more.given && *more.given && used + 1 < ARGS_MAX; more.given++)
+    for (; more.given && *more.given; more.given++) {
+        assert(used + 1 < ARGS_MAX); /* the callers have fixed lists */
         args[used++] = *more.given;
+    }
     args[used] = NULL;
     const struct path log = server_log_path(action->probe);
     int fd = file_open(log.text, data_directory_file_mode(data_directory) | FILE_APPEND, NULL);

@@ -23,7 +23,7 @@ struct clone_options {
     char bindir[PATH_SIZE];               /* as pg_config.bindir */
     char data_directory[PATH_SIZE];       /* the target */
     char environment_file[PATH_SIZE];     /* more variables for the program that copies; empty: none */
-    char own_host[ADDRESS_SIZE];          /* of this node, for Barman */
+    char own_host[CONNINFO_SIZE];         /* of this node, for Barman */
     char node_name[NAME_SIZE];            /* by which the source knows the copy */
     char slot[NAME_SIZE];                 /* empty: no slot */
     bool fast_checkpoint;

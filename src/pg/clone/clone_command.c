@@ -209,7 +209,7 @@ int clone_command_for_barman(struct words *ret, const struct clone_config *how, 
 int clone_command_begin_recover(struct words *ret, const struct clone_options *options, struct err *err)
 {
     const struct passwd *user = getpwuid(geteuid());
-    char back[ADDRESS_SIZE + NAME_SIZE + 64];
+    char back[TEXT_SIZE + NAME_SIZE + 8];
     bool local = strcmp(options->how.barman_host, "localhost") == 0;
 
     (void)snprintf(back, sizeof back, "ssh %.63s@%.255s", user ? user->pw_name : "postgres", options->own_host);

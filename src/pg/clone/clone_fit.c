@@ -101,6 +101,8 @@ static int clone_fit_point(const char *copy, struct timeline own, struct lsn at,
     int failed = history_parse(text, strlen(text), source->timeline, &history, err);
     if (failed)
         return failed;
+    AUTO(buf) storage = { 0 };
+    history_reach_back(&history, history_parse_whole(text, strlen(text), &storage), own);
     if (!history_contains(&history, source->timeline, own, at))
         return err_set(err, ERR_STALE,
                        "the backup is from %" PRIX32 "/%" PRIX32 " on timeline %" PRIu32

@@ -14,12 +14,12 @@
 #define CONNINFO_SILENCE "10s"
 
 struct conninfo_facts {
-    char host[ADDRESS_SIZE]; /* as given; empty: libpq's default */
+    char host[CONNINFO_SIZE]; /* as given; empty: libpq's default */
     char hostaddr[ADDRESS_SIZE];
     char port[16];
     char user[NAME_SIZE];
     char dbname[NAME_SIZE];
-    char password[ADDRESS_SIZE];
+    char password[CONNINFO_SIZE];
     char service[NAME_SIZE];
     bool several; /* more than one host */
 };
@@ -70,7 +70,7 @@ int conninfo_for_upstream(const char *conninfo, const char *node_name, const cha
 /* For a program's command line: conninfo with this user (empty: its own) and passfile, but without a password, because
  * all users of the host can read command lines. ret_env gets the password as "PGPASSWORD=...", or is empty. Size
  * CONNINFO_ENV_SIZE. */
-#define CONNINFO_ENV_SIZE (ADDRESS_SIZE + 16)
+#define CONNINFO_ENV_SIZE (CONNINFO_SIZE + 16)
 int conninfo_for_program(const char *conninfo, const char *user, const char *passfile, struct buf *ret, char *ret_env,
                          struct err *err);
 

@@ -30,9 +30,12 @@ static void passfile_read_line(const char *text, struct passfile_line *ret)
         ret->any[field] = strncmp(text + at, "*:", 2) == 0;
         for (; at < end && text[at] != ':'; at++) {
             at += text[at] == '\\' && at + 1 < end;
-            if (used + 1 < PASSWORD_SIZE)
-                ret->fields[field][used++] = text[at];
+            if (++used < PASSWORD_SIZE)
+                ret->fields[field][used - 1] = text[at];
         }
+        /* A part of a password is a wrong one. An empty one counts as unknown, so libpq reads the file itself. */
+        if (used >= PASSWORD_SIZE)
+            ret->fields[field][0] = '\0';
         ret->password_end = at;
         ret->valid = at < end || field == FIELD_PASSWORD;
     }

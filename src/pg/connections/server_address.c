@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/memory.h"
 #include "base/text.h"
 #include "pg/connections/conninfo.h"
 #include "pg/connections/postmaster.h"
@@ -92,10 +93,30 @@ static void server_address_choose(struct server_address *address, bool next)
         server_address_set(address, address->known[chosen]);
 }
 
+void server_address_take(struct server_address *address, const struct addrinfo *found)
+{
+    unsigned count = 0;
+
+    for (const struct addrinfo *at = found; at; at = at->ai_next)
+        count++;
+    char(*known)[SERVER_NUMBER_SIZE] = memory_new((count + 1) * sizeof *known);
+    for (count = 0; found; found = found->ai_next)
+        count +=
+            getnameinfo(found->ai_addr, found->ai_addrlen, known[count], sizeof *known, NULL, 0, NI_NUMERICHOST) == 0;
+    address->doubtful = count == 0;
+    if (count == 0) {
+        free(known);
+        return;
+    }
+    free(address->known);
+    address->known = known;
+    address->known_count = count;
+    server_address_choose(address, address->data_directory != NULL);
+}
+
 static void server_address_resolved(uv_getaddrinfo_t *request, int status, struct addrinfo *found)
 {
     struct server_address *address = request->data;
-    unsigned count = 0;
 
     if (!address) { /* ended meanwhile */
         uv_freeaddrinfo(found);
@@ -104,14 +125,7 @@ static void server_address_resolved(uv_getaddrinfo_t *request, int status, struc
     }
     address->request = NULL;
     address->resolved_at_us = clock_boot_us();
-    for (const struct addrinfo *at = status == 0 ? found : NULL; at && count < SERVER_ADDRESSES_MAX; at = at->ai_next)
-        count += getnameinfo(at->ai_addr, at->ai_addrlen, address->known[count], sizeof address->known[0], NULL, 0,
-                             NI_NUMERICHOST) == 0;
-    address->doubtful = count == 0;
-    if (count > 0) {
-        address->known_count = count;
-        server_address_choose(address, address->data_directory != NULL);
-    }
+    server_address_take(address, status == 0 ? found : NULL);
     server_address_guess(address);
     uv_freeaddrinfo(found);
     free(request);
@@ -195,6 +209,9 @@ void server_address_end(struct server_address *address)
     uv_getaddrinfo_t *request = address->request;
 
     address->resolved = NULL;
+    free(address->known);
+    address->known = NULL;
+    address->known_count = 0;
     if (!request)
         return;
     /* A lookup that runs cannot be cancelled. It ends by itself, and its owner does not wait for it. */

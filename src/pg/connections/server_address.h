@@ -9,7 +9,7 @@
 #include "core/instance.h"
 #include "pg/connections/conn.h"
 
-#define SERVER_ADDRESSES_MAX 8
+#define SERVER_NUMBER_SIZE (INET6_ADDRSTRLEN + 16)
 
 struct server_address {
     /* Set by the caller. */
@@ -19,9 +19,9 @@ struct server_address {
     void (*resolved)(void *ctx);
     void *ctx;
 
-    struct conn_target target;                               /* for conn_open() */
-    char host[ADDRESS_SIZE];                                 /* the name to be resolved; empty: none */
-    char known[SERVER_ADDRESSES_MAX][INET6_ADDRSTRLEN + 16]; /* its addresses; the target has one of them */
+    struct conn_target target;         /* for conn_open() */
+    char host[CONNINFO_SIZE];          /* the name to be resolved; empty: none */
+    char (*known)[SERVER_NUMBER_SIZE]; /* its addresses; the target has one of them */
     unsigned known_count;
     bool doubtful;              /* the name service did not answer the last time */
     char guessed[ADDRESS_SIZE]; /* what postmaster.pid has named in place of it; "": nothing */
@@ -34,6 +34,8 @@ struct server_address {
 /* Sets the target. If its host is a name, begins to resolve it. Until an address is known, the target is marked as
  * unresolved and no connection is tried. ERR_CONFIG: several hosts, or a service without one. */
 int server_address_begin(struct server_address *address, const char *conninfo, const char *passfile, struct err *err);
+/* Replaces the known addresses by an answer of the name service, unless that is empty. */
+void server_address_take(struct server_address *address, const struct addrinfo *found);
 /* True while a first answer is worth waiting for. After that the address comes from the running server's
  * postmaster.pid. */
 bool server_address_is_awaited(struct server_address *address);

@@ -47,7 +47,7 @@ static const char host_sql[] =
     " (SELECT NOT pg_is_in_recovery() AS writes OFFSET 0) AS role";
 
 /* Copies one item of a list with commas, and returns how many it has. A single item applies to all hosts. */
-static size_t source_take_item(const char *conninfo, const char *key, size_t index, char ret[ADDRESS_SIZE])
+static size_t source_take_item(const char *conninfo, const char *key, size_t index, char *ret, size_t size)
 {
     char list[CONNINFO_SIZE];
     char *rest = list;
@@ -57,7 +57,7 @@ static size_t source_take_item(const char *conninfo, const char *key, size_t ind
     for (; rest; count++) {
         const char *item = strsep(&rest, ",");
         if (count == 0 || count == index)
-            (void)text_copy(ret, ADDRESS_SIZE, item);
+            (void)text_copy(ret, size, item);
     }
     return count;
 }
@@ -72,8 +72,8 @@ int source_hosts_split(struct source_hosts *hosts, const char *conninfo, const c
     if (conninfo_read(conninfo, &given, NULL) < 0 || !(given.host[0] || given.hostaddr[0]))
         return err_set(err, ERR_CONFIG, "the source must be a connection string with a host, such as \"host=db1,db2\"");
     (void)conninfo_read(own, &ours, NULL);
-    const size_t count = source_take_item(conninfo, given.host[0] ? "host" : "hostaddr", 0, port);
-    const size_t ports = source_take_item(conninfo, "port", 0, port);
+    const size_t count = source_take_item(conninfo, given.host[0] ? "host" : "hostaddr", 0, port, sizeof port);
+    const size_t ports = source_take_item(conninfo, "port", 0, port, sizeof port);
     if (count > SOURCE_HOSTS_MAX || (ports != 1 && ports != count))
         return err_set(err, ERR_CONFIG, "the source may have %d hosts, with one port for all or one for each",
                        SOURCE_HOSTS_MAX);
@@ -88,9 +88,10 @@ int source_hosts_split(struct source_hosts *hosts, const char *conninfo, const c
             { "target_session_attrs", NULL }, /* a demoted server supplies its last WAL as a standby */
         };
         AUTO(buf) text = { .max = CONNINFO_SIZE - 1 };
-        (void)source_take_item(conninfo, "host", hosts->count, given.host);
-        (void)source_take_item(conninfo, "hostaddr", hosts->count, given.hostaddr);
-        (void)source_take_item(conninfo, "port", hosts->count, port);
+        hosts->list[hosts->count].synchronous_names = hosts->list[hosts->count].idle_slots = "";
+        (void)source_take_item(conninfo, "host", hosts->count, given.host, sizeof given.host);
+        (void)source_take_item(conninfo, "hostaddr", hosts->count, given.hostaddr, sizeof given.hostaddr);
+        (void)source_take_item(conninfo, "port", hosts->count, port, sizeof port);
         int failed = conninfo_change(conninfo, pairs, ARRAY_LEN(pairs), &text, err);
         if (failed)
             return failed;
@@ -172,8 +173,11 @@ static void source_host_take(struct source_host *host, const PGresult *rows)
     look->unlimited = value_is_true(rows, 0, COLUMN_UNLIMITED);
     host->clock_ms = (int64_t)source_number(rows, COLUMN_CLOCK);
     host->segment_bytes = source_number(rows, COLUMN_SEGMENT);
-    (void)text_copy(host->synchronous_names, sizeof host->synchronous_names, PQgetvalue(rows, 0, COLUMN_SYNCHRONOUS));
-    (void)text_copy(host->idle_slots, sizeof host->idle_slots, PQgetvalue(rows, 0, COLUMN_IDLE_SLOTS));
+    PQclear(host->answer);
+    host->answer = PQcopyResult(rows, PG_COPYRES_ATTRS | PG_COPYRES_TUPLES);
+    assert(host->answer); /* out of memory */
+    host->synchronous_names = PQgetvalue(host->answer, 0, COLUMN_SYNCHRONOUS);
+    host->idle_slots = PQgetvalue(host->answer, 0, COLUMN_IDLE_SLOTS);
 }
 
 static void source_host_read(struct source_host *host)
@@ -303,6 +307,8 @@ struct source_host *source_hosts_ask(struct source_hosts *hosts, const char *pas
 
 void source_hosts_release(struct source_hosts *hosts)
 {
-    for (size_t i = 0; i < hosts->count; i++)
+    for (size_t i = 0; i < hosts->count; i++) {
         PQfinish(hosts->list[i].connection);
+        PQclear(hosts->list[i].answer);
+    }
 }

@@ -16,9 +16,10 @@ struct source_host {
     struct source_look look; /* what one query shows: nothing about its history or its WAL files */
     uint64_t segment_bytes;
     int64_t clock_ms; /* its wall clock */
-    char synchronous_names[CONNINFO_SIZE];
-    char idle_slots[CONNINFO_SIZE]; /* unused slots of standby clusters that hold back VACUUM, separated by blanks */
-    short awaited;                  /* the event for poll(); 0: it has answered or failed */
+    PGresult *answer; /* has the next two texts, which may be of any length */
+    const char *synchronous_names;
+    const char *idle_slots; /* unused slots of standby clusters that hold back VACUUM, separated by blanks */
+    short awaited;          /* the event for poll(); 0: it has answered or failed */
     bool retried;
     bool asked;
     bool walsender; /* the session is that of a WAL sender, which takes only simple queries */

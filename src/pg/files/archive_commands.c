@@ -20,9 +20,10 @@ void archive_commands_take(void *context, const char *file, const char *name, co
     } else if (strcmp(name, "archive_library") == 0) {
         commands->has_library = value[0] != '\0';
     } else if (strcmp(name, "archive_command") == 0) {
-        (void)text_copy(commands->archive, sizeof commands->archive, value);
+        if (!text_copy(commands->archive, sizeof commands->archive, value))
+            commands->archive[0] = '\0';
     } else if (strcmp(name, "restore_command") == 0 && strcmp(path_name(file), SETTINGS_FILE) != 0) {
-        restore_filter_unwrap(value, commands->restore, sizeof commands->restore);
+        (void)restore_filter_unwrap(value, commands->restore, sizeof commands->restore);
         commands->restore_altered = strcmp(path_name(file), "postgresql.auto.conf") == 0;
     }
 }

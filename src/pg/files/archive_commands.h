@@ -5,9 +5,10 @@
 #include "base/words.h"
 #include "pg/files/restore_filter.h"
 
+/* A command that does not fit is empty. archive_reader_check() reports it. */
 struct archive_commands {
-    char archive[RESTORE_COMMAND_SIZE];
-    char restore[RESTORE_COMMAND_SIZE]; /* without raftmgr's wrapper */
+    char archive[ARCHIVE_SETTING_SIZE];
+    char restore[ARCHIVE_SETTING_SIZE]; /* without raftmgr's wrapper */
     bool mode_on, has_library;
     bool restore_altered; /* ALTER SYSTEM has set it, which overrides raftmgr.conf */
 };

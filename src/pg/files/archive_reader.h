@@ -7,8 +7,8 @@
 #include "pg/files/config.h"
 #include "pg/files/settings_text.h"
 
-#define ARCHIVE_PATHS_MAX 4
-#define ARCHIVE_COMMAND_SIZE (2 * CONNINFO_SIZE)
+#define ARCHIVE_PATHS_MAX 32       /* different words with %f in archive_command */
+#define ARCHIVE_COMMAND_SIZE 32768 /* with its placeholders filled in */
 
 /* One row: the two texts of archive_reader_open(). raftmgr's own file empties restore_command without an upstream. */
 #define ARCHIVE_READER_SQL                                                                                             \
@@ -23,21 +23,30 @@
 #define ARCHIVE_DIFFERS 3
 extern const char archive_compare_script[];
 
+/* A command that is too long is empty here, because a part of it may do something else than the whole. */
 struct archive_reader {
-    char archive_command[CONNINFO_SIZE];
-    char restore_command[CONNINFO_SIZE];
+    char archive_command[ARCHIVE_TEXT_SIZE];
+    char restore_command[ARCHIVE_TEXT_SIZE];
+    bool archive_too_long, restore_too_long;
+    bool has_library; /* archive_reader_read() has found archive_library, which only a server can run */
 };
 
-/* One file of the archive, as arguments for a script that runs in the data directory. */
+/* One file of the archive, as arguments for a script that runs in the data directory. It must not be copied. */
 struct archive_file {
     char restore[ARCHIVE_COMMAND_SIZE]; /* a command that fetches it; "": there is none */
     size_t path_count;
-    char paths[ARCHIVE_PATHS_MAX][ARCHIVE_COMMAND_SIZE]; /* where it may lie */
+    const char *paths[ARCHIVE_PATHS_MAX]; /* where it may lie; they point into the next field */
+    char path_texts[ARCHIVE_COMMAND_SIZE];
 };
 
 /* The restore_command of raftmgr.conf goes first. Without any, pgBackRest's is known from its archive_command. */
 void archive_reader_open(struct archive_reader *reader, const struct pg_config *config, const char *archive_command,
                          const char *restore_command);
+/* The same with the settings of the configuration files. The two texts apply if the files lack these settings. */
+void archive_reader_read(struct archive_reader *reader, const struct pg_config *config, const char *archive_command,
+                         const char *restore_command);
+/* Returns ERR_TOO_BIG, with the remedy, if a command is too long or names too many paths. */
+int archive_reader_check(const struct archive_reader *reader, struct err *err);
 /* Fills in the placeholders as PostgreSQL does: %f is `name`, and %p is `copy`. False: the result is too long. */
 bool archive_reader_fill(const char *text, size_t length, const char *name, const char *copy,
                          char ret[ARCHIVE_COMMAND_SIZE]);

@@ -2,6 +2,7 @@
 #include "pg/files/auto_conf.h"
 
 #include "base/file.h"
+#include "base/memory.h"
 #include "base/path.h"
 #include "pg/files/restore_filter.h"
 #include "pg/files/settings_file.h"
@@ -29,11 +30,12 @@ static bool auto_conf_removes(const void *ctx, const char *name)
 /* Decides on the restore_command of this text, and fills the buffer with the value that it should have. */
 static void auto_conf_plan_restore(const char *text, struct auto_conf_edit *edit, struct buf *ret_value)
 {
-    char present[RESTORE_COMMAND_SIZE];
-    char plain[RESTORE_COMMAND_SIZE];
+    const size_t size = strlen(text) + 1;
+    AUTO_TEXT present = memory_new(size);
+    AUTO_TEXT plain = memory_new(size);
 
-    settings_text_find(text, RESTORE, present, sizeof present);
-    restore_filter_unwrap(present, plain, sizeof plain);
+    settings_text_find(text, RESTORE, present, size);
+    (void)restore_filter_unwrap(present, plain, size);
     if (edit->restore == AUTO_RESTORE_UNWRAP)
         buf_add(ret_value, plain);
     else
@@ -53,7 +55,7 @@ bool auto_conf_edit_text(const char *text, bool shared, struct auto_conf_edit *e
     const char *end = begin ? strstr(begin, PIN_END) : NULL;
     bool pinned = edit->pin == PIN_PUT || (edit->pin == PIN_KEEP && begin);
     AUTO(buf) rest = { .max = SETTINGS_BYTES_MAX };
-    AUTO(buf) restore = { .max = RESTORE_COMMAND_SIZE };
+    AUTO(buf) restore = { .max = SETTINGS_BYTES_MAX };
 
     buf_put(&rest, text, end ? (size_t)(begin - text) : 0);
     const char *behind = end ? end + strlen(PIN_END) : text;

@@ -18,17 +18,17 @@ struct clone_config {
 
 struct pg_config {
     int32_t node_id;
-    char node_name[NAME_SIZE];           /* application_name towards the upstream */
-    char data_directory[PATH_SIZE];      /* absolute */
-    char config_directory[PATH_SIZE];    /* where postgresql.conf is; empty: in the data directory */
-    char bindir[PATH_SIZE];              /* empty: /usr/lib/postgresql/NN/bin of PG_VERSION or the newest, else PATH */
-    char conninfo[CONNINFO_SIZE];        /* of the local server, as registered */
-    char passfile[PATH_SIZE];            /* empty: libpq's default */
-    char replication_user[NAME_SIZE];    /* empty: the user of the upstream's conninfo */
-    char runtime_directory[PATH_SIZE];   /* under /run, gone after a boot: the latch file, private sockets */
-    char state_directory[PATH_SIZE];     /* durable: diverged/<token>/, the mark of an unfinished clone or rewind */
-    char log_file[PATH_SIZE];            /* standard error of a started server; empty: raftmgr-server.log in PGDATA */
-    char restore_command[CONNINFO_SIZE]; /* of a standby; empty: that of postgresql.conf */
+    char node_name[NAME_SIZE];         /* application_name towards the upstream */
+    char data_directory[PATH_SIZE];    /* absolute */
+    char config_directory[PATH_SIZE];  /* where postgresql.conf is; empty: in the data directory */
+    char bindir[PATH_SIZE];            /* empty: /usr/lib/postgresql/NN/bin of PG_VERSION or the newest, else PATH */
+    char conninfo[CONNINFO_SIZE];      /* of the local server, as registered */
+    char passfile[PATH_SIZE];          /* empty: libpq's default */
+    char replication_user[NAME_SIZE];  /* empty: the user of the upstream's conninfo */
+    char runtime_directory[PATH_SIZE]; /* under /run, gone after a boot: the latch file, private sockets */
+    char state_directory[PATH_SIZE];   /* durable: diverged/<token>/, the mark of an unfinished clone or rewind */
+    char log_file[PATH_SIZE];          /* standard error of a started server; empty: raftmgr-server.log in PGDATA */
+    char restore_command[ARCHIVE_TEXT_SIZE];     /* of a standby; empty: that of postgresql.conf */
     char archive_cleanup_command[CONNINFO_SIZE]; /* likewise */
     struct clone_config clone;
     bool start_latch;  /* the server starts only once raftmgrd wrote the latch file in this boot */

@@ -8,8 +8,6 @@
 #include "pg/files/clone_paths.h"
 #include "pg/files/unfinished.h"
 
-#define FILE_SYSTEMS_MAX 64
-
 struct data_links data_links_of(const char *data_directory)
 {
     return (struct data_links){ .path = path_of("%s/pg_wal", data_directory),
@@ -43,19 +41,18 @@ int data_place_has_entries(const char *place, bool of_data, struct err *err)
 
 uint64_t data_place_room(const char *place, const char *data_directory, bool with_wal)
 {
-    dev_t seen[FILE_SYSTEMS_MAX];
-    size_t count = 0;
+    AUTO(buf) seen = { .max = SIZE_MAX / 2 }; /* dev_t */
     uint64_t room = 0;
     AUTO(data_links) links = data_links_of(data_directory);
 
     links.begun = !with_wal;
-    for (; place && count < FILE_SYSTEMS_MAX; place = data_links_next(&links) ? links.path.text : NULL) {
+    for (; place; place = data_links_next(&links) ? links.path.text : NULL) {
         struct stat found;
         bool counts = stat(place, &found) == 0;
-        for (size_t i = 0; i < count && counts; i++)
-            counts = seen[i] != found.st_dev;
+        for (size_t at = 0; at < seen.length && counts; at += sizeof found.st_dev)
+            counts = memcmp(seen.bytes + at, &found.st_dev, sizeof found.st_dev) != 0;
         if (counts) {
-            seen[count++] = found.st_dev;
+            buf_put(&seen, &found.st_dev, sizeof found.st_dev);
             room += file_room(place, 0);
         }
     }

@@ -7,6 +7,7 @@
 #include "pg/files/detached.h"
 
 #include "base/file.h"
+#include "base/memory.h"
 #include "base/our_file.h"
 #include "base/path.h"
 #include "base/text.h"
@@ -57,7 +58,6 @@ int detached_make_upstream(const struct settings *settings, const char *conninfo
 bool detached_is_replica(const char *data_directory)
 {
     char upstream[SETTINGS_CONNINFO_MAX];
-    char restore[SETTINGS_CONNINFO_MAX];
     AUTO(buf) text = { 0 };
 
     if (file_exists(path_of("%s/recovery.signal", data_directory).text) || !signal_files_has_standby(data_directory))
@@ -65,7 +65,8 @@ bool detached_is_replica(const char *data_directory)
     if (file_read_text(path_of("%s/postgresql.auto.conf", data_directory).text, SETTINGS_BYTES_MAX, &text, NULL) < 0)
         return false;
     settings_text_find((const char *)text.bytes, "primary_conninfo", upstream, sizeof upstream);
-    settings_text_find((const char *)text.bytes, "restore_command", restore, sizeof restore);
+    AUTO_TEXT restore = memory_new(text.length + 1);
+    settings_text_find((const char *)text.bytes, "restore_command", restore, text.length + 1);
     return upstream[0] || (restore[0] && strstr((const char *)text.bytes, PGBACKREST_NOTE));
 }
 

@@ -17,7 +17,7 @@
 #include "pg/files/settings_text.h"
 
 #define CONTINUES_MAJOR 14 /* the first version in which a backslash joins lines */
-#define LIST_FILES_MAX 100 /* for one list */
+#define LIST_DEPTH_MAX 400 /* of files that name each other; PostgreSQL cannot keep so many open */
 #define PATH_MAX_OURS (2 * PATH_SIZE + 64)
 #define FROM HBA_COPY_FROM
 
@@ -27,7 +27,8 @@ struct hba_search {
     const char *user; /* NULL: the list has databases */
     const char *groups;
     bool continues;
-    unsigned files; /* that were read: they may name each other in a circle */
+    unsigned depth;
+    bool in_circle; /* files name each other without end, so no further one is read */
 };
 
 static bool hba_has_line(const char *lines, const char *line)
@@ -48,14 +49,18 @@ static bool hba_file_matches(const char *path, struct hba_search *search)
 {
     AUTO(buf) text = { .max = SETTINGS_BYTES_MAX };
     AUTO(buf) line = { .max = SETTINGS_BYTES_MAX };
+    bool matches = false;
 
-    if (++search->files > LIST_FILES_MAX || hba_read(path, &text, NULL) < 0)
+    search->in_circle = search->in_circle || search->depth == LIST_DEPTH_MAX;
+    if (search->in_circle || hba_read(path, &text, NULL) < 0)
         return false;
     buf_put_u8(&text, 0);
-    for (const char *at = text.failed ? "" : (const char *)text.bytes; hba_next_line(&at, search->continues, &line);)
-        if (hba_list_matches(hba_span_of((const char *)line.bytes), search))
-            return true;
-    return false;
+    const char *at = text.failed ? "" : (const char *)text.bytes;
+    search->depth++;
+    while (!matches && hba_next_line(&at, search->continues, &line))
+        matches = hba_list_matches(hba_span_of((const char *)line.bytes), search);
+    search->depth--;
+    return matches;
 }
 
 static bool hba_list_matches(struct hba_span list, struct hba_search *search)

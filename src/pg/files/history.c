@@ -37,6 +37,15 @@ int history_read(const char *data_directory, struct timeline timeline, struct hi
     return failed ? err_wrap(err, "file '%s' is not a timeline history", path.text) : 0;
 }
 
+struct history_rows history_read_whole(const char *data_directory, struct timeline timeline, struct buf *storage)
+{
+    AUTO(buf) text = { .max = HISTORY_BYTES_MAX };
+
+    if (file_read(history_path(data_directory, timeline).text, &text, NULL) < 0 || text.length == 0)
+        return (struct history_rows){ 0 };
+    return history_parse_whole((const char *)text.bytes, text.length, storage);
+}
+
 /* If a later timeline begins in the same segment, pg_wal may have only that one's file. */
 static uint64_t history_find_stamp(const char *data_directory, const struct history *history, struct timeline timeline,
                                    uint32_t row, struct lsn end, uint64_t segment_bytes)

@@ -11,14 +11,14 @@
 #include "pg/files/settings_file.h"
 #include "pg/files/settings_text.h"
 
-#define FILES_MAX 1000 /* that are read: files may include each other in a circle */
+#define CIRCLE_FILES_MAX 1000 /* that are still read once a circle is found, which PostgreSQL refuses */
 #define BETWEEN_WORDS " \t\"';&|<>()="
 
 struct walk {
     const struct pg_config *config;
     named_path_fn *visit;
     void *context;
-    unsigned files;
+    unsigned circle_files;           /* that were met since the first one that was nested too deeply */
     named_setting_fn *visit_setting; /* may be NULL */
 };
 
@@ -101,11 +101,14 @@ static int named_paths_of_rule(void *context, const char *how, const char *name,
 
 static void named_paths_read(const struct reading *from, const char *path, bool rules)
 {
-    struct reading reading = { from->walk, path, rules, from->depth + 1 };
+    struct reading reading = { from->walk, path, rules, rules == from->rules ? from->depth + 1 : 1 };
+    const bool too_deep = reading.depth > HBA_DEPTH_MAX + 1;
     struct stat found;
     AUTO(buf) text = { 0 };
 
-    if (reading.depth > HBA_DEPTH_MAX + 1 || ++reading.walk->files > FILES_MAX || stat(path, &found) < 0 ||
+    if (too_deep || reading.walk->circle_files > 0)
+        reading.walk->circle_files++;
+    if (too_deep || reading.walk->circle_files > CIRCLE_FILES_MAX || stat(path, &found) < 0 ||
         !S_ISREG(found.st_mode) || file_read_text(path, SETTINGS_BYTES_MAX, &text, NULL) < 0)
         return;
     if (rules)

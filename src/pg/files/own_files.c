@@ -17,14 +17,13 @@
 #include "pg/files/named_paths.h"
 
 #define UNREADABLE "may not be read by PostgreSQL's user: allow that, or move it out"
-#define ENTRIES_MAX 20000 /* that are looked at: the loop waits meanwhile */
 #define IN_PLACE_MAJOR 17 /* from this version on pg_rewind knows tablespaces in the data directory */
 
 struct search {
     struct own_files *files;
     char data[PATH_MAX]; /* without links */
     char log_directory[OWN_NAME_SIZE];
-    unsigned entries;
+    size_t entries_left;
 };
 
 /* Entries of a data directory that have to be the source's. */
@@ -131,6 +130,10 @@ static void own_files_look_at_file(struct search *search, const char *path, cons
     struct own_files *files = search->files;
     struct stat end;
 
+    /* Most files are like this, and need no further call. */
+    if (S_ISREG(found->st_mode) && found->st_uid == geteuid() &&
+        (found->st_mode & (S_IRUSR | S_IWUSR)) == (S_IRUSR | S_IWUSR))
+        return;
     bool leads_on = stat(path, &end) == 0;
     bool special = leads_on ? !S_ISREG(end.st_mode) && !S_ISDIR(end.st_mode) : errno != ENOENT;
     bool unreadable = S_ISREG(found->st_mode) && access(path, R_OK) < 0;
@@ -171,8 +174,14 @@ static void own_files_look_at(struct search *search, const char *path)
 
 static void own_files_scan(struct search *search, const char *path)
 {
-    for (AUTO(folder) folder = folder_of(path); search->entries++ < ENTRIES_MAX && folder_next(&folder);)
+    for (AUTO(folder) folder = folder_of(path); folder_next(&folder);) {
+        if (search->entries_left == 0) {
+            search->files->incomplete = true;
+            return;
+        }
+        search->entries_left--;
         own_files_look_at(search, folder.path.text);
+    }
 }
 
 static void own_files_add_log(struct search *search, const char *path)
@@ -196,11 +205,13 @@ static void own_files_look_at_tablespaces(const struct search *search)
                            "LOCATION, and drop this one");
 }
 
-static void own_files_search(const struct pg_config *config, bool with_scripts, struct own_files *ret)
+static void own_files_search(const struct pg_config *config, bool with_scripts, size_t entries_max,
+                             struct own_files *ret)
 {
-    struct search search = { .files = ret };
+    struct search search = { .files = ret, .entries_left = entries_max };
 
     ret->count = 0;
+    ret->incomplete = false;
     ret->obstacle[0] = ret->unreadable[0] = ret->no_backup[0] = '\0';
     if (!realpath(config->data_directory, search.data))
         return;
@@ -216,10 +227,10 @@ static void own_files_search(const struct pg_config *config, bool with_scripts, 
 
 void own_files_find(const struct pg_config *config, struct own_files *ret)
 {
-    own_files_search(config, true, ret);
+    own_files_search(config, true, SIZE_MAX, ret);
 }
 
-void own_files_find_hindrances(const struct pg_config *config, struct own_files *ret)
+void own_files_find_hindrances(const struct pg_config *config, size_t entries_max, struct own_files *ret)
 {
-    own_files_search(config, false, ret);
+    own_files_search(config, false, entries_max, ret);
 }

@@ -7,6 +7,7 @@
 
 #include "base/crc.h"
 #include "base/file.h"
+#include "base/memory.h"
 #include "base/shell.h"
 #include "base/text.h"
 #include "pg/connections/child.h"
@@ -35,35 +36,40 @@ bool restore_filter_is_wrapped(const char *command)
            command[strlen(command) - 1] == '\'';
 }
 
-void restore_filter_unwrap(const char *command, char *ret, size_t size)
+bool restore_filter_unwrap(const char *command, char *ret, size_t size)
 {
+    const bool wrapped = restore_filter_is_wrapped(command);
+    const char *at = wrapped ? strstr(command, WRAPPER_CALL) + strlen(WRAPPER_CALL) : command;
+    const char *end = command + strlen(command) - wrapped;
     size_t used = 0;
 
-    if (!restore_filter_is_wrapped(command)) {
-        (void)text_copy(ret, size, command);
-        return;
-    }
-    for (const char *at = strstr(command, WRAPPER_CALL) + strlen(WRAPPER_CALL); at[0] && at[1] && used + 1 < size;) {
+    while (at < end && used + 1 < size) {
         ret[used++] = *at;
-        at += strncmp(at, QUOTED_QUOTE, strlen(QUOTED_QUOTE)) == 0 ? strlen(QUOTED_QUOTE) : 1;
+        at += wrapped && strncmp(at, QUOTED_QUOTE, strlen(QUOTED_QUOTE)) == 0 ? strlen(QUOTED_QUOTE) : 1;
     }
-    ret[used] = '\0';
+    ret[at < end ? 0 : used] = '\0';
+    return at >= end;
 }
 
-void restore_filter_wrap(const char *command, struct buf *ret)
+static void restore_filter_put_wrapped(const char *plain, struct buf *ret)
 {
-    char plain[RESTORE_COMMAND_SIZE];
-
-    restore_filter_unwrap(command, plain, sizeof plain);
-    ret->length = 0;
-    if (!plain[0])
-        return;
     buf_add(ret, WRAPPER_BEGIN);
     buf_add(ret, shell_word(child_worker_path().text).text);
     buf_add(ret, WRAPPER_CALL);
     for (const char *at = plain; *at; at++)
         buf_add(ret, *at == '\'' ? QUOTED_QUOTE : (char[]){ *at, '\0' });
     buf_add(ret, "'");
+}
+
+void restore_filter_wrap(const char *command, struct buf *ret)
+{
+    char *plain = memory_new(strlen(command) + 1);
+
+    (void)restore_filter_unwrap(command, plain, strlen(command) + 1);
+    ret->length = 0;
+    if (plain[0])
+        restore_filter_put_wrapped(plain, ret);
+    free(plain);
 }
 
 static void restore_filter_take_setting(void *ctx, const char *file, const char *name, const char *value)

@@ -18,11 +18,10 @@
 
 /* The option of raftmgr-worker that runs the command (worker/archive_get.h). Its arguments: %f, %p, the command. */
 #define RESTORE_FILTER_OPTION "--get-wal"
-#define RESTORE_COMMAND_SIZE 8192
 
 bool restore_filter_is_wrapped(const char *command);
-/* Copies the operator's own command, whether it is wrapped or not. */
-void restore_filter_unwrap(const char *command, char *ret, size_t size);
+/* Copies the operator's own command, whether it is wrapped or not. False: it does not fit, and `ret` is empty. */
+bool restore_filter_unwrap(const char *command, char *ret, size_t size);
 /* Replaces the buffer's content by the command in exactly one wrapper, without a zero byte. An empty one stays empty.
  */
 void restore_filter_wrap(const char *command, struct buf *ret);

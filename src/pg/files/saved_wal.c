@@ -105,8 +105,11 @@ int saved_wal_write(const struct segments *segments, struct directory_id directo
     /* An earlier process may have made the copy, and the segment may have been overwritten since. */
     if (saved_wal_reaches(segments, directory, end))
         return 0;
-    if (size > SAVED_BYTES_MAX || file_room(segment.text, 0) < size + SPARE_SEGMENTS * segments->bytes)
-        return err_set(err, ERR_NO_SPACE, "'%s' is too large for a copy, or its disk is nearly full", segment.text);
+    if (size > SAVED_BYTES_MAX)
+        return err_set(err, ERR_TOO_BIG, "'%s' has more than %" PRIu64 " MB of WAL, which is the limit for a copy",
+                       segment.text, SAVED_BYTES_MAX >> 20);
+    if (file_room(segment.text, 0) < size + SPARE_SEGMENTS * segments->bytes)
+        return err_set(err, ERR_NO_SPACE, "the disk of '%s' is too full for a copy", segment.text);
     uint8_t *bytes = memory_new(size);
     int failed = file_read_at(segment.text, 0, bytes, size, err);
     const int lock = saved_wal_lock(segments->data_directory);

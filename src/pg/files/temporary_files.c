@@ -6,7 +6,6 @@
 #include "base/path.h"
 
 #define BLOCK_BYTES 512
-#define FILES_MAX 20000 /* looked at in one folder */
 
 static uint64_t temporary_files_add_up(const char *path)
 {
@@ -14,7 +13,7 @@ static uint64_t temporary_files_add_up(const char *path)
     struct stat file;
     uint64_t bytes = 0;
 
-    for (unsigned i = 0; i < FILES_MAX && folder_next(&files); i++)
+    while (folder_next(&files))
         if (lstat(files.path.text, &file) == 0)
             bytes += (uint64_t)file.st_blocks * BLOCK_BYTES;
     return bytes;

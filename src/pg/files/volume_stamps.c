@@ -430,6 +430,15 @@ void volume_stamps_scan(struct volume_scan *scan)
     }
 }
 
+size_t volume_stamps_count(const char *data_directory)
+{
+    size_t count = stamps_wal_is_separate(data_directory);
+
+    for (AUTO(folder) links = folder_of(path_of("%s/pg_tblspc", data_directory).text); folder_next(&links);)
+        count += stamps_is_numbered(links.name);
+    return count;
+}
+
 void volume_scan_release(struct volume_scan *scan)
 {
     free(scan->volumes);

@@ -53,6 +53,8 @@ struct volume_scan {
 
 /* True if the data directory has or had a volume. Touches none of them. */
 bool volume_stamps_apply(const char *data_directory);
+/* Counts the tablespaces and a separate WAL directory. Touches none of the tablespaces. */
+size_t volume_stamps_count(const char *data_directory);
 /* The creation time of the data directory's global/, which no copy shares. 0: it is not known. */
 uint64_t volume_stamps_name_data(const char *data_directory);
 /* A number that differs for each start of the server. */

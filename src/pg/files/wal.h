@@ -32,6 +32,8 @@ int control_end(const char *data_directory, const struct control *control, struc
 
 /* Reads pg_wal/XXXXXXXX.history; timeline 1 has none and an empty history. ERR_NOT_FOUND, ERR_CORRUPT. */
 int history_read(const char *data_directory, struct timeline timeline, struct history *ret, struct err *err);
+/* Returns all rows of a file that history_read() has accepted, or none if it is unreadable. `storage` keeps them. */
+struct history_rows history_read_whole(const char *data_directory, struct timeline timeline, struct buf *storage);
 
 /* Gives the rows of `timeline`'s history their stamps, as far as pg_wal has the records before `end`. Rows that end
  * before *from are left out; it moves behind each row that another call need not try again. */

@@ -4,7 +4,7 @@
 #include "base/path.h"
 #include "base/state_file.h"
 
-#define ARCHIVE_TEXT_SIZE 384
+#define ARCHIVE_RECORD_SIZE 384
 #define DOUBTED_FIELD "\ndoubted "
 #define SHARED_FIELD "shared"
 
@@ -44,7 +44,7 @@ static void wal_records_print_archive(const struct archive_record *record, char 
 {
     const struct archive_mark *mark = &record->mark;
 
-    (void)snprintf(text, ARCHIVE_TEXT_SIZE,
+    (void)snprintf(text, ARCHIVE_RECORD_SIZE,
                    "timeline %" PRIx32 "\nhistories %" PRIx32 "\nwal %" PRIx64 "\ngap_from %" PRIx64 "\ngap_to %" PRIx64
                    "\nown %d" DOUBTED_FIELD "%s\ndoubted_to %" PRIx64 "\ndoubter %" PRIx32 "\n",
                    mark->timeline.no, mark->histories.no, mark->wal.at, mark->gap_from.at, mark->gap_to.at, record->own,
@@ -54,8 +54,8 @@ static void wal_records_print_archive(const struct archive_record *record, char 
 int wal_records_write_archive(const char *state_directory, const struct archive_record *record, struct err *err)
 {
     struct archive_record present = wal_records_read_archive(state_directory);
-    char old[ARCHIVE_TEXT_SIZE];
-    char new[ARCHIVE_TEXT_SIZE];
+    char old[ARCHIVE_RECORD_SIZE];
+    char new[ARCHIVE_RECORD_SIZE];
 
     wal_records_print_archive(&present, old);
     wal_records_print_archive(record, new);

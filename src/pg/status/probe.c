@@ -520,6 +520,8 @@ void probe_end(struct probe *probe)
     probe->closed = true;
     buf_release(&probe->tail.pages);
     buf_release(&probe->decoders);
+    probe->whole_history = (struct history_rows){ 0 };
+    buf_release(&probe->whole_storage);
     background_drop(probe->older_wal);
     background_drop(probe->log_search);
     background_drop(probe->wal_watch.temporary);

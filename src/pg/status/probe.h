@@ -141,6 +141,8 @@ struct probe {
     struct lsn received;       /* standby: the end of the last whole record, by a receiver's position; 0: not known */
     struct timeline history_of; /* the timeline whose history is cached */
     struct history history;
+    struct history_rows whole_history; /* only if `history` is full; its rows are in the next field */
+    struct buf whole_storage;
     struct lsn stamps_from;    /* its rows from here on may still get their stamps */
     struct wal_end wal_end;    /* for pg_status.end */
     struct wal_end stored_end; /* for pg_status.stored */

@@ -55,6 +55,7 @@ void pg_status_report(struct probe *probe)
     wal_watch_files(&probe->wal_watch, probe->config, status);
     no_wal_find_reason(probe);
     status->copy = probe->conn ? probe->answer.copy : (struct copy_status){ 0 };
+    status->unlisted_backups = probe->conn ? probe->answer.unlisted_backups : 0;
     status->at_us = probe->status_at_us;
     status->resting = probe->rest.resting;
     status->conf_loaded =
@@ -96,6 +97,10 @@ static const struct history *pg_status_history(struct probe *probe, struct timel
         probe->stamps_from.at = 0;
         if (timeline.no > 0 && history_read(probe->config->data_directory, timeline, &probe->history, NULL) == 0)
             probe->history_of = timeline;
+        probe->whole_history = (struct history_rows){ 0 };
+        if (probe->history.count == HISTORY_MAX)
+            probe->whole_history = history_read_whole(probe->config->data_directory, timeline, &probe->whole_storage);
+        probe->status.whole_history = probe->whole_history.count > 0 ? &probe->whole_history : NULL;
     }
     history_read_stamps(probe->config->data_directory, &probe->history, timeline, end, &probe->stamps_from);
     return &probe->history;

@@ -285,7 +285,7 @@ void status_query_list_decoders(const PGresult *rows, struct buf *ret_decoders)
     status_query_parse_decoders(status_query_text(rows, COLUMN_WALSENDERS), ret_decoders);
 }
 
-static void status_query_parse_backups(const char *text, struct copy_status *copy)
+uint32_t status_query_parse_backups(const char *text, struct copy_status *copy)
 {
     while (*text && copy->backup_count < BACKUPS_MAX) {
         struct sent_backup *backup = &copy->backups[copy->backup_count++];
@@ -301,6 +301,10 @@ static void status_query_parse_backups(const char *text, struct copy_status *cop
         text += strcspn(text, "\n");
         text += *text == '\n';
     }
+    uint32_t unlisted = *text != '\0';
+    for (; *text; text++)
+        unlisted += *text == '\n';
+    return unlisted;
 }
 
 /* Parses "pid wait_event" of the startup process. Without the right to see it, the wait event is missing. */
@@ -383,7 +387,7 @@ bool status_query_parse(const PGresult *rows, struct status_answer *ret)
     answer.wal.room.segment_bytes = answer.segment_bytes;
     answer.walsender_count =
         status_query_parse_walsenders(status_query_text(rows, COLUMN_WALSENDERS), answer.walsenders, MEMBERS_MAX);
-    status_query_parse_backups(status_query_text(rows, COLUMN_BACKUPS), &answer.copy);
+    answer.unlisted_backups = status_query_parse_backups(status_query_text(rows, COLUMN_BACKUPS), &answer.copy);
     *ret = answer;
     return true;
 }

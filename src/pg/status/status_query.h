@@ -72,9 +72,9 @@ struct status_answer {
     bool summarizer_busy;   /* there is a WAL summarizer, and it does not wait for more WAL */
     bool summarizer_failed; /* it sleeps after an error */
     struct standby_room room;
-    uint64_t conf_written; /* raftmgr.written as this session has it */
-    char sync_names[1024]; /* synchronous_standby_names as this session has it */
-    bool upstream_known;   /* raftmgrd may see the next two */
+    uint64_t conf_written;               /* raftmgr.written as this session has it */
+    char sync_names[SETTINGS_VALUE_MAX]; /* synchronous_standby_names as this session has it */
+    bool upstream_known;                 /* raftmgrd may see the next two */
     char primary_conninfo[SETTINGS_CONNINFO_MAX];
     char primary_slot_name[NAME_SIZE];
     char pending_restart[TEXT_SIZE]; /* asked on a new connection only */
@@ -87,6 +87,7 @@ struct status_answer {
     uint32_t walsender_count;
     struct walsender_status walsenders[MEMBERS_MAX];
     struct copy_status copy; /* only its backups */
+    uint32_t unlisted_backups;
 };
 
 /* The server takes longer to plan the statement than to run it, so each session prepares it once. */
@@ -114,5 +115,8 @@ uint32_t status_query_parse_walsenders(const char *text, struct walsender_status
 void status_query_list_decoders(const PGresult *rows, struct buf *ret_decoders);
 /* The same from the text of the walsenders. */
 void status_query_parse_decoders(const char *text, struct buf *ret_decoders);
+
+/* Lists the running base backups, and returns for how many there is no room. */
+uint32_t status_query_parse_backups(const char *text, struct copy_status *copy);
 
 #endif

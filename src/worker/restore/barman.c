@@ -131,7 +131,7 @@ static void barman_name_archive(struct restore *restore)
     struct words words = { .count = 0 };
 
     if (!restore->copy.archive.restore_command[0] && clone_command_for_barman(&words, how, arguments, NULL) == 0)
-        source_join_words(&words, ">\"%p\"", restore->copy.archive.restore_command, CONNINFO_SIZE);
+        source_join_words(&words, ">\"%p\"", restore->copy.archive.restore_command, ARCHIVE_TEXT_SIZE);
 }
 
 const struct source source_barman = { "Barman", barman_list, barman_describe, barman_unpack, barman_name_archive };

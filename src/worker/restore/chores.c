@@ -7,6 +7,7 @@
 
 #include "pg/actions/grant.h"
 #include "pg/connections/passfile.h"
+#include "pg/connections/passwords.h"
 #include "worker/restore/parts.h"
 
 #define ARCHIVER_US (10 * SECOND_US)
@@ -15,7 +16,7 @@
 struct account {
     char user[NAME_SIZE];
     char database[NAME_SIZE];
-    char password[PASSWORD_SIZE];
+    char password[PASSFILE_SIZE]; /* "": there is none, or it does not fit */
     bool works;
     bool unproved;
 };
@@ -37,7 +38,8 @@ static struct account chores_try(const struct work *work, const char *replicatio
 
     (void)text_copy(login.user, sizeof login.user, PQuser(session) ? PQuser(session) : "");
     (void)text_copy(login.database, sizeof login.database, PQdb(session) ? PQdb(session) : "");
-    (void)text_copy(login.password, sizeof login.password, PQpass(session) ? PQpass(session) : "");
+    if (!text_copy(login.password, sizeof login.password, PQpass(session) ? PQpass(session) : ""))
+        login.password[0] = '\0';
     login.works = PQstatus(session) == CONNECTION_OK;
     if (login.works && login.password[0] && !PQconnectionUsedPassword(session))
         login.unproved = true;

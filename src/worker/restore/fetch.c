@@ -305,6 +305,19 @@ static const struct past_branch *fetch_first_branch(const struct restore *restor
     return NULL;
 }
 
+/*
+ * The log has the ends of the last generations only. A target in the oldest of them may really lie in an earlier one,
+ * whose last WAL a restore has abandoned.
+ */
+bool fetch_may_miss_generation(const struct work_order *order)
+{
+    const struct change_wish *wish = &order->wish;
+
+    if (order->generation <= PAST_BRANCHES_MAX || wish->timeline.no != 0 || wish->target_kind == TARGET_LATEST)
+        return false;
+    return wish->target_kind != TARGET_TIME || wish->target_us < order->branches[0].ended_us;
+}
+
 static int fetch_refuse(const struct search *search, struct err *err)
 {
     const struct restore *restore = search->restore;
@@ -340,6 +353,11 @@ static int fetch_search(struct restore *restore, const struct copy *earlier, str
         (void)err_set(err, ERR_REFUSED, "no way to the WAL archive is known here: set restore_command in raftmgr.conf");
         return source_lacks_backups(restore, err);
     }
+    if (fetch_may_miss_generation(order))
+        work_note(restore->work,
+                  CHANGE_WARNING "The cluster remembers only its last %d earlier generations. If the target is from "
+                                 "before those, name its timeline with --timeline.",
+                  PAST_BRANCHES_MAX);
     /* The archiver has its time while the backup is unpacked. */
     if (order->wish.drill && (search.present = reach_mark_present(restore->work, true)).at == 0)
         return err_set(err, ERR_REFUSED, "the primary takes no commit from this node: see \"rmctl status\"");
@@ -392,6 +410,21 @@ static void fetch_give_up(struct restore *restore)
     (void)copy_save(restore, COPY_NONE, NULL);
 }
 
+/* A command that is too long is the reason for a refusal only if no other command reads the archive. */
+static int fetch_find_source(struct restore *restore, struct err *err)
+{
+    const struct archive_reader *archive = &restore->copy.archive;
+
+    int failed = source_find(restore, err);
+    if (!failed && restore->source->name_archive)
+        restore->source->name_archive(restore);
+    if (archive->restore_command[0] || restore->work->order.wish.from_delayed ||
+        archive_reader_check(archive, err) == 0)
+        return failed;
+    err->code = ERR_REFUSED;
+    return source_lacks_backups(restore, err);
+}
+
 int restore_fetch(struct work *work, struct err *err)
 {
     static struct restore restore;
@@ -409,9 +442,7 @@ int restore_fetch(struct work *work, struct err *err)
     restore.copy = (struct copy){ 0 };
     supply_learn(&restore, &work->config);
     if (!failed)
-        failed = source_find(&restore, err);
-    if (!failed && restore.source->name_archive)
-        restore.source->name_archive(&restore);
+        failed = fetch_find_source(&restore, err);
     if (!failed && work->order.wish.target_kind == TARGET_TIME && work->order.wish.target_us > clock_wall_us())
         failed = err_set(err, ERR_REFUSED, "the target is in the future: check its time zone, or restore to latest");
     if (!failed)

@@ -15,7 +15,6 @@
 #include "pg/files/wal.h"
 #include "worker/candidate.h"
 
-#define LISTED_MAX 1024 /* of a source; of more, the newest count */
 #define TIMELINES_MAX 10000
 #define PREPARED_BYTES 136 /* of the state of a prepared transaction: its header, and the beginning of its name */
 #define SECOND_US INT64_C(1000000)
@@ -67,10 +66,10 @@ struct restore {
     struct places places;
     struct copy copy;
     const struct source *source;
-    char program[CONNINFO_SIZE];    /* of the source, for a shell: with the options that all its commands get */
-    char newest_wal[WAL_NAME_SIZE]; /* that the source has, if it says so */
+    char program[ARCHIVE_TEXT_SIZE]; /* of the source, for a shell: with the options that all its commands get */
+    char newest_wal[WAL_NAME_SIZE];  /* that the source has, if it says so */
     size_t backup_count;
-    struct backup backups[LISTED_MAX];
+    struct backup *backups;        /* kept until the process ends */
     struct lsn present;            /* the primary has committed something behind this position; 0: it has not */
     struct descent descent;        /* that the copy follows */
     bool guesses;                  /* neither the log nor the operator has named that timeline */
@@ -120,6 +119,8 @@ int source_link_tablespace(struct restore *restore, uint32_t oid, const char *hi
 /* Copies what is in a directory, and watches the room and tells the progress as source_run() does. */
 int source_copy(const struct restore *restore, const char *from, const char *to, struct err *err);
 
+/* fetch.c: returns whether the target may lie in a generation that the log has forgotten. */
+bool fetch_may_miss_generation(const struct work_order *order);
 /* plain.c: adds what the control file of an unpacked backup says. */
 int plain_read_control(const char *directory, struct backup *backup, struct err *err);
 /* pgbackrest.c: a command of pgBackRest becomes one that serves the candidate. */

@@ -64,17 +64,22 @@ static const char *pgbackrest_skip_word(const char *at)
     return at + strspn(at, BLANKS);
 }
 
+/* Returns the beginning of a word, by which it is recognized. */
 static struct path pgbackrest_word(const char *at)
 {
-    return path_of("%.*s", (int)pgbackrest_measure_word(at), at);
+    const size_t length = pgbackrest_measure_word(at);
+
+    return path_of("%.*s", (int)(length < PATH_SIZE ? length : PATH_SIZE), at);
 }
 
 static struct path pgbackrest_unquote(const char *at)
 {
     struct words words = { .count = 0 };
+    char word[ARCHIVE_TEXT_SIZE];
 
-    (void)words_split(&words, pgbackrest_word(at).text, NULL);
-    return path_of("%s", words.count > 0 ? words.items[0] : "");
+    (void)text_print(word, sizeof word, "%.*s", (int)pgbackrest_measure_word(at), at);
+    (void)words_split(&words, word, NULL);
+    return path_of("%.*s", PATH_SIZE, words.count > 0 ? words.items[0] : "");
 }
 
 static bool pgbackrest_is_one_of(const char *at, const char *words)
@@ -97,7 +102,9 @@ static const char *pgbackrest_find_program(const char *command)
 
 static void pgbackrest_append(char *text, const char *from, const char *to)
 {
-    (void)text_append(text, CONNINFO_SIZE, path_of("%.*s", (int)(to - from), from).text);
+    const size_t used = strlen(text);
+
+    (void)text_print(text + used, ARCHIVE_TEXT_SIZE - used, "%.*s", (int)(to - from), from);
 }
 
 /*
@@ -117,7 +124,7 @@ static void pgbackrest_take_environment(char *text, const char *command, const c
                     strchr(pgbackrest_word(first).text, '=');
         if (sets && !memchr(first, '%', (size_t)(at - first))) {
             pgbackrest_append(text, first, at);
-            (void)text_append(text, CONNINFO_SIZE, *at == '&' ? "&& " : "; ");
+            (void)text_append(text, ARCHIVE_TEXT_SIZE, *at == '&' ? "&& " : "; ");
         }
         first = pgbackrest_skip_word(at);
     }
@@ -135,18 +142,18 @@ static const char *pgbackrest_take_options(char *text, const char *program)
     const char *at = pgbackrest_skip_word(program);
     bool is_value = false;
 
-    (void)text_append(text, CONNINFO_SIZE, pgbackrest_word(program).text);
+    pgbackrest_append(text, program, program + pgbackrest_measure_word(program));
     for (; *at && !strchr(OPERATORS ")", *at); at = pgbackrest_skip_word(at)) {
         const struct path word = pgbackrest_unquote(at);
         bool takes = is_value || pgbackrest_is_common(word.text);
         if (takes)
-            (void)text_append(text, CONNINFO_SIZE, text_of(" %s", pgbackrest_word(at).text).text);
+            text_add(text, ARCHIVE_TEXT_SIZE, " ", "%.*s", (int)pgbackrest_measure_word(at), at);
         is_value = takes && !is_value && !strchr(word.text, '=') && strncmp(word.text, "--no-", 5) != 0;
     }
     return at;
 }
 
-/* Size CONNINFO_SIZE. */
+/* Size ARCHIVE_TEXT_SIZE. */
 static bool pgbackrest_take_command(char *ret_program, const char *command)
 {
     const char *program = pgbackrest_find_program(command);
@@ -161,8 +168,10 @@ static bool pgbackrest_take_command(char *ret_program, const char *command)
 
 static int pgbackrest_begin(const struct restore *restore, struct words *ret, const char *const *more, struct err *err)
 {
-    const struct path script = text_of("%s \"$@\"", restore->program);
-    int failed = source_add_words(ret, (const char *[]){ "sh", "-c", script.text, "pgbackrest", NULL }, err);
+    char script[ARCHIVE_TEXT_SIZE + sizeof " \"$@\""];
+
+    (void)text_print(script, sizeof script, "%s \"$@\"", restore->program);
+    int failed = source_add_words(ret, (const char *[]){ "sh", "-c", script, "pgbackrest", NULL }, err);
 
     return failed ? failed : source_add_words(ret, more, err);
 }
@@ -239,7 +248,7 @@ static int pgbackrest_list(struct restore *restore, struct err *err)
                  pgbackrest_take_command(program, restore->copy.archive.archive_command);
 
     if (!named)
-        (void)text_copy(program, CONNINFO_SIZE, "pgbackrest");
+        (void)text_copy(program, ARCHIVE_TEXT_SIZE, "pgbackrest");
     AUTO_JSON info = pgbackrest_ask(restore, NULL, err);
     const json_t *stanza = pgbackrest_find_stanza(&restore->work->order, info);
     if (!stanza && !named)
@@ -266,8 +275,8 @@ static int pgbackrest_list(struct restore *restore, struct err *err)
         return 0;
     struct words option = { .count = 0 };
     int failed = words_add(&option, text_of("--stanza=%s", json_text(json_object_get(stanza, "name"))).text, err);
-    (void)text_append(program, CONNINFO_SIZE, " ");
-    source_join_words(&option, "", program + strlen(program), CONNINFO_SIZE - strlen(program));
+    (void)text_append(program, ARCHIVE_TEXT_SIZE, " ");
+    source_join_words(&option, "", program + strlen(program), ARCHIVE_TEXT_SIZE - strlen(program));
     return failed;
 }
 
@@ -323,7 +332,8 @@ static int pgbackrest_unpack(struct restore *restore, struct err *err)
 static void pgbackrest_name_archive(struct restore *restore)
 {
     if (!restore->copy.archive.restore_command[0])
-        (void)text_print(restore->copy.archive.restore_command, CONNINFO_SIZE, "%s%s", restore->program, ARCHIVE_GET);
+        (void)text_print(restore->copy.archive.restore_command, ARCHIVE_TEXT_SIZE, "%s%s", restore->program,
+                         ARCHIVE_GET);
 }
 
 /* Of a restore_command, only pgBackRest's own arguments change. */
@@ -331,7 +341,7 @@ void pgbackrest_adapt_archive(struct archive_reader *archive)
 {
     const char *program = pgbackrest_find_program(archive->restore_command);
     const char *rest = "";
-    char text[CONNINFO_SIZE] = "";
+    char text[ARCHIVE_TEXT_SIZE] = "";
 
     if (program) {
         pgbackrest_append(text, archive->restore_command, program);

@@ -76,7 +76,7 @@ static int replay_start(struct restore *restore, struct lsn goal, struct err *er
     const struct path self = file_read_link("/proc/self/exe");
     const struct path change = text_of("change=%" PRIu64, work->order.change);
     struct words words = { .count = 0 };
-    char command[CONNINFO_SIZE];
+    char command[4 * WORDS_BYTES_MAX]; /* each character may need quotes */
     char config[PATH_MAX];
     AUTO(buf) lines = { .max = SETTINGS_BYTES_MAX };
 

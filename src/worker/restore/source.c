@@ -24,9 +24,9 @@ void source_add(struct restore *restore, const struct backup *backup)
 
     while (at < restore->backup_count && restore->backups[at].ended_us > backup->ended_us)
         at++;
-    if (at == LISTED_MAX)
-        return;
-    restore->backup_count += restore->backup_count < LISTED_MAX;
+    struct backup *backups = realloc(restore->backups, ++restore->backup_count * sizeof *backups);
+    assert(backups); /* out of memory */
+    restore->backups = backups;
     memmove(&restore->backups[at + 1], &restore->backups[at], (restore->backup_count - 1 - at) * sizeof *backup);
     restore->backups[at] = *backup;
 }

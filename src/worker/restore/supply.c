@@ -9,33 +9,10 @@
 
 #include "base/clock.h"
 #include "base/file.h"
-#include "pg/files/named_paths.h"
 #include "pg/files/restore_filter.h"
 #include "worker/restore/recovery.h"
 
 #define ASK_EVERY_US 200000
-
-struct commands {
-    char archive[CONNINFO_SIZE];
-    char library[NAME_SIZE];
-    char directory[CONNINFO_SIZE];
-    char restore[CONNINFO_SIZE];
-};
-
-/* raftmgr's own file empties restore_command on a primary. */
-static void supply_take_setting(void *ctx, const char *file, const char *name, const char *value)
-{
-    struct commands *commands = ctx;
-
-    if (strcmp(name, "archive_command") == 0)
-        (void)text_copy(commands->archive, sizeof commands->archive, value);
-    else if (strcmp(name, "archive_library") == 0)
-        (void)text_copy(commands->library, sizeof commands->library, value);
-    else if (strcmp(name, "basic_archive.archive_directory") == 0)
-        (void)text_copy(commands->directory, sizeof commands->directory, path_of("%s/%%f", value).text);
-    else if (strcmp(name, "restore_command") == 0 && strcmp(path_name(file), SETTINGS_FILE) != 0)
-        (void)text_copy(commands->restore, sizeof commands->restore, value);
-}
 
 bool supply_knows_archive(const struct archive_reader *archive)
 {
@@ -45,14 +22,10 @@ bool supply_knows_archive(const struct archive_reader *archive)
 void supply_learn(struct restore *restore, const struct pg_config *config)
 {
     struct archive_reader *archive = &restore->copy.archive;
-    struct commands commands = { 0 };
 
     if (supply_knows_archive(archive))
         return;
-    (void)text_copy(commands.archive, sizeof commands.archive, restore->work->order.archive_command);
-    (void)text_copy(commands.restore, sizeof commands.restore, restore->work->order.restore_command);
-    named_paths_each_setting(config, supply_take_setting, &commands);
-    archive_reader_open(archive, config, commands.library[0] ? commands.directory : commands.archive, commands.restore);
+    archive_reader_read(archive, config, restore->work->order.archive_command, restore->work->order.restore_command);
     pgbackrest_adapt_archive(archive);
 }
 

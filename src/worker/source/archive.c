@@ -26,6 +26,7 @@ struct archive {
     int status; /* the exit status of the last command */
     struct path copy;
     struct err err;
+    struct history_rows whole; /* of the timeline that the server follows */
 };
 
 static bool archive_run(struct archive *archive, const char *pattern, const char *name)
@@ -55,12 +56,14 @@ static bool archive_fetch(struct archive *archive, const char *name)
 }
 
 /* Finds the timeline that the server follows. Like PostgreSQL, this considers only the newest one. */
-static void archive_find_timeline(struct archive *archive)
+static void archive_find_timeline(struct archive *archive, struct buf *storage)
 {
     const struct source_question *question = &archive->order->question;
     struct source_look *look = archive->look;
     struct timeline newest = question->end.timeline;
     struct history history = question->history;
+    const struct history_rows own = { question->history.rows, question->history.count };
+    struct history_rows whole = own;
 
     for (int i = 0;
          i < TIMELINES_ASKED && archive_fetch(archive, wal_file_name_history((struct timeline){ newest.no + 1 }).text);
@@ -68,20 +71,25 @@ static void archive_find_timeline(struct archive *archive)
         AUTO(buf) text = { 0 };
         newest.no++;
         history.count = 0;
-        if (file_read_text(archive->copy.text, HISTORY_BYTES_MAX, &text, NULL) == 0)
-            (void)history_parse((const char *)text.bytes, strlen((const char *)text.bytes), newest, &history, NULL);
+        if (file_read_text(archive->copy.text, HISTORY_BYTES_MAX, &text, NULL) < 0)
+            continue;
+        const char *rows = (const char *)text.bytes;
+        if (history_parse(rows, strlen(rows), newest, &history, NULL) == 0)
+            whole = history_parse_whole(rows, strlen(rows), storage);
     }
+    history_reach_back(&history, whole, question->end.timeline);
     const bool continues = history_contains(&history, newest, question->end.timeline, question->end.lsn);
     look->stray.no = continues ? 0 : newest.no;
     look->end.timeline = continues ? newest : question->end.timeline;
     look->history = continues ? history : question->history;
+    archive->whole = continues ? whole : own;
 }
 
 static struct wal_name archive_name(const struct archive *archive, uint64_t at)
 {
     const struct source_look *look = archive->look;
 
-    return wal_file_name(source_file_timeline(&look->history, look->end.timeline, at, archive->segment_bytes),
+    return wal_file_name(source_file_timeline(archive->whole, look->end.timeline, at, archive->segment_bytes),
                          (struct lsn){ at }, archive->segment_bytes);
 }
 
@@ -127,6 +135,7 @@ void source_ask_archive(const struct source_order *order, struct source_look *lo
     struct archive archive = { .order = order,
                                .look = look,
                                .copy = our_file_path(OUR_FILE_SOURCE_TMP, path_of("%s/pg_wal", data_directory).text) };
+    AUTO(buf) storage = { 0 };
     struct control control;
 
     (void)text_copy(look->host, sizeof look->host, "archive");
@@ -136,7 +145,7 @@ void source_ask_archive(const struct source_order *order, struct source_look *lo
     }
     archive.segment_bytes = control.segment_bytes;
     archive_reader_make_direct(question->link.archive, archive.pattern);
-    archive_find_timeline(&archive);
+    archive_find_timeline(&archive, &storage);
     /* The last segment usually ends within a record, unless a new timeline has left that record behind. */
     const bool torn = question->torn_end.at != 0 &&
                       !history_leaves_before(&look->history, question->end.timeline, question->torn_end);

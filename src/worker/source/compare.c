@@ -15,6 +15,7 @@ struct comparison {
     const struct source_order *order;
     struct source_host *host;
     bool failed;
+    struct history_rows whole; /* of the source */
 };
 
 /* Reads a part of a file in the source's pg_wal. Returns NULL if the file is missing, or the query has failed. */
@@ -37,7 +38,7 @@ static PGresult *compare_read_wal(struct comparison *comparison, uint64_t at, ui
 {
     const struct source_look *look = &comparison->host->look;
     const uint64_t bytes = comparison->host->segment_bytes;
-    const struct timeline timeline = source_file_timeline(&look->history, look->end.timeline, at, bytes);
+    const struct timeline timeline = source_file_timeline(comparison->whole, look->end.timeline, at, bytes);
     PGresult *rows =
         compare_read(comparison, wal_file_name(timeline, (struct lsn){ at }, bytes).text, at % bytes, length);
 
@@ -51,9 +52,10 @@ static struct segments compare_own_files(const struct comparison *comparison, ui
 {
     const struct source_question *question = &comparison->order->question;
     const uint64_t bytes = comparison->host->segment_bytes;
+    const struct history_rows history = { question->history.rows, question->history.count };
 
     return (struct segments){ comparison->order->config.data_directory,
-                              source_file_timeline(&question->history, question->end.timeline, at, bytes), bytes };
+                              source_file_timeline(history, question->end.timeline, at, bytes), bytes };
 }
 
 /* Compares from the last segment backwards, as far as both sides still have the files. */
@@ -141,16 +143,19 @@ static void compare_correct_timeline(struct comparison *comparison)
 
 bool source_compare(const struct source_order *order, struct source_host *host)
 {
-    struct comparison comparison = { order, host, false };
+    struct comparison comparison = { .order = order, .host = host };
+    AUTO(buf) storage = { 0 };
     struct source_look *look = &host->look;
 
     compare_correct_timeline(&comparison);
     AUTO_ROWS file = compare_read(&comparison, wal_file_name_history(look->end.timeline).text, 0, HISTORY_BYTES_MAX);
     const char *text = file ? PQgetvalue(file, 0, 0) : "";
 
-    (void)history_parse(text, strlen(text), look->end.timeline, &look->history, NULL);
+    if (history_parse(text, strlen(text), look->end.timeline, &look->history, NULL) == 0)
+        comparison.whole = history_parse_whole(text, strlen(text), &storage);
     if (order->question.end.timeline.no == 0)
         return !comparison.failed;
+    history_reach_back(&look->history, comparison.whole, order->question.end.timeline);
     const struct fork fork = source_find_fork(&order->question, look);
     look->recovered_to_target = fork.diverged && compare_finds_target(text, fork.timeline);
     look->forks_at_segment = fork.diverged && fork.at.at % host->segment_bytes == 0;

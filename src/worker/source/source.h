@@ -26,10 +26,12 @@ void source_reserve_slots(const struct source_question *question, const struct s
 void source_ask_archive(const struct source_order *order, struct source_look *look);
 
 /* The timeline in the name of the file that has this byte. A new timeline begins with a copy of the fork's segment. */
-static inline struct timeline source_file_timeline(const struct history *history, struct timeline newest, uint64_t at,
+static inline struct timeline source_file_timeline(struct history_rows history, struct timeline newest, uint64_t at,
                                                    uint64_t segment_bytes)
 {
-    return history_timeline_at(history, newest, (struct lsn){ at - at % segment_bytes + segment_bytes });
+    const struct history_row *row = history_find_row(history, (struct lsn){ at - at % segment_bytes + segment_bytes });
+
+    return row ? row->timeline : newest;
 }
 
 #endif

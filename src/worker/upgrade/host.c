@@ -4,6 +4,7 @@
  * Such a server must not listen where clients look for one, and its log is read by the worker. Until the seal, the huge
  * pages belong to the old server.
  */
+#include "pg/files/archive_reader.h"
 #include "worker/upgrade/parts.h"
 
 #include <errno.h>
@@ -66,12 +67,25 @@ static void host_check_directory(struct work *work, const char *setting, const c
                     setting);
 }
 
+/* The upgrade runs archive_command itself for the last WAL of the old data, after the primary has stopped. */
+static void host_check_archive_command(struct work *work)
+{
+    static struct archive_reader reader;
+    struct err err = { 0 };
+
+    archive_reader_read(&reader, &work->config, "", "");
+    if (reader.archive_too_long && work_setting_is_on(&work->config, "archive_mode") &&
+        archive_reader_check(&reader, &err) < 0)
+        work_refuse(work, "%s", err.text);
+}
+
 void host_check_settings(struct work *work)
 {
     struct path sockets = work_setting(&work->config, "unix_socket_directories");
     const struct path group = work_setting(&work->config, "unix_socket_group");
 
     host_check_addresses(work);
+    host_check_archive_command(work);
     for (char *rest = sockets.text, *name; (name = strsep(&rest, ","));) {
         name += strspn(name, " \"");
         for (size_t length = strlen(name); length > 0 && strchr(" \"", name[length - 1]); length--)
