@@ -132,7 +132,8 @@ class Consumers:
         if cluster.case["pg.wal_level"] == "logical":
             primary.sql("CREATE PUBLICATION tenants FOR TABLE live_rows; CREATE PUBLICATION quiet", database="app")
         self.create(primary, [self.add(kind) for kind, count in counts(cluster.case).items() for _ in range(count)])
-        threading.Thread(target=self.serve, daemon=True).start()
+        for work in (self.reconnect, self.serve):
+            threading.Thread(target=work, daemon=True).start()
 
     def names(self, *kinds, present=None):
         return {name for name, each in self.all.items() if each.kind in kinds and present in (None, each.present)}
@@ -195,7 +196,7 @@ class Consumers:
     def stop(self):
         self.ending.set()
 
-    # --- the thread ---
+    # --- the threads ---
 
     def disconnect(self, consumer):
         if consumer.session:
@@ -204,20 +205,26 @@ class Consumers:
         consumer.session, consumer.present = None, consumer.present and not consumer.leaves
 
     def connect_waiting(self):
-        waiting = [each for each in self.all.values() if each.present and not each.session]
+        waiting = [each for each in list(self.all.values()) if each.present and not each.session]
         for node in self.cluster.data_nodes if waiting else ():
             with contextlib.suppress(Failure, OSError):
                 there = usable_on(node) if node.in_recovery() is False else ()
-                for each in (each for each in waiting if each.name in there and not each.session):
-                    each.connect(node)
-                    self.selector.register(each.session.socket, selectors.EVENT_READ, each)
+                for each in (each for each in waiting if each.name in there):
+                    with self.lock:
+                        if self.all.get(each.name) is each and each.present and not each.session:
+                            each.connect(node)
+                            self.selector.register(each.session.socket, selectors.EVENT_READ, each)
+
+    def reconnect(self):
+        """The search for the primary has its own thread, because a shutdown waits for the consumers that are still connected."""
+        while not self.ending.wait(CONFIRM_S):
+            self.connect_waiting()
 
     def serve(self):
         due = 0
         while not self.ending.wait(TURN_S):
             with self.lock:
                 if confirms := time.monotonic() >= due:
-                    self.connect_waiting()
                     due = time.monotonic() + CONFIRM_S
                 ready = {key.data for key, _ in self.selector.select(0)}
                 for each in (each for each in self.all.values() if each.session):

@@ -50,6 +50,7 @@ class Week(Play):
         self.ran = []           # [operation, major version], once it has had its effect and the judges have looked
         self.refused = {}       # the message, by the operation
         self.work = Work("the set-up")
+        self.catching_up = None     # the delayed standby while its delay is short. It has no copies of logical slots yet
 
     def record(self):
         return {**super().record(), "outcomes": self.outcomes + [f"ran the remedy of {name}" for name in sorted(self.pasted)],
@@ -260,8 +261,9 @@ class Week(Play):
 
     def end_delay(self, _before):
         """The delayed standby catches up, as if its hour had passed, so that the last judges can compare its rows."""
-        node, self.cluster.delayed = self.cluster.delayed, None
-        self.must(self.cluster.primary(), "member", "set", node.name, "recovery_min_apply_delay", "10ms")
+        self.catching_up, self.cluster.delayed = self.cluster.delayed, None
+        self.must(self.cluster.primary(), "member", "set", self.catching_up.name, "recovery_min_apply_delay", "10ms")
+        self.cluster.wait_settled(self.settle_s)    # it may have an upgrade to do
 
     def agenda(self):
         """Each piece of work, with the function that does it."""
@@ -296,6 +298,8 @@ class Week(Play):
         if delayed := self.cluster.delayed:
             self.do(Work("the end of the delay"), self.end_delay)
             self.must(self.cluster.primary(), "member", "set", delayed.name, "recovery_min_apply_delay", "0")
+            self.catching_up = None
+            week_judges.copies(self)
         self.follow_commands(self.cluster)
         week_judges.all_clear(self, self.cluster, "the week")
         self.wait_ready()

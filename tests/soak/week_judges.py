@@ -217,8 +217,10 @@ def standing_slots(play, node, primary, mark):
     delayed = play.cluster.delayed
     if delayed and any(row["name"] in ("source_delayed", "change_node_behind") for row in Sight(play.cluster).rows):
         # The case has asked for a node that needs this WAL later, and status says so.
-        wanted = wanted | {name for name in slots_on(node)
-                           if re.fullmatch(rf"(repmgr_slot|rmctl_follower_\w+)_{delayed.number}|raftmgr_rewind", name)}
+        # The standbys keep their copies of a standby cluster's slots at the primary's slot for a rewind.
+        held = rf"(repmgr_slot|rmctl_follower_\w+)_{delayed.number}|raftmgr_rewind"
+        held += r"|rmctl_follower_\w+" * (node is not primary)
+        wanted = wanted | {name for name in slots_on(node) if re.fullmatch(held, name)}
         play.given_up.add("wal")
     return {name for name, slot in slots_on(node).items() if (node.host.name, name) not in play.given_up and
             (name not in originals and slot.logical if node is play.cluster.delayed else
@@ -265,7 +267,7 @@ def copies(play):
     """Each standby that streams from the primary needs a copy. One that a cascaded standby has must advance too."""
     cluster, consumers = play.cluster, play.consumers
     primary = cluster.primary()
-    standbys = [node for node in cluster.data_nodes if node is not primary]
+    standbys = [node for node in cluster.data_nodes if node not in (primary, play.catching_up)]
     mark = position_of(primary)
 
     def behind_on(node):
