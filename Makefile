@@ -559,7 +559,8 @@ live-asan: ## a live failover, or another live test (T=name), with the sanitizer
 	BUILD=$(SANITIZED) tests/live/run --bare $(or $(T),daemon-stopped/quorum)
 
 # In these scenarios a disk is slow or frozen, so the lease thread works while the main thread waits (G1.15).
-THREAD_SCENARIOS := slow-syncs-on-primary slow-syncs-in-election state-frozen
+# In the switchover, background jobs run beside the stop, the promotion and the start.
+THREAD_SCENARIOS := slow-syncs-on-primary slow-syncs-in-election state-frozen switchover-disk-slow
 live-tsan: ## live tests of the daemon's threads, or others (T=name), with ThreadSanitizer
 	+@$(MAKE) $(PARALLEL) BUILD=$(BUILD)/tsan SANITIZE=thread OPT="-O0 -g1 -Wno-format-truncation" T= all helpers
 	BUILD=$(BUILD)/tsan tests/live/run --bare $(or $(T),$(THREAD_SCENARIOS))

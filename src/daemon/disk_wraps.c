@@ -150,6 +150,11 @@ __attribute__((no_sanitize_address)) long syscall(long number, ...)
         errno = EAGAIN;
         return -1;
     }
+#ifdef __SANITIZE_THREAD__
+    /* libuv closes by this function. ThreadSanitizer would miss that, and see a race with the number's next owner. */
+    if (number == SYS_close)
+        return (int)__real_close(words[0], 0, 0, 0, 0, 0, 0, 0);
+#endif
     if (!real_syscall)
         real_syscall = __extension__(long (*)(long, ...)) dlsym(RTLD_NEXT, "syscall");
     return real_syscall(number, words[0], words[1], words[2], words[3], words[4], words[5]);
