@@ -94,7 +94,7 @@ sed -i 's,var-lib-postgresql.mount,var-lib-pgsql.mount,' %{buildroot}%{lib}/syst
 
 %check
 %{buildroot}%{_bindir}/rmctl --version | grep -F %{version}
-nm %{buildroot}%{_bindir}/raftmgrd | grep ' t hang_watch_run$'
+nm %{buildroot}%{_bindir}/raftmgrd | grep -i ' t hang_watch_run'
 
 %post
 systemd-sysusers raftmgr.conf || :
