@@ -8,6 +8,7 @@
 #include "base/our_file.h"
 #include "base/rand.h"
 #include "core/member_settings.h"
+#include "core/node/dead_tablespace.h"
 #include "daemon/common/event_log.h"
 #include "daemon/common/manager_begin.h"
 #include "daemon/membership/distrust.h"
@@ -138,6 +139,14 @@ static void leave_cluster(struct daemon *daemon, int64_t now_us)
         execute_again(daemon);
 }
 
+static bool daemon_must_leave_tablespace(struct daemon *daemon, int64_t now_us)
+{
+    if (!daemon->data_keeper.disks.tablespace_hangs)
+        return false;
+    const struct manager_snapshot now = manager_snapshot(daemon->manager);
+    return pg_client_is_stuck(daemon->pg, now_us) && dead_tablespace_is_local(now.node, now.cluster);
+}
+
 static void daemon_turn_parts(uv_prepare_t *prepare)
 {
     struct daemon *daemon = prepare->data;
@@ -188,8 +197,7 @@ static void daemon_turn_parts(uv_prepare_t *prepare)
             job_runner_turn(&daemon->job_runner, now_us);
         if (daemon->settings.node_kind == NODE_DATA) {
             address_keeper_turn(&daemon->address_keeper, now_us);
-            struct disk_trial *disks = &daemon->data_keeper.disks;
-            disks->client_is_stuck = disks->tablespace_hangs && pg_client_is_stuck(daemon->pg, now_us);
+            daemon->data_keeper.disks.tablespace_is_needed = daemon_must_leave_tablespace(daemon, now_us);
             if (has_data)
                 data_keeper_turn(&daemon->data_keeper, now_us);
             history_keeper_turn(&daemon->history_keeper, daemon->manager, &daemon->settings, now_us);

@@ -2,6 +2,7 @@
 #include "base/disk_counters.h"
 #include "core/leader/flaps.h"
 #include "core/log/proposal.h"
+#include "core/node/dead_tablespace.h"
 #include "core/node/memory.h"
 #include "node_views.h"
 
@@ -325,7 +326,20 @@ static void an_older_format_has_only_the_default_limit(void)
     CU_ASSERT_EQUAL(proposal_check_format(&cluster, &command, NULL), 0);
 }
 
+static void a_tablespace_that_hangs_everywhere_is_not_left(void)
+{
+    serve();
+    CU_ASSERT_TRUE(dead_tablespace_is_local(&view, &cluster));
+    standby.service.unsure = true;
+    CU_ASSERT_FALSE(dead_tablespace_is_local(&view, &cluster));
+    standby.service = (struct service_report){ .hindered = HINDERED(TABLESPACE) };
+    CU_ASSERT_FALSE(dead_tablespace_is_local(&view, &cluster));
+    view.reports[1] = NULL;
+    CU_ASSERT_FALSE(dead_tablespace_is_local(&view, &cluster));
+}
+
 static const struct unit_test tests[] = {
+    { "a tablespace that hangs everywhere is not left", a_tablespace_that_hangs_everywhere_is_not_left },
     { "a stall has its own limit", a_stall_has_its_own_limit },
     { "a slow server is not replaced", a_slow_server_is_not_replaced },
     { "progress without a commit has a limit", progress_without_a_commit_has_a_limit },

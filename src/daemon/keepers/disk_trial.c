@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include "base/background.h"
@@ -48,13 +49,15 @@ struct disk_results {
 
 /*
  * Returns whether this write has to reach the device. On a primary, the WAL's device is left to the test commits, which
- * allow a busy server more time (core/node/stall.h). They never touch a disk that has only data.
+ * allow a busy server more time (core/node/stall.h). They never touch a disk that has only data. A file system without
+ * a block device of its own, such as btrfs, ZFS or NFS, has no counters by which a busy disk differs from a dead one.
  */
 static bool disk_trial_syncs(const struct disk_results *trial)
 {
     if (!trial->syncs || trial->at == HINDRANCE_OWN_FILES)
         return false;
-    return !trial->commits || (trial->wal_device != 0 && trial->device != trial->wal_device);
+    return !trial->commits ||
+           (trial->wal_device != 0 && trial->device != trial->wal_device && major(trial->device) != 0);
 }
 
 /* Returns errno, or 0. The file has no name where the file system allows that, so no backup program meets it. */
@@ -237,12 +240,14 @@ static void disk_trial_tell_all(struct disk_trial *trial, struct manager *manage
 {
     const struct disk_results *results = trial->results;
     /* The state directory is tried first, so it would hide a dead data disk on which it lies. */
-    const bool shares = hangs && results->commits && results->at == HINDRANCE_OWN_FILES && results->device != 0 &&
-                        results->device == results->data_device && results->device != results->wal_device;
+    const bool shares = hangs && results->commits && results->at == HINDRANCE_OWN_FILES &&
+                        major(results->device) != 0 && results->device == results->data_device &&
+                        results->device != results->wal_device;
     const char *dead = shares ? results->data.text : NULL;
 
-    trial->tablespace_hangs = hangs && results->commits && results->at == HINDRANCE_TABLESPACE;
-    if (trial->tablespace_hangs && trial->client_is_stuck)
+    trial->tablespace_hangs =
+        hangs && results->commits && results->at == HINDRANCE_TABLESPACE && major(results->device) != 0;
+    if (trial->tablespace_hangs && trial->tablespace_is_needed)
         dead = results->places[HINDRANCE_TABLESPACE].path;
     for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
         if (dead && kinds[i] == HINDRANCE_DISK)

@@ -19,8 +19,8 @@ struct disk_trial {
     int64_t moved_us; /* when it began, or when the disk that it waits for last completed writes */
     int64_t counted_us;
     struct disk_counters counters;
-    bool tablespace_hangs; /* on the primary. The caller then tells */
-    bool client_is_stuck;  /* whether a client waits for a disk, which makes that tablespace a disk that clients need */
+    bool tablespace_hangs;     /* on the primary. The caller then tells */
+    bool tablespace_is_needed; /* whether a client waits for it, and a failover would help */
 };
 
 /* True in the turn in which a trial has ended, or could not begin. with_data: the data directory may be touched. */

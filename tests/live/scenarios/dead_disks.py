@@ -37,15 +37,31 @@ class XfsDisk(FaultyDisk):
         os.mkdir(os.path.join(path, "lost+found"))
 
 
+class BtrfsDisk(FaultyDisk):
+    """Its files show a device that has no counters."""
+
+    def __init__(self, node, **options):
+        super().__init__(node, **options)
+        self.device = os.stat(run(["findmnt", "-no", "SOURCE", self.path]).stdout.strip()).st_rdev
+
+    def create(self, image, path, size_mb):
+        super().create(image, path, size_mb)
+        run(["umount", self.mounts.pop()])
+        run(["mkfs.btrfs", "-q", "-f", "-m", "single", self.host.path("backing", "image")])
+        self.mount("-o", "loop,nodatacow", self.host.path("backing", "image"), path)
+        os.mkdir(os.path.join(path, "lost+found"))
+
+
 @contextlib.contextmanager
-def own_disk(stage, note, place="data", xfs=False, state=False):
+def own_disk(stage, note, place="data", kind="ext4", state=False):
     """Yields a trial without clients, and the disk on which its primary has the data, the WAL or a tablespace."""
-    if xfs and not shutil.which("mkfs.xfs"):
-        note("left out: XFS, for mkfs.xfs is missing")
-        xfs = False
+    if not shutil.which(f"mkfs.{kind}"):
+        note(f"left out: {kind}, for mkfs.{kind} is missing")
+        kind = "ext4"
     cluster = stage.new_cluster(kind=WalApart, **HTTP)
     first = cluster.data_nodes[0]
-    disk = (XfsDisk if xfs else FaultyDisk)(first, data=place == "data", state=state, size_mb=600)
+    disk = {"ext4": FaultyDisk, "xfs": XfsDisk, "btrfs": BtrfsDisk}[kind](
+        first, data=place == "data", state=state, size_mb=600)
     if place == "wal":
         os.symlink(first.host.mkdir("pg/pg_wal", 0o700), first.host.path("wal"))
     with trial_on(cluster, note) as trial, contextlib.ExitStack() as ending:
@@ -65,18 +81,18 @@ def keep_working(session):
             session.sql("SELECT pg_sleep(0.5)")
 
 
-@variant("data-disk-dies-on-ext4", "also on ext4", {"xfs": False})
-@variant("data-disk-dies-with-state", "and if the state directory is on that disk", {"xfs": False, "state": True})
+@variant("data-disk-dies-on-ext4", "also on ext4", {"kind": "ext4"})
+@variant("data-disk-dies-with-state", "and if the state directory is on that disk", {"kind": "ext4", "state": True})
 @variant("data-disk-dies-uncached", "and while a client waits for its table", {"client": True})
-@variant("data-disk-dies-uncached-on-ext4", "the same on ext4", {"client": True, "xfs": False})
+@variant("data-disk-dies-uncached-on-ext4", "the same on ext4", {"client": True, "kind": "ext4"})
 @variant("wal-disk-dies", "the WAL's disk dies instead", {"place": "wal"})
-@variant("wal-disk-dies-on-ext4", "the same on ext4", {"place": "wal", "xfs": False})
+@variant("wal-disk-dies-on-ext4", "the same on ext4", {"place": "wal", "kind": "ext4"})
 @variant("tablespace-disk-dies", "a tablespace's disk dies, and a client waits for it", {"place": "tablespace", "client": True})
-@variant("tablespace-disk-dies-on-ext4", "the same on ext4", {"place": "tablespace", "client": True, "xfs": False})
+@variant("tablespace-disk-dies-on-ext4", "the same on ext4", {"place": "tablespace", "client": True, "kind": "ext4"})
 @scenario(durability=(), root=True, bare=OWN_DISKS)
 def data_disk_dies(stage, note, client=False, **where):
     """the data disk dies while the WAL's disk works, so that raftmgrd's test commits succeed: a standby takes over"""
-    with own_disk(stage, note, **{"xfs": True, **where}) as (trial, disk), contextlib.ExitStack() as ending:
+    with own_disk(stage, note, **{"kind": "xfs", **where}) as (trial, disk), contextlib.ExitStack() as ending:
         primary, standby = trial.primary, trial.standbys[0]
         space = "TABLESPACE space" * (where.get("place") == "tablespace")
         primary.sql(f"CREATE TABLE public.kept {space} AS SELECT generate_series(1, {UNCACHED_ROWS if client else 100})", "app")
@@ -104,6 +120,40 @@ def unused_tablespace_dies(stage, note):
             named_problems.wait(trial.cluster.witnesses[0], "tablespace_failing", within_s=NOTICED_S)
             is_offered(trial, 3 * STALL_S)
             disk.relieve()
+
+
+@scenario(durability=(), root=True, bare=OWN_DISKS)
+def tablespace_dies_everywhere(stage, note):
+    """the storage of a tablespace hangs on both nodes, and a client waits for it: a failover would not help, so none comes"""
+    cluster = stage.new_cluster(**HTTP)
+    disks = {node: FaultyDisk(node, data=False, size_mb=400) for node in cluster.data_nodes}
+    with trial_on(cluster, note) as trial, contextlib.ExitStack() as ending:
+        for disk in disks.values():
+            ending.callback(disk.relieve)
+        cluster.config_set("stall_timeout", f"{STALL_S}s")
+        trial.load.stop()
+        add_tablespace(trial, {node: node.host.path("pg", "space") for node in disks})
+        trial.primary.sql(f"CREATE TABLE public.kept TABLESPACE space AS SELECT generate_series(1, {UNCACHED_ROWS})", "app")
+        trial.primary.sql("CHECKPOINT")
+        session = ending.enter_context(Session(trial.primary, timeout_s=2 * NOTICED_S))
+        disks[trial.primary].evict()
+        for disk in disks.values():
+            disk.die()
+        threading.Thread(target=keep_working, args=[session], daemon=True).start()
+        named_problems.wait(cluster.witnesses[0], "tablespace_failing", trial.primary, NOTICED_S)
+        is_offered(trial, SYNC_EVERY_S + 2 * STALL_S)
+
+
+@scenario(durability=(), root=True, bare=OWN_DISKS)
+def btrfs_disk_is_busy(stage, note):
+    """a checkpoint saturates a data disk of which Linux shows no counters: no session ends"""
+    with own_disk(stage, note, kind="btrfs") as (trial, disk), left_alone(trial):
+        dirty_pages(trial.primary, 24)
+        disk.throttle(0.4)
+        with Session(trial.primary) as session:
+            session.send(b"Q", b"CHECKPOINT\0")
+            is_offered(trial, SYNC_EVERY_S + 4 * STALL_S)
+        disk.relieve()
 
 
 @scenario(durability=(), root=True, bare=OWN_DISKS)

@@ -99,3 +99,21 @@ def identity_of_removed_node(stage, _note):
     witness.rmctl("witness", "register", "--force", timeout_s=WAIT_S)
     hold("it has the new ID", 9 in [member["node_id"] for member in commits.primary.status()["members"]])
     is_well(commits.primary)
+
+
+@scenario(durability=(), bare=BARE)
+def removed_witness_becomes_standby(stage, _note):
+    """a witness that was removed while it was down, and so still has its record, is cloned and joins as a standby"""
+    commits = Commits(stage)
+    cluster, node = commits.cluster, commits.witness
+    node.stop_daemon()
+    commits.primary.rmctl("witness", "unregister", f"--node-id={node.number}", timeout_s=WAIT_S)
+    node.kind, node.name = "data", "n3"
+    node.configure(join=[commits.primary])
+    cluster.clone(node, commits.primary, "--fast-checkpoint")
+    node.start_daemon()
+    wait_for("it to learn of its removal", lambda: node.host.count_in("has started on n3", "daemon.log"), WAIT_S)
+    cluster.wait_control(node)
+    node.rmctl("standby", "register", "--force", timeout_s=WAIT_S)
+    wait_for("it to stream", lambda: commits.primary.sql("SELECT 1 FROM pg_stat_replication WHERE application_name = 'n3'"),
+             WAIT_S)
