@@ -11,7 +11,6 @@
 #include "cli/setup/invitation.h"
 #include "pg/connections/conninfo.h"
 #include "pg/files/data_directory.h"
-#include "pg/node_config.h"
 
 static int clone_options_refuse_no_host(struct cli *cli, struct err *err)
 {
@@ -147,10 +146,7 @@ int clone_call_read_options(struct clone_call *call, struct err *err)
     struct clone_options *options = &call->options;
     struct pg_config *config = &call->config;
 
-    /* A witness that was removed while it was down still has its recorded identity, and no data to protect. */
-    if (settings->node_kind == NODE_WITNESS &&
-        (!node_config_read_as_written(call->cli->config_given, &call->cli->settings) ||
-         settings->node_kind == NODE_WITNESS)) {
+    if (settings->node_kind == NODE_WITNESS) {
         (void)snprintf(call->cli->hint, sizeof call->cli->hint,
                        "start raftmgrd on it, then use \"rmctl witness register\"");
         return err_set(err, ERR_CONFIG, "a witness has no data to clone");
