@@ -29,11 +29,12 @@ static _Noreturn void disk_child_live(const struct disk_child *child, pid_t pare
 {
     const unsigned kept = (unsigned)child->kept_fd;
 
+    /* These come first, because closing a file may wait for its file system. */
+    (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
+    (void)prctl(PR_SET_NAME, DISK_CHILD_NAME);
     if (kept > FIRST_CLOSED)
         (void)close_range(FIRST_CLOSED, kept - 1, 0);
     (void)close_range(kept < FIRST_CLOSED ? FIRST_CLOSED : kept + 1, UINT_MAX, 0);
-    (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
-    (void)prctl(PR_SET_NAME, DISK_CHILD_NAME);
     bool may_work = getppid() == parent && (!child->exclusive || disk_child_is_alone(child->exclusive));
     _exit(may_work && child->work(child->argument) ? EXIT_SUCCESS : EXIT_FAILURE);
 }

@@ -11,6 +11,7 @@
 #include "cli/old_path.h"
 #include "cli/repmgr.h"
 #include "cli/say.h"
+#include "pg/files/generation_file.h"
 #include "pg/node_config.h"
 
 #include <unistd.h>
@@ -84,8 +85,10 @@ int cli_load_settings(struct cli *cli, struct err *err)
     struct settings_reader *reader = malloc(sizeof *reader);
     if (!reader)
         return err_set(err, ERR_MEMORY, "out of memory");
-    failed =
-        (cli->only_asks ? node_config_read_file : node_config_read)(cli->config_given, &cli->settings, reader, err);
+    const bool as_written = cli->only_asks || cli->makes_node;
+    failed = (as_written ? node_config_read_file : node_config_read)(cli->config_given, &cli->settings, reader, err);
+    if (!failed && cli->makes_node)
+        failed = generation_file_apply(&cli->settings, err);
     if (failed && node_config_read_literally(cli->config_given, &cli->settings)) {
         say(SAY_WARNING, "the configuration is taken literally, and may be misread: %s", err->text);
         failed = 0;

@@ -65,9 +65,10 @@ struct cli {
     char cluster[NAME_SIZE];      /* choice.h */
     bool as_repmgr;               /* the program was called as repmgr */
     bool only_asks;               /* it needs only the daemon's socket, and must work while the node's disks pause */
-    bool members_follow;          /* rmctl migrate knows of nodes that will join later */
-    char hint[HINT_SIZE];         /* what to do, printed after an error */
-    struct advice advice;         /* the next step, if the hint ends with it */
+    bool makes_node;      /* it may make a new node, so the identity that the host has recorded does not apply */
+    bool members_follow;  /* rmctl migrate knows of nodes that will join later */
+    char hint[HINT_SIZE]; /* what to do, printed after an error */
+    struct advice advice; /* the next step, if the hint ends with it */
 };
 
 /* The headings of the general help, in their order. */

@@ -216,13 +216,13 @@ static void daemon_turn_parts(uv_prepare_t *prepare)
     const struct http_verdict http = http_parity_turn(&daemon->http_parity, now_us);
     daemon->http_keeper.withheld = http.closes;
     daemon->http_keeper.locked = http.locks;
-    http_keeper_turn(&daemon->http_keeper, now_us);
+    const int64_t http_at_us = http_keeper_turn(&daemon->http_keeper, now_us);
     leave_cluster(daemon, now_us);
     if (daemon->identity.alone || daemon->joins_anew || daemon->work_keeper.switched)
         execute_again(daemon);
     if (daemon->closing)
         return;
-    sleep_until(daemon, wake_at_us);
+    sleep_until(daemon, http_at_us < wake_at_us ? http_at_us : wake_at_us);
 }
 
 /* -- opening ------------------------------------------------------------------------------------------------------ */

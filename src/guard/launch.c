@@ -11,6 +11,7 @@
 
 #include <linux/capability.h>
 
+#include "base/blocking.h"
 #include "base/clock.h"
 #include "guard/fds.h"
 
@@ -88,9 +89,11 @@ static int launch_fork_twice(const struct launch *launch, struct err *err)
     }
     int status = 0;
     pid_t ended;
+    blocking_begin(); /* at its exit, that child closes its copies of our files, which may wait for a network mount */
     do
         ended = waitpid(middle, &status, 0);
     while (ended < 0 && errno == EINTR);
+    blocking_end();
     /* ECHILD: the caller ignores SIGCHLD. Then only the guard's report shows a failure. */
     if (ended == middle && status != 0)
         return err_set(err, ERR_SYSTEM, "could not fork a second time");

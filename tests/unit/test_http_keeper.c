@@ -51,6 +51,14 @@ static void opens_when_the_port_is_free(void)
     http_keeper_turn(&keeper, WORLD_NOW_US + 5 * SECOND);
     CU_ASSERT_PTR_NOT_NULL(keeper.server);
     CU_ASSERT_STRING_EQUAL(world.manager.problems[SOURCE_HTTP], "");
+    /* After a change of the address it tries again soon, because a child may have held the port for a moment. */
+    other = address_listen("127.0.0.1:0", 1, NULL);
+    CU_ASSERT_FATAL(other >= 0 && getsockname(other, (struct sockaddr *)&socket, &length) == 0);
+    address_text((struct sockaddr *)&socket, length, world.settings.http_listen, sizeof world.settings.http_listen);
+    const int64_t again_us = http_keeper_turn(&keeper, WORLD_NOW_US + 10 * SECOND);
+    CU_ASSERT(!keeper.server && again_us < WORLD_NOW_US + 10 * SECOND + SECOND / 10);
+    (void)close(other);
+    CU_ASSERT(http_keeper_turn(&keeper, again_us) == INT64_MAX && keeper.server);
     http_keeper_close(&keeper);
     http_keeper_turn(&keeper, WORLD_NOW_US + 60 * SECOND);
     CU_ASSERT_PTR_NULL(keeper.server);

@@ -100,6 +100,7 @@ int run_standby_clone(struct cli *cli, struct err *err)
     struct clone_files *files;
 
     struct err cause = { .text = "" };
+    cli->makes_node = true;
     int failed = first_use_load_settings(cli, REPMGR_ROLE_STANDBY, err);
     bool register_starts = system_can_start_daemon(cli->config_path);
 

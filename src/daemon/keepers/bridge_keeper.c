@@ -18,7 +18,8 @@ static bool bridge_keeper_copy(void *argument)
 static void bridge_keeper_work(uv_work_t *work)
 {
     struct bridge_keeper *keeper = work->data;
-    const struct path turn = path_of("%s/pg_wal/archive_status", keeper->data_directory);
+    /* Any directory of the server would do for this lock, except for archive_status, which saved_wal_lock() takes. */
+    const struct path turn = path_of("%s/pg_twophase", keeper->data_directory);
     const struct disk_child child = { .work = bridge_keeper_copy, .argument = keeper, .exclusive = turn.text };
 
     keeper->err = (struct err){ 0 };

@@ -14,6 +14,7 @@
 #include "base/background.h"
 #include "base/disk_child.h"
 #include "base/file.h"
+#include "base/proc.h"
 #include "base/text.h"
 
 #define EVERY_US INT64_C(2000000)
@@ -41,6 +42,7 @@ struct disk_results {
     _Atomic enum hindrance at;             /* what the child tries now */
     uint64_t room_bytes;                   /* how much must be free there, */
     _Atomic dev_t device;                  /* and on which device that is; 0: not known */
+    _Atomic pid_t child;                   /* the last one */
     struct {
         char path[PATH_MAX];
         _Atomic int error;
@@ -151,6 +153,7 @@ static bool disk_trial_make_writes(void *argument)
 {
     const struct disk_writes *writes = argument;
 
+    writes->results->child = getpid();
     writes->write_to(writes->results, writes->directory);
     return true;
 }
@@ -235,6 +238,14 @@ static bool disk_trial_hangs(struct disk_trial *trial, const struct cluster *clu
     return now_us - trial->moved_us > (standby ? limit_us / 2 : limit_us);
 }
 
+/* Returns whether the child waits for a file system that is frozen, as for a snapshot. */
+static bool disk_trial_is_frozen(const struct disk_results *results)
+{
+    char wchan[128];
+
+    return proc_read(results->child, "wchan", wchan, sizeof wchan) > 0 && strstr(wchan, "percpu_rwsem");
+}
+
 /* Reports the results so far. hangs: the place that is being tried does not answer. */
 static void disk_trial_tell_all(struct disk_trial *trial, struct manager *manager, bool hangs)
 {
@@ -243,7 +254,7 @@ static void disk_trial_tell_all(struct disk_trial *trial, struct manager *manage
     const bool shares = hangs && results->commits && results->at == HINDRANCE_OWN_FILES &&
                         major(results->device) != 0 && results->device == results->data_device &&
                         results->device != results->wal_device;
-    const char *dead = shares ? results->data.text : NULL;
+    const char *dead = shares && !disk_trial_is_frozen(results) ? results->data.text : NULL;
 
     trial->tablespace_hangs =
         hangs && results->commits && results->at == HINDRANCE_TABLESPACE && major(results->device) != 0;

@@ -7,6 +7,8 @@
 #include "net/address.h"
 
 #define AGAIN_US 5000000
+#define MOVING_US 2000000 /* a child that is just starting may still have a copy of the old socket */
+#define MOVING_AGAIN_US 50000
 
 /* To look up a host name may block the loop, which renews the lease. So that is done only at the start. */
 static bool http_keeper_has_name(const struct http_keeper *keeper)
@@ -162,18 +164,22 @@ static void http_keeper_watch_expiry(struct http_keeper *keeper)
     (void)text_copy(keeper->expiry_problem, sizeof keeper->expiry_problem, near.list[0].text);
 }
 
-void http_keeper_turn(struct http_keeper *keeper, int64_t now_us)
+int64_t http_keeper_turn(struct http_keeper *keeper, int64_t now_us)
 {
     const char *listen = keeper->withheld ? "" : keeper->control->settings->http_listen;
 
     if (keeper->closed)
-        return;
-    if (strcmp(keeper->listen, listen) != 0)
+        return INT64_MAX;
+    if (strcmp(keeper->listen, listen) != 0) {
+        keeper->moved_at_us = keeper->server ? now_us : 0;
         http_keeper_take_setting(keeper, listen);
+    }
+    const bool moves = keeper->moved_at_us != 0 && now_us - keeper->moved_at_us < MOVING_US;
+    const int64_t again_us = moves ? MOVING_AGAIN_US : AGAIN_US;
     if (!keeper->control->settings->http_password_file[0] && keeper->login.required != keeper->locked)
         keeper->reload = true;
     if (keeper->listen[0] &&
-        (keeper->reload || (now_us - keeper->tried_at_us >= AGAIN_US && http_keeper_has_trouble(keeper)))) {
+        (keeper->reload || (now_us - keeper->tried_at_us >= again_us && http_keeper_has_trouble(keeper)))) {
         keeper->reload = false;
         keeper->tried_at_us = now_us;
         http_keeper_read_password(keeper);
@@ -186,6 +192,7 @@ void http_keeper_turn(struct http_keeper *keeper, int64_t now_us)
     manager_problem(keeper->manager, SOURCE_HTTP_TLS, keeper->certificate_problem);
     manager_problem(keeper->manager, SOURCE_HTTP_LOGIN, keeper->login_problem);
     http_server_turn(keeper->server);
+    return moves && keeper->problem[0] ? keeper->tried_at_us + again_us : INT64_MAX;
 }
 
 void http_keeper_close(struct http_keeper *keeper)

@@ -21,6 +21,7 @@ struct http_keeper {
     struct http_server *server; /* NULL: none is open */
     char listen[ADDRESS_SIZE];  /* the setting that it has taken */
     int64_t tried_at_us;
+    int64_t moved_at_us; /* when an open server was closed for another address */
     bool begun, closed;
     bool reload;                         /* set by the owner: the files are read again in the next turn */
     bool withheld;                       /* set by the owner: the port stays closed, whatever the setting says */
@@ -32,8 +33,9 @@ struct http_keeper {
     char certificate_problem[TEXT_SIZE], login_problem[TEXT_SIZE], expiry_problem[TEXT_SIZE];
 };
 
-/* Call after every turn of the manager: opens the server if it is due, and answers requests. */
-void http_keeper_turn(struct http_keeper *keeper, int64_t now_us);
+/* Call after every turn of the manager: opens the server if it is due, and answers requests. Returns when it
+ * needs the next turn. */
+int64_t http_keeper_turn(struct http_keeper *keeper, int64_t now_us);
 
 /* No server is opened after this. */
 void http_keeper_close(struct http_keeper *keeper);

@@ -6,13 +6,14 @@ import shutil
 import threading
 
 import named_problems
+from checks import hold
 from cluster import Cluster
 from disturbances import dirty_pages
 from helpers.disks import trial_on
 from helpers.host_faults import HTTP, OWN_DISKS, add_tablespace, is_offered, left_alone
 from injectors import FaultyDisk
 from session import Session
-from shell import Failure, ms, now_us, run, wait_for
+from shell import Failure, ms, now_us, run, stays, wait_for
 from trial import SETTLE_S, scenario, variant
 
 SYNC_EVERY_S = 15   # the disk trial reaches the device so often
@@ -142,6 +143,17 @@ def tablespace_dies_everywhere(stage, note):
         threading.Thread(target=keep_working, args=[session], daemon=True).start()
         named_problems.wait(cluster.witnesses[0], "tablespace_failing", trial.primary, NOTICED_S)
         is_offered(trial, SYNC_EVERY_S + 2 * STALL_S)
+
+
+@scenario(durability=(), root=True, bare=OWN_DISKS)
+def data_and_state_frozen(stage, note):
+    """a volume with the data and the state directory is frozen for long, and the WAL is elsewhere: the primary stays"""
+    with own_disk(stage, note, state=True) as (trial, disk):
+        postmaster = trial.primary.postmaster()
+        disk.freeze()
+        stays("the standby", trial.standbys[0].in_recovery, 5 * STALL_S, 0.5)
+        disk.thaw()
+        hold("the server has kept running", trial.primary.postmaster() == postmaster)
 
 
 @scenario(durability=(), root=True, bare=OWN_DISKS)
