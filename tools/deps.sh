@@ -123,6 +123,10 @@ if [ "${1-}" = routes ]; then
     install_stopped prometheus # for promtool, which checks metrics, alerts and queries
     install_stopped etcd-server etcd
     install_stopped patroni # for the migration from it, and as the source of a standby cluster
+    absent=$(missing python3-attr python3-nagiosplugin python3-requests) # for check_patroni
+    # shellcheck disable=SC2086
+    [ -z "$absent" ] || install $absent
+    "$HERE/tools/patroni.sh"
     "$HERE/tools/pgx.sh"
     exec "$HERE/tools/vip-manager.sh"
 fi

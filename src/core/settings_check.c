@@ -126,6 +126,8 @@ static int check_identity(const struct settings *settings, struct err *err)
         return err_set(err, ERR_CONFIG, "node_id is not set: give each node a number of its own, from 1");
     if (!settings->node_name[0])
         return err_set(err, ERR_CONFIG, "node_name is not set: give each node a name of its own");
+    if (settings->patroni_scope[0] && !name_is_plain(settings->patroni_scope))
+        return err_set(err, ERR_CONFIG, "patroni_scope " NAME_RULE);
     if (!name_is_plain(settings->node_name))
         return err_set(err, ERR_CONFIG, "node_name '%s' " NAME_RULE, settings->node_name);
     if (!text_is_line(settings->location) || !text_is_line(settings->conninfo) ||

@@ -13,7 +13,7 @@
 
 struct metrics {
     FILE *out;
-    char labels[3 * NAME_SIZE];
+    char labels[4 * NAME_SIZE];
 };
 
 /* -- values ------------------------------------------------------------------------------------------------------- */
@@ -44,12 +44,12 @@ static void metrics_put_ms(const struct metrics *metrics, const char *name, int6
 /* -- Patroni's metrics: each has its name, and 0 where Patroni has 0 ---------------------------------------------- */
 
 /* Patroni writes 4.0.2 as 040002. */
-static int64_t metrics_version(void)
+static int64_t metrics_version(const char *text)
 {
     int64_t version = 0;
     char *at = NULL;
 
-    for (const char *part = RAFTMGR_VERSION; *part; part = *at ? at + 1 : at)
+    for (const char *part = text; *part; part = *at ? at + 1 : at)
         version = version * 100 + strtol(part, &at, 10);
     return version;
 }
@@ -105,7 +105,8 @@ static void metrics_put_shared(const struct metrics *metrics, const struct overv
 {
     const struct status_facts *facts = overview->facts;
 
-    metrics_put(metrics, "patroni_version", metrics_version(), "Version of raftmgr, without periods.");
+    metrics_put(metrics, "patroni_version", metrics_version(patroni_version(facts)),
+                "Version of raftmgr, or with patroni_scope that of the imitated Patroni, without periods.");
     metrics_put(metrics, "patroni_cluster_unlocked", patroni_is_unlocked(overview),
                 "Value is 1 if no primary has a valid lease. While failover is paused, none is needed.");
     metrics_put(metrics, "patroni_is_paused", overview->cluster->pause != PAUSE_OFF,
@@ -356,8 +357,8 @@ char *metrics_text(const struct status_facts *facts)
     if (!metrics.out)
         return NULL;
     overview_make(facts, &overview);
-    (void)snprintf(metrics.labels, sizeof metrics.labels, "scope=\"%016" PRIx64 "\",name=\"%s\"",
-                   overview.cluster->cluster_id, facts->settings->node_name); /* a plain name (name_is_plain()) */
+    (void)snprintf(metrics.labels, sizeof metrics.labels, "scope=\"%s\",name=\"%s\"", patroni_scope(facts).text,
+                   facts->settings->node_name); /* both are plain names (name_is_plain()) */
     if (host_cluster_used()[0])
         (void)text_append(metrics.labels, sizeof metrics.labels, text_of(",cluster=\"%s\"", host_cluster_used()).text);
     if (overview.founded) {

@@ -46,7 +46,7 @@
 #define PAUSE_MS 5
 #define REST_MS 1000     /* without requests */
 #define REST_OPEN_MS 250 /* likewise, while connections are open, which may become too old */
-#define DOCUMENTS 7
+#define DOCUMENTS 8
 #define NODE_DOCUMENT 0    /* also the text of a health check */
 #define ROLE_DOCUMENT 1    /* the text of a health check that lacks the required login */
 #define DOCUMENT_US 200000 /* each document is made at most once in this time */
@@ -116,6 +116,7 @@ static const struct {
     { "/patroni", "application/json", patroni_json_node, NULL }, /* NODE_DOCUMENT */
     { NULL, "application/json", http_role_json, NULL },          /* ROLE_DOCUMENT */
     { "/cluster", "application/json", patroni_json_cluster, NULL },
+    { "/config", "application/json", patroni_json_config, NULL },
     { "/history", "application/json", patroni_json_history, NULL },
     { "/status", "application/json", status_json, NULL },
     { "/metrics", "text/plain; version=0.0.4; charset=utf-8", NULL, metrics_text },

@@ -11,6 +11,7 @@
 #include "view/source_view.h"
 
 #define PORT_DEFAULT 5432
+#define IMITATED_VERSION "4.1.0" /* the first with receive_lag and replay_lag in /cluster */
 
 /* -- words -------------------------------------------------------------------------------------------------------- */
 
@@ -91,6 +92,18 @@ static const char *patroni_replication_state(const struct overview *overview, co
     return source_view_follower(overview->facts, row->member).follows ? "in archive recovery" : NULL;
 }
 
+struct label patroni_scope(const struct status_facts *facts)
+{
+    if (facts->settings->patroni_scope[0])
+        return label_of("%s", facts->settings->patroni_scope);
+    return label_of("%016" PRIx64, status_cluster(facts)->cluster_id);
+}
+
+const char *patroni_version(const struct status_facts *facts)
+{
+    return facts->settings->patroni_scope[0] ? IMITATED_VERSION : RAFTMGR_VERSION;
+}
+
 /* Python's text of a moment: "2026-01-31 12:34:56.789+00:00". */
 static json_t *patroni_make_moment(int64_t wall_us, char divider)
 {
@@ -134,11 +147,27 @@ bool patroni_has_tag(const struct cluster *cluster, const struct member *member,
     return has;
 }
 
+/* Returns the next scheduled restart of this member, or without one the next switchover. NULL: there is none. */
+static const struct job *patroni_find_job(const struct cluster *cluster, const struct member *restarted)
+{
+    for (uint32_t i = 0; i < cluster->schedule.count; i++) {
+        const struct job *job = &cluster->schedule.jobs[i];
+        if (!restarted
+                ? job->kind == JOB_SWITCHOVER
+                : job->kind == JOB_RESTART_ALL || (job->kind == JOB_RESTART && job->node_id == restarted->node_id))
+            return job;
+    }
+    return NULL;
+}
+
 /* These keys are there only if they have a value. */
 static void patroni_put_extras(json_t *part, const struct overview *overview, const struct overview_member *row)
 {
+    const struct job *restart = patroni_find_job(overview->cluster, row->member);
     json_t *tags = patroni_make_tags(overview->cluster, row->member);
 
+    if (restart)
+        json_put(part, "scheduled_restart", json_pack("{s:o}", "schedule", patroni_make_moment(restart->at_us, 'T')));
     if (tags)
         json_put(part, "tags", tags);
     if (row->report && row->report->restart_need != RESTART_NOT_NEEDED)
@@ -215,9 +244,8 @@ static json_t *patroni_make_program(const struct overview *overview)
 {
     json_t *part = json_object();
 
-    const struct label scope = label_of("%016" PRIx64, overview->cluster->cluster_id);
-    json_put_text(part, "version", RAFTMGR_VERSION);
-    json_put_text(part, "scope", scope.text);
+    json_put_text(part, "version", patroni_version(overview->facts));
+    json_put_text(part, "scope", patroni_scope(overview->facts).text);
     json_put_text(part, "name", overview->facts->settings->node_name);
     return part;
 }
@@ -240,6 +268,8 @@ json_t *patroni_json_node(const struct status_facts *facts)
         json_put_number(node, "dcs_last_seen", (facts->wall_us - status_cut_off_us(facts)) / 1000000);
     json_put_text(node, "database_system_identifier", label_of("%" PRIu64, overview.cluster->system_identifier).text);
     json_put(node, "patroni", patroni_make_program(&overview));
+    if (facts->settings->patroni_scope[0])
+        json_put(node, "raftmgr", json_pack("{s:s}", "version", RAFTMGR_VERSION));
     return node;
 }
 
@@ -311,6 +341,19 @@ static json_t *patroni_make_member(const struct overview *overview, const struct
     return part;
 }
 
+static void patroni_put_switchover(json_t *part, const struct cluster *cluster)
+{
+    const struct job *job = patroni_find_job(cluster, NULL);
+
+    if (!job)
+        return;
+    const struct member *from = cluster_member(cluster, job->primary);
+    const struct member *to = cluster_member(cluster, job->node_id);
+    json_put(part, "scheduled_switchover",
+             json_pack("{s:o, s:s*, s:s*}", "at", patroni_make_moment(job->at_us, 'T'), "from",
+                       from ? from->name : NULL, "to", to ? to->name : NULL));
+}
+
 json_t *patroni_json_cluster(const struct status_facts *facts)
 {
     struct overview overview;
@@ -328,8 +371,35 @@ json_t *patroni_json_cluster(const struct status_facts *facts)
     json_put(cluster, "members", members);
     if (overview.cluster->pause != PAUSE_OFF)
         json_put_flag(cluster, "pause", true);
-    json_put_text(cluster, "scope", label_of("%016" PRIx64, overview.cluster->cluster_id).text);
+    patroni_put_switchover(cluster, overview.cluster);
+    json_put_text(cluster, "scope", patroni_scope(facts).text);
     return cluster;
+}
+
+/* -- /config ------------------------------------------------------------------------------------------------------ */
+
+/* Patroni's times are whole seconds. */
+static int64_t patroni_seconds(uint32_t ms)
+{
+    return ((int64_t)ms + 999) / 1000;
+}
+
+json_t *patroni_json_config(const struct status_facts *facts)
+{
+    const struct cluster *cluster = status_cluster(facts);
+    const struct policy *policy = &cluster->policy;
+    json_t *config = json_object();
+
+    json_put_number(config, "ttl", patroni_seconds(policy->lease_ttl_ms));
+    json_put_number(config, "loop_wait", patroni_seconds(policy->failure_timeout_ms));
+    json_put_number(config, "primary_start_timeout", patroni_seconds(policy->primary_start_timeout_ms));
+    json_put_number(config, "maximum_lag_on_failover", (int64_t)policy->maximum_lag_on_failover_bytes);
+    json_put_flag(config, "synchronous_mode", policy->durability != DURABILITY_ASYNC);
+    json_put_flag(config, "synchronous_mode_strict", policy->durability == DURABILITY_STRICT);
+    json_put_number(config, "synchronous_node_count", policy->synchronous_count);
+    if (cluster->pause != PAUSE_OFF)
+        json_put_flag(config, "pause", true);
+    return config;
 }
 
 /* -- /history ----------------------------------------------------------------------------------------------------- */

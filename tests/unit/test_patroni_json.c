@@ -96,7 +96,59 @@ static void lists_promotions(void)
     compare_with_golden("history-old", patroni_json_history(&world.facts)); /* the first record is not kept any more */
 }
 
+static void expect_json(const json_t *found, const char *text)
+{
+    json_auto_t *expected = json_loads(text, JSON_DECODE_ANY, NULL);
+
+    CU_ASSERT_TRUE(json_equal(found, expected));
+}
+
+static void keeps_patronis_scope(void)
+{
+    (void)world_be(&world, B);
+    (void)text_copy(world.settings.patroni_scope, sizeof world.settings.patroni_scope, "shop");
+    json_auto_t *cluster = patroni_json_cluster(&world.facts);
+    json_auto_t *node = patroni_json_node(&world.facts);
+    expect_json(json_object_get(cluster, "scope"), "\"shop\"");
+    expect_json(json_object_get(json_object_get(node, "patroni"), "scope"), "\"shop\"");
+    expect_json(json_object_get(json_object_get(node, "patroni"), "version"), "\"4.1.0\"");
+    expect_json(json_object_get(node, "raftmgr"), "{\"version\": \"" RAFTMGR_VERSION "\"}");
+}
+
+static void shows_scheduled_jobs(void)
+{
+    struct schedule *schedule = &world_be(&world, B)->cluster.schedule;
+
+    *schedule = (struct schedule){ .count = 2,
+                                   .jobs = { { .kind = JOB_RESTART, .node_id = B, .at_us = WORLD_WALL_US },
+                                             { .kind = JOB_SWITCHOVER, .primary = A, .at_us = WORLD_WALL_US } } };
+    json_auto_t *cluster = patroni_json_cluster(&world.facts);
+    const json_t *members = json_object_get(cluster, "members");
+    const json_t *switchover = json_object_get(cluster, "scheduled_switchover");
+    expect_json(json_object_get(switchover, "from"), "\"node1\"");
+    CU_ASSERT_PTR_NULL(json_object_get(switchover, "to"));
+    CU_ASSERT_PTR_NULL(json_object_get(json_array_get(members, 0), "scheduled_restart"));
+    CU_ASSERT_PTR_NOT_NULL(json_object_get(json_array_get(members, 1), "scheduled_restart"));
+}
+
+static void shows_the_configuration(void)
+{
+    struct policy *policy = &world_be(&world, B)->cluster.policy;
+
+    settings_policy_init(policy);
+    json_auto_t *config = patroni_json_config(&world.facts);
+    expect_json(config,
+                "{\"ttl\": 3, \"loop_wait\": 1, \"primary_start_timeout\": 0, \"maximum_lag_on_failover\": 1048576,"
+                " \"synchronous_mode\": true, \"synchronous_mode_strict\": false, \"synchronous_node_count\": 1}");
+    policy->durability = DURABILITY_ASYNC;
+    json_auto_t *changed = patroni_json_config(&world.facts);
+    expect_json(json_object_get(changed, "synchronous_mode"), "false");
+}
+
 static const struct unit_test tests[] = {
+    { "patroni_scope gives the scope and a version of Patroni", keeps_patronis_scope },
+    { "a scheduled switchover, and a restart only at its node", shows_scheduled_jobs },
+    { "the timeouts and the synchronous mode", shows_the_configuration },
     { "the members, and a standby", describes_the_members },
     { "tags, by name and value", has_tags },
     { "a primary, until its lease ends", a_primary_without_a_lease_is_none },

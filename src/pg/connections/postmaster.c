@@ -13,6 +13,7 @@
 
 #define LINES 8
 #define ALIVE_PIPE_FD_MAX 32
+#define SOCKET_PATH_MAX 107 /* sun_path */
 #define TITLE_SIZE 256
 #define CHILDREN_BYTES_MAX (1 << 20)
 #define RECEIVER_CONNECTS_US INT64_C(12000000) /* longer than the tcp_user_timeout of primary_conninfo */
@@ -51,12 +52,24 @@ bool postmaster_parse(const char *text, struct postmaster_file *ret)
     return true;
 }
 
+void postmaster_resolve_socket(const char *data_directory, struct postmaster_file *file)
+{
+    if (strchr("/@", file->socket_directory[0]))
+        return;
+    const struct path directory = path_of("%s/%s", data_directory, file->socket_directory);
+    bool fits = strlen(path_of("%s/.s.PGSQL.%u", directory.text, file->port).text) <= SOCKET_PATH_MAX;
+    (void)text_copy(file->socket_directory, sizeof file->socket_directory, fits ? directory.text : "");
+}
+
 bool postmaster_read(const char *data_directory, struct postmaster_file *ret)
 {
     AUTO(buf) text = { 0 };
 
-    return file_read_text(path_of("%s/postmaster.pid", data_directory).text, LINES * PATH_SIZE, &text, NULL) == 0 &&
-           postmaster_parse((const char *)text.bytes, ret);
+    if (file_read_text(path_of("%s/postmaster.pid", data_directory).text, LINES * PATH_SIZE, &text, NULL) < 0 ||
+        !postmaster_parse((const char *)text.bytes, ret))
+        return false;
+    postmaster_resolve_socket(data_directory, ret);
+    return true;
 }
 
 /* Returns 0 if the process has ended. This reads "status", because "stat" can wait (process_is_between_programs()). */

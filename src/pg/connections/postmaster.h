@@ -25,7 +25,11 @@ struct postmaster_file {
 /* Parses the text of postmaster.pid. False when it has no process number. */
 bool postmaster_parse(const char *text, struct postmaster_file *ret);
 
-/* Reads postmaster.pid. False when there is none. */
+/* Makes a relative socket directory absolute, because libpq would take it for a host name. If the socket's path is then
+ * too long for a connection, the directory becomes empty, so that callers use TCP. */
+void postmaster_resolve_socket(const char *data_directory, struct postmaster_file *file);
+
+/* Reads postmaster.pid, and resolves its socket directory. False when there is none. */
 bool postmaster_read(const char *data_directory, struct postmaster_file *ret);
 
 /* Another file has taken the place of the program that this postmaster runs, as after a minor upgrade. */

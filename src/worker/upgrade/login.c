@@ -46,8 +46,6 @@ int login_find(const struct work *work, struct local_login *ret, struct err *err
     if (!server.socket_directory[0])
         return err_set(err, ERR_CONFIG, "pg_upgrade needs a Unix socket: set unix_socket_directories, and restart");
     *ret = (struct local_login){ .sockets = path_of("%s", server.socket_directory) };
-    if (!strchr("/@", server.socket_directory[0]))
-        ret->sockets = path_of("%s/%s", work->config.data_directory, server.socket_directory);
     (void)text_print(ret->port, sizeof ret->port, "%u", server.port);
     if (!login_ask_name(client_connect(keys, values, "PostgreSQL", NULL), ret))
         (void)login_ask_name(login_connect(ret, "template1", NULL), ret); /* by the name of this process's user */
