@@ -63,6 +63,20 @@ static void builds_only_at_the_seal(void)
     }
 }
 
+/* raftmgrd has received WAL for the server, but not the seal. */
+static void is_left_when_its_wal_ends_early(void)
+{
+    begin(PHASE_COMMITTED, 1);
+    view.pg.replayed.at = view.pg.end.at = AGREED_SEAL - 1;
+    view.pg.end_hidden = view.pg.replay_delayed = true;
+    decide(PG_STANDBY);
+    CU_ASSERT(!plan.work_left && plan.why == WHY_CHANGE_LATE);
+    view.pg.replay_delayed = false;
+    view.pg.replay_starved = true;
+    decide(PG_STANDBY);
+    CU_ASSERT(plan.work_left);
+}
+
 static void runs_again_after_a_failure(void)
 {
     begin(PHASE_COMMITTED, 1);
@@ -122,6 +136,7 @@ static void goes_on_alone_after_its_switch(void)
 
 static const struct unit_test tests[] = {
     { "a standby builds only when it has replayed up to the seal", builds_only_at_the_seal },
+    { "a delayed standby whose WAL ends before the seal is left out", is_left_when_its_wal_ends_early },
     { "a delayed standby runs again when its build has failed", runs_again_after_a_failure },
     { "a server that takes no login is stopped, and the worker compares", builds_without_a_login },
     { "no server of another system is started", starts_no_other_system },

@@ -220,7 +220,21 @@ static void queries_end_only_if_commits_wait_for_the_standby(void)
     CU_ASSERT(decide() != ACT_CONFIGURE);
 }
 
+static void the_receiver_outlasts_a_shutdown(void)
+{
+    look_delayed();
+    begin(&cluster, &view, ACT_RECEIVE, NOW);
+    view.acting_conf = view.pg.conf;
+    view.pg.conf.apply_delay_ms++;
+    (void)decide();
+    CU_ASSERT(plan.cancel && plan.why == WHY_STANDBY_FOLLOW);
+    cluster.operation = (struct operation){ .kind = OPERATION_SWITCHOVER, .to = C };
+    (void)decide();
+    CU_ASSERT(!plan.cancel && plan.why == WHY_STANDBY_RECEIVE);
+}
+
 static const struct unit_test tests[] = {
+    { "new settings wait while the primary shuts down", the_receiver_outlasts_a_shutdown },
     { "a delayed server gets a receiver", a_delayed_server_gets_a_receiver },
     { "a short delay needs no receiver", a_short_delay_needs_no_receiver },
     { "the receiver ends when the server waits for WAL", the_receiver_ends_when_the_server_waits_for_wal },

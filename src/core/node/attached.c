@@ -81,6 +81,8 @@ void node_keep_standby(struct node_turn *turn)
     bool level = (same_set || receives) && strcmp(pg->conf.slot, conf.slot) == 0 && pg->conf.source == conf.source &&
                  pg->conf.apply_delay_ms == conf.apply_delay_ms && pg->conf.copy_slots == conf.copy_slots &&
                  pg->conf.keeps_copies == conf.keeps_copies;
+    /* A primary that shuts down takes no new connection, and an upgrade needs its last record on this node. */
+    level = level || (receives && turn->cluster->operation.kind == OPERATION_SWITCHOVER);
     if (standby_read_closed(turn))
         return;
     if (level && pg->unopened && pg->receiver_streaming) {

@@ -179,8 +179,10 @@ static bool hold_late(struct node_turn *turn)
         return hold_for(turn, WORK_BUILD, generation->change_at, CHECKPOINT_TIMEOUT_US);
     /* A server that takes no login never says that its WAL ends too early. */
     bool mute = pg->state == PG_STOPPED && token_is(turn->view->closed_under, turn->cluster->token);
-    bool starved = (mute || (pg->state == PG_STANDBY && detached && !pg->end_hidden)) && pg->end_final &&
-                   lsn_cmp(pg->end, generation->seal.lsn) < 0;
+    bool alone = pg->state == PG_STANDBY && detached;
+    /* If raftmgrd has received WAL for the server, its end shows only when it has replayed all and waits for more. */
+    bool at_end = alone && pg->end_hidden ? pg->replay_starved && !pg->from_files : (mute || alone) && pg->end_final;
+    bool starved = at_end && lsn_cmp(pg->end, generation->seal.lsn) < 0;
     bool other = pg->system_identifier != 0 &&
                  pg->system_identifier != generation->branches[generation->branch_count - 1].system_identifier;
     if (pg->state == PG_ABSENT || other || starved || turn->view->work.left == generation->change_at) {
