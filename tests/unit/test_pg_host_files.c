@@ -192,7 +192,8 @@ static void the_address_of_a_name_is_that_which_is_served(void)
     socklen_t size = sizeof served;
     char data[PATH_SIZE];
     char lock[64];
-    struct server_address address = { .known = { "::1", "127.0.0.1" }, .known_count = 2, .target.hostaddr = "::1" };
+    char known[2][SERVER_NUMBER_SIZE] = { "::1", "127.0.0.1" };
+    struct server_address address = { .known = known, .known_count = 2, .target.hostaddr = "::1" };
     int fd = socket(AF_INET, SOCK_STREAM, 0);
 
     host_begin("host-address");
