@@ -159,13 +159,14 @@ def data_and_state_frozen(stage, note):
 @scenario(durability=(), root=True, bare=OWN_DISKS)
 def btrfs_disk_is_busy(stage, note):
     """a checkpoint saturates a data disk of which Linux shows no counters: no session ends"""
-    with own_disk(stage, note, kind="btrfs") as (trial, disk), left_alone(trial):
-        dirty_pages(trial.primary, 24)
-        disk.throttle(0.4)
-        with Session(trial.primary) as session:
-            session.send(b"Q", b"CHECKPOINT\0")
-            is_offered(trial, SYNC_EVERY_S + 4 * STALL_S)
-        disk.relieve()
+    with own_disk(stage, note, kind="btrfs") as (trial, disk):
+        with left_alone(trial):
+            dirty_pages(trial.primary, 24)
+            disk.throttle(0.4)
+            with Session(trial.primary) as session:
+                session.send(b"Q", b"CHECKPOINT\0")
+                is_offered(trial, SYNC_EVERY_S + 4 * STALL_S)
+            disk.relieve()
 
 
 @scenario(durability=(), root=True, bare=OWN_DISKS)
