@@ -500,9 +500,9 @@ strict_steps = "layers=$(MAKE) layers" "build-asan&=$(MAKE_BESIDE) sanitized" $(
 # Only `make test-matrix` runs all short live tests. `make test-strict` runs the first of these with the sanitizers.
 NOT_IN_TEST := daemon-stopped daemon-restarted standby-hung settings-overridden stopped-smartly partitioned-unfenced tail-taken untrusted-invited \
 	stale-read register-and-clone postmaster-killed
-# LONG_LIVE=no also omits the restore, the major upgrade and two slow tests of damaged WAL. The gate runs them.
+# LONG_LIVE=no also omits the restore, the major upgrade, a partition and two tests of damaged WAL. The gate runs them.
 ifeq ($(LONG_LIVE),no)
-NOT_IN_TEST += restore-lived-in flipped-bit savepoints-power-cut
+NOT_IN_TEST += restore-lived-in partitioned flipped-bit savepoints-power-cut
 else
 UPGRADE_STEP = "live-upgrade=tests/live/run major-15-to-17"
 endif

@@ -74,7 +74,7 @@ int choice_make(struct cli *cli, struct err *err)
 {
     const struct path config = host_cluster_config(cli->cluster);
     bool exists = access(config.text, F_OK) == 0 || errno == EACCES;
-    char names[TEXT_SIZE];
+    char names[TEXT_SIZE] = "";
 
     if (exists && (cli->cluster[0] || choice_only_reads(cli)))
         return 0;
