@@ -541,6 +541,19 @@ static void a_slot_of_a_forgotten_removal_is_named(void)
     CU_ASSERT_FALSE(has_problem(PROBLEM_SLOT_OF_NO_MEMBER));
 }
 
+static void a_slot_of_patroni_is_named(void)
+{
+    begin_as(B);
+    (void)text_copy(cluster.members[0].name, NAME_SIZE, "Db-1");
+    has("db_1_backup", 990)->idle_since_us = NOW - SLOT_IDLE_US;
+    CU_ASSERT_FALSE(says("node's name"));
+    struct slot_status *slot = has("db_1", 990);
+    slot->idle_since_us = NOW - SLOT_IDLE_US;
+    CU_ASSERT(says("pg_drop_replication_slot('db_1')"));
+    slot->used = true; /* by a backup program with that name */
+    CU_ASSERT_FALSE(says("node's name"));
+}
+
 static const struct unit_test tests[] = {
     { "a doubt that grows needs new spare copies", a_doubt_that_grows_needs_new_spare_copies },
     { "status reports a slot that is unused since the promotion",
@@ -567,6 +580,7 @@ static const struct unit_test tests[] = {
     { "status names a logical slot that a standby has left", status_names_a_logical_slot_that_a_standby_has_left },
     { "a report lists the slots of other programs", a_report_lists_the_slots_of_other_programs },
     { "a slot of a forgotten removal is named", a_slot_of_a_forgotten_removal_is_named },
+    { "a slot of Patroni is named", a_slot_of_patroni_is_named },
 };
 
 const struct unit_suite suite_slots = UNIT_SUITE("slots", tests);

@@ -291,6 +291,20 @@ static void wal_report_stranded(const struct pg_status *pg, const struct slot_st
                  slot->name, shell_word(names[0]).text, shell_word(names[1]).text);
 }
 
+/* Patroni names a member's slot after it, in lower case and with "_" for "-" and ".". */
+static bool wal_report_is_named_after_member(const struct cluster *cluster, const char *slot)
+{
+    for (uint32_t i = 0; i < cluster->member_count; i++) {
+        const char *name = cluster->members[i].name;
+        size_t at = 0;
+        while (name[at] && slot[at] == (name[at] == '-' || name[at] == '.' ? '_' : text_lower_letter(name[at])))
+            at++;
+        if (!name[at] && !slot[at])
+            return true;
+    }
+    return false;
+}
+
 static void wal_report_slot(const struct cluster *cluster, const struct node_view *view, const struct slot_status *slot,
                             struct slot_tallies *tallies, struct problems *problems)
 {
@@ -301,6 +315,13 @@ static void wal_report_slot(const struct cluster *cluster, const struct node_vie
 
     if (primary && idle && view->pg.wal.room.segment_bytes != 0 && wal_report_is_stranded(cluster, view, slot))
         wal_report_stranded(&view->pg, slot, problems);
+    /* This is only a note, because a backup program could use such a name. */
+    if (slot->kind == SLOT_PHYSICAL && idle && !slot->used && !slot->lost && slot->from.at != 0 &&
+        (primary || !slot->shared) && wal_report_is_named_after_member(cluster, slot->name))
+        problems_add(problems, PROBLEM_SLOT_OF_FORMER_MANAGER,
+                     "the unused slot %s has a node's name. If Patroni or an earlier setup has left it, run \"SELECT "
+                     "pg_drop_replication_slot('%s')\" there",
+                     slot->name, slot->name);
     if (member && primary && idle && (slot->lost || slot->from.at == 0))
         problems_add(problems, PROBLEM_MEMBER_SLOT_LOST,
                      "has removed the WAL that it kept for %s: without an archive, that node needs a new copy",
