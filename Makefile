@@ -223,8 +223,11 @@ $(BUILD)/gen/control/requests.inc: FORCE
 	@cmp -s $@.new $@ && rm $@.new || mv $@.new $@
 $(BUILD)/obj/control/requests.o $(BUILD)/lint/src/control/requests.c.tidy: $(BUILD)/gen/control/requests.inc
 
-# The status page, as lines of C. A compiler need not accept longer strings.
+# The status page and the script that asks Patroni, as lines of C. A compiler need not accept longer strings.
+$(BUILD)/obj/cli/patroni/process.o $(BUILD)/lint/src/cli/patroni/process.c.tidy: $(BUILD)/gen/cli/patroni/ask.py.inc
+$(BUILD)/gen/cli/patroni/ask.py.inc: src/cli/patroni/ask.py
 $(BUILD)/gen/http/page.inc: src/http/page.html
+$(BUILD)/gen/http/page.inc $(BUILD)/gen/cli/patroni/ask.py.inc:
 	@mkdir -p $(@D)
 	@sed 's/[\\"]/\\&/g; s/.*/"&\\n",/' $< >$@
 $(BUILD)/obj/http/page.o $(BUILD)/lint/src/http/page.c.tidy: $(BUILD)/gen/http/page.inc
@@ -629,6 +632,11 @@ tarball: ## build programs for other distributions with glibc 2.31 or newer, in 
 test-hosts: current-deb $(BUILD)/bin/writer $(BUILD)/bin/hang.so ## run the manual's commands for three hosts on new hosts with systemd (root; docs/internals/testing.md)
 	for script in $(or $(T),run quick-start sites clusters drill-timer replace-host routes administration standby deadlocks); do \
 		tests/packages/$$script $(BUILD)/raftmgr_$(VERSION)_*.deb || exit; done
+
+.PHONY: test-hosts-patroni
+test-hosts-patroni: current-deb $(BUILD)/bin/writer ## move clusters of Patroni and return them, on new hosts (T="move old varied refusals")
+	@tools/patroni.sh
+	tests/packages/patroni $(BUILD)/raftmgr_$(VERSION)_*.deb $(or $(T),move old varied refusals kills reboots undos undo-reboots resumed)
 
 test-hosts-major: current-deb ## a major upgrade and a restore on hosts whose apt has both versions (HOSTS=PROGRAM FROM=13 TO=15)
 	tests/packages/major $(BUILD)/raftmgr_$(VERSION)_*.deb $(FROM) $(TO)

@@ -1,6 +1,6 @@
 # The compilation database, from which clangd and other tools learn the flags of each file.
 
-GENERATED := $(COMMANDS) $(addprefix $(BUILD)/gen/,control/requests.inc http/page.inc cli/words.inc fuzz/targets.inc) \
+GENERATED := $(COMMANDS) $(addprefix $(BUILD)/gen/,control/requests.inc http/page.inc cli/patroni/ask.py.inc cli/words.inc fuzz/targets.inc) \
 	$(UNIT_DIR)/suites.inc
 
 # The database has no optimization and no hardening, because clangd may not know gcc's options for them.

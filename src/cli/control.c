@@ -12,6 +12,7 @@
 #include "base/clock.h"
 #include "base/host_cluster.h"
 #include "base/json_text.h"
+#include "cli/move_record.h"
 #include "cli/revision.h"
 #include "cli/say.h"
 
@@ -300,10 +301,12 @@ int control_command(struct cli *cli, const char *name, json_t *arguments, int wa
 
     if (failed) {
         json_decref(arguments);
-        return failed;
+    } else {
+        failed = control_ask(control_socket_path(&cli->settings, path), name, arguments, wait_ms, ret_result, cli->hint,
+                             err);
     }
-    failed =
-        control_ask(control_socket_path(&cli->settings, path), name, arguments, wait_ms, ret_result, cli->hint, err);
+    if (strcmp(name, "status") == 0)
+        move_record_report(cli, failed ? NULL : *ret_result);
     if (!failed && cli->options.json) {
         char *text = json_dumps(*ret_result, JSON_INDENT(2));
         char *advice = text && strcmp(name, "status") == 0 ? host_cluster_advise(text) : NULL;

@@ -421,16 +421,19 @@ static const struct command top_commands[] = {
       .topic = TOPIC_NODES,
       .args = "[FILE]",
       .args_max = 1,
-      .takes =
-          OPTIONS(OPTION_CONFIG_FILE, OPTION_DRY_RUN, OPTION_FORCE, OPTION_TIMEOUT, OPTION_SUPERUSER, OPTION_PEER_PORT),
-      .brief = "move this node from repmgr to raftmgr, while PostgreSQL keeps running",
+      .takes = OPTIONS(OPTION_CONFIG_FILE, OPTION_DRY_RUN, OPTION_FORCE, OPTION_TIMEOUT, OPTION_SUPERUSER,
+                       OPTION_PEER_PORT, OPTION_JSON, OPTION_ACCEPT, OPTION_NO_WAIT, OPTION_UNDO),
+      .brief = "move this node from repmgr or Patroni, while PostgreSQL keeps running",
       .more = "FILE is the repmgr.conf of this node (/etc/repmgr.conf). Run it as root, on the primary first. It "
               "checks the\n"
               "cluster, writes raftmgr.conf, starts raftmgrd, stops repmgrd and registers the node. The other nodes "
               "ask for\n"
               "an invitation. The owner of PostgreSQL may run it too: then start raftmgrd yourself, and run it again.\n"
               "--force continues although a node of repmgr does not answer. On the primary, --superuser gives the\n"
-              "role of conninfo the rights that it lacks.",
+              "role of conninfo the rights that it lacks.\n\n"
+              "For Patroni, FILE is its configuration. Run --dry-run on each data host, and then the command itself,\n"
+              "in the order that the check prints. It waits for the other hosts; with --no-wait, repeat it instead.\n"
+              "--undo returns to Patroni, on the primary first.",
       .run = run_migrate },
     { .name = "detach",
       .topic = TOPIC_NODES,

@@ -20,6 +20,11 @@ const char *timeouts_setting(size_t index)
     return index < ARRAY_LEN(rows) ? rows[index].setting : NULL;
 }
 
+const char *timeouts_for_vm(size_t index)
+{
+    return rows[index].for_vm;
+}
+
 int timeouts_set(struct policy *policy, const char *name, struct err *err)
 {
     struct policy changed = *policy;
@@ -28,7 +33,7 @@ int timeouts_set(struct policy *policy, const char *name, struct err *err)
     if (!for_vm && !text_is_same(name, TIMEOUTS_DEFAULT))
         return err_set(err, ERR_CONFIG, "timeouts must be %s or %s, not '%s'", VIRTUAL_MACHINE, TIMEOUTS_DEFAULT, name);
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
-        const char *value = for_vm ? rows[i].for_vm : settings_find(rows[i].setting)->fallback;
+        const char *value = for_vm ? timeouts_for_vm(i) : settings_find(rows[i].setting)->fallback;
         int failed = settings_policy_set(&changed, rows[i].setting, value, err);
         if (failed)
             return failed;

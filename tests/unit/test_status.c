@@ -48,8 +48,7 @@ static void same_shape(const json_t *golden, const json_t *made, const char *whe
     const char *name;
     json_t *wanted;
 
-    json_object_foreach((json_t *)golden, name, wanted)
-    {
+    json_object_foreach ((json_t *)golden, name, wanted) {
         const json_t *found = at(made, name);
         bool flags = json_is_boolean(wanted) && json_is_boolean(found);
         bool same = found &&

@@ -12,7 +12,6 @@
 #include <unistd.h>
 
 #include "base/file.h"
-#include "base/rand.h"
 #include "base/text.h"
 #include "cli/choice.h"
 #include "cli/command.h"
@@ -27,7 +26,6 @@
 #include "pg/files/settings_text.h"
 
 #define LOCK_FILE "/run/raftmgr.init.lock"
-#define PASSFILE_START "*:*:*:" PREPARE_ROLE ":"
 #define CONFIG_BYTES_MAX 16384
 #define PORT_DEFAULT 5432
 #define PORT_MIN 1024 /* lower ones are for root */
@@ -304,27 +302,6 @@ static int init_tell_file(int failed, const char *what, const char *path)
     return failed;
 }
 
-/* Returns the password in ret: that of the file, or a new one. */
-static int init_make_password(const struct init *init, char *ret, size_t size, struct err *err)
-{
-    AUTO(buf) text = { 0 };
-    int failed = 0;
-
-    if (!file_exists(init->passfile.text)) {
-        int length = snprintf(ret, size, PASSFILE_START "%016" PRIx64 "%016" PRIx64 "%016" PRIx64 "\n", rand_identity(),
-                              rand_identity(), rand_identity());
-        failed = init_tell_file(file_replace(init->passfile.text, ret, (size_t)length, 0600, err), "a new password",
-                                init->passfile.text);
-    }
-    if (!failed)
-        failed = file_read_text(init->passfile.text, PASSFILE_BYTES_MAX, &text, err);
-    if (failed)
-        return failed;
-    if (!invitation_find_password((const char *)text.bytes, PASSFILE_START, ret, size))
-        return err_set(err, ERR_CONFIG, "%s has no line " PASSFILE_START "PASSWORD", init->passfile.text);
-    return 0;
-}
-
 static int init_write_secrets(const struct init *init, struct err *err)
 {
     const struct invitation *invitation = &init->invitation;
@@ -375,7 +352,7 @@ static int init_change_server(const struct init *init, struct err *err)
     bool joins = servers_get_clone(init->cli);
     char password[PASSFILE_SIZE];
 
-    int failed = joins ? 0 : init_make_password(init, password, sizeof password, err);
+    int failed = joins ? 0 : init_host_make_password(init->passfile.text, password, err);
     if (!failed && !joins && !server->is_debian)
         failed = prepare_keep_options(server->port, init_superuser(init), init_tell_sql, init_tell_lost, err);
     if (!failed && !joins)

@@ -7,8 +7,10 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/rand.h"
 #include "base/text.h"
 #include "cli/say.h"
+#include "cli/setup/invitation.h"
 #include "pg/connections/programs.h"
 
 #define HEADING "# Written by rmctl init.\n"
@@ -127,4 +129,25 @@ int init_host_adapt_units(const char *cluster, const struct host_server *server,
     if (!failed)
         failed = init_host_write_drop_in(cluster, "raftmgrd", lines, err);
     return failed ? failed : system_control("daemon-reload", NULL, err);
+}
+
+int init_host_make_password(const char *passfile, char *ret, struct err *err)
+{
+    AUTO(buf) text = { 0 };
+    int failed = 0;
+
+    if (!file_exists(passfile)) {
+        int length = snprintf(ret, PASSFILE_SIZE, PASSFILE_START "%016" PRIx64 "%016" PRIx64 "%016" PRIx64 "\n",
+                              rand_identity(), rand_identity(), rand_identity());
+        failed = file_replace(passfile, ret, (size_t)length, 0600, err);
+        if (!failed)
+            say(SAY_NOTICE, "wrote a new password: '%s'", passfile);
+    }
+    if (!failed)
+        failed = file_read_text(passfile, PASSFILE_BYTES_MAX, &text, err);
+    if (failed)
+        return failed;
+    if (!invitation_find_password((const char *)text.bytes, PASSFILE_START, ret, PASSFILE_SIZE))
+        return err_set(err, ERR_CONFIG, "%s has no line " PASSFILE_START "PASSWORD", passfile);
+    return 0;
 }

@@ -18,6 +18,7 @@
 #include "cli/choice.h"
 #include "cli/control.h"
 #include "cli/host/node_claim.h"
+#include "cli/patroni/command.h"
 #include "cli/say.h"
 #include "cli/setup/register.h"
 #include "cli/setup/role.h"
@@ -303,8 +304,11 @@ static int migrate_run(struct migration *migration, struct err *err)
 
 int run_migrate(struct cli *cli, struct err *err)
 {
+    if (patroni_is_meant(&cli->options))
+        return patroni_migrate(cli, err);
+    if (cli->options.json || cli->options.accept[0])
+        return err_set(err, ERR_USAGE, "--json and --accept need Patroni's configuration as the argument");
     struct migration *migration = migrate_new(cli, err);
-
     if (!migration)
         return -ERR_MEMORY;
     int failed = migrate_run(migration, err);

@@ -139,7 +139,7 @@ static int prepare_role(int port, const char *user, const char *password, bool o
     return 0;
 }
 
-int prepare_server(int port, const char *user, const char *password, prepare_told_fn *told, struct err *err)
+int prepare_account(int port, const char *user, const char *password, prepare_told_fn *told, struct err *err)
 {
     unsigned roles = 0;
     unsigned count = 0;
@@ -159,6 +159,16 @@ int prepare_server(int port, const char *user, const char *password, prepare_tol
                                 told, err);
     if (!failed && !roles)
         failed = prepare_role(port, user, password, !count, told, err);
+    return failed;
+}
+
+int prepare_server(int port, const char *user, const char *password, prepare_told_fn *told, struct err *err)
+{
+    int failed = prepare_account(port, user, password, told, err);
+    AUTO_CONNECTION connection = failed ? NULL : prepare_connect(port, user, "postgres", err);
+
+    if (!connection)
+        return failed ? failed : -(int)ERR_DB_CONN;
     for (size_t i = 0; i < ARRAY_LEN(prepare_settings) && !failed; i++) {
         bool wrong = false;
         failed = prepare_check_setting(connection, i, &wrong, err);
@@ -242,23 +252,22 @@ int prepare_hba(const char *path, const char *dbname, const char *role, struct e
     return prepare_hba_by(path, dbname, role, "scram-sha-256", err);
 }
 
-int prepare_hba_by(const char *path, const char *dbname, const char *role, const char *method, struct err *err)
+/* Adds the rules, unless the file has them or their equivalent. */
+static int prepare_add_rules(const char *path, const char *command, const char *rules, const char *equivalent,
+                             struct err *err)
 {
-    static const char comment[] = "# Added by rmctl init: raftmgr connects from the other hosts of the cluster.\n";
-    char rule[HBA_RULE_MAX];
     char target[PATH_MAX];
     struct stat found;
     AUTO(buf) old;
-    AUTO(buf) text = { .max = SETTINGS_BYTES_MAX + sizeof comment + sizeof rule };
+    AUTO(buf) text = { .max = SETTINGS_BYTES_MAX + HBA_RULE_MAX + strlen(rules) };
 
     int failed = file_read_text(path, SETTINGS_BYTES_MAX, &old, err);
     if (failed)
         return failed;
-    (void)snprintf(rule, sizeof rule, HBA_RULE, dbname, role, method);
-    if (prepare_has_rule((const char *)old.bytes, rule) ||
-        prepare_has_rule((const char *)old.bytes, text_of(HBA_RULE, dbname, role, "scram-sha-256").text))
+    if (prepare_has_rule((const char *)old.bytes, rules) || prepare_has_rule((const char *)old.bytes, equivalent))
         return 0;
-    buf_print(&text, "%s%s", comment, rule);
+    buf_print(&text, "# Added by rmctl %s: raftmgr connects from the other hosts of the cluster.\n", command);
+    buf_add(&text, rules);
     buf_put(&text, old.bytes, strlen((const char *)old.bytes));
     if (text.failed)
         return err_set(err, ERR_MEMORY, "out of memory");
@@ -267,4 +276,15 @@ int prepare_hba_by(const char *path, const char *dbname, const char *role, const
         return err_set_errno(err, errno, "could not look at '%s'", path);
     failed = file_replace(target, text.bytes, text.length, found.st_mode & 0777, err);
     return failed ? failed : 1;
+}
+
+int prepare_hba_by(const char *path, const char *dbname, const char *role, const char *method, struct err *err)
+{
+    return prepare_add_rules(path, "init", text_of(HBA_RULE, dbname, role, method).text,
+                             text_of(HBA_RULE, dbname, role, "scram-sha-256").text, err);
+}
+
+int prepare_hba_rules(const char *path, const char *command, const char *rules, struct err *err)
+{
+    return prepare_add_rules(path, command, rules, rules, err);
 }

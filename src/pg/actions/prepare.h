@@ -30,6 +30,8 @@ typedef void prepare_told_fn(const char *change);
 /* Makes the role and the database if they are missing, and changes the settings that prepare_read() looked at. A
  * new role is no superuser, and gets the rights of rights.h. The server gets only a hash of the password. */
 int prepare_server(int port, const char *user, const char *password, prepare_told_fn *told, struct err *err);
+/* Makes only the role and the database. */
+int prepare_account(int port, const char *user, const char *password, prepare_told_fn *told, struct err *err);
 
 /* Puts the settings of the server's command line, and PGPORT, into postgresql.auto.conf: raftmgrd gives it neither.
  * `lost` gets the name of a setting that cannot be kept. */
@@ -44,6 +46,8 @@ int prepare_rights(int port, const char *user, prepare_told_fn *told, struct err
 int prepare_hba(const char *path, const char *dbname, const char *role, struct err *err);
 /* The same with another method than scram-sha-256. A rule with that one counts as present. */
 int prepare_hba_by(const char *path, const char *dbname, const char *role, const char *method, struct err *err);
+/* The same for any lines. A comment names the command of rmctl that has added them. */
+int prepare_hba_rules(const char *path, const char *command, const char *rules, struct err *err);
 
 /* The name needs no quotes in pg_hba.conf, a connection string or a password file. */
 bool prepare_is_plain(const char *name);

@@ -1,0 +1,140 @@
+/* move_record.c - stores the progress of a move from Patroni, and reports it. See move_record.h. */
+#include "cli/move_record.h"
+
+#include "base/file.h"
+#include "base/host_cluster.h"
+#include "base/memory.h"
+#include "base/shell.h"
+#include "base/text.h"
+#include "cli/pick.h"
+#include "core/problem_table.h"
+
+#define DIRECTORY HOST_CLUSTER_ROOT ".patroni"
+
+/* The names are stored, so they must not change. */
+static const struct {
+    const char *name;
+    const char *remains;
+} steps[MOVE_STEPS] = {
+    [MOVE_PREPARE] = { "prepare", "this host is not prepared yet, and Patroni may be paused" },
+    [MOVE_INVITE] = { "invite", "Patroni is paused, and this leader waits for the replicas" },
+    [MOVE_STOP] = { "stop", "Patroni must be stopped here, and a boot may start no PostgreSQL" },
+    [MOVE_START] = { "start", "Patroni is stopped and raftmgrd must be started, so nothing manages this server" },
+    [MOVE_REGISTER] = { "register", "Patroni is stopped, and this node must be registered, after the leader" },
+    [MOVE_SLOTS] = { "slots", "Patroni's replication slots still retain WAL" },
+    [MOVE_MEMBERS] = { "members", "Patroni's slots retain WAL for the members that have not moved:" },
+    [MOVE_DONE] = { "done", "" },
+    [MOVE_RELEASE] = { "release", "raftmgr must release this server" },
+    [MOVE_RETURN] = { "return", "Patroni must be started, so nothing manages this server" },
+    [MOVE_RESUME] = { "resume", "Patroni may still be paused" },
+};
+
+static struct path move_record_path(const char *cluster)
+{
+    return path_of(DIRECTORY "/%s.json", cluster[0] ? cluster : HOST_CLUSTER_DEFAULT);
+}
+
+enum move_step move_record_step(const json_t *record)
+{
+    enum move_step step = MOVE_PREPARE;
+
+    while (step < MOVE_STEPS && strcmp(steps[step].name, pick_text(record, "step")) != 0)
+        step++;
+    return step;
+}
+
+int move_record_read(const char *cluster, json_t **ret, struct err *err)
+{
+    const struct path path = move_record_path(cluster);
+    json_error_t problem;
+
+    *ret = NULL;
+    if (!file_exists(path.text))
+        return 0;
+    json_auto_t *record = json_load_file(path.text, 0, &problem);
+    if (!record)
+        return err_set(err, ERR_CORRUPT, "could not read '%s': %s", path.text, problem.text);
+    if (pick_number(record, "version", 0) != MOVE_RECORD_VERSION || move_record_step(record) == MOVE_STEPS)
+        return err_set(err, ERR_CORRUPT, "'%s' is damaged, or a later release has written it", path.text);
+    *ret = json_incref(record);
+    return 0;
+}
+
+int move_record_write(const char *cluster, json_t *record, enum move_step step, struct err *err)
+{
+    pick_put_text(record, "step", steps[step].name);
+    AUTO_TEXT text = json_dumps(record, JSON_INDENT(2));
+    if (!text)
+        return err_set(err, ERR_MEMORY, "out of memory");
+    int failed = file_make_directory(DIRECTORY, 0755 | FILE_EXACT | FILE_SYNC, err);
+    return failed ? failed : file_replace(move_record_path(cluster).text, text, strlen(text), 0644, err);
+}
+
+int move_record_remove(const char *cluster, struct err *err)
+{
+    int failed = file_remove(move_record_path(cluster).text, err);
+
+    (void)file_drop_directory(DIRECTORY, NULL);
+    return failed;
+}
+
+bool move_record_has_moved(const json_t *status, const char *name)
+{
+    return pick_flag(pick_row(pick(status, "members"), "node_name", name), "registered");
+}
+
+bool move_record_remains(const json_t *record, const json_t *status, char *ret_text, struct advice *ret_advice)
+{
+    enum move_step step = move_record_step(record);
+    char missing[TEXT_SIZE] = "";
+
+    EACH_ITEM (member, pick(record, "plan.members"))
+        if (step == MOVE_MEMBERS && status && !move_record_has_moved(status, pick_text(member, "name")))
+            text_add(missing, sizeof missing, ",", " %s", pick_text(member, "name"));
+    if (step == MOVE_DONE || (step == MOVE_MEMBERS && !missing[0]))
+        return false;
+    *ret_advice = step > MOVE_DONE ? advice_here("rmctl migrate --undo")
+                                   : advice_here("rmctl migrate %s", shell_word(pick_text(record, "file")).text);
+    (void)text_print(ret_text, HINT_SIZE, "the %s Patroni is incomplete: %s%s. %s run",
+                     step > MOVE_DONE ? "return to" : "move from", steps[step].remains, missing,
+                     missing[0] ? "Move them, and then" : "To continue,");
+    return true;
+}
+
+static void move_record_add_problem(json_t *status, const char *sentence, const struct advice *advice)
+{
+    const char *level = pick_text(status, "verdict.level");
+    char text[2 * HINT_SIZE];
+
+    advice_print(text, sizeof text, advice, "%s", sentence);
+    (void)json_array_insert_new(pick(status, "problems"), 0, json_string(text));
+    (void)json_array_insert_new(
+        pick(status, "advice"), 0,
+        json_pack("{s:s, s:s, s:s}", "text", text, "command", advice->command, "run_on", advice->host));
+    (void)json_array_insert_new(pick(status, "named_problems"), 0,
+                                json_pack("{s:s, s:i, s:s, s:b, s:s, s:s, s:s}", "name",
+                                          problem_row(PROBLEM_MIGRATION_INCOMPLETE)->name, "node_id", 0, "severity",
+                                          "warning", "passes", false, "text", text, "command", advice->command,
+                                          "run_on", advice->host));
+    if (strcmp(level, "ok") == 0 || strcmp(level, "at_risk") == 0)
+        pick_put(status, "verdict", json_pack("{s:s, s:s}", "level", "warning", "text", text));
+}
+
+void move_record_report(struct cli *cli, json_t *status)
+{
+    char cluster[HOST_CLUSTER_SIZE];
+    char sentence[HINT_SIZE];
+    struct advice advice;
+    json_auto_t *record = NULL;
+
+    (void)text_copy(cluster, sizeof cluster, cli->cluster);
+    if ((cli->config_path[0] && !host_cluster_of_config(cli->config_path, cluster)) ||
+        move_record_read(cluster, &record, NULL) < 0 || !record ||
+        !move_record_remains(record, status, sentence, &advice))
+        return;
+    (void)text_copy(advice.host, sizeof advice.host, pick_text(record, "name"));
+    if (status)
+        move_record_add_problem(status, sentence, &advice);
+    else
+        cli_advise(cli, advice, sentence);
+}

@@ -1,0 +1,45 @@
+/*
+ * move_record.h - how far this host has come in its move from Patroni, and what status says about that.
+ *
+ * The record is a JSON object without passwords. Only root can write it, because root acts on the unit that it names.
+ * It stays after the move, for the way back.
+ */
+#ifndef RAFTMGR_CLI_MOVE_RECORD_H
+#define RAFTMGR_CLI_MOVE_RECORD_H
+
+#include <jansson.h>
+
+#include "cli/command.h"
+
+#define MOVE_RECORD_VERSION 1
+
+/* The next step. Each can be repeated, so a command that is killed before it has recorded one loses nothing. */
+enum move_step {
+    MOVE_PREPARE,
+    MOVE_INVITE,
+    MOVE_STOP,
+    MOVE_START,
+    MOVE_REGISTER,
+    MOVE_SLOTS,
+    MOVE_MEMBERS,
+    MOVE_DONE,
+    MOVE_RELEASE, /* the way back begins here */
+    MOVE_RETURN,
+    MOVE_RESUME,
+    MOVE_STEPS
+};
+
+/* *ret is NULL if this host has no record for the cluster. ERR_CORRUPT, ERR_SYSTEM. */
+int move_record_read(const char *cluster, json_t **ret, struct err *err);
+int move_record_write(const char *cluster, json_t *record, enum move_step step, struct err *err);
+int move_record_remove(const char *cluster, struct err *err);
+enum move_step move_record_step(const json_t *record);
+
+/* Whether the daemon's status, which may be NULL, has a registered member with this name. */
+bool move_record_has_moved(const json_t *status, const char *name);
+/* Describes what remains, in a sentence that ends with "run". Returns false if nothing does. Size HINT_SIZE. */
+bool move_record_remains(const json_t *record, const json_t *status, char *ret_text, struct advice *ret_advice);
+/* Adds an incomplete move to the problems of this status. If there is no status, it becomes the hint of the error. */
+void move_record_report(struct cli *cli, json_t *status);
+
+#endif

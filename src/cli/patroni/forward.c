@@ -1,0 +1,404 @@
+/* forward.c - the steps from Patroni to raftmgr. Their table is at the end. */
+#include "cli/patroni/move.h"
+
+#include <unistd.h>
+
+#include "base/file.h"
+#include "base/memory.h"
+#include "base/text.h"
+#include "cli/await.h"
+#include "cli/host/node_claim.h"
+#include "cli/say.h"
+#include "cli/setup/host_address.h"
+#include "cli/setup/register.h"
+#include "pg/actions/prepare.h"
+#include "pg/patroni_server.h"
+
+/* -- before the steps --------------------------------------------------------------------------------------------- */
+
+/* After a boot, a paused Patroni starts no server. One that is not paused does, and must be left to it. */
+static int forward_revive(struct move *move, struct err *err)
+{
+    struct postmaster_file server;
+    bool runs = system_server_runs(move_fact(move, "data_directory"), &server);
+
+    int failed = process_find(move, err);
+    if (failed || move_is_member(move))
+        return failed;
+    if (!move->patroni && (unit_is_blocked(move) || move_record_step(move->record) > MOVE_STOP))
+        return server_ensure(move, err);
+    if (!move->patroni)
+        return unit_start(move, err) < 0 ? -(int)err->code : move_wait_for(move, "Patroni to start");
+    if (process_ask(move, NULL, err) < 0)
+        return move_wait_for(move, "Patroni: %s", err->text);
+    if (pick_flag(move->seen, "silent") || (!runs && !pick_flag(move->seen, "dynamic.pause")))
+        return move_wait_for(move, "Patroni to start");
+    return server_ensure(move, err);
+}
+
+/* A repeated command waits for a refusal to end, because the members need some time to find each other after a boot. */
+static int forward_check(struct move *move, struct err *err)
+{
+    int failed = look_at_host(move, err);
+    const json_t *refusal = json_array_get(pick(move->report, "refusals"), 0);
+
+    /* A replica that has booted since the leader's pause has no server, although it has no record yet. */
+    if (failed && !move->has_begun && pick_flag(move->seen, "dynamic.pause") && pick(move->seen, SEEN_PLAN ".id") &&
+        server_is_standby(move) && server_ensure(move, err) < 0)
+        return -(int)err->code;
+    if ((move->has_begun || move->has_started_server) && (failed || refusal))
+        return move_wait_for(move, "this to end: %s", failed ? err->text : pick_text(refusal, "text"));
+    return failed ? failed : report_conclude(move, err);
+}
+
+static int forward_take_invitation(struct move *move, struct err *err)
+{
+    bool has_plan = pick_is(move->seen, SEEN_PLAN ".id", move_fact(move, "plan.id"));
+
+    if (isatty(STDIN_FILENO))
+        fprintf(stderr, "Invitation (the same command prints it on %s): ", move_fact(move, "plan.leader"));
+    if (invitation_receive(stdin, &move->invitation, err) < 0) {
+        (void)text_print(move->cli->hint, HINT_SIZE, "%s the same command on %s, which prints the invitation",
+                         has_plan ? "see or repeat" : "begin with", move_fact(move, "plan.leader"));
+        return -(int)err->code;
+    }
+    int failed = move_await(move, forward_check, err); /* the operator may have taken long */
+    if (failed)
+        return failed;
+    const json_t *leader = move_member(move, move_fact(move, "plan.leader"));
+    if (!pick_is(move->seen, SEEN_PLAN ".id", move_fact(move, "plan.id")) || !move->invitation.passfile[0] ||
+        !pick_is(leader, "host", move->invitation.host))
+        return err_set(err, ERR_REFUSED, "this is not the invitation of a move that has begun on the leader %s",
+                       pick_text(leader, "name"));
+    return 0;
+}
+
+/* Checks everything, and stores the record. Nothing has changed before that. */
+static int forward_begin(struct move *move, struct err *err)
+{
+    int failed = move_await(move, forward_check, err);
+
+    if (!failed && !move_leads(move))
+        failed = forward_take_invitation(move, err);
+    if (failed)
+        return failed;
+    pick_put(move->record, "accepted", json_array());
+    EACH_ITEM (setting, pick(move->report, "settings"))
+        if (pick_flag(setting, "accept"))
+            (void)json_array_append(pick(move->record, "accepted"), pick(setting, "accept"));
+    failed = move_record_write(move->cli->cluster, move->record, MOVE_PREPARE, err);
+    move->has_begun = move->has_begun || !failed;
+    return failed;
+}
+
+/* -- the end of Patroni ------------------------------------------------------------------------------------------- */
+
+/* Renews the pause and this host's part of the plan, in case that somebody has resumed or reconfigured Patroni. */
+static int forward_publish(struct move *move, struct err *err)
+{
+    json_auto_t *patch = json_object();
+    const char *name = move_fact(move, "name");
+
+    int failed = process_ask(move, NULL, err);
+    if (!failed)
+        failed = gate_plan_holds(move, err);
+    if (failed || !pick(move->seen, "dynamic"))
+        return failed;
+    bool has_plan = pick(move->seen, SEEN_PLAN ".id") != NULL;
+    if (!has_plan && !move_leads(move))
+        return move_wait_for(move, "the same command on %s", move_fact(move, "plan.leader"));
+    if (!pick_flag(move->seen, "dynamic.pause"))
+        pick_put(patch, "pause", json_true());
+    if (!has_plan)
+        pick_put(patch, PLAN_KEY, json_incref(pick(move->record, "plan")));
+    if (!move_leads(move) && unit_is_blocked(move) && !json_object_get(pick(move->seen, SEEN_PLAN ".blocked"), name))
+        pick_put(patch, PLAN_KEY, json_pack("{s:{s:O}}", "blocked", name, pick(move->record, "peer_port")));
+    if (json_object_size(patch) > 0)
+        failed = process_ask(move, json_pack("[O]", patch), err);
+    return failed ? failed : gate_plan_holds(move, err);
+}
+
+static int forward_print_invitation(struct move *move, struct err *err)
+{
+    const json_t *self = move_member(move, move_fact(move, "name"));
+    struct invitation invitation = { .user = PREPARE_ROLE, .dbname = PREPARE_ROLE };
+    AUTO(buf) password = { 0 };
+
+    (void)text_copy(invitation.host, sizeof invitation.host, pick_text(self, "host"));
+    (void)text_print(invitation.port, sizeof invitation.port, "%d", (int)pick_number(self, "port", 0));
+    host_address_for_peers(invitation.host, (int)pick_number(move->record, "peer_port", 0), invitation.join,
+                           sizeof invitation.join);
+    int failed = secret_read(host_cluster_file(move->cli->cluster, "secret").text, invitation.secret, err);
+    if (!failed)
+        failed = file_read_text(host_cluster_file(move->cli->cluster, "pgpass").text, PASSFILE_SIZE, &password, err);
+    if (!failed) {
+        (void)text_copy(invitation.passfile, sizeof invitation.passfile, (const char *)password.bytes);
+        say(SAY_NOTICE, "run the same command on each replica, and give it this invitation; keep it secret");
+        failed = invitation_print(&invitation, NULL, err);
+    }
+    (void)fflush(stdout);
+    explicit_bzero(&invitation, sizeof invitation);
+    return failed;
+}
+
+static int forward_find_replicas_stopped(struct move *move, struct err *err)
+{
+    int failed = forward_publish(move, err);
+
+    if (failed == -ERR_REFUSED)
+        return move_wait_for(move, "Patroni: %s", err->text);
+    return failed ? failed : gate_replicas_have_stopped(move, err);
+}
+
+/* Adds the rules again, because each start of Patroni may have replaced pg_hba.conf. */
+static int forward_invite(struct move *move, struct err *err)
+{
+    if (!move_leads(move))
+        return 0;
+    int failed = move_as_owner(move, server_admit_role, err);
+    if (!failed)
+        failed = forward_publish(move, err);
+    if (failed || gate_replicas_have_stopped(move, err) == 0)
+        return failed;
+    failed = move_as_owner(move, forward_print_invitation, err);
+    return failed ? failed : move_await_others(move, forward_find_replicas_stopped, err);
+}
+
+/* An open watchdog would reset the host after Patroni's end. Patroni closes it when it notices the pause. */
+static int forward_find_stoppable(struct move *move, struct err *err)
+{
+    int failed = process_find(move, err);
+
+    if (!failed)
+        failed =
+            move_leads(move) && move->patroni ? forward_find_replicas_stopped(move, err) : forward_publish(move, err);
+    if (!failed && move->patroni && process_holds_watchdog(move))
+        return move_wait_for(move, "Patroni to close its watchdog");
+    return failed;
+}
+
+static int forward_stop(struct move *move, struct err *err)
+{
+    int failed = unit_block(move, err);
+
+    if (!failed)
+        failed = move_await(move, forward_find_stoppable, err);
+    if (!failed)
+        failed = unit_stop(move, err);
+    if (!failed)
+        say(SAY_NOTICE, "Patroni is stopped, and systemd will not start it again; PostgreSQL keeps running");
+    return failed;
+}
+
+/* -- the beginning of raftmgr ------------------------------------------------------------------------------------- */
+
+static int forward_put_files(struct move *move, struct err *err)
+{
+    int failed = server_admit_role(move, err);
+
+    return failed ? failed
+                  : file_rename(prepare_draft_path(move).text, host_cluster_config(move->cli->cluster).text,
+                                FILE_SYNC | FILE_IF_THERE, err);
+}
+
+static int forward_start(struct move *move, struct err *err)
+{
+    if (!move_is_member(move) && server_is_standby(move) == move_leads(move))
+        return err_advise(err, ERR_STALE, advice_here("rmctl migrate --undo"),
+                          "this server has changed its role during the move. To return to Patroni, run");
+    return move_as_owner(move, forward_put_files, err);
+}
+
+static int forward_reach_daemon(struct move *move, struct err *err)
+{
+    int failed = move_load_settings(move, err);
+
+    if (!failed)
+        failed = move_control_daemon(move, "start", err);
+    if (!failed && !await_status(move->cli, move->cli->options.timeout_s, await_answers, NULL))
+        return err_set(err, ERR_DAEMON, "raftmgrd does not answer on this host");
+    return failed;
+}
+
+/* Returns whether the leader has stopped its Patroni, after which the replica's daemon joins by itself. */
+static int forward_find_leader_stopped(struct move *move, struct err *err)
+{
+    if (move_is_member(move))
+        return 0;
+    int failed = forward_publish(move, err);
+    if (failed == -ERR_STALE || (!failed && !pick(move->seen, "dynamic")))
+        return failed;
+    return move_wait_for(move, "the leader %s, which continues when all replicas have stopped Patroni",
+                         move_fact(move, "plan.leader"));
+}
+
+static int forward_find_admitted(struct move *move, struct err *err)
+{
+    AUTO(status) status = { 0 };
+    char hint[HINT_SIZE];
+
+    if (status_ask(move->cli, &status, hint, err) == 0 && status_own_member(&status)->given)
+        return 0;
+    return move_wait_for(move, "raftmgrd on %s to admit this node", move_fact(move, "plan.leader"));
+}
+
+static int forward_send_registration(struct move *move, struct err *err)
+{
+    struct cli *cli = move->cli;
+    bool force = cli->options.force;
+    AUTO(status) status = { 0 };
+
+    int failed = status_ask(cli, &status, cli->hint, err);
+    if (failed)
+        return failed;
+    cli->members_follow = true;
+    cli->options.force = status_own_member(&status)->is_primary; /* this completes an interrupted registration */
+    say_be_brief(true);
+    if (status_own_member(&status)->registered && !cli->options.force)
+        node_claim_all(&cli->settings);
+    else
+        failed = move_leads(move) ? register_primary(cli, false, err) : run_standby_register(cli, err);
+    say_be_brief(false);
+    cli->options.force = force;
+    return failed;
+}
+
+static int forward_register(struct move *move, struct err *err)
+{
+    int failed = move_leads(move) ? 0 : move_await_others(move, forward_find_leader_stopped, err);
+
+    if (!failed && (!move_leads(move) || move_is_member(move)))
+        failed = move_await(move, forward_find_admitted, err);
+    if (!failed)
+        failed = move_as_owner(move, forward_send_registration, err);
+    if (!failed)
+        say(SAY_NOTICE, "raftmgr manages this server now");
+    return failed;
+}
+
+/* -- Patroni's slots ---------------------------------------------------------------------------------------------- */
+
+/*
+ * Drops the slots of the members that have moved, on all their servers, so the last host leaves none behind. Standbys
+ * also lose Patroni's copies of logical slots, which nothing advances. The leader comes first in the plan, and must,
+ * because raftmgrd copies its slots to the standbys.
+ */
+static int forward_drop_slots(struct move *move, struct err *err)
+{
+    AUTO(status) status = { 0 };
+    json_auto_t *names = json_array();
+    char hint[HINT_SIZE];
+
+    if (status_ask(move->cli, &status, hint, err) < 0 || !move_record_has_moved(status.json, move_fact(move, "name")))
+        return move_wait_for(move, "raftmgrd to know the cluster");
+    EACH_ITEM (member, pick(move->record, "plan.members"))
+        if (move_record_has_moved(status.json, pick_text(member, "name")))
+            (void)json_array_append(names, pick(member, "slot"));
+    AUTO_TEXT slots = json_dumps(names, JSON_COMPACT);
+    AUTO_TEXT copies = json_dumps(pick(move->record, "permanent_slots"), JSON_COMPACT);
+    EACH_ITEM (member, pick(move->record, "plan.members"))
+        if (move_record_has_moved(status.json, pick_text(member, "name")) &&
+            patroni_server_drop_slots(config_conninfo(move, member).text, move->cli->settings.passfile, slots, copies,
+                                      err) < 0)
+            return move_wait_for(move, "%s to drop Patroni's slots: %s", pick_text(member, "name"), err->text);
+    return 0;
+}
+
+static int forward_try_slots(struct move *move, struct err *err)
+{
+    return move_as_owner(move, forward_drop_slots, err);
+}
+
+static int forward_slots(struct move *move, struct err *err)
+{
+    return move_await(move, forward_try_slots, err);
+}
+
+static int forward_find_all_moved(struct move *move, struct err *err)
+{
+    AUTO(status) status = { 0 };
+
+    int failed = status_ask(move->cli, &status, move->cli->hint, err);
+    EACH_ITEM (member, pick(move->record, "plan.members"))
+        if (!failed && !move_record_has_moved(status.json, pick_text(member, "name")))
+            return move_wait_for(move, "the same command to finish on %s", pick_text(member, "name"));
+    return failed;
+}
+
+static int forward_members(struct move *move, struct err *err)
+{
+    int failed = move->cli->options.force ? 0 : move_await_others(move, forward_find_all_moved, err);
+
+    return failed == -ERR_TIMEOUT ? MOVE_WAITS : failed;
+}
+
+/* -- the run ------------------------------------------------------------------------------------------------------ */
+
+static move_fn *const steps[MOVE_DONE] = {
+    [MOVE_PREPARE] = prepare_host,    [MOVE_INVITE] = forward_invite,     [MOVE_STOP] = forward_stop,
+    [MOVE_START] = forward_start,     [MOVE_REGISTER] = forward_register, [MOVE_SLOTS] = forward_slots,
+    [MOVE_MEMBERS] = forward_members,
+};
+
+/* A leader that was interrupted after its Patroni's end may have been without a manager for a long time. */
+static int forward_check_gap(struct move *move, struct err *err)
+{
+    int failed = server_check_sole_primary(move, err);
+
+    EACH_ITEM (probe, pick(move->seen, "members"))
+        if (!failed && pick_is(probe, "patroni", "answers"))
+            failed = err_set(err, ERR_REFUSED, "Patroni runs again on %s: repeat the command there first",
+                             pick_text(probe, "name"));
+    return failed;
+}
+
+/* Restores what the recorded step relies on. Somebody may have removed the block, and started Patroni again. */
+static int forward_resume(struct move *move, enum move_step step, struct err *err)
+{
+    int failed = move_await(move, forward_revive, err);
+
+    if (!failed && step > MOVE_STOP && (move->patroni || !unit_is_blocked(move)))
+        failed = move_is_member(move) ? unit_block(move, err) : forward_stop(move, err);
+    if (!failed && step >= MOVE_STOP && move_leads(move) && !move->patroni && !move_is_member(move))
+        failed = forward_check_gap(move, err);
+    if (!failed && step == MOVE_REGISTER)
+        failed = move_as_owner(move, server_admit_role, err);
+    return failed;
+}
+
+static void forward_say_done(const struct move *move)
+{
+    say(SAY_NOTICE, "the move is complete");
+    if (!move_leads(move))
+        return;
+    if (json_array_size(pick(move->record, "plan.members")) == 2)
+        say_advice(SAY_WARNING, advice_anywhere("rmctl member invite --witness --untrusted"),
+                   "two nodes need a witness to fail over when a host is lost. To add one, run");
+    say_advice(SAY_HINT, advice_anywhere("rmctl config set timeouts default"),
+               "a failover begins after 5 s of silence, which suits virtual machines. For 1 s, run");
+    say_advice(SAY_HINT, advice_anywhere("rmctl restart --all --force"),
+               "to load the fence module and end Patroni's command-line options, at a quiet time run");
+}
+
+int forward_run(struct move *move, struct err *err)
+{
+    enum move_step step = move->has_begun ? move_record_step(move->record) : MOVE_PREPARE;
+
+    if (step > MOVE_DONE)
+        return err_set(err, ERR_REFUSED, "this host must finish its return to Patroni before it can move again");
+    int failed = step > MOVE_START ? move_load_settings(move, err) : 0;
+    if (!failed && move->has_begun)
+        failed = forward_resume(move, step, err);
+    if (!failed && step == MOVE_PREPARE)
+        failed = forward_begin(move, err);
+    for (; !failed && step < MOVE_DONE; step++) {
+        failed = step > MOVE_START ? forward_reach_daemon(move, err) : 0;
+        if (!failed)
+            failed = steps[step](move, err);
+        if (!failed)
+            failed = move_record_write(move->cli->cluster, move->record, step + 1, err);
+    }
+    if (!failed)
+        forward_say_done(move);
+    return failed;
+}

@@ -1,0 +1,145 @@
+/*
+ * move.h - what the parts of the move from Patroni share. docs/decisions/0029-the-move-from-patroni.md has the design.
+ *
+ * rmctl runs as root here. It acts as Patroni's user whenever it runs Patroni's code, connects to PostgreSQL, or
+ * touches that user's files.
+ */
+#ifndef RAFTMGR_CLI_PATRONI_MOVE_H
+#define RAFTMGR_CLI_PATRONI_MOVE_H
+
+#include "cli/host/system.h"
+#include "cli/move_record.h"
+#include "cli/pick.h"
+#include "cli/setup/invitation.h"
+
+#define PLAN_KEY "raftmgr_move" /* in Patroni's dynamic configuration, where all hosts can read it */
+#define SEEN_PLAN "dynamic." PLAN_KEY
+#define PATRONI_PAGE "/usr/share/doc/raftmgr/reference/patroni.md"
+#define MOVE_WAITS 1 /* a result besides success and errors: not yet, and `waiting` says why */
+
+struct move {
+    struct cli *cli;
+    json_t *record;      /* move_record.h; process.c and look.c fill it */
+    bool has_begun;      /* the record is stored */
+    json_t *seen;        /* the last answer of ask.py. It contains passwords */
+    json_t *server;      /* the answer of patroni_server_describe() */
+    json_t *unit;        /* the properties of Patroni's unit */
+    json_t *report;      /* what --dry-run --json prints */
+    json_t *environment; /* of Patroni's process, if this command has seen it */
+    pid_t patroni;       /* 0: it does not run */
+    bool has_started_server;
+    struct system_user owner;
+    struct invitation invitation;
+    char waiting[HINT_SIZE];
+};
+
+typedef int move_fn(struct move *move, struct err *err);
+
+static inline const char *move_fact(const struct move *move, const char *path)
+{
+    return pick_text(move->record, path);
+}
+
+static inline bool move_is_self(const struct move *move, const json_t *member)
+{
+    return pick_is(member, "name", move_fact(move, "name"));
+}
+
+/* This host was Patroni's leader when the move began. */
+static inline bool move_leads(const struct move *move)
+{
+    return pick_is(move->record, "plan.leader", move_fact(move, "name"));
+}
+
+static inline json_t *move_member(const struct move *move, const char *name)
+{
+    return pick_row(pick(move->record, "plan.members"), "name", name);
+}
+
+/* move.c */
+int move_as_owner(struct move *move, move_fn *work, struct err *err);
+/* Notes what the command waits for, and returns MOVE_WAITS. */
+int move_wait_for(struct move *move, const char *format, ...) PRINTF_LIKE(2, 3);
+/* Repeats `attempt` while it waits. ERR_TIMEOUT. The second function waits for a person on another host, so it waits
+ * longer on a terminal, and returns MOVE_WAITS at once with --no-wait. */
+int move_await(struct move *move, move_fn *attempt, struct err *err);
+int move_await_others(struct move *move, move_fn *attempt, struct err *err);
+bool move_accepts(const struct move *move, const char *name);
+/* Reads raftmgr.conf into cli->settings. */
+int move_load_settings(struct move *move, struct err *err);
+/* Whether raftmgrd has created or joined a cluster on this host, and so is in charge of the server. */
+bool move_is_member(const struct move *move);
+int move_control_daemon(const struct move *move, const char *verb, struct err *err);
+
+/* process.c: looks for the Patroni that runs with the record's file, and sets `patroni`, `environment` and the record's
+ * facts about it. ERR_REFUSED: it runs as root, or not as the main process of a unit. */
+int process_find(struct move *move, struct err *err);
+bool process_holds_watchdog(const struct move *move);
+/* Runs ask.py, and sets `seen`. patches: an array of changes to the dynamic configuration, which is released, or NULL.
+ */
+int process_ask(struct move *move, json_t *patches, struct err *err);
+
+/* unit.c: returns the properties of a unit as an object, with the names that its files set under "directives". */
+json_t *unit_read(const char *unit);
+bool unit_is_blocked(const struct move *move);
+/* Keeps systemd from starting Patroni, and undoes that. */
+int unit_block(struct move *move, struct err *err);
+int unit_unblock(struct move *move, struct err *err);
+/* Ends a blocked Patroni, and leaves its PostgreSQL running. */
+int unit_stop(struct move *move, struct err *err);
+int unit_start(struct move *move, struct err *err);
+
+/* look.c: gathers all facts, and makes the record and the report in memory. It changes nothing. */
+int look_at_host(struct move *move, struct err *err);
+
+/* These only compute. plan.c: the members with their IDs, in the order of the move, and the cluster's durability. */
+json_t *plan_make(const struct move *move, const char *id);
+/* settings.c and checks.c fill the report. */
+void settings_classify(struct move *move);
+void checks_find_refusals(struct move *move);
+/* config.c: the settings of raftmgr.conf as an object, and a member's connection string. */
+json_t *config_make(const struct move *move);
+struct path config_conninfo(const struct move *move, const json_t *member);
+/* Writes them as a file's text. ERR_CONFIG: raftmgrd would refuse it. */
+int config_print(const json_t *config, struct buf *ret_text, struct settings *ret, struct err *err);
+/* gates.c: whether a step is safe, by `seen`. Each returns 0, MOVE_WAITS or an error. */
+int gate_plan_holds(struct move *move, struct err *err);
+int gate_replicas_have_stopped(struct move *move, struct err *err);
+int gate_primary_has_returned(struct move *move, struct err *err);
+int gate_all_have_returned(struct move *move, struct err *err);
+
+/* report.c */
+enum fate { FATE_CARRIED, FATE_UNNEEDED, FATE_LOST };
+json_t *report_new(void);
+/* accept: the name by which the operator must accept a loss, or NULL. */
+void report_setting(struct move *move, const char *source, const char *key, enum fate fate, const char *accept,
+                    const char *text);
+void report_refusal(struct move *move, const char *name, const char *format, ...) PRINTF_LIKE(3, 4);
+void report_print(const struct move *move);
+/* ERR_REFUSED if the report has a refusal, or a loss that is not accepted. */
+int report_conclude(struct move *move, struct err *err);
+
+/* server.c: runs `work` as the owner, with Patroni's superuser in libpq's environment. */
+int server_as_superuser(struct move *move, move_fn *work, struct err *err);
+const char *server_superuser(const struct move *move);
+bool server_is_standby(const struct move *move);
+/* Starts PostgreSQL in the role that its files say, unless it runs or another member may have been promoted. */
+int server_ensure(struct move *move, struct err *err);
+/* ERR_REFUSED: another member is a primary, or that is not known. */
+int server_check_sole_primary(struct move *move, struct err *err);
+/* For move_as_owner(): reloads the server; lets raftmgr's role in; asks a member's server with that role. */
+int server_reload(struct move *move, struct err *err);
+int server_admit_role(struct move *move, struct err *err);
+int server_ask_role(const struct move *move, const json_t *member, bool *ret_standby, struct err *err);
+
+/* prepare.c: the step MOVE_PREPARE, and the name that raftmgr.conf has until Patroni has stopped. */
+int prepare_host(struct move *move, struct err *err);
+struct path prepare_draft_path(const struct move *move);
+/* release.c: the step MOVE_RELEASE. */
+int release_host(struct move *move, struct err *err);
+
+/* forward.c and undo.c: continue at the recorded step. */
+int forward_run(struct move *move, struct err *err);
+int undo_run(struct move *move, struct err *err);
+
+#endif

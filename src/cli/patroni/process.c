@@ -1,0 +1,164 @@
+/* process.c - finds this host's Patroni, and runs ask.py the way that Patroni itself runs. */
+#include "cli/patroni/move.h"
+
+#include <sys/stat.h>
+
+#include "base/memory.h"
+#include "base/proc.h"
+#include "base/program.h"
+
+#define WORDS_BYTES_MAX (4U << 20)
+#define ANSWER_BYTES_MAX (16U << 20)
+#define CGROUP_SIZE 8192
+
+static const char *const script_lines[] = {
+#include "cli/patroni/ask.py.inc"
+};
+
+/* Returns the words of /proc/PID/cmdline or environ as an array. */
+static json_t *process_read_words(pid_t pid, const char *name)
+{
+    AUTO(buf) text = { 0 };
+    json_t *words = json_array();
+
+    if (file_read_text(path_of("/proc/%d/%s", (int)pid, name).text, WORDS_BYTES_MAX, &text, NULL) < 0)
+        return words;
+    for (size_t at = 0; at + 1 < text.length; at += strlen((const char *)text.bytes + at) + 1)
+        (void)json_array_append_new(words, json_string((const char *)text.bytes + at));
+    return words;
+}
+
+/* Returns Patroni's script if the words are "PYTHON [OPTION...] patroni FILE", and otherwise NULL. */
+static const char *process_match(pid_t pid, const json_t *words, const char *file)
+{
+    size_t count = json_array_size(words);
+
+    if (count < 3 || !strstr(path_name(pick_text(json_array_get(words, 0), "")), "python"))
+        return NULL;
+    const char *program = pick_text(json_array_get(words, count - 2), "");
+    if (strcmp(path_name(program), "patroni") != 0 && strcmp(path_name(program), "patroni.py") != 0)
+        return NULL;
+    const char *argument = pick_text(json_array_get(words, count - 1), "");
+    return file_is_same(path_in(system_process_link(pid, "cwd").text, argument).text, file) ? program : NULL;
+}
+
+/* Returns the name of the service whose main process this is, or "". */
+static struct path process_find_unit(pid_t pid)
+{
+    char groups[CGROUP_SIZE] = "";
+
+    (void)proc_read(pid, "cgroup", groups, sizeof groups);
+    for (char *rest = groups, *line; (line = strsep(&rest, "\n"));) {
+        const char *name = path_name(line);
+        json_auto_t *unit = strstr(name, ".service") ? unit_read(name) : NULL;
+        if (pick_number(unit, "MainPID", 0) == pid)
+            return path_of("%s", name);
+    }
+    return (struct path){ "" };
+}
+
+static int process_read_environment(struct move *move, struct err *err)
+{
+    json_decref(move->environment);
+    move->environment = process_read_words(move->patroni, "environ");
+    if (json_array_size(move->environment) == 0)
+        return err_set(err, ERR_REFUSED, "could not read the environment of Patroni (process %d)", (int)move->patroni);
+    return 0;
+}
+
+static int process_take(struct move *move, pid_t pid, const json_t *words, const char *program, struct err *err)
+{
+    if (system_find_owner(path_of("/proc/%d", (int)pid).text, &move->owner, NULL) < 0)
+        return err_set(err, ERR_REFUSED, "Patroni (process %d) runs as root, or as an unknown user", (int)pid);
+    move->patroni = pid;
+    pick_put_text(move->record, "user", move->owner.name);
+    pick_put_text(move->record, "python", pick_text(json_array_get(words, 0), ""));
+    pick_put_text(move->record, "program", program);
+    pick_put_text(move->record, "directory", system_process_link(pid, "cwd").text);
+    /* In a container, root may look at a process only as its user. */
+    return process_read_environment(move, NULL) == 0 ? 0 : move_as_owner(move, process_read_environment, err);
+}
+
+int process_find(struct move *move, struct err *err)
+{
+    pid_t pid;
+    pid_t stray = 0;
+
+    move->patroni = 0;
+    for (AUTO(folder) processes = folder_of("/proc"); proc_next(&processes, &pid);) {
+        json_auto_t *words = process_read_words(pid, "cmdline");
+        const char *program = process_match(pid, words, move_fact(move, "file"));
+        if (!program)
+            continue;
+        const struct path unit = process_find_unit(pid);
+        stray = pid;
+        if (!unit.text[0] || (move->has_begun && !pick_is(move->record, "unit", unit.text)))
+            continue;
+        pick_put_text(move->record, "unit", unit.text);
+        return process_take(move, pid, words, program, err);
+    }
+    if (stray)
+        return err_set(err, ERR_REFUSED,
+                       "Patroni (process %d) is not the main process of %s, so rmctl cannot keep it stopped",
+                       (int)stray, move->has_begun ? move_fact(move, "unit") : "a systemd service");
+    return 0;
+}
+
+bool process_holds_watchdog(const struct move *move)
+{
+    const char *device = pick_text(move->seen, "config.watchdog.device");
+
+    for (AUTO(folder) files = folder_of(path_of("/proc/%d/fd", (int)move->patroni).text); folder_next(&files);)
+        if (file_is_same(system_process_link(move->patroni, path_of("fd/%s", files.name).text).text,
+                         device[0] ? device : "/dev/watchdog"))
+            return true;
+    return false;
+}
+
+/* Python's messages are dropped, because Patroni's warnings can quote its configuration. */
+static int process_run_script(struct move *move, const char *request, struct buf *output, struct err *err)
+{
+    const json_t *variables = move->environment ? move->environment : pick(move->record, "environment");
+    const char **env = memory_new((json_array_size(variables) + 1) * sizeof *env);
+    AUTO(buf) script = { .max = WORDS_BYTES_MAX };
+
+    EACH_ITEM (variable, variables)
+        env[variable_at] = pick_text(variable, "");
+    for (size_t i = 0; i < ARRAY_LEN(script_lines); i++)
+        buf_add(&script, script_lines[i]);
+    buf_put_u8(&script, 0);
+    const char *const argv[] = { move_fact(move, "python"), "-B", "-c", (const char *)script.bytes, request, NULL };
+    int failed = system_act_as(&move->owner, err);
+    if (!failed)
+        failed = program_run(&(struct program){ .argv = argv,
+                                                .env = env,
+                                                .directory = move_fact(move, "directory"),
+                                                .name = argv[0],
+                                                .output = output,
+                                                .log = PROGRAM_SILENT,
+                                                .tied = true,
+                                                .alone = true },
+                             err);
+    system_act_as_root();
+    free((void *)env);
+    return failed;
+}
+
+int process_ask(struct move *move, json_t *patches, struct err *err)
+{
+    json_auto_t *request =
+        json_pack("{s:s, s:s, s:O*, s:o*}", "program", move_fact(move, "program"), "file", move_fact(move, "file"),
+                  "members", pick(move->record, "plan.members"), "patches", patches);
+    AUTO_TEXT text = json_dumps(request, JSON_COMPACT | JSON_ENSURE_ASCII);
+    AUTO(buf) output = { .max = ANSWER_BYTES_MAX };
+
+    if (process_run_script(move, text, &output, err) < 0)
+        return err_wrap(err, "could not run Patroni's Python");
+    json_auto_t *seen = json_loadb((const char *)output.bytes, output.length, 0, NULL);
+    if (!pick(seen, "members"))
+        return err_set(err, ERR_REFUSED, "could not ask Patroni: %s",
+                       seen ? pick_text(seen, "error") : "its answer is not valid JSON");
+    json_decref(move->seen);
+    move->seen = json_incref(seen);
+    return 0;
+}

@@ -1,0 +1,129 @@
+/* report.c - the report of the check, as JSON and as text. docs/reference/patroni.md describes its members. */
+#include "cli/patroni/move.h"
+
+#include "base/shell.h"
+#include "base/text.h"
+#include "cli/say.h"
+
+static const struct {
+    const char *name;
+    const char *heading;
+} fates[] = {
+    [FATE_CARRIED] = { "carried_over", "Carried over" },
+    [FATE_UNNEEDED] = { "not_needed", "Not needed" },
+    [FATE_LOST] = { "no_successor", "Without a successor" },
+};
+
+json_t *report_new(void)
+{
+    return json_pack(
+        "{s:i, s:[], s:[], s:[], s:[], s:[sssss], s:[sssss]}", "version", 1, "order", "settings", "refusals",
+        "needs_acceptance", "effects",
+        "The move creates the role and the database repmgr, and adds rules for them to pg_hba.conf.",
+        "It pauses and stops Patroni, and keeps systemd from starting it. PostgreSQL keeps running.",
+        "A host's health checks fail from the stop of its Patroni until raftmgr has taken over.",
+        "There is no automatic failover until all hosts have moved. Two data nodes then need a witness.",
+        "A failover begins after 5 s of silence. \"rmctl config set timeouts default\" shortens that to 1 s.",
+        "cannot_see", "confd, vip-manager and other readers of Patroni's store: its keys expire after the move",
+        "scripts that call patronictl, or change something through the REST API",
+        "configuration management that starts Patroni without its unit, or replaces pg_hba.conf",
+        "firewalls between the hosts, which must let raftmgr's port pass",
+        "the settings of the other hosts, and members that have been down for long");
+}
+
+void report_setting(struct move *move, const char *source, const char *key, enum fate fate, const char *accept,
+                    const char *text)
+{
+    json_t *open = pick(move->report, "needs_acceptance");
+
+    (void)json_array_append_new(pick(move->report, "settings"),
+                                json_pack("{s:s, s:s, s:s, s:s, s:s?}", "key", key, "source", source, "fate",
+                                          fates[fate].name, "text", text, "accept", accept));
+    if (accept && !move_accepts(move, accept) && !pick_row(open, "", accept))
+        (void)json_array_append_new(open, json_string(accept));
+}
+
+void report_refusal(struct move *move, const char *name, const char *format, ...)
+{
+    char text[ERR_TEXT_MAX];
+
+    TEXT_PRINT_ARGUMENTS(text, sizeof text, format);
+    json_t *refusal = json_pack("{s:s}", "name", name);
+    pick_put_text(refusal, "text", text);
+    (void)json_array_append_new(pick(move->report, "refusals"), refusal);
+}
+
+static void report_print_settings(const json_t *report, enum fate fate)
+{
+    printf("\n%s:\n", fates[fate].heading);
+    if (!pick_row(pick(report, "settings"), "fate", fates[fate].name))
+        puts("  nothing");
+    EACH_ITEM (setting, pick(report, "settings")) {
+        if (!pick_is(setting, "fate", fates[fate].name))
+            continue;
+        printf("  %-7s %-47s %s", pick_text(setting, "source"), pick_text(setting, "key"), pick_text(setting, "text"));
+        if (pick_flag(setting, "accept"))
+            printf(" (--accept %s)", shell_word(pick_text(setting, "accept")).text);
+        putchar('\n');
+    }
+}
+
+static void report_print_list(const char *heading, const json_t *list, const char *path)
+{
+    if (json_array_size(list) > 0)
+        printf("\n%s:\n", heading);
+    EACH_ITEM (item, list)
+        printf("  - %s\n", pick_text(item, path));
+}
+
+void report_print(const struct move *move)
+{
+    const json_t *report = move->report;
+    const char *name;
+    json_t *value;
+
+    if (move->cli->options.json) {
+        (void)json_dumpf(report, stdout, JSON_INDENT(2));
+        putchar('\n');
+        return;
+    }
+    printf("%s is %s of the cluster %s, with Patroni %s in %s.\n", pick_text(report, "name"),
+           move_leads(move) ? "the leader" : "a replica", pick_text(report, "scope"),
+           pick_text(report, "patroni_version"), pick_text(report, "unit"));
+    for (enum fate fate = FATE_CARRIED; fate <= FATE_LOST; fate++)
+        report_print_settings(report, fate);
+    puts("\nThe new raftmgr.conf:");
+    json_object_foreach (pick(report, "raftmgr_conf"), name, value)
+        printf("  %s = '%s'\n", name, json_string_value(value));
+    report_print_list("What changes", pick(report, "effects"), "");
+    report_print_list("What this check cannot see", pick(report, "cannot_see"), "");
+    report_print_list("What prevents the move", pick(report, "refusals"), "text");
+    printf("\nOrder of the move:");
+    EACH_ITEM (member, pick(report, "order"))
+        printf("%s %s", member_at ? "," : "", pick_text(member, ""));
+    puts("\nEach command waits for the other hosts, so give each a terminal of its own, or use --no-wait.");
+    (void)fflush(stdout);
+}
+
+int report_conclude(struct move *move, struct err *err)
+{
+    const json_t *refusals = pick(move->report, "refusals");
+    const json_t *open = pick(move->report, "needs_acceptance");
+    bool is_printed = move->cli->options.dry_run;
+    char names[ERR_TEXT_MAX] = "";
+
+    EACH_ITEM (refusal, refusals)
+        if (refusal_at > 0 && !is_printed)
+            say(SAY_ERROR, "%s", pick_text(refusal, "text"));
+    if (json_array_size(refusals) > 0)
+        return err_set(err, ERR_REFUSED, "this host cannot move: %s", pick_text(json_array_get(refusals, 0), "text"));
+    EACH_ITEM (setting, pick(move->report, "settings"))
+        if (!is_printed && pick_row(open, "", pick_text(setting, "accept")))
+            say(SAY_WARNING, "%s has no successor: %s", pick_text(setting, "key"), pick_text(setting, "text"));
+    EACH_ITEM (name, open)
+        text_add(names, sizeof names, ",", "%s", pick_text(name, ""));
+    if (!names[0])
+        return 0;
+    return err_set(err, ERR_REFUSED, "some features have no successor. To move without them, add --accept %s",
+                   shell_word(names).text);
+}

@@ -1,0 +1,178 @@
+/*
+ * settings.c - lists each of Patroni's settings, and those of its unit, with what becomes of it.
+ *
+ * The report gets no values, because any parameter, command or unknown key can contain a password.
+ */
+#include "cli/patroni/move.h"
+
+#include <fnmatch.h>
+
+/* systemd or the login sets these variables, or they only concern Patroni. */
+#define OWN_VARIABLES                                                                                                  \
+    "@(PATRONI*|PYTHON*|VIRTUAL_ENV|?(PG_)MALLOC_ARENA_MAX|PATH|HOME|USER|LOGNAME|SHELL|SHLVL|?(OLD)PWD|_|LANG*|LC_*|" \
+    "INVOCATION_ID|JOURNAL_STREAM|NOTIFY_SOCKET|SYSTEMD_*|WATCHDOG_*|MEMORY_PRESSURE_*|*_DIRECTORY|PGDATA)"
+#define UNIT_LIMITS "@(Limit*|Memory*|CPU*|IO*|NUMA*|Nice|Slice|UMask|ExecStartP*|RequiresMountsFor|Supplementary*)"
+
+enum where { LOCAL = 1, DYNAMIC = 2, BOTH = LOCAL | DYNAMIC };
+
+struct rule {
+    enum where where;
+    const char *keys;
+    enum fate fate;
+    const char *accept;
+    const char *text;
+};
+
+static const struct rule rules[] = {
+#define CARRIED(where, keys, text) { where, keys, FATE_CARRIED, NULL, text },
+#define UNNEEDED(where, keys, text) { where, keys, FATE_UNNEEDED, NULL, text },
+#define LOST(where, keys, accept, text) { where, keys, FATE_LOST, accept, text },
+#include "cli/patroni/settings.def"
+};
+
+static bool settings_match(const char *pattern, const char *key)
+{
+    return fnmatch(pattern, key, FNM_EXTMATCH) == 0;
+}
+
+static struct rule settings_find_rule(const char *key)
+{
+    for (size_t i = 0; i < ARRAY_LEN(rules); i++)
+        if (settings_match(rules[i].keys, key))
+            return rules[i];
+    return (struct rule){ BOTH, NULL, FATE_LOST, key, "rmctl does not know this key" };
+}
+
+static struct rule settings_unneeded(const char *why)
+{
+    return (struct rule){ .fate = FATE_UNNEEDED, .text = why };
+}
+
+/* Debian's script for a new replica only wraps pg_basebackup. */
+static bool settings_is_plain_copy(const json_t *server, const char *method)
+{
+    return strcmp(method, "basebackup") == 0 ||
+           strstr(pick_text(json_object_get(server, method), "command"), "/pg_clonecluster_patroni");
+}
+
+/* Finds the rule for the list of clone methods, and for the sections that describe them under names of their own. */
+static bool settings_judge_method(const struct move *move, const char *key, struct rule *ret)
+{
+    const json_t *server = pick(move->seen, "config.postgresql");
+    const json_t *methods =
+        pick(server, pick(server, "create_replica_methods") ? "create_replica_methods" : "create_replica_method");
+    bool is_list = settings_match("postgresql.create_replica_method?(s)", key);
+    bool found = is_list;
+    bool plain = true;
+
+    EACH_ITEM (method, methods) {
+        const char *name = pick_text(method, "");
+        if (is_list || (!ret->keys && settings_match(text_of("postgresql.%s.*", name).text, key))) {
+            found = true;
+            plain = plain && settings_is_plain_copy(server, name);
+        }
+    }
+    if (found)
+        *ret = plain ? settings_unneeded("raftmgr clones with pg_basebackup too")
+                     : settings_find_rule("postgresql.create_replica_methods");
+    return found;
+}
+
+static struct rule settings_judge(const struct move *move, enum where where, const char *key, const json_t *value)
+{
+    const json_t *mode = pick(move->seen, "config.watchdog.mode");
+    struct rule rule = settings_find_rule(key);
+
+    if (settings_judge_method(move, key, &rule) || !rule.keys)
+        return rule;
+    if (!(rule.where & where))
+        return settings_unneeded("Patroni ignores it in this place");
+    if (strcmp(key, "tags.sync_priority") == 0 && pick_number(value, "", 1) <= 1)
+        return settings_find_rule("tags.nosync");
+    if (strcmp(key, "restapi.verify_client") == 0 && !pick_is(value, "", "required"))
+        return settings_find_rule("restapi.allowlist");
+    if (rule.fate == FATE_LOST && !pick_flag(mode && settings_match("watchdog.*", key) ? mode : value, ""))
+        return settings_unneeded("it is off");
+    return rule;
+}
+
+/* pg_basebackup's options may also be a list of names and one-member objects. */
+static void settings_walk(struct move *move, enum where where, const char *key, json_t *value)
+{
+    const char *name;
+    json_t *member;
+
+    if (json_object_size(value) > 0 && strcmp(key, "bootstrap.dcs") != 0) {
+        json_object_foreach (value, name, member)
+            if (strcmp(name, PLAN_KEY) != 0)
+                settings_walk(move, where, text_of("%s%s%s", key, key[0] ? "." : "", name).text, member);
+    } else if (json_is_array(value) && strcmp(key, "postgresql.basebackup") == 0) {
+        EACH_ITEM (option, value)
+            settings_walk(move, where, json_is_string(option) ? text_of("%s.%s", key, pick_text(option, "")).text : key,
+                          option);
+    } else if (key[0]) {
+        const struct rule rule = settings_judge(move, where, key, value);
+        report_setting(move, where == LOCAL ? "local" : "dynamic", key, rule.fate, rule.accept, rule.text);
+    }
+}
+
+/* PostgreSQL has inherited these from Patroni's unit, and loses them when raftmgrd next starts it. */
+static void settings_list_unit(struct move *move)
+{
+    EACH_ITEM (variable, move->environment) {
+        const char *pair = pick_text(variable, "");
+        const struct path name = text_of("%.*s", (int)strcspn(pair, "="), pair);
+        if (!settings_match(OWN_VARIABLES, name.text) ||
+            (strcmp(name.text, "PATH") == 0 && strstr(pick_text(move->unit, "Environment"), pair)))
+            report_setting(move, "environment", name.text, FATE_LOST, "environment",
+                           "if PostgreSQL or its archive_command needs it, add it to raftmgrd's unit");
+    }
+    EACH_ITEM (directive, pick(move->unit, "directives")) {
+        const char *name = pick_text(directive, "");
+        const char *value = settings_match("Exec*", name) ? "..." : pick_text(move->unit, name);
+        if (settings_match(UNIT_LIMITS, name))
+            report_setting(move, "unit", text_of("%s=%s", name, value).text, FATE_LOST, NULL,
+                           "if PostgreSQL needs it, add it to raftmgrd's unit");
+    }
+}
+
+static void settings_lose(struct move *move, const char *name, const char *text)
+{
+    report_setting(move, "server", name, FATE_LOST, name, text);
+}
+
+/* Lists the losses that follow from several settings, or from the state of the server. */
+static void settings_list_effects(struct move *move)
+{
+    const json_t *server = pick(move->server, "settings");
+    bool has_mode = pick_flag(move->seen, "dynamic.synchronous_mode");
+    bool strict = pick_is(move->record, "plan.durability", "strict");
+
+    if (settings_match("require?(d)", pick_text(move->seen, "config.watchdog.mode")) ||
+        pick_flag(move->record, "has_watchdog"))
+        settings_lose(move, "watchdog", settings_find_rule("watchdog.mode").text);
+    if (strict && !has_mode)
+        settings_lose(move, "synchronous_standby_names",
+                      "commits keep waiting, but for any standby without nosync, and for no other program");
+    if (strict && has_mode && pick_number(move->record, "plan.synchronous_count", 1) > 1)
+        settings_lose(move, "synchronous_node_count",
+                      "strict commits wait for all of this number, whereas Patroni continues with one standby");
+    if ((strict || has_mode) && settings_match("@(off|local)", pick_text(server, "synchronous_commit")))
+        settings_lose(move, "synchronous_commit", "raftmgr turns it on; set it for a role or a database instead");
+    if (pick_number(server, "server_version_num", 0) < 140000 &&
+        pick_flag(move->seen, "config.postgresql.recovery_conf.restore_command"))
+        settings_lose(move, "restore_command", "with PostgreSQL 13, raftmgr uses it only for rewinds");
+    EACH_ITEM (slot, pick(move->server, "slots"))
+        if (pick_is(slot, "slot_type", "logical") && !pick_flag(slot, "failover") && !pick_flag(slot, "temporary") &&
+            !strstr(pick_text(server, "shared_preload_libraries"), "pg_failover_slots"))
+            report_setting(move, "server", text_of("slot %s", pick_text(slot, "slot_name")).text, FATE_LOST,
+                           "logical_slots", "a failover loses it until you convert it: see logical-replication.md");
+}
+
+void settings_classify(struct move *move)
+{
+    settings_walk(move, LOCAL, "", pick(move->seen, "local"));
+    settings_walk(move, DYNAMIC, "", pick(move->seen, "dynamic"));
+    settings_list_unit(move);
+    settings_list_effects(move);
+}

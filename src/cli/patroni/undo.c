@@ -1,0 +1,271 @@
+/* undo.c - the way back to Patroni, from any step of the move. The primary's host goes first: see gates.c. */
+#include "cli/patroni/move.h"
+
+#include <fnmatch.h>
+
+#include "base/file.h"
+#include "base/memory.h"
+#include "base/our_file.h"
+#include "base/text.h"
+#include "cli/await.h"
+#include "cli/say.h"
+#include "cli/setup/detach_host.h"
+#include "pg/patroni_server.h"
+
+/* -- may this host leave raftmgr? --------------------------------------------------------------------------------- */
+
+static int undo_find_role(struct move *move, struct err *err)
+{
+    AUTO(status) status = { 0 };
+    char hint[HINT_SIZE];
+
+    if (status_ask(move->cli, &status, hint, err) < 0 || !status_own_member(&status)->given)
+        return move_wait_for(move, "raftmgrd to know the cluster");
+    if (status.source.given || !pick_is(move->record, "system_identifier", status.cluster.system_identifier) ||
+        !file_is_same(move->cli->settings.data_directory, move_fact(move, "data_directory")))
+        return err_set(err, ERR_REFUSED,
+                       "Patroni's configuration does not fit after an upgrade, a restore or a demotion of the cluster");
+    if (move->cli->options.force && !status.paused && !status_own_member(&status)->is_primary)
+        return err_set(err, ERR_REFUSED, "raftmgr still manages the primary, which must return to Patroni first");
+    pick_put(move->record, "was_primary", json_boolean(status_own_member(&status)->is_primary));
+    return 0;
+}
+
+/* Warns of what was set in raftmgr since the move. Patroni would remove rules and slots at once, so they need consent.
+ */
+static int undo_check_losses(struct move *move, struct err *err)
+{
+    struct cli *cli = move->cli;
+    json_auto_t *export = NULL;
+    bool loses_rules = false;
+    char slots[TEXT_SIZE] = "";
+
+    int failed =
+        control_ask(cli->settings.control_socket, "config_export", NULL, CONTROL_WAIT_MS, &export, cli->hint, err);
+    if (failed)
+        return failed;
+    AUTO_TEXT text = strdup(pick_text(export, "text"));
+    for (char *rest = text, *line; (line = strsep(&rest, "\n"));) {
+        bool is_rule = strncmp(line, "hba", strlen("hba")) == 0 && pick_flag(move->record, "writes_hba");
+        if (is_rule || fnmatch("@(postgresql.|virtual_address|pgbouncer)*", line, FNM_EXTMATCH) == 0)
+            say(SAY_WARNING, "Patroni lacks this setting, unless you have added it there: %s", line);
+        loses_rules = loses_rules || is_rule;
+    }
+    if (loses_rules && !move_accepts(move, "pg_hba"))
+        return err_set(err, ERR_REFUSED,
+                       "Patroni will replace pg_hba.conf. Add these rules to its pg_hba, and use --accept pg_hba");
+    AUTO_TEXT record = json_dumps(move->record, JSON_COMPACT);
+    failed = patroni_server_list_new_slots(cli->settings.conninfo, cli->settings.passfile, record, slots, err);
+    if (failed == -ERR_NOT_FOUND)
+        say(SAY_WARNING, "Patroni will drop any slot that is not in its slots or ignore_slots");
+    if (!failed && slots[0] && !move_accepts(move, "slots"))
+        return err_set(
+            err, ERR_REFUSED,
+            "Patroni will drop these slots: %s. Add them to its slots or ignore_slots, and use --accept slots", slots);
+    return failed == -ERR_NOT_FOUND ? 0 : failed;
+}
+
+/* Also notes the members that must return before Patroni is resumed. One that was removed after the move need not. */
+static int undo_find_settled(struct move *move, struct err *err)
+{
+    AUTO(status) status = { 0 };
+    json_auto_t *members = json_array();
+    char hint[HINT_SIZE];
+
+    int failed = status_ask(move->cli, &status, move->cli->hint, err);
+    if (failed)
+        return failed;
+    if (status.operation.given || status.change.open)
+        return move_wait_for(move, "raftmgr to finish its operation");
+    if (!status_own_member(&status)->is_primary)
+        return err_set(err, ERR_REFUSED, "%s is the primary now, and must return first", status.primary.node_name);
+    EACH (member, status.members)
+        if (member->is_data && !move_member(move, member->node_name))
+            return err_set(err, ERR_REFUSED, "Patroni does not know the node %s: remove it first", member->node_name);
+    if (status_own_member(&status)->runs_as_standby ||
+        (status_own_member(&status)->runs_as_primary &&
+         detach_check_standbys(&status, move->cli->settings.node_id, hint, NULL) < 0))
+        return move_wait_for(move, "the primary to accept writes, and all standbys to stream");
+    EACH_ITEM (member, pick(move->record, "plan.members"))
+        if (move_record_step(move->record) < MOVE_DONE || move_record_has_moved(status.json, pick_text(member, "name")))
+            (void)json_array_append(members, member);
+    pick_put(pick(move->record, "plan"), "members", json_incref(members));
+    return 0;
+}
+
+static int undo_request(struct move *move, const char *name, struct err *err)
+{
+    json_auto_t *result = NULL;
+
+    return control_ask(move->cli->settings.control_socket, name, NULL, CONTROL_WAIT_MS, &result, move->cli->hint, err);
+}
+
+/* After the pause and the note of the detachment, no member promotes a standby or ends the pause. */
+static int undo_leave_as_primary(struct move *move, struct err *err)
+{
+    int failed = move_await(move, undo_find_settled, err);
+
+    if (!failed)
+        failed = move_as_owner(move, undo_check_losses, err);
+    if (failed || move->cli->options.dry_run)
+        return failed;
+    failed = undo_request(move, "pause", err);
+    if (!failed)
+        failed = move_await(move, undo_find_settled, err);
+    return failed ? failed : undo_request(move, "detach", err);
+}
+
+static int undo_find_primary_returned(struct move *move, struct err *err)
+{
+    return process_ask(move, NULL, err) < 0 ? move_wait_for(move, "Patroni: %s", err->text)
+                                            : gate_primary_has_returned(move, err);
+}
+
+static int undo_leave_as_standby(struct move *move, struct err *err)
+{
+    const struct cli *cli = move->cli;
+
+    if (cli->config_path[0] && file_exists(our_file_path(OUR_FILE_UNFINISHED, cli->settings.state_directory).text))
+        return err_set(err, ERR_REFUSED, "raftmgr has not finished a clone or a rewind of this node");
+    if (cli->options.dry_run || cli->options.force || move->patroni)
+        return 0;
+    return move_await_others(move, undo_find_primary_returned, err);
+}
+
+/* Patroni's code is run first, so that raftmgr does not leave a host from which Patroni has been removed. */
+static int undo_leave(struct move *move, struct err *err)
+{
+    bool has_config = file_exists(host_cluster_config(move->cli->cluster).text);
+    json_auto_t *unit = unit_read(move_fact(move, "unit"));
+
+    if (!pick_is(unit, "LoadState", "loaded") || !file_exists(move_fact(move, "file")))
+        return err_set(err, ERR_REFUSED, "Patroni cannot start: %s is masked or missing, or '%s' is missing",
+                       move_fact(move, "unit"), move_fact(move, "file"));
+    int failed = process_ask(move, NULL, err);
+    if (!failed && has_config)
+        failed = move_load_settings(move, err);
+    bool is_member = has_config && move_is_member(move);
+    pick_put(move->record, "was_member", json_boolean(is_member));
+    pick_put(move->record, "was_primary", json_boolean(!is_member && !server_is_standby(move)));
+    /* A standby's daemon may have no majority left by the time that the primary has returned. */
+    if (!failed && is_member && gate_primary_has_returned(move, err) != 0) {
+        failed = move->cli->options.dry_run ? 0 : move_control_daemon(move, "start", err);
+        if (!failed)
+            failed = move_await(move, undo_find_role, err);
+    }
+    if (failed || !pick_flag(move->record, "was_primary"))
+        return failed ? failed : undo_leave_as_standby(move, err);
+    return is_member ? undo_leave_as_primary(move, err) : 0;
+}
+
+/* -- the return of Patroni ---------------------------------------------------------------------------------------- */
+
+/* A server that cannot be started here, for example because another one was promoted, is Patroni's to repair. */
+static void undo_start_server(struct move *move)
+{
+    struct err problem = { 0 };
+
+    if (server_ensure(move, &problem) < 0)
+        say(SAY_WARNING, "PostgreSQL stays stopped: %s", problem.text);
+}
+
+static int undo_return(struct move *move, struct err *err)
+{
+    if (!move->patroni && unit_is_blocked(move))
+        undo_start_server(move);
+    return unit_unblock(move, err);
+}
+
+static int undo_find_patroni(struct move *move, struct err *err)
+{
+    if (process_find(move, err) < 0 || (move->patroni && process_ask(move, NULL, err) < 0))
+        return move_wait_for(move, "Patroni: %s", err->text);
+    if (!move->patroni || pick_flag(move->seen, "silent"))
+        return move_wait_for(move, "Patroni to start, and to reach its store");
+    return 0;
+}
+
+static int undo_find_leader(struct move *move, struct err *err)
+{
+    int failed = undo_find_patroni(move, err);
+
+    EACH_ITEM (probe, pick(move->seen, "members"))
+        if (pick_flag(probe, "leads"))
+            return failed;
+    return failed ? failed : move_wait_for(move, "Patroni to make the primary its leader");
+}
+
+/* Tells the other hosts that they may return. A plan with another ID belongs to a later move, and stays. */
+static int undo_announce(struct move *move, struct err *err)
+{
+    bool cancels =
+        pick_flag(move->record, "was_primary") || (move_leads(move) && !pick_flag(move->record, "was_member"));
+
+    if (!cancels ||
+        (pick(move->seen, SEEN_PLAN ".id") && !pick_is(move->seen, SEEN_PLAN ".id", move_fact(move, "plan.id"))))
+        return 0;
+    json_t *plan = json_deep_copy(pick(move->record, "plan"));
+    pick_put(plan, "returning", json_true());
+    return process_ask(move, json_pack("[{s:b, s:o}]", "pause", true, PLAN_KEY, plan), err);
+}
+
+/* Whichever host returns last resumes Patroni. */
+static int undo_resume(struct move *move, struct err *err)
+{
+    bool stays_paused = pick_flag(move->record, "plan.was_paused");
+
+    int failed = unit_start(move, err);
+    if (!failed)
+        failed = move_await(move, undo_find_patroni, err);
+    if (!failed && pick_flag(move->seen, "dynamic.pause"))
+        undo_start_server(move);
+    if (!failed)
+        failed = undo_announce(move, err);
+    if (!failed && !move->cli->options.force)
+        failed = move_await(move, undo_find_leader, err);
+    if (failed)
+        return failed;
+    say(SAY_NOTICE, "Patroni manages this server again");
+    if (!pick(move->seen, SEEN_PLAN ".id"))
+        return 0;
+    failed = gate_all_have_returned(move, err);
+    if (failed == MOVE_WAITS)
+        say_advice(SAY_NOTICE, advice_on(move->waiting, "rmctl migrate --undo"),
+                   "Patroni stays paused until all hosts have returned. Next, run");
+    if (failed)
+        return failed == MOVE_WAITS ? 0 : failed;
+    failed =
+        process_ask(move, json_pack("[{s:o, s:n}]", "pause", stays_paused ? json_true() : json_null(), PLAN_KEY), err);
+    if (!failed)
+        say(SAY_NOTICE, "all hosts have returned, and Patroni %s",
+            stays_paused ? "stays paused, as it was before the move" : "is resumed");
+    return failed;
+}
+
+int undo_run(struct move *move, struct err *err)
+{
+    static move_fn *const steps[MOVE_STEPS] = {
+        [MOVE_RELEASE] = release_host,
+        [MOVE_RETURN] = undo_return,
+        [MOVE_RESUME] = undo_resume,
+    };
+    enum move_step step = move_record_step(move->record);
+
+    int failed = process_find(move, err);
+    if (!failed && step < MOVE_RELEASE)
+        failed = undo_leave(move, err);
+    if (!failed && move->cli->options.dry_run)
+        say(SAY_NOTICE, "this host can return to Patroni, %s",
+            pick_flag(move->record, "was_primary") ? "and must be the first" : "after the primary's host");
+    if (failed || move->cli->options.dry_run)
+        return failed;
+    failed = move_control_daemon(move, "disable", err);
+    for (step = step < MOVE_RELEASE ? MOVE_RELEASE : step; !failed && step < MOVE_STEPS; step++) {
+        failed = move_record_write(move->cli->cluster, move->record, step, err);
+        if (!failed)
+            failed = steps[step](move, err);
+    }
+    if (!failed && pick_flag(move->record, "was_member"))
+        say(SAY_HINT, "restart this server with patronictl at a quiet time, and before you remove raftmgr's package");
+    return failed ? failed : move_record_remove(move->cli->cluster, err);
+}

@@ -1,0 +1,101 @@
+/* patroni_server.c - the SQL of the move from Patroni. See patroni_server.h. */
+#include "pg/patroni_server.h"
+
+#include "base/text.h"
+#include "core/types.h"
+#include "pg/connections/client.h"
+#include "pg/connections/conninfo.h"
+
+#define SESSION_OPTIONS "-c search_path= -c statement_timeout=30s -c client_encoding=UTF8 " CONNINFO_READ_COMMITTED
+
+/* Whole rows of pg_replication_slots are taken, because its columns differ between the versions. */
+static const char describe_sql[] =
+    "SELECT json_build_object("
+    " 'is_standby', pg_is_in_recovery(),"
+    " 'streams', EXISTS (SELECT FROM pg_stat_wal_receiver WHERE status = 'streaming'),"
+    " 'has_role', EXISTS (SELECT FROM pg_roles WHERE rolname = 'repmgr'),"
+    " 'system_identifier', (SELECT system_identifier::text FROM pg_control_system()),"
+    " 'pending', EXISTS (SELECT FROM pg_settings WHERE pending_restart),"
+    " 'settings', (SELECT json_object_agg(name, setting) FROM pg_settings WHERE name IN ('data_directory', 'hba_file',"
+    "  'server_version_num', 'max_replication_slots', 'max_wal_senders', 'synchronous_standby_names',"
+    "  'synchronous_commit', 'shared_preload_libraries', 'recovery_min_apply_delay')),"
+    " 'overridden', (SELECT json_agg(name) FROM pg_file_settings f JOIN pg_settings s USING (name)"
+    "  WHERE s.source = 'command line' AND f.sourcefile ~ '/postgresql[.]auto[.]conf$' AND f.setting <> s.setting),"
+    " 'slots', (SELECT json_agg(s) FROM pg_replication_slots s),"
+    " 'senders', (SELECT json_agg(r) FROM (SELECT r.application_name, r.usename, r.state,"
+    "  replay_lsn IS NOT NULL AND datid IS NULL AS is_standby"
+    "  FROM pg_stat_replication r JOIN pg_stat_activity USING (pid)) r))";
+
+static const char drop_sql[] =
+    "SELECT count(pg_drop_replication_slot(slot_name)) FROM pg_replication_slots s WHERE CASE slot_type"
+    " WHEN 'physical' THEN $1::jsonb ? slot_name"
+    " ELSE $2::jsonb ? slot_name AND pg_is_in_recovery() AND NOT active AND NOT to_jsonb(s) @> '{\"synced\": true}' "
+    "END";
+
+static const char make_sql[] =
+    "SELECT count(pg_create_physical_replication_slot(name, true)) FROM json_array_elements_text($1::json) AS name"
+    " WHERE name NOT IN (SELECT slot_name FROM pg_replication_slots)";
+
+static const char new_sql[] =
+    "SELECT string_agg(slot_name, ', ') FROM pg_replication_slots WHERE NOT temporary"
+    " AND slot_name !~ '^(raftmgr_|repmgr_slot_)' AND NOT ($1::jsonb -> 'permanent_slots') ? slot_name"
+    " AND NOT ($1::jsonb #> '{plan,members}') @> jsonb_build_array(jsonb_build_object('slot', slot_name))";
+
+char *patroni_server_describe(const char *superuser, struct err *err)
+{
+    const char *const keys[] = { "user", "dbname", "connect_timeout", "options", NULL };
+    const char *const values[] = { superuser, "postgres", "10", SESSION_OPTIONS, NULL };
+    AUTO_CONNECTION connection = client_connect(keys, values, "PostgreSQL as Patroni's superuser", err);
+    AUTO_ROWS rows =
+        connection ? client_query(connection, describe_sql, 0, NULL, "PostgreSQL refused a query", err) : NULL;
+    char *text = rows ? strdup(PQgetvalue(rows, 0, 0)) : NULL;
+
+    if (rows && !text)
+        (void)err_set(err, ERR_MEMORY, "out of memory");
+    return text;
+}
+
+/* Runs a query with up to two parameters. ret, of size TEXT_SIZE, gets its only value, and may be NULL. */
+static int patroni_server_ask(const char *conninfo, const char *passfile, const char *sql, const char *first,
+                              const char *second, char *ret, struct err *err)
+{
+    const char *const keys[] = { "dbname", "passfile", "application_name", "connect_timeout", "options", NULL };
+    const char *const values[] = { conninfo, passfile, "rmctl", "10", SESSION_OPTIONS, NULL };
+    const char *const parameters[] = { first, second };
+    AUTO_CONNECTION connection = client_connect(keys, values, "PostgreSQL", err);
+
+    if (!connection)
+        return PQpingParams(keys, values, 1) == PQPING_NO_RESPONSE ? -ERR_NOT_FOUND : -ERR_DB_CONN;
+    AUTO_ROWS rows = client_query(connection, sql, (first != NULL) + (second != NULL), parameters,
+                                  "PostgreSQL refused a query", err);
+    if (rows && ret)
+        (void)text_print(ret, TEXT_SIZE, "%s", PQgetvalue(rows, 0, 0));
+    return rows ? 0 : -ERR_DB_QUERY;
+}
+
+int patroni_server_is_standby(const char *conninfo, const char *passfile, bool *ret, struct err *err)
+{
+    char answer[TEXT_SIZE] = "";
+
+    int failed = patroni_server_ask(conninfo, passfile, "SELECT pg_is_in_recovery()", NULL, NULL, answer, err);
+    if (!failed)
+        *ret = answer[0] == 't';
+    return failed;
+}
+
+int patroni_server_drop_slots(const char *conninfo, const char *passfile, const char *names, const char *copies,
+                              struct err *err)
+{
+    return patroni_server_ask(conninfo, passfile, drop_sql, names, copies, NULL, err);
+}
+
+int patroni_server_make_slots(const char *conninfo, const char *passfile, const char *names, struct err *err)
+{
+    return patroni_server_ask(conninfo, passfile, make_sql, names, NULL, NULL, err);
+}
+
+int patroni_server_list_new_slots(const char *conninfo, const char *passfile, const char *record, char *ret,
+                                  struct err *err)
+{
+    return patroni_server_ask(conninfo, passfile, new_sql, record, NULL, ret, err);
+}

@@ -1,0 +1,26 @@
+/*
+ * patroni_server.h - the SQL of the move from Patroni. These calls block.
+ *
+ * Those with a conninfo use raftmgr's role, and return ERR_NOT_FOUND if no server responds, ERR_DB_CONN or
+ * ERR_DB_QUERY. Lists of names are JSON texts.
+ */
+#ifndef RAFTMGR_PG_PATRONI_SERVER_H
+#define RAFTMGR_PG_PATRONI_SERVER_H
+
+#include "base/err.h"
+
+/* Returns the settings, slots and standbys of the server in libpq's environment as JSON, for free(), or NULL. */
+char *patroni_server_describe(const char *superuser, struct err *err);
+
+/* *ret stays as it is after an error. */
+int patroni_server_is_standby(const char *conninfo, const char *passfile, bool *ret, struct err *err);
+
+/* Drops these physical slots, and on a standby the unused logical slots of `copies`. A slot in use is an error. */
+int patroni_server_drop_slots(const char *conninfo, const char *passfile, const char *names, const char *copies,
+                              struct err *err);
+int patroni_server_make_slots(const char *conninfo, const char *passfile, const char *names, struct err *err);
+/* Lists the slots that are neither raftmgr's nor known to Patroni by the record of the move. Size TEXT_SIZE. */
+int patroni_server_list_new_slots(const char *conninfo, const char *passfile, const char *record, char *ret,
+                                  struct err *err);
+
+#endif

@@ -1,0 +1,243 @@
+/* test_patroni_check.c - what the move from Patroni refuses, carries over and waits for, each beside its harmless twin.
+ */
+#include "unit.h"
+
+#include "base/memory.h"
+#include "cli/patroni/move.h"
+
+/* The texts use single quotes in place of JSON's double ones. */
+#define LEADER "{'name': 'db1', 'role': 'leader', 'state': 'running', 'host': 'a', 'slot': 'db1'}"
+#define WITH_REPLICA(more)                                                                                             \
+    "'cluster': {'members': [" LEADER ", {'name': 'db2', 'role': 'replica', 'state': 'running', 'slot': 'db2'" more    \
+    "}]}"
+#define PROBES(first, second) "'members': [{'name': 'db1', " first "}, {'name': 'db2', " second "}]"
+#define ANSWERS "'patroni': 'answers'"
+#define LEADS ANSWERS ", 'leads': true, 'primary': true"
+#define MOVED "'patroni': 'absent', 'daemon': true, 'server': true"
+#define PLAN(more)                                                                                                     \
+    "'dynamic': {'raftmgr_move': {'id': 'x', 'leader': 'db1', 'members': [{'name': 'db1'}, {'name': 'db2'}]" more "}}" \
+                                                                                                                  ", "
+#define BLOCKED ", 'blocked': {'db2': 7654}"
+#define RETURNING ", 'returning': true"
+#define SLOT(more) "'server': {'slots': [{'slot_name': 's', " more "}]}"
+
+static const char sound[] = "'version': '4.1.5', " WITH_REPLICA("") ", " PROBES(
+    LEADS,
+    ANSWERS) ", 'unit': {'KillMode': 'process'},"
+             "'record': {'name': 'db1', 'directory': '/srv', 'data_directory': '/d', 'config_directory': '/d', 'file': "
+             "'/p.yml'},"
+             "'server': {'senders': [{'application_name': 'db2', 'state': 'streaming'}],"
+             " 'settings': {'server_version_num': '130000', 'max_replication_slots': '4', 'max_wal_senders': '2'}}";
+
+static struct cli cli;
+static struct move move = { .cli = &cli };
+
+static json_t *parse(const char *members)
+{
+    struct path text = text_of("{%s}", members);
+
+    for (char *at = text.text; (at = strchr(at, '\''));)
+        *at = '"';
+    json_t *value = json_loads(text.text, 0, NULL);
+    CU_ASSERT_PTR_NOT_NULL(value);
+    return value;
+}
+
+static void change(const char *members)
+{
+    json_auto_t *changes = parse(members);
+
+    CU_ASSERT_EQUAL(json_object_update_recursive(move.seen, changes), 0);
+}
+
+/* Checks the leader of a sound pair, after these changes. */
+static void check(const char *changes)
+{
+    json_decref(move.seen);
+    json_decref(move.report);
+    move.seen = parse(sound);
+    change(changes);
+    pick_put(move.seen, "config", json_incref(pick(move.seen, "local")));
+    move.record = pick(move.seen, "record");
+    move.server = pick(move.seen, "server");
+    move.unit = pick(move.seen, "unit");
+    move.environment = pick(move.seen, "environment");
+    move.report = report_new();
+    pick_put(move.record, "plan", plan_make(&move, "x"));
+    settings_classify(&move);
+    checks_find_refusals(&move);
+}
+
+static void expect(const char *changes, const char *found, const char *wanted)
+{
+    if (strcmp(found, wanted) != 0)
+        fprintf(stderr, "%s: '%s' instead of '%s'\n", changes, found, wanted);
+    CU_ASSERT_STRING_EQUAL(found, wanted);
+}
+
+static void refuses(void)
+{
+    static const char *const rows[][2] = {
+        { "", "" },
+        { "'version': '2.1.7'", "patroni_version" },
+        { "'server': {'settings': {'server_version_num': '120020'}}", "postgresql_version" },
+        { "'local': {'citus': {'group': 0}}", "citus" },
+        { "'dynamic': {'standby_cluster': {'host': 'far'}}", "standby_cluster" },
+        { "'dynamic': {'standby_cluster': {'host': ''}}", "" },
+        { "'cluster': {'members': [" LEADER "]}", "members" },
+        { "'local': {'restapi': {'keyfile_password': 'x'}}", "http_key" },
+        { "'unit': {'KillMode': 'mixed'}", "unit_stop" },
+        { "'unit': {'BoundBy': 'vip.service'}", "unit_dependents" },
+        { "'unit': {'WantedBy': 'vip.service'}", "" },
+        { "'server': {'is_standby': true}", "no_leader" },
+        { PROBES(LEADS, "'patroni': 'unknown'"), "unreachable" },
+        { "'server': {'senders': null}", "not_streaming" },
+        { "'server': {'senders': null}, " WITH_REPLICA(", 'tags': {'replicatefrom': 'db3'}"), "" },
+        { WITH_REPLICA(", 'pending_restart': true"), "pending_restart" },
+        { WITH_REPLICA(", 'scheduled_restart': {'schedule': 'soon'}"), "scheduled" },
+        { SLOT("'slot_type': 'physical'"), "absent_member" },
+        { SLOT("'slot_type': 'physical', 'temporary': true"), "" },
+        { SLOT("'slot_type': 'physical'") ", 'record': {'permanent_slots': {'s': null}}", "" },
+        { SLOT("'slot_type': 'physical'") ", 'dynamic': {'ignore_slots': [{'name': 's'}]}", "" },
+        { "'server': {'settings': {'max_replication_slots': '2'}}", "slots" },
+        { "'server': {'settings': {'max_wal_senders': '1'}}", "slots" },
+        { "'server': {'has_role': true}", "role_exists" },
+        { "'server': {'has_role': true}, 'record': {'has_password': true}", "" },
+    };
+
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        check(rows[i][0]);
+        expect(rows[i][0], pick_text(json_array_get(pick(move.report, "refusals"), 0), "name"), rows[i][1]);
+    }
+}
+
+static void needs_acceptance(void)
+{
+    static const char *const rows[][2] = {
+        { "'local': {'postgresql': {'novel': 'hidden'}}", "postgresql.novel" },
+        { "'dynamic': {'postgresql': {'parameters': {'novel.key': 'hidden'}}}", "" },
+        { "'dynamic': {'postgresql': {'callbacks': {'on_stop': 'hidden'}}}", "callbacks" },
+        { "'local': {'postgresql': {'callbacks': {}}}", "" },
+        { "'local': {'consul': {'register_service': true}}", "register_service" },
+        { "'local': {'consul': {'register_service': false, 'token': 'hidden'}}", "" },
+        { "'local': {'watchdog': {'mode': 'required'}}", "watchdog" },
+        { "'record': {'has_watchdog': true}", "watchdog" },
+        { "'local': {'watchdog': {'mode': 'automatic'}}", "" },
+        { "'local': {'tags': {'zone': 'a'}}", "tags" },
+        { "'local': {'tags': {'clonefrom': false, 'sync_priority': 0}}", "" },
+        { "'local': {'restapi': {'verify_client': 'required'}}", "verify_client" },
+        { "'local': {'restapi': {'verify_client': 'optional'}}", "" },
+        { "'local': {'postgresql': {'g': {'command': 'hidden'}, 'create_replica_methods': ['g']}}",
+          "create_replica_methods" },
+        { "'local': {'postgresql': {'create_replica_methods': ['basebackup'], 'basebackup': ['verbose']}}", "" },
+        { "'environment': ['AWS_KEY=hidden']", "environment" },
+        { "'environment': ['PATRONI_SUPERUSER_PASSWORD=hidden', 'PATH=/bin']", "" },
+        { SLOT("'slot_type': 'logical'"), "logical_slots" },
+        { SLOT("'slot_type': 'logical', 'failover': true"), "" },
+        { "'server': {'settings': {'synchronous_standby_names': '*'}}", "synchronous_standby_names" },
+        { "'server': {'settings': {'synchronous_commit': 'off'}}, 'dynamic': {'synchronous_mode': true}",
+          "synchronous_commit" },
+        { "'server': {'settings': {'synchronous_commit': 'off'}}", "" },
+    };
+
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        check(rows[i][0]);
+        expect(rows[i][0], pick_text(json_array_get(pick(move.report, "needs_acceptance"), 0), ""), rows[i][1]);
+        AUTO_TEXT text = json_dumps(move.report, 0);
+        CU_ASSERT(text && !strstr(text, "hidden"));
+        cli.options.accept[0] = rows[i][1];
+        check(rows[i][0]);
+        CU_ASSERT_EQUAL(report_conclude(&move, NULL), 0);
+        cli.options.accept[0] = NULL;
+    }
+}
+
+static void carries_over(void)
+{
+    static const char *const rows[][3] = {
+        { "'local': {'synchronous_mode': true}", "durability", "async" },
+        { "'dynamic': {'synchronous_mode': 'off', 'synchronous_mode_strict': true}", "durability", "async" },
+        { "'dynamic': {'synchronous_mode': 'quorum'}", "durability", "quorum" },
+        { "'dynamic': {'synchronous_mode': 'on', 'synchronous_mode_strict': true}", "durability", "strict" },
+        { "'dynamic': {'synchronous_mode': true, 'synchronous_node_count': 3}", "synchronous_count", "1" },
+        { "'dynamic': {'master_start_timeout': 900}", "primary_start_timeout", "600s" },
+        { "'dynamic': {'maximum_lag_on_failover': '1000'}", "maximum_lag_on_failover", "1000B" },
+        { "", "failure_timeout", "5s" },
+        { "", "priority", "" },
+        { WITH_REPLICA(", 'tags': {'failover_priority': 2}"), "priority", "1" },
+        { "'local': {'tags': {'nofailover': true, 'failover_priority': 2}}", "priority", "0" },
+        { "'local': {'tags': {'sync_priority': 0}}", "nosync", "on" },
+        { "'local': {'tags': {'replicatefrom': 'db2'}}", "upstream_node_id", "2" },
+        { "'local': {'restapi': {'listen': ':::8009'}}", "http_listen", "[::]:8009" },
+        { "'local': {'restapi': {'listen': '*:8009'}}", "http_listen", "*:8009" },
+        { "'local': {'restapi': {'certfile': 'both.pem'}}", "http_key_file", "/srv/both.pem" },
+        { "'local': {'postgresql': {'recovery_conf': {'recovery_min_apply_delay': 500}}}", "recovery_min_apply_delay",
+          "500ms" },
+        { "'local': {'postgresql': {'basebackup': [{'max-rate': '9M'}]}}", "pg_basebackup_options", "--max-rate=9M" },
+    };
+
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        struct err err = { 0 };
+        AUTO(buf) text = { 0 };
+        check(rows[i][0]);
+        json_auto_t *config = config_make(&move);
+        expect(rows[i][0], pick_text(config, rows[i][1]), rows[i][2]);
+        expect(rows[i][0], config_print(config, &text, &cli.settings, &err) < 0 ? err.text : "", "");
+    }
+}
+
+static void keeps_the_order(void)
+{
+    static const struct {
+        move_fn *gate;
+        const char *seen;
+        int result;
+    } rows[] = {
+        { gate_replicas_have_stopped, PLAN(BLOCKED) PROBES(LEADS, MOVED), 0 },
+        { gate_replicas_have_stopped, PLAN("") PROBES(LEADS, MOVED), MOVE_WAITS },
+        { gate_replicas_have_stopped, PLAN(BLOCKED) PROBES(LEADS, MOVED ", " ANSWERS), MOVE_WAITS },
+        { gate_replicas_have_stopped, PLAN(BLOCKED) PROBES(LEADS, MOVED ", 'daemon': false"), MOVE_WAITS },
+        { gate_replicas_have_stopped, PLAN(BLOCKED) PROBES(LEADS, MOVED ", 'server': false"), MOVE_WAITS },
+        { gate_replicas_have_stopped, PLAN(BLOCKED RETURNING) PROBES(LEADS, MOVED), -ERR_STALE },
+        { gate_plan_holds, "'cluster': {'members': [{'name': 'db2', 'role': 'leader'}]}", -ERR_STALE },
+        { gate_plan_holds, WITH_REPLICA("}, {'name': 'db3'"), -ERR_STALE },
+        { gate_plan_holds, "'cluster': {'members': [" LEADER "]}", 0 },
+        { gate_primary_has_returned, PLAN(RETURNING) PROBES(LEADS, MOVED), 0 },
+        { gate_primary_has_returned, PLAN(RETURNING) PROBES(ANSWERS, MOVED), MOVE_WAITS },
+        { gate_primary_has_returned, PLAN("") PROBES(LEADS, MOVED), MOVE_WAITS },
+        { gate_all_have_returned, PLAN(RETURNING) PROBES(LEADS, ANSWERS), 0 },
+        { gate_all_have_returned, PLAN(RETURNING) PROBES(LEADS, MOVED), MOVE_WAITS },
+        { gate_all_have_returned, PLAN(RETURNING) PROBES(LEADS, ANSWERS ", 'primary': true"), -ERR_REFUSED },
+    };
+
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        struct err err;
+        check("");
+        change(rows[i].seen);
+        expect(rows[i].seen, text_of("%d", rows[i].gate(&move, &err)).text, text_of("%d", rows[i].result).text);
+    }
+}
+
+static void says_what_remains(void)
+{
+    json_auto_t *status = parse("'members': [{'node_name': 'db1', 'registered': true}, {'node_name': 'db2'}]");
+    char text[HINT_SIZE];
+    struct advice advice;
+
+    check("'record': {'step': 'members'}");
+    CU_ASSERT(move_record_remains(move.record, status, text, &advice) && strstr(text, "not moved: db2."));
+    CU_ASSERT_STRING_EQUAL(advice.command, "rmctl migrate /p.yml");
+    pick_put(json_array_get(pick(status, "members"), 1), "registered", json_true());
+    CU_ASSERT_FALSE(move_record_remains(move.record, status, text, &advice));
+    change("'record': {'step': 'return'}");
+    CU_ASSERT(move_record_remains(move.record, NULL, text, &advice) && strstr(advice.command, "--undo"));
+}
+
+static const struct unit_test tests[] = {
+    { "what cannot move is refused by name", refuses },
+    { "a lost feature needs acceptance, and no value is shown", needs_acceptance },
+    { "settings are carried over into a valid file", carries_over },
+    { "the primary's Patroni stops last and returns first", keeps_the_order },
+    { "status says what remains", says_what_remains },
+};
+const struct unit_suite suite_patroni_check = UNIT_SUITE("patroni_check", tests);
