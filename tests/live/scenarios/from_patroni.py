@@ -1,4 +1,4 @@
-"""The move from Patroni and back, by the steps of docs/migrating.md, under a writer."""
+"""The move from Patroni and back, by the steps by hand of docs/reference/patroni.md, under a writer."""
 
 import json
 import os
@@ -145,10 +145,10 @@ class PatroniCluster(Cluster):
             places = {"/etc/patroni/config.yml": node.host.path("patroni.yml"), "/var/lib/postgresql/patroni": node.data,
                       "shop": self.scope}
             words = shlex.split(manual.with_places(command, places))
-            if command == "systemctl disable --now patroni":
+            if command == "systemctl mask --now patroni":
                 node.patroni.terminate()    # its unit has KillMode=process
                 node.patroni.wait(WAIT_S)
-            elif command == "systemctl enable --now patroni":
+            elif command == "systemctl unmask patroni && systemctl start patroni":
                 node.start_patroni()
                 wait_for("Patroni to find its server", lambda node=node: node.name in node.patroni_roles(), WAIT_S, 0.5)
             elif command == "systemctl enable --now raftmgrd":
@@ -241,7 +241,7 @@ def from_patroni(stage, _note, kind=PatroniCluster):
     """the manual's steps move a cluster of Patroni to raftmgr and back, with a switchover and a failover in between"""
     cluster = stage.new_cluster(kind=kind)
     first, second, _ = cluster.nodes
-    *steps, restart, back = manual.steps("From Patroni", "migrating.md")
+    *steps, restart, back = manual.steps("The steps by hand", "reference/patroni.md")
     cluster.found()
     load = Load(cluster, 0, pinned=False, pause_ms=20, limit_ms=10000)
     load.main.wait_acks(10, now_us(), WAIT_S)
