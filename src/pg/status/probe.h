@@ -123,7 +123,8 @@ struct probe {
     struct pg_status status;
     int64_t status_at_us; /* when the status was asked for: later changes by an action are not in it */
     struct status_answer answer;
-    bool came_to_end; /* by that answer the server streams or writes WAL, and needs no other receiver */
+    bool came_to_end;  /* by that answer the server streams or writes WAL, and needs no other receiver */
+    bool replayed_all; /* standby without an upstream: replay has waited for more WAL at the position of that answer */
 
     uint64_t settings_written;            /* the number in the settings file */
     uint64_t settings_loaded;             /* raftmgr.written, as a new connection saw it last */

@@ -50,6 +50,22 @@ static void standby_end_follow(struct probe *probe, const struct status_answer *
                         history_follow(directory, probe->newest_timeline, ends[i], answer->segment_bytes));
 }
 
+/*
+ * Returns whether replay has waited for WAL at this position, and no receiver can have added any since. The startup
+ * process wakes up twice a second to look for files. A query that meets it awake must not withdraw the node's report.
+ */
+static bool standby_end_stays(const struct probe *probe, const struct status_answer *answer,
+                              const struct pg_status *status)
+{
+    const bool cut_off = status->conf_present && status->conf.upstream == 0 && !answer->receiver &&
+                         answer->received.at == 0 && !status->end_hidden;
+    const bool held = answer->replay_paused || answer->delayed || answer->blocked;
+    /* probe->answer is the answer before this one, and empty after a restart of the server. */
+    const bool stands = answer->replayed.at > 0 && answer->replayed.at == probe->answer.replayed.at;
+
+    return cut_off && !held && (answer->waiting || (probe->replayed_all && stands));
+}
+
 void standby_end_find(struct probe *probe, const struct status_answer *answer, struct pg_status *status)
 {
     standby_end_follow(probe, answer);
@@ -66,4 +82,6 @@ void standby_end_find(struct probe *probe, const struct status_answer *answer, s
         status->end_final = true;
         standby_end_try(probe, answer, read->timeline);
     }
+    probe->replayed_all = standby_end_stays(probe, answer, status);
+    status->end_final = status->end_final || probe->replayed_all;
 }

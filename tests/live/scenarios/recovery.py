@@ -5,8 +5,9 @@ import os
 import signal
 import time
 
+from checks import hold
 from helpers.archives import set_end_command
-from shell import Failure, now_us, wait_for
+from shell import Failure, now_us, stays, wait_for
 from trial import FAILOVER_S, scenario
 
 WAL_MB = 800
@@ -15,6 +16,7 @@ RUN_S = 0.003   # of each tenth of a second, the startup process runs so long
 WALK_S = 0.02   # likewise, where its position has to move soon
 WAITED_S = 17   # longer than an elected node has for getting its lease: five times failure_timeout, and 10 s
 HUNG_S = 80     # a promotion without progress is given up after 60 s
+REPORT_S = 60   # after the loss of its majority, the cluster first waits for the primary to return
 TOLD = "still has to replay"
 
 
@@ -56,6 +58,33 @@ def replay_takes_long(trial):
     trial.failover(120)
     if trial.primary_token() != trial.token + 1:
         raise Failure("more than one election was needed")
+
+
+def boot_and_report(node):
+    before = node.host.count_in("why=FENCED_REPORTED", "daemon.log")
+    node.boot()
+    wait_for("the standby's report", lambda: node.host.count_in("why=FENCED_REPORTED", "daemon.log") > before, REPORT_S)
+
+
+@scenario(fresh=True)
+def report_outlasts_wakeups(trial):
+    """a standby starts during a failover that waits: it keeps its report while its startup process is woken all the time"""
+    standby, witness = trial.standbys[0], trial.cluster.witnesses[0]
+    standby.host.kill()
+    wait_for("a primary that writes alone", lambda: [one["k"] for one in witness.status()["requirements"]] == [0], FAILOVER_S)
+    trial.fault(trial.primary.host.kill())
+    boot_and_report(standby)
+    standby.host.kill()  # the first start came before the fence, so it had a receiver
+    boot_and_report(standby)
+    searches, startup = standby.host.count_in("why=FENCED_END", "daemon.log"), startup_process(standby)
+    hold("no receiver has run", standby.value("SELECT pg_last_wal_receive_lsn() IS NULL") == "t")
+
+    def keeps_report():
+        standby.host.signal(startup, signal.SIGHUP)
+        return standby.host.count_in("why=FENCED_END", "daemon.log") == searches
+    stays("the report", keeps_report, 8, 0)
+    trial.primary.boot()
+    trial.cluster.wait_settled(REPORT_S)
 
 
 def find_startup(node):
