@@ -22,6 +22,7 @@
 #define FORMAT_5_COMMANDS 48
 #define FORMAT_6_COMMANDS 50
 #define FORMAT_7_COMMANDS 52
+#define FORMAT_8_COMMANDS 52
 #define RECORDED_ANEW 2 /* the newest format that `make test-upgrade` records */
 
 enum field { FIELD_MARK, FIELD_CLASS, FIELD_STATE, FIELD_COMMAND, FIELD_RESULT, FIELD_HASH, FIELD_COUNT };
@@ -142,6 +143,11 @@ static void format_7_keeps_its_rules(void)
     CU_ASSERT_EQUAL(repeat_steps(7), FORMAT_7_COMMANDS);
 }
 
+static void format_8_keeps_its_rules(void)
+{
+    CU_ASSERT_EQUAL(repeat_steps(8), FORMAT_8_COMMANDS);
+}
+
 static const struct unit_test tests[] = {
     { "each command of format 0 does what it did in its release", format_0_keeps_its_rules },
     { "each command of format 1 does what it did in its release", format_1_keeps_its_rules },
@@ -151,6 +157,7 @@ static const struct unit_test tests[] = {
     { "each command of format 5 does what it did in its release", format_5_keeps_its_rules },
     { "each command of format 6 does what it did in its release", format_6_keeps_its_rules },
     { "each command of format 7 does what it did in its release", format_7_keeps_its_rules },
+    { "each command of format 8 does what it did in its release", format_8_keeps_its_rules },
 };
 
 const struct unit_suite suite_format_steps = UNIT_SUITE("format_steps", tests);

@@ -406,6 +406,12 @@ static void format_7_opens(void)
     open_with_standby_cluster(7);
 }
 
+static void format_8_opens(void)
+{
+    open_with_witness(8);
+    CU_ASSERT(cluster.slots.count > FEW_SLOTS);
+}
+
 static enum apply_result apply_today(enum command_kind kind, uint32_t format)
 {
     static struct applied_entry applied;
@@ -464,6 +470,7 @@ static const struct unit_test tests[] = {
     { "the files of format 5 lead to the state that its daemons showed", format_5_opens },
     { "the files of format 6 lead to the state that its daemons showed", format_6_opens },
     { "the files of format 7 lead to the state that its daemons showed", format_7_opens },
+    { "the files of format 8 lead to the state that its daemons showed", format_8_opens },
     { "a log of format 0 takes no newer command before FORMAT, and all after it", only_format_ends_format_0 },
 };
 

@@ -19,7 +19,7 @@
 #include <ctype.h>
 #include <stdalign.h>
 
-#define OPAQUE_BYTES (256u << 10) /* room for a struct cluster, or a struct command */
+#define OPAQUE_BYTES (512u << 10) /* room for a struct cluster, or a struct command */
 #define REASON_SIZE 256
 #define VARIANTS 150
 #define VARIED_EACH 12 /* commands of one kind that get variants */
@@ -27,7 +27,8 @@
 #define SEEN_MAX 65536
 #define APPLIED_EACH 60 /* steps of one class that are written, if the command took effect */
 #define REFUSED_EACH 4
-#define PROPOSER_AT 2 /* after format and kind: the raft id and the start number */
+#define SIZE_STEP 8192 /* larger states are counted apart, so that small ones do not use up their class */
+#define PROPOSER_AT 2  /* after format and kind: the raft id and the start number */
 #define PROPOSER_BYTES 16
 
 struct opaque {
@@ -96,7 +97,8 @@ static bool record_step(const struct buf *before, const struct buf *bytes, struc
     ret_after->length = 0;
     cluster_encode(&cluster, ret_after);
     name_class(class, bytes, result, reason);
-    if (count_hash(step_hash((const uint8_t *)class, strlen(class))) < (result == 0 ? APPLIED_EACH : REFUSED_EACH)) {
+    const uint64_t group = step_hash((const uint8_t *)class, strlen(class)) + ret_after->length / SIZE_STEP;
+    if (count_hash(group) < (result == 0 ? APPLIED_EACH : REFUSED_EACH)) {
         (void)fprintf(stderr, "step\t%s\t", class);
         print_hex(before);
         print_hex(bytes);
