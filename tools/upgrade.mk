@@ -2,15 +2,16 @@
 
 .PHONY: releases test-upgrade test-upgrade-hosts test-patch-day test-patch-day-hosts
 
-# The commits of the formats 0 to 6.
-RELEASES := 02c6a0d 33cd4d1 aa441fe e1b0a56 a03d0e2 31aa709 afce6ae
+# The commits of the formats 0 to 7.
+RELEASES := 02c6a0d 33cd4d1 aa441fe e1b0a56 a03d0e2 31aa709 afce6ae 77d6acd
 RELEASES_DIR := $(BUILD)/releases
 UPGRADE_TRIALS := upgrade-0-host-by-host upgrade-0-reboot upgrade-0-two-nodes upgrade-0-without-pause upgrade-1-rolling \
 	upgrade-0-in-rewind upgrade-0-in-clone upgrade-1-in-rewind upgrade-1-in-clone upgrade-1-slow-way-back \
 	upgrade-1-mixed upgrade-1-fence upgrade-2-rolling upgrade-2-mixed upgrade-2-barman upgrade-3-rolling \
 	upgrade-3-mixed upgrade-3-torn upgrade-3-torn-elected upgrade-3-torn-repaired upgrade-4-rolling upgrade-4-mixed \
 	pin-over-releases upgrade-3-scripts upgrade-4-scripts upgrade-5-rolling upgrade-5-mixed upgrade-5-scripts \
-	upgrade-5-offers upgrade-6-rolling upgrade-6-mixed upgrade-6-scripts upgrade-6-slots upgrade-6-http
+	upgrade-5-offers upgrade-6-rolling upgrade-6-mixed upgrade-6-scripts upgrade-6-slots upgrade-6-http \
+	upgrade-7-rolling upgrade-7-mixed upgrade-7-scripts upgrade-7-way-back
 
 $(RELEASES_DIR)/%/Makefile:
 	@git cat-file -e $*^{commit} || { echo "commit $* is missing: this needs a clone with the whole history" >&2; exit 1; }
@@ -33,7 +34,7 @@ $(RELEASES_DIR)/%/built: $(RELEASES_DIR)/%/build/recorder.o
 
 # From format 3 on, the steps come from `make recorders`, so these releases need only the programs.
 # Debugging information would lengthen their build by a quarter.
-$(patsubst %,$(RELEASES_DIR)/%/built,e1b0a56 a03d0e2 31aa709 afce6ae): $(RELEASES_DIR)/%/built: $(RELEASES_DIR)/%/Makefile
+$(patsubst %,$(RELEASES_DIR)/%/built,e1b0a56 a03d0e2 31aa709 afce6ae 77d6acd): $(RELEASES_DIR)/%/built: $(RELEASES_DIR)/%/Makefile
 	+$(MAKE) -C $(@D) BUILD=build WERROR= OPT="$(filter-out -g,$(OPT))" all
 	@touch $@
 
@@ -41,7 +42,7 @@ $(patsubst %,$(RELEASES_DIR)/%/built,e1b0a56 a03d0e2 31aa709 afce6ae): $(RELEASE
 
 # The recorder for this tree, which has the newest format.
 RECORDED_SUITES := cluster_settings cluster_keys cluster_change manifest node_confirmed reinit returning schedule untrusted \
-	cluster_member_set lapse releases safeguards cluster_following promotion logical_primary
+	cluster_member_set lapse releases safeguards cluster_following promotion logical_primary logical_many
 LINK_RECORDED = $(CC) $(LDFLAGS_ALL) -Wl,--wrap=cluster_apply $(BUILD)/test/upgrade/recorder.o
 
 .PHONY: recorders

@@ -30,8 +30,8 @@ from trial import SCENARIOS
 
 LIMIT_MINUTES = 120
 # The downloads and builds that rows share, in a fresh clone: Debian's packages, three more versions of PostgreSQL, the
-# fence modules for them, four earlier releases, and the system of the hosts.
-SHARED_MINUTES = 20
+# fence modules for them, five earlier releases, and the system of the hosts.
+SHARED_MINUTES = 22
 FIRST_SCRIPTS = 3   # the format of 0.3.0, the first release whose scripts are kept as a test
 
 
