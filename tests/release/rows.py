@@ -24,6 +24,8 @@ SEEDS_EACH, SOAK_EACH = 500, 4  # each search takes only minutes, so that a budg
 PROFILES = ("archives", "full-disks", "changes", "upgrades", "untrusted", "untrusted-any", "takeovers", "volumes",
             "lasting", "lasting-untrusted", "source", "source-wide", "rewrites", "damage")
 SOAK_KINDS = ("all", "logical", "lasting", "changes", "disturbances", "plain", "pairs")
+# Seeds of the search over pairs. They have each durability, and each operation but the major upgrade.
+GATE_PAIRS = "1020 260 3766"
 LIVE_S = 3600
 # These scenarios run alone. The first blocks other programs that search /proc, and the others measure times.
 ALONE = ("stranger-hangs-in-exec", "pooled-switchovers", "ten-clusters")
@@ -76,7 +78,7 @@ def live():
             prepare = (*BUILT, f"make pg19 && {MAKE} helpers")
         if re.match(r"upgrade-\d|pin-over-releases|worker-of-", trial):
             part, prepare = "formats", earlier
-        if re.fullmatch(r"upgrade-[3-9]-(rolling|mixed|scripts|way-back)", trial):  # one build for all, so that they run side by side
+        if re.fullmatch(r"upgrade-[3-9]-(rolling|mixed|scripts|way-back)", trial):  # one build, so that they run side by side
             prepare = (*BUILT, " ".join([MAKE, *(f"{BUILD}/releases/{commit}/built" for commit in RELEASES[3:])]))
         beside = not trial.startswith(ALONE)
         yield Test(f"{part}/{trial}", f"tests/live/run --pg {NEWEST_PG} {trial}", prepare, beside=beside, limit_s=LIVE_S,
@@ -122,6 +124,7 @@ def packages():
 def soak():
     yield Test("soak/controls", f"{SOAK} --controls", SOAK_BUILT, lacks=NO_ROOT)
     yield Test("soak/kept", f"{SOAK} --again --no-retry kept", BUILT, lacks=NO_ROOT)
+    yield Test("soak/some-pairs", f"{SOAK} --again --pg {NEWEST_PG} --kind pairs {GATE_PAIRS}", BUILT, lacks=NO_ROOT)
     yield Test("soak/all-pairs", f"{SOAK} --again --pg {NEWEST_PG} pairs", SOAK_BUILT, lacks=NO_ROOT)
     yield Test("soak/slot-pairs-17", f"{SOAK} --again --pg 17 pairs:slots", SOAK_BUILT, lacks=NO_ROOT)
     for what in (*runpy.run_path(str(TOP / "tests/soak/matrix.py"))["WHAT"], "node"):
