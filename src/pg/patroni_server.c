@@ -15,6 +15,8 @@ static const char describe_sql[] =
     " 'streams', EXISTS (SELECT FROM pg_stat_wal_receiver WHERE status = 'streaming'),"
     " 'has_role', EXISTS (SELECT FROM pg_roles WHERE rolname = 'repmgr'),"
     " 'system_identifier', (SELECT system_identifier::text FROM pg_control_system()),"
+    " 'needs_tls', current_setting('ssl')::bool AND EXISTS (SELECT FROM pg_hba_file_rules WHERE CASE auth_method"
+    "  WHEN 'reject' THEN type = 'hostnossl' ELSE type = 'hostssl' AND 'replication' = ANY (database) END),"
     " 'pending', EXISTS (SELECT FROM pg_settings WHERE pending_restart),"
     " 'settings', (SELECT json_object_agg(name, setting) FROM pg_settings WHERE name IN ('data_directory', 'hba_file',"
     "  'server_version_num', 'max_replication_slots', 'max_wal_senders', 'synchronous_standby_names',"

@@ -106,10 +106,10 @@ make_patroni() {
     on db3 "printf 'ETCD_%s_CLIENT_URLS=http://10.0.0.13:2379\n' LISTEN ADVERTISE >/etc/default/etcd; systemctl restart etcd"
     for host in "${data[@]}"; do
         print_config "$host" | on "$host" "cd /etc/patroni; cat >$config
-            openssl req -x509 -newkey ed25519 -nodes -subj /CN=$host -keyout rest.key -out rest.crt 2>/dev/null
+            openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=$host -keyout rest.key -out rest.crt 2>/dev/null
             chown postgres rest.key $config; chmod 600 $config; systemctl enable -q $unit; systemctl restart $unit"
         await rest db1 primary
-        routes+=" --host '$host=host=$host port=$port user=writer dbname=postgres'"
+        routes+=" --host '$host=host=$host port=$port user=writer dbname=postgres keepalives_idle=2 keepalives_interval=2'"
     done
     await patroni_is_whole db1
     sql db1 "CREATE ROLE writer LOGIN; CREATE TABLE live_rows (id bigint PRIMARY KEY, sent_us bigint, host text);

@@ -30,6 +30,8 @@ static void options(void)
     CU_ASSERT_EQUAL(run.status, 0);
     RMCTL(NULL, "node", "check", "--arch", "--help");
     CU_ASSERT_EQUAL(run.status, 0);
+    RMCTL(NULL, "member", "invite", "--un", "--help"); /* short for --untrusted, although there is --undo */
+    CU_ASSERT_EQUAL(run.status, 0);
     RMCTL(NULL, "status", "--config=x");
     SAYS("option '--config' is not clear: it begins --config-file, --config-files, --config-archive-dir\n");
     CU_ASSERT_EQUAL(run.status, 1);

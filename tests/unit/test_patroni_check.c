@@ -16,9 +16,12 @@
 #define MOVED "'patroni': 'absent', 'daemon': true, 'server': true"
 #define PLAN(more)                                                                                                     \
     "'dynamic': {'raftmgr_move': {'id': 'x', 'leader': 'db1', 'members': [{'name': 'db1'}, {'name': 'db2'}]" more "}}" \
-                                                                                                                  ", "
+    ", "
 #define BLOCKED ", 'blocked': {'db2': 7654}"
 #define RETURNING ", 'returning': true"
+#define DELAYED                                                                                                        \
+    "'record': {'name': 'db2'}, 'server': {'is_standby': true, 'streams': true,"                                       \
+    " 'settings': {'recovery_min_apply_delay': '3600000'}, 'has_role': "
 #define SLOT(more) "'server': {'slots': [{'slot_name': 's', " more "}]}"
 
 static const char sound[] = "'version': '4.1.5', " WITH_REPLICA("") ", " PROBES(
@@ -101,6 +104,8 @@ static void refuses(void)
         { SLOT("'slot_type': 'physical'") ", 'dynamic': {'ignore_slots': [{'name': 's'}]}", "" },
         { "'server': {'settings': {'max_replication_slots': '2'}}", "slots" },
         { "'server': {'settings': {'max_wal_senders': '1'}}", "slots" },
+        { DELAYED "false}", "delayed" },
+        { DELAYED "true}", "" },
         { "'server': {'has_role': true}", "role_exists" },
         { "'server': {'has_role': true}, 'record': {'has_password': true}", "" },
     };

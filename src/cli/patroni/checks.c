@@ -3,7 +3,8 @@
 
 #include <stdlib.h>
 
-#define OWN_SLOTS 2 /* raftmgr_archive and raftmgr_rewind */
+#define DELAY_MAX_MS 30000 /* the move waits so long for a replica to replay the new role */
+#define OWN_SLOTS 2        /* raftmgr_archive and raftmgr_rewind */
 
 static void checks_kind(struct move *move)
 {
@@ -121,6 +122,11 @@ static void checks_server(struct move *move)
         report_refusal(move, "overridden",
                        "ALTER SYSTEM has set %s to a value that only Patroni's command line overrides: reset it",
                        pick_text(name, ""));
+    if (!move_leads(move) && !pick_flag(move->server, "has_role") &&
+        pick_number(settings, "recovery_min_apply_delay", 0) > DELAY_MAX_MS)
+        report_refusal(move, "delayed",
+                       "this delayed replica must first replay raftmgr's role. To create that in advance, run this "
+                       "command on the leader with --no-wait, and then with --undo. Begin the move after the delay");
     if (move_leads(move) && pick_flag(move->server, "has_role") && !pick_flag(move->record, "has_password"))
         report_refusal(move, "role_exists",
                        "PostgreSQL has a role repmgr already: drop it, or write *:*:*:repmgr:PASSWORD into %s, with "

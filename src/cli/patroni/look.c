@@ -76,6 +76,9 @@ static void look_note_encryption(struct move *move)
             text_add(text, sizeof text, "", strchr(value, ' ') ? " %s='%s'" : " %s=%s", keys[i], value);
     }
     pick_put_text(move->record, "encryption", text);
+    pick_put(move->record, "needs_tls",
+             json_boolean(pick_flag(move->server, "needs_tls") || strstr(text, "sslmode=require") ||
+                          strstr(text, "sslmode=verify")));
 }
 
 /* Notes what the later steps need to know, because Patroni and its superuser's password are gone by then. */

@@ -80,7 +80,7 @@ static int prepare_config(struct move *move, struct err *err)
                   : file_replace(prepare_draft_path(move).text, text.bytes, text.length, is_private ? 0600 : 0644, err);
 }
 
-/* A replica has the new role only after it has replayed that WAL, which takes long on a delayed one. */
+/* A replica has the new role only after it has replayed that WAL. */
 static int prepare_try_logins(struct move *move, struct err *err)
 {
     const char *const names[] = { move_fact(move, "plan.leader"), move_fact(move, "name") };

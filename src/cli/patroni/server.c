@@ -70,11 +70,8 @@ int server_reload(struct move *move, struct err *err)
 
 static void server_put_rule(const struct move *move, const char *address, struct buf *rules)
 {
-    const char *options = move_fact(move, "encryption");
-    bool needs_tls = strstr(options, "sslmode=require") || strstr(options, "sslmode=verify");
-
     buf_print(rules, "%s " PREPARE_ROLE ",replication " PREPARE_ROLE " %s scram-sha-256\n",
-              needs_tls ? "hostssl" : "host", address);
+              pick_flag(move->record, "needs_tls") ? "hostssl" : "host", address);
 }
 
 /* Adds the usual rule, and one for each member's addresses, because the members may be in different subnets. */

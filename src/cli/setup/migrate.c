@@ -306,8 +306,8 @@ int run_migrate(struct cli *cli, struct err *err)
 {
     if (patroni_is_meant(&cli->options))
         return patroni_migrate(cli, err);
-    if (cli->options.json || cli->options.accept[0])
-        return err_set(err, ERR_USAGE, "--json and --accept need Patroni's configuration as the argument");
+    if (cli->options.json || cli->options.accept[0] || cli->options.no_wait)
+        return err_set(err, ERR_USAGE, "--json, --accept and --no-wait need Patroni's configuration as the argument");
     struct migration *migration = migrate_new(cli, err);
     if (!migration)
         return -ERR_MEMORY;
