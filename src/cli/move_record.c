@@ -23,7 +23,7 @@ static const struct {
     [MOVE_REGISTER] = { "register", "Patroni is stopped, and this node must be registered, after the leader" },
     [MOVE_SLOTS] = { "slots", "Patroni's replication slots still retain WAL" },
     [MOVE_MEMBERS] = { "members", "Patroni's slots retain WAL for the members that have not moved:" },
-    [MOVE_DONE] = { "done", "" },
+    [MOVE_DONE] = { "done", "Patroni's unit is enabled and not blocked, so a boot would start both managers" },
     [MOVE_RELEASE] = { "release", "raftmgr must release this server" },
     [MOVE_RETURN] = { "return", "Patroni must be started, so nothing manages this server" },
     [MOVE_RESUME] = { "resume", "Patroni may still be paused" },
@@ -83,15 +83,35 @@ bool move_record_has_moved(const json_t *status, const char *name)
     return pick_flag(pick_row(pick(status, "members"), "node_name", name), "registered");
 }
 
+bool move_record_awaits(const json_t *status, const json_t *member)
+{
+    EACH_ITEM (node_id, pick(status, "removed_node_ids"))
+        if (json_equal(node_id, pick(member, "node_id")))
+            return false;
+    return !move_record_has_moved(status, pick_text(member, "name"));
+}
+
+/* Follows the unit's link, because removing Patroni's package can leave that behind. */
+static bool move_record_lacks_block(const json_t *record)
+{
+    const char *unit = pick_text(record, "unit");
+
+    return unit[0] && !file_exists(path_of("/etc/systemd/system/%s.d/" MOVE_DROP_IN, unit).text) &&
+           file_size(path_of("/etc/systemd/system/multi-user.target.wants/%s", unit).text) > 0 &&
+           file_size(path_of("/etc/systemd/system/%s", unit).text) != 0; /* a masked unit is empty */
+}
+
 bool move_record_remains(const json_t *record, const json_t *status, char *ret_text, struct advice *ret_advice)
 {
     enum move_step step = move_record_step(record);
     char missing[TEXT_SIZE] = "";
 
     EACH_ITEM (member, pick(record, "plan.members"))
-        if (step == MOVE_MEMBERS && status && !move_record_has_moved(status, pick_text(member, "name")))
+        if (step == MOVE_MEMBERS && status && move_record_awaits(status, member))
             text_add(missing, sizeof missing, ",", " %s", pick_text(member, "name"));
-    if (step == MOVE_DONE || (step == MOVE_MEMBERS && !missing[0]))
+    if (step == MOVE_MEMBERS && !missing[0])
+        step = MOVE_DONE;
+    if (step == MOVE_DONE && !move_record_lacks_block(record))
         return false;
     *ret_advice = step > MOVE_DONE ? advice_here("rmctl migrate --undo")
                                    : advice_here("rmctl migrate %s", shell_word(pick_text(record, "file")).text);

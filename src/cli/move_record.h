@@ -12,6 +12,7 @@
 #include "cli/command.h"
 
 #define MOVE_RECORD_VERSION 1
+#define MOVE_DROP_IN "zz-raftmgr.conf" /* beside Patroni's unit, which it blocks */
 
 /* The next step. Each can be repeated, so a command that is killed before it has recorded one loses nothing. */
 enum move_step {
@@ -37,6 +38,8 @@ enum move_step move_record_step(const json_t *record);
 
 /* Whether the daemon's status, which may be NULL, has a registered member with this name. */
 bool move_record_has_moved(const json_t *status, const char *name);
+/* Whether this member of the plan has still to move. One that was removed from the cluster has moved before. */
+bool move_record_awaits(const json_t *status, const json_t *member);
 /* Describes what remains, in a sentence that ends with "run". Returns false if nothing does. Size HINT_SIZE. */
 bool move_record_remains(const json_t *record, const json_t *status, char *ret_text, struct advice *ret_advice);
 /* Adds an incomplete move to the problems of this status. If there is no status, it becomes the hint of the error. */

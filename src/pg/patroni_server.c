@@ -20,7 +20,8 @@ static const char describe_sql[] =
     " 'pending', EXISTS (SELECT FROM pg_settings WHERE pending_restart),"
     " 'settings', (SELECT json_object_agg(name, setting) FROM pg_settings WHERE name IN ('data_directory', 'hba_file',"
     "  'server_version_num', 'max_replication_slots', 'max_wal_senders', 'synchronous_standby_names',"
-    "  'synchronous_commit', 'shared_preload_libraries', 'recovery_min_apply_delay')),"
+    "  'synchronous_commit', 'shared_preload_libraries', 'recovery_min_apply_delay',"
+    "  'unix_socket_directories', 'stats_temp_directory')),"
     " 'overridden', (SELECT json_agg(name) FROM pg_file_settings f JOIN pg_settings s USING (name)"
     "  WHERE s.source = 'command line' AND f.sourcefile ~ '/postgresql[.]auto[.]conf$' AND f.setting <> s.setting),"
     " 'slots', (SELECT json_agg(s) FROM pg_replication_slots s),"
@@ -41,6 +42,8 @@ static const char make_sql[] =
 static const char new_sql[] =
     "SELECT string_agg(slot_name, ', ') FROM pg_replication_slots WHERE NOT temporary"
     " AND slot_name !~ '^(raftmgr_|repmgr_slot_)' AND NOT ($1::jsonb -> 'permanent_slots') ? slot_name"
+    " AND NOT EXISTS (SELECT FROM jsonb_array_elements($1::jsonb -> 'ignored_slots') AS matcher WHERE matcher <@"
+    "  jsonb_build_object('name', slot_name, 'type', slot_type, 'database', database, 'plugin', plugin))"
     " AND NOT ($1::jsonb #> '{plan,members}') @> jsonb_build_array(jsonb_build_object('slot', slot_name))";
 
 char *patroni_server_describe(const char *superuser, struct err *err)

@@ -313,6 +313,15 @@ static json_t *json_operation(const struct overview *overview)
     return part;
 }
 
+static json_t *json_removed(const struct cluster *cluster)
+{
+    json_t *ids = json_array();
+
+    for (uint64_t i = 0; i < cluster->removed_count && i < REMOVED_MAX; i++)
+        (void)json_array_append_new(ids, json_integer(cluster->removed[i].node_id));
+    return ids;
+}
+
 static json_t *json_candidates(const struct overview *overview)
 {
     json_t *list = json_array();
@@ -562,6 +571,8 @@ json_t *status_json(const struct status_facts *facts)
     json_put(status, "change", founded ? change_json(&overview) : NULL);
     json_put_text(status, "compatibility", founded ? compatibility_name(compatibility_of(overview.cluster)) : NULL);
     json_put_flag(status, "archiving", founded && overview_archives(&overview));
+    if (overview.cluster->removed_count > 0)
+        json_put(status, "removed_node_ids", json_removed(overview.cluster));
     json_put(status, "drill", founded ? change_json_drill(overview.cluster) : NULL);
     json_put(status, "copies", copies_json(&overview));
     json_put(status, "candidates", json_candidates(&overview));

@@ -179,7 +179,7 @@ has_returned() {
     await patroni_is_whole "$1"
     for host in "${data[@]}"; do
         [ -z "$(step_of "$host")" ]
-        on "$host" "! pgrep -x raftmgrd && ! systemctl -q is-enabled raftmgrd"
+        on "$host" "! pgrep -x raftmgrd && [ ! -e /etc/raftmgr/raftmgr.conf ] && systemctl -q is-enabled $unit"
         await says "$host" "SELECT count(*) FROM pg_replication_slots WHERE slot_name ~ 'mgr_'" 0
     done
     no_row_is_lost "$1"

@@ -234,6 +234,8 @@ static void says_what_remains(void)
     CU_ASSERT_STRING_EQUAL(advice.command, "rmctl migrate /p.yml");
     pick_put(json_array_get(pick(status, "members"), 1), "registered", json_true());
     CU_ASSERT_FALSE(move_record_remains(move.record, status, text, &advice));
+    json_auto_t *later = parse("'members': [{'node_name': 'db1', 'registered': true}], 'removed_node_ids': [2]");
+    CU_ASSERT_FALSE(move_record_remains(move.record, later, text, &advice));
     change("'record': {'step': 'return'}");
     CU_ASSERT(move_record_remains(move.record, NULL, text, &advice) && strstr(advice.command, "--undo"));
 }

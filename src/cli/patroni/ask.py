@@ -7,14 +7,17 @@ the files and variables, and logs in at the REST port. The only argument is a JS
   file      Patroni's configuration
   members   further members to probe, which Patroni may have forgotten
   patches   changes of the dynamic configuration, which are made first
+  store     whether to read the store if no Patroni answers, to see that one could start
 """
 
 import json
 import os
+import re
 import shutil
 import signal
 import socket
 import sys
+import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from importlib import import_module
@@ -29,8 +32,8 @@ ANSWER_S = 15
 WHOLE_S = 120
 CONFLICTS_MAX = 10
 # Only these variables are stored, for the time when Patroni does not run.
-KEPT = ("PATH", "HOME", "LANG", "LD_LIBRARY_PATH", "PYTHON", "PATRONI_NAME", "PATRONI_SCOPE", "PATRONI_POSTGRESQL_",
-        "PATRONI_RESTAPI_", "PATRONI_CTL_")
+KEPT = re.compile("PATH$|HOME$|LANG$|LD_LIBRARY_PATH$|PYTHON|PATRONI_(?!CONFIGURATION|.*HEADERS|.*AUTH_DATA)")
+SECRET = re.compile("[^=]*(PASSWORD|TOKEN)|.*@")
 
 
 class Failure(Exception):
@@ -89,6 +92,17 @@ def read_config(path: str) -> Any:
         raise Failure(f"Patroni cannot read its configuration ({type(error).__name__})") from error
 
 
+def try_store(config: Json) -> None:
+    """Reads the cluster as patronictl does. Some of Patroni's clients retry for ever, so a thread does that."""
+    found: List[Any] = []
+    store = import_module("patroni.dcs")
+    reader = threading.Thread(target=lambda: found.append(store.get_dcs({**config, "patronictl": True}).get_cluster()))
+    reader.start()
+    reader.join(ANSWER_S)
+    if not found:
+        raise Failure("it cannot reach its store. If it will when its unit starts it, use --force")
+
+
 def find_patroni(rest: Rest, restapi: Json, members: List[Json]) -> Tuple[str, str]:
     """Returns the URL of a Patroni that answers, if there is one, and why this host's does not."""
     address = restapi.get("connect_address") or restapi.get("listen")
@@ -112,17 +126,21 @@ def probe_members(rest: Rest, members: List[Json], blocked: Json) -> List[Json]:
 
 
 def look(request: Json, seen: Json) -> None:
-    # Patroni removes its variables from the environment while it reads them.
-    seen["environment"] = [f"{name}={'unknown' if 'PASSWORD' in name else value}" for name, value in os.environ.items()
-                           if name.startswith(KEPT) and "HEADERS" not in name]
+    # Patroni removes its variables from the environment while it reads them. Others of that prefix may be anything.
+    variables = dict(os.environ)
     seen["bindir"] = os.path.dirname(os.path.realpath(shutil.which("postgres") or "/usr/bin/postgres"))
     sys.path.insert(0, os.path.dirname(request["program"]))
     config = read_config(request["file"])
+    seen["environment"] = [f"{name}={'unknown' if SECRET.match(f'{name}={value}') else value}"
+                           for name, value in variables.items()
+                           if KEPT.match(name) and not (name.startswith("PATRONI") and name in os.environ)]
     seen.update(version=import_module("patroni.version").__version__, local=getattr(config, "_local_configuration"))
     rest, members = Rest(config.copy()), request.get("members", [])
     url, seen["silent"] = find_patroni(rest, config.get("restapi") or {}, members)
     if request.get("patches") and not url:
         raise Failure(seen["silent"])
+    if request["store"] and not url and not config.get("raft"):     # that store runs inside Patroni
+        try_store(config.copy())
     plan: Json = {}
     if url:
         for patch in request.get("patches", []):
@@ -147,7 +165,9 @@ def main() -> None:
         look(json.loads(sys.argv[1]), seen)
     except Exception as error:  # pylint: disable=broad-except
         seen = {"error": str(error) if isinstance(error, Failure) else f"{type(error).__name__}: {error}"}
-    json.dump(seen, sys.stdout, default=str)
+    print(json.dumps(seen, default=str), flush=True)
+    # This does not wait for the threads of a store's client.
+    os._exit(0)  # pylint: disable=protected-access
 
 
 main()

@@ -157,7 +157,9 @@ static int command_undo_without_record(struct cli *cli, struct err *err)
     if (cli->settings.node_kind == NODE_WITNESS)
         return err_advise(err, ERR_REFUSED, advice_here("rmctl detach"),
                           "a witness has no Patroni. When the primary has returned, run");
-    return err_set(err, ERR_REFUSED, "this command has not moved this node from Patroni: see " MIGRATING_PAGE);
+    return err_set(err, ERR_REFUSED,
+                   "this command has not moved this node from Patroni. When the primary has returned, detach the node "
+                   "and start Patroni by hand, and then resume Patroni: see " PATRONI_PAGE);
 }
 
 static int command_run(struct move *move, struct err *err)

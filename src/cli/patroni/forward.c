@@ -320,7 +320,7 @@ static int forward_find_all_moved(struct move *move, struct err *err)
 
     int failed = status_ask(move->cli, &status, move->cli->hint, err);
     EACH_ITEM (member, pick(move->record, "plan.members"))
-        if (!failed && !move_record_has_moved(status.json, pick_text(member, "name")))
+        if (!failed && move_record_awaits(status.json, member))
             return move_wait_for(move, "the same command to finish on %s", pick_text(member, "name"));
     return failed;
 }
@@ -352,17 +352,38 @@ static int forward_check_gap(struct move *move, struct err *err)
     return failed;
 }
 
+/* Adds the rules again only if the login fails, because the operator may have replaced them by stricter ones. */
+static int forward_restore_rules(struct move *move, struct err *err)
+{
+    bool standby;
+
+    int failed = server_ask_role(move, move_member(move, move_fact(move, "name")), &standby, NULL);
+    return failed == -ERR_DB_CONN ? server_admit_role(move, err) : 0;
+}
+
+/* Blocks and stops Patroni without the gates of the first stop, because raftmgr is in charge of this server. */
+static int forward_stop_again(struct move *move, struct err *err)
+{
+    int failed = unit_block(move, err);
+
+    if (!failed)
+        failed = process_find(move, err);
+    if (!failed && move->patroni && process_holds_watchdog(move))
+        return err_set(err, ERR_REFUSED, "Patroni runs again, with its watchdog: pause it, and repeat this command");
+    return failed ? failed : unit_stop(move, err);
+}
+
 /* Restores what the recorded step relies on. Somebody may have removed the block, and started Patroni again. */
 static int forward_resume(struct move *move, enum move_step step, struct err *err)
 {
     int failed = move_await(move, forward_revive, err);
 
     if (!failed && step > MOVE_STOP && (move->patroni || !unit_is_blocked(move)))
-        failed = move_is_member(move) ? unit_block(move, err) : forward_stop(move, err);
+        failed = move_is_member(move) ? forward_stop_again(move, err) : forward_stop(move, err);
     if (!failed && step >= MOVE_STOP && move_leads(move) && !move->patroni && !move_is_member(move))
         failed = forward_check_gap(move, err);
-    if (!failed && step == MOVE_REGISTER)
-        failed = move_as_owner(move, server_admit_role, err);
+    if (!failed && step >= MOVE_REGISTER)
+        failed = move_as_owner(move, forward_restore_rules, err);
     return failed;
 }
 

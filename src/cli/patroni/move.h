@@ -28,6 +28,7 @@ struct move {
     json_t *environment; /* of Patroni's process, if this command has seen it */
     pid_t patroni;       /* 0: it does not run */
     bool has_started_server;
+    bool tries_store; /* process_ask() fails if neither a Patroni nor its store answers */
     struct system_user owner;
     struct invitation invitation;
     char waiting[HINT_SIZE];
@@ -135,6 +136,8 @@ int server_ask_role(const struct move *move, const json_t *member, bool *ret_sta
 /* prepare.c: the step MOVE_PREPARE, and the name that raftmgr.conf has until Patroni has stopped. */
 int prepare_host(struct move *move, struct err *err);
 struct path prepare_draft_path(const struct move *move);
+/* The rules for systemd-tmpfiles that this step may write. */
+struct path prepare_tmpfiles_path(const struct move *move);
 /* release.c: the step MOVE_RELEASE. */
 int release_host(struct move *move, struct err *err);
 

@@ -1,10 +1,12 @@
 /* prepare.c - gives a host all that raftmgrd will need, and tries the logins, while Patroni still runs. */
 #include "cli/patroni/move.h"
 
+#include <fnmatch.h>
 #include <sys/stat.h>
 
 #include "base/file.h"
 #include "base/memory.h"
+#include "base/shell.h"
 #include "base/text.h"
 #include "cli/say.h"
 #include "cli/setup/init_host.h"
@@ -13,6 +15,31 @@
 struct path prepare_draft_path(const struct move *move)
 {
     return host_cluster_file(move->cli->cluster, "raftmgr.conf.prepared");
+}
+
+struct path prepare_tmpfiles_path(const struct move *move)
+{
+    return path_of("/etc/tmpfiles.d/%s-sockets.conf", host_cluster_unit(move->cli->cluster, "raftmgr").text);
+}
+
+/* Has systemd create the server's directories that a boot removes, because Patroni did so at each start. PostgreSQL's
+ * packages have a rule for /run/postgresql. */
+static int prepare_boot_directories(const struct move *move, struct err *err)
+{
+    struct path list = text_of("%s,%s", pick_text(move->server, "settings.unix_socket_directories"),
+                               pick_text(move->server, "settings.stats_temp_directory"));
+    char rules[2 * PATH_TEXT_SIZE] = "";
+    struct stat found;
+
+    for (char *rest = list.text, *item; (item = strsep(&rest, ", \""));) {
+        const struct path path = system_real_path(item);
+        if (fnmatch("/@(run/!(postgresql)|tmp/*|dev/shm/*)", path.text, FNM_EXTMATCH) == 0 &&
+            !path.text[strspn(path.text, SHELL_PLAIN)] && stat(path.text, &found) == 0 &&
+            found.st_uid == move->owner.uid)
+            text_add(rules, sizeof rules, "", "d %s %04o %s %u -\n", path.text, found.st_mode & 07777, move->owner.name,
+                     found.st_gid);
+    }
+    return rules[0] ? file_replace(prepare_tmpfiles_path(move).text, rules, strlen(rules), 0644, err) : 0;
 }
 
 static int prepare_units(struct move *move, struct err *err)
@@ -25,6 +52,8 @@ static int prepare_units(struct move *move, struct err *err)
     int failed = init_host_make_directories(move->cli->cluster, &move->owner, err);
     if (!failed)
         failed = init_host_adapt_units(move->cli->cluster, &server, err);
+    if (!failed)
+        failed = prepare_boot_directories(move, err);
     /* The unit starts only when raftmgr.conf exists, so a boot cannot start both managers. */
     return failed ? failed : move_control_daemon(move, "enable", err);
 }

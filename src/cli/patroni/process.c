@@ -147,8 +147,8 @@ static int process_run_script(struct move *move, const char *request, struct buf
 int process_ask(struct move *move, json_t *patches, struct err *err)
 {
     json_auto_t *request =
-        json_pack("{s:s, s:s, s:O*, s:o*}", "program", move_fact(move, "program"), "file", move_fact(move, "file"),
-                  "members", pick(move->record, "plan.members"), "patches", patches);
+        json_pack("{s:b, s:s, s:s, s:O*, s:o*}", "store", move->tries_store, "program", move_fact(move, "program"),
+                  "file", move_fact(move, "file"), "members", pick(move->record, "plan.members"), "patches", patches);
     AUTO_TEXT text = json_dumps(request, JSON_COMPACT | JSON_ENSURE_ASCII);
     AUTO(buf) output = { .max = ANSWER_BYTES_MAX };
 

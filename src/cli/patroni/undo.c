@@ -37,6 +37,8 @@ static int undo_check_losses(struct move *move, struct err *err)
 {
     struct cli *cli = move->cli;
     json_auto_t *export = NULL;
+    const char *name;
+    json_t *slot;
     bool loses_rules = false;
     char slots[TEXT_SIZE] = "";
 
@@ -51,6 +53,9 @@ static int undo_check_losses(struct move *move, struct err *err)
             say(SAY_WARNING, "Patroni lacks this setting, unless you have added it there: %s", line);
         loses_rules = loses_rules || is_rule;
     }
+    json_object_foreach (pick(move->record, "permanent_slots"), name, slot)
+        if (pick(slot, "plugin"))
+            say(SAY_WARNING, "Patroni will restart each replica, to copy the logical slot %s", name);
     if (loses_rules && !move_accepts(move, "pg_hba"))
         return err_set(err, ERR_REFUSED,
                        "Patroni will replace pg_hba.conf. Add these rules to its pg_hba, and use --accept pg_hba");
@@ -132,7 +137,7 @@ static int undo_leave_as_standby(struct move *move, struct err *err)
     return move_await_others(move, undo_find_primary_returned, err);
 }
 
-/* Patroni's code is run first, so that raftmgr does not leave a host from which Patroni has been removed. */
+/* Patroni's code is run first, so that raftmgr does not leave a host on which Patroni could not start. */
 static int undo_leave(struct move *move, struct err *err)
 {
     bool has_config = file_exists(host_cluster_config(move->cli->cluster).text);
@@ -141,7 +146,9 @@ static int undo_leave(struct move *move, struct err *err)
     if (!pick_is(unit, "LoadState", "loaded") || !file_exists(move_fact(move, "file")))
         return err_set(err, ERR_REFUSED, "Patroni cannot start: %s is masked or missing, or '%s' is missing",
                        move_fact(move, "unit"), move_fact(move, "file"));
+    move->tries_store = !move->cli->options.force;
     int failed = process_ask(move, NULL, err);
+    move->tries_store = false;
     if (!failed && has_config)
         failed = move_load_settings(move, err);
     bool is_member = has_config && move_is_member(move);
@@ -173,6 +180,7 @@ static int undo_return(struct move *move, struct err *err)
 {
     if (!move->patroni && unit_is_blocked(move))
         undo_start_server(move);
+    (void)file_drop(prepare_tmpfiles_path(move).text, NULL);
     return unit_unblock(move, err);
 }
 
@@ -213,11 +221,13 @@ static int undo_announce(struct move *move, struct err *err)
 static int undo_resume(struct move *move, struct err *err)
 {
     bool stays_paused = pick_flag(move->record, "plan.was_paused");
+    struct postmaster_file server;
+    bool ran = system_server_runs(move_fact(move, "data_directory"), &server); /* a later stop is Patroni's own */
 
     int failed = unit_start(move, err);
     if (!failed)
         failed = move_await(move, undo_find_patroni, err);
-    if (!failed && pick_flag(move->seen, "dynamic.pause"))
+    if (!failed && !ran && pick_flag(move->seen, "dynamic.pause"))
         undo_start_server(move);
     if (!failed)
         failed = undo_announce(move, err);

@@ -2,7 +2,8 @@
  * unit.c - reads, blocks, stops and starts Patroni's systemd unit.
  *
  * The block is a drop-in with a condition that fails while the drop-in exists. Unlike a mask, it works for a unit file
- * in /etc, and survives configuration management that installs, enables or starts the unit.
+ * in /etc, and survives configuration management that installs, enables or starts the unit. The unit is also disabled,
+ * because such a tool may remove drop-ins that it does not know.
  */
 #include "cli/patroni/move.h"
 
@@ -10,8 +11,6 @@
 #include <signal.h>
 
 #include "base/file.h"
-
-#define DROP_IN "zz-raftmgr.conf"
 
 json_t *unit_read(const char *unit)
 {
@@ -37,7 +36,7 @@ json_t *unit_read(const char *unit)
 
 static struct path unit_block_path(const struct move *move)
 {
-    return path_of(SYSTEM_UNITS "/%s.d/" DROP_IN, move_fact(move, "unit"));
+    return path_of(SYSTEM_UNITS "/%s.d/" MOVE_DROP_IN, move_fact(move, "unit"));
 }
 
 bool unit_is_blocked(const struct move *move)
@@ -49,20 +48,22 @@ int unit_block(struct move *move, struct err *err)
 {
     const char *unit = move_fact(move, "unit");
     const struct path text = text_of("# raftmgr manages this server. \"rmctl migrate --undo\" removes this file.\n"
-                                     "[Unit]\nConditionPathExists=!" SYSTEM_UNITS "/%%n.d/" DROP_IN "\n\n"
+                                     "[Unit]\nConditionPathExists=!" SYSTEM_UNITS "/%%n.d/" MOVE_DROP_IN "\n\n"
                                      "# The end of Patroni must leave PostgreSQL and its socket alone.\n"
                                      "[Service]\nKillMode=process\nRuntimeDirectoryPreserve=yes\nRestart=no\n"
                                      "SuccessExitStatus=SIGKILL\n");
 
-    int failed = system_write_beside_unit(unit, DROP_IN, text.text, err);
+    int failed = system_write_beside_unit(unit, MOVE_DROP_IN, text.text, err);
     if (!failed)
         failed = file_sync_dir(SYSTEM_UNITS, err);
+    if (!failed && pick_flag(move->record, "was_enabled"))
+        failed = system_control("disable", unit, err);
     if (!failed)
         failed = system_control("daemon-reload", NULL, err);
     if (failed)
         return failed;
     json_auto_t *loaded = unit_read(unit);
-    if (!strstr(pick_text(loaded, "DropInPaths"), DROP_IN) || !pick_is(loaded, "KillMode", "process"))
+    if (!strstr(pick_text(loaded, "DropInPaths"), MOVE_DROP_IN) || !pick_is(loaded, "KillMode", "process"))
         return err_set(err, ERR_COMMAND, "'%s' has not taken effect", unit_block_path(move).text);
     return 0;
 }
@@ -73,6 +74,8 @@ int unit_unblock(struct move *move, struct err *err)
     int failed = file_exists(path.text) ? file_remove(path.text, err) : 0;
 
     (void)file_drop_directory(path_parent(path.text).text, NULL);
+    if (!failed && pick_flag(move->record, "was_enabled"))
+        failed = system_control("enable", move_fact(move, "unit"), err);
     return failed ? failed : system_control("daemon-reload", NULL, err);
 }
 
