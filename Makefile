@@ -563,7 +563,7 @@ live-asan: ## a live failover, or another live test (T=name), with the sanitizer
 
 # In these scenarios a disk is slow or frozen, so the lease thread works while the main thread waits (G1.15).
 # In the switchover, background jobs run beside the stop, the promotion and the start.
-THREAD_SCENARIOS := slow-syncs-on-primary slow-syncs-in-election state-frozen switchover-disk-slow
+THREAD_SCENARIOS := slow-syncs-on-primary slow-syncs-in-election state-frozen switchover-disk-slow restart-beside-frozen-tablespace
 live-tsan: ## live tests of the daemon's threads, or others (T=name), with ThreadSanitizer
 	+@$(MAKE) $(PARALLEL) BUILD=$(BUILD)/tsan SANITIZE=thread OPT="-O0 -g1 -Wno-format-truncation" T= all helpers
 	BUILD=$(BUILD)/tsan tests/live/run --bare $(or $(T),$(THREAD_SCENARIOS))

@@ -111,6 +111,10 @@ WRAPPER(__real_uv_spawn, __wrap_uv_spawn, WORDS)
     return result;
 }
 
+#ifdef __SANITIZE_THREAD__
+/* This passes reads on to ThreadSanitizer, which would otherwise miss the pipe that locks libuv's signal handler. */
+#define __read __interceptor_read
+#endif
 ssize_t __read(int fd, void *bytes, size_t size);
 
 ssize_t read(int fd, void *bytes, size_t size)
