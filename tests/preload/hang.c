@@ -14,6 +14,7 @@
 #include <signal.h>
 #include <stdarg.h>
 #include <stdlib.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 #include <uv.h>
 
@@ -36,11 +37,11 @@ __attribute__((constructor)) static void hang_find(void)
     daemon_pid = getpid();
 }
 
-static bool hang_is_ordered(const char *fault)
+static bool hang_file_names(const char *fault)
 {
     char text[64] = "";
     int error = errno;
-    int fd = order && getpid() == daemon_pid ? openat(AT_FDCWD, order, O_RDONLY | O_CLOEXEC) : -1;
+    int fd = order ? openat(AT_FDCWD, order, O_RDONLY | O_CLOEXEC) : -1;
 
     if (fd >= 0) {
         (void)!pread(fd, text, sizeof text - 1, 0);
@@ -48,6 +49,18 @@ static bool hang_is_ordered(const char *fault)
     }
     errno = error;
     return strcmp(text, fault) == 0;
+}
+
+static bool hang_is_ordered(const char *fault)
+{
+    return getpid() == daemon_pid && hang_file_names(fault);
+}
+
+/* Stops one child of the daemon until the test continues it, as if it closed a file on a stalled mount. */
+static void hang_stop_child(const char *fault)
+{
+    if (getppid() == daemon_pid && hang_file_names(fault) && unlink(order) == 0)
+        (void)kill(getpid(), SIGSTOP);
 }
 
 static bool hang_takes(const char *fault)
@@ -180,6 +193,23 @@ EXPORTED int uv_loop_close(uv_loop_t *loop)
     if (hang_takes("deadlock at the end"))
         hang_deadlock();
     return NEXT(uv_loop_close)(loop);
+}
+
+#if __GLIBC_PREREQ(2, 34)
+/* Until this call, a child that writes for the daemon has copies of all its sockets. */
+EXPORTED int close_range(unsigned first, unsigned last, int flags) /* NOLINT(readability-inconsistent-*) */
+{
+    hang_stop_child("slow child");
+    return (int)syscall(SYS_close_range, first, last, flags);
+}
+#endif
+
+/* Of the children that end without a program of their own, only the guard's parent leads a session. */
+EXPORTED void _exit(int status)
+{
+    if (getsid(0) == getpid())
+        hang_stop_child("slow parent of the guard");
+    _Exit(status);
 }
 
 EXPORTED int backtrace(void **addresses, int size);

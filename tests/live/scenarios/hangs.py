@@ -19,6 +19,9 @@ from shell import Failure, now_us, read_file, stays, wait_for, write_file
 from trial import scenario
 
 ALONE = "its daemons belong to no cluster"
+PRELOADS = "it preloads a library into the daemons"
+HTTP_PORT = 8008
+REOPEN_S = 3    # a port that another program holds is tried again only after 5 s
 STRACE = "/usr/bin/strace"
 BEYOND_S = 4    # the twins last so much longer than the control
 END_SESSIONS = "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'repmgr' AND datname = 'repmgr'"
@@ -27,7 +30,7 @@ END_SESSIONS = "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE use
 FAULTS = {
     "deadlock": (None, signal.SIGABRT, "hung", TURN),
     "deadlock without signals": (None, signal.SIGABRT, "hung", TURN),
-    "deadlock in a call": (signal.SIGHUP, signal.SIGABRT, "hung", "main_handle_signal"),
+    "deadlock in a call": (signal.SIGHUP, signal.SIGABRT, "hung", "node_config_read"),
     "deadlock at the end": (signal.SIGTERM, signal.SIGABRT, "hung", "uv_loop_close"),
     "deadlock, and the handler hangs": (None, signal.SIGABRT, "hung", None),
     "spin": (None, signal.SIGABRT, "hung", TURN),
@@ -142,14 +145,18 @@ def hang_twins(stage, _note):
         hold("no twin was taken for a hang", not any("daemon.hung" in log_of(node) for node in nodes.values()))
 
 
-@scenario(durability=(), root=True, bare="it preloads a library into the daemons")
-def lease_thread_hangs(stage, note):
-    """the lease thread is deadlocked on the primary while it has the loop's lock, and overflows its stack on the standby"""
-    cluster = stage.new_cluster(**SHORT_LIMIT)
+def preloaded_cluster(stage, **settings):
+    cluster = stage.new_cluster(**SHORT_LIMIT, **settings)
     library = install_library(stage, cluster.place)
     for node in cluster.nodes:
         preload(node, library)
-    with trial_on(cluster, note) as trial:
+    return cluster
+
+
+@scenario(durability=(), root=True, bare=PRELOADS)
+def lease_thread_hangs(stage, note):
+    """the lease thread is deadlocked on the primary while it has the loop's lock, and overflows its stack on the standby"""
+    with trial_on(preloaded_cluster(stage), note) as trial:
         primary, standby = trial.primary, trial.standbys[0]
         server = standby.postmaster()
         order(standby, "overflow of the lease thread")
@@ -167,6 +174,45 @@ def lease_thread_hangs(stage, note):
         hold("the loop waits for its lock", "disk_calls_watch" in functions(log_of(primary), "loop"))
         primary.start_daemon()
         trial.finish(next_failure=False)
+
+
+def stopped_child(node):
+    return wait_for("a child to stop", lambda: [pid for pid in node.host.pids() if process_state(pid) == "T"], END_S)[0]
+
+
+@scenario(durability=(), root=True, bare=PRELOADS)
+def guard_parent_is_slow(stage, note):
+    """the process that starts a new guard takes longer than hang_timeout to exit: the daemon waits, and loses no commit"""
+    with trial_on(preloaded_cluster(stage), note) as trial:
+        trial.fault(now_us())
+        for node in (trial.standbys[0], trial.primary):
+            (guard,) = node.guard_pids()
+            order(node, "slow parent of the guard")
+            node.host.signal(guard, signal.SIGKILL)
+            parent = stopped_child(node)
+            stays(f"the daemon of {node.name}", node.daemon_runs, LIMIT_S + BEYOND_S, 0.2)
+            trial.writes_again()
+            node.host.signal(parent, signal.SIGCONT)
+            trial.cluster.wait_settled()
+            hold("there is one guard again", len(node.guard_pids()) == 1)
+        trial.check_records()
+
+
+@scenario(durability=(), root=True, bare=PRELOADS, program="curl")
+def child_holds_http_port(stage, note):
+    """a reload changes http_listen while a child has a copy of the old socket: the port opens as soon as it is free"""
+    with trial_on(preloaded_cluster(stage, http_listen=f"0.0.0.0:{HTTP_PORT}"), note) as trial:
+        node = trial.primary
+        address = f"{node.host.address}:{HTTP_PORT}"
+        order(node, "slow child")
+        child = stopped_child(node)
+        node.configure(http_listen=address)
+        node.daemon.send_signal(signal.SIGHUP)
+        wait_for("the port to be in use", lambda: "already in use" in str(node.ask("status")), END_S)
+        node.host.signal(child, signal.SIGCONT)
+        request = ["curl", "--fail", "--max-time", "1", f"http://{address}/primary"]
+        wait_for("the port to open", lambda: node.host.run(request, check=False).returncode == 0, REOPEN_S)
+        trial.no_failover()
 
 
 class SpaceOnDisk(Cluster):
