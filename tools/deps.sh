@@ -149,7 +149,7 @@ if [ "${1-}" = peers ]; then
     install_stopped etcd-server etcd
     install_stopped patroni
     install_stopped openssh-server ssh # for repmgr's switchover
-    exit
+    exec "$HERE/tools/patroni.sh"
 fi
 
 case ${1-} in

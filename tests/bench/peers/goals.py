@@ -8,6 +8,7 @@ from peers.results import BUSY_LOADS, FAULTS, LOADS, ROUTES, Results, Time, is_p
 OURS = "raftmgr"
 ASYNC = "raftmgr-async"
 VM = "raftmgr-vm"
+BASELINES = ("baseline", "baseline-2")
 
 
 class Goal(NamedTuple):
@@ -51,7 +52,8 @@ def goals(results: Results) -> Iterator[Goal]:
         yield Goal(f"idle, {FAULTS[fault]}: 0.5 s when tuned", median(f"{OURS}-tuned", "idle", fault), Time(0.5, False))
         yield Goal(f"idle, {FAULTS[fault]}: 1/8 of the fastest tuned peer ({name})", ours, peer, 1 / 8)
     for fault, text in FAULTS.items():
-        yield Goal(f"idle, {text}: no longer than the baseline", median(OURS, "idle", fault), median("baseline", "idle", fault))
+        for name in BASELINES:
+            yield Goal(f"idle, {text}: no longer than the {name}", median(OURS, "idle", fault), median(name, "idle", fault))
     yield Goal("idle, host lost, timeouts for virtual machines: string 2.5 s more than the server",
                median(VM, "idle", "lost", "string"), median(VM, "idle", "lost"), more_s=2.5)
     yield Goal("idle, host lost, timeouts for virtual machines: a new connection in 2.5 s",

@@ -1,9 +1,11 @@
-"""Patroni in synchronous mode, with a member of etcd on each host."""
+"""Patroni 4 in synchronous mode, with a member of etcd on each host."""
 
 import json
+from functools import cached_property
 
 from cluster import Node
 from helpers.routes import HAPROXY, HTTP_PORT
+from patroni_region import PATRONI, PATRONI_4, unpack_patroni_4
 from peers.contender import Contender, package_version
 from shell import wait_for
 
@@ -27,11 +29,16 @@ listen primary
 
 
 class Patroni(Contender):
-    programs = ("/usr/bin/patroni", "/usr/bin/etcd", HAPROXY)
+    programs = (PATRONI_4, PATRONI, "/usr/bin/etcd", HAPROXY)  # the installed Patroni only brings the libraries
     manager = "patroni"
 
+    @cached_property
+    def command(self) -> list[str]:
+        return unpack_patroni_4(self.cluster.place)
+
     def version(self) -> str:
-        return f"Patroni {package_version('patroni')} with etcd {package_version('etcd-server')}"
+        number = self.cluster.client.run([*self.command, "--version"]).stdout.split()[1]
+        return f"Patroni {number} with etcd {package_version('etcd-server')}"
 
     def configure(self, node: Node) -> None:
         """YAML includes JSON. The watchdog is off, since it would reset the machine that runs the benchmark."""
@@ -59,9 +66,8 @@ class Patroni(Contender):
                          "--listen-peer-urls", peers[node.name], "--initial-advertise-peer-urls", peers[node.name],
                          "--initial-cluster", ",".join(f"{name}={url}" for name, url in peers.items())], "etcd.log")
 
-    @staticmethod
-    def start_patroni(node: Node) -> None:
-        node.host.start(["patroni", node.host.path("patroni.yml")], "patroni.log")
+    def start_patroni(self, node: Node) -> None:
+        node.host.start([*self.command, node.host.path("patroni.yml")], "patroni.log")
 
     def ask(self, node: Node, path: str, port: int = HTTP_PORT) -> str:
         url = f"http://{node.host.address}:{port}{path}"

@@ -83,7 +83,8 @@ class Results:
 
     def contenders(self) -> list[str]:
         """Ours come first."""
-        return sorted({result.contender for result in self.all}, key=lambda name: (is_peer(name), name == "baseline", name))
+        return sorted({result.contender for result in self.all},
+                      key=lambda name: (is_peer(name), name.startswith("baseline"), name))
 
     def times(self, contender: str, load: str, fault: str, what: str) -> list[Time]:
         """what: a route, "redundancy" or "login"."""
