@@ -89,7 +89,8 @@ class Archive:
         named = re.search(r'"rmctl archive confirm-backup (\w+/\w+)"', primary.status_text())
         if not named:
             raise Failure(f"status reports no command: {primary.status_text()}")
-        primary.rmctl(*manual.rmctl_words("The WAL archive needs a repair", {"0/1A000000": named.group(1)}, "emergencies.md"))
+        primary.rmctl(*manual.rmctl_words("The WAL archive needs a repair", {"0/1A000000": named.group(1)},
+                                          "reference/repairs.md"))
 
     def check_restore(self, primary):
         self.await_all(primary)

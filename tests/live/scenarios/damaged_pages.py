@@ -18,7 +18,7 @@ from trial import scenario, variant
 from wal import is_well, switch_to
 
 BARE = "it damages a table's file"
-SECTION = ("A page is damaged", "emergencies.md")
+SECTION = ("A page is damaged", "reference/repairs.md")
 
 
 def damage_page(commits, node):
