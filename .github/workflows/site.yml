@@ -14,7 +14,7 @@ jobs:
     timeout-minutes: 10
     steps:
       - uses: actions/checkout@v4
-      - run: make site
+      - run: make test-site
       - uses: actions/upload-pages-artifact@v3
         with:
           path: build/site

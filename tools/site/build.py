@@ -22,6 +22,7 @@ README = Path("README.md")
 MAN = Path("docs/man")
 MAN_INDEX = Path("docs/reference/man-pages.md")
 FIRST_PATH = "Start here"
+GUIDES = "Guides"
 CONTRIBUTORS = "For contributors"
 HEADING = re.compile(r"<h([1-6])[^>]*>(.*?)</h\1>", re.S)
 LINK = re.compile(r'(<a [^>]*?href|<img src)="(?![a-z]+:)([^"#]*)#?([^"]*)"')
@@ -105,8 +106,15 @@ def navigation() -> dict[str, list[Path]]:
     first = [README, *listed(FIRST_PATH)]
     guides = [page for page in dict.fromkeys(listed("The manual") + found("docs/*.md"))
               if page not in first + reference + internal]
-    return {FIRST_PATH: first, "Guides": guides, "Commands and settings": found(f"{MAN}/*"), "Reference": reference,
+    return {FIRST_PATH: first, GUIDES: guides, "Commands and settings": found(f"{MAN}/*"), "Reference": reference,
             CONTRIBUTORS: internal}
+
+
+def search_weight(group: str, source: Path) -> float:
+    """Favors the guides, because they have the steps for a task, and link to the details."""
+    if group == CONTRIBUTORS or source.stem in ("release-notes", "CHANGELOG"):
+        return 0.5
+    return {FIRST_PATH: 1.35, GUIDES: 1.3}.get(group, 1)
 
 
 class Site:
@@ -158,7 +166,7 @@ class Site:
             title=html.escape(self.title(source)), root="../" * len(place(source).parent.parts),
             menu="\n".join(self.menu(source)), body=LINK.sub(relink, self.bodies[source]))
 
-    def sections(self) -> Iterator[dict[str, str | bool]]:
+    def sections(self) -> Iterator[dict[str, str | float]]:
         """The search index: the text below each heading, and below each setting of a man page."""
         for group, pages in self.groups.items():
             for source in pages:
@@ -167,7 +175,7 @@ class Site:
                 parts = re.split(start, self.bodies[source], flags=re.S)
                 for name, heading, text in zip(parts[1::3], parts[2::3], parts[3::3]):
                     yield {"url": f"{place(source)}#{name}", "page": self.title(source), "heading": plain(heading),
-                           "text": plain(text), "minor": group == CONTRIBUTORS or source.stem in ("release-notes", "CHANGELOG")}
+                           "text": plain(text), "weight": search_weight(group, source)}
 
     def write(self, directory: Path) -> None:
         shutil.copytree(HERE / "static", directory)

@@ -3,17 +3,44 @@
 "use strict";
 
 const MAX_RESULTS = 20;
+// A heading with the words on the left is also found by those on the right.
+const SYNONYMS = {
+    "switch over": "switchover",
+    "fail over": "failover",
+    "fail back": "failback",
+    "preferred primary": "failback",
+    "standby": "replica secondary",
+    "primary": "master",
+    "witness": "arbiter",
+    "virtual IP": "VIP floating",
+    "point in time": "PITR",
+    "pause": "maintenance mode",
+    "rebuild": "reinit reinitialize",
+    "damaged": "corrupt",
+    "TLS": "SSL",
+    "monitoring": "Prometheus Nagios alerts",
+    "stop using raftmgr": "uninstall raftmgr",
+    "major version": "major upgrade",
+    "minor version": "minor upgrade patch",
+};
 const root = document.currentScript.src;
 const input = document.getElementById("search");
 const results = document.getElementById("search-results");
 
-// Drops common endings, so that "encrypting" finds "encrypted".
+// Drops "a", "an" and common endings, so that "removing nodes" finds "Remove a node".
 function words(text) {
-    return (text.toLowerCase().match(/\w+/g) ?? []).map(word => word.replace(/^(.{4,}?)(ing|ion|ed|es|e|s)$/, "$1"));
+    return (text.toLowerCase().match(/\b(?!an?\b)\w+/g) ?? []).map(word => word.replace(/^(.{4,}?)(ing|ion|ed|es|e|s)$/, "$1"));
 }
 
 function normalize(text) {
     return ` ${words(text).join(" ")} `;
+}
+
+// Repeats a heading with each synonym. A page's title gets none, so that the section itself comes first.
+function withSynonyms(section) {
+    const own = normalize(section.heading);
+    const terms = Object.keys(SYNONYMS).filter(term => section.heading !== section.page && own.includes(normalize(term)));
+    return own + terms.map(term => own.replace(normalize(term), normalize(SYNONYMS[term]))).join("");
 }
 
 // Each run of one to three words of the query, with a weight for its rarity.
@@ -54,13 +81,13 @@ function search() {
     if (!window.sections)
         return;
     for (const section of window.sections) {
-        section.headingWords ??= normalize(section.heading);
+        section.headingWords ??= withSynonyms(section);
         section.allWords ??= section.headingWords + normalize(section.text);
     }
     const wanted = phrases(input.value);
-    // A long section contains many words by chance, so it counts a little less.
-    const rate = section => (score(section.allWords, wanted) + score(section.headingWords, wanted)) /
-        Math.log(1000 + section.text.length) / (section.minor ? 2 : 1);
+    // A long section contains many words by chance, so it counts a little less. A short heading that matches is the topic itself.
+    const rate = section => section.weight / Math.log(1000 + section.text.length) *
+        (score(section.allWords, wanted) + score(section.headingWords, wanted) * (1 + 1 / (1 + words(section.heading).length)));
     const found = best(window.sections, rate).slice(0, MAX_RESULTS);
     results.replaceChildren(element("h1", { textContent: found.length ? "Search results" : "Nothing found" }),
         ...found.map(section => result(section, wanted)));
