@@ -21,6 +21,7 @@
 #include "cli/setup/init_host.h"
 #include "cli/setup/init_source.h"
 #include "cli/setup/invitation.h"
+#include "cli/setup/virtual_machine.h"
 #include "pg/actions/prepare.h"
 #include "pg/files/fence_module.h"
 #include "pg/files/settings_text.h"
@@ -475,6 +476,7 @@ static void init_say_next(const struct init *init)
             init->server.data_directory, init->port);
     if (init->peer_port != PEER_PORT_DEFAULT)
         say(SAY_NOTICE, "the other members must reach raftmgrd at port %d", init->peer_port);
+    virtual_machine_mention_timeouts(options->witness);
     say(SAY_NOTICE, "this host is ready as node \"%s\" (ID: %d), at the address %s", init->node_name,
         (int)init->node_id, init->address);
     if (options->witness)
