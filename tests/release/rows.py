@@ -104,7 +104,7 @@ def packages():
     yield Test("packages/image", "make test-image", lacks=NO_ROOT or NO_X86)
     yield Test("hosts/rpm", "make test-hosts-rpm", HOSTS_BUILT, lacks=NO_HOSTS)
     for script in ("run", "quick-start", "sites", "clusters", "drill-timer", "replace-host", "routes", "administration",
-                   "standby", "deadlocks"):
+                   "standby", "deadlocks", "recipes"):
         yield Test(f"hosts/{script}", f"make test-hosts T={script}", HOSTS_BUILT, lacks=NO_HOSTS)
     for case in ("move", "old", "varied", "refusals", "kills", "reboots", "undos", "undo-reboots", "resumed"):
         yield Test(f"hosts/patroni/{case}", f"make test-hosts-patroni T={case}", HOSTS_BUILT, lacks=NO_HOSTS)
