@@ -127,6 +127,10 @@ if [ "${1-}" = routes ]; then
     # shellcheck disable=SC2086
     [ -z "$absent" ] || install $absent
     "$HERE/tools/patroni.sh"
+    # Debian's node-pg cannot be installed beside a Node.js from another source.
+    command -v npm >/dev/null || install npm
+    mkdir -p "$HERE/build/deps/node-postgres"
+    npm install --silent --ignore-scripts --no-audit --prefix "$HERE/build/deps/node-postgres" pg@8.23
     "$HERE/tools/pgx.sh"
     exec "$HERE/tools/vip-manager.sh"
 fi

@@ -25,7 +25,8 @@ def needs_of(scenario, major, bindir):
         return f"another version of PostgreSQL (make pg{nearest})"
     if scenario.repmgr and not os.path.exists(repmgr_client(bindir)):
         return "the client of repmgr for this PostgreSQL (make deps)"
-    if scenario.program and not all(map(shutil.which, scenario.program.replace("{major}", str(major)).split())):
+    needed = (scenario.program or "").replace("{major}", str(major)).split()
+    if not all(os.path.exists(name) if os.path.isabs(name) else shutil.which(name) for name in needed):
         return "a program that is not there (make deps-all)"
     return None
 

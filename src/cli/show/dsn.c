@@ -306,7 +306,9 @@ static const struct dsn_driver {
     { "libpq", NULL,
       "a client on Windows or macOS ignores tcp_user_timeout, and waits longer for a lost host: limit each statement "
       "there" },
-    { "jdbc", dsn_put_jdbc, "add &socketTimeout=SECONDS, longer than your longest statement" },
+    { "jdbc", dsn_put_jdbc,
+      "add &socketTimeout=SECONDS, longer than your longest statement. Otherwise a session can wait two hours for a "
+      "lost host, also behind a virtual IP, and despite setQueryTimeout()" },
     { "pgx", dsn_put_pgx,
       "give each query a context with a deadline. Before pgx 4.18, a lost host at the head of the list is not passed "
       "over" },
@@ -318,7 +320,10 @@ static const struct dsn_driver {
       "free connection of the pool, which is 15 s by default: raise it, or Maximum Pool Size, if the pool runs full" },
     { "node-postgres", NULL,
       "pass it to connect() of pg-native, or to pg.native as nativeConnectionString, which pg 8.8 does not know. "
-      "Without pg-native the driver knows one host alone: use a virtual address, PgBouncer or HAProxy" },
+      "Without pg-native the driver knows one host alone: use a virtual address, PgBouncer or HAProxy, and print the "
+      "string with --host and --uri. It then ignores the string's timeouts, and can wait forever for a lost host, so "
+      "set keepAlive: true, keepAliveInitialDelayMillis: 1000, connectionTimeoutMillis: 10000. Also set query_timeout, "
+      "in milliseconds and longer than your longest statement" },
 };
 
 static int dsn_find_driver(const struct options *options, struct dsn_driver *ret, struct err *err)
@@ -376,7 +381,9 @@ int run_dsn(struct cli *cli, struct err *err)
     if (!failed && status.source.given && !cli->options.read_only)
         say(SAY_NOTICE, "this is a standby cluster, so this string connects only after its promotion. For readers, add "
                         "--read-only");
-    if (!failed && cli->options.driver && driver.lacks)
+    if (!failed && (cli->options.driver || cli->options.jdbc))
         say(SAY_NOTICE, "%s", driver.lacks);
+    else if (!failed && cli->options.uri)
+        say(SAY_NOTICE, "this URI has no timeouts, so a session can wait for hours for a lost host. Add --driver NAME");
     return failed;
 }

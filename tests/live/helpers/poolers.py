@@ -19,6 +19,7 @@ auth_type = trust
 auth_file = {users}
 admin_users = raftmgr
 pool_mode = transaction
+ignore_startup_parameters = extra_float_digits
 tcp_user_timeout = 5000
 tcp_keepidle = 2
 tcp_keepintvl = 1
