@@ -106,8 +106,11 @@ def promote_a_copy(cluster):
 
 def lose_hosts(cluster):
     """New hosts with the same names, and a cluster that is founded on an empty server."""
-    for node in cluster.nodes:
+    # The primary is lost last, because a failover in between would add a timeline to the archive.
+    primary = cluster.primary()
+    for node in (*cluster.others(primary), primary):
         node.host.kill()
+    for node in cluster.nodes:
         for name in ("data", "state", "run"):
             shutil.rmtree(node.host.path(name), ignore_errors=True)
         node.host.mkdir("state", 0o700)
