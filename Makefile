@@ -516,7 +516,7 @@ RUN_PLAIN = UNIT_SAMPLE=1 $(BUILD)/bin/reaper $(UNIT_BIN)
 test_steps = "build-unit&=$(MAKE) $(PARALLEL) unit-bin" "unit-pure&=$(RUN_PLAIN) $(PURE_SUITES)" \
 	start $(UPGRADE_STEP) $(SIM_STEPS) $(1) wait "unit=$(RUN_PLAIN) $(WAITING_SUITES)"
 # The unit suites that strict_steps do not run with the sanitizers. Only these are built a second time.
-WALKING_STEPS = $(foreach suite,$(WALKING_SUITES),"unit-$(suite)&=$(MAKE) unit T=$(suite)")
+WALKING_STEPS = "unit-walks&=$(MAKE) $(PARALLEL) unit T=walks UNIT_NAMES='$(WALKING_SUITES)'"
 
 test: ## the unit tests, the simulator and the short live tests; sets up what they need
 	@tools/deps.sh test
@@ -545,7 +545,7 @@ check: ## before a commit: lint, a build with clang, unit tests, stories, 200 se
 SANITIZED := $(BUILD)/sanitized
 # Without optimisation, gcc does not know how long the texts can be. With its checks as calls, it compiles a third faster.
 CHECKS_AS_CALLS := $(if $(findstring clang,$(CC)),,--param=asan-instrumentation-with-call-threshold=0)
-SANITIZED_OPTIONS := BUILD=$(SANITIZED) SANITIZE=address,undefined OPT="-O0 -g1 -Wno-format-truncation $(CHECKS_AS_CALLS)"
+SANITIZED_OPTIONS := BUILD=$(SANITIZED) SANITIZE=address,undefined OPT="-O0 -g1 -pipe -Wno-format-truncation $(CHECKS_AS_CALLS)"
 sanitized:
 	+@$(MAKE) $(PARALLEL) $(SANITIZED_OPTIONS) all helpers unit-bin
 
