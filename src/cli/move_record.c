@@ -60,6 +60,16 @@ int move_record_read(const char *cluster, json_t **ret, struct err *err)
     return 0;
 }
 
+struct path move_record_find_cluster(void)
+{
+    for (AUTO(folder) records = folder_of(DIRECTORY); folder_next(&records);) {
+        const char *suffix = strrchr(records.name, '.');
+        if (suffix && strcmp(suffix, ".json") == 0)
+            return text_of("%.*s", (int)(suffix - records.name), records.name);
+    }
+    return (struct path){ "" };
+}
+
 int move_record_write(const char *cluster, json_t *record, enum move_step step, struct err *err)
 {
     pick_put_text(record, "step", steps[step].name);
@@ -147,12 +157,15 @@ void move_record_report(struct cli *cli, json_t *status)
     struct advice advice;
     json_auto_t *record = NULL;
 
-    (void)text_copy(cluster, sizeof cluster, cli->cluster);
+    (void)text_copy(cluster, sizeof cluster,
+                    cli->cluster[0] || cli->config_path[0] ? cli->cluster : move_record_find_cluster().text);
     if ((cli->config_path[0] && !host_cluster_of_config(cli->config_path, cluster)) ||
         move_record_read(cluster, &record, NULL) < 0 || !record ||
         !move_record_remains(record, status, sentence, &advice))
         return;
     (void)text_copy(advice.host, sizeof advice.host, pick_text(record, "name"));
+    if (!cli->config_path[0] && host_cluster_is_named(cluster))
+        host_cluster_use(cluster);
     if (status)
         move_record_add_problem(status, sentence, &advice);
     else

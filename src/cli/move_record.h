@@ -32,6 +32,8 @@ enum move_step {
 
 /* *ret is NULL if this host has no record for the cluster. ERR_CORRUPT, ERR_SYSTEM. */
 int move_record_read(const char *cluster, json_t **ret, struct err *err);
+/* Returns the name of a cluster that has a record on this host, or "". */
+struct path move_record_find_cluster(void);
 int move_record_write(const char *cluster, json_t *record, enum move_step step, struct err *err);
 int move_record_remove(const char *cluster, struct err *err);
 enum move_step move_record_step(const json_t *record);

@@ -6,7 +6,8 @@
 #include "pg/connections/client.h"
 #include "pg/connections/conninfo.h"
 
-#define SESSION_OPTIONS "-c search_path= -c statement_timeout=30s -c client_encoding=UTF8 " CONNINFO_READ_COMMITTED
+static const char session_options[] =
+    "-c search_path= -c statement_timeout=30s -c client_encoding=UTF8 " CONNINFO_READ_COMMITTED;
 
 /* Whole rows of pg_replication_slots are taken, because its columns differ between the versions. */
 static const char describe_sql[] =
@@ -25,7 +26,7 @@ static const char describe_sql[] =
     " 'overridden', (SELECT json_agg(name) FROM pg_file_settings f JOIN pg_settings s USING (name)"
     "  WHERE s.source = 'command line' AND f.sourcefile ~ '/postgresql[.]auto[.]conf$' AND f.setting <> s.setting),"
     " 'slots', (SELECT json_agg(s) FROM pg_replication_slots s),"
-    " 'senders', (SELECT json_agg(r) FROM (SELECT r.application_name, r.usename, r.state,"
+    " 'senders', (SELECT json_agg(r) FROM (SELECT pid, r.application_name, r.usename, r.state,"
     "  replay_lsn IS NOT NULL AND datid IS NULL AS is_standby"
     "  FROM pg_stat_replication r JOIN pg_stat_activity USING (pid)) r))";
 
@@ -49,7 +50,7 @@ static const char new_sql[] =
 char *patroni_server_describe(const char *superuser, struct err *err)
 {
     const char *const keys[] = { "user", "dbname", "connect_timeout", "options", NULL };
-    const char *const values[] = { superuser, "postgres", "10", SESSION_OPTIONS, NULL };
+    const char *const values[] = { superuser, "postgres", "10", session_options, NULL };
     AUTO_CONNECTION connection = client_connect(keys, values, "PostgreSQL as Patroni's superuser", err);
     AUTO_ROWS rows =
         connection ? client_query(connection, describe_sql, 0, NULL, "PostgreSQL refused a query", err) : NULL;
@@ -65,7 +66,7 @@ static int patroni_server_ask(const char *conninfo, const char *passfile, const 
                               const char *second, char *ret, struct err *err)
 {
     const char *const keys[] = { "dbname", "passfile", "application_name", "connect_timeout", "options", NULL };
-    const char *const values[] = { conninfo, passfile, "rmctl", "10", SESSION_OPTIONS, NULL };
+    const char *const values[] = { conninfo, passfile, "rmctl", "10", session_options, NULL };
     const char *const parameters[] = { first, second };
     AUTO_CONNECTION connection = client_connect(keys, values, "PostgreSQL", err);
 

@@ -22,6 +22,9 @@
 #define DELAYED                                                                                                        \
     "'record': {'name': 'db2'}, 'server': {'is_standby': true, 'streams': true,"                                       \
     " 'settings': {'recovery_min_apply_delay': '3600000'}, 'has_role': "
+#define STREAMED                                                                                                       \
+    "'server': {'slots': [{'slot_type': 'physical', 'slot_name': 's', 'active_pid': 7}],"                              \
+    " 'senders': [{'application_name': 'db2', 'state': 'streaming', 'pid': 7, 'is_standby': "
 #define SLOT(more) "'server': {'slots': [{'slot_name': 's', " more "}]}"
 
 static const char sound[] = "'version': '4.1.5', " WITH_REPLICA("") ", " PROBES(
@@ -104,6 +107,8 @@ static void refuses(void)
         { SLOT("'slot_type': 'physical'") ", 'dynamic': {'ignore_slots': [{'name': 's'}]}", "" },
         { "'server': {'settings': {'max_replication_slots': '2'}}", "slots" },
         { "'server': {'settings': {'max_wal_senders': '1'}}", "slots" },
+        { STREAMED "true}]}", "absent_member" },
+        { STREAMED "false}]}", "" },
         { DELAYED "false}", "delayed" },
         { DELAYED "true}", "" },
         { "'server': {'has_role': true}", "role_exists" },
@@ -135,6 +140,7 @@ static void needs_acceptance(void)
         { "'local': {'postgresql': {'g': {'command': 'hidden'}, 'create_replica_methods': ['g']}}",
           "create_replica_methods" },
         { "'local': {'postgresql': {'create_replica_methods': ['basebackup'], 'basebackup': ['verbose']}}", "" },
+        { "'local': {'postgresql': {'g': {'command': 'hidden', 'keep_data': true}}}", "" },
         { "'environment': ['AWS_KEY=hidden']", "environment" },
         { "'environment': ['PATRONI_SUPERUSER_PASSWORD=hidden', 'PATH=/bin']", "" },
         { SLOT("'slot_type': 'logical'"), "logical_slots" },
@@ -168,6 +174,8 @@ static void carries_over(void)
         { "'dynamic': {'master_start_timeout': 900}", "primary_start_timeout", "600s" },
         { "'dynamic': {'maximum_lag_on_failover': '1000'}", "maximum_lag_on_failover", "1000B" },
         { "", "failure_timeout", "5s" },
+        { "'local': {'postgresql': {'use_pg_rewind': false, 'remove_data_directory_on_rewind_failure': true}}",
+          "rejoin", "follow" },
         { "", "priority", "" },
         { WITH_REPLICA(", 'tags': {'failover_priority': 2}"), "priority", "1" },
         { "'local': {'tags': {'nofailover': true, 'failover_priority': 2}}", "priority", "0" },

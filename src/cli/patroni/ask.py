@@ -45,7 +45,7 @@ class Rest:
 
     def __init__(self, config: Json) -> None:
         restapi, ctl = config.get("restapi") or {}, config.get("ctl") or {}
-        if restapi.get("verify_client") in ("required", "optional") and not ctl.get("certfile"):
+        if restapi.get("verify_client") in ("required", "optional") and restapi.get("cafile") and not ctl.get("certfile"):
             ctl = {**restapi, **ctl}
         self.client = import_module("patroni.request").PatroniRequest({"restapi": restapi, "ctl": ctl}, True)
         self.timeout = import_module("urllib3").Timeout(connect=CONNECT_S, read=ANSWER_S)

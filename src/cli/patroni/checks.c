@@ -79,6 +79,9 @@ static bool checks_slot_is_known(const struct move *move, const json_t *slot)
 {
     const char *name = pick_text(slot, "slot_name");
 
+    EACH_ITEM (sender, pick(move->server, "senders")) /* a backup program replays nothing, so it is no member */
+        if (json_equal(pick(sender, "pid"), pick(slot, "active_pid")) && !pick_flag(sender, "is_standby"))
+            return true;
     EACH_ITEM (matcher, pick(move->seen, "dynamic.ignore_slots"))
         if ((!pick(matcher, "name") || pick_is(matcher, "name", name)) && !pick_is(matcher, "type", "logical"))
             return true;

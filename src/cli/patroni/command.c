@@ -147,6 +147,11 @@ static int command_check(struct move *move, struct err *err)
 /* A witness has no Patroni, so it only leaves raftmgr. */
 static int command_undo_without_record(struct cli *cli, struct err *err)
 {
+    const struct path other = move_record_find_cluster();
+
+    if (!cli->cluster[0] && other.text[0])
+        return err_set(err, ERR_USAGE, "the move of this host belongs to a named cluster: add --cluster %s",
+                       other.text);
     if (!file_exists(host_cluster_config(cli->cluster).text)) {
         say(SAY_NOTICE, "this host has no move from Patroni to undo");
         return 0;

@@ -105,7 +105,7 @@ static void config_put_recovery(const struct move *move, json_t *config)
     if (!pick(config, "recovery_min_apply_delay") && pick_flag(move->server, "settings.recovery_min_apply_delay"))
         config_put_number(config, "recovery_min_apply_delay",
                           pick_number(move->server, "settings.recovery_min_apply_delay", -1), "ms");
-    if (pick_flag(server, "remove_data_directory_on_rewind_failure") ||
+    if ((pick_flag(server, "use_pg_rewind") && pick_flag(server, "remove_data_directory_on_rewind_failure")) ||
         pick_flag(server, "remove_data_directory_on_diverged_timelines"))
         config_put(config, "rejoin", "clone");
     else if (pick(server, "use_pg_rewind") && !pick_flag(server, "use_pg_rewind"))

@@ -2,6 +2,8 @@
 #include "cli/patroni/move.h"
 
 #include <poll.h>
+#include <pwd.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -15,8 +17,11 @@
 
 int move_as_owner(struct move *move, move_fn *work, struct err *err)
 {
-    int failed = system_act_as(&move->owner, err);
+    const struct passwd *user = getpwuid(move->owner.uid);
 
+    if (user) /* libpq gives TLS up if it may not look for a certificate in the home directory */
+        (void)setenv("HOME", user->pw_dir, 1);
+    int failed = system_act_as(&move->owner, err);
     if (!failed)
         failed = work(move, err);
     system_act_as_root();

@@ -17,13 +17,14 @@ static const struct {
 json_t *report_new(void)
 {
     return json_pack(
-        "{s:i, s:[], s:[], s:[], s:[], s:[sssss], s:[sssss]}", "version", 1, "order", "settings", "refusals",
+        "{s:i, s:[], s:[], s:[], s:[], s:[ssssss], s:[sssss]}", "version", 1, "order", "settings", "refusals",
         "needs_acceptance", "effects",
         "The move creates the role and the database repmgr, and adds rules for them to pg_hba.conf.",
         "It pauses and stops Patroni, and keeps systemd from starting it. PostgreSQL keeps running.",
         "A host's health checks fail from the stop of its Patroni until raftmgr has taken over.",
         "There is no automatic failover until all hosts have moved. Two data nodes then need a witness.",
         "A failover begins after 5 s of silence. \"rmctl config set timeouts default\" shortens that to 1 s.",
+        "Unless primary_start_timeout or rejoin is set above, a crashed primary is replaced at once, and rewound.",
         "cannot_see", "confd, vip-manager and other readers of Patroni's store: its keys expire after the move",
         "scripts that call patronictl, or change something through the REST API",
         "configuration management that starts Patroni without its unit, or replaces pg_hba.conf",

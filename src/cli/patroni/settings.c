@@ -78,13 +78,25 @@ static bool settings_judge_method(const struct move *move, const char *key, stru
     return found;
 }
 
+/* Whether the section of this key also has a member with that name. */
+static bool settings_has_beside(const struct move *move, const char *part, const char *key, const char *name)
+{
+    return pick(move->seen, text_of("%s.%.*s.%s", part, (int)(strrchr(key, '.') - key), key, name).text) != NULL;
+}
+
 static struct rule settings_judge(const struct move *move, enum where where, const char *key, const json_t *value)
 {
     const json_t *mode = pick(move->seen, "config.watchdog.mode");
     struct rule rule = settings_find_rule(key);
 
-    if (settings_judge_method(move, key, &rule) || !rule.keys)
+    if (settings_judge_method(move, key, &rule))
         return rule;
+    if (!rule.keys && settings_match("postgresql.*.*", key) && settings_has_beside(move, "config", key, "command"))
+        return settings_unneeded("create_replica_methods does not list this method");
+    if (!rule.keys)
+        return rule;
+    if (settings_match("*slots.*.*", key) && settings_has_beside(move, "dynamic", key, "plugin"))
+        return (struct rule){ .fate = FATE_LOST, .text = "the slot stays, but raftmgr copies only failover slots" };
     if (!(rule.where & where))
         return settings_unneeded("Patroni ignores it in this place");
     if (strcmp(key, "tags.sync_priority") == 0 && pick_number(value, "", 1) <= 1)

@@ -46,13 +46,14 @@ static int undo_check_losses(struct move *move, struct err *err)
         control_ask(cli->settings.control_socket, "config_export", NULL, CONTROL_WAIT_MS, &export, cli->hint, err);
     if (failed)
         return failed;
-    AUTO_TEXT text = strdup(pick_text(export, "text"));
+    char *text = strdup(pick_text(export, "text"));
     for (char *rest = text, *line; (line = strsep(&rest, "\n"));) {
         bool is_rule = strncmp(line, "hba", strlen("hba")) == 0 && pick_flag(move->record, "writes_hba");
         if (is_rule || fnmatch("@(postgresql.|virtual_address|pgbouncer)*", line, FNM_EXTMATCH) == 0)
             say(SAY_WARNING, "Patroni lacks this setting, unless you have added it there: %s", line);
         loses_rules = loses_rules || is_rule;
     }
+    free(text);
     json_object_foreach (pick(move->record, "permanent_slots"), name, slot)
         if (pick(slot, "plugin"))
             say(SAY_WARNING, "Patroni will restart each replica, to copy the logical slot %s", name);
@@ -87,9 +88,10 @@ static int undo_find_settled(struct move *move, struct err *err)
     EACH (member, status.members)
         if (member->is_data && !move_member(move, member->node_name))
             return err_set(err, ERR_REFUSED, "Patroni does not know the node %s: remove it first", member->node_name);
-    if (status_own_member(&status)->runs_as_standby ||
-        (status_own_member(&status)->runs_as_primary &&
-         detach_check_standbys(&status, move->cli->settings.node_id, hint, NULL) < 0))
+    /* raftmgrd starts no server in a pause, which an interrupted command may have left. */
+    if (status_own_member(&status)->runs_as_primary
+            ? detach_check_standbys(&status, move->cli->settings.node_id, hint, NULL) < 0
+            : !status.paused || strcmp(status_own_member(&status)->pg, "stopped") != 0)
         return move_wait_for(move, "the primary to accept writes, and all standbys to stream");
     EACH_ITEM (member, pick(move->record, "plan.members"))
         if (move_record_step(move->record) < MOVE_DONE || move_record_has_moved(status.json, pick_text(member, "name")))

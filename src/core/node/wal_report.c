@@ -299,7 +299,7 @@ static bool wal_report_is_named_after_member(const struct cluster *cluster, cons
         size_t at = 0;
         while (name[at] && slot[at] == (name[at] == '-' || name[at] == '.' ? '_' : text_lower_letter(name[at])))
             at++;
-        if (!name[at] && !slot[at])
+        if (!name[at] && !slot[at] && cluster->members[i].registered)
             return true;
     }
     return false;
