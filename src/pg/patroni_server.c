@@ -9,7 +9,8 @@
 static const char session_options[] =
     "-c search_path= -c statement_timeout=30s -c client_encoding=UTF8 " CONNINFO_READ_COMMITTED;
 
-/* Whole rows of pg_replication_slots are taken, because its columns differ between the versions. */
+/* Whole rows of pg_replication_slots are taken, because its columns differ between the versions. A promoted server
+ * marks the recovery settings as pending once they have left its files, which needs no restart. */
 static const char describe_sql[] =
     "SELECT json_build_object("
     " 'is_standby', pg_is_in_recovery(),"
@@ -18,7 +19,8 @@ static const char describe_sql[] =
     " 'system_identifier', (SELECT system_identifier::text FROM pg_control_system()),"
     " 'needs_tls', current_setting('ssl')::bool AND EXISTS (SELECT FROM pg_hba_file_rules WHERE CASE auth_method"
     "  WHEN 'reject' THEN type = 'hostnossl' ELSE type = 'hostssl' AND 'replication' = ANY (database) END),"
-    " 'pending', EXISTS (SELECT FROM pg_settings WHERE pending_restart),"
+    " 'pending', EXISTS (SELECT FROM pg_settings WHERE pending_restart"
+    "  AND name !~ '^(recovery_target|restore_command)'),"
     " 'settings', (SELECT json_object_agg(name, setting) FROM pg_settings WHERE name IN ('data_directory', 'hba_file',"
     "  'server_version_num', 'max_replication_slots', 'max_wal_senders', 'synchronous_standby_names',"
     "  'synchronous_commit', 'shared_preload_libraries', 'recovery_min_apply_delay',"
