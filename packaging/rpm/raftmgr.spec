@@ -17,7 +17,7 @@
 %global __provides_exclude_from ^%{lib}/raftmgr/
 
 Name:           raftmgr
-Version:        0.7.0
+Version:        0.8.0
 Release:        1%{?dist}
 Summary:        Failover manager for PostgreSQL streaming replication
 Group:          Applications/Databases
@@ -153,6 +153,9 @@ set -- remove
 %{_mandir}/man[158]/*
 
 %changelog
+* Mon Jan 04 2027 The raftmgr developers - 0.8.0-1
+- CHANGELOG.md lists the changes.
+
 * Fri Jan 01 2027 The raftmgr developers - 0.7.0-1
 - CHANGELOG.md lists the changes.
 
