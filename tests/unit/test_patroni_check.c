@@ -25,6 +25,7 @@
 #define STREAMED                                                                                                       \
     "'server': {'slots': [{'slot_type': 'physical', 'slot_name': 's', 'active_pid': 7}],"                              \
     " 'senders': [{'application_name': 'db2', 'state': 'streaming', 'pid': 7, 'is_standby': "
+#define PARAMETER(pair) "'local': {'postgresql': {'parameters': {" pair "}}}"
 #define SLOT(more) "'server': {'slots': [{'slot_name': 's', " more "}]}"
 
 static const char sound[] = "'version': '4.1.5', " WITH_REPLICA("") ", " PROBES(
@@ -163,6 +164,28 @@ static void needs_acceptance(void)
     }
 }
 
+static void classifies(void)
+{
+    static const char *const rows[][2] = {
+        { PARAMETER("'restore_command': 'x'"), "in raftmgr.conf" },
+        { PARAMETER("'archive_command': 'x'"), "stays in postgresql.conf" },
+        { PARAMETER("'recovery_target_timeline': 'latest'"), "raftmgr sets this parameter" },
+        { PARAMETER("'recovery_end_command': 'x'"), "only the replicas keep it" },
+        { PARAMETER("'recovery_prefetch': 'on'"), "stays in postgresql.conf" },
+        { "'local': {'postgresql': {'recovery_conf': {'archive_cleanup_command': 'x'}}}", "in raftmgr.conf" },
+        { "'local': {'postgresql': {'recovery_conf': {}}},"
+          " 'dynamic': {'postgresql': {'recovery_conf': {'restore_command': 'x'}}}",
+          "Patroni ignores it" },
+    };
+
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        check(rows[i][0]);
+        const json_t *settings = pick(move.report, "settings");
+        const char *text = pick_text(json_array_get(settings, json_array_size(settings) - 1), "text");
+        expect(rows[i][0], strstr(text, rows[i][1]) ? rows[i][1] : text, rows[i][1]);
+    }
+}
+
 static void carries_over(void)
 {
     static const char *const rows[][3] = {
@@ -251,6 +274,7 @@ static void says_what_remains(void)
 static const struct unit_test tests[] = {
     { "what cannot move is refused by name", refuses },
     { "a lost feature needs acceptance, and no value is shown", needs_acceptance },
+    { "a key's fate follows what Patroni does with it", classifies },
     { "settings are carried over into a valid file", carries_over },
     { "the primary's Patroni stops last and returns first", keeps_the_order },
     { "status says what remains", says_what_remains },

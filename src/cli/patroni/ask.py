@@ -34,6 +34,8 @@ CONFLICTS_MAX = 10
 # Only these variables are stored, for the time when Patroni does not run.
 KEPT = re.compile("PATH$|HOME$|LANG$|LD_LIBRARY_PATH$|PYTHON|PATRONI_(?!CONFIGURATION|.*HEADERS|.*AUTH_DATA)")
 SECRET = re.compile("[^=]*(PASSWORD|TOKEN)|.*@")
+RECOVERY = re.compile("(restore|archive_cleanup|recovery_end)_command$|recovery_min_apply_delay$|recovery_target|"
+                      "primary_(conninfo|slot_name)$|(promote_)?trigger_file$|standby_mode$", re.IGNORECASE)
 
 
 class Failure(Exception):
@@ -125,6 +127,13 @@ def probe_members(rest: Rest, members: List[Json], blocked: Json) -> List[Json]:
         return list(pool.map(probe, {member["name"]: member for member in members}.values()))
 
 
+def gather_recovery_settings(server: Json) -> None:
+    """Recovery settings among the parameters replace recovery_conf. Patroni does this only in its running daemon."""
+    found = {name.lower(): value for name, value in server["parameters"].items() if RECOVERY.match(name)}
+    if found:
+        server["recovery_conf"] = found
+
+
 def look(request: Json, seen: Json) -> None:
     # Patroni removes its variables from the environment while it reads them. Others of that prefix may be anything.
     variables = dict(os.environ)
@@ -153,6 +162,7 @@ def look(request: Json, seen: Json) -> None:
         plan = seen["dynamic"].get(PLAN) or {}
         members = seen["cluster"]["members"] + plan.get("members", []) + members
     seen["config"] = {**config.copy(), "name": str(config.get("name")), "scope": str(config.get("scope"))}
+    gather_recovery_settings(seen["config"]["postgresql"])
     login = seen["config"]["postgresql"]["authentication"].get("superuser", {})
     seen["login"] = {name: str(value) for name, value in login.items() if value is not None}
     seen["members"] = probe_members(rest, members, plan.get("blocked") or {})

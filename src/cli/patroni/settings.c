@@ -84,6 +84,12 @@ static bool settings_has_beside(const struct move *move, const char *part, const
     return pick(move->seen, text_of("%s.%.*s.%s", part, (int)(strrchr(key, '.') - key), key, name).text) != NULL;
 }
 
+/* Patroni takes recovery_conf as a whole from one place: its parameters, the local file or the dynamic settings. */
+static bool settings_is_replaced(const struct move *move, const char *key)
+{
+    return settings_match("postgresql.recovery_conf.*", key) && !pick(move->seen, text_of("config.%s", key).text);
+}
+
 static struct rule settings_judge(const struct move *move, enum where where, const char *key, const json_t *value)
 {
     const json_t *mode = pick(move->seen, "config.watchdog.mode");
@@ -97,7 +103,7 @@ static struct rule settings_judge(const struct move *move, enum where where, con
         return rule;
     if (settings_match("*slots.*.*", key) && settings_has_beside(move, "dynamic", key, "plugin"))
         return (struct rule){ .fate = FATE_LOST, .text = "the slot stays, but raftmgr copies only failover slots" };
-    if (!(rule.where & where))
+    if (!(rule.where & where) || settings_is_replaced(move, key))
         return settings_unneeded("Patroni ignores it in this place");
     if (strcmp(key, "tags.sync_priority") == 0 && pick_number(value, "", 1) <= 1)
         return settings_find_rule("tags.nosync");
