@@ -168,6 +168,16 @@ static void classifies(void)
 {
     static const char *const rows[][2] = {
         { PARAMETER("'restore_command': 'x'"), "in raftmgr.conf" },
+        { "'local': {'postgresql': {'watchdog': {'mode': 'required'}}}", "Patroni ignores it" },
+        { "'local': {'postgresql': {'watchdog': {'novel': 1}}}", "does not know" },
+        { "'local': {'postgresql': {'cluster_name': 'x'}}", "Patroni ignores it" },
+        { "'local': {'use_unix_socket': true}", "Patroni ignores it" },
+        { "'local': {'restapi': {'cacert': 'x'}}", "Patroni ignores it" },
+        { "'local': {'postgresql': {'pg_rewind': {'password': 'x'}}}", "a role of its own" },
+        { "'local': {'tags': {'nostream': true}}", "each standby streams" },
+        { "'local': {'tags': {'nostream': false}}", "it is off" },
+        { "'local': {'postgresql': {'callbacks': {'on_stop': 'x'}}}", "no hook" },
+        { "'local': {'postgresql': {'callbacks': {'on_start': 'x'}}}", "on_role_change can run it" },
         { PARAMETER("'archive_command': 'x'"), "stays in postgresql.conf" },
         { PARAMETER("'recovery_target_timeline': 'latest'"), "raftmgr sets this parameter" },
         { PARAMETER("'recovery_end_command': 'x'"), "only the replicas keep it" },
