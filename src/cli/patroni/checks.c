@@ -68,7 +68,8 @@ static void checks_member(struct move *move, const json_t *member)
         report_refusal(move, "unreachable", "Patroni on %s does not answer at %s: start it, or remove that member",
                        name, pick_text(member, "api_url"));
     if (!pick_is(move->record, "plan.leader", name) && !checks_streams(move, member))
-        report_refusal(move, "not_streaming", "%s does not stream: repair it with Patroni", name);
+        report_refusal(move, "not_streaming", "%s does not stream: %s", name,
+                       pick_flag(member, "tags.nostream") ? "remove its tag nostream" : "repair it with Patroni");
     if (pick_flag(member, "pending_restart") || (move_is_self(move, member) && pick_flag(move->server, "pending")))
         report_refusal(move, "pending_restart", "%s has a pending restart: restart it with patronictl", name);
     if (pick_flag(member, "scheduled_restart"))

@@ -62,7 +62,7 @@ static void report_print_settings(const json_t *report, enum fate fate)
     EACH_ITEM (setting, pick(report, "settings")) {
         if (!pick_is(setting, "fate", fates[fate].name))
             continue;
-        printf("  %-7s %-47s %s", pick_text(setting, "source"), pick_text(setting, "key"), pick_text(setting, "text"));
+        printf("  %-11s %-43s %s", pick_text(setting, "source"), pick_text(setting, "key"), pick_text(setting, "text"));
         if (pick_flag(setting, "accept"))
             printf(" (--accept %s)", shell_word(pick_text(setting, "accept")).text);
         putchar('\n');
