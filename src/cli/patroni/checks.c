@@ -36,6 +36,14 @@ static void checks_unit(struct move *move)
     if (pick_flag(move->unit, "ExecStop") || pick_flag(move->unit, "ExecStopPost"))
         report_refusal(move, "unit_stop", "%s has ExecStop or ExecStopPost, which may stop PostgreSQL: remove that",
                        unit);
+    /* systemd reads these two at the unit's start, so the drop-in of the move cannot turn them off. */
+    if (pick_flag(move->unit, "RemoveIPC"))
+        report_refusal(move, "unit_stop",
+                       "a stop of %s would remove PostgreSQL's shared memory: remove RemoveIPC, and restart the unit",
+                       unit);
+    if (pick_flag(move->unit, "PrivateTmp"))
+        report_setting(move, "unit", "PrivateTmp", FATE_LOST, "private_tmp",
+                       "PostgreSQL and its archive_command have no /tmp from the move until their next restart");
     if (pick_flag(move->unit, "Transient"))
         report_refusal(move, "unit_stop", "%s is transient, so it could not be started again", unit);
     for (size_t i = 0; i < ARRAY_LEN(dependents); i++)
