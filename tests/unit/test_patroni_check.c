@@ -2,6 +2,7 @@
  */
 #include "unit.h"
 
+#include "base/file.h"
 #include "base/memory.h"
 #include "cli/patroni/move.h"
 
@@ -285,6 +286,18 @@ static void says_what_remains(void)
     CU_ASSERT(move_record_remains(move.record, NULL, text, &advice) && strstr(advice.command, "--undo"));
 }
 
+static void judges_who_may_read(void)
+{
+    char folder[PATH_SIZE];
+    const struct path file = path_of("%s/config.yml", unit_path(folder, sizeof folder, "patroni"));
+
+    CU_ASSERT_EQUAL(file_make_directory(folder, 0750, NULL), 0);
+    CU_ASSERT_EQUAL(file_replace(file.text, "", 0, 0644, NULL), 0);
+    CU_ASSERT_FALSE(prepare_is_public(file.text));
+    CU_ASSERT_FALSE(prepare_is_public("/etc"));
+    CU_ASSERT(prepare_is_public("/etc/passwd"));
+}
+
 static const struct unit_test tests[] = {
     { "what cannot move is refused by name", refuses },
     { "a lost feature needs acceptance, and no value is shown", needs_acceptance },
@@ -292,5 +305,6 @@ static const struct unit_test tests[] = {
     { "settings are carried over into a valid file", carries_over },
     { "the primary's Patroni stops last and returns first", keeps_the_order },
     { "status says what remains", says_what_remains },
+    { "a file in a closed directory is not public", judges_who_may_read },
 };
 const struct unit_suite suite_patroni_check = UNIT_SUITE("patroni_check", tests);

@@ -136,6 +136,8 @@ int server_ask_role(const struct move *move, const json_t *member, bool *ret_sta
 /* prepare.c: the step MOVE_PREPARE, and the name that raftmgr.conf has until Patroni has stopped. */
 int prepare_host(struct move *move, struct err *err);
 struct path prepare_draft_path(const struct move *move);
+/* Whether any user may read this file, by its mode and those of the directories above it. */
+bool prepare_is_public(const char *file);
 /* The rules for systemd-tmpfiles that this step may write. */
 struct path prepare_tmpfiles_path(const struct move *move);
 /* release.c: the step MOVE_RELEASE. */

@@ -91,16 +91,28 @@ static int prepare_replica(struct move *move, struct err *err)
                                  strlen(invitation->passfile), 0600, err);
 }
 
+bool prepare_is_public(const char *file)
+{
+    struct path path = system_real_path(file);
+    struct stat found;
+
+    bool is_public = stat(path.text, &found) == 0 && S_ISREG(found.st_mode) && (found.st_mode & S_IROTH);
+    while (is_public && strcmp(path.text, "/") != 0) {
+        path = path_parent(path.text);
+        is_public = stat(path.text, &found) == 0 && (found.st_mode & S_IXOTH);
+    }
+    return is_public;
+}
+
 /* A command can contain a password, so a file with one is no more readable than Patroni's was. */
 static int prepare_config(struct move *move, struct err *err)
 {
     struct settings *settings = memory_new(sizeof *settings);
     json_auto_t *config = config_make(move);
     AUTO(buf) text = { 0 };
-    struct stat old;
 
-    bool is_public = stat(move_fact(move, "file"), &old) == 0 && S_ISREG(old.st_mode) && (old.st_mode & S_IROTH);
-    bool is_private = !is_public && (pick(config, "restore_command") || pick(config, "archive_cleanup_command"));
+    bool has_command = pick(config, "restore_command") || pick(config, "archive_cleanup_command");
+    bool is_private = has_command && !prepare_is_public(move_fact(move, "file"));
     int failed = config_print(config, &text, settings, err);
     free(settings);
     if (!failed && is_private)
