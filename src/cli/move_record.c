@@ -7,6 +7,7 @@
 #include "base/shell.h"
 #include "base/text.h"
 #include "cli/pick.h"
+#include "cli/say.h"
 #include "core/problem_table.h"
 
 #define DIRECTORY HOST_CLUSTER_ROOT ".patroni"
@@ -170,4 +171,13 @@ void move_record_report(struct cli *cli, json_t *status)
         move_record_add_problem(status, sentence, &advice);
     else
         cli_advise(cli, advice, sentence);
+}
+
+void move_record_mention_return(const struct cli *cli)
+{
+    char cluster[HOST_CLUSTER_SIZE];
+
+    if (host_cluster_of_config(cli->config_path, cluster) && file_exists(move_record_path(cluster).text))
+        say_advice(SAY_WARNING, advice_here("rmctl migrate --undo"),
+                   "the move has blocked Patroni's unit, so a start has no effect. To return to Patroni, run");
 }

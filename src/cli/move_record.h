@@ -46,5 +46,7 @@ bool move_record_awaits(const json_t *status, const json_t *member);
 bool move_record_remains(const json_t *record, const json_t *status, char *ret_text, struct advice *ret_advice);
 /* Adds an incomplete move to the problems of this status. If there is no status, it becomes the hint of the error. */
 void move_record_report(struct cli *cli, json_t *status);
+/* For "rmctl detach", while raftmgr.conf exists: says how to unblock Patroni, if this node has moved from it. */
+void move_record_mention_return(const struct cli *cli);
 
 #endif

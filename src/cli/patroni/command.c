@@ -167,6 +167,15 @@ static int command_undo_without_record(struct cli *cli, struct err *err)
                    "and start Patroni by hand, and then resume Patroni: see " PATRONI_PAGE);
 }
 
+/* "rmctl detach" renames raftmgr.conf, and leaves the record and the block of Patroni. */
+static bool command_is_detached(const struct move *move)
+{
+    enum move_step step = move_record_step(move->record);
+
+    return move->has_begun && step > MOVE_START && step <= MOVE_DONE &&
+           !file_exists(host_cluster_config(move->cli->cluster).text);
+}
+
 static int command_run(struct move *move, struct err *err)
 {
     struct cli *cli = move->cli;
@@ -175,6 +184,9 @@ static int command_run(struct move *move, struct err *err)
 
     if (cli->options.undo && !move->has_begun)
         return command_undo_without_record(cli, err);
+    if (!cli->options.undo && command_is_detached(move))
+        return err_advise(err, ERR_REFUSED, advice_here("rmctl migrate --undo"),
+                          "this node has left raftmgr since its move. To return it to Patroni, run");
     if (!cli->options.undo && cli->options.dry_run && move->has_begun)
         return command_show_progress(move);
     int result = cli->options.undo      ? undo_run(move, err)

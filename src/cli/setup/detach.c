@@ -24,6 +24,7 @@
 #include "cli/host/neighbours.h"
 #include "cli/host/system.h"
 #include "cli/host/units.h"
+#include "cli/move_record.h"
 #include "cli/say.h"
 #include "cli/setup/detach_host.h"
 #include "pg/clone/clone.h"
@@ -256,6 +257,7 @@ static int detach_finish(struct cli *cli, const struct system_user *acted, struc
         failed = file_remove(path.text, err);
     if (failed)
         return failed;
+    move_record_mention_return(cli);
     detach_set_config_aside(cli->config_path);
     if (witness)
         say(SAY_HINT, "to return to repmgr, run on the primary: \"repmgr witness unregister --node-id=%d\"",
