@@ -4,6 +4,7 @@
 
 #include "base/file.h"
 #include "base/memory.h"
+#include "cli/patroni/command.h"
 #include "cli/patroni/move.h"
 
 /* The texts use single quotes in place of JSON's double ones. */
@@ -26,6 +27,8 @@
 #define STREAMED                                                                                                       \
     "'server': {'slots': [{'slot_type': 'physical', 'slot_name': 's', 'active_pid': 7}],"                              \
     " 'senders': [{'application_name': 'db2', 'state': 'streaming', 'pid': 7, 'is_standby': "
+#define OF_FOUR WITH_REPLICA("}, {'name': 'db3', 'state': 'running'}, {'name': 'db4', 'state': 'running'")
+#define RAFT(partners) ", 'local': {'raft': {'self_addr': 'a', 'partner_addrs': [" partners "]}}"
 #define PARAMETER(pair) "'local': {'postgresql': {'parameters': {" pair "}}}"
 #define SLOT(more) "'server': {'slots': [{'slot_name': 's', " more "}]}"
 
@@ -94,6 +97,10 @@ static void refuses(void)
         { "'dynamic': {'standby_cluster': {'host': ''}}", "" },
         { "'cluster': {'members': [" LEADER "]}", "members" },
         { "'local': {'restapi': {'keyfile_password': 'x'}}", "http_key" },
+        { OF_FOUR RAFT("'b', 'c', 'd'"), "raft_store" },
+        { OF_FOUR RAFT("'a', 'b', 'c', 'd'"), "raft_store" },
+        { OF_FOUR RAFT("'b', 'c', 'd', 'controller'"), "unreachable" }, /* these replicas have no probes */
+        { WITH_REPLICA("") RAFT("'b'"), "" },
         { "'unit': {'KillMode': 'mixed'}", "unit_stop" },
         { "'unit': {'RemoveIPC': 'yes'}", "unit_stop" },
         { "'unit': {'RemoveIPC': 'no'}", "" },
@@ -298,6 +305,22 @@ static void judges_who_may_read(void)
     CU_ASSERT(prepare_is_public("/etc/passwd"));
 }
 
+static void leaves_repmgr_its_files(void)
+{
+    static const char of_repmgr[] = "node_id=1 # site: east\n", of_patroni[] = "scope: shop # node_id = 1\n";
+    char file[PATH_SIZE];
+    struct options options = { .argument_count = 1, .arguments = { unit_path(file, sizeof file, "meant.yml") } };
+
+    CU_ASSERT(patroni_is_meant(&options));
+    options.config_file = "raftmgr.conf";
+    CU_ASSERT_FALSE(patroni_is_meant(&options));
+    options.config_file = NULL;
+    CU_ASSERT_EQUAL(file_replace(file, of_repmgr, strlen(of_repmgr), 0644, NULL), 0);
+    CU_ASSERT_FALSE(patroni_is_meant(&options));
+    CU_ASSERT_EQUAL(file_replace(file, of_patroni, strlen(of_patroni), 0644, NULL), 0);
+    CU_ASSERT(patroni_is_meant(&options));
+}
+
 static const struct unit_test tests[] = {
     { "what cannot move is refused by name", refuses },
     { "a lost feature needs acceptance, and no value is shown", needs_acceptance },
@@ -306,5 +329,6 @@ static const struct unit_test tests[] = {
     { "the primary's Patroni stops last and returns first", keeps_the_order },
     { "status says what remains", says_what_remains },
     { "a file in a closed directory is not public", judges_who_may_read },
+    { "a file of repmgr is not taken for Patroni's, whatever its name", leaves_repmgr_its_files },
 };
 const struct unit_suite suite_patroni_check = UNIT_SUITE("patroni_check", tests);

@@ -26,6 +26,20 @@ static void checks_kind(struct move *move)
         report_refusal(move, "http_key", "restapi.keyfile has a passphrase, which raftmgrd cannot use: remove it");
 }
 
+/* Patroni's own store loses a voter with each replica that moves, and the last replica must still write to it. */
+static void checks_store(struct move *move)
+{
+    const json_t *raft = pick(move->seen, "config.raft");
+    size_t members = json_array_size(pick(move->record, "plan.members"));
+    size_t voters = 1;
+
+    EACH_ITEM (partner, pick(raft, "partner_addrs"))
+        voters += !json_equal(partner, pick(raft, "self_addr"));
+    if (voters > 1 && members > 2 && 2 * (members - 2) >= voters)
+        report_refusal(move, "raft_store",
+                       "Patroni's built-in Raft store would lose its majority before the last replica has moved");
+}
+
 static void checks_unit(struct move *move)
 {
     static const char *const dependents[] = { "RequiredBy", "BoundBy", "ConsistsOf", "PropagatesStopTo" };
@@ -152,6 +166,7 @@ void checks_find_refusals(struct move *move)
     const json_t *leader = pick_row(members, "role", "leader");
 
     checks_kind(move);
+    checks_store(move);
     checks_unit(move);
     if (!pick_row(members, "role", "standby_leader") &&
         (!leader || move_is_self(move, leader) == pick_flag(move->server, "is_standby")))

@@ -24,12 +24,13 @@ bool patroni_is_meant(const struct options *options)
     AUTO(buf) text = { 0 };
     struct stat found;
 
-    if (options->undo || file_is_directory(path))
+    if (options->undo)
         return true;
     if (stat(path, &found) < 0 || !S_ISREG(found.st_mode) || file_read_text(path, FILE_BYTES_MAX, &text, NULL) < 0)
-        return is_yaml;
+        return (is_yaml || file_is_directory(path)) && !options->config_file && !options->superuser;
     for (char *rest = (char *)text.bytes, *line; (line = strsep(&rest, "\n"));) {
         line += strspn(line, " \t{\"");
+        line[strcspn(line, "#")] = '\0';
         if (fnmatch("@(node_id|include?(_*))[ \t=']*", line, FNM_EXTMATCH | FNM_CASEFOLD) == 0 && !strchr(line, ':'))
             return false;
         is_yaml = is_yaml || fnmatch("@(scope|restapi|postgresql)?(\"):*", line, FNM_EXTMATCH) == 0;

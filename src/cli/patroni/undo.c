@@ -50,7 +50,9 @@ static int undo_check_losses(struct move *move, struct err *err)
     for (char *rest = text, *line; (line = strsep(&rest, "\n"));) {
         bool is_rule = strncmp(line, "hba", strlen("hba")) == 0 && pick_flag(move->record, "writes_hba");
         if (is_rule || fnmatch("@(postgresql.|virtual_address|pgbouncer)*", line, FNM_EXTMATCH) == 0)
-            say(SAY_WARNING, "Patroni lacks this setting, unless you have added it there: %s", line);
+            say(SAY_WARNING,
+                "Patroni lacks this setting of \"rmctl config export\", unless you have added it there: %.*s",
+                (int)strcspn(line, " ="), line); /* a value can contain a password */
         loses_rules = loses_rules || is_rule;
     }
     free(text);
