@@ -18,7 +18,7 @@ static const struct {
     const char *remains;
 } steps[MOVE_STEPS] = {
     [MOVE_PREPARE] = { "prepare", "this host is not prepared yet, and Patroni may be paused" },
-    [MOVE_INVITE] = { "invite", "Patroni is paused, and this leader waits for the replicas" },
+    [MOVE_INVITE] = { "invite", "Patroni is paused, and the replicas must stop it before the leader" },
     [MOVE_STOP] = { "stop", "Patroni must be stopped here, and a boot may start no PostgreSQL" },
     [MOVE_START] = { "start", "Patroni is stopped and raftmgrd must be started, so nothing manages this server" },
     [MOVE_REGISTER] = { "register", "Patroni is stopped, and this node must be registered, after the leader" },

@@ -35,7 +35,9 @@ static bool primary_register_server_fits(struct request *request)
 
     if (status->state == PG_PRIMARY && status->answering)
         return true;
-    if (status->state == PG_STANDBY) {
+    if (young && status->at_us < request->begun_us) { /* the server may have been started or promoted since that look */
+        request_wait(request, "the PostgreSQL server of this host to answer");
+    } else if (status->state == PG_STANDBY) {
         request_refuse(request, ERR_REFUSED,
                        "register it with \"rmctl standby register\", or create the cluster on its primary",
                        "the server is in recovery: it is a standby, and a cluster is created from a primary");

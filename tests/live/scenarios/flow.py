@@ -106,6 +106,24 @@ def register_and_clone(stage, note):
     note(f"{len(first.sql('SELECT 1 FROM repmgr.events'))} events in repmgr.events")
 
 
+@scenario(durability=(), bare="it founds no cluster")
+def register_right_after_start(stage, _note):
+    """primary register accepts a server that was started since the daemon's last look, and refuses a stopped one"""
+    cluster = stage.new_cluster(data=1, witnesses=0)
+    node = cluster.nodes[0]
+    node.configure()
+    cluster.initdb(node)
+    cluster.make_secret()
+    node.start_daemon()
+    cluster.wait_control(node)
+    for _ in range(5):
+        node.pg_ctl("-w", "stop")
+        wait_for("a refusal", lambda: "is not running" in node.rmctl("primary", "register", "--dry-run", check=False).stderr,
+                 ATTACH_S)
+        cluster.start_plain(node)
+        node.rmctl("primary", "register", "--dry-run")
+
+
 @scenario(quick=True, durability=(), bare="there is no raftmgr in it", unfenced="there is no raftmgr in it")
 def harness_control(stage, note):
     """two primaries on purpose, without raftmgr: the checks of these tests must notice both split and loss"""
