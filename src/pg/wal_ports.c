@@ -11,6 +11,7 @@
 #include "pg/adapter.h"
 #include "pg/connections/postmaster.h"
 #include "pg/files/archive_notes.h"
+#include "pg/files/relation_caches.h"
 #include "pg/files/slot_file.h"
 #include "pg/files/wal.h"
 #include "pg/files/wal_folder.h"
@@ -256,6 +257,7 @@ static void wal_ports_explain_missing(const char *data_directory, struct wal_loo
             (!slot_file_read(data_directory, slots.name, &slot) || (slot.restart.at != 0 && !slot.is_invalid)))
             return;
     found->slotless = slots.error == 0;
+    found->by_postmaster = found->slotless && relation_caches_show_postmaster(data_directory);
 }
 
 struct wal_lookup pg_find_record(const struct pg *pg, struct wal_point end)

@@ -57,6 +57,25 @@ static void only_a_synchronous_primary_must_keep_its_slots_and_its_mark(void)
     CU_ASSERT(!BLIND(B, lose_mark(), view.pg.was_primary = true));
 }
 
+/* The watched server has run until its clean shutdown. */
+static void keep_running_in_pause(void)
+{
+    cluster->pause = PAUSE_ON;
+    noted->server_us = view.evidence.found.started_us = 1000 * SECOND_US;
+    view.evidence.found.by_postmaster = true;
+    view.pg.clean = true;
+}
+
+static void a_paused_primary_that_has_only_kept_running_may_lose_its_slots(void)
+{
+    CU_ASSERT(!BLIND(A, keep_running_in_pause()));
+    CU_ASSERT(BLIND(A, keep_running_in_pause(), view.evidence.found.by_postmaster = false));
+    CU_ASSERT(BLIND(A, keep_running_in_pause(), view.evidence.found.started_us += 9 * SECOND_US));
+    CU_ASSERT(BLIND(A, keep_running_in_pause(), view.evidence.found.started_us -= 99 * SECOND_US));
+    CU_ASSERT(BLIND(A, keep_running_in_pause(), noted->server_us = 0));
+    CU_ASSERT(BLIND(A, keep_running_in_pause(), cluster->pause = PAUSE_OFF));
+}
+
 static void the_mark_does_not_rise_before_the_node_knows_its_role(void)
 {
     CU_ASSERT(!OBSERVE(B, view.hello = false) && noted->blind.no == 0);
@@ -316,6 +335,8 @@ static const struct unit_test tests[] = {
     { "the doubt begins at the earliest record in question", the_doubt_begins_at_the_earliest_record_in_question },
     { "a stopped primary and a new server are noted", a_stopped_primary_and_a_new_server_are_noted },
     { "only a member can end the doubt", only_a_member_can_end_the_doubt },
+    { "a paused primary that has only kept running may lose its slots",
+      a_paused_primary_that_has_only_kept_running_may_lose_its_slots },
     { "a blind spot makes a suspect only where a slot should have kept the WAL",
       a_blind_spot_makes_a_suspect_only_where_a_slot_should_have_kept_the_wal },
     { "a start by the daemon lasts until a session shows the server",

@@ -5,6 +5,7 @@
 #include "core/node/wal_report.h"
 
 #define START_SLACK_US INT64_C(1000000) /* between the time of a file and the server's own start time */
+#define START_LEAD_US INT64_C(60000000) /* a server writes that file at most so long before its start time */
 #define LEVEL_BYTES (UINT64_C(1) << 20) /* a standby within this distance of the mark had not fallen behind */
 
 static void continuity_store(struct node_view *view, struct continuity next)
@@ -39,8 +40,12 @@ static bool continuity_ran_unwatched(const struct node_view *view, const struct 
         return false;
     if (mark.continuity.server_us != 0 && found->started_us > mark.continuity.server_us + START_SLACK_US)
         return true;
-    /* Single-user mode starts no postmaster, so the missing slots are its only trace. A pause does not explain them,
-     * because raftmgrd drops the slots of other nodes only on a standby (own_slots.c). */
+    /* During a pause, the watched server may keep running without a daemon, and lose its slots meanwhile. */
+    if (cluster->pause != PAUSE_OFF && found->by_postmaster && mark.continuity.server_us != 0 &&
+        found->started_us > mark.continuity.server_us - START_LEAD_US)
+        return false;
+    /* Single-user mode starts no postmaster, so only the missing slots may show it. A pause alone does not explain
+     * them, because raftmgrd drops the slots of other nodes only on a standby (own_slots.c). */
     return view->pg.state == PG_STOPPED && view->pg.clean && !view->stop_watched && found->slotless &&
            continuity_is_of_primary(view, cluster) && continuity_is_synchronous(cluster);
 }

@@ -7,7 +7,7 @@ import time
 
 import named_problems
 from checks import hold, refused, wait_says
-from cluster import Cluster
+from cluster import Cluster, server_major
 from disturbances import Disk
 from helpers.clones import COPY_S, old_data
 from helpers.damaged_wal import (BARE, DROP_SLOTS, KEEPS, PASS_SEGMENTS, WAIT_S, Commits, boot, run_by_hand, run_confirmed,
@@ -58,19 +58,22 @@ def recycled_after_reset(stage, _note, reset=True):
     commits.check_whole()
 
 
+@variant("recycled-in-single-user-copying", "also if that session copies its own database", {"copies": True})
 @scenario(durability=(), bare=BARE)
-def recycled_in_single_user(stage, _note):
+def recycled_in_single_user(stage, _note, copies=False):
     """pg_resetwal and single-user mode on the primary during a pause: it does not serve again without the rows"""
     commits = Commits(stage)
     primary, standby = commits.primary, commits.standby
     primary.rmctl("pause")
-    primary.sql("CHECKPOINT")
+    primary.sql("CHECKPOINT", "app")
     commits.write()
     commits.cut_power()
     for slot in glob.glob(f"{primary.data}/pg_replslot/*"):
         shutil.rmtree(slot)
     run_program(primary, "pg_resetwal", "-f")
-    write_in_single_user_mode(primary, *PASS_SEGMENTS)
+    strategy = "STRATEGY file_copy" * (server_major(commits.cluster.pg) >= 15)
+    write_in_single_user_mode(primary, *[f"CREATE DATABASE copied TEMPLATE postgres {strategy}"] * copies, *PASS_SEGMENTS)
+    hold("only that session's files are left", len(glob.glob(f"{primary.data}/base/*/pg_internal.init")) == 1 + copies)
     boot(*commits.cluster.nodes)
     wait_for("a decision",
              lambda: commits.cluster.writable_nodes() or "has run without raftmgrd" in commits.witness.status_text(),
@@ -97,6 +100,25 @@ def recycled_during_pause(stage, _note):
     boot(*cluster.nodes)
     commits.check_whole()
     hold("no node has raised an alarm", not any(node.host.count_in("pg.wal_damaged", "daemon.log") for node in cluster.nodes))
+
+
+@scenario(durability=(), bare="it stops its servers by hand")
+def slots_lost_during_pause(stage, _note):
+    """a paused primary loses its standby's slot without raftmgrd and is shut down: it serves again without a question"""
+    commits = Commits(stage)
+    cluster, primary, standby = commits.cluster, commits.primary, commits.standby
+    primary.rmctl("pause")
+    primary.stop_daemon()
+    commits.write()
+    shut_down(standby)
+    recycle_wal(primary)
+    primary.sql("SELECT 1", "app")
+    shut_down(commits.witness, primary)
+    boot(*cluster.nodes)
+    wait_for("a decision", lambda: cluster.writable_nodes() or "has run without raftmgrd" in commits.witness.status_text(),
+             WAIT_S, 0.3)
+    hold("the primary serves again", cluster.writable_nodes() == [primary])
+    commits.check(primary)
 
 
 @scenario(durability=(), bare=BARE)
