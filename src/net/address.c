@@ -7,6 +7,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/blocking.h"
+
 /* Splits at the last colon, outside of brackets; sets *ret_host and *ret_host_length. Returns the port, or NULL. */
 static const char *address_split(const char *text, const char **ret_host, size_t *ret_host_length)
 {
@@ -114,7 +116,9 @@ int address_listen(const char *text, int backlog, struct err *err)
         return failed;
     if (strcmp(address.host, "*") == 0)
         (void)text_copy(address.host, sizeof address.host, address_of_all());
+    blocking_begin(); /* silent name servers can take more than a minute, which is no hang of the daemon */
     int looked_up = getaddrinfo(address.host, backlog < 0 ? "0" : address.port, &hints, &found);
+    blocking_end();
     if (looked_up)
         return err_set(err, ERR_CONFIG, "could not look '%s' up to listen on: %s", address.host,
                        gai_strerror(looked_up));

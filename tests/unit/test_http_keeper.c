@@ -7,6 +7,7 @@
 #include <unistd.h>
 #include <uv.h>
 
+#include "base/blocking.h"
 #include "base/log.h"
 #include "net/address.h"
 #include "status_world.h"
@@ -66,8 +67,25 @@ static void opens_when_the_port_is_free(void)
     CU_ASSERT_EQUAL(uv_loop_close(&loop), 0);
 }
 
+static void count_marks(void *marks, bool begins)
+{
+    *(int *)marks += begins;
+}
+
+static void the_lookup_is_a_blocking_call(void)
+{
+    int marks = 0;
+
+    blocking_set_watcher(count_marks, &marks);
+    const int fd = address_listen("127.0.0.1:0", 1, NULL);
+    blocking_set_watcher(NULL, NULL);
+    CU_ASSERT(fd >= 0 && marks == 1);
+    (void)close(fd);
+}
+
 static const struct unit_test tests[] = {
     { "the server opens when its port is free", opens_when_the_port_is_free },
+    { "the lookup of its address is a blocking call, and so no hang", the_lookup_is_a_blocking_call },
 };
 
 const struct unit_suite suite_http_keeper = UNIT_SUITE("http_keeper", tests);
