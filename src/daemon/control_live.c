@@ -1,5 +1,6 @@
 /* control_live.c - the daemon's functions for the requests of operators (control/control.h). */
 #include "daemon/daemon.h"
+#include "daemon/membership/identity_keeper.h"
 #include "daemon/membership/new_epoch.h"
 #include "daemon/membership/state_aside.h"
 
@@ -88,9 +89,14 @@ static int control_join_anew(void *ctx, const char *inviter, bool old_copy, stru
 {
     struct daemon *daemon = ctx;
     bool worthless = old_copy || (!daemon->identity.begun && !daemon->identity.founder);
-    int failed = worthless ? state_aside_ask(daemon->settings.state_directory, true, err) : 0;
+    /* The new admission is for the node that raftmgr.conf describes. */
+    bool is_other = manager_problem_text(daemon->manager, SOURCE_IDENTITY)[0] ||
+                    manager_problem_text(daemon->manager, SOURCE_NODE_NAME)[0];
+    int failed = worthless  ? state_aside_ask(daemon->settings.state_directory, true, err)
+                 : is_other ? identity_keeper_give_up(daemon->settings.state_directory, err)
+                            : 0;
 
-    daemon->joins_anew = !failed && (worthless || daemon->join.stopped);
+    daemon->joins_anew = !failed && (worthless || is_other || daemon->join.stopped);
     if (failed || daemon->joins_anew)
         return failed;
     bool first = clock_boot_us() > daemon->join.until_us;

@@ -196,6 +196,7 @@ static void main_execute_again(const struct daemon *daemon, char *const *argv)
                   count + 1, daemon->planned ? "yes" : "no");
     if (daemon->has_led)
         restart_note_lead();
+    identity_keeper_end();
     log_flush();
     hang_watch_end();
     restart_execute(argv, count, pause_ms);
@@ -332,6 +333,7 @@ int main(int argc, char **argv)
     daemon.manager = manager_new();
     daemon.restart_count = restart_count();
     daemon.has_led = restart_has_led();
+    identity_keeper_begin();
     daemon.begun_us = clock_boot_us();
     int status = read_arguments(argc, argv, &path, &check);
     if (status >= 0)

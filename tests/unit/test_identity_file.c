@@ -73,9 +73,17 @@ static void only_a_copied_file_loses_its_addresses(void)
     CU_ASSERT_STRING_EQUAL(apply(), "");
     put("node_id", "1");
     CU_ASSERT_STRING_EQUAL(apply(), "node_id 1>12, peer_advertise db1:7654>db2:7654, conninfo host=db1>host=db2");
-    put("node_id", "1");
+}
+
+static void another_id_at_a_new_address_is_a_new_node(void)
+{
+    begin("identity-image");
     put("peer_advertise", "b1:7654");
-    CU_ASSERT_STRING_EQUAL(apply(), "node_id 1>12");
+    put("node_name", "db7");
+    CU_ASSERT_STRING_EQUAL(apply(), "node_name db7>db2");
+    put("node_id", "7");
+    put("node_name", "db7");
+    CU_ASSERT(apply()[0] == '\0' && settings.node_id == 7);
 }
 
 static void the_record_ends_with_the_membership(void)
@@ -94,6 +102,7 @@ static void the_record_ends_with_the_membership(void)
 static const struct unit_test tests[] = {
     { "the recorded identity overrides raftmgr.conf", the_recorded_identity_wins },
     { "a member may move, but takes no address from another member's file", only_a_copied_file_loses_its_addresses },
+    { "another ID at a new address is a new node", another_id_at_a_new_address_is_a_new_node },
     { "the record ends with the membership", the_record_ends_with_the_membership },
 };
 const struct unit_suite suite_identity_file = UNIT_SUITE("identity_file", tests);

@@ -24,8 +24,9 @@ static int register_load_settings(struct cli *cli, enum repmgr_role role, struct
 {
     enum node_kind kind = role == REPMGR_ROLE_WITNESS ? NODE_WITNESS : NODE_DATA;
     const char *instead = kind == NODE_WITNESS ? "standby" : "witness";
-    int failed = first_use_load_settings(cli, role, err);
 
+    cli->makes_node = cli->options.force && role != REPMGR_ROLE_PRIMARY;
+    int failed = first_use_load_settings(cli, role, err);
     if (failed)
         return failed;
     if (cli->settings.node_kind == (uint32_t)kind)

@@ -292,16 +292,26 @@ static bool member_register_anew(struct request *request)
     return true;
 }
 
+/*
+ * Returns whether raftmgr.conf describes another node than this member, and deals with the request then. With --force,
+ * it is refused only if the cluster still has this member. Otherwise the daemon starts again as that other node.
+ */
+static bool member_register_is_other(struct request *request)
+{
+    const struct member_register *task = request->task;
+    const char *ignored = manager_problem_text(request->control->manager, SOURCE_IDENTITY);
+
+    if (!ignored[0])
+        return false;
+    if (!task->force || task->dry_run || (!member_register_anew(request) && request_knows_cluster(request)))
+        request_refuse(request, ERR_REFUSED, NULL, "this node is a member already, and %s", ignored);
+    return true;
+}
+
 static void member_register_next(struct request *request)
 {
     const struct member_register *task = request->task;
 
-    /* On a copy of a member's host, a new join would take the place of that member. */
-    if (manager_problem_text(request->control->manager, SOURCE_IDENTITY)[0]) {
-        request_refuse(request, ERR_REFUSED, NULL, "this node is a member already, and %s",
-                       manager_problem_text(request->control->manager, SOURCE_IDENTITY));
-        return;
-    }
     if (member_register_anew(request))
         return;
     if (task->step == MEMBER_REGISTER_ADMISSION)
@@ -316,6 +326,8 @@ static void member_register_next(struct request *request)
 
 static void standby_register_step(struct request *request)
 {
+    if (member_register_is_other(request))
+        return;
     if (request->control->settings->node_kind == NODE_WITNESS)
         request_refuse(request, ERR_REFUSED, "use \"rmctl witness register\"", "this node is a witness");
     else
@@ -324,6 +336,8 @@ static void standby_register_step(struct request *request)
 
 static void witness_register_step(struct request *request)
 {
+    if (member_register_is_other(request))
+        return;
     if (request->control->settings->node_kind != NODE_WITNESS)
         request_refuse(request, ERR_REFUSED, "use \"rmctl standby register\"",
                        "this node has data: it is not a witness");

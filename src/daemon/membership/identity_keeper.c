@@ -1,6 +1,10 @@
 /* identity_keeper.c - see identity_keeper.h. */
 #include "daemon/membership/identity_keeper.h"
 
+#include <stdlib.h>
+
+#include "base/file.h"
+#include "base/our_file.h"
 #include "base/path.h"
 #include "base/text.h"
 #include "daemon/common/event_log.h"
@@ -8,6 +12,10 @@
 #include "pg/node_config.h"
 
 #define WRITE_AGAIN_US INT64_C(10000000)
+#define AS_WRITTEN_VARIABLE "RAFTMGRD_AS_WRITTEN"
+
+static bool gives_up;   /* this daemon has removed the record, */
+static bool as_written; /* or the one that has executed it has */
 
 struct ignored {
     char name[TEXT_SIZE];
@@ -73,6 +81,36 @@ static void identity_keeper_correct(struct settings *settings, const struct memb
     (void)text_copy(settings->node_name, sizeof settings->node_name, self->name);
 }
 
+/* Returns whether these are the settings of a new host that was made from this member's image. */
+static bool identity_keeper_is_new_host(const struct settings *settings, const struct cluster *cluster,
+                                        const struct member *self)
+{
+    for (uint32_t i = 0; i < cluster->member_count; i++)
+        if (strcmp(cluster->members[i].address, settings->peer_advertise) == 0)
+            return false;
+    return settings->node_id != self->node_id;
+}
+
+void identity_keeper_begin(void)
+{
+    as_written = getenv(AS_WRITTEN_VARIABLE) != NULL;
+    (void)unsetenv(AS_WRITTEN_VARIABLE);
+}
+
+int identity_keeper_give_up(const char *state_directory, struct err *err)
+{
+    int failed = file_drop(our_file_path(OUR_FILE_IDENTITY, state_directory).text, err);
+
+    gives_up = !failed;
+    return failed;
+}
+
+void identity_keeper_end(void)
+{
+    if (gives_up)
+        (void)setenv(AS_WRITTEN_VARIABLE, "1", 1);
+}
+
 bool identity_keeper_turn(const struct identity *identity, struct manager *manager, int64_t now_us)
 {
     static struct settings agreed; /* too large for the stack */
@@ -80,10 +118,10 @@ bool identity_keeper_turn(const struct identity *identity, struct manager *manag
     static int64_t next_at_us;
     struct err err = { 0 };
 
-    if (recorded_raft_id == identity->raft_id || now_us < next_at_us)
+    if (as_written || recorded_raft_id == identity->raft_id || now_us < next_at_us)
         return false;
     const struct member *self = cluster_member_by_raft(manager_known_cluster(manager), identity->raft_id);
-    if (!self)
+    if (!self || identity_keeper_is_new_host(identity->settings, manager_known_cluster(manager), self))
         return false;
     agreed = *identity->settings;
     identity_keeper_correct(&agreed, self);

@@ -18,4 +18,13 @@ void identity_keeper_report(const char *config_path, struct manager *manager);
  * the daemon runs with another identity than the log's, and has to start again. */
 bool identity_keeper_turn(const struct identity *identity, struct manager *manager, int64_t now_us);
 
+/*
+ * Removes the record, so that this host can join as the node that raftmgr.conf describes. The caller then executes the
+ * daemon again, which writes no record. Any later start records the identity that the log has by then.
+ */
+int identity_keeper_give_up(const char *state_directory, struct err *err);
+/* These pass that on to the next daemon. Call them before any thread is started, and just before it is executed. */
+void identity_keeper_begin(void);
+void identity_keeper_end(void);
+
 #endif

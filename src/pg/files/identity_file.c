@@ -9,6 +9,7 @@
 #define RECORD_BYTES_MAX 16384
 
 enum identity_part { PART_FIXED, PART_ADDRESS, PART_SERVER };
+enum address_owner { OWNER_SELF, OWNER_OTHER, OWNER_NONE };
 
 static const struct identity_row {
     const char *name;
@@ -47,19 +48,20 @@ static bool identity_file_differs(const struct buf *record, const struct setting
     return state_file_text(record, name, ret_kept, SETTING_TEXT_SIZE) && strcmp(ret_written, ret_kept) != 0;
 }
 
-/* Returns whether the settings have the address of another member. Each line of that list has it between blanks, or at
- * the end. */
-static bool identity_file_has_other_address(const struct buf *record, const struct settings *settings)
+/* Returns whose address the settings have. Each line of the members' list has one between blanks, or at the end. */
+static enum address_owner identity_file_find_owner(const struct buf *record, const struct settings *settings)
 {
     const char *address = settings->peer_advertise[0] ? settings->peer_advertise : settings->peer_listen;
     char own[ADDRESS_SIZE];
     AUTO(buf) known = { 0 };
 
-    if (!state_file_text(record, "peer_advertise", own, sizeof own) || strcmp(own, address) == 0 ||
-        state_file_read(our_file_path(OUR_FILE_ADDRESSES, settings->state_directory).text, &known, NULL) < 0)
-        return false;
-    return strstr((const char *)known.bytes, text_of(" %s\n", address).text) ||
-           strstr((const char *)known.bytes, text_of(" %s ", address).text);
+    if (!state_file_text(record, "peer_advertise", own, sizeof own) || strcmp(own, address) == 0)
+        return OWNER_SELF;
+    if (state_file_read(our_file_path(OUR_FILE_ADDRESSES, settings->state_directory).text, &known, NULL) < 0)
+        return OWNER_NONE;
+    const bool listed = strstr((const char *)known.bytes, text_of(" %s\n", address).text) ||
+                        strstr((const char *)known.bytes, text_of(" %s ", address).text);
+    return listed ? OWNER_OTHER : OWNER_NONE;
 }
 
 void identity_file_apply(struct settings *settings, identity_file_ignored_fn *ignored, void *ctx)
@@ -71,9 +73,12 @@ void identity_file_apply(struct settings *settings, identity_file_ignored_fn *ig
     if (!identity_file_read(settings->state_directory, &record))
         return;
     const bool other_kind = identity_file_differs(&record, settings, "node_kind", written, kept);
-    /* Members may exchange their addresses, so an address alone does not show that the file is a copy. */
-    const bool copied = identity_file_differs(&record, settings, "node_id", written, kept) &&
-                        identity_file_has_other_address(&record, settings);
+    /* Members may move, or exchange their addresses. So an address alone does not show whose file this is. */
+    const bool other_id = identity_file_differs(&record, settings, "node_id", written, kept);
+    const enum address_owner owner = other_id ? identity_file_find_owner(&record, settings) : OWNER_SELF;
+    const bool copied = owner == OWNER_OTHER;
+    if (owner == OWNER_NONE)
+        return;
     for (const struct identity_row *row = rows; row < rows + ARRAY_LEN(rows); row++) {
         if (!identity_file_differs(&record, settings, row->name, written, kept))
             continue;

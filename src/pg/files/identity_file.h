@@ -5,6 +5,9 @@
  * of raftmgr.conf. A node may move, so its addresses and paths normally come from raftmgr.conf. The recorded ones are
  * used only if that file was evidently written for another member, or for the other kind of node.
  *
+ * A file with another node_id and an address that no member has describes a new host, which was made from the image of
+ * a member. It applies as it is written, because that host must not act as the member.
+ *
  * The record names the Raft id, and so it ends with the membership, even if an earlier release has ended that.
  */
 #ifndef RAFTMGR_PG_FILES_IDENTITY_FILE_H

@@ -7,7 +7,7 @@ import named_problems
 from checks import expect, hold, refused
 from helpers.damaged_wal import WAIT_S, Commits
 from helpers.logs import daemon_log
-from shell import wait_for
+from shell import run, wait_for
 from trial import scenario, variant
 from wal import is_well, switch_to
 
@@ -112,8 +112,57 @@ def removed_witness_becomes_standby(stage, _note):
     node.configure(join=[commits.primary])
     cluster.clone(node, commits.primary, "--fast-checkpoint")
     node.start_daemon()
-    wait_for("it to learn of its removal", lambda: node.host.count_in("has started on n3", "daemon.log"), WAIT_S)
     cluster.wait_control(node)
     node.rmctl("standby", "register", "--force", timeout_s=WAIT_S)
     wait_for("it to stream", lambda: commits.primary.sql("SELECT 1 FROM pg_stat_replication WHERE application_name = 'n3'"),
              WAIT_S)
+
+
+@variant("host-from-image-unrecorded", "also if the image is from an earlier release", {"recorded": False})
+@scenario(durability=(), bare=BARE)
+def host_from_image(stage, _note, recorded=True):
+    """a host with a copy of a standby's state directory joins as a new node, and never acts as that standby"""
+    commits = Commits(stage)
+    cluster, standby = commits.cluster, commits.standby
+    node = cluster.stranger(7, "n7")
+    standby.stop_daemon()
+    run(["cp", "-a", standby.host.path("state", "."), node.host.path("state")])
+    if not recorded:
+        os.unlink(node.host.path("state", "identity"))
+    standby.start_daemon()
+    cluster.wait_settled()
+    cluster.share_secret_with(node)
+    node.configure(join=[commits.primary])
+    cluster.clone(node, commits.primary, "--fast-checkpoint")
+    node.start_daemon()
+    cluster.wait_control(node)
+    node.rmctl("standby", "register", "--force", timeout_s=WAIT_S)
+    cluster.nodes.append(node)
+    cluster.wait_settled()
+    hold("it has never run as the standby", not node.host.count_in(f"has started on {standby.name}", "daemon.log"))
+    is_well(commits.primary)
+
+
+@scenario(durability=(), bare=BARE)
+def identity_of_lost_cluster(stage, _note):
+    """the witness of a cluster that is gone joins another cluster under another node_id and node_name"""
+    commits = Commits(stage)
+    cluster, witness = commits.cluster, commits.witness
+    for node in cluster.nodes:
+        node.host.kill()
+    first = cluster.stranger(5, "n5")
+    cluster.nodes[:] = [first, witness]
+    cluster.share_secret_with(first)
+    first.configure()
+    cluster.initdb(first)
+    first.start_daemon()
+    cluster.wait_control(first)
+    first.rmctl("primary", "register", "--superuser", "postgres", timeout_s=WAIT_S)
+    witness.number, witness.name = 9, "w9"
+    witness.configure(join=[first])
+    witness.boot()
+    cluster.wait_control(witness)
+    witness.rmctl("witness", "register", "--force", timeout_s=WAIT_S)
+    members = [(member["node_id"], member["node_name"]) for member in first.status()["members"]]
+    hold("it has the new ID and name", (9, "w9") in members)
+    wait_for("its new record", lambda: witness.host.count_in("node_id 9", "state", "identity"), WAIT_S)
