@@ -508,7 +508,7 @@ static void delay(void)
 
 static void a_delayed_standby_copies_nothing(void)
 {
-    CU_ASSERT(!COPIES(PRESENT, delay()) && !COPIES(PRESENT, delay(), view.pg.conf.copy_slots = true));
+    CU_ASSERT(!COPIES(PRESENT, delay()));                        /* but see test_logical_inherited.c */
     CU_ASSERT(COPIES(PRESENT, cluster.members[1].priority = 0)); /* a switchover may still choose it */
     CU_ASSERT(OBSOLETE(PRESENT, delay()) && !OBSOLETE(LOST, delay()));
     CU_ASSERT(OBSOLETE(PRESENT, delay(), copy->by_extension = true));

@@ -104,7 +104,7 @@ void logical_list_problems(const struct cluster *cluster, const struct node_view
         return;
     if (has_primary && view->pg.failover_slots)
         logical_list_stranded(cluster, view, self, problems);
-    if (logical_can_copy(cluster, view) && !view->pg.conf.cascaded)
+    if (logical_can_copy(cluster, view) && self->replication.apply_delay_ms == 0 && !view->pg.conf.cascaded)
         logical_list_uncopied(cluster, view, problems);
     else if (view->pg.state == PG_STANDBY && !logical_marks_copies(cluster, view) &&
              (cluster_follows(cluster) ? view->pg.wal.copies_nothing : has_primary))

@@ -46,14 +46,29 @@ bool logical_has_dropped_copy(const struct cluster *cluster, const struct node_v
     return logical_has_copy_with(cluster, &view->pg.wal, FATE_DROPPED);
 }
 
+/*
+ * Returns whether this delayed server still advances copies that 0.7.0 has made. It goes on with that until its next
+ * start, because PostgreSQL cannot drop them before, and they would hold WAL if they stood still.
+ */
+static bool logical_inherits_copies(const struct pg_status *pg)
+{
+    bool has_copy = !slots_are_known(pg);
+
+    if (pg->state != PG_STANDBY || !pg->conf.copy_slots || pg->conf.apply_delay_ms == 0)
+        return false;
+    for (uint32_t i = 0; i < pg->wal.slot_count; i++)
+        has_copy = has_copy || pg->wal.slots[i].synced;
+    return has_copy;
+}
+
 /* Copies need hot_standby_feedback. On a delayed standby, that would keep the primary's dead rows for the whole delay.
  */
 bool logical_can_copy(const struct cluster *cluster, const struct node_view *view)
 {
     const struct member *self = cluster_member(cluster, view->node_id);
 
-    return self && self->replication.apply_delay_ms == 0 && !cluster_follows(cluster) &&
-           !cluster_is_primary(cluster, view->node_id);
+    return self && (self->replication.apply_delay_ms == 0 || logical_inherits_copies(&view->pg)) &&
+           !cluster_follows(cluster) && !cluster_is_primary(cluster, view->node_id);
 }
 
 bool logical_marks_copies(const struct cluster *cluster, const struct node_view *view)

@@ -127,7 +127,7 @@ static void settings_text_put_extension(struct buf *text, const struct pg_conf *
 
 /*
  * Writes the settings for logical failover slots (core/node/logical.h). A standby has no consumers of such slots. It
- * copies them from the primary only, because PostgreSQL refuses copies of copies. A delayed standby copies none, and
+ * copies them from the primary only, because PostgreSQL refuses copies of copies. A delayed standby that copies none
  * keeps the operator's hot_standby_feedback.
  */
 static void settings_text_put_logical(struct buf *text, const struct pg_conf *conf, const struct settings_extra *extra)
@@ -151,7 +151,7 @@ static void settings_text_put_logical(struct buf *text, const struct pg_conf *co
     } else {
         return;
     }
-    if (direct && conf->apply_delay_ms == 0 && (conf->copy_slots || conf->keeps_copies))
+    if (direct && (conf->copy_slots || (conf->keeps_copies && conf->apply_delay_ms == 0)))
         settings_text_put_setting(text, "hot_standby_feedback", "on");
 }
 
