@@ -263,6 +263,8 @@ static void keeps_the_order(void)
         { gate_primary_has_returned, PLAN(RETURNING) PROBES(LEADS, MOVED), 0 },
         { gate_primary_has_returned, PLAN(RETURNING) PROBES(ANSWERS, MOVED), MOVE_WAITS },
         { gate_primary_has_returned, PLAN("") PROBES(LEADS, MOVED), MOVE_WAITS },
+        { gate_server_is_noticed, PROBES(LEADS ", 'running': true", ANSWERS), 0 },
+        { gate_server_is_noticed, PROBES(ANSWERS, LEADS ", 'running': true"), MOVE_WAITS },
         { gate_all_have_returned, PLAN(RETURNING) PROBES(LEADS, ANSWERS), 0 },
         { gate_all_have_returned, PLAN(RETURNING) PROBES(LEADS, MOVED), MOVE_WAITS },
         { gate_all_have_returned, PLAN(RETURNING) PROBES(LEADS, ANSWERS ", 'primary': true"), -ERR_REFUSED },

@@ -71,8 +71,9 @@ class Rest:
             answer = self.send(url, "/primary")
             if "Server" not in answer.headers:
                 return {"patroni": "absent"}
-            role = json.loads(answer.data.decode()).get("role")
-            return {"patroni": "answers", "leads": answer.status == 200, "primary": role in ("primary", "master")}
+            found = json.loads(answer.data.decode())
+            return {"patroni": "answers", "leads": answer.status == 200, "primary": found.get("role") in ("primary", "master"),
+                    "running": found.get("state") == "running"}
         except Exception as error:  # pylint: disable=broad-except
             refused = isinstance(error.__context__, ConnectionRefusedError)
             return {"patroni": "absent" if refused else "unknown", "error": str(error.__context__ or error)}

@@ -75,6 +75,16 @@ int gate_primary_has_returned(struct move *move, struct err *err)
     return leader && !still_moves ? 0 : move_wait_for(move, "the primary's host, which must return to Patroni first");
 }
 
+/* Patroni notices a server that another program has started only while it is paused. After that, it would call the
+ * server stopped for ever, and neither make it synchronous nor promote it. */
+int gate_server_is_noticed(struct move *move, struct err *err)
+{
+    const json_t *probe = pick_row(pick(move->seen, "members"), "name", move_fact(move, "name"));
+
+    (void)err;
+    return pick_flag(probe, "running") ? 0 : move_wait_for(move, "Patroni to notice that PostgreSQL runs");
+}
+
 /* A host starts its Patroni only after raftmgr has released its server, so an answer proves both. */
 int gate_all_have_returned(struct move *move, struct err *err)
 {

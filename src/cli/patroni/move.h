@@ -107,6 +107,7 @@ int config_print(const json_t *config, struct buf *ret_text, struct settings *re
 int gate_plan_holds(struct move *move, struct err *err);
 int gate_replicas_have_stopped(struct move *move, struct err *err);
 int gate_primary_has_returned(struct move *move, struct err *err);
+int gate_server_is_noticed(struct move *move, struct err *err);
 int gate_all_have_returned(struct move *move, struct err *err);
 
 /* report.c */

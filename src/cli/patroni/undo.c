@@ -199,8 +199,11 @@ static int undo_find_patroni(struct move *move, struct err *err)
 
 static int undo_find_leader(struct move *move, struct err *err)
 {
+    struct postmaster_file server;
     int failed = undo_find_patroni(move, err);
 
+    if (!failed && system_server_runs(move_fact(move, "data_directory"), &server) && server.status == POSTMASTER_READY)
+        failed = gate_server_is_noticed(move, err);
     EACH_ITEM (probe, pick(move->seen, "members"))
         if (pick_flag(probe, "leads"))
             return failed;
@@ -218,7 +221,10 @@ static int undo_announce(struct move *move, struct err *err)
         return 0;
     json_t *plan = json_deep_copy(pick(move->record, "plan"));
     pick_put(plan, "returning", json_true());
-    return process_ask(move, json_pack("[{s:b, s:o}]", "pause", true, PLAN_KEY, plan), err);
+    int failed = process_ask(move, json_pack("[{s:b, s:o}]", "pause", true, PLAN_KEY, plan), err);
+    if (failed == -ERR_REFUSED && pick(move->seen, "config.raft"))
+        return move_wait_for(move, "a majority of Patroni's Raft store: use --undo --force on the standbys");
+    return failed;
 }
 
 /* Whichever host returns last resumes Patroni. */
@@ -234,7 +240,7 @@ static int undo_resume(struct move *move, struct err *err)
     if (!failed && !ran && pick_flag(move->seen, "dynamic.pause"))
         undo_start_server(move);
     if (!failed)
-        failed = undo_announce(move, err);
+        failed = move_await_others(move, undo_announce, err);
     if (!failed && !move->cli->options.force)
         failed = move_await(move, undo_find_leader, err);
     if (failed)
