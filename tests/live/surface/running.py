@@ -12,7 +12,7 @@ PATIENCE_S = 90
 HOOKS = ("post_promote", "pre_demote", "on_role_change")
 VARIABLE = r"^(RAFTMGR_(?!LIVE_|COMMAND=)\w+)="  # not those of the tests, nor the mark of a command's processes
 PLACEHOLDERS = "nestdpca"
-DOCUMENTS = ("/patroni", "/cluster", "/history", "/status")
+DOCUMENTS = ("/patroni", "/cluster", "/history", "/status", "/config")
 LOOKS = ("status", "cluster show", "cluster event", "cluster matrix", "cluster crosscheck", "service status", "why",
          "node status", "node check", "config show", "failover status")
 SQL_OBJECTS = """
