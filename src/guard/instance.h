@@ -8,7 +8,7 @@
  * allocates. Finding and signalling do not touch a disk, so a dead disk cannot delay the guard. Only
  * instance_postmaster_pid reads a file.
  *
- * Each signal goes through a pidfd. The process is checked again after the pidfd was opened, so a signal never reaches
+ * Each signal goes through a pidfd. The process is checked after the pidfd was opened, so a signal never reaches
  * a later process with the same number.
  */
 #ifndef RAFTMGR_GUARD_INSTANCE_H
@@ -39,6 +39,10 @@ void instance_release(struct instance *instance);
 
 /* The number of processes of the instance, or a negative error code (ERR_SYSTEM: /proc could not be read). */
 int instance_count(struct instance *instance, struct err *err);
+
+/* Like instance_count(), but returns 1 as soon as it has found a process. When a postmaster has died, hundreds of its
+ * sessions compete for the processors, and counting them all would delay the failover. */
+int instance_has_any(struct instance *instance, struct err *err);
 
 /* Sends a signal. Returns the number of processes that the instance had at the check, signalled or not (0 = none
  * left), or a negative error code. *ret_sent (may be NULL) is the number of signals that were sent. New processes

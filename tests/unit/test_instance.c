@@ -121,6 +121,26 @@ static void distinguishes_postmaster_and_children(void)
     FAKE_AWAIT(instance_count(&instance, NULL) == 0);
 }
 
+static void finds_any_without_counting(void)
+{
+    struct fake fake;
+    AUTO(instance) instance = { 0 };
+
+    fake_init(&fake, "instance-any");
+    CU_ASSERT_EQUAL(instance_open(&instance, fake.data, NULL), 0);
+    pid_t bystander = fake_run(fake.other, fake.data, NULL);
+    CU_ASSERT_EQUAL(instance_has_any(&instance, NULL), 0);
+    pid_t first = fake_server(&fake);
+    pid_t second = fake_server(&fake);
+    CU_ASSERT_EQUAL(instance_has_any(&instance, NULL), 1);
+    CU_ASSERT_EQUAL(instance_count(&instance, NULL), 2); /* the search that ended early has left no trace */
+    fake_end(first);
+    CU_ASSERT_EQUAL(instance_has_any(&instance, NULL), 1);
+    fake_end(second);
+    CU_ASSERT_EQUAL(instance_has_any(&instance, NULL), 0);
+    fake_end(bystander);
+}
+
 /* A program that can be executed but not read makes a server that may not be inspected. */
 static pid_t run_unseen(const struct fake *fake, const char *option, const char *value)
 {
@@ -286,6 +306,7 @@ static const struct unit_test tests[] = {
     { "does not count zombies", does_not_count_zombies },
     { "kills all of the instance and nothing else", kills_all_of_it },
     { "distinguishes postmaster, children and orphans", distinguishes_postmaster_and_children },
+    { "ends the search for any process at the first one", finds_any_without_counting },
     { "counts and kills a server that it may not inspect", counts_a_server_that_it_may_not_inspect },
     { "believes no stale postmaster.pid", believes_no_stale_postmaster_pid },
     { "knows a process by number and start time", a_process_is_number_and_start },

@@ -51,7 +51,7 @@ static bool stop_check_processes(struct action *action, bool out_of_time)
     struct stop *stop = action->state;
     struct err err = { 0 };
 
-    stop->ended = instance_count(&action->probe->instance, &err) == 0;
+    stop->ended = instance_has_any(&action->probe->instance, &err) == 0;
     return stop->ended || out_of_time;
 }
 
@@ -168,7 +168,7 @@ static int stop_quit(struct action *action, struct err *err)
     return action_later(action, 1, stop_await_quit);
 }
 
-/* Only two passes in a row that find nothing prove that nothing is left: see instance_count(). */
+/* Only two passes in a row that find nothing prove that nothing is left: see pass_search() in guard/instance.c. */
 static int stop_kill(struct action *action, struct err *err)
 {
     int64_t begun_us = clock_boot_us();

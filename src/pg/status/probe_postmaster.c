@@ -175,7 +175,7 @@ void probe_let_server_end(struct probe *probe)
 bool probe_server_is_ending(struct probe *probe)
 {
     if (probe->ending_until_us != 0 && !probe->postmaster.pid &&
-        (clock_boot_us() >= probe->ending_until_us || instance_count(&probe->instance, NULL) == 0))
+        (clock_boot_us() >= probe->ending_until_us || instance_has_any(&probe->instance, NULL) == 0))
         probe->ending_until_us = 0;
     return probe->ending_until_us != 0;
 }

@@ -328,7 +328,7 @@ void pg_status_without_server(struct probe *probe)
     struct token token;
     struct err err = { 0 };
     char what[16];
-    int left = probe_server_is_ending(probe) ? 0 : instance_count(&probe->instance, &err);
+    int left = probe_server_is_ending(probe) ? 0 : instance_has_any(&probe->instance, &err);
 
     pg_status_clear_running(status);
     probe->history_of.no = 0; /* a rewind or clone may bring another timeline of the same number */
