@@ -6,8 +6,8 @@
 #include "control/request.h"
 
 /*
- * Tells the client what the open failover would lose, and makes the ACCEPT_LOSS and its confirmation code. False: the
- * request has been refused.
+ * Tells the client what the open failover would lose if this node were chosen, and makes the ACCEPT_LOSS and its
+ * confirmation code. False: the request has been refused.
  */
 bool failover_offer_loss(struct request *request, struct command *ret_command, char ret_code[CONFIRM_SIZE]);
 

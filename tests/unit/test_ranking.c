@@ -376,15 +376,33 @@ static void the_most_advanced_may_be_written_off(void)
     struct lsn end;
 
     fenced_bench(&bench, 1);
-    CU_ASSERT_EQUAL(ranking_most_advanced(&bench.cluster, assess_reports(&bench), &timeline, &end), 0);
+    CU_ASSERT_EQUAL(ranking_most_advanced(&bench.cluster, assess_reports(&bench), 0, &timeline, &end), 0);
     add_report(&bench, B, HELD);
     add_report(&bench, C, MISSED);
     bench.cluster.members[index_of(&bench, B)].written_off = true;
-    CU_ASSERT_EQUAL(ranking_most_advanced(&bench.cluster, assess_reports(&bench), &timeline, &end), C);
+    CU_ASSERT_EQUAL(ranking_most_advanced(&bench.cluster, assess_reports(&bench), 0, &timeline, &end), C);
     CU_ASSERT(timeline.no == AGREED_TIMELINE && end.at == MISSED.at);
     bench.cluster.members[index_of(&bench, C)].written_off = true;
-    CU_ASSERT_EQUAL(ranking_most_advanced(&bench.cluster, assess_reports(&bench), &timeline, &end), B);
+    CU_ASSERT_EQUAL(ranking_most_advanced(&bench.cluster, assess_reports(&bench), 0, &timeline, &end), B);
     CU_ASSERT_EQUAL(end.at, HELD.at);
+}
+
+/* An operator has looked at the loss on B, whose WAL has another origin, and then chooses C. */
+static void the_most_advanced_follows_the_choice(void)
+{
+    static struct bench bench;
+    struct timeline timeline;
+    struct lsn end;
+
+    fenced_bench(&bench, 1);
+    add_report(&bench, B, HELD);
+    add_report(&bench, C, MISSED);
+    bench.cluster.members[index_of(&bench, B)].nominated = true;
+    CU_ASSERT_EQUAL(ranking_most_advanced(&bench.cluster, assess_reports(&bench), C, &timeline, &end), B);
+    bench.reports[index_of(&bench, B)].comparison.foreign = true;
+    CU_ASSERT_EQUAL(ranking_most_advanced(&bench.cluster, assess_reports(&bench), C, &timeline, &end), C);
+    CU_ASSERT_EQUAL(ranking_most_advanced(&bench.cluster, assess_reports(&bench), B, &timeline, &end), B);
+    CU_ASSERT_EQUAL(ranking_most_advanced(&bench.cluster, assess_reports(&bench), 0, &timeline, &end), B);
 }
 
 /*
@@ -562,6 +580,7 @@ static const struct unit_test tests[] = {
     { "the most advanced standby is not passed over", the_most_advanced_standby_is_not_passed_over },
     { "less WAL than the override keeps covers nothing", less_than_the_override_keeps_covers_nothing },
     { "the most advanced member may be a written-off one", the_most_advanced_may_be_written_off },
+    { "WAL of another origin is shown only for the node that is chosen", the_most_advanced_follows_the_choice },
     { "written-off members cover nothing", written_off_members_cover_nothing },
     { "the old primary leads if no standby may lead", the_old_primary_leads_if_no_standby_may },
     { "the old primary does not rank without need", the_old_primary_does_not_rank_without_need },

@@ -256,6 +256,7 @@ bool failover_offer_loss(struct request *request, struct command *ret_command, c
 
     if (!inquiry_read(request, COMMAND_ACCEPT_LOSS, "", &inquiry))
         return false;
+    inquiry.situation = situation_find_for(&inquiry.sight, &inquiry.plan, inquiry.sight.node->node_id);
     inquiry_tell(&inquiry);
     code_make(&inquiry, COMMAND_ACCEPT_LOSS, ret_code);
     return override_make_command(&inquiry, COMMAND_ACCEPT_LOSS, ret_command) && request_try(request, ret_command);

@@ -438,7 +438,7 @@ uint32_t ranking_lacks_answer(const struct cluster *cluster, const struct assess
     return lacking;
 }
 
-int32_t ranking_most_advanced(const struct cluster *cluster, const struct assessment *assessment,
+int32_t ranking_most_advanced(const struct cluster *cluster, const struct assessment *assessment, int32_t chosen,
                               struct timeline *ret_timeline, struct lsn *ret_end)
 {
     enum verdict verdicts[MEMBERS_MAX] = { 0 };
@@ -447,8 +447,9 @@ int32_t ranking_most_advanced(const struct cluster *cluster, const struct assess
 
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         const struct assessed *row = &assessment->members[i];
+        const bool wanted = row->member->nominated && (chosen == 0 || chosen == row->member->node_id);
         verdicts[i] = judge_report(cluster, row, cluster->token);
-        if (verdicts[i] == VERDICT_READY && row->report->comparison.foreign && !row->member->nominated)
+        if (verdicts[i] == VERDICT_READY && row->report->comparison.foreign && !wanted)
             verdicts[i] = VERDICT_DAMAGED;
     }
     for (size_t resort = 0; resort < ARRAY_LEN(resorts) && most < 0; resort++) {

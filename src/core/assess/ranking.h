@@ -36,9 +36,10 @@ bool ranking_prefers(const struct cluster *cluster, const struct assessment *ass
  * The most advanced member of those that have reported under the current fence. The requirements do not matter here:
  * this is the member that an operator is shown before an override (override.h). Members that were written off count
  * only if no other member has reported. So do those with WAL of another origin, unless they are nominated.
- * Returns the node id; 0: none.
+ * `chosen` is the node that the operator wants to promote now, or 0. Then an earlier nomination of another node does
+ * not count, because the operator may only have looked at that node's loss. Returns the node id; 0: none.
  */
-int32_t ranking_most_advanced(const struct cluster *cluster, const struct assessment *assessment,
+int32_t ranking_most_advanced(const struct cluster *cluster, const struct assessment *assessment, int32_t chosen,
                               struct timeline *ret_timeline, struct lsn *ret_end);
 
 /*

@@ -342,6 +342,15 @@ static void elect_or_pause(struct leader_turn *turn)
     operation_propose_elect(turn, ranking, turn->cluster->token, 0, WHY_ELECT);
 }
 
+/* WAL of another origin wins only if the operator has confirmed exactly that, which outdates any other nomination. */
+static bool old_primary_is_chosen(const struct leader_turn *turn)
+{
+    const struct assessed *old = assessment_member(&turn->plan->members, turn->cluster->primary.node_id);
+
+    return turn->cluster->operation.overrides.accepted && old && old->member->nominated && old->report &&
+           old->report->comparison.foreign;
+}
+
 /*
  * Holds back the election of the old primary, which an operator wants to replace, while the chosen standby copies the
  * WAL that it lacks. If the copy does not advance, the operator gets time to confirm the loss. True while it waits.
@@ -353,7 +362,7 @@ static bool nominee_comes_first(struct leader_turn *turn)
     int64_t since_us = turn->view->nominee_since_us;
     uint32_t behind = 0;
 
-    if (ranking->winner != cluster->primary.node_id || since_us == 0)
+    if (ranking->winner != cluster->primary.node_id || since_us == 0 || old_primary_is_chosen(turn))
         return false;
     for (uint32_t i = 0; i < cluster->member_count; i++)
         if (cluster->members[i].nominated && (ranking->verdicts[i] == VERDICT_BEHIND || report_is_due(turn, i)))

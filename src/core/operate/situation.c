@@ -11,6 +11,11 @@ bool situation_is_open(const struct cluster *cluster)
 
 struct situation situation_find(const struct sight *sight, const struct leader_plan *plan)
 {
+    return situation_find_for(sight, plan, 0);
+}
+
+struct situation situation_find_for(const struct sight *sight, const struct leader_plan *plan, int32_t chosen)
+{
     const struct cluster *cluster = sight->applied;
     struct situation situation = { .sight = sight, .cluster = cluster, .plan = plan };
 
@@ -21,7 +26,7 @@ struct situation situation_find(const struct sight *sight, const struct leader_p
     if (plan->wait.kind == WAIT_NOMINEE_BEHIND)
         members.members[situation.from - cluster->members].report = NULL;
     situation.best =
-        cluster_member(cluster, ranking_most_advanced(cluster, &members, &situation.timeline, &situation.lsn));
+        cluster_member(cluster, ranking_most_advanced(cluster, &members, chosen, &situation.timeline, &situation.lsn));
     return situation;
 }
 

@@ -32,6 +32,8 @@ enum override_obstacle {
 bool situation_is_open(const struct cluster *cluster);
 /* It must be open. `plan` is what the Raft leader decides from the same reports. The result borrows from both. */
 struct situation situation_find(const struct sight *sight, const struct leader_plan *plan);
+/* The same for an operator who wants to promote the node with the id `chosen`: see ranking_most_advanced(). */
+struct situation situation_find_for(const struct sight *sight, const struct leader_plan *plan, int32_t chosen);
 
 /* The member may hold acknowledged commits, and its WAL does not count in the election. */
 bool situation_misses(const struct situation *situation, const struct member *member);

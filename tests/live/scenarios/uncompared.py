@@ -32,8 +32,11 @@ def saved_wal(node, pattern="*[0-9A-F]"):
 
 
 @variant("recycled-by-hand-is-chosen", "without the reset, the operator can choose the primary", {"reset": False})
+@variant("recycled-after-reset-both-seen", "after a look at the other node's loss", {"looks": True})
+@variant("recycled-by-hand-both-seen", "without the reset, and after a look at the other node's loss",
+         {"reset": False, "looks": True})
 @scenario(durability=(), bare=BARE)
-def recycled_after_reset(stage, _note, reset=True):
+def recycled_after_reset(stage, _note, reset=True, looks=False):
     """pg_resetwal, and a run by hand that recycles the evidence: the failover waits, and the chosen node has all rows"""
     commits = Commits(stage)
     primary, standby = commits.primary, commits.standby
@@ -47,8 +50,13 @@ def recycled_after_reset(stage, _note, reset=True):
     commits.check_waits("has run without raftmgrd")
     standby.boot()
     commits.check_waits(f"{standby.name} has reported", f"{primary.name} has reported", "waits for an operator")
-    chosen = standby if reset else primary
+    chosen, other = (standby, primary) if reset else (primary, standby)
+    if looks:
+        shown = other.rmctl("standby", "promote", check=False, timeout_s=WAIT_S)
+        hold("the other node only shows its loss", "--confirm=" in shown.stderr)
     run_confirmed(chosen, "standby", "promote")
+    hold("the failover has not waited for the other node", not looks or not any(
+        node.host.count_in("why=NOMINEE_BEHIND", "daemon.log") for node in commits.cluster.nodes))
     hold("the chosen node is the primary", commits.cluster.wait_primary(deadline_s=WAIT_S) is chosen)
     if reset:
         named_problems.follow(commits.witness, "standby_damaged")
