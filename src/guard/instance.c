@@ -223,40 +223,37 @@ static bool pass_chooses(const struct pass *pass, pid_t pid)
     char name[NAME_BYTES];
     char title[TITLE_BYTES];
 
-    if (pass->whom == INSTANCE_HEADS)
-        return pass_is_head(pass, pid);
+    if (pass->whom == INSTANCE_ALL || pass->whom == INSTANCE_HEADS)
+        return pass->whom == INSTANCE_ALL || pass_is_head(pass, pid);
     (void)snprintf(name, sizeof name, "%d/cmdline", (int)pid);
     return !pass_is_head(pass, pid) && file_read_start(pass->instance->proc_fd, name, title, sizeof title) > 0 &&
            pass_chooses_title(pass, title);
 }
 
-/* Returns whether the process belongs to the instance, and signals it if so. The check follows pidfd_open(), because
- * only then the descriptor is fixed to the process. */
-static bool pass_signal_if_owned(struct pass *pass, pid_t pid)
+static bool pass_send_signal(const struct pass *pass, pid_t pid)
 {
     int fd = pidfd_open(pid, 0);
-    bool gone = fd < 0 && errno == ESRCH;
-    bool owned = instance_owns_process(pass->instance, &pass->place, pid);
 
-    /* If the system has no descriptor left, the signal goes to the process number, right after the check: the guard
-     * must still stop PostgreSQL. */
-    if (owned && !gone)
-        pass->sent += (fd >= 0 ? pidfd_send_signal(fd, pass->signal, NULL, 0) : kill(pid, pass->signal)) == 0;
+    if (fd < 0 && errno == ESRCH)
+        return false;
+    bool sent = false;
+    /* Checked again, because only now the descriptor is fixed to the process. */
+    if (instance_owns_process(pass->instance, &pass->place, pid))
+        /* If the system has no descriptor left, the signal goes to the process number, right after the check: the
+         * guard must still stop PostgreSQL. */
+        sent = fd >= 0 ? pidfd_send_signal(fd, pass->signal, NULL, 0) == 0 : kill(pid, pass->signal) == 0;
     if (fd >= 0)
         (void)close(fd);
-    return owned;
+    return sent;
 }
 
 static void pass_visit_process(struct pass *pass, pid_t pid)
 {
-    /* A signal for all needs no choice, so one check of each process is enough. A failover waits for this pass. */
-    if (pass->signal && pass->whom == INSTANCE_ALL) {
-        pass->found += pass_signal_if_owned(pass, pid);
-    } else if (instance_owns_process(pass->instance, &pass->place, pid)) {
-        pass->found++;
-        if (pass->signal && pass_chooses(pass, pid))
-            (void)pass_signal_if_owned(pass, pid);
-    }
+    if (!instance_owns_process(pass->instance, &pass->place, pid))
+        return;
+    pass->found++;
+    if (pass->signal && pass_chooses(pass, pid) && pass_send_signal(pass, pid))
+        pass->sent++;
 }
 
 /* The process number of an entry of /proc; 0 when the entry is not a process. */

@@ -8,7 +8,7 @@
  * allocates. Finding and signalling do not touch a disk, so a dead disk cannot delay the guard. Only
  * instance_postmaster_pid reads a file.
  *
- * Each signal goes through a pidfd. The process is checked after the pidfd was opened, so a signal never reaches
+ * Each signal goes through a pidfd. The process is checked again after the pidfd was opened, so a signal never reaches
  * a later process with the same number.
  */
 #ifndef RAFTMGR_GUARD_INSTANCE_H
