@@ -159,9 +159,6 @@ enum replace_step replace_next_step(const struct sight *sight, const struct lead
         *ret_command = (struct command){ .kind = COMMAND_NOMINATE, .nominate = { node->node_id, cluster->token } };
         return REPLACE_PROPOSE;
     }
-    /* The loss would be that of this node's own WAL. It is elected again when the wait for the other nominee ends. */
-    if (plan->wait.kind == WAIT_NOMINEE_BEHIND && node->node_id == cluster->primary.node_id)
-        return REPLACE_WAIT;
     const struct situation situation = situation_find_for(sight, plan, node->node_id);
     if (plan->wait.kind == WAIT_REPORTS ||
         situation_override(&situation, COMMAND_ACCEPT_LOSS, NULL, ret_command) != OVERRIDE_POSSIBLE)
