@@ -7,6 +7,7 @@ import signal
 
 from checks import hold, refused
 from helpers.clones import COPY_S, links, old_data, restart_with
+from helpers.logs import daemon_log
 from shell import now_us, wait_for
 from trial import scenario
 
@@ -33,7 +34,11 @@ def cluster_lost(trial):
     for node, role in ((standby, "standby"), (witness, "witness")):
         invitation = cluster.primary().rmctl("member", "invite", "--expires", "1h").stdout
         node.rmctl(role, "register", "--force", "--join", input=invitation, timeout_s=COPY_S)
-        hold("the old log is kept", glob.glob(node.host.path("state", "left-*", "raft")))
+        # The standby also calls the inviter as a peer. If that call is answered before the request to join, the standby
+        # learns that it was removed, and a node that knows this deletes its log.
+        told = node is standby and " node.removed " in daemon_log(node)
+        hold("the old log is kept, unless a member has told the node of its removal",
+             told or glob.glob(node.host.path("state", "left-*", "raft")))
 
     witness.stop_daemon()
     witness.rmctl("node", "forget")
