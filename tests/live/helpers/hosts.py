@@ -132,11 +132,11 @@ class Machine:
         user, group = node.cluster.place.owner
         self.as_owner = [*self.enter, f"--setuid={user}", f"--setgid={group}"]
 
-    def rmctl(self, *words, status=0, variables=(), **more):
+    def rmctl(self, *words, status=0, or_status=None, variables=(), **more):
         """Runs it as root, and returns all that it prints."""
         command = [*self.enter, "env", *variables, self.node.cluster.program("rmctl"), *words]
         done = run(self.host.wrap(command, as_root=True), False, PATIENCE_S, env=self.host.environment(), **more)
-        if done.returncode != status:
+        if done.returncode not in (status, or_status):
             raise Failure(f"rmctl {' '.join(words)} has ended with {done.returncode}: {done.stdout}{done.stderr}")
         return done.stdout + done.stderr
 
@@ -150,7 +150,8 @@ class Machine:
         config = "/etc/raftmgr/raftmgr.conf" if name == "default" else f"/etc/raftmgr/{name}/raftmgr.conf"
         self.daemons[name] = self.host.start([*self.as_owner, self.node.cluster.program("raftmgrd"), "-f", config],
                                              "daemon.log", as_root=True)
-        wait_for("the daemon", lambda: self.rmctl("--cluster", name, "status", status=25), PATIENCE_S)
+        # Either status shows that the daemon answers. An unregistered witness is only a note, so 25 ends with its start.
+        wait_for("the daemon", lambda: self.rmctl("--cluster", name, "status", status=0, or_status=25), PATIENCE_S)
         self.rmctl("--cluster", name, role, "register")
 
     def rows(self, status=0):
