@@ -99,9 +99,9 @@ def uncached_wal(stage, note):
     disk = FaultyDisk(cluster.nodes[0], state=True, size_mb=600)
     with trial_on(cluster, note) as trial, client_session(trial.primary, "reader") as reader:
         trial.primary.pass_wal(80)
-        reader.sql("SELECT 1")
         for only_wal in (True, False):
             with nobody_notices(trial, "reads hang", log=("daemon.log",)), contextlib.ExitStack() as pause:
+                reader.sql("SELECT 1")  # after a reload, an idle session reads the configuration files with its next query
                 pause.callback(disk.hang_reads(only_wal))
                 stays("the answers", lambda: answers(trial, trial.primary) and reader.sql("SELECT 1"), PAUSE_S, 0.5)
         trial.check_records()
