@@ -28,7 +28,7 @@ struct wal_lookup {
     } result;
     struct wal_record record;
     struct lsn shutdown; /* the record is a shutdown checkpoint, and begins here; 0: it is another one */
-    /* MISSING: the data directory's signs of why the segment is gone (core/node/continuity.h). */
+    /* MISSING, for the record of the node's own mark: the signs of why the segment is gone (core/node/continuity.h). */
     int64_t started_us; /* wall clock of the last start of a postmaster; 0: not known */
     bool slotless;      /* no replication slot of another node holds any WAL */
     bool by_postmaster; /* the last start was a postmaster's, and not one in single-user mode; false: not known */

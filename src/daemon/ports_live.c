@@ -252,6 +252,11 @@ static struct wal_lookup port_find_record(void *ctx, struct wal_point end)
     return pg_find_record(((const struct daemon *)ctx)->pg, end);
 }
 
+static void port_explain_missing(void *ctx, bool with_start, struct wal_lookup *found)
+{
+    pg_explain_missing(((const struct daemon *)ctx)->pg, with_start, found);
+}
+
 static void port_save_wal(void *ctx, enum saving task, struct directory_id directory, struct wal_point end)
 {
     pg_save_wal(((struct daemon *)ctx)->pg, task, directory, end);
@@ -333,6 +338,7 @@ struct ports live_ports(struct daemon *daemon)
         .save_trail = port_save_trail,
         .save_high_water = port_save_high_water,
         .find_record = port_find_record,
+        .explain_missing = port_explain_missing,
         .save_wal = port_save_wal,
         .saving_result = port_saving_result,
         .identity = port_identity,

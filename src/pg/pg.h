@@ -122,8 +122,9 @@ void pg_details(struct pg *pg, bool with_size);
 
 /* pg_wal and the archive, for the plan of core/node/wal_care.h. They are valid until pg_close(). pg may be NULL. */
 struct wal_ports pg_wal_ports(struct pg *pg);
-/* The ports find_record(), save_wal() and saving_result() of member/ports.h. */
+/* The ports find_record(), explain_missing(), save_wal() and saving_result() of member/ports.h. */
 struct wal_lookup pg_find_record(const struct pg *pg, struct wal_point end);
+void pg_explain_missing(const struct pg *pg, bool with_start, struct wal_lookup *found);
 void pg_save_wal(struct pg *pg, enum saving task, struct directory_id directory, struct wal_point end);
 const struct err *pg_saving_result(const struct pg *pg);
 

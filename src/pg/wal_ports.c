@@ -243,9 +243,10 @@ static struct segments wal_ports_segments(const struct pg *pg, struct timeline t
     return segments;
 }
 
-/* Adds the signs of why a segment is missing. Each postmaster writes postmaster.opts when it starts. */
-static void wal_ports_explain_missing(const char *data_directory, struct wal_lookup *found)
+/* Each postmaster writes postmaster.opts when it starts. */
+void pg_explain_missing(const struct pg *pg, bool with_start, struct wal_lookup *found)
 {
+    const char *data_directory = pg->config.data_directory;
     AUTO(folder) slots = folder_of(path_of("%s/pg_replslot", data_directory).text);
     struct slot_file slot;
     struct stat options;
@@ -257,17 +258,14 @@ static void wal_ports_explain_missing(const char *data_directory, struct wal_loo
             (!slot_file_read(data_directory, slots.name, &slot) || (slot.restart.at != 0 && !slot.is_invalid)))
             return;
     found->slotless = slots.error == 0;
-    found->by_postmaster = found->slotless && relation_caches_show_postmaster(data_directory);
+    found->by_postmaster = with_start && found->slotless && relation_caches_show_postmaster(data_directory);
 }
 
 struct wal_lookup pg_find_record(const struct pg *pg, struct wal_point end)
 {
     const struct segments segments = wal_ports_segments(pg, end.timeline);
-    struct wal_lookup found = wal_lookup_record(&segments, end.lsn);
 
-    if (found.result == LOOKUP_MISSING)
-        wal_ports_explain_missing(segments.data_directory, &found);
-    return found;
+    return wal_lookup_record(&segments, end.lsn);
 }
 
 struct wal_ports pg_wal_ports(struct pg *pg)

@@ -56,10 +56,20 @@ class FaultyDisk(Disk):
         """Removes the files from the kernel's cache, so that the next read needs the device."""
         for folder, _, names in os.walk(self.path):
             for name in names if folder.endswith("pg_wal") or not only_wal else ():
-                with contextlib.suppress(OSError), contextlib.ExitStack() as stack:
-                    file = os.open(os.path.join(folder, name), os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK)
-                    stack.callback(os.close, file)
-                    os.posix_fadvise(file, 0, 0, os.POSIX_FADV_DONTNEED)
+                self.evict_file(os.path.join(folder, name))
+
+    @staticmethod
+    def evict_file(path):
+        with contextlib.suppress(OSError), contextlib.ExitStack() as stack:
+            file = os.open(path, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK)
+            stack.callback(os.close, file)
+            os.posix_fadvise(file, 0, 0, os.POSIX_FADV_DONTNEED)
+
+    def hang_reads_of(self, paths):
+        """Like hang_reads(), but only these files leave the kernel's cache."""
+        self.set_rate("read", STOPPED_RATE)
+        for path in paths:
+            self.evict_file(path)
 
     def hang_reads(self, only_wal=False):
         """No read of the host's programs returns, but writes do. only_wal: all other files stay in the kernel's cache."""

@@ -76,6 +76,21 @@ static void a_paused_primary_that_has_only_kept_running_may_lose_its_slots(void)
     CU_ASSERT(BLIND(A, keep_running_in_pause(), cluster->pause = PAUSE_OFF));
 }
 
+#define ASKS(node, ...)                                                                                                \
+    (begin_recycled(node, true, true), keep_running_in_pause(), __VA_ARGS__,                                           \
+     continuity_asks_for_start(&view, cluster, &view.pg))
+
+static void the_databases_are_searched_only_for_a_stopped_primary_in_a_pause(void)
+{
+    CU_ASSERT(ASKS(A, UNCHANGED) && !ASKS(B, UNCHANGED));
+    CU_ASSERT(!ASKS(A, cluster->pause = PAUSE_OFF) && ASKS(A, cluster->pause = PAUSE_OFF, view.hello = false));
+    CU_ASSERT(!ASKS(B, view.hello = false));
+    CU_ASSERT(!ASKS(A, view.pg.state = PG_PRIMARY));
+    CU_ASSERT(!ASKS(A, view.pg.clean = false));
+    CU_ASSERT(!ASKS(A, lose_synchrony()));
+    CU_ASSERT(!ASKS(A, (void)continuity_observe_status(&view, cluster)));
+}
+
 static void the_mark_does_not_rise_before_the_node_knows_its_role(void)
 {
     CU_ASSERT(!OBSERVE(B, view.hello = false) && noted->blind.no == 0);
@@ -337,6 +352,8 @@ static const struct unit_test tests[] = {
     { "only a member can end the doubt", only_a_member_can_end_the_doubt },
     { "a paused primary that has only kept running may lose its slots",
       a_paused_primary_that_has_only_kept_running_may_lose_its_slots },
+    { "the databases are searched only for a stopped primary in a pause",
+      the_databases_are_searched_only_for_a_stopped_primary_in_a_pause },
     { "a blind spot makes a suspect only where a slot should have kept the WAL",
       a_blind_spot_makes_a_suspect_only_where_a_slot_should_have_kept_the_wal },
     { "a start by the daemon lasts until a session shows the server",

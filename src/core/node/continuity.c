@@ -30,6 +30,17 @@ static bool continuity_is_synchronous(const struct cluster *cluster)
     return true;
 }
 
+bool continuity_asks_for_start(const struct node_view *view, const struct cluster *cluster,
+                               const struct pg_status *seen)
+{
+    if (seen->state != PG_STOPPED || !seen->clean || !seen->was_primary ||
+        high_water_record(view).end.at == view->wal.continuity.judged.at)
+        return false;
+    /* A status from before this node's HELLO is judged at that HELLO, and the cluster's state is not known yet. */
+    return !view->hello || (cluster->pause != PAUSE_OFF && continuity_is_of_primary(view, cluster) &&
+                            continuity_is_synchronous(cluster));
+}
+
 /* Returns whether the server has run without a daemon's knowledge since the mark was last raised. */
 static bool continuity_ran_unwatched(const struct node_view *view, const struct cluster *cluster)
 {

@@ -29,6 +29,9 @@ struct continuity_memory {
 
 struct node_view;
 
+/* Returns whether the judgement of this new status may depend on by_postmaster (struct wal_lookup). */
+bool continuity_asks_for_start(const struct node_view *view, const struct cluster *cluster,
+                               const struct pg_status *seen);
 /* Looks for a blind spot after a status query. Returns false if that is not decided yet, so the mark must not rise. */
 bool continuity_observe_status(struct node_view *view, const struct cluster *cluster);
 /* Before each decision, when the other members' questions are answered: ends or confirms the doubt. */

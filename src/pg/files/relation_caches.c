@@ -3,25 +3,54 @@
 
 #include "base/file.h"
 #include "base/path.h"
+#include "pg/connections/programs.h"
+#include "pg/files/control.h"
 
 #define COMPARED_BYTES 64 /* the OID of the database is among them */
 
-/* CREATE DATABASE can copy the file of its template, so files that begin alike count as one. */
+struct first_cache {
+    bool found;
+    uint8_t bytes[COMPARED_BYTES];
+};
+
+/* A start cleans only the tablespaces and databases whose name is a number. */
+static bool relation_caches_is_number(const char *name)
+{
+    return !name[strspn(name, "0123456789")];
+}
+
+/* Returns whether a database in this directory has a file that differs from the first one of the search.
+ * CREATE DATABASE can copy the file of its template, so files that begin alike count as one. */
+static bool relation_caches_find_second(const char *directory, struct first_cache *first)
+{
+    uint8_t other[COMPARED_BYTES];
+
+    for (AUTO(folder) databases = folder_of(directory); folder_next(&databases);) {
+        const struct path cache = path_of("%s/pg_internal.init", databases.path.text);
+        if (!relation_caches_is_number(databases.name) ||
+            file_read_at(cache.text, 0, first->found ? other : first->bytes, COMPARED_BYTES, NULL) < 0)
+            continue;
+        if (first->found && memcmp(first->bytes, other, COMPARED_BYTES) != 0)
+            return true;
+        first->found = true;
+    }
+    return false;
+}
+
 bool relation_caches_show_postmaster(const char *data_directory)
 {
-    uint8_t first[COMPARED_BYTES];
-    uint8_t other[COMPARED_BYTES];
-    bool has_first = false;
+    struct first_cache first = { 0 };
+    struct control control;
 
-    for (AUTO(folder) databases = folder_of(path_of("%s/base", data_directory).text); folder_next(&databases);) {
-        const struct path cache = path_of("%s/pg_internal.init", databases.path.text);
-        /* A start cleans only the directories whose name is a number. */
-        if (databases.name[strspn(databases.name, "0123456789")] ||
-            file_read_at(cache.text, 0, has_first ? other : first, COMPARED_BYTES, NULL) < 0)
-            continue;
-        if (has_first && memcmp(first, other, COMPARED_BYTES) != 0)
+    if (relation_caches_find_second(path_of("%s/base", data_directory).text, &first))
+        return true;
+    if (control_read(data_directory, &control, NULL) < 0)
+        return false;
+    /* A tablespace may also have the directory of another major version, which no start of this server cleans. */
+    const struct path version = path_of("PG_%u_%" PRIu32, programs_major(data_directory), control.catalog);
+    for (AUTO(folder) spaces = folder_of(path_of("%s/pg_tblspc", data_directory).text); folder_next(&spaces);)
+        if (relation_caches_is_number(spaces.name) &&
+            relation_caches_find_second(path_of("%s/%s", spaces.path.text, version.text).text, &first))
             return true;
-        has_first = true;
-    }
     return false;
 }

@@ -1,6 +1,7 @@
 """File systems that are slow or pause cost no lease, no session and no failover, and status keeps answering."""
 
 import contextlib
+import glob
 import itertools
 import re
 import signal
@@ -9,6 +10,7 @@ import sys
 
 from checks import hold
 from disturbances import Bystander, client_session
+from helpers.damaged_wal import WAIT_S
 from helpers.disks import trial_on
 from helpers.host_faults import HTTP, OWN_DISKS, STALL_S
 from helpers.routes import HTTP_PORT
@@ -16,11 +18,16 @@ from helpers.volumes_apart import BINDFS, VOLUMES, ClusterApart, PausingMount
 from injectors import FaultyDisk
 from patience import Patience
 from place import process_state
-from shell import Failure, now_us, read_file, stays, wait_for
+from session import Session
+from shell import Failure, now_us, read_file, run, stays, wait_for
 from trial import scenario, variant
+from wal import SmallWalCluster
 
 PAUSE_S = 6     # longer than a lease, and than the time between two logins
 ANSWER_S = 3
+HANG_S = 35     # longer than the lease thread stands in for a loop that waits for a file
+INSERT = "INSERT INTO public.t VALUES (1)"
+OWN_DATABASE = "SELECT oid FROM pg_database WHERE datname = current_database()"
 GUARD_ALONE = "without the module, a lost lease ends all sessions"
 # Opens a file, and executes another program when it is told to. That closes the file, which waits for its file system.
 STRANGER = ("import os, sys; file = open(sys.argv[1], 'w'); print(flush=True); input(); print(flush=True);"
@@ -105,6 +112,38 @@ def uncached_wal(stage, note):
                 pause.callback(disk.hang_reads(only_wal))
                 stays("the answers", lambda: answers(trial, trial.primary) and reader.sql("SELECT 1"), PAUSE_S, 0.5)
         trial.check_records()
+
+
+@scenario(durability=(), root=True, bare=OWN_DISKS)
+def uncached_beside_returning_standby(stage, note):
+    """a standby asks for recycled WAL while the primary's disk completes no read of seldom used files: commits go on"""
+    cluster = stage.new_cluster(kind=SmallWalCluster)
+    cluster.conf = "max_slot_wal_keep_size = 4MB\n"
+    disk = FaultyDisk(cluster.data_nodes[0], size_mb=400)
+    with trial_on(cluster, note) as trial, contextlib.ExitStack() as ending:
+        primary, standby = trial.primary, trial.standbys[0]
+        trial.load.stop()
+        primary.sql("CREATE TABLE public.t (n int)", "app")
+        standby.host.kill()
+        wait_for("a commit", lambda: primary.sql(INSERT, "app") or True, WAIT_S)
+
+        def has_lost_slot():
+            primary.pass_wal(30)
+            primary.sql("CHECKPOINT")
+            return primary.value("SELECT count(restart_lsn) FROM pg_replication_slots") == "0"
+
+        wait_for("the loss of the slot", has_lost_slot, WAIT_S, 2)
+        session = ending.enter_context(Session(primary, "app", timeout_s=ANSWER_S))
+        session.sql(INSERT)
+        stays("the commits", lambda: session.sql(INSERT) or True, PAUSE_S, 0.5)
+        cold = glob.glob(f"{primary.data}/pg_replslot/*/state")
+        cold.append(f"{primary.data}/base/{session.value(OWN_DATABASE)}/pg_internal.init")
+        run(["sync", "-f", disk.path])
+        ending.callback(disk.relieve)
+        disk.hang_reads_of(cold)
+        standby.boot()
+        stays("the commits", lambda: session.sql(INSERT) or True, HANG_S, 0.5)
+        hold("the daemon answers", "accepts writes on n1" in primary.status_text())
 
 
 def split_file_calls(lines):

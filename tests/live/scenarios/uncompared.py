@@ -66,12 +66,23 @@ def recycled_after_reset(stage, _note, reset=True, looks=False):
     commits.check_whole()
 
 
+def move_to_tablespace(primary):
+    """Moves the application's database. That of raftmgrd stays in the data directory."""
+    for node in primary.cluster.data_nodes:
+        node.sql("ALTER SYSTEM SET allow_in_place_tablespaces = on")
+    primary.host.run([*primary.psql("repmgr"), "-c", "SET allow_in_place_tablespaces = on",
+                      "-c", "CREATE TABLESPACE space LOCATION ''", "-c", "ALTER DATABASE app SET TABLESPACE space"])
+
+
 @variant("recycled-in-single-user-copying", "also if that session copies its own database", {"copies": True})
+@variant("recycled-in-single-user-tablespace", "also with a database in a tablespace", {"tablespace": True})
 @scenario(durability=(), bare=BARE)
-def recycled_in_single_user(stage, _note, copies=False):
+def recycled_in_single_user(stage, _note, copies=False, tablespace=False):
     """pg_resetwal and single-user mode on the primary during a pause: it does not serve again without the rows"""
     commits = Commits(stage)
     primary, standby = commits.primary, commits.standby
+    if tablespace:
+        move_to_tablespace(primary)
     primary.rmctl("pause")
     primary.sql("CHECKPOINT", "app")
     commits.write()
@@ -110,11 +121,14 @@ def recycled_during_pause(stage, _note):
     hold("no node has raised an alarm", not any(node.host.count_in("pg.wal_damaged", "daemon.log") for node in cluster.nodes))
 
 
+@variant("slots-lost-during-pause-tablespace", "also if the application's database is in a tablespace", {"tablespace": True})
 @scenario(durability=(), bare="it stops its servers by hand")
-def slots_lost_during_pause(stage, _note):
+def slots_lost_during_pause(stage, _note, tablespace=False):
     """a paused primary loses its standby's slot without raftmgrd and is shut down: it serves again without a question"""
     commits = Commits(stage)
     cluster, primary, standby = commits.cluster, commits.primary, commits.standby
+    if tablespace:
+        move_to_tablespace(primary)
     primary.rmctl("pause")
     primary.stop_daemon()
     commits.write()
