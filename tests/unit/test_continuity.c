@@ -87,6 +87,7 @@ static void the_databases_are_searched_only_for_a_stopped_primary_in_a_pause(voi
     CU_ASSERT(!ASKS(B, view.hello = false));
     CU_ASSERT(!ASKS(A, view.pg.state = PG_PRIMARY));
     CU_ASSERT(!ASKS(A, view.pg.clean = false));
+    CU_ASSERT(!ASKS(A, view.pg.volumes = VOLUMES_MISSING));
     CU_ASSERT(!ASKS(A, lose_synchrony()));
     CU_ASSERT(!ASKS(A, (void)continuity_observe_status(&view, cluster)));
 }

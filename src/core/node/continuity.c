@@ -33,7 +33,7 @@ static bool continuity_is_synchronous(const struct cluster *cluster)
 bool continuity_asks_for_start(const struct node_view *view, const struct cluster *cluster,
                                const struct pg_status *seen)
 {
-    if (seen->state != PG_STOPPED || !seen->clean || !seen->was_primary ||
+    if (seen->state != PG_STOPPED || !seen->clean || !seen->was_primary || seen->volumes != VOLUMES_COMPLETE ||
         high_water_record(view).end.at == view->wal.continuity.judged.at)
         return false;
     /* A status from before this node's HELLO is judged at that HELLO, and the cluster's state is not known yet. */

@@ -75,7 +75,8 @@ def move_to_tablespace(primary):
 
 
 @variant("recycled-in-single-user-copying", "also if that session copies its own database", {"copies": True})
-@variant("recycled-in-single-user-tablespace", "also with a database in a tablespace", {"tablespace": True})
+@variant("recycled-in-single-user-tablespace", "also if a tablespace is absent meanwhile, and keeps its old files",
+         {"tablespace": True})
 @scenario(durability=(), bare=BARE)
 def recycled_in_single_user(stage, _note, copies=False, tablespace=False):
     """pg_resetwal and single-user mode on the primary during a pause: it does not serve again without the rows"""
@@ -89,10 +90,16 @@ def recycled_in_single_user(stage, _note, copies=False, tablespace=False):
     commits.cut_power()
     for slot in glob.glob(f"{primary.data}/pg_replslot/*"):
         shutil.rmtree(slot)
+    spaces = glob.glob(f"{primary.data}/pg_tblspc/*")
+    for space in spaces:
+        os.rename(space, f"{primary.data}.absent")
     run_program(primary, "pg_resetwal", "-f")
     strategy = "STRATEGY file_copy" * (server_major(commits.cluster.pg) >= 15)
     write_in_single_user_mode(primary, *[f"CREATE DATABASE copied TEMPLATE postgres {strategy}"] * copies, *PASS_SEGMENTS)
     hold("only that session's files are left", len(glob.glob(f"{primary.data}/base/*/pg_internal.init")) == 1 + copies)
+    for space in spaces:
+        os.rename(f"{primary.data}.absent", space)
+        hold("the tablespace has kept its file", glob.glob(f"{space}/*/*/pg_internal.init"))
     boot(*commits.cluster.nodes)
     wait_for("a decision",
              lambda: commits.cluster.writable_nodes() or "has run without raftmgrd" in commits.witness.status_text(),
