@@ -15,7 +15,7 @@ from async_loss import Receipts
 from backups import Archive, Streamed
 from clients import GENERATION, Clients
 from consumers import FAILOVER, PLAIN, Consumers, slots_on, usable_on
-from events import EVENTS, wait_survivable
+from events import EVENTS
 from lived.neighbours import WalReceiver
 from play import Play
 from shell import Failure, wait_for
@@ -182,9 +182,6 @@ class Week(Play):
         primary = before.primary
         if step["what"] == "reboot" and Sight(self.cluster).exit_status:    # a judge has complained, and the check would refuse
             return False
-        if step["what"] == "reboot" and self.consumers.all:
-            wait_survivable(self, primary)     # the operator reads this check, which also knows a slot of a moment ago
-            before.warnings += f"\n{Sight(self.cluster).risks()}"
         if step["what"] == "switchover" and self.consumers.all:
             self.last_primary = primary
             done = primary.rmctl("switchover", self.standby(step).name, "--dry-run", check=False, timeout_s=self.settle_s)

@@ -62,6 +62,9 @@ def let_time_pass(primary, standbys=()):
 
 # --- slots: none is lost needlessly or silently ---
 
+NEW_SLOT_S = 3      # raftmgrd polls for slots, so status cannot warn of one that was created a moment ago
+
+
 class Before:
     """What the operator could know before the work."""
 
@@ -69,7 +72,12 @@ class Before:
         self.primary = play.cluster.primary()
         self.usable = {node: usable_on(node) for node in play.cluster.data_nodes}
         self.connected = {name for name, slot in slots_on(self.primary).items() if slot.active}
-        self.warnings = Sight(play.cluster).risks() if play.consumers.all else ""
+        self.warnings = ""
+        if play.consumers.all:
+            logical = self.usable[self.primary] & play.consumers.names(FAILOVER, PLAIN)
+            play.until(lambda: logical <= {slot["name"] for slot in Sight(play.cluster).status["logical_slots"] or ()},
+                       NEW_SLOT_S, 0.2)
+            self.warnings = Sight(play.cluster).risks()
 
 
 def losses(play, work, before):
