@@ -119,6 +119,12 @@ int64_t file_size(const char *path)
     return stat(path, &found) == 0 ? found.st_size : -1;
 }
 
+int64_t file_changed_us(const char *path)
+{
+    struct stat found;
+    return stat(path, &found) == 0 ? found.st_mtim.tv_sec * INT64_C(1000000) + found.st_mtim.tv_nsec / 1000 : 0;
+}
+
 bool file_begins_device(const char *path)
 {
     struct stat found;

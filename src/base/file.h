@@ -65,6 +65,8 @@ bool file_exists(const char *path);
 /* These follow links. */
 bool file_is_directory(const char *path);
 int64_t file_size(const char *path); /* -1: there is no such file */
+/* Returns the wall clock of a file's last change, or 0 if that is not known. */
+int64_t file_changed_us(const char *path);
 /* The two paths have the same text, or lead to the same file. */
 bool file_is_same(const char *left, const char *right);
 /* Also a second mount of the same file system, but no subvolume: that can be renamed and removed. */

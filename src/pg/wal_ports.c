@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <stdlib.h>
-#include <sys/stat.h>
 
 #include "base/background.h"
 #include "base/clock.h"
@@ -249,10 +248,8 @@ void pg_explain_missing(const struct pg *pg, bool with_start, struct wal_lookup 
     const char *data_directory = pg->config.data_directory;
     AUTO(folder) slots = folder_of(path_of("%s/pg_replslot", data_directory).text);
     struct slot_file slot;
-    struct stat options;
 
-    if (stat(path_of("%s/postmaster.opts", data_directory).text, &options) == 0)
-        found->started_us = (int64_t)options.st_mtim.tv_sec * 1000000 + options.st_mtim.tv_nsec / 1000;
+    found->started_us = file_changed_us(path_of("%s/postmaster.opts", data_directory).text);
     while (folder_next(&slots))
         if (slot_kind_of(slots.name) == SLOT_OF_NODE &&
             (!slot_file_read(data_directory, slots.name, &slot) || (slot.restart.at != 0 && !slot.is_invalid)))

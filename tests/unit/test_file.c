@@ -263,6 +263,7 @@ static void copy_is_a_new_and_whole_file(void)
     CU_ASSERT(file_copy(at("c").text, at("c2").text, FILE_TIMES, &err) == 0 && has("c2", "content", 7));
     CU_ASSERT(has("c-other", "other", 5) && mode_of("c2") == 0754);
     CU_ASSERT(stat(at("c2").text, &found) == 0 && found.st_mtime == 2000);
+    CU_ASSERT(file_changed_us(at("c2").text) == 2000000000 && file_changed_us("/nowhere") == 0);
     CU_ASSERT(file_copy_part(at("c").text, at("c2").text, 3, 0640, NULL, &err) == 0 && has("c2", "con", 3));
     CU_ASSERT_EQUAL(mode_of("c2"), 0640);
     disk_is_full = true;

@@ -7,7 +7,6 @@
  */
 #include <fcntl.h>
 #include <signal.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -290,11 +289,7 @@ int start_find_module(struct action *action, struct err *err)
 
 static int64_t start_control_changed_us(const struct action *action)
 {
-    struct stat file;
-
-    if (stat(control_path(action->config->data_directory).text, &file) < 0)
-        return 0;
-    return file.st_mtim.tv_sec * INT64_C(1000000) + file.st_mtim.tv_nsec / 1000;
+    return file_changed_us(control_path(action->config->data_directory).text);
 }
 
 int start_launch(struct action *action, struct err *err)

@@ -2,7 +2,6 @@
 #include "pg/files/last_start.h"
 
 #include <fcntl.h>
-#include <sys/stat.h>
 
 #include "base/file.h"
 #include "base/our_file.h"
@@ -19,13 +18,12 @@ static struct path last_start_path(const struct pg_config *config)
 static void last_start_note_change(void *context, const char *setting, const char *path)
 {
     int64_t *newest_us = context;
-    struct stat found;
 
     /* raftmgr's own settings and the latch change with the cluster, and are no part of the copy. */
     if (strncmp(setting, "include", strlen("include")) != 0 || strstr(path, "/" SETTINGS_FILE) ||
-        strstr(path, "/latch-") || stat(path, &found) < 0)
+        strstr(path, "/latch-"))
         return;
-    int64_t changed_us = found.st_mtim.tv_sec * INT64_C(1000000) + found.st_mtim.tv_nsec / 1000;
+    int64_t changed_us = file_changed_us(path);
     if (changed_us > *newest_us)
         *newest_us = changed_us;
 }

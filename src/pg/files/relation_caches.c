@@ -1,8 +1,6 @@
 /* relation_caches.c - see relation_caches.h. */
 #include "pg/files/relation_caches.h"
 
-#include <sys/stat.h>
-
 #include "base/file.h"
 #include "base/path.h"
 #include "pg/connections/programs.h"
@@ -21,14 +19,6 @@ static bool relation_caches_is_number(const char *name)
     return !name[strspn(name, "0123456789")];
 }
 
-/* Returns the wall clock of a file's last change, or 0 if that is not known. */
-static int64_t relation_caches_changed_us(const char *path)
-{
-    struct stat file;
-
-    return stat(path, &file) < 0 ? 0 : (int64_t)file.st_mtim.tv_sec * 1000000 + file.st_mtim.tv_nsec / 1000;
-}
-
 /* Returns whether a database in this directory has a file, not older than since_us, that differs from the first one of
  * the search. CREATE DATABASE can copy the file of its template, so files that begin alike count as one. */
 static bool relation_caches_find_second(const char *directory, int64_t since_us, struct first_cache *first)
@@ -37,7 +27,7 @@ static bool relation_caches_find_second(const char *directory, int64_t since_us,
 
     for (AUTO(folder) databases = folder_of(directory); folder_next(&databases);) {
         const struct path cache = path_of("%s/pg_internal.init", databases.path.text);
-        if (!relation_caches_is_number(databases.name) || relation_caches_changed_us(cache.text) < since_us ||
+        if (!relation_caches_is_number(databases.name) || file_changed_us(cache.text) < since_us ||
             file_read_at(cache.text, 0, first->found ? other : first->bytes, COMPARED_BYTES, NULL) < 0)
             continue;
         if (first->found && memcmp(first->bytes, other, COMPARED_BYTES) != 0)
@@ -56,7 +46,7 @@ bool relation_caches_show_postmaster(const char *data_directory)
         return true;
     /* A start cannot clean a tablespace that is not mounted. Its files are then older than the one in global, which the
      * first session after that start writes. */
-    const int64_t since_us = relation_caches_changed_us(path_of("%s/global/pg_internal.init", data_directory).text);
+    const int64_t since_us = file_changed_us(path_of("%s/global/pg_internal.init", data_directory).text);
     if (since_us == 0 || control_read(data_directory, &control, NULL) < 0)
         return false;
     /* A tablespace may also have the directory of another major version, which no start of this server cleans. */

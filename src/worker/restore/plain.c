@@ -113,15 +113,13 @@ int plain_read_control(const char *directory, struct backup *backup, struct err 
 static int plain_add(struct restore *restore, const char *path, struct err *err)
 {
     struct backup backup = { 0 };
-    struct stat file;
     const char *option;
     AUTO(buf) version = { 0 };
     const struct path tar = plain_find_tar(path, "base", &option);
 
     if (!text_copy(backup.name, sizeof backup.name, path))
         return err_set(err, ERR_REFUSED, "the path of the backup is too long");
-    if (stat(tar.text[0] ? tar.text : path_of("%s/backup_label", path).text, &file) == 0)
-        backup.begun_us = file.st_mtim.tv_sec * SECOND_US + file.st_mtim.tv_nsec / 1000;
+    backup.begun_us = file_changed_us(tar.text[0] ? tar.text : path_of("%s/backup_label", path).text);
     int failed = plain_describe(restore, path, &backup, err);
     if (!failed)
         failed = plain_read(restore, path, "PG_VERSION", &version, err);
