@@ -81,6 +81,11 @@ class Commits:
             wait_for(f"the rows on {node.name}", lambda node=node: self.check(node) or True, WAIT_S, 0.2)
 
 
+def recycle_wal(primary):
+    for statement in (*PASS_SEGMENTS, "CHECKPOINT", DROP_SLOTS, "CHECKPOINT"):
+        primary.sql(statement, timeout_s=WAIT_S)
+
+
 def shut_down(*nodes):
     """Stops the daemons first, so that nothing reacts, and then each server cleanly."""
     for node in nodes:

@@ -8,13 +8,13 @@ import signal
 import subprocess
 import sys
 
-from checks import hold
+from checks import hold, wait_says
 from disturbances import Bystander, client_session
-from helpers.damaged_wal import WAIT_S
+from helpers.damaged_wal import WAIT_S, Commits, boot, recycle_wal, shut_down
 from helpers.disks import trial_on
 from helpers.host_faults import HTTP, OWN_DISKS, STALL_S
 from helpers.routes import HTTP_PORT
-from helpers.volumes_apart import BINDFS, VOLUMES, ClusterApart, PausingMount
+from helpers.volumes_apart import BINDFS, VOLUMES, ClusterApart, NodeApart, PausingMount
 from injectors import FaultyDisk
 from patience import Patience
 from place import process_state
@@ -155,6 +155,37 @@ def split_file_calls(lines):
         elif re.match(CALL_ON_FILE, line) and "AT_STATX_DONT_SYNC" not in line:
             (covered if inside else bare).append(line)
     return covered, bare
+
+
+class NodeWithoutArchive(NodeApart):
+    def write_local_conf(self, more=""):
+        super().write_local_conf("archive_mode = off\nrestore_command = ''\n" + more)
+
+
+class ClusterWithoutArchive(ClusterApart):
+    node_type = NodeWithoutArchive
+
+
+@scenario(durability=(), root=True, bare=OWN_DISKS, program=BINDFS)
+def slots_lost_beside_hung_tablespace(stage, _note):
+    """a paused primary without its slots boots while a tablespace hangs: its daemon answers, and it serves afterwards"""
+    commits = Commits(stage, kind=ClusterWithoutArchive, volumes=("space",))
+    primary, standby = commits.primary, commits.standby
+    primary.host.run([*primary.psql("repmgr"), "-c", "ALTER DATABASE app SET TABLESPACE space"])
+    primary.rmctl("pause")
+    primary.stop_daemon()
+    commits.write()
+    shut_down(standby)
+    recycle_wal(primary)
+    primary.sql("SELECT 1", "app")
+    shut_down(commits.witness, primary)
+    with primary.volumes["space"].paused():
+        boot(commits.witness, standby, primary)
+        wait_says(commits.witness, "does not answer")
+        stays("its answers", lambda: primary.name in primary.rmctl("status", check=False, timeout_s=ANSWER_S).stdout,
+              PAUSE_S, 0.5)
+    wait_for("the primary", lambda: commits.cluster.writable_nodes() == [primary], WAIT_S, 0.3)
+    commits.check(primary)
 
 
 @scenario(root=True, fresh=True, program=STRACE, **HTTP,

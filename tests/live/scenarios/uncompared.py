@@ -10,17 +10,13 @@ from checks import hold, refused, wait_says
 from cluster import Cluster, server_major
 from disturbances import Disk
 from helpers.clones import COPY_S, old_data
-from helpers.damaged_wal import (BARE, DROP_SLOTS, KEEPS, PASS_SEGMENTS, WAIT_S, Commits, boot, run_by_hand, run_confirmed,
-                                 run_program, shut_down, take_cold_snapshot, write_by_hand, write_in_single_user_mode)
+from helpers.damaged_wal import (BARE, DROP_SLOTS, KEEPS, PASS_SEGMENTS, WAIT_S, Commits, boot, recycle_wal, run_by_hand,
+                                 run_confirmed, run_program, shut_down, take_cold_snapshot, write_by_hand,
+                                 write_in_single_user_mode)
 from patience import Patience
 from shell import stays, wait_for
 from trial import scenario, variant
 from wal import run_with_code
-
-
-def recycle_wal(primary):
-    for statement in (*PASS_SEGMENTS, "CHECKPOINT", DROP_SLOTS, "CHECKPOINT"):
-        primary.sql(statement, timeout_s=WAIT_S)
 
 
 def commit_alone(primary, rows=1):
