@@ -31,9 +31,11 @@ void manager_read_marks(struct manager *manager, const struct pg_status *seen)
     if (seen->flushed.at != manager->node.high_water.record.end.at)
         evidence->flushed = comparison_read(manager, seen->timeline, seen->flushed).record;
     evidence->found = comparison_read(manager, evidence->expected.timeline, evidence->expected.end);
-    if (evidence->found.result == LOOKUP_MISSING && manager->ports.explain_missing)
-        manager->ports.explain_missing(
-            manager->ports.ctx, continuity_asks_for_start(&manager->node, &manager->cluster, seen), &evidence->found);
+    if (evidence->found.result != LOOKUP_MISSING || !manager->ports.explain_missing)
+        return;
+    const bool asks = continuity_asks_for_start(&manager->node, &manager->cluster, seen);
+    manager->ports.explain_missing(manager->ports.ctx, asks, &evidence->found);
+    continuity_keep_start(&manager->node, seen, asks);
 }
 
 static void comparison_name_last(struct manager *manager)

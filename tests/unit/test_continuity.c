@@ -92,6 +92,35 @@ static void the_databases_are_searched_only_for_a_stopped_primary_in_a_pause(voi
     CU_ASSERT(!ASKS(A, (void)continuity_observe_status(&view, cluster)));
 }
 
+/* Imitates one status. `answer` is what a search would find. Returns whether there was a search. */
+static bool search(bool answer)
+{
+    const bool asks = continuity_asks_for_start(&view, cluster, &view.pg);
+
+    view.evidence.found.by_postmaster = asks && answer;
+    continuity_keep_start(&view, &view.pg, asks);
+    return asks;
+}
+
+static void the_databases_are_searched_once_until_the_server_runs_again(void)
+{
+    CU_ASSERT(ASKS(A, view.hello = false));
+    CU_ASSERT(search(true) && view.evidence.found.by_postmaster);
+    CU_ASSERT(!search(false) && view.evidence.found.by_postmaster);
+    view.pg.end.at += 120;
+    CU_ASSERT(search(false) && !view.evidence.found.by_postmaster);
+    CU_ASSERT(!search(true) && !view.evidence.found.by_postmaster);
+
+    CU_ASSERT(ASKS(A, UNCHANGED) && search(true));
+    view.pg.end.at += 120;
+    view.pg.volumes = VOLUMES_MISSING;
+    CU_ASSERT(!search(true) && !view.evidence.found.by_postmaster);
+
+    CU_ASSERT(ASKS(A, view.evidence.found.slotless = false) && search(false));
+    view.evidence.found.slotless = true;
+    CU_ASSERT(search(true) && view.evidence.found.by_postmaster);
+}
+
 static void the_mark_does_not_rise_before_the_node_knows_its_role(void)
 {
     CU_ASSERT(!OBSERVE(B, view.hello = false) && noted->blind.no == 0);
@@ -355,6 +384,8 @@ static const struct unit_test tests[] = {
       a_paused_primary_that_has_only_kept_running_may_lose_its_slots },
     { "the databases are searched only for a stopped primary in a pause",
       the_databases_are_searched_only_for_a_stopped_primary_in_a_pause },
+    { "the databases are searched once, until the server runs again",
+      the_databases_are_searched_once_until_the_server_runs_again },
     { "a blind spot makes a suspect only where a slot should have kept the WAL",
       a_blind_spot_makes_a_suspect_only_where_a_slot_should_have_kept_the_wal },
     { "a start by the daemon lasts until a session shows the server",

@@ -34,11 +34,24 @@ bool continuity_asks_for_start(const struct node_view *view, const struct cluste
                                const struct pg_status *seen)
 {
     if (seen->state != PG_STOPPED || !seen->clean || !seen->was_primary || seen->volumes != VOLUMES_COMPLETE ||
-        high_water_record(view).end.at == view->wal.continuity.judged.at)
+        high_water_record(view).end.at == view->wal.continuity.judged.at ||
+        seen->end.at == view->evidence.searched_at.at)
         return false;
     /* A status from before this node's HELLO is judged at that HELLO, and the cluster's state is not known yet. */
     return !view->hello || (cluster->pause != PAUSE_OFF && continuity_is_of_primary(view, cluster) &&
                             continuity_is_synchronous(cluster));
+}
+
+void continuity_keep_start(struct node_view *view, const struct pg_status *seen, bool asked)
+{
+    struct mark_evidence *evidence = &view->evidence;
+
+    /* The databases are not searched while a slot holds WAL. */
+    if (asked && evidence->found.slotless) {
+        evidence->searched_at = seen->end;
+        evidence->by_postmaster = evidence->found.by_postmaster;
+    }
+    evidence->found.by_postmaster = evidence->by_postmaster && evidence->searched_at.at == seen->end.at;
 }
 
 /* Returns whether the server has run without a daemon's knowledge since the mark was last raised. */

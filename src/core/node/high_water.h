@@ -31,6 +31,9 @@ struct mark_evidence {
     struct wal_record expected; /* high_water_record() at that time, */
     struct wal_lookup found;    /* and what is there now */
     struct wal_record flushed;  /* the record at pg_status.flushed */
+    /* These two outlast the status (continuity_keep_start()). */
+    struct lsn searched_at; /* the end of WAL when the databases were last searched, */
+    bool by_postmaster;     /* and the result of that search */
 };
 
 /* What this daemon has found out about the WAL of one data directory. */
