@@ -255,7 +255,8 @@ void pg_explain_missing(const struct pg *pg, bool with_start, struct wal_lookup 
             (!slot_file_read(data_directory, slots.name, &slot) || (slot.restart.at != 0 && !slot.is_invalid)))
             return;
     found->slotless = slots.error == 0;
-    found->by_postmaster = with_start && found->slotless && relation_caches_show_postmaster(data_directory);
+    found->by_postmaster =
+        with_start && found->slotless && relation_caches_show_postmaster(data_directory, &found->search_failed);
 }
 
 struct wal_lookup pg_find_record(const struct pg *pg, struct wal_point end)

@@ -119,6 +119,10 @@ static void the_databases_are_searched_once_until_the_server_runs_again(void)
     CU_ASSERT(ASKS(A, view.evidence.found.slotless = false) && search(false));
     view.evidence.found.slotless = true;
     CU_ASSERT(search(true) && view.evidence.found.by_postmaster);
+
+    CU_ASSERT(ASKS(A, view.evidence.found.search_failed = true) && search(false));
+    view.evidence.found.search_failed = false;
+    CU_ASSERT(search(true) && view.evidence.found.by_postmaster);
 }
 
 static void the_mark_does_not_rise_before_the_node_knows_its_role(void)

@@ -46,8 +46,8 @@ void continuity_keep_start(struct node_view *view, const struct pg_status *seen,
 {
     struct mark_evidence *evidence = &view->evidence;
 
-    /* The databases are not searched while a slot holds WAL. */
-    if (asked && evidence->found.slotless) {
+    /* The databases are not searched while a slot holds WAL. A search that has failed is repeated. */
+    if (asked && evidence->found.slotless && !evidence->found.search_failed) {
         evidence->searched_at = seen->end;
         evidence->by_postmaster = evidence->found.by_postmaster;
     }

@@ -1,6 +1,8 @@
 /* relation_caches.c - see relation_caches.h. */
 #include "pg/files/relation_caches.h"
 
+#include <errno.h>
+
 #include "base/file.h"
 #include "base/path.h"
 #include "pg/connections/programs.h"
@@ -8,9 +10,10 @@
 
 #define COMPARED_BYTES 64 /* the OID of the database is among them */
 
-struct first_cache {
-    bool found;
-    uint8_t bytes[COMPARED_BYTES];
+struct cache_search {
+    bool failed; /* something exists, but could not be read */
+    bool has_first;
+    uint8_t first[COMPARED_BYTES];
 };
 
 /* A start cleans only the tablespaces and databases whose name is a number. */
@@ -19,41 +22,75 @@ static bool relation_caches_is_number(const char *name)
     return !name[strspn(name, "0123456789")];
 }
 
+static void relation_caches_note_error(struct cache_search *search, int error)
+{
+    search->failed = search->failed || (error != 0 && error != ENOENT);
+}
+
+/* Returns when the file of this directory was written, or 0 if that is not known. */
+static int64_t relation_caches_written_us(struct cache_search *search, const char *directory)
+{
+    const int64_t changed_us = file_changed_us(path_of("%s/pg_internal.init", directory).text);
+
+    relation_caches_note_error(search, changed_us == 0 ? errno : 0);
+    return changed_us;
+}
+
 /* Returns whether a database in this directory has a file, not older than since_us, that differs from the first one of
  * the search. CREATE DATABASE can copy the file of its template, so files that begin alike count as one. */
-static bool relation_caches_find_second(const char *directory, int64_t since_us, struct first_cache *first)
+static bool relation_caches_find_second(struct cache_search *search, const char *directory, int64_t since_us)
 {
+    AUTO(folder) databases = folder_of(directory);
     uint8_t other[COMPARED_BYTES];
 
-    for (AUTO(folder) databases = folder_of(directory); folder_next(&databases);) {
-        const struct path cache = path_of("%s/pg_internal.init", databases.path.text);
-        if (!relation_caches_is_number(databases.name) || file_changed_us(cache.text) < since_us ||
-            file_read_at(cache.text, 0, first->found ? other : first->bytes, COMPARED_BYTES, NULL) < 0)
+    while (folder_next(&databases)) {
+        if (!relation_caches_is_number(databases.name) ||
+            relation_caches_written_us(search, databases.path.text) < since_us)
             continue;
-        if (first->found && memcmp(first->bytes, other, COMPARED_BYTES) != 0)
+        const int failed = file_read_at(path_of("%s/pg_internal.init", databases.path.text).text, 0,
+                                        search->has_first ? other : search->first, COMPARED_BYTES, NULL);
+        if (failed) {
+            search->failed = search->failed || (failed != -ERR_NOT_FOUND && failed != -ERR_CORRUPT);
+            continue;
+        }
+        if (search->has_first && memcmp(search->first, other, COMPARED_BYTES) != 0)
             return true;
-        first->found = true;
+        search->has_first = true;
     }
+    relation_caches_note_error(search, databases.error);
     return false;
 }
 
-bool relation_caches_show_postmaster(const char *data_directory)
+static bool relation_caches_search_tablespaces(struct cache_search *search, const char *data_directory)
 {
-    struct first_cache first = { 0 };
-    struct control control;
-
-    if (relation_caches_find_second(path_of("%s/base", data_directory).text, 0, &first))
-        return true;
     /* A start cannot clean a tablespace that is not mounted. Its files are then older than the one in global, which the
      * first session after that start writes. */
-    const int64_t since_us = file_changed_us(path_of("%s/global/pg_internal.init", data_directory).text);
-    if (since_us == 0 || control_read(data_directory, &control, NULL) < 0)
+    const int64_t since_us = relation_caches_written_us(search, path_of("%s/global", data_directory).text);
+    struct control control;
+
+    if (since_us == 0)
         return false;
+    if (control_read(data_directory, &control, NULL) < 0) {
+        search->failed = true;
+        return false;
+    }
     /* A tablespace may also have the directory of another major version, which no start of this server cleans. */
     const struct path version = path_of("PG_%u_%" PRIu32, programs_major(data_directory), control.catalog);
-    for (AUTO(folder) spaces = folder_of(path_of("%s/pg_tblspc", data_directory).text); folder_next(&spaces);)
+    AUTO(folder) spaces = folder_of(path_of("%s/pg_tblspc", data_directory).text);
+    while (folder_next(&spaces))
         if (relation_caches_is_number(spaces.name) &&
-            relation_caches_find_second(path_of("%s/%s", spaces.path.text, version.text).text, since_us, &first))
+            relation_caches_find_second(search, path_of("%s/%s", spaces.path.text, version.text).text, since_us))
             return true;
+    relation_caches_note_error(search, spaces.error);
     return false;
+}
+
+bool relation_caches_show_postmaster(const char *data_directory, bool *ret_failed)
+{
+    struct cache_search search = { 0 };
+    const bool shown = relation_caches_find_second(&search, path_of("%s/base", data_directory).text, 0) ||
+                       relation_caches_search_tablespaces(&search, data_directory);
+
+    *ret_failed = !shown && search.failed;
+    return shown;
 }

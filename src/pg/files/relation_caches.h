@@ -9,7 +9,8 @@
 
 #include "base/base.h"
 
-/* Returns whether two databases have had a session since the last start. False proves nothing. */
-bool relation_caches_show_postmaster(const char *data_directory);
+/* Returns whether two databases have had a session since the last start. False proves nothing.
+ * *ret_failed: something could not be read, so another search may find more. */
+bool relation_caches_show_postmaster(const char *data_directory, bool *ret_failed);
 
 #endif

@@ -125,9 +125,21 @@ def recycled_during_pause(stage, _note):
     hold("no node has raised an alarm", not any(node.host.count_in("pg.wal_damaged", "daemon.log") for node in cluster.nodes))
 
 
+def boot_without_caches(node):
+    """Boots a node that cannot read its files pg_internal.init for a while. Its peers must be down."""
+    caches = glob.glob(f"{node.data}/base/*/pg_internal.init")
+    for mode in (0, 0o600):
+        for cache in caches:
+            os.chmod(cache, mode)
+        if mode == 0:
+            node.boot()
+        stays("the stopped server", lambda: not node.postmaster(), 4, 0.5)
+
+
+@variant("slots-lost-during-pause-unreadable", "also if its files cannot be read at first", {"unreadable": True})
 @variant("slots-lost-during-pause-tablespace", "also if the application's database is in a tablespace", {"tablespace": True})
 @scenario(durability=(), bare="it stops its servers by hand")
-def slots_lost_during_pause(stage, _note, tablespace=False):
+def slots_lost_during_pause(stage, _note, tablespace=False, unreadable=False):
     """a paused primary loses its standby's slot without raftmgrd and is shut down: it serves again without a question"""
     commits = Commits(stage)
     cluster, primary, standby = commits.cluster, commits.primary, commits.standby
@@ -140,7 +152,9 @@ def slots_lost_during_pause(stage, _note, tablespace=False):
     recycle_wal(primary)
     primary.sql("SELECT 1", "app")
     shut_down(commits.witness, primary)
-    boot(*cluster.nodes)
+    if unreadable:
+        boot_without_caches(primary)
+    boot(*(node for node in cluster.nodes if not unreadable or node is not primary))
     wait_for("a decision", lambda: cluster.writable_nodes() or "has run without raftmgrd" in commits.witness.status_text(),
              WAIT_S, 0.3)
     hold("the primary serves again", cluster.writable_nodes() == [primary])
