@@ -4,14 +4,16 @@
 
 #include "base/file.h"
 #include "base/memory.h"
+#include "base/text.h"
 #include "cli/patroni/command.h"
 #include "cli/patroni/move.h"
+#include "pg/connections/conninfo.h"
 
 /* The texts use single quotes in place of JSON's double ones. */
 #define LEADER "{'name': 'db1', 'role': 'leader', 'state': 'running', 'host': 'a', 'slot': 'db1'}"
 #define WITH_REPLICA(more)                                                                                             \
-    "'cluster': {'members': [" LEADER ", {'name': 'db2', 'role': 'replica', 'state': 'running', 'slot': 'db2'" more    \
-    "}]}"
+    "'cluster': {'members': [" LEADER                                                                                  \
+    ", {'name': 'db2', 'role': 'replica', 'state': 'running', 'slot': 'db2', 'host': 'b'" more "}]}"
 #define PROBES(first, second) "'members': [{'name': 'db1', " first "}, {'name': 'db2', " second "}]"
 #define ANSWERS "'patroni': 'answers'"
 #define LEADS ANSWERS ", 'leads': true, 'primary': true"
@@ -27,7 +29,11 @@
 #define STREAMED                                                                                                       \
     "'server': {'slots': [{'slot_type': 'physical', 'slot_name': 's', 'active_pid': 7}],"                              \
     " 'senders': [{'application_name': 'db2', 'state': 'streaming', 'pid': 7, 'is_standby': "
-#define OF_FOUR WITH_REPLICA("}, {'name': 'db3', 'state': 'running'}, {'name': 'db4', 'state': 'running'")
+#define DB3 "}, {'name': 'db3', 'role': 'replica', 'state': 'running', 'host': 'c'"
+#define OF_FOUR WITH_REPLICA(DB3 "}, {'name': 'db4', 'state': 'running', 'host': 'd'")
+#define MODE(mode) ", 'dynamic': {'synchronous_mode': " mode "}"
+#define NEXT(pair, next) "'environment': ['" pair "'], 'unit': {'next_variables': {" next "}}"
+#define DIRECTIVE(name, more) "'unit': {'directives': ['" name "'], " more "}"
 #define RAFT(partners) ", 'local': {'raft': {'self_addr': 'a', 'partner_addrs': [" partners "]}}"
 #define PARAMETER(pair) "'local': {'postgresql': {'parameters': {" pair "}}}"
 #define SLOT(more) "'server': {'slots': [{'slot_name': 's', " more "}]}"
@@ -96,6 +102,8 @@ static void refuses(void)
         { "'dynamic': {'standby_cluster': {'host': 'far'}}", "standby_cluster" },
         { "'dynamic': {'standby_cluster': {'host': ''}}", "" },
         { "'cluster': {'members': [" LEADER "]}", "members" },
+        { WITH_REPLICA(", 'host': 'b sslkey=x'"), "members" },
+        { WITH_REPLICA(", 'host': 'fe80::1%eth0'"), "" },
         { "'local': {'restapi': {'keyfile_password': 'x'}}", "http_key" },
         { OF_FOUR RAFT("'b', 'c', 'd'"), "raft_store" },
         { OF_FOUR RAFT("'a', 'b', 'c', 'd'"), "raft_store" },
@@ -155,10 +163,28 @@ static void needs_acceptance(void)
         { "'unit': {'PrivateTmp': 'yes'}", "private_tmp" },
         { "'unit': {'PrivateTmp': 'no'}", "" },
         { "'environment': ['AWS_KEY=hidden']", "environment" },
-        { "'environment': ['PATRONI_SUPERUSER_PASSWORD=hidden', 'PATH=/bin']", "" },
+        { "'environment': ['PATRONI_SUPERUSER_PASSWORD=hidden', 'PYTHONUNBUFFERED=1', 'LANG=C']", "" },
+        { NEXT("AWS_KEY=hidden", "'AWS_KEY': 'hidden'"), "" },
+        { NEXT("PATH=/etc:/usr/bin", "'PATH': '/usr/bin'"), "environment" },
+        { NEXT("PATH=/usr/bin/:/no/such", "'PATH': '/usr/sbin:/usr/bin'"), "" },
+        { NEXT("HOME=/etc", "'HOME': '/usr'"), "environment" },
+        { NEXT("HOME=/usr/", "'HOME': '/usr'"), "" },
+        { NEXT("PYTHONPATH=/hidden", ""), "environment" },
+        { NEXT("BACKUP_DIRECTORY=/hidden", ""), "environment" },
+        { NEXT("RUNTIME_DIRECTORY=/run/x", ""), "" },
+        { DIRECTIVE("BindPaths", "'BindPaths': '/hidden'"), "unit" },
+        { DIRECTIVE("BindPaths", "'BindPaths': '/a', 'next_unit': {'BindPaths': '/a'}"), "" },
+        { "'unit': {'starts_alone': ['pgbouncer.service']}", "unit" },
+        { "'unit': {'starts_alone': ['etcd.service']}", "" },
+        { "'unit': {'Group': 'backup', 'other_group': true}", "unit" },
+        { DIRECTIVE("Group", "'Group': 'postgres'"), "" },
+        { "'local': {'tags': {'reports': false}}", "tags" },
+        { "'local': {'a\\u001b[2J\\nb': 1}", "a?[2J b" },
+        { "'local': {'postgresql': {'pg_hba_replica': ['hidden']}}", "postgresql.pg_hba_replica" },
         { SLOT("'slot_type': 'logical'"), "logical_slots" },
         { SLOT("'slot_type': 'logical', 'failover': true"), "" },
-        { "'server': {'settings': {'synchronous_standby_names': '*'}}", "synchronous_standby_names" },
+        { "'server': {'settings': {'synchronous_standby_names': '*'}}, " WITH_REPLICA(", 'tags': {'nosync': true}"),
+          "synchronous_standby_names" },
         { "'server': {'settings': {'synchronous_commit': 'off'}}, 'dynamic': {'synchronous_mode': true}",
           "synchronous_commit" },
         { "'server': {'settings': {'synchronous_commit': 'off'}}", "" },
@@ -176,6 +202,89 @@ static void needs_acceptance(void)
     }
 }
 
+/* Returns the keys without a successor. */
+static struct path losses(void)
+{
+    struct path keys = { "" };
+
+    EACH_ITEM (setting, pick(move.report, "settings"))
+        if (pick_is(setting, "fate", "no_successor"))
+            text_add(keys.text, sizeof keys.text, "; ", "%s%s", pick_text(setting, "key"),
+                     pick_flag(setting, "accept") ? "!" : "");
+    return keys;
+}
+
+/* A key that needs acceptance is followed by an exclamation mark. */
+static void keeps_its_promise(void)
+{
+    static const char *const rows[][2] = {
+        { WITH_REPLICA(DB3), "" },
+        { WITH_REPLICA(DB3) MODE("true"), "/async!; /sync, /read-only-sync!" },
+        { WITH_REPLICA(DB3) MODE("true, 'synchronous_node_count': 2"), "" },
+        { WITH_REPLICA("") MODE("true"), "" },
+        { WITH_REPLICA(DB3 ", 'tags': {'nosync': true}") MODE("true"), "" },
+        { WITH_REPLICA(DB3 ", 'tags': {'replicatefrom': 'db2'}") MODE("true"), "" },
+        { WITH_REPLICA(DB3) MODE("'quorum'"), "" },
+        { WITH_REPLICA(DB3 ", 'tags': {'nofailover': true}") MODE("'quorum'"), "/async!" },
+        { WITH_REPLICA(DB3) MODE("'quorum'") ", 'version': '3.3.0'", "/async!; /sync, /read-only-sync!" },
+        { "'server': {'settings': {'synchronous_standby_names': '*'}}", "synchronous_standby_names!; /async!" },
+        { "'server': {'settings': {'default_transaction_read_only': 'on'}}", "/primary, /leader!" },
+        { "'server': {'settings': {'default_transaction_read_only': 'off'}}", "" },
+        { "'local': {'tags': {'failover_priority': 2}}", "?tag_failover_priority" },
+        { "'server': {'settings': {'log_destination': 'stderr', 'logging_collector': 'off'}}", "log" },
+        { "'server': {'settings': {'log_destination': 'stderr', 'logging_collector': 'on'}}", "" },
+        { "'server': {'settings': {'log_destination': 'syslog', 'logging_collector': 'off'}}", "" },
+        { NEXT("LANG=de_DE", "'LANG': 'C'"), "LANG" },
+        { "'environment': ['MALLOC_ARENA_MAX=1']", "MALLOC_ARENA_MAX" },
+        { "'environment': ['MALLOC_ARENA_MAX=1', 'PG_MALLOC_ARENA_MAX=']", "" },
+        { DIRECTIVE("LimitNOFILE", "'LimitNOFILE': '9'"), "LimitNOFILE=9" },
+        { DIRECTIVE("CPUQuota", "'CPUQuotaPerSecUSec': '1s'"), "CPUQuota=..." },
+        { DIRECTIVE("OnFailure", "'OnFailure': 'page.service'"), "OnFailure=..." },
+        { DIRECTIVE("Restart", "'Restart': 'no'"), "" },
+        { "'unit': {'After': 'srv.mount etcd.service network.target'}", "After=srv.mount" },
+        { "'unit': {'After': 'srv.mount', 'next_unit': {'After': 'a.mount srv.mount'}}", "" },
+    };
+
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        check(rows[i][0]);
+        expect(rows[i][0], losses().text, rows[i][1]);
+    }
+}
+
+static void quotes_connection_strings(void)
+{
+    json_auto_t *login = parse("'sslmode': 'require'");
+    json_auto_t *member = parse("'host': 'b sslkey=x', 'port': 1");
+    char value[CONNINFO_SIZE];
+
+    check("");
+    pick_put_text(login, "sslrootcert", "/a' sslkey='x\\");
+    pick_put_text(move.record, "encryption", config_encryption(login).text);
+    const struct path text = config_conninfo(&move, member);
+    conninfo_value(text.text, "sslrootcert", value, sizeof value);
+    CU_ASSERT_STRING_EQUAL(value, "/a' sslkey='x\\");
+    conninfo_value(text.text, "host", value, sizeof value);
+    CU_ASSERT_STRING_EQUAL(value, "b sslkey=x");
+    check("");
+    CU_ASSERT_STRING_EQUAL(config_conninfo(&move, move_member(&move, "db2")).text,
+                           "host=b port=5432 user=repmgr dbname=repmgr connect_timeout=2");
+}
+
+static void reads_environment_files(void)
+{
+    static const char *const rows[][2] = {
+        { "A=x y \n", "x y" },    { "#A=x\n ; A=y\nB=z", "" },      { "A = 'x\\ \nB=y'", "x\\ \nB=y" },
+        { "A=x\\\ny\\ ", "xy " }, { "A=\"\\$\\\"\\n\"", "$\"\\n" }, { "A=x\nA=y#z\r\n", "y#z" },
+        { "export A=x", "" },
+    };
+
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        json_auto_t *variables = json_object();
+        variables_parse_file(rows[i][0], variables);
+        expect(rows[i][0], pick_text(variables, "A"), rows[i][1]);
+    }
+}
+
 static void classifies(void)
 {
     static const char *const rows[][2] = {
@@ -183,6 +292,12 @@ static void classifies(void)
         { "'local': {'postgresql': {'watchdog': {'mode': 'required'}}}", "Patroni ignores it" },
         { "'local': {'postgresql': {'watchdog': {'novel': 1}}}", "does not know" },
         { "'local': {'postgresql': {'cluster_name': 'x'}}", "Patroni ignores it" },
+        { "'dynamic': {'slots': {'db2': {'type': 'physical'}}}", "drops this slot" },
+        { "'dynamic': {'slots': {'db22': {'type': 'physical'}}}", "stays on the primary" },
+        { "'local': {'postgresql': {'parameters_primary': {'work_mem': 1}}}", "keeps its present value" },
+        { SLOT("'slot_type': 'logical'"), "restart --all\", until you load pg_failover_slots" },
+        { "'server': {'slots': [{'slot_type': 'logical'}], 'settings': {'server_version_num': '170002'}}",
+          "restart --all\", until you convert it" },
         { "'local': {'use_unix_socket': true}", "Patroni ignores it" },
         { "'local': {'restapi': {'cacert': 'x'}}", "Patroni ignores it" },
         { "'local': {'postgresql': {'pg_rewind': {'password': 'x'}}}", "a role of its own" },
@@ -326,6 +441,9 @@ static void leaves_repmgr_its_files(void)
 static const struct unit_test tests[] = {
     { "what cannot move is refused by name", refuses },
     { "a lost feature needs acceptance, and no value is shown", needs_acceptance },
+    { "each health check, variable, directive and file that changes is listed", keeps_its_promise },
+    { "a value cannot add keywords to a connection string", quotes_connection_strings },
+    { "an EnvironmentFile is read as systemd reads it", reads_environment_files },
     { "a key's fate follows what Patroni does with it", classifies },
     { "settings are carried over into a valid file", carries_over },
     { "the primary's Patroni stops last and returns first", keeps_the_order },

@@ -22,6 +22,10 @@ static void checks_kind(struct move *move)
     if (members < 2 || members > MEMBERS_MAX)
         report_refusal(move, "members", "the move needs from 2 to %d members, and Patroni has %zu", MEMBERS_MAX,
                        members);
+    EACH_ITEM (member, pick(move->record, "plan.members"))
+        if (!move_matches("+([[:alnum:]._:%-])", pick_text(member, "host")))
+            report_refusal(move, "members", "the address of %s in Patroni's store is not the name of one host",
+                           pick_text(member, "name"));
     if (pick_flag(move->seen, "config.restapi.keyfile_password"))
         report_refusal(move, "http_key", "restapi.keyfile has a passphrase, which raftmgrd cannot use: remove it");
 }
@@ -78,6 +82,16 @@ static bool checks_streams(const struct move *move, const json_t *member)
     return !move_leads(move) || pick_flag(member, "tags.replicatefrom") || pick_is(sender, "state", "streaming");
 }
 
+/* A paused Patroni repairs nothing. */
+static const char *checks_repair(const struct move *move)
+{
+    if (!pick_flag(move->seen, "dynamic.pause"))
+        return "repair it with Patroni";
+    return pick(move->seen, SEEN_PLAN ".id")
+               ? "Patroni is paused, so repeat this command on each host whose server is down, which starts it"
+               : "resume Patroni, and let it repair that";
+}
+
 static void checks_member(struct move *move, const json_t *member)
 {
     const char *name = pick_text(member, "name");
@@ -91,7 +105,7 @@ static void checks_member(struct move *move, const json_t *member)
                        name, pick_text(member, "api_url"));
     if (!pick_is(move->record, "plan.leader", name) && !checks_streams(move, member))
         report_refusal(move, "not_streaming", "%s does not stream: %s", name,
-                       pick_flag(member, "tags.nostream") ? "remove its tag nostream" : "repair it with Patroni");
+                       pick_flag(member, "tags.nostream") ? "remove its tag nostream" : checks_repair(move));
     if (pick_flag(member, "pending_restart") || (move_is_self(move, member) && pick_flag(move->server, "pending")))
         report_refusal(move, "pending_restart", "%s has a pending restart: restart it with patronictl", name);
     if (pick_flag(member, "scheduled_restart"))
@@ -170,7 +184,8 @@ void checks_find_refusals(struct move *move)
     checks_unit(move);
     if (!pick_row(members, "role", "standby_leader") &&
         (!leader || move_is_self(move, leader) == pick_flag(move->server, "is_standby")))
-        report_refusal(move, "no_leader", "Patroni has no leader, or its leader is not the only primary");
+        report_refusal(move, "no_leader", "Patroni has no leader, or its leader is not the only primary: %s",
+                       checks_repair(move));
     if (pick_flag(move->seen, "cluster.scheduled_switchover"))
         report_refusal(move, "scheduled", "a switchover is scheduled: remove it with patronictl flush");
     EACH_ITEM (member, members)

@@ -7,6 +7,7 @@
 #include "cli/setup/host_address.h"
 #include "core/timeouts.h"
 #include "pg/actions/prepare.h"
+#include "pg/connections/conninfo.h"
 #include "pg/files/settings_text.h"
 
 #define START_TIMEOUT_MAX_S 600
@@ -30,10 +31,35 @@ static void config_put_path(const struct move *move, json_t *config, const char 
         config_put(config, name, path_in(move_fact(move, "directory"), path).text);
 }
 
+/* Returns the pairs as a connection string, with libpq's quotes. One that is too long becomes invalid. */
+static struct path config_quote(const struct conninfo_pair *pairs, size_t count)
+{
+    AUTO(buf) text = { .max = CONNINFO_SIZE };
+
+    if (conninfo_change("", pairs, count, &text, NULL) < 0)
+        return (struct path){ "too_long" };
+    return text_of("%.*s", (int)text.length, text.length ? (const char *)text.bytes : "");
+}
+
+struct path config_encryption(const json_t *login)
+{
+    struct conninfo_pair pairs[] = { { "sslmode", "" },   { "sslrootcert", "" },    { "sslcrl", "" },
+                                     { "sslcrldir", "" }, { "sslnegotiation", "" }, { "channel_binding", "" },
+                                     { "gssencmode", "" } };
+
+    for (size_t i = 0; i < ARRAY_LEN(pairs); i++)
+        pairs[i].value = pick_text(login, pairs[i].key);
+    const struct path text = config_quote(pairs, ARRAY_LEN(pairs));
+    return text.text[0] ? text_of(" %s", text.text) : text;
+}
+
+/* The host comes from Patroni's store. Without quotes, whoever can write there could add keywords such as sslkey. */
 struct path config_conninfo(const struct move *move, const json_t *member)
 {
-    return text_of("host=%s port=%d user=" PREPARE_ROLE " dbname=" PREPARE_ROLE " connect_timeout=2%s",
-                   pick_text(member, "host"), (int)pick_number(member, "port", 0), move_fact(move, "encryption"));
+    const struct conninfo_pair host = { "host", pick_text(member, "host") };
+
+    return text_of("%s port=%d user=" PREPARE_ROLE " dbname=" PREPARE_ROLE " connect_timeout=2%s",
+                   config_quote(&host, 1).text, (int)pick_number(member, "port", 0), move_fact(move, "encryption"));
 }
 
 static void config_put_node(const struct move *move, json_t *config)

@@ -1,6 +1,7 @@
 /* look.c - gathers the facts about Patroni, its server and this host, and has them judged. It changes nothing. */
 #include "cli/patroni/move.h"
 
+#include <grp.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -65,20 +66,51 @@ static int look_at_server(struct move *move, struct err *err)
 
 static void look_note_encryption(struct move *move)
 {
-    static const char *const keys[] = { "sslmode",        "sslrootcert",     "sslcrl",    "sslcrldir",
-                                        "sslnegotiation", "channel_binding", "gssencmode" };
     const json_t *login = pick(move->seen, "config.postgresql.authentication.replication");
-    char text[CONNINFO_SIZE] = "";
 
-    for (size_t i = 0; i < ARRAY_LEN(keys); i++) {
-        const char *value = pick_text(login, keys[i]);
-        if (value[0])
-            text_add(text, sizeof text, "", strchr(value, ' ') ? " %s='%s'" : " %s=%s", keys[i], value);
-    }
-    pick_put_text(move->record, "encryption", text);
+    pick_put_text(move->record, "encryption", config_encryption(login).text);
     pick_put(move->record, "needs_tls",
-             json_boolean(pick_flag(move->server, "needs_tls") || strstr(text, "sslmode=require") ||
-                          strstr(text, "sslmode=verify")));
+             json_boolean(pick_flag(move->server, "needs_tls") ||
+                          move_matches("@(require|verify*)", pick_text(login, "sslmode"))));
+}
+
+/* Whether a unit that Patroni's unit starts would stay down after a boot without it. */
+static bool look_is_started_alone(const struct move *move, const char *name)
+{
+    static const char *const starters[] = { "WantedBy", "RequiredBy", "BoundBy", "UpheldBy", "TriggeredBy" };
+
+    if (!move_matches("*.@(service|socket|timer|path|mount|automount|target)", name) ||
+        move_matches("@(network*|sysinit|basic|syslog|time-sync).target", name))
+        return false;
+    json_auto_t *unit = unit_read(name);
+    for (size_t i = 0; i < ARRAY_LEN(starters); i++)
+        if (pick_flag(unit, starters[i]) && !pick_is(unit, starters[i], move_fact(move, "unit")))
+            return false;
+    return pick_is(unit, "LoadState", "loaded") && pick_flag(unit, "FragmentPath");
+}
+
+static gid_t look_find_group(const struct move *move, const json_t *unit)
+{
+    const struct group *group = getgrnam(pick_text(unit, "Group"));
+
+    return group ? group->gr_gid : (gid_t)pick_number(unit, "Group", move->owner.gid);
+}
+
+/* Gathers what service.c compares with Patroni's unit. */
+static void look_at_next_unit(struct move *move)
+{
+    json_t *next = unit_read(host_cluster_unit(move->cli->cluster, "raftmgrd").text);
+    json_t *alone = json_array();
+    struct path list = text_of("%s %s %s %s", pick_text(move->unit, "Wants"), pick_text(move->unit, "Requires"),
+                               pick_text(move->unit, "BindsTo"), pick_text(move->unit, "Upholds"));
+
+    for (char *rest = list.text, *name; (name = strsep(&rest, " "));)
+        if (!pick_row(alone, "", name) && look_is_started_alone(move, name))
+            (void)json_array_append_new(alone, json_string(name));
+    pick_put(move->unit, "starts_alone", alone);
+    pick_put(move->unit, "other_group", json_boolean(look_find_group(move, move->unit) != look_find_group(move, next)));
+    pick_put(move->unit, "next_variables", variables_of_next_server(move));
+    pick_put(move->unit, "next_unit", next);
 }
 
 /* Notes what the later steps need to know, because Patroni and its superuser's password are gone by then. */
@@ -171,12 +203,11 @@ static void look_check_host(struct move *move)
 {
     const char *cluster = move->cli->cluster;
     const json_t *restapi = pick(move->seen, "config.restapi");
-    json_auto_t *daemon = unit_read(host_cluster_unit(cluster, "raftmgrd").text);
     struct err problem = { 0 };
 
     if (file_exists(host_cluster_config(cluster).text) || move_is_member(move))
         report_refusal(move, "host_in_use", "this host has a node of raftmgr already: name a new one with --cluster");
-    if (!pick_is(daemon, "LoadState", "loaded"))
+    if (!pick_is(move->unit, "next_unit.LoadState", "loaded"))
         report_refusal(move, "no_unit", "raftmgrd has no systemd unit, or it is masked: install the package");
     if (neighbours_check_free_port(cluster, (int)pick_number(move->record, "peer_port", 0), &problem) < 0)
         report_refusal(move, "peer_port", "%s: choose another port with --peer-port", problem.text);
@@ -206,6 +237,7 @@ int look_at_host(struct move *move, struct err *err)
     pick_put_text(move->report, "unit", move_fact(move, "unit"));
     EACH_ITEM (member, pick(move->record, "plan.members"))
         (void)json_array_append(pick(move->report, "order"), pick(member, "name"));
+    look_at_next_unit(move);
     settings_classify(move);
     checks_find_refusals(move);
     look_check_config(move);

@@ -7,6 +7,8 @@
 #ifndef RAFTMGR_CLI_PATRONI_MOVE_H
 #define RAFTMGR_CLI_PATRONI_MOVE_H
 
+#include <fnmatch.h>
+
 #include "cli/host/system.h"
 #include "cli/move_record.h"
 #include "cli/pick.h"
@@ -39,6 +41,11 @@ typedef int move_fn(struct move *move, struct err *err);
 static inline const char *move_fact(const struct move *move, const char *path)
 {
     return pick_text(move->record, path);
+}
+
+static inline bool move_matches(const char *pattern, const char *text)
+{
+    return fnmatch(pattern, text, FNM_EXTMATCH) == 0;
 }
 
 static inline bool move_is_self(const struct move *move, const json_t *member)
@@ -90,17 +97,31 @@ int unit_unblock(struct move *move, struct err *err);
 int unit_stop(struct move *move, struct err *err);
 int unit_start(struct move *move, struct err *err);
 
+/* variables.c: these add the variables of an EnvironmentFile's text, and those that a unit sets, to an object. A file
+ * that this user may not read is left out. */
+void variables_parse_file(const char *text, json_t *variables);
+void variables_add_unit(const char *unit, json_t *variables);
+/* Returns an object with the variables of a server that raftmgrd starts. */
+json_t *variables_of_next_server(const struct move *move);
+/* Returns an array of NAME=VALUE. It has the unit's present values in place of the recorded ones, which lack secrets.
+ */
+json_t *variables_of_next_patroni(const struct move *move);
+
 /* look.c: gathers all facts, and makes the record and the report in memory. It changes nothing. */
 int look_at_host(struct move *move, struct err *err);
 
 /* These only compute. plan.c: the members with their IDs, in the order of the move, and the cluster's durability. */
 json_t *plan_make(const struct move *move, const char *id);
-/* settings.c and checks.c fill the report. */
+/* settings.c, service.c, health.c and checks.c fill the report. */
 void settings_classify(struct move *move);
+void service_list_losses(struct move *move);
+void health_list_losses(struct move *move);
 void checks_find_refusals(struct move *move);
 /* config.c: the settings of raftmgr.conf as an object, and a member's connection string. */
 json_t *config_make(const struct move *move);
 struct path config_conninfo(const struct move *move, const json_t *member);
+/* The keywords for encryption in one of Patroni's logins, as they continue such a string. */
+struct path config_encryption(const json_t *login);
 /* Writes them as a file's text. ERR_CONFIG: raftmgrd would refuse it. */
 int config_print(const json_t *config, struct buf *ret_text, struct settings *ret, struct err *err);
 /* gates.c: whether a step is safe, by `seen`. Each returns 0, MOVE_WAITS or an error. */
@@ -116,6 +137,7 @@ json_t *report_new(void);
 /* accept: the name by which the operator must accept a loss, or NULL. */
 void report_setting(struct move *move, const char *source, const char *key, enum fate fate, const char *accept,
                     const char *text);
+void report_effect(struct move *move, const char *sentence);
 void report_refusal(struct move *move, const char *name, const char *format, ...) PRINTF_LIKE(3, 4);
 void report_print(const struct move *move);
 /* ERR_REFUSED if the report has a refusal, or a loss that is not accepted. */

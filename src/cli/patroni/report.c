@@ -1,8 +1,12 @@
 /* report.c - the report of the check, as JSON and as text. docs/reference/patroni.md describes its members. */
 #include "cli/patroni/move.h"
 
+#include <stdarg.h>
+
+#include "base/memory.h"
 #include "base/shell.h"
 #include "base/text.h"
+#include "base/utf8.h"
 #include "cli/say.h"
 
 static const struct {
@@ -17,7 +21,7 @@ static const struct {
 json_t *report_new(void)
 {
     return json_pack(
-        "{s:i, s:[], s:[], s:[], s:[], s:[ssssss], s:[sssss]}", "version", 1, "order", "settings", "refusals",
+        "{s:i, s:[], s:[], s:[], s:[], s:[ssssss], s:[ssssss]}", "version", 1, "order", "settings", "refusals",
         "needs_acceptance", "effects",
         "The move creates the role and the database repmgr, and adds rules for them to pg_hba.conf.",
         "It pauses and stops Patroni, and keeps systemd from starting it. PostgreSQL keeps running.",
@@ -27,21 +31,39 @@ json_t *report_new(void)
         "Unless primary_start_timeout or rejoin is set above, a crashed primary is replaced at once, and rewound.",
         "cannot_see", "confd, vip-manager and other readers of Patroni's store: its keys expire after the move",
         "scripts that call patronictl, or change something through the REST API",
+        "health checks whose path only contains a known one, such as /replicas: raftmgrd answers 404",
         "configuration management that starts Patroni without its unit, or replaces pg_hba.conf",
         "firewalls between the hosts, which must let raftmgr's port pass",
         "the settings of the other hosts, and members that have been down for long");
+}
+
+/* Keys and names come from files and from the store, so they must not give the terminal orders or begin a line. */
+static json_t *report_text(const char *text)
+{
+    AUTO_TEXT copy = strdup(text);
+
+    if (copy)
+        utf8_make_printable(copy, "");
+    return json_string(copy ? copy : "");
 }
 
 void report_setting(struct move *move, const char *source, const char *key, enum fate fate, const char *accept,
                     const char *text)
 {
     json_t *open = pick(move->report, "needs_acceptance");
+    json_auto_t *name = accept ? report_text(accept) : json_null();
+    const char *shown = pick_text(name, "");
 
     (void)json_array_append_new(pick(move->report, "settings"),
-                                json_pack("{s:s, s:s, s:s, s:s, s:s?}", "key", key, "source", source, "fate",
-                                          fates[fate].name, "text", text, "accept", accept));
-    if (accept && !move_accepts(move, accept) && !pick_row(open, "", accept))
-        (void)json_array_append_new(open, json_string(accept));
+                                json_pack("{s:o, s:s, s:s, s:s, s:O}", "key", report_text(key), "source", source,
+                                          "fate", fates[fate].name, "text", text, "accept", name));
+    if (accept && !move_accepts(move, accept) && !move_accepts(move, shown) && !pick_row(open, "", shown))
+        (void)json_array_append(open, name);
+}
+
+void report_effect(struct move *move, const char *sentence)
+{
+    (void)json_array_append_new(pick(move->report, "effects"), json_string(sentence));
 }
 
 void report_refusal(struct move *move, const char *name, const char *format, ...)
@@ -50,8 +72,18 @@ void report_refusal(struct move *move, const char *name, const char *format, ...
 
     TEXT_PRINT_ARGUMENTS(text, sizeof text, format);
     json_t *refusal = json_pack("{s:s}", "name", name);
-    pick_put_text(refusal, "text", text);
+    pick_put(refusal, "text", report_text(text));
     (void)json_array_append_new(pick(move->report, "refusals"), refusal);
+}
+
+static void report_print_part(const char *format, ...) PRINTF_LIKE(1, 2);
+static void report_print_part(const char *format, ...)
+{
+    char text[PATH_TEXT_SIZE];
+
+    TEXT_PRINT_ARGUMENTS(text, sizeof text, format);
+    utf8_make_printable(text, "");
+    (void)fputs(text, stdout);
 }
 
 static void report_print_settings(const json_t *report, enum fate fate)
@@ -84,24 +116,27 @@ void report_print(const struct move *move)
     json_t *value;
 
     if (move->cli->options.json) {
-        (void)json_dumpf(report, stdout, JSON_INDENT(2));
+        (void)json_dumpf(report, stdout, JSON_INDENT(2) | JSON_ENSURE_ASCII);
         putchar('\n');
         return;
     }
-    printf("%s is %s of the cluster %s, with Patroni %s in %s.\n", pick_text(report, "name"),
-           move_leads(move) ? "the leader" : "a replica", pick_text(report, "scope"),
-           pick_text(report, "patroni_version"), pick_text(report, "unit"));
+    report_print_part("%s is %s of the cluster %s, with Patroni %s in %s.", pick_text(report, "name"),
+                      move_leads(move) ? "the leader" : "a replica", pick_text(report, "scope"),
+                      pick_text(report, "patroni_version"), pick_text(report, "unit"));
+    putchar('\n');
     for (enum fate fate = FATE_CARRIED; fate <= FATE_LOST; fate++)
         report_print_settings(report, fate);
     puts("\nThe new raftmgr.conf:");
-    json_object_foreach (pick(report, "raftmgr_conf"), name, value)
-        printf("  %s = '%s'\n", name, json_string_value(value));
+    json_object_foreach (pick(report, "raftmgr_conf"), name, value) {
+        report_print_part("  %s = '%s'", name, json_string_value(value));
+        putchar('\n');
+    }
     report_print_list("What changes", pick(report, "effects"), "");
     report_print_list("What this check cannot see", pick(report, "cannot_see"), "");
     report_print_list("What prevents the move", pick(report, "refusals"), "text");
     printf("\nOrder of the move:");
     EACH_ITEM (member, pick(report, "order"))
-        printf("%s %s", member_at ? "," : "", pick_text(member, ""));
+        report_print_part("%s %s", member_at ? "," : "", pick_text(member, ""));
     puts("\nEach command waits for the other hosts, so give each a terminal of its own, or use --no-wait.");
     (void)fflush(stdout);
 }

@@ -1,17 +1,11 @@
 /*
- * settings.c - lists each of Patroni's settings, and those of its unit, with what becomes of it.
+ * settings.c - lists each of Patroni's settings with what becomes of it.
  *
  * The report gets no values, because any parameter, command or unknown key can contain a password.
  */
 #include "cli/patroni/move.h"
 
-#include <fnmatch.h>
-
-/* systemd or the login sets these variables, or they only concern Patroni. */
-#define OWN_VARIABLES                                                                                                  \
-    "@(PATRONI*|PYTHON*|VIRTUAL_ENV|?(PG_)MALLOC_ARENA_MAX|PATH|HOME|USER|LOGNAME|SHELL|SHLVL|?(OLD)PWD|_|LANG*|LC_*|" \
-    "INVOCATION_ID|JOURNAL_STREAM|NOTIFY_SOCKET|SYSTEMD_*|WATCHDOG_*|MEMORY_PRESSURE_*|*_DIRECTORY|PGDATA)"
-#define UNIT_LIMITS "@(Limit*|Memory*|CPU*|IO*|NUMA*|Nice|Slice|UMask|ExecStartP*|RequiresMountsFor|Supplementary*)"
+#include "pg/files/settings_text.h"
 
 enum where { LOCAL = 1, DYNAMIC = 2, BOTH = LOCAL | DYNAMIC };
 
@@ -30,16 +24,13 @@ static const struct rule rules[] = {
 #include "cli/patroni/settings.def"
 };
 
-static bool settings_match(const char *pattern, const char *key)
-{
-    return fnmatch(pattern, key, FNM_EXTMATCH) == 0;
-}
-
 static struct rule settings_find_rule(const char *key)
 {
     for (size_t i = 0; i < ARRAY_LEN(rules); i++)
-        if (settings_match(rules[i].keys, key))
+        if (move_matches(rules[i].keys, key))
             return rules[i];
+    if (move_matches("postgresql.@(parameters|pg_hba|pg_ident)_@(primary|replica|standby_leader)?(.*)", key))
+        return (struct rule){ BOTH, NULL, FATE_LOST, key, "each host keeps its present value when its role changes" };
     return (struct rule){ BOTH, NULL, FATE_LOST, key, "rmctl does not know this key" };
 }
 
@@ -61,13 +52,13 @@ static bool settings_judge_method(const struct move *move, const char *key, stru
     const json_t *server = pick(move->seen, "config.postgresql");
     const json_t *methods =
         pick(server, pick(server, "create_replica_methods") ? "create_replica_methods" : "create_replica_method");
-    bool is_list = settings_match("postgresql.create_replica_method?(s)", key);
+    bool is_list = move_matches("postgresql.create_replica_method?(s)", key);
     bool found = is_list;
     bool plain = true;
 
     EACH_ITEM (method, methods) {
         const char *name = pick_text(method, "");
-        if (is_list || (!ret->keys && settings_match(text_of("postgresql.%s.*", name).text, key))) {
+        if (is_list || (!ret->keys && move_matches(text_of("postgresql.%s.*", name).text, key))) {
             found = true;
             plain = plain && settings_is_plain_copy(server, name);
         }
@@ -87,29 +78,49 @@ static bool settings_has_beside(const struct move *move, const char *part, const
 /* Patroni takes recovery_conf as a whole from one place: its parameters, the local file or the dynamic settings. */
 static bool settings_is_replaced(const struct move *move, const char *key)
 {
-    return settings_match("postgresql.recovery_conf.*", key) && !pick(move->seen, text_of("config.%s", key).text);
+    return move_matches("postgresql.recovery_conf.*", key) && !pick(move->seen, text_of("config.%s", key).text);
+}
+
+/* Whether this key declares a permanent slot with the name of a member's slot. */
+static bool settings_is_member_slot(const struct move *move, const char *key)
+{
+    EACH_ITEM (member, pick(move->record, "plan.members"))
+        if (move_matches(text_of("?(permanent_?(replication_))slots.%s?(.*)", pick_text(member, "slot")).text, key))
+            return true;
+    return false;
+}
+
+/* A health check can select by a tag of the operator's own even if that is false or 0. */
+static bool settings_is_off(const struct move *move, const char *key, const json_t *value)
+{
+    const json_t *mode = pick(move->seen, "config.watchdog.mode");
+
+    if (move_matches("tags.!(clonefrom|nostream|sync_priority)", key))
+        return json_is_null(value);
+    return !pick_flag(mode && move_matches("watchdog.*", key) ? mode : value, "");
 }
 
 static struct rule settings_judge(const struct move *move, enum where where, const char *key, const json_t *value)
 {
-    const json_t *mode = pick(move->seen, "config.watchdog.mode");
     struct rule rule = settings_find_rule(key);
 
     if (settings_judge_method(move, key, &rule))
         return rule;
-    if (!rule.keys && settings_match("postgresql.*.*", key) && settings_has_beside(move, "config", key, "command"))
+    if (!rule.keys && move_matches("postgresql.*.*", key) && settings_has_beside(move, "config", key, "command"))
         return settings_unneeded("create_replica_methods does not list this method");
     if (!rule.keys)
         return rule;
-    if (settings_match("*slots.*.*", key) && settings_has_beside(move, "dynamic", key, "plugin"))
+    if (move_matches("*slots.*.*", key) && settings_has_beside(move, "dynamic", key, "plugin"))
         return (struct rule){ .fate = FATE_LOST, .text = "the slot stays, but raftmgr copies only failover slots" };
     if (!(rule.where & where) || settings_is_replaced(move, key))
         return settings_unneeded("Patroni ignores it in this place");
+    if (settings_is_member_slot(move, key))
+        return settings_unneeded("the move drops this slot of a member, who gets one of raftmgr");
     if (strcmp(key, "tags.sync_priority") == 0 && pick_number(value, "", 1) <= 1)
         return settings_find_rule("tags.nosync");
     if (strcmp(key, "restapi.verify_client") == 0 && !pick_is(value, "", "required"))
         return settings_find_rule("restapi.allowlist");
-    if (rule.fate == FATE_LOST && !pick_flag(mode && settings_match("watchdog.*", key) ? mode : value, ""))
+    if (rule.fate == FATE_LOST && settings_is_off(move, key, value))
         return settings_unneeded("it is off");
     return rule;
 }
@@ -134,26 +145,6 @@ static void settings_walk(struct move *move, enum where where, const char *key, 
     }
 }
 
-/* PostgreSQL has inherited these from Patroni's unit, and loses them when raftmgrd next starts it. */
-static void settings_list_unit(struct move *move)
-{
-    EACH_ITEM (variable, move->environment) {
-        const char *pair = pick_text(variable, "");
-        const struct path name = text_of("%.*s", (int)strcspn(pair, "="), pair);
-        if (!settings_match(OWN_VARIABLES, name.text) ||
-            (strcmp(name.text, "PATH") == 0 && strstr(pick_text(move->unit, "Environment"), pair)))
-            report_setting(move, "environment", name.text, FATE_LOST, "environment",
-                           "if PostgreSQL or its archive_command needs it, add it to raftmgrd's unit");
-    }
-    EACH_ITEM (directive, pick(move->unit, "directives")) {
-        const char *name = pick_text(directive, "");
-        const char *value = settings_match("Exec*", name) ? "..." : pick_text(move->unit, name);
-        if (settings_match(UNIT_LIMITS, name))
-            report_setting(move, "unit", text_of("%s=%s", name, value).text, FATE_LOST, NULL,
-                           "if PostgreSQL needs it, add it to raftmgrd's unit");
-    }
-}
-
 static void settings_lose(struct move *move, const char *name, const char *text)
 {
     report_setting(move, "server", name, FATE_LOST, name, text);
@@ -166,7 +157,7 @@ static void settings_list_effects(struct move *move)
     bool has_mode = pick_flag(move->seen, "dynamic.synchronous_mode");
     bool strict = pick_is(move->record, "plan.durability", "strict");
 
-    if (settings_match("require?(d)", pick_text(move->seen, "config.watchdog.mode")) ||
+    if (move_matches("require?(d)", pick_text(move->seen, "config.watchdog.mode")) ||
         pick_flag(move->record, "has_watchdog"))
         settings_lose(move, "watchdog", settings_find_rule("watchdog.mode").text);
     if (strict && !has_mode)
@@ -175,22 +166,42 @@ static void settings_list_effects(struct move *move)
     if (strict && has_mode && pick_number(move->record, "plan.synchronous_count", 1) > 1)
         settings_lose(move, "synchronous_node_count",
                       "strict commits wait for all of this number, whereas Patroni continues with one standby");
-    if ((strict || has_mode) && settings_match("@(off|local)", pick_text(server, "synchronous_commit")))
+    if ((strict || has_mode) && move_matches("@(off|local)", pick_text(server, "synchronous_commit")))
         settings_lose(move, "synchronous_commit", "raftmgr turns it on; set it for a role or a database instead");
     if (pick_number(server, "server_version_num", 0) < 140000 &&
         pick_flag(move->seen, "config.postgresql.recovery_conf.restore_command"))
         settings_lose(move, "restore_command", "with PostgreSQL 13, raftmgr uses it only for rewinds");
+    if (!pick_flag(server, "logging_collector") && strstr(pick_text(server, "log_destination"), "stderr"))
+        report_setting(move, "server", "log", FATE_LOST, NULL,
+                       "it moves from Patroni's output to raftmgr-server.log in the data directory, which nothing "
+                       "rotates: set server_log_file or logging_collector");
+}
+
+/* The guide's last step restarts the servers, and ends with a switchover. */
+static void settings_list_logical_slots(struct move *move)
+{
+    const json_t *server = pick(move->server, "settings");
+    const char *remedy = pick_number(server, "server_version_num", 0) / 10000 >= FAILOVER_SLOTS_MAJOR
+                             ? "convert it"
+                             : "load " SLOTS_EXTENSION;
+
     EACH_ITEM (slot, pick(move->server, "slots"))
         if (pick_is(slot, "slot_type", "logical") && !pick_flag(slot, "failover") && !pick_flag(slot, "temporary") &&
-            !strstr(pick_text(server, "shared_preload_libraries"), "pg_failover_slots"))
+            !strstr(pick_text(server, "shared_preload_libraries"), SLOTS_EXTENSION))
             report_setting(move, "server", text_of("slot %s", pick_text(slot, "slot_name")).text, FATE_LOST,
-                           "logical_slots", "a failover loses it until you convert it: see logical-replication.md");
+                           "logical_slots",
+                           text_of("a failover or switchover loses it, and so does \"rmctl restart --all\", until you "
+                                   "%s: see logical-replication.md",
+                                   remedy)
+                               .text);
 }
 
 void settings_classify(struct move *move)
 {
     settings_walk(move, LOCAL, "", pick(move->seen, "local"));
     settings_walk(move, DYNAMIC, "", pick(move->seen, "dynamic"));
-    settings_list_unit(move);
+    service_list_losses(move);
     settings_list_effects(move);
+    settings_list_logical_slots(move);
+    health_list_losses(move);
 }
