@@ -636,7 +636,7 @@ test-hosts: current-deb $(BUILD)/bin/writer $(BUILD)/bin/hang.so ## run the manu
 .PHONY: test-hosts-patroni
 test-hosts-patroni: current-deb $(BUILD)/bin/writer ## move clusters of Patroni and return them, on new hosts (T="move old varied refusals")
 	@tools/patroni.sh
-	tests/packages/patroni $(BUILD)/raftmgr_$(VERSION)_*.deb $(or $(T),move old varied refusals kills reboots undos undo-reboots resumed)
+	tests/packages/patroni $(BUILD)/raftmgr_$(VERSION)_*.deb $(or $(T),move old varied refusals kills reboots undos undo-reboots resumed surprises losses)
 
 test-hosts-major: current-deb ## a major upgrade and a restore on hosts whose apt has both versions (HOSTS=PROGRAM FROM=13 TO=15)
 	tests/packages/major $(BUILD)/raftmgr_$(VERSION)_*.deb $(FROM) $(TO)

@@ -1,8 +1,7 @@
 /* patroni_server.c - the SQL of the move from Patroni. See patroni_server.h. */
 #include "pg/patroni_server.h"
 
-#include "base/text.h"
-#include "core/types.h"
+#include "base/memory.h"
 #include "pg/connections/client.h"
 #include "pg/connections/conninfo.h"
 
@@ -43,12 +42,7 @@ static const char make_sql[] =
     "SELECT count(pg_create_physical_replication_slot(name, true)) FROM json_array_elements_text($1::json) AS name"
     " WHERE name NOT IN (SELECT slot_name FROM pg_replication_slots)";
 
-static const char new_sql[] =
-    "SELECT string_agg(slot_name, ', ') FROM pg_replication_slots WHERE NOT temporary"
-    " AND slot_name !~ '^(raftmgr_|repmgr_slot_)' AND NOT ($1::jsonb -> 'permanent_slots') ? slot_name"
-    " AND NOT EXISTS (SELECT FROM jsonb_array_elements($1::jsonb -> 'ignored_slots') AS matcher WHERE matcher <@"
-    "  jsonb_build_object('name', slot_name, 'type', slot_type, 'database', database, 'plugin', plugin))"
-    " AND NOT ($1::jsonb #> '{plan,members}') @> jsonb_build_array(jsonb_build_object('slot', slot_name))";
+static const char slots_sql[] = "SELECT coalesce(json_agg(s), '[]') FROM pg_replication_slots s";
 
 char *patroni_server_describe(const char *superuser, struct err *err)
 {
@@ -64,9 +58,9 @@ char *patroni_server_describe(const char *superuser, struct err *err)
     return text;
 }
 
-/* Runs a query with up to two parameters. ret, of size TEXT_SIZE, gets its only value, and may be NULL. */
+/* Runs a query with up to two parameters. *ret gets its only value, for free(). ret may be NULL. */
 static int patroni_server_ask(const char *conninfo, const char *passfile, const char *sql, const char *first,
-                              const char *second, char *ret, struct err *err)
+                              const char *second, char **ret, struct err *err)
 {
     const char *const keys[] = { "dbname", "passfile", "application_name", "connect_timeout", "options", NULL };
     const char *const values[] = { conninfo, passfile, "rmctl", "10", session_options, NULL };
@@ -77,16 +71,16 @@ static int patroni_server_ask(const char *conninfo, const char *passfile, const 
         return PQpingParams(keys, values, 1) == PQPING_NO_RESPONSE ? -ERR_NOT_FOUND : -ERR_DB_CONN;
     AUTO_ROWS rows = client_query(connection, sql, (first != NULL) + (second != NULL), parameters,
                                   "PostgreSQL refused a query", err);
-    if (rows && ret)
-        (void)text_print(ret, TEXT_SIZE, "%s", PQgetvalue(rows, 0, 0));
+    if (rows && ret && !(*ret = strdup(PQgetvalue(rows, 0, 0))))
+        return err_set(err, ERR_MEMORY, "out of memory");
     return rows ? 0 : -ERR_DB_QUERY;
 }
 
 int patroni_server_is_standby(const char *conninfo, const char *passfile, bool *ret, struct err *err)
 {
-    char answer[TEXT_SIZE] = "";
+    AUTO_TEXT answer = NULL;
 
-    int failed = patroni_server_ask(conninfo, passfile, "SELECT pg_is_in_recovery()", NULL, NULL, answer, err);
+    int failed = patroni_server_ask(conninfo, passfile, "SELECT pg_is_in_recovery()", NULL, NULL, &answer, err);
     if (!failed)
         *ret = answer[0] == 't';
     return failed;
@@ -103,8 +97,25 @@ int patroni_server_make_slots(const char *conninfo, const char *passfile, const 
     return patroni_server_ask(conninfo, passfile, make_sql, names, NULL, NULL, err);
 }
 
-int patroni_server_list_new_slots(const char *conninfo, const char *passfile, const char *record, char *ret,
-                                  struct err *err)
+char *patroni_server_list_slots(const char *conninfo, const char *passfile, struct err *err)
 {
-    return patroni_server_ask(conninfo, passfile, new_sql, record, NULL, ret, err);
+    char *text = NULL;
+
+    (void)patroni_server_ask(conninfo, passfile, slots_sql, NULL, NULL, &text, err);
+    return text;
+}
+
+/* libpq gives no SQLSTATE for a failed connection, but each translation of the message for a missing rule names the
+ * file. With sslmode = prefer, the message has the results of two attempts, and only one may lack a rule. */
+enum tried_login patroni_server_try_login(const char *const *keys, const char *const *values, struct err *err)
+{
+    AUTO_CONNECTION connection = PQconnectdbParams(keys, values, 0);
+    const char *message = PQerrorMessage(connection);
+
+    if (PQstatus(connection) == CONNECTION_OK)
+        return TRIED_ADMITTED;
+    (void)client_set_error(err, ERR_DB_CONN, "the connection has failed", message);
+    if (!connection || PQconnectionNeedsPassword(connection) || PQpingParams(keys, values, 0) != PQPING_OK)
+        return TRIED_NOT_KNOWN;
+    return strstr(message, "pg_hba.conf") && !PQconnectionUsedPassword(connection) ? TRIED_NO_RULE : TRIED_REFUSED;
 }

@@ -19,8 +19,12 @@ int patroni_server_is_standby(const char *conninfo, const char *passfile, bool *
 int patroni_server_drop_slots(const char *conninfo, const char *passfile, const char *names, const char *copies,
                               struct err *err);
 int patroni_server_make_slots(const char *conninfo, const char *passfile, const char *names, struct err *err);
-/* Lists the slots that are neither raftmgr's nor known to Patroni by the record of the move. Size TEXT_SIZE. */
-int patroni_server_list_new_slots(const char *conninfo, const char *passfile, const char *record, char *ret,
-                                  struct err *err);
+/* Returns the rows of pg_replication_slots as JSON, for free(), or NULL. */
+char *patroni_server_list_slots(const char *conninfo, const char *passfile, struct err *err);
+
+/* TRIED_NOT_KNOWN: no server accepts connections there, or it asks for a password that Patroni must find elsewhere. */
+enum tried_login { TRIED_NOT_KNOWN, TRIED_ADMITTED, TRIED_NO_RULE, TRIED_REFUSED };
+/* Connects by libpq's keywords. err has the reason for any other answer than TRIED_ADMITTED. */
+enum tried_login patroni_server_try_login(const char *const *keys, const char *const *values, struct err *err);
 
 #endif

@@ -9,6 +9,8 @@ reset_case() {
     version=4 data=(db1 db2) port=5432 layout=plain scheme=http
     dynamic='"synchronous_mode": true'
     config=/etc/patroni/config.yml unit=patroni
+    parameters=''  # continues the dynamic parameters
+    before_start=: # runs for each host before its Patroni starts
     own_settings=: # prints further lines of a host's configuration, beginning inside its section "postgresql"
 }
 
@@ -18,6 +20,22 @@ sql() {
 
 says() {
     [ "$(sql "$1" "$2")" = "$3" ]
+}
+
+# prints TEXT COMMAND...: the command succeeds, and prints this text.
+prints() {
+    "${@:2}" >"$scratch/output" 2>&1 && grep -- "$1" "$scratch/output" && return
+    echo "expected \"$1\" from: ${*:2}" | cat - "$scratch/output" >&2
+    return 1
+}
+
+# The last output of "prints" or "fails" has this text, or lacks it.
+also() {
+    grep -- "$1" "$scratch/output" || { echo "expected \"$1\" in:" | cat - "$scratch/output" >&2; return 1; }
+}
+
+but_not() {
+    ! grep -- "$1" "$scratch/output"
 }
 
 # rest HOST PATH [METHOD BODY]
@@ -37,6 +55,7 @@ install_patroni() {
     if [ "$layout" != venv ]; then
         # Debian 12 lacks ydiff, in whose place patronictl takes cdiff.
         on "$1" "dpkg -i --ignore-depends=python3-ydiff patroni.deb"
+        [ -z "${PATRONI_SOURCE-}" ] || tar -cC "$PATRONI_SOURCE" patroni | on "$1" "tar -xC /usr/lib/python3/dist-packages"
         return
     fi
     on "$1" "python3 -m venv --without-pip --system-site-packages /opt/patroni; dpkg-deb -x patroni.deb four
@@ -62,7 +81,7 @@ restapi: {listen: "10.0.0.1${1#db}:8008", connect_address: "$1:8008", authentica
 bootstrap:
   $bootstrap
   dcs: {ttl: 20, loop_wait: 2, retry_timeout: 9, $dynamic, postgresql: {use_pg_rewind: true,
-    parameters: {max_connections: 70, work_mem: 5MB, shared_buffers: 32MB},
+    parameters: {max_connections: 70, work_mem: 5MB, shared_buffers: 32MB$parameters},
     pg_hba: [local all all $login, host all writer samenet trust, host all postgres samenet md5, host replication replicator samenet md5]}}
 postgresql:
   listen: "127.0.0.1,$1:$port"
@@ -105,6 +124,7 @@ make_patroni() {
     [ "$layout" != debian ] || config=/etc/patroni/$major-shop.yml unit=patroni@$major-shop
     on db3 "printf 'ETCD_%s_CLIENT_URLS=http://10.0.0.13:2379\n' LISTEN ADVERTISE >/etc/default/etcd; systemctl restart etcd"
     for host in "${data[@]}"; do
+        $before_start "$host"
         print_config "$host" | on "$host" "cd /etc/patroni; cat >$config
             openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=$host -keyout rest.key -out rest.crt 2>/dev/null
             chown postgres rest.key $config; chmod 600 $config; systemctl enable -q $unit; systemctl restart $unit"

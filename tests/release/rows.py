@@ -106,7 +106,8 @@ def packages():
     for script in ("run", "quick-start", "sites", "clusters", "drill-timer", "replace-host", "routes", "administration",
                    "standby", "deadlocks", "recipes"):
         yield Test(f"hosts/{script}", f"make test-hosts T={script}", HOSTS_BUILT, lacks=NO_HOSTS)
-    for case in ("move", "old", "varied", "refusals", "kills", "reboots", "undos", "undo-reboots", "resumed"):
+    for case in ("move", "old", "varied", "refusals", "kills", "reboots", "undos", "undo-reboots", "resumed",
+                 "surprises", "losses"):
         yield Test(f"hosts/patroni/{case}", f"make test-hosts-patroni T={case}", HOSTS_BUILT, lacks=NO_HOSTS)
     for part in ("fleet", "accidents", "disasters", "example", "later"):
         yield Test(f"hosts/ansible/{part}", f"make test-ansible T={part}", HOSTS_BUILT, lacks=NO_HOSTS)

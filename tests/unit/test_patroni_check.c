@@ -1,15 +1,13 @@
 /* test_patroni_check.c - what the move from Patroni refuses, carries over and waits for, each beside its harmless twin.
  */
-#include "unit.h"
+#include "patroni_move.h"
 
 #include "base/file.h"
 #include "base/memory.h"
 #include "base/text.h"
 #include "cli/patroni/command.h"
-#include "cli/patroni/move.h"
 #include "pg/connections/conninfo.h"
 
-/* The texts use single quotes in place of JSON's double ones. */
 #define LEADER "{'name': 'db1', 'role': 'leader', 'state': 'running', 'host': 'a', 'slot': 'db1'}"
 #define WITH_REPLICA(more)                                                                                             \
     "'cluster': {'members': [" LEADER                                                                                  \
@@ -49,17 +47,6 @@ static const char sound[] = "'version': '4.1.5', " WITH_REPLICA("") ", " PROBES(
 static struct cli cli;
 static struct move move = { .cli = &cli };
 
-static json_t *parse(const char *members)
-{
-    struct path text = text_of("{%s}", members);
-
-    for (char *at = text.text; (at = strchr(at, '\''));)
-        *at = '"';
-    json_t *value = json_loads(text.text, 0, NULL);
-    CU_ASSERT_PTR_NOT_NULL(value);
-    return value;
-}
-
 static void change(const char *members)
 {
     json_auto_t *changes = parse(members);
@@ -83,13 +70,6 @@ static void check(const char *changes)
     pick_put(move.record, "plan", plan_make(&move, "x"));
     settings_classify(&move);
     checks_find_refusals(&move);
-}
-
-static void expect(const char *changes, const char *found, const char *wanted)
-{
-    if (strcmp(found, wanted) != 0)
-        fprintf(stderr, "%s: '%s' instead of '%s'\n", changes, found, wanted);
-    CU_ASSERT_STRING_EQUAL(found, wanted);
 }
 
 static void refuses(void)

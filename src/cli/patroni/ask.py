@@ -8,8 +8,10 @@ the files and variables, and logs in at the REST port. The only argument is a JS
   members   further members to probe, which Patroni may have forgotten
   patches   changes of the dynamic configuration, which are made first
   store     whether to read the store if no Patroni answers, to see that one could start
+  voters    the synchronous standbys, which are written to the store if Patroni's strict mode would lack them
 """
 
+import getpass
 import json
 import os
 import re
@@ -21,7 +23,7 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from importlib import import_module
-from typing import Any, Dict, List, Tuple
+from typing import Any, Callable, Dict, List, Optional, Tuple
 from urllib.parse import urljoin
 
 Json = Dict[str, Any]
@@ -32,8 +34,10 @@ ANSWER_S = 15
 WHOLE_S = 120
 CONFLICTS_MAX = 10
 # Only these variables are stored, for the time when Patroni does not run.
-KEPT = re.compile("PATH$|HOME$|LANG$|LD_LIBRARY_PATH$|PYTHON|PATRONI_(?!CONFIGURATION|.*HEADERS|.*AUTH_DATA)")
-SECRET = re.compile("[^=]*(PASSWORD|TOKEN)|.*@")
+KEPT = re.compile("PATH$|HOME$|LANG$|LD_LIBRARY_PATH$|PYTHON|PATRONI_(?!CONFIGURATION|.*HEADERS)")
+SECRET = re.compile("[^=]*(PASSWORD|TOKEN|AUTH_DATA)|.*@")
+HIDDEN = "unknown"  # is stored in place of a secret
+STORE = re.compile("PATRONI_(ETCD3?|CONSUL|ZOOKEEPER|EXHIBITOR|KUBERNETES|RAFT)_")
 RECOVERY = re.compile("(restore|archive_cleanup|recovery_end)_command$|recovery_min_apply_delay$|recovery_target|"
                       "primary_(conninfo|slot_name)$|(promote_)?trigger_file$|standby_mode$", re.IGNORECASE)
 
@@ -73,7 +77,9 @@ class Rest:
                 return {"patroni": "absent"}
             found = json.loads(answer.data.decode())
             return {"patroni": "answers", "leads": answer.status == 200, "primary": found.get("role") in ("primary", "master"),
-                    "running": found.get("state") == "running"}
+                    "running": found.get("state") == "running",
+                    "receivers": [str(row.get("application_name")) for row in found.get("replication") or []
+                                  if row.get("state") == "streaming" and row.get("usename") != "repmgr"]}
         except Exception as error:  # pylint: disable=broad-except
             refused = isinstance(error.__context__, ConnectionRefusedError)
             return {"patroni": "absent" if refused else "unknown", "error": str(error.__context__ or error)}
@@ -95,15 +101,128 @@ def read_config(path: str) -> Any:
         raise Failure(f"Patroni cannot read its configuration ({type(error).__name__})") from error
 
 
-def try_store(config: Json) -> None:
-    """Reads the cluster as patronictl does. Some of Patroni's clients retry for ever, so a thread does that."""
+def use_store(config: Json, work: Callable[[Any], Any]) -> Any:
+    """Opens the store as patronictl does. Some of Patroni's clients retry for ever, so a thread does that."""
     found: List[Any] = []
     store = import_module("patroni.dcs")
-    reader = threading.Thread(target=lambda: found.append(store.get_dcs({**config, "patronictl": True}).get_cluster()))
-    reader.start()
-    reader.join(ANSWER_S)
+    worker = threading.Thread(target=lambda: found.append(work(store.get_dcs({**config, "patronictl": True}))))
+    worker.start()
+    worker.join(ANSWER_S)
     if not found:
         raise Failure("it cannot reach its store. If it will when its unit starts it, use --force")
+    return found[0]
+
+
+def is_on(value: Any) -> bool:
+    return str(value).lower() in ("true", "on", "yes", "1", "quorum")
+
+
+def keeps_voters() -> bool:
+    """Whether Patroni's strict mode waits for the standbys in the key /sync while it sees no other member. Releases up to
+    4.1 wait for any standby."""
+    return hasattr(import_module("patroni.postgresql.sync"), "SYNC_STRICT_PLACEHOLDER")
+
+
+def needs_voters(dynamic: Json) -> bool:
+    return is_on(dynamic.get("synchronous_mode")) and is_on(dynamic.get("synchronous_mode_strict")) and keeps_voters()
+
+
+def name_voters(store: Any, name: str, voters: List[str]) -> None:
+    """Writes the key /sync as Patroni's leader does, unless a Patroni of another host has returned."""
+    for _ in range(CONFLICTS_MAX):
+        cluster = store.get_cluster()
+        dynamic = cluster.config.data if cluster.config else {}
+        if not needs_voters(dynamic) or (cluster.leader and cluster.leader.name != name):
+            return
+        if cluster.sync.leader == name and any(member.name != name for member in cluster.members):
+            return
+        spare = len(voters) - int(dynamic.get("synchronous_node_count") or 1)
+        quorum = max(spare, 0) if str(dynamic["synchronous_mode"]).lower() == "quorum" else 0
+        if store.write_sync_state(name, voters, quorum, version=cluster.sync.version):
+            return
+    raise Failure("the store has refused the key /sync")
+
+
+def read_cache(config: Json) -> Optional[Json]:
+    """Returns the dynamic configuration as this host's Patroni last saw it."""
+    try:
+        with open(os.path.join(config["postgresql"]["data_dir"], "patroni.dynamic.json"), encoding="utf-8") as file:
+            return dict(json.load(file))
+    except (OSError, ValueError):
+        return None
+
+
+def split_listen(server: Json) -> Tuple[str, str]:
+    hosts, port = import_module("patroni.utils").split_host_port(server["listen"], 5432)
+    return hosts, str(port)
+
+
+def describe_logins(server: Json) -> List[Json]:
+    """Returns libpq's keywords for each role. The superuser also gets the address at which Patroni connects."""
+    hosts, port = split_listen(server)
+    addresses = [host.strip() for host in hosts.split(",")]
+    local = "localhost" if {"*", "0.0.0.0", "127.0.0.1", "localhost"} & set(addresses) else addresses[0]
+    sockets = server["parameters"].get("unix_socket_directories")
+    if server.get("use_unix_socket"):
+        local = "" if sockets is None else next((path.strip() for path in str(sockets).split(",") if path.strip()[:1] == "/"), local)
+    roles = {"superuser": {}, **server["authentication"]}
+    if server.get("use_pg_rewind"):
+        roles.setdefault("rewind", roles["superuser"])
+    else:
+        roles.pop("rewind", None)
+    logins = []
+    for kind, more in (("superuser", {"host": local, "port": port}), ("replication", {"replication": "true"}), ("rewind", {})):
+        if kind not in roles:
+            continue
+        options = {"user" if key == "username" else key: str(value) for key, value in roles[kind].items() if value is not None}
+        options.update({key: os.path.abspath(value) for key, value in options.items()
+                        if re.match("ssl(cert|key|rootcert|crl|crldir)$", key) and os.path.exists(value)})
+        logins.append({"kind": kind, "is_hidden": HIDDEN in options.values(),
+                       "options": {"user": getpass.getuser(), "dbname": str(server.get("database", "postgres")),
+                                   "connect_timeout": str(2 * CONNECT_S), **options, **more}})
+    return logins
+
+
+def describe_parameters(server: Json, directory: str, has_logical_slots: bool) -> Json:
+    """Returns what Patroni writes into postgresql.conf, including the recovery settings of a replica."""
+    found = {"hba_file": "pg_hba.conf", "ident_file": "pg_ident.conf", **(server.get("recovery_conf") or {}), **server["parameters"]}
+    found = {name.lower(): str(value) for name, value in found.items() if value is not None}
+    found["listen_addresses"], found["port"] = split_listen(server)
+    found["cluster_name"] = str(server.get("scope"))
+    found.update({name: os.path.join(directory, found[name]) for name in ("hba_file", "ident_file")})
+    found.setdefault("wal_keep_size", f"{int(found.get('wal_keep_segments', 8)) * 16}MB")
+    if found.get("wal_level") == "hot_standby":
+        found["wal_level"] = "replica"
+    if has_logical_slots:
+        found["hot_standby_feedback"] = "on"
+    return found
+
+
+def describe_next(config: Any, dynamic: Optional[Json]) -> Json:
+    """Returns what this host's Patroni will write and use at its next start."""
+    server = config.copy()["postgresql"]
+    if hasattr(config, "build_effective_postgresql_configuration"):
+        is_standby = os.path.exists(os.path.join(server["data_dir"], "standby.signal"))
+        role = import_module("patroni.postgresql.misc").PostgresqlRole("replica" if is_standby else "primary")
+        server = config.build_effective_postgresql_configuration(role)
+    gather_recovery_settings(server)
+    known = dynamic or {}
+    slots = known.get("permanent_replication_slots") or known.get("permanent_slots") or known.get("slots") or {}
+    directory = os.path.abspath(server.get("config_dir") or server["data_dir"])
+    parameters = describe_parameters(server, directory, any(isinstance(slot, dict) and "plugin" in slot for slot in slots.values()))
+    base = os.path.join(directory, server.get("custom_conf") or "postgresql.base.conf")
+    has_mode = is_on(known.get("synchronous_mode"))
+    is_strict = is_on(known.get("synchronous_mode_strict")) if has_mode else bool(parameters.get("synchronous_standby_names"))
+    found = {"is_whole": dynamic is not None, "parameters": parameters, "logins": describe_logins(server),
+             # Patroni makes postgresql.conf its base file if that is missing.
+             "base": base if os.path.exists(base) or "custom_conf" in server else os.path.join(directory, "postgresql.conf"),
+             "pgpass": os.path.abspath(server.get("pgpass") or os.path.expanduser("~/pgpass")),
+             "permanent_slots": slots, "ignored_slots": known.get("ignore_slots") or [],
+             "durability": "strict" if is_strict else "quorum" if has_mode else "async", "needs_voters": needs_voters(known)}
+    for key, parameter in (("pg_hba", "hba_file"), ("pg_ident", "ident_file")):
+        writes = parameters[parameter] == os.path.join(directory, f"{key}.conf")
+        found[key] = "".join(f"{line}\n" for line in (writes and server.get(key)) or [])
+    return found
 
 
 def find_patroni(rest: Rest, restapi: Json, members: List[Json]) -> Tuple[str, str]:
@@ -141,7 +260,7 @@ def look(request: Json, seen: Json) -> None:
     seen["bindir"] = os.path.dirname(os.path.realpath(shutil.which("postgres") or "/usr/bin/postgres"))
     sys.path.insert(0, os.path.dirname(request["program"]))
     config = read_config(request["file"])
-    seen["environment"] = [f"{name}={'unknown' if SECRET.match(f'{name}={value}') else value}"
+    seen["environment"] = [f"{name}={HIDDEN if SECRET.match(f'{name}={value}') else value}"
                            for name, value in variables.items()
                            if KEPT.match(name) and not (name.startswith("PATRONI") and name in os.environ)]
     seen.update(version=import_module("patroni.version").__version__, local=getattr(config, "_local_configuration"))
@@ -149,23 +268,31 @@ def look(request: Json, seen: Json) -> None:
     url, seen["silent"] = find_patroni(rest, config.get("restapi") or {}, members)
     if request.get("patches") and not url:
         raise Failure(seen["silent"])
-    if request["store"] and not url and not config.get("raft"):     # that store runs inside Patroni
-        try_store(config.copy())
+    name, stored = str(config.get("name")), None
+    seen["hides_store"] = not url and any(STORE.match(key) and value == HIDDEN for key, value in variables.items())
+    if not seen["hides_store"] and not config.get("raft"):     # that store runs inside Patroni
+        if request["store"] and not url:
+            stored = use_store(config.copy(), lambda store: store.get_cluster())
+        if request.get("voters") and keeps_voters():
+            use_store(config.copy(), lambda store: name_voters(store, name, request["voters"]))
     plan: Json = {}
     if url:
         for patch in request.get("patches", []):
             rest.ask(url, "/config", patch)
         seen["cluster"] = rest.ask(url, "/cluster")     # this also renews Patroni's copy of /config
         seen["dynamic"] = rest.ask(url, "/config")
-        config.set_dynamic_configuration(dict(seen["dynamic"]))
         for member in seen["cluster"]["members"]:
             member["slot"] = import_module("patroni.dcs").slot_name_from_member_name(member["name"])
         plan = seen["dynamic"].get(PLAN) or {}
         members = seen["cluster"]["members"] + plan.get("members", []) + members
-    seen["config"] = {**config.copy(), "name": str(config.get("name")), "scope": str(config.get("scope"))}
+    dynamic = seen["dynamic"] if url else stored.config.data if stored and stored.config else read_cache(config.copy())
+    config.set_dynamic_configuration(dict(dynamic or {}))
+    seen["next"] = {**describe_next(config, dynamic),
+                    "has_voters": bool(stored and stored.sync and stored.sync.leader == name and stored.sync.sync_standby)}
+    seen["config"] = {**config.copy(), "name": name, "scope": str(config.get("scope"))}
     gather_recovery_settings(seen["config"]["postgresql"])
     login = seen["config"]["postgresql"]["authentication"].get("superuser", {})
-    seen["login"] = {name: str(value) for name, value in login.items() if value is not None}
+    seen["login"] = {key: str(value) for key, value in login.items() if value is not None}
     seen["members"] = probe_members(rest, members, plan.get("blocked") or {})
 
 

@@ -46,6 +46,8 @@ static int forward_check(struct move *move, struct err *err)
     if (failed && !move->has_begun && pick_flag(move->seen, "dynamic.pause") && pick(move->seen, SEEN_PLAN ".id") &&
         server_is_standby(move) && server_ensure(move, err) < 0)
         return -(int)err->code;
+    if (move->has_begun)
+        lost_mention_leader(move);
     if ((move->has_begun || move->has_started_server) && (failed || refusal))
         return move_wait_for(move, "this to end: %s", failed ? err->text : pick_text(refusal, "text"));
     return failed ? failed : report_conclude(move, err);
@@ -141,9 +143,21 @@ static int forward_print_invitation(struct move *move, struct err *err)
     return failed;
 }
 
-static int forward_find_replicas_stopped(struct move *move, struct err *err)
+/* Also starts a server that has crashed during a wait, which neither a paused Patroni nor raftmgrd would do. */
+static int forward_keep_up(struct move *move, struct err *err)
 {
     int failed = forward_publish(move, err);
+
+    lost_mention_leader(move);
+    if (failed || move_is_member(move))
+        return failed;
+    failed = server_ensure(move, err);
+    return failed == -ERR_REFUSED ? move_wait_for(move, "PostgreSQL, which stays stopped: %s", err->text) : failed;
+}
+
+static int forward_find_replicas_stopped(struct move *move, struct err *err)
+{
+    int failed = forward_keep_up(move, err);
 
     if (failed == -ERR_REFUSED)
         return move_wait_for(move, "Patroni: %s", err->text);
@@ -194,11 +208,12 @@ static int forward_stop(struct move *move, struct err *err)
 
 static int forward_put_files(struct move *move, struct err *err)
 {
-    int failed = server_admit_role(move, err);
+    const struct path config = host_cluster_config(move->cli->cluster);
 
-    return failed ? failed
-                  : file_rename(prepare_draft_path(move).text, host_cluster_config(move->cli->cluster).text,
-                                FILE_SYNC | FILE_IF_THERE, err);
+    int failed = server_admit_role(move, err);
+    if (!failed)
+        failed = file_rename(prepare_draft_path(move).text, config.text, FILE_SYNC | FILE_IF_THERE, err);
+    return failed ? failed : edits_store(move, config.text, edits_state_path(move).text, err);
 }
 
 static int forward_start(struct move *move, struct err *err)
@@ -206,7 +221,8 @@ static int forward_start(struct move *move, struct err *err)
     if (!move_is_member(move) && server_is_standby(move) == move_leads(move))
         return err_advise(err, ERR_STALE, advice_here("rmctl migrate --undo"),
                           "this server has changed its role during the move. To return to Patroni, run");
-    return move_as_owner(move, forward_put_files, err);
+    int failed = move->seen ? 0 : process_ask(move, NULL, err);
+    return failed ? failed : move_as_owner(move, forward_put_files, err);
 }
 
 static int forward_reach_daemon(struct move *move, struct err *err)
@@ -225,8 +241,8 @@ static int forward_find_leader_stopped(struct move *move, struct err *err)
 {
     if (move_is_member(move))
         return 0;
-    int failed = forward_publish(move, err);
-    if (failed == -ERR_STALE || (!failed && !pick(move->seen, "dynamic")))
+    int failed = forward_keep_up(move, err);
+    if (failed == -ERR_STALE || failed == -ERR_COMMAND || (!failed && !pick(move->seen, "dynamic")))
         return failed;
     return move_wait_for(move, "the leader %s, which continues when all replicas have stopped Patroni",
                          move_fact(move, "plan.leader"));
@@ -239,6 +255,8 @@ static int forward_find_admitted(struct move *move, struct err *err)
 
     if (status_ask(move->cli, &status, hint, err) == 0 && status_own_member(&status)->given)
         return 0;
+    if (!move_is_member(move) && process_ask(move, NULL, err) == 0)
+        lost_mention_leader(move);
     return move_wait_for(move, "raftmgrd on %s to admit this node", move_fact(move, "plan.leader"));
 }
 
@@ -397,6 +415,15 @@ static void forward_say_done(const struct move *move)
                    "two nodes need a witness to fail over when a host is lost. To add one, run");
     say_advice(SAY_HINT, advice_anywhere("rmctl config set timeouts default"),
                "a failover begins after 5 s of silence, which suits virtual machines. For 1 s, run");
+    if (pick_row(pick(move->record, "accepted"), "", "logical_slots")) {
+        say(SAY_WARNING,
+            "a switchover loses the logical slots, and \"rmctl restart --all\" ends with one. First convert "
+            "them, or before PostgreSQL 17 load pg_failover_slots: see logical-replication.md");
+        say_advice(SAY_HINT, advice_here("rmctl restart --force"),
+                   "to load the fence module and end Patroni's command-line options without a switchover, at a quiet "
+                   "time and on each host in turn run");
+        return;
+    }
     say_advice(SAY_HINT, advice_anywhere("rmctl restart --all --force"),
                "to load the fence module and end Patroni's command-line options, at a quiet time run");
 }

@@ -102,3 +102,16 @@ int gate_all_have_returned(struct move *move, struct err *err)
     }
     return 0;
 }
+
+bool gate_member_streams(const struct move *move, const char *name)
+{
+    EACH_ITEM (probe, pick(move->seen, "members"))
+        if (pick_row(pick(probe, "receivers"), "", name))
+            return true;
+    return false;
+}
+
+bool gate_host_is_silent(const struct move *move, const char *name)
+{
+    return pick_is(pick_row(pick(move->seen, "members"), "name", name), "patroni", "unknown");
+}

@@ -13,6 +13,7 @@
 #include "cli/move_record.h"
 #include "cli/pick.h"
 #include "cli/setup/invitation.h"
+#include "pg/patroni_server.h"
 
 #define PLAN_KEY "raftmgr_move" /* in Patroni's dynamic configuration, where all hosts can read it */
 #define SEEN_PLAN "dynamic." PLAN_KEY
@@ -30,9 +31,12 @@ struct move {
     json_t *environment; /* of Patroni's process, if this command has seen it */
     pid_t patroni;       /* 0: it does not run */
     bool has_started_server;
-    bool tries_store; /* process_ask() fails if neither a Patroni nor its store answers */
+    bool has_warned_of_leader;
+    bool tries_store;  /* process_ask() fails if neither a Patroni nor its store answers */
+    bool names_voters; /* process_ask() gives Patroni's store the record's synchronous standbys */
     struct system_user owner;
     struct invitation invitation;
+    char primary[NAME_SIZE]; /* on the way back; "": not known */
     char waiting[HINT_SIZE];
 };
 
@@ -130,6 +134,10 @@ int gate_replicas_have_stopped(struct move *move, struct err *err);
 int gate_primary_has_returned(struct move *move, struct err *err);
 int gate_server_is_noticed(struct move *move, struct err *err);
 int gate_all_have_returned(struct move *move, struct err *err);
+/* Whether a Patroni's server sends WAL to this member by another role than raftmgr's. */
+bool gate_member_streams(const struct move *move, const char *name);
+/* Whether neither a Patroni nor the kernel of this member's host has answered. */
+bool gate_host_is_silent(const struct move *move, const char *name);
 
 /* report.c */
 enum fate { FATE_CARRIED, FATE_UNNEEDED, FATE_LOST };
@@ -139,9 +147,18 @@ void report_setting(struct move *move, const char *source, const char *key, enum
                     const char *text);
 void report_effect(struct move *move, const char *sentence);
 void report_refusal(struct move *move, const char *name, const char *format, ...) PRINTF_LIKE(3, 4);
+/* Notes what the way back loses, or does not know. accept may be NULL. */
+void report_loss(struct move *move, const char *accept, const char *format, ...) PRINTF_LIKE(3, 4);
+/* Prints those notes. ERR_REFUSED if one is not accepted. */
+int report_conclude_return(struct move *move, struct err *err);
 void report_print(const struct move *move);
 /* ERR_REFUSED if the report has a refusal, or a loss that is not accepted. */
 int report_conclude(struct move *move, struct err *err);
+
+/* lost.c: if the leader's host is silent before raftmgr has taken over, says once how to get a primary. */
+void lost_mention_leader(struct move *move);
+/* The same for a member whose return Patroni's resumption awaits. Returns false if its host answers. */
+bool lost_mention_member(const struct move *move, const char *name);
 
 /* server.c: runs `work` as the owner, with Patroni's superuser in libpq's environment. */
 int server_as_superuser(struct move *move, move_fn *work, struct err *err);
@@ -165,6 +182,25 @@ bool prepare_is_public(const char *file);
 struct path prepare_tmpfiles_path(const struct move *move);
 /* release.c: the step MOVE_RELEASE. */
 int release_host(struct move *move, struct err *err);
+
+/* edits.c: stores the state of the files that Patroni writes at `path`, and reports the edits that it would overwrite.
+ * config: raftmgr.conf. */
+struct path edits_state_path(const struct move *move);
+int edits_store(const struct move *move, const char *config, const char *path, struct err *err);
+void edits_find_losses(struct move *move, const char *config, const char *path);
+
+/* losses.c: these report further losses of the way back. */
+struct login_result {
+    const char *server;
+    bool is_upstream; /* it is the primary, and this host is a standby */
+    enum tried_login answer;
+    struct err error;
+};
+void losses_judge_login(struct move *move, const json_t *login, const struct login_result *results, size_t count);
+void losses_judge_slots(struct move *move, const json_t *slots);
+void losses_judge_commits(struct move *move, const char *durability);
+/* leave.c: names all losses. ERR_REFUSED: one is not accepted. */
+int leave_check(struct move *move, struct err *err);
 
 /* forward.c and undo.c: continue at the recorded step. */
 int forward_run(struct move *move, struct err *err);

@@ -118,7 +118,7 @@ bool process_holds_watchdog(const struct move *move)
 /* Python's messages are dropped, because Patroni's warnings can quote its configuration. */
 static int process_run_script(struct move *move, const char *request, struct buf *output, struct err *err)
 {
-    const json_t *variables = move->environment ? move->environment : pick(move->record, "environment");
+    json_auto_t *variables = move->environment ? json_incref(move->environment) : variables_of_next_patroni(move);
     const char **env = memory_new((json_array_size(variables) + 1) * sizeof *env);
     AUTO(buf) script = { .max = WORDS_BYTES_MAX };
 
@@ -149,6 +149,8 @@ int process_ask(struct move *move, json_t *patches, struct err *err)
     json_auto_t *request =
         json_pack("{s:b, s:s, s:s, s:O*, s:o*}", "store", move->tries_store, "program", move_fact(move, "program"),
                   "file", move_fact(move, "file"), "members", pick(move->record, "plan.members"), "patches", patches);
+    if (move->names_voters)
+        pick_put(request, "voters", json_incref(pick(move->record, "voters")));
     AUTO_TEXT text = json_dumps(request, JSON_COMPACT | JSON_ENSURE_ASCII);
     AUTO(buf) output = { .max = ANSWER_BYTES_MAX };
 

@@ -82,6 +82,16 @@ static void release_slots(const struct move *move)
         say(SAY_WARNING, "the replication slots are left to Patroni: %s", problem.text);
 }
 
+static int release_leftovers(struct move *move, struct err *err)
+{
+    const struct path paths[] = { prepare_draft_path(move), edits_state_path(move) };
+
+    for (size_t i = 0; i < ARRAY_LEN(paths); i++)
+        if (file_exists(paths[i].text) && file_remove(paths[i].text, err) < 0)
+            return -(int)err->code;
+    return 0;
+}
+
 /* raftmgr.conf goes last, because a repeated run needs it for everything before. */
 static int release_forget(struct move *move, struct err *err)
 {
@@ -92,6 +102,8 @@ static int release_forget(struct move *move, struct err *err)
     say_be_brief(true);
     int failed = detach_forget_cluster(move->cli->settings.state_directory, err);
     say_be_brief(false);
+    if (!failed)
+        failed = release_leftovers(move, err);
     return failed ? failed : file_rename(config.text, path_of("%s.detached", config.text).text, FILE_SYNC, err);
 }
 
@@ -100,17 +112,10 @@ static int release_lock(struct move *move, struct err *err)
     return await_lock(move->cli, move->cli->options.timeout_s, err);
 }
 
-static int release_draft(struct move *move, struct err *err)
-{
-    const struct path path = prepare_draft_path(move);
-
-    return file_exists(path.text) ? file_remove(path.text, err) : 0;
-}
-
 int release_host(struct move *move, struct err *err)
 {
     if (!file_exists(host_cluster_config(move->cli->cluster).text))
-        return move_as_owner(move, release_draft, err);
+        return move_as_owner(move, release_leftovers, err);
     int failed = move_load_settings(move, err);
     if (!failed)
         failed = move_control_daemon(move, "stop", err);

@@ -55,10 +55,18 @@ void report_setting(struct move *move, const char *source, const char *key, enum
     const char *shown = pick_text(name, "");
 
     (void)json_array_append_new(pick(move->report, "settings"),
-                                json_pack("{s:o, s:s, s:s, s:s, s:O}", "key", report_text(key), "source", source,
-                                          "fate", fates[fate].name, "text", text, "accept", name));
+                                json_pack("{s:o, s:s, s:s, s:o, s:O}", "key", report_text(key), "source", source,
+                                          "fate", fates[fate].name, "text", report_text(text), "accept", name));
     if (accept && !move_accepts(move, accept) && !move_accepts(move, shown) && !pick_row(open, "", shown))
         (void)json_array_append(open, name);
+}
+
+void report_loss(struct move *move, const char *accept, const char *format, ...)
+{
+    char text[2 * ERR_TEXT_MAX];
+
+    TEXT_PRINT_ARGUMENTS(text, sizeof text, format);
+    report_setting(move, "server", "", FATE_LOST, accept, text);
 }
 
 void report_effect(struct move *move, const char *sentence)
@@ -161,5 +169,20 @@ int report_conclude(struct move *move, struct err *err)
     if (!names[0])
         return 0;
     return err_set(err, ERR_REFUSED, "some features have no successor. To move without them, add --accept %s",
+                   shell_word(names).text);
+}
+
+int report_conclude_return(struct move *move, struct err *err)
+{
+    char names[ERR_TEXT_MAX] = "";
+
+    EACH_ITEM (loss, pick(move->report, "settings"))
+        say(SAY_WARNING, "%s%s", pick_text(loss, "text"),
+            pick_flag(loss, "accept") ? text_of(" (--accept %s)", pick_text(loss, "accept")).text : "");
+    EACH_ITEM (name, pick(move->report, "needs_acceptance"))
+        text_add(names, sizeof names, ",", "%s", pick_text(name, ""));
+    if (!names[0])
+        return 0;
+    return err_set(err, ERR_REFUSED, "the way back would lose what is named above. Correct that, or add --accept %s",
                    shell_word(names).text);
 }

@@ -1,18 +1,28 @@
 /* undo.c - the way back to Patroni, from any step of the move. The primary's host goes first: see gates.c. */
 #include "cli/patroni/move.h"
 
-#include <fnmatch.h>
-
+#include "base/clock.h"
 #include "base/file.h"
-#include "base/memory.h"
 #include "base/our_file.h"
+#include "base/shell.h"
 #include "base/text.h"
 #include "cli/await.h"
 #include "cli/say.h"
 #include "cli/setup/detach_host.h"
-#include "pg/patroni_server.h"
+
+#define STREAM_S 30 /* three of Patroni's usual loops */
 
 /* -- may this host leave raftmgr? --------------------------------------------------------------------------------- */
+
+/* A primary that was added after the move has no Patroni, so it must hand its role to a member that has one. */
+static int undo_refuse_new_primary(const struct move *move, const struct status *status, struct err *err)
+{
+    return err_advise(err, ERR_REFUSED,
+                      advice_anywhere("rmctl switchover %s", shell_word(move_fact(move, "name")).text),
+                      "Patroni does not know the primary %s, which must be removed before the way back. To make this "
+                      "node the primary, run",
+                      status->primary.node_name);
+}
 
 static int undo_find_role(struct move *move, struct err *err)
 {
@@ -25,55 +35,18 @@ static int undo_find_role(struct move *move, struct err *err)
         !file_is_same(move->cli->settings.data_directory, move_fact(move, "data_directory")))
         return err_set(err, ERR_REFUSED,
                        "Patroni's configuration does not fit after an upgrade, a restore or a demotion of the cluster");
+    if (status.primary.node_name[0] && !move_member(move, status.primary.node_name) &&
+        !(move->cli->options.force && status.paused))
+        return undo_refuse_new_primary(move, &status, err);
+    (void)text_copy(move->primary, sizeof move->primary, status.primary.node_name);
     if (move->cli->options.force && !status.paused && !status_own_member(&status)->is_primary)
         return err_set(err, ERR_REFUSED, "raftmgr still manages the primary, which must return to Patroni first");
     pick_put(move->record, "was_primary", json_boolean(status_own_member(&status)->is_primary));
     return 0;
 }
 
-/* Warns of what was set in raftmgr since the move. Patroni would remove rules and slots at once, so they need consent.
- */
-static int undo_check_losses(struct move *move, struct err *err)
-{
-    struct cli *cli = move->cli;
-    json_auto_t *export = NULL;
-    const char *name;
-    json_t *slot;
-    bool loses_rules = false;
-    char slots[TEXT_SIZE] = "";
-
-    int failed =
-        control_ask(cli->settings.control_socket, "config_export", NULL, CONTROL_WAIT_MS, &export, cli->hint, err);
-    if (failed)
-        return failed;
-    char *text = strdup(pick_text(export, "text"));
-    for (char *rest = text, *line; (line = strsep(&rest, "\n"));) {
-        bool is_rule = strncmp(line, "hba", strlen("hba")) == 0 && pick_flag(move->record, "writes_hba");
-        if (is_rule || fnmatch("@(postgresql.|virtual_address|pgbouncer)*", line, FNM_EXTMATCH) == 0)
-            say(SAY_WARNING,
-                "Patroni lacks this setting of \"rmctl config export\", unless you have added it there: %.*s",
-                (int)strcspn(line, " ="), line); /* a value can contain a password */
-        loses_rules = loses_rules || is_rule;
-    }
-    free(text);
-    json_object_foreach (pick(move->record, "permanent_slots"), name, slot)
-        if (pick(slot, "plugin"))
-            say(SAY_WARNING, "Patroni will restart each replica, to copy the logical slot %s", name);
-    if (loses_rules && !move_accepts(move, "pg_hba"))
-        return err_set(err, ERR_REFUSED,
-                       "Patroni will replace pg_hba.conf. Add these rules to its pg_hba, and use --accept pg_hba");
-    AUTO_TEXT record = json_dumps(move->record, JSON_COMPACT);
-    failed = patroni_server_list_new_slots(cli->settings.conninfo, cli->settings.passfile, record, slots, err);
-    if (failed == -ERR_NOT_FOUND)
-        say(SAY_WARNING, "Patroni will drop any slot that is not in its slots or ignore_slots");
-    if (!failed && slots[0] && !move_accepts(move, "slots"))
-        return err_set(
-            err, ERR_REFUSED,
-            "Patroni will drop these slots: %s. Add them to its slots or ignore_slots, and use --accept slots", slots);
-    return failed == -ERR_NOT_FOUND ? 0 : failed;
-}
-
-/* Also notes the members that must return before Patroni is resumed. One that was removed after the move need not. */
+/* Also notes the synchronous standbys, and the members that must return before Patroni is resumed. One that was
+ * removed after the move need not. */
 static int undo_find_settled(struct move *move, struct err *err)
 {
     AUTO(status) status = { 0 };
@@ -99,6 +72,10 @@ static int undo_find_settled(struct move *move, struct err *err)
         if (move_record_step(move->record) < MOVE_DONE || move_record_has_moved(status.json, pick_text(member, "name")))
             (void)json_array_append(members, member);
     pick_put(pick(move->record, "plan"), "members", json_incref(members));
+    pick_put(move->record, "voters", json_array());
+    EACH (member, status.members)
+        if (member->synchronous && member->streaming)
+            (void)json_array_append_new(pick(move->record, "voters"), json_string(member->node_name));
     return 0;
 }
 
@@ -115,7 +92,7 @@ static int undo_leave_as_primary(struct move *move, struct err *err)
     int failed = move_await(move, undo_find_settled, err);
 
     if (!failed)
-        failed = move_as_owner(move, undo_check_losses, err);
+        failed = move_as_owner(move, leave_check, err);
     if (failed || move->cli->options.dry_run)
         return failed;
     failed = undo_request(move, "pause", err);
@@ -126,8 +103,19 @@ static int undo_leave_as_primary(struct move *move, struct err *err)
 
 static int undo_find_primary_returned(struct move *move, struct err *err)
 {
-    return process_ask(move, NULL, err) < 0 ? move_wait_for(move, "Patroni: %s", err->text)
-                                            : gate_primary_has_returned(move, err);
+    if (process_ask(move, NULL, err) < 0)
+        return move_wait_for(move, "Patroni: %s", err->text);
+    int result = gate_primary_has_returned(move, err);
+    if (result == MOVE_WAITS && move_record_step(move->record) <= MOVE_REGISTER)
+        lost_mention_leader(move);
+    return result;
+}
+
+/* Nothing can have been edited for raftmgr before it had its configuration, and a running Patroni overwrites no more.
+ */
+static int undo_check_losses(struct move *move, struct err *err)
+{
+    return move->patroni || move_record_step(move->record) <= MOVE_START ? 0 : move_as_owner(move, leave_check, err);
 }
 
 static int undo_leave_as_standby(struct move *move, struct err *err)
@@ -136,8 +124,9 @@ static int undo_leave_as_standby(struct move *move, struct err *err)
 
     if (cli->config_path[0] && file_exists(our_file_path(OUR_FILE_UNFINISHED, cli->settings.state_directory).text))
         return err_set(err, ERR_REFUSED, "raftmgr has not finished a clone or a rewind of this node");
-    if (cli->options.dry_run || cli->options.force || move->patroni)
-        return 0;
+    int failed = undo_check_losses(move, err);
+    if (failed || cli->options.dry_run || cli->options.force || move->patroni)
+        return failed;
     return move_await_others(move, undo_find_primary_returned, err);
 }
 
@@ -153,6 +142,8 @@ static int undo_leave(struct move *move, struct err *err)
     move->tries_store = !move->cli->options.force;
     int failed = process_ask(move, NULL, err);
     move->tries_store = false;
+    if (!failed && !move->cli->options.force && pick_flag(move->seen, "hides_store"))
+        say(SAY_WARNING, "it is not known whether Patroni can reach its store: rmctl may not read a variable for it");
     if (!failed && has_config)
         failed = move_load_settings(move, err);
     bool is_member = has_config && move_is_member(move);
@@ -166,7 +157,7 @@ static int undo_leave(struct move *move, struct err *err)
     }
     if (failed || !pick_flag(move->record, "was_primary"))
         return failed ? failed : undo_leave_as_standby(move, err);
-    return is_member ? undo_leave_as_primary(move, err) : 0;
+    return is_member ? undo_leave_as_primary(move, err) : undo_check_losses(move, err);
 }
 
 /* -- the return of Patroni ---------------------------------------------------------------------------------------- */
@@ -180,10 +171,29 @@ static void undo_start_server(struct move *move)
         say(SAY_WARNING, "PostgreSQL stays stopped: %s", problem.text);
 }
 
+/*
+ * In the strict mode, a Patroni that sees no other member lets commits wait for the standbys that its store names.
+ * After a change of the primary these are none, so all commits would wait until the operator has returned a standby.
+ */
+static void undo_name_voters(struct move *move)
+{
+    struct err problem = { 0 };
+
+    if (!pick_flag(move->record, "was_primary") || !pick_flag(move->record, "voters") ||
+        (pick_flag(move->seen, "next.is_whole") && !pick_flag(move->seen, "next.needs_voters")))
+        return;
+    move->names_voters = true;
+    if (process_ask(move, NULL, &problem) < 0)
+        say(SAY_WARNING, "commits may wait until a standby has returned: %s", problem.text);
+    move->names_voters = false;
+}
+
 static int undo_return(struct move *move, struct err *err)
 {
     if (!move->patroni && unit_is_blocked(move))
         undo_start_server(move);
+    if (!move->cli->options.force)
+        undo_name_voters(move);
     (void)file_drop(prepare_tmpfiles_path(move).text, NULL);
     return unit_unblock(move, err);
 }
@@ -227,10 +237,63 @@ static int undo_announce(struct move *move, struct err *err)
     return failed;
 }
 
+/* Whether this standby, or with `all` each one, streams with Patroni's role. */
+static int undo_find_streams(struct move *move, bool all)
+{
+    EACH_ITEM (member, pick(move->record, "plan.members")) {
+        const char *name = pick_text(member, "name");
+        const json_t *probe = pick_row(pick(move->seen, "members"), "name", name);
+        if ((all ? pick_is(probe, "patroni", "answers") : move_is_self(move, member)) && !pick_flag(probe, "primary") &&
+            !gate_member_streams(move, name))
+            return move_wait_for(move, "%s", name);
+    }
+    return 0;
+}
+
+/* A standby that does not stream is Patroni's to repair, so this only warns. */
+static void undo_check_streams(struct move *move, bool all)
+{
+    const struct options *options = &move->cli->options;
+    int64_t end_us =
+        clock_boot_us() + (options->timeout_s < STREAM_S ? options->timeout_s : STREAM_S) * INT64_C(1000000);
+    struct err ignored;
+
+    while (undo_find_streams(move, all) == MOVE_WAITS) {
+        if (clock_boot_us() > end_us || process_ask(move, NULL, &ignored) < 0) {
+            say(SAY_WARNING, "%s does not stream with Patroni's role, so synchronous commits may wait: see its log",
+                move->waiting);
+            return;
+        }
+    }
+}
+
 /* Whichever host returns last resumes Patroni. */
-static int undo_resume(struct move *move, struct err *err)
+static int undo_conclude(struct move *move, struct err *err)
 {
     bool stays_paused = pick_flag(move->record, "plan.was_paused");
+
+    int failed = gate_all_have_returned(move, err);
+    if (failed == MOVE_WAITS) {
+        if (!lost_mention_member(move, move->waiting))
+            say_advice(SAY_NOTICE, advice_on(move->waiting, "rmctl migrate --undo"),
+                       "Patroni stays paused until all hosts have returned. Next, run");
+        if (!move->cli->options.force)
+            undo_check_streams(move, false);
+        return 0;
+    }
+    if (!failed)
+        failed = process_ask(
+            move, json_pack("[{s:o, s:n}]", "pause", stays_paused ? json_true() : json_null(), PLAN_KEY), err);
+    if (failed)
+        return failed;
+    say(SAY_NOTICE, "all hosts have returned, and Patroni %s",
+        stays_paused ? "stays paused, as it was before the move" : "is resumed");
+    undo_check_streams(move, true);
+    return 0;
+}
+
+static int undo_resume(struct move *move, struct err *err)
+{
     struct postmaster_file server;
     bool ran = system_server_runs(move_fact(move, "data_directory"), &server); /* a later stop is Patroni's own */
 
@@ -239,6 +302,8 @@ static int undo_resume(struct move *move, struct err *err)
         failed = move_await(move, undo_find_patroni, err);
     if (!failed && !ran && pick_flag(move->seen, "dynamic.pause"))
         undo_start_server(move);
+    if (!failed) /* only the running Patroni's environment may have the store's password */
+        undo_name_voters(move);
     if (!failed)
         failed = move_await_others(move, undo_announce, err);
     if (!failed && !move->cli->options.force)
@@ -246,20 +311,7 @@ static int undo_resume(struct move *move, struct err *err)
     if (failed)
         return failed;
     say(SAY_NOTICE, "Patroni manages this server again");
-    if (!pick(move->seen, SEEN_PLAN ".id"))
-        return 0;
-    failed = gate_all_have_returned(move, err);
-    if (failed == MOVE_WAITS)
-        say_advice(SAY_NOTICE, advice_on(move->waiting, "rmctl migrate --undo"),
-                   "Patroni stays paused until all hosts have returned. Next, run");
-    if (failed)
-        return failed == MOVE_WAITS ? 0 : failed;
-    failed =
-        process_ask(move, json_pack("[{s:o, s:n}]", "pause", stays_paused ? json_true() : json_null(), PLAN_KEY), err);
-    if (!failed)
-        say(SAY_NOTICE, "all hosts have returned, and Patroni %s",
-            stays_paused ? "stays paused, as it was before the move" : "is resumed");
-    return failed;
+    return pick(move->seen, SEEN_PLAN ".id") ? undo_conclude(move, err) : 0;
 }
 
 int undo_run(struct move *move, struct err *err)

@@ -1,0 +1,124 @@
+/*
+ * losses.c - judges what the way back would break, apart from the files of edits.c: logins, slots and synchronous
+ * commits. It only computes, from the facts that undo.c gathers.
+ */
+#include "cli/patroni/move.h"
+
+#include "base/text.h"
+
+/* -- logins ------------------------------------------------------------------------------------------------------- */
+
+/*
+ * Passwords are the same on all servers, so a refusal anywhere counts. A missing rule counts only where the login must
+ * work at once: Patroni logs in as the superuser before it writes pg_hba.conf, and a standby needs its primary.
+ */
+void losses_judge_login(struct move *move, const json_t *login, const struct login_result *results, size_t count)
+{
+    const char *kind = pick_text(login, "kind");
+    const char *user = pick_text(login, "options.user");
+    bool is_local = strcmp(kind, "superuser") == 0;
+    bool is_admitted = false;
+
+    for (const struct login_result *result = results; result < results + count; result++) {
+        bool needs_rule = is_local || (result->is_upstream && strcmp(kind, "replication") == 0 &&
+                                       pick_flag(move->seen, "next.is_whole") && !pick_flag(move->seen, "next.pg_hba"));
+        if (result->answer == TRIED_REFUSED || (result->answer == TRIED_NO_RULE && needs_rule)) {
+            report_loss(move, "logins", "Patroni's %s role %s cannot log in at %s: %s", kind, user, result->server,
+                        result->error.text);
+            return;
+        }
+        is_admitted = is_admitted || result->answer == TRIED_ADMITTED;
+    }
+    if (!is_admitted)
+        report_loss(move, NULL, "it is not known whether Patroni's %s role %s can log in: %s", kind, user,
+                    count > 0 ? results[0].error.text : "rmctl may not read the variable with its password");
+}
+
+/* -- slots -------------------------------------------------------------------------------------------------------- */
+
+static bool losses_matcher_ignores(const json_t *matcher, const json_t *slot)
+{
+    static const char *const keys[][2] = {
+        { "name", "slot_name" }, { "type", "slot_type" }, { "database", "database" }, { "plugin", "plugin" }
+    };
+
+    for (size_t i = 0; i < ARRAY_LEN(keys); i++)
+        if (pick_text(matcher, keys[i][0])[0] && !pick_is(matcher, keys[i][0], pick_text(slot, keys[i][1])))
+            return false;
+    return true;
+}
+
+/* Without Patroni's dynamic configuration, the slots that it had at the move count. */
+static const json_t *losses_pick_slots(const struct move *move, const char *key)
+{
+    return pick(pick_flag(move->seen, "next.is_whole") ? pick(move->seen, "next") : move->record, key);
+}
+
+static bool losses_patroni_drops(const struct move *move, const json_t *slot)
+{
+    const char *name = pick_text(slot, "slot_name");
+
+    EACH_ITEM (matcher, losses_pick_slots(move, "ignored_slots"))
+        if (losses_matcher_ignores(matcher, slot))
+            return false;
+    return !pick_flag(slot, "temporary") && !move_matches("@(raftmgr_|repmgr_slot_)*", name) &&
+           !json_object_get(losses_pick_slots(move, "permanent_slots"), name) &&
+           !pick_row(pick(move->record, "plan.members"), "slot", name);
+}
+
+/* A standby has copies of the primary's slots, so only the primary asks for acceptance. */
+void losses_judge_slots(struct move *move, const json_t *slots)
+{
+    bool is_primary = pick_flag(move->record, "was_primary");
+    bool syncs = pick_flag(move->seen, "next.parameters.sync_replication_slots");
+    char dropped[TEXT_SIZE] = "";
+    const char *name;
+    json_t *declared;
+
+    EACH_ITEM (slot, slots) {
+        if (losses_patroni_drops(move, slot))
+            text_add(dropped, sizeof dropped, ", ", "%s", pick_text(slot, "slot_name"));
+        if (is_primary && pick_flag(slot, "failover") && !syncs)
+            report_loss(move, "failover_slots",
+                        "Patroni does not advance the copies of the failover slot %s, so they will retain WAL: turn "
+                        "sync_replication_slots and hot_standby_feedback on in its parameters",
+                        pick_text(slot, "slot_name"));
+    }
+    if (dropped[0])
+        report_loss(move, is_primary ? "slots" : NULL,
+                    "Patroni will drop these slots: %s. Add them to its slots or ignore_slots", dropped);
+    json_object_foreach (is_primary ? (json_t *)losses_pick_slots(move, "permanent_slots") : NULL, name, declared) {
+        const json_t *slot = pick_row(slots, "slot_name", name);
+        if (!slot && !pick_row(pick(move->record, "plan.members"), "slot", name))
+            report_loss(move, NULL, "Patroni will create the slot %s, which retains WAL until it has a consumer", name);
+        if (pick(declared, "plugin") && !pick_flag(slot, "failover"))
+            report_loss(move, NULL, "Patroni will restart each replica, to copy the logical slot %s", name);
+    }
+}
+
+/* -- commits ------------------------------------------------------------------------------------------------------ */
+
+static int losses_rank(const char *durability)
+{
+    return strcmp(durability, "strict") == 0 ? 2 : strcmp(durability, "quorum") == 0;
+}
+
+/* Patroni counts a standby only once that has returned too. `durability` is raftmgr's, or "" if that is not known. */
+void losses_judge_commits(struct move *move, const char *durability)
+{
+    const char *moved = move_fact(move, "plan.durability");
+    const char *next = pick_flag(move->seen, "next.is_whole") ? pick_text(move->seen, "next.durability") : moved;
+
+    if (losses_rank(durability) > losses_rank(next) && strcmp(durability, moved) != 0)
+        report_loss(move, "durability", "durability is %s, and with Patroni it will be %s: set its synchronous_mode%s",
+                    durability, next, strcmp(durability, "strict") == 0 ? "_strict" : "");
+    if (strcmp(next, "quorum") == 0)
+        report_loss(move, NULL,
+                    "commits will have no second copy until a standby has returned. To keep that short, start the "
+                    "standbys' commands first: they wait for this one");
+    if (pick_flag(move->seen, "next.needs_voters") && !pick_flag(move->record, "voters") &&
+        !pick_flag(move->seen, "next.has_voters"))
+        report_loss(move, "commits_wait",
+                    "no standby is synchronous, so Patroni's strict mode will stop all commits until one has returned. "
+                    "Start the standbys' commands first: they wait for this one");
+}
