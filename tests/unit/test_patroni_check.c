@@ -6,6 +6,7 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "cli/patroni/command.h"
+#include "cli/patroni/variables.h"
 #include "pg/connections/conninfo.h"
 
 #define LEADER "{'name': 'db1', 'role': 'leader', 'state': 'running', 'host': 'a', 'slot': 'db1'}"

@@ -3,6 +3,7 @@
 
 #include "base/file.h"
 #include "base/text.h"
+#include "cli/patroni/leave.h"
 
 #define RULES "local all all peer\nhost all all samenet md5\n"
 #define SETTINGS "include 'base.conf'\nwork_mem = '5MB'\njit = 'False'\ninclude 'raftmgr.postgresql.conf'\n"

@@ -164,14 +164,16 @@ def describe_logins(server: Json) -> List[Json]:
     local = "localhost" if {"*", "0.0.0.0", "127.0.0.1", "localhost"} & set(addresses) else addresses[0]
     sockets = server["parameters"].get("unix_socket_directories")
     if server.get("use_unix_socket"):
-        local = "" if sockets is None else next((path.strip() for path in str(sockets).split(",") if path.strip()[:1] == "/"), local)
-    roles = {"superuser": {}, **server["authentication"]}
+        paths = [path.strip() for path in str(sockets).split(",")]
+        local = "" if sockets is None else next((path for path in paths if path.startswith("/")), local)
+    roles: Json = {"superuser": {}, **server["authentication"]}
     if server.get("use_pg_rewind"):
         roles.setdefault("rewind", roles["superuser"])
     else:
         roles.pop("rewind", None)
     logins = []
-    for kind, more in (("superuser", {"host": local, "port": port}), ("replication", {"replication": "true"}), ("rewind", {})):
+    further: Json = {"superuser": {"host": local, "port": port}, "replication": {"replication": "true"}, "rewind": {}}
+    for kind, more in further.items():
         if kind not in roles:
             continue
         options = {"user" if key == "username" else key: str(value) for key, value in roles[kind].items() if value is not None}
@@ -185,7 +187,8 @@ def describe_logins(server: Json) -> List[Json]:
 
 def describe_parameters(server: Json, directory: str, has_logical_slots: bool) -> Json:
     """Returns what Patroni writes into postgresql.conf, including the recovery settings of a replica."""
-    found = {"hba_file": "pg_hba.conf", "ident_file": "pg_ident.conf", **(server.get("recovery_conf") or {}), **server["parameters"]}
+    found = {"hba_file": "pg_hba.conf", "ident_file": "pg_ident.conf",
+             **(server.get("recovery_conf") or {}), **server["parameters"]}
     found = {name.lower(): str(value) for name, value in found.items() if value is not None}
     found["listen_addresses"], found["port"] = split_listen(server)
     found["cluster_name"] = str(server.get("scope"))
@@ -209,7 +212,8 @@ def describe_next(config: Any, dynamic: Optional[Json]) -> Json:
     known = dynamic or {}
     slots = known.get("permanent_replication_slots") or known.get("permanent_slots") or known.get("slots") or {}
     directory = os.path.abspath(server.get("config_dir") or server["data_dir"])
-    parameters = describe_parameters(server, directory, any(isinstance(slot, dict) and "plugin" in slot for slot in slots.values()))
+    has_logical_slots = any(isinstance(slot, dict) and "plugin" in slot for slot in slots.values())
+    parameters = describe_parameters(server, directory, has_logical_slots)
     base = os.path.join(directory, server.get("custom_conf") or "postgresql.base.conf")
     has_mode = is_on(known.get("synchronous_mode"))
     is_strict = is_on(known.get("synchronous_mode_strict")) if has_mode else bool(parameters.get("synchronous_standby_names"))

@@ -9,7 +9,7 @@
  * others map the digests of their lines to line numbers. Values and lines are never shown, because they can contain
  * passwords. For the same reason, the state at the move is not in the record, which all users can read.
  */
-#include "cli/patroni/move.h"
+#include "cli/patroni/leave.h"
 
 #include "base/crc.h"
 #include "base/file.h"
@@ -19,8 +19,8 @@
 #include "cli/say.h"
 #include "pg/actions/prepare.h"
 #include "pg/files/hba_line.h"
+#include "pg/files/hba_rules.h"
 
-#define SHARED_MARK "# kept by \"rmctl hba\""
 #define RECOVERY_COMMANDS "@(restore_command|archive_cleanup_command|recovery_min_apply_delay)"
 /* Patroni removes the first of these from postgresql.auto.conf, and overrides the others on the command line. */
 #define BEATS_ALTER_SYSTEM                                                                                             \
@@ -90,7 +90,7 @@ static void edits_put_rules(const char *text, json_t *rules, json_t *shared)
             buf_print(&words, "%.*s ", (int)(field.end - field.at), field.at);
         }
         const struct label digest = edits_digest((const char *)words.bytes, words.length);
-        json_t *list = strstr((const char *)line.bytes, SHARED_MARK) ? shared : rules;
+        json_t *list = hba_rules_has_mark((const char *)line.bytes) ? shared : rules;
         if (words.length > 0 && !is_own && !pick(list, digest.text))
             pick_put(list, digest.text, json_integer(number));
         for (; counted < at; counted++)

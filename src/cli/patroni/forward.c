@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "cli/await.h"
 #include "cli/host/node_claim.h"
+#include "cli/patroni/leave.h"
 #include "cli/say.h"
 #include "cli/setup/host_address.h"
 #include "cli/setup/register.h"

@@ -1,5 +1,5 @@
 /* leave.c - tries what Patroni will need on this host, and names what the way back would lose. It changes nothing. */
-#include "cli/patroni/move.h"
+#include "cli/patroni/leave.h"
 
 #include "base/memory.h"
 #include "base/text.h"

@@ -10,6 +10,7 @@
 #include "base/rand.h"
 #include "base/text.h"
 #include "cli/host/neighbours.h"
+#include "cli/patroni/variables.h"
 #include "pg/files/fence_module.h"
 #include "pg/files/settings_text.h"
 #include "pg/patroni_server.h"

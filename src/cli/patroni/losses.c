@@ -2,7 +2,7 @@
  * losses.c - judges what the way back would break, apart from the files of edits.c: logins, slots and synchronous
  * commits. It only computes, from the facts that undo.c gathers.
  */
-#include "cli/patroni/move.h"
+#include "cli/patroni/leave.h"
 
 #include "base/text.h"
 
@@ -31,7 +31,7 @@ void losses_judge_login(struct move *move, const json_t *login, const struct log
     }
     if (!is_admitted)
         report_loss(move, NULL, "it is not known whether Patroni's %s role %s can log in: %s", kind, user,
-                    count > 0 ? results[0].error.text : "rmctl may not read the variable with its password");
+                    count > 0 ? results[0].error.text : "the variable with its password cannot be read");
 }
 
 /* -- slots -------------------------------------------------------------------------------------------------------- */

@@ -13,7 +13,6 @@
 #include "cli/move_record.h"
 #include "cli/pick.h"
 #include "cli/setup/invitation.h"
-#include "pg/patroni_server.h"
 
 #define PLAN_KEY "raftmgr_move" /* in Patroni's dynamic configuration, where all hosts can read it */
 #define SEEN_PLAN "dynamic." PLAN_KEY
@@ -101,16 +100,6 @@ int unit_unblock(struct move *move, struct err *err);
 int unit_stop(struct move *move, struct err *err);
 int unit_start(struct move *move, struct err *err);
 
-/* variables.c: these add the variables of an EnvironmentFile's text, and those that a unit sets, to an object. A file
- * that this user may not read is left out. */
-void variables_parse_file(const char *text, json_t *variables);
-void variables_add_unit(const char *unit, json_t *variables);
-/* Returns an object with the variables of a server that raftmgrd starts. */
-json_t *variables_of_next_server(const struct move *move);
-/* Returns an array of NAME=VALUE. It has the unit's present values in place of the recorded ones, which lack secrets.
- */
-json_t *variables_of_next_patroni(const struct move *move);
-
 /* look.c: gathers all facts, and makes the record and the report in memory. It changes nothing. */
 int look_at_host(struct move *move, struct err *err);
 
@@ -182,25 +171,6 @@ bool prepare_is_public(const char *file);
 struct path prepare_tmpfiles_path(const struct move *move);
 /* release.c: the step MOVE_RELEASE. */
 int release_host(struct move *move, struct err *err);
-
-/* edits.c: stores the state of the files that Patroni writes at `path`, and reports the edits that it would overwrite.
- * config: raftmgr.conf. */
-struct path edits_state_path(const struct move *move);
-int edits_store(const struct move *move, const char *config, const char *path, struct err *err);
-void edits_find_losses(struct move *move, const char *config, const char *path);
-
-/* losses.c: these report further losses of the way back. */
-struct login_result {
-    const char *server;
-    bool is_upstream; /* it is the primary, and this host is a standby */
-    enum tried_login answer;
-    struct err error;
-};
-void losses_judge_login(struct move *move, const json_t *login, const struct login_result *results, size_t count);
-void losses_judge_slots(struct move *move, const json_t *slots);
-void losses_judge_commits(struct move *move, const char *durability);
-/* leave.c: names all losses. ERR_REFUSED: one is not accepted. */
-int leave_check(struct move *move, struct err *err);
 
 /* forward.c and undo.c: continue at the recorded step. */
 int forward_run(struct move *move, struct err *err);

@@ -6,6 +6,7 @@
 #include "base/memory.h"
 #include "base/proc.h"
 #include "base/program.h"
+#include "cli/patroni/variables.h"
 
 #define WORDS_BYTES_MAX (4U << 20)
 #define ANSWER_BYTES_MAX (16U << 20)

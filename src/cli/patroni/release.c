@@ -12,6 +12,7 @@
 #include "base/memory.h"
 #include "cli/await.h"
 #include "cli/host/debian.h"
+#include "cli/patroni/leave.h"
 #include "cli/say.h"
 #include "cli/setup/detach_host.h"
 #include "pg/connections/stale_programs.h"

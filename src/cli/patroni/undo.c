@@ -7,6 +7,7 @@
 #include "base/shell.h"
 #include "base/text.h"
 #include "cli/await.h"
+#include "cli/patroni/leave.h"
 #include "cli/say.h"
 #include "cli/setup/detach_host.h"
 
@@ -143,7 +144,7 @@ static int undo_leave(struct move *move, struct err *err)
     int failed = process_ask(move, NULL, err);
     move->tries_store = false;
     if (!failed && !move->cli->options.force && pick_flag(move->seen, "hides_store"))
-        say(SAY_WARNING, "it is not known whether Patroni can reach its store: rmctl may not read a variable for it");
+        say(SAY_WARNING, "it is not known whether Patroni can reach its store: a variable for it cannot be read");
     if (!failed && has_config)
         failed = move_load_settings(move, err);
     bool is_member = has_config && move_is_member(move);

@@ -1,5 +1,5 @@
-/* variables.c - finds the variables that a process of a systemd unit will get at its next start. */
-#include "cli/patroni/move.h"
+/* variables.c - asks systemd for the variables of a unit, and reads its files. See variables.h. */
+#include "cli/patroni/variables.h"
 
 #include <ctype.h>
 #include <pwd.h>

@@ -105,6 +105,13 @@ static bool hba_rules_is_marked(const char *line, size_t length, struct shared_p
     return true;
 }
 
+bool hba_rules_has_mark(const char *line)
+{
+    struct shared_parameter row;
+
+    return hba_rules_is_marked(line, strlen(line), &row);
+}
+
 int hba_rules_inherit(const char *text, uint64_t cluster_id, struct shared_parameters *ret, struct err *err)
 {
     const struct hba_owner owner = { .cluster_id = cluster_id };

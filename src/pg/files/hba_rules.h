@@ -29,6 +29,9 @@ struct hba_owner {
 /* Rules for applications; lines of pg_ident.conf; rules for replication or for raftmgr alone. */
 enum hba_listed { HBA_CLIENTS, HBA_IDENT, HBA_INTERNAL };
 
+/* Whether some cluster has marked this line as its rule. */
+bool hba_rules_has_mark(const char *line);
+
 /* Adds the rules that other clusters than this one have marked, in their order. ERR_TOO_BIG. */
 int hba_rules_inherit(const char *text, uint64_t cluster_id, struct shared_parameters *ret, struct err *err);
 
