@@ -55,6 +55,13 @@ static bool old_path_is_source(const char *path, const char *raftmgrs)
            strncmp(line, expected, (size_t)length) == 0;
 }
 
+bool old_path_was_migrated(const char *path)
+{
+    char line[sizeof OLD_PATH_BEFORE];
+
+    return file_read_start(AT_FDCWD, path, line, sizeof line) >= 0 && strcmp(line, OLD_PATH_BEFORE) == 0;
+}
+
 /* A file named repmgr.conf needs no proof: if it is gone or cannot be read, it contradicts nothing. */
 static bool old_path_is_of_node(const char *path, bool named, const char *raftmgrs)
 {

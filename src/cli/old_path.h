@@ -12,5 +12,7 @@
 const char *old_path_replace(const char *path, char *ret_other);
 /* This is a configuration of repmgr, and its node has no raftmgr.conf. */
 bool old_path_stands_alone(const char *path);
+/* `rmctl migrate` has made this raftmgr.conf from a repmgr.conf. */
+bool old_path_was_migrated(const char *path);
 
 #endif

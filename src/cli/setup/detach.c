@@ -25,6 +25,7 @@
 #include "cli/host/system.h"
 #include "cli/host/units.h"
 #include "cli/move_record.h"
+#include "cli/old_path.h"
 #include "cli/say.h"
 #include "cli/setup/detach_host.h"
 #include "pg/clone/clone.h"
@@ -258,8 +259,9 @@ static int detach_finish(struct cli *cli, const struct system_user *acted, struc
     if (failed)
         return failed;
     move_record_mention_return(cli);
+    bool was_of_repmgr = old_path_was_migrated(cli->config_path);
     detach_set_config_aside(cli->config_path);
-    if (witness)
+    if (witness && was_of_repmgr)
         say(SAY_HINT, "to return to repmgr, run on the primary: \"repmgr witness unregister --node-id=%d\"",
             (int)settings->node_id);
     return 0;
