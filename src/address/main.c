@@ -6,7 +6,6 @@
  * the cluster, which are trusted less (holder.h).
  */
 #include <errno.h>
-#include <grp.h>
 #include <linux/capability.h>
 #include <poll.h>
 #include <stdlib.h>
@@ -23,8 +22,10 @@
 #include "base/host_cluster.h"
 #include "base/our_file.h"
 #include "base/path.h"
+#include "base/path_user.h"
 #include "base/state_file.h"
 #include "base/text.h"
+#include "base/utf8.h"
 #include "core/settings.h"
 
 #define CAPABILITIES (1U << CAP_NET_ADMIN | 1U << CAP_NET_RAW)
@@ -87,19 +88,38 @@ static int read_addresses(const char *path, const char *told, struct err *err)
     return 0;
 }
 
+static bool keep_capabilities(uint32_t kept)
+{
+    struct __user_cap_header_struct header = { .version = _LINUX_CAPABILITY_VERSION_3 };
+    struct __user_cap_data_struct sets[2] = { { .effective = kept, .permitted = kept } };
+
+    return syscall(SYS_capset, &header, sets) == 0;
+}
+
+/* Root becomes this user for good, with the two capabilities if it has them. The user 0 changes nothing. */
+static int leave_root(uid_t user, struct err *err)
+{
+    if (user == 0)
+        return 0;
+    if (prctl(PR_SET_KEEPCAPS, 1, 0, 0, 0) < 0)
+        return err_set_errno(err, errno, "could not keep the capabilities");
+    int failed = path_user_become(user, err);
+    if (!failed && !keep_capabilities(CAPABILITIES) && !keep_capabilities(0))
+        return err_set_errno(err, errno, "could not give up root's capabilities");
+    return failed;
+}
+
 /* Root becomes the user of raftmgrd. Every user keeps the two capabilities, and no other. */
 static int drop_rights(struct err *err)
 {
-    struct __user_cap_header_struct header = { .version = _LINUX_CAPABILITY_VERSION_3 };
-    struct __user_cap_data_struct sets[2] = { { .effective = CAPABILITIES, .permitted = CAPABILITIES } };
     struct stat owner;
 
     if (stat(settings.runtime_directory, &owner) < 0)
         return err_set_errno(err, errno, "could not look at runtime_directory '%s'", settings.runtime_directory);
-    if (geteuid() == 0 && (prctl(PR_SET_KEEPCAPS, 1, 0, 0, 0) < 0 || setgroups(0, NULL) < 0 ||
-                           setgid(owner.st_gid) < 0 || setuid(owner.st_uid) < 0))
-        return err_set_errno(err, errno, "could not become the owner of '%s'", settings.runtime_directory);
-    if (syscall(SYS_capset, &header, sets) < 0 || prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0)
+    int failed = geteuid() == 0 ? leave_root(path_user_find(settings.runtime_directory), err) : 0;
+    if (failed)
+        return failed;
+    if (!keep_capabilities(CAPABILITIES) || prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0)
         return err_set(err, ERR_REFUSED, "CAP_NET_ADMIN and CAP_NET_RAW are needed: start it as root, or by its unit");
     return 0;
 }
@@ -172,7 +192,10 @@ int main(int argc, char **argv)
         (void)fputs("usage: raftmgr-address -f FILE\n", stderr);
         return err_exit_status(ERR_USAGE);
     }
-    int result = read_addresses(argv[2], "", &err);
+    /* A user who can change the file must not choose which files root reads, or which user it becomes. */
+    int result = geteuid() == 0 ? leave_root(path_user_of_config(argv[2]), &err) : 0;
+    if (result == 0)
+        result = read_addresses(argv[2], "", &err);
     bool idle = result == 0 && holder.addresses.count == 0;
     if (idle && settings.node_kind == NODE_WITNESS)
         return 0;
@@ -181,6 +204,7 @@ int main(int argc, char **argv)
     if (result == 0)
         result = open_socket(&err);
     if (result < 0) {
+        utf8_make_printable(err.text, "");
         (void)fprintf(stderr, "raftmgr-address: %s\n", err.text);
         return idle ? 0 : err_exit_status(err.code); /* a host without the capabilities need not try again */
     }

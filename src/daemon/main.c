@@ -3,7 +3,10 @@
 #include "base/host_cluster.h"
 #include "base/log.h"
 #include "base/no_core.h"
+#include "base/our_file.h"
+#include "base/path_user.h"
 #include "base/text.h"
+#include "base/utf8.h"
 #include "daemon/common/event_log.h"
 #include "daemon/crash.h"
 #include "daemon/disk_calls.h"
@@ -20,9 +23,11 @@
 #include "pg/connections/required_files.h"
 #include "pg/node_config.h"
 
+#include <errno.h>
 #include <getopt.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #ifndef RAFTMGR_VERSION
@@ -74,6 +79,15 @@ static int read_settings(struct daemon *daemon, bool starts, struct settings *se
     return 0;
 }
 
+/* Prints a line on stderr. The text may quote the configuration, whose owner must not control root's terminal. */
+static void main_print(const char *level, const char *text)
+{
+    struct path printable = text_of("%s", text);
+
+    utf8_make_printable(printable.text, "\n\t");
+    (void)fprintf(stderr, "%s: %s\n", level, printable.text);
+}
+
 /* Prints the notes on stderr, but none that is less important than this level. */
 static void print_notes(enum note_level least)
 {
@@ -81,7 +95,7 @@ static void print_notes(enum note_level least)
 
     for (uint32_t i = 0; i < file_reader.note_count; i++)
         if (file_reader.notes[i].level <= least)
-            (void)fprintf(stderr, "%s: %s\n", levels[file_reader.notes[i].level], file_reader.notes[i].text);
+            main_print(levels[file_reader.notes[i].level], file_reader.notes[i].text);
 }
 
 /* A value without effect may have done something important in repmgr, so the warning must be in the log as well. */
@@ -280,7 +294,7 @@ static int read_arguments(int argc, char **argv, const char **ret_path, bool *re
 
 static void main_print_remark(const char *text)
 {
-    (void)fprintf(stderr, "WARNING: %s\n", text);
+    main_print("WARNING", text);
 }
 
 /* An rmctl that a hook or an archive_command runs means this daemon's cluster. */
@@ -295,17 +309,82 @@ static void main_name_cluster(const char *path)
         host_cluster_use(name);
 }
 
+static int main_leave_root(uid_t user, struct err *err)
+{
+    if (user == 0)
+        return 0;
+    path_user_leave_terminal();
+    return path_user_become(user, err);
+}
+
+/* Returns the first user other than root who can change a file or directory that a witness uses, or 0. */
+static uid_t main_find_witness_user(const struct settings *settings)
+{
+    const char *const paths[] = { settings->state_directory, settings->runtime_directory,  settings->control_socket,
+                                  settings->log_file,        settings->secret_file,        settings->tls_cert_file,
+                                  settings->tls_key_file,    settings->tls_ca_file,        settings->tls_crl_file,
+                                  settings->http_cert_file,  settings->http_password_file, settings->http_key_file };
+    uid_t user = 0;
+
+    for (size_t i = 0; i < ARRAY_LEN(paths) && user == 0; i++)
+        user = paths[i][0] ? path_user_find(paths[i]) : 0;
+    return user;
+}
+
+/*
+ * Continues a start as root once the settings are read. A witness stays root only if all that it uses is root's,
+ * because it runs hooks and writes files. The check of a data node changes its user later, and then runs that user's
+ * programs.
+ */
+static int main_settle_user(const struct settings *settings, bool check, struct err *err)
+{
+    bool witness = settings->node_kind != NODE_DATA;
+    struct stat member;
+
+    if (!witness && !check)
+        return err_set(
+            err, ERR_CONFIG,
+            "raftmgrd must not run as root on a node with PostgreSQL: run it as the owner of data_directory");
+    if (!witness)
+        path_user_leave_terminal();
+    int failed = witness && geteuid() == 0 ? main_leave_root(main_find_witness_user(settings), err) : 0;
+    if (failed || !witness || geteuid() == 0)
+        return failed;
+    /* A state that this user cannot read must not count as lost. */
+    bool unusable = lstat(our_file_path(OUR_FILE_MEMBER, settings->state_directory).text, &member) == 0
+                        ? member.st_uid == 0
+                        : errno == EACCES;
+    if (unusable)
+        return err_set(err, ERR_CONFIG,
+                       "user %u can change the files of this witness, so raftmgrd does not run as root, but '%s' has "
+                       "root's state: give that to this user, or give the configuration and its directories to root",
+                       (unsigned)geteuid(), settings->state_directory);
+    if (!check)
+        main_print("NOTICE", text_of("raftmgrd runs as user %u, who can change its files", (unsigned)geteuid()).text);
+    return 0;
+}
+
 /* Prints what is wrong. check: also what would only stop the daemon later, or keep it from its PostgreSQL. */
 static int main_load_settings(struct daemon *daemon, const char *path, bool check, struct err *err)
 {
+    bool as_root = geteuid() == 0;
     int failed = node_config_path(path, daemon->config_path, err);
 
+    /* Root does not read a file that another user can change: it names programs, files to write, and the user to
+     * become. */
+    if (!failed && as_root)
+        failed = main_leave_root(path_user_of_config(daemon->config_path), err);
     main_name_cluster(daemon->config_path);
     if (!failed)
         failed = read_settings(daemon, true, &daemon->settings, err);
     print_notes(check || failed ? NOTE_NOTICE : NOTE_LOST);
     if ((failed || reads_literally) && !file_reader.error_count)
-        (void)fprintf(stderr, "ERROR: %s\n", err->text);
+        main_print("ERROR", err->text);
+    if (!failed && as_root) {
+        failed = main_settle_user(&daemon->settings, check, err);
+        if (failed)
+            main_print("ERROR", err->text);
+    }
     if (failed)
         return failed;
     if (reads_literally)
@@ -317,7 +396,7 @@ static int main_load_settings(struct daemon *daemon, const char *path, bool chec
                    : required_files_of_members(&daemon->settings, err);
     /* A member still votes while PostgreSQL cannot be reached. */
     if (failed || (!check && required_files_of_conninfo(&daemon->settings, err) < 0))
-        (void)fprintf(stderr, "ERROR: %s\n", err->text);
+        main_print("ERROR", err->text);
     return failed;
 }
 
@@ -342,18 +421,13 @@ int main(int argc, char **argv)
     if (failed)
         return err_exit_status(err.code);
     if (check) {
+        utf8_make_printable(daemon.settings.node_name, "");
         (void)printf("%s: the configuration of node '%s' (ID: %d) %s\n", path, daemon.settings.node_name,
                      daemon.settings.node_id, reads_literally ? "has an error, and can be started" : "is valid");
         return 0;
     }
-    if (geteuid() == 0 && daemon.settings.node_kind == NODE_DATA) {
-        (void)fputs("ERROR: raftmgrd must not run as root on a node with PostgreSQL: run it as the owner of "
-                    "data_directory\n",
-                    stderr);
-        return err_exit_status(ERR_CONFIG);
-    }
     if (use_log(&daemon.settings, &err) < 0) {
-        (void)fprintf(stderr, "ERROR: %s\n", err.text);
+        main_print("ERROR", err.text);
         return err_exit_status(err.code);
     }
     if (daemon.settings.log_file[0])

@@ -57,7 +57,7 @@ static int main_read_order(struct work *work, int argc, char **argv, struct err 
     }
     if (order->wish.kind > CHANGE_RESTORE || !tasks[order->task][order->wish.kind])
         return err_set(err, ERR_USAGE, "this kind of change has no task '%s'", argv[3]);
-    return geteuid() == 0 ? err_set(err, ERR_CONFIG, "this program must not run as root") : 0;
+    return 0;
 }
 
 /* The worker of an earlier daemon may still be ending. The lock lasts until this process ends. */
@@ -142,10 +142,16 @@ int main(int argc, char **argv)
     static struct work work;
     struct err err = { 0 };
 
-    if (argc > 0 && strcmp(path_name(argv[0]), "pg_dump") == 0)
-        return upgrade_dump_main(argc, argv);
-    if (argc == 2 && strcmp(argv[1], "--version") == 0)
+    bool dumps = argc > 0 && strcmp(path_name(argv[0]), "pg_dump") == 0;
+    if (!dumps && argc == 2 && strcmp(argv[1], "--version") == 0)
         return printf("raftmgr-worker %s\n", RAFTMGR_VERSION) < 0;
+    /* Each task works on files of PostgreSQL's user. Without arguments, the usage is printed below. */
+    if (geteuid() == 0 && (argc > 1 || dumps)) {
+        (void)fputs("ERROR: this program must not run as root\n", stderr);
+        return err_exit_status(ERR_CONFIG);
+    }
+    if (dumps)
+        return upgrade_dump_main(argc, argv);
     no_core_begin();
     if (argc == 5 && strcmp(argv[1], RESTORE_FILTER_OPTION) == 0)
         return archive_get(argv[2], argv[3], argv[4]);
