@@ -113,6 +113,15 @@ class Plan(unittest.TestCase):
         self.assertEqual(PLAN["problems"](result, False), ["shop: a: rewind: (( x }}"])
         self.assertEqual(len(PLAN["problems"](result, True)), 2)
 
+    def test_odd_names_from_a_host_reach_no_command(self):
+        for key, value, refused in (("name", "--foreground", True), ("directory", "/data\nrepo1-path=/x", True),
+                                    ("name", "shop-2.old", False), ("directory", "/my data/größer", False)):
+            node = seen("a", "empty", []) | PLAN["read_node"]("shop", {"postgresql": 15, "nodes": NODES}, "a")
+            node["server"][key] = value
+            cluster = PLAN["Cluster"]([node], [], imports=False, backup={})
+            PLAN["plan_cluster"](cluster, {})
+            self.assertEqual((bool(cluster.refused), bool(cluster.steps)), (refused, not refused))
+
     def test_a_value_stays_one_line(self):
         self.assertEqual(TEXT["manifest"]({"parameters": {"jit": False, "a.b": "'\n\\", "c.d": ["x", 1]}}, {}).splitlines(),
                          ["postgresql.jit = 'off'", r"postgresql.a.b = '\047\012\134'", "postgresql.c.d = 'x, 1'",

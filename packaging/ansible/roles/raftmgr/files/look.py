@@ -1,9 +1,13 @@
 """look.py REQUEST - prints what this host has of the clusters in REQUEST, as JSON. It changes nothing.
 
 It runs before raftmgr is installed, too. Its output is in Ansible's log, so it has no values of settings.
+
+Root itself only asks for names and attributes. Files that another user controls are read by a process of that user, and
+so are those of rmctl, pg_lsclusters and pgBackRest.
 """
 import json
 import os
+import pwd
 import re
 import shutil
 import subprocess
@@ -18,18 +22,59 @@ SETTLE_S = 20  # for a daemon that starts, or a failover under way
 FIRST_USER_OID = 16384
 MEMBER_KEYS = ("node_id", "node_name", "kind", "role", "registered", "reachable", "restart")
 PGBACKREST = Path("/etc/pgbackrest")
+NOBODY = 65534
+LINKS_MAX = 40
 DURABILITY = ("durability", "synchronous_count", "synchronous_locations")
 
 
-def output(*words: str) -> str:
-    if not shutil.which(words[0]):
-        return ""
-    return subprocess.run(words, capture_output=True, encoding="utf-8", errors="replace", check=False, timeout=120,
-                          stdin=subprocess.DEVNULL, env={**os.environ, "LC_ALL": "C"}).stdout
+def uid_of(name: str) -> int:
+    try:
+        return int(name) if name.isdecimal() else pwd.getpwnam(name).pw_uid
+    except KeyError:
+        return NOBODY
+
+
+def run(words: tuple[str, ...], uid: int) -> "subprocess.CompletedProcess[bytes]":
+    """The program has only this user's IDs, and neither root's terminal nor its descriptors."""
+    environment = {**os.environ, "LC_ALL": "C"}
+    gid, groups = NOBODY, []
+    try:
+        user = pwd.getpwuid(uid)
+        gid, groups = user.pw_gid, os.getgrouplist(user.pw_name, user.pw_gid)
+        environment |= {"HOME": user.pw_dir, "USER": user.pw_name, "LOGNAME": user.pw_name}
+    except KeyError:
+        pass
+    return subprocess.run(words, capture_output=True, check=False, timeout=120, stdin=subprocess.DEVNULL, env=environment,
+                          user=uid, group=gid, extra_groups=groups, start_new_session=True, cwd="/")
+
+
+def output(*words: str, uid: int = 0) -> str:
+    return run(words, uid).stdout.decode(errors="replace") if shutil.which(words[0]) else ""
+
+
+def first_owner(path: Path, links: int = 0) -> int:
+    """The first owner other than root on the way to this path, or 0."""
+    for step in (*reversed(path.parents), path):
+        if step.lstat().st_uid != 0:
+            return step.lstat().st_uid
+        if step.is_symlink() and links < LINKS_MAX:
+            return first_owner(step.parent / os.readlink(step) / path.relative_to(step), links + 1)
+    return 0
+
+
+def read_bytes(path: Path) -> bytes:
+    """A file that cannot be read is an error: taken for a missing one, it could let the role found a second cluster."""
+    if not path.exists():
+        return b""
+    uid = path.parent.stat().st_uid or first_owner(path)
+    done = run(("head", "-c", "1M", "--", str(path)), uid) if path.is_file() else None
+    if not done or done.returncode:
+        sys.exit(f"{str(path)!r} is not a regular file that user {uid} can read")
+    return done.stdout
 
 
 def read(path: Path) -> str:
-    return path.read_text(encoding="utf-8", errors="replace") if path.exists() else ""
+    return read_bytes(path).decode(errors="replace")
 
 
 def pairs(text: str, separator: str) -> dict[str, str]:
@@ -60,9 +105,9 @@ def content(directory: Path) -> str:
 
 def server(node: Json, configured: str) -> Json:
     """The server of raftmgr.conf, or else Debian's server on the cluster's port."""
-    servers = json.loads(output("pg_lsclusters", "--json") or "[]")
+    servers = json.loads(output("pg_lsclusters", "--json", uid=node["uid"]) or "[]")
     found: Json = next((row for row in servers
-                        if (row.get("pgdata") == configured if configured else int(row["port"]) == node["port"])), {})
+                        if (row.get("pgdata") == configured if configured else int(row.get("port", 0)) == node["port"])), {})
     directory = Path(configured or found.get("pgdata") or node["data_directory"])
     control = directory / "global/pg_control"
     return {
@@ -72,7 +117,7 @@ def server(node: Json, configured: str) -> Json:
         "content": content(directory),
         "runs": bool(found.get("running")),
         "debian_starts": found.get("start") == "auto",
-        "system": str(int.from_bytes(control.read_bytes()[:8], sys.byteorder)) if control.exists() else None,
+        "system": str(int.from_bytes(read_bytes(control)[:8], sys.byteorder)) if control.exists() else None,
         "standby": (directory / "standby.signal").exists(),
         "of_cluster": (directory / "raftmgr.id").exists(),
     }
@@ -81,7 +126,7 @@ def server(node: Json, configured: str) -> Json:
 def status(node: Json) -> Json:
     deadline = time.monotonic() + SETTLE_S
     while True:
-        whole = json.loads(output(*node["rmctl"], "status", "--json") or "{}")
+        whole = json.loads(output(*node["rmctl"], "status", "--json", uid=node["uid"]) or "{}")
         serves = bool(whole.get("writable") and not whole.get("operation") and whole["node"]["hello_applied"])
         if serves or whole.get("state", "member") != "member" or time.monotonic() > deadline:
             break
@@ -102,10 +147,12 @@ def status(node: Json) -> Json:
 def instance(node: Json) -> Json:
     config = Path(node["config"])
     settings, unit, exported = {}, {}, {}
+    node["uid"] = uid_of("postgres")
     if config.exists():
-        settings = pairs(output(*node["rmctl"], "--dump-config"), "|")
         unit = pairs(output("systemctl", "show", "--timestamp=unix", node["unit"]), "=")
-        exported = pairs(output(*node["rmctl"], "config", "export"), " = ")
+        node["uid"] = uid_of(unit.get("User") or "postgres") or first_owner(config)
+        settings = pairs(output(*node["rmctl"], "--dump-config", uid=node["uid"]), "|")
+        exported = pairs(output(*node["rmctl"], "config", "export", uid=node["uid"]), " = ")
     state = Path(settings.get("state_directory") or node["state_directory"])
     member = pairs(read(state / "member"), " ")
     active = unit.get("ActiveState") in ("active", "activating", "reloading")
@@ -140,7 +187,7 @@ def stanza(name: str, is_repository: bool) -> Json:
     options = pairs(read(own), "=")
     info: Json = {}
     if is_repository and is_own:
-        said = output("runuser", "-u", "postgres", "--", "pgbackrest", f"--stanza={name}", "--output=json", "info")
+        said = output("pgbackrest", f"--stanza={name}", "--output=json", "info", uid=uid_of("postgres"))
         info = json.loads(said)[0] if said.startswith("[{") else {}
     history: list[Json] = [row for row in info.get("db", []) if row["repo-key"] == 1]
     newest = max(history, key=lambda row: int(row["id"])) if history else {}
@@ -157,7 +204,11 @@ def stanza(name: str, is_repository: bool) -> Json:
 
 
 def public_key(*paths: Path) -> str:
-    return " ".join("".join(map(read, paths)).split()[:2])
+    """The result goes into files of other hosts."""
+    key = " ".join("".join(map(read, paths)).split()[:2])
+    if key and not re.fullmatch(r"(ssh|ecdsa|sk)-[\w@.-]+ AAAA[\w+/=]+", key, re.ASCII):
+        sys.exit(f"{paths[0]} is not a public key of SSH")
+    return key
 
 
 def main() -> None:

@@ -197,6 +197,9 @@ def check_host(node: Json) -> None:
     else:
         require(not node["cluster_id"], f"{host} has the state of a member, but no {node['config']}: restore that file")
     if server and not node["absent"]:
+        # User postgres chooses both. They become arguments of root's commands, and a line of a file on the repository host.
+        require(re.fullmatch(r"\w[\w.-]*", server["name"] or "main") and server["directory"].isprintable(),
+                f"the name or the data directory of the server on {host} has characters that the role does not pass on")
         require(server["major"] == node["major"],
                 f"the server on {host} is PostgreSQL {server['major']}, not {node['major']}: correct postgresql or port")
 

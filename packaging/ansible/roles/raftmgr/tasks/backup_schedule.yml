@@ -16,7 +16,8 @@
     # Without a restart, archive_mode is still off. A later run or the timer then takes this backup.
     - name: Take the first backup
       ansible.builtin.command:
-        argv: [runuser, -u, postgres, --, pgbackrest, "--stanza={{ item.backup.stanza }}", --type=full, backup]
+        argv: "{{ raftmgr_as_postgres + ['pgbackrest', '--stanza=' ~ item.backup.stanza, '--type=full', 'backup'] }}"
+        stdin: " "
       loop: "{{ raftmgr_steps | selectattr('first') | list }}"
       loop_control:
         label: "{{ item.cluster }}"

@@ -1,7 +1,8 @@
 ---
 - name: Create or upgrade the stanza
   ansible.builtin.command:
-    argv: [runuser, -u, postgres, --, pgbackrest, "--stanza={{ item.stanza }}", "{{ item.command }}"]
+    argv: "{{ raftmgr_as_postgres + ['pgbackrest', '--stanza=' ~ item.stanza, item.command] }}"
+    stdin: " "
   loop: "{{ raftmgr_plan.stanza[inventory_hostname] | default([]) }}"
   loop_control:
     label: "{{ item.cluster }}"

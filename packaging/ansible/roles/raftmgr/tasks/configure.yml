@@ -1,14 +1,18 @@
 ---
 - name: Write the settings of the node
-  ansible.builtin.blockinfile:
-    path: "{{ item.config }}"
-    marker: "# {mark} Ansible"
-    block: "{{ raftmgr_clusters[item.cluster] | raftmgr_node_lines(inventory_hostname, item.defaults) }}"
-    validate: sh -c 'rmctl config check "$0" >&2' %s
+  ansible.builtin.command:
+    argv: "{{ raftmgr_put }}"
+    stdin: "{{ raftmgr_change | combine({'check': ansible_check_mode}) | to_json }}"
+  vars:
+    raftmgr_change:
+      path: "{{ item.config }}"
+      block: "{{ raftmgr_clusters[item.cluster] | raftmgr_node_lines(inventory_hostname, item.defaults) }}"
+      validate: [rmctl, config, check]
+  register: raftmgr_configured
+  changed_when: raftmgr_configured.stdout == "changed"
+  check_mode: false
   loop: "{{ raftmgr_steps }}"
   loop_control:
     label: "{{ item.cluster }}"
   when: item.configures
-  register: raftmgr_configured
-  diff: false
   no_log: true

@@ -54,12 +54,13 @@
     # The clone would keep it as old data. A server that has never run has no postmaster.opts.
     - name: Empty the directory of a server that was only made
       ansible.builtin.command:
-        argv: [sh, -c, "{{ raftmgr_script }}", sh, "{{ item.directory }}"]
+        argv: "{{ raftmgr_as_postgres + ['sh', '-c', raftmgr_script, 'sh', item.directory] }}"
+        stdin: " "
         removes: "{{ item.directory }}/PG_VERSION"
       vars:
         raftmgr_script: >-
           cd "$1" || exit; [ -e postmaster.opts ] || [ -e backup_label ] || [ -L pg_wal ] ||
-          find . -xdev -mindepth 1 ! -path './lost+found*' -delete
+          find . -xdev -mindepth 1 -maxdepth 1 ! -name 'lost+found*' -exec rm -rf --one-file-system {} +
       loop: "{{ raftmgr_steps }}"
       loop_control:
         label: "{{ item.cluster }}"
