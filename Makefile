@@ -630,7 +630,7 @@ tarball: ## build programs for other distributions with glibc 2.31 or newer, in 
 	@tools/tarball.sh $(VERSION)
 
 test-hosts: current-deb $(BUILD)/bin/writer $(BUILD)/bin/hang.so ## run the manual's commands for three hosts on new hosts with systemd (root; docs/internals/testing.md)
-	for script in $(or $(T),run quick-start sites clusters drill-timer replace-host routes administration standby deadlocks recipes); do \
+	for script in $(or $(T),run quick-start sites clusters drill-timer replace-host routes administration standby deadlocks recipes root-packaging); do \
 		tests/packages/$$script $(BUILD)/raftmgr_$(VERSION)_*.deb || exit; done
 
 .PHONY: test-hosts-patroni

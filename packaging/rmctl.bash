@@ -1,8 +1,10 @@
 # Completion of rmctl for bash. rmctl itself says what may follow.
 _rmctl() {
-    local IFS=$'\n'
-    # shellcheck disable=SC2207 # one word a line
-    COMPREPLY=($(compgen -W "$(rmctl debug complete "${COMP_LINE:0:COMP_POINT}" 2>/dev/null | cut -f 1)" -- \
-        "${COMP_WORDS[COMP_CWORD]}"))
+    local word
+    COMPREPLY=()
+    # Not "compgen -W", which would run a command in a word. Some words are names of folders that user postgres can make.
+    while IFS=$'\t' read -r word _; do
+        [[ $word == *[!A-Za-z0-9_.-]* || $word != "${COMP_WORDS[COMP_CWORD]}"* ]] || COMPREPLY+=("$word")
+    done < <(rmctl debug complete "${COMP_LINE:0:COMP_POINT}" 2>/dev/null)
 }
 complete -o default -F _rmctl rmctl

@@ -625,7 +625,23 @@ run() {
     done
 }
 
+# Root must not work in directories that another user can change, because it would follow that user's links.
+#
+# PostgreSQL refuses root anyway. A witness may stay root: it takes the directories that the image has given to postgres, unless
+# another user has left files there.
+check_root() {
+    [ "$(id -u)" = 0 ] || return 0
+    [ "$(read_variable REPMGR_NODE_TYPE data)" = witness ] || die "a node with data must not run as root: start it as user 1001"
+    for directory in "$VOLUME" "$ETC" "$RUN"; do
+        [ -d "$directory" ] || continue
+        [ -z "$(find -H "$directory" -xdev -mindepth 1 ! -user 0 -print -quit)" ] ||
+            die "$directory has files of another user, so this node must not run as root: start it as that user"
+        { chown 0:0 "$directory" && chmod go-w "$directory"; } || die "cannot give $directory to root: start the node as user 1001"
+    done
+}
+
 trap 'exit 0' TERM INT # the first process of a container ignores signals without a trap
+check_root
 read_variables
 mkdir -p "$VOLUME/log" "$STATE" "$SOCKETS" "$RUN"
 lock_volume

@@ -51,6 +51,7 @@ Requires(preun): grep
 Requires(preun): hostname
 Requires(preun): sed
 Requires(preun): systemd
+Requires(preun): util-linux
 Requires(postun): systemd
 Recommends:     logrotate
 Recommends:     (policycoreutils-python-utils if selinux-policy-targeted)

@@ -104,12 +104,12 @@ def packages():
     yield Test("packages/image", "make test-image", lacks=NO_ROOT or NO_X86)
     yield Test("hosts/rpm", "make test-hosts-rpm", HOSTS_BUILT, lacks=NO_HOSTS)
     for script in ("run", "quick-start", "sites", "clusters", "drill-timer", "replace-host", "routes", "administration",
-                   "standby", "deadlocks", "recipes"):
+                   "standby", "deadlocks", "recipes", "root-packaging"):
         yield Test(f"hosts/{script}", f"make test-hosts T={script}", HOSTS_BUILT, lacks=NO_HOSTS)
     for case in ("move", "old", "varied", "refusals", "kills", "reboots", "undos", "undo-reboots", "resumed",
                  "surprises", "losses"):
         yield Test(f"hosts/patroni/{case}", f"make test-hosts-patroni T={case}", HOSTS_BUILT, lacks=NO_HOSTS)
-    for part in ("fleet", "accidents", "disasters", "example", "later"):
+    for part in ("fleet", "accidents", "disasters", "example", "later", "links"):
         yield Test(f"hosts/ansible/{part}", f"make test-ansible T={part}", HOSTS_BUILT, lacks=NO_HOSTS)
     yield Test("hosts/major", "make test-hosts-major FROM=${FROM:-13} TO=${TO:-15}", lacks=NO_TWO_MAJORS)
     yield Test("hosts/patch-day", "make test-patch-day-hosts", HOSTS_BUILT, lacks=NO_HOSTS)
