@@ -41,7 +41,7 @@ class RecipeCluster(SmallWalCluster):
 
     def shell(self, node, command, places=None):
         """Runs a line of the page, and returns all that it has said."""
-        command = manual.with_places(command, {"runuser -u postgres -- ": "", **(places or {})})
+        command = manual.with_places(command, {"runuser -Pu postgres -- ": "", **(places or {})})
         done = node.host.run(["env", "PGUSER=postgres", f"PGHOST={node.host.path('sockets')}", f"PGPORT={node.pg_port}",
                               "sh", "-c", command], timeout_s=RESTORE_S)
         return " ".join((done.stdout + done.stderr).split())

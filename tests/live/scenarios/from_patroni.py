@@ -154,9 +154,7 @@ class PatroniCluster(Cluster):
             elif command == "systemctl enable --now raftmgrd":
                 node.start_daemon()
             elif words[0] == "runuser":
-                node.host.run(["env", f"PGHOST={node.host.path('sockets')}", *words[4:]])
-            elif words[0] == "patronictl":
-                node.host.run(words, timeout_s=WAIT_S)
+                node.host.run(["env", f"PGHOST={node.host.path('sockets')}", *words[4:]], timeout_s=WAIT_S)
             else:
                 self.follow_rmctl(node, words[1:])
 
