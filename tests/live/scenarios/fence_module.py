@@ -17,7 +17,7 @@ def stale_read(trial):
     thaw_and_read(trial)
 
 
-@scenario(durability=None, bare=BARE, patient=COMMITS_WAIT)
+@scenario(quick=True, durability=None, bare=BARE, patient=COMMITS_WAIT)
 def canceled_commit(stage, note):
     """a commit that waits for the standby is canceled or terminated: it stays hidden, and its repetition waits"""
     primary, receiver = found_with_stuck_standby(stage)
