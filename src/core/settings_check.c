@@ -3,11 +3,10 @@
  *
  * Every refusal says what is wrong and what to change. Bounds of single values are in settings.def.
  */
-#include "core/settings.h"
-
 #include "base/ip.h"
 #include "base/text.h"
 #include "base/words.h"
+#include "core/settings.h"
 #include "core/shell_quotes.h"
 
 #define LEASE_MARGIN_MS 1000 /* time for a stall of the Raft disk, beyond two elections and guard_kill_time */
@@ -68,11 +67,6 @@ bool name_is_plain(const char *name)
         if (*name <= ' ' || *name > '~' || strchr("\"'\\,*()", *name))
             return false;
     return true;
-}
-
-bool text_is_line(const char *text)
-{
-    return text[strcspn(text, "\n\r\v\f\x1b")] == '\0';
 }
 
 /* password= in any spelling (sslpassword too), or user:password@ of a URI. */

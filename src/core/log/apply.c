@@ -14,17 +14,6 @@ static bool proposer_current(const struct cluster *cluster, const struct command
     return proposer && proposer->start_no == command->start_no && command->start_no != 0;
 }
 
-rule_fn rules_of(enum command_kind kind)
-{
-    static const rule_fn rules[COMMAND_COUNT] = {
-#define COMMAND(number, kind, name, fields, rule) [number] = (rule),
-#include "core/log/commands.def"
-#undef COMMAND
-    };
-
-    return kind < COMMAND_COUNT ? rules[kind] : NULL;
-}
-
 static enum apply_result apply_run_rule(struct cluster *cluster, const struct command *command, char *reason)
 {
     rule_fn rule = rules_of(command->kind);

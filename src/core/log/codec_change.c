@@ -41,15 +41,6 @@ static void walk_made(struct walk *walk, struct made *made)
     walk_timeline(walk, &made->timeline_seen);
 }
 
-void walk_part(struct walk *walk, struct part *part)
-{
-    WALK_ENUM(walk, &part->work, PART_UNDO);
-    WALK_ENUM(walk, &part->data, DATA_LEFT);
-    WALK_ENUM(walk, &part->old, OLD_TO_REMOVE);
-    walk_bool(walk, &part->parcel);
-    walk_text(walk, part->failure, sizeof part->failure);
-}
-
 void walk_change(struct walk *walk, struct change *change)
 {
     walk_u64(walk, &change->at);

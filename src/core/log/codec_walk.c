@@ -406,3 +406,30 @@ void walk_slot_list(struct walk *walk, struct slot_list *list)
         walk_bool(walk, &list->awaited[i].covers);
     }
 }
+
+void walk_values(struct walk *walk, struct member_values *values)
+{
+    walk_u64(walk, &values->raft_id);
+    walk_member_settings(walk, &values->which, MEMBER_SET_LASTING);
+    walk_i32(walk, &values->priority);
+    walk_replication(walk, &values->manual, &values->replication);
+    walk_text(walk, values->location, sizeof values->location);
+}
+
+void walk_common(struct walk *walk, struct common_settings *common)
+{
+    for (enum common_setting which = 0; which < COMMON_COUNT; which++) {
+        size_t size;
+        char *field = common_field(common, which, &size);
+        walk_text(walk, field, size);
+    }
+}
+
+void walk_part(struct walk *walk, struct part *part)
+{
+    WALK_ENUM(walk, &part->work, PART_UNDO);
+    WALK_ENUM(walk, &part->data, DATA_LEFT);
+    WALK_ENUM(walk, &part->old, OLD_TO_REMOVE);
+    walk_bool(walk, &part->parcel);
+    walk_text(walk, part->failure, sizeof part->failure);
+}

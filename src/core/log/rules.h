@@ -28,7 +28,7 @@ void rules_drop_slot(struct cluster *cluster, const struct member *member);
  */
 const struct member *rules_find_stuck_removal(const struct cluster *cluster, const struct policy *next);
 
-/* apply.c: the rule of this kind of command; NULL: there is none. */
+/* rules_table.c: the rule of this kind of command; NULL: there is none. */
 rule_fn rules_of(enum command_kind kind);
 
 /* Shared by the rules. */
@@ -101,7 +101,7 @@ void rules_drop_log_key(struct cluster *cluster);
 void rules_end_reinit(struct cluster *cluster, const struct command *command, struct member *member,
                       const char *failure);
 
-/* rules_change.c: the open change enters a phase; it ends without COMMIT; an event tells of it. */
+/* rules_change_phase.c: the open change enters a phase; it ends without COMMIT; an event tells of it. */
 void rules_change_enter(struct cluster *cluster, enum change_phase phase);
 void rules_change_end(struct cluster *cluster, enum change_phase phase);
 void rules_change_record(struct cluster *cluster, const struct command *command, bool successful, const char *what,

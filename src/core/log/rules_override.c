@@ -240,18 +240,3 @@ void rules_overrides_hello(struct cluster *cluster, int32_t node_id)
     if (node_id == cluster->primary.node_id)
         cluster->operation.overrides.host_off = false;
 }
-
-bool overrides_keep_more(const struct cluster *cluster, struct timeline timeline, struct lsn lsn)
-{
-    const struct overrides *words = &cluster->operation.overrides;
-
-    return wal_held_cmp((struct wal_held){ .timeline = words->timeline, .end = words->lsn },
-                        (struct wal_held){ .timeline = timeline, .end = lsn }) > 0;
-}
-
-struct overrides overrides_kept(const struct cluster *cluster)
-{
-    const struct overrides *words = &cluster->operation.overrides;
-
-    return (struct overrides){ .timeline = words->timeline, .lsn = words->lsn };
-}

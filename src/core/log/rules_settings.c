@@ -5,28 +5,9 @@
  * The log does not know what a member's file says of a setting that an operator has set. So a setting that SETTINGS
  * gives back keeps its value until the member tells that of its file, by FILE_VALUES or by its next HELLO.
  */
-#include "core/log/rules.h"
-
 #include "core/log/blank.h"
+#include "core/log/rules.h"
 #include "core/shared_rules.h"
-
-void walk_values(struct walk *walk, struct member_values *values)
-{
-    walk_u64(walk, &values->raft_id);
-    walk_member_settings(walk, &values->which, MEMBER_SET_LASTING);
-    walk_i32(walk, &values->priority);
-    walk_replication(walk, &values->manual, &values->replication);
-    walk_text(walk, values->location, sizeof values->location);
-}
-
-void walk_common(struct walk *walk, struct common_settings *common)
-{
-    for (enum common_setting which = 0; which < COMMON_COUNT; which++) {
-        size_t size;
-        char *field = common_field(common, which, &size);
-        walk_text(walk, field, size);
-    }
-}
 
 void fields_settings(struct walk *walk, struct command *command)
 {
