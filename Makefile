@@ -74,7 +74,9 @@ LIBS_ALL = $(LIB_RAFT) $(LIB_UV) $(LIB_LZ4) $(LIB_TLS) $(LIB_PQ) $(LIB_JSON) $(L
 
 # Of two files, one takes the place of the other. The fence is a part of PostgreSQL's server: tools/fence.mk.
 LEFT_OUT := src/http/$(if $(filter no,$(HTTP)),server,absent).c src/fence/%
-sources = $(sort $(filter-out $(LEFT_OUT),$(wildcard src/$(1)/*.c src/$(1)/*/*.c)))
+# $(call below,FOLDERS,PATTERN) finds files at any depth, so that no check overlooks a new folder.
+below = $(if $(1),$(wildcard $(addsuffix /$(2),$(1))) $(call below,$(patsubst %/.,%,$(wildcard $(addsuffix /*/.,$(1)))),$(2)))
+sources = $(sort $(filter-out $(LEFT_OUT),$(call below,src/$(1),*.c)))
 objects = $(patsubst src/%.c,$(BUILD)/obj/%.o,$(call sources,$(1)))
 tests = $(patsubst tests/%.c,$(BUILD)/test/%.o,$(sort $(wildcard tests/$(1)/*.c)))
 
@@ -119,8 +121,8 @@ HELPER_FILES := $(wildcard tests/live/*.c tests/demo/*.c tests/bench/*.c)
 HELPERS := $(addprefix $(BUILD)/bin/,$(basename $(notdir $(HELPER_FILES))) disk.so hang.so)
 
 MAN_PAGES := $(sort $(wildcard docs/man/*.[158]))
-HEADERS := $(sort $(wildcard src/*/*.h src/*/*/*.h tests/*/*.h))
-C_FILES := $(sort $(wildcard src/*/*.c src/*/*/*.c tests/*/*.c))
+HEADERS := $(sort $(call below,src,*.h) $(wildcard tests/*/*.h))
+C_FILES := $(sort $(call below,src,*.c) $(wildcard tests/*/*.c))
 DOCUMENTS := $(sort $(wildcard *.md */*.md docs/*/*.md))
 
 .DEFAULT_GOAL := all
@@ -161,7 +163,7 @@ says = $(if $(V),,@echo '  $(1) $(patsubst $(BUILD)/%,%,$@)')
 # The warnings of an object are kept beside it. The checks compile such an object again, and use all others as they are.
 keep_warnings = 2>$@.warnings; code=$$?; cat $@.warnings >&2; [ -s $@.warnings ] || rm $@.warnings; exit $$code
 ifneq ($(WERROR),)
-$(patsubst %.warnings,%,$(wildcard $(BUILD)/obj/*/*.warnings $(BUILD)/obj/*/*/*.warnings $(BUILD)/test/*/*.warnings)): FORCE
+$(patsubst %.warnings,%,$(call below,$(BUILD)/obj $(BUILD)/test,*.warnings)): FORCE
 endif
 
 $(BUILD)/obj/%.o: src/%.c | need-deps $(COMMANDS)
@@ -236,10 +238,10 @@ $(BUILD)/obj/http/page.o $(BUILD)/lint/src/http/page.c.tidy: $(BUILD)/gen/http/p
 $(BUILD)/gen/%.sh.inc: src/%.sh
 	@mkdir -p $(@D)
 	@sed '/^ *#/d; s/[\\"]/\\&/g; s/.*/"&\\n"/' $< >$@
-$(COMMANDS): | $(patsubst src/%,$(BUILD)/gen/%.inc,$(wildcard src/*/*.sh src/*/*/*.sh))
+$(COMMANDS): | $(patsubst src/%,$(BUILD)/gen/%.inc,$(call below,src,*.sh))
 
 # The words that `rmctl report` lets pass.
-$(BUILD)/gen/cli/words.inc: tools/report-words.awk $(foreach kind,c h def,$(wildcard src/*/*.$(kind) src/*/*/*.$(kind)))
+$(BUILD)/gen/cli/words.inc: tools/report-words.awk $(foreach kind,c h def,$(call below,src,*.$(kind)))
 	@mkdir -p $(@D)
 	@LC_ALL=C awk -f $^ >$@.words && LC_ALL=C sort $@.words >$@ && rm $@.words
 $(BUILD)/obj/cli/report/redact.o $(BUILD)/lint/src/cli/report/redact.c.tidy: $(BUILD)/gen/cli/words.inc
@@ -253,7 +255,7 @@ $(COMMANDS): FORCE
 # --- checks that need no run -----------------------------------------------------------------------------------------
 
 layers: ## hold every include against tests/lint/layers.txt
-	@awk -f tests/lint/layers.awk tests/lint/layers.txt $(sort $(foreach kind,c h def,$(wildcard src/*/*.$(kind) src/*/*/*.$(kind))))
+	@awk -f tests/lint/layers.awk tests/lint/layers.txt $(sort $(foreach kind,c h def,$(call below,src,*.$(kind))))
 
 circles: $(call objects,*) ## no files call each other in a circle across folders, or in src/daemon, src/control and src/worker
 	@nm -A $(filter-out %/main.o,$^) | awk -v top=$(BUILD)/obj/ -f tests/lint/circles.awk
@@ -297,7 +299,7 @@ rmctl-page: $(BUILD)/bin/rmctl ## rmctl(1) has each command and option of `rmctl
 	@tests/lint/rmctl_page.py $<
 
 references: ## what comments and documents refer to exists: rules (R9), functions, tests, links, also in the installed manual
-	@awk -f tests/lint/references.awk $(C_FILES) $(HEADERS) $(sort $(wildcard src/*/*.def tests/live/scenarios/*.py)) \
+	@awk -f tests/lint/references.awk $(C_FILES) $(HEADERS) $(sort $(call below,src,*.def) $(wildcard tests/live/scenarios/*.py)) \
 		$(sort $(wildcard tests/live/helpers/*.py)) $(sort $(DOCUMENTS) packaging/ansible/README.md)
 	@rm -rf $(BUILD)/lint/doc && tools/install-docs.sh $(BUILD)/lint/doc
 	@awk -v links_only=1 -f tests/lint/references.awk $$(find $(BUILD)/lint/doc -name '*.md')
@@ -649,4 +651,4 @@ clean: ## remove what was built, but for the fetched libraft
 
 include tools/ansible.mk tools/arm64.mk tools/editor.mk tools/stops.mk tools/conditions.mk
 include tools/docs.mk tools/fuzz.mk tools/lint.mk tools/packages.mk tools/jepsen.mk tools/upgrade.mk tools/release.mk tools/soak.mk
--include $(wildcard $(BUILD)/obj/*/*.d $(BUILD)/obj/*/*/*.d $(BUILD)/test/*/*.d $(BUILD)/lint/*/*/*.d)
+-include $(call below,$(BUILD)/obj $(BUILD)/test,*.d) $(call below,$(BUILD)/lint,*.alone.d)

@@ -19,7 +19,7 @@ flags=$(strings cc "$@")
 server_flags=${server:+$(strings -isystem "$server" -Wno-unused-parameter)}
 unit_flags=$(strings "-I$unit")
 separator='['
-for file in src/*/*.[ch] src/*/*/*.[ch] tests/*/*.[ch]; do
+for file in $(find src -name '*.[ch]' | sort) tests/*/*.[ch]; do
     more=
     case $file in tests/*) more="\"-Itests\", \"-I${file%/*}\", " ;; esac
     case $file in

@@ -5,11 +5,15 @@ function complain(what) {
     bad++
 }
 
-# "core/*" in a list stands for core and all folders in it.
-function has(list, word,   top) {
-    top = word
-    sub(/\/.*/, "", top)
-    return index(" " list " ", " " word " ") > 0 || index(" " list " ", " " top "/* ") > 0
+# "core/*" in a list stands for core and all folders below it.
+function has(list, word) {
+    if (index(" " list " ", " " word " ") > 0)
+        return 1
+    do {
+        if (index(" " list " ", " " word "/* ") > 0)
+            return 1
+    } while (sub(/\/[^\/]*$/, "", word))
+    return 0
 }
 
 function folder(path) {
@@ -25,7 +29,9 @@ NR == FNR {
 }
 
 FNR == 1 {
-    layer = folder(substr(FILENAME, length("src/") + 1))
+    file = substr(FILENAME, length("src/") + 1)
+    layer = folder(file)
+    row = file in allowed ? file : layer
     files++
     if (!(layer in allowed))
         complain("layers.txt does not know the directory '" layer "'")
@@ -38,7 +44,7 @@ FNR == 1 {
         complain("include \"" quoted[2] "\" names no directory of src/")
     else if (quoted[2] ~ /\/(private|parts)\.h$/ && from != layer)
         complain("\"" quoted[2] "\" is private to " from "/")
-    else if (!has(allowed[layer], from))
+    else if (!has(allowed[row], from))
         complain(layer "/ may not include from " from "/: \"" quoted[2] "\"")
 }
 

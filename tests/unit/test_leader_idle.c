@@ -2,6 +2,7 @@
  * test_leader_idle.c - the leader while no operation is open: which members it suspects, which reports it believes, and
  * which changes wait for the end of the previous one. R11, R12, R34.
  */
+#include "core/leader/care/care.h"
 #include "core/leader/leader.h"
 #include "leader_views.h"
 

@@ -5,7 +5,6 @@
  * daemon answers and shows more WAL than the winner has. The wait is limited, because that node's disk may have failed.
  */
 #include "core/leader/leader.h"
-
 #include "core/wal_held.h"
 
 /* The node shows WAL that the winner lacks, and that the winner would not get as the old primary's tail. */

@@ -4,10 +4,8 @@
  * While the primary serves, the ordinary rules go on beside these. From SEAL on writes pause, so each wait has a limit,
  * unless the operator has asked for it.
  */
-#include "core/leader/leader.h"
-
-#include "base/text.h"
 #include "core/assess/writer.h"
+#include "core/leader/leader.h"
 #include "core/log/generation.h"
 
 #define SECOND_US INT64_C(1000000)

@@ -8,14 +8,6 @@
 #include "core/leader/leader.h"
 #include "core/leader/votes.h"
 
-enum raft_role leader_raft_role(const struct leader_turn *turn, uint64_t raft_id)
-{
-    for (uint32_t i = 0; i < turn->view->raft.server_count; i++)
-        if (turn->view->raft.servers[i].raft_id == raft_id)
-            return turn->view->raft.servers[i].role;
-    return RAFT_ROLE_NONE;
-}
-
 bool leader_voters_settled(const struct cluster *cluster, const struct assessment *members)
 {
     const struct report *report = assessment_report(members, cluster->primary.node_id);

@@ -4,11 +4,9 @@
  * A standby may be promoted if two things are true: the old primary has stopped writing, and the standby has the data.
  * Both are checked again each turn, from current reports.
  */
-#include "core/leader/leader.h"
-
 #include "core/assess/lag_limit.h"
 #include "core/assess/writer.h"
-#include "core/history.h"
+#include "core/leader/leader.h"
 #include "core/log/generation.h"
 
 #define FETCH_REPORT_US 5000000 /* for a standby that has copied WAL, until it reports again */

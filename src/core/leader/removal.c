@@ -25,7 +25,7 @@ static bool removal_leave_raft(struct leader_turn *turn, const struct member *me
     return true;
 }
 
-/* leader_keep_members() and keep_requirements() take the duties away. */
+/* leader_keep_members() and leader_keep_requirements() take the duties away. */
 static bool removal_has_no_duties(const struct leader_turn *turn, const struct member *member)
 {
     return member->being_removed && !turn->view->raft.changing && !cluster_requires(turn->cluster, member) &&

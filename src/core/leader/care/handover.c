@@ -1,7 +1,5 @@
 /* handover.c - a primary with a fault of its host gives way to a standby that is better off (node/service.h). */
-#include "core/leader/leader.h"
-
-#include "base/text.h"
+#include "core/leader/care/care.h"
 
 #define HANDOVER_MS 20000u
 #define UNREPLAYED_MAX_BYTES (256u << 20)

@@ -11,6 +11,7 @@
  *     the leader has just been away itself                 LEADER_AWAY                LEADER_AWAY
  *   renewals, but its reports or log entries are lost      PRIMARY_UNREACHED          NO_SUCCESSOR
  */
+#include "core/leader/care/care.h"
 #include "core/leader/leader.h"
 
 int64_t leader_sign_age_us(const struct leader_turn *turn)
@@ -60,11 +61,6 @@ static int64_t primary_silent_us(const struct leader_turn *turn)
         if (turn->cluster->members[i].node_id == turn->cluster->primary.node_id && turn->view->peers[i].report)
             return turn->view->peers[i].age_us;
     return turn->now_us - turn->view->leader_since_us;
-}
-
-bool leader_was_away(const struct leader_turn *turn)
-{
-    return turn->now_us < turn->view->silence.excused_until_us;
 }
 
 enum why leader_explain_signs(const struct leader_turn *turn)
