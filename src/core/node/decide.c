@@ -255,6 +255,31 @@ static void announce_directory(struct node_turn *turn)
         node_propose(turn, COMMAND_DIRECTORY)->directory.directory = view->directory;
 }
 
+void node_reserve_timeline(struct node_turn *turn)
+{
+    if (node_timeline_unknown(turn->cluster, &turn->view->pg) && turn->view->pg.state != PG_ABSENT &&
+        cluster_may_reserve(turn->cluster, turn->view->pg.timeline))
+        node_propose(turn, COMMAND_RESERVE)->reserve.timeline = turn->view->pg.timeline;
+}
+
+bool node_awaits_mark(struct node_turn *turn)
+{
+    if (!turn->plan->mark_unpermitted || turn->view->pg.state != PG_STOPPED)
+        return false;
+    node_because(turn, WHY_UNPERMITTED_PRIMARY, NULL);
+    turn->plan->wake_at_us = turn->now_us + 1000;
+    return true;
+}
+
+void node_keep_identity(struct node_turn *turn)
+{
+    struct node_plan *plan = turn->plan;
+
+    /* The mark of an unpermitted primary stays until a rewind or clone has succeeded. */
+    plan->forget_directory =
+        plan->forget_directory && plan->action.kind != ACT_NONE && !directory_is_unpermitted(turn->view->directory);
+}
+
 static void decide_role(struct node_turn *turn)
 {
     const struct cluster *cluster = turn->cluster;
@@ -378,16 +403,11 @@ static void decide_server(struct node_turn *turn)
 {
     node_report_lapse(turn);
     announce_directory(turn);
-    if (node_timeline_unknown(turn->cluster, &turn->view->pg) && turn->view->pg.state != PG_ABSENT &&
-        cluster_may_reserve(turn->cluster, turn->view->pg.timeline))
-        node_propose(turn, COMMAND_RESERVE)->reserve.timeline = turn->view->pg.timeline;
-    /* The mark counts from the next turn on. Nothing starts the server before, or reports its WAL. */
-    if (turn->plan->mark_unpermitted && turn->view->pg.state == PG_STOPPED) {
-        node_because(turn, WHY_UNPERMITTED_PRIMARY, NULL);
-        turn->plan->wake_at_us = turn->now_us + 1000;
+    node_reserve_timeline(turn);
+    if (node_awaits_mark(turn))
         return;
-    }
     decide_role(turn);
+    node_care_for_role(turn);
     node_follow_order(turn);
     node_take_data_back(turn);
     node_read_damaged_again(turn);
@@ -397,7 +417,7 @@ static void decide_server(struct node_turn *turn)
     else if (turn->view->restart == RESTART_CHECKPOINT || turn->view->restart == RESTART_STOP)
         decide_restart(turn);
     decide_smart_stop(turn);
-    node_leave(turn);
+    node_leave(turn, leave_is_worth_it(turn->view, turn->cluster, turn->now_us));
 }
 
 /*
@@ -559,6 +579,26 @@ bool node_order_guard(const struct cluster *cluster, const struct node_view *vie
     return plan->guard == WISH_PRIMARY && other && !passed;
 }
 
+void node_report_health(struct node_turn *turn)
+{
+    const struct node_view *view = turn->view;
+    const int64_t now_us = turn->now_us;
+    struct node_plan *plan = turn->plan;
+
+    /*
+     * A primary with a full disk, or that no client reaches, counts as healthy: it goes on until a standby can take
+     * over. So does one without transaction IDs, because no standby has any either, and for a while one that restarts.
+     */
+    bool restarts =
+        (view->restart == RESTART_STOP || view->restart == RESTART_START) && now_us < view->restart_until_us;
+    bool starts = node_acts(view, ACT_START_PRIMARY) && plan->trouble == TROUBLE_NONE &&
+                  now_us - view->acting_since_us < START_PATIENCE_US;
+    plan->healthy =
+        plan->healthy || restarts || starts ||
+        (view->pg.state == PG_PRIMARY && (plan->trouble == TROUBLE_NONE || plan->trouble == TROUBLE_NO_SPACE ||
+                                          plan->trouble == TROUBLE_NO_XIDS || plan->trouble == TROUBLE_UNHEARD));
+}
+
 void node_decide(const struct cluster *cluster, const struct node_view *view, int64_t now_us, struct node_plan *plan)
 {
     struct node_turn turn = {
@@ -579,19 +619,6 @@ void node_decide(const struct cluster *cluster, const struct node_view *view, in
     node_pace_action(&turn);
     report_grants(&turn);
     node_pace_proposals(&turn);
-    /* The mark of an unpermitted primary stays until a rewind or clone has succeeded. */
-    plan->forget_directory =
-        plan->forget_directory && plan->action.kind != ACT_NONE && !directory_is_unpermitted(view->directory);
-    /*
-     * A primary with a full disk, or that no client reaches, counts as healthy: it goes on until a standby can take
-     * over. So does one without transaction IDs, because no standby has any either, and for a while one that restarts.
-     */
-    bool restarts =
-        (view->restart == RESTART_STOP || view->restart == RESTART_START) && now_us < view->restart_until_us;
-    bool starts = node_acts(view, ACT_START_PRIMARY) && plan->trouble == TROUBLE_NONE &&
-                  now_us - view->acting_since_us < START_PATIENCE_US;
-    plan->healthy =
-        plan->healthy || restarts || starts ||
-        (view->pg.state == PG_PRIMARY && (plan->trouble == TROUBLE_NONE || plan->trouble == TROUBLE_NO_SPACE ||
-                                          plan->trouble == TROUBLE_NO_XIDS || plan->trouble == TROUBLE_UNHEARD));
+    node_keep_identity(&turn);
+    node_report_health(&turn);
 }

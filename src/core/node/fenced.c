@@ -446,9 +446,6 @@ void node_switchover_primary(struct node_turn *turn)
     }
     if (node_pg_runs(&view->pg)) {
         turn->plan->lease = true;
-        /* Its checkpoint or shutdown will not end. The leader begins a failover (leader_switchover()). */
-        if (node_trouble(turn) == TROUBLE_HUNG)
-            turn->plan->trouble = TROUBLE_HUNG;
         if (lease_valid(&view->lease, turn->cluster, turn->now_us)) {
             node_guard_by_lease(turn);
         } else if (view->pg.state == PG_PRIMARY && node_lease_missed(turn)) {
@@ -456,6 +453,8 @@ void node_switchover_primary(struct node_turn *turn)
             node_kill(turn, WHY_PRIMARY_NO_LEASE);
             return;
         }
+        /* If its checkpoint or shutdown does not end, the leader begins a failover (leader_switchover()). */
+        turn->care.trouble = TELLS_HANG;
         if (view->pg.state == PG_PRIMARY && view->checkpointed_for != operation->at)
             hand_over(turn, ACT_CHECKPOINT);
         else if (view->pg.state != PG_PRIMARY || !prepares_stop(turn))

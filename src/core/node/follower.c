@@ -289,7 +289,7 @@ void node_follower(struct node_turn *turn)
     const bool sends_wal = hold->node_id != 0 && hold->from == view->node_id; /* which needs the other node's slot */
     if (turn->plan->action.kind == ACT_NONE && state != FOLLOW_STARTING && (!hold->on || sends_wal) &&
         view->pg.state == PG_STANDBY && view->pg.answering)
-        (void)node_keep_slots(turn, WHY_STANDBY_SLOTS);
+        turn->care.chore = CHORE_FOLLOWER;
     follower_because(turn, state);
     follower_end_repair(turn);
 }

@@ -353,9 +353,7 @@ bool node_restarts_stuck(struct node_turn *turn)
     if (!memory.stuck.lasts || !node_primary_report(turn))
         return false;
     if (memory.stuck.server != turn->view->pg.postmaster_started_us) {
-        node_keep_standby(turn);
-        if (turn->plan->action.kind == ACT_NONE)
-            node_because_of(turn, WHY_WAL_DAMAGED, PROBLEM_STANDBY_DAMAGED, "a restart has not repaired its WAL");
+        turn->care.chore = CHORE_STUCK;
         return true;
     }
     if (node_is_last_copy(turn, GIVE_UP_SERVER) || node_awaits_comparison(turn))

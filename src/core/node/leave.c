@@ -22,8 +22,7 @@ static bool leave_holds_lease(const struct node_view *view, const struct cluster
            view->guard_kill_at_us > now_us;
 }
 
-/* A long lease of a server that does not serve would only delay the failover. */
-static bool leave_is_worth_it(const struct node_view *view, const struct cluster *cluster, int64_t now_us)
+bool leave_is_worth_it(const struct node_view *view, const struct cluster *cluster, int64_t now_us)
 {
     const struct pg_status *pg = &view->pg;
 
@@ -127,7 +126,7 @@ static bool leave_is_short_again(const struct node_turn *turn)
            view->lease.end_us <= turn->now_us + ttl_us && view->guard_kill_at_us <= view->lease.end_us;
 }
 
-void node_leave(struct node_turn *turn)
+void node_leave(struct node_turn *turn, bool worth_it)
 {
     const struct cluster *cluster = turn->cluster;
     const struct leave *leave = &turn->view->leave;
@@ -141,6 +140,6 @@ void node_leave(struct node_turn *turn)
         leave_propose_ttl(turn, leave->usual_ms, RESTORED_TEXT);
     else if (leave->lease_ms == 0 && cluster->lease_max_ms > cluster->policy.lease_ttl_ms && leave_is_short_again(turn))
         leave_propose_max(turn, cluster->policy.lease_ttl_ms);
-    if (leave->lease_ms != 0 && turn->now_us < leave->until_us && leave_is_worth_it(turn->view, cluster, turn->now_us))
+    if (leave->lease_ms != 0 && turn->now_us < leave->until_us && worth_it)
         leave_take_long_lease(turn);
 }

@@ -28,6 +28,8 @@ struct leave {
 void leave_begin(struct node_view *view, const struct cluster *cluster, uint32_t restart_ms, int64_t now_us);
 /* A command has changed the state. NULL: a snapshot has. Call it after node_observe_state(). */
 void leave_observe(struct node_view *view, const struct cluster *cluster, const struct command *command);
+/* Returns whether the primary serves under a lease. Otherwise a long lease would only delay the failover. */
+bool leave_is_worth_it(const struct node_view *view, const struct cluster *cluster, int64_t now_us);
 /* The daemon has its long lease, needs none, or cannot get one. */
 bool leave_is_over(const struct node_view *view, const struct cluster *cluster, int64_t now_us);
 /* The length of the lease as reports name it. The leader must not take a daemon that ends for one with a short lease.

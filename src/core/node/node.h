@@ -16,6 +16,28 @@
 #define SLOTS_AGAIN_US 1000000LL /* the pause after a failure, instead of SLOTS_EVERY_US */
 #define SLOTS_TRIES 5            /* failures in a row with the short pause */
 
+/* The work that a role leaves to node_care_for_role(), once nothing is left to do for safety. */
+enum chore {
+    CHORE_NOTHING,
+    CHORE_FORMER_SLOT, /* the primary loads no settings until the former server of a readmitted node is gone */
+    CHORE_PRIMARY,     /* the primary runs with the right settings */
+    CHORE_STAGGER,     /* the plan points the standby at the primary, and that may wait */
+    CHORE_STANDBY,     /* the standby is pointed at the primary, and has only its WAL */
+    CHORE_STUCK,       /* the same, but its replay stands at damaged WAL even after a restart */
+    CHORE_START,       /* the standby's server is starting */
+    CHORE_FOLLOWER,    /* the node of a standby cluster runs, and needs no action */
+};
+
+/* The faults of its server that a role lets the node report as trouble. */
+enum care_trouble { TELLS_NOTHING, TELLS_FULL_DISK, TELLS_HANG, TELLS_ALL };
+
+/* All zero while a role acts for safety, for example while it stops a server that may not write. */
+struct care_scope {
+    enum chore chore;
+    enum care_trouble trouble;
+    bool catches_up; /* the standby may get WAL from another standby */
+};
+
 /* What one call of node_decide() works on: the known facts, and the plan that grows. */
 struct node_turn {
     const struct cluster *cluster;
@@ -23,6 +45,7 @@ struct node_turn {
     const struct member *self;
     int64_t now_us;
     struct node_plan *plan;
+    struct care_scope care;
     bool other_system; /* the data directory is another PostgreSQL system's: the view shows no data */
 };
 
@@ -128,7 +151,7 @@ bool node_awaits_comparison(struct node_turn *turn);
 bool node_keeps_own_wal(struct node_turn *turn);
 /* Plans a checkpoint, after which the running primary does not need the WAL that it has lost. False: none is due. */
 bool node_rescues_commits(struct node_turn *turn, const struct pg_conf *conf);
-/* stagger.c: returns true while this detached standby lets others connect to the elected node first. */
+/* Returns true while this detached standby lets others connect to the elected node first. */
 bool node_awaits_other_standbys(struct node_turn *turn);
 /* in_place.c: the WAL of the stopped primary is complete. Otherwise the plan checks it, or asks for a failover. */
 bool node_may_start_in_place(struct node_turn *turn);
@@ -136,7 +159,7 @@ bool node_may_start_in_place(struct node_turn *turn);
 bool node_replayed_own_wal(const struct node_view *view, const struct cluster *cluster);
 /* catch_up.c: completes the plan of a standby that needs WAL which the primary lacks. */
 void node_catch_up(struct node_turn *turn);
-/* attached.c */
+/* Keeps the settings, the slots and the WAL receiver of a standby that is pointed at the primary. */
 void node_keep_standby(struct node_turn *turn);
 
 /* Puts the operator's order for this node before the plan of its role (reinit.c). */
@@ -154,8 +177,24 @@ void node_change_beside(struct node_turn *turn);
 /* The server of the elected node is on its new timeline, and that begins before the elected position. */
 bool node_promoted_early(const struct node_turn *turn);
 
+/* Does the work that the role has left in turn->care. */
+void node_care_for_role(struct node_turn *turn);
+/* Plans the checkpoints and the slots of a primary that runs with the right settings. */
+void node_keep_primary(struct node_turn *turn);
+/* Settings of the running primary. After a start in place they keep clients out until the standbys have its WAL. */
+void node_conf_primary(const struct node_turn *turn, struct pg_conf *conf);
 /* Why the running server should be replaced, if it should. */
 enum trouble node_trouble(const struct node_turn *turn);
+
+/* Proposes RESERVE for a timeline of this server that the log has not given out. */
+void node_reserve_timeline(struct node_turn *turn);
+/* Returns true in the turn that marks a stopped server's data as unpermitted. The mark counts from the next turn on, so
+ * nothing may start that server before, or report its WAL. */
+bool node_awaits_mark(struct node_turn *turn);
+/* Lets the complete plan remove the directory's identity only if its action begins now. */
+void node_keep_identity(struct node_turn *turn);
+/* Says in the complete plan whether the renewals of the lease count as signs of a healthy primary. */
+void node_report_health(struct node_turn *turn);
 
 /* Has a server restarted or replaced for a fault of its host (service.h). */
 void node_keep_serving(struct node_turn *turn);
@@ -168,8 +207,8 @@ bool node_module_is_closed(const struct node_turn *turn);
 /* Asks for the short lease, where the module allows it. */
 void node_module_shorten_lease(struct node_turn *turn);
 
-/* The proposals and the lease of a primary whose daemon ends, or has been away (leave.h). */
-void node_leave(struct node_turn *turn);
+/* The proposals and the lease of a primary whose daemon ends, or has been away. See leave_is_worth_it(). */
+void node_leave(struct node_turn *turn, bool worth_it);
 /* The guard's time to stop the server has come, its fast shutdown included. */
 bool node_guard_is_due(const struct node_view *view, const struct cluster *cluster, int64_t now_us);
 

@@ -398,7 +398,13 @@ static bool primary_misses_a_stop(const struct node_view *view)
     return false;
 }
 
-/* The housekeeping of a healthy primary, most urgent first. */
+void node_conf_primary(const struct node_turn *turn, struct pg_conf *conf)
+{
+    node_conf_detached(turn, conf);
+    conf->agent_only = turn->view->in_place && conf->sync_count > 0;
+}
+
+/* Puts the settings of the newest requirement in force on a primary that may go on. */
 static void keep_primary(struct node_turn *turn)
 {
     const struct node_view *view = turn->view;
@@ -406,12 +412,11 @@ static void keep_primary(struct node_turn *turn)
 
     if (view->pg.conf_present && sync_set_names_former(turn->cluster, &view->pg)) {
         /* With the new settings, the former server would confirm commits under the node's name (R7). */
-        if (!node_keep_slots(turn, WHY_PRIMARY_SLOTS))
-            node_because(turn, WHY_PRIMARY_SLOTS, "the former server of a readmitted node is still connected: stop it");
+        turn->care.chore = CHORE_FORMER_SLOT;
+        node_because(turn, WHY_PRIMARY_SLOTS, "the former server of a readmitted node is still connected: stop it");
         return;
     }
-    node_conf_detached(turn, &conf);
-    conf.agent_only = view->in_place && conf.sync_count > 0;
+    node_conf_primary(turn, &conf);
     if (node_rescues_commits(turn, &conf))
         return;
     if (!view->pg.conf_present) {
@@ -420,7 +425,19 @@ static void keep_primary(struct node_turn *turn)
     } else if (!conf_current(&view->pg, &conf) || !view->pg.conf_loaded) {
         (void)node_want(turn, ACT_CONFIGURE, RELOAD_TIMEOUT_US, &conf);
         node_because(turn, WHY_PRIMARY_CONFIGURE, NULL);
-    } else if (listening_fault(&view->listening) != LISTENING_UNKNOWN) {
+    } else {
+        turn->care.chore = CHORE_PRIMARY;
+        node_because(turn, WHY_PRIMARY, NULL);
+    }
+}
+
+void node_keep_primary(struct node_turn *turn)
+{
+    const struct node_view *view = turn->view;
+    struct pg_conf conf;
+
+    node_conf_primary(turn, &conf);
+    if (listening_fault(&view->listening) != LISTENING_UNKNOWN) {
         node_because(turn, WHY_PRIMARY, "no connection to PostgreSQL is possible");
     } else if (view->sync.version == conf.requirement_version && view->sync.checkpoint_needed &&
                !view->sync.checkpoint_done) {
@@ -501,7 +518,7 @@ static void primary_running(struct node_turn *turn)
     }
     if (view->lease.end_us != 0 && give_up_us < turn->plan->wake_at_us)
         turn->plan->wake_at_us = give_up_us;
-    turn->plan->trouble = node_trouble(turn);
+    turn->care.trouble = TELLS_ALL;
     if (turn->cluster->pause == PAUSE_ENDING && node_guard_armed(turn) && !turn->view->pause_noted)
         node_propose(turn, COMMAND_PAUSE)->pause = (struct command_pause){
             .state = PAUSE_OFF,
@@ -511,8 +528,6 @@ static void primary_running(struct node_turn *turn)
     keep_primary(turn);
     node_module_shorten_lease(turn);
     turn->plan->module_closed = node_module_is_closed(turn);
-    if (turn->plan->module_closed && turn->plan->action.kind == ACT_NONE)
-        node_because(turn, WHY_PRIMARY, "its lease is not renewed, so the fence module keeps its clients waiting");
 }
 
 static void primary_down(struct node_turn *turn)

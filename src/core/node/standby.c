@@ -362,9 +362,9 @@ static void follow_or_rework(struct node_turn *turn)
 
     switch (node_follows_predecessor(turn) ? COMPARE_FOLLOW : standby_compare_wal(turn)) {
     case COMPARE_FOLLOW:
-        if (standby_awaits_identity(turn) || node_awaits_replay(turn) || node_awaits_comparison(turn) ||
-            node_awaits_other_standbys(turn))
+        if (standby_awaits_identity(turn) || node_awaits_replay(turn) || node_awaits_comparison(turn))
             break;
+        turn->care.chore = CHORE_STAGGER;
         node_conf_follow(turn, &conf);
         (void)node_want(turn, ACT_CONFIGURE, RELOAD_TIMEOUT_US, &conf);
         node_because(turn, WHY_STANDBY_FOLLOW, NULL);
@@ -458,8 +458,7 @@ void node_standby(struct node_turn *turn)
         return;
     }
     turn->plan->guard = WISH_STANDBY;
-    if (view->service.report.hindered & HINDERED(DISK))
-        turn->plan->trouble = TROUBLE_NO_SPACE;
+    turn->care.trouble = TELLS_FULL_DISK;
     if (rewinding && node_pg_runs(&view->pg)) {
         /*
          * The rewind itself runs this server. After an unclean stop, the server first finishes its crash recovery,
@@ -495,14 +494,14 @@ void node_standby(struct node_turn *turn)
         if (!standby_is_attached(turn))
             follow_or_rework(turn);
         else if (!node_restarts_stuck(turn))
-            node_keep_standby(turn);
+            turn->care.chore = CHORE_STANDBY;
         break;
     case PG_STARTING:
     case PG_PRIMARY:
     case PG_UNKNOWN:
         standby_await_start(turn);
-        node_free_start(turn);
+        turn->care.chore = CHORE_START;
         break;
     }
-    node_catch_up(turn);
+    turn->care.catches_up = true;
 }
