@@ -257,7 +257,7 @@ $(COMMANDS): FORCE
 layers: ## hold every include against tests/lint/layers.txt
 	@awk -f tests/lint/layers.awk tests/lint/layers.txt $(sort $(foreach kind,c h def,$(call below,src,*.$(kind))))
 
-circles: $(call objects,*) ## no files call each other in a circle across folders, or in src/daemon, src/control and src/worker
+circles: $(call objects,*) ## no files call each other in a circle across folders, or in src/core, src/daemon, src/control and src/worker
 	@nm -A $(filter-out %/main.o,$^) | awk -v top=$(BUILD)/obj/ -f tests/lint/circles.awk
 
 observers: $(call objects,base) $(call objects,guard) $(call objects,pg) ## nothing that src/pg/status calls changes a file

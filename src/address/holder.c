@@ -11,7 +11,7 @@
 #include "address/server.h"
 #include "base/link.h"
 #include "base/log.h"
-#include "core/node/address.h"
+#include "core/node/facts/address.h"
 
 #define SECOND_US INT64_C(1000000)
 #define RENEW_US (SECOND_US / 2)

@@ -1,8 +1,8 @@
 /*
  * hindrance.h - what keeps a new client from committing on a node, or would if that node were the primary.
  *
- * Each node finds its own (node/service.h). From their reports follow the verdict of status and of the health checks
- * (operate/verdict.h), and a handover to a standby that is better off (leader/handover.c).
+ * Each node finds its own (node/state/service.h). From their reports follow the verdict of status and of the health
+ * checks (operate/verdict.h), and a handover to a standby that is better off (leader/care/handover.c).
  */
 #ifndef RAFTMGR_CORE_HINDRANCE_H
 #define RAFTMGR_CORE_HINDRANCE_H

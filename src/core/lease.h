@@ -87,7 +87,7 @@ struct lease_holder {
     int64_t sent_us;         /* when the open renewal was sent first: the lease counts from then */
     int64_t repeated_us;     /* and when it was sent last */
     int64_t length_us;       /* of the open renewal */
-    int64_t wanted_us;       /* of the next renewals, where that is not lease_ttl (node/leave.h); otherwise 0 */
+    int64_t wanted_us;       /* of the next renewals, where that is not lease_ttl (node/state/leave.h); otherwise 0 */
     int64_t kill_time_us;    /* guard_kill_time when it was begun */
     uint64_t config_version; /* the voters whose grants count for the open renewal */
     uint32_t grant_count;

@@ -63,15 +63,15 @@ struct pg_conf {
     char sync_slots[MEMBERS_MAX][NAME_SIZE];
     char awaited_slots[MEMBERS_MAX * 44]; /* those that consumers of failover slots wait for; "": sync_slots */
     bool no_archive;                      /* restore_command is off; `source` differs then, and this is not read back */
-    bool connects_once;                   /* the server does not connect again by itself (node/follower.c); read back */
-    bool copy_slots;                      /* a standby copies the primary's logical failover slots */
-    bool leaves_awaited;                  /* without either, pg_failover_slots waits for what the operator has listed */
-    bool keeps_copies;                    /* it sends feedback for such slots, also while it does not copy them */
-    uint64_t requirement_version;         /* of the requirement in the log: noted in the file as a comment, read back */
-    struct token token;                   /* the token under which the file was written: noted and read back as well */
-    bool agent_only;                      /* only raftmgrd itself can connect (after a start in place: R22) */
-    uint32_t apply_delay_ms;              /* recovery_min_apply_delay */
-    uint64_t cloned_for; /* this data was cloned for the reinit with this `at`: noted, read back; 0: none */
+    bool connects_once;           /* the server does not connect again by itself (node/roles/follower.c); read back */
+    bool copy_slots;              /* a standby copies the primary's logical failover slots */
+    bool leaves_awaited;          /* without either, pg_failover_slots waits for what the operator has listed */
+    bool keeps_copies;            /* it sends feedback for such slots, also while it does not copy them */
+    uint64_t requirement_version; /* of the requirement in the log: noted in the file as a comment, read back */
+    struct token token;           /* the token under which the file was written: noted and read back as well */
+    bool agent_only;              /* only raftmgrd itself can connect (after a start in place: R22) */
+    uint32_t apply_delay_ms;      /* recovery_min_apply_delay */
+    uint64_t cloned_for;          /* this data was cloned for the reinit with this `at`: noted, read back; 0: none */
 };
 
 /* How many replication slots and walsenders other programs leave for the cluster's standbys. */

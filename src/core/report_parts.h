@@ -17,7 +17,7 @@ struct fence_report {
     bool unserved;    /* format 5, the replaced winner: its promotion has failed before any client could commit */
 };
 
-/* What a node has found out about its own WAL (core/node/high_water.h). */
+/* What a node has found out about its own WAL (core/node/state/high_water.h). */
 struct wal_check {
     struct wal_point end; /* where it ends; 0: not known, or the WAL is growing */
     bool is_short;        /* it ends before a position that the node had flushed */
@@ -41,7 +41,7 @@ enum trouble {
     TROUBLE_FAILED = 6,    /* winner: the promotion failed. Primary: it may not start in place */
     TROUBLE_NO_SPACE = 7,  /* primary, standby: no room in the data directory */
     TROUBLE_NO_XIDS = 8,   /* primary: it refuses writes until VACUUM has set transaction IDs free */
-    TROUBLE_UNHEARD = 9,   /* primary: it asks for a failover (node/service.h). In format 1: READ_ONLY */
+    TROUBLE_UNHEARD = 9,   /* primary: it asks for a failover (node/state/service.h). In format 1: READ_ONLY */
 };
 
 /* Whether parameters of PostgreSQL wait for a restart. */
@@ -89,7 +89,7 @@ enum primary_doubt {
     DOUBT_WRITING = 3,   /* it hangs, or has flushed no WAL since it lost the standby */
 };
 
-/* See node/waiting.h. */
+/* See node/report/waiting.h. */
 struct wait_report {
     char name[NAME_SIZE];     /* of the row in wait.def; "": the node waits for nothing */
     uint32_t left_ms;         /* until its limit; 0: none, or not known */

@@ -1,4 +1,4 @@
-/* slot_plan.h - the orders for the slots of a server, which node/slots.h makes and an action carries out. */
+/* slot_plan.h - the orders for the slots of a server, which node/care/slots.h makes and an action carries out. */
 #ifndef RAFTMGR_CORE_SLOT_PLAN_H
 #define RAFTMGR_CORE_SLOT_PLAN_H
 
@@ -37,7 +37,7 @@ struct slot_plan {
     struct archive_record record; /* is saved first: the slot for the archive follows it */
     bool saves_record;
     bool checkpoint;       /* WAL is given up, and a checkpoint has to remove it */
-    uint64_t copies_lag;   /* unless this is 0, the process that copies logical slots is woken (node/logical.h) */
+    uint64_t copies_lag;   /* unless this is 0, the process that copies logical slots is woken (node/state/logical.h) */
     enum slot_deed others; /* before a start: the mark for each failover slot without an order */
     uint32_t count;
     struct slot_order orders[SLOT_ORDERS_MAX]; /* not cleared beyond count */

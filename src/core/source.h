@@ -2,7 +2,7 @@
  * source.h - the source of a standby cluster: a server or a WAL archive that this cluster follows but does not manage.
  *
  * Each data node asks the source itself. The node writes a question, raftmgr-worker takes a look, and source_judge()
- * says what the look means. log/following.h has the agreed state, and node/follower.c the consequences.
+ * says what the look means. log/following.h has the agreed state, and node/roles/follower.c the consequences.
  */
 #ifndef RAFTMGR_CORE_SOURCE_H
 #define RAFTMGR_CORE_SOURCE_H

@@ -1,6 +1,7 @@
 /*
- * wal_ports.h - how the plan for WAL (node/wal_care.h) reaches pg_wal and the archive: real in src/pg, simulated in
- * tests/sim. None of these functions decides anything. Those with an int return 0 or a negative code; err may be NULL.
+ * wal_ports.h - how the plan for WAL (node/state/wal_care.h) reaches pg_wal and the archive: real in src/pg, simulated
+ * in tests/sim. None of these functions decides anything. Those with an int return 0 or a negative code; err may be
+ * NULL.
  */
 #ifndef RAFTMGR_CORE_WAL_PORTS_H
 #define RAFTMGR_CORE_WAL_PORTS_H

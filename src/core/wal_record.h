@@ -28,7 +28,8 @@ struct wal_lookup {
     } result;
     struct wal_record record;
     struct lsn shutdown; /* the record is a shutdown checkpoint, and begins here; 0: it is another one */
-    /* MISSING, for the record of the node's own mark: the signs of why the segment is gone (core/node/continuity.h). */
+    /* MISSING, for the record of the node's own mark: the signs of why the segment is gone
+     * (core/node/state/continuity.h). */
     int64_t started_us; /* wall clock of the last start of a postmaster; 0: not known */
     bool slotless;      /* no replication slot of another node holds any WAL */
     bool by_postmaster; /* the last start was a postmaster's, and not one in single-user mode; false: not known */
@@ -58,7 +59,7 @@ struct wal_answer {
     struct wal_record record;
 };
 
-/* The part of a report by which members compare their WAL (core/node/comparison.h). */
+/* The part of a report by which members compare their WAL (core/node/state/comparison.h). */
 struct comparison_report {
     struct wal_record last; /* the others look for this record */
     bool stuck;             /* standby: it cannot replay the record after that one */

@@ -86,14 +86,14 @@ struct archive_record {
     bool own;
 };
 
-/* A status query shows the mode. The rest is what the member has made of earlier ones (node/wal_care.h). */
+/* A status query shows the mode. The rest is what the member has made of earlier ones (node/state/wal_care.h). */
 struct archive_status {
     enum archive_mode mode;
     struct archive_mark mark;
     bool own;                  /* this server made the mark, as the primary */
     int64_t lacks_since_us;    /* standby: since when it lacks segments from the mark on; 0: it has them all */
     bool has_spare;            /* the state directory has a copy of the file that the mark doubts */
-    struct wal_range searched; /* the gap for which pg_wal was last searched (node/gap.h), */
+    struct wal_range searched; /* the gap for which pg_wal was last searched (node/facts/gap.h), */
     struct wal_range held;     /* and the first to the last segment of it that were found */
     uint32_t waiting;          /* files that wait for the archiver */
     int64_t stalled_since_us;  /* since when files wait, and none was archived; 0: the archiver gets on */

@@ -8,7 +8,7 @@
 #include "base/our_file.h"
 #include "base/rand.h"
 #include "core/member_settings.h"
-#include "core/node/dead_tablespace.h"
+#include "core/node/facts/dead_tablespace.h"
 #include "daemon/common/event_log.h"
 #include "daemon/common/manager_begin.h"
 #include "daemon/membership/distrust.h"

@@ -1,5 +1,5 @@
 /*
- * high_water_file.h - keeps the high-water mark (core/node/high_water.h) in the file "high-water" of the state
+ * high_water_file.h - keeps the high-water mark (core/node/state/high_water.h) in the file "high-water" of the state
  * directory.
  *
  * The mark rises several times a second, so a thread writes it, and the daemon's loop never waits for that disk.
@@ -8,7 +8,7 @@
 #define RAFTMGR_DAEMON_HIGH_WATER_FILE_H
 
 #include "base/err.h"
-#include "core/node/high_water.h"
+#include "core/node/state/high_water.h"
 
 /* A file that is missing or damaged gives no mark. */
 struct high_water high_water_file_read(const char *state_directory);

@@ -4,6 +4,7 @@
  * It also tries new TCP connections: the primary to each standby's server, and all other members to the primary's. An
  * open connection proves nothing, because firewalls usually accept established connections before any other rule.
  */
+#include "core/node/facts/listening.h"
 #include "member/parts.h"
 
 #define TRY_EVERY_US INT64_C(1500000) /* times the number of members, which limits the load on the primary */

@@ -1,6 +1,8 @@
 /* following.c - see following.h. */
 #include "member/following.h"
 
+#include "core/node/facts/source_watch.h"
+#include "core/node/observe/observe.h"
 #include "member/parts.h"
 
 uint64_t manager_try_source(struct manager *manager, const struct source_link *link, const struct pg_status *pg)

@@ -17,7 +17,11 @@
 #include "core/log/check.h"
 #include "core/log/codec.h"
 #include "core/log/proposal.h"
-#include "core/node/unguarded.h"
+#include "core/node/facts/facts.h"
+#include "core/node/facts/permission.h"
+#include "core/node/gate/gate.h"
+#include "core/node/gate/unguarded.h"
+#include "core/node/observe/observe.h"
 
 #include <stdarg.h>
 

@@ -169,7 +169,7 @@ void manager_farewell(struct manager *manager, int64_t now_us);
 /*
  * The agreed state. Before this member's own HELLO is applied, this is only what its Raft log says. That log may lack
  * entries, and the other members may not have agreed to its newest ones. So people see this state, and it only
- * decides whether a server without a guard has to stop (core/node/unguarded.h).
+ * decides whether a server without a guard has to stop (core/node/gate/unguarded.h).
  */
 const struct cluster *manager_known_cluster(const struct manager *manager);
 

@@ -1,4 +1,6 @@
 /* outside.c - what the other parts of the daemon read of the manager, and what they ask of it. */
+#include "core/node/facts/leave.h"
+#include "core/node/observe/observe.h"
 #include "member/parts.h"
 
 struct manager_snapshot manager_snapshot(const struct manager *manager)

@@ -7,7 +7,7 @@
 
 #include "core/assess/contact.h"
 #include "core/leader/outage.h"
-#include "core/node/wal_care.h"
+#include "core/node/care/wal_care.h"
 #include "member/following.h"
 #include "member/manager.h"
 

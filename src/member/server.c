@@ -1,5 +1,8 @@
 /* server.c - what the adapter says about this member's PostgreSQL: its status, and how an action has ended. */
 #include "base/path.h"
+#include "core/node/facts/damage.h"
+#include "core/node/facts/facts.h"
+#include "core/node/observe/observe.h"
 #include "member/parts.h"
 
 static void note_state(struct manager *manager, const struct pg_status *seen)

@@ -1,5 +1,6 @@
 /* tails.c - sends and receives the offers of a tail (core/tail.h). If one is lost, the elected node asks for the tail.
  */
+#include "core/node/facts/tail.h"
 #include "member/parts.h"
 
 void manager_offer_tails(struct manager *manager)

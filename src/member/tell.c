@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "core/log/apply.h"
+#include "core/node/facts/confirmed.h"
 
 static void tell_replay(struct manager *manager)
 {

@@ -2,6 +2,7 @@
 #include "member/parts.h"
 
 #include "base/shell.h"
+#include "core/node/facts/trail.h"
 
 #define ATTEMPT_AGAIN_US INT64_C(60000000)
 #define SAVE_AGAIN_US 1000000

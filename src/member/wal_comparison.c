@@ -1,6 +1,11 @@
-/* wal_comparison.c - reads the records that core/node/comparison.h and the high-water mark ask for, and saves WAL. */
+/* wal_comparison.c - reads the records that core/node/state/comparison.h and the high-water mark ask for, and saves
+ * WAL. */
 #include "member/parts.h"
 
+#include "core/node/facts/comparison.h"
+#include "core/node/facts/continuity.h"
+#include "core/node/facts/high_water.h"
+#include "core/node/observe/observe.h"
 #include "core/wal_files.h"
 
 static struct wal_lookup comparison_read(struct manager *manager, struct timeline timeline, struct lsn end)

@@ -1,5 +1,6 @@
-/* wal_steps.c - carries out the plan for pg_wal and the archive (core/node/wal_care.h), by the ports for WAL. */
-#include "core/node/gap.h"
+/* wal_steps.c - carries out the plan for pg_wal and the archive (core/node/state/wal_care.h), by the ports for WAL. */
+#include "core/node/facts/gap.h"
+#include "core/node/observe/observe.h"
 #include "member/wal_work.h"
 
 #define REGULAR_US INT64_C(1000000)

@@ -2,6 +2,7 @@
 #include "member/parts.h"
 
 #include "base/log.h"
+#include "core/node/observe/observe.h"
 
 bool manager_is_behind(const struct manager *manager)
 {

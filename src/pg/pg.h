@@ -120,7 +120,8 @@ void pg_schema_rest(struct pg *pg);
  * called before the last one's details_done(). Takes some seconds at most. */
 void pg_details(struct pg *pg, bool with_size);
 
-/* pg_wal and the archive, for the plan of core/node/wal_care.h. They are valid until pg_close(). pg may be NULL. */
+/* pg_wal and the archive, for the plan of core/node/state/wal_care.h. They are valid until pg_close(). pg may be NULL.
+ */
 struct wal_ports pg_wal_ports(struct pg *pg);
 /* The ports find_record(), explain_missing(), save_wal() and saving_result() of member/ports.h. */
 struct wal_lookup pg_find_record(const struct pg *pg, struct wal_point end);

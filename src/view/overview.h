@@ -14,7 +14,7 @@
 #include "core/assess/slot_outlook.h"
 #include "core/headline.h"
 #include "core/leader/upgrade.h"
-#include "core/node/wal_report.h"
+#include "core/node/report/wal_report.h"
 #include "view/notes.h"
 #include "view/status.h"
 

@@ -2,6 +2,7 @@
 #include "view/parts.h"
 
 #include "base/shell.h"
+#include "core/node/facts/others_wal.h"
 
 #define NO_STREAM "does not stream from the primary: "
 

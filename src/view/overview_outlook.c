@@ -90,7 +90,7 @@ static struct electable outlook_permit(const struct member *member)
 
 /*
  * The most advanced standby may not become primary, and no other node can copy its WAL. A server that was stopped to
- * read its end of WAL cannot send any (core/node/closed.c). So the failover waits for the operator (G6).
+ * read its end of WAL cannot send any (core/node/steps/closed.c). So the failover waits for the operator (G6).
  */
 static void say_barred_standby(struct notes *list, const struct status_facts *facts, const struct leader_plan *plan)
 {

@@ -2,7 +2,7 @@
 #
 # Two files are in a circle when each can be reached from the other by calls. Pointers to functions do not count: through
 # them a part tells its owner what has happened, and need not know it. A circle may not leave its folder of src/, and there
-# is none in the folders named here.
+# is none in src/core and the other folders named here.
 
 BEGIN {
     split("base control control/requests daemon daemon/common daemon/hooks daemon/keepers daemon/membership " \
@@ -19,6 +19,10 @@ function top_folder(file) {
 function folder(file) {
     sub(/\/[^\/]*$/, "", file)
     return file
+}
+
+function is_strict(file) {
+    return top_folder(file) == "core" || folder(file) in strict
 }
 
 {
@@ -67,7 +71,7 @@ END {
             right = files[j]
             if (!((left, right) in reaches) || !((right, left) in reaches))
                 continue
-            if (top_folder(left) == top_folder(right) && !(folder(left) in strict) && !(folder(right) in strict))
+            if (top_folder(left) == top_folder(right) && !is_strict(left) && !is_strict(right))
                 continue
             print "src/" left ".c and src/" right ".c call each other in a circle" > "/dev/stderr"
             bad++

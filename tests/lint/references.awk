@@ -38,9 +38,9 @@ function note_rules(text,    name, before) {
     }
 }
 
-# races.md, src/core/lease.c: files are told by their last name.
+# races.md, src/core/lease.c: documents are told by their last name, and source files by the end of their path.
 function note_files(text) {
-    while (match(text, /[A-Za-z0-9_-]+\.md|[a-z0-9_-]+\.[ch]/)) {
+    while (match(text, /[A-Za-z0-9_-]+\.md|([a-z0-9_-]+\/)*[a-z0-9_-]+\.[ch]/)) {
         if (substr(text, RSTART + RLENGTH, 1) !~ /[A-Za-z0-9_]/)
             mentions[++mention_count] = FILENAME ":" FNR "\t" substr(text, RSTART, RLENGTH)
         text = substr(text, RSTART + RLENGTH)
@@ -67,8 +67,9 @@ FNR == 1 {
     end_paragraph()
     document = FILENAME ~ /\.md$/
     name = FILENAME
-    sub(/.*\//, "", name)
-    names[name] = 1
+    do
+        names[name] = 1
+    while (sub(/^[^\/]*\//, "", name))
     suite = FILENAME
     if (!sub(/.*tests\/unit\/test_/, "", suite) || !sub(/\.c$/, "", suite))
         suite = ""

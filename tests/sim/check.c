@@ -3,7 +3,7 @@
 #include "core/log/apply.h"
 #include "core/log/blank.h"
 #include "core/log/codec.h"
-#include "core/node/address.h"
+#include "core/node/facts/address.h"
 #include "log.h"
 #include "world.h"
 
@@ -308,7 +308,7 @@ static void check_address(struct host *host)
         check_fail(host->world, "G1", "n%u has the virtual address for longer than its lease", host->index + 1);
 }
 
-/* A daemon that has no HELLO yet takes a pause in its Raft log for real, agreed or not (core/node/unguarded.h). */
+/* A daemon that has no HELLO yet takes a pause in its Raft log for real, agreed or not (core/node/gate/unguarded.h). */
 static bool check_logs_pause(const struct host *host)
 {
     const struct cluster *logged = manager_known_cluster(&host->manager);

@@ -3,7 +3,7 @@
 #define RAFTMGR_TESTS_SIM_HOST_H
 
 #include "core/admit.h"
-#include "core/node/view.h"
+#include "core/node/state/view.h"
 #include "wal.h"
 
 struct host;

@@ -2,6 +2,7 @@
 #include "plant.h"
 
 #include "core/log/codec.h"
+#include "core/node/facts/facts.h"
 #include "world.h"
 
 static const struct {

@@ -2,8 +2,9 @@
 #ifndef RAFTMGR_TEST_COMPARISON_BENCH_H
 #define RAFTMGR_TEST_COMPARISON_BENCH_H
 
+#include "core/node/decide.h"
 #include "core/node/memory.h"
-#include "core/node/node.h"
+#include "core/node/state/turn.h"
 #include "node_states.h"
 #include "ranking_bench.h"
 #include "standby_view.h"

@@ -3,7 +3,11 @@
 #define RAFTMGR_TEST_FOLLOWER_BENCH_H
 
 #include "agreed_following.h"
-#include "core/node/follower.h"
+#include "core/node/decide.h"
+#include "core/node/facts/source_watch.h"
+#include "core/node/observe/observe.h"
+#include "core/node/report/report.h"
+#include "core/node/roles/follower.h"
 
 #define SECOND INT64_C(1000000)
 #define OWN_END 9000

@@ -3,7 +3,7 @@
 #define RAFTMGR_NODE_VIEWS_H
 
 #include "core/node/memory.h"
-#include "core/node/node.h"
+#include "core/node/steps/conf.h"
 #include "node_states.h"
 #define SECOND 1000000LL
 #define NOW (1000 * SECOND)

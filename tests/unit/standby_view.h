@@ -4,6 +4,9 @@
 
 #include "agreed_steps.h"
 #include "core/node/decide.h"
+#include "core/node/facts/slots.h"
+#include "core/node/observe/observe.h"
+#include "core/node/report/report.h"
 
 /* A member whose HELLO is applied, whose guard runs, and whose server the test describes. */
 static inline struct node_view standby_view(const struct cluster *cluster, int32_t node_id,

@@ -5,6 +5,7 @@
  */
 #include "agreed_steps.h"
 #include "core/node/decide.h"
+#include "core/node/facts/slots.h"
 
 static struct command hello_after_restart(const struct cluster *cluster, int32_t node_id)
 {

@@ -1,5 +1,10 @@
 /* test_comparison.c - different WAL is kept and does not rank, and the last good copy stays (G3.22 to G3.25). */
 #include "comparison_bench.h"
+#include "core/assess/last_copy.h"
+#include "core/node/facts/comparison.h"
+#include "core/node/facts/damage.h"
+#include "core/node/facts/high_water.h"
+#include "core/node/observe/observe.h"
 
 static const struct wal_lookup nothing;
 static uint32_t segment_bytes = 4096;

@@ -1,6 +1,11 @@
 /* test_comparison_steps.c - each condition by which a node names, looks up, reports and saves records of WAL. */
 #include "agreed_following.h"
 #include "comparison_bench.h"
+#include "core/node/facts/comparison.h"
+#include "core/node/facts/damage.h"
+#include "core/node/observe/observe.h"
+#include "core/node/roles/roles.h"
+#include "core/node/steps/await.h"
 
 /* Each case changes something about the running standby B. */
 #define WITH(...) (begin_standby(PG_STANDBY), __VA_ARGS__)

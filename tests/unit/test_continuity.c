@@ -2,6 +2,13 @@
  * G3.25). */
 #include "agreed_following.h"
 #include "comparison_bench.h"
+#include "core/node/facts/continuity.h"
+#include "core/node/facts/high_water.h"
+#include "core/node/facts/keeping.h"
+#include "core/node/observe/observe.h"
+#include "core/node/report/report.h"
+#include "core/node/roles/roles.h"
+#include "core/node/steps/keep.h"
 
 #define UNCHANGED (void)0
 #define SELF bench.cluster.members[1]

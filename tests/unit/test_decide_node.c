@@ -6,6 +6,7 @@
  */
 #include <stdlib.h>
 
+#include "core/node/facts/facts.h"
 #include "node_views.h"
 
 /*

@@ -3,9 +3,10 @@
  * new identity. R37.
  */
 #include "agreed_steps.h"
-#include "core/node/lineage.h"
+#include "core/node/decide.h"
+#include "core/node/facts/lineage.h"
 #include "core/node/memory.h"
-#include "core/node/node.h"
+#include "core/node/steps/conf.h"
 
 #define NOW 1000000000LL
 

@@ -1,6 +1,7 @@
 /* test_final_gate.c - the gate drops what would give up a last copy, never delays fencing, and no rule relies on it. */
 #include "agreed_following.h"
 #include "comparison_bench.h"
+#include "core/node/gate/gate.h"
 
 static struct member *self(void)
 {

@@ -1,4 +1,8 @@
 /* test_follower_steps.c - each condition of a standby cluster's node: when it detaches, connects, stops or repairs. */
+#include "core/node/care/care.h"
+#include "core/node/facts/facts.h"
+#include "core/node/facts/unpermitted.h"
+#include "core/node/roles/roles.h"
 #include "follower_bench.h"
 
 /* Each case changes something about the bench, lets the node look at the source, and names its action and its state. */
@@ -27,9 +31,17 @@ static void look_now(void)
     source_observe_look(&view, &cluster, &inquiry, &look, now_us);
 }
 
+static void follow(void)
+{
+    struct node_turn *turn = new_turn();
+
+    node_follower(turn);
+    node_care_for_role(turn);
+}
+
 static bool does(enum act_kind kind, enum source_state state)
 {
-    node_follower(new_turn());
+    follow();
     return plan.action.kind == kind && plan.source == state;
 }
 
@@ -283,7 +295,7 @@ static bool copies_from(int32_t node_id, uint64_t until)
 {
     begin_hold();
     cluster.following.hold = (struct hold){ true, false, node_id, B, { { AGREED_TIMELINE }, { until } } };
-    node_follower(new_turn());
+    follow();
     return plan.source == FOLLOW_HELD && plan.action.conf.upstream == B;
 }
 

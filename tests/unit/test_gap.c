@@ -1,7 +1,7 @@
 /* test_gap.c - which WAL the holder of a gap in the archive gives up (G8.5). */
 #include "unit.h"
 
-#include "core/node/gap.h"
+#include "core/node/facts/gap.h"
 
 #define MB (UINT64_C(1) << 20)
 

@@ -1,4 +1,5 @@
 /* test_high_water.c - a node with less WAL than it had is noticed, and is not elected (G3.19, G3.21). */
+#include "core/node/facts/high_water.h"
 #include "core/node/memory.h"
 #include "daemon/high_water_file.h"
 #include "node_states.h"

@@ -1,4 +1,7 @@
 /* test_leave.c - the long lease of a primary whose daemon ends, and the way back, in both formats. */
+#include "core/node/facts/leave.h"
+#include "core/node/facts/permission.h"
+#include "core/node/observe/observe.h"
 #include "node_views.h"
 
 #define MS 1000LL

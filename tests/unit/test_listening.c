@@ -1,4 +1,6 @@
 /* test_listening.c - which failed connections of a standby point to a fault of the primary's host. */
+#include "core/node/facts/listening.h"
+#include "core/node/observe/observe.h"
 #include "node_views.h"
 
 static struct node_view view;

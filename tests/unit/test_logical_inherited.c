@@ -1,7 +1,9 @@
 /* test_logical_inherited.c - a delayed standby advances the copies that 0.7.0 has made, until its next start. */
 #include "unit.h"
 
-#include "core/node/node.h"
+#include "core/node/decide.h"
+#include "core/node/facts/logical_standby.h"
+#include "core/node/steps/retain.h"
 #include "standby_view.h"
 
 #define DELAY_MS 3600000

@@ -2,7 +2,10 @@
 #include "unit.h"
 
 #include "core/log/rules.h"
-#include "core/node/node.h"
+#include "core/node/care/care.h"
+#include "core/node/decide.h"
+#include "core/node/facts/logical_primary.h"
+#include "core/node/observe/observe.h"
 #include "standby_view.h"
 
 #define SECOND INT64_C(1000000)

@@ -3,9 +3,9 @@
 
 #include "agreed_following.h"
 #include "core/assess/slot_outlook.h"
-#include "core/node/node.h"
-#include "core/node/slots.h"
-#include "core/node/wal_report.h"
+#include "core/node/care/slots.h"
+#include "core/node/facts/logical_standby.h"
+#include "core/node/steps/retain.h"
 #include "standby_view.h"
 
 #define SECOND INT64_C(1000000)

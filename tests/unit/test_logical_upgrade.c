@@ -2,7 +2,8 @@
 #include "unit.h"
 
 #include "agreed_change.h"
-#include "core/node/node.h"
+#include "core/node/care/care.h"
+#include "core/node/decide.h"
 #include "standby_view.h"
 
 #define LISTED cluster.slots.slots[0]

@@ -2,8 +2,8 @@
 #include "unit.h"
 
 #include "core/history.h"
-#include "core/node/gap.h"
-#include "core/node/wal_report.h"
+#include "core/node/facts/gap.h"
+#include "core/node/report/wal_report.h"
 #include "core/source.h"
 #include "core/wal_files.h"
 

@@ -1,6 +1,6 @@
 /* test_manager.c - what the leader's member remembers of the primary from turn to turn. */
 #include "core/epoch.h"
-#include "core/node/node.h"
+#include "core/node/facts/facts.h"
 #include "status_world.h"
 
 /*

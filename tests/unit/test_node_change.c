@@ -1,7 +1,8 @@
 /* test_node_change.c - what a standby does with its data while an upgrade is sealed, or after it as a delayed one. */
 #include "agreed_change.h"
+#include "core/node/decide.h"
 #include "core/node/memory.h"
-#include "core/node/node.h"
+#include "core/node/observe/observe.h"
 #include "core/operate/survivor.h"
 
 #define SECOND INT64_C(1000000)

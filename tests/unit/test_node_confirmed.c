@@ -4,8 +4,10 @@
 #include "agreed_members.h"
 #include "agreed_steps.h"
 #include "core/log/codec.h"
+#include "core/node/decide.h"
 #include "core/node/memory.h"
-#include "core/node/node.h"
+#include "core/node/observe/observe.h"
+#include "core/node/steps/keep.h"
 #include "standby_view.h"
 
 #define NOW INT64_C(1000000000)

@@ -1,6 +1,7 @@
 /* test_node_follower.c - when a node of a standby cluster connects, when it gives up WAL, and which lag it reports. */
 #include "follower_bench.h"
 
+#include "core/node/facts/facts.h"
 #include "core/node/memory.h"
 #include "core/skipped.h"
 

@@ -1,4 +1,6 @@
 /* test_node_module.c - grace and short lease: only for a running primary that has said that its module is in force. */
+#include "core/node/facts/permission.h"
+#include "core/node/gate/gate.h"
 #include "node_views.h"
 
 #define MS 1000LL

@@ -2,6 +2,8 @@
  * test_node_plans.c - plans of a member for special situations: a lease that is not renewed, a server that another
  * program started, foreign connections, new slots and addresses. R7.
  */
+#include "core/node/facts/slots.h"
+#include "core/node/gate/gate.h"
 #include "held_lease.h"
 
 /*

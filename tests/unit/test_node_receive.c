@@ -2,6 +2,7 @@
  * test_node_receive.c - when raftmgrd receives WAL in place of a delayed standby's server, and how the end of that WAL
  * becomes known. And when the queries of a standby that receives nothing are ended.
  */
+#include "core/node/facts/slots.h"
 #include "node_views.h"
 #include "standby_view.h"
 

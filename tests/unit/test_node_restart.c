@@ -1,4 +1,7 @@
 /* test_node_restart.c - an operator restarts PostgreSQL on a node: rmctl restart. */
+#include "core/node/facts/listening.h"
+#include "core/node/facts/slots.h"
+#include "core/node/observe/observe.h"
 #include "held_lease.h"
 
 /* The server has the settings that its role wants, and nothing else to do. */

@@ -1,8 +1,10 @@
-/* test_node_upstream.c - from which server a standby receives WAL (core/node/upstream.c). C should stream from B. */
+/* test_node_upstream.c - from which server a standby receives WAL (core/node/facts/upstream.c). C should stream from B.
+ */
 #include "unit.h"
 
 #include "agreed_steps.h"
 #include "core/node/decide.h"
+#include "core/node/facts/facts.h"
 #include "core/node/memory.h"
 #include "standby_view.h"
 

@@ -1,6 +1,8 @@
 /* test_node_walsenders.c - when a primary stops waiting for a standby that confirms nothing. */
 #include "agreed_steps.h"
+#include "core/node/facts/walsenders.h"
 #include "core/node/memory.h"
+#include "core/node/observe/observe.h"
 #include "pg/status/health.h"
 
 #define CONFIRMED 1000

@@ -1,5 +1,5 @@
 /* test_offers.c - status offers a command only with evidence, and only while the command would be accepted. */
-#include "core/node/no_stream.h"
+#include "core/node/report/no_stream.h"
 #include "core/operate/offers.h"
 #include "core/operate/outage.h"
 #include "core/operate/reinit.h"

@@ -1,4 +1,5 @@
 /* test_problem_names.c - the faults that users alert on appear in status under their public names. */
+#include "core/node/observe/observe.h"
 #include "status_world.h"
 #include "view/overview.h"
 

@@ -7,7 +7,8 @@
  */
 #include "agreed_steps.h"
 #include "core/node/decide.h"
-#include "core/node/repair.h"
+#include "core/node/facts/repair.h"
+#include "core/node/observe/observe.h"
 #include "standby_view.h"
 
 #define SECOND 1000000LL

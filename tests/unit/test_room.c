@@ -5,6 +5,7 @@
 #include "agreed_steps.h"
 #include "core/leader/decide.h"
 #include "core/node/decide.h"
+#include "core/node/observe/observe.h"
 
 #define SECOND 1000000LL
 #define NOW (1000 * SECOND)

@@ -1,9 +1,12 @@
 /* test_slots.c - the orders for replication slots, and what status says about slots and the archive. G7.10, G8. */
 #include "unit.h"
 
-#include "core/node/slots.h"
-#include "core/node/wal_care.h"
-#include "core/node/wal_report.h"
+#include "core/node/care/slots.h"
+#include "core/node/care/wal_care.h"
+#include "core/node/facts/others_wal.h"
+#include "core/node/facts/slots.h"
+#include "core/node/observe/observe.h"
+#include "core/node/report/wal_report.h"
 #include "node_views.h"
 
 #define MB (UINT64_C(1) << 20)

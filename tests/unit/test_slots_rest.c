@@ -1,7 +1,8 @@
 /* test_slots_rest.c - the regular pass over the slots waits only on a server at rest that has nothing to repair. */
 #include "unit.h"
 
-#include "core/node/slots.h"
+#include "core/node/care/slots.h"
+#include "core/node/facts/slots.h"
 #include "node_views.h"
 
 static struct cluster cluster;

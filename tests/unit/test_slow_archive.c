@@ -1,7 +1,9 @@
 /* test_slow_archive.c - when a standby's restore_command is turned off, so that the server streams. */
-#include "core/node/slow_archive.h"
+#include "core/node/state/slow_archive.h"
 
-#include "core/node/node.h"
+#include "core/node/care/care.h"
+#include "core/node/decide.h"
+#include "core/node/observe/observe.h"
 #include "unit.h"
 
 static struct slow_archive slow;

@@ -2,8 +2,11 @@
 #include "base/disk_counters.h"
 #include "core/leader/flaps.h"
 #include "core/log/proposal.h"
-#include "core/node/dead_tablespace.h"
+#include "core/node/facts/dead_tablespace.h"
+#include "core/node/facts/stall.h"
+#include "core/node/facts/walsenders.h"
 #include "core/node/memory.h"
+#include "core/node/observe/observe.h"
 #include "node_views.h"
 
 #define LIMIT (20 * SECOND)

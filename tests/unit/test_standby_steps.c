@@ -1,5 +1,14 @@
 /* test_standby_steps.c - each condition under which a standby is reconfigured, restarted, rewound or cloned. */
 #include "comparison_bench.h"
+#include "core/node/care/care.h"
+#include "core/node/facts/damage.h"
+#include "core/node/gate/gate.h"
+#include "core/node/observe/observe.h"
+#include "core/node/roles/roles.h"
+#include "core/node/steps/conf.h"
+#include "core/node/steps/copy.h"
+#include "core/node/steps/keep.h"
+#include "core/node/steps/steps.h"
 
 #define UNCHANGED (void)0
 
@@ -145,7 +154,14 @@ static void wal_that_the_primary_could_not_compare_is_kept(void)
     CU_ASSERT(node_keeps_data(new_turn()) && plan.why == WHY_STANDBY_LAST_COPY);
 }
 
-#define WITHOUT_WAL(...) WITH(lose_wal(), __VA_ARGS__, node_standby(new_turn()), plan.action.kind)
+static enum act_kind standby_action(struct node_turn *turn)
+{
+    node_standby(turn);
+    node_care_for_role(turn);
+    return plan.action.kind;
+}
+
+#define WITHOUT_WAL(...) WITH(lose_wal(), __VA_ARGS__, standby_action(new_turn()))
 
 static void missing_wal_replaces_only_whole_data_from_a_running_primary(void)
 {

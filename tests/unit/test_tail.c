@@ -1,9 +1,11 @@
-/* test_tail.c - the old primary's last WAL: when it is asked for (core/node/tail.c), and its pages (wal_tail.h). */
+/* test_tail.c - the old primary's last WAL: when it is asked for (core/node/facts/tail.c), and its pages (wal_tail.h).
+ */
 #include "base/file.h"
 #include "host_files.h"
 #include "node_views.h"
 
 #include "base/path.h"
+#include "core/node/facts/tail.h"
 #include "pg/files/formats.h"
 #include "pg/files/wal_tail.h"
 

@@ -1,5 +1,5 @@
 /* test_unguarded.c - a new daemon stops a primary that has no guard when no lease can be left, and no other server. */
-#include "core/node/unguarded.h"
+#include "core/node/gate/unguarded.h"
 
 #include "agreed_steps.h"
 #include "unit.h"

@@ -2,6 +2,7 @@
 #include "any_command.h"
 #include "core/leader/votes.h"
 #include "core/log/blank.h"
+#include "core/node/facts/trail.h"
 #include "core/untrusted.h"
 #include "net/cipher.h"
 #include "standby_view.h"

@@ -12,7 +12,7 @@
 
 #include "base/path.h"
 #include "core/leader/outage.h"
-#include "core/node/wal_report.h"
+#include "core/node/report/wal_report.h"
 #include "view/notes.h"
 #include "view/overview.h"
 

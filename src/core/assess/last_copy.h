@@ -26,7 +26,7 @@ enum last_copy {
     LAST_COPY_FORKED,     /* its WAL differs from the primary's on one timeline */
     LAST_COPY_OF_WAL,     /* the primary could not recover from a crash */
     LAST_COPY_OF_COMMITS, /* it has confirmed commits that an election has lost */
-    LAST_COPY_UNCOMPARED, /* the primary may never have had its last record (node/continuity.h) */
+    LAST_COPY_UNCOMPARED, /* the primary may never have had its last record (node/state/continuity.h) */
     LAST_COPY_OF_PAGES,   /* the primary has a damaged page */
 };
 

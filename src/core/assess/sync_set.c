@@ -92,7 +92,7 @@ bool sync_set_catches_up(const struct cluster *cluster, const struct assessed *r
 /* Standbys of a later rank are named only while too few others confirm commits. */
 enum sync_rank {
     SYNC_PREFERRED,
-    SYNC_CASCADED, /* it streams from the primary while S names it (node/upstream.c) */
+    SYNC_CASCADED, /* it streams from the primary while S names it (node/facts/upstream.c) */
     SYNC_UNFIT,    /* if the primary were lost, a failover could wait for its report for ever */
     SYNC_EXCLUDED, /* nosync, or delayed: named with durability = strict only */
     SYNC_LEAVING,  /* it is about to be cloned anew: likewise */

@@ -28,6 +28,13 @@ static void leader_idle(struct leader_turn *turn)
     leader_because(turn, leader_explain_signs(turn), NULL);
 }
 
+static void leader_idle_following(struct leader_turn *turn)
+{
+    if (!leader_follow(turn) && !leader_remove_members(turn) && !leader_keep_members(turn) &&
+        !leader_raise_format(turn))
+        leader_because(turn, WHY_CLUSTER_FOLLOWS, NULL);
+}
+
 static void leader_operate(struct leader_turn *turn)
 {
     if (turn->cluster->operation.kind == OPERATION_FAILOVER)
@@ -35,7 +42,7 @@ static void leader_operate(struct leader_turn *turn)
     else if (turn->cluster->operation.kind == OPERATION_SWITCHOVER)
         leader_switchover(turn);
     else if (cluster_follows(turn->cluster))
-        leader_follow(turn);
+        leader_idle_following(turn);
     else
         leader_idle(turn);
     if (wait_of_why(turn->plan->why) == WAIT_SWITCHOVER)

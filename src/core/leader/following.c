@@ -41,16 +41,14 @@ static bool following_frees_repair(struct leader_turn *turn)
 }
 
 /* A hold ends by itself, because the command that has begun it may have been interrupted. */
-void leader_follow(struct leader_turn *turn)
+bool leader_follow(struct leader_turn *turn)
 {
-    if (!turn->cluster->following.hold.on) {
-        if (!following_frees_repair(turn) && !leader_remove_members(turn) && !leader_keep_members(turn) &&
-            !leader_raise_format(turn))
-            leader_because(turn, WHY_CLUSTER_FOLLOWS, NULL);
-    } else if (leader_wait(turn,
-                           wait_since(WAIT_SOURCE_HELD, &turn->cluster->policy, turn->view->operation_since_us))) {
+    if (!turn->cluster->following.hold.on)
+        return following_frees_repair(turn);
+    if (leader_wait(turn, wait_since(WAIT_SOURCE_HELD, &turn->cluster->policy, turn->view->operation_since_us))) {
         leader_because(turn, WHY_CLUSTER_HELD, NULL);
     } else {
         (void)following_propose(turn, STEP_HOLD);
     }
+    return true;
 }

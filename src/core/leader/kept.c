@@ -67,7 +67,7 @@ bool leader_keeps_standby(struct leader_turn *turn, const struct report *primary
     if (wanted->k >= newest->k || wanted->k >= cluster->policy.synchronous_count ||
         cluster->policy.durability == DURABILITY_ASYNC)
         return false;
-    /* No client could commit with a lower k either. The stall has its own limit (core/node/stall.h). */
+    /* No client could commit with a lower k either. The stall has its own limit (core/node/state/stall.h). */
     if (primary->wait.doubt == DOUBT_WRITING)
         return true;
     for (const struct assessed *row = members->members; row < members->members + members->count; row++) {

@@ -43,8 +43,8 @@ bool leader_awaits_more_wal(struct leader_turn *turn, uint32_t avoid, struct lsn
 /* format.c: proposes the next format once all members can read it. True if this decides the turn. */
 bool leader_raise_format(struct leader_turn *turn);
 
-/* following.c: the turn in a standby cluster. */
-void leader_follow(struct leader_turn *turn);
+/* following.c: ends a hold or a repair in a standby cluster. True if this decides the turn. */
+bool leader_follow(struct leader_turn *turn);
 /* Ends a demotion whose primary has reported a clean stop. False: the stop was not clean. */
 bool leader_seals_demotion(struct leader_turn *turn, const struct report *old);
 

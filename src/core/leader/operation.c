@@ -221,7 +221,7 @@ static void begin_fetch(struct leader_turn *turn, const struct ranking *ranking,
         return;
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         const struct report *report = turn->plan->members.members[i].report;
-        /* A server that was stopped to read its end of WAL receives nothing (node/closed.c). */
+        /* A server that was stopped to read its end of WAL receives nothing (node/steps/closed.c). */
         if (among >> i & 1 && ranking->verdicts[i] == VERDICT_BEHIND && report && report->pg_state == PG_STANDBY &&
             history_contains(&furthest->history, ranking->timeline, report->fence.timeline, report->fence.end) &&
             (!best || fetch_prefers(turn, report, best, ranking->furthest)))

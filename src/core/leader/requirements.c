@@ -26,7 +26,7 @@ static bool standby_is_excused(const struct leader_turn *turn)
 /*
  * Returns whether enough standbys are just switching to the timeline of a new primary. Their streams pause for that.
  * A change of the synchronous set would compete with the first commits, or let them go on without a standby.
- * A standby that has reported its WAL in this failover counts too, because it may wait its turn (node/stagger.c).
+ * A standby that has reported its WAL in this failover counts too, because it may wait its turn (node/care/stagger.c).
  */
 static bool standbys_are_attaching(const struct leader_turn *turn, const struct requirement *newest, int64_t at_us)
 {

@@ -11,6 +11,11 @@
 
 /* A value would be blanked, or is. */
 bool blank_finds_secret(const struct shared_parameters *shared);
+/*
+ * Blanks `value`, which is the place of row->value, and returns whether it had a secret. What stays is what the events
+ * show to every user of a host.
+ */
+bool blank_value(const struct shared_parameter *row, char *value);
 void blank_cluster(struct cluster *cluster);
 /* Appends an encoded command, or an encoded state, without its secrets. False: the bytes cannot be read. */
 bool blank_encoded(const uint8_t *bytes, size_t length, bool state, struct buf *to);

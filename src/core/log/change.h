@@ -6,7 +6,7 @@
  * an ordinary election follows. Members, keys, settings, tokens and the numbers of timelines go on.
  *
  * The agreed state also says what each node still has to do, so no node needs to remember it. rules_change.c and
- * rules_generation.c have the rules, core/leader/change.c and core/node/change.c decide.
+ * rules_generation.c have the rules, core/leader/change.c and core/node/roles/change.c decide.
  */
 #ifndef RAFTMGR_CORE_LOG_CHANGE_H
 #define RAFTMGR_CORE_LOG_CHANGE_H

@@ -2,7 +2,7 @@
  * reinit.h - an operator's order about the data of one member: `rmctl node reinit` and `rmctl node cleanup`.
  *
  * The order stays in the agreed state until the member's daemon reports its end. So it outlives rmctl, that daemon and
- * the primary. core/operate/reinit.h says when it may be given, and core/node/reinit.c carries it out.
+ * the primary. core/operate/reinit.h says when it may be given, and core/node/roles/reinit.c carries it out.
  */
 #ifndef RAFTMGR_CORE_LOG_REINIT_H
 #define RAFTMGR_CORE_LOG_REINIT_H

@@ -1,5 +1,6 @@
 /*
- * rules_keep.c - KEEP: the proposer's data directory has confirmed commits that the primary lacks (node/confirmed.h).
+ * rules_keep.c - KEEP: the proposer's data directory has confirmed commits that the primary lacks
+ * (node/state/confirmed.h).
  *
  * From then on each member's status says so, also while that node is down, until the directory is replaced or elected.
  */

@@ -384,7 +384,8 @@ void fields_lease_max(struct walk *walk, struct command *command)
     walk_u64(walk, &command->lease_max.policy_version);
 }
 
-/* The primary's daemon ends (node/leave.h). The new policy_version makes every earlier wish to lower lease_max void. */
+/* The primary's daemon ends (node/state/leave.h). The new policy_version makes every earlier wish to lower lease_max
+ * void. */
 static enum apply_result raise_lease_max(struct cluster *cluster, const struct command *command, char *reason)
 {
     const struct member *proposer = cluster_member_by_raft(cluster, command->raft_id);

@@ -1,8 +1,11 @@
 /* memory.c - see memory.h. */
 #include "core/node/memory.h"
 
-#include "core/node/node.h"
-#include "core/node/wal_report.h"
+#include "core/node/facts/facts.h"
+#include "core/node/facts/high_water.h"
+#include "core/node/facts/permission.h"
+#include "core/node/facts/slots.h"
+#include "core/node/observe/observe.h"
 
 #define DETACH_TRIES 3
 #define CASCADE_PATIENCE_US INT64_C(5000000)

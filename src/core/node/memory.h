@@ -54,25 +54,4 @@ enum identity_change {
 enum identity_change node_observe_result(struct node_view *view, const struct cluster *cluster,
                                          const struct pg_result *result, int64_t now_us);
 
-/* Notes the walsenders of a status query before its result is stored. Part of node_observe_status(). */
-void node_observe_walsenders(struct node_view *view, const struct cluster *cluster, const struct pg_status *seen,
-                             int64_t now_us);
-/* This walsender of the newest status query has waited too long for a confirmation: without any reply, failure_timeout.
- */
-bool node_walsender_hangs(const struct node_view *view, const struct cluster *cluster,
-                          const struct walsender_status *walsender);
-/* This walsender of the newest status query sends to a standby that replies. */
-bool node_walsender_streams(const struct node_view *view, const struct cluster *cluster,
-                            const struct walsender_status *walsender);
-/* The same, but the standby may still be catching up. */
-bool node_walsender_replies(const struct node_view *view, const struct cluster *cluster,
-                            const struct walsender_status *walsender);
-
-/* change.c: the plan's orders for the worker; its task has ended; the newest status may show the seal. */
-void node_observe_work_plan(struct node_view *view, const struct cluster *cluster, const struct node_plan *plan);
-void node_observe_work(struct node_view *view, const struct cluster *cluster, const struct work_result *result,
-                       int64_t now_us);
-void node_observe_seal(struct node_view *view, const struct cluster *cluster);
-void node_observe_marks(struct node_view *view, const struct cluster *cluster);
-
 #endif

@@ -74,7 +74,7 @@ static bool reinit_is_needed(const struct sight *sight, const struct member *mem
     return cluster->policy.durability == DURABILITY_STRICT && others < cluster_requirement(cluster)->k;
 }
 
-/* In a standby cluster, the node itself waits until another one has consistent data (node/follower_repair.c). */
+/* In a standby cluster, the node itself waits until another one has consistent data (node/roles/follower_repair.c). */
 static enum reinit_obstacle reinit_judge_follower(const struct cluster *cluster, const struct report *own,
                                                   struct reinit order, bool force)
 {

@@ -12,7 +12,7 @@
 enum departure_step {
     DEPARTURE_NONE,      /* the daemon does not end */
     DEPARTURE_ASK,       /* asks systemd whether the host shuts down */
-    DEPARTURE_LEASE,     /* it does not: the primary takes a long lease for the next daemon (core/node/leave.h) */
+    DEPARTURE_LEASE,     /* it does not: the primary takes a long lease for the next daemon (core/node/state/leave.h) */
     DEPARTURE_LISTEN,    /* the primary keeps serving, and learns whether its standbys shut down too */
     DEPARTURE_HAND_OVER, /* a switchover makes another node the primary */
     DEPARTURE_STOP,      /* PostgreSQL is being stopped */

@@ -2,6 +2,7 @@
 #include "core/operate/survivor.h"
 
 #include "core/log/generation.h"
+#include "core/node/facts/facts.h"
 
 #define ELECTION_MAX_US 30000000 /* a majority that can elect a Raft leader has done so by then */
 

@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "core/node/facts/facts.h"
 #include "core/pooler.h"
 #include "daemon/common/event_log.h"
 #include "pg/pgbouncer.h"

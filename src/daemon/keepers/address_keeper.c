@@ -5,7 +5,7 @@
 
 #include "address/order.h"
 #include "base/text.h"
-#include "core/node/address.h"
+#include "core/node/facts/address.h"
 
 #define AGAIN_US 500000     /* a raftmgr-address that has just started needs an order before the addresses run out */
 #define PATIENCE_US 3000000 /* it may only restart */

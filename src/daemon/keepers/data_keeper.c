@@ -4,6 +4,7 @@
 #include "base/background.h"
 #include "base/text.h"
 #include "core/log/generation.h"
+#include "core/node/facts/facts.h"
 #include "daemon/keepers/data_inspection.h"
 #include "pg/files/aside.h"
 #include "pg/files/data_directory.h"

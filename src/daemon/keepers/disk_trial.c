@@ -51,8 +51,9 @@ struct disk_results {
 
 /*
  * Returns whether this write has to reach the device. On a primary, the WAL's device is left to the test commits, which
- * allow a busy server more time (core/node/stall.h). They never touch a disk that has only data. A file system without
- * a block device of its own, such as btrfs, ZFS or NFS, has no counters by which a busy disk differs from a dead one.
+ * allow a busy server more time (core/node/state/stall.h). They never touch a disk that has only data. A file system
+ * without a block device of its own, such as btrfs, ZFS or NFS, has no counters by which a busy disk differs from a
+ * dead one.
  */
 static bool disk_trial_syncs(const struct disk_results *trial)
 {

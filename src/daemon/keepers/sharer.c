@@ -5,6 +5,7 @@
 #include "base/rand.h"
 #include "base/text.h"
 #include "core/compatibility.h"
+#include "core/node/facts/facts.h"
 #include "core/shared_rules.h"
 #include "daemon/common/event_log.h"
 #include "daemon/common/frozen.h"

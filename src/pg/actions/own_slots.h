@@ -1,6 +1,6 @@
 /*
  * own_slots.h - the replication slots that no client moves, but only raftmgrd: raftmgr's own, and on a standby those
- * that wait for its promotion (core/node/slots.h). Without raftmgrd they would hold WAL for nothing.
+ * that wait for its promotion (core/node/care/slots.h). Without raftmgrd they would hold WAL for nothing.
  */
 #ifndef RAFTMGR_PG_ACTIONS_OWN_SLOTS_H
 #define RAFTMGR_PG_ACTIONS_OWN_SLOTS_H

@@ -8,7 +8,8 @@
  * node that was admitted anew are dropped before the new slot is made. So the node's former server can no longer stream
  * when the new server can. The new slot keeps the WAL that the former slots kept.
  *
- * How slots are moved and given up is decided in core/node/slots.c. A statement that fails does not stop the others.
+ * How slots are moved and given up is decided in core/node/care/slots.c. A statement that fails does not stop the
+ * others.
  *
  * The slot of a removed node is dropped once, and its walsender ended.
  *

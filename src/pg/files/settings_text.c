@@ -126,8 +126,8 @@ static void settings_text_put_extension(struct buf *text, const struct pg_conf *
 }
 
 /*
- * Writes the settings for logical failover slots (core/node/logical.h). A standby has no consumers of such slots. It
- * copies them from the primary only, because PostgreSQL refuses copies of copies. A delayed standby that copies none
+ * Writes the settings for logical failover slots (core/node/state/logical.h). A standby has no consumers of such slots.
+ * It copies them from the primary only, because PostgreSQL refuses copies of copies. A delayed standby that copies none
  * keeps the operator's hot_standby_feedback.
  */
 static void settings_text_put_logical(struct buf *text, const struct pg_conf *conf, const struct settings_extra *extra)

@@ -9,7 +9,7 @@
  * may be stuck with a lock that all need.
  *
  * Without a session of its own, the daemon watches whether a process of the server waits for a disk that hangs.
- * A server that counts as hung may only be slow (progress.h). core/node/stall.h decides what follows.
+ * A server that counts as hung may only be slow (progress.h). core/node/state/stall.h decides what follows.
  */
 #include "pg/status/health.h"
 

@@ -162,8 +162,8 @@ static void probe_lend_session(struct probe *probe)
 
 /*
  * Commits may wait for a silent standby. It leaves the synchronous set after failure_timeout, if the primary has
- * flushed more WAL meanwhile (core/node/walsenders.c). Waiting clients write none, so a test commit does. Frequent
- * queries show the end of that time at once.
+ * flushed more WAL meanwhile (core/node/observe/walsenders.c). Waiting clients write none, so a test commit does.
+ * Frequent queries show the end of that time at once.
  */
 static void probe_watch_standbys(struct probe *probe, const struct status_answer *row)
 {

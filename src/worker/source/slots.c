@@ -34,7 +34,8 @@ static struct lsn slots_find_rewind_slot(const struct source_host *host)
 
 /*
  * Advances the slot on a host that this node has left, which would keep all WAL there. Even raftmgr 0.5.0 leaves it
- * alone. Later releases hold it at their primary's slot for a rewind (core/node/wal_report.c), so it never passes that.
+ * alone. Later releases hold it at their primary's slot for a rewind (core/node/report/wal_report.c), so it never
+ * passes that.
  */
 static void slots_advance(const struct source_host *host, const char *slot, struct lsn replayed, struct lsn kept)
 {
@@ -87,7 +88,7 @@ void source_tend_slots(const struct source_question *question, const struct sour
 
 /*
  * A new slot begins at the host's last restartpoint. It is moved onto the present timeline, because raftmgr takes an
- * earlier one for a leftover of the last switch, and drops it (core/node/slots.c).
+ * earlier one for a leftover of the last switch, and drops it (core/node/care/slots.c).
  */
 static bool slots_reserve(const struct source_host *host, const char *slot, const struct history *history)
 {

@@ -1,4 +1,4 @@
-/* handover.c - a primary with a fault of its host gives way to a standby that is better off (node/service.h). */
+/* handover.c - a primary with a fault of its host gives way to a standby that is better off (node/state/service.h). */
 #include "core/leader/care/care.h"
 
 #define HANDOVER_MS 20000u

@@ -154,7 +154,7 @@ bool leader_watch_primary(struct leader_turn *turn)
 
 /*
  * During a pause the primary is not replaced. If its server has stopped, it may be started in place. From format 6 on,
- * the node itself judges a server that another program has started as a standby meanwhile (node/in_place.c).
+ * the node itself judges a server that another program has started as a standby meanwhile (node/roles/in_place.c).
  */
 bool leader_restart_paused(struct leader_turn *turn)
 {

@@ -1,0 +1,79 @@
+/*
+ * walsenders.c - what a member remembers of the connections that receive WAL from its server: which standbys answer,
+ * and which foreign connection uses a member's name (R7).
+ */
+#include "core/node/facts/walsenders.h"
+#include "core/node/observe/observe.h"
+
+/* A standby keeps replying while WAL is lost on the way to it, as on a link that drops large packets. */
+static void observe_confirmed(struct walsender_reply *reply, const struct walsender_reply *known,
+                              const struct walsender_status *walsender, const struct pg_status *seen)
+{
+    bool stays = known && known->stuck_since_us != 0 && lsn_cmp(walsender->flushed, known->flushed) == 0;
+    bool lacks = lsn_cmp(walsender->flushed, seen->end) < 0;
+
+    reply->flushed = walsender->flushed;
+    reply->stuck_below = stays ? known->stuck_below : seen->end;
+    reply->stuck_since_us = stays ? known->stuck_since_us : 0;
+    if (!stays && lacks)
+        reply->stuck_since_us = seen->at_us;
+}
+
+/* A walsender changes its row when the synchronous standbys change, so it is found by its process. */
+static void observe_replies(struct node_view *view, const struct pg_status *seen, int64_t now_us)
+{
+    struct walsender_reply replies[MEMBERS_MAX] = { 0 };
+
+    for (uint32_t i = 0; i < seen->walsender_count && i < MEMBERS_MAX; i++) {
+        const struct walsender_status *walsender = &seen->walsenders[i];
+        const struct walsender_reply *known = node_find_reply(view, walsender);
+        struct walsender_reply *reply = &replies[i];
+        if (known && known->replied_us == walsender->replied_us)
+            *reply = *known;
+        else
+            *reply =
+                (struct walsender_reply){ .pid = walsender->pid, .replied_us = walsender->replied_us, .at_us = now_us };
+        observe_confirmed(reply, known, walsender, seen);
+        if (reply->owed_since_us == 0 && lsn_cmp(walsender->flushed, seen->end) < 0) {
+            reply->owed_since_us = seen->at_us;
+            reply->owed = seen->end;
+        }
+    }
+    memcpy(view->replies, replies, sizeof replies);
+}
+
+/*
+ * A status query may see a standby that is connected but does not use its slot yet. So a connection counts as foreign
+ * only if the next query shows it too.
+ */
+static void observe_foreign(struct node_view *view, const struct cluster *cluster, const struct pg_status *seen)
+{
+    const struct walsender_status *foreign = sync_set_foreign(cluster, seen);
+
+    if (!foreign) {
+        view->foreign_walsender = (struct connection_id){ 0 };
+        view->foreign_walsender_again = false;
+        return;
+    }
+    view->foreign_walsender_again =
+        foreign->pid == view->foreign_walsender.pid && foreign->started_us == view->foreign_walsender.started_us;
+    view->foreign_walsender = (struct connection_id){ foreign->pid, foreign->started_us };
+    /* A running standby that registers still has its former connection. That is ended too, but is no problem. */
+    const struct member *named = cluster_member_by_name(cluster, foreign->name);
+    if (view->foreign_walsender_again && named->registered) {
+        view->foreign_last = *foreign;
+        view->foreign_last_us = seen->at_us;
+    }
+}
+
+void node_observe_walsenders(struct node_view *view, const struct cluster *cluster, const struct pg_status *seen,
+                             int64_t now_us)
+{
+    observe_replies(view, seen, now_us);
+    if (seen->module.refused.pid != 0) {
+        view->foreign_last = seen->module.refused;
+        view->foreign_last_us = seen->at_us;
+    }
+    if (seen->at_us != view->pg.at_us)
+        observe_foreign(view, cluster, seen);
+}
