@@ -647,8 +647,8 @@ dist: ## pack the committed tree and the source of libraft as build/raftmgr-VERS
 	@tools/dist.sh $(VERSION) $(BUILD)
 
 clean: ## remove what was built, but for the fetched libraft
-	rm -rf $(addprefix $(BUILD)/,obj bin fence gen test lint log arm64 reproducible deb rpm image kube kube.lock sanitized asan tsan debug fast clang cover fuzz) $(wildcard $(BUILD)/raftmgr[-_]*)
+	rm -rf $(addprefix $(BUILD)/,obj bin fence gen test lint log arm64 proof reproducible deb rpm image kube kube.lock sanitized asan tsan debug fast clang cover fuzz) $(wildcard $(BUILD)/raftmgr[-_]*)
 
-include tools/ansible.mk tools/arm64.mk tools/editor.mk tools/stops.mk tools/conditions.mk
+include tools/ansible.mk tools/arm64.mk tools/editor.mk tools/stops.mk tools/conditions.mk tools/proof.mk
 include tools/docs.mk tools/fuzz.mk tools/lint.mk tools/packages.mk tools/jepsen.mk tools/upgrade.mk tools/release.mk tools/soak.mk
 -include $(call below,$(BUILD)/obj $(BUILD)/test,*.d) $(call below,$(BUILD)/lint,*.alone.d)

@@ -57,6 +57,7 @@ def checks():
     yield Test("checks/clang", "make clang", ("make deps-strict",))
     yield Test("checks/unit-walk", "make unit T=decide_node", ("make deps",))
     yield Test("checks/plants", "make sim-self-test", ("make deps", f"{MAKE} sim-bin"))
+    yield Test("checks/prove", "make prove", ("tools/cbmc.sh",))
     yield Test("checks/stops", "make stops", ("make deps",))
     yield Test("checks/first-hour", "tests/fresh/first-hour", ("make deps-all",))
     yield Test("checks/cover", "make cover", ("make deps",))
