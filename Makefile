@@ -118,7 +118,7 @@ SIM_OBJECTS = $(call tests,sim) $(SIM_VIEW) $(MEMBER) $(CORE) $(BASE)
 
 # Each C file of the live tests, the demonstration and the measurements is a program of its own.
 HELPER_FILES := $(wildcard tests/live/*.c tests/demo/*.c tests/bench/*.c)
-HELPERS := $(addprefix $(BUILD)/bin/,$(basename $(notdir $(HELPER_FILES))) disk.so hang.so)
+HELPERS := $(addprefix $(BUILD)/bin/,$(basename $(notdir $(HELPER_FILES))) disk.so hang.so ids.so)
 
 MAN_PAGES := $(sort $(wildcard docs/man/*.[158]))
 HEADERS := $(sort $(call below,src,*.h) $(wildcard tests/*/*.h))
@@ -194,9 +194,9 @@ $(BUILD)/bin/rmctl: $(CLI_MAIN) $(CLI) $(PG) $(NET) $(GUARD) $(CORE) $(BASE)
 	$(call says,LD)
 	$(Q)$(CC) $(LDFLAGS_ALL) -o $@ $^ $(LIB_UV) $(LIB_PQ) $(LIB_JSON) $(LIB_TLS)
 
-# Static: the guard needs no library while memory is short, and half the memory.
+# Static: the guard needs no library while memory is short, and half the memory. Looking up users would need one.
 $(BUILD)/bin/raftmgr-guard: PIE := $(if $(SANITIZE),-no-pie,-static-pie)
-$(BUILD)/bin/raftmgr-guard: $(GUARD_MAIN) $(GUARD) $(BASE)
+$(BUILD)/bin/raftmgr-guard: $(GUARD_MAIN) $(GUARD) $(filter-out %/user.o %/path_user.o,$(BASE))
 	@mkdir -p $(@D)
 	$(call says,LD)
 	$(Q)$(CC) $(LDFLAGS_ALL) -o $@ $^
@@ -427,7 +427,7 @@ endef
 $(foreach file,$(HELPER_FILES),$(eval $(call helper_rule,$(file))))
 
 # Preloaded into the servers and daemons of the live tests.
-$(BUILD)/bin/disk.so $(BUILD)/bin/hang.so: $(BUILD)/bin/%.so: tests/preload/%.c src/base/base.h
+$(BUILD)/bin/disk.so $(BUILD)/bin/hang.so $(BUILD)/bin/ids.so: $(BUILD)/bin/%.so: tests/preload/%.c src/base/base.h
 	@mkdir -p $(@D)
 	$(call says,LD)
 	$(Q)$(CC) $(CSTD) $(WARN) -O1 -fPIC -shared -Isrc -o $@ $<
@@ -631,8 +631,8 @@ deb: ## build a Debian package in build/; installs what that needs
 tarball: ## build programs for other distributions with glibc 2.31 or newer, in a Debian 11 below build/deps (root)
 	@tools/tarball.sh $(VERSION)
 
-test-hosts: current-deb $(BUILD)/bin/writer $(BUILD)/bin/hang.so ## run the manual's commands for three hosts on new hosts with systemd (root; docs/internals/testing.md)
-	for script in $(or $(T),run quick-start sites clusters drill-timer replace-host routes administration standby deadlocks recipes root-packaging); do \
+test-hosts: current-deb $(BUILD)/bin/writer $(BUILD)/bin/hang.so $(BUILD)/bin/ids.so ## run the manual's commands for three hosts on new hosts with systemd (root; docs/internals/testing.md)
+	for script in $(or $(T),run quick-start sites clusters drill-timer replace-host routes administration standby deadlocks recipes root-packaging root-rmctl); do \
 		tests/packages/$$script $(BUILD)/raftmgr_$(VERSION)_*.deb || exit; done
 
 .PHONY: test-hosts-patroni

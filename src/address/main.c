@@ -25,6 +25,7 @@
 #include "base/path_user.h"
 #include "base/state_file.h"
 #include "base/text.h"
+#include "base/user.h"
 #include "base/utf8.h"
 #include "core/settings.h"
 
@@ -103,7 +104,7 @@ static int leave_root(uid_t user, struct err *err)
         return 0;
     if (prctl(PR_SET_KEEPCAPS, 1, 0, 0, 0) < 0)
         return err_set_errno(err, errno, "could not keep the capabilities");
-    int failed = path_user_become(user, err);
+    int failed = user_become(user, err);
     if (!failed && !keep_capabilities(CAPABILITIES) && !keep_capabilities(0))
         return err_set_errno(err, errno, "could not give up root's capabilities");
     return failed;

@@ -1,12 +1,10 @@
 /* path_user.c - see path_user.h. */
 #include "base/path_user.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <grp.h>
 #include <limits.h>
 #include <pwd.h>
-#include <stdlib.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -132,21 +130,6 @@ uid_t path_user_of_config(const char *path)
 
     (void)path_user_search_file(&search, path, &ignored);
     return search.user;
-}
-
-int path_user_become(uid_t user, struct err *err)
-{
-    const struct passwd *entry = getpwuid(user);
-    gid_t group = entry ? entry->pw_gid : (gid_t)user;
-
-    assert(user != 0);
-    if (entry && (setenv("HOME", entry->pw_dir, 1) < 0 || setenv("USER", entry->pw_name, 1) < 0 ||
-                  setenv("LOGNAME", entry->pw_name, 1) < 0))
-        return err_set_errno(err, errno, "could not set the environment of user %u", (unsigned)user);
-    if ((entry ? initgroups(entry->pw_name, group) : setgroups(0, NULL)) < 0 || setresgid(group, group, group) < 0 ||
-        setresuid(user, user, user) < 0)
-        return err_set_errno(err, errno, "could not become user %u", (unsigned)user);
-    return 0;
 }
 
 void path_user_leave_terminal(void)

@@ -24,9 +24,6 @@ uid_t path_user_find(const char *path);
  */
 uid_t path_user_of_config(const char *path);
 
-/* Sets the real, effective and saved IDs and the groups to those of this user, who is not root. ERR_SYSTEM. */
-int path_user_become(uid_t user, struct err *err);
-
 /*
  * Gives up the controlling terminal, the standard input and all inherited descriptors above standard error. Otherwise a
  * program of another user could type commands into root's shell (TIOCSTI). Ctrl-C still reaches this process.

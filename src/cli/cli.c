@@ -10,6 +10,9 @@
 #include "cli/control.h"
 #include "cli/old_path.h"
 #include "cli/repmgr.h"
+#include "cli/rights/apart.h"
+#include "cli/rights/node_user.h"
+#include "cli/rights/rights.h"
 #include "cli/say.h"
 #include "pg/files/generation_file.h"
 #include "pg/node_config.h"
@@ -72,6 +75,27 @@ int cli_find_config(struct cli *cli, struct err *err)
     return find_config(cli, cli->options.config_file, err);
 }
 
+/* Root calls this in a child process, so that only the settings remain of what it has read. */
+static int read_settings(const void *context, void *settings, struct err *err)
+{
+    const struct cli *cli = context;
+    struct settings_reader *reader = malloc(sizeof *reader);
+    if (!reader)
+        return err_set(err, ERR_MEMORY, "out of memory");
+    const bool as_written = cli->only_asks || cli->makes_node;
+    int failed = (as_written ? node_config_read_file : node_config_read)(cli->config_given, settings, reader, err);
+    if (!failed && cli->makes_node)
+        failed = generation_file_apply(settings, err);
+    if (failed && node_config_read_literally(cli->config_given, settings)) {
+        say(SAY_WARNING, "the configuration is taken literally, and may be misread: %s", err->text);
+        failed = 0;
+    } else if (!failed || reader->error_count > 1) {
+        print_notes(reader, cli->config_path);
+    }
+    free(reader);
+    return failed;
+}
+
 int cli_load_settings(struct cli *cli, struct err *err)
 {
     const char *path = cli->options.config_file;
@@ -82,26 +106,19 @@ int cli_load_settings(struct cli *cli, struct err *err)
     int failed = find_config(cli, path ? old_path_replace(path, other) : NULL, err);
     if (failed)
         return failed;
-    struct settings_reader *reader = malloc(sizeof *reader);
-    if (!reader)
-        return err_set(err, ERR_MEMORY, "out of memory");
-    const bool as_written = cli->only_asks || cli->makes_node;
-    failed = (as_written ? node_config_read_file : node_config_read)(cli->config_given, &cli->settings, reader, err);
-    if (!failed && cli->makes_node)
-        failed = generation_file_apply(&cli->settings, err);
-    if (failed && node_config_read_literally(cli->config_given, &cli->settings)) {
-        say(SAY_WARNING, "the configuration is taken literally, and may be misread: %s", err->text);
-        failed = 0;
-    } else if (!failed || reader->error_count > 1) {
-        print_notes(reader, cli->config_path);
-    }
-    free(reader);
+    const enum node_user_sign sign = cli->only_asks || cli->reports ? NODE_USER_BY_SOCKET : NODE_USER_BY_STATE;
+    node_user_enter_unless_closed(cli->config_given, sign);
+    failed = rights_must_drop() ? apart_fill(read_settings, cli, &cli->settings, sizeof cli->settings, err)
+                                : read_settings(cli, &cli->settings, err);
     say_name_node(failed ? "" : cli->settings.node_name);
     if (failed && access(cli->config_path, R_OK) < 0 && errno == EACCES) {
         err->code = ERR_CONFIG;
         (void)snprintf(cli->hint, sizeof cli->hint,
-                       "let this user read the file, or run rmctl as the user of raftmgrd, or as root");
+                       rights_of_root()
+                           ? "the user of raftmgrd must be able to read the file"
+                           : "let this user read the file, or run rmctl as the user of raftmgrd, or as root");
     }
+    node_user_finish(cli->config_given, &cli->settings, sign);
     return failed ? err_wrap(err, "configuration file '%s'", cli->config_path) : 0;
 }
 
@@ -193,9 +210,12 @@ int cli_main(int argc, char **argv)
     if (!cli.options.dump_config)
         repmgr_say_unneeded(&cli);
     int64_t begun_us = clock_boot_us();
-    int status = cli.options.dump_config ? dump_config(&cli, &err) : cli.command->run(&cli, &err);
+    int status = rights_begin(&cli, &err);
+    if (status == 0)
+        status = cli.options.dump_config ? dump_config(&cli, &err) : cli.command->run(&cli, &err);
     int number = fflush(stdout) == 0 ? EIO : errno; /* an earlier write may have failed, and left nothing to flush */
     control_settle(&cli, begun_us, status == 0);
+    rights_end();
     if (status >= 0 && !ferror(stdout))
         return status;
     if (status >= 0)

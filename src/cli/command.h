@@ -66,6 +66,8 @@ struct cli {
     bool as_repmgr;               /* the program was called as repmgr */
     bool only_asks;               /* it needs only the daemon's socket, and must work while the node's disks pause */
     bool makes_node;      /* it may make a new node, so the identity that the host has recorded does not apply */
+    bool reports;         /* it goes on if the node's disks hang */
+    bool keeps_secrets;   /* it runs the operator's programs, which may need the secrets of root's environment */
     bool members_follow;  /* rmctl migrate knows of nodes that will join later */
     char hint[HINT_SIZE]; /* what to do, printed after an error */
     struct advice advice; /* the next step, if the hint ends with it */
@@ -139,7 +141,7 @@ int cli_main(int argc, char **argv);
 int cli_find_config(struct cli *cli, struct err *err);
 
 /* Fills cli->settings from that file. If -f names the configuration of repmgr, the raftmgr.conf of the same node
- * takes its place.
+ * takes its place. Root becomes the node's user here (rights/rights.h).
  * Prints warnings. Does nothing if the settings are loaded already. ERR_CONFIG, ERR_NOT_FOUND. */
 int cli_load_settings(struct cli *cli, struct err *err);
 

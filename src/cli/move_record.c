@@ -7,6 +7,7 @@
 #include "base/shell.h"
 #include "base/text.h"
 #include "cli/pick.h"
+#include "cli/rights/rights.h"
 #include "cli/say.h"
 #include "core/problem_table.h"
 
@@ -71,22 +72,33 @@ struct path move_record_find_cluster(void)
     return (struct path){ "" };
 }
 
-int move_record_write(const char *cluster, json_t *record, enum move_step step, struct err *err)
+int move_record_write(json_t *record, enum move_step step, struct err *err)
 {
     pick_put_text(record, "step", steps[step].name);
+    AUTO_TEXT text = json_dumps(record, JSON_COMPACT);
+    if (!text)
+        return err_set(err, ERR_MEMORY, "out of memory");
+    const struct buf data = { .bytes = (uint8_t *)text, .length = strlen(text) };
+    return root_ask(ROOT_MOVE_RECORD, ROOT_WORDS_OF("write"), &data, NULL, err);
+}
+
+int move_record_remove(struct err *err)
+{
+    return root_ask(ROOT_MOVE_RECORD, ROOT_WORDS_OF("remove"), NULL, NULL, err);
+}
+
+int move_record_store(const char *cluster, const json_t *record, struct err *err)
+{
+    if (!record) {
+        int failed = file_remove(move_record_path(cluster).text, err);
+        (void)file_drop_directory(DIRECTORY, NULL);
+        return failed;
+    }
     AUTO_TEXT text = json_dumps(record, JSON_INDENT(2));
     if (!text)
         return err_set(err, ERR_MEMORY, "out of memory");
     int failed = file_make_directory(DIRECTORY, 0755 | FILE_EXACT | FILE_SYNC, err);
     return failed ? failed : file_replace(move_record_path(cluster).text, text, strlen(text), 0644, err);
-}
-
-int move_record_remove(const char *cluster, struct err *err)
-{
-    int failed = file_remove(move_record_path(cluster).text, err);
-
-    (void)file_drop_directory(DIRECTORY, NULL);
-    return failed;
 }
 
 bool move_record_has_moved(const json_t *status, const char *name)

@@ -1,8 +1,8 @@
 /*
  * move_record.h - how far this host has come in its move from Patroni, and what status says about that.
  *
- * The record is a JSON object without passwords. Only root can write it, because root acts on the unit that it names.
- * It stays after the move, for the way back.
+ * The record is a JSON object without passwords. Root stores it for the command, and sets the unit and the user
+ * itself, because it acts on them later. It stays after the move, for the way back.
  */
 #ifndef RAFTMGR_CLI_MOVE_RECORD_H
 #define RAFTMGR_CLI_MOVE_RECORD_H
@@ -34,8 +34,10 @@ enum move_step {
 int move_record_read(const char *cluster, json_t **ret, struct err *err);
 /* Returns the name of a cluster that has a record on this host, or "". */
 struct path move_record_find_cluster(void);
-int move_record_write(const char *cluster, json_t *record, enum move_step step, struct err *err);
-int move_record_remove(const char *cluster, struct err *err);
+int move_record_write(json_t *record, enum move_step step, struct err *err);
+int move_record_remove(struct err *err);
+/* Root's part of these two. A record of NULL removes it. */
+int move_record_store(const char *cluster, const json_t *record, struct err *err);
 enum move_step move_record_step(const json_t *record);
 
 /* Whether the daemon's status, which may be NULL, has a registered member with this name. */

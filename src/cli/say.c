@@ -53,6 +53,11 @@ void say_be_brief(bool on)
     terminal.shown = true;
 }
 
+bool say_is_brief(void)
+{
+    return terminal.brief;
+}
+
 void say_name_node(const char *node_name)
 {
     (void)text_copy(terminal.here, sizeof terminal.here, node_name[0] ? node_name : ADVICE_HERE);

@@ -20,6 +20,7 @@ void say_rehearse(bool on);
 
 /* Meanwhile, less than a warning is printed only where passed checks are. */
 void say_be_brief(bool on);
+bool say_is_brief(void);
 
 void say(enum say_level level, const char *format, ...) PRINTF_LIKE(2, 3);
 

@@ -6,6 +6,7 @@
 #include "base/our_file.h"
 #include "base/path_user.h"
 #include "base/text.h"
+#include "base/user.h"
 #include "base/utf8.h"
 #include "daemon/common/event_log.h"
 #include "daemon/crash.h"
@@ -314,7 +315,7 @@ static int main_leave_root(uid_t user, struct err *err)
     if (user == 0)
         return 0;
     path_user_leave_terminal();
-    return path_user_become(user, err);
+    return user_become(user, err);
 }
 
 /* Returns the first user other than root who can change a file or directory that a witness uses, or 0. */

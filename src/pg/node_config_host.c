@@ -1,7 +1,4 @@
 /* node_config_host.c - tries on this host what raftmgrd would do with its settings at a start. See node_config.h. */
-#include <errno.h>
-#include <grp.h>
-#include <pwd.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -10,6 +7,7 @@
 #include "base/path.h"
 #include "base/secret.h"
 #include "base/text.h"
+#include "base/user.h"
 #include "base/writable.h"
 #include "core/ends.h"
 #include "net/address.h"
@@ -35,17 +33,6 @@ static uid_t host_find_user(const struct settings *settings)
         if (stat(owned[i], &found) == 0 && found.st_uid != 0)
             return found.st_uid;
     return geteuid();
-}
-
-static int host_become(uid_t user, struct err *err)
-{
-    const struct passwd *entry = getpwuid(user);
-    gid_t group = entry ? entry->pw_gid : (gid_t)user;
-
-    if ((entry ? initgroups(entry->pw_name, group) : setgroups(0, NULL)) < 0 || setresgid(group, group, group) < 0 ||
-        setresuid(user, user, user) < 0)
-        return err_set_errno(err, errno, "could not become user %u", (unsigned)user);
-    return 0;
 }
 
 static void host_remark_expiry(const char *file, struct pem_life life, remark_fn *remark)
@@ -170,7 +157,7 @@ static int host_check_as_user(const char *path, const struct settings *settings,
         remark("only root and the user of raftmgrd can check its secret, certificates, directories and programs");
         return 0;
     }
-    int failed = user == geteuid() ? 0 : host_become(user, err);
+    int failed = user == geteuid() ? 0 : user_become(user, err);
     if (!failed) {
         node_config_tell_exposed(path, settings, remark);
         host_check_http_files(settings, remark, ret_http);

@@ -39,6 +39,16 @@ match($0, /\{ "(\/bin\/|\/usr\/bin\/)?(cp|mv|rm|ln|mkdir|chmod|find|du|sync)", "
     use("files", substr(FILENAME, length("src/") + 1), "the program " substr($0, RSTART + 2, RLENGTH - 5))
 }
 
+# A call that leaves one of the IDs as it is keeps a way back to root.
+{
+    for (rest = $0; match(rest, /(SYS_|__NR_)set[a-z]*[ug]id|(^|[^a-z_])set(e|re|res|fs)?[ug]id\([^)]+\)/); ) {
+        call = substr(rest, RSTART, RLENGTH)
+        rest = substr(rest, RSTART + RLENGTH)
+        if (call !~ /setresuid\(user, user, user\)|setresgid\(group, group, group\)/)
+            complain(FILENAME ":" FNR ": this call can keep a way back to root: take base/user.h")
+    }
+}
+
 /path_of\("[^"]*([ =]|\\n)/ {
     complain(FILENAME ":" FNR ": that is no path: take text_of()")
 }

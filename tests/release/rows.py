@@ -105,7 +105,7 @@ def packages():
     yield Test("packages/image", "make test-image", lacks=NO_ROOT or NO_X86)
     yield Test("hosts/rpm", "make test-hosts-rpm", HOSTS_BUILT, lacks=NO_HOSTS)
     for script in ("run", "quick-start", "sites", "clusters", "drill-timer", "replace-host", "routes", "administration",
-                   "standby", "deadlocks", "recipes", "root-packaging"):
+                   "standby", "deadlocks", "recipes", "root-packaging", "root-rmctl"):
         yield Test(f"hosts/{script}", f"make test-hosts T={script}", HOSTS_BUILT, lacks=NO_HOSTS)
     for case in ("move", "old", "varied", "refusals", "kills", "reboots", "undos", "undo-reboots", "resumed",
                  "surprises", "losses"):

@@ -11,6 +11,7 @@
 
 #include "base/file.h"
 #include "cli/command.h"
+#include "cli/root/operations.h"
 #include "unit.h"
 
 struct run {
@@ -118,6 +119,7 @@ static inline void run_words(const char *const *words)
             _exit(99);
         (void)setvbuf(stderr, NULL, _IONBF, 0); /* unbuffered, as it is without freopen() */
         (void)alarm(lives_s);
+        rights_enable(&root_operations);
         status = cli_main(argc, argv);
         (void)fflush(NULL);
         _exit(status);

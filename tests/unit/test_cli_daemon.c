@@ -3,49 +3,38 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "cli/host/daemon_service.h"
 #include "cli/say.h"
 #include "played_daemon.h"
 
 static struct cli cli;
 
-/* Runs `daemon start` with a command from this file. Returns whether the command has run. */
-static bool runs_command_of(const char *file, struct err *err)
+/* Runs `daemon start` with a command in a file that has this mode. Returns whether the command has run. */
+static bool runs_command_of(unsigned mode)
 {
-    char marker[PATH_SIZE];
+    const struct path marker = path_of("%s", at_host("marker"));
+    const struct path text = text_of("node_id=3\nnode_name=w\nnode_kind=witness\npeer_advertise=h\nsecret_file='%s'\n"
+                                     "state_directory='%s'\nruntime_directory='%s'\n"
+                                     "repmgrd_service_start_command='touch %s'\n",
+                                     at_host("secret"), at_host("state"), at_host("run"), marker.text);
 
-    (void)unit_path(marker, sizeof marker, "marker");
-    (void)unlink(marker);
-    memset(&cli, 0, sizeof cli);
-    cli.options.no_wait = true;
-    (void)text_copy(cli.config_path, sizeof cli.config_path, file);
-    (void)text_copy(cli.config_given, sizeof cli.config_given, file);
-    (void)unit_path(cli.settings.control_socket, sizeof cli.settings.control_socket, "no.sock");
-    (void)snprintf(cli.settings.repmgrd_service_start_command, sizeof cli.settings.repmgrd_service_start_command,
-                   "touch '%.500s'", marker);
-    (void)run_daemon_start(&cli, err);
-    return access(marker, F_OK) == 0;
+    (void)unlink(marker.text);
+    CU_ASSERT_EQUAL(file_replace(at_host("cli.conf"), text.text, strlen(text.text), mode, NULL), 0);
+    RMCTL(NULL, "daemon", "start", "--no-wait");
+    return access(marker.text, F_OK) == 0;
 }
 
 static void foreign_file(void)
 {
-    char file[PATH_SIZE];
-    struct err err = { 0 };
-
-    (void)unit_path(file, sizeof file, "raftmgr.conf");
-    int fd = open(file, O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
-    CU_ASSERT_FATAL(fd >= 0);
-    (void)close(fd);
+    CU_ASSERT(runs_command_of(0644));
     if (geteuid() != 0) {
-        CU_ASSERT(runs_command_of(file, &err));
         unit_skip("the refusals need root");
         return;
     }
-    /* The file is below a directory that all users can write to, or it belongs to another user. */
-    CU_ASSERT_EQUAL(chmod(file, 0666), 0);
-    CU_ASSERT_FALSE(runs_command_of(file, &err));
-    CU_ASSERT_EQUAL(err.code, ERR_REFUSED);
-    CU_ASSERT(runs_command_of("/etc/passwd", &err)); /* only root can change this one */
+    CU_ASSERT_EQUAL(chmod(at_host(""), 0755), 0);
+    CU_ASSERT_FALSE(runs_command_of(0666));
+    CU_ASSERT_PTR_NOT_NULL(strstr(run.errors, "root does not run the command"));
 }
 
 /* The service on this host may belong to another cluster. --dry-run keeps a mistake from starting anything. */

@@ -15,6 +15,7 @@
 #include "cli/await.h"
 #include "cli/clone/clone_call.h"
 #include "cli/host/system.h"
+#include "cli/rights/rights.h"
 #include "cli/say.h"
 #include "cli/setup/first_use.h"
 
@@ -101,10 +102,11 @@ int run_standby_clone(struct cli *cli, struct err *err)
 
     struct err cause = { .text = "" };
     cli->makes_node = true;
+    cli->keeps_secrets = true;
     int failed = first_use_load_settings(cli, REPMGR_ROLE_STANDBY, err);
     bool register_starts = system_can_start_daemon(cli->config_path);
 
-    if (!failed && geteuid() == 0 && system_become_owner(cli->settings.state_directory, &cause) < 0) {
+    if (!failed && rights_check_owner(cli->settings.state_directory, &cause) < 0) {
         (void)snprintf(cli->hint, sizeof cli->hint, "run it as the user that is to own the data directory");
         failed = err_set(err, ERR_REFUSED, "standby clone cannot be run as root: %s", cause.text);
     }

@@ -4,12 +4,11 @@
  * PostgreSQL goes on without raftmgrd, but only until the lease ends: then another node takes over. So the command
  * refuses a stop that would cause this.
  */
-#include <sys/stat.h>
-#include <unistd.h>
 
-#include "cli/await.h"
 #include "cli/host/daemon_service.h"
+#include "cli/await.h"
 #include "cli/host/system.h"
+#include "cli/rights/rights.h"
 #include "cli/say.h"
 
 /* Whether the other voters are a majority without this node. */
@@ -62,30 +61,13 @@ static int daemon_check_options(struct cli *cli, struct err *err)
     return cli_load_settings(cli, err);
 }
 
-static const char *daemon_configured(const struct cli *cli, bool up)
+const char *daemon_configured(const struct settings *settings, bool up)
 {
-    return up ? cli->settings.repmgrd_service_start_command : cli->settings.repmgrd_service_stop_command;
-}
-
-/* Only root can change this file, and every directory on the way to it. */
-static bool daemon_only_root_writes(const char *path)
-{
-    char part[PATH_SIZE];
-    struct stat found;
-
-    (void)text_copy(part, sizeof part, path);
-    for (;;) {
-        if (stat(part, &found) < 0 || found.st_uid != 0 || found.st_mode & (S_IWGRP | S_IWOTH))
-            return false;
-        char *end = strrchr(part, '/');
-        if (!end || !part[1])
-            return end != NULL;
-        end[end == part] = '\0';
-    }
+    return up ? settings->repmgrd_service_start_command : settings->repmgrd_service_stop_command;
 }
 
 /* One of its words is the path or the service of a program of repmgr, such as repmgrd or repmgr-15. */
-static bool daemon_calls_repmgr(const char *command)
+bool daemon_calls_repmgr(const char *command)
 {
     static const char ends[] = " \t;|&<>()`'\"$=/";
 
@@ -105,7 +87,7 @@ static bool daemon_calls_repmgr(const char *command)
  */
 static int daemon_choose_command(struct cli *cli, bool up, const char **ret_command, struct err *err)
 {
-    const char *configured = daemon_configured(cli, up);
+    const char *configured = daemon_configured(&cli->settings, up);
 
     if (!*configured || daemon_calls_repmgr(configured)) {
         static struct path usual;
@@ -118,7 +100,8 @@ static int daemon_choose_command(struct cli *cli, bool up, const char **ret_comm
         return err_set(err, ERR_REFUSED, "'%s' is not the configuration of the service raftmgrd", cli->config_path);
     }
     *ret_command = configured;
-    if (geteuid() != 0 || (daemon_only_root_writes(cli->config_path) && daemon_only_root_writes(cli->config_given)))
+    if (!rights_of_root() ||
+        root_ask(ROOT_DAEMON_COMMAND, ROOT_WORDS_OF(up ? "start" : "stop", "check"), NULL, NULL, NULL) == 0)
         return 0;
     (void)snprintf(cli->hint, sizeof cli->hint,
                    "run rmctl as the user of raftmgrd, or let only root write this file and its directories");
@@ -131,7 +114,7 @@ int daemon_check_stop(struct cli *cli, struct err *err)
     const char *command;
     int failed = daemon_choose_command(cli, false, &command, err);
 
-    if (failed || geteuid() == 0 || command == daemon_configured(cli, false))
+    if (failed || rights_of_root() || command == daemon_configured(&cli->settings, false))
         return failed;
     (void)snprintf(cli->hint, sizeof cli->hint, "run this command as root, or set repmgrd_service_stop_command");
     return err_set(err, ERR_REFUSED, "only root can stop raftmgrd, which would start PostgreSQL again");
@@ -141,7 +124,7 @@ int daemon_check_stop(struct cli *cli, struct err *err)
 static int daemon_order(struct cli *cli, bool up, struct err *err)
 {
     const struct options *options = &cli->options;
-    const char *configured = daemon_configured(cli, up);
+    const char *configured = daemon_configured(&cli->settings, up);
     const char *command;
 
     if (daemon_calls_repmgr(configured)) {
@@ -151,7 +134,7 @@ static int daemon_order(struct cli *cli, bool up, struct err *err)
     int failed = daemon_choose_command(cli, up, &command, err);
     if (failed)
         return failed;
-    bool needs_root = command != configured && geteuid() != 0;
+    bool needs_root = command != configured && !rights_of_root();
     if (options->dry_run) {
         say(SAY_INFO, "would execute \"%s\"", command);
         if (needs_root)
@@ -160,7 +143,10 @@ static int daemon_order(struct cli *cli, bool up, struct err *err)
     }
     say(SAY_DEBUG, "executing \"%s\"", command);
     const char *const argv[] = { "sh", "-c", command, NULL };
-    if (system_run(argv, NULL) < 0) {
+    failed = rights_of_root()
+                 ? root_ask(ROOT_DAEMON_COMMAND, ROOT_WORDS_OF(up ? "start" : "stop", "run"), NULL, NULL, NULL)
+                 : system_run(argv, NULL);
+    if (failed) {
         (void)snprintf(cli->hint, sizeof cli->hint, "%s%.100s%s %s in raftmgr.conf", needs_root ? "run \"sudo " : "",
                        needs_root ? command : "", needs_root ? "\", or set" : "look at the log of raftmgrd, and at",
                        up ? "repmgrd_service_start_command" : "repmgrd_service_stop_command");

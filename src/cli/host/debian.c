@@ -1,12 +1,18 @@
 /* debian.c - finds Debian's PostgreSQL servers, and changes whether Debian starts them at a boot. See debian.h. */
 #include "cli/host/debian.h"
 
+#include <glob.h>
+#include <sys/stat.h>
+
 #include "base/file.h"
 #include "cli/host/system.h"
+#include "cli/rights/apart.h"
+#include "cli/rights/rights.h"
 
 #define START_MANUAL "# raftmgrd starts this server.\nmanual\n"
 #define START_NOTE "# raftmgrd starts this server, whatever follows.\n"
 #define START_BYTES_MAX 4096
+#define OUTPUT_BYTES_MAX 65536
 
 bool debian_read_line(const char *line, struct debian_server *ret)
 {
@@ -24,23 +30,87 @@ bool debian_read_line(const char *line, struct debian_server *ret)
     return true;
 }
 
+static int debian_read_in_child(void *context, struct buf *ret, struct err *err)
+{
+    (void)err;
+    (void)system_read(context, ret);
+    return 0;
+}
+
+/* As system_read(), as this user unless that is 0. */
+static char *debian_read(uid_t user, const char *const *argv, struct buf *ret)
+{
+    if (user == 0)
+        return system_read(argv, ret);
+    buf_init(ret, OUTPUT_BYTES_MAX);
+    return apart_run(user, debian_read_in_child, (void *)argv, ret, NULL) == 0 ? (char *)ret->bytes : NULL;
+}
+
 /* Replaces a path by that of the server's configuration, if it has one. The list cuts a path at its first blank. */
 static void debian_ask_path(const struct debian_server *server, const char *parameter, char *path)
 {
     const char *const argv[] = { "pg_conftool", "--short", server->version, server->name, "show", parameter, NULL };
     AUTO(buf) output = { 0 };
-    const char *line = system_read(argv, &output);
+    const char *line = debian_read(server->reader, argv, &output);
 
     if (line && line[0] == '/' && strcspn(line, "\n") < PATH_SIZE)
         (void)snprintf(path, PATH_SIZE, "%.*s", (int)strcspn(line, "\n"), line);
+}
+
+/* Returns the owner of a server's configuration. A link counts for its own owner, who may have chosen its target. */
+static uid_t debian_find_reader(const char *file)
+{
+    const struct path paths[] = { path_parent(path_parent(file).text), path_parent(file), path_of("%s", file) };
+    struct stat found;
+
+    for (size_t i = 0; i < ARRAY_LEN(paths); i++)
+        if (lstat(paths[i].text, &found) == 0 && S_ISLNK(found.st_mode) && found.st_uid != 0)
+            return found.st_uid;
+    if (stat(file, &found) == 0 && found.st_uid != 0)
+        return found.st_uid;
+    return stat(paths[1].text, &found) == 0 ? found.st_uid : 0;
+}
+
+/*
+ * Root lists each server as the owner of its configuration. Like pg_ctlcluster, it passes over one whose data belongs
+ * to somebody else, because that configuration could name the directory of any user.
+ */
+static void debian_list_for_root(void (*found)(void *context, const struct debian_server *server), void *context)
+{
+    glob_t files = { 0 };
+    struct debian_server server;
+    struct system_user owner;
+
+    (void)glob("/etc/postgresql/[1-9]*/*/postgresql.conf", 0, NULL, &files);
+    for (size_t i = 0; i < files.gl_pathc; i++) {
+        const struct path directory = path_parent(files.gl_pathv[i]);
+        const struct path version = path_of("%s", path_name(path_parent(directory.text).text));
+        const char *const argv[] = {
+            "pg_lsclusters", "--no-header", "--", version.text, path_name(directory.text), NULL
+        };
+        uid_t reader = debian_find_reader(files.gl_pathv[i]);
+        AUTO(buf) output = { 0 };
+        const char *line = debian_read(reader, argv, &output);
+        if (!line || !debian_read_line(line, &server) || strcmp(server.config_directory, directory.text) != 0 ||
+            (reader != 0 && system_find_user(server.owner, &owner, NULL) == 0 && owner.uid != reader))
+            continue;
+        server.reader = reader;
+        debian_ask_path(&server, "data_directory", server.data_directory);
+        found(context, &server);
+    }
+    globfree(&files);
 }
 
 void debian_list_servers(void (*found)(void *context, const struct debian_server *server), void *context)
 {
     struct debian_server server;
     AUTO(buf) output = { 0 };
-    char *list = system_read((const char *const[]){ "pg_lsclusters", "--no-header", NULL }, &output);
 
+    if (rights_must_drop()) {
+        debian_list_for_root(found, context);
+        return;
+    }
+    char *list = system_read((const char *const[]){ "pg_lsclusters", "--no-header", NULL }, &output);
     for (const char *line; (line = strsep(&list, "\n"));) {
         if (!debian_read_line(line, &server))
             continue;

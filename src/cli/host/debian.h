@@ -2,6 +2,8 @@
 #ifndef RAFTMGR_CLI_DEBIAN_H
 #define RAFTMGR_CLI_DEBIAN_H
 
+#include <sys/types.h>
+
 #include "base/err.h"
 #include "core/types.h"
 
@@ -14,6 +16,7 @@ struct debian_server {
     char hba_file[PATH_SIZE];
     int port;
     bool runs;
+    uid_t reader; /* as whom root runs Debian's programs for this server; 0: as itself */
 };
 
 /* Calls found() for each server. Its hba_file is only the usual one. */
@@ -26,7 +29,7 @@ int debian_find_server(const char *data_directory, struct debian_server *ret, st
 bool debian_read_line(const char *line, struct debian_server *ret);
 
 /* Debian no longer starts the server with this configuration at a boot: start.conf. Does nothing for a directory that
- * is not Debian's. The caller acts as the owner. */
+ * is not Debian's. */
 int debian_keep_from_starting(const char *config_directory, struct err *err);
 /* Debian starts the server at a boot again, if the function above has changed that. */
 int debian_let_start(const char *config_directory, struct err *err);

@@ -8,9 +8,13 @@
 #include <unistd.h>
 
 #include "base/ip.h"
+#include "base/memory.h"
 #include "base/text.h"
 #include "cli/control.h"
 #include "cli/host/system.h"
+#include "cli/rights/apart.h"
+#include "cli/rights/node_user.h"
+#include "cli/rights/rights.h"
 #include "core/common_settings.h"
 #include "pg/connections/conninfo.h"
 #include "pg/node_config.h"
@@ -30,6 +34,31 @@ static int neighbours_read(const char *name, struct err *err)
     return failed && !node_config_read_literally(path.text, &other) ? failed : 0;
 }
 
+/* The settings that can collide. Of a connection string, only the address is passed on. */
+#define SHARED(field)                                                                                                  \
+    {                                                                                                                  \
+        other.field, sizeof other.field                                                                                \
+    }
+static const struct {
+    char *text;
+    size_t size;
+} shared[] = { SHARED(data_directory),    SHARED(config_directory), SHARED(waldir),      SHARED(state_directory),
+               SHARED(runtime_directory), SHARED(peer_listen),      SHARED(http_listen), SHARED(conninfo),
+               SHARED(virtual_address),   SHARED(pgbouncer) };
+
+/* Has root fill `other`, if it has started this command. The files and the socket of another user may be closed to us.
+ */
+static void neighbours_ask_root(const char *name)
+{
+    AUTO(buf) answer = { .max = sizeof other };
+
+    if (geteuid() == 0 || root_ask(ROOT_NEIGHBOUR, ROOT_WORDS_OF(name), NULL, &answer, NULL) < 0)
+        return;
+    struct cursor cursor = cursor_of(answer.bytes, answer.length);
+    for (size_t i = 0; i < ARRAY_LEN(shared); i++)
+        cursor_text(&cursor, shared[i].text, shared[i].size);
+}
+
 static bool neighbours_next(const char *own, char *name)
 {
     struct err unread;
@@ -38,7 +67,8 @@ static bool neighbours_next(const char *own, char *name)
         bool named = host_cluster_is_named(name);
         if (named ? strcmp(name, own) == 0 : !host_cluster_is_named(own))
             continue;
-        (void)neighbours_read(name, &unread);
+        if (neighbours_read(name, &unread) < 0)
+            neighbours_ask_root(name);
         if (!named || host_cluster_is_named(own) || host_cluster_is_set_up(name)) /* or it may be a mere copy */
             return true;
     }
@@ -53,15 +83,31 @@ static int neighbours_ask(const char *request, json_t **ret_result, struct err *
     return control_ask(control_socket_path(&other, path), request, NULL, ANSWER_MS, ret_result, hint, err);
 }
 
+static int neighbours_fetch_status(void *context, struct buf *ret, struct err *err)
+{
+    json_auto_t *result = NULL;
+
+    int failed = neighbours_read(context, err);
+    if (!failed)
+        failed = neighbours_ask("status", &result, err);
+    AUTO_TEXT text = json_dumps(result, JSON_COMPACT);
+    buf_add(ret, text ? text : "");
+    return failed;
+}
+
+/* Root asks as the user of each cluster, whose file names the socket. */
 int neighbours_ask_status(const char *name, struct status *ret, struct err *err)
 {
     char hint[HINT_SIZE] = "";
-    json_t *result = NULL;
+    AUTO(buf) text = { .max = CONTROL_LINE_MAX };
+    uid_t user = 0;
 
-    int failed = neighbours_read(name, err);
+    int failed =
+        rights_must_drop() ? node_user_find(host_cluster_config(name).text, NODE_USER_BY_SOCKET, &user, err) : 0;
     if (!failed)
-        failed = neighbours_ask("status", &result, err);
-    return status_take(failed, result, ret, hint, err);
+        failed = user ? apart_run(user, neighbours_fetch_status, (void *)name, &text, err)
+                      : neighbours_fetch_status((void *)name, &text, err);
+    return status_take(failed, json_loadb((const char *)text.bytes, text.length, 0, NULL), ret, hint, err);
 }
 
 int neighbours_check_directory(const char *own, const char *directory, struct err *err)
@@ -195,18 +241,40 @@ static bool neighbours_share_pooler(const char *ours, const char *theirs)
 }
 
 /* Adds the values that the cluster has for all of its nodes. Only its daemon knows them. */
-static void neighbours_add_common(void)
+static int neighbours_add_common(void)
 {
     struct common_settings common = { 0 };
     struct err unknown;
     json_auto_t *result = NULL;
 
-    (void)neighbours_ask("config_show", &result, &unknown);
+    int failed = neighbours_ask("config_show", &result, &unknown);
     for (enum common_setting which = 0; which < COMMON_COUNT; which++)
         (void)common_set(&common, which, result_text(json_object_get(result, "all_nodes"), common_name(which)),
                          &unknown);
     other.node_kind = NODE_DATA; /* a witness passes addresses and poolers over */
     common_apply(&common, &other);
+    return failed;
+}
+
+void neighbours_describe(const char *name, struct buf *ret)
+{
+    struct err unread;
+    char addresses[sizeof other.pgbouncer] = "";
+
+    (void)neighbours_read(name, &unread);
+    (void)neighbours_add_common();
+    for (size_t i = 0; i < ARRAY_LEN(shared); i++) {
+        bool connects = shared[i].text == other.conninfo || shared[i].text == other.pgbouncer;
+        addresses[0] = '\0';
+        for (const char *at = shared[i].text; connects && *at; at = neighbours_next_line(at)) {
+            const struct path address = neighbours_address_of(at);
+            const char *port = strrchr(address.text, ':');
+            if (port)
+                text_add(addresses, sizeof addresses, "", "host='%.*s' port=%s\n", (int)(port - address.text),
+                         address.text, port + 1);
+        }
+        buf_put_text(ret, connects ? addresses : shared[i].text);
+    }
 }
 
 int neighbours_check_setting(const char *own, const char *name, const char *value, struct err *err)
@@ -218,7 +286,8 @@ int neighbours_check_setting(const char *own, const char *name, const char *valu
     const char *listen = common_set(&port, COMMON_HTTP, value, &of_file) == 0 ? port.http_listen : value;
 
     while (which <= COMMON_POOLERS && value[0] && neighbours_next(own, cluster)) {
-        neighbours_add_common();
+        if (neighbours_add_common() < 0)
+            neighbours_ask_root(cluster);
         if (which == COMMON_ADDRESS   ? neighbours_share_address(value, other.virtual_address)
             : which == COMMON_POOLERS ? neighbours_share_pooler(value, other.pgbouncer)
                                       : neighbours_has_listener(listen))

@@ -2,11 +2,15 @@
 #ifndef RAFTMGR_CLI_NEIGHBOURS_H
 #define RAFTMGR_CLI_NEIGHBOURS_H
 
+#include "base/buf.h"
 #include "cli/command.h"
 #include "cli/replies.h"
 
 /* Asks the daemon of a cluster. The wait is short, since others come after it. After an error the status is empty. */
 int neighbours_ask_status(const char *name, struct status *ret, struct err *err);
+
+/* Appends the directories and addresses of a cluster, for a command that runs as another user and cannot ask itself. */
+void neighbours_describe(const char *name, struct buf *ret);
 
 /* ERR_REFUSED: another cluster has this directory, one above it, or one below it. */
 int neighbours_check_directory(const char *own, const char *directory, struct err *err);

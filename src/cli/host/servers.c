@@ -18,6 +18,9 @@
 #include "base/shell.h"
 #include "base/text.h"
 #include "cli/host/neighbours.h"
+#include "cli/rights/apart.h"
+#include "cli/rights/given_path.h"
+#include "cli/rights/rights.h"
 #include "cli/say.h"
 #include "pg/connections/programs.h"
 
@@ -33,6 +36,7 @@ struct search {
     enum rank rank;
     bool several;
     struct path best;
+    struct path best_given; /* the same with its links */
     char list[HINT_SIZE / 2];
     struct err passed; /* why a server was passed over */
 };
@@ -51,6 +55,7 @@ static void servers_offer(struct search *search, const char *directory, enum ran
     if (rank > search->rank) {
         search->rank = rank;
         search->best = real;
+        search->best_given = path_of("%s", directory);
         search->list[0] = '\0';
         search->several = false;
     }
@@ -162,7 +167,7 @@ static int servers_choose(struct cli *cli, struct path *ret, struct err *err)
         if (variable && variable[0] == '/')
             servers_offer(&search, variable, RANK_OF_UNIT);
     }
-    *ret = search.best;
+    *ret = search.best_given;
     if (search.several) {
         (void)text_print(cli->hint, sizeof cli->hint, "they are in%s", search.list);
         return err_set(
@@ -215,9 +220,10 @@ static int servers_ask_port(const struct host_server *server)
     return answer ? (int)strtol(answer, NULL, 10) : 0;
 }
 
-/* As the owner. */
-static int servers_ask_programs(struct cli *cli, struct host_server *server, struct err *err)
+int servers_ask_programs(struct cli *cli, struct host_server *server, struct err *err)
 {
+    if (server->is_debian && !cli->options.new_bindir)
+        return 0;
     const struct path guess = servers_guess_programs(server);
     const char *given = cli->options.new_bindir;
     unsigned of_data = programs_major(server->data_directory);
@@ -283,14 +289,26 @@ static void servers_describe(struct host_server *server)
     server->runs = debian->runs;
 }
 
-int servers_find(struct cli *cli, struct host_server *ret, struct err *err)
+/* Root creates the directory, or gives it away, and makes its owner the user of raftmgrd. */
+static int servers_check_links(const char *given, const struct host_server *server, struct err *err)
+{
+    struct stat found;
+
+    if (server->is_debian || (stat(server->data_directory, &found) == 0 && found.st_uid == server->owner.uid &&
+                              strcmp(server->owner.name, "postgres") == 0))
+        return 0;
+    return given_path_check(given, server->data_directory, err);
+}
+
+static int servers_look(struct cli *cli, struct host_server *ret, struct err *err)
 {
     const struct options *options = &cli->options;
-    struct path directory = system_real_path(options->pgdata ? options->pgdata : "/");
+    struct path given = path_of("%s", options->pgdata ? options->pgdata : "/");
 
     *ret = (struct host_server){ 0 };
-    int failed = options->pgdata ? neighbours_check_directory(cli->cluster, directory.text, err)
-                                 : servers_choose(cli, &directory, err);
+    int failed =
+        options->pgdata ? neighbours_check_directory(cli->cluster, given.text, err) : servers_choose(cli, &given, err);
+    const struct path directory = system_real_path(given.text);
     if (failed)
         return failed;
     if (!text_copy(ret->data_directory, sizeof ret->data_directory, directory.text) || !text_is_line(directory.text))
@@ -300,12 +318,31 @@ int servers_find(struct cli *cli, struct host_server *ret, struct err *err)
     if (!failed && options->owner && strcmp(options->owner, ret->owner.name) != 0)
         failed = err_set(err, ERR_REFUSED, "'%s' belongs to user %s, and raftmgrd has to run as that user",
                          ret->data_directory, ret->owner.name);
-    if (failed || (ret->is_debian && !options->new_bindir))
-        return failed;
-    failed = system_act_as(&ret->owner, err);
-    if (!failed)
-        failed = servers_ask_programs(cli, ret, err);
-    system_act_as_root();
+    return failed ? failed : servers_check_links(given.text, ret, err);
+}
+
+struct servers_answer {
+    struct host_server server;
+    char hint[HINT_SIZE];
+};
+
+static int servers_look_apart(const void *context, void *ret, struct err *err)
+{
+    struct cli *cli = (struct cli *)context; /* the child's copy */
+    struct servers_answer *answer = ret;
+
+    int failed = servers_look(cli, &answer->server, err);
+    (void)text_copy(answer->hint, sizeof answer->hint, cli->hint);
+    return failed;
+}
+
+int servers_find(struct cli *cli, struct host_server *ret, struct err *err)
+{
+    struct servers_answer answer = { 0 };
+
+    int failed = apart_fill(servers_look_apart, cli, &answer, sizeof answer, err);
+    *ret = answer.server;
+    (void)text_copy(cli->hint, sizeof cli->hint, answer.hint);
     return failed;
 }
 
@@ -322,21 +359,27 @@ static int servers_run_pg_ctl(const struct host_server *server, const char *acti
                                  server->data_directory, "-l",   log.text, "-o", options.text, NULL };
     struct stat found;
 
-    int failed = system_act_as(&server->owner, err);
     if (stat(log.text, &found) < 0 || !S_ISREG(found.st_mode) || access(log.text, W_OK) < 0)
         (void)text_print(log.text, sizeof log.text, "%s/raftmgr-server.log", server->data_directory);
-    if (!failed)
-        failed = system_run(argv, err);
-    system_act_as_root();
+    int failed = system_run(argv, err);
     if (!failed)
         say(SAY_NOTICE, "ran \"%s %s -D %s\"", program.text, action, server->data_directory);
     return failed;
 }
 
+bool servers_need_root(const struct host_server *server, const char *action)
+{
+    return server->is_debian || (server->unit.active && strcmp(action, "reload") != 0);
+}
+
 int servers_control(const struct host_server *server, const char *action, struct err *err)
 {
-    if (!server->is_debian && (!server->unit.active || strcmp(action, "reload") == 0))
-        return servers_run_pg_ctl(server, action, err);
+    return servers_need_root(server, action) ? root_ask(ROOT_INIT_SERVER, ROOT_WORDS_OF(action), NULL, NULL, err)
+                                             : servers_run_pg_ctl(server, action, err);
+}
+
+int servers_control_as_root(const struct host_server *server, const char *action, struct err *err)
+{
     int failed = server->is_debian ? debian_control(&server->debian, action, err)
                                    : system_control(action, server->unit.name, err);
     if (!failed && server->is_debian)

@@ -1,4 +1,4 @@
-/* servers.h - finds the PostgreSQL server that rmctl init is meant for, however it was installed. For root. */
+/* servers.h - finds the PostgreSQL server that rmctl init is meant for, however it was installed. */
 #ifndef RAFTMGR_CLI_SERVERS_H
 #define RAFTMGR_CLI_SERVERS_H
 
@@ -20,11 +20,17 @@ struct host_server {
     struct server_unit unit;
 };
 
-/* The server of --pgdata, or else the only one that no other cluster has. Changes nothing. May fill cli->hint. */
+/* For root: the server of --pgdata, or else the only one that no other cluster has. Changes nothing. May fill
+ * cli->hint. */
 int servers_find(struct cli *cli, struct host_server *ret, struct err *err);
+/* For the server's owner: adds what only PostgreSQL's programs know. */
+int servers_ask_programs(struct cli *cli, struct host_server *server, struct err *err);
 
 /* Runs "stop", "restart" or "reload" by what has started the server: Debian's tool, its unit, or pg_ctl. */
 int servers_control(const struct host_server *server, const char *action, struct err *err);
+/* Whether root has to do that, by the function after it. */
+bool servers_need_root(const struct host_server *server, const char *action);
+int servers_control_as_root(const struct host_server *server, const char *action, struct err *err);
 /* The command by which root starts it. */
 struct advice servers_advise_start(const struct host_server *server);
 

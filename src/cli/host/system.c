@@ -2,11 +2,9 @@
 #include "cli/host/system.h"
 
 #include <errno.h>
-#include <grp.h>
 #include <limits.h>
 #include <pwd.h>
 #include <stdlib.h>
-#include <sys/fsuid.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -14,6 +12,9 @@
 #include "base/program.h"
 #include "base/shell.h"
 #include "base/text.h"
+#include "base/user.h"
+#include "cli/rights/apart.h"
+#include "cli/rights/rights.h"
 
 #define SYSTEMD_RUNS "/run/systemd/system"
 #define OUTPUT_BYTES_MAX (64U << 20)
@@ -32,22 +33,6 @@ int system_find_user(const char *name, struct system_user *ret, struct err *err)
     return system_take_user(getpwnam(name), name, ret, err);
 }
 
-int system_act_as(const struct system_user *user, struct err *err)
-{
-    /* The real ids change too: by them root could signal any process, and the user chooses some of the numbers. */
-    if (initgroups(user->name, user->gid) < 0 || setresgid(user->gid, user->gid, 0) < 0 ||
-        setresuid(user->uid, user->uid, 0) < 0)
-        return err_set_errno(err, errno, "could not act as user %s", user->name);
-    return 0;
-}
-
-void system_act_as_root(void)
-{
-    int failed = setresuid(0, 0, 0) || setresgid(0, 0, 0) || setgroups(0, NULL);
-
-    assert(!failed && "root can always take its rights back");
-}
-
 int system_find_owner(const char *directory, struct system_user *ret, struct err *err)
 {
     struct stat found;
@@ -57,24 +42,7 @@ int system_find_owner(const char *directory, struct system_user *ret, struct err
     if (found.st_uid == 0)
         return err_set(err, ERR_REFUSED, "'%s' belongs to root", directory);
     const struct label number = label_of("%u", (unsigned)found.st_uid);
-    const struct passwd *entry = getpwuid(found.st_uid);
-    int failed = system_take_user(entry, number.text, ret, err);
-    if (!failed)
-        (void)setenv("HOME", entry->pw_dir, 1);
-    return failed;
-}
-
-int system_become_owner(const char *directory, struct err *err)
-{
-    struct system_user user;
-
-    int failed = system_find_owner(directory, &user, err);
-    if (failed)
-        return failed;
-    if (initgroups(user.name, user.gid) < 0 || setresgid(user.gid, user.gid, user.gid) < 0 ||
-        setresuid(user.uid, user.uid, user.uid) < 0 || chdir("/") < 0)
-        return err_set_errno(err, errno, "could not become user %s", user.name);
-    return 0;
+    return system_take_user(getpwuid(found.st_uid), number.text, ret, err);
 }
 
 int system_run(const char *const *argv, struct err *err)
@@ -122,21 +90,58 @@ struct path system_real_path(const char *path)
     return done;
 }
 
+struct process_entry {
+    struct path path;
+    struct stat owner;
+};
+
+static bool system_read_entry(const char *path, struct buf *ret)
+{
+    if (strcmp(path_name(path), "environ") == 0)
+        return file_read(path, ret, NULL) == 0;
+    buf_add(ret, file_read_link(path).text);
+    return ret->length > 0;
+}
+
+static int system_read_entry_as_owner(void *context, struct buf *ret, struct err *err)
+{
+    const struct process_entry *entry = context;
+
+    int failed = user_become_in_group(entry->owner.st_uid, entry->owner.st_gid, err);
+    return failed ? failed : system_read_entry(entry->path.text, ret);
+}
+
+bool system_process_read(pid_t pid, const char *name, struct buf *ret)
+{
+    struct process_entry entry = { .path = path_of("/proc/%d/%s", (int)pid, name) };
+
+    if (system_read_entry(entry.path.text, ret))
+        return true;
+    /* In a container, root may look at a process only as its user. */
+    return geteuid() == 0 && lstat(entry.path.text, &entry.owner) == 0 && entry.owner.st_uid != 0 &&
+           apart_run(0, system_read_entry_as_owner, &entry, ret, NULL) > 0;
+}
+
+/* A user cannot look at its own process if that has another group or a capability. Root then does it. */
+static bool system_process_find(pid_t pid, const char *name, struct buf *ret)
+{
+    buf_init(ret, OUTPUT_BYTES_MAX);
+    return system_process_read(pid, name, ret) ||
+           (geteuid() != 0 &&
+            root_ask(ROOT_PROCESS, ROOT_WORDS_OF(label_of("%d", (int)pid).text, name), NULL, ret, NULL) == 0);
+}
+
 struct path system_process_link(pid_t pid, const char *name)
 {
-    const struct path link = path_of("/proc/%d/%s", (int)pid, name);
-    struct path target = file_read_link(link.text);
-    struct stat owner;
+    AUTO(buf) target = { 0 };
 
-    if (target.text[0] || lstat(link.text, &owner) < 0)
-        return target;
-    /* In a container, root may look at a process only as its user. */
-    (void)setfsgid(owner.st_gid);
-    (void)setfsuid(owner.st_uid);
-    target = file_read_link(link.text);
-    (void)setfsuid(geteuid());
-    (void)setfsgid(getegid());
-    return target;
+    return system_process_find(pid, name, &target) ? path_of("%.*s", (int)target.length, (const char *)target.bytes)
+                                                   : (struct path){ "" };
+}
+
+bool system_process_environment(pid_t pid, struct buf *ret)
+{
+    return system_process_find(pid, "environ", ret);
 }
 
 bool system_server_runs(const char *data_directory, struct postmaster_file *ret)
@@ -178,17 +183,22 @@ const char *system_start_command(const char *config_path, char ret[SYSTEM_START_
         (void)text_print(ret, SYSTEM_START_SIZE, "sudo systemctl start %s",
                          shell_word(system_service(config_path).text).text);
     else
-        (void)text_print(ret, SYSTEM_START_SIZE, "%sraftmgrd -f %s", geteuid() == 0 ? "sudo -u postgres " : "",
+        (void)text_print(ret, SYSTEM_START_SIZE, "%sraftmgrd -f %s", rights_of_root() ? "sudo -u postgres " : "",
                          shell_word(config_path).text);
     return ret;
 }
 
 bool system_can_start_daemon(const char *config_path)
 {
-    return geteuid() == 0 && system_runs_service(config_path);
+    return rights_of_root() && system_runs_service(config_path);
+}
+
+int system_control_daemon(const char *verb, struct err *err)
+{
+    return root_ask(ROOT_DAEMON_UNIT, ROOT_WORDS_OF(verb), NULL, NULL, err);
 }
 
 bool system_start_daemon(const char *config_path)
 {
-    return system_can_start_daemon(config_path) && system_control("start", system_service(config_path).text, NULL) == 0;
+    return system_can_start_daemon(config_path) && system_control_daemon("start", NULL) == 0;
 }

@@ -1,8 +1,5 @@
 /*
- * system.h - what rmctl does on this host as root: runs the system's programs, and acts as the owner of PostgreSQL.
- *
- * Root never writes into a directory of another user. That user could have put a link there, which leads to a file of
- * root. So rmctl acts as the owner of the directory while it writes.
+ * system.h - the users, processes and services of this host, and its programs. rights/rights.h says what runs as root.
  */
 #ifndef RAFTMGR_CLI_SYSTEM_H
 #define RAFTMGR_CLI_SYSTEM_H
@@ -28,16 +25,8 @@ struct system_user {
 /* Finds a user by name. ERR_NOT_FOUND. */
 int system_find_user(const char *name, struct system_user *ret, struct err *err);
 
-/* Finds the owner of a directory, and makes this user's home the one where libpq looks for .pgpass. ERR_REFUSED when
- * root owns it. */
+/* Finds the owner of a directory. ERR_REFUSED when root owns it. */
 int system_find_owner(const char *directory, struct system_user *ret, struct err *err);
-
-/* Root acts as this user until system_act_as_root(). */
-int system_act_as(const struct system_user *user, struct err *err);
-void system_act_as_root(void);
-
-/* Root becomes the owner of a directory, for good. ERR_REFUSED when root owns it. */
-int system_become_owner(const char *directory, struct err *err);
 
 /* Runs "systemctl verb unit" (unit may be NULL). Does nothing where systemd is not the init system. ERR_COMMAND. */
 int system_control(const char *verb, const char *unit, struct err *err);
@@ -56,6 +45,10 @@ int system_write_beside_unit(const char *unit, const char *name, const char *tex
 struct path system_real_path(const char *path);
 /* Where a link of /proc/PID leads, such as "cwd". "": that is not known. */
 struct path system_process_link(pid_t pid, const char *name);
+/* Reads the environment of a process, as in /proc/PID/environ. The caller releases *ret. False: it is not known. */
+bool system_process_environment(pid_t pid, struct buf *ret);
+/* Appends one of those two, "environ" or a link, as far as this process can find out by itself. */
+bool system_process_read(pid_t pid, const char *name, struct buf *ret);
 /* The process of postmaster.pid lives, and works in this directory. */
 bool system_server_runs(const char *data_directory, struct postmaster_file *ret);
 
@@ -64,6 +57,8 @@ struct path system_service(const char *config_path);
 /* A unit of raftmgrd uses this configuration. A host may have other daemons, too. */
 bool system_has_service(const char *config_path);
 
+/* Has root run "systemctl verb" for the unit of the command's configuration. */
+int system_control_daemon(const char *verb, struct err *err);
 /* Root starts the service raftmgrd, if it is the one that uses this configuration. True: it runs now. */
 bool system_start_daemon(const char *config_path);
 

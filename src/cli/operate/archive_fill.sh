@@ -1,5 +1,5 @@
 #!/bin/sh
-# archive_fill.sh - gives a streamed archive the history files that it lacks. archive_repair.c describes the arguments.
+# archive_fill.sh - gives a streamed archive the history files that it lacks. archive_script.c describes the arguments.
 #
 # A file for Barman goes into `streaming`, from where Barman takes it into `wals`. $2 is the primary's timeline. It and
 # its ancestors get their real history. A placeholder is never the newest one, which a restore would follow.

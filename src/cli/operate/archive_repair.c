@@ -5,81 +5,29 @@
  * The archive is usually on a host without raftmgr. So a shell script does the work, there by ssh or here, and needs
  * nothing but the archive's own files.
  */
-#include <pwd.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "base/file.h"
 #include "base/path.h"
-#include "base/shell.h"
 #include "base/text.h"
 #include "cli/control.h"
-#include "cli/host/system.h"
+#include "cli/operate/archive_script.h"
+#include "cli/rights/rights.h"
 #include "cli/say.h"
 
-#define COMMAND_BYTES_LIMIT 65536
 #define SEGMENT_DIGITS 24
 #define TIMELINE_DIGITS 8
 
-/*
- * Each script gets the directory, the option's value, "yes" to write, the primary's history and the last skipped
- * number.
- */
-static const char script[] =
-#include "cli/operate/archive_fill.sh.inc"
-    ;
-static const char take_out_script[] =
-#include "cli/operate/archive_aside.sh.inc"
-#include "cli/operate/archive_take_out.sh.inc"
-    ;
-static const char resume_script[] =
-#include "cli/operate/archive_aside.sh.inc"
-#include "cli/operate/archive_resume.sh.inc"
-    ;
-
-static int run_there(const char *place, size_t host_length, const char *const *words, struct err *err)
+/* Root's command leaves this to root, who has the keys for ssh and can become the archive's owner. */
+static int run_script(const struct cli *cli, int64_t timeline, const char *history, int64_t skipped, struct err *err)
 {
-    char host[TEXT_SIZE];
-    char command[COMMAND_BYTES_LIMIT] = "";
-    bool fits = true;
+    AUTO(buf) data = { .max = ARCHIVE_COMMAND_BYTES_MAX };
 
-    for (; *words && fits; words++)
-        fits = text_append(command, sizeof command, " ") && shell_append(command, sizeof command, *words);
-    if (!fits || !text_print(host, sizeof host, "%.*s", (int)host_length, place))
-        return err_set(err, ERR_TOO_BIG, "the name of the archive is too long");
-    return system_run((const char *const[]){ "ssh", "--", host, command, NULL }, err);
-}
-
-static int run_script(const char *text, const char *place, const char *value, const char *history, json_int_t skipped,
-                      bool writes, struct err *err)
-{
-    size_t length = strcspn(place, ":/");
-    bool remote = length > 0 && place[length] == ':';
-    struct stat directory;
-    char number[24];
-
-    (void)snprintf(number, sizeof number, "%" JSON_INTEGER_FORMAT, skipped);
-    const char *words[] = { "runuser",
-                            "-u",
-                            NULL,
-                            "--",
-                            "sh",
-                            "-c",
-                            text,
-                            "sh",
-                            remote ? place + length + 1 : place,
-                            value,
-                            writes ? "yes" : "no",
-                            history,
-                            number,
-                            NULL };
-    if (remote)
-        return run_there(place, length, words + 4, err);
-    if (stat(place, &directory) < 0 || !S_ISDIR(directory.st_mode))
-        return err_set(err, ERR_NOT_FOUND, "there is no directory '%s'", place);
-    const struct passwd *owner = geteuid() == 0 && directory.st_uid != 0 ? getpwuid(directory.st_uid) : NULL;
-    words[2] = owner ? owner->pw_name : NULL;
-    return system_run(owner ? words : words + 4, err);
+    if (!rights_of_root())
+        return archive_script_run(&cli->options, 0, timeline, history, skipped, err);
+    buf_put(&data, history, strlen(history) + 1);
+    return root_ask(ROOT_ARCHIVE,
+                    ROOT_WORDS_OF(label_of("%" PRId64, timeline).text, label_of("%" PRId64, skipped).text), &data, NULL,
+                    err);
 }
 
 static int ask_cluster(struct cli *cli, json_int_t repaired, json_int_t *ret_skipped, struct err *err)
@@ -127,8 +75,7 @@ static int follow_advice(struct cli *cli, const char *place, struct err *err)
     (void)text_copy(cli->hint, sizeof cli->hint,
                     failed && !options->force ? "with --force, the cluster need not agree" : "");
     if (!failed || options->force)
-        failed = run_script(options->resume ? resume_script : take_out_script, place, value,
-                            result_text(result, "history"), skipped, !options->dry_run, err);
+        failed = run_script(cli, 0, result_text(result, "history"), skipped, err);
     if (!failed && !options->dry_run)
         say(SAY_NOTICE, "%s",
             options->resume ? "start the program if it does not run, and take a base backup"
@@ -137,10 +84,9 @@ static int follow_advice(struct cli *cli, const char *place, struct err *err)
 }
 
 /* The file itself if this node has it. Else the rows that the primary reports, unless it has dropped some. */
-static int fill_histories(struct cli *cli, const char *place, bool asks, json_int_t skipped, struct err *err)
+static int fill_histories(struct cli *cli, bool asks, json_int_t skipped, struct err *err)
 {
     json_auto_t *result = NULL;
-    struct system_user owner;
     AUTO(buf) file = { 0 };
 
     if (asks)
@@ -149,18 +95,10 @@ static int fill_histories(struct cli *cli, const char *place, bool asks, json_in
     cli->hint[0] = '\0';
     int64_t timeline = result_number(result, "timeline", 0);
     const struct path path = path_of("%s/pg_wal/%08" PRIX64 ".history", cli->settings.data_directory, timeline);
-    /* Root reads no file by a path that another user can change. */
-    bool is_root = geteuid() == 0;
-    bool has_file = timeline > 1 &&
-                    (!is_root || (system_find_owner(cli->settings.data_directory, &owner, NULL) == 0 &&
-                                  system_act_as(&owner, NULL) == 0)) &&
-                    file_read_text(path.text, COMMAND_BYTES_LIMIT / 2, &file, NULL) == 0;
-    if (is_root && geteuid() != 0)
-        system_act_as_root();
+    bool has_file = timeline > 1 && rights_check_owner(cli->settings.data_directory, NULL) == 0 &&
+                    file_read_text(path.text, ARCHIVE_COMMAND_BYTES_MAX / 2, &file, NULL) == 0;
     const char *history = result_true(result, "whole") ? result_text(result, "history") : "";
-    int failed = run_script(script, place, text_of("%" PRId64, timeline).text,
-                            has_file ? (const char *)file.bytes : history, skipped, !cli->options.dry_run, err);
-    return failed;
+    return run_script(cli, timeline, has_file ? (const char *)file.bytes : history, skipped, err);
 }
 
 int run_archive_repair(struct cli *cli, struct err *err)
@@ -178,7 +116,7 @@ int run_archive_repair(struct cli *cli, struct err *err)
     if (!place && !asked)
         return -(int)err->code;
     cli->hint[0] = '\0';
-    int failed = place ? fill_histories(cli, place, asked, skipped, err) : 0;
+    int failed = place ? fill_histories(cli, asked, skipped, err) : 0;
     if (failed || cli->options.dry_run)
         return failed ? err_wrap(err, "the archive is not repaired") : 0;
     if (place)

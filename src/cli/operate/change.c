@@ -13,9 +13,10 @@
 #include "base/path.h"
 #include "base/shell.h"
 #include "base/text.h"
-#include "cli/host/system.h"
 #include "cli/operate/change_watch.h"
+#include "cli/operate/config.h"
 #include "cli/operate/restore_time.h"
+#include "cli/rights/rights.h"
 #include "cli/say.h"
 #include "core/compatibility.h"
 #include "core/losses.h"
@@ -78,7 +79,7 @@ static int change_look(struct cli *cli, enum change_kind kind, struct err *err)
         say(SAY_WARNING, "%s%s",
             change->incomplete[0] ? "" : "this is the copy of an earlier --to. The last step has failed ",
             change->error);
-    failed = geteuid() == 0 ? system_become_owner(cli->settings.state_directory, err) : 0;
+    failed = rights_check_owner(cli->settings.state_directory, err);
     if (failed)
         return failed;
     struct path program = path_of("%s/raftmgr-worker", path_parent(file_read_link("/proc/self/exe").text).text);
@@ -244,7 +245,10 @@ static int change_run(struct cli *cli, enum change_kind kind, struct err *err)
     int64_t number = 0;
     bool skips = false;
 
+    cli->keeps_secrets = options->look; /* the copy may fetch WAL from the archive */
     int failed = change_check_options(cli, err);
+    if (!failed && options->import)
+        config_import_read_ahead(options->import);
     if (!failed)
         failed = cli_load_settings(cli, err);
     if (!failed && options->if_primary)

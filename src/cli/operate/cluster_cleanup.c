@@ -5,7 +5,7 @@
  * the owner of the data directory, whose ~/.pgpass has the password.
  */
 #include "cli/control.h"
-#include "cli/host/system.h"
+#include "cli/rights/login.h"
 #include "cli/say.h"
 #include "pg/connections/conninfo.h"
 #include "pg/repmgr/monitoring.h"
@@ -49,8 +49,8 @@ int run_cluster_cleanup(struct cli *cli, struct err *err)
     bool vacuumed = false;
     int failed = cli_load_settings(cli, err);
 
-    if (!failed && geteuid() == 0 && cli->settings.node_kind == NODE_DATA)
-        failed = system_become_owner(cli->settings.data_directory, err);
+    if (!failed)
+        failed = login_prepare(&cli->settings, err);
     if (!failed)
         failed = find_primary(cli, &rows, err);
     if (failed)

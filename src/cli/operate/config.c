@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "cli/control.h"
 #include "cli/host/neighbours.h"
+#include "cli/rights/rights.h"
 #include "cli/say.h"
 #include "cli/table.h"
 #include "core/common_settings.h"
@@ -141,6 +142,9 @@ int config_check_value(struct cli *cli, const char *name, const char *value, str
 {
     struct conninfo_facts facts = { 0 };
 
+    /* Root does not run libpq. */
+    if (common_find(name) == COMMON_POOLERS && rights_must_drop() && cli_load_settings(cli, err) < 0)
+        return -(int)err->code;
     if (common_find(name) == COMMON_POOLERS && conninfo_read(value, &facts, err) < 0)
         return err_wrap(err, "%s", name);
     if (facts.several)

@@ -5,6 +5,8 @@
 #include "base/utf8.h"
 #include "cli/control.h"
 #include "cli/operate/config.h"
+#include "cli/rights/given_path.h"
+#include "cli/rights/rights.h"
 #include "cli/say.h"
 #include "core/manifest.h"
 
@@ -23,7 +25,7 @@ int run_config_export(struct cli *cli, struct err *err)
 /* It may be a pipe. */
 static int import_read(const char *path, const char *name, struct buf *text, struct err *err)
 {
-    FILE *file = path ? fopen(path, "re") : stdin;
+    FILE *file = path ? given_path_open(path) : stdin;
     char bytes[BUFSIZ];
 
     if (!file)
@@ -35,6 +37,27 @@ static int import_read(const char *path, const char *name, struct buf *text, str
         (void)fclose(file);
     buf_put_u8(text, 0);
     return !failed && text->failed ? err_set(err, ERR_CONFIG, "%s: the file is too large for settings", name) : failed;
+}
+
+static struct {
+    bool is_done;
+    struct buf text;
+    struct err err; /* is reported when the import begins */
+} ahead = { .text.max = INI_BYTES_MAX };
+
+void config_import_read_ahead(const char *path)
+{
+    ahead.is_done = rights_must_drop() && strcmp(path, "-") != 0;
+    if (ahead.is_done)
+        (void)import_read(path, path, &ahead.text, &ahead.err);
+}
+
+static int import_take_ahead(struct buf *ret, struct err *err)
+{
+    *ret = ahead.text;
+    *err = ahead.err;
+    ahead.is_done = false;
+    return -(int)err->code;
 }
 
 struct import_copy {
@@ -78,7 +101,7 @@ static int import_prepare(struct cli *cli, const char *path, const char *name, s
     AUTO(buf) tidy = { .max = 2 * INI_BYTES_MAX + 2 };
     struct import_copy copy = { .cli = cli, .text = plain };
 
-    int failed = import_read(path, name, &text, err);
+    int failed = ahead.is_done ? import_take_ahead(&text, err) : import_read(path, name, &text, err);
     if (!failed)
         failed = ini_tidy((const char *)text.bytes, text.length - 1, name, &tidy, err);
     buf_put_u8(&tidy, '\n');

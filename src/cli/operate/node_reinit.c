@@ -8,7 +8,7 @@
 #include "base/clock.h"
 #include "base/shell.h"
 #include "cli/await.h"
-#include "cli/host/system.h"
+#include "cli/rights/rights.h"
 #include "cli/say.h"
 #include "pg/clone/old_data.h"
 #include "pg/files/data_directory.h"
@@ -159,7 +159,7 @@ int run_node_cleanup(struct cli *cli, struct err *err)
     if (failed)
         return failed;
     if (options->argument_count == 0 && (options->force || options->dry_run) && cli->settings.node_kind == NODE_DATA) {
-        failed = geteuid() == 0 ? system_become_owner(cli->settings.state_directory, err) : 0;
+        failed = rights_check_owner(cli->settings.state_directory, err);
         return failed ? failed : cleanup_here(cli, err);
     }
     failed = order_give(cli, "node_cleanup",

@@ -16,7 +16,7 @@
 #include "base/path.h"
 #include "base/text.h"
 #include "cli/control.h"
-#include "cli/host/system.h"
+#include "cli/rights/rights.h"
 #include "cli/say.h"
 #include "core/compatibility.h"
 #include "pg/connections/conninfo.h"
@@ -43,7 +43,7 @@ static struct server_time time_ask_servers(struct cli *cli, const char *text)
 
     (void)status_ask(cli, &status, cli->hint, NULL);
     cli->hint[0] = '\0';
-    if (geteuid() == 0 && system_become_owner(settings->state_directory, NULL) < 0)
+    if (rights_check_owner(settings->state_directory, NULL) < 0)
         return read;
     (void)unsetenv("PGTZ");
     for (int primary = 1; primary >= 0; primary--)

@@ -8,6 +8,7 @@
 #include "base/shell.h"
 #include "base/text.h"
 #include "cli/control.h"
+#include "cli/rights/given_path.h"
 #include "cli/say.h"
 #include "core/password.h"
 
@@ -32,7 +33,7 @@ static size_t password_ask(char text[TEXT_BYTES])
 /* The path is not quoted in an error: somebody may have typed the password in its place. */
 static int password_read(const char *path, char text[TEXT_BYTES], struct err *err)
 {
-    FILE *file = strcmp(path, "-") == 0 ? stdin : fopen(path, "re");
+    FILE *file = strcmp(path, "-") == 0 ? stdin : given_path_open(path);
 
     if (!file)
         return err_set(err, ERR_USAGE, "could not open the file with the password: %s", strerror(errno));

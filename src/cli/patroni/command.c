@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fnmatch.h>
+#include <poll.h>
 #include <stdlib.h>
 #include <sys/file.h>
 #include <sys/stat.h>
@@ -13,11 +14,15 @@
 #include "cli/choice.h"
 #include "cli/control.h"
 #include "cli/patroni/move.h"
+#include "cli/rights/apart.h"
+#include "cli/rights/rights.h"
 #include "cli/say.h"
 
 #define FILE_BYTES_MAX (4U << 20)
+#define LOCK_TRIES 50
+#define LOCK_PAUSE_MS 100
 
-bool patroni_is_meant(const struct options *options)
+static bool command_is_for_patroni(const struct options *options)
 {
     const char *path = options->argument_count > 0 ? options->arguments[0] : "";
     bool is_yaml = fnmatch("*.y?(a)ml", path, FNM_EXTMATCH) == 0;
@@ -36,6 +41,20 @@ bool patroni_is_meant(const struct options *options)
         is_yaml = is_yaml || fnmatch("@(scope|restapi|postgresql)?(\"):*", line, FNM_EXTMATCH) == 0;
     }
     return is_yaml;
+}
+
+static int command_judge_file(void *context, struct buf *ret, struct err *err)
+{
+    (void)ret;
+    (void)err;
+    return command_is_for_patroni(context);
+}
+
+/* Root reads the file in another process, because it may be a link to a secret. */
+bool patroni_is_meant(const struct options *options)
+{
+    return rights_must_drop() ? apart_run(0, command_judge_file, (void *)options, NULL, NULL) > 0
+                              : command_is_for_patroni(options);
 }
 
 static int command_check_options(const struct options *options, struct err *err)
@@ -67,8 +86,12 @@ static int command_lock(const struct cli *cli, struct err *err)
     const char *cluster = cli->cluster[0] ? cli->cluster : HOST_CLUSTER_DEFAULT;
     int lock = file_open(path_of("/run/raftmgr.migrate.%s.lock", cluster).text, 0600, err);
 
-    if (lock >= 0 && flock(lock, LOCK_EX | LOCK_NB) < 0)
-        return err_set(err, ERR_REFUSED, "the same command is still running on this host: end it first");
+    /* Root's process of a command that was just killed may still be finishing an operation. */
+    for (int tries = 1; lock >= 0 && flock(lock, LOCK_EX | LOCK_NB) < 0; tries++) {
+        if (tries == LOCK_TRIES)
+            return err_set(err, ERR_REFUSED, "the same command is still running on this host: end it first");
+        (void)poll(NULL, 0, LOCK_PAUSE_MS);
+    }
     return lock < 0 ? lock : 0;
 }
 
@@ -98,7 +121,10 @@ static int command_open(struct move *move, struct err *err)
         return err_set_errno(err, errno, "could not enter the root directory");
     if (!cli->options.undo || move->has_begun)
         choice_follow_config(cli, host_cluster_config(cli->cluster).text);
-    return move->has_begun ? system_find_user(move_fact(move, "user"), &move->owner, err) : 0;
+    failed = move->has_begun ? system_find_user(move_fact(move, "user"), &move->owner, err) : 0;
+    if (!failed && move->has_begun)
+        move_leave_root(move);
+    return failed;
 }
 
 /* Describes what remains of a move that has begun. Returns false if nothing does. */

@@ -29,7 +29,7 @@ static int forward_revive(struct move *move, struct err *err)
     if (!move->patroni && (unit_is_blocked(move) || move_record_step(move->record) > MOVE_STOP))
         return server_ensure(move, err);
     if (!move->patroni)
-        return unit_start(move, err) < 0 ? -(int)err->code : move_wait_for(move, "Patroni to start");
+        return unit_start(err) < 0 ? -(int)err->code : move_wait_for(move, "Patroni to start");
     if (process_ask(move, NULL, err) < 0)
         return move_wait_for(move, "Patroni: %s", err->text);
     if (pick_flag(move->seen, "silent") || (!runs && !pick_flag(move->seen, "dynamic.pause")))
@@ -89,7 +89,7 @@ static int forward_begin(struct move *move, struct err *err)
     EACH_ITEM (setting, pick(move->report, "settings"))
         if (pick_flag(setting, "accept"))
             (void)json_array_append(pick(move->record, "accepted"), pick(setting, "accept"));
-    failed = move_record_write(move->cli->cluster, move->record, MOVE_PREPARE, err);
+    failed = move_record_write(move->record, MOVE_PREPARE, err);
     move->has_begun = move->has_begun || !failed;
     return failed;
 }
@@ -170,12 +170,12 @@ static int forward_invite(struct move *move, struct err *err)
 {
     if (!move_leads(move))
         return 0;
-    int failed = move_as_owner(move, server_admit_role, err);
+    int failed = server_admit_role(move, err);
     if (!failed)
         failed = forward_publish(move, err);
     if (failed || gate_replicas_have_stopped(move, err) == 0)
         return failed;
-    failed = move_as_owner(move, forward_print_invitation, err);
+    failed = forward_print_invitation(move, err);
     return failed ? failed : move_await_others(move, forward_find_replicas_stopped, err);
 }
 
@@ -223,7 +223,7 @@ static int forward_start(struct move *move, struct err *err)
         return err_advise(err, ERR_STALE, advice_here("rmctl migrate --undo"),
                           "this server has changed its role during the move. To return to Patroni, run");
     int failed = move->seen ? 0 : process_ask(move, NULL, err);
-    return failed ? failed : move_as_owner(move, forward_put_files, err);
+    return failed ? failed : forward_put_files(move, err);
 }
 
 static int forward_reach_daemon(struct move *move, struct err *err)
@@ -231,7 +231,7 @@ static int forward_reach_daemon(struct move *move, struct err *err)
     int failed = move_load_settings(move, err);
 
     if (!failed)
-        failed = move_control_daemon(move, "start", err);
+        failed = system_control_daemon("start", err);
     if (!failed && !await_status(move->cli, move->cli->options.timeout_s, await_answers, NULL))
         return err_set(err, ERR_DAEMON, "raftmgrd does not answer on this host");
     return failed;
@@ -289,7 +289,7 @@ static int forward_register(struct move *move, struct err *err)
     if (!failed && (!move_leads(move) || move_is_member(move)))
         failed = move_await(move, forward_find_admitted, err);
     if (!failed)
-        failed = move_as_owner(move, forward_send_registration, err);
+        failed = forward_send_registration(move, err);
     if (!failed)
         say(SAY_NOTICE, "raftmgr manages this server now");
     return failed;
@@ -323,14 +323,9 @@ static int forward_drop_slots(struct move *move, struct err *err)
     return 0;
 }
 
-static int forward_try_slots(struct move *move, struct err *err)
-{
-    return move_as_owner(move, forward_drop_slots, err);
-}
-
 static int forward_slots(struct move *move, struct err *err)
 {
-    return move_await(move, forward_try_slots, err);
+    return move_await(move, forward_drop_slots, err);
 }
 
 static int forward_find_all_moved(struct move *move, struct err *err)
@@ -402,7 +397,7 @@ static int forward_resume(struct move *move, enum move_step step, struct err *er
     if (!failed && step >= MOVE_STOP && move_leads(move) && !move->patroni && !move_is_member(move))
         failed = forward_check_gap(move, err);
     if (!failed && step >= MOVE_REGISTER)
-        failed = move_as_owner(move, forward_restore_rules, err);
+        failed = forward_restore_rules(move, err);
     return failed;
 }
 
@@ -445,7 +440,7 @@ int forward_run(struct move *move, struct err *err)
         if (!failed)
             failed = steps[step](move, err);
         if (!failed)
-            failed = move_record_write(move->cli->cluster, move->record, step + 1, err);
+            failed = move_record_write(move->record, step + 1, err);
     }
     if (!failed)
         forward_say_done(move);

@@ -131,10 +131,6 @@ static void look_note_facts(struct move *move)
     pick_put(record, "has_watchdog", json_boolean(process_holds_watchdog(move)));
     pick_put(record, "uses_slots", json_boolean(pick_flag(move->seen, "config.postgresql.use_slots")));
     pick_put(record, "writes_hba", json_boolean(pick_flag(move->seen, "config.postgresql.pg_hba")));
-    /* Disabling a unit that is linked from elsewhere would remove the link. */
-    pick_put(record, "was_enabled",
-             json_boolean(pick_is(move->unit, "UnitFileState", "enabled") &&
-                          !file_read_link(path_of(SYSTEM_UNITS "/%s", move_fact(move, "unit")).text).text[0]));
     pick_put(record, "ignored_slots", json_array());
     (void)json_array_extend(pick(record, "ignored_slots"), pick(move->seen, "dynamic.ignore_slots"));
     pick_put(record, "permanent_slots", json_object());
@@ -243,5 +239,5 @@ int look_at_host(struct move *move, struct err *err)
     checks_find_refusals(move);
     look_check_config(move);
     look_check_host(move);
-    return move_as_owner(move, look_check_files, err);
+    return look_check_files(move, err);
 }

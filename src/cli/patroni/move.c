@@ -2,30 +2,40 @@
 #include "cli/patroni/move.h"
 
 #include <poll.h>
-#include <pwd.h>
-#include <stdlib.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/our_file.h"
 #include "base/text.h"
+#include "cli/patroni/pins.h"
+#include "cli/rights/rights.h"
 #include "cli/say.h"
 
 #define PAUSE_MS 500
 #define PERSON_S 1800
 
-int move_as_owner(struct move *move, move_fn *work, struct err *err)
+/* Asks systemd until the move has changed the unit. From then on it relies on what root has put into the record. */
+void move_leave_root(struct move *move)
 {
-    const struct passwd *user = getpwuid(move->owner.uid);
+    static struct move_pins pins; /* root's process uses it */
 
-    if (user) /* libpq gives TLS up if it may not look for a certificate in the home directory */
-        (void)setenv("HOME", user->pw_dir, 1);
-    int failed = system_act_as(&move->owner, err);
-    if (!failed)
-        failed = work(move, err);
-    system_act_as_root();
-    return failed;
+    if (!rights_must_drop())
+        return;
+    pins.owner = move->owner;
+    pins.unit = text_of("%s", move_fact(move, "unit"));
+    pins.file = path_of("%s", move_fact(move, "file"));
+    pins.runtime_directory = text_of("%s", move_fact(move, "runtime_directory"));
+    pins.was_enabled = pick_flag(move->record, "was_enabled");
+    if (!move->has_begun || move_record_step(move->record) == MOVE_PREPARE) {
+        json_auto_t *unit = unit_read(pins.unit.text);
+        pins.runtime_directory = text_of("%s", pick_text(unit, "RuntimeDirectory"));
+        /* Disabling a unit that is linked from elsewhere would remove the link. */
+        pins.was_enabled = pick_is(unit, "UnitFileState", "enabled") &&
+                           !file_read_link(path_of(SYSTEM_UNITS "/%s", pins.unit.text).text).text[0];
+    }
+    rights_pin(host_cluster_config(move->cli->cluster).text, &pins);
+    rights_drop(move->owner.uid);
 }
 
 int move_wait_for(struct move *move, const char *format, ...)
@@ -92,9 +102,4 @@ bool move_is_member(const struct move *move)
 
     return file_exists(
         our_file_path(OUR_FILE_MEMBER, cli->config_path[0] ? cli->settings.state_directory : usual.text).text);
-}
-
-int move_control_daemon(const struct move *move, const char *verb, struct err *err)
-{
-    return system_control(verb, host_cluster_unit(move->cli->cluster, "raftmgrd").text, err);
 }

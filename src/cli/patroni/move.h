@@ -1,8 +1,7 @@
 /*
  * move.h - what the parts of the move from Patroni share. docs/decisions/0029-the-move-from-patroni.md has the design.
  *
- * rmctl runs as root here. It acts as Patroni's user whenever it runs Patroni's code, connects to PostgreSQL, or
- * touches that user's files.
+ * Root starts the command, which becomes Patroni's user as soon as it knows that user. Root's part is cli/root/move.c.
  */
 #ifndef RAFTMGR_CLI_PATRONI_MOVE_H
 #define RAFTMGR_CLI_PATRONI_MOVE_H
@@ -68,7 +67,8 @@ static inline json_t *move_member(const struct move *move, const char *name)
 }
 
 /* move.c */
-int move_as_owner(struct move *move, move_fn *work, struct err *err);
+/* Tells root's part about the record's unit, and becomes `owner` for good. Does nothing the second time. */
+void move_leave_root(struct move *move);
 /* Notes what the command waits for, and returns MOVE_WAITS. */
 int move_wait_for(struct move *move, const char *format, ...) PRINTF_LIKE(2, 3);
 /* Repeats `attempt` while it waits. ERR_TIMEOUT. The second function waits for a person on another host, so it waits
@@ -80,7 +80,6 @@ bool move_accepts(const struct move *move, const char *name);
 int move_load_settings(struct move *move, struct err *err);
 /* Whether raftmgrd has created or joined a cluster on this host, and so is in charge of the server. */
 bool move_is_member(const struct move *move);
-int move_control_daemon(const struct move *move, const char *verb, struct err *err);
 
 /* process.c: looks for the Patroni that runs with the record's file, and sets `patroni`, `environment` and the record's
  * facts about it. ERR_REFUSED: it runs as root, or not as the main process of a unit. */
@@ -95,10 +94,10 @@ json_t *unit_read(const char *unit);
 bool unit_is_blocked(const struct move *move);
 /* Keeps systemd from starting Patroni, and undoes that. */
 int unit_block(struct move *move, struct err *err);
-int unit_unblock(struct move *move, struct err *err);
+int unit_unblock(struct err *err);
 /* Ends a blocked Patroni, and leaves its PostgreSQL running. */
 int unit_stop(struct move *move, struct err *err);
-int unit_start(struct move *move, struct err *err);
+int unit_start(struct err *err);
 
 /* look.c: gathers all facts, and makes the record and the report in memory. It changes nothing. */
 int look_at_host(struct move *move, struct err *err);
@@ -149,7 +148,7 @@ void lost_mention_leader(struct move *move);
 /* The same for a member whose return Patroni's resumption awaits. Returns false if its host answers. */
 bool lost_mention_member(const struct move *move, const char *name);
 
-/* server.c: runs `work` as the owner, with Patroni's superuser in libpq's environment. */
+/* server.c: runs `work` with Patroni's superuser in libpq's environment. */
 int server_as_superuser(struct move *move, move_fn *work, struct err *err);
 const char *server_superuser(const struct move *move);
 bool server_is_standby(const struct move *move);
@@ -157,7 +156,7 @@ bool server_is_standby(const struct move *move);
 int server_ensure(struct move *move, struct err *err);
 /* ERR_REFUSED: another member is a primary, or that is not known. */
 int server_check_sole_primary(struct move *move, struct err *err);
-/* For move_as_owner(): reloads the server; lets raftmgr's role in; asks a member's server with that role. */
+/* Reloads the server; lets raftmgr's role in; asks a member's server with that role. */
 int server_reload(struct move *move, struct err *err);
 int server_admit_role(struct move *move, struct err *err);
 int server_ask_role(const struct move *move, const json_t *member, bool *ret_standby, struct err *err);
@@ -167,8 +166,6 @@ int prepare_host(struct move *move, struct err *err);
 struct path prepare_draft_path(const struct move *move);
 /* Whether any user may read this file, by its mode and those of the directories above it. */
 bool prepare_is_public(const char *file);
-/* The rules for systemd-tmpfiles that this step may write. */
-struct path prepare_tmpfiles_path(const struct move *move);
 /* release.c: the step MOVE_RELEASE. */
 int release_host(struct move *move, struct err *err);
 

@@ -1,13 +1,12 @@
 /* prepare.c - gives a host all that raftmgrd will need, and tries the logins, while Patroni still runs. */
 #include "cli/patroni/move.h"
 
-#include <fnmatch.h>
 #include <sys/stat.h>
 
 #include "base/file.h"
 #include "base/memory.h"
-#include "base/shell.h"
 #include "base/text.h"
+#include "cli/rights/rights.h"
 #include "cli/say.h"
 #include "cli/setup/init_host.h"
 #include "pg/actions/prepare.h"
@@ -17,45 +16,15 @@ struct path prepare_draft_path(const struct move *move)
     return host_cluster_file(move->cli->cluster, "raftmgr.conf.prepared");
 }
 
-struct path prepare_tmpfiles_path(const struct move *move)
-{
-    return path_of("/etc/tmpfiles.d/%s-sockets.conf", host_cluster_unit(move->cli->cluster, "raftmgr").text);
-}
-
-/* Has systemd create the server's directories that a boot removes, because Patroni did so at each start. PostgreSQL's
- * packages have a rule for /run/postgresql. */
-static int prepare_boot_directories(const struct move *move, struct err *err)
-{
-    struct path list = text_of("%s,%s", pick_text(move->server, "settings.unix_socket_directories"),
-                               pick_text(move->server, "settings.stats_temp_directory"));
-    char rules[2 * PATH_TEXT_SIZE] = "";
-    struct stat found;
-
-    for (char *rest = list.text, *item; (item = strsep(&rest, ", \""));) {
-        const struct path path = system_real_path(item);
-        if (fnmatch("/@(run/!(postgresql)|tmp/*|dev/shm/*)", path.text, FNM_EXTMATCH) == 0 &&
-            !path.text[strspn(path.text, SHELL_PLAIN)] && stat(path.text, &found) == 0 &&
-            found.st_uid == move->owner.uid)
-            text_add(rules, sizeof rules, "", "d %s %04o %s %u -\n", path.text, found.st_mode & 07777, move->owner.name,
-                     found.st_gid);
-    }
-    return rules[0] ? file_replace(prepare_tmpfiles_path(move).text, rules, strlen(rules), 0644, err) : 0;
-}
-
 static int prepare_units(struct move *move, struct err *err)
 {
-    struct host_server server = { .owner = move->owner };
+    const char *const *directories =
+        ROOT_WORDS_OF(move_fact(move, "data_directory"), pick_text(move->server, "settings.unix_socket_directories"),
+                      pick_text(move->server, "settings.stats_temp_directory"));
 
-    (void)text_copy(server.data_directory, sizeof server.data_directory, move_fact(move, "data_directory"));
-    (void)text_copy(server.unit.runtime_directory, sizeof server.unit.runtime_directory,
-                    move_fact(move, "runtime_directory"));
-    int failed = init_host_make_directories(move->cli->cluster, &move->owner, err);
-    if (!failed)
-        failed = init_host_adapt_units(move->cli->cluster, &server, err);
-    if (!failed)
-        failed = prepare_boot_directories(move, err);
+    int failed = root_ask(ROOT_MOVE_HOST, directories, NULL, NULL, err);
     /* The unit starts only when raftmgr.conf exists, so a boot cannot start both managers. */
-    return failed ? failed : move_control_daemon(move, "enable", err);
+    return failed ? failed : system_control_daemon("enable", err);
 }
 
 static void prepare_tell(const char *change)
@@ -154,8 +123,7 @@ int prepare_host(struct move *move, struct err *err)
     if (!failed)
         failed = prepare_units(move, err);
     if (!failed)
-        failed = move_leads(move) ? server_as_superuser(move, prepare_leader, err)
-                                  : move_as_owner(move, prepare_replica, err);
+        failed = move_leads(move) ? server_as_superuser(move, prepare_leader, err) : prepare_replica(move, err);
     say_be_brief(false);
-    return failed ? failed : move_as_owner(move, prepare_logins, err);
+    return failed ? failed : prepare_logins(move, err);
 }

@@ -2,6 +2,7 @@
 #include "cli/patroni/move.h"
 
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/memory.h"
 #include "base/proc.h"
@@ -19,12 +20,15 @@ static const char *const script_lines[] = {
 /* Returns the words of /proc/PID/cmdline or environ as an array. */
 static json_t *process_read_words(pid_t pid, const char *name)
 {
-    AUTO(buf) text = { 0 };
+    AUTO(buf) text = { .max = WORDS_BYTES_MAX };
     json_t *words = json_array();
 
-    if (file_read_text(path_of("/proc/%d/%s", (int)pid, name).text, WORDS_BYTES_MAX, &text, NULL) < 0)
-        return words;
-    for (size_t at = 0; at + 1 < text.length; at += strlen((const char *)text.bytes + at) + 1)
+    bool is_read = strcmp(name, "environ") == 0
+                       ? system_process_environment(pid, &text)
+                       : file_read(path_of("/proc/%d/%s", (int)pid, name).text, &text, NULL) == 0;
+    buf_put_u8(&text, 0);
+    for (size_t at = 0; is_read && !text.failed && at + 1 < text.length;
+         at += strlen((const char *)text.bytes + at) + 1)
         (void)json_array_append_new(words, json_string((const char *)text.bytes + at));
     return words;
 }
@@ -76,11 +80,10 @@ static int process_take(struct move *move, pid_t pid, const json_t *words, const
     pick_put_text(move->record, "python", pick_text(json_array_get(words, 0), ""));
     pick_put_text(move->record, "program", program);
     pick_put_text(move->record, "directory", system_process_link(pid, "cwd").text);
-    /* In a container, root may look at a process only as its user. */
-    return process_read_environment(move, NULL) == 0 ? 0 : move_as_owner(move, process_read_environment, err);
+    return 0;
 }
 
-int process_find(struct move *move, struct err *err)
+static int process_search(struct move *move, struct err *err)
 {
     pid_t pid;
     pid_t stray = 0;
@@ -103,6 +106,19 @@ int process_find(struct move *move, struct err *err)
                        "Patroni (process %d) is not the main process of %s, so rmctl cannot keep it stopped",
                        (int)stray, move->has_begun ? move_fact(move, "unit") : "a systemd service");
     return 0;
+}
+
+int process_find(struct move *move, struct err *err)
+{
+    int failed = process_search(move, err);
+
+    if (failed || !move->patroni)
+        return failed;
+    move_leave_root(move);
+    if (move->owner.uid != geteuid())
+        return err_set(err, ERR_REFUSED, "Patroni (process %d) runs as another user than at the beginning of the move",
+                       (int)move->patroni);
+    return process_read_environment(move, err);
 }
 
 bool process_holds_watchdog(const struct move *move)
@@ -129,9 +145,8 @@ static int process_run_script(struct move *move, const char *request, struct buf
         buf_add(&script, script_lines[i]);
     buf_put_u8(&script, 0);
     const char *const argv[] = { move_fact(move, "python"), "-B", "-c", (const char *)script.bytes, request, NULL };
-    int failed = system_act_as(&move->owner, err);
-    if (!failed)
-        failed = program_run(&(struct program){ .argv = argv,
+    assert(geteuid() != 0 && "that user has chosen the program");
+    int failed = program_run(&(struct program){ .argv = argv,
                                                 .env = env,
                                                 .directory = move_fact(move, "directory"),
                                                 .name = argv[0],
@@ -140,7 +155,6 @@ static int process_run_script(struct move *move, const char *request, struct buf
                                                 .tied = true,
                                                 .alone = true },
                              err);
-    system_act_as_root();
     free((void *)env);
     return failed;
 }

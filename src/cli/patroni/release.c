@@ -116,18 +116,18 @@ static int release_lock(struct move *move, struct err *err)
 int release_host(struct move *move, struct err *err)
 {
     if (!file_exists(host_cluster_config(move->cli->cluster).text))
-        return move_as_owner(move, release_leftovers, err);
+        return release_leftovers(move, err);
     int failed = move_load_settings(move, err);
     if (!failed)
-        failed = move_control_daemon(move, "stop", err);
+        failed = system_control_daemon("stop", err);
     if (!failed)
-        failed = move_as_owner(move, release_lock, err);
+        failed = release_lock(move, err);
     if (!failed && pick_flag(move->record, "was_member"))
-        failed = move_as_owner(move, release_files, err);
+        failed = release_files(move, err);
     if (!failed && pick_flag(move->record, "was_member"))
         failed = server_ensure(move, err);
     if (!failed)
-        failed = move_as_owner(move, release_forget, err);
+        failed = release_forget(move, err);
     if (!failed)
         say(SAY_NOTICE, "raftmgr has released this server; PostgreSQL keeps running");
     return failed;

@@ -8,8 +8,8 @@
 
 #include "base/file.h"
 #include "base/our_file.h"
-#include "base/shell.h"
 #include "base/text.h"
+#include "cli/rights/rights.h"
 #include "cli/say.h"
 #include "pg/actions/prepare.h"
 #include "pg/files/settings_text.h"
@@ -48,7 +48,7 @@ int server_as_superuser(struct move *move, move_fn *work, struct err *err)
     pick_put(move->record, "port", json_integer(server.port));
     for (size_t i = 0; i < ARRAY_LEN(hosts) && failed == -ERR_DB_CONN; i++)
         if (hosts[i][0] && setenv("PGHOST", hosts[i], 1) == 0)
-            failed = move_as_owner(move, work, err);
+            failed = work(move, err);
     for (size_t i = 0; i < ARRAY_LEN(logins); i++)
         (void)unsetenv(logins[i].variable);
     return failed;
@@ -129,40 +129,18 @@ int server_check_sole_primary(struct move *move, struct err *err)
 {
     int failed = process_ask(move, NULL, err);
 
-    return failed ? failed : move_as_owner(move, server_check_others, err);
+    return failed ? failed : server_check_others(move, err);
 }
 
-/* Starts it in a transient service that ends at once, so that the server does not depend on the operator's login. */
 static int server_start(struct move *move, struct err *err)
 {
     const char *data = move_fact(move, "data_directory");
-    const struct path user = text_of("--uid=%s", move->owner.name);
-    const struct path runtime = text_of("-pRuntimeDirectory=%s", move_fact(move, "runtime_directory"));
-    const struct path program = path_of("%s/pg_ctl", move_fact(move, "bindir"));
     const struct path log = our_file_path(OUR_FILE_SERVER_LOG, data);
-    const struct path options =
-        text_of("--options=--config-file=%s/postgresql.conf", shell_word(move_fact(move, "config_directory")).text);
-    const char *const argv[] = { "systemd-run",
-                                 "--quiet",
-                                 "--collect",
-                                 "-pType=oneshot",
-                                 "-pKillMode=process",
-                                 "-pTasksMax=infinity",
-                                 "-pRuntimeDirectoryPreserve=yes",
-                                 runtime.text,
-                                 user.text,
-                                 program.text,
-                                 "start",
-                                 "--timeout=3600",
-                                 "-D",
-                                 data,
-                                 "-l",
-                                 log.text,
-                                 options.text,
-                                 NULL };
+    const char *const *directories =
+        ROOT_WORDS_OF(move_fact(move, "bindir"), data, move_fact(move, "config_directory"));
 
     say(SAY_NOTICE, "starting PostgreSQL as a %s", server_is_standby(move) ? "standby" : "primary");
-    if (system_run(argv, NULL) < 0)
+    if (root_ask(ROOT_MOVE_SERVER, directories, NULL, NULL, NULL) < 0)
         return err_set(err, ERR_COMMAND, "PostgreSQL has not started: see '%s'", log.text);
     move->has_started_server = true;
     return 0;

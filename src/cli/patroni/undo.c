@@ -93,7 +93,7 @@ static int undo_leave_as_primary(struct move *move, struct err *err)
     int failed = move_await(move, undo_find_settled, err);
 
     if (!failed)
-        failed = move_as_owner(move, leave_check, err);
+        failed = leave_check(move, err);
     if (failed || move->cli->options.dry_run)
         return failed;
     failed = undo_request(move, "pause", err);
@@ -116,7 +116,7 @@ static int undo_find_primary_returned(struct move *move, struct err *err)
  */
 static int undo_check_losses(struct move *move, struct err *err)
 {
-    return move->patroni || move_record_step(move->record) <= MOVE_START ? 0 : move_as_owner(move, leave_check, err);
+    return move->patroni || move_record_step(move->record) <= MOVE_START ? 0 : leave_check(move, err);
 }
 
 static int undo_leave_as_standby(struct move *move, struct err *err)
@@ -152,7 +152,7 @@ static int undo_leave(struct move *move, struct err *err)
     pick_put(move->record, "was_primary", json_boolean(!is_member && !server_is_standby(move)));
     /* A standby's daemon may have no majority left by the time that the primary has returned. */
     if (!failed && is_member && gate_primary_has_returned(move, err) != 0) {
-        failed = move->cli->options.dry_run ? 0 : move_control_daemon(move, "start", err);
+        failed = move->cli->options.dry_run ? 0 : system_control_daemon("start", err);
         if (!failed)
             failed = move_await(move, undo_find_role, err);
     }
@@ -195,8 +195,7 @@ static int undo_return(struct move *move, struct err *err)
         undo_start_server(move);
     if (!move->cli->options.force)
         undo_name_voters(move);
-    (void)file_drop(prepare_tmpfiles_path(move).text, NULL);
-    return unit_unblock(move, err);
+    return unit_unblock(err);
 }
 
 static int undo_find_patroni(struct move *move, struct err *err)
@@ -298,7 +297,7 @@ static int undo_resume(struct move *move, struct err *err)
     struct postmaster_file server;
     bool ran = system_server_runs(move_fact(move, "data_directory"), &server); /* a later stop is Patroni's own */
 
-    int failed = unit_start(move, err);
+    int failed = unit_start(err);
     if (!failed)
         failed = move_await(move, undo_find_patroni, err);
     if (!failed && !ran && pick_flag(move->seen, "dynamic.pause"))
@@ -332,13 +331,13 @@ int undo_run(struct move *move, struct err *err)
             pick_flag(move->record, "was_primary") ? "and must be the first" : "after the primary's host");
     if (failed || move->cli->options.dry_run)
         return failed;
-    failed = move_control_daemon(move, "disable", err);
+    failed = system_control_daemon("disable", err);
     for (step = step < MOVE_RELEASE ? MOVE_RELEASE : step; !failed && step < MOVE_STEPS; step++) {
-        failed = move_record_write(move->cli->cluster, move->record, step, err);
+        failed = move_record_write(move->record, step, err);
         if (!failed)
             failed = steps[step](move, err);
     }
     if (!failed && pick_flag(move->record, "was_member"))
         say(SAY_HINT, "restart this server with patronictl at a quiet time, and before you remove raftmgr's package");
-    return failed ? failed : move_record_remove(move->cli->cluster, err);
+    return failed ? failed : move_record_remove(err);
 }

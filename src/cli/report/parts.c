@@ -15,9 +15,11 @@
 #include "base/text.h"
 #include "cli/host/system.h"
 #include "cli/report/daemon_log.h"
+#include "cli/report/journal.h"
 #include "cli/report/server_log.h"
 #include "cli/report/threads.h"
 #include "cli/report/values.h"
+#include "cli/rights/rights.h"
 #include "core/log/format.h"
 #include "pg/connections/programs.h"
 
@@ -63,23 +65,28 @@ static int parts_filter_file(const char *path, parts_line_fn *put, const void *c
     return failed;
 }
 
-static int parts_filter_output(const char *const *argv, const char *name, parts_line_fn *put, const void *context,
-                               struct buf *ret, struct err *err)
+static int parts_read_output(const char *const *argv, const char *name, struct buf *ret, struct err *err)
 {
-    AUTO(buf) output = { .max = PART_BYTES_MAX };
     int status = 0;
     const struct program program = { .argv = argv,
                                      .ret_status = &status,
                                      .name = name,
-                                     .output = &output,
+                                     .output = ret,
                                      .log = PROGRAM_SILENT,
                                      .english = true,
                                      .tied = true,
                                      .directory = "/" };
 
     int failed = program_run(&program, err);
-    if (status == STATUS_TIMED_OUT)
-        return err_set(err, ERR_TIMEOUT, "%s did not end in time", name);
+    return status == STATUS_TIMED_OUT ? err_set(err, ERR_TIMEOUT, "%s did not end in time", name) : failed;
+}
+
+static int parts_filter_output(const char *const *argv, const char *name, parts_line_fn *put, const void *context,
+                               struct buf *ret, struct err *err)
+{
+    AUTO(buf) output = { .max = PART_BYTES_MAX };
+
+    int failed = parts_read_output(argv, name, &output, err);
     if (!failed && output.length > 0)
         parts_filter((char *)output.bytes, put, context, ret);
     return failed;
@@ -93,7 +100,6 @@ static bool parts_put_line(const void *context, const char *line, struct buf *re
     return true;
 }
 
-/* Runs a program of PostgreSQL. Root lets the owner of the data run it, because that user may be able to replace it. */
 static int parts_run_postgresql(const struct settings *settings, const char *name, const char *argument,
                                 parts_line_fn *put, struct buf *ret, struct err *err)
 {
@@ -106,15 +112,11 @@ static int parts_run_postgresql(const struct settings *settings, const char *nam
     int failed = programs_find(settings->pg_bindir, settings->data_directory, bindir, err);
     if (failed)
         return failed;
-    if (data.st_uid == 0)
+    if (data.st_uid == 0 || geteuid() == 0)
         return err_set(err, ERR_REFUSED, "'%s' belongs to root", settings->data_directory);
-    const struct label user = label_of("--reuid=%u", (unsigned)data.st_uid);
-    const struct label group = label_of("--regid=%u", (unsigned)data.st_gid);
     programs_path(bindir, name, path);
-    const char *const as_self[] = { TIME_LIMIT, path, argument, NULL };
-    const char *const as_owner[] = { TIME_LIMIT,       "setpriv", user.text, group.text,
-                                     "--clear-groups", path,      argument,  NULL };
-    return parts_filter_output(geteuid() == 0 ? as_owner : as_self, name, put, NULL, ret, err);
+    const char *const argv[] = { TIME_LIMIT, path, argument, NULL };
+    return parts_filter_output(argv, name, put, NULL, ret, err);
 }
 
 /* -- versions and settings ---------------------------------------------------------------------------------------- */
@@ -215,11 +217,17 @@ static int parts_filter_rotated(const char *path, parts_line_fn *put, const void
     return parts_filter_file(path, put, context, ret, err);
 }
 
+int journal_read(const char *unit, struct buf *ret, struct err *err)
+{
+    const char *const argv[] = { TIME_LIMIT, "journalctl",  "--quiet", "--no-pager", "--all", "--output=cat",
+                                 "--lines",  JOURNAL_LINES, "--unit",  unit,         NULL };
+
+    return parts_read_output(argv, "journalctl", ret, err);
+}
+
 static int parts_collect_daemon_log(const struct report_source *source, struct buf *ret, struct err *err)
 {
-    const struct path unit = system_service(source->config_path);
-    const char *const argv[] = { TIME_LIMIT, "journalctl",  "--quiet", "--no-pager", "--all", "--output=cat",
-                                 "--lines",  JOURNAL_LINES, "--unit",  unit.text,    NULL };
+    AUTO(buf) journal = { .max = PART_BYTES_MAX };
 
     if (source->settings.log_file[0])
         return parts_filter_rotated(source->settings.log_file, parts_put_daemon_line, &source->redactor, ret, err);
@@ -227,7 +235,10 @@ static int parts_collect_daemon_log(const struct report_source *source, struct b
         return err_set(
             err, ERR_NOT_FOUND,
             "raftmgrd writes to standard error, because log_file is not set, and it is not a service of systemd");
-    int failed = parts_filter_output(argv, "journalctl", parts_put_daemon_line, &source->redactor, ret, err);
+    int failed = rights_of_root() ? root_ask(ROOT_JOURNAL, NULL, NULL, &journal, err)
+                                  : journal_read(system_service(source->config_path).text, &journal, err);
+    if (!failed && journal.length > 0)
+        parts_filter((char *)journal.bytes, parts_put_daemon_line, &source->redactor, ret);
     if (!failed && ret->length == 0)
         return err_set(err, ERR_NOT_FOUND,
                        "the journal has no lines of raftmgrd that this user may read: run the command as root");

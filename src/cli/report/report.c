@@ -7,7 +7,6 @@
 #include <errno.h>
 #include <pthread.h>
 #include <stdlib.h>
-#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -21,7 +20,10 @@
 #include "base/tree.h"
 #include "cli/control.h"
 #include "cli/report/parts.h"
+#include "cli/report/target.h"
 #include "cli/report/values.h"
+#include "cli/rights/rights.h"
+#include "cli/rights/terminal.h"
 #include "cli/say.h"
 #include "cli/show/status_text.h"
 
@@ -29,6 +31,7 @@
 #define DISK_WAIT_S 20 /* for all parts together */
 #define EVENTS_MAX 1000
 #define PARTS_MAX 16
+#define SCRATCH_BYTES (32U << 20)
 
 struct report_work {
     struct report_source *source;
@@ -212,14 +215,16 @@ static int report_load_settings(struct cli *cli, struct report_source *ret, stru
 {
     struct report_job *job = report_begin_job((struct report_job){ .cli = cli });
     bool ended = report_await_job(job, clock_wall_us() + DISK_WAIT_S * INT64_C(1000000));
+    bool job_failed = ended && job->failed;
 
-    if (ended && job->failed)
+    if (job_failed)
         *ret_problem = job->err;
     if (ended)
         free(job);
     else
         (void)err_set(ret_problem, ERR_TIMEOUT, "the configuration could not be read in time, so a disk may hang");
-    if (!cli->config_path[0] || (ended && access(cli->config_path, R_OK) < 0)) {
+    terminal_stay_tied(); /* that thread has changed the user */
+    if (!cli->config_path[0] || (ended ? job_failed && access(cli->config_path, R_OK) < 0 : rights_must_drop())) {
         *err = *ret_problem;
         return -(int)err->code;
     }
@@ -262,7 +267,21 @@ static void report_store_notes(struct report_work *work)
     report_store(work, "missing.txt", work->missing.bytes, work->missing.length);
 }
 
-static int report_pack(const struct report_work *work, const char *path, bool replace, struct err *err)
+/* Checks the target, or stores the archive there. Root does that for its own command, in its own directory. */
+static int report_use_target(struct cli *cli, const struct report_work *work, const struct buf *archive,
+                             struct err *err)
+{
+    AUTO(buf) hint = { .max = HINT_SIZE };
+
+    int failed = rights_of_root()
+                     ? root_ask(ROOT_STORE_REPORT, ROOT_WORDS_OF(work->name.text, archive ? "store" : "check"), archive,
+                                &hint, err)
+                     : report_target_use(&cli->options, work->name.text, archive, &hint, err);
+    (void)text_print(cli->hint, sizeof cli->hint, "%.*s", (int)hint.length, hint.bytes ? (const char *)hint.bytes : "");
+    return failed;
+}
+
+static int report_pack(struct cli *cli, const struct report_work *work, struct err *err)
 {
     const struct path archive = path_of("%s/archive.tar.gz", work->scratch.text);
     const char *const argv[] = { "timeout", "60",         "tar", "--owner=0",        "--group=0",     "--force-local",
@@ -273,42 +292,30 @@ static int report_pack(const struct report_work *work, const char *path, bool re
     int failed = program_run(&(struct program){ .argv = argv, .env = env, .name = "tar", .tied = true }, err);
     if (!failed)
         failed = file_read(archive.text, &bytes, err);
-    if (failed)
-        return failed;
-    if (replace)
-        return file_replace(path, bytes.bytes, bytes.length, 0600, err);
-    failed = file_write(path, bytes.bytes, bytes.length, 0600 | FILE_NEW | FILE_SYNC, err);
-    if (failed && errno != EEXIST)
-        (void)file_drop(path, NULL);
-    return failed;
+    return failed ? failed : report_use_target(cli, work, &bytes, err);
 }
 
-static int report_check_target(struct cli *cli, const char *path, struct err *err)
+/*
+ * The parts are gathered beside the archive, since the disk of /tmp may be the one that is full. The node's user may
+ * not be able to write to root's directory, so root's command prefers a file system in memory.
+ */
+static struct path report_find_scratch(const struct report_work *work, const char *path)
 {
-    struct stat file;
+    const char *const places[] = { "/dev/shm", work->source->settings.runtime_directory, "/tmp", "/var/tmp" };
 
-    if (lstat(path, &file) == 0 && !(cli->options.force && S_ISREG(file.st_mode))) {
-        (void)text_copy(cli->hint, sizeof cli->hint,
-                        S_ISREG(file.st_mode) ? "specify another file, or use --force to replace it"
-                                              : "specify the name of a new file");
-        return err_set(err, ERR_REFUSED, "'%s' exists already", path);
-    }
-    if (access(path_parent(path).text, W_OK) == 0)
-        return 0;
-    (void)text_copy(cli->hint, sizeof cli->hint,
-                    "specify a file in a directory that this user can write to, such as /tmp/report.tar.gz");
-    return err_set_errno(err, errno, "could not create '%s'", path);
+    for (size_t i = 0; i < ARRAY_LEN(places) && rights_of_root(); i++)
+        if (access(places[i], W_OK) == 0 && file_room(places[i], 0) > SCRATCH_BYTES)
+            return path_of("%s", places[i]);
+    return rights_of_root() ? path_of("/tmp") : path_parent(path);
 }
 
-/* The parts are gathered beside the archive, since the disk of /tmp may be the one that is full. */
 static int report_write(struct cli *cli, struct report_work *work, const struct err *problem, struct err *err)
 {
-    const struct path path =
-        cli->options.argument_count ? path_of("%s", cli->options.arguments[0]) : path_of("%s.tar.gz", work->name.text);
+    const struct path path = report_target_path(&cli->options, work->name.text);
 
-    work->scratch = path_of("%s/.raftmgr-report-%016" PRIx64, path_parent(path.text).text, rand_identity());
-    int failed = path.text[0] ? report_check_target(cli, path.text, err)
-                              : err_set(err, ERR_USAGE, "the name of the file is empty");
+    work->scratch =
+        path_of("%s/.raftmgr-report-%016" PRIx64, report_find_scratch(work, path.text).text, rand_identity());
+    int failed = report_use_target(cli, work, NULL, err);
     if (!failed)
         failed = file_make_directory(work->scratch.text, 0700 | FILE_NEW, err);
     if (failed)
@@ -320,7 +327,7 @@ static int report_write(struct cli *cli, struct report_work *work, const struct 
     report_collect_from_host(work);
     report_store_notes(work);
     *err = work->unwritten;
-    failed = err->code ? -(int)err->code : report_pack(work, path.text, cli->options.force, err);
+    failed = err->code ? -(int)err->code : report_pack(cli, work, err);
     (void)tree_remove(work->scratch.text, 0, NULL);
     if (failed)
         return failed;
@@ -336,6 +343,7 @@ int run_report(struct cli *cli, struct err *err)
     struct report_work work = { .source = &source, .missing.max = PART_BYTES_MAX };
     struct err problem = { 0 };
 
+    cli->reports = true;
     int failed = report_load_settings(cli, &source, &problem, err);
     if (failed)
         return failed;

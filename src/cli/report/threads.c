@@ -9,6 +9,7 @@
 #include "base/proc.h"
 #include "base/text.h"
 #include "base/thread_state.h"
+#include "cli/rights/rights.h"
 
 #define LOCKS_BYTES_MAX (16U << 20)
 #define LOOKS 2 /* the difference of the processor times shows a thread that spins */
@@ -60,14 +61,9 @@ static void threads_describe(int threads, pid_t id, bool is_loop, struct buf *re
               thread_state_is_traced(threads, id) ? "yes" : "no");
 }
 
-int threads_collect(const struct report_source *source, struct buf *ret, struct err *err)
+int threads_read(pid_t pid, struct buf *ret, struct err *err)
 {
     pid_t ids[THREADS_MAX];
-    pid_t pid = 0;
-
-    int failed = source->daemon_answers ? 0 : threads_find_daemon(&source->settings, &pid, err);
-    if (failed || pid == 0)
-        return failed;
     AUTO_FD threads = thread_state_open(pid);
     if (threads < 0)
         return err_set_errno(err, errno, "could not read the threads of process %d", (int)pid);
@@ -79,4 +75,16 @@ int threads_collect(const struct report_source *source, struct buf *ret, struct 
             threads_describe(threads, ids[i], ids[i] == pid, ret);
     }
     return 0;
+}
+
+/* Only root may see the system calls of a daemon that has capabilities. */
+int threads_collect(const struct report_source *source, struct buf *ret, struct err *err)
+{
+    pid_t pid = 0;
+
+    int failed = source->daemon_answers ? 0 : threads_find_daemon(&source->settings, &pid, err);
+    if (failed || pid == 0)
+        return failed;
+    return rights_of_root() ? root_ask(ROOT_THREADS, ROOT_WORDS_OF(label_of("%d", (int)pid).text), NULL, ret, err)
+                            : threads_read(pid, ret, err);
 }

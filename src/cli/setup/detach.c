@@ -20,12 +20,16 @@
 #include "base/our_file.h"
 #include "base/shell.h"
 #include "cli/await.h"
+#include "cli/choice.h"
 #include "cli/host/debian.h"
 #include "cli/host/neighbours.h"
 #include "cli/host/system.h"
 #include "cli/host/units.h"
 #include "cli/move_record.h"
 #include "cli/old_path.h"
+#include "cli/rights/apart.h"
+#include "cli/rights/given_path.h"
+#include "cli/rights/rights.h"
 #include "cli/say.h"
 #include "cli/setup/detach_host.h"
 #include "pg/clone/clone.h"
@@ -234,8 +238,8 @@ static int detach_server(const struct settings *settings, const char *note, bool
     return 0;
 }
 
-/* raftmgrd does not run any more. acted: the user as whom root acts; NULL: this is not root. */
-static int detach_finish(struct cli *cli, const struct system_user *acted, struct err *err)
+/* raftmgrd does not run any more. */
+static int detach_finish(struct cli *cli, struct err *err)
 {
     const struct settings *settings = &cli->settings;
     bool witness = settings->node_kind == NODE_WITNESS;
@@ -248,10 +252,10 @@ static int detach_finish(struct cli *cli, const struct system_user *acted, struc
     int failed = witness ? 0 : detach_server(settings, path.text, cli->options.dry_run, err);
     if (failed || cli->options.dry_run)
         return failed;
-    if (acted)
-        system_act_as_root();
-    units_give_back(settings->data_directory);
-    failed = acted ? system_act_as(acted, err) : 0;
+    if (!witness && rights_of_root())
+        failed = root_ask(ROOT_GIVE_BACK, ROOT_WORDS_OF(settings->data_directory), NULL, NULL, err);
+    else if (!witness)
+        units_give_back(settings->data_directory);
     if (!failed)
         failed = detach_forget_cluster(settings->state_directory, err);
     if (!failed)
@@ -267,27 +271,21 @@ static int detach_finish(struct cli *cli, const struct system_user *acted, struc
     return 0;
 }
 
-/* Root stops the service, and acts as the owner of PostgreSQL otherwise. */
+/* Only root's command can stop the service. */
 static int detach_node(struct cli *cli, struct err *err)
 {
-    struct system_user owner;
-    bool root = geteuid() == 0;
+    int failed = rights_check_owner(cli->settings.state_directory, err);
 
-    int failed = root ? system_find_owner(cli->settings.state_directory, &owner, err) : 0;
-    if (!failed && root)
-        failed = system_act_as(&owner, err);
     if (failed || detach_lock(cli))
-        return failed ? failed : detach_finish(cli, root ? &owner : NULL, err);
+        return failed ? failed : detach_finish(cli, err);
     failed = detach_prepare(cli, err);
     if (failed || cli->options.dry_run)
         return failed;
-    if (root && system_has_service(cli->config_path)) {
-        system_act_as_root();
-        (void)system_control("disable", system_service(cli->config_path).text, NULL);
-        (void)system_control("stop", system_service(cli->config_path).text, NULL);
-        failed = system_act_as(&owner, err);
-        if (failed || detach_lock(cli))
-            return failed ? failed : detach_finish(cli, root ? &owner : NULL, err);
+    if (rights_of_root() && system_has_service(cli->config_path)) {
+        (void)system_control_daemon("disable", NULL);
+        (void)system_control_daemon("stop", NULL);
+        if (detach_lock(cli))
+            return detach_finish(cli, err);
         (void)text_copy(cli->hint, sizeof cli->hint, "stop it, then run \"rmctl detach\" again");
         return err_set(err, ERR_COMMAND, "this node is not detached: raftmgrd still runs after \"systemctl stop\"");
     }
@@ -305,6 +303,60 @@ static int detach_find_node(struct cli *cli, struct err *err)
         return failed;
     cli->hint[0] = '\0';
     return 0;
+}
+
+struct detach_copy_check {
+    struct cli *cli;
+    const char *directory;
+};
+
+static int detach_check_copy(struct cli *cli, const char *directory, struct err *err)
+{
+    int failed = detach_find_node(cli, err);
+
+    return !failed && cli->cluster[0] ? neighbours_check_directory(cli->cluster, directory, err) : failed;
+}
+
+struct detach_node_found {
+    struct settings settings;
+    char config_given[PATH_SIZE];
+    char hint[HINT_SIZE];
+};
+
+static int detach_check_copy_apart(const void *context, void *ret, struct err *err)
+{
+    const struct detach_copy_check *check = context;
+    struct detach_node_found *found = ret;
+
+    int failed = detach_check_copy(check->cli, check->directory, err);
+    found->settings = check->cli->settings;
+    (void)text_copy(found->config_given, sizeof found->config_given, check->cli->config_given);
+    (void)text_copy(found->hint, sizeof found->hint, check->cli->hint);
+    rights_end();
+    return failed;
+}
+
+/* The copy may belong to another user than the node. So a child becomes the node's user, and this process the copy's.
+ */
+static int detach_enter_copy(struct cli *cli, const char *directory, struct err *err)
+{
+    static struct detach_node_found found; /* too large for the stack */
+    struct system_user owner;
+
+    int failed =
+        apart_fill(detach_check_copy_apart, &(struct detach_copy_check){ cli, directory }, &found, sizeof found, err);
+    cli->settings = found.settings;
+    (void)text_copy(cli->hint, sizeof cli->hint, found.hint);
+    if (found.config_given[0])
+        choice_follow_config(cli, found.config_given);
+    say_name_node(cli->settings.node_name);
+    if (!failed)
+        failed = system_find_owner(directory, &owner, err);
+    if (!failed && strcmp(owner.name, "postgres") != 0)
+        failed = given_path_check(cli->options.arguments[0], directory, err);
+    if (!failed)
+        rights_drop(owner.uid);
+    return failed;
 }
 
 /* Finds the files with which this directory will start. Returns whether the host keeps them in another place. */
@@ -380,11 +432,7 @@ static int detach_copy(struct cli *cli, const char *directory, struct err *err)
 {
     enum clone_directory found;
 
-    int failed = detach_find_node(cli, err);
-    if (!failed && cli->cluster[0])
-        failed = neighbours_check_directory(cli->cluster, directory, err);
-    if (!failed && geteuid() == 0)
-        failed = system_become_owner(directory, err);
+    int failed = rights_must_drop() ? detach_enter_copy(cli, directory, err) : detach_check_copy(cli, directory, err);
     if (!failed)
         failed = clone_directory(directory, &found, err);
     if (failed)

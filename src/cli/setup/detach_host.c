@@ -15,7 +15,7 @@
 #include "base/our_file.h"
 #include "base/tree.h"
 #include "cli/await.h"
-#include "cli/host/system.h"
+#include "cli/rights/rights.h"
 #include "cli/say.h"
 #include "pg/files/unfinished.h"
 
@@ -93,8 +93,8 @@ int run_node_forget(struct cli *cli, struct err *err)
     struct pg_config config = { 0 };
     int failed = cli_load_settings(cli, err);
 
-    if (!failed && geteuid() == 0)
-        failed = system_become_owner(cli->settings.state_directory, err);
+    if (!failed)
+        failed = rights_check_owner(cli->settings.state_directory, err);
     if (!failed)
         failed = await_lock(cli, 0, err);
     if (failed)

@@ -1,7 +1,4 @@
-/*
- * detach_host.h - what rmctl detach checks, and what it does on this host apart from PostgreSQL's files. The caller
- * acts as the owner.
- */
+/* detach_host.h - what rmctl detach checks, and what it does on this host apart from PostgreSQL's files. */
 #ifndef RAFTMGR_CLI_DETACH_HOST_H
 #define RAFTMGR_CLI_DETACH_HOST_H
 

@@ -6,13 +6,12 @@
  */
 #include "cli/setup/first_use.h"
 
-#include <unistd.h>
-
 #include "base/file.h"
 #include "base/shell.h"
 #include "base/text.h"
 #include "cli/host/debian.h"
 #include "cli/old_path.h"
+#include "cli/rights/rights.h"
 #include "cli/say.h"
 #include "cli/setup/migrate.h"
 #include "pg/connections/conninfo.h"
@@ -57,9 +56,7 @@ static int first_use_write_files(struct migration *migration, struct err *err)
     struct settings *settings = &migration->settings;
     struct debian_server server;
 
-    int failed = migrate_read_config(migration, err);
-    if (!failed)
-        failed = first_use_check_server(migration, err);
+    int failed = first_use_check_server(migration, err);
     if (!failed && migration->self.role != REPMGR_ROLE_PRIMARY)
         failed = first_use_find_member(migration, err);
     if (failed)
@@ -74,20 +71,17 @@ static int first_use_write_files(struct migration *migration, struct err *err)
 static int first_use_run(struct migration *migration, struct err *err)
 {
     struct cli *cli = migration->cli;
-    bool root = geteuid() == 0;
 
     int failed = cli_find_config(cli, err);
     (void)text_copy(migration->source, sizeof migration->source, cli->config_given);
     (void)text_copy(migration->target, sizeof migration->target, SYSTEM_SERVICE_CONFIG);
     (void)text_copy(migration->secret, sizeof migration->secret, SYSTEM_CONFIG_DIRECTORY "/secret");
-    if (!failed && root)
-        failed = system_find_owner(SYSTEM_CONFIG_DIRECTORY, &migration->owner, err);
-    if (!failed && root)
-        failed = system_act_as(&migration->owner, err);
+    if (!failed)
+        failed = migrate_read_as_user(migration, NODE_USER_BY_STATE, err);
+    if (!failed)
+        failed = rights_check_owner(SYSTEM_CONFIG_DIRECTORY, err);
     if (!failed)
         failed = first_use_write_files(migration, err);
-    if (root)
-        system_act_as_root();
     if (failed)
         return failed;
     cli->settings = migration->written;

@@ -16,6 +16,7 @@
 #include "cli/choice.h"
 #include "cli/command.h"
 #include "cli/host/neighbours.h"
+#include "cli/rights/rights.h"
 #include "cli/say.h"
 #include "cli/setup/host_address.h"
 #include "cli/setup/init_host.h"
@@ -34,7 +35,7 @@
 struct init {
     struct cli *cli;
     struct path config_file, secret_file, passfile;
-    struct path pgdata, bindir;   /* of the options, made absolute */
+    struct path pgdata, bindir;   /* of the options, made absolute; links stay */
     struct host_server server;    /* a witness has only the owner */
     struct prepare_facts facts;   /* of the server, if it runs */
     struct invitation invitation; /* the founder has only user and dbname */
@@ -74,7 +75,7 @@ static int init_read_options(struct init *init, struct err *err)
         return err_set(err, ERR_USAGE,
                        "a witness has no PostgreSQL: --port and --bindir are not for it. See --peer-port");
     if (options->pgdata) {
-        init->pgdata = system_real_path(options->pgdata);
+        init->pgdata = path_in(system_real_path(".").text, options->pgdata);
         options->pgdata = init->pgdata.text;
     }
     if (bindir) { /* a link stays: it may lead to a later minor version one day */
@@ -156,7 +157,13 @@ static int init_find_server(struct init *init, struct err *err)
     int failed =
         init->cli->options.witness ? init_find_witness_user(init, err) : servers_find(init->cli, &init->server, err);
 
-    return !failed && init->server.owner.uid == 0 ? err_set(err, ERR_USAGE, "raftmgrd does not run as root") : failed;
+    if (!failed && init->server.owner.uid == 0)
+        return err_set(err, ERR_USAGE, "raftmgrd does not run as root");
+    if (failed)
+        return failed;
+    rights_pin(init->config_file.text, &init->server);
+    rights_drop(init->server.owner.uid);
+    return init->cli->options.witness ? 0 : servers_ask_programs(init->cli, &init->server, err);
 }
 
 /* A clone gets the port of conninfo, so a host that joins is free to choose. */
@@ -364,14 +371,13 @@ static int init_change_server(const struct init *init, struct err *err)
         failed = init_change_files(init, err);
     if (failed)
         return failed;
-    system_act_as_root();
     if (joins)
-        failed = units_take(&server->unit, server->data_directory, err);
+        failed = root_ask(ROOT_INIT_SERVER, ROOT_WORDS_OF("take"), NULL, NULL, err);
     if (!failed && server->runs)
         failed = servers_control(server, joins ? "stop" : init->facts.needs_restart ? "restart" : "reload", err);
     if (!failed && server->is_debian)
-        failed = system_control("daemon-reload", NULL, err);
-    return failed ? failed : system_act_as(&init->server.owner, err);
+        failed = system_control_daemon("daemon-reload", err);
+    return failed;
 }
 
 static void init_put(struct buf *text, const char *name, const char *value)
@@ -455,8 +461,7 @@ static void init_say_next(const struct init *init)
     const struct path unit = host_cluster_unit(init->cli->cluster, "raftmgrd");
     struct err absent = { 0 };
 
-    system_act_as_root();
-    if (!system_can_start_daemon(init->config_file.text) || system_control("enable", unit.text, NULL) < 0)
+    if (!system_can_start_daemon(init->config_file.text) || system_control_daemon("enable", NULL) < 0)
         say(SAY_WARNING, "raftmgrd will not start at a boot: this host has no unit for it");
     else
         say(SAY_NOTICE, "enabled the service %s, which starts at a boot", unit.text);
@@ -505,12 +510,8 @@ static int init_look(struct init *init, struct buf *config, struct err *err)
         failed = init_find_server(init, err);
     if (!failed)
         failed = init_take_invitation(init, err);
-    if (failed)
-        return failed;
-    failed = system_act_as(&init->server.owner, err);
     if (!failed && !init->cli->options.witness)
         failed = init_look_at_server(init, err);
-    system_act_as_root();
     if (!failed)
         failed = init_choose_server_port(init, err);
     if (!failed)
@@ -532,13 +533,7 @@ static int init_change(const struct init *init, const struct buf *config, struct
 {
     bool has_data = !init->cli->options.witness;
 
-    int failed = init_host_make_directories(init->cli->cluster, &init->server.owner, err);
-    if (!failed && has_data)
-        failed = init_host_make_data_directory(&init->server, err);
-    if (!failed)
-        failed = init_host_adapt_units(init->cli->cluster, &init->server, err);
-    if (!failed)
-        failed = system_act_as(&init->server.owner, err);
+    int failed = root_ask(ROOT_INIT_HOST, NULL, NULL, NULL, err);
     if (!failed)
         failed = init_write_secrets(init, err);
     if (!failed && has_data)

@@ -18,16 +18,33 @@
 #define TMPFILES "/etc/tmpfiles.d/raftmgr.conf"
 #define USUAL_USER "postgres"
 
-/* The directory above may be another user's, so no link is followed. anew: also if the directory exists. */
+/*
+ * Makes the last part of a path in an open directory, and returns its descriptor. That directory may be another user's,
+ * so no link is followed. anew: it also gives away a directory that exists.
+ */
+static int init_host_make_in(int parent, const char *path, mode_t mode, const struct system_user *owner, bool anew,
+                             struct err *err)
+{
+    bool is_new = mkdirat(parent, path_name(path), mode) == 0;
+    if (!is_new && errno != EEXIST)
+        return err_set_errno(err, errno, "could not make directory '%s'", path);
+    int fd = openat(parent, path_name(path), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    if (fd >= 0 &&
+        (!(is_new || anew) || (fchown(fd, owner->uid, owner->gid) == 0 && fchmod(fd, mode) == 0 && fsync(parent) == 0)))
+        return fd;
+    file_close(&fd);
+    return err_set_errno(err, errno, "could not give '%s' to user %s", path, owner->name);
+}
+
+/* For a path whose parent no other user can replace. */
 static int init_host_make(const char *path, mode_t mode, const struct system_user *owner, bool anew, struct err *err)
 {
-    int failed = file_make_directory(path, mode | (anew ? 0 : FILE_NEW), err);
-    if (failed)
-        return errno == EEXIST ? 0 : failed;
-    AUTO_FD fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-    if (fd < 0 || fchown(fd, owner->uid, owner->gid) < 0 || fchmod(fd, mode) < 0)
-        return err_set_errno(err, errno, "could not give '%s' to user %s", path, owner->name);
-    return file_sync_parent(path, err);
+    if (!anew && file_exists(path))
+        return 0;
+    AUTO_FD parent = open(path_parent(path).text, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    AUTO_FD made = parent < 0 ? err_set_errno(err, errno, "could not make directory '%s'", path)
+                              : init_host_make_in(parent, path, mode, owner, anew, err);
+    return made < 0 ? made : 0;
 }
 
 static int init_host_give(const char *path, mode_t mode, const struct system_user *owner, struct err *err)
@@ -83,18 +100,19 @@ int init_host_make_directories(const char *cluster, const struct system_user *ow
 int init_host_make_data_directory(const struct host_server *server, struct err *err)
 {
     const char *data = server->data_directory;
-    int failed = 0;
 
     if (server->is_debian || programs_major(data))
         return 0;
-    for (const char *end = data; *end && !failed;) {
+    /* Each step begins at the descriptor of the one before, because its owner could replace that by a link. */
+    int at = open("/", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    for (const char *end = data; *end && at >= 0;) {
+        AUTO_FD parent = at;
         end += 1 + strcspn(end + 1, "/");
-        const struct path path = path_of("%.*s", (int)(end - data), data);
-        if (strcmp(system_real_path(path.text).text, path.text) != 0)
-            return err_set(err, ERR_REFUSED, "'%s' has become a link", path.text);
-        failed = init_host_make(path.text, *end ? 0755 : 0700, &server->owner, !*end, err);
+        at = init_host_make_in(parent, path_of("%.*s", (int)(end - data), data).text, *end ? 0755 : 0700,
+                               &server->owner, !*end, err);
     }
-    return failed;
+    file_close(&at);
+    return at < 0 ? at : 0;
 }
 
 static int init_host_write_drop_in(const char *cluster, const char *program, const char *lines, struct err *err)

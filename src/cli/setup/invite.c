@@ -1,9 +1,8 @@
 /* invite.c - rmctl member invite and member withdraw, and an invitation for a node that has its configuration already.
  */
-#include <unistd.h>
 
 #include "base/file.h"
-#include "cli/host/system.h"
+#include "cli/rights/rights.h"
 #include "cli/say.h"
 #include "cli/setup/invitation.h"
 #include "cli/setup/passes.h"
@@ -126,22 +125,16 @@ int invitation_install(struct cli *cli, char ret_inviter[ADDRESS_SIZE], struct e
 {
     const char *path = cli->settings.secret_file;
     struct invitation invitation = { .secret = "" };
-    struct system_user owner;
-    bool root = geteuid() == 0;
 
     if (!path[0])
         return err_set(err, ERR_CONFIG, "this node has a certificate, and needs no invitation");
     int failed = invitation_ask(&invitation, err);
     if (!failed)
         failed = invitation_redeem(&invitation, cli->settings.node_id, cli->settings.node_name, false, err);
-    if (!failed && root)
-        failed = system_find_owner(cli->settings.state_directory, &owner, err);
-    if (!failed && root)
-        failed = system_act_as(&owner, err);
+    if (!failed)
+        failed = rights_check_owner(cli->settings.state_directory, err);
     if (!failed && !cli->options.dry_run)
         failed = file_replace(path, invitation.secret, strlen(invitation.secret), 0600, err);
-    if (root)
-        system_act_as_root();
     (void)text_copy(ret_inviter, ADDRESS_SIZE, invitation.join);
     explicit_bzero(&invitation, sizeof invitation);
     return failed;

@@ -269,9 +269,9 @@ static int migrate_run(struct migration *migration, struct err *err)
     int failed = migrate_find_files(migration, err);
 
     if (!failed)
-        failed = migrate_read_config(migration, err);
+        failed = migrate_read_as_user(migration, NODE_USER_BY_DATA, err);
     if (!failed)
-        failed = migrate_act_as_owner(migration, err);
+        failed = migrate_prepare_host(migration, err);
     if (!failed && migrate_is_registered(migration)) {
         if (!migration->cli->options.dry_run)
             node_claim_all(&migration->cli->settings); /* the first run may have ended before it did */

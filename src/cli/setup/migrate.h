@@ -5,6 +5,7 @@
 #include "base/buf.h"
 #include "cli/command.h"
 #include "cli/host/system.h"
+#include "cli/rights/node_user.h"
 #include "pg/repmgr/repmgr_cluster.h"
 
 struct migration {
@@ -22,8 +23,7 @@ struct migration {
     struct repmgr_node self;   /* this node: as in the table if it is there, and as its server says */
     const struct repmgr_node *primary;
     struct repmgr_registered registered;
-    bool root;                /* rmctl may also change the services of this host */
-    struct system_user owner; /* of PostgreSQL; root acts as this user meanwhile */
+    bool root; /* rmctl may also change the services of this host */
 };
 
 /* NULL: ERR_MEMORY. */
@@ -70,8 +70,10 @@ void migrate_print_next(const struct migration *migration);
 bool migrate_has_followers(const struct migration *migration);
 const char *migrate_role_name(enum repmgr_role role);
 
-/* migrate_host.c: root acts as the owner of PostgreSQL from here on. */
-int migrate_act_as_owner(struct migration *migration, struct err *err);
+/* migrate_host.c: reads repmgr.conf. Root becomes the user of its node. */
+int migrate_read_as_user(struct migration *migration, enum node_user_sign sign, struct err *err);
+/* Root's command checks that this is the owner of the data, and has the directories of a named cluster made. */
+int migrate_prepare_host(struct migration *migration, struct err *err);
 /* Root starts raftmgrd, now and at each boot. ERR_DAEMON: it does not run. */
 int migrate_start_daemon(struct migration *migration, struct err *err);
 /* Root keeps the system from starting repmgrd at a boot. False: that is left to the operator. */

@@ -1,9 +1,7 @@
 /* passes.c - see passes.h. */
 #include "cli/setup/passes.h"
 
-#include <unistd.h>
-
-#include "cli/host/system.h"
+#include "cli/rights/rights.h"
 #include "net/sign.h"
 
 #define ASK_MS 1000
@@ -14,8 +12,8 @@ int passes_begin(struct cli *cli, struct err *err)
 
     if (!failed && !cli->settings.secret_file[0])
         failed = err_set(err, ERR_CONFIG, "this cluster has no secret: give the new node a certificate instead");
-    if (!failed && geteuid() == 0)
-        failed = system_become_owner(cli->settings.state_directory, err);
+    if (!failed)
+        failed = rights_check_owner(cli->settings.state_directory, err);
     return failed;
 }
 

@@ -1,6 +1,6 @@
 /* register.c - rmctl primary register, standby register and witness register, with repmgr's messages. */
-#include <unistd.h>
 
+#include "cli/setup/register.h"
 #include "base/file.h"
 #include "base/shell.h"
 #include "base/text.h"
@@ -9,11 +9,11 @@
 #include "cli/control.h"
 #include "cli/host/node_claim.h"
 #include "cli/host/system.h"
+#include "cli/rights/rights.h"
 #include "cli/say.h"
 #include "cli/setup/first_restart.h"
 #include "cli/setup/first_use.h"
 #include "cli/setup/invitation.h"
-#include "cli/setup/register.h"
 #include "cli/setup/role.h"
 #include "cli/warnings.h"
 
@@ -57,14 +57,10 @@ static void register_name_start(struct cli *cli)
 /* The daemon may refuse to start, because its state is damaged. This file lets it set that state aside. */
 static void register_leave_wish(const char *directory)
 {
-    struct system_user owner;
-    bool root = geteuid() == 0;
-
     const struct path path = path_of("%s/" JOIN_ANEW_FILE, directory);
-    if (!root || (system_find_owner(directory, &owner, NULL) == 0 && system_act_as(&owner, NULL) == 0))
+
+    if (rights_check_owner(directory, NULL) == 0)
         (void)(file_exists(path.text) || file_replace(path.text, "", 0, 0600, NULL));
-    if (root)
-        system_act_as_root();
 }
 
 /* On a new host the daemon does not run yet. Root's command starts it. */

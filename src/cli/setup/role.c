@@ -1,9 +1,7 @@
 /* role.c - see role.h. */
 #include "cli/setup/role.h"
 
-#include <unistd.h>
-
-#include "cli/host/system.h"
+#include "cli/rights/rights.h"
 #include "cli/say.h"
 #include "pg/actions/grant.h"
 
@@ -53,11 +51,7 @@ static void role_give_as_owner(const struct options *options, const struct grant
 void role_give_rights(const struct cli *cli, const struct settings *settings)
 {
     const struct grant_server server = { settings->conninfo, settings->passfile, settings->data_directory };
-    struct system_user owner;
-    bool root = geteuid() == 0;
 
-    if (!root || (system_find_owner(settings->data_directory, &owner, NULL) == 0 && system_act_as(&owner, NULL) == 0))
+    if (rights_check_owner(settings->data_directory, NULL) == 0)
         role_give_as_owner(&cli->options, &server);
-    if (root)
-        system_act_as_root();
 }

@@ -7,9 +7,24 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "cli/host/system.h"
+#include "cli/rights/given_path.h"
+#include "cli/rights/rights.h"
 #include "cli/say.h"
 #include "cli/setup/invitation.h"
 #include "cli/setup/passes.h"
+
+/* Root creates the file only where no other user has chosen its place. Otherwise the node's user does. */
+static int secret_create_for(const struct cli *cli, const char *path, struct err *err)
+{
+    int done = 0;
+
+    if (cli->options.arguments[0])
+        done = given_path_check(path, system_real_path(path).text, err);
+    else if (rights_of_root())
+        done = root_ask(ROOT_CREATE_SECRET, NULL, NULL, NULL, err);
+    return done < 0 ? done : done ? 0 : secret_create(path, err);
+}
 
 int run_secret_create(struct cli *cli, struct err *err)
 {
@@ -23,7 +38,7 @@ int run_secret_create(struct cli *cli, struct err *err)
     }
     if (!*path)
         return err_set(err, ERR_USAGE, "specify the file to create: '%s' does not set secret_file", cli->config_path);
-    int failed = secret_create(path, err);
+    int failed = secret_create_for(cli, path, err);
     if (failed == -(int)ERR_REFUSED)
         (void)snprintf(cli->hint, sizeof cli->hint,
                        "a secret is never overwritten: \"rmctl secret rotate\" gives the cluster a new one");
@@ -70,7 +85,8 @@ static int secret_take_file(struct cli *cli, const char *given, char *secret, st
 {
     char path[PATH_MAX];
     struct stat found;
-    bool own = !realpath(given, path) || stat(path, &found) < 0 || found.st_uid == geteuid();
+    bool own = !realpath(given, path) || stat(path, &found) < 0 ||
+               (found.st_uid == geteuid() && given_path_check(given, path, NULL) == 0);
 
     int failed = own ? secret_read(given, secret, err) : 0;
     if (!failed)

@@ -11,7 +11,7 @@
 
 #include "base/clock.h"
 #include "cli/control.h"
-#include "cli/host/system.h"
+#include "cli/rights/login.h"
 #include "cli/say.h"
 #include "cli/show/csv.h"
 #include "cli/table.h"
@@ -126,7 +126,7 @@ static int event_read_table(const struct settings *settings, const char *primary
     const char *servers[] = { primary, data && strcmp(settings->conninfo, primary) != 0 ? settings->conninfo : "" };
     char conninfo[CONNINFO_SIZE];
 
-    if (data && geteuid() == 0 && system_become_owner(settings->data_directory, err) < 0)
+    if (login_prepare(settings, err) < 0)
         return -(int)err->code;
     /* Another user, such as a monitoring agent, may have the password in its own ~/.pgpass. */
     const char *passfile = access(settings->passfile, R_OK) == 0 ? settings->passfile : "";

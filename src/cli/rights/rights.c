@@ -1,0 +1,210 @@
+/*
+ * rights.c - see rights.h.
+ *
+ * The original process becomes the user, and its child stays root. So a script still signals, and waits for, the
+ * process that does the work. The child ends when its socket is closed.
+ */
+#include "cli/rights/rights.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <pthread.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/file.h"
+#include "base/user.h"
+#include "cli/rights/environment.h"
+#include "cli/rights/terminal.h"
+#include "cli/rights/wire.h"
+#include "cli/say.h"
+
+static struct {
+    const struct root_side *side;
+    struct root_facts facts;
+    bool has_dropped;
+    pid_t command; /* the only process that may use the socket */
+    pid_t root;
+    int socket;
+    pthread_mutex_t asking; /* "rmctl report" asks from several threads */
+} rights = { .socket = -1, .asking = PTHREAD_MUTEX_INITIALIZER };
+
+void rights_enable(const struct root_side *side)
+{
+    rights.side = side;
+}
+
+bool rights_of_root(void)
+{
+    return rights.has_dropped || geteuid() == 0;
+}
+
+bool rights_must_drop(void)
+{
+    return rights.side && geteuid() == 0;
+}
+
+/* Keeps the descriptors of root's script from the programs that rmctl runs. They stay open for "-f /dev/fd/N". */
+static void rights_hide_descriptors(void)
+{
+    for (AUTO(folder) descriptors = folder_of("/proc/self/fd"); folder_next(&descriptors);) {
+        int fd = (int)strtol(descriptors.name, NULL, 10);
+        if (fd > STDERR_FILENO)
+            (void)fcntl(fd, F_SETFD, FD_CLOEXEC);
+    }
+}
+
+int rights_begin(const struct cli *cli, struct err *err)
+{
+    rights.facts.cli = cli;
+    if (!rights_must_drop())
+        return 0;
+    /* A descriptor of ours must not get the number of a standard stream that the caller has closed. */
+    for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
+        if (fcntl(fd, F_GETFD) < 0 && open("/dev/null", O_RDONLY) < 0)
+            return err_set_errno(err, errno, "could not open /dev/null");
+    (void)signal(SIGCHLD, SIG_DFL);
+    rights_hide_descriptors();
+    return terminal_replace(err);
+}
+
+/* Waits for root's process, which holds the locks of the command. */
+void rights_end(void)
+{
+    if (rights.socket < 0)
+        return;
+    (void)shutdown(rights.socket, SHUT_RDWR);
+    (void)TEMP_FAILURE_RETRY(waitpid(rights.root, NULL, 0));
+}
+
+void rights_pin(const char *config, const void *more)
+{
+    if (config && !rights.facts.config.text[0])
+        rights.facts.config = path_of("%s", config);
+    if (!rights.facts.more)
+        rights.facts.more = more;
+}
+
+static _Noreturn void rights_serve(int socket)
+{
+    static const int ending[] = { SIGHUP, SIGINT, SIGQUIT, SIGTERM };
+    struct sigaction action;
+
+    /* The command may have a handler that prints a message, and that must appear only once. */
+    for (size_t i = 0; i < ARRAY_LEN(ending); i++)
+        if (sigaction(ending[i], NULL, &action) == 0 && action.sa_handler != SIG_IGN)
+            (void)signal(ending[i], SIG_DFL);
+    for (;;) {
+        struct root_request request;
+        AUTO(buf) data = { .max = WIRE_BYTES_MAX };
+        AUTO(buf) answer = { .max = WIRE_BYTES_MAX };
+        struct err err = { 0 };
+
+        if (!wire_receive(socket, &request, sizeof request, &data))
+            _exit(0);
+        for (size_t i = 0; i < ROOT_WORDS; i++)
+            request.words[i][PATH_SIZE - 1] = '\0';
+        say_be_brief(request.is_brief != 0);
+        int result = rights.side->perform(&rights.facts, &request, &data, &answer, &err);
+        (void)wire_send_result(socket, result, &err, &answer);
+    }
+}
+
+static int rights_leave_root_behind(struct err *err)
+{
+    int ends[2];
+
+    if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) < 0)
+        return err_set_errno(err, errno, "could not make a socket");
+    (void)fflush(NULL);
+    rights.root = fork();
+    int failed = rights.root < 0 ? err_set_errno(err, errno, "could not start a process") : 0;
+    file_close(&ends[rights.root == 0 ? 0 : 1]);
+    if (rights.root == 0)
+        rights_serve(ends[1]);
+    rights.command = getpid();
+    rights.socket = failed ? -1 : ends[0];
+    return failed;
+}
+
+void rights_fail(const struct err *err)
+{
+    say(SAY_ERROR, "could not give up root's rights: %s", err->text);
+    say(SAY_HINT, "run rmctl as the user of raftmgrd");
+    _exit(err_exit_status(err->code));
+}
+
+void rights_drop(uid_t user)
+{
+    const struct cli *cli = rights.facts.cli;
+    struct err err = { 0 };
+
+    if (user == 0 || !rights_must_drop())
+        return;
+    rights.facts.user = user;
+    int failed = rights.side->has_operations(cli) ? rights_leave_root_behind(&err) : 0;
+    if (!failed) {
+        wire_close_others(rights.socket);
+        environment_forget_root(cli->keeps_secrets);
+        failed =
+            chdir("/") < 0 ? err_set_errno(&err, errno, "could not enter the root directory") : user_become(user, &err);
+    }
+    /* Status only reads a socket, so it may go on where root cannot change its user, as in some containers. */
+    if (failed && cli->only_asks)
+        return;
+    if (failed)
+        rights_fail(&err);
+    rights.has_dropped = true;
+    terminal_stay_tied();
+}
+
+int rights_check_owner(const char *directory, struct err *err)
+{
+    struct stat found;
+
+    if (!rights_of_root())
+        return 0;
+    if (stat(directory, &found) < 0)
+        return err_set_errno(err, errno, "could not look at '%s'", directory);
+    if (found.st_uid == 0)
+        return err_set(err, ERR_REFUSED, "'%s' belongs to root", directory);
+    if (found.st_uid != geteuid())
+        return err_set(err, ERR_REFUSED, "'%s' belongs to user %u, but the node's user is %u", directory,
+                       (unsigned)found.st_uid, (unsigned)geteuid());
+    return 0;
+}
+
+int root_ask(enum root_operation operation, const char *const *words, const struct buf *data, struct buf *ret,
+             struct err *err)
+{
+    struct root_request request = { .operation = operation, .is_brief = say_is_brief() };
+    AUTO(buf) answer = { .max = WIRE_BYTES_MAX };
+    struct err ignored;
+
+    for (size_t i = 0; words && words[i]; i++) {
+        assert(i < ROOT_WORDS);
+        if (!text_copy(request.words[i], PATH_SIZE, words[i]))
+            return err_set(err, ERR_TOO_BIG, "'%.64s...' is too long", words[i]);
+    }
+    /* A node whose files are all root's has no other user. */
+    if (rights_must_drop()) {
+        ret = ret ? ret : &answer;
+        int result =
+            rights.side->perform(&rights.facts, &request, data ? data : &(struct buf){ 0 }, ret, err ? err : &ignored);
+        buf_put_u8(ret, 0);
+        ret->length -= !ret->failed;
+        return result;
+    }
+    if (rights.socket < 0 || rights.command != getpid())
+        return err_set(err, ERR_REFUSED, "only root can do this");
+    (void)fflush(stdout);
+    (void)pthread_mutex_lock(&rights.asking);
+    (void)wire_send(rights.socket, &request, sizeof request, data);
+    int result = wire_receive_result(rights.socket, ret, err);
+    (void)pthread_mutex_unlock(&rights.asking);
+    return result;
+}

@@ -1,0 +1,95 @@
+/*
+ * claim.c - takes a server out of the distribution's unit, and gives it back.
+ *
+ * An upgrade of PostgreSQL's package stops its active units, which would be a failover. So the unit is stopped now,
+ * with settings under which that ends no process. They lie in /run, and are removed at once.
+ */
+#include <errno.h>
+#include <sys/stat.h>
+
+#include "base/file.h"
+#include "base/text.h"
+#include "cli/host/system.h"
+#include "cli/host/units.h"
+#include "cli/rights/node_user.h"
+#include "cli/root/parts.h"
+#include "cli/say.h"
+#include "pg/files/package.h"
+
+/* With PIDFile, systemd would remove the file by which Debian's tools know that the server runs. */
+static const char harmless_stop[] =
+    "[Service]\nExecStop=\nExecStopPost=\nPIDFile=\nKillMode=none\nRuntimeDirectoryPreserve=yes\n";
+
+static int claim_stop_unit(const char *unit, struct err *err)
+{
+    char path[PATH_SIZE];
+
+    const struct path directory = path_of("/run/systemd/system/%s.d", unit);
+    (void)text_print(path, sizeof path, "%s/zz-raftmgr.conf", directory.text); /* the last one wins */
+    int failed = file_make_directory(directory.text, 0755, err);
+    if (!failed)
+        failed = file_replace(path, harmless_stop, strlen(harmless_stop), 0644, err);
+    if (!failed)
+        failed = system_control("daemon-reload", NULL, err);
+    if (!failed)
+        failed = system_control("stop", unit, err);
+    (void)file_drop(path, NULL);
+    (void)file_drop_directory(directory.text, NULL);
+    (void)system_control("daemon-reload", NULL, NULL);
+    return failed;
+}
+
+/* Refuses a directory that is not the user's, because its unit would be that of another user's server. */
+static int claim_check_directory(const struct root_call *call, const char *directory, struct err *err)
+{
+    struct stat found;
+
+    if (directory[0] != '/' || !text_is_line(directory))
+        return root_refuse(err);
+    if (stat(directory, &found) < 0)
+        return errno == ENOENT ? 0 : err_set_errno(err, errno, "could not look at '%s'", directory);
+    if (found.st_uid != call->facts->user)
+        return err_set(err, ERR_REFUSED, "'%s' does not belong to the node's user", directory);
+    return 0;
+}
+
+/* The user writes postmaster.pid, and could name any process there. */
+static bool claim_find_package_unit(const struct root_call *call, const char *directory, char *ret_unit)
+{
+    struct postmaster_file postmaster;
+
+    return system_server_runs(directory, &postmaster) && root_user_has_process(call, postmaster.pid) &&
+           package_find_unit(directory, ret_unit);
+}
+
+int root_claim(const struct root_call *call, struct err *err)
+{
+    const char *directory = call->words[0];
+    struct server_unit unit;
+
+    int failed = claim_check_directory(call, directory, err);
+    if (failed)
+        return failed;
+    bool active = units_find(directory, &unit) ? unit.active : claim_find_package_unit(call, directory, unit.name);
+    if (unit.name[0])
+        failed = root_check_unit(call, unit.name, err);
+    if (!failed)
+        failed = units_take(&unit, directory, err);
+    if (!failed && active)
+        failed = claim_stop_unit(unit.name, err);
+    if (!failed)
+        failed = units_protect(directory, err);
+    if (!failed && active)
+        say(SAY_INFO, "PostgreSQL keeps running outside of %s, so an upgrade of its package does not stop it",
+            unit.name);
+    return failed;
+}
+
+int root_give_back(const struct root_call *call, struct err *err)
+{
+    int failed = claim_check_directory(call, call->words[0], err);
+
+    if (!failed)
+        units_give_back(call->words[0]);
+    return failed;
+}
