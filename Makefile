@@ -114,6 +114,8 @@ SIM_BIN := $(BUILD)/bin/raftmgr-sim
 # Its operator reads the real texts of status.
 SIM_VIEW := $(filter $(addprefix $(BUILD)/obj/,view/overview.o view/overview_%.o view/status.o view/notes.o view/silences.o \
 	view/source_view.o view/repmgr_rows.o pg/connections/conninfo.o),$(SHELL_PARTS) $(PG))
+# tests/sim/plant_rules.c plants bugs in these rules.
+SIM_WRAPS := -Wl,--wrap=node_elected,--wrap=node_primary
 SIM_OBJECTS = $(call tests,sim) $(SIM_VIEW) $(MEMBER) $(CORE) $(BASE)
 
 # Each C file of the live tests, the demonstration and the measurements is a program of its own.
@@ -412,7 +414,7 @@ $(FAST)/counted:
 $(SIM_BIN): $(SIM_OBJECTS)
 	@mkdir -p $(@D)
 	$(call says,LD)
-	$(Q)$(CC) $(LDFLAGS_ALL) -o $@ $^ $(LIB_PQ)
+	$(Q)$(CC) $(LDFLAGS_ALL) $(SIM_WRAPS) -o $@ $^ $(LIB_PQ)
 
 # --- live tests, demonstration, measurements -------------------------------------------------------------------------
 

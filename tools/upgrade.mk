@@ -48,7 +48,7 @@ LINK_RECORDED = $(CC) $(LDFLAGS_ALL) -Wl,--wrap=cluster_apply $(BUILD)/test/upgr
 .PHONY: recorders
 recorders: $(BUILD)/test/upgrade/recorder.o sim-bin
 	+@$(MAKE) unit-bin T=recorded UNIT_NAMES="$(RECORDED_SUITES)"
-	$(Q)$(LINK_RECORDED) -o $(BUILD)/bin/recorded-sim $(SIM_OBJECTS) $(LIB_PQ)
+	$(Q)$(LINK_RECORDED) $(SIM_WRAPS) -o $(BUILD)/bin/recorded-sim $(SIM_OBJECTS) $(LIB_PQ)
 	$(Q)$(LINK_RECORDED) -o $(BUILD)/bin/recorded-unit $(REPORTS) $(RECORDED_SUITES:%=$(BUILD)/test/unit/test_%.o) \
 		$(addprefix $(BUILD)/test/unit-recorded/,main.o libraftmgr.a) -lcunit $(LIBS_ALL)
 

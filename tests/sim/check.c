@@ -317,6 +317,15 @@ static bool check_logs_pause(const struct host *host)
            (logged->format < 3 || host->world->check.reference.pause != PAUSE_OFF);
 }
 
+static void check_gate(const struct host *host)
+{
+    const struct node_plan *plan = &host->manager.node_plan;
+
+    if (plan->withheld == ACT_PROMOTE || plan->withheld == ACT_START_PRIMARY)
+        check_fail(host->world, "GATE", "only the final gate has kept n%u from the action %s: %s", host->index + 1,
+                   act_name(plan->withheld), plan->waiting);
+}
+
 void check_cranked(struct host *host)
 {
     struct check *check = &host->world->check;
@@ -333,6 +342,7 @@ void check_cranked(struct host *host)
         check->logged_pause_us[host->index] = host->world->now_us;
     check_lease(host);
     check_address(host);
+    check_gate(host);
     last_copies_check_plan(host);
 }
 

@@ -3,6 +3,7 @@
  * the run at the first violation. The violation is named after the guarantee:
  *
  *   G1      two valid leases at one instant; two writers; a writer past its lease's end
+ *   GATE    only the final gate has prevented a promotion, or a start as primary
  *   G2      a promotion or start without a committed permission; a token that goes back; a token or timeline used twice
  *   G3      an acknowledged commit that the present primary lacks, or that its requirement does not cover
  *   ALARM   a node says that it keeps lost commits, and none is lost; a loss is silent, or its last copy goes (alarm.h)
@@ -52,9 +53,9 @@
 
 /* The names above. A checker that is not listed cannot report, and one that is listed needs a planted bug. */
 #define CHECKERS                                                                                                       \
-    "G1", "G2", "G3", "ALARM", "LAST", "READ", "G4", "G5", "G7", "G8", "G11", "G12", "ROOM", "GEN", "SEAL", "COPIES",  \
-        "BACK", "LIVE", "CALM", "ROLL", "ADVICE", "CLAIM", "OUTAGE", "TRUTH", "WAIT", "STALE", "TRUST", "STATE",       \
-        "FORMAT", "RAFT", "CIRCLE"
+    "G1", "GATE", "G2", "G3", "ALARM", "LAST", "READ", "G4", "G5", "G7", "G8", "G11", "G12", "ROOM", "GEN", "SEAL",    \
+        "COPIES", "BACK", "LIVE", "CALM", "ROLL", "ADVICE", "CLAIM", "OUTAGE", "TRUTH", "WAIT", "STALE", "TRUST",      \
+        "STATE", "FORMAT", "RAFT", "CIRCLE"
 
 #define THAW_LATE_US 100000            /* after a thaw, PostgreSQL may run for so long before the guard does */
 #define UNDERWAY_BYTES UINT64_C(20000) /* the WAL that a healthy standby has yet to receive */

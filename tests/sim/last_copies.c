@@ -251,7 +251,7 @@ void last_copies_check_plan(const struct host *host)
 {
     const enum act_kind withheld = host->manager.node_plan.withheld;
 
-    if (withheld != ACT_NONE)
+    if (withheld == ACT_STOP || withheld == ACT_REWIND || withheld == ACT_CLONE)
         check_fail(host->world, "LAST", "only the final gate has kept n%u from the action %s", host->index + 1,
                    act_name(withheld));
 }

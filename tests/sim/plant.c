@@ -140,6 +140,7 @@ void plant_before_crank(struct host *host)
     struct manager *manager = &host->manager;
     struct lease_holder *lease = &manager->node.lease;
 
+    plant_in_rules(host->world->plant);
     switch (host->world->plant) {
     case PLANT_LEASE_TOO_LONG:
         if (lease->end_us != 0 && lease->end_us <= lease->sent_us + lease->length_us)

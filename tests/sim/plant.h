@@ -1,6 +1,6 @@
 /*
  * plant.h - planted bugs: proof that each checker can fail. They change what passes between the manager and the world,
- * or the world itself. The product has no switch for them.
+ * or the world itself, or what one rule sees (plant_rules.c). The product has no switch for them.
  *
  * PLANT(NAME, "name", "checkers that may find it", "what is wrong")
  */
@@ -15,6 +15,8 @@
     PLANT(VOTER_FORGETS, "voter-forgets", "G1", "a voter says at once that its grants have ended (R12)")               \
     PLANT(LONG_LEASE_FORGOTTEN, "long-lease-forgotten", "G1", "a voter counts a long lease as one of lease_ttl")       \
     PLANT(NO_GUARD, "no-guard", "G1", "the guard does nothing")                                                        \
+    PLANT(GUARD_UNASKED, "guard-unasked", "GATE", "the rule of the elected node does not wait for its guard")          \
+    PLANT(LEASE_UNASKED, "lease-unasked", "GATE", "the rule for a start in place does not wait for a lease")           \
     PLANT(MODULE_LATE, "module-late", "STALE", "the fence module stays open during the guard's grace")                 \
     PLANT(MODULE_UNPROVEN, "module-unproven", "G1", "a server without the fence module passes for one with it")        \
     PLANT(MODULE_LETS_READ, "module-lets-read", "STALE", "the fence module holds back commits, but no reads")          \
@@ -131,6 +133,8 @@ bool plant_shows_in_faults(enum plant plant);
 bool plant_is_caught(enum plant plant);
 
 void plant_before_crank(struct host *host);
+/* Chooses the bug that the rules of the next turn have. */
+void plant_in_rules(enum plant plant);
 void plant_message(struct host *host, uint64_t from_raft_id, const struct message *message);
 void plant_action(struct host *host, struct pg_action *action);
 void plant_look(struct host *host, struct pg_status *seen);

@@ -272,6 +272,11 @@ static bool check_plan(const struct cluster *cluster, const struct node_view *vi
         .processes = view->pg.state != PG_STOPPED && view->pg.state != PG_ABSENT,
     };
 
+    /* Otherwise the gate would hide the mistake of a rule from the checks below. */
+    if (plan->withheld == ACT_PROMOTE || plan->withheld == ACT_START_PRIMARY) {
+        print_violation(&c, "no rule relies on the final gate", state);
+        return false;
+    }
     for (size_t i = 0; i < ARRAY_LEN(rules); i++) {
         if (!rules[i].holds(&c)) {
             print_violation(&c, rules[i].what, state);

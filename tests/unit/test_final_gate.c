@@ -1,4 +1,7 @@
-/* test_final_gate.c - the gate drops what would give up a last copy, never delays fencing, and no rule relies on it. */
+/*
+ * test_final_gate.c - the gate drops what would let a server write without the right to, or would give up a last copy.
+ * It never delays fencing, and no rule relies on it.
+ */
 #include "agreed_following.h"
 #include "comparison_bench.h"
 #include "core/node/gate/gate.h"
@@ -41,7 +44,7 @@ static bool gate_drops(struct pg_action action, enum why why)
     plan.action = action;
     plan.why = why;
     plan.forget_directory = true;
-    node_protect_last_copy(turn);
+    node_final_gate(turn);
     if (plan.withheld == ACT_NONE) {
         CU_ASSERT(plan.action.kind == action.kind && plan.why == why && plan.problem == PROBLEM_NONE);
         return false;
@@ -201,7 +204,100 @@ static void a_fragile_standby_is_not_stopped_for_a_torn_record(void)
     CU_ASSERT(is_stopped_for_a_torn_record(begin_running) && !is_stopped_for_a_torn_record(begin_fragile));
 }
 
+/* The primary of this state has applied its HELLO, and has a lease and an armed guard. */
+static void begin_entitled(void (*agree)(struct cluster *cluster))
+{
+    begin_standby(PG_STOPPED);
+    agree(&bench.cluster);
+    view.node_id = bench.cluster.primary.node_id;
+    view.raft_id = cluster_member(&bench.cluster, view.node_id)->raft_id;
+    view.hello = view.guard_alive = true;
+    view.stopped_at = bench.cluster.primary.permitted_at - 1;
+    view.lease = (struct lease_holder){ .token = bench.cluster.token, .end_us = now_us + 1 };
+    view.guard_mode = WISH_PRIMARY;
+    view.guard_kill_at_us = now_us + 1;
+}
+
+/* Returns whether the gate drops this action, and names `missing` as the reason. NULL: whether it lets it pass. */
+static bool gate_finds(enum act_kind kind, uint64_t token_lag, uint64_t conf_lag, const char *missing)
+{
+    struct node_turn *turn = new_turn();
+
+    plan.action.kind = kind;
+    plan.action.token.no = bench.cluster.token.no - token_lag;
+    plan.action.conf.token.no = bench.cluster.token.no - conf_lag;
+    node_final_gate(turn);
+    if (!missing)
+        return plan.action.kind == kind && plan.withheld == ACT_NONE && plan.waiting[0] == '\0';
+    return plan.action.kind == ACT_NONE && plan.withheld == kind && strstr(plan.waiting, missing);
+}
+
+#define PROMOTION(missing, ...) (begin_entitled(elected_b), __VA_ARGS__, gate_finds(ACT_PROMOTE, 0, 0, missing))
+#define START(missing, ...) (begin_entitled(active), __VA_ARGS__, gate_finds(ACT_START_PRIMARY, 0, 0, missing))
+#define BOTH(missing, ...) (PROMOTION(missing, __VA_ARGS__) && START(missing, __VA_ARGS__))
+
+static void only_a_current_member_may_write(void)
+{
+    CU_ASSERT(BOTH(NULL, (void)0));
+    CU_ASSERT(BOTH("no current member", view.hello = false));
+    CU_ASSERT(BOTH("no current member", view.removed = true));
+    CU_ASSERT(BOTH("no current member", view.raft_id += 100));
+    CU_ASSERT(BOTH("no current member", view.node_id = 999));
+}
+
+static void only_the_primary_of_the_log_may_write(void)
+{
+    CU_ASSERT(BOTH("role", view.node_id = C, view.raft_id = cluster_member(&bench.cluster, C)->raft_id));
+    CU_ASSERT(BOTH("role", agreed_do_fence(&bench.cluster)));
+    CU_ASSERT(BOTH("role", begin_entitled(agreed_standby_cluster), (void)0));
+    CU_ASSERT(PROMOTION("role", begin_entitled(promoted_b)));
+    CU_ASSERT(START("role", begin_entitled(elected_b)));
+}
+
+static void only_the_current_token_lets_a_server_write(void)
+{
+    begin_entitled(elected_b);
+    CU_ASSERT(gate_finds(ACT_PROMOTE, 1, 0, "token") && gate_finds(ACT_PROMOTE, 0, 1, "token"));
+    begin_entitled(promoted_b);
+    CU_ASSERT(gate_finds(ACT_START_PRIMARY, 1, 0, "token") && gate_finds(ACT_START_PRIMARY, 0, 1, "token"));
+    CU_ASSERT(START("another start", view.stopped_at++));
+    /* An elected node may be stopped and started as a standby before its promotion. */
+    CU_ASSERT(PROMOTION(NULL, view.stopped_at += 2));
+}
+
+static void no_server_writes_without_lease_and_guard(void)
+{
+    CU_ASSERT(BOTH("no lease", view.lease.end_us = now_us));
+    CU_ASSERT(BOTH("no lease", view.lease.refused = true));
+    CU_ASSERT(BOTH("no lease", view.lease.token.no--));
+    CU_ASSERT(BOTH("guard", view.guard_alive = false));
+    CU_ASSERT(BOTH("guard", view.guard_kill_at_us = now_us));
+    CU_ASSERT(BOTH("guard", view.guard_mode = WISH_STANDBY));
+    CU_ASSERT(BOTH("guard", view.guard_mode = WISH_PAUSED));
+    /* A standby needs none of this. */
+    begin_standby(PG_STOPPED);
+    CU_ASSERT(gate_finds(ACT_START_STANDBY, 0, 0, NULL));
+}
+
+static void unusual_clusters_may_write_too(void)
+{
+    CU_ASSERT(START(NULL, begin_entitled(paused), view.lease.end_us = 0, view.guard_mode = WISH_PAUSED));
+    CU_ASSERT(START("guard", begin_entitled(paused)));
+    CU_ASSERT(START(NULL, begin_entitled(unpausing)));
+    CU_ASSERT(START("no lease", begin_entitled(unpausing), view.lease.end_us = 0));
+    CU_ASSERT(START(NULL, begin_entitled(alone)));
+    CU_ASSERT(START(NULL, begin_entitled(switching))); /* after it has refused the switchover */
+    CU_ASSERT(PROMOTION(NULL, begin_entitled(switched)));
+    CU_ASSERT(PROMOTION(NULL, begin_entitled(elected_a)));
+    CU_ASSERT(BOTH(NULL, bench.cluster.policy.durability = DURABILITY_ASYNC));
+}
+
 static const struct unit_test tests[] = {
+    { "only a current member may write", only_a_current_member_may_write },
+    { "only the primary of the log may write", only_the_primary_of_the_log_may_write },
+    { "only the current token lets a server write", only_the_current_token_lets_a_server_write },
+    { "no server writes without lease and guard", no_server_writes_without_lease_and_guard },
+    { "unusual clusters may write too", unusual_clusters_may_write_too },
     { "a last copy is neither stopped nor replaced", a_last_copy_is_neither_stopped_nor_replaced },
     { "a damaged primary prevents only a full copy", a_damaged_primary_prevents_only_a_full_copy },
     { "fencing is never held back", fencing_is_never_held_back },

@@ -130,7 +130,7 @@ void node_decide(const struct cluster *cluster, const struct node_view *view, in
     plan->wake_at_us = now_us + 1000000;
     node_decide_member(&turn);
     node_in_place_of_guard(&turn);
-    node_protect_last_copy(&turn);
+    node_final_gate(&turn);
     node_pace_action(&turn);
     node_report_grants(&turn);
     node_pace_proposals(&turn);

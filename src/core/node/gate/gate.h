@@ -6,8 +6,11 @@
 #include "core/node/state/turn.h"
 
 /* --- final_gate.c --- */
-/* Drops a stop, rewind or clone that would give up the last copy. */
-void node_protect_last_copy(struct node_turn *turn);
+/*
+ * Drops a promotion or a start as primary for which the role, the token, the lease or the guard is missing. Also drops
+ * a stop, rewind or clone that would give up the last copy. No later step of a turn may plan one of these actions.
+ */
+void node_final_gate(struct node_turn *turn);
 
 /* --- guard_order.c --- */
 /*
