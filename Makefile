@@ -131,7 +131,7 @@ DOCUMENTS := $(sort $(wildcard *.md */*.md docs/*/*.md))
 .DELETE_ON_ERROR:
 .SUFFIXES:
 .PHONY: all deps deps-strict deps-all need-deps test test-strict test-both test-all test-fresh check demo cluster bench bench-peers install uninstall deb tarball test-hosts test-hosts-major dist clean help helpers FORCE
-.PHONY: layers circles observers one-way file-calls purity hardening hdr-check man-check rmctl-page references texts format format-check limits examples schemas monitoring chart commands agreements advice unit unit-bin unit-gdb sim sim-bin \
+.PHONY: layers circles safety-core observers one-way file-calls purity hardening hdr-check man-check rmctl-page references texts format format-check limits examples schemas monitoring chart commands agreements advice unit unit-bin unit-gdb sim sim-bin \
 	sim-many sim-fast sim-self-test stories live test-matrix pg13 pg14 pg15 pg16 pg17 pg18 pg19 \
 	sanitized unit-asan live-asan live-tsan asan sim-asan clang cover
 
@@ -261,6 +261,10 @@ layers: ## hold every include against tests/lint/layers.txt
 
 circles: $(call objects,*) ## no files call each other in a circle across folders, or in src/core, src/daemon, src/control and src/worker
 	@nm -A $(filter-out %/main.o,$^) | awk -v top=$(BUILD)/obj/ -f tests/lint/circles.awk
+
+safety-core: $(call objects,*) ## tests/lint/safety-core.txt agrees with proof.md, and its modules use no rule of comfort
+	@tests/lint/self-test
+	@nm -A $^ | tests/lint/safety_core.py $(BUILD)/obj/
 
 observers: $(call objects,base) $(call objects,guard) $(call objects,pg) ## nothing that src/pg/status calls changes a file
 	@objdump -dr $^ | awk -v top=$(BUILD)/obj/ -f tests/lint/observers.awk
@@ -475,7 +479,7 @@ PARALLEL = $(if $(filter -j%,$(MAKEFLAGS)),,-j$(JOBS))
 test-strict test-both test-all check clang: export WERROR := -Werror
 # layers first: it is the quickest to fail.
 BUILD_STEPS = "layers=$(MAKE) layers" "build=$(MAKE) $(PARALLEL) all helpers sim-bin"
-LINT_GOALS = purity circles observers one-way file-calls hardening hdr-check format-check limits man-check references texts schemas monitoring \
+LINT_GOALS = purity circles safety-core observers one-way file-calls hardening hdr-check format-check limits man-check references texts schemas monitoring \
 	chart commands advice rmctl-page agreements formats $(LINTERS)
 # Steps with "&" have no time limits, and use the processors while the later steps wait (tools/tally.sh).
 lint_steps = $(foreach goal,$(1),"$(goal)&=$(MAKE) --keep-going $(PARALLEL) $(goal)")
