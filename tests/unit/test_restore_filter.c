@@ -7,8 +7,9 @@
 #include "pg/files/restore_filter.h"
 
 #define SEGMENT ((size_t)HOST_SEGMENT_BYTES)
-#define START (3 * (uint64_t)SEGMENT)
-#define NAME "000000010000000000000003"
+/* This name means the same position with any size of a segment, so a short copy looks like valid WAL. */
+#define START (UINT64_C(1) << 32)
+#define NAME "000000010000000100000000"
 #define RECORD_BYTES 3000 /* so that the third record crosses the border of a page */
 #define HISTORY "1\t0/300100\tno recovery target specified\n"
 
@@ -36,7 +37,8 @@ static size_t put_record(uint8_t *file, uint64_t start, size_t at, uint64_t prev
     memcpy(record + RECORD_CHECKSUM, &checksum, sizeof checksum);
     for (uint32_t done = 0; done < kept; done++) {
         if (at % PAGE_BYTES == 0) {
-            const uint32_t page[] = { PAGE_MAGIC_FIRST, 1, (uint32_t)(start + at), 0, length - done, 0 };
+            const uint32_t page[] = { PAGE_MAGIC_FIRST, 1, (uint32_t)(start + at), (uint32_t)(start >> 32),
+                                      length - done,    0 };
             memcpy(file + at, page, sizeof page);
             at += sizeof page;
         }
@@ -47,7 +49,8 @@ static size_t put_record(uint8_t *file, uint64_t start, size_t at, uint64_t prev
 
 static void put_wal(uint8_t *file, uint64_t start, const struct content *content)
 {
-    const uint32_t page[PAGE_HEADER_FIRST_BYTES / 4] = { PAGE_MAGIC_FIRST, 1, (uint32_t)start };
+    const uint32_t page[PAGE_HEADER_FIRST_BYTES / 4] = { PAGE_MAGIC_FIRST, 1, (uint32_t)start,
+                                                         (uint32_t)(start >> 32) };
     uint64_t previous = start - RECORD_BYTES;
     size_t at = sizeof page;
 
