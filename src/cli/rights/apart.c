@@ -74,7 +74,7 @@ int apart_fill(apart_fill_fn *work, const void *context, void *ret, size_t size,
     AUTO(buf) bytes = { .max = size + 1 };
 
     int result = apart_run(0, apart_fill_in_child, &filling, &bytes, err);
-    if (bytes.length == size)
+    if (bytes.bytes && bytes.length == size)
         memcpy(ret, bytes.bytes, size);
     return result;
 }
