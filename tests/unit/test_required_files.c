@@ -21,6 +21,7 @@ static void files_without_which_nothing_connects(void)
         { PRESENT, "", "host=a sslmode=require sslrootcert=" ABSENT, NULL },
         { PRESENT, "", "host=/run sslmode=verify-full sslrootcert=" ABSENT, NULL },
         { PRESENT, "", "host=a sslmode=require sslcert=" PRESENT " sslkey=" ABSENT, "sslkey" },
+        { PRESENT, "", "host=a sslmode=require sslcert=" PRESENT " sslkey=pkcs11:key", NULL },
         { PRESENT, "", "host=a sslcert=" PRESENT " sslkey=" ABSENT, NULL },
         { PRESENT, "", "host=a sslmode=require sslcert=" ABSENT " sslkey=" ABSENT, NULL },
     };

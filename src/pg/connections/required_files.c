@@ -50,7 +50,7 @@ static const char *required_tls_file(const PQconninfoOption *options, const char
         return root;
     *ret_name = "sslkey"; /* libpq passes over a missing certificate, and then needs no key */
     if ((verifies || strcmp(mode, "require") == 0) && certificate[0] && !required_file_is_missing(certificate) &&
-        required_file_is_missing(key))
+        !strchr(key, ':') && required_file_is_missing(key)) /* ENGINE:NAME is a key in a hardware module */
         return key;
     return NULL;
 }
