@@ -36,29 +36,40 @@ static struct path move_record_path(const char *cluster)
     return path_of(DIRECTORY "/%s.json", cluster[0] ? cluster : HOST_CLUSTER_DEFAULT);
 }
 
-enum move_step move_record_step(const json_t *record)
+enum move_step move_record_step(const struct move_record *record)
 {
     enum move_step step = MOVE_PREPARE;
 
-    while (step < MOVE_STEPS && strcmp(steps[step].name, pick_text(record, "step")) != 0)
+    while (step < MOVE_STEPS && strcmp(steps[step].name, record->step) != 0)
         step++;
     return step;
 }
 
-int move_record_read(const char *cluster, json_t **ret, struct err *err)
+int move_record_check(const json_t *json, struct facts_store *store, struct move_record *ret, struct err *err)
+{
+    int failed = move_record_decode(json, store, ret, err);
+
+    if (failed)
+        return failed;
+    if (ret->version != MOVE_RECORD_VERSION || move_record_step(ret) == MOVE_STEPS)
+        return err_set(err, ERR_CORRUPT, "its version or step is unknown");
+    if (move_record_step(ret) > MOVE_DONE && !(pick(json, "was_member") && pick(json, "was_primary")))
+        return err_set(err, ERR_CORRUPT, "the key \"was_member\" or \"was_primary\" is missing");
+    return 0;
+}
+
+int move_record_read(const char *cluster, struct facts_store *store, struct move_record *ret, struct err *err)
 {
     const struct path path = move_record_path(cluster);
     json_error_t problem;
 
-    *ret = NULL;
     if (!file_exists(path.text))
-        return 0;
-    json_auto_t *record = json_load_file(path.text, 0, &problem);
-    if (!record)
+        return move_record_decode(NULL, store, ret, err);
+    json_auto_t *json = json_load_file(path.text, 0, &problem);
+    if (!json)
         return err_set(err, ERR_CORRUPT, "could not read '%s': %s", path.text, problem.text);
-    if (pick_number(record, "version", 0) != MOVE_RECORD_VERSION || move_record_step(record) == MOVE_STEPS)
-        return err_set(err, ERR_CORRUPT, "'%s' is damaged, or a later release has written it", path.text);
-    *ret = json_incref(record);
+    if (move_record_check(json, store, ret, err) < 0)
+        return err_wrap(err, "'%s' is damaged, or a later release has written it", path.text);
     return 0;
 }
 
@@ -72,12 +83,13 @@ struct path move_record_find_cluster(void)
     return (struct path){ "" };
 }
 
-int move_record_write(json_t *record, enum move_step step, struct err *err)
+int move_record_write(struct move_record *record, enum move_step step, struct err *err)
 {
-    pick_put_text(record, "step", steps[step].name);
-    AUTO_TEXT text = json_dumps(record, JSON_COMPACT);
+    record->step = steps[step].name;
+    json_auto_t *json = move_record_encode(record);
+    AUTO_TEXT text = json ? json_dumps(json, JSON_COMPACT) : NULL;
     if (!text)
-        return err_set(err, ERR_MEMORY, "out of memory");
+        return err_set(err, ERR_CONFIG, "the move cannot be recorded, because a name or path is not valid UTF-8");
     const struct buf data = { .bytes = (uint8_t *)text, .length = strlen(text) };
     return root_ask(ROOT_MOVE_RECORD, ROOT_WORDS_OF("write"), &data, NULL, err);
 }
@@ -106,38 +118,39 @@ bool move_record_has_moved(const json_t *status, const char *name)
     return pick_flag(pick_row(pick(status, "members"), "node_name", name), "registered");
 }
 
-bool move_record_awaits(const json_t *status, const json_t *member)
+bool move_record_awaits(const json_t *status, const struct plan_member *member)
 {
     EACH_ITEM (node_id, pick(status, "removed_node_ids"))
-        if (json_equal(node_id, pick(member, "node_id")))
+        if (json_integer_value(node_id) == member->node_id)
             return false;
-    return !move_record_has_moved(status, pick_text(member, "name"));
+    return !move_record_has_moved(status, member->name);
 }
 
 /* Follows the unit's link, because removing Patroni's package can leave that behind. */
-static bool move_record_lacks_block(const json_t *record)
+static bool move_record_lacks_block(const struct move_record *record)
 {
-    const char *unit = pick_text(record, "unit");
+    const char *unit = record->unit;
 
     return unit[0] && !file_exists(path_of("/etc/systemd/system/%s.d/" MOVE_DROP_IN, unit).text) &&
            file_size(path_of("/etc/systemd/system/multi-user.target.wants/%s", unit).text) > 0 &&
            file_size(path_of("/etc/systemd/system/%s", unit).text) != 0; /* a masked unit is empty */
 }
 
-bool move_record_remains(const json_t *record, const json_t *status, char *ret_text, struct advice *ret_advice)
+bool move_record_remains(const struct move_record *record, const json_t *status, char *ret_text,
+                         struct advice *ret_advice)
 {
     enum move_step step = move_record_step(record);
     char missing[TEXT_SIZE] = "";
 
-    EACH_ITEM (member, pick(record, "plan.members"))
+    EACH (member, record->plan.members)
         if (step == MOVE_MEMBERS && status && move_record_awaits(status, member))
-            text_add(missing, sizeof missing, ",", " %s", pick_text(member, "name"));
+            text_add(missing, sizeof missing, ",", " %s", member->name);
     if (step == MOVE_MEMBERS && !missing[0])
         step = MOVE_DONE;
     if (step == MOVE_DONE && !move_record_lacks_block(record))
         return false;
     *ret_advice = step > MOVE_DONE ? advice_here("rmctl migrate --undo")
-                                   : advice_here("rmctl migrate %s", shell_word(pick_text(record, "file")).text);
+                                   : advice_here("rmctl migrate %s", shell_word(record->file).text);
     (void)text_print(ret_text, HINT_SIZE, "the %s Patroni is incomplete: %s%s. %s run",
                      step > MOVE_DONE ? "return to" : "move from", steps[step].remains, missing,
                      missing[0] ? "Move them, and then" : "To continue,");
@@ -168,15 +181,16 @@ void move_record_report(struct cli *cli, json_t *status)
     char cluster[HOST_CLUSTER_SIZE];
     char sentence[HINT_SIZE];
     struct advice advice;
-    json_auto_t *record = NULL;
+    AUTO(facts_store) store = { 0 };
+    struct move_record record;
 
     (void)text_copy(cluster, sizeof cluster,
                     cli->cluster[0] || cli->config_path[0] ? cli->cluster : move_record_find_cluster().text);
     if ((cli->config_path[0] && !host_cluster_of_config(cli->config_path, cluster)) ||
-        move_record_read(cluster, &record, NULL) < 0 || !record ||
-        !move_record_remains(record, status, sentence, &advice))
+        move_record_read(cluster, &store, &record, NULL) < 0 || !record.given ||
+        !move_record_remains(&record, status, sentence, &advice))
         return;
-    (void)text_copy(advice.host, sizeof advice.host, pick_text(record, "name"));
+    (void)text_copy(advice.host, sizeof advice.host, record.name);
     if (!cli->config_path[0] && host_cluster_is_named(cluster))
         host_cluster_use(cluster);
     if (status)

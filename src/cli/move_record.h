@@ -7,9 +7,8 @@
 #ifndef RAFTMGR_CLI_MOVE_RECORD_H
 #define RAFTMGR_CLI_MOVE_RECORD_H
 
-#include <jansson.h>
-
 #include "cli/command.h"
+#include "cli/move_facts.h"
 
 #define MOVE_RECORD_VERSION 1
 #define MOVE_DROP_IN "zz-raftmgr.conf" /* beside Patroni's unit, which it blocks */
@@ -30,22 +29,25 @@ enum move_step {
     MOVE_STEPS
 };
 
-/* *ret is NULL if this host has no record for the cluster. ERR_CORRUPT, ERR_SYSTEM. */
-int move_record_read(const char *cluster, json_t **ret, struct err *err);
+/* ret->given is false if this host has no record for the cluster. ERR_CORRUPT, ERR_SYSTEM. */
+int move_record_read(const char *cluster, struct facts_store *store, struct move_record *ret, struct err *err);
+/* The same for a record's JSON. It also checks the version, the step, and the keys that this step needs. */
+int move_record_check(const json_t *json, struct facts_store *store, struct move_record *ret, struct err *err);
 /* Returns the name of a cluster that has a record on this host, or "". */
 struct path move_record_find_cluster(void);
-int move_record_write(json_t *record, enum move_step step, struct err *err);
+int move_record_write(struct move_record *record, enum move_step step, struct err *err);
 int move_record_remove(struct err *err);
 /* Root's part of these two. A record of NULL removes it. */
 int move_record_store(const char *cluster, const json_t *record, struct err *err);
-enum move_step move_record_step(const json_t *record);
+enum move_step move_record_step(const struct move_record *record);
 
 /* Whether the daemon's status, which may be NULL, has a registered member with this name. */
 bool move_record_has_moved(const json_t *status, const char *name);
 /* Whether this member of the plan has still to move. One that was removed from the cluster has moved before. */
-bool move_record_awaits(const json_t *status, const json_t *member);
+bool move_record_awaits(const json_t *status, const struct plan_member *member);
 /* Describes what remains, in a sentence that ends with "run". Returns false if nothing does. Size HINT_SIZE. */
-bool move_record_remains(const json_t *record, const json_t *status, char *ret_text, struct advice *ret_advice);
+bool move_record_remains(const struct move_record *record, const json_t *status, char *ret_text,
+                         struct advice *ret_advice);
 /* Adds an incomplete move to the problems of this status. If there is no status, it becomes the hint of the error. */
 void move_record_report(struct cli *cli, json_t *status);
 /* For "rmctl detach", while raftmgr.conf exists: says how to unblock Patroni, if this node has moved from it. */

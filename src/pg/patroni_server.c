@@ -11,7 +11,7 @@ static const char session_options[] =
 /* Whole rows of pg_replication_slots are taken, because its columns differ between the versions. A promoted server
  * marks the recovery settings as pending once they have left its files, which needs no restart. */
 static const char describe_sql[] =
-    "SELECT json_build_object("
+    "SELECT jsonb_build_object("
     " 'is_standby', pg_is_in_recovery(),"
     " 'streams', EXISTS (SELECT FROM pg_stat_wal_receiver WHERE status = 'streaming'),"
     " 'has_role', EXISTS (SELECT FROM pg_roles WHERE rolname = 'repmgr'),"
@@ -20,17 +20,18 @@ static const char describe_sql[] =
     "  WHEN 'reject' THEN type = 'hostnossl' ELSE type = 'hostssl' AND 'replication' = ANY (database) END),"
     " 'pending', EXISTS (SELECT FROM pg_settings WHERE pending_restart"
     "  AND name !~ '^(recovery_target|restore_command)'),"
-    " 'settings', (SELECT json_object_agg(name, setting) FROM pg_settings WHERE name IN ('data_directory', 'hba_file',"
-    "  'server_version_num', 'max_replication_slots', 'max_wal_senders', 'synchronous_standby_names',"
-    "  'synchronous_commit', 'shared_preload_libraries', 'recovery_min_apply_delay',"
-    "  'unix_socket_directories', 'stats_temp_directory', 'logging_collector', 'log_destination',"
-    "  'default_transaction_read_only')),"
     " 'overridden', (SELECT json_agg(name) FROM pg_file_settings f JOIN pg_settings s USING (name)"
     "  WHERE s.source = 'command line' AND f.sourcefile ~ '/postgresql[.]auto[.]conf$' AND f.setting <> s.setting),"
     " 'slots', (SELECT json_agg(s) FROM pg_replication_slots s),"
     " 'senders', (SELECT json_agg(r) FROM (SELECT pid, r.application_name, r.usename, r.state,"
     "  replay_lsn IS NOT NULL AND datid IS NULL AS is_standby"
-    "  FROM pg_stat_replication r JOIN pg_stat_activity USING (pid)) r))";
+    "  FROM pg_stat_replication r JOIN pg_stat_activity USING (pid)) r))"
+    " || (SELECT jsonb_object_agg(name, CASE vartype WHEN 'integer' THEN to_jsonb(setting::bigint)"
+    "  WHEN 'bool' THEN to_jsonb(setting::bool) ELSE to_jsonb(setting) END) FROM pg_settings WHERE name IN ("
+    "  'data_directory', 'hba_file', 'server_version_num', 'max_replication_slots', 'max_wal_senders',"
+    "  'synchronous_standby_names', 'synchronous_commit', 'shared_preload_libraries', 'recovery_min_apply_delay',"
+    "  'unix_socket_directories', 'stats_temp_directory', 'logging_collector', 'log_destination',"
+    "  'default_transaction_read_only'))";
 
 static const char drop_sql[] =
     "SELECT count(pg_drop_replication_slot(slot_name)) FROM pg_replication_slots s WHERE CASE slot_type"
@@ -42,7 +43,7 @@ static const char make_sql[] =
     "SELECT count(pg_create_physical_replication_slot(name, true)) FROM json_array_elements_text($1::json) AS name"
     " WHERE name NOT IN (SELECT slot_name FROM pg_replication_slots)";
 
-static const char slots_sql[] = "SELECT coalesce(json_agg(s), '[]') FROM pg_replication_slots s";
+static const char slots_sql[] = "SELECT json_build_object('slots', json_agg(s)) FROM pg_replication_slots s";
 
 char *patroni_server_describe(const char *superuser, struct err *err)
 {

@@ -19,7 +19,7 @@ int patroni_server_is_standby(const char *conninfo, const char *passfile, bool *
 int patroni_server_drop_slots(const char *conninfo, const char *passfile, const char *names, const char *copies,
                               struct err *err);
 int patroni_server_make_slots(const char *conninfo, const char *passfile, const char *names, struct err *err);
-/* Returns the rows of pg_replication_slots as JSON, for free(), or NULL. */
+/* Returns an object with the rows of pg_replication_slots as "slots", for free(), or NULL. */
 char *patroni_server_list_slots(const char *conninfo, const char *passfile, struct err *err);
 
 /* TRIED_NOT_KNOWN: no server accepts connections there, or it asks for a password that Patroni must find elsewhere. */

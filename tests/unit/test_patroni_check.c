@@ -9,68 +9,75 @@
 #include "cli/patroni/variables.h"
 #include "pg/connections/conninfo.h"
 
-#define LEADER "{'name': 'db1', 'role': 'leader', 'state': 'running', 'host': 'a', 'slot': 'db1'}"
+#define LEADER "{'name': 'db1', 'role': 'leader', 'state': 'running', 'host': 'a', 'slot': 'db1', 'port': 5432}"
 #define WITH_REPLICA(more)                                                                                             \
     "'cluster': {'members': [" LEADER                                                                                  \
-    ", {'name': 'db2', 'role': 'replica', 'state': 'running', 'slot': 'db2', 'host': 'b'" more "}]}"
-#define PROBES(first, second) "'members': [{'name': 'db1', " first "}, {'name': 'db2', " second "}]"
-#define ANSWERS "'patroni': 'answers'"
+    ", {'name': 'db2', 'role': 'replica', 'state': 'running', 'slot': 'db2', 'host': 'b', 'port': 5432" more "}]}"
+#define PROBES(first, second) "'probes': [{'name': 'db1', " first "}, {'name': 'db2', " second "}]"
+#define ANSWERS "'answers': true"
 #define LEADS ANSWERS ", 'leads': true, 'primary': true"
-#define MOVED "'patroni': 'absent', 'daemon': true, 'server': true"
+#define MOVED "'is_absent': true, 'daemon': true, 'server': true"
 #define PLAN(more)                                                                                                     \
-    "'dynamic': {'raftmgr_move': {'id': 'x', 'leader': 'db1', 'members': [{'name': 'db1'}, {'name': 'db2'}]" more "}}" \
+    "'cluster': {'plan': {'id': 'x', 'leader': 'db1', 'members': [{'name': 'db1'}, {'name': 'db2'}]" more "}}"         \
     ", "
 #define BLOCKED ", 'blocked': {'db2': 7654}"
 #define RETURNING ", 'returning': true"
 #define DELAYED                                                                                                        \
     "'record': {'name': 'db2'}, 'server': {'is_standby': true, 'streams': true,"                                       \
-    " 'settings': {'recovery_min_apply_delay': '3600000'}, 'has_role': "
+    " 'recovery_min_apply_delay': 3600000, 'has_role': "
 #define STREAMED                                                                                                       \
     "'server': {'slots': [{'slot_type': 'physical', 'slot_name': 's', 'active_pid': 7}],"                              \
     " 'senders': [{'application_name': 'db2', 'state': 'streaming', 'pid': 7, 'is_standby': "
 #define DB3 "}, {'name': 'db3', 'role': 'replica', 'state': 'running', 'host': 'c'"
 #define OF_FOUR WITH_REPLICA(DB3 "}, {'name': 'db4', 'state': 'running', 'host': 'd'")
 #define MODE(mode) ", 'dynamic': {'synchronous_mode': " mode "}"
-#define NEXT(pair, next) "'environment': ['" pair "'], 'unit': {'next_variables': {" next "}}"
+#define NEXT(pair, next) "'environment': ['" pair "'], 'next_variables': {" next "}"
 #define DIRECTIVE(name, more) "'unit': {'directives': ['" name "'], " more "}"
 #define RAFT(partners) ", 'local': {'raft': {'self_addr': 'a', 'partner_addrs': [" partners "]}}"
 #define PARAMETER(pair) "'local': {'postgresql': {'parameters': {" pair "}}}"
 #define SLOT(more) "'server': {'slots': [{'slot_name': 's', " more "}]}"
 
 static const char sound[] = "'version': '4.1.5', " WITH_REPLICA("") ", " PROBES(
-    LEADS,
-    ANSWERS) ", 'unit': {'KillMode': 'process'},"
-             "'record': {'name': 'db1', 'directory': '/srv', 'data_directory': '/d', 'config_directory': '/d', 'file': "
-             "'/p.yml'},"
-             "'server': {'senders': [{'application_name': 'db2', 'state': 'streaming'}],"
-             " 'settings': {'server_version_num': '130000', 'max_replication_slots': '4', 'max_wal_senders': '2'}}";
+    LEADS, ANSWERS) ", 'unit': {'KillMode': 'process'},"
+                    "'record': {'name': 'db1', 'peer_port': 7654, 'directory': '/srv', 'data_directory': '/d',"
+                    " 'config_directory': '/d', 'file': '/p.yml'},"
+                    "'server': {'senders': [{'application_name': 'db2', 'state': 'streaming', 'pid': 5}],"
+                    " 'server_version_num': 130000, 'max_replication_slots': 4, 'max_wal_senders': 2}";
 
 static struct cli cli;
-static struct move move = { .cli = &cli };
-
-static void change(const char *members)
-{
-    json_auto_t *changes = parse(members);
-
-    CU_ASSERT_EQUAL(json_object_update_recursive(move.seen, changes), 0);
-}
+static struct move move;
 
 /* Checks the leader of a sound pair, after these changes. */
 static void check(const char *changes)
 {
-    json_decref(move.seen);
-    json_decref(move.report);
-    move.seen = parse(sound);
-    change(changes);
-    pick_put(move.seen, "config", json_incref(pick(move.seen, "local")));
-    move.record = pick(move.seen, "record");
-    move.server = pick(move.seen, "server");
-    move.unit = pick(move.seen, "unit");
-    move.environment = pick(move.seen, "environment");
-    move.report = report_new();
-    pick_put(move.record, "plan", plan_make(&move, "x"));
+    json_auto_t *facts = parse(sound);
+    json_auto_t *changed = parse(changes);
+
+    CU_ASSERT_EQUAL(json_object_update_recursive(facts, changed), 0);
+    (void)json_object_set(facts, "config", pick(facts, "local"));
+    (void)json_object_set(pick(facts, "cluster"), "dynamic", pick(facts, "dynamic"));
+    load(&move, &cli, facts);
+    move.unit = json_incref(pick(facts, "unit"));
+    move.environment = json_incref(pick(facts, "environment"));
+    move.next_unit.properties = json_incref(pick(facts, "next_unit"));
+    move.next_unit.variables = json_incref(pick(facts, "next_variables"));
+    move.next_unit.has_other_group = pick_flag(facts, "other_group");
+    if (pick(facts, "not_started"))
+        facts_add_text(&move.store, &move.next_unit.not_started, pick_text(facts, "not_started"));
+    move.record.plan = plan_make(&move, "x");
     settings_classify(&move);
     checks_find_refusals(&move);
+}
+
+/* Replaces Patroni's answer after the check. */
+static void see(const char *changes)
+{
+    json_auto_t *answer = parse(sound);
+    json_auto_t *changed = parse(changes);
+
+    CU_ASSERT_EQUAL(json_object_update_recursive(answer, changed), 0);
+    complete_answer(answer);
+    CU_ASSERT_EQUAL(process_take_answer(&move, answer, NULL), 0);
 }
 
 static void refuses(void)
@@ -78,7 +85,7 @@ static void refuses(void)
     static const char *const rows[][2] = {
         { "", "" },
         { "'version': '2.1.7'", "patroni_version" },
-        { "'server': {'settings': {'server_version_num': '120020'}}", "postgresql_version" },
+        { "'server': {'server_version_num': 120020}", "postgresql_version" },
         { "'local': {'citus': {'group': 0}}", "citus" },
         { "'dynamic': {'standby_cluster': {'host': 'far'}}", "standby_cluster" },
         { "'dynamic': {'standby_cluster': {'host': ''}}", "" },
@@ -96,17 +103,17 @@ static void refuses(void)
         { "'unit': {'BoundBy': 'vip.service'}", "unit_dependents" },
         { "'unit': {'WantedBy': 'vip.service'}", "" },
         { "'server': {'is_standby': true}", "no_leader" },
-        { PROBES(LEADS, "'patroni': 'unknown'"), "unreachable" },
+        { PROBES(LEADS, "'answers': false"), "unreachable" },
         { "'server': {'senders': null}", "not_streaming" },
         { "'server': {'senders': null}, " WITH_REPLICA(", 'tags': {'replicatefrom': 'db3'}"), "" },
         { WITH_REPLICA(", 'pending_restart': true"), "pending_restart" },
-        { WITH_REPLICA(", 'scheduled_restart': {'schedule': 'soon'}"), "scheduled" },
+        { WITH_REPLICA(", 'scheduled_restart': true"), "scheduled" },
         { SLOT("'slot_type': 'physical'"), "absent_member" },
         { SLOT("'slot_type': 'physical', 'temporary': true"), "" },
         { SLOT("'slot_type': 'physical'") ", 'record': {'permanent_slots': {'s': null}}", "" },
         { SLOT("'slot_type': 'physical'") ", 'dynamic': {'ignore_slots': [{'name': 's'}]}", "" },
-        { "'server': {'settings': {'max_replication_slots': '2'}}", "slots" },
-        { "'server': {'settings': {'max_wal_senders': '1'}}", "slots" },
+        { "'server': {'max_replication_slots': 2}", "slots" },
+        { "'server': {'max_wal_senders': 1}", "slots" },
         { STREAMED "true}]}", "absent_member" },
         { STREAMED "false}]}", "" },
         { DELAYED "false}", "delayed" },
@@ -154,21 +161,20 @@ static void needs_acceptance(void)
         { NEXT("BACKUP_DIRECTORY=/hidden", ""), "environment" },
         { NEXT("RUNTIME_DIRECTORY=/run/x", ""), "" },
         { DIRECTIVE("BindPaths", "'BindPaths': '/hidden'"), "unit" },
-        { DIRECTIVE("BindPaths", "'BindPaths': '/a', 'next_unit': {'BindPaths': '/a'}"), "" },
-        { "'unit': {'starts_alone': ['pgbouncer.service']}", "unit" },
-        { "'unit': {'starts_alone': ['etcd.service']}", "" },
-        { "'unit': {'Group': 'backup', 'other_group': true}", "unit" },
+        { DIRECTIVE("BindPaths", "'BindPaths': '/a'") ", 'next_unit': {'BindPaths': '/a'}", "" },
+        { "'not_started': 'pgbouncer.service'", "unit" },
+        { "'not_started': 'etcd.service'", "" },
+        { "'unit': {'Group': 'backup'}, 'other_group': true", "unit" },
         { DIRECTIVE("Group", "'Group': 'postgres'"), "" },
         { "'local': {'tags': {'reports': false}}", "tags" },
         { "'local': {'a\\u001b[2J\\nb': 1}", "a?[2J b" },
         { "'local': {'postgresql': {'pg_hba_replica': ['hidden']}}", "postgresql.pg_hba_replica" },
         { SLOT("'slot_type': 'logical'"), "logical_slots" },
         { SLOT("'slot_type': 'logical', 'failover': true"), "" },
-        { "'server': {'settings': {'synchronous_standby_names': '*'}}, " WITH_REPLICA(", 'tags': {'nosync': true}"),
+        { "'server': {'synchronous_standby_names': '*'}, " WITH_REPLICA(", 'tags': {'nosync': true}"),
           "synchronous_standby_names" },
-        { "'server': {'settings': {'synchronous_commit': 'off'}}, 'dynamic': {'synchronous_mode': true}",
-          "synchronous_commit" },
-        { "'server': {'settings': {'synchronous_commit': 'off'}}", "" },
+        { "'server': {'synchronous_commit': 'off'}, 'dynamic': {'synchronous_mode': true}", "synchronous_commit" },
+        { "'server': {'synchronous_commit': 'off'}", "" },
     };
 
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
@@ -208,22 +214,23 @@ static void keeps_its_promise(void)
         { WITH_REPLICA(DB3) MODE("'quorum'"), "" },
         { WITH_REPLICA(DB3 ", 'tags': {'nofailover': true}") MODE("'quorum'"), "/async!" },
         { WITH_REPLICA(DB3) MODE("'quorum'") ", 'version': '3.3.0'", "/async!; /sync, /read-only-sync!" },
-        { "'server': {'settings': {'synchronous_standby_names': '*'}}", "synchronous_standby_names!; /async!" },
-        { "'server': {'settings': {'default_transaction_read_only': 'on'}}", "/primary, /leader!" },
-        { "'server': {'settings': {'default_transaction_read_only': 'off'}}", "" },
+        { "'server': {'synchronous_standby_names': '*'}", "synchronous_standby_names!; /async!" },
+        { "'server': {'default_transaction_read_only': true}", "/primary, /leader!" },
+        { "'server': {'default_transaction_read_only': false}", "" },
         { "'local': {'tags': {'failover_priority': 2}}", "?tag_failover_priority" },
-        { "'server': {'settings': {'log_destination': 'stderr', 'logging_collector': 'off'}}", "log" },
-        { "'server': {'settings': {'log_destination': 'stderr', 'logging_collector': 'on'}}", "" },
-        { "'server': {'settings': {'log_destination': 'syslog', 'logging_collector': 'off'}}", "" },
+        { "'server': {'log_destination': 'stderr', 'logging_collector': false}", "log" },
+        { "'server': {'log_destination': 'stderr', 'logging_collector': true}", "" },
+        { "'server': {'log_destination': 'syslog', 'logging_collector': false}", "" },
         { NEXT("LANG=de_DE", "'LANG': 'C'"), "LANG" },
         { "'environment': ['MALLOC_ARENA_MAX=1']", "MALLOC_ARENA_MAX" },
         { "'environment': ['MALLOC_ARENA_MAX=1', 'PG_MALLOC_ARENA_MAX=']", "" },
         { DIRECTIVE("LimitNOFILE", "'LimitNOFILE': '9'"), "LimitNOFILE=9" },
         { DIRECTIVE("CPUQuota", "'CPUQuotaPerSecUSec': '1s'"), "CPUQuota=..." },
         { DIRECTIVE("OnFailure", "'OnFailure': 'page.service'"), "OnFailure=..." },
+        { "'unit': {'FragmentPath': '/etc/passwd', 'DropInPaths': '/no/a.conf'}", "/no/a.conf" },
         { DIRECTIVE("Restart", "'Restart': 'no'"), "" },
         { "'unit': {'After': 'srv.mount etcd.service network.target'}", "After=srv.mount" },
-        { "'unit': {'After': 'srv.mount', 'next_unit': {'After': 'a.mount srv.mount'}}", "" },
+        { "'unit': {'After': 'srv.mount'}, 'next_unit': {'After': 'a.mount srv.mount'}", "" },
     };
 
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
@@ -235,13 +242,13 @@ static void keeps_its_promise(void)
 static void quotes_connection_strings(void)
 {
     json_auto_t *login = parse("'sslmode': 'require'");
-    json_auto_t *member = parse("'host': 'b sslkey=x', 'port': 1");
+    const struct plan_member member = { .host = "b sslkey=x", .port = 1 };
     char value[CONNINFO_SIZE];
 
     check("");
     pick_put_text(login, "sslrootcert", "/a' sslkey='x\\");
-    pick_put_text(move.record, "encryption", config_encryption(login).text);
-    const struct path text = config_conninfo(&move, member);
+    move.record.encryption = move_keep(&move, config_encryption(login).text);
+    const struct path text = config_conninfo(&move, &member);
     conninfo_value(text.text, "sslrootcert", value, sizeof value);
     CU_ASSERT_STRING_EQUAL(value, "/a' sslkey='x\\");
     conninfo_value(text.text, "host", value, sizeof value);
@@ -266,6 +273,16 @@ static void reads_environment_files(void)
     }
 }
 
+static void finds_directives(void)
+{
+    char text[] = "[Service]\n# Nice=1\n  CPUQuota = 5%\nEnvironment=A=1 \\\n# a note\n  hidden=2\nCPUQuota=\nGroup=a";
+    json_auto_t *names = json_array();
+
+    unit_list_directives(text, names);
+    AUTO_TEXT found = json_dumps(names, JSON_COMPACT);
+    CU_ASSERT_STRING_EQUAL(found, "[\"CPUQuota\",\"Environment\",\"Group\"]");
+}
+
 static void classifies(void)
 {
     static const char *const rows[][2] = {
@@ -277,7 +294,7 @@ static void classifies(void)
         { "'dynamic': {'slots': {'db22': {'type': 'physical'}}}", "stays on the primary" },
         { "'local': {'postgresql': {'parameters_primary': {'work_mem': 1}}}", "keeps its present value" },
         { SLOT("'slot_type': 'logical'"), "restart --all\", until you load pg_failover_slots" },
-        { "'server': {'slots': [{'slot_type': 'logical'}], 'settings': {'server_version_num': '170002'}}",
+        { "'server': {'slots': [{'slot_type': 'logical'}], 'server_version_num': 170002}",
           "restart --all\", until you convert it" },
         { "'local': {'use_unix_socket': true}", "Patroni ignores it" },
         { "'local': {'restapi': {'cacert': 'x'}}", "Patroni ignores it" },
@@ -369,9 +386,18 @@ static void keeps_the_order(void)
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         struct err err;
         check("");
-        change(rows[i].seen);
+        see(rows[i].seen);
         expect(rows[i].seen, text_of("%d", rows[i].gate(&move, &err)).text, text_of("%d", rows[i].result).text);
     }
+}
+
+static void knows_who_streams_and_who_is_silent(void)
+{
+    check(PROBES(LEADS ", 'receivers': ['db2']", "'answers': false"));
+    CU_ASSERT(gate_member_streams(&move, "db2") && !gate_member_streams(&move, "db1"));
+    CU_ASSERT(gate_host_is_silent(&move, "db2") && !gate_host_is_silent(&move, "db1"));
+    see(PROBES(LEADS, MOVED));
+    CU_ASSERT(!gate_member_streams(&move, "db2") && !gate_host_is_silent(&move, "db2"));
 }
 
 static void says_what_remains(void)
@@ -381,14 +407,14 @@ static void says_what_remains(void)
     struct advice advice;
 
     check("'record': {'step': 'members'}");
-    CU_ASSERT(move_record_remains(move.record, status, text, &advice) && strstr(text, "not moved: db2."));
+    CU_ASSERT(move_record_remains(&move.record, status, text, &advice) && strstr(text, "not moved: db2."));
     CU_ASSERT_STRING_EQUAL(advice.command, "rmctl migrate /p.yml");
     pick_put(json_array_get(pick(status, "members"), 1), "registered", json_true());
-    CU_ASSERT_FALSE(move_record_remains(move.record, status, text, &advice));
+    CU_ASSERT_FALSE(move_record_remains(&move.record, status, text, &advice));
     json_auto_t *later = parse("'members': [{'node_name': 'db1', 'registered': true}], 'removed_node_ids': [2]");
-    CU_ASSERT_FALSE(move_record_remains(move.record, later, text, &advice));
-    change("'record': {'step': 'return'}");
-    CU_ASSERT(move_record_remains(move.record, NULL, text, &advice) && strstr(advice.command, "--undo"));
+    CU_ASSERT_FALSE(move_record_remains(&move.record, later, text, &advice));
+    move.record.step = "return";
+    CU_ASSERT(move_record_remains(&move.record, NULL, text, &advice) && strstr(advice.command, "--undo"));
 }
 
 static void judges_who_may_read(void)
@@ -425,9 +451,11 @@ static const struct unit_test tests[] = {
     { "each health check, variable, directive and file that changes is listed", keeps_its_promise },
     { "a value cannot add keywords to a connection string", quotes_connection_strings },
     { "an EnvironmentFile is read as systemd reads it", reads_environment_files },
+    { "each directive of a unit is found, but no part of a value", finds_directives },
     { "a key's fate follows what Patroni does with it", classifies },
     { "settings are carried over into a valid file", carries_over },
     { "the primary's Patroni stops last and returns first", keeps_the_order },
+    { "a host that refuses connections is not lost", knows_who_streams_and_who_is_silent },
     { "status says what remains", says_what_remains },
     { "a file in a closed directory is not public", judges_who_may_read },
     { "a file of repmgr is not taken for Patroni's, whatever its name", leaves_repmgr_its_files },

@@ -20,7 +20,7 @@ static const char sound[] =
     " 'logins': [{'kind': 'replication', 'options': {'user': 'copy'}}]}";
 
 static struct cli cli;
-static struct move move = { .cli = &cli };
+static struct move move;
 static char folder[PATH_SIZE];
 
 static struct path in_folder(const char *name)
@@ -30,18 +30,14 @@ static struct path in_folder(const char *name)
 
 static void begin(const char *changes)
 {
+    json_auto_t *facts = parse(sound);
     json_auto_t *changed = parse(changes);
 
-    json_decref(move.seen);
-    json_decref(move.report);
-    move.seen = parse(sound);
-    CU_ASSERT_EQUAL(json_object_update_recursive(move.seen, changed), 0);
-    move.record = pick(move.seen, "record");
-    pick_put_text(move.record, "config_directory", folder);
-    pick_put_text(move.record, "data_directory", folder);
-    pick_put_text(pick(move.seen, "next"), "base", in_folder("base.conf").text);
-    pick_put_text(pick(move.seen, "next"), "pgpass", in_folder("pgpass").text);
-    move.report = report_new();
+    CU_ASSERT_EQUAL(json_object_update_recursive(facts, changed), 0);
+    load(&move, &cli, facts);
+    move.record.config_directory = move.record.data_directory = folder;
+    move.seen.next.base = move_keep(&move, in_folder("base.conf").text);
+    move.seen.next.pgpass = move_keep(&move, in_folder("pgpass").text);
 }
 
 /* Returns the names to accept, with a question mark for each mere warning. */
@@ -145,8 +141,8 @@ static void judges_logins(void)
         const struct login_result results[] = { { .server = "db2", .is_upstream = true, .answer = rows[i].upstream },
                                                 { .server = "db3", .answer = rows[i].other } };
         begin(rows[i].changes);
-        json_t *login = json_array_get(pick(move.seen, "next.logins"), 0);
-        pick_put_text(login, "kind", rows[i].kind);
+        struct patroni_login *login = move.seen.next.logins.at;
+        login->kind = rows[i].kind;
         losses_judge_login(&move, login, results, ARRAY_LEN(results));
         expect(label_of("row %zu", i).text, losses().text, rows[i].losses);
     }
@@ -172,7 +168,11 @@ static void judges_slots(void)
 
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         begin(rows[i][0]);
-        losses_judge_slots(&move, pick(move.seen, "slots"));
+        json_auto_t *json = parse(rows[i][0]);
+        struct patroni_slots slots;
+        COMPLETE(patroni_slot, pick(json, "slots"));
+        CU_ASSERT_EQUAL(patroni_slots_decode(json, &move.store, &slots, NULL), 0);
+        losses_judge_slots(&move, &slots);
         expect(rows[i][0], losses().text, rows[i][1]);
         CU_ASSERT(strstr(pick_text(json_array_get(pick(move.report, "settings"), 0), "text"), rows[i][2]) != NULL);
     }
@@ -198,10 +198,20 @@ static void judges_commits(void)
     }
 }
 
+static void forgets_what_the_move_has_accepted(void)
+{
+    begin("'record': {'accepted': ['pg_hba']}");
+    CU_ASSERT(move_accepts(&move, "pg_hba"));
+    cli.options.undo = true;
+    CU_ASSERT_FALSE(move_accepts(&move, "pg_hba"));
+    cli.options.undo = false;
+}
+
 static const struct unit_test tests[] = {
     { "an edit that Patroni will overwrite is named, without its value", names_edits },
     { "a login that fails needs acceptance, and one that cannot be tried does not", judges_logins },
     { "slots that Patroni will drop, create or neglect are named", judges_slots },
     { "commits that lose their copies or wait are named", judges_commits },
+    { "what was accepted for the move does not count for the way back", forgets_what_the_move_has_accepted },
 };
 const struct unit_suite suite_patroni_return = UNIT_SUITE("patroni_return", tests);

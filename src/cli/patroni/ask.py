@@ -1,4 +1,4 @@
-"""Asks Patroni for its configuration and its cluster, and prints the answers as one JSON object.
+"""Asks Patroni for its configuration and its cluster, and prints one JSON object, which cli/move_facts.def describes.
 
 rmctl runs this with the Python, the user and the environment of the host's Patroni. Patroni's own code therefore reads
 the files and variables, and logs in at the REST port. The only argument is a JSON object:
@@ -71,18 +71,19 @@ class Rest:
 
     def probe(self, url: str) -> Json:
         """Finds out whether Patroni runs there. raftmgrd serves the same paths, but sends no Server header."""
+        found: Json = {"answers": False, "is_absent": True, "leads": False, "primary": False, "running": False, "receivers": []}
         try:
             answer = self.send(url, "/primary")
             if "Server" not in answer.headers:
-                return {"patroni": "absent"}
-            found = json.loads(answer.data.decode())
-            return {"patroni": "answers", "leads": answer.status == 200, "primary": found.get("role") in ("primary", "master"),
-                    "running": found.get("state") == "running",
-                    "receivers": [str(row.get("application_name")) for row in found.get("replication") or []
+                return found
+            state = json.loads(answer.data.decode())
+            return {"answers": True, "is_absent": False, "leads": answer.status == 200,
+                    "primary": state.get("role") in ("primary", "master"), "running": state.get("state") == "running",
+                    "receivers": [str(row.get("application_name")) for row in state.get("replication") or []
                                   if row.get("state") == "streaming" and row.get("usename") != "repmgr"]}
         except Exception as error:  # pylint: disable=broad-except
             refused = isinstance(error.__context__, ConnectionRefusedError)
-            return {"patroni": "absent" if refused else "unknown", "error": str(error.__context__ or error)}
+            return {**found, "is_absent": refused, "error": str(error.__context__ or error)}
 
 
 def listens(host: Any, port: Any) -> bool:
@@ -210,7 +211,8 @@ def describe_next(config: Any, dynamic: Optional[Json]) -> Json:
         server = config.build_effective_postgresql_configuration(role)
     gather_recovery_settings(server)
     known = dynamic or {}
-    slots = known.get("permanent_replication_slots") or known.get("permanent_slots") or known.get("slots") or {}
+    slots = known.get("permanent_replication_slots") or known.get("permanent_slots") or known.get("slots")
+    slots = slots if isinstance(slots, dict) else {}
     directory = os.path.abspath(server.get("config_dir") or server["data_dir"])
     has_logical_slots = any(isinstance(slot, dict) and "plugin" in slot for slot in slots.values())
     parameters = describe_parameters(server, directory, has_logical_slots)
@@ -234,15 +236,15 @@ def find_patroni(rest: Rest, restapi: Json, members: List[Json]) -> Tuple[str, s
     address = restapi.get("connect_address") or restapi.get("listen")
     own = f"{'https' if restapi.get('certfile') else 'http'}://{address}"
     found = rest.probe(own)
-    if found["patroni"] == "answers":
+    if found["answers"]:
         return own, ""
-    others = (member["api_url"] for member in members if rest.probe(member["api_url"])["patroni"] == "answers")
+    others = (member["api_url"] for member in members if rest.probe(member["api_url"])["answers"])
     return next(others, ""), f"Patroni does not answer at {own}: {found.get('error', 'another program does')}"
 
 
 def probe_members(rest: Rest, members: List[Json], blocked: Json) -> List[Json]:
     def probe(member: Json) -> Json:
-        found = {"name": member["name"], **rest.probe(member["api_url"])}
+        found = {"name": member["name"], "daemon": False, "server": False, **rest.probe(member["api_url"])}
         if member["name"] in blocked:
             found.update(daemon=listens(member["host"], blocked[member["name"]]), server=listens(member["host"], member["port"]))
         return found
@@ -256,6 +258,24 @@ def gather_recovery_settings(server: Json) -> None:
     found = {name.lower(): value for name, value in server["parameters"].items() if RECOVERY.match(name)}
     if found:
         server["recovery_conf"] = found
+
+
+def describe_member(member: Json) -> Json:
+    """Patroni leaves out what a member does not have, or has not published yet."""
+    return {"name": str(member["name"]), "role": member["role"], "port": int(member.get("port", 5432)),
+            "slot": import_module("patroni.dcs").slot_name_from_member_name(str(member["name"])),
+            "tags": member.get("tags") or {}, **{key: str(member.get(key) or "") for key in ("state", "host", "api_url")},
+            **{key: bool(member.get(key)) for key in ("pending_restart", "scheduled_restart")}}
+
+
+def ask_cluster(rest: Rest, url: str) -> Json:
+    cluster = rest.ask(url, "/cluster")     # this also renews Patroni's copy of /config
+    dynamic = rest.ask(url, "/config")
+    plan = dynamic.get(PLAN)
+    # A replica's note of its block can outlast the plan.
+    return {"members": [describe_member(member) for member in cluster["members"]], "dynamic": dynamic,
+            "paused": is_on(dynamic.get("pause")), "scheduled_switchover": bool(cluster.get("scheduled_switchover")),
+            "plan": plan if isinstance(plan, dict) and "id" in plan else None}
 
 
 def look(request: Json, seen: Json) -> None:
@@ -280,24 +300,23 @@ def look(request: Json, seen: Json) -> None:
         if request.get("voters") and keeps_voters():
             use_store(config.copy(), lambda store: name_voters(store, name, request["voters"]))
     plan: Json = {}
+    seen["cluster"] = None
     if url:
         for patch in request.get("patches", []):
             rest.ask(url, "/config", patch)
-        seen["cluster"] = rest.ask(url, "/cluster")     # this also renews Patroni's copy of /config
-        seen["dynamic"] = rest.ask(url, "/config")
-        for member in seen["cluster"]["members"]:
-            member["slot"] = import_module("patroni.dcs").slot_name_from_member_name(member["name"])
-        plan = seen["dynamic"].get(PLAN) or {}
+        seen["cluster"] = ask_cluster(rest, url)
+        plan = seen["cluster"]["plan"] or {}
         members = seen["cluster"]["members"] + plan.get("members", []) + members
-    dynamic = seen["dynamic"] if url else stored.config.data if stored and stored.config else read_cache(config.copy())
+    dynamic = seen["cluster"]["dynamic"] if url else stored.config.data if stored and stored.config else read_cache(config.copy())
     config.set_dynamic_configuration(dict(dynamic or {}))
     seen["next"] = {**describe_next(config, dynamic),
                     "has_voters": bool(stored and stored.sync and stored.sync.leader == name and stored.sync.sync_standby)}
-    seen["config"] = {**config.copy(), "name": name, "scope": str(config.get("scope"))}
+    seen["name"] = name
+    seen["config"] = {**config.copy(), "scope": str(config.get("scope"))}
     gather_recovery_settings(seen["config"]["postgresql"])
     login = seen["config"]["postgresql"]["authentication"].get("superuser", {})
     seen["login"] = {key: str(value) for key, value in login.items() if value is not None}
-    seen["members"] = probe_members(rest, members, plan.get("blocked") or {})
+    seen["probes"] = probe_members(rest, members, plan.get("blocked") or {})
 
 
 def main() -> None:

@@ -104,16 +104,16 @@ static int command_open(struct move *move, struct err *err)
         return err_set_errno(err, errno, "could not find '%s'", given);
     int failed = cli->options.dry_run ? 0 : command_lock(cli, err);
     if (!failed)
-        failed = move_record_read(cli->cluster, &move->record, err);
+        failed = move_record_read(cli->cluster, &move->store, &move->record, err);
     if (failed)
         return failed;
-    move->has_begun = move->record != NULL;
+    move->has_begun = move->record.given;
     if (!move->has_begun) {
-        move->record = json_pack("{s:i}", "version", MOVE_RECORD_VERSION);
-        pick_put_text(move->record, "file", given ? path_in(system_real_path(".").text, given).text : "");
-    } else if (given && !file_is_same(given, move_fact(move, "file"))) {
+        move->record.version = MOVE_RECORD_VERSION;
+        move->record.file = move_keep(move, given ? path_in(system_real_path(".").text, given).text : "");
+    } else if (given && !file_is_same(given, move->record.file)) {
         return err_set(err, ERR_REFUSED, "this host has a move from '%s' already: name a further one with --cluster",
-                       move_fact(move, "file"));
+                       move->record.file);
     }
     (void)umask(022);
     command_clean_environment();
@@ -121,7 +121,7 @@ static int command_open(struct move *move, struct err *err)
         return err_set_errno(err, errno, "could not enter the root directory");
     if (!cli->options.undo || move->has_begun)
         choice_follow_config(cli, host_cluster_config(cli->cluster).text);
-    failed = move->has_begun ? system_find_user(move_fact(move, "user"), &move->owner, err) : 0;
+    failed = move->has_begun ? system_find_user(move->record.user, &move->owner, err) : 0;
     if (!failed && move->has_begun)
         move_leave_root(move);
     return failed;
@@ -133,9 +133,9 @@ static bool command_find_remains(struct move *move, char *ret_text, struct advic
     AUTO(status) status = { 0 };
     struct err ignored;
 
-    if (move_record_step(move->record) == MOVE_MEMBERS && move_load_settings(move, &ignored) == 0)
+    if (move_record_step(&move->record) == MOVE_MEMBERS && move_load_settings(move, &ignored) == 0)
         (void)status_ask(move->cli, &status, ret_text, &ignored);
-    return move_record_remains(move->record, status.json, ret_text, ret_advice);
+    return move_record_remains(&move->record, status.json, ret_text, ret_advice);
 }
 
 static int command_show_progress(struct move *move)
@@ -147,8 +147,7 @@ static int command_show_progress(struct move *move)
         say_advice(SAY_NOTICE, advice, "%s", text);
     else
         say(SAY_NOTICE, "this host has moved already: raftmgr manages it");
-    move->report =
-        json_pack("{s:i, s:s, s:s}", "version", 1, "name", move_fact(move, "name"), "step", move_fact(move, "step"));
+    move->report = json_pack("{s:i, s:s, s:s}", "version", 1, "name", move->record.name, "step", move->record.step);
     if (move->cli->options.json)
         report_print(move);
     return 0;
@@ -189,6 +188,12 @@ static int command_undo_without_record(struct cli *cli, struct err *err)
     if (cli->settings.node_kind == NODE_WITNESS)
         return err_advise(err, ERR_REFUSED, advice_here("rmctl detach"),
                           "a witness has no Patroni. When the primary has returned, run");
+    AUTO(status) status = { 0 };
+    char hint[HINT_SIZE];
+    if (status_ask(cli, &status, hint, err) == 0 && status_own_member(&status)->is_primary)
+        return err_set(err, ERR_REFUSED,
+                       "this command has not moved this primary from Patroni. Use \"rmctl switchover\" to make a node "
+                       "the primary that it has moved, and remove this one, or see the steps by hand in " PATRONI_PAGE);
     return err_set(err, ERR_REFUSED,
                    "this command has not moved this node from Patroni. When the primary has returned, detach the node "
                    "and start Patroni by hand, and then resume Patroni: see " PATRONI_PAGE);
@@ -197,7 +202,7 @@ static int command_undo_without_record(struct cli *cli, struct err *err)
 /* "rmctl detach" renames raftmgr.conf, and leaves the record and the block of Patroni. */
 static bool command_is_detached(const struct move *move)
 {
-    enum move_step step = move_record_step(move->record);
+    enum move_step step = move_record_step(&move->record);
 
     return move->has_begun && step > MOVE_START && step <= MOVE_DONE &&
            !file_exists(host_cluster_config(move->cli->cluster).text);
@@ -227,7 +232,7 @@ static int command_run(struct move *move, struct err *err)
         return result;
     if (!move->has_begun)
         (void)text_copy(cli->hint, sizeof cli->hint, "nothing was changed. The steps by hand are in " PATRONI_PAGE);
-    else if (cli->options.undo && move_record_step(move->record) <= MOVE_DONE)
+    else if (cli->options.undo && move_record_step(&move->record) <= MOVE_DONE)
         (void)text_copy(cli->hint, sizeof cli->hint, "repeat the command, or see the steps by hand in " PATRONI_PAGE);
     else if (command_find_remains(move, text, &advice))
         cli_advise(cli, advice, text);
@@ -238,14 +243,12 @@ int patroni_migrate(struct cli *cli, struct err *err)
 {
     struct move move = { .cli = cli };
 
+    move_init(&move);
     int failed = command_check_options(&cli->options, err);
     if (!failed)
         failed = command_open(&move, err);
     if (!failed)
         failed = command_run(&move, err);
-    json_t *const parts[] = { move.record, move.seen, move.server, move.unit, move.report, move.environment };
-    for (size_t i = 0; i < ARRAY_LEN(parts); i++)
-        json_decref(parts[i]);
-    explicit_bzero(&move, sizeof move);
+    move_release(&move);
     return failed;
 }

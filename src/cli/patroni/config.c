@@ -28,7 +28,7 @@ static void config_put_number(json_t *config, const char *name, int64_t number, 
 static void config_put_path(const struct move *move, json_t *config, const char *name, const char *path)
 {
     if (path[0])
-        config_put(config, name, path_in(move_fact(move, "directory"), path).text);
+        config_put(config, name, path_in(move->record.directory, path).text);
 }
 
 /* Returns the pairs as a connection string, with libpq's quotes. One that is too long becomes invalid. */
@@ -54,31 +54,31 @@ struct path config_encryption(const json_t *login)
 }
 
 /* The host comes from Patroni's store. Without quotes, whoever can write there could add keywords such as sslkey. */
-struct path config_conninfo(const struct move *move, const json_t *member)
+struct path config_conninfo(const struct move *move, const struct plan_member *member)
 {
-    const struct conninfo_pair host = { "host", pick_text(member, "host") };
+    const struct conninfo_pair host = { "host", member->host };
 
     return text_of("%s port=%d user=" PREPARE_ROLE " dbname=" PREPARE_ROLE " connect_timeout=2%s",
-                   config_quote(&host, 1).text, (int)pick_number(member, "port", 0), move_fact(move, "encryption"));
+                   config_quote(&host, 1).text, (int)member->port, move->record.encryption);
 }
 
 static void config_put_node(const struct move *move, json_t *config)
 {
-    const json_t *self = move_member(move, move_fact(move, "name"));
+    const struct plan_member *self = move_member(move, move->record.name);
     const char *cluster = move->cli->cluster;
-    int port = (int)pick_number(move->record, "peer_port", PEER_PORT_DEFAULT);
+    int port = (int)move->record.peer_port;
     char address[ADDRESS_SIZE + 8];
 
-    config_put_number(config, "node_id", pick_number(self, "node_id", 0), "");
-    config_put(config, "node_name", move_fact(move, "name"));
+    config_put_number(config, "node_id", self->node_id, "");
+    config_put(config, "node_name", move->record.name);
     config_put(config, "conninfo", config_conninfo(move, self).text);
     config_put(config, "passfile", host_cluster_file(cluster, "pgpass").text);
-    config_put(config, "data_directory", move_fact(move, "data_directory"));
-    if (!pick_is(move->record, "config_directory", move_fact(move, "data_directory")))
-        config_put(config, "config_directory", move_fact(move, "config_directory"));
-    config_put(config, "pg_bindir", move_fact(move, "bindir"));
-    config_put(config, "fence_module", pick_flag(move->record, "has_module") ? "on" : "");
-    host_address_for_peers(pick_text(self, "host"), port, address, sizeof address);
+    config_put(config, "data_directory", move->record.data_directory);
+    if (!move_is(move->record.config_directory, move->record.data_directory))
+        config_put(config, "config_directory", move->record.config_directory);
+    config_put(config, "pg_bindir", move->record.bindir);
+    config_put(config, "fence_module", move->record.has_module ? "on" : "");
+    host_address_for_peers(self->host, port, address, sizeof address);
     config_put(config, "peer_listen", label_of("*:%d", port).text);
     config_put(config, "peer_advertise", address);
     config_put(config, "join", move->invitation.join);
@@ -92,19 +92,19 @@ static void config_put_node(const struct move *move, json_t *config)
 /* Patroni's default priority is 1 and raftmgr's is 100, so all members get a value as soon as one has the tag. */
 static void config_put_tags(const struct move *move, json_t *config)
 {
-    const json_t *tags = pick(move->seen, "config.tags");
-    const json_t *upstream = move_member(move, pick_text(tags, "replicatefrom"));
+    const json_t *tags = pick(move->seen.config, "tags");
+    const struct plan_member *upstream = move_member(move, pick_text(tags, "replicatefrom"));
     int64_t priority = pick_number(tags, "failover_priority", 1);
 
     if (pick(tags, "nofailover") ? pick_flag(tags, "nofailover") : priority <= 0)
         config_put(config, "priority", "0");
-    else if (pick_flag(move->record, "plan.has_priorities"))
+    else if (move->record.plan.has_priorities)
         config_put_number(config, "priority", priority > 0 ? priority : 1, "");
     if (pick(tags, "nosync") ? pick_flag(tags, "nosync") : pick_number(tags, "sync_priority", 1) <= 0)
         config_put(config, "nosync", "on");
     config_put(config, "noloadbalance", pick_flag(tags, "noloadbalance") ? "on" : "");
-    if (upstream && !move_is_self(move, upstream))
-        config_put_number(config, "upstream_node_id", pick_number(upstream, "node_id", 0), "");
+    if (upstream->given && !move_is_self(move, upstream->name))
+        config_put_number(config, "upstream_node_id", upstream->node_id, "");
 }
 
 static void config_put_copy_options(json_t *config, const json_t *options)
@@ -121,16 +121,15 @@ static void config_put_copy_options(json_t *config, const json_t *options)
 
 static void config_put_recovery(const struct move *move, json_t *config)
 {
-    const json_t *server = pick(move->seen, "config.postgresql");
+    const json_t *server = pick(move->seen.config, "postgresql");
     const json_t *recovery = pick(server, "recovery_conf");
 
     config_put(config, "restore_command", pick_text(recovery, "restore_command"));
     config_put(config, "archive_cleanup_command", pick_text(recovery, "archive_cleanup_command"));
     config_put(config, "recovery_min_apply_delay", pick_text(recovery, "recovery_min_apply_delay"));
     config_put_number(config, "recovery_min_apply_delay", pick_number(recovery, "recovery_min_apply_delay", -1), "ms");
-    if (!pick(config, "recovery_min_apply_delay") && pick_flag(move->server, "settings.recovery_min_apply_delay"))
-        config_put_number(config, "recovery_min_apply_delay",
-                          pick_number(move->server, "settings.recovery_min_apply_delay", -1), "ms");
+    if (!pick(config, "recovery_min_apply_delay") && move->server.recovery_min_apply_delay)
+        config_put_number(config, "recovery_min_apply_delay", move->server.recovery_min_apply_delay, "ms");
     if ((pick_flag(server, "use_pg_rewind") && pick_flag(server, "remove_data_directory_on_rewind_failure")) ||
         pick_flag(server, "remove_data_directory_on_diverged_timelines"))
         config_put(config, "rejoin", "clone");
@@ -143,7 +142,7 @@ static void config_put_recovery(const struct move *move, json_t *config)
 
 static void config_put_http(const struct move *move, json_t *config)
 {
-    const json_t *restapi = pick(move->seen, "config.restapi");
+    const json_t *restapi = pick(move->seen.config, "restapi");
     const char *listen = pick_text(restapi, "listen");
     const char *colon = strrchr(listen, ':');
 
@@ -158,17 +157,17 @@ static void config_put_http(const struct move *move, json_t *config)
         config_put_path(move, config, "http_key_file",
                         pick_text(restapi, pick_flag(restapi, "keyfile") ? "keyfile" : "certfile"));
     }
-    config_put(config, "patroni_scope", pick_text(move->seen, "config.scope"));
+    config_put(config, "patroni_scope", pick_text(move->seen.config, "scope"));
 }
 
 /* The cluster takes these from the first node's file, and the other daemons warn if theirs differs. */
 static void config_put_cluster(const struct move *move, json_t *config)
 {
-    const json_t *dynamic = pick(move->seen, "dynamic");
+    const json_t *dynamic = move->seen.cluster.dynamic;
     int64_t start_s = pick_number(dynamic, "primary_start_timeout", pick_number(dynamic, "master_start_timeout", -1));
 
-    config_put(config, "durability", move_fact(move, "plan.durability"));
-    config_put_number(config, "synchronous_count", pick_number(move->record, "plan.synchronous_count", 1), "");
+    config_put(config, "durability", move->record.plan.durability);
+    config_put_number(config, "synchronous_count", move->record.plan.synchronous_count, "");
     config_put_number(config, "maximum_lag_on_failover", pick_number(dynamic, "maximum_lag_on_failover", -1), "B");
     config_put_number(config, "primary_start_timeout", start_s < START_TIMEOUT_MAX_S ? start_s : START_TIMEOUT_MAX_S,
                       "s");

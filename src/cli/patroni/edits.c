@@ -105,8 +105,8 @@ static void edits_put_passwords(const struct move *move, char *text, json_t *lin
 
     for (char *line; (line = strsep(&text, "\n")); number++) {
         bool is_own = !line[0] || line[0] == '#';
-        EACH_ITEM (login, pick(move->seen, "next.logins"))
-            is_own = is_own || strstr(line, text_of(":%s:", pick_text(login, "options.user")).text);
+        EACH (login, move->seen.next.logins)
+            is_own = is_own || strstr(line, text_of(":%s:", pick_text(login->options, "user")).text);
         if (!is_own)
             pick_put(lines, edits_digest(line, strlen(line)).text, json_integer(number));
     }
@@ -119,12 +119,12 @@ static json_t *edits_new_state(void)
 
 static struct path edits_path(const struct move *move, const char *name)
 {
-    return path_of("%s/%s", move_fact(move, "config_directory"), name);
+    return path_of("%s/%s", move->record.config_directory, name);
 }
 
 static struct path edits_auto_path(const struct move *move)
 {
-    return path_of("%s/postgresql.auto.conf", move_fact(move, "data_directory"));
+    return path_of("%s/postgresql.auto.conf", move->record.data_directory);
 }
 
 static int edits_read_text(const char *path, struct buf *ret, struct err *err)
@@ -148,7 +148,7 @@ static int edits_read_present(const struct move *move, const char *config, json_
         edits_read_parameters(config, RECOVERY_COMMANDS, parameters, err) < 0 ||
         edits_read_text(edits_path(move, "pg_hba.conf").text, &hba, err) < 0 ||
         edits_read_text(edits_path(move, "pg_ident.conf").text, &ident, err) < 0 ||
-        edits_read_text(pick_text(move->seen, "next.pgpass"), &passwords, err) < 0)
+        edits_read_text(move->seen.next.pgpass, &passwords, err) < 0)
         return -(int)err->code;
     edits_put_rules((const char *)hba.bytes, pick(state, "pg_hba"), pick(state, "shared_hba"));
     edits_put_rules((const char *)ident.bytes, pick(state, "pg_ident"), pick(state, "pg_ident"));
@@ -163,11 +163,11 @@ static int edits_read_next(const struct move *move, json_t *state, struct err *e
     const char *name;
     json_t *value;
 
-    int failed = edits_read_parameters(pick_text(move->seen, "next.base"), "*", parameters, err);
-    json_object_foreach (pick(move->seen, "next.parameters"), name, value)
+    int failed = edits_read_parameters(move->seen.next.base, "*", parameters, err);
+    json_object_foreach (move->seen.next.parameters, name, value)
         edits_put_parameter(parameters, name, pick_text(value, ""));
-    edits_put_rules(pick_text(move->seen, "next.pg_hba"), pick(state, "pg_hba"), pick(state, "pg_hba"));
-    edits_put_rules(pick_text(move->seen, "next.pg_ident"), pick(state, "pg_ident"), pick(state, "pg_ident"));
+    edits_put_rules(move->seen.next.pg_hba, pick(state, "pg_hba"), pick(state, "pg_hba"));
+    edits_put_rules(move->seen.next.pg_ident, pick(state, "pg_ident"), pick(state, "pg_ident"));
     return failed ? failed
                   : edits_read_parameters(edits_auto_path(move).text, "!(" BEATS_ALTER_SYSTEM ")", parameters, err);
 }
@@ -186,7 +186,7 @@ int edits_store(const struct move *move, const char *config, const char *path, s
         say(SAY_WARNING, "the way back will not know what was edited after the move: %s", problem.text);
         return file_remove(path, err);
     }
-    pick_put_text(state, "plan", move_fact(move, "plan.id"));
+    pick_put_text(state, "plan", move->record.plan.id);
     AUTO_TEXT text = json_dumps(state, JSON_COMPACT);
     return text ? file_replace(path, text, strlen(text), 0600, err) : err_set(err, ERR_MEMORY, "out of memory");
 }
@@ -275,7 +275,7 @@ static void edits_compare_shared_rules(const struct edits *edits)
 
     json_object_foreach (pick(edits->now, "shared_hba"), digest, line)
         if (!pick(pick(edits->next, "pg_hba"), digest))
-            report_loss(edits->move, pick_flag(edits->move->record, "was_primary") ? "pg_hba" : NULL,
+            report_loss(edits->move, edits->move->record.was_primary ? "pg_hba" : NULL,
                         "Patroni will replace pg_hba.conf, and lacks the rule of \"rmctl hba\" in its line %d",
                         (int)pick_number(line, "", 0));
 }
@@ -285,8 +285,8 @@ void edits_find_losses(struct move *move, const char *config, const char *path)
     json_auto_t *then = json_load_file(path, 0, NULL);
     json_auto_t *now = edits_new_state();
     json_auto_t *next = edits_new_state();
-    const struct edits edits = { move, pick_is(then, "plan", move_fact(move, "plan.id")) ? then : NULL, now, next,
-                                 pick_flag(move->seen, "next.is_whole") };
+    const struct edits edits = { move, pick_is(then, "plan", move->record.plan.id) ? then : NULL, now, next,
+                                 move->seen.next.is_whole };
     struct err problem = { 0 };
 
     if (edits_read_present(move, config, now, &problem) < 0 || edits_read_next(move, next, &problem) < 0) {
@@ -300,11 +300,11 @@ void edits_find_losses(struct move *move, const char *config, const char *path)
         report_loss(move, NULL,
                     "Patroni's dynamic configuration cannot be read, so it is not known what it will write");
     edits_compare_parameters(&edits);
-    if (pick_flag(move->seen, "next.pg_hba") || (!edits.next_is_whole && pick_flag(move->record, "writes_hba"))) {
+    if (move->seen.next.pg_hba[0] || (!edits.next_is_whole && move->record.writes_hba)) {
         edits_compare_lines(&edits, "pg_hba", edits_path(move, "pg_hba.conf").text);
         edits_compare_shared_rules(&edits);
     }
-    if (pick_flag(move->seen, "next.pg_ident"))
+    if (move->seen.next.pg_ident[0])
         edits_compare_lines(&edits, "pg_ident", edits_path(move, "pg_ident.conf").text);
-    edits_compare_lines(&edits, "pgpass", pick_text(move->seen, "next.pgpass"));
+    edits_compare_lines(&edits, "pgpass", move->seen.next.pgpass);
 }

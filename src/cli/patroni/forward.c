@@ -21,18 +21,18 @@
 static int forward_revive(struct move *move, struct err *err)
 {
     struct postmaster_file server;
-    bool runs = system_server_runs(move_fact(move, "data_directory"), &server);
+    bool runs = system_server_runs(move->record.data_directory, &server);
 
     int failed = process_find(move, err);
     if (failed || move_is_member(move))
         return failed;
-    if (!move->patroni && (unit_is_blocked(move) || move_record_step(move->record) > MOVE_STOP))
+    if (!move->patroni && (unit_is_blocked(move) || move_record_step(&move->record) > MOVE_STOP))
         return server_ensure(move, err);
     if (!move->patroni)
         return unit_start(err) < 0 ? -(int)err->code : move_wait_for(move, "Patroni to start");
     if (process_ask(move, NULL, err) < 0)
         return move_wait_for(move, "Patroni: %s", err->text);
-    if (pick_flag(move->seen, "silent") || (!runs && !pick_flag(move->seen, "dynamic.pause")))
+    if (move->seen.silent[0] || (!runs && !move->seen.cluster.paused))
         return move_wait_for(move, "Patroni to start");
     return server_ensure(move, err);
 }
@@ -44,7 +44,7 @@ static int forward_check(struct move *move, struct err *err)
     const json_t *refusal = json_array_get(pick(move->report, "refusals"), 0);
 
     /* A replica that has booted since the leader's pause has no server, although it has no record yet. */
-    if (failed && !move->has_begun && pick_flag(move->seen, "dynamic.pause") && pick(move->seen, SEEN_PLAN ".id") &&
+    if (failed && !move->has_begun && move->seen.cluster.paused && move->seen.cluster.plan.given &&
         server_is_standby(move) && server_ensure(move, err) < 0)
         return -(int)err->code;
     if (move->has_begun)
@@ -56,23 +56,22 @@ static int forward_check(struct move *move, struct err *err)
 
 static int forward_take_invitation(struct move *move, struct err *err)
 {
-    bool has_plan = pick_is(move->seen, SEEN_PLAN ".id", move_fact(move, "plan.id"));
+    bool has_plan = move_plan_is_published(move);
 
     if (isatty(STDIN_FILENO))
-        fprintf(stderr, "Invitation (the same command prints it on %s): ", move_fact(move, "plan.leader"));
+        fprintf(stderr, "Invitation (the same command prints it on %s): ", move->record.plan.leader);
     if (invitation_receive(stdin, &move->invitation, err) < 0) {
         (void)text_print(move->cli->hint, HINT_SIZE, "%s the same command on %s, which prints the invitation",
-                         has_plan ? "see or repeat" : "begin with", move_fact(move, "plan.leader"));
+                         has_plan ? "see or repeat" : "begin with", move->record.plan.leader);
         return -(int)err->code;
     }
     int failed = move_await(move, forward_check, err); /* the operator may have taken long */
     if (failed)
         return failed;
-    const json_t *leader = move_member(move, move_fact(move, "plan.leader"));
-    if (!pick_is(move->seen, SEEN_PLAN ".id", move_fact(move, "plan.id")) || !move->invitation.passfile[0] ||
-        !pick_is(leader, "host", move->invitation.host))
+    const struct plan_member *leader = move_member(move, move->record.plan.leader);
+    if (!move_plan_is_published(move) || !move->invitation.passfile[0] || !move_is(leader->host, move->invitation.host))
         return err_set(err, ERR_REFUSED, "this is not the invitation of a move that has begun on the leader %s",
-                       pick_text(leader, "name"));
+                       leader->name);
     return 0;
 }
 
@@ -85,11 +84,11 @@ static int forward_begin(struct move *move, struct err *err)
         failed = forward_take_invitation(move, err);
     if (failed)
         return failed;
-    pick_put(move->record, "accepted", json_array());
+    move->record.accepted.count = 0;
     EACH_ITEM (setting, pick(move->report, "settings"))
         if (pick_flag(setting, "accept"))
-            (void)json_array_append(pick(move->record, "accepted"), pick(setting, "accept"));
-    failed = move_record_write(move->record, MOVE_PREPARE, err);
+            facts_add_text(&move->store, &move->record.accepted, pick_text(setting, "accept"));
+    failed = move_record_write(&move->record, MOVE_PREPARE, err);
     move->has_begun = move->has_begun || !failed;
     return failed;
 }
@@ -100,22 +99,22 @@ static int forward_begin(struct move *move, struct err *err)
 static int forward_publish(struct move *move, struct err *err)
 {
     json_auto_t *patch = json_object();
-    const char *name = move_fact(move, "name");
+    const char *name = move->record.name;
 
     int failed = process_ask(move, NULL, err);
     if (!failed)
         failed = gate_plan_holds(move, err);
-    if (failed || !pick(move->seen, "dynamic"))
+    if (failed || !move->seen.cluster.given)
         return failed;
-    bool has_plan = pick(move->seen, SEEN_PLAN ".id") != NULL;
+    bool has_plan = move->seen.cluster.plan.given;
     if (!has_plan && !move_leads(move))
-        return move_wait_for(move, "the same command on %s", move_fact(move, "plan.leader"));
-    if (!pick_flag(move->seen, "dynamic.pause"))
+        return move_wait_for(move, "the same command on %s", move->record.plan.leader);
+    if (!move->seen.cluster.paused)
         pick_put(patch, "pause", json_true());
     if (!has_plan)
-        pick_put(patch, PLAN_KEY, json_incref(pick(move->record, "plan")));
-    if (!move_leads(move) && unit_is_blocked(move) && !json_object_get(pick(move->seen, SEEN_PLAN ".blocked"), name))
-        pick_put(patch, PLAN_KEY, json_pack("{s:{s:O}}", "blocked", name, pick(move->record, "peer_port")));
+        pick_put(patch, PLAN_KEY, move_plan_encode(&move->record.plan));
+    if (!move_leads(move) && unit_is_blocked(move) && !json_object_get(move->seen.cluster.plan.blocked, name))
+        pick_put(patch, PLAN_KEY, json_pack("{s:{s:i}}", "blocked", name, (int)move->record.peer_port));
     if (json_object_size(patch) > 0)
         failed = process_ask(move, json_pack("[O]", patch), err);
     return failed ? failed : gate_plan_holds(move, err);
@@ -123,14 +122,13 @@ static int forward_publish(struct move *move, struct err *err)
 
 static int forward_print_invitation(struct move *move, struct err *err)
 {
-    const json_t *self = move_member(move, move_fact(move, "name"));
+    const struct plan_member *self = move_member(move, move->record.name);
     struct invitation invitation = { .user = PREPARE_ROLE, .dbname = PREPARE_ROLE };
     AUTO(buf) password = { 0 };
 
-    (void)text_copy(invitation.host, sizeof invitation.host, pick_text(self, "host"));
-    (void)text_print(invitation.port, sizeof invitation.port, "%d", (int)pick_number(self, "port", 0));
-    host_address_for_peers(invitation.host, (int)pick_number(move->record, "peer_port", 0), invitation.join,
-                           sizeof invitation.join);
+    (void)text_copy(invitation.host, sizeof invitation.host, self->host);
+    (void)text_print(invitation.port, sizeof invitation.port, "%d", (int)self->port);
+    host_address_for_peers(invitation.host, (int)move->record.peer_port, invitation.join, sizeof invitation.join);
     int failed = secret_read(host_cluster_file(move->cli->cluster, "secret").text, invitation.secret, err);
     if (!failed)
         failed = file_read_text(host_cluster_file(move->cli->cluster, "pgpass").text, PASSFILE_SIZE, &password, err);
@@ -222,7 +220,7 @@ static int forward_start(struct move *move, struct err *err)
     if (!move_is_member(move) && server_is_standby(move) == move_leads(move))
         return err_advise(err, ERR_STALE, advice_here("rmctl migrate --undo"),
                           "this server has changed its role during the move. To return to Patroni, run");
-    int failed = move->seen ? 0 : process_ask(move, NULL, err);
+    int failed = move->seen.given ? 0 : process_ask(move, NULL, err);
     return failed ? failed : forward_put_files(move, err);
 }
 
@@ -243,10 +241,10 @@ static int forward_find_leader_stopped(struct move *move, struct err *err)
     if (move_is_member(move))
         return 0;
     int failed = forward_keep_up(move, err);
-    if (failed == -ERR_STALE || failed == -ERR_COMMAND || (!failed && !pick(move->seen, "dynamic")))
+    if (failed == -ERR_STALE || failed == -ERR_COMMAND || (!failed && !move->seen.cluster.given))
         return failed;
     return move_wait_for(move, "the leader %s, which continues when all replicas have stopped Patroni",
-                         move_fact(move, "plan.leader"));
+                         move->record.plan.leader);
 }
 
 static int forward_find_admitted(struct move *move, struct err *err)
@@ -258,7 +256,7 @@ static int forward_find_admitted(struct move *move, struct err *err)
         return 0;
     if (!move_is_member(move) && process_ask(move, NULL, err) == 0)
         lost_mention_leader(move);
-    return move_wait_for(move, "raftmgrd on %s to admit this node", move_fact(move, "plan.leader"));
+    return move_wait_for(move, "raftmgrd on %s to admit this node", move->record.plan.leader);
 }
 
 static int forward_send_registration(struct move *move, struct err *err)
@@ -308,18 +306,18 @@ static int forward_drop_slots(struct move *move, struct err *err)
     json_auto_t *names = json_array();
     char hint[HINT_SIZE];
 
-    if (status_ask(move->cli, &status, hint, err) < 0 || !move_record_has_moved(status.json, move_fact(move, "name")))
+    if (status_ask(move->cli, &status, hint, err) < 0 || !move_record_has_moved(status.json, move->record.name))
         return move_wait_for(move, "raftmgrd to know the cluster");
-    EACH_ITEM (member, pick(move->record, "plan.members"))
-        if (move_record_has_moved(status.json, pick_text(member, "name")))
-            (void)json_array_append(names, pick(member, "slot"));
+    EACH (member, move->record.plan.members)
+        if (move_record_has_moved(status.json, member->name))
+            (void)json_array_append_new(names, json_string(member->slot));
     AUTO_TEXT slots = json_dumps(names, JSON_COMPACT);
-    AUTO_TEXT copies = json_dumps(pick(move->record, "permanent_slots"), JSON_COMPACT);
-    EACH_ITEM (member, pick(move->record, "plan.members"))
-        if (move_record_has_moved(status.json, pick_text(member, "name")) &&
+    AUTO_TEXT copies = json_dumps(move->record.permanent_slots, JSON_COMPACT);
+    EACH (member, move->record.plan.members)
+        if (move_record_has_moved(status.json, member->name) &&
             patroni_server_drop_slots(config_conninfo(move, member).text, move->cli->settings.passfile, slots, copies,
                                       err) < 0)
-            return move_wait_for(move, "%s to drop Patroni's slots: %s", pick_text(member, "name"), err->text);
+            return move_wait_for(move, "%s to drop Patroni's slots: %s", member->name, err->text);
     return 0;
 }
 
@@ -333,9 +331,9 @@ static int forward_find_all_moved(struct move *move, struct err *err)
     AUTO(status) status = { 0 };
 
     int failed = status_ask(move->cli, &status, move->cli->hint, err);
-    EACH_ITEM (member, pick(move->record, "plan.members"))
+    EACH (member, move->record.plan.members)
         if (!failed && move_record_awaits(status.json, member))
-            return move_wait_for(move, "the same command to finish on %s", pick_text(member, "name"));
+            return move_wait_for(move, "the same command to finish on %s", member->name);
     return failed;
 }
 
@@ -359,10 +357,9 @@ static int forward_check_gap(struct move *move, struct err *err)
 {
     int failed = server_check_sole_primary(move, err);
 
-    EACH_ITEM (probe, pick(move->seen, "members"))
-        if (!failed && pick_is(probe, "patroni", "answers"))
-            failed = err_set(err, ERR_REFUSED, "Patroni runs again on %s: repeat the command there first",
-                             pick_text(probe, "name"));
+    EACH (probe, move->seen.probes)
+        if (!failed && probe->answers)
+            failed = err_set(err, ERR_REFUSED, "Patroni runs again on %s: repeat the command there first", probe->name);
     return failed;
 }
 
@@ -371,7 +368,7 @@ static int forward_restore_rules(struct move *move, struct err *err)
 {
     bool standby;
 
-    int failed = server_ask_role(move, move_member(move, move_fact(move, "name")), &standby, NULL);
+    int failed = server_ask_role(move, move_member(move, move->record.name), &standby, NULL);
     return failed == -ERR_DB_CONN ? server_admit_role(move, err) : 0;
 }
 
@@ -406,16 +403,16 @@ static void forward_say_done(const struct move *move)
     say(SAY_NOTICE, "the move is complete");
     if (!move_leads(move))
         return;
-    if (json_array_size(pick(move->record, "plan.members")) == 2)
+    if (move->record.plan.members.count == 2)
         say_advice(SAY_WARNING, advice_anywhere("rmctl member invite --witness --untrusted"),
                    "two nodes need a witness to fail over when a host is lost. To add one, run");
     say_advice(SAY_HINT, advice_anywhere("rmctl config set timeouts default"),
                "a failover begins after 5 s of silence, which suits virtual machines. For 1 s, run");
-    if (pick_row(pick(move->record, "accepted"), "", "logical_slots")) {
+    if (facts_has_text(&move->record.accepted, "logical_slots")) {
         say(SAY_WARNING,
             "a switchover loses the logical slots, and \"rmctl restart --all\" ends with one. First convert "
             "them, or before PostgreSQL 17 load pg_failover_slots: see logical-replication.md");
-        say_advice(SAY_HINT, advice_here("rmctl restart --force"),
+        say_advice(SAY_HINT, advice_here("rmctl restart"),
                    "to load the fence module and end Patroni's command-line options without a switchover, at a quiet "
                    "time and on each host in turn run");
         return;
@@ -426,7 +423,7 @@ static void forward_say_done(const struct move *move)
 
 int forward_run(struct move *move, struct err *err)
 {
-    enum move_step step = move->has_begun ? move_record_step(move->record) : MOVE_PREPARE;
+    enum move_step step = move->has_begun ? move_record_step(&move->record) : MOVE_PREPARE;
 
     if (step > MOVE_DONE)
         return err_set(err, ERR_REFUSED, "this host must finish its return to Patroni before it can move again");
@@ -440,7 +437,7 @@ int forward_run(struct move *move, struct err *err)
         if (!failed)
             failed = steps[step](move, err);
         if (!failed)
-            failed = move_record_write(move->record, step + 1, err);
+            failed = move_record_write(&move->record, step + 1, err);
     }
     if (!failed)
         forward_say_done(move);

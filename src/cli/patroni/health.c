@@ -15,36 +15,36 @@ static void health_lose(struct move *move, const char *paths, const char *text)
 }
 
 /* Whether raftmgr will let commits wait for this member. */
-static bool health_may_confirm(const json_t *members, const json_t *member)
+static bool health_may_confirm(const struct move *move, const struct patroni_member *member)
 {
-    const json_t *tags = pick(member, "tags");
-    const json_t *upstream = pick_row(members, "name", pick_text(tags, "replicatefrom"));
-    bool nosync = pick(tags, "nosync") ? pick_flag(tags, "nosync") : pick_number(tags, "sync_priority", 1) <= 0;
+    const json_t *tags = member->tags;
 
-    return !pick_is(member, "role", "leader") && !nosync &&
-           (!upstream || upstream == member || pick_is(upstream, "role", "leader"));
+    EACH (other, move->seen.cluster.members)
+        if (other != member && !move_is(other->role, "leader") && pick_is(tags, "replicatefrom", other->name))
+            return false;
+    return !move_is(member->role, "leader") &&
+           !(pick(tags, "nosync") ? pick_flag(tags, "nosync") : pick_number(tags, "sync_priority", 1) <= 0);
 }
 
 /* Patroni's quorum takes a standby with nofailover only if the others are too few. */
 static void health_list_synchronous(struct move *move)
 {
-    const json_t *members = pick(move->seen, "cluster.members");
-    bool has_mode = pick_flag(move->seen, "dynamic.synchronous_mode");
-    bool is_quorum = strcasecmp(pick_text(move->seen, "dynamic.synchronous_mode"), "quorum") == 0 &&
-                     strtol(pick_text(move->seen, "version"), NULL, 10) >= 4;
-    int64_t count = pick_number(move->record, "plan.synchronous_count", 1);
+    bool has_mode = pick_flag(move->seen.cluster.dynamic, "synchronous_mode");
+    bool is_quorum = strcasecmp(pick_text(move->seen.cluster.dynamic, "synchronous_mode"), "quorum") == 0 &&
+                     strtol(move->seen.version, NULL, 10) >= 4;
+    int64_t count = move->record.plan.synchronous_count;
     int64_t standbys = 0;
     bool has_nofailover = false;
 
-    EACH_ITEM (member, members) {
-        if (!health_may_confirm(members, member))
+    EACH (member, move->seen.cluster.members) {
+        if (!health_may_confirm(move, member))
             continue;
         standbys++;
-        has_nofailover =
-            has_nofailover || (pick(member, "tags.nofailover") ? pick_flag(member, "tags.nofailover")
-                                                               : pick_number(member, "tags.failover_priority", 1) <= 0);
+        has_nofailover = has_nofailover ||
+                         (pick(member->tags, "nofailover") ? pick_flag(member->tags, "nofailover")
+                                                           : pick_number(member->tags, "failover_priority", 1) <= 0);
     }
-    if (pick_is(move->record, "plan.durability", "async") || standbys == 0)
+    if (move_is(move->record.plan.durability, "async") || standbys == 0)
         return;
     if (!has_mode || (standbys > count && (!is_quorum || has_nofailover)))
         health_lose(move, "/async", "only standbys with nosync will pass it: use /replica, or set that tag");
@@ -61,12 +61,12 @@ void health_list_losses(struct move *move)
     static const char *const priorities[] = { "failover_priority", "sync_priority" };
 
     health_list_synchronous(move);
-    if (pick_flag(move->server, "settings.default_transaction_read_only"))
+    if (move->server.default_transaction_read_only)
         health_lose(move, "/primary, /leader", "the primary will fail them while default_transaction_read_only is on");
     for (size_t i = 0; i < ARRAY_LEN(priorities); i++)
-        if (pick(pick(move->seen, "config.tags"), priorities[i]))
+        if (pick(pick(move->seen.config, "tags"), priorities[i]))
             report_setting(move, "server", text_of("?tag_%s", priorities[i]).text, FATE_LOST, NULL,
                            "no node will pass a health check with this parameter");
-    if (strverscmp(pick_text(move->seen, "version"), "4.1.0") < 0)
+    if (strverscmp(move->seen.version, "4.1.0") < 0)
         report_effect(move, "A standby will pass /readiness only while it streams, within maximum_lag_on_failover.");
 }

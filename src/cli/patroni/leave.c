@@ -9,9 +9,10 @@
 #define LOGIN_OPTIONS_MAX 24
 
 /* member: NULL for the address that the login has itself. */
-static void leave_try_login(const json_t *login, const json_t *member, struct login_result *ret)
+static void leave_try_login(const struct patroni_login *login, const struct plan_member *member,
+                            struct login_result *ret)
 {
-    json_auto_t *options = json_deep_copy(pick(login, "options"));
+    json_auto_t *options = json_deep_copy(login->options);
     const char *keys[LOGIN_OPTIONS_MAX + 1] = { NULL };
     const char *values[LOGIN_OPTIONS_MAX + 1] = { NULL };
     size_t count = 0;
@@ -19,8 +20,8 @@ static void leave_try_login(const json_t *login, const json_t *member, struct lo
     json_t *value;
 
     if (member) {
-        pick_put_text(options, "host", pick_text(member, "host"));
-        pick_put_text(options, "port", label_of("%d", (int)pick_number(member, "port", 0)).text);
+        pick_put_text(options, "host", member->host);
+        pick_put_text(options, "port", label_of("%d", (int)member->port).text);
     }
     json_object_foreach (options, key, value) {
         if (count == LOGIN_OPTIONS_MAX)
@@ -28,28 +29,27 @@ static void leave_try_login(const json_t *login, const json_t *member, struct lo
         keys[count] = key;
         values[count++] = pick_text(value, "");
     }
-    ret->server = member ? pick_text(member, "name") : "this host";
+    ret->server = member ? member->name : "this host";
     ret->answer = patroni_server_try_login(keys, values, &ret->error);
 }
 
 /* The superuser logs in on its own host. The other roles log in at whichever member is the primary, now or later. */
-static void leave_check_login(struct move *move, const json_t *login)
+static void leave_check_login(struct move *move, const struct patroni_login *login)
 {
     struct login_result *results = memory_new(MEMBERS_MAX * sizeof *results);
-    bool is_local = pick_is(login, "kind", "superuser");
-    bool can_try = !pick_flag(login, "is_hidden");
+    bool is_local = move_is(login->kind, "superuser");
+    bool can_try = !login->is_hidden;
     size_t count = 0;
 
     if (can_try && is_local)
         leave_try_login(login, NULL, &results[count++]);
-    EACH_ITEM (member, pick(move->record, "plan.members")) {
-        const char *name = pick_text(member, "name");
+    EACH (member, move->record.plan.members) {
+        const char *name = member->name;
         bool is_silent = gate_host_is_silent(move, name);
-        if (!can_try || is_local || count == MEMBERS_MAX || (is_silent && !move_is_self(move, member)))
+        if (!can_try || is_local || count == MEMBERS_MAX || (is_silent && !move_is_self(move, member->name)))
             continue;
         results[count].is_upstream =
-            !move_is_self(move, member) && (strcmp(name, move->primary) == 0 ||
-                                            pick_flag(pick_row(pick(move->seen, "members"), "name", name), "leads"));
+            !move_is_self(move, member->name) && (strcmp(name, move->primary) == 0 || move_probe(move, name)->leads);
         leave_try_login(login, member, &results[count++]);
     }
     losses_judge_login(move, login, results, count);
@@ -58,13 +58,14 @@ static void leave_check_login(struct move *move, const json_t *login)
 
 static void leave_check_slots(struct move *move)
 {
-    const json_t *self = move_member(move, move_fact(move, "name"));
+    const struct plan_member *self = move_member(move, move->record.name);
     AUTO_TEXT text = patroni_server_list_slots(config_conninfo(move, self).text,
                                                host_cluster_file(move->cli->cluster, "pgpass").text, NULL);
-    json_auto_t *slots = text ? json_loads(text, 0, NULL) : NULL;
+    json_auto_t *json = text ? json_loads(text, 0, NULL) : NULL;
+    struct patroni_slots found;
 
-    if (slots)
-        losses_judge_slots(move, slots);
+    if (json && patroni_slots_decode(json, &move->store, &found, NULL) == 0)
+        losses_judge_slots(move, &found);
     else
         report_loss(move, NULL, "Patroni will drop any slot that is not in its slots or ignore_slots");
 }
@@ -93,18 +94,16 @@ static int leave_check_cluster(struct move *move, struct label *ret_durability, 
 
 int leave_check(struct move *move, struct err *err)
 {
-    bool is_primary = pick_flag(move->record, "was_primary");
+    bool is_primary = move->record.was_primary;
     struct label durability = { "" };
 
     json_decref(move->report);
     move->report = report_new();
-    /* What the operator has accepted for the move says nothing about the way back. */
-    (void)json_array_clear(pick(move->record, "accepted"));
-    int failed = is_primary && pick_flag(move->record, "was_member") ? leave_check_cluster(move, &durability, err) : 0;
+    int failed = is_primary && move->record.was_member ? leave_check_cluster(move, &durability, err) : 0;
     if (failed)
         return failed;
     edits_find_losses(move, host_cluster_config(move->cli->cluster).text, edits_state_path(move).text);
-    EACH_ITEM (login, pick(move->seen, "next.logins"))
+    EACH (login, move->seen.next.logins)
         leave_check_login(move, login);
     leave_check_slots(move);
     if (is_primary)

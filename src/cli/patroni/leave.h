@@ -18,8 +18,9 @@ struct login_result {
     enum tried_login answer;
     struct err error;
 };
-void losses_judge_login(struct move *move, const json_t *login, const struct login_result *results, size_t count);
-void losses_judge_slots(struct move *move, const json_t *slots);
+void losses_judge_login(struct move *move, const struct patroni_login *login, const struct login_result *results,
+                        size_t count);
+void losses_judge_slots(struct move *move, const struct patroni_slots *found);
 void losses_judge_commits(struct move *move, const char *durability);
 /* leave.c: names all losses. ERR_REFUSED: one is not accepted. */
 int leave_check(struct move *move, struct err *err);

@@ -12,16 +12,17 @@
  * Passwords are the same on all servers, so a refusal anywhere counts. A missing rule counts only where the login must
  * work at once: Patroni logs in as the superuser before it writes pg_hba.conf, and a standby needs its primary.
  */
-void losses_judge_login(struct move *move, const json_t *login, const struct login_result *results, size_t count)
+void losses_judge_login(struct move *move, const struct patroni_login *login, const struct login_result *results,
+                        size_t count)
 {
-    const char *kind = pick_text(login, "kind");
-    const char *user = pick_text(login, "options.user");
+    const char *kind = login->kind;
+    const char *user = pick_text(login->options, "user");
     bool is_local = strcmp(kind, "superuser") == 0;
     bool is_admitted = false;
 
     for (const struct login_result *result = results; result < results + count; result++) {
         bool needs_rule = is_local || (result->is_upstream && strcmp(kind, "replication") == 0 &&
-                                       pick_flag(move->seen, "next.is_whole") && !pick_flag(move->seen, "next.pg_hba"));
+                                       move->seen.next.is_whole && !move->seen.next.pg_hba[0]);
         if (result->answer == TRIED_REFUSED || (result->answer == TRIED_NO_RULE && needs_rule)) {
             report_loss(move, "logins", "Patroni's %s role %s cannot log in at %s: %s", kind, user, result->server,
                         result->error.text);
@@ -36,62 +37,64 @@ void losses_judge_login(struct move *move, const json_t *login, const struct log
 
 /* -- slots -------------------------------------------------------------------------------------------------------- */
 
-static bool losses_matcher_ignores(const json_t *matcher, const json_t *slot)
+static bool losses_matcher_ignores(const json_t *matcher, const struct patroni_slot *slot)
 {
-    static const char *const keys[][2] = {
-        { "name", "slot_name" }, { "type", "slot_type" }, { "database", "database" }, { "plugin", "plugin" }
-    };
+    const char *const keys[][2] = { { "name", slot->slot_name },
+                                    { "type", slot->slot_type },
+                                    { "database", slot->database },
+                                    { "plugin", slot->plugin } };
 
     for (size_t i = 0; i < ARRAY_LEN(keys); i++)
-        if (pick_text(matcher, keys[i][0])[0] && !pick_is(matcher, keys[i][0], pick_text(slot, keys[i][1])))
+        if (pick_text(matcher, keys[i][0])[0] && !pick_is(matcher, keys[i][0], keys[i][1]))
             return false;
     return true;
 }
 
 /* Without Patroni's dynamic configuration, the slots that it had at the move count. */
-static const json_t *losses_pick_slots(const struct move *move, const char *key)
+static json_t *losses_permanent_slots(const struct move *move)
 {
-    return pick(pick_flag(move->seen, "next.is_whole") ? pick(move->seen, "next") : move->record, key);
+    return move->seen.next.is_whole ? move->seen.next.permanent_slots : move->record.permanent_slots;
 }
 
-static bool losses_patroni_drops(const struct move *move, const json_t *slot)
+static bool losses_patroni_drops(const struct move *move, const struct patroni_slot *slot)
 {
-    const char *name = pick_text(slot, "slot_name");
+    const char *name = slot->slot_name;
 
-    EACH_ITEM (matcher, losses_pick_slots(move, "ignored_slots"))
+    EACH_ITEM (matcher, move->seen.next.is_whole ? move->seen.next.ignored_slots : move->record.ignored_slots)
         if (losses_matcher_ignores(matcher, slot))
             return false;
-    return !pick_flag(slot, "temporary") && !move_matches("@(raftmgr_|repmgr_slot_)*", name) &&
-           !json_object_get(losses_pick_slots(move, "permanent_slots"), name) &&
-           !pick_row(pick(move->record, "plan.members"), "slot", name);
+    return !slot->temporary && !move_matches("@(raftmgr_|repmgr_slot_)*", name) &&
+           !json_object_get(losses_permanent_slots(move), name) && !move_is_member_slot(move, name);
 }
 
 /* A standby has copies of the primary's slots, so only the primary asks for acceptance. */
-void losses_judge_slots(struct move *move, const json_t *slots)
+void losses_judge_slots(struct move *move, const struct patroni_slots *found)
 {
-    bool is_primary = pick_flag(move->record, "was_primary");
-    bool syncs = pick_flag(move->seen, "next.parameters.sync_replication_slots");
+    bool is_primary = move->record.was_primary;
+    bool syncs = pick_flag(move->seen.next.parameters, "sync_replication_slots");
     char dropped[TEXT_SIZE] = "";
     const char *name;
     json_t *declared;
 
-    EACH_ITEM (slot, slots) {
+    EACH (slot, found->slots) {
         if (losses_patroni_drops(move, slot))
-            text_add(dropped, sizeof dropped, ", ", "%s", pick_text(slot, "slot_name"));
-        if (is_primary && pick_flag(slot, "failover") && !syncs)
+            text_add(dropped, sizeof dropped, ", ", "%s", slot->slot_name);
+        if (is_primary && slot->failover && !syncs)
             report_loss(move, "failover_slots",
                         "Patroni does not advance the copies of the failover slot %s, so they will retain WAL: turn "
                         "sync_replication_slots and hot_standby_feedback on in its parameters",
-                        pick_text(slot, "slot_name"));
+                        slot->slot_name);
     }
     if (dropped[0])
         report_loss(move, is_primary ? "slots" : NULL,
                     "Patroni will drop these slots: %s. Add them to its slots or ignore_slots", dropped);
-    json_object_foreach (is_primary ? (json_t *)losses_pick_slots(move, "permanent_slots") : NULL, name, declared) {
-        const json_t *slot = pick_row(slots, "slot_name", name);
-        if (!slot && !pick_row(pick(move->record, "plan.members"), "slot", name))
+    json_object_foreach (is_primary ? losses_permanent_slots(move) : NULL, name, declared) {
+        const struct patroni_slot *slot = found->slots.at;
+        while (slot->given && !move_is(slot->slot_name, name))
+            slot++;
+        if (!slot->given && !move_is_member_slot(move, name))
             report_loss(move, NULL, "Patroni will create the slot %s, which retains WAL until it has a consumer", name);
-        if (pick(declared, "plugin") && !pick_flag(slot, "failover"))
+        if (pick(declared, "plugin") && !slot->failover)
             report_loss(move, NULL, "Patroni will restart each replica, to copy the logical slot %s", name);
     }
 }
@@ -106,8 +109,8 @@ static int losses_rank(const char *durability)
 /* Patroni counts a standby only once that has returned too. `durability` is raftmgr's, or "" if that is not known. */
 void losses_judge_commits(struct move *move, const char *durability)
 {
-    const char *moved = move_fact(move, "plan.durability");
-    const char *next = pick_flag(move->seen, "next.is_whole") ? pick_text(move->seen, "next.durability") : moved;
+    const char *moved = move->record.plan.durability;
+    const char *next = move->seen.next.is_whole ? move->seen.next.durability : moved;
 
     if (losses_rank(durability) > losses_rank(next) && strcmp(durability, moved) != 0)
         report_loss(move, "durability", "durability is %s, and with Patroni it will be %s: set its synchronous_mode%s",
@@ -116,8 +119,7 @@ void losses_judge_commits(struct move *move, const char *durability)
         report_loss(move, NULL,
                     "commits will have no second copy until a standby has returned. To keep that short, start the "
                     "standbys' commands first: they wait for this one");
-    if (pick_flag(move->seen, "next.needs_voters") && !pick_flag(move->record, "voters") &&
-        !pick_flag(move->seen, "next.has_voters"))
+    if (move->seen.next.needs_voters && move->record.voters.count == 0 && !move->seen.next.has_voters)
         report_loss(move, "commits_wait",
                     "no standby is synchronous, so Patroni's strict mode will stop all commits until one has returned. "
                     "Start the standbys' commands first: they wait for this one");

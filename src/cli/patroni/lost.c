@@ -11,17 +11,17 @@
 
 static struct advice lost_resume(const struct move *move)
 {
-    return advice_here("patronictl -c %s resume", shell_word(move_fact(move, "file")).text);
+    return advice_here("patronictl -c %s resume", shell_word(move->record.file).text);
 }
 
 void lost_mention_leader(struct move *move)
 {
-    const char *leader = move_fact(move, "plan.leader");
+    const char *leader = move->record.plan.leader;
 
     if (move->has_warned_of_leader || move_leads(move) || move_is_member(move) || !gate_host_is_silent(move, leader))
         return;
     move->has_warned_of_leader = true;
-    say_advice(SAY_WARNING, advice_here("rmctl migrate --undo --force"),
+    say_advice(SAY_WARNING, advice_anywhere("rmctl migrate --undo --force"),
                "the leader %s does not answer, and nothing replaces it during the move. If its host is lost, make sure "
                "that it stays off, end the commands on the other hosts, and on each of them run",
                leader);

@@ -23,11 +23,11 @@ void move_leave_root(struct move *move)
     if (!rights_must_drop())
         return;
     pins.owner = move->owner;
-    pins.unit = text_of("%s", move_fact(move, "unit"));
-    pins.file = path_of("%s", move_fact(move, "file"));
-    pins.runtime_directory = text_of("%s", move_fact(move, "runtime_directory"));
-    pins.was_enabled = pick_flag(move->record, "was_enabled");
-    if (!move->has_begun || move_record_step(move->record) == MOVE_PREPARE) {
+    pins.unit = text_of("%s", move->record.unit);
+    pins.file = path_of("%s", move->record.file);
+    pins.runtime_directory = text_of("%s", move->record.runtime_directory);
+    pins.was_enabled = move->record.was_enabled;
+    if (!move->has_begun || move_record_step(&move->record) == MOVE_PREPARE) {
         json_auto_t *unit = unit_read(pins.unit.text);
         pins.runtime_directory = text_of("%s", pick_text(unit, "RuntimeDirectory"));
         /* Disabling a unit that is linked from elsewhere would remove the link. */
@@ -36,6 +36,69 @@ void move_leave_root(struct move *move)
     }
     rights_pin(host_cluster_config(move->cli->cluster).text, &pins);
     rights_drop(move->owner.uid);
+}
+
+void move_init(struct move *move)
+{
+    (void)move_record_decode(NULL, &move->store, &move->record, NULL);
+    (void)patroni_server_decode(NULL, &move->store, &move->server, NULL);
+    (void)patroni_answer_decode(NULL, &move->seen_store, &move->seen, NULL);
+}
+
+void move_release(struct move *move)
+{
+    facts_store_release(&move->store);
+    facts_store_release(&move->seen_store);
+    json_t *const parts[] = { move->unit, move->next_unit.properties, move->next_unit.variables, move->report,
+                              move->environment };
+    for (size_t i = 0; i < ARRAY_LEN(parts); i++)
+        json_decref(parts[i]);
+    explicit_bzero(move, sizeof *move);
+}
+
+const char *move_keep(struct move *move, const char *text)
+{
+    return facts_keep_text(&move->store, text);
+}
+
+const struct plan_member *move_member(const struct move *move, const char *name)
+{
+    const struct plan_member *member = move->record.plan.members.at;
+
+    while (member->given && !move_is(member->name, name))
+        member++;
+    return member;
+}
+
+const struct patroni_probe *move_probe(const struct move *move, const char *name)
+{
+    const struct patroni_probe *probe = move->seen.probes.at;
+
+    while (probe->given && !move_is(probe->name, name))
+        probe++;
+    return probe;
+}
+
+const struct patroni_member *move_member_in_role(const struct move *move, const char *role)
+{
+    const struct patroni_member *member = move->seen.cluster.members.at;
+
+    while (member->given && !move_is(member->role, role))
+        member++;
+    return member;
+}
+
+bool move_is_member_slot(const struct move *move, const char *slot)
+{
+    EACH (member, move->record.plan.members)
+        if (move_is(member->slot, slot))
+            return true;
+    return false;
+}
+
+bool move_plan_is_published(const struct move *move)
+{
+    return move->seen.cluster.plan.given && move_is(move->seen.cluster.plan.id, move->record.plan.id);
 }
 
 int move_wait_for(struct move *move, const char *format, ...)
@@ -83,7 +146,8 @@ bool move_accepts(const struct move *move, const char *name)
     for (size_t i = 0; i < OPTION_LIST_MAX && given[i]; i++)
         if (strstr(text_of(",%s,", given[i]).text, text_of(",%s,", name).text))
             return true;
-    return pick_row(pick(move->record, "accepted"), "", name) != NULL;
+    /* What the operator has accepted for the move says nothing about the way back. */
+    return !move->cli->options.undo && facts_has_text(&move->record.accepted, name);
 }
 
 int move_load_settings(struct move *move, struct err *err)

@@ -14,17 +14,24 @@
 #include "cli/setup/invitation.h"
 
 #define PLAN_KEY "raftmgr_move" /* in Patroni's dynamic configuration, where all hosts can read it */
-#define SEEN_PLAN "dynamic." PLAN_KEY
 #define PATRONI_PAGE "/usr/share/doc/raftmgr/reference/patroni.md"
 #define MOVE_WAITS 1 /* a result besides success and errors: not yet, and `waiting` says why */
 
 struct move {
     struct cli *cli;
-    json_t *record;      /* move_record.h; process.c and look.c fill it */
-    bool has_begun;      /* the record is stored */
-    json_t *seen;        /* the last answer of ask.py. It contains passwords */
-    json_t *server;      /* the answer of patroni_server_describe() */
-    json_t *unit;        /* the properties of Patroni's unit */
+    struct move_record record;  /* process.c and look.c fill it */
+    bool has_begun;             /* the record is stored */
+    struct patroni_answer seen; /* the last answer of ask.py. It contains passwords */
+    struct patroni_server server;
+    struct facts_store store;      /* of the record, the server and `next_unit` */
+    struct facts_store seen_store; /* each answer replaces it */
+    json_t *unit;                  /* the properties of Patroni's unit */
+    struct {
+        json_t *properties;             /* of raftmgrd's unit */
+        json_t *variables;              /* of a server that it starts */
+        struct reply_texts not_started; /* the units that only Patroni's unit starts */
+        bool has_other_group;
+    } next_unit;
     json_t *report;      /* what --dry-run --json prints */
     json_t *environment; /* of Patroni's process, if this command has seen it */
     pid_t patroni;       /* 0: it does not run */
@@ -40,9 +47,9 @@ struct move {
 
 typedef int move_fn(struct move *move, struct err *err);
 
-static inline const char *move_fact(const struct move *move, const char *path)
+static inline bool move_is(const char *one, const char *other)
 {
-    return pick_text(move->record, path);
+    return strcmp(one, other) == 0;
 }
 
 static inline bool move_matches(const char *pattern, const char *text)
@@ -50,23 +57,29 @@ static inline bool move_matches(const char *pattern, const char *text)
     return fnmatch(pattern, text, FNM_EXTMATCH) == 0;
 }
 
-static inline bool move_is_self(const struct move *move, const json_t *member)
+static inline bool move_is_self(const struct move *move, const char *name)
 {
-    return pick_is(member, "name", move_fact(move, "name"));
+    return move_is(name, move->record.name);
 }
 
 /* This host was Patroni's leader when the move began. */
 static inline bool move_leads(const struct move *move)
 {
-    return pick_is(move->record, "plan.leader", move_fact(move, "name"));
+    return move_is_self(move, move->record.plan.leader);
 }
 
-static inline json_t *move_member(const struct move *move, const char *name)
-{
-    return pick_row(pick(move->record, "plan.members"), "name", name);
-}
-
-/* move.c */
+/* move.c: gives a zeroed move empty facts, and frees all that it has gathered. */
+void move_init(struct move *move);
+void move_release(struct move *move);
+/* Returns a copy for the record. */
+const char *move_keep(struct move *move, const char *text);
+/* These return an empty row, whose `given` is false, if there is none. */
+const struct plan_member *move_member(const struct move *move, const char *name);
+const struct patroni_probe *move_probe(const struct move *move, const char *name);
+const struct patroni_member *move_member_in_role(const struct move *move, const char *role);
+bool move_is_member_slot(const struct move *move, const char *slot);
+/* Whether Patroni's dynamic configuration has the record's plan. */
+bool move_plan_is_published(const struct move *move);
 /* Tells root's part about the record's unit, and becomes `owner` for good. Does nothing the second time. */
 void move_leave_root(struct move *move);
 /* Notes what the command waits for, and returns MOVE_WAITS. */
@@ -88,9 +101,13 @@ bool process_holds_watchdog(const struct move *move);
 /* Runs ask.py, and sets `seen`. patches: an array of changes to the dynamic configuration, which is released, or NULL.
  */
 int process_ask(struct move *move, json_t *patches, struct err *err);
+/* Replaces `seen` by this output of ask.py. ERR_REFUSED: it reports an error, or lacks a key. */
+int process_take_answer(struct move *move, const json_t *answer, struct err *err);
 
 /* unit.c: returns the properties of a unit as an object, with the names that its files set under "directives". */
 json_t *unit_read(const char *unit);
+/* Adds those names from the text of the files, which it destroys, to an array. */
+void unit_list_directives(char *text, json_t *names);
 bool unit_is_blocked(const struct move *move);
 /* Keeps systemd from starting Patroni, and undoes that. */
 int unit_block(struct move *move, struct err *err);
@@ -103,7 +120,7 @@ int unit_start(struct err *err);
 int look_at_host(struct move *move, struct err *err);
 
 /* These only compute. plan.c: the members with their IDs, in the order of the move, and the cluster's durability. */
-json_t *plan_make(const struct move *move, const char *id);
+struct move_plan plan_make(struct move *move, const char *id);
 /* settings.c, service.c, health.c and checks.c fill the report. */
 void settings_classify(struct move *move);
 void service_list_losses(struct move *move);
@@ -111,7 +128,7 @@ void health_list_losses(struct move *move);
 void checks_find_refusals(struct move *move);
 /* config.c: the settings of raftmgr.conf as an object, and a member's connection string. */
 json_t *config_make(const struct move *move);
-struct path config_conninfo(const struct move *move, const json_t *member);
+struct path config_conninfo(const struct move *move, const struct plan_member *member);
 /* The keywords for encryption in one of Patroni's logins, as they continue such a string. */
 struct path config_encryption(const json_t *login);
 /* Writes them as a file's text. ERR_CONFIG: raftmgrd would refuse it. */
@@ -159,7 +176,7 @@ int server_check_sole_primary(struct move *move, struct err *err);
 /* Reloads the server; lets raftmgr's role in; asks a member's server with that role. */
 int server_reload(struct move *move, struct err *err);
 int server_admit_role(struct move *move, struct err *err);
-int server_ask_role(const struct move *move, const json_t *member, bool *ret_standby, struct err *err);
+int server_ask_role(const struct move *move, const struct plan_member *member, bool *ret_standby, struct err *err);
 
 /* prepare.c: the step MOVE_PREPARE, and the name that raftmgr.conf has until Patroni has stopped. */
 int prepare_host(struct move *move, struct err *err);

@@ -7,16 +7,16 @@
 enum turn { TURN_LEADER, TURN_REPLICA, TURN_SYNCHRONOUS, TURNS };
 
 /* Synchronous standbys come last, because Patroni stops waiting for a member whose key has expired. */
-static enum turn plan_turn(const json_t *member)
+static enum turn plan_turn(const struct patroni_member *member)
 {
-    if (strstr(pick_text(member, "role"), "leader"))
+    if (strstr(member->role, "leader"))
         return TURN_LEADER;
-    return pick_is(member, "role", "replica") ? TURN_REPLICA : TURN_SYNCHRONOUS;
+    return move_is(member->role, "replica") ? TURN_REPLICA : TURN_SYNCHRONOUS;
 }
 
-static int plan_number_in_name(const json_t *member)
+static int plan_number_in_name(const struct patroni_member *member)
 {
-    const char *name = pick_text(member, "name");
+    const char *name = member->name;
     size_t length = strlen(name);
 
     while (length > 0 && isdigit((unsigned char)name[length - 1]))
@@ -25,10 +25,10 @@ static int plan_number_in_name(const json_t *member)
     return number < INT32_MAX ? (int)number : 0;
 }
 
-static bool plan_names_have_ids(const json_t *members)
+static bool plan_names_have_ids(const struct patroni_cluster *cluster)
 {
-    EACH_ITEM (member, members)
-        EACH_ITEM (other, members)
+    EACH (member, cluster->members)
+        EACH (other, cluster->members)
             if (plan_number_in_name(member) == (other == member ? 0 : plan_number_in_name(other)))
                 return false;
     return true;
@@ -44,44 +44,48 @@ static int64_t plan_count_in(const char *names)
 }
 
 /* Patroni waits for no more standbys than it has, so the count is limited in the same way. */
-static void plan_put_durability(const struct move *move, json_t *plan)
+static void plan_put_durability(const struct move *move, struct move_plan *plan)
 {
-    const char *names = pick_text(move->server, "settings.synchronous_standby_names");
-    bool has_mode = pick_flag(move->seen, "dynamic.synchronous_mode");
-    bool strict = has_mode ? pick_flag(move->seen, "dynamic.synchronous_mode_strict") : names[0] != '\0';
-    int64_t count = has_mode ? pick_number(move->seen, "dynamic.synchronous_node_count", 1) : plan_count_in(names);
+    const char *names = move->server.synchronous_standby_names;
+    bool has_mode = pick_flag(move->seen.cluster.dynamic, "synchronous_mode");
+    bool strict = has_mode ? pick_flag(move->seen.cluster.dynamic, "synchronous_mode_strict") : names[0] != '\0';
+    int64_t count =
+        has_mode ? pick_number(move->seen.cluster.dynamic, "synchronous_node_count", 1) : plan_count_in(names);
     int64_t standbys = 0;
 
-    EACH_ITEM (member, pick(move->seen, "cluster.members"))
-        standbys += plan_turn(member) != TURN_LEADER && !pick_flag(member, "tags.nosync");
+    EACH (member, move->seen.cluster.members)
+        standbys += plan_turn(member) != TURN_LEADER && !pick_flag(member->tags, "nosync");
     count = count < standbys ? count : standbys;
-    pick_put_text(plan, "durability", strict ? "strict" : has_mode ? "quorum" : "async");
-    pick_put(plan, "synchronous_count", json_integer(count > 1 ? count : 1));
+    plan->durability = strict ? "strict" : has_mode ? "quorum" : "async";
+    plan->synchronous_count = count > 1 ? count : 1;
 }
 
-json_t *plan_make(const struct move *move, const char *id)
+struct move_plan plan_make(struct move *move, const char *id)
 {
-    const json_t *members = pick(move->seen, "cluster.members");
-    json_t *plan =
-        json_pack("{s:s, s:b, s:[]}", "id", id, "was_paused", pick_flag(move->seen, "dynamic.pause"), "members");
-    bool has_ids = plan_names_have_ids(members);
+    const struct patroni_cluster *cluster = &move->seen.cluster;
+    struct move_plan plan = { .given = true, .id = move_keep(move, id), .leader = "", .was_paused = cluster->paused };
+    bool has_ids = plan_names_have_ids(cluster);
 
+    plan.members.at = facts_allocate(&move->store, (cluster->members.count + 1) * sizeof *plan.members.at);
     for (enum turn turn = TURN_LEADER; turn < TURNS; turn++) {
-        EACH_ITEM (member, members) {
+        EACH (member, cluster->members) {
             if (plan_turn(member) != turn)
                 continue;
             if (turn == TURN_LEADER)
-                pick_put_text(plan, "leader", pick_text(member, "name"));
-            if (pick(member, "tags.failover_priority"))
-                pick_put(plan, "has_priorities", json_true());
-            (void)json_array_append_new(pick(plan, "members"),
-                                        json_pack("{s:s, s:i, s:s, s:i, s:s, s:s}", "name", pick_text(member, "name"),
-                                                  "node_id", has_ids ? plan_number_in_name(member) : (int)member_at + 1,
-                                                  "host", pick_text(member, "host"), "port",
-                                                  (int)pick_number(member, "port", 5432), "api_url",
-                                                  pick_text(member, "api_url"), "slot", pick_text(member, "slot")));
+                plan.leader = move_keep(move, member->name);
+            plan.has_priorities = plan.has_priorities || pick(member->tags, "failover_priority");
+            plan.members.at[plan.members.count++] = (struct plan_member){
+                .given = true,
+                .name = move_keep(move, member->name),
+                .node_id = has_ids ? plan_number_in_name(member) : member - cluster->members.at + 1,
+                .host = move_keep(move, member->host),
+                .port = member->port,
+                .api_url = move_keep(move, member->api_url),
+                .slot = move_keep(move, member->slot),
+            };
         }
     }
-    plan_put_durability(move, plan);
+    (void)plan_member_decode(NULL, &move->store, &plan.members.at[plan.members.count], NULL);
+    plan_put_durability(move, &plan);
     return plan;
 }

@@ -18,9 +18,8 @@ struct path prepare_draft_path(const struct move *move)
 
 static int prepare_units(struct move *move, struct err *err)
 {
-    const char *const *directories =
-        ROOT_WORDS_OF(move_fact(move, "data_directory"), pick_text(move->server, "settings.unix_socket_directories"),
-                      pick_text(move->server, "settings.stats_temp_directory"));
+    const char *const *directories = ROOT_WORDS_OF(move->record.data_directory, move->server.unix_socket_directories,
+                                                   move->server.stats_temp_directory);
 
     int failed = root_ask(ROOT_MOVE_HOST, directories, NULL, NULL, err);
     /* The unit starts only when raftmgr.conf exists, so a boot cannot start both managers. */
@@ -36,7 +35,7 @@ static void prepare_tell(const char *change)
 static int prepare_leader(struct move *move, struct err *err)
 {
     const struct path secret = host_cluster_file(move->cli->cluster, "secret");
-    int port = (int)pick_number(move->record, "port", 0);
+    int port = (int)move->record.port;
     char password[PASSFILE_SIZE];
 
     int failed = invitation_leaves_secret(secret.text, false) ? 0 : secret_create(secret.text, err);
@@ -81,7 +80,7 @@ static int prepare_config(struct move *move, struct err *err)
     AUTO(buf) text = { 0 };
 
     bool has_command = pick(config, "restore_command") || pick(config, "archive_cleanup_command");
-    bool is_private = has_command && !prepare_is_public(move_fact(move, "file"));
+    bool is_private = has_command && !prepare_is_public(move->record.file);
     int failed = config_print(config, &text, settings, err);
     free(settings);
     if (!failed && is_private)
@@ -93,7 +92,7 @@ static int prepare_config(struct move *move, struct err *err)
 /* A replica has the new role only after it has replayed that WAL. */
 static int prepare_try_logins(struct move *move, struct err *err)
 {
-    const char *const names[] = { move_fact(move, "plan.leader"), move_fact(move, "name") };
+    const char *const names[] = { move->record.plan.leader, move->record.name };
     bool standby;
 
     for (size_t i = 0; i < ARRAY_LEN(names); i++)

@@ -76,10 +76,10 @@ static int process_take(struct move *move, pid_t pid, const json_t *words, const
     if (system_find_owner(path_of("/proc/%d", (int)pid).text, &move->owner, NULL) < 0)
         return err_set(err, ERR_REFUSED, "Patroni (process %d) runs as root, or as an unknown user", (int)pid);
     move->patroni = pid;
-    pick_put_text(move->record, "user", move->owner.name);
-    pick_put_text(move->record, "python", pick_text(json_array_get(words, 0), ""));
-    pick_put_text(move->record, "program", program);
-    pick_put_text(move->record, "directory", system_process_link(pid, "cwd").text);
+    move->record.user = move_keep(move, move->owner.name);
+    move->record.python = move_keep(move, pick_text(json_array_get(words, 0), ""));
+    move->record.program = move_keep(move, program);
+    move->record.directory = move_keep(move, system_process_link(pid, "cwd").text);
     return 0;
 }
 
@@ -91,20 +91,20 @@ static int process_search(struct move *move, struct err *err)
     move->patroni = 0;
     for (AUTO(folder) processes = folder_of("/proc"); proc_next(&processes, &pid);) {
         json_auto_t *words = process_read_words(pid, "cmdline");
-        const char *program = process_match(pid, words, move_fact(move, "file"));
+        const char *program = process_match(pid, words, move->record.file);
         if (!program)
             continue;
         const struct path unit = process_find_unit(pid);
         stray = pid;
-        if (!unit.text[0] || (move->has_begun && !pick_is(move->record, "unit", unit.text)))
+        if (!unit.text[0] || (move->has_begun && !move_is(move->record.unit, unit.text)))
             continue;
-        pick_put_text(move->record, "unit", unit.text);
+        move->record.unit = move_keep(move, unit.text);
         return process_take(move, pid, words, program, err);
     }
     if (stray)
         return err_set(err, ERR_REFUSED,
                        "Patroni (process %d) is not the main process of %s, so rmctl cannot keep it stopped",
-                       (int)stray, move->has_begun ? move_fact(move, "unit") : "a systemd service");
+                       (int)stray, move->has_begun ? move->record.unit : "a systemd service");
     return 0;
 }
 
@@ -123,7 +123,7 @@ int process_find(struct move *move, struct err *err)
 
 bool process_holds_watchdog(const struct move *move)
 {
-    const char *device = pick_text(move->seen, "config.watchdog.device");
+    const char *device = pick_text(move->seen.config, "watchdog.device");
 
     for (AUTO(folder) files = folder_of(path_of("/proc/%d/fd", (int)move->patroni).text); folder_next(&files);)
         if (file_is_same(system_process_link(move->patroni, path_of("fd/%s", files.name).text).text,
@@ -144,11 +144,11 @@ static int process_run_script(struct move *move, const char *request, struct buf
     for (size_t i = 0; i < ARRAY_LEN(script_lines); i++)
         buf_add(&script, script_lines[i]);
     buf_put_u8(&script, 0);
-    const char *const argv[] = { move_fact(move, "python"), "-B", "-c", (const char *)script.bytes, request, NULL };
+    const char *const argv[] = { move->record.python, "-B", "-c", (const char *)script.bytes, request, NULL };
     assert(geteuid() != 0 && "that user has chosen the program");
     int failed = program_run(&(struct program){ .argv = argv,
                                                 .env = env,
-                                                .directory = move_fact(move, "directory"),
+                                                .directory = move->record.directory,
                                                 .name = argv[0],
                                                 .output = output,
                                                 .log = PROGRAM_SILENT,
@@ -159,23 +159,49 @@ static int process_run_script(struct move *move, const char *request, struct buf
     return failed;
 }
 
+static json_t *process_make_request(const struct move *move, json_t *patches)
+{
+    json_t *request =
+        json_pack("{s:b, s:s, s:s, s:[], s:[], s:o*}", "store", move->tries_store, "program", move->record.program,
+                  "file", move->record.file, "members", "voters", "patches", patches);
+
+    EACH (member, move->record.plan.members)
+        (void)json_array_append_new(pick(request, "members"), plan_member_encode(member));
+    EACH (voter, move->record.voters)
+        if (move->names_voters)
+            (void)json_array_append_new(pick(request, "voters"), json_string(*voter));
+    return request;
+}
+
+int process_take_answer(struct move *move, const json_t *answer, struct err *err)
+{
+    struct facts_store store = { 0 };
+    struct patroni_answer seen;
+
+    if (!json_is_object(answer) || pick(answer, "error"))
+        return err_set(err, ERR_REFUSED, "could not ask Patroni: %s",
+                       answer ? pick_text(answer, "error") : "its answer is not valid JSON");
+    struct err problem;
+    if (patroni_answer_decode(answer, &store, &seen, &problem) < 0) {
+        facts_store_release(&store);
+        return err_set(err, ERR_REFUSED, "could not understand Patroni's answer: %s", problem.text);
+    }
+    facts_store_release(&move->seen_store);
+    move->seen_store = store;
+    move->seen = seen;
+    return 0;
+}
+
 int process_ask(struct move *move, json_t *patches, struct err *err)
 {
-    json_auto_t *request =
-        json_pack("{s:b, s:s, s:s, s:O*, s:o*}", "store", move->tries_store, "program", move_fact(move, "program"),
-                  "file", move_fact(move, "file"), "members", pick(move->record, "plan.members"), "patches", patches);
-    if (move->names_voters)
-        pick_put(request, "voters", json_incref(pick(move->record, "voters")));
-    AUTO_TEXT text = json_dumps(request, JSON_COMPACT | JSON_ENSURE_ASCII);
+    json_auto_t *request = process_make_request(move, patches);
+    AUTO_TEXT text = request ? json_dumps(request, JSON_COMPACT | JSON_ENSURE_ASCII) : NULL;
     AUTO(buf) output = { .max = ANSWER_BYTES_MAX };
 
+    if (!text)
+        return err_set(err, ERR_CONFIG, "the path of Patroni or of its configuration is not valid UTF-8");
     if (process_run_script(move, text, &output, err) < 0)
         return err_wrap(err, "could not run Patroni's Python");
-    json_auto_t *seen = json_loadb((const char *)output.bytes, output.length, 0, NULL);
-    if (!pick(seen, "members"))
-        return err_set(err, ERR_REFUSED, "could not ask Patroni: %s",
-                       seen ? pick_text(seen, "error") : "its answer is not valid JSON");
-    json_decref(move->seen);
-    move->seen = json_incref(seen);
-    return 0;
+    json_auto_t *answer = json_loadb((const char *)output.bytes, output.length, 0, NULL);
+    return process_take_answer(move, answer, err);
 }

@@ -27,7 +27,7 @@ static int release_keep_replication(const struct move *move, const char *setting
 {
     static const char *const names[] = { "primary_conninfo", "primary_slot_name", "synchronous_standby_names",
                                          "recovery_min_apply_delay" };
-    const struct path path = system_real_path(path_of("%s/postgresql.conf", move_fact(move, "config_directory")).text);
+    const struct path path = system_real_path(path_of("%s/postgresql.conf", move->record.config_directory).text);
     char value[SETTINGS_CONNINFO_MAX];
     AUTO(buf) text = { .max = SETTINGS_BYTES_MAX };
 
@@ -55,7 +55,7 @@ static int release_files(struct move *move, struct err *err)
     if (!failed)
         failed = data_directory_write(settings->data_directory, path.text, "", 0, err);
     if (!failed)
-        failed = detached_write(settings->data_directory, !pick_flag(move->record, "was_primary"), "", err);
+        failed = detached_write(settings->data_directory, !move->record.was_primary, "", err);
     if (!failed)
         failed = detached_forget_options(settings, err);
     if (!failed)
@@ -73,10 +73,9 @@ static void release_slots(const struct move *move)
     struct err problem = { 0 };
     char left[TEXT_SIZE];
 
-    EACH_ITEM (member, pick(move->record, "plan.members"))
-        if (!move_is_self(move, member) && pick_flag(move->record, "uses_slots") &&
-            pick_flag(move->record, "was_primary"))
-            (void)json_array_append(names, pick(member, "slot"));
+    EACH (member, move->record.plan.members)
+        if (!move_is_self(move, member->name) && move->record.uses_slots && move->record.was_primary)
+            (void)json_array_append_new(names, json_string(member->slot));
     AUTO_TEXT slots = json_dumps(names, JSON_COMPACT);
     if (detached_server_drop_slots(settings, left, sizeof left, &problem) < 0 ||
         patroni_server_make_slots(settings->conninfo, settings->passfile, slots, &problem) < 0)
@@ -98,7 +97,7 @@ static int release_forget(struct move *move, struct err *err)
 {
     const struct path config = host_cluster_config(move->cli->cluster);
 
-    if (pick_flag(move->record, "was_member"))
+    if (move->record.was_member)
         release_slots(move);
     say_be_brief(true);
     int failed = detach_forget_cluster(move->cli->settings.state_directory, err);
@@ -122,9 +121,9 @@ int release_host(struct move *move, struct err *err)
         failed = system_control_daemon("stop", err);
     if (!failed)
         failed = release_lock(move, err);
-    if (!failed && pick_flag(move->record, "was_member"))
+    if (!failed && move->record.was_member)
         failed = release_files(move, err);
-    if (!failed && pick_flag(move->record, "was_member"))
+    if (!failed && move->record.was_member)
         failed = server_ensure(move, err);
     if (!failed)
         failed = release_forget(move, err);

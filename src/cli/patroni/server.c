@@ -20,13 +20,13 @@ static const struct {
     const char *key;
     const char *variable;
 } logins[] = {
-    { "login.password", "PGPASSWORD" }, { "login.sslmode", "PGSSLMODE" },         { "login.sslcert", "PGSSLCERT" },
-    { "login.sslkey", "PGSSLKEY" },     { "login.sslrootcert", "PGSSLROOTCERT" },
+    { "password", "PGPASSWORD" }, { "sslmode", "PGSSLMODE" },         { "sslcert", "PGSSLCERT" },
+    { "sslkey", "PGSSLKEY" },     { "sslrootcert", "PGSSLROOTCERT" },
 };
 
 const char *server_superuser(const struct move *move)
 {
-    const char *name = pick_text(move->seen, "login.username");
+    const char *name = pick_text(move->seen.login, "username");
 
     return name[0] ? name : move->owner.name;
 }
@@ -37,15 +37,15 @@ int server_as_superuser(struct move *move, move_fn *work, struct err *err)
     struct postmaster_file server;
     int failed = -ERR_DB_CONN;
 
-    if (!system_server_runs(move_fact(move, "data_directory"), &server))
-        return err_set(err, ERR_REFUSED, "no PostgreSQL runs in '%s'", move_fact(move, "data_directory"));
+    if (!system_server_runs(move->record.data_directory, &server))
+        return err_set(err, ERR_REFUSED, "no PostgreSQL runs in '%s'", move->record.data_directory);
     bool anywhere = !server.listen_address[strspn(server.listen_address, "*0.:")];
     const char *const hosts[] = { server.socket_directory, "localhost", anywhere ? "" : server.listen_address };
     for (size_t i = 0; i < ARRAY_LEN(logins); i++)
-        if (pick(move->seen, logins[i].key))
-            (void)setenv(logins[i].variable, pick_text(move->seen, logins[i].key), 1);
+        if (pick(move->seen.login, logins[i].key))
+            (void)setenv(logins[i].variable, pick_text(move->seen.login, logins[i].key), 1);
     (void)setenv("PGPORT", label_of("%u", server.port).text, 1);
-    pick_put(move->record, "port", json_integer(server.port));
+    move->record.port = server.port;
     for (size_t i = 0; i < ARRAY_LEN(hosts) && failed == -ERR_DB_CONN; i++)
         if (hosts[i][0] && setenv("PGHOST", hosts[i], 1) == 0)
             failed = work(move, err);
@@ -56,14 +56,14 @@ int server_as_superuser(struct move *move, move_fn *work, struct err *err)
 
 bool server_is_standby(const struct move *move)
 {
-    return signal_files_has_standby(move_fact(move, "data_directory"));
+    return signal_files_has_standby(move->record.data_directory);
 }
 
 int server_reload(struct move *move, struct err *err)
 {
     struct postmaster_file server;
 
-    if (system_server_runs(move_fact(move, "data_directory"), &server) && kill(server.pid, SIGHUP) < 0)
+    if (system_server_runs(move->record.data_directory, &server) && kill(server.pid, SIGHUP) < 0)
         return err_set_errno(err, errno, "could not reload PostgreSQL");
     return 0;
 }
@@ -71,7 +71,7 @@ int server_reload(struct move *move, struct err *err)
 static void server_put_rule(const struct move *move, const char *address, struct buf *rules)
 {
     buf_print(rules, "%s " PREPARE_ROLE ",replication " PREPARE_ROLE " %s scram-sha-256\n",
-              pick_flag(move->record, "needs_tls") ? "hostssl" : "host", address);
+              move->record.needs_tls ? "hostssl" : "host", address);
 }
 
 /* Adds the usual rule, and one for each member's addresses, because the members may be in different subnets. */
@@ -81,10 +81,10 @@ int server_admit_role(struct move *move, struct err *err)
     char address[NI_MAXHOST];
 
     server_put_rule(move, "samenet", &rules);
-    EACH_ITEM (member, pick(move->record, "plan.members")) {
+    EACH (member, move->record.plan.members) {
         struct addrinfo *found = NULL;
-        if (getaddrinfo(pick_text(member, "host"), NULL, &(struct addrinfo){ .ai_socktype = SOCK_STREAM }, &found) != 0)
-            return err_set(err, ERR_NOT_FOUND, "could not resolve the host name '%s'", pick_text(member, "host"));
+        if (getaddrinfo(member->host, NULL, &(struct addrinfo){ .ai_socktype = SOCK_STREAM }, &found) != 0)
+            return err_set(err, ERR_NOT_FOUND, "could not resolve the host name '%s'", member->host);
         for (const struct addrinfo *at = found; at; at = at->ai_next)
             if (getnameinfo(at->ai_addr, at->ai_addrlen, address, sizeof address, NULL, 0, NI_NUMERICHOST) == 0 &&
                 !strchr(address, '%'))
@@ -92,13 +92,12 @@ int server_admit_role(struct move *move, struct err *err)
         freeaddrinfo(found);
     }
     buf_put_u8(&rules, 0);
-    int added = rules.failed
-                    ? err_set(err, ERR_MEMORY, "out of memory")
-                    : prepare_hba_rules(move_fact(move, "hba_file"), "migrate", (const char *)rules.bytes, err);
+    int added = rules.failed ? err_set(err, ERR_MEMORY, "out of memory")
+                             : prepare_hba_rules(move->record.hba_file, "migrate", (const char *)rules.bytes, err);
     return added < 0 ? added : server_reload(move, err);
 }
 
-int server_ask_role(const struct move *move, const json_t *member, bool *ret_standby, struct err *err)
+int server_ask_role(const struct move *move, const struct plan_member *member, bool *ret_standby, struct err *err)
 {
     return patroni_server_is_standby(config_conninfo(move, member).text,
                                      host_cluster_file(move->cli->cluster, "pgpass").text, ret_standby, err);
@@ -107,16 +106,16 @@ int server_ask_role(const struct move *move, const json_t *member, bool *ret_sta
 /* A server that does not respond counts as stopped only if its host has answered at the REST port, or refused there. */
 static int server_check_others(struct move *move, struct err *err)
 {
-    EACH_ITEM (member, pick(move->record, "plan.members")) {
-        const char *name = pick_text(member, "name");
-        const json_t *probe = pick_row(pick(move->seen, "members"), "name", name);
-        bool standby = !pick_flag(probe, "primary");
-        if (move_is_self(move, member))
+    EACH (member, move->record.plan.members) {
+        const char *name = member->name;
+        const struct patroni_probe *probe = move_probe(move, name);
+        bool standby = !probe->primary;
+        if (move_is_self(move, member->name))
             continue;
-        int failed = pick_is(probe, "patroni", "answers") ? 0 : server_ask_role(move, member, &standby, NULL);
+        int failed = probe->answers ? 0 : server_ask_role(move, member, &standby, NULL);
         if (!standby)
             return err_set(err, ERR_REFUSED, "%s has been promoted, so this server must not be a primary too", name);
-        if (failed && !(failed == -ERR_NOT_FOUND && pick_is(probe, "patroni", "absent")) && !move->cli->options.force)
+        if (failed && !(failed == -ERR_NOT_FOUND && probe->is_absent) && !move->cli->options.force)
             return err_set(err, ERR_REFUSED,
                            "%s does not say whether it has been promoted. Start its host, or use --force if you are "
                            "sure that it is no primary",
@@ -134,10 +133,9 @@ int server_check_sole_primary(struct move *move, struct err *err)
 
 static int server_start(struct move *move, struct err *err)
 {
-    const char *data = move_fact(move, "data_directory");
+    const char *data = move->record.data_directory;
     const struct path log = our_file_path(OUR_FILE_SERVER_LOG, data);
-    const char *const *directories =
-        ROOT_WORDS_OF(move_fact(move, "bindir"), data, move_fact(move, "config_directory"));
+    const char *const *directories = ROOT_WORDS_OF(move->record.bindir, data, move->record.config_directory);
 
     say(SAY_NOTICE, "starting PostgreSQL as a %s", server_is_standby(move) ? "standby" : "primary");
     if (root_ask(ROOT_MOVE_SERVER, directories, NULL, NULL, NULL) < 0)
@@ -150,7 +148,7 @@ int server_ensure(struct move *move, struct err *err)
 {
     struct postmaster_file server;
 
-    if (system_server_runs(move_fact(move, "data_directory"), &server))
+    if (system_server_runs(move->record.data_directory, &server))
         return 0;
     int failed = server_is_standby(move) ? 0 : server_check_sole_primary(move, err);
     return failed ? failed : server_start(move, err);

@@ -1,9 +1,11 @@
 /*
- * service.c - lists what PostgreSQL has from Patroni's unit, and loses when raftmgrd next starts it. It only computes.
+ * service.c - lists what PostgreSQL has from Patroni's unit, and loses when raftmgrd next starts it.
  *
  * A variable or directive is left out only if it is known to concern Patroni alone, or if raftmgrd's unit has it too.
  */
 #include "cli/patroni/move.h"
+
+#include <unistd.h>
 
 #include "base/file.h"
 
@@ -63,7 +65,7 @@ static void service_list_variable(struct move *move, const char *pair)
     size_t length = strcspn(pair, "=");
     const struct path name = text_of("%.*s", (int)length, pair);
     const char *value = pair + length + (pair[length] != '\0');
-    const char *next = json_string_value(json_object_get(pick(move->unit, "next_variables"), name.text));
+    const char *next = json_string_value(json_object_get(move->next_unit.variables, name.text));
 
     if (move_matches(OWN_VARIABLES, name.text) || service_variable_is_idle(move, name.text, value))
         return;
@@ -78,7 +80,7 @@ static void service_list_variable(struct move *move, const char *pair)
 static void service_list_directive(struct move *move, const char *name)
 {
     const json_t *value = json_object_get(move->unit, name);
-    const json_t *next = json_object_get(pick(move->unit, "next_unit"), name);
+    const json_t *next = json_object_get(move->next_unit.properties, name);
     bool is_shown = value && move_matches(SHOWN_DIRECTIVES, name);
 
     /* systemd shows the same placeholder for all values that it cannot print. */
@@ -91,15 +93,15 @@ static void service_list_directive(struct move *move, const char *name)
 /* Whether a property of raftmgrd's unit, such as After, lists this unit. */
 static bool service_next_lists(const struct move *move, const char *property, const char *unit)
 {
-    return strstr(text_of(" %s ", pick_text(pick(move->unit, "next_unit"), property)).text, text_of(" %s ", unit).text);
+    return strstr(text_of(" %s ", pick_text(move->next_unit.properties, property)).text, text_of(" %s ", unit).text);
 }
 
 static void service_list_dependencies(struct move *move)
 {
     struct path list = text_of("%s", pick_text(move->unit, "After"));
 
-    EACH_ITEM (item, pick(move->unit, "starts_alone")) {
-        const char *unit = pick_text(item, "");
+    EACH (item, move->next_unit.not_started) {
+        const char *unit = *item;
         report_setting(move, "unit", text_of("Wants=%s", unit).text, FATE_LOST,
                        move_matches(STORES, unit) ? NULL : "unit",
                        "only Patroni's unit starts it at a boot: enable it, or add it to raftmgrd's unit");
@@ -111,14 +113,26 @@ static void service_list_dependencies(struct move *move)
             report_setting(move, "unit", text_of("After=%s", unit).text, FATE_LOST, NULL, ADD_IT);
 }
 
+/* Patroni's user reads the unit's files here, and root may have closed one that has a password. */
+static void service_list_closed_files(struct move *move)
+{
+    struct path list = text_of("%s %s", pick_text(move->unit, "FragmentPath"), pick_text(move->unit, "DropInPaths"));
+
+    for (char *rest = list.text, *file; (file = strsep(&rest, " "));)
+        if (file[0] && access(file, R_OK) < 0)
+            report_setting(move, "unit", file, FATE_LOST, NULL,
+                           "Patroni's user cannot read it, so compare its directives with raftmgrd's unit yourself");
+}
+
 void service_list_losses(struct move *move)
 {
     EACH_ITEM (pair, move->environment)
         service_list_variable(move, pick_text(pair, ""));
     EACH_ITEM (directive, pick(move->unit, "directives"))
         service_list_directive(move, pick_text(directive, ""));
-    if (pick_flag(move->unit, "other_group"))
+    if (move->next_unit.has_other_group)
         report_setting(move, "unit", text_of("Group=%s", pick_text(move->unit, "Group")).text, FATE_LOST, "unit",
                        ADD_IT);
     service_list_dependencies(move);
+    service_list_closed_files(move);
 }

@@ -49,7 +49,7 @@ static bool settings_is_plain_copy(const json_t *server, const char *method)
 /* Finds the rule for the list of clone methods, and for the sections that describe them under names of their own. */
 static bool settings_judge_method(const struct move *move, const char *key, struct rule *ret)
 {
-    const json_t *server = pick(move->seen, "config.postgresql");
+    const json_t *server = pick(move->seen.config, "postgresql");
     const json_t *methods =
         pick(server, pick(server, "create_replica_methods") ? "create_replica_methods" : "create_replica_method");
     bool is_list = move_matches("postgresql.create_replica_method?(s)", key);
@@ -70,22 +70,22 @@ static bool settings_judge_method(const struct move *move, const char *key, stru
 }
 
 /* Whether the section of this key also has a member with that name. */
-static bool settings_has_beside(const struct move *move, const char *part, const char *key, const char *name)
+static bool settings_has_beside(const json_t *part, const char *key, const char *name)
 {
-    return pick(move->seen, text_of("%s.%.*s.%s", part, (int)(strrchr(key, '.') - key), key, name).text) != NULL;
+    return pick(part, text_of("%.*s.%s", (int)(strrchr(key, '.') - key), key, name).text) != NULL;
 }
 
 /* Patroni takes recovery_conf as a whole from one place: its parameters, the local file or the dynamic settings. */
 static bool settings_is_replaced(const struct move *move, const char *key)
 {
-    return move_matches("postgresql.recovery_conf.*", key) && !pick(move->seen, text_of("config.%s", key).text);
+    return move_matches("postgresql.recovery_conf.*", key) && !pick(move->seen.config, key);
 }
 
 /* Whether this key declares a permanent slot with the name of a member's slot. */
 static bool settings_is_member_slot(const struct move *move, const char *key)
 {
-    EACH_ITEM (member, pick(move->record, "plan.members"))
-        if (move_matches(text_of("?(permanent_?(replication_))slots.%s?(.*)", pick_text(member, "slot")).text, key))
+    EACH (member, move->record.plan.members)
+        if (move_matches(text_of("?(permanent_?(replication_))slots.%s?(.*)", member->slot).text, key))
             return true;
     return false;
 }
@@ -93,7 +93,7 @@ static bool settings_is_member_slot(const struct move *move, const char *key)
 /* A health check can select by a tag of the operator's own even if that is false or 0. */
 static bool settings_is_off(const struct move *move, const char *key, const json_t *value)
 {
-    const json_t *mode = pick(move->seen, "config.watchdog.mode");
+    const json_t *mode = pick(move->seen.config, "watchdog.mode");
 
     if (move_matches("tags.!(clonefrom|nostream|sync_priority)", key))
         return json_is_null(value);
@@ -106,11 +106,11 @@ static struct rule settings_judge(const struct move *move, enum where where, con
 
     if (settings_judge_method(move, key, &rule))
         return rule;
-    if (!rule.keys && move_matches("postgresql.*.*", key) && settings_has_beside(move, "config", key, "command"))
+    if (!rule.keys && move_matches("postgresql.*.*", key) && settings_has_beside(move->seen.config, key, "command"))
         return settings_unneeded("create_replica_methods does not list this method");
     if (!rule.keys)
         return rule;
-    if (move_matches("*slots.*.*", key) && settings_has_beside(move, "dynamic", key, "plugin"))
+    if (move_matches("*slots.*.*", key) && settings_has_beside(move->seen.cluster.dynamic, key, "plugin"))
         return (struct rule){ .fate = FATE_LOST, .text = "the slot stays, but raftmgr copies only failover slots" };
     if (!(rule.where & where) || settings_is_replaced(move, key))
         return settings_unneeded("Patroni ignores it in this place");
@@ -153,25 +153,23 @@ static void settings_lose(struct move *move, const char *name, const char *text)
 /* Lists the losses that follow from several settings, or from the state of the server. */
 static void settings_list_effects(struct move *move)
 {
-    const json_t *server = pick(move->server, "settings");
-    bool has_mode = pick_flag(move->seen, "dynamic.synchronous_mode");
-    bool strict = pick_is(move->record, "plan.durability", "strict");
+    const struct patroni_server *server = &move->server;
+    bool has_mode = pick_flag(move->seen.cluster.dynamic, "synchronous_mode");
+    bool strict = move_is(move->record.plan.durability, "strict");
 
-    if (move_matches("require?(d)", pick_text(move->seen, "config.watchdog.mode")) ||
-        pick_flag(move->record, "has_watchdog"))
+    if (move_matches("require?(d)", pick_text(move->seen.config, "watchdog.mode")) || move->record.has_watchdog)
         settings_lose(move, "watchdog", settings_find_rule("watchdog.mode").text);
     if (strict && !has_mode)
         settings_lose(move, "synchronous_standby_names",
                       "commits keep waiting, but for any standby without nosync, and for no other program");
-    if (strict && has_mode && pick_number(move->record, "plan.synchronous_count", 1) > 1)
+    if (strict && has_mode && move->record.plan.synchronous_count > 1)
         settings_lose(move, "synchronous_node_count",
                       "strict commits wait for all of this number, whereas Patroni continues with one standby");
-    if ((strict || has_mode) && move_matches("@(off|local)", pick_text(server, "synchronous_commit")))
+    if ((strict || has_mode) && move_matches("@(off|local)", server->synchronous_commit))
         settings_lose(move, "synchronous_commit", "raftmgr turns it on; set it for a role or a database instead");
-    if (pick_number(server, "server_version_num", 0) < 140000 &&
-        pick_flag(move->seen, "config.postgresql.recovery_conf.restore_command"))
+    if (server->server_version_num < 140000 && pick_flag(move->seen.config, "postgresql.recovery_conf.restore_command"))
         settings_lose(move, "restore_command", "with PostgreSQL 13, raftmgr uses it only for rewinds");
-    if (!pick_flag(server, "logging_collector") && strstr(pick_text(server, "log_destination"), "stderr"))
+    if (!server->logging_collector && strstr(server->log_destination, "stderr"))
         report_setting(move, "server", "log", FATE_LOST, NULL,
                        "it moves from Patroni's output to raftmgr-server.log in the data directory, which nothing "
                        "rotates: set server_log_file or logging_collector");
@@ -180,16 +178,14 @@ static void settings_list_effects(struct move *move)
 /* The guide's last step restarts the servers, and ends with a switchover. */
 static void settings_list_logical_slots(struct move *move)
 {
-    const json_t *server = pick(move->server, "settings");
-    const char *remedy = pick_number(server, "server_version_num", 0) / 10000 >= FAILOVER_SLOTS_MAJOR
-                             ? "convert it"
-                             : "load " SLOTS_EXTENSION;
+    const struct patroni_server *server = &move->server;
+    const char *remedy =
+        server->server_version_num / 10000 >= FAILOVER_SLOTS_MAJOR ? "convert it" : "load " SLOTS_EXTENSION;
 
-    EACH_ITEM (slot, pick(move->server, "slots"))
-        if (pick_is(slot, "slot_type", "logical") && !pick_flag(slot, "failover") && !pick_flag(slot, "temporary") &&
-            !strstr(pick_text(server, "shared_preload_libraries"), SLOTS_EXTENSION))
-            report_setting(move, "server", text_of("slot %s", pick_text(slot, "slot_name")).text, FATE_LOST,
-                           "logical_slots",
+    EACH (slot, move->server.slots)
+        if (move_is(slot->slot_type, "logical") && !slot->failover && !slot->temporary &&
+            !strstr(server->shared_preload_libraries, SLOTS_EXTENSION))
+            report_setting(move, "server", text_of("slot %s", slot->slot_name).text, FATE_LOST, "logical_slots",
                            text_of("a failover or switchover loses it, and so does \"rmctl restart --all\", until you "
                                    "%s: see logical-replication.md",
                                    remedy)
@@ -198,8 +194,8 @@ static void settings_list_logical_slots(struct move *move)
 
 void settings_classify(struct move *move)
 {
-    settings_walk(move, LOCAL, "", pick(move->seen, "local"));
-    settings_walk(move, DYNAMIC, "", pick(move->seen, "dynamic"));
+    settings_walk(move, LOCAL, "", move->seen.local);
+    settings_walk(move, DYNAMIC, "", move->seen.cluster.dynamic);
     service_list_losses(move);
     settings_list_effects(move);
     settings_list_logical_slots(move);

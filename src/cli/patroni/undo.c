@@ -18,8 +18,7 @@
 /* A primary that was added after the move has no Patroni, so it must hand its role to a member that has one. */
 static int undo_refuse_new_primary(const struct move *move, const struct status *status, struct err *err)
 {
-    return err_advise(err, ERR_REFUSED,
-                      advice_anywhere("rmctl switchover %s", shell_word(move_fact(move, "name")).text),
+    return err_advise(err, ERR_REFUSED, advice_anywhere("rmctl switchover %s", shell_word(move->record.name).text),
                       "Patroni does not know the primary %s, which must be removed before the way back. To make this "
                       "node the primary, run",
                       status->primary.node_name);
@@ -32,26 +31,42 @@ static int undo_find_role(struct move *move, struct err *err)
 
     if (status_ask(move->cli, &status, hint, err) < 0 || !status_own_member(&status)->given)
         return move_wait_for(move, "raftmgrd to know the cluster");
-    if (status.source.given || !pick_is(move->record, "system_identifier", status.cluster.system_identifier) ||
-        !file_is_same(move->cli->settings.data_directory, move_fact(move, "data_directory")))
+    if (status.source.given || !move_is(move->record.system_identifier, status.cluster.system_identifier) ||
+        !file_is_same(move->cli->settings.data_directory, move->record.data_directory))
         return err_set(err, ERR_REFUSED,
                        "Patroni's configuration does not fit after an upgrade, a restore or a demotion of the cluster");
-    if (status.primary.node_name[0] && !move_member(move, status.primary.node_name) &&
+    if (status.primary.node_name[0] && !move_member(move, status.primary.node_name)->given &&
         !(move->cli->options.force && status.paused))
         return undo_refuse_new_primary(move, &status, err);
     (void)text_copy(move->primary, sizeof move->primary, status.primary.node_name);
     if (move->cli->options.force && !status.paused && !status_own_member(&status)->is_primary)
         return err_set(err, ERR_REFUSED, "raftmgr still manages the primary, which must return to Patroni first");
-    pick_put(move->record, "was_primary", json_boolean(status_own_member(&status)->is_primary));
+    move->record.was_primary = status_own_member(&status)->is_primary;
     return 0;
 }
 
-/* Also notes the synchronous standbys, and the members that must return before Patroni is resumed. One that was
- * removed after the move need not. */
+/* Notes the synchronous standbys, and the members that must return before Patroni is resumed. One that was removed
+ * after the move need not. */
+static void undo_note_members(struct move *move, const struct status *status)
+{
+    struct move_plan *plan = &move->record.plan;
+    size_t kept = 0;
+
+    for (size_t i = 0; i < plan->members.count; i++)
+        if (move_record_step(&move->record) < MOVE_DONE ||
+            move_record_has_moved(status->json, plan->members.at[i].name))
+            plan->members.at[kept++] = plan->members.at[i];
+    plan->members.at[kept] = plan->members.at[plan->members.count];
+    plan->members.count = kept;
+    move->record.voters.count = 0;
+    EACH (member, status->members)
+        if (member->synchronous && member->streaming)
+            facts_add_text(&move->store, &move->record.voters, member->node_name);
+}
+
 static int undo_find_settled(struct move *move, struct err *err)
 {
     AUTO(status) status = { 0 };
-    json_auto_t *members = json_array();
     char hint[HINT_SIZE];
 
     int failed = status_ask(move->cli, &status, move->cli->hint, err);
@@ -62,21 +77,14 @@ static int undo_find_settled(struct move *move, struct err *err)
     if (!status_own_member(&status)->is_primary)
         return err_set(err, ERR_REFUSED, "%s is the primary now, and must return first", status.primary.node_name);
     EACH (member, status.members)
-        if (member->is_data && !move_member(move, member->node_name))
+        if (member->is_data && !move_member(move, member->node_name)->given)
             return err_set(err, ERR_REFUSED, "Patroni does not know the node %s: remove it first", member->node_name);
     /* raftmgrd starts no server in a pause, which an interrupted command may have left. */
     if (status_own_member(&status)->runs_as_primary
             ? detach_check_standbys(&status, move->cli->settings.node_id, hint, NULL) < 0
             : !status.paused || strcmp(status_own_member(&status)->pg, "stopped") != 0)
         return move_wait_for(move, "the primary to accept writes, and all standbys to stream");
-    EACH_ITEM (member, pick(move->record, "plan.members"))
-        if (move_record_step(move->record) < MOVE_DONE || move_record_has_moved(status.json, pick_text(member, "name")))
-            (void)json_array_append(members, member);
-    pick_put(pick(move->record, "plan"), "members", json_incref(members));
-    pick_put(move->record, "voters", json_array());
-    EACH (member, status.members)
-        if (member->synchronous && member->streaming)
-            (void)json_array_append_new(pick(move->record, "voters"), json_string(member->node_name));
+    undo_note_members(move, &status);
     return 0;
 }
 
@@ -107,7 +115,7 @@ static int undo_find_primary_returned(struct move *move, struct err *err)
     if (process_ask(move, NULL, err) < 0)
         return move_wait_for(move, "Patroni: %s", err->text);
     int result = gate_primary_has_returned(move, err);
-    if (result == MOVE_WAITS && move_record_step(move->record) <= MOVE_REGISTER)
+    if (result == MOVE_WAITS && move_record_step(&move->record) <= MOVE_REGISTER)
         lost_mention_leader(move);
     return result;
 }
@@ -116,7 +124,7 @@ static int undo_find_primary_returned(struct move *move, struct err *err)
  */
 static int undo_check_losses(struct move *move, struct err *err)
 {
-    return move->patroni || move_record_step(move->record) <= MOVE_START ? 0 : leave_check(move, err);
+    return move->patroni || move_record_step(&move->record) <= MOVE_START ? 0 : leave_check(move, err);
 }
 
 static int undo_leave_as_standby(struct move *move, struct err *err)
@@ -135,28 +143,28 @@ static int undo_leave_as_standby(struct move *move, struct err *err)
 static int undo_leave(struct move *move, struct err *err)
 {
     bool has_config = file_exists(host_cluster_config(move->cli->cluster).text);
-    json_auto_t *unit = unit_read(move_fact(move, "unit"));
+    json_auto_t *unit = unit_read(move->record.unit);
 
-    if (!pick_is(unit, "LoadState", "loaded") || !file_exists(move_fact(move, "file")))
+    if (!pick_is(unit, "LoadState", "loaded") || !file_exists(move->record.file))
         return err_set(err, ERR_REFUSED, "Patroni cannot start: %s is masked or missing, or '%s' is missing",
-                       move_fact(move, "unit"), move_fact(move, "file"));
+                       move->record.unit, move->record.file);
     move->tries_store = !move->cli->options.force;
     int failed = process_ask(move, NULL, err);
     move->tries_store = false;
-    if (!failed && !move->cli->options.force && pick_flag(move->seen, "hides_store"))
+    if (!failed && !move->cli->options.force && move->seen.hides_store)
         say(SAY_WARNING, "it is not known whether Patroni can reach its store: a variable for it cannot be read");
     if (!failed && has_config)
         failed = move_load_settings(move, err);
     bool is_member = has_config && move_is_member(move);
-    pick_put(move->record, "was_member", json_boolean(is_member));
-    pick_put(move->record, "was_primary", json_boolean(!is_member && !server_is_standby(move)));
+    move->record.was_member = is_member;
+    move->record.was_primary = !is_member && !server_is_standby(move);
     /* A standby's daemon may have no majority left by the time that the primary has returned. */
     if (!failed && is_member && gate_primary_has_returned(move, err) != 0) {
         failed = move->cli->options.dry_run ? 0 : system_control_daemon("start", err);
         if (!failed)
             failed = move_await(move, undo_find_role, err);
     }
-    if (failed || !pick_flag(move->record, "was_primary"))
+    if (failed || !move->record.was_primary)
         return failed ? failed : undo_leave_as_standby(move, err);
     return is_member ? undo_leave_as_primary(move, err) : undo_check_losses(move, err);
 }
@@ -180,8 +188,8 @@ static void undo_name_voters(struct move *move)
 {
     struct err problem = { 0 };
 
-    if (!pick_flag(move->record, "was_primary") || !pick_flag(move->record, "voters") ||
-        (pick_flag(move->seen, "next.is_whole") && !pick_flag(move->seen, "next.needs_voters")))
+    if (!move->record.was_primary || move->record.voters.count == 0 ||
+        (move->seen.next.is_whole && !move->seen.next.needs_voters))
         return;
     move->names_voters = true;
     if (process_ask(move, NULL, &problem) < 0)
@@ -202,7 +210,7 @@ static int undo_find_patroni(struct move *move, struct err *err)
 {
     if (process_find(move, err) < 0 || (move->patroni && process_ask(move, NULL, err) < 0))
         return move_wait_for(move, "Patroni: %s", err->text);
-    if (!move->patroni || pick_flag(move->seen, "silent"))
+    if (!move->patroni || move->seen.silent[0])
         return move_wait_for(move, "Patroni to start, and to reach its store");
     return 0;
 }
@@ -212,10 +220,10 @@ static int undo_find_leader(struct move *move, struct err *err)
     struct postmaster_file server;
     int failed = undo_find_patroni(move, err);
 
-    if (!failed && system_server_runs(move_fact(move, "data_directory"), &server) && server.status == POSTMASTER_READY)
+    if (!failed && system_server_runs(move->record.data_directory, &server) && server.status == POSTMASTER_READY)
         failed = gate_server_is_noticed(move, err);
-    EACH_ITEM (probe, pick(move->seen, "members"))
-        if (pick_flag(probe, "leads"))
+    EACH (probe, move->seen.probes)
+        if (probe->leads)
             return failed;
     return failed ? failed : move_wait_for(move, "Patroni to make the primary its leader");
 }
@@ -223,16 +231,14 @@ static int undo_find_leader(struct move *move, struct err *err)
 /* Tells the other hosts that they may return. A plan with another ID belongs to a later move, and stays. */
 static int undo_announce(struct move *move, struct err *err)
 {
-    bool cancels =
-        pick_flag(move->record, "was_primary") || (move_leads(move) && !pick_flag(move->record, "was_member"));
+    bool cancels = move->record.was_primary || (move_leads(move) && !move->record.was_member);
 
-    if (!cancels ||
-        (pick(move->seen, SEEN_PLAN ".id") && !pick_is(move->seen, SEEN_PLAN ".id", move_fact(move, "plan.id"))))
+    if (!cancels || (move->seen.cluster.plan.given && !move_plan_is_published(move)))
         return 0;
-    json_t *plan = json_deep_copy(pick(move->record, "plan"));
-    pick_put(plan, "returning", json_true());
-    int failed = process_ask(move, json_pack("[{s:b, s:o}]", "pause", true, PLAN_KEY, plan), err);
-    if (failed == -ERR_REFUSED && pick(move->seen, "config.raft"))
+    struct move_plan plan = move->record.plan;
+    plan.returning = true;
+    int failed = process_ask(move, json_pack("[{s:b, s:o}]", "pause", true, PLAN_KEY, move_plan_encode(&plan)), err);
+    if (failed == -ERR_REFUSED && pick(move->seen.config, "raft"))
         return move_wait_for(move, "a majority of Patroni's Raft store: use --undo --force on the standbys");
     return failed;
 }
@@ -240,10 +246,10 @@ static int undo_announce(struct move *move, struct err *err)
 /* Whether this standby, or with `all` each one, streams with Patroni's role. */
 static int undo_find_streams(struct move *move, bool all)
 {
-    EACH_ITEM (member, pick(move->record, "plan.members")) {
-        const char *name = pick_text(member, "name");
-        const json_t *probe = pick_row(pick(move->seen, "members"), "name", name);
-        if ((all ? pick_is(probe, "patroni", "answers") : move_is_self(move, member)) && !pick_flag(probe, "primary") &&
+    EACH (member, move->record.plan.members) {
+        const char *name = member->name;
+        const struct patroni_probe *probe = move_probe(move, name);
+        if ((all ? probe->answers : move_is_self(move, member->name)) && !probe->primary &&
             !gate_member_streams(move, name))
             return move_wait_for(move, "%s", name);
     }
@@ -270,7 +276,7 @@ static void undo_check_streams(struct move *move, bool all)
 /* Whichever host returns last resumes Patroni. */
 static int undo_conclude(struct move *move, struct err *err)
 {
-    bool stays_paused = pick_flag(move->record, "plan.was_paused");
+    bool stays_paused = move->record.plan.was_paused;
 
     int failed = gate_all_have_returned(move, err);
     if (failed == MOVE_WAITS) {
@@ -295,12 +301,12 @@ static int undo_conclude(struct move *move, struct err *err)
 static int undo_resume(struct move *move, struct err *err)
 {
     struct postmaster_file server;
-    bool ran = system_server_runs(move_fact(move, "data_directory"), &server); /* a later stop is Patroni's own */
+    bool ran = system_server_runs(move->record.data_directory, &server); /* a later stop is Patroni's own */
 
     int failed = unit_start(err);
     if (!failed)
         failed = move_await(move, undo_find_patroni, err);
-    if (!failed && !ran && pick_flag(move->seen, "dynamic.pause"))
+    if (!failed && !ran && move->seen.cluster.paused)
         undo_start_server(move);
     if (!failed) /* only the running Patroni's environment may have the store's password */
         undo_name_voters(move);
@@ -311,7 +317,7 @@ static int undo_resume(struct move *move, struct err *err)
     if (failed)
         return failed;
     say(SAY_NOTICE, "Patroni manages this server again");
-    return pick(move->seen, SEEN_PLAN ".id") ? undo_conclude(move, err) : 0;
+    return move->seen.cluster.plan.given ? undo_conclude(move, err) : 0;
 }
 
 int undo_run(struct move *move, struct err *err)
@@ -321,23 +327,23 @@ int undo_run(struct move *move, struct err *err)
         [MOVE_RETURN] = undo_return,
         [MOVE_RESUME] = undo_resume,
     };
-    enum move_step step = move_record_step(move->record);
+    enum move_step step = move_record_step(&move->record);
 
     int failed = process_find(move, err);
     if (!failed && step < MOVE_RELEASE)
         failed = undo_leave(move, err);
     if (!failed && move->cli->options.dry_run)
         say(SAY_NOTICE, "this host can return to Patroni, %s",
-            pick_flag(move->record, "was_primary") ? "and must be the first" : "after the primary's host");
+            move->record.was_primary ? "and must be the first" : "after the primary's host");
     if (failed || move->cli->options.dry_run)
         return failed;
     failed = system_control_daemon("disable", err);
     for (step = step < MOVE_RELEASE ? MOVE_RELEASE : step; !failed && step < MOVE_STEPS; step++) {
-        failed = move_record_write(move->record, step, err);
+        failed = move_record_write(&move->record, step, err);
         if (!failed)
             failed = steps[step](move, err);
     }
-    if (!failed && pick_flag(move->record, "was_member"))
+    if (!failed && move->record.was_member)
         say(SAY_HINT, "restart this server with patronictl at a quiet time, and before you remove raftmgr's package");
     return failed ? failed : move_record_remove(err);
 }

@@ -7,6 +7,23 @@
 #include "base/file.h"
 #include "cli/rights/rights.h"
 
+/* A directive need not have a property of its name, as CPUQuota has none. */
+void unit_list_directives(char *text, json_t *names)
+{
+    bool continues = false;
+
+    for (char *line; (line = strsep(&text, "\n"));) {
+        line += strspn(line, " \t");
+        if (line[0] == '#' || line[0] == ';')
+            continue;
+        bool is_directive = !continues && move_matches("+([[:alnum:]-])*([ \t])=*", line);
+        continues = move_matches("*\\\\", line);
+        line[strcspn(line, " \t=")] = '\0';
+        if (is_directive && !pick_row(names, "", line))
+            (void)json_array_append_new(names, json_string(line));
+    }
+}
+
 json_t *unit_read(const char *unit)
 {
     json_t *properties = json_pack("{s:[]}", "directives");
@@ -21,17 +38,13 @@ json_t *unit_read(const char *unit)
             pick_put_text(properties, name, line);
     }
     rest = system_read((const char *const[]){ "systemctl", "cat", "--", unit, NULL }, &files);
-    for (char *line; (line = strsep(&rest, "\n"));) {
-        const char *name = strsep(&line, "=");
-        if (line && json_object_get(properties, name) && !pick_row(directives, "", name))
-            (void)json_array_append_new(directives, json_string(name));
-    }
+    unit_list_directives(rest, directives);
     return properties;
 }
 
 static struct path unit_block_path(const struct move *move)
 {
-    return path_of(SYSTEM_UNITS "/%s.d/" MOVE_DROP_IN, move_fact(move, "unit"));
+    return path_of(SYSTEM_UNITS "/%s.d/" MOVE_DROP_IN, move->record.unit);
 }
 
 bool unit_is_blocked(const struct move *move)
@@ -50,7 +63,7 @@ int unit_block(struct move *move, struct err *err)
 
     if (failed)
         return failed;
-    json_auto_t *loaded = unit_read(move_fact(move, "unit"));
+    json_auto_t *loaded = unit_read(move->record.unit);
     if (!strstr(pick_text(loaded, "DropInPaths"), MOVE_DROP_IN) || !pick_is(loaded, "KillMode", "process"))
         return err_set(err, ERR_COMMAND, "'%s' has not taken effect", unit_block_path(move).text);
     return 0;

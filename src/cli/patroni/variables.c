@@ -124,9 +124,9 @@ json_t *variables_of_next_server(const struct move *move)
     variables_add_unit(host_cluster_unit(move->cli->cluster, "raftmgrd").text, variables);
     for (size_t i = 0; i < ARRAY_LEN(withheld); i++)
         (void)json_object_del(variables, withheld[i]);
-    (void)ini_load(path_of("%s/environment", move_fact(move, "config_directory")).text, variables_take_entry, variables,
+    (void)ini_load(path_of("%s/environment", move->record.config_directory).text, variables_take_entry, variables,
                    NULL);
-    pick_put_text(variables, "PGDATA", move_fact(move, "data_directory"));
+    pick_put_text(variables, "PGDATA", move->record.data_directory);
     return variables;
 }
 
@@ -137,9 +137,9 @@ json_t *variables_of_next_patroni(const struct move *move)
     const char *name;
     json_t *value;
 
-    EACH_ITEM (pair, pick(move->record, "environment"))
-        variables_put_pair(variables, pick_text(pair, ""));
-    variables_add_unit(move_fact(move, "unit"), variables);
+    EACH (pair, move->record.environment)
+        variables_put_pair(variables, *pair);
+    variables_add_unit(move->record.unit, variables);
     json_object_foreach (variables, name, value)
         (void)json_array_append_new(pairs, json_sprintf("%s=%s", name, json_string_value(value)));
     return pairs;
