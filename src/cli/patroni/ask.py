@@ -129,13 +129,12 @@ def needs_voters(dynamic: Json) -> bool:
 
 
 def name_voters(store: Any, name: str, voters: List[str]) -> None:
-    """Writes the key /sync as Patroni's leader does, unless a Patroni of another host has returned."""
+    """Writes the key /sync as Patroni's leader does, unless that leader has other members again. The lock may still name
+    the leader from before the move, so it does not count."""
     for _ in range(CONFLICTS_MAX):
         cluster = store.get_cluster()
         dynamic = cluster.config.data if cluster.config else {}
-        if not needs_voters(dynamic) or (cluster.leader and cluster.leader.name != name):
-            return
-        if cluster.sync.leader == name and any(member.name != name for member in cluster.members):
+        if not needs_voters(dynamic) or (cluster.sync.leader == name and any(row.name != name for row in cluster.members)):
             return
         spare = len(voters) - int(dynamic.get("synchronous_node_count") or 1)
         quorum = max(spare, 0) if str(dynamic["synchronous_mode"]).lower() == "quorum" else 0

@@ -191,6 +191,9 @@ static void undo_name_voters(struct move *move)
     if (!move->record.was_primary || move->record.voters.count == 0 ||
         (move->seen.next.is_whole && !move->seen.next.needs_voters))
         return;
+    EACH (probe, move->seen.probes)
+        if (probe->leads && !move_is_self(move, probe->name))
+            return;
     move->names_voters = true;
     if (process_ask(move, NULL, &problem) < 0)
         say(SAY_WARNING, "commits may wait until a standby has returned: %s", problem.text);
