@@ -3,6 +3,7 @@
 
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/file.h"
 #include "base/memory.h"
 #include "base/text.h"
@@ -14,6 +15,8 @@
 #include "cli/setup/register.h"
 #include "pg/actions/prepare.h"
 #include "pg/patroni_server.h"
+
+#define SWITCHOVER_US INT64_C(5000000)
 
 /* -- before the steps --------------------------------------------------------------------------------------------- */
 
@@ -145,11 +148,21 @@ static int forward_print_invitation(struct move *move, struct err *err)
 /* Also starts a server that has crashed during a wait, which neither a paused Patroni nor raftmgrd would do. */
 static int forward_keep_up(struct move *move, struct err *err)
 {
-    int failed = forward_publish(move, err);
+    int64_t asked_us = clock_boot_us();
+    struct postmaster_file server;
 
+    int failed = forward_publish(move, err);
     lost_mention_leader(move);
-    if (failed || move_is_member(move))
+    if (failed || move_is_member(move) || system_server_runs(move->record.data_directory, &server)) {
+        move->stopped_us = 0;
         return failed;
+    }
+    if (!move->stopped_us)
+        move->stopped_us = clock_boot_us();
+    /* Patroni also stops its primary for a switchover, even in a pause. The new leader shows in the plan's gate soon.
+     */
+    if (!server_is_standby(move) && asked_us - move->stopped_us < SWITCHOVER_US)
+        return move_wait_for(move, "PostgreSQL, which has stopped on this host");
     failed = server_ensure(move, err);
     return failed == -ERR_REFUSED ? move_wait_for(move, "PostgreSQL, which stays stopped: %s", err->text) : failed;
 }

@@ -36,6 +36,7 @@ struct move {
     json_t *environment; /* of Patroni's process, if this command has seen it */
     pid_t patroni;       /* 0: it does not run */
     bool has_started_server;
+    int64_t stopped_us; /* when a wait first found the server stopped; 0: it runs */
     bool has_warned_of_leader;
     bool tries_store;  /* process_ask() fails if neither a Patroni nor its store answers */
     bool names_voters; /* process_ask() gives Patroni's store the record's synchronous standbys */
