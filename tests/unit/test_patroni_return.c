@@ -73,7 +73,7 @@ static void names_edits(void)
         { "postgresql.conf", SETTINGS, NEXT("'parameters': {'work_mem': '8MB'}"), "?", "? parameters" },
         { "postgresql.conf", SETTINGS "include 'own.conf'\n", "", "parameters", "? parameters" },
         { "postgresql.conf", "include 'base.conf'\njit = off\n", "", "parameters", "?" },
-        { "postgresql.conf", SETTINGS "work_mem = '\n", "", "unreadable", "unreadable" },
+        { "postgresql.conf", SETTINGS "work_mem = 'hidden\n", "", "?", "? ?" },
         { "postgresql.conf", SETTINGS "a.b = 1\n", NEXT(NOT_WHOLE), "? parameters", "? ?" },
         { "base.conf", "lock_timeout = 1s\n", "", "", "?" },
         { "raftmgr.postgresql.conf", "hot_standby_feedback = on\n", "", "", "?" },

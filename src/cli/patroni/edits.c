@@ -139,14 +139,20 @@ static int edits_read_text(const char *path, struct buf *ret, struct err *err)
 static int edits_read_present(const struct move *move, const char *config, json_t *state, struct err *err)
 {
     json_t *parameters = pick(state, "parameters");
+
+    int failed = edits_read_parameters(edits_path(move, "postgresql.conf").text, "*", parameters, err);
+    if (!failed)
+        failed = edits_read_parameters(edits_auto_path(move).text, "*", parameters, err);
+    return failed ? failed : edits_read_parameters(config, RECOVERY_COMMANDS, parameters, err);
+}
+
+static int edits_read_lines(const struct move *move, json_t *state, struct err *err)
+{
     AUTO(buf) hba = { 0 };
     AUTO(buf) ident = { 0 };
     AUTO(buf) passwords = { 0 };
 
-    if (edits_read_parameters(edits_path(move, "postgresql.conf").text, "*", parameters, err) < 0 ||
-        edits_read_parameters(edits_auto_path(move).text, "*", parameters, err) < 0 ||
-        edits_read_parameters(config, RECOVERY_COMMANDS, parameters, err) < 0 ||
-        edits_read_text(edits_path(move, "pg_hba.conf").text, &hba, err) < 0 ||
+    if (edits_read_text(edits_path(move, "pg_hba.conf").text, &hba, err) < 0 ||
         edits_read_text(edits_path(move, "pg_ident.conf").text, &ident, err) < 0 ||
         edits_read_text(move->seen.next.pgpass, &passwords, err) < 0)
         return -(int)err->code;
@@ -166,8 +172,6 @@ static int edits_read_next(const struct move *move, json_t *state, struct err *e
     int failed = edits_read_parameters(move->seen.next.base, "*", parameters, err);
     json_object_foreach (move->seen.next.parameters, name, value)
         edits_put_parameter(parameters, name, pick_text(value, ""));
-    edits_put_rules(move->seen.next.pg_hba, pick(state, "pg_hba"), pick(state, "pg_hba"));
-    edits_put_rules(move->seen.next.pg_ident, pick(state, "pg_ident"), pick(state, "pg_ident"));
     return failed ? failed
                   : edits_read_parameters(edits_auto_path(move).text, "!(" BEATS_ALTER_SYSTEM ")", parameters, err);
 }
@@ -182,7 +186,7 @@ int edits_store(const struct move *move, const char *config, const char *path, s
     json_auto_t *state = edits_new_state();
     struct err problem = { 0 };
 
-    if (edits_read_present(move, config, state, &problem) < 0) {
+    if (edits_read_present(move, config, state, &problem) < 0 || edits_read_lines(move, state, &problem) < 0) {
         say(SAY_WARNING, "the way back will not know what was edited after the move: %s", problem.text);
         return file_remove(path, err);
     }
@@ -289,17 +293,22 @@ void edits_find_losses(struct move *move, const char *config, const char *path)
                                  move->seen.next.is_whole };
     struct err problem = { 0 };
 
-    if (edits_read_present(move, config, now, &problem) < 0 || edits_read_next(move, next, &problem) < 0) {
-        report_loss(move, "unreadable", "it is not known what Patroni will overwrite: %s", problem.text);
-        return;
-    }
     if (!edits.then)
         report_loss(move, NULL,
                     "the move has not recorded PostgreSQL's files, so it is not known what you have edited");
     if (!edits.next_is_whole)
         report_loss(move, NULL,
                     "Patroni's dynamic configuration cannot be read, so it is not known what it will write");
-    edits_compare_parameters(&edits);
+    if (edits_read_present(move, config, now, &problem) < 0 || edits_read_next(move, next, &problem) < 0)
+        report_loss(move, NULL, "it is not known which parameters Patroni will overwrite: %s", problem.text);
+    else
+        edits_compare_parameters(&edits);
+    if (edits_read_lines(move, now, &problem) < 0) {
+        report_loss(move, NULL, "it is not known which rules and passwords Patroni will overwrite: %s", problem.text);
+        return;
+    }
+    edits_put_rules(move->seen.next.pg_hba, pick(next, "pg_hba"), pick(next, "pg_hba"));
+    edits_put_rules(move->seen.next.pg_ident, pick(next, "pg_ident"), pick(next, "pg_ident"));
     if (move->seen.next.pg_hba[0] || (!edits.next_is_whole && move->record.writes_hba)) {
         edits_compare_lines(&edits, "pg_hba", edits_path(move, "pg_hba.conf").text);
         edits_compare_shared_rules(&edits);
