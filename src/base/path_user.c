@@ -7,6 +7,7 @@
 #include <pwd.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 #include "base/file.h"
@@ -24,10 +25,12 @@ struct path_user {
 };
 
 /* In a sticky directory above the path, such as /tmp, nobody can replace an entry of root. */
-static void path_user_note_writer(struct path_user *user, const struct stat *found, bool is_last)
+static void path_user_note_writer(struct path_user *user, const char *path, const struct stat *found, bool is_last)
 {
     bool counts = S_ISDIR(found->st_mode) ? is_last || !(found->st_mode & S_ISVTX) : S_ISREG(found->st_mode);
-    bool by_all = found->st_mode & S_IWOTH;
+    /* With an access control list, the bits of the group limit what the users in that list may do. */
+    bool by_all = found->st_mode & S_IWOTH ||
+                  (counts && found->st_mode & S_IWGRP && lgetxattr(path, "system.posix_acl_access", NULL, 0) > 0);
 
     if (!counts || !(by_all || ((found->st_mode & S_IWGRP) && found->st_gid != 0)))
         return;
@@ -51,13 +54,13 @@ static struct path_user path_user_walk(const char *path)
         if (lstat(step.text, &found) < 0) {
             /* Whoever may write to the directory can make the missing entry. */
             if (lstat(path_of("%s/", done.text).text, &found) == 0)
-                path_user_note_writer(&user, &found, true);
+                path_user_note_writer(&user, path_of("%s/", done.text).text, &found, true);
             break;
         }
         user.owner = found.st_uid;
         if (user.owner != 0)
             break;
-        path_user_note_writer(&user, &found, !after[strspn(after, "/")]);
+        path_user_note_writer(&user, step.text, &found, !after[strspn(after, "/")]);
         const struct path target = S_ISLNK(found.st_mode) ? file_read_link(step.text) : (struct path){ "" };
         if (!S_ISLNK(found.st_mode))
             done = step;
@@ -72,6 +75,19 @@ static struct path_user path_user_walk(const char *path)
 uid_t path_user_find(const char *path)
 {
     return path_user_walk(path).owner;
+}
+
+/* Judges what it has opened, so that a link which changes meanwhile does not matter. */
+uid_t path_user_owner(const char *path)
+{
+    AUTO_FD place = open(path, O_PATH | O_CLOEXEC);
+    struct stat found;
+
+    if (place < 0 || fstat(place, &found) < 0 || found.st_uid == 0)
+        return 0;
+    uid_t first = path_user_find(path);
+    bool stays_inside = path_user_find(file_read_link(path_of("/proc/self/fd/%d", place).text).text) == first;
+    return first == 0 || stays_inside ? found.st_uid : first;
 }
 
 struct config_search {

@@ -19,8 +19,14 @@
 uid_t path_user_find(const char *path);
 
 /*
- * The same for a configuration file and for the files that it includes. Only root's files are opened. If a group may
- * write to one of root's steps, the result is the user with the group's name, or else nobody.
+ * Returns the owner of what this path names, or 0 if that is root or nothing. If a user's link leads out of that user's
+ * directories, it returns that user instead, who could otherwise choose the result.
+ */
+uid_t path_user_owner(const char *path);
+
+/*
+ * Returns the first such user for a configuration file and for the files that it includes. Only root's files are
+ * opened. If a group may write to one of root's steps, the result is the user with the group's name, or else nobody.
  */
 uid_t path_user_of_config(const char *path);
 

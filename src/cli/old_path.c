@@ -13,6 +13,8 @@
 #include "base/file.h"
 #include "base/host_cluster.h"
 #include "base/ini.h"
+#include "cli/rights/apart.h"
+#include "cli/rights/rights.h"
 #include "core/settings.h"
 
 #define FIRST_LINE_MAX (PATH_SIZE + 128)
@@ -35,10 +37,19 @@ static int old_path_accept(void *context, const struct ini_entry *entry, struct 
     return 0;
 }
 
-static void old_path_read(const char *path, struct old_path_file *ret)
+static int old_path_read_here(const void *path, void *ret, struct err *err)
 {
+    (void)err;
     if (ini_load(path, old_path_accept, ret, NULL) < 0)
         (void)ini_load_literally(path, old_path_accept, ret, NULL);
+    return 0;
+}
+
+/* Root reads in a child process, because the file may include a secret, and this process becomes another user. */
+static void old_path_read(const char *path, struct old_path_file *ret)
+{
+    (void)(rights_must_drop() ? apart_fill(old_path_read_here, path, ret, sizeof *ret, NULL)
+                              : old_path_read_here(path, ret, NULL));
 }
 
 /* `rmctl migrate` has made the raftmgr.conf from the file with this path, which may be gone. */
@@ -50,9 +61,11 @@ static bool old_path_is_source(const char *path, const char *raftmgrs)
 
     int length = snprintf(expected, sizeof expected, OLD_PATH_BEFORE "%s" OLD_PATH_AFTER, resolved ? resolved : path);
     free(resolved);
-    return length > 0 && (size_t)length < sizeof expected &&
-           file_read_start(AT_FDCWD, raftmgrs, line, sizeof line) >= length &&
-           strncmp(line, expected, (size_t)length) == 0;
+    bool is_source = length > 0 && (size_t)length < sizeof expected &&
+                     file_read_start(AT_FDCWD, raftmgrs, line, sizeof line) >= length &&
+                     strncmp(line, expected, (size_t)length) == 0;
+    explicit_bzero(line, sizeof line);
+    return is_source;
 }
 
 bool old_path_was_migrated(const char *path)

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/our_file.h"
 #include "base/path.h"
+#include "base/path_user.h"
 #include "base/secret.h"
 #include "base/text.h"
 #include "base/user.h"
@@ -19,6 +20,14 @@
 
 typedef void remark_fn(const char *text);
 
+/* Does not let a link choose the user whom root becomes. The path may also have changed since the caller's look. */
+static uid_t host_find_owner_for_root(const char *path)
+{
+    uid_t owner = path_user_owner(path);
+
+    return owner != 0 ? owner : path_user_find(path);
+}
+
 /* A daemon that has run has left a file. Before that, its user is the owner of what it needs. */
 static uid_t host_find_user(const struct settings *settings)
 {
@@ -28,10 +37,10 @@ static uid_t host_find_user(const struct settings *settings)
 
     const struct path member = our_file_path(OUR_FILE_MEMBER, settings->state_directory);
     if (lstat(member.text, &found) == 0 && (found.st_uid != 0 || settings->node_kind != NODE_DATA))
-        return found.st_uid;
+        return geteuid() == 0 && found.st_uid != 0 ? host_find_owner_for_root(member.text) : found.st_uid;
     for (size_t i = 0; i < ARRAY_LEN(owned); i++)
         if (stat(owned[i], &found) == 0 && found.st_uid != 0)
-            return found.st_uid;
+            return geteuid() == 0 ? host_find_owner_for_root(owned[i]) : found.st_uid;
     return geteuid();
 }
 

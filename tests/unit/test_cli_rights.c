@@ -19,17 +19,15 @@ static void chooses_user(void)
         struct node_user_facts facts;
         uid_t chosen;
     } rows[] = {
-        { "the usual node", { POSTGRES, POSTGRES, POSTGRES, POSTGRES, true }, POSTGRES },
-        { "root's file", { SECOND, ROOT, POSTGRES, ROOT, false }, SECOND },
-        { "all is root's", { ROOT, ROOT, POSTGRES, ROOT, false }, ROOT },
-        { "an administrator's copy", { POSTGRES, ADMIN, POSTGRES, ADMIN, false }, POSTGRES },
-        { "the unit has another user", { SECOND, POSTGRES, SECOND, POSTGRES, false }, SECOND },
-        { "another user's node below postgres's directory", { SECOND, POSTGRES, POSTGRES, SECOND, true }, SECOND },
-        { "postgres names a home directory", { ADMIN, POSTGRES, POSTGRES, POSTGRES, false }, POSTGRES },
-        { "postgres swaps root's file in", { ADMIN, POSTGRES, POSTGRES, ROOT, false }, POSTGRES },
-        { "postgres names another cluster", { SECOND, POSTGRES, POSTGRES, POSTGRES, true }, POSTGRES },
-        { "a named cluster names postgres's", { POSTGRES, SECOND, SECOND, SECOND, true }, SECOND },
-        { "postgres names only root's directories", { ROOT, POSTGRES, POSTGRES, POSTGRES, false }, POSTGRES },
+        { "the usual node", { POSTGRES, POSTGRES, false, false, false }, POSTGRES },
+        { "root's file", { SECOND, ROOT, false, false, false }, SECOND },
+        { "all is root's", { ROOT, ROOT, false, false, false }, ROOT },
+        { "an administrator's copy", { POSTGRES, ADMIN, false, true, true }, POSTGRES },
+        { "a file that lies in the current directory", { POSTGRES, ADMIN, false, false, true }, ADMIN },
+        { "a copy that names a home directory", { SECOND, ADMIN, false, true, false }, ADMIN },
+        { "the unit or the daemon has another user", { SECOND, POSTGRES, true, false, false }, SECOND },
+        { "postgres names another user's node", { ADMIN, POSTGRES, false, false, true }, POSTGRES },
+        { "postgres names only root's directories", { ROOT, POSTGRES, true, false, false }, POSTGRES },
     };
 
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {

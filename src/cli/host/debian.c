@@ -2,9 +2,9 @@
 #include "cli/host/debian.h"
 
 #include <glob.h>
-#include <sys/stat.h>
 
 #include "base/file.h"
+#include "base/path_user.h"
 #include "cli/host/system.h"
 #include "cli/rights/apart.h"
 #include "cli/rights/rights.h"
@@ -57,18 +57,13 @@ static void debian_ask_path(const struct debian_server *server, const char *para
         (void)snprintf(path, PATH_SIZE, "%.*s", (int)strcspn(line, "\n"), line);
 }
 
-/* Returns the owner of a server's configuration. A link counts for its own owner, who may have chosen its target. */
+/* Returns the owner of a server's configuration, or else a user who can replace it. 0: only root can change it. */
 static uid_t debian_find_reader(const char *file)
 {
-    const struct path paths[] = { path_parent(path_parent(file).text), path_parent(file), path_of("%s", file) };
-    struct stat found;
+    uid_t owner = path_user_owner(file);
 
-    for (size_t i = 0; i < ARRAY_LEN(paths); i++)
-        if (lstat(paths[i].text, &found) == 0 && S_ISLNK(found.st_mode) && found.st_uid != 0)
-            return found.st_uid;
-    if (stat(file, &found) == 0 && found.st_uid != 0)
-        return found.st_uid;
-    return stat(paths[1].text, &found) == 0 ? found.st_uid : 0;
+    owner = owner ? owner : path_user_owner(path_parent(file).text);
+    return owner ? owner : path_user_of_config(file);
 }
 
 /*

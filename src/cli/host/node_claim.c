@@ -1,6 +1,8 @@
 /* node_claim.c - rmctl node claim. See node_claim.h. Root's part is in cli/root/claim.c. */
 #include "cli/host/node_claim.h"
 
+#include <unistd.h>
+
 #include "base/file.h"
 #include "base/our_file.h"
 #include "cli/command.h"
@@ -24,7 +26,8 @@ int node_claim_server(const char *data_directory, struct err *err)
 
     if (rights_of_root())
         return root_ask(ROOT_CLAIM, ROOT_WORDS_OF(data_directory), NULL, NULL, err);
-    bool active = units_find(data_directory, &other) ? other.active : package_find_unit(data_directory, other.name);
+    bool active =
+        units_find(data_directory, geteuid(), &other) ? other.active : package_find_unit(data_directory, other.name);
     if (!active && !other.enabled)
         return 0;
     return err_set(err, ERR_REFUSED, "only root can take the server out of %s: run \"rmctl node claim\" as root",

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/path_user.h"
 #include "base/proc.h"
 #include "base/shell.h"
 #include "base/text.h"
@@ -36,7 +37,8 @@ struct search {
     enum rank rank;
     bool several;
     struct path best;
-    struct path best_given; /* the same with its links */
+    struct path best_given;      /* the same with its links */
+    uid_t offerer, best_offerer; /* the user whose configuration or process names it; 0: root */
     char list[HINT_SIZE / 2];
     struct err passed; /* why a server was passed over */
 };
@@ -55,6 +57,7 @@ static void servers_offer(struct search *search, const char *directory, enum ran
     if (rank > search->rank) {
         search->rank = rank;
         search->best = real;
+        search->best_offerer = search->offerer;
         search->best_given = path_of("%s", directory);
         search->list[0] = '\0';
         search->several = false;
@@ -69,6 +72,7 @@ static void servers_offer_debian(void *context, const struct debian_server *serv
 {
     struct search *search = context;
 
+    search->offerer = server->reader;
     servers_offer(search, server->data_directory,
                   strcmp(server->name, search->cli->cluster) == 0  ? RANK_SAME_NAME
                   : server->runs || servers_get_clone(search->cli) ? RANK_DEBIAN
@@ -95,6 +99,7 @@ static void servers_offer_running(struct search *search)
             if (file_exists(path_of("%s/postmaster.pid", directory.text).text))
                 (void)err_set(&search->passed, ERR_REFUSED, "that in '%s' belongs to an ordinary user", directory.text);
         } else if (owner.st_uid != 0 && system_server_runs(directory.text, &postmaster) && postmaster.pid == pid) {
+            search->offerer = owner.st_uid;
             servers_offer(search, directory.text, RANK_HAS_DATA);
         }
     }
@@ -155,7 +160,7 @@ static int servers_check_guess(struct cli *cli, const char *directory, struct er
                    managed ? "has belonged to a cluster before" : "has databases, which a clone would replace");
 }
 
-static int servers_choose(struct cli *cli, struct path *ret, struct err *err)
+static int servers_choose(struct cli *cli, struct path *ret, uid_t *ret_offerer, struct err *err)
 {
     struct search search = { .cli = cli };
     const char *variable = getenv("PGDATA");
@@ -163,11 +168,13 @@ static int servers_choose(struct cli *cli, struct path *ret, struct err *err)
     debian_list_servers(servers_offer_debian, &search);
     if (search.rank < RANK_DEBIAN) {
         servers_offer_running(&search);
+        search.offerer = 0;
         servers_offer_installed(&search);
         if (variable && variable[0] == '/')
             servers_offer(&search, variable, RANK_OF_UNIT);
     }
     *ret = search.best_given;
+    *ret_offerer = search.best_offerer;
     if (search.several) {
         (void)text_print(cli->hint, sizeof cli->hint, "they are in%s", search.list);
         return err_set(
@@ -271,14 +278,14 @@ static int servers_find_owner(const struct cli *cli, struct host_server *server,
     return system_find_user(name ? name : server->unit.user[0] ? server->unit.user : "postgres", &server->owner, err);
 }
 
-static void servers_describe(struct host_server *server)
+static void servers_describe(struct host_server *server, uid_t owner)
 {
     const struct debian_server *debian = &server->debian;
 
     server->runs = system_server_runs(server->data_directory, &server->postmaster);
     server->is_debian = debian_find_server(server->data_directory, &server->debian, NULL) == 0;
     if (!server->is_debian) {
-        (void)units_find(server->data_directory, &server->unit);
+        (void)units_find(server->data_directory, owner, &server->unit);
         server->port = server->runs ? server->postmaster.port : server->unit.port;
         return;
     }
@@ -290,13 +297,19 @@ static void servers_describe(struct host_server *server)
 }
 
 /* Root creates the directory, or gives it away, and makes its owner the user of raftmgrd. */
-static int servers_check_links(const char *given, const struct host_server *server, struct err *err)
+static int servers_check_links(const char *given, const struct host_server *server, uid_t offerer, uid_t found,
+                               bool is_asked_for, struct err *err)
 {
-    struct stat found;
-
-    if (server->is_debian || (stat(server->data_directory, &found) == 0 && found.st_uid == server->owner.uid &&
-                              strcmp(server->owner.name, "postgres") == 0))
+    if (server->is_debian)
         return 0;
+    if (offerer != 0 && (found != offerer || server->owner.uid != offerer))
+        return err_set(err, ERR_REFUSED,
+                       "a server of user %u names '%s', which is not that user's: if you mean it, use --pgdata",
+                       (unsigned)offerer, server->data_directory);
+    /* Without --owner, the owner is that of the directory or the usual user. */
+    if (!is_asked_for && found != server->owner.uid && strcmp(server->owner.name, "postgres") != 0 &&
+        strcmp(server->owner.name, server->unit.user) != 0)
+        return err_set(err, ERR_REFUSED, "'%s' has changed meanwhile", server->data_directory);
     return given_path_check(given, server->data_directory, err);
 }
 
@@ -304,21 +317,24 @@ static int servers_look(struct cli *cli, struct host_server *ret, struct err *er
 {
     const struct options *options = &cli->options;
     struct path given = path_of("%s", options->pgdata ? options->pgdata : "/");
+    uid_t offerer = 0;
 
     *ret = (struct host_server){ 0 };
-    int failed =
-        options->pgdata ? neighbours_check_directory(cli->cluster, given.text, err) : servers_choose(cli, &given, err);
+    int failed = options->pgdata ? neighbours_check_directory(cli->cluster, given.text, err)
+                                 : servers_choose(cli, &given, &offerer, err);
     const struct path directory = system_real_path(given.text);
     if (failed)
         return failed;
     if (!text_copy(ret->data_directory, sizeof ret->data_directory, directory.text) || !text_is_line(directory.text))
         return err_set(err, ERR_USAGE, "the path of the data directory is too long, or has several lines");
-    servers_describe(ret);
+    uid_t found = path_user_owner(ret->data_directory);
+    ret->is_named_by_root = offerer == 0;
+    servers_describe(ret, found);
     failed = servers_find_owner(cli, ret, err);
     if (!failed && options->owner && strcmp(options->owner, ret->owner.name) != 0)
         failed = err_set(err, ERR_REFUSED, "'%s' belongs to user %s, and raftmgrd has to run as that user",
                          ret->data_directory, ret->owner.name);
-    return failed ? failed : servers_check_links(given.text, ret, err);
+    return failed ? failed : servers_check_links(given.text, ret, offerer, found, options->owner != NULL, err);
 }
 
 struct servers_answer {

@@ -15,6 +15,7 @@ struct host_server {
     unsigned major;
     int port; /* 0: not known */
     bool runs, is_debian;
+    bool is_named_by_root; /* and not by a server's configuration or process, so root may create the directory */
     struct postmaster_file postmaster; /* if it runs */
     struct debian_server debian;
     struct server_unit unit;

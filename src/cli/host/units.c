@@ -4,9 +4,11 @@
 #include <fcntl.h>
 #include <glob.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/path_user.h"
 #include "base/shell.h"
 #include "base/text.h"
 #include "cli/host/debian.h"
@@ -96,23 +98,46 @@ bool units_next(char **shown, struct server_unit *ret)
     return ret->name[0] != '\0';
 }
 
-bool units_find(const char *data_directory, struct server_unit *ret)
+/* Returns the process of the running server, or 0. */
+static pid_t units_find_server(const char *data_directory, uid_t owner)
 {
     struct postmaster_file postmaster;
+    struct stat process;
+
+    return system_server_runs(data_directory, &postmaster) &&
+                   stat(path_of("/proc/%d", (int)postmaster.pid).text, &process) == 0 && process.st_uid == owner
+               ? postmaster.pid
+               : 0;
+}
+
+bool units_find_around(const char *data_directory, uid_t owner, char *ret_name)
+{
+    pid_t server = units_find_server(data_directory, owner);
+
+    return server != 0 && package_find_unit_of(server, ret_name);
+}
+
+static bool units_is_directory_of(const char *named, const char *data_directory, uid_t owner)
+{
+    return named[0] && strcmp(system_real_path(named).text, system_real_path(data_directory).text) == 0 &&
+           (path_user_owner(named) == owner || path_user_owner(named) == 0);
+}
+
+bool units_find(const char *data_directory, uid_t owner, struct server_unit *ret)
+{
     struct server_unit unit;
     char around[PACKAGE_UNIT_SIZE] = "";
     int best = 0;
     AUTO(buf) output = { 0 };
     char *shown = units_show(&output);
-    bool runs = shown && system_server_runs(data_directory, &postmaster);
+    pid_t server = shown ? units_find_server(data_directory, owner) : 0;
 
     *ret = (struct server_unit){ 0 };
-    if (runs && !package_find_unit(data_directory, around)) /* a unit that runs a script has no main process */
+    if (server && !package_find_unit_of(server, around)) /* a unit that runs a script has no main process */
         around[0] = '\0';
     while (units_next(&shown, &unit)) {
-        bool has_server = runs && (unit.main_pid == postmaster.pid || strcmp(unit.name, around) == 0);
-        bool names = unit.data_directory[0] &&
-                     strcmp(system_real_path(unit.data_directory).text, system_real_path(data_directory).text) == 0;
+        bool has_server = server && (unit.main_pid == server || strcmp(unit.name, around) == 0);
+        bool names = units_is_directory_of(unit.data_directory, data_directory, owner);
         int rank = has_server ? 3 : names ? 1 + unit.enabled : 0;
         if (rank > best && unit.main_pid >= 0) {
             best = rank;
@@ -134,7 +159,7 @@ int units_take(const struct server_unit *unit, const char *data_directory, struc
     return failed;
 }
 
-int units_protect(const char *data_directory, struct err *err)
+int units_protect(const char *data_directory, uid_t owner, struct err *err)
 {
     struct server_unit unit;
     struct debian_server server;
@@ -142,8 +167,9 @@ int units_protect(const char *data_directory, struct err *err)
 
     if (!system_has_systemd())
         return 0;
-    int failed =
-        units_find(data_directory, &unit) ? system_write_beside_unit(unit.name, MEMBER_NOTE, data_directory, err) : 0;
+    int failed = units_find(data_directory, owner, &unit)
+                     ? system_write_beside_unit(unit.name, MEMBER_NOTE, data_directory, err)
+                     : 0;
     /* Debian's package stops a failed unit at an upgrade, and would abort at the refusal. */
     if (!failed && debian_find_server(data_directory, &server, NULL) == 0) {
         const struct path name = text_of("postgresql@%s-%s.service", server.version, server.name);
@@ -155,31 +181,31 @@ int units_protect(const char *data_directory, struct err *err)
 }
 
 /* Undoes units_protect(). The generator also ignores the note of a detached directory, which other users must leave. */
-static void units_release(const char *data_directory)
+static void units_release(const char *data_directory, uid_t owner)
 {
     struct server_unit unit;
 
     if (!data_directory[0] || geteuid() != 0)
         return;
-    if (units_find(data_directory, &unit))
+    if (units_find(data_directory, owner, &unit))
         (void)file_drop(path_of(SYSTEM_UNITS "/%s.d/" MEMBER_NOTE, unit.name).text, NULL);
     (void)system_control("daemon-reload", NULL, NULL);
 }
 
-void units_give_back(const char *data_directory)
+void units_give_back(const char *data_directory, uid_t owner)
 {
     char noted[PATH_SIZE];
     struct server_unit left = { 0 };
     glob_t notes = { 0 };
 
-    units_release(data_directory);
+    units_release(data_directory, owner);
     (void)glob(SYSTEM_UNITS "/*.service.d/" NOTE, 0, NULL, &notes);
     for (size_t i = 0; i < notes.gl_pathc; i++) {
         const struct path folder = path_parent(notes.gl_pathv[i]);
         const char *name = path_name(folder.text);
         const struct path unit = path_of("%.*s", (int)(strlen(name) - strlen(".d")), name);
         if (file_read_start(AT_FDCWD, notes.gl_pathv[i], noted, sizeof noted) <= 0 ||
-            !file_is_same(noted, data_directory))
+            !file_is_same(noted, data_directory) || path_user_owner(noted) != owner)
             continue;
         if (geteuid() != 0 || system_control("enable", unit.text, NULL) < 0) {
             (void)text_copy(left.name, sizeof left.name, unit.text);
@@ -191,7 +217,7 @@ void units_give_back(const char *data_directory)
     }
     globfree(&notes);
     /* That of a host which has joined, or of a newer major version, may never have been enabled. */
-    if (left.name[0] || (data_directory[0] && units_find(data_directory, &left) && !left.enabled))
+    if (left.name[0] || (data_directory[0] && units_find(data_directory, owner, &left) && !left.enabled))
         say_advice(SAY_WARNING, advice_here("systemctl enable %s", shell_word(left.name).text),
                    "nothing starts PostgreSQL at a boot: as root, run");
 }

@@ -23,7 +23,7 @@ static int run_script(const struct cli *cli, int64_t timeline, const char *histo
     AUTO(buf) data = { .max = ARCHIVE_COMMAND_BYTES_MAX };
 
     if (!rights_of_root())
-        return archive_script_run(&cli->options, 0, timeline, history, skipped, err);
+        return archive_script_run(&cli->options, timeline, history, skipped, err);
     buf_put(&data, history, strlen(history) + 1);
     return root_ask(ROOT_ARCHIVE,
                     ROOT_WORDS_OF(label_of("%" PRId64, timeline).text, label_of("%" PRId64, skipped).text), &data, NULL,

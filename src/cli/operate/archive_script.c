@@ -1,26 +1,26 @@
 /* archive_script.c - see archive_script.h. */
 #include "cli/operate/archive_script.h"
 
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/file.h"
-#include "base/path_user.h"
 #include "base/shell.h"
 #include "base/text.h"
-#include "base/user.h"
 #include "cli/host/system.h"
 #include "cli/rights/apart.h"
 #include "cli/rights/environment.h"
 #include "cli/rights/given_path.h"
 #include "cli/rights/rights.h"
 
-#define PLACE_WORD 4 /* of the command */
+#define PLACE_WORD 5 /* of the command */
 
 /*
  * Each script gets the directory, the option's value, "yes" to write, the primary's history and the last skipped
  * number.
  */
+static const char user_script[] =
+#include "cli/operate/archive_user.sh.inc"
+    ;
 static const char script[] =
 #include "cli/operate/archive_fill.sh.inc"
     ;
@@ -46,39 +46,23 @@ static int run_there(const char *place, size_t host_length, const char *const *w
     return system_run((const char *const[]){ "ssh", "--", host, command, NULL }, err);
 }
 
-struct local_script {
-    const char **words;
-    uid_t node_user;
-};
-
-/*
- * Enters the archive before it looks at the owner, so that a link cannot change in between. Root runs the script itself
- * only if nobody else can put a link into that directory.
- */
-static int run_as_owner(void *context, struct buf *ret, struct err *err)
+/* Enters the archive before it checks the way there, so that a link cannot change in between. */
+static int run_here_as_root(void *context, struct buf *ret, struct err *err)
 {
-    struct local_script *local = context;
-    const struct path given = path_in(system_real_path(".").text, local->words[PLACE_WORD]);
-    struct stat directory;
+    const char **words = context;
+    const struct path given = path_in(system_real_path(".").text, words[PLACE_WORD]);
 
     (void)ret;
-    if (chdir(given.text) < 0 || stat(".", &directory) < 0)
-        return err_set(err, ERR_NOT_FOUND, "there is no directory '%s'", local->words[PLACE_WORD]);
-    const struct path real = file_read_link("/proc/self/cwd");
-    uid_t user = directory.st_uid;
-    if (user == 0 && path_user_of_config(real.text) != 0)
-        user = local->node_user ? local->node_user : path_user_of_config(real.text);
-    int failed = given_path_check(given.text, real.text, err);
-    if (!failed && user != 0) {
-        environment_forget_root(false);
-        failed = user_become(user, err);
-    }
-    local->words[PLACE_WORD] = ".";
-    return failed ? failed : system_run(local->words, err);
+    if (chdir(given.text) < 0)
+        return err_set(err, ERR_NOT_FOUND, "there is no directory '%s'", words[PLACE_WORD]);
+    int failed = given_path_check(given.text, file_read_link("/proc/self/cwd").text, err);
+    environment_forget_root(false);
+    words[PLACE_WORD] = ".";
+    return failed ? failed : system_run(words, err);
 }
 
-int archive_script_run(const struct options *options, uid_t node_user, int64_t timeline, const char *history,
-                       int64_t skipped, struct err *err)
+int archive_script_run(const struct options *options, int64_t timeline, const char *history, int64_t skipped,
+                       struct err *err)
 {
     const char *place = options->arguments[0];
     const char *advised = options->resume ? options->resume : options->take_out;
@@ -88,10 +72,11 @@ int archive_script_run(const struct options *options, uid_t node_user, int64_t t
     bool remote = length > 0 && place[length] == ':';
     const char *words[] = { "sh",
                             "-c",
+                            user_script,
+                            "sh",
                             options->resume ? resume_script
                             : advised       ? take_out_script
                                             : script,
-                            "sh",
                             remote ? place + length + 1 : place,
                             advised ? advised : own.text,
                             options->dry_run ? "no" : "yes",
@@ -103,6 +88,5 @@ int archive_script_run(const struct options *options, uid_t node_user, int64_t t
         return run_there(place, length, words, err);
     if (!file_is_directory(place))
         return err_set(err, ERR_NOT_FOUND, "there is no directory '%s'", place);
-    return rights_must_drop() ? apart_run(0, run_as_owner, &(struct local_script){ words, node_user }, NULL, err)
-                              : system_run(words, err);
+    return rights_must_drop() ? apart_run(0, run_here_as_root, (void *)words, NULL, err) : system_run(words, err);
 }

@@ -2,17 +2,12 @@
 #ifndef RAFTMGR_CLI_OPERATE_ARCHIVE_SCRIPT_H
 #define RAFTMGR_CLI_OPERATE_ARCHIVE_SCRIPT_H
 
-#include <sys/types.h>
-
 #include "cli/command.h"
 
 #define ARCHIVE_COMMAND_BYTES_MAX 65536
 
-/*
- * The options choose the script and the archive. Root runs it as the owner of a local archive, or as `node_user` if
- * that is root and others may write there.
- */
-int archive_script_run(const struct options *options, uid_t node_user, int64_t timeline, const char *history,
-                       int64_t skipped, struct err *err);
+/* The options choose the script and the archive. Root runs it as the archive's user, also on another host. */
+int archive_script_run(const struct options *options, int64_t timeline, const char *history, int64_t skipped,
+                       struct err *err);
 
 #endif

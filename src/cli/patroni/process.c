@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "base/memory.h"
+#include "base/path_user.h"
 #include "base/proc.h"
 #include "base/program.h"
 #include "cli/patroni/variables.h"
@@ -62,6 +63,21 @@ static struct path process_find_unit(pid_t pid)
     return (struct path){ "" };
 }
 
+/*
+ * Any service can give its process Patroni's command line, and would then get the cluster's directories and its secret.
+ * So it counts only if its user is postgres or owns the file, or if root has written Patroni's name into its unit.
+ */
+static bool process_is_credible(pid_t pid, const char *unit, const char *file)
+{
+    json_auto_t *properties = unit_read(unit);
+    struct system_user user;
+
+    if (system_find_owner(path_of("/proc/%d", (int)pid).text, &user, NULL) < 0)
+        return true; /* process_take() refuses it */
+    return strcmp(user.name, "postgres") == 0 || user.uid == path_user_owner(file) || strcasestr(unit, "patroni") ||
+           strcasestr(pick_text(properties, "ExecStart"), "patroni");
+}
+
 static int process_read_environment(struct move *move, struct err *err)
 {
     json_decref(move->environment);
@@ -95,6 +111,8 @@ static int process_search(struct move *move, struct err *err)
         if (!program)
             continue;
         const struct path unit = process_find_unit(pid);
+        if (unit.text[0] && !move->has_begun && !process_is_credible(pid, unit.text, move->record.file))
+            continue;
         stray = pid;
         if (!unit.text[0] || (move->has_begun && !move_is(move->record.unit, unit.text)))
             continue;

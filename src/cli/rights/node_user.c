@@ -10,6 +10,7 @@
 #include "base/host_cluster.h"
 #include "base/our_file.h"
 #include "base/path_user.h"
+#include "base/proc.h"
 #include "base/program.h"
 #include "base/user.h"
 #include "cli/rights/apart.h"
@@ -18,10 +19,12 @@
 
 #define USUAL_USER "postgres"
 #define SIGNS_MAX 6
+#define FIRST_PERSON_UID 1000 /* nobody, who stands for a group of writers, is above it too */
+#define COMMAND_LINE_SIZE 4096
 
 uid_t node_user_choose(const struct node_user_facts *facts)
 {
-    bool is_vouched_for = facts->owner == facts->service || (facts->has_node && facts->author != facts->service);
+    bool is_vouched_for = facts->is_confirmed || (facts->is_chosen && facts->has_node);
 
     return facts->owner != 0 && (facts->changer == 0 || is_vouched_for) ? facts->owner : facts->changer;
 }
@@ -43,16 +46,54 @@ uid_t node_user_of_unit(const char *unit)
     return node_user_named(text_of("%.*s", (int)strcspn((char *)name.bytes, "\n"), (char *)name.bytes).text);
 }
 
-/* Finds the unit by the text of the path, because a link could lead to the file of another user's cluster. */
-static uid_t node_user_of_service(const char *config)
+/*
+ * Whether systemd would run this file as that user. It goes by the text of the path, because a link could lead to the
+ * file of another cluster. Any folder has a unit by the template, so root must have made that cluster's directories
+ * too.
+ */
+static bool node_user_has_unit(uid_t user, const char *config)
 {
     const struct path folder = path_parent(config);
     const char *name = strcmp(folder.text, HOST_CLUSTER_ROOT) == 0 ? "" : path_name(folder.text);
-    bool has_unit =
-        strcmp(config, host_cluster_config(name).text) == 0 && (!name[0] || host_cluster_check_name(name, NULL) == 0);
-    uid_t user = has_unit ? node_user_of_unit(host_cluster_unit(name, "raftmgrd").text) : 0;
 
-    return user ? user : node_user_named(USUAL_USER);
+    if (strcmp(config, host_cluster_config(name).text) != 0 ||
+        (name[0] && (host_cluster_check_name(name, NULL) < 0 || !host_cluster_is_set_up(name))))
+        return false;
+    uid_t of_unit = node_user_of_unit(host_cluster_unit(name, "raftmgrd").text);
+    return user == (of_unit ? of_unit : node_user_named(USUAL_USER));
+}
+
+/* Whether a raftmgrd of that user has this path on its command line. */
+static bool node_user_has_daemon(uid_t user, const char *config)
+{
+    pid_t pid;
+    struct stat process;
+
+    for (AUTO(folder) processes = folder_of("/proc"); proc_next(&processes, &pid);) {
+        char words[COMMAND_LINE_SIZE] = "";
+        if (stat(processes.path.text, &process) < 0 || process.st_uid != user ||
+            proc_read(pid, "comm", words, sizeof words) <= 0 || strcmp(words, "raftmgrd\n") != 0)
+            continue;
+        ssize_t length = proc_read(pid, "cmdline", words, sizeof words);
+        for (const char *word = words; word < words + length; word += strlen(word) + 1)
+            if (strcmp(strchr(word, '/') ? strchr(word, '/') : word, config) == 0)
+                return true;
+    }
+    return false;
+}
+
+/* A file that rmctl has only found in the current directory may be that of any user. */
+static bool node_user_is_chosen(uid_t changer, const char *config)
+{
+    const struct options *options = &rights_cli()->options;
+    const char *caller = getenv("SUDO_UID");
+    const struct path directory = path_parent(config);
+    bool is_named = options->config_file ||
+                    (options->argument_count > 0 && file_is_same(options->arguments[0], config)) ||
+                    strcmp(directory.text, "/etc") == 0;
+
+    return changer >= FIRST_PERSON_UID && changer != node_user_named(USUAL_USER) &&
+           (is_named || (caller && strtoul(caller, NULL, 10) == changer));
 }
 
 static bool node_user_owns_file(uid_t user, const char *path)
@@ -62,8 +103,8 @@ static bool node_user_owns_file(uid_t user, const char *path)
     return lstat(path, &found) == 0 && S_ISREG(found.st_mode) && found.st_uid == user;
 }
 
-static uid_t node_user_judge(const char *config, const struct settings *settings, enum node_user_sign sign,
-                             uid_t *ret_changer)
+static struct node_user_facts node_user_gather(const char *config, const struct settings *settings,
+                                               enum node_user_sign sign)
 {
     const char *data = settings->node_kind == NODE_DATA ? settings->data_directory : "";
     const char *socket = settings->control_socket;
@@ -75,32 +116,28 @@ static uid_t node_user_judge(const char *config, const struct settings *settings
         [NODE_USER_BY_DATA] = { data, state, settings->secret_file, settings->tls_key_file, socket, runtime },
     };
     struct node_user_facts facts = { .changer = path_user_of_config(config) };
-    struct stat found;
-    size_t at = 0;
 
-    *ret_changer = facts.changer;
     /* A witness may run as root, if all that it uses is root's. */
-    if (facts.changer == 0 && path_user_find(socket) == 0 && file_exists(socket))
-        return 0;
-    while (at < SIGNS_MAX && (stat(signs[sign][at], &found) < 0 || found.st_uid == 0))
-        at++;
-    facts.owner = at < SIGNS_MAX ? found.st_uid : 0;
+    if (facts.changer == 0 && path_user_find(socket) == 0 && path_user_owner(socket) == 0 && file_exists(socket))
+        return facts;
+    for (size_t i = 0; i < SIGNS_MAX && facts.owner == 0; i++)
+        facts.owner = path_user_owner(signs[sign][i]);
     /* Root's own file may still name a path that another user can change. */
-    for (size_t i = 0; i < SIGNS_MAX && facts.changer == 0; i++)
-        if (signs[sign][i][0] && (i == at || facts.owner == 0))
-            facts.changer = path_user_find(signs[sign][i]);
+    for (size_t i = 0; i < SIGNS_MAX && facts.owner == 0 && facts.changer == 0; i++)
+        facts.changer = signs[sign][i][0] ? path_user_find(signs[sign][i]) : 0;
     if (facts.owner == 0 || facts.changer == 0 || facts.changer == facts.owner)
-        return node_user_choose(&facts);
-    facts.service = node_user_of_service(config);
-    facts.author = lstat(config, &found) == 0 ? found.st_uid : facts.service;
-    facts.has_node = facts.owner != facts.service &&
-                     (node_user_owns_file(facts.owner, our_file_path(OUR_FILE_MEMBER, state).text) ||
-                      (data[0] && node_user_owns_file(facts.owner, path_of("%s/PG_VERSION", data).text)));
-    return node_user_choose(&facts);
+        return facts;
+    facts.is_confirmed = node_user_has_daemon(facts.owner, config) || node_user_has_unit(facts.owner, config);
+    facts.is_chosen = node_user_is_chosen(facts.changer, config);
+    facts.has_node =
+        facts.is_chosen && (facts.owner == node_user_named(USUAL_USER) ||
+                            node_user_owns_file(facts.owner, our_file_path(OUR_FILE_MEMBER, state).text) ||
+                            (data[0] && node_user_owns_file(facts.owner, path_of("%s/PG_VERSION", data).text)));
+    return facts;
 }
 
 /* A file with errors, or one of repmgr, still gives the paths that it has. */
-static uid_t node_user_read(const char *config, enum node_user_sign sign, uid_t *ret_changer)
+static struct node_user_facts node_user_read(const char *config, enum node_user_sign sign)
 {
     static struct settings_reader reader; /* too large for the stack */
     static struct settings settings;
@@ -110,7 +147,7 @@ static uid_t node_user_read(const char *config, enum node_user_sign sign, uid_t 
     if (ini_load(config, settings_accept, &reader, &ignored) < 0)
         (void)ini_load_literally(config, settings_accept, &reader, &ignored);
     settings_derive(&settings);
-    return node_user_judge(config, &settings, sign, ret_changer);
+    return node_user_gather(config, &settings, sign);
 }
 
 struct node_user_question {
@@ -128,13 +165,13 @@ static int node_user_look(const void *context, void *ret, struct err *err)
 {
     const struct node_user_question *question = context;
     struct node_user_answer *answer = ret;
-    uid_t changer;
+    const struct node_user_facts facts = node_user_read(question->config, question->sign);
 
-    answer->user = node_user_read(question->config, question->sign, &changer);
+    answer->user = node_user_choose(&facts);
     bool is_roots = node_user_owns_file(0, question->config);
     if (answer->user == 0 || user_become(answer->user, err) < 0 || access(question->config, R_OK) == 0)
         return 0;
-    answer->is_private = answer->user != changer && (changer == 0 || changer != node_user_of_service(question->config));
+    answer->is_private = facts.changer == 0 || (facts.is_chosen && answer->user != facts.changer);
     answer->is_closed = is_roots;
     return 0;
 }
@@ -182,8 +219,8 @@ void node_user_enter_unless_closed(const char *config, enum node_user_sign sign)
 
 void node_user_finish(const char *config, const struct settings *settings, enum node_user_sign sign)
 {
-    uid_t changer;
-
-    if (rights_must_drop())
-        rights_drop(node_user_judge(config, settings, sign, &changer));
+    if (!rights_must_drop())
+        return;
+    const struct node_user_facts facts = node_user_gather(config, settings, sign);
+    rights_drop(node_user_choose(&facts));
 }

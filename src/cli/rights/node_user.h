@@ -20,11 +20,11 @@ enum node_user_sign {
 };
 
 struct node_user_facts {
-    uid_t owner;   /* of the socket or directory; 0: there is none, or it is root's */
-    uid_t changer; /* can change the file, or what that path names; 0: only root */
-    uid_t service; /* the user of the file's unit, or else postgres */
-    uid_t author;  /* owns the file itself, or the link in its place */
-    bool has_node; /* the owner has made a member file or a data directory there */
+    uid_t owner;       /* of the socket or directory; 0: there is none, or it is root's */
+    uid_t changer;     /* can change the file, or else what it names; 0: only root */
+    bool is_confirmed; /* the owner's unit or daemon uses this very file, so the changer gains nothing new */
+    bool is_chosen;    /* the changer is a person, and root has named the file or was called by that person */
+    bool has_node;     /* the owner is postgres, or has made a member file or a data directory there */
 };
 
 /* Pure. Returns 0 if the node has no other user than root. */

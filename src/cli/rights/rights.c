@@ -2,12 +2,13 @@
  * rights.c - see rights.h.
  *
  * The original process becomes the user, and its child stays root. So a script still signals, and waits for, the
- * process that does the work. The child ends when its socket is closed.
+ * process that does the work. The child ends with it.
  */
 #include "cli/rights/rights.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -23,6 +24,9 @@
 #include "cli/rights/wire.h"
 #include "cli/say.h"
 
+#define WATCH_MS 200
+#define REQUEST_S 60 /* for the rest of a request that has begun */
+
 static struct {
     const struct root_side *side;
     struct root_facts facts;
@@ -36,6 +40,11 @@ static struct {
 void rights_enable(const struct root_side *side)
 {
     rights.side = side;
+}
+
+const struct cli *rights_cli(void)
+{
+    return rights.facts.cli;
 }
 
 bool rights_of_root(void)
@@ -89,6 +98,15 @@ void rights_pin(const char *config, const void *more)
         rights.facts.more = more;
 }
 
+/* Returns false when the command has ended. A process that it has left behind may still hold the socket open. */
+static bool rights_await_request(int socket)
+{
+    while (getppid() == rights.command)
+        if (poll(&(struct pollfd){ socket, POLLIN, 0 }, 1, WATCH_MS) > 0)
+            return getppid() == rights.command;
+    return false;
+}
+
 static _Noreturn void rights_serve(int socket)
 {
     static const int ending[] = { SIGHUP, SIGINT, SIGQUIT, SIGTERM };
@@ -98,13 +116,14 @@ static _Noreturn void rights_serve(int socket)
     for (size_t i = 0; i < ARRAY_LEN(ending); i++)
         if (sigaction(ending[i], NULL, &action) == 0 && action.sa_handler != SIG_IGN)
             (void)signal(ending[i], SIG_DFL);
+    (void)setsockopt(socket, SOL_SOCKET, SO_RCVTIMEO, &(struct timeval){ .tv_sec = REQUEST_S }, sizeof(struct timeval));
     for (;;) {
         struct root_request request;
         AUTO(buf) data = { .max = WIRE_BYTES_MAX };
         AUTO(buf) answer = { .max = WIRE_BYTES_MAX };
         struct err err = { 0 };
 
-        if (!wire_receive(socket, &request, sizeof request, &data))
+        if (!rights_await_request(socket) || !wire_receive(socket, &request, sizeof request, &data))
             _exit(0);
         for (size_t i = 0; i < ROOT_WORDS; i++)
             request.words[i][PATH_SIZE - 1] = '\0';
@@ -121,12 +140,12 @@ static int rights_leave_root_behind(struct err *err)
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) < 0)
         return err_set_errno(err, errno, "could not make a socket");
     (void)fflush(NULL);
+    rights.command = getpid();
     rights.root = fork();
     int failed = rights.root < 0 ? err_set_errno(err, errno, "could not start a process") : 0;
     file_close(&ends[rights.root == 0 ? 0 : 1]);
     if (rights.root == 0)
         rights_serve(ends[1]);
-    rights.command = getpid();
     rights.socket = failed ? -1 : ends[0];
     return failed;
 }

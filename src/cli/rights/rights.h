@@ -67,6 +67,8 @@ void rights_enable(const struct root_side *side);
 int rights_begin(const struct cli *cli, struct err *err);
 void rights_end(void);
 
+/* The command of rights_begin(). */
+const struct cli *rights_cli(void);
 /* Whether root has started this command, whichever user it has by now. */
 bool rights_of_root(void);
 /* Whether this process is root, and has to become the node's user before it uses that user's files. */

@@ -11,10 +11,8 @@
 #include "base/text.h"
 #include "cli/host/system.h"
 #include "cli/host/units.h"
-#include "cli/rights/node_user.h"
 #include "cli/root/parts.h"
 #include "cli/say.h"
-#include "pg/files/package.h"
 
 /* With PIDFile, systemd would remove the file by which Debian's tools know that the server runs. */
 static const char harmless_stop[] =
@@ -53,24 +51,16 @@ static int claim_check_directory(const struct root_call *call, const char *direc
     return 0;
 }
 
-/* The user writes postmaster.pid, and could name any process there. */
-static bool claim_find_package_unit(const struct root_call *call, const char *directory, char *ret_unit)
-{
-    struct postmaster_file postmaster;
-
-    return system_server_runs(directory, &postmaster) && root_user_has_process(call, postmaster.pid) &&
-           package_find_unit(directory, ret_unit);
-}
-
 int root_claim(const struct root_call *call, struct err *err)
 {
     const char *directory = call->words[0];
+    uid_t user = call->facts->user;
     struct server_unit unit;
 
     int failed = claim_check_directory(call, directory, err);
     if (failed)
         return failed;
-    bool active = units_find(directory, &unit) ? unit.active : claim_find_package_unit(call, directory, unit.name);
+    bool active = units_find(directory, user, &unit) ? unit.active : units_find_around(directory, user, unit.name);
     if (unit.name[0])
         failed = root_check_unit(call, unit.name, err);
     if (!failed)
@@ -78,7 +68,7 @@ int root_claim(const struct root_call *call, struct err *err)
     if (!failed && active)
         failed = claim_stop_unit(unit.name, err);
     if (!failed)
-        failed = units_protect(directory, err);
+        failed = units_protect(directory, user, err);
     if (!failed && active)
         say(SAY_INFO, "PostgreSQL keeps running outside of %s, so an upgrade of its package does not stop it",
             unit.name);
@@ -90,6 +80,6 @@ int root_give_back(const struct root_call *call, struct err *err)
     int failed = claim_check_directory(call, call->words[0], err);
 
     if (!failed)
-        units_give_back(call->words[0]);
+        units_give_back(call->words[0], call->facts->user);
     return failed;
 }

@@ -16,7 +16,7 @@ int root_archive(const struct root_call *call, struct err *err)
     if (options->argument_count == 0 || timeline < 0 || skipped < 0 || history->length == 0 ||
         history->length > ARCHIVE_COMMAND_BYTES_MAX || history->bytes[history->length - 1] != '\0')
         return root_refuse(err);
-    return archive_script_run(options, call->facts->user, timeline, (const char *)history->bytes, skipped, err);
+    return archive_script_run(options, timeline, (const char *)history->bytes, skipped, err);
 }
 
 int root_store_report(const struct root_call *call, struct err *err)

@@ -62,6 +62,8 @@ static int move_keep_boot_directories(const struct root_call *call, const struct
             text_add(rules, sizeof rules, "", "d %s %04o %s %u -\n", path.text, found.st_mode & 07777, owner->name,
                      found.st_gid);
     }
+    if (strlen(rules) == sizeof rules - 1)
+        return root_refuse(err); /* the last rule may be cut */
     return rules[0] ? file_replace(move_tmpfiles_path(call).text, rules, strlen(rules), 0644, err) : 0;
 }
 

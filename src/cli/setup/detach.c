@@ -18,6 +18,7 @@
 
 #include "base/file.h"
 #include "base/our_file.h"
+#include "base/path_user.h"
 #include "base/shell.h"
 #include "cli/await.h"
 #include "cli/choice.h"
@@ -255,7 +256,7 @@ static int detach_finish(struct cli *cli, struct err *err)
     if (!witness && rights_of_root())
         failed = root_ask(ROOT_GIVE_BACK, ROOT_WORDS_OF(settings->data_directory), NULL, NULL, err);
     else if (!witness)
-        units_give_back(settings->data_directory);
+        units_give_back(settings->data_directory, geteuid());
     if (!failed)
         failed = detach_forget_cluster(settings->state_directory, err);
     if (!failed)
@@ -352,8 +353,10 @@ static int detach_enter_copy(struct cli *cli, const char *directory, struct err 
     say_name_node(cli->settings.node_name);
     if (!failed)
         failed = system_find_owner(directory, &owner, err);
-    if (!failed && strcmp(owner.name, "postgres") != 0)
+    if (!failed)
         failed = given_path_check(cli->options.arguments[0], directory, err);
+    if (!failed && path_user_owner(directory) != owner.uid)
+        failed = err_set(err, ERR_REFUSED, "'%s' has changed meanwhile", directory);
     if (!failed)
         rights_drop(owner.uid);
     return failed;

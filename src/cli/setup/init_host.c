@@ -101,7 +101,7 @@ int init_host_make_data_directory(const struct host_server *server, struct err *
 {
     const char *data = server->data_directory;
 
-    if (server->is_debian || programs_major(data))
+    if (server->is_debian || !server->is_named_by_root || programs_major(data))
         return 0;
     /* Each step begins at the descriptor of the one before, because its owner could replace that by a link. */
     int at = open("/", O_RDONLY | O_DIRECTORY | O_CLOEXEC);

@@ -32,11 +32,15 @@ bool package_parse_unit(const char *cgroups, char *ret_unit)
 bool package_find_unit(const char *data_directory, char *ret_unit)
 {
     struct postmaster_file postmaster;
+
+    return postmaster_read(data_directory, &postmaster) && package_find_unit_of(postmaster.pid, ret_unit);
+}
+
+bool package_find_unit_of(pid_t server, char *ret_unit)
+{
     char cgroups[CGROUPS_SIZE];
 
-    if (!postmaster_read(data_directory, &postmaster))
-        return false;
-    if (proc_read(postmaster.pid, "cgroup", cgroups, sizeof cgroups) <= 0 || !package_parse_unit(cgroups, ret_unit))
+    if (proc_read(server, "cgroup", cgroups, sizeof cgroups) <= 0 || !package_parse_unit(cgroups, ret_unit))
         return false;
     /* systemd has this link while the unit is active. */
     return file_exists(path_of("/run/systemd/units/invocation:%s", ret_unit).text);
