@@ -2,7 +2,7 @@
  * elected.c - the elected node until its promotion (G1.7, G3.19; R8, R16).
  *
  * Its server is promoted only with the settings of the new token, the elected position, a valid lease and an armed
- * guard. If one of these cannot be had, the node reports that, and the leader fences it.
+ * guard. If the promotion fails or takes too long, the leader fences the node and elects again.
  */
 #include "core/node/facts/bridge.h"
 #include "core/node/facts/facts.h"

@@ -170,8 +170,8 @@ struct node_view {
     bool stopped_for_lease; /* it was the primary, and its lease had ended or was about to end */
     int64_t guard_due_us;   /* when the guard may last have been stopping the running server; 0: it was not */
     int failed_code;        /* of the newest failed action */
-    int64_t
-        restart_until_us; /* a restart order ends then; from RESTART_STOP on: the server should serve again by then */
+    /* An order to restart ends then. From RESTART_STOP on, the server should serve again by then. */
+    int64_t restart_until_us;
     struct token checkpointed_under;        /* a checkpoint has been written since the promotion under this token */
     struct connection_id foreign_walsender; /* sync_set_foreign() of the newest status query; pid 0: none */
     bool foreign_walsender_again;           /* the status query before showed it too */
