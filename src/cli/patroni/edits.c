@@ -18,6 +18,7 @@
 #include "base/text.h"
 #include "cli/say.h"
 #include "pg/actions/prepare.h"
+#include "pg/files/auto_conf.h"
 #include "pg/files/hba_line.h"
 #include "pg/files/hba_rules.h"
 
@@ -45,7 +46,10 @@ static void edits_put_parameter(json_t *parameters, const char *name, const char
         *at = text_lower_letter(*at);
     if (flag >= 0)
         value = flag ? "on" : "off";
-    if (move_matches(RECOVERY_COMMANDS, key.text) || !(settings_text_owns(key.text) || strstr(key.text, "raftmgr.")))
+    if (move_matches(RECOVERY_COMMANDS, key.text) && (!value[0] || flag == 0)) /* that is the default */
+        (void)json_object_del(parameters, key.text);
+    else if (move_matches(RECOVERY_COMMANDS, key.text) ||
+             !(settings_text_owns(key.text) || strstr(key.text, "raftmgr.")))
         pick_put_text(parameters, key.text, edits_digest(value, strlen(value)).text);
 }
 
@@ -122,11 +126,6 @@ static struct path edits_path(const struct move *move, const char *name)
     return path_of("%s/%s", move->record.config_directory, name);
 }
 
-static struct path edits_auto_path(const struct move *move)
-{
-    return path_of("%s/postgresql.auto.conf", move->record.data_directory);
-}
-
 static int edits_read_text(const char *path, struct buf *ret, struct err *err)
 {
     if (file_exists(path))
@@ -136,13 +135,34 @@ static int edits_read_text(const char *path, struct buf *ret, struct err *err)
     return 0;
 }
 
+/* Reads postgresql.auto.conf as the release will leave it. ALTER SYSTEM may just have copied raftmgr's settings there.
+ */
+static int edits_read_auto(const struct move *move, const char *names, json_t *parameters, struct err *err)
+{
+    const struct path path = path_of("%s/postgresql.auto.conf", move->record.data_directory);
+    struct auto_conf_edit edit = { .pin = PIN_REMOVE, .restore = AUTO_RESTORE_UNWRAP };
+    struct edits_reading reading = { parameters, names };
+    AUTO(buf) text = { 0 };
+    AUTO(buf) edited = { .max = SETTINGS_BYTES_MAX };
+
+    int failed = edits_read_text(path.text, &text, err);
+    if (failed)
+        return failed;
+    bool differs = auto_conf_edit_text((const char *)text.bytes, false, &edit, &edited);
+    buf_put_u8(&edited, 0);
+    if (edited.failed)
+        return err_set(err, ERR_MEMORY, "out of memory");
+    const char *left = (const char *)(differs ? edited.bytes : text.bytes);
+    return ini_parse(left, strlen(left), path.text, edits_take_entry, &reading, err);
+}
+
 static int edits_read_present(const struct move *move, const char *config, json_t *state, struct err *err)
 {
     json_t *parameters = pick(state, "parameters");
 
     int failed = edits_read_parameters(edits_path(move, "postgresql.conf").text, "*", parameters, err);
     if (!failed)
-        failed = edits_read_parameters(edits_auto_path(move).text, "*", parameters, err);
+        failed = edits_read_auto(move, "*", parameters, err);
     return failed ? failed : edits_read_parameters(config, RECOVERY_COMMANDS, parameters, err);
 }
 
@@ -172,8 +192,7 @@ static int edits_read_next(const struct move *move, json_t *state, struct err *e
     int failed = edits_read_parameters(move->seen.next.base, "*", parameters, err);
     json_object_foreach (move->seen.next.parameters, name, value)
         edits_put_parameter(parameters, name, pick_text(value, ""));
-    return failed ? failed
-                  : edits_read_parameters(edits_auto_path(move).text, "!(" BEATS_ALTER_SYSTEM ")", parameters, err);
+    return failed ? failed : edits_read_auto(move, "!(" BEATS_ALTER_SYSTEM ")", parameters, err);
 }
 
 struct path edits_state_path(const struct move *move)
