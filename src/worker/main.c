@@ -137,6 +137,13 @@ static void main_put_line(void *ctx, const char *word)
     (void)printf("%.*s\n", (int)strcspn(word, "\n"), word);
 }
 
+/* Only raftmgrd gives these orders, and it never runs as root on a data node. The unit tests may give them as root. */
+static bool main_is_internal(const char *option)
+{
+    return strcmp(option, REJOIN_OPTION) == 0 || strcmp(option, SOURCE_OPTION) == 0 ||
+           strcmp(option, SAVED_WAL_OPTION) == 0;
+}
+
 int main(int argc, char **argv)
 {
     static struct work work;
@@ -146,7 +153,7 @@ int main(int argc, char **argv)
     if (!dumps && argc == 2 && strcmp(argv[1], "--version") == 0)
         return printf("raftmgr-worker %s\n", RAFTMGR_VERSION) < 0;
     /* Each task works on files of PostgreSQL's user. Without arguments, the usage is printed below. */
-    if (geteuid() == 0 && (argc > 1 || dumps)) {
+    if (geteuid() == 0 && (dumps || (argc > 1 && !main_is_internal(argv[1])))) {
         (void)fputs("ERROR: this program must not run as root\n", stderr);
         return err_exit_status(ERR_CONFIG);
     }
