@@ -193,8 +193,9 @@ int main(int argc, char **argv)
         (void)fputs("usage: raftmgr-address -f FILE\n", stderr);
         return err_exit_status(ERR_USAGE);
     }
-    /* A user who can change the file must not choose which files root reads, or which user it becomes. */
-    int result = geteuid() == 0 ? leave_root(path_user_of_config(argv[2]), &err) : 0;
+    /* A service's user who can change the file must not choose which files root reads, or which user it becomes. */
+    uid_t changer = geteuid() == 0 ? path_user_of_config(argv[2]) : 0;
+    int result = path_user_is_person(changer) ? 0 : leave_root(changer, &err);
     if (result == 0)
         result = read_addresses(argv[2], "", &err);
     bool idle = result == 0 && holder.addresses.count == 0;

@@ -18,6 +18,7 @@
 
 #define LINKS_MAX 40 /* as in the kernel */
 #define NOBODY 65534
+#define FIRST_PERSON 1000
 
 struct path_user {
     uid_t owner;  /* the first one other than root */
@@ -148,13 +149,20 @@ uid_t path_user_of_config(const char *path)
     return search.user;
 }
 
+bool path_user_is_person(uid_t user)
+{
+    const struct passwd *usual = getpwnam("postgres");
+
+    return user >= FIRST_PERSON && !(usual && usual->pw_uid == user);
+}
+
 void path_user_leave_terminal(void)
 {
     /* The leader of a session would hang up its terminal. No shell reads from that one after it. */
     int terminal = getsid(0) == getpid() ? -1 : open("/dev/tty", O_RDONLY | O_NOCTTY | O_CLOEXEC);
     if (terminal >= 0)
         (void)ioctl(terminal, TIOCNOTTY);
-    int null = open("/dev/null", O_RDONLY);
+    int null = isatty(STDIN_FILENO) ? open("/dev/null", O_RDONLY) : -1;
     if (null > STDIN_FILENO)
         (void)dup2(null, STDIN_FILENO);
     (void)close_range(STDERR_FILENO + 1, UINT_MAX, 0);

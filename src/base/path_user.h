@@ -30,9 +30,13 @@ uid_t path_user_owner(const char *path);
  */
 uid_t path_user_of_config(const char *path);
 
+/* Whether this is no account of a service. That includes nobody, who stands for a group of writers above. */
+bool path_user_is_person(uid_t user);
+
 /*
- * Gives up the controlling terminal, the standard input and all inherited descriptors above standard error. Otherwise a
- * program of another user could type commands into root's shell (TIOCSTI). Ctrl-C still reaches this process.
+ * Gives up the controlling terminal, a terminal as the standard input, and all inherited descriptors above standard
+ * error. Otherwise a program of another user could type commands into root's shell (TIOCSTI). Ctrl-C still reaches this
+ * process.
  */
 void path_user_leave_terminal(void);
 

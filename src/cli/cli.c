@@ -11,7 +11,7 @@
 #include "cli/old_path.h"
 #include "cli/repmgr.h"
 #include "cli/rights/apart.h"
-#include "cli/rights/node_user.h"
+#include "cli/rights/entry.h"
 #include "cli/rights/rights.h"
 #include "cli/say.h"
 #include "pg/files/generation_file.h"
@@ -107,7 +107,7 @@ int cli_load_settings(struct cli *cli, struct err *err)
     if (failed)
         return failed;
     const enum node_user_sign sign = cli->only_asks || cli->reports ? NODE_USER_BY_SOCKET : NODE_USER_BY_STATE;
-    node_user_enter_unless_closed(cli->config_given, sign);
+    entry_begin_unless_closed(cli->config_given, sign);
     failed = rights_must_drop() ? apart_fill(read_settings, cli, &cli->settings, sizeof cli->settings, err)
                                 : read_settings(cli, &cli->settings, err);
     say_name_node(failed ? "" : cli->settings.node_name);
@@ -118,7 +118,7 @@ int cli_load_settings(struct cli *cli, struct err *err)
                            ? "the user of raftmgrd must be able to read the file"
                            : "let this user read the file, or run rmctl as the user of raftmgrd, or as root");
     }
-    node_user_finish(cli->config_given, &cli->settings, sign);
+    entry_finish(cli->config_given, &cli->settings, sign);
     return failed ? err_wrap(err, "configuration file '%s'", cli->config_path) : 0;
 }
 

@@ -334,7 +334,7 @@ static uid_t main_find_witness_user(const struct settings *settings)
 
 /*
  * Continues a start as root once the settings are read. A witness stays root only if all that it uses is root's,
- * because it runs hooks and writes files. The check of a data node changes its user later, and then runs that user's
+ * because it runs hooks and writes files. A check changes its user later, and then runs that user's
  * programs.
  */
 static int main_settle_user(const struct settings *settings, bool check, struct err *err)
@@ -346,10 +346,12 @@ static int main_settle_user(const struct settings *settings, bool check, struct 
         return err_set(
             err, ERR_CONFIG,
             "raftmgrd must not run as root on a node with PostgreSQL: run it as the owner of data_directory");
-    if (!witness)
+    if (check) {
         path_user_leave_terminal();
-    int failed = witness && geteuid() == 0 ? main_leave_root(main_find_witness_user(settings), err) : 0;
-    if (failed || !witness || geteuid() == 0)
+        return 0;
+    }
+    int failed = geteuid() == 0 ? main_leave_root(main_find_witness_user(settings), err) : 0;
+    if (failed || geteuid() == 0)
         return failed;
     /* A state that this user cannot read must not count as lost. */
     bool unusable = lstat(our_file_path(OUR_FILE_MEMBER, settings->state_directory).text, &member) == 0
@@ -360,8 +362,7 @@ static int main_settle_user(const struct settings *settings, bool check, struct 
                        "user %u can change the files of this witness, so raftmgrd does not run as root, but '%s' has "
                        "root's state: give that to this user, or give the configuration and its directories to root",
                        (unsigned)geteuid(), settings->state_directory);
-    if (!check)
-        main_print("NOTICE", text_of("raftmgrd runs as user %u, who can change its files", (unsigned)geteuid()).text);
+    main_print("NOTICE", text_of("raftmgrd runs as user %u, who can change its files", (unsigned)geteuid()).text);
     return 0;
 }
 
@@ -372,8 +373,8 @@ static int main_load_settings(struct daemon *daemon, const char *path, bool chec
     int failed = node_config_path(path, daemon->config_path, err);
 
     /* Root does not read a file that another user can change: it names programs, files to write, and the user to
-     * become. */
-    if (!failed && as_root)
+     * become. A check only reads its settings before it changes the user. */
+    if (!failed && as_root && !check)
         failed = main_leave_root(path_user_of_config(daemon->config_path), err);
     main_name_cluster(daemon->config_path);
     if (!failed)

@@ -5,7 +5,6 @@
 #include "base/clock.h"
 #include "base/our_file.h"
 #include "base/path.h"
-#include "base/path_user.h"
 #include "base/secret.h"
 #include "base/text.h"
 #include "base/user.h"
@@ -17,16 +16,9 @@
 #include "pg/connections/programs.h"
 #include "pg/connections/required_files.h"
 #include "pg/node_config.h"
+#include "pg/node_user.h"
 
 typedef void remark_fn(const char *text);
-
-/* Does not let a link choose the user whom root becomes. The path may also have changed since the caller's look. */
-static uid_t host_find_owner_for_root(const char *path)
-{
-    uid_t owner = path_user_owner(path);
-
-    return owner != 0 ? owner : path_user_find(path);
-}
 
 /* A daemon that has run has left a file. Before that, its user is the owner of what it needs. */
 static uid_t host_find_user(const struct settings *settings)
@@ -37,10 +29,10 @@ static uid_t host_find_user(const struct settings *settings)
 
     const struct path member = our_file_path(OUR_FILE_MEMBER, settings->state_directory);
     if (lstat(member.text, &found) == 0 && (found.st_uid != 0 || settings->node_kind != NODE_DATA))
-        return geteuid() == 0 && found.st_uid != 0 ? host_find_owner_for_root(member.text) : found.st_uid;
+        return found.st_uid;
     for (size_t i = 0; i < ARRAY_LEN(owned); i++)
         if (stat(owned[i], &found) == 0 && found.st_uid != 0)
-            return geteuid() == 0 ? host_find_owner_for_root(owned[i]) : found.st_uid;
+            return found.st_uid;
     return geteuid();
 }
 
@@ -160,30 +152,35 @@ static int host_check_server(const struct settings *settings, remark_fn *remark,
 static int host_check_as_user(const char *path, const struct settings *settings, remark_fn *remark,
                               struct http_faults *ret_http, struct err *err)
 {
-    uid_t user = host_find_user(settings);
-
-    if (user != geteuid() && geteuid() != 0) {
+    if (geteuid() != 0 && host_find_user(settings) != geteuid()) {
         remark("only root and the user of raftmgrd can check its secret, certificates, directories and programs");
         return 0;
     }
-    int failed = user == geteuid() ? 0 : user_become(user, err);
-    if (!failed) {
-        node_config_tell_exposed(path, settings, remark);
-        host_check_http_files(settings, remark, ret_http);
-    }
-    if (!failed)
-        failed = host_check_net(settings, remark, err);
+    node_config_tell_exposed(path, settings, remark);
+    host_check_http_files(settings, remark, ret_http);
+    int failed = host_check_net(settings, remark, err);
     if (!failed)
         failed = host_check_places(settings, err);
     return failed || settings->node_kind != NODE_DATA ? failed : host_check_server(settings, remark, err);
 }
 
+static int host_leave_root(const char *path, const struct settings *settings, struct err *err)
+{
+    const struct node_user_facts facts = node_user_gather(path, settings, NODE_USER_BY_DATA, true);
+    uid_t user = node_user_choose(&facts);
+
+    int failed = node_user_explain(&facts, path, err);
+    return failed || user == 0 ? failed : user_become(user, err);
+}
+
 int node_config_check_host(const char *path, const struct settings *settings, void (*remark)(const char *text),
                            struct http_faults *ret_http, struct err *err)
 {
-    int failed = required_files_of_members(settings, err);
+    int failed = geteuid() == 0 ? host_leave_root(path, settings, err) : 0;
 
     *ret_http = (struct http_faults){ 0 };
+    if (!failed)
+        failed = required_files_of_members(settings, err);
     if (!failed)
         failed = required_files_of_conninfo(settings, err);
     if (!failed)

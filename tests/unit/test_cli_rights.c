@@ -6,9 +6,9 @@
 #include <unistd.h>
 
 #include "cli/rights/environment.h"
-#include "cli/rights/node_user.h"
 #include "cli/rights/wire.h"
 #include "cli/root/operations.h"
+#include "pg/node_user.h"
 
 enum { ROOT, POSTGRES = 101, SECOND = 102, ADMIN = 1000 };
 

@@ -172,7 +172,7 @@ static void passes_single_keys(void)
 static void filters_sequences(void)
 {
     static const char *const rows[][2] = {
-        { "a\tb\r\n\033[31;1mc\033[H\033[2J\033[?25l\033(B", NULL },
+        { "a\tb\r\n\033[31;1mc\033[H\033[2J\033[?25l\033[23;0;0t\033(B", NULL },
         { "\xc3\x9c \xe2\x80\x94 \xc2\xa0 \xf0\x9f\x90\x98", NULL },
         { "\033[6n \033[c \033[21t \033[>c \033[?4m", "?[6n ?[c ?[21t ?[>c ?[?4m" },
         { "\033]52;c;?\a \033P$q\033\\ \033Z \005", "?]52;c;?\a ?P$q?\\ ?Z ?" },

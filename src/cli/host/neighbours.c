@@ -13,7 +13,7 @@
 #include "cli/control.h"
 #include "cli/host/system.h"
 #include "cli/rights/apart.h"
-#include "cli/rights/node_user.h"
+#include "cli/rights/entry.h"
 #include "cli/rights/rights.h"
 #include "core/common_settings.h"
 #include "pg/connections/conninfo.h"
@@ -103,7 +103,7 @@ int neighbours_ask_status(const char *name, struct status *ret, struct err *err)
     uid_t user = 0;
 
     int failed =
-        rights_must_drop() ? node_user_find(host_cluster_config(name).text, NODE_USER_BY_SOCKET, &user, err) : 0;
+        rights_must_drop() ? entry_find_user(host_cluster_config(name).text, NODE_USER_BY_SOCKET, &user, err) : 0;
     if (!failed)
         failed = user ? apart_run(user, neighbours_fetch_status, (void *)name, &text, err)
                       : neighbours_fetch_status((void *)name, &text, err);

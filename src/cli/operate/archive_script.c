@@ -1,11 +1,14 @@
 /* archive_script.c - see archive_script.h. */
 #include "cli/operate/archive_script.h"
 
+#include <errno.h>
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/path_user.h"
 #include "base/shell.h"
 #include "base/text.h"
+#include "base/user.h"
 #include "cli/host/system.h"
 #include "cli/rights/apart.h"
 #include "cli/rights/environment.h"
@@ -53,10 +56,15 @@ static int run_here_as_root(void *context, struct buf *ret, struct err *err)
     const struct path given = path_in(system_real_path(".").text, words[PLACE_WORD]);
 
     (void)ret;
-    if (chdir(given.text) < 0)
-        return err_set(err, ERR_NOT_FOUND, "there is no directory '%s'", words[PLACE_WORD]);
-    int failed = given_path_check(given.text, file_read_link("/proc/self/cwd").text, err);
     environment_forget_root(false);
+    if (chdir(given.text) < 0) {
+        /* On NFS, only the owner may be able to enter it. */
+        uid_t owner = errno == EACCES ? path_user_owner(given.text) : 0;
+        if (owner == 0)
+            return err_set(err, ERR_NOT_FOUND, "there is no directory '%s'", words[PLACE_WORD]);
+        return user_become(owner, err) < 0 ? -(int)err->code : system_run(words, err);
+    }
+    int failed = given_path_check(given.text, file_read_link("/proc/self/cwd").text, err);
     words[PLACE_WORD] = ".";
     return failed ? failed : system_run(words, err);
 }

@@ -25,12 +25,13 @@ inside=$(find -L . -maxdepth 3 -type d \( ! -user 0 -o -perm -020 -o -perm -002 
 for place in . "${inside:-.}" ../streaming ../wals "$PWD.raftmgr-aside"; do
     [ -n "$user" ] || judge "$place"
 done
-above=yes place=$(pwd -P)
+within=$user above=yes place=$(pwd -P)
 while [ -z "$user" ] && [ -n "${place%/}" ]; do
     place=${place%/*}
     judge "${place:-/}"
 done
 [ -n "$user" ] || exec sh -c "$script" sh . "$@"
+[ -n "$within" ] || { echo "$PWD is root's, but user $user can replace it: give it to that user" >&2; exit 1; }
 case $user in
 *[!0-9]*) PATH=$PATH:/usr/sbin:/sbin exec runuser -u "$user" -- sh -c "$script" sh . "$@" ;;
 *) exec setpriv --reuid "$user" --regid "$user" --clear-groups sh -c "$script" sh . "$@" ;;

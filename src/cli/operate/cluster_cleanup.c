@@ -63,7 +63,8 @@ int run_cluster_cleanup(struct cli *cli, struct err *err)
     if (failed == -(int)ERR_DB_CONN)
         (void)text_copy(cli->hint, sizeof cli->hint,
                         cli->settings.node_kind == NODE_WITNESS
-                            ? "run the command on a data node, or put the password into ~/.pgpass of this user"
+                            ? "run the command on a data node, or put the password into ~/.pgpass of this user, in a "
+                              "line that names the role or the database repmgr"
                             : "the password comes from passfile, or from ~/.pgpass of this user");
     if (failed)
         return failed;

@@ -19,6 +19,7 @@
 #include "base/text.h"
 #include "base/tree.h"
 #include "cli/control.h"
+#include "cli/host/system.h"
 #include "cli/report/parts.h"
 #include "cli/report/target.h"
 #include "cli/report/values.h"
@@ -216,6 +217,7 @@ static int report_load_settings(struct cli *cli, struct report_source *ret, stru
     struct report_job *job = report_begin_job((struct report_job){ .cli = cli });
     bool ended = report_await_job(job, clock_wall_us() + DISK_WAIT_S * INT64_C(1000000));
     bool job_failed = ended && job->failed;
+    struct system_user usual;
 
     if (job_failed)
         *ret_problem = job->err;
@@ -224,6 +226,11 @@ static int report_load_settings(struct cli *cli, struct report_source *ret, stru
     else
         (void)err_set(ret_problem, ERR_TIMEOUT, "the configuration could not be read in time, so a disk may hang");
     terminal_stay_tied(); /* that thread has changed the user */
+    /* The node's user is not known then, so the parts are collected as the usual one. */
+    if (!ended && cli->config_path[0] && rights_must_drop() && system_find_user("postgres", &usual, NULL) == 0) {
+        settings_init(&cli->settings);
+        rights_drop(usual.uid);
+    }
     if (!cli->config_path[0] || (ended ? job_failed && access(cli->config_path, R_OK) < 0 : rights_must_drop())) {
         *err = *ret_problem;
         return -(int)err->code;

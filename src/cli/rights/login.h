@@ -6,7 +6,7 @@
 
 /*
  * On a data node, checks that the command has become the owner of the data. A witness has no password, so there libpq
- * gets the lines that root's own password file has for raftmgr's role.
+ * gets the lines that root's own password file has for raftmgr's role, and root's certificate authority.
  */
 int login_prepare(const struct settings *settings, struct err *err);
 

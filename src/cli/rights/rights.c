@@ -31,6 +31,7 @@ static struct {
     const struct root_side *side;
     struct root_facts facts;
     bool has_dropped;
+    bool is_stuck; /* root cannot change its user, and the command may go on all the same */
     pid_t command; /* the only process that may use the socket */
     pid_t root;
     int socket;
@@ -54,7 +55,7 @@ bool rights_of_root(void)
 
 bool rights_must_drop(void)
 {
-    return rights.side && geteuid() == 0;
+    return rights.side && !rights.is_stuck && geteuid() == 0;
 }
 
 /* Keeps the descriptors of root's script from the programs that rmctl runs. They stay open for "-f /dev/fd/N". */
@@ -74,7 +75,7 @@ int rights_begin(const struct cli *cli, struct err *err)
         return 0;
     /* A descriptor of ours must not get the number of a standard stream that the caller has closed. */
     for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
-        if (fcntl(fd, F_GETFD) < 0 && open("/dev/null", O_RDONLY) < 0)
+        if (fcntl(fd, F_GETFD) < 0 && open("/dev/null", fd == STDIN_FILENO ? O_WRONLY : O_RDONLY) < 0)
             return err_set_errno(err, errno, "could not open /dev/null");
     (void)signal(SIGCHLD, SIG_DFL);
     rights_hide_descriptors();
@@ -172,8 +173,8 @@ void rights_drop(uid_t user)
         failed =
             chdir("/") < 0 ? err_set_errno(&err, errno, "could not enter the root directory") : user_become(user, &err);
     }
-    /* Status only reads a socket, so it may go on where root cannot change its user, as in some containers. */
-    if (failed && cli->only_asks)
+    rights.is_stuck = failed && errno == EPERM && rights.side->only_uses_socket(cli);
+    if (rights.is_stuck)
         return;
     if (failed)
         rights_fail(&err);

@@ -25,7 +25,7 @@ enum root_operation {
     ROOT_CREATE_SECRET, /* returns 0 without a change unless the file and its path are root's alone */
     ROOT_NEIGHBOUR,     /* the name of another cluster of this host */
     ROOT_PROCESS,       /* the ID of one of the user's processes, and "cwd", "environ" or "fd/N" */
-    ROOT_PASSWORDS,     /* returns the lines of root's password file for raftmgr's role */
+    ROOT_PASSWORDS,     /* "pgpass" for the lines of raftmgr's role, or "root.crt" */
     ROOT_INIT_HOST,     /* makes the directories and drop-ins */
     ROOT_INIT_SERVER,   /* "take", "stop", "restart" or "reload" */
     ROOT_ARCHIVE,       /* the timeline and the last skipped one; the data is the history */
@@ -57,6 +57,7 @@ struct root_request {
 /* main() passes these in, so that this folder need not know the operations. */
 struct root_side {
     bool (*has_operations)(const struct cli *cli);
+    bool (*only_uses_socket)(const struct cli *cli); /* so it may run where root lacks CAP_SETUID */
     int (*perform)(const struct root_facts *facts, const struct root_request *request, const struct buf *data,
                    struct buf *ret, struct err *err);
 };

@@ -42,6 +42,11 @@ struct relay {
 
 static pid_t relay_pid, command_pid; /* 0: the command has the original process to itself */
 
+bool terminal_is_replaced(void)
+{
+    return command_pid != 0;
+}
+
 void terminal_stay_tied(void)
 {
     if (getpid() == command_pid && (prctl(PR_SET_PDEATHSIG, SIGKILL) < 0 || getppid() != relay_pid))

@@ -15,6 +15,9 @@
  */
 int terminal_replace(struct err *err);
 
+/* Whether it has done so. The end of the command then hangs up on all processes of its session. */
+bool terminal_is_replaced(void);
+
 /* Makes the command end when the original process is killed. Call it after each change of the user, which undoes it. */
 void terminal_stay_tied(void);
 

@@ -30,6 +30,9 @@ static enum verdict filter_judge(const struct terminal_filter *filter, uint8_t b
         return filter_pass_if(byte == 'B');
     if (filter_is_among(byte, filter->count == 2 ? "0123456789;?" : "0123456789;"))
         return filter->count < sizeof filter->held ? VERDICT_INCOMPLETE : VERDICT_REFUSED;
+    if (byte == 't') /* of these, only the saving and restoring of the title gets no answer */
+        return filter_pass_if(filter->count > 4 &&
+                              (memcmp(held + 2, "22;", 3) == 0 || memcmp(held + 2, "23;", 3) == 0));
     return filter_pass_if(filter_is_among(byte, filter->count > 2 && held[2] == '?' ? "hl" : "@ABCDGHJKLMPhlmr"));
 }
 

@@ -4,9 +4,9 @@
 
 #include "base/path_user.h"
 #include "cli/host/system.h"
-#include "cli/rights/node_user.h"
 #include "cli/root/parts.h"
 #include "pg/node_config.h"
+#include "pg/node_user.h"
 
 #define NUMBER_DIGITS_MAX 10
 

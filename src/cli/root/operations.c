@@ -77,6 +77,37 @@ static bool operations_exist(const struct cli *cli)
     return operations_of(cli) != 0;
 }
 
+/* These connect to no server, and run no program of the node's user. A hardened monitoring agent may need them. */
+static bool operations_only_use_socket(const struct cli *cli)
+{
+    static int (*const commands[])(struct cli *, struct err *) = {
+        run_status,
+        run_why,
+        run_dsn,
+        run_failover_status,
+        run_config_show,
+        run_config_export,
+        run_hba_list,
+        run_member_keys,
+        run_node_status,
+        run_node_check,
+        run_service_status,
+        run_cluster_show,
+        run_cluster_matrix,
+        run_cluster_crosscheck,
+        run_pause,
+        run_unpause,
+        run_switchover,
+        run_restart,
+        run_report,
+    };
+
+    for (size_t i = 0; i < ARRAY_LEN(commands); i++)
+        if (cli->command->run == commands[i])
+            return true;
+    return false;
+}
+
 static int operations_perform(const struct root_facts *facts, const struct root_request *request,
                               const struct buf *data, struct buf *ret, struct err *err)
 {
@@ -87,4 +118,4 @@ static int operations_perform(const struct root_facts *facts, const struct root_
     return functions[request->operation](&call, err);
 }
 
-const struct root_side root_operations = { operations_exist, operations_perform };
+const struct root_side root_operations = { operations_exist, operations_only_use_socket, operations_perform };

@@ -5,12 +5,13 @@
 #include <sys/stat.h>
 
 #include "base/file.h"
+#include "base/path_user.h"
 #include "cli/host/neighbours.h"
 #include "cli/host/system.h"
 #include "cli/report/journal.h"
 #include "cli/report/threads.h"
 #include "cli/rights/apart.h"
-#include "cli/rights/node_user.h"
+#include "cli/rights/entry.h"
 #include "cli/root/parts.h"
 #include "pg/actions/prepare.h"
 
@@ -32,7 +33,7 @@ int root_neighbour(const struct root_call *call, struct err *err)
 
     if (host_cluster_check_name(name, NULL) < 0)
         return root_refuse(err);
-    int failed = node_user_find(host_cluster_config(name).text, NODE_USER_BY_SOCKET, &user, err);
+    int failed = entry_find_user(host_cluster_config(name).text, NODE_USER_BY_SOCKET, &user, err);
     return failed ? failed : apart_run(user, reading_describe_neighbour, (void *)name, call->answer, err);
 }
 
@@ -58,15 +59,27 @@ int root_process(const struct root_call *call, struct err *err)
     return root_refuse(err);
 }
 
+/* Returns the file that root's own libpq would use. */
+static struct path reading_find_file(const char *variable, const char *usual)
+{
+    const char *named = getenv(variable);
+    const char *home = getenv("HOME");
+
+    return named ? path_of("%s", named) : path_of("%s/%s", home ? home : "/root", usual);
+}
+
 /* Passes on the lines for raftmgr's role or database. The passwords of other roles stay with root. */
 int root_passwords(const struct root_call *call, struct err *err)
 {
     static const char wanted[] = FIELD ":" FIELD ":@(" PREPARE_ROLE ":" FIELD "|" FIELD ":" PREPARE_ROLE "):*";
-    const char *named = getenv("PGPASSFILE");
-    const char *home = getenv("HOME");
-    const struct path path = named ? path_of("%s", named) : path_of("%s/.pgpass", home ? home : "/root");
+    const struct path path = reading_find_file("PGPASSFILE", ".pgpass");
+    const struct path authority = reading_find_file("PGSSLROOTCERT", ".postgresql/root.crt");
     AUTO(buf) text = { 0 };
 
+    if (strcmp(call->words[0], "root.crt") == 0)
+        return path_user_find(authority.text) == 0 ? file_read(authority.text, call->answer, err) : root_refuse(err);
+    if (path_user_find(path.text) != 0)
+        return root_refuse(err); /* that user could have put a link there */
     int failed = file_read_text(path.text, PASSWORDS_BYTES_MAX, &text, err);
     for (char *rest = failed ? NULL : (char *)text.bytes, *line; (line = strsep(&rest, "\n"));)
         if (fnmatch(wanted, line, FNM_EXTMATCH) == 0)

@@ -2,7 +2,7 @@
 #include "cli/control.h"
 #include "cli/host/neighbours.h"
 #include "cli/repmgr.h"
-#include "cli/rights/node_user.h"
+#include "cli/rights/entry.h"
 #include "cli/say.h"
 #include "cli/setup/migrate.h"
 #include "cli/warnings.h"
@@ -142,7 +142,7 @@ static const char *config_check_judge(struct cli *cli, struct config_check *chec
     if (failed || check->problem.code != ERR_OK)
         return "raftmgrd refuses this configuration";
     node_config_find_outdated(cli->config_given, outdated, sizeof outdated);
-    node_user_finish(cli->config_given, &cli->settings, NODE_USER_BY_DATA);
+    entry_finish(cli->config_given, &cli->settings, NODE_USER_BY_DATA);
     if (outdated[0])
         config_check_remark(outdated);
     if (!check->repmgrs &&
@@ -170,7 +170,7 @@ int run_config_check(struct cli *cli, struct err *err)
     int failed = cli_find_config(cli, err);
     if (failed)
         return failed;
-    node_user_enter(cli->config_given, NODE_USER_BY_DATA);
+    entry_begin_unless_closed(cli->config_given, NODE_USER_BY_DATA);
     node_config_begin(cli->config_given, &check.reader, &cli->settings);
     failed = ini_load(cli->config_given, config_check_accept, &check, err);
     if (failed)

@@ -5,7 +5,7 @@
 #include "base/buf.h"
 #include "cli/command.h"
 #include "cli/host/system.h"
-#include "cli/rights/node_user.h"
+#include "cli/rights/entry.h"
 #include "pg/repmgr/repmgr_cluster.h"
 
 struct migration {

@@ -10,9 +10,9 @@
 int migrate_read_as_user(struct migration *migration, enum node_user_sign sign, struct err *err)
 {
     rights_pin(migration->target, NULL);
-    node_user_enter(migration->source, sign);
+    entry_begin(migration->source, sign);
     int failed = migrate_read_config(migration, err);
-    node_user_finish(migration->source, &migration->settings, sign);
+    entry_finish(migration->source, &migration->settings, sign);
     return failed;
 }
 
