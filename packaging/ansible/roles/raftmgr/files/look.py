@@ -103,11 +103,17 @@ def content(directory: Path) -> str:
     return "data" if any(name.isdigit() and int(name) >= FIRST_USER_OID for name in numbers) else "fresh"
 
 
+def is_on_port(row: Json, node: Json) -> bool:
+    """Root gives the directory to the node's user, so a server's configuration may only name one that is that user's already."""
+    directory = str(row.get("pgdata") or "")
+    return int(row.get("port", 0)) == node["port"] and os.path.isdir(directory) and os.stat(directory).st_uid == node["uid"]
+
+
 def server(node: Json, configured: str) -> Json:
     """The server of raftmgr.conf, or else Debian's server on the cluster's port."""
     servers = json.loads(output("pg_lsclusters", "--json", uid=node["uid"]) or "[]")
     found: Json = next((row for row in servers
-                        if (row.get("pgdata") == configured if configured else int(row.get("port", 0)) == node["port"])), {})
+                        if (row.get("pgdata") == configured if configured else is_on_port(row, node))), {})
     directory = Path(configured or found.get("pgdata") or node["data_directory"])
     control = directory / "global/pg_control"
     return {

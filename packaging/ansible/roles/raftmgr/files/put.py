@@ -40,6 +40,8 @@ def controller(path: Path, links: int = 0) -> int:
             return found.st_uid
         if step.is_symlink() and links < LINKS_MAX:
             return controller(step.parent / os.readlink(step) / path.relative_to(step), links + 1)
+        if found.st_mode & stat.S_IWGRP and "system.posix_acl_access" in os.listxattr(step, follow_symlinks=False):
+            return pwd.getpwnam("postgres").pw_uid      # that list may let it write
         if found.st_gid != 0 and found.st_mode & (stat.S_IWGRP | stat.S_ISVTX) == stat.S_IWGRP:
             return next((user.pw_uid for user in pwd.getpwall() if user.pw_gid == found.st_gid), 0)
     return 0
