@@ -9,9 +9,9 @@
 #define RAFTMGR_MEMBER_MANAGER_H
 
 #include "base/err.h"
-#include "core/admit.h"
 #include "core/assess/lag_limit.h"
 #include "core/in_force.h"
+#include "core/joining/admit.h"
 #include "core/log/codec.h"
 #include "member/ports.h"
 
@@ -153,7 +153,7 @@ int manager_try(const struct manager *manager, const struct command *command, st
 
 /* Another member says that this one is no member any more, and that no majority needs it (admit_peer()). */
 void manager_removed(struct manager *manager);
-/* That was by a forced promotion. stays: its standby goes on (core/returning.h). */
+/* That was by a forced promotion. stays: its standby goes on (core/joining/returning.h). */
 void manager_left_behind(struct manager *manager, bool stays);
 
 /* The daemon has been told to end, and the next one may take restart_ms to begin. The primary takes a long lease. */

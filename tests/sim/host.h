@@ -2,7 +2,7 @@
 #ifndef RAFTMGR_TESTS_SIM_HOST_H
 #define RAFTMGR_TESTS_SIM_HOST_H
 
-#include "core/admit.h"
+#include "core/joining/admit.h"
 #include "core/node/state/view.h"
 #include "wal.h"
 

@@ -2,7 +2,7 @@
 #include "takeover.h"
 
 #include "core/epoch.h"
-#include "core/returning.h"
+#include "core/joining/returning.h"
 #include "world.h"
 
 #define OPERATOR_PERMILLE 300

@@ -1,6 +1,7 @@
 /*
- * takeover.h - the way back after a forced promotion (core/returning.h): the requests of the nodes that were left
- * behind, and an operator who runs `rmctl member take-back`. Runs without it let each node join by `register --force`.
+ * takeover.h - the way back after a forced promotion (core/joining/returning.h): the requests of the nodes that were
+ * left behind, and an operator who runs `rmctl member take-back`. Runs without it let each node join by `register
+ * --force`.
  */
 #ifndef RAFTMGR_TESTS_SIM_TAKEOVER_H
 #define RAFTMGR_TESTS_SIM_TAKEOVER_H

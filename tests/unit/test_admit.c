@@ -1,5 +1,5 @@
 /* test_admit.c - which daemon may connect, which one is told to give up, and which node may join. */
-#include "core/admit.h"
+#include "core/joining/admit.h"
 
 #include "agreed_steps.h"
 #include "core/epoch.h"

@@ -2,8 +2,8 @@
 #include "agreed_epoch.h"
 #include "agreed_members.h"
 #include "agreed_steps.h"
-#include "core/admit.h"
-#include "core/returning.h"
+#include "core/joining/admit.h"
+#include "core/joining/returning.h"
 
 #define FORK 5000
 #define PRIORITY 7

@@ -2,14 +2,14 @@
  * member_take_back.c - lets the hosts join again that have returned after a forced promotion: `rmctl member take-back`.
  *
  * The request lists what they would give up, and needs a confirmation code. The rest goes on without it
- * (core/returning.h). On a host that has returned, list and order travel with its requests for admission.
+ * (core/joining/returning.h). On a host that has returned, list and order travel with its requests for admission.
  */
 #include "control/confirm.h"
 #include "control/request.h"
 
 #include "base/shell.h"
 #include "base/text.h"
-#include "core/returning.h"
+#include "core/joining/returning.h"
 #include "view/notes.h"
 
 #define CANNOT_FOLLOW "node \"%s\" is a member again, but cannot follow: %s"

@@ -2,7 +2,7 @@
  * left.h - the nodes that BEGIN_ANEW has left behind, until they are registered again (R18). Format 4.
  *
  * None of them may use its Raft log again, so each one joins with a new raft id. Its row here keeps what operators have
- * set, and says whether it may join without a question. core/returning.h has the way back.
+ * set, and says whether it may join without a question. core/joining/returning.h has the way back.
  */
 #ifndef RAFTMGR_CORE_LOG_LEFT_H
 #define RAFTMGR_CORE_LOG_LEFT_H

@@ -2,8 +2,8 @@
  * memory.h - what a member remembers of its own PostgreSQL, data directory and proposals: one function for each kind of
  * event.
  *
- * The memory is struct node_view. node_decide() only reads it, and only these functions change it. The manager fills in
- * the other fields: the configuration, the lease, the guard's page, and the reports of other members.
+ * The memory is struct node_view. node_decide() only reads it. These functions and those of observe/ change it. The
+ * manager fills in the other fields: the configuration, the lease, the guard's page, and the reports of other members.
  */
 #ifndef RAFTMGR_CORE_NODE_MEMORY_H
 #define RAFTMGR_CORE_NODE_MEMORY_H

@@ -1,7 +1,7 @@
 /* copies.c - see copies.h. */
 #include "daemon/membership/copies.h"
 
-#include "core/admit.h"
+#include "core/joining/admit.h"
 
 #define GONE_AFTER_US INT64_C(5000000) /* a daemon that is refused calls again each second */
 

@@ -7,7 +7,7 @@
 
 #include <uv.h>
 
-#include "core/returning.h"
+#include "core/joining/returning.h"
 #include "daemon/common/crank.h"
 #include "daemon/membership/keys.h"
 
@@ -52,7 +52,8 @@ struct join {
 void join_explain_lost_state(struct join *join, bool knows_members);
 /* force: `standby register --force`. May be called again, with or without force. */
 void join_start(struct join *join, bool force);
-/* This node was removed, and a member of a later epoch has called from this address: asks there (core/returning.h). */
+/* This node was removed, and a member of a later epoch has called from this address: asks there
+ * (core/joining/returning.h). */
 void join_return(struct join *join, const char *caller);
 /* Logs why this node is not admitted, and notes it for status. Repeating it does nothing. */
 void join_refuse(struct join *join, const char *problem);

@@ -4,7 +4,7 @@
 #ifndef RAFTMGR_DAEMON_JOIN_MESSAGE_H
 #define RAFTMGR_DAEMON_JOIN_MESSAGE_H
 
-#include "core/returning.h"
+#include "core/joining/returning.h"
 
 /* What a node adds that was left behind. */
 struct join_return {

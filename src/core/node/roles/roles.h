@@ -88,7 +88,7 @@ void node_leave(struct node_turn *turn, bool worth_it);
 void node_stop_other_system(struct node_turn *turn);
 /*
  * Stops the server of a removed member, which would never receive new data. The guard does not keep an operator from
- * starting it for another purpose. A node that stays is a member again in a moment (core/returning.h).
+ * starting it for another purpose. A node that stays is a member again in a moment (core/joining/returning.h).
  */
 void node_removed(struct node_turn *turn);
 /* True if the server runs without one of its volumes. The plan then stops it. */

@@ -5,8 +5,8 @@
  * admission, and says where its WAL ends. The Raft leader admits it if no WAL is given up that an operator has not
  * seen.
  */
-#ifndef RAFTMGR_CORE_RETURNING_H
-#define RAFTMGR_CORE_RETURNING_H
+#ifndef RAFTMGR_CORE_JOINING_RETURNING_H
+#define RAFTMGR_CORE_JOINING_RETURNING_H
 
 #include "core/node/decide.h"
 

@@ -2,8 +2,8 @@
  * admit.h - who belongs to the cluster: which daemon may connect, which is told that it was removed, which of two
  * epochs gives way (R18), and which node may join (R19).
  */
-#ifndef RAFTMGR_CORE_ADMIT_H
-#define RAFTMGR_CORE_ADMIT_H
+#ifndef RAFTMGR_CORE_JOINING_ADMIT_H
+#define RAFTMGR_CORE_JOINING_ADMIT_H
 
 #include "core/leader/decide.h"
 

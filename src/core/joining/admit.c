@@ -1,5 +1,5 @@
 /* admit.c - see admit.h. */
-#include "core/admit.h"
+#include "core/joining/admit.h"
 
 #include "core/assess/writer.h"
 #include "core/epoch.h"

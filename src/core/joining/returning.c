@@ -1,5 +1,5 @@
 /* returning.c - see returning.h. */
-#include "core/returning.h"
+#include "core/joining/returning.h"
 
 #include "base/text.h"
 #include "core/history.h"
