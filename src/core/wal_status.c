@@ -43,7 +43,12 @@ bool slot_is_usable_logical(const struct slot_status *slot)
 
 bool slot_has_consumer(const struct slot_status *slot)
 {
-    return slot_is_usable_logical(slot) && !slot_copies_table(slot->name);
+    return slot_is_usable_logical(slot) && !slot->copies_rows;
+}
+
+bool slot_is_dispensable(const struct reported_slot *slot)
+{
+    return slot->logical && !slot->used && slot_copies_table(slot->name);
 }
 
 bool slot_is_copy(const struct slot_status *slot)

@@ -38,6 +38,7 @@ struct slot_status {
     bool by_extension;     /* LOGICAL: pg_failover_slots copies it, and does not mark its copies */
     bool decodable;        /* by_extension: this server's promotion has found that decoding skips no commit */
     bool unfinished;       /* LOGICAL: it is still being created */
+    bool copies_rows;      /* LOGICAL: a subscription is seen to copy the rows of this slot's table */
     bool shared;           /* PHYSICAL: it was made as a copy of the primary's, or this server had it as the primary */
     bool whole;            /* `from` does not lie within a record */
     struct lsn from;       /* restart_lsn; 0: it holds no WAL */
@@ -121,7 +122,7 @@ struct reported_slot {
     char name[NAME_SIZE];
     bool logical;
     bool failover; /* logical: on the primary, standbys can copy it. On a standby, it is such a copy */
-    bool used;
+    bool used;     /* for the primary's slot of a table: its subscription may need it, see slot_is_dispensable() */
     bool active;   /* format 7, logical, on the primary: its consumer is connected */
     bool consumed; /* likewise: its consumer has read it a moment ago, or may be about to reconnect */
     struct lsn from;
@@ -152,8 +153,13 @@ bool slot_name_is_valid(const char *name);
 bool slot_copies_table(const char *name);
 /* Returns whether this is a logical slot that is complete and has not been invalidated. */
 bool slot_is_usable_logical(const struct slot_status *slot);
-/* Returns whether it is usable, and does not merely serve the first copy of a table. The log lists these slots. */
+/*
+ * Returns whether it is usable, and its consumer may need it. The log lists these slots. A subscription that loses a
+ * table's slot begins again only while it copies the rows (srsubstate d). After that, the table would stand still.
+ */
 bool slot_has_consumer(const struct slot_status *slot);
+/* Returns whether the primary has seen that a subscription is still copying the rows of this slot's table. */
+bool slot_is_dispensable(const struct reported_slot *slot);
 /* Returns whether a standby's logical slot follows that of the primary. */
 bool slot_is_copy(const struct slot_status *slot);
 /* These return the slot with this name, or NULL. */

@@ -350,14 +350,18 @@ static void the_first_copy_of_a_table_is_no_loss(void)
     };
 
     begin(7, 1);
-    become(A, OWN_SLOTS "\n pg_1_sync_2_3 5000 -lf 6000\n pg_1_sync_4_3 5000 -l 6000", 1, "f");
+    become(A, OWN_SLOTS "\n pg_1_sync_2_3 5000 -lft 6000\n pg_1_sync_4_3 5000 -lt 6000", 1, "f");
     report(7, &primary);
     become(B, OWN_SLOTS, 0, "");
     report(7, &standby);
     wal_report_find_lost(&cluster, &members, &lost);
     CU_ASSERT(lost.count == 1 && strcmp(lost.list[0].name, "tenant_0000") == 0);
+    become(A, OWN_SLOTS "\n pg_1_sync_2_3 5000 -lf 6000\n pg_1_sync_4_3 5000 -la 6000", 1, "f");
+    report(7, &primary);
+    wal_report_find_lost(&cluster, &members, &lost);
+    CU_ASSERT_EQUAL(lost.count, 3); /* their rows may be complete */
     become(B, OWN_SLOTS "\n pg_1_sync_5_3 5000 -lf 6000", 0, "");
-    CU_ASSERT(count_problems(PROBLEM_SLOT_ON_STANDBY) == 0 && count_problems(PROBLEM_SLOT_UNUSED) == 1);
+    CU_ASSERT(count_problems(PROBLEM_SLOT_ON_STANDBY) == 1 && count_problems(PROBLEM_SLOT_UNUSED) == 0);
 }
 
 static const struct unit_test tests[] = {

@@ -122,7 +122,13 @@ static void nothing_is_listed_needlessly(void)
     CU_ASSERT_EQUAL(pass(1), 0);
     become(A, true);
     (void)text_copy(view.pg.wal.slots[0].name, NAME_SIZE, "pg_16390_sync_16384_7");
+    view.pg.wal.slots[0].copies_rows = true;
     CU_ASSERT_TRUE(pass(1) == 0 && !slot_copies_table("pg_1_sync_sales"));
+    view.pg.wal.slots[0].copies_rows = false;
+    CU_ASSERT_TRUE(pass(1) == 1 && cluster.slots.count == 1);
+    view.pg.wal.slots[0].copies_rows = true; /* a dropped row would let a former primary drop the slot */
+    CU_ASSERT_TRUE(pass(1) == 0 && cluster.slots.slots[0].fate == FATE_PRESENT);
+    agreed_four(&cluster, 1);
     become(A, true);
     cluster.format = 6;
     CU_ASSERT_EQUAL(pass(1), 0);

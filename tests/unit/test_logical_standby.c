@@ -246,7 +246,7 @@ static void a_slot_is_stranded_only_if_nothing_will_remove_it(void)
     CU_ASSERT(STRANDED(view.pg.conf.copy_slots = view.pg.conf.cascaded = true));
     CU_ASSERT(!STRANDED(original->name[0] = 'a', primary.wal.slot_count = primary.wal.more_logical = true));
     CU_ASSERT(STRANDED(original->name[0] = 'x', primary.wal.slot_count = primary.wal.more_logical = true));
-    CU_ASSERT(!STRANDED(copy->synced = false, (void)text_copy(copy->name, NAME_SIZE, "pg_1_sync_2_3")));
+    CU_ASSERT(STRANDED(copy->synced = false, (void)text_copy(copy->name, NAME_SIZE, "pg_1_sync_2_3")));
     CU_ASSERT(!STRANDED(primary.wal.slot_count = 1) && !STRANDED(copy->kind = SLOT_PHYSICAL));
 }
 
@@ -498,6 +498,27 @@ static void only_an_idle_logical_slot_of_a_standby_is_called_unused(void)
     CU_ASSERT(!UNUSED(FATE_PRESENT, view.pg.state = PG_PRIMARY));
     CU_ASSERT(!UNUSED(FATE_PRESENT, copy->used = true));
     CU_ASSERT(!UNUSED(FATE_LOST, copy->idle_since_us = SECOND)); /* it may be the only one that is left */
+    CU_ASSERT(!UNUSED(FATE_LOST, view.primary = NULL) &&
+              UNUSED(FATE_LOST, view.primary = NULL, copy->failover = false));
+}
+
+static bool advises_drop(enum problem_name name)
+{
+    return strstr(problems_named(&standby.problems, name)->text, "pg_drop_replication_slot") != NULL;
+}
+
+static void the_last_slot_of_a_table_is_not_given_up(void)
+{
+    const char *const name = "pg_1_sync_2_3";
+
+    CU_ASSERT(UNUSED(FATE_LOST, copy->failover = false) && advises_drop(PROBLEM_SLOT_UNUSED));
+    CU_ASSERT(UNUSED(FATE_LOST, copy->failover = false, (void)text_copy(copy->name, NAME_SIZE, name)) &&
+              !advises_drop(PROBLEM_SLOT_UNUSED));
+    CU_ASSERT(UNUSED(FATE_LOST, agreed_standby_cluster(&cluster), view.primary = NULL,
+                     (void)text_copy(copy->name, NAME_SIZE, name)) &&
+              !advises_drop(PROBLEM_SLOT_UNUSED));
+    CU_ASSERT(HOLDS_WAL(copy->synced = false, (void)text_copy(copy->name, NAME_SIZE, name)) &&
+              !advises_drop(PROBLEM_SLOT_HOLDS_WAL));
 }
 
 static void delay(void)
@@ -564,6 +585,7 @@ static void a_copy_that_stands_behind_its_slot_is_named(void)
 }
 
 static const struct unit_test tests[] = {
+    { "the last slot of a table is not given up", the_last_slot_of_a_table_is_not_given_up },
     { "a demoted node names the slot of a backup tool", a_demoted_node_names_the_slot_of_a_backup_tool },
     { "a delayed standby copies nothing", a_delayed_standby_copies_nothing },
     { "a copy that nothing advances is named", a_copy_that_nothing_advances_is_named },

@@ -102,7 +102,7 @@ void slot_outlook_make(const struct cluster *cluster, const struct assessment *m
     for (uint32_t i = 0; reports && i < primary->wal.slot_count; i++) {
         const struct reported_slot *slot = &primary->wal.slots[i];
         const struct listed_slot *listed = slot_list_find(list, slot->name);
-        if (!slot->logical || slot_copies_table(slot->name) || !slot_name_is_valid(slot->name))
+        if (!slot->logical || slot_is_dispensable(slot) || !slot_name_is_valid(slot->name))
             continue;
         ret->slots[ret->count] = slot_outlook_judge(members, primary, slot);
         if (listed && listed->ahead)

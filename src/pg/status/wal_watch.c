@@ -30,6 +30,7 @@ static bool wal_watch_parse_slot(const char *line, struct slot_status *ret)
     ret->by_extension = strchr(flags, 'e') != NULL;
     ret->failover = strchr(flags, 'f') != NULL || ret->by_extension;
     ret->unfinished = ret->kind == SLOT_LOGICAL && ret->confirmed.at == 0;
+    ret->copies_rows = strchr(flags, 't') != NULL && slot_copies_table(ret->name);
     ret->synced = strchr(flags, 's') != NULL;
     return true;
 }
@@ -99,7 +100,7 @@ static void wal_watch_sum_up_logical(struct pg_status *pg)
     for (uint32_t i = 0; i < pg->wal.slot_count; i++) {
         const struct slot_status *slot = &pg->wal.slots[i];
         pg->failover_slots = pg->failover_slots || slot->failover;
-        if (slot->kind == SLOT_LOGICAL && !slot->failover && !pg->lost_slot[0] && !slot_copies_table(slot->name))
+        if (slot->kind == SLOT_LOGICAL && !slot->failover && !pg->lost_slot[0] && !slot->copies_rows)
             (void)text_copy(pg->lost_slot, sizeof pg->lost_slot, slot->name);
     }
 }

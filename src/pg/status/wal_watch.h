@@ -10,6 +10,7 @@
  * A column of the status query: a line of settings, and one for each slot. raftmgrd's own use of a slot does not count.
  * Before PostgreSQL 17 there are no columns `failover` and `synced`, and these names find the outer row. The extension
  * pg_failover_slots copies the slots that its list of names matches. raftmgr empties that list to pause it.
+ * A subscription copies a table's rows in one transaction, in a session that it names after the table's slot.
  */
 #define WAL_WATCH_FILTER "current_setting('pg_failover_slots.synchronize_slot_names')"
 #define WAL_WATCH_SQL                                                                                                  \
@@ -21,6 +22,8 @@
     ", concat('-', CASE WHEN plugin IS NOT NULL THEN concat('l'"                                                       \
     "  , CASE WHEN failover THEN 'f' END"                                                                              \
     "  , CASE WHEN synced THEN 's' END"                                                                                \
+    "  , CASE WHEN NOT active AND slot_name LIKE 'pg%sync%' AND slot_name::text IN (SELECT application_name"           \
+    "   FROM pg_stat_get_activity(NULL) WHERE backend_xmin IS NOT NULL) THEN 't' END"                                  \
     "  , CASE WHEN current_setting('pg_failover_slots.version', true) IS NULL OR failover IS NOT NULL THEN ''"         \
     "   WHEN " WAL_WATCH_FILTER " ~ ('^$|plugin:' || plugin) OR slot_name LIKE ANY (string_to_array("                  \
     "    regexp_replace(" WAL_WATCH_FILTER ", 'name(_like)?:|[ \"]', '', 'g'), ',')) THEN 'e' END) END"                \

@@ -109,7 +109,7 @@ static void logical_list_missing(const struct node_turn *turn, struct listed_slo
     const struct wal_status *wal = &turn->view->pg.wal;
     const struct slot_status *slot = slots_find(wal, row.name);
 
-    if (slot && slot_has_consumer(slot))
+    if (slot && slot_is_usable_logical(slot))
         return;
     if (row.fate == FATE_PRESENT && (slot || slots_lack(wal, row.name)))
         row.fate = token_is(list->token, next->token) ? FATE_DROPPED : FATE_LOST;
@@ -149,7 +149,7 @@ static void logical_list_rows(const struct node_turn *turn, struct slot_list *ne
 
     for (const struct slot_status *slot = wal->slots; slot < wal->slots + wal->slot_count; slot++) {
         const struct listed_slot *known = slot_list_find(list, slot->name);
-        if (!slot_has_consumer(slot) || (!known && vacant == 0))
+        if (known ? !slot_is_usable_logical(slot) : !slot_has_consumer(slot) || vacant == 0)
             continue;
         vacant -= !known;
         logical_list_present(turn, slot, known, next);

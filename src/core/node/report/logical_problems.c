@@ -120,7 +120,7 @@ void logical_report(const struct node_view *view, struct wal_report *report)
     for (struct reported_slot *row = report->slots; row < report->slots + report->slot_count; row++) {
         if (row->failover && view->pg.state == PG_STANDBY && view->primary)
             row->failover = !logical_is_missing(view, slots_find_reported(&view->primary->wal, row->name));
-        if (!row->logical || view->pg.state != PG_PRIMARY || slot_copies_table(row->name))
+        if (!row->logical || view->pg.state != PG_PRIMARY || slot_is_dispensable(row))
             continue;
         const struct slot_status *slot = slots_find(&view->pg.wal, row->name);
         row->consumed = slot->active || view->pg.at_us - slot->read_at_us < CONSUMED_US ||

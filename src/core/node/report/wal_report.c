@@ -16,6 +16,7 @@
 #define FAILING_US INT64_C(10000000) /* or fail for so long */
 #define LACKS_US INT64_C(30000000)   /* a new clone lacks what the primary is just archiving */
 #define SIZE_TEXT 32
+#define TABLE_ADVICE "keep it while its subscriber has a table with srsubstate f in pg_subscription_rel"
 #define LIST_SQL "SELECT slot_name FROM pg_replication_slots WHERE "
 
 /*
@@ -69,7 +70,8 @@ void wal_report_make(const struct pg_status *pg, struct wal_report *ret)
         reported->failover = pg->state == PG_PRIMARY ? slot->failover : slot_is_copy(slot);
         reported->active = logical && slot->active && pg->state == PG_PRIMARY;
         reported->confirmed = slot->confirmed;
-        reported->used = slot->used;
+        const bool of_table = logical && pg->state == PG_PRIMARY && slot_copies_table(slot->name);
+        reported->used = of_table ? !slot->copies_rows : slot->used;
         reported->from = slot->lost ? (struct lsn){ 0 } : wal_report_find_from(wal, slot);
     }
 }
@@ -87,7 +89,7 @@ bool wal_report_lacks_slot(const struct report *standby, const struct reported_s
 {
     const struct reported_slot *copy = slots_find_reported(&standby->wal, slot->name);
 
-    if (slot->logical && slot_copies_table(slot->name))
+    if (slot_is_dispensable(slot))
         return false; /* the subscription copies that table again */
     if (!copy)
         return !slot->logical || !slot->failover || slots_report_lacks(&standby->wal, slot->name);
@@ -113,7 +115,7 @@ void wal_report_find_lost(const struct cluster *cluster, const struct assessment
     ret->count = 0;
     for (uint32_t i = 0; primary && primary->pg_state == PG_PRIMARY && i < primary->wal.slot_count; i++) {
         const struct reported_slot *slot = &primary->wal.slots[i];
-        bool copied = !slot->logical || slot->failover || slot_copies_table(slot->name);
+        bool copied = !slot->logical || slot->failover || slot_is_dispensable(slot);
         const struct member *lacking = copied ? wal_report_find_lacking(members, slot) : NULL;
         if (copied && !lacking)
             continue;
@@ -160,6 +162,10 @@ static bool wal_report_advise(const struct cluster *cluster, const struct node_v
     if (view->pg.state == PG_STANDBY && (slot->shared || slot_is_copy(slot))) {
         (void)text_copy(ret, size, "it follows the primary's slot");
         return near;
+    }
+    if (slot_copies_table(slot->name)) {
+        (void)text_copy(ret, size, TABLE_ADVICE);
+        return true;
     }
     (void)text_print(ret, size, "%s, or run \"SELECT pg_drop_replication_slot('%s')\"",
                      slot->kind == SLOT_OF_NODE ? "register its host" : "start its client", slot->name);
@@ -256,6 +262,27 @@ static bool wal_report_is_named_after_member(const struct cluster *cluster, cons
     return false;
 }
 
+/* Names an idle logical slot of a standby, unless it may be the last one that its consumer can continue with. */
+static void wal_report_unused(const struct cluster *cluster, const struct node_view *view,
+                              const struct slot_status *slot, struct slot_tally *tally, struct problems *problems)
+{
+    const struct wal_report *primary = logical_find_primary(cluster, view);
+    const bool is_undecided = slot->failover && !primary && !cluster_follows(cluster);
+
+    if (slot->used || is_undecided || logical_is_stranded(cluster, view, slot) || !slot_tally_names(tally))
+        return;
+    if (slot_copies_table(slot->name) && !(primary && slots_find_reported(primary, slot->name)))
+        problems_add(problems, PROBLEM_SLOT_UNUSED,
+                     "the logical slot %s holds WAL on this standby: " TABLE_ADVICE
+                     ". Such a table continues only if this node is the primary",
+                     slot->name);
+    else
+        problems_add(problems, PROBLEM_SLOT_UNUSED,
+                     "no client uses the logical slot %s on this standby, and it holds WAL and old rows: run \"SELECT "
+                     "pg_drop_replication_slot('%s')\" there",
+                     slot->name, slot->name);
+}
+
 static void wal_report_slot(const struct cluster *cluster, const struct node_view *view, const struct slot_status *slot,
                             struct slot_tallies *tallies, struct problems *problems)
 {
@@ -286,12 +313,8 @@ static void wal_report_slot(const struct cluster *cluster, const struct node_vie
             slot->name, slot->name);
     else if (slot->lost || wal_report_much_wal(cluster, view, slot, &tallies->holding, problems))
         return;
-    else if (slot->kind == SLOT_LOGICAL && !primary && !slot_is_copy(slot) && !slot->used && idle &&
-             !logical_is_stranded(cluster, view, slot) && slot_tally_names(&tallies->unused))
-        problems_add(problems, PROBLEM_SLOT_UNUSED,
-                     "no client uses the logical slot %s on this standby, and it holds WAL and old rows: run \"SELECT "
-                     "pg_drop_replication_slot('%s')\" there",
-                     slot->name, slot->name);
+    else if (slot->kind == SLOT_LOGICAL && !primary && !slot_is_copy(slot) && idle)
+        wal_report_unused(cluster, view, slot, &tallies->unused, problems);
     else if (cluster_follows(cluster) && slot->shared && !slot->used && idle && slot->from.at != 0 &&
              !source_is_slot(slot->name))
         problems_add(problems, PROBLEM_SLOT_COPY_ABANDONED,
