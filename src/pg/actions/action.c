@@ -258,17 +258,22 @@ static void action_answered(void *ctx, const struct conn_answer *answer)
     action_go_on(action, action->on_answer(action, answer, &err), &err);
 }
 
+int action_connect_to(struct action *action, const struct conn_target *target, answer_fn fn)
+{
+    conn_drop(action->conn);
+    action->on_answer = fn;
+    action->conn = conn_open(action->probe->pool, target, CONNECT_MS, action_answered, action);
+    return STEP_WAITS;
+}
+
 static int action_connect_as(struct action *action, bool walsender, answer_fn fn)
 {
     struct probe *probe = action->probe;
 
-    conn_drop(action->conn);
-    action->on_answer = fn;
     server_address_guess(&probe->address);
     struct conn_target target = probe->address.target;
     target.walsender = walsender;
-    action->conn = conn_open(probe->pool, &target, CONNECT_MS, action_answered, action);
-    return STEP_WAITS;
+    return action_connect_to(action, &target, fn);
 }
 
 int action_connect(struct action *action, answer_fn fn)

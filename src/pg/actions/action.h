@@ -118,6 +118,8 @@ int action_needs_connection(struct action *action, const struct conn_answer *ans
 int action_connect_once(struct action *action, struct err *err);
 /* As action_connect(), to a walsender: it takes commands of the replication protocol as well as SQL. */
 int action_connect_walsender(struct action *action, answer_fn fn);
+/* As action_connect(), to any server. */
+int action_connect_to(struct action *action, const struct conn_target *target, answer_fn fn);
 int action_query(struct action *action, const char *sql, answer_fn fn);
 int action_query_within(struct action *action, const char *sql, int64_t limit_us, answer_fn fn);
 /* Sends a statement that may take until the action's deadline. */

@@ -13,6 +13,7 @@
 
 #include "base/path.h"
 #include "guard/process.h"
+#include "pg/actions/feedback.h"
 #include "pg/actions/procedures.h"
 #include "pg/actions/read_end.h"
 #include "pg/connections/conninfo.h"
@@ -23,6 +24,7 @@
 #define END_MS 1000
 
 struct receive {
+    struct feedback feedback; /* first, for feedback_send() */
     const char *data_directory;
     struct process program;
 };
@@ -30,8 +32,9 @@ struct receive {
 /* Also after an action that was cancelled: pg_receivewal has got its SIGKILL, and may still write until it is gone. */
 static void receive_release(void *state)
 {
-    const struct receive *receive = state;
+    struct receive *receive = state;
 
+    feedback_release(&receive->feedback);
     if (!receive->data_directory)
         return;
     int fd = process_open(receive->program.pid, receive->program.started);
@@ -110,6 +113,7 @@ static int receive_run(struct action *action, struct err *err)
 static const struct step receive_steps[] = {
     { "finding the end of the WAL on disk", step_read_end, receive_must_read_end },
     { "choosing where to begin", receive_begin, receive_must_begin },
+    { "releasing the rows that its slot holds", feedback_send, ALWAYS },
     { "receiving WAL", receive_run, ALWAYS },
 };
 

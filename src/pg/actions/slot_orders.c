@@ -12,6 +12,7 @@
 
 #include "base/path.h"
 #include "base/text.h"
+#include "pg/actions/feedback.h"
 #include "pg/connections/rights.h"
 #include "pg/files/limit_file.h"
 
@@ -46,8 +47,6 @@
 /* The messages of a standby: "Streaming Replication Protocol" in PostgreSQL's manual. */
 #define STATUS_BYTES 34 /* 'r'; written, flushed, applied; a time; a flag */
 #define STATUS_FLUSHED 9
-#define FEEDBACK_BYTES 25 /* 'h'; a time; xmin and catalog_xmin, each with its epoch */
-#define FEEDBACK_CATALOG 17
 
 static const struct slot_order *slot_orders_present(const struct action *action)
 {
@@ -230,17 +229,14 @@ static int slot_orders_placed(struct action *action, const struct conn_answer *a
 static int slot_orders_stream(struct action *action, const struct conn_answer *answer, struct err *err)
 {
     const struct slot_order *order = slot_orders_present(action);
-    struct conn_message messages[] = { { FEEDBACK_BYTES, { 'h' } }, { STATUS_BYTES, { 'r' } } };
+    const struct slot_work *work = action->state;
+    struct conn_message messages[] = { feedback_message(work->catalog_xmin), { STATUS_BYTES, { 'r' } } };
     char command[SQL_SIZE];
 
     if (answer->problem[0] || PQntuples(answer->rows) != 1 || PQnfields(answer->rows) < 3)
         return slot_orders_placed(action, answer, err);
-    const struct slot_work *work = action->state;
-    uint64_t id_and_epoch = work->catalog_xmin << 32 | work->catalog_xmin >> 32;
-    for (unsigned i = 0; i < sizeof order->to.at; i++) {
-        messages[0].bytes[FEEDBACK_CATALOG + i] = (uint8_t)(id_and_epoch >> (56 - 8 * i));
+    for (unsigned i = 0; i < sizeof order->to.at; i++)
         messages[1].bytes[STATUS_FLUSHED + i] = (uint8_t)(order->to.at >> (56 - 8 * i));
-    }
     conn_set_messages(action->conn, messages, ARRAY_LEN(messages));
     (void)snprintf(command, sizeof command, "START_REPLICATION SLOT \"%s\" PHYSICAL %.20s", order->name,
                    PQgetvalue(answer->rows, 0, 2));

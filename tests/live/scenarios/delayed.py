@@ -2,8 +2,8 @@
 
 import named_problems
 from checks import hold
-from helpers.logical import power_off
-from shell import wait_for
+from helpers.logical import NATIVE, NativeCluster, has_slot, power_off
+from shell import stays, wait_for
 from trial import scenario, variant
 
 COMMAND_S = 60
@@ -74,3 +74,55 @@ def delayed_replays_parameter(stage, _note):
     wait_for("status to exit with 0", lambda: primary.rmctl("status", check=False).returncode == 0, COMMAND_S, 0.5)
     named_problems.follow(primary, "parameter_left_higher", delayed)
     hold("it has the cluster's value", delayed.value("SHOW max_connections") == usual)
+
+
+def found_with_feedback(stage):
+    """Returns a primary, and a standby whose slot there has an xmin."""
+    cluster = stage.cluster = stage.new_cluster(3, 0, kind=NativeCluster)
+    cluster.more_settings = "hot_standby_feedback = on\n"
+    cluster.found()
+    primary, _, standby = cluster.data_nodes
+    primary.sql("CREATE TABLE passing (id int)", database="app")
+    wait_for("its feedback", lambda: has_slot(primary, "repmgr_slot_3", "xmin IS NOT NULL"), RECEIVES_S, 0.3)
+    return primary, standby
+
+
+def wait_replaced(primary, delayed):
+    """Waits until pg_receivewal receives in place of the server."""
+    wait_for("the server's receiver to end", lambda: not delayed.sql("SELECT 1 FROM pg_stat_wal_receiver"), RECEIVES_S, 0.3)
+    wait_received(primary, delayed)
+
+
+def is_vacuumed(primary):
+    primary.sql("VACUUM passing", database="app")
+    return primary.value("SELECT pg_relation_size('passing')", database="app") == "0"
+
+
+@scenario(**NATIVE)
+def delayed_releases_rows(stage, _note):
+    """a delayed standby holds back VACUUM while its server sends feedback, and no longer after a restart"""
+    primary, delayed = found_with_feedback(stage)
+    set_delay(primary, delayed, "1h")
+    primary.sql("INSERT INTO passing SELECT generate_series(1, 1000); DELETE FROM passing", database="app")
+    wait_received(primary, delayed)
+    stays("the rows that the operator's feedback keeps", lambda: not is_vacuumed(primary), 3, 1)
+    primary.rmctl("restart", delayed.name, timeout_s=COMMAND_S)
+    wait_replaced(primary, delayed)
+    hold("its slot holds no rows", has_slot(primary, "repmgr_slot_3", "xmin IS NULL AND catalog_xmin IS NULL"))
+    wait_for("VACUUM to remove the rows", lambda: is_vacuumed(primary), RECEIVES_S, 1)
+
+
+@scenario(**NATIVE)
+def delayed_keeps_catalog(stage, _note):
+    """after a lost connection, a delayed standby's slot holds only the catalog rows that its own logical slot needs"""
+    primary, delayed = found_with_feedback(stage)
+    cluster = stage.cluster
+    creation = cluster.client.start([f"{cluster.pg}/pg_recvlogical", "-S", "own", "--create-slot", "-d",
+                                     f"{delayed.conninfo} dbname=app password={cluster.password}"], "receiver.log")
+    wait_for("the slot", lambda: primary.sql("SELECT pg_log_standby_snapshot()") and creation.poll() == 0, 20, 0.3)
+    needed = delayed.value("SELECT catalog_xmin FROM pg_replication_slots WHERE slot_name = 'own'")
+    set_delay(primary, delayed, "1h")
+    wait_received(primary, delayed)
+    primary.sql("SELECT pg_terminate_backend(active_pid) FROM pg_replication_slots WHERE slot_name = 'repmgr_slot_3'")
+    wait_replaced(primary, delayed)
+    hold("only the catalog is held", has_slot(primary, "repmgr_slot_3", f"xmin IS NULL AND catalog_xmin = '{needed}'"))
