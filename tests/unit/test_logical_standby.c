@@ -521,6 +521,17 @@ static void the_last_slot_of_a_table_is_not_given_up(void)
               !advises_drop(PROBLEM_SLOT_HOLDS_WAL));
 }
 
+#define OWN(...) UNUSED(FATE_PRESENT, copy->failover = false, copy->used = true, __VA_ARGS__)
+
+static void a_slot_that_stops_the_copying_is_named(void)
+{
+    CU_ASSERT(OWN(UNCHANGED) && advises_drop(PROBLEM_SLOT_UNUSED) && OWN(copy->kind = SLOT_PHYSICAL));
+    CU_ASSERT(!OWN(copy->active = true) && advises_drop(PROBLEM_SLOT_NOT_COPIED));
+    CU_ASSERT(!OWN(original->failover = false) && !OWN(original->name[0] = 'x') && !OWN(view.primary = NULL));
+    CU_ASSERT(!OWN(view.pg.conf.cascaded = true) && !OWN(cluster.members[1].replication.apply_delay_ms = 1));
+    CU_ASSERT(!OWN(copy->kind = SLOT_PHYSICAL, copy->shared = true, copy->used = false));
+}
+
 static void delay(void)
 {
     cluster.members[1].replication.apply_delay_ms = view.pg.conf.apply_delay_ms = 3600000;
@@ -585,6 +596,7 @@ static void a_copy_that_stands_behind_its_slot_is_named(void)
 }
 
 static const struct unit_test tests[] = {
+    { "a slot that stops the copying is named", a_slot_that_stops_the_copying_is_named },
     { "the last slot of a table is not given up", the_last_slot_of_a_table_is_not_given_up },
     { "a demoted node names the slot of a backup tool", a_demoted_node_names_the_slot_of_a_backup_tool },
     { "a delayed standby copies nothing", a_delayed_standby_copies_nothing },

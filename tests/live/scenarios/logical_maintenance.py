@@ -274,3 +274,25 @@ def logical_never_copied(stage, note, restarts=False):
     expect(standby.rmctl("switchover", standby.name, "--timeout=24", timeout_s=COMMAND_S).stderr, "left behind")
     note(f"{time.monotonic() - begun:.1f} s")
     disk.relieve()
+
+
+@scenario(**NATIVE)
+def logical_name_taken(stage, _note):
+    """a used slot on the former primary is named once a failover slot has its name, and the advice lets the copying go on"""
+    cluster = stage.cluster = stage.new_cluster(kind=NativeCluster)
+    cluster.found()
+    first, second = cluster.data_nodes
+    first.sql("SELECT pg_create_logical_replication_slot('audit', 'test_decoding')", database="app")
+    switch_to(second)
+    cluster.wait_settled()
+    consumer = cluster.client.start([f"{cluster.pg}/pg_recvlogical", "-S", "audit", "--start", "-f", "/dev/null", "-d",
+                                     f"{first.conninfo} dbname=app password={cluster.password}"], "receiver.log")
+    wait_for("the consumer", lambda: has_slot(first, "audit", "active"), 15, 0.3)
+    stays("the consumer", lambda: has_slot(first, "audit", "active"), 3, 1)
+    consumer.kill()
+    stays("no advice for a slot whose consumer pauses", lambda: "slot_unused" not in named_problems.names(second), 33, 3)
+    create_slot(second, "audit")
+    statement = "SELECT pg_drop_replication_slot('audit')"
+    named_problems.wait(second, "slot_unused", first, quotes=[statement])
+    first.sql(statement)
+    wait_copies(cluster, "audit", consume=lambda: changes(second, "audit"))

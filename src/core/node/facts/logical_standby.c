@@ -142,6 +142,16 @@ bool logical_is_stranded(const struct cluster *cluster, const struct node_view *
     return !is_removed && slots_report_lacks(primary, slot->name);
 }
 
+/* raftmgrd itself drops an outdated failover slot, and its own copy of a physical one. */
+bool logical_blocks_copies(const struct cluster *cluster, const struct node_view *view, const struct slot_status *slot)
+{
+    const struct wal_report *primary = logical_find_primary(cluster, view);
+    const struct reported_slot *original = primary ? slots_find_reported(primary, slot->name) : NULL;
+
+    return original && original->failover && !slot->failover && (slot->used || !slot->shared) &&
+           logical_can_copy(cluster, view) && !view->pg.conf.cascaded;
+}
+
 static const struct slot_status *logical_find_copy(const struct wal_status *wal, const char *name)
 {
     const struct slot_status *slot = slots_find(wal, name);

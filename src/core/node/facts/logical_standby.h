@@ -21,6 +21,8 @@ bool logical_is_obsolete(const struct cluster *cluster, const struct node_view *
 /* Returns whether this standby has a failover slot that the primary lacks, although nobody is known to have dropped it.
  */
 bool logical_is_stranded(const struct cluster *cluster, const struct node_view *view, const struct slot_status *slot);
+/* Returns whether this standby's own slot has the name of a failover slot. PostgreSQL then copies no further slot. */
+bool logical_blocks_copies(const struct cluster *cluster, const struct node_view *view, const struct slot_status *slot);
 /* Returns a digest of the work that the copying process has left to do, or 0 if there is none. */
 uint64_t logical_find_lag(const struct cluster *cluster, const struct node_view *view);
 /* Returns whether this slot of the primary has a consumer, but no dependable copy here. The slot may be NULL. */

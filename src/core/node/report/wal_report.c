@@ -283,6 +283,17 @@ static void wal_report_unused(const struct cluster *cluster, const struct node_v
                      slot->name, slot->name);
 }
 
+/* The slot is not dropped automatically, because its consumer may still want the remaining changes. */
+static void wal_report_blocking(const struct slot_status *slot, bool idle, struct slot_tally *tally,
+                                struct problems *problems)
+{
+    if (wal_report_names(tally, slot))
+        problems_add(problems, idle ? PROBLEM_SLOT_UNUSED : PROBLEM_SLOT_NOT_COPIED,
+                     "its own slot has a failover slot's name, which stops the copying of slots. %s \"SELECT "
+                     "pg_drop_replication_slot('%s')\" there",
+                     idle ? "No client uses it, so run" : "Move its client to the primary, and run", slot->name);
+}
+
 static void wal_report_slot(const struct cluster *cluster, const struct node_view *view, const struct slot_status *slot,
                             struct slot_tallies *tallies, struct problems *problems)
 {
@@ -311,6 +322,8 @@ static void wal_report_slot(const struct cluster *cluster, const struct node_vie
             "PostgreSQL has invalidated the slot %s: run \"SELECT pg_drop_replication_slot('%s')\" there, and set "
             "its client up again",
             slot->name, slot->name);
+    else if (logical_blocks_copies(cluster, view, slot))
+        wal_report_blocking(slot, idle, &tallies->unused, problems);
     else if (slot->lost || wal_report_much_wal(cluster, view, slot, &tallies->holding, problems))
         return;
     else if (slot->kind == SLOT_LOGICAL && !primary && !slot_is_copy(slot) && idle)
