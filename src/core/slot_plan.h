@@ -39,6 +39,7 @@ struct slot_plan {
     bool checkpoint;       /* WAL is given up, and a checkpoint has to remove it */
     uint64_t copies_lag;   /* unless this is 0, the process that copies logical slots is woken (node/state/logical.h) */
     enum slot_deed others; /* before a start: the mark for each failover slot without an order */
+    struct lsn marks_to;   /* before a start: a slot that begins after this position keeps its mark; 0: no limit */
     uint32_t count;
     struct slot_order orders[SLOT_ORDERS_MAX]; /* not cleared beyond count */
 };

@@ -258,6 +258,15 @@ static void cascade(int32_t upstream)
     cluster.requirements[0].count = 0;
 }
 
+/* The cluster follows a source without sync_replication_slots. 0: it has never been demoted. */
+static void follow_since(uint64_t demoted_at)
+{
+    agreed_standby_cluster(&cluster);
+    cluster.following.demoted_at.at = demoted_at;
+    view.pg.wal.copies_nothing = true;
+    view.primary = NULL;
+}
+
 static void only_a_direct_standby_marks_copies(void)
 {
     MARKED(KEEP, PRESENT, view.node_id = A);
@@ -270,7 +279,8 @@ static void only_a_direct_standby_marks_copies(void)
     MARKED(MARK_COPY, PRESENT, primary.wal.slot_count = primary.wal.listed = false);
     MARKED(MARK_COPY, PRESENT, original->name[0] = 'a', original->failover = false, primary.wal.more_logical = true);
     MARKED(MARK_OWN, PRESENT, cluster.members[1].replication.apply_delay_ms = 1);
-    MARKED(MARK_OWN, PRESENT, agreed_standby_cluster(&cluster), view.pg.wal.copies_nothing = true);
+    MARKED(MARK_OWN, PRESENT, follow_since(500));
+    MARKED(KEEP, PRESENT, follow_since(0));
     MARKED(MARK_OWN, LOST, view.primary = NULL);
     MARKED(KEEP, PRESENT, LISTED.failover = false);
     MARKED(KEEP, PRESENT, cluster.slots.count = 0, original->failover = false);
@@ -556,8 +566,8 @@ static void a_copy_that_nothing_advances_is_named(void)
     CU_ASSERT(!ABANDONED(PRESENT, delay(), copy->synced = false) && !ABANDONED(LOST, delay()));
     CU_ASSERT(ABANDONED(PRESENT, cascade(C), view.pg.conf.cascaded = true));
     CU_ASSERT(!ABANDONED(PRESENT, cascade(C)) && !ABANDONED(PRESENT, view.pg.conf.cascaded = true)); /* for a while */
-    CU_ASSERT(
-        ABANDONED(PRESENT, agreed_standby_cluster(&cluster), view.pg.wal.copies_nothing = true, view.primary = NULL));
+    CU_ASSERT(ABANDONED(PRESENT, follow_since(500), copy->from.at = 500));
+    CU_ASSERT(!ABANDONED(PRESENT, follow_since(500), copy->from.at = 501) && !ABANDONED(PRESENT, follow_since(0)));
     CU_ASSERT(
         !ABANDONED(PRESENT, agreed_standby_cluster(&cluster), view.primary = NULL)); /* the operator lets it copy */
 }

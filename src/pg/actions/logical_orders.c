@@ -43,6 +43,7 @@ int logical_orders_mark(struct action *action, struct err *err)
 {
     const char *data_directory = action->config->data_directory;
     const int64_t pause_at_us = clock_boot_us() + MARKING_US;
+    const struct lsn marks_to = action->what.slot_plan.marks_to;
     struct slot_file file;
 
     (void)err;
@@ -50,6 +51,8 @@ int logical_orders_mark(struct action *action, struct err *err)
         const enum slot_deed mark = logical_orders_find_mark(&action->what.slot_plan, slots.name);
         if (mark == SLOT_KEEP || !slot_file_read(data_directory, slots.name, &file) || !file.fails_over ||
             !file.lasts || file.is_synced == (mark == SLOT_MARK_COPY))
+            continue;
+        if (marks_to.at != 0 && file.restart.at > marks_to.at)
             continue;
         file.is_synced = mark == SLOT_MARK_COPY;
         if (slot_file_write(data_directory, slots.name, &file, NULL) == 0 && clock_boot_us() >= pause_at_us)

@@ -125,6 +125,40 @@ def logical_delayed_standby(stage, _note):
     tenants.wait_copied(cluster)
 
 
+def copy_by_job(source, node):
+    """Calls pg_sync_replication_slots() until the copy has passed the source's present end of WAL."""
+    end = source.value("SELECT pg_current_wal_lsn()")
+
+    def advanced():
+        insert(source)
+        source.sql("CHECKPOINT", timeout_s=30)
+        tenants.consume(source)
+        node.sql("SELECT pg_sync_replication_slots()")
+        return has_slot(node, tenant(0), f"synced AND NOT temporary AND restart_lsn > '{end}'")
+    wait_for("the copy to advance", advanced, COPY_S, 0.5)
+
+
+@scenario(**NATIVE)
+def logical_copies_by_job(stage, _note):
+    """a node of a demoted cluster keeps a copy that pg_sync_replication_slots() advances, also in a restart"""
+    cluster = found(stage, 1)
+    node = cluster.data_nodes[1]
+    region = regions.standby_cluster(cluster, data=1, witnesses=0,
+                                     copy_data=lambda new: (regions.clone(new), cluster.permit(new)))
+    source = regions.switch(cluster, region)
+    regions.check_follows(cluster, source)
+    named_problems.wait(node, "slot_copy_abandoned", node)
+    tenants.create(source, [0])
+    node.sql("ALTER SYSTEM SET hot_standby_feedback = on")
+    node.sql("SELECT pg_reload_conf()")
+    copy_by_job(source, node)
+    named_problems.wait_gone(node, "slot_copy_abandoned", node)
+    node.sql("CHECKPOINT")
+    node.rmctl("restart", node.name, timeout_s=COMMAND_S)
+    copy_by_job(source, node)
+    stage.place.cluster = region
+
+
 @scenario(**NATIVE)
 def logical_copies_after_demotion(stage, _note):
     """each node of a demoted cluster names the failover slots that it has kept, and the advice removes them"""

@@ -152,6 +152,15 @@ bool logical_blocks_copies(const struct cluster *cluster, const struct node_view
            logical_can_copy(cluster, view) && !view->pg.conf.cascaded;
 }
 
+/*
+ * The operator may copy the source's slots, by sync_replication_slots or by pg_sync_replication_slots(). No setting
+ * shows the latter, but raftmgr's own copies cannot have passed the demotion.
+ */
+struct lsn logical_abandoned_to(const struct cluster *cluster, const struct node_view *view)
+{
+    return view->pg.wal.copies_nothing ? cluster->following.demoted_at : (struct lsn){ 0 };
+}
+
 static const struct slot_status *logical_find_copy(const struct wal_status *wal, const char *name)
 {
     const struct slot_status *slot = slots_find(wal, name);

@@ -23,6 +23,8 @@ bool logical_is_obsolete(const struct cluster *cluster, const struct node_view *
 bool logical_is_stranded(const struct cluster *cluster, const struct node_view *view, const struct slot_status *slot);
 /* Returns whether this standby's own slot has the name of a failover slot. PostgreSQL then copies no further slot. */
 bool logical_blocks_copies(const struct cluster *cluster, const struct node_view *view, const struct slot_status *slot);
+/* In a cluster that follows, nothing advances the copies that begin up to the returned position. 0: there are none. */
+struct lsn logical_abandoned_to(const struct cluster *cluster, const struct node_view *view);
 /* Returns a digest of the work that the copying process has left to do, or 0 if there is none. */
 uint64_t logical_find_lag(const struct cluster *cluster, const struct node_view *view);
 /* Returns whether this slot of the primary has a consumer, but no dependable copy here. The slot may be NULL. */

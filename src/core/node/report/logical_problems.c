@@ -62,11 +62,12 @@ static void logical_list_abandoned(const struct cluster *cluster, const struct n
                                    const struct member *self, struct problems *problems)
 {
     const struct wal_status *wal = &view->pg.wal;
+    const uint64_t to = cluster_follows(cluster) ? logical_abandoned_to(cluster, view).at : UINT64_MAX;
     const struct slot_status *first = NULL;
     uint32_t count = 0;
 
     for (const struct slot_status *slot = wal->slots; slot < wal->slots + wal->slot_count; slot++)
-        if (slot->synced && !logical_is_stranded(cluster, view, slot) && count++ == 0)
+        if (slot->synced && to != 0 && slot->from.at <= to && !logical_is_stranded(cluster, view, slot) && count++ == 0)
             first = slot;
     if (count > 0)
         problems_advise(
@@ -108,7 +109,7 @@ void logical_list_problems(const struct cluster *cluster, const struct node_view
     if (logical_can_copy(cluster, view) && self->replication.apply_delay_ms == 0 && !view->pg.conf.cascaded)
         logical_list_uncopied(cluster, view, problems);
     else if (view->pg.state == PG_STANDBY && !logical_marks_copies(cluster, view) &&
-             (cluster_follows(cluster) ? view->pg.wal.copies_nothing : has_primary))
+             (cluster_follows(cluster) || has_primary))
         logical_list_abandoned(cluster, view, self, problems);
     if (view->pg.state == PG_PRIMARY && cluster_is_primary(cluster, view->node_id))
         logical_list_excess(cluster, view, problems);

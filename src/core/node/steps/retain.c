@@ -45,8 +45,11 @@ void logical_plan_start(const struct cluster *cluster, const struct node_view *v
 
     if (!cluster_member(cluster, view->node_id) || cluster_is_primary(cluster, view->node_id))
         return;
-    if (cluster_follows(cluster) && !view->pg.wal.copies_nothing)
-        return; /* the operator may let it copy the source's slots */
+    if (cluster_follows(cluster)) {
+        plan->marks_to = logical_abandoned_to(cluster, view);
+        plan->others = plan->marks_to.at != 0 ? SLOT_MARK_OWN : SLOT_KEEP;
+        return;
+    }
     if (!logical_marks_copies(cluster, view)) {
         plan->others = SLOT_MARK_OWN;
         return;
