@@ -96,7 +96,7 @@ void manager_sign(struct manager *manager, struct command *command)
     command->start_no = manager->node.start_no;
     command->wall_us = manager->ports.wall_us(manager->ports.ctx);
     if (command->kind == COMMAND_FOUND)
-        command->format = upgrade_useful_format(&manager->cluster, &manager->lead.releases.own);
+        command->format = upgrade_useful_format(&manager->cluster, NULL, &manager->lead.releases.own);
     else if (command->kind != COMMAND_FORMAT)
         command->format = manager->cluster.format;
 }

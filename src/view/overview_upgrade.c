@@ -49,7 +49,7 @@ void overview_add_upgrade(struct overview *overview, const struct leader_plan *p
             row->release = &manager.releases->own;
         else if (known)
             row->release = &known->release;
-        row->format_max = row->release ? upgrade_useful_format(overview->cluster, row->release) : 0;
+        row->format_max = row->release ? upgrade_useful_format(overview->cluster, &plan->members, row->release) : 0;
     }
     /* Before its HELLO is applied, this node may know an older state. */
     overview->upgrade.wanted = overview->cluster->format;

@@ -136,6 +136,9 @@ static void the_format_waits_for_every_member(void)
     CU_ASSERT_EQUAL(next_format(), 0);
     world.manager.cluster.slots.count = FEW_SLOTS;
     CU_ASSERT_EQUAL(next_format(), SLOTS_FORMAT);
+    world.manager.cluster.slots.slots[0].fate = FATE_DROPPED;
+    CU_ASSERT_EQUAL(next_format(), 0);
+    world.manager.cluster.slots.slots[0].fate = FATE_PRESENT;
     hear(B, &(struct release){ 1, 7, "0.7.0" });
     CU_ASSERT_EQUAL(next_format(), 0);
     expect_waiting_for("the upgrade of raftmgr on node2");

@@ -22,8 +22,9 @@ struct upgrade {
 /* The value of the setting format_max; 0: it is not set. */
 uint32_t upgrade_held_at(const struct cluster *cluster);
 
-/* Returns the newest format of this release that the cluster has a use for (format.h). */
-uint32_t upgrade_useful_format(const struct cluster *cluster, const struct release *release);
+/* Returns the newest format of this release that the cluster has a use for (format.h). members may be NULL. */
+uint32_t upgrade_useful_format(const struct cluster *cluster, const struct assessment *members,
+                               const struct release *release);
 
 struct upgrade upgrade_assess(const struct cluster *cluster, const struct assessment *members,
                               const struct releases *releases, uint64_t own_raft_id);
