@@ -123,6 +123,18 @@ static void an_original_is_dropped_by_name(void)
     }
 }
 
+/* C streams from the primary, so B can stream from C. */
+static void hear_upstream(void)
+{
+    static struct report upstream;
+
+    upstream = (struct report){ .node_id = C, .token = cluster.token, .pg_state = PG_STANDBY, .upstream = A };
+    upstream.directory = cluster.members[2].directory;
+    upstream.following = upstream.receiver_streaming = true;
+    view.reports[2] = &upstream;
+    cluster.policy.durability = DURABILITY_ASYNC;
+}
+
 static void a_start_marks_what_the_successor_has(void)
 {
     begin(FATE_PRESENT);
@@ -138,6 +150,8 @@ static void a_start_marks_what_the_successor_has(void)
     cluster.members[1].replication.upstream = C;
     CU_ASSERT_EQUAL(mark(), SLOT_MARK_COPY); /* a synchronous standby streams from the primary */
     cluster.requirements[0].count = 0;
+    CU_ASSERT_EQUAL(mark(), SLOT_MARK_COPY); /* and so does one whose upstream is down */
+    hear_upstream();
     CU_ASSERT_EQUAL(mark(), SLOT_MARK_OWN);
 }
 
@@ -274,7 +288,8 @@ static void only_a_direct_standby_marks_copies(void)
     MARKED(KEEP, PRESENT, agreed_standby_cluster(&cluster));
     MARKED(MARK_COPY, PRESENT, cascade(0));
     MARKED(MARK_COPY, PRESENT, cascade(A));
-    MARKED(MARK_OWN, PRESENT, cascade(C));
+    MARKED(MARK_OWN, PRESENT, cascade(C), hear_upstream());
+    MARKED(MARK_COPY, PRESENT, cascade(C), cluster.policy.durability = DURABILITY_ASYNC);
     MARKED(MARK_COPY, PRESENT, agreed_do_fence(&cluster), cascade(C));
     MARKED(MARK_COPY, PRESENT, primary.wal.slot_count = primary.wal.listed = false);
     MARKED(MARK_COPY, PRESENT, original->name[0] = 'a', original->failover = false, primary.wal.more_logical = true);

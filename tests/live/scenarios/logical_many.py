@@ -6,9 +6,9 @@ import named_problems
 import regions
 from checks import expect, hold
 from helpers import tenants
-from helpers.logical import COPY_S, NATIVE, has_slot, insert
+from helpers.logical import COPY_S, NATIVE, has_slot, insert, power_off
 from helpers.tenants import TenantCluster, tenant
-from shell import wait_for
+from shell import stays, wait_for
 from trial import scenario
 
 COMMAND_S = 120
@@ -175,3 +175,21 @@ def logical_copies_after_demotion(stage, _note):
         node.sql(f"SELECT pg_drop_replication_slot('{tenant(0)}')")
     wait_for("status to pass", lambda: asked.rmctl("status"), 30, 0.5)
     stage.place.cluster = region    # the checks after a scenario need the side that has the primary
+
+
+@scenario(**NATIVE)
+def logical_cascade_without_upstream(stage, _note):
+    """with async, a restart keeps the copies of a cascaded standby while its upstream is down, and releases them afterwards"""
+    cluster = found(stage, 1, data=3, witnesses=0, durability="async")
+    primary, upstream, cascaded = cluster.data_nodes
+    power_off(upstream)
+    primary.rmctl("member", "set", cascaded.name, "upstream_node_id", str(upstream.number))
+    insert(primary)
+    primary.rmctl("restart", cascaded.name, "--force", timeout_s=COMMAND_S)
+    stays("its copy", lambda: has_slot(cascaded, tenant(0), "synced AND NOT temporary"), 8, 1)
+    upstream.boot()
+    named_problems.wait(primary, "slot_copy_abandoned", cascaded, COPY_S)
+    named_problems.follow(primary, "slot_copy_abandoned", cascaded)
+    wait_for("its copy to go", lambda: not tenants.usable(cascaded), 30, 0.5)
+    primary.rmctl("member", "set", cascaded.name, "upstream_node_id", "0")
+    cluster.wait_settled()

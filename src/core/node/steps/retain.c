@@ -3,6 +3,7 @@
 
 #include "core/node/facts/gap.h"
 #include "core/node/facts/logical_standby.h"
+#include "core/node/facts/upstream.h"
 
 void gap_protect(const struct node_view *view, struct pg_action *action)
 {
@@ -33,6 +34,16 @@ static void logical_order_mark(struct slot_plan *plan, const char *name, bool is
     (void)text_copy(order->name, sizeof order->name, name);
 }
 
+/* Returns whether a cascaded standby will stream from the primary after its start, as when its upstream is down. */
+static bool logical_stays_direct(const struct cluster *cluster, const struct node_view *view)
+{
+    const struct node_turn turn = {
+        .cluster = cluster, .view = view, .self = cluster_member(cluster, view->node_id), .now_us = view->pg.at_us
+    };
+
+    return logical_can_copy(cluster, view) && !upstream_find_standby(&turn);
+}
+
 /*
  * A former primary keeps its slots as copies, because a new copy would need the consumer. A slot that the successor
  * lacks becomes the standby's own instead, so that the copying of the others can go on. So does each slot of a node on
@@ -50,7 +61,7 @@ void logical_plan_start(const struct cluster *cluster, const struct node_view *v
         plan->others = plan->marks_to.at != 0 ? SLOT_MARK_OWN : SLOT_KEEP;
         return;
     }
-    if (!logical_marks_copies(cluster, view)) {
+    if (!logical_marks_copies(cluster, view) && !logical_stays_direct(cluster, view)) {
         plan->others = SLOT_MARK_OWN;
         return;
     }
