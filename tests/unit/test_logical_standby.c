@@ -6,34 +6,7 @@
 #include "core/node/care/slots.h"
 #include "core/node/facts/logical_standby.h"
 #include "core/node/steps/retain.h"
-#include "standby_view.h"
-
-#define SECOND INT64_C(1000000)
-
-static struct cluster cluster;
-static struct node_view view;
-static struct report primary;
-static struct report standby;
-static struct slot_status *const copy = &view.pg.wal.slots[0];
-static struct reported_slot *const original = &primary.wal.slots[0];
-
-/* B streams from A, and has a copy of the slot. A has the slot only with FATE_PRESENT. */
-static void begin(enum slot_fate fate)
-{
-    agreed_four(&cluster, 1);
-    cluster.format = FORMAT_NEWEST;
-    cluster.slots = (struct slot_list){ .token = cluster.token, .count = 1 };
-    cluster.slots.slots[0] = (struct listed_slot){ .name = "sales", .fate = fate, .failover = true };
-    primary = (struct report){ .node_id = A, .token = cluster.token, .pg_state = PG_PRIMARY, .wal.listed = true };
-    primary.wal.slot_count = primary.failover_slots = fate == FATE_PRESENT;
-    *original = (struct reported_slot){ .name = "sales", .logical = true, .failover = true, .consumed = true };
-    view = standby_view(&cluster, B, &primary);
-    view.pg = (struct pg_status){ .state = PG_STANDBY, .conf = { .upstream = A, .token = cluster.token } };
-    view.pg.conf_present = view.pg.receiver_streaming = view.pg.wal.known = view.pg.failover_slots = true;
-    view.pg.version_number = primary.version_number = 180000;
-    view.pg.wal.slot_count = 1;
-    *copy = (struct slot_status){ .name = "sales", .kind = SLOT_LOGICAL, .failover = true, .synced = true };
-}
+#include "standby_copy.h"
 
 static bool has_problem(enum problem_name name)
 {
@@ -207,7 +180,6 @@ static void an_old_copy_counts_after_the_replay(void)
 
 /* Each case changes one thing about a standby whose copy has this fate. */
 #define WITH(fate, ...) (begin(FATE_##fate), __VA_ARGS__)
-#define UNCHANGED (void)0
 #define LISTED cluster.slots.slots[0]
 #define OBSOLETE(fate, ...) (WITH(fate, copy->synced = false, __VA_ARGS__), logical_is_obsolete(&cluster, &view, copy))
 
@@ -494,69 +466,6 @@ static void a_standby_reports_its_copies_and_a_primary_its_consumers(void)
     CU_ASSERT(!REPORTED(view.pg.state = PG_PRIMARY, copy->active = true, copy->kind = SLOT_PHYSICAL).active);
 }
 
-/* The slot has been idle for a minute. It holds no WAL unless `from` is set. */
-static bool warns(enum problem_name name)
-{
-    view.pg.at_us = 61 * SECOND;
-    view.pg.replayed.at = 9000;
-    view.pg.wal.keep_bytes = -1;
-    standby.problems.count = 0;
-    wal_report_problems(&cluster, &view, &standby.problems);
-    return problems_named(&standby.problems, name) != NULL;
-}
-
-#define HOLDS_WAL(...) (begin(FATE_PRESENT), copy->from.at = 1, __VA_ARGS__, warns(PROBLEM_SLOT_HOLDS_WAL))
-#define UNUSED(fate, ...) (begin(fate), copy->synced = false, __VA_ARGS__, warns(PROBLEM_SLOT_UNUSED))
-
-static void a_copy_is_not_blamed_for_the_wal_of_its_original(void)
-{
-    CU_ASSERT(!HOLDS_WAL(copy->synced = true) && HOLDS_WAL(copy->synced = false));
-    CU_ASSERT(!HOLDS_WAL(copy->synced = false, copy->kind = SLOT_PHYSICAL, copy->shared = true));
-    CU_ASSERT(HOLDS_WAL(view.pg.state = PG_PRIMARY));
-}
-
-static void only_an_idle_logical_slot_of_a_standby_is_called_unused(void)
-{
-    CU_ASSERT(UNUSED(FATE_PRESENT, copy->idle_since_us = SECOND));
-    CU_ASSERT(!UNUSED(FATE_PRESENT, copy->idle_since_us = 60 * SECOND));
-    CU_ASSERT(!UNUSED(FATE_PRESENT, copy->kind = SLOT_PHYSICAL));
-    CU_ASSERT(!UNUSED(FATE_PRESENT, view.pg.state = PG_PRIMARY));
-    CU_ASSERT(!UNUSED(FATE_PRESENT, copy->used = true));
-    CU_ASSERT(!UNUSED(FATE_LOST, copy->idle_since_us = SECOND)); /* it may be the only one that is left */
-    CU_ASSERT(!UNUSED(FATE_LOST, view.primary = NULL) &&
-              UNUSED(FATE_LOST, view.primary = NULL, copy->failover = false));
-}
-
-static bool advises_drop(enum problem_name name)
-{
-    return strstr(problems_named(&standby.problems, name)->text, "pg_drop_replication_slot") != NULL;
-}
-
-static void the_last_slot_of_a_table_is_not_given_up(void)
-{
-    const char *const name = "pg_1_sync_2_3";
-
-    CU_ASSERT(UNUSED(FATE_LOST, copy->failover = false) && advises_drop(PROBLEM_SLOT_UNUSED));
-    CU_ASSERT(UNUSED(FATE_LOST, copy->failover = false, (void)text_copy(copy->name, NAME_SIZE, name)) &&
-              !advises_drop(PROBLEM_SLOT_UNUSED));
-    CU_ASSERT(UNUSED(FATE_LOST, agreed_standby_cluster(&cluster), view.primary = NULL,
-                     (void)text_copy(copy->name, NAME_SIZE, name)) &&
-              !advises_drop(PROBLEM_SLOT_UNUSED));
-    CU_ASSERT(HOLDS_WAL(copy->synced = false, (void)text_copy(copy->name, NAME_SIZE, name)) &&
-              !advises_drop(PROBLEM_SLOT_HOLDS_WAL));
-}
-
-#define OWN(...) UNUSED(FATE_PRESENT, copy->failover = false, copy->used = true, __VA_ARGS__)
-
-static void a_slot_that_stops_the_copying_is_named(void)
-{
-    CU_ASSERT(OWN(UNCHANGED) && advises_drop(PROBLEM_SLOT_UNUSED) && OWN(copy->kind = SLOT_PHYSICAL));
-    CU_ASSERT(!OWN(copy->active = true) && advises_drop(PROBLEM_SLOT_NOT_COPIED));
-    CU_ASSERT(!OWN(original->failover = false) && !OWN(original->name[0] = 'x') && !OWN(view.primary = NULL));
-    CU_ASSERT(!OWN(view.pg.conf.cascaded = true) && !OWN(cluster.members[1].replication.apply_delay_ms = 1));
-    CU_ASSERT(!OWN(copy->kind = SLOT_PHYSICAL, copy->shared = true, copy->used = false));
-}
-
 static void delay(void)
 {
     cluster.members[1].replication.apply_delay_ms = view.pg.conf.apply_delay_ms = 3600000;
@@ -587,19 +496,6 @@ static void a_copy_that_nothing_advances_is_named(void)
         !ABANDONED(PRESENT, agreed_standby_cluster(&cluster), view.primary = NULL)); /* the operator lets it copy */
 }
 
-#define PHYSICAL_LEFT(...)                                                                                             \
-    (begin(FATE_PRESENT), agreed_standby_cluster(&cluster), view.primary = NULL,                                       \
-     *copy = (struct slot_status){ .name = "barman", .kind = SLOT_PHYSICAL, .shared = true, .from = { 9000 } },        \
-     __VA_ARGS__, warns(PROBLEM_SLOT_COPY_ABANDONED))
-
-static void a_demoted_node_names_the_slot_of_a_backup_tool(void)
-{
-    CU_ASSERT(PHYSICAL_LEFT(UNCHANGED) && !PHYSICAL_LEFT(agreed_four(&cluster, 1)));
-    CU_ASSERT(!PHYSICAL_LEFT(copy->shared = false) && !PHYSICAL_LEFT(copy->used = true));
-    CU_ASSERT(!PHYSICAL_LEFT(copy->idle_since_us = 60 * SECOND) && !PHYSICAL_LEFT(copy->from.at = 0));
-    CU_ASSERT(!PHYSICAL_LEFT((void)text_copy(copy->name, NAME_SIZE, SOURCE_SLOT_START "west_1")));
-}
-
 static bool stalls_after(int seconds)
 {
     view.pg.at_us += seconds * SECOND;
@@ -621,9 +517,6 @@ static void a_copy_that_stands_behind_its_slot_is_named(void)
 }
 
 static const struct unit_test tests[] = {
-    { "a slot that stops the copying is named", a_slot_that_stops_the_copying_is_named },
-    { "the last slot of a table is not given up", the_last_slot_of_a_table_is_not_given_up },
-    { "a demoted node names the slot of a backup tool", a_demoted_node_names_the_slot_of_a_backup_tool },
     { "a delayed standby copies nothing", a_delayed_standby_copies_nothing },
     { "a copy that nothing advances is named", a_copy_that_nothing_advances_is_named },
     { "a copy that stands behind its slot is named", a_copy_that_stands_behind_its_slot_is_named },
@@ -652,8 +545,5 @@ static const struct unit_test tests[] = {
     { "a lagging copy wakes its process once", a_lagging_copy_wakes_its_process_once },
     { "a standby reports its copies and a primary its consumers",
       a_standby_reports_its_copies_and_a_primary_its_consumers },
-    { "a copy is not blamed for the WAL of its original", a_copy_is_not_blamed_for_the_wal_of_its_original },
-    { "only an idle logical slot of a standby is called unused",
-      only_an_idle_logical_slot_of_a_standby_is_called_unused },
 };
 const struct unit_suite suite_logical_standby = UNIT_SUITE("logical_standby", tests);
