@@ -147,7 +147,28 @@ static void a_guard_of_another_release_is_replaced(void)
     close_host();
 }
 
+/* The deadline is the lease's end less the kill time of its renewal. A longer time would put SIGKILL after that end. */
+static void a_raised_kill_time_waits_for_a_renewal(void)
+{
+    struct fake fake;
+    struct guard_order order = { 0 };
+
+    fake_init(&fake, "guardian-kill-time");
+    open_host(&fake);
+    CU_ASSERT_EQUAL_FATAL(guard_keeper_start(&host.guard_keeper, NULL), 0);
+    host.manager->cluster.policy.guard_kill_time_ms = 2000;
+    for (int64_t held_us = 200000; held_us <= 2000000; held_us *= 10) {
+        host.manager->node.lease.held_kill_time_us = held_us;
+        guard_keeper_order(&host.guard_keeper, WISH_PRIMARY, clock_boot_us() + 60000000, 0, 0, (struct token){ 0 });
+        (void)guard_read(&host.guard_keeper.guard, &order);
+        CU_ASSERT_EQUAL(order.kill_time_us, held_us);
+    }
+    close_host();
+}
+
 static const struct unit_test tests[] = {
+    { "a raised guard_kill_time reaches the guard only with a renewal that has it",
+      a_raised_kill_time_waits_for_a_renewal },
     { "a dead guard is reported at once, its server killed, its descriptor free", a_dead_guard_is_reported_at_once },
     { "a guard of another release is replaced", a_guard_of_another_release_is_replaced },
     { "a guard that cannot be started leaves the loop time between the tries", tries_leave_the_loop_time },

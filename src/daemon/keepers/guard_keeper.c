@@ -61,6 +61,15 @@ static void guard_keeper_tell_manager(struct guard_keeper *keeper)
     crank_wake(keeper->crank);
 }
 
+/* Returns no more than the kill time of the held lease, because its deadline leaves only that much before its end. */
+static int64_t guard_keeper_kill_time_us(const struct guard_keeper *keeper, const struct policy *policy)
+{
+    int64_t held_us = manager_snapshot(keeper->manager).node->lease.held_kill_time_us;
+    int64_t set_us = (int64_t)policy->guard_kill_time_ms * 1000;
+
+    return held_us > 0 && held_us < set_us ? held_us : set_us;
+}
+
 static int guard_keeper_attach(struct guard_keeper *keeper, struct err *err);
 
 /*
@@ -161,7 +170,7 @@ static int guard_keeper_attach(struct guard_keeper *keeper, struct err *err)
     const struct cluster *cluster = manager_snapshot(keeper->manager).cluster;
     const struct policy *policy = cluster->cluster_id != 0 ? &cluster->policy : &keeper->settings->policy;
     failed = guard_attach(&keeper->guard, binary, keeper->settings->runtime_directory, keeper->settings->data_directory,
-                          (int64_t)policy->guard_kill_time_ms * 1000, &taken_over, err);
+                          guard_keeper_kill_time_us(keeper, policy), &taken_over, err);
     if (failed)
         return err_wrap(err, "could not start the guard");
     keeper->renew_at_us = taken_over ? clock_boot_us() + RENEW_FIRST_US : 0;
@@ -205,7 +214,7 @@ void guard_keeper_order(struct guard_keeper *keeper, enum guard_wish wish, int64
         return;
     (void)guard_read(&keeper->guard, &before);
     guard_set_times(&keeper->guard,
-                    (int64_t)manager_snapshot(keeper->manager).cluster->policy.guard_kill_time_ms * 1000, fast_us);
+                    guard_keeper_kill_time_us(keeper, &manager_snapshot(keeper->manager).cluster->policy), fast_us);
     guard_set_grace(&keeper->guard, grace_us);
     guard_set_patience(&keeper->guard, policy_stall_us(&manager_snapshot(keeper->manager).cluster->policy));
     int failed = guard_set(&keeper->guard, guard_keeper_mode(wish), kill_at_us, token.no, &err);
