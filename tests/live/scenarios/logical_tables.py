@@ -2,6 +2,7 @@
 
 import signal
 
+import majors
 import named_problems
 import regions
 from checks import expect, hold
@@ -87,6 +88,7 @@ def found_catching_up(stage):
     first.start_daemon()
     cluster.wait_settled()
     resume()
+    wait_survivable(second)
     wait_for("the slot in status", lambda: table.slot in slot_names(second), 15, 0.3)
     return cluster, subscription, table
 
@@ -120,12 +122,17 @@ def logical_table_catches_up(stage, _note, change=None):
 
 
 @scenario(**NATIVE)
-def logical_table_in_maintenance(stage, _note):
-    """a rolling restart keeps the slot of a table in state f, and the dry run of a demotion names it"""
+def logical_table_in_maintenance(stage, note):
+    """a rolling restart keeps the slot of a table in state f, and the dry runs of an upgrade and a demotion name it"""
     cluster, subscription, table = found_catching_up(stage)
     first = cluster.data_nodes[0]
-    wait_survivable(first)
     expect(first.rmctl("restart", "--all", "--force", timeout_s=COMMAND_S).stderr, "restarts in place")
+    newer = majors.major_of(first) + 1
+    if lacking := majors.lacking(newer):
+        note(lacking)
+    else:
+        done = first.rmctl(*majors.words(newer, "--dry-run"), check=False, timeout_s=majors.UPGRADE_S)
+        expect(done.stdout + done.stderr, "are lost", table.slot)
     region = regions.standby_cluster(cluster, data=1, witnesses=0)
     expect(first.rmctl("cluster", "demote", "--source", regions.conninfo(region.data_nodes), "--dry-run").stderr, table.slot)
     subscription.enable()
@@ -142,6 +149,7 @@ def logical_table_copies_rows(stage, _note):
     first.stop_daemon()
     first.start_daemon()
     cluster.wait_settled()
+    wait_survivable(second)
     wait_for("status without the table's slot", lambda: slot_names(second) == ["sales"], 15, 0.3)
     said = second.rmctl("switchover", second.name, timeout_s=COMMAND_S).stderr
     hold(f"no warning of a slot in: {said}", "left behind" not in said)
