@@ -122,4 +122,9 @@ const char *pg_state_name(enum pg_state state);
 /* Settings wait for a restart that has an effect: wal_log_hints has none beside data checksums. */
 bool pg_waits_for_restart(const struct pg_status *pg);
 
+/* What status and the commands say while pg_status.misled is set. */
+#define MISLED_TEXT                                                                                                    \
+    "conninfo leads to another server, and not to this node's own. Correct conninfo in raftmgr.conf, and restart "     \
+    "raftmgrd"
+
 #endif

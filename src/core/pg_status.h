@@ -100,6 +100,7 @@ struct pg_status {
     bool full;               /* PRIMARY: only reserved connections are left */
     char problem[TEXT_SIZE]; /* why not answering or not writable, for people */
     bool login_refused;      /* the server has refused the newest connection, and `problem` says why */
+    bool misled;             /* conninfo leads to another server, so the state comes from the files */
     bool resting;            /* nobody has written for a while (pg/status/rest.h) */
     bool from_files;         /* STANDBY, PRIMARY: no session answers, so positions and walsenders are out of date */
 

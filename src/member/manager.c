@@ -25,6 +25,7 @@
 
 #include <stdarg.h>
 
+#define FIRST_LOGIN_US INT64_C(1000000)
 #define HELLO_EVERY_US 300000
 #define LAST_REPORTS 3 /* for so many failure_timeouts a daemon that waits for its disk reports without renewals */
 #define QUERY_EVERY_US 10000
@@ -161,6 +162,21 @@ static void end_format0(struct manager *manager, int64_t now_us)
 }
 
 /*
+ * Returns whether HELLO waits for the first login with a changed conninfo. HELLO publishes that value, and standbys
+ * would leave a sound primary if it led them to another server. The wait is short, because a lease may be running out.
+ */
+static bool awaits_first_login(struct manager *manager, const struct member *self, int64_t now_us)
+{
+    const struct pg_status *pg = &manager->node.pg;
+
+    if (self->kind != NODE_DATA || strcmp(self->conninfo, manager->config.self.conninfo) == 0)
+        return false;
+    if (manager->first_login_until_us == 0)
+        manager->first_login_until_us = now_us + FIRST_LOGIN_US;
+    return now_us < manager->first_login_until_us && (pg->state == PG_UNKNOWN || (pg->from_files && !pg->problem[0]));
+}
+
+/*
  * Proposes HELLO. Until the HELLO of this start is applied, this member neither grants nor takes a lease, and neither
  * starts nor changes PostgreSQL (R10).
  */
@@ -178,8 +194,12 @@ static void say_hello(struct manager *manager, int64_t now_us)
         begin_anew(manager, self, now_us);
         return;
     }
+    if (awaits_first_login(manager, self, now_us))
+        return;
     struct command hello = { .kind = COMMAND_HELLO };
     member_profile(&manager->config.self, &hello.hello.profile);
+    if (manager->node.pg.misled)
+        (void)text_copy(hello.hello.profile.conninfo, sizeof hello.hello.profile.conninfo, self->conninfo);
     if (manager_submit(manager, &hello, now_us, NULL) == 0)
         manager->hello_at_us = now_us;
 }

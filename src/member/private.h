@@ -99,6 +99,7 @@ struct manager {
     uint64_t action_id;
     int64_t refusal_at_us;            /* last event about a command that may not be proposed; 0: never */
     int64_t hello_at_us;              /* when HELLO was last proposed */
+    int64_t first_login_until_us;     /* so long HELLO waits for the first login with a changed conninfo; 0: not set */
     struct lag_holder lag;            /* this server's WAL position, sent with each lease renewal */
     struct reported_lsn reported_lsn; /* the primary's WAL position, as this voter last received it */
     int64_t started_us;

@@ -375,7 +375,9 @@ void manager_list_problems(const struct manager *manager, struct problems *ret_p
                         advice_anywhere("rmctl node reinit %s", shell_word(node_name).text),
                         "needs WAL that the primary no longer has. To rebuild it, run");
     service_list_problems(&manager->node, &manager->cluster, problems);
-    if (pg->unopened)
+    if (pg->misled)
+        problems_add(problems, PROBLEM_OWN_LOGIN_FAILS, MISLED_TEXT);
+    else if (pg->unopened)
         problems_add(problems, PROBLEM_STANDBY_NOT_OPEN,
                      "PostgreSQL accepts no read-only connections yet. A standby that starts during a transaction with "
                      "more than 64 subtransactions opens only after that transaction has ended on the primary");

@@ -150,6 +150,8 @@ static void pg_connect_parts(struct pg *pg)
     probe->address.data_directory = pg->config.data_directory;
     probe->address.resolved = pg_address_resolved;
     probe->address.ctx = pg;
+    probe->address.target.own = &probe->address.own;
+    probe->address.own.postmaster = &probe->postmaster.pid;
     upkeep_begin(&pg->upkeep, probe);
     pg->action.probe = probe;
     pg->action.began_step = pg_began_step;

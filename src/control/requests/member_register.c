@@ -144,9 +144,11 @@ static void member_register_await_streaming(struct request *request)
     const char *failure = manager_problem_text(manager, SOURCE_ACTION);
     const char *problem = failure[0] ? failure : pg->problem[0] ? pg->problem : pg->no_wal_reason;
 
+    if (pg->misled)
+        request_refuse(request, ERR_CONFIG, "", MISLED_TEXT);
     /* A failover that was waiting for this node may elect it. */
-    if (control->settings->node_kind == NODE_WITNESS || member_register_streams(request) ||
-        manager_serves_writes(manager, request->now_us))
+    else if (control->settings->node_kind == NODE_WITNESS || member_register_streams(request) ||
+             manager_serves_writes(manager, request->now_us))
         task->step = MEMBER_REGISTER_VOTE;
     else if (pg->wal_gone && !pg->restore_broken && control->settings->rejoin != REJOIN_CLONE)
         request_refuse_advice(request, ERR_REFUSED,

@@ -10,8 +10,10 @@
 #include <poll.h>
 #include <stdlib.h>
 
+#include "core/instance.h"
 #include "core/password.h"
 #include "pg/connections/conninfo.h"
+#include "pg/connections/own_server.h"
 #include "pg/connections/refusal.h"
 
 #define PROBLEM_SIZE 512
@@ -34,6 +36,9 @@ struct conn {
     bool dropped;
     bool reached; /* the server has accepted the socket */
     enum login login;
+    bool tested; /* OWN_SERVER_SQL is under way, and the caller still waits for the connection */
+    struct own_trial trial;
+    int64_t attempt_ms;
     bool sending; /* output is not flushed yet */
     conn_answer_fn answer;
     void *ctx;
@@ -210,6 +215,37 @@ static void conn_start_again(struct conn *conn)
         conn_lost(conn);
 }
 
+/* Hands a new connection over, refuses it, or asks the server who it is. */
+static void conn_follow_verdict(struct conn *conn, enum own_verdict verdict)
+{
+    const conn_answer_fn opened = conn->answer;
+
+    PQclear(conn->rows);
+    conn->rows = NULL;
+    conn->problem[0] = conn->sqlstate[0] = '\0';
+    conn->tested = verdict == OWN_SERVER_ASK;
+    if (verdict == OWN_SERVER_ASK) {
+        conn->state = CONN_IDLE;
+        conn->answer = NULL;
+        conn_query(conn, OWN_SERVER_SQL, conn->attempt_ms, opened, conn->ctx);
+    } else if (verdict == OWN_SERVER_NO) {
+        conn_keep_problem(conn, MISLED_TEXT);
+        conn->login = LOGIN_OWN;
+        conn_hand_over(conn, CONN_LOST, false);
+    } else {
+        conn_hand_over(conn, CONN_IDLE, false);
+    }
+}
+
+/* The whole answer to a query has arrived. */
+static void conn_end_query(struct conn *conn)
+{
+    if (conn->tested)
+        conn_follow_verdict(conn, own_server_judge_answer(conn->target.own, &conn->trial, conn->rows));
+    else
+        conn_hand_over(conn, CONN_IDLE, false);
+}
+
 static void conn_continue_connecting(struct conn *conn)
 {
     if (conn->poll)
@@ -219,7 +255,9 @@ static void conn_continue_connecting(struct conn *conn)
     if (status == PGRES_POLLING_OK) {
         (void)PQsetErrorVerbosity(conn->pq, PQERRORS_DEFAULT);
         if (PQsetnonblocking(conn->pq, 1) == 0 && conn_poll_for(conn, UV_READABLE))
-            conn_hand_over(conn, CONN_IDLE, false);
+            conn_follow_verdict(conn, conn->target.own
+                                          ? own_server_judge_login(conn->target.own, PQbackendPID(conn->pq))
+                                          : OWN_SERVER_UNKNOWN);
         else
             conn_lost(conn);
     } else if (status == PGRES_POLLING_FAILED && conn_may_use_walsender(conn)) {
@@ -304,7 +342,7 @@ static void conn_continue_query(struct conn *conn, int events)
             conn_keep_problem(conn, PQerrorMessage(conn->pq));
         conn_hand_over(conn, CONN_LOST, false);
     } else if (complete) {
-        conn_hand_over(conn, CONN_IDLE, false);
+        conn_end_query(conn);
     }
 }
 
@@ -320,7 +358,7 @@ static void conn_timer_fired(uv_timer_t *timer)
     }
     /* The loop itself may have been held up, and runs its timers before it reads. */
     if (conn->state == CONN_ASKING && PQconsumeInput(conn->pq) && conn_take_results(conn)) {
-        conn_hand_over(conn, CONN_IDLE, false);
+        conn_end_query(conn);
         return;
     }
     (void)snprintf(conn->problem, sizeof conn->problem, "no answer %s in time",
@@ -394,6 +432,7 @@ struct conn *conn_open(struct pool *pool, const struct conn_target *target, int6
     conn->timer.data = conn;
     if (timeout_ms < pool->login_ms)
         timeout_ms = pool->login_ms;
+    conn->attempt_ms = timeout_ms;
     if (!conn_start(conn, target)) {
         conn->state = CONN_LOST;
         timeout_ms = MORE_MS;

@@ -24,6 +24,7 @@
     "SET log_min_duration_sample = -1; SET log_transaction_sample_rate = 0"
 
 struct conn;
+struct own_server;
 
 struct conn_target {
     char conninfo[CONNINFO_SIZE];
@@ -36,6 +37,7 @@ struct conn_target {
     bool as_client;              /* it keeps the server's default_transaction_read_only, so that it can ask for it */
     bool pgbouncer;              /* the admin console of a PgBouncer, which is no PostgreSQL server */
     bool unresolved;             /* its host is a name, and no address is known: a connection fails at once */
+    struct own_server *own;      /* the attempt fails if another server answers (own_server.h); NULL: any may */
 };
 
 struct conn_answer {

@@ -8,6 +8,7 @@
 #include "base/err.h"
 #include "core/instance.h"
 #include "pg/connections/conn.h"
+#include "pg/connections/own_server.h"
 
 #define SERVER_NUMBER_SIZE (INET6_ADDRSTRLEN + 16)
 
@@ -20,6 +21,7 @@ struct server_address {
     void *ctx;
 
     struct conn_target target;         /* for conn_open() */
+    struct own_server own;             /* the target points here if it must be this node's own server */
     char host[CONNINFO_SIZE];          /* the name to be resolved; empty: none */
     char (*known)[SERVER_NUMBER_SIZE]; /* its addresses; the target has one of them */
     unsigned known_count;

@@ -195,6 +195,11 @@ static void probe_conn_answered(void *ctx, const struct conn_answer *answer)
         probe_query_failed(probe, answer);
         return;
     }
+    /* A pooler may pass an open session on to another server. The next connection shows whose that is. */
+    if (row.postmaster_started_us != probe->answer.postmaster_started_us) {
+        probe_lose_session(probe, "another server has answered in the session that conninfo leads to");
+        return;
+    }
     probe->status_at_us = probe->asked_at_us;
     probe_watch_standbys(probe, &row);
     rest_observe(&probe->rest, &probe->answer, &row, probe->asked_at_us);

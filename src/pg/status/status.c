@@ -58,6 +58,7 @@ void pg_status_report(struct probe *probe)
     status->unlisted_backups = probe->conn ? probe->answer.unlisted_backups : 0;
     status->at_us = probe->status_at_us;
     status->resting = probe->rest.resting;
+    status->misled = probe->address.own.misled && probe->postmaster.pid && !probe->conn;
     status->conf_loaded =
         status->conf_present && probe->settings_loaded == probe->settings_written && probe->as_written;
     if (!probe->closed && probe->report)
