@@ -116,12 +116,14 @@ bool identity_keeper_turn(const struct identity *identity, struct manager *manag
     static struct settings agreed; /* too large for the stack */
     static uint64_t recorded_raft_id;
     static int64_t next_at_us;
+    const bool replaces_other = identity_file_end_lookups();
     struct err err = { 0 };
 
     if (as_written || recorded_raft_id == identity->raft_id || now_us < next_at_us)
         return false;
     const struct member *self = cluster_member_by_raft(manager_known_cluster(manager), identity->raft_id);
-    if (!self || identity_keeper_is_new_host(identity->settings, manager_known_cluster(manager), self))
+    if (!self || (replaces_other && identity->settings->node_id != self->node_id) ||
+        identity_keeper_is_new_host(identity->settings, manager_known_cluster(manager), self))
         return false;
     agreed = *identity->settings;
     identity_keeper_correct(&agreed, self);

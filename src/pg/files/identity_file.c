@@ -5,6 +5,7 @@
 #include "base/path.h"
 #include "base/state_file.h"
 #include "base/text.h"
+#include "pg/connections/presence.h"
 
 #define RECORD_BYTES_MAX 16384
 
@@ -21,6 +22,9 @@ static const struct identity_row {
     { "server_log_file", PART_SERVER }, { "replication_user", PART_SERVER }, { "passfile", PART_SERVER },
     { "waldir", PART_SERVER },
 };
+
+static bool record_is_copy; /* what identity_file_is_copy() has found last */
+static bool finding_is_final;
 
 /* Reads the record. Returns false unless it describes the present membership. A removed node may become another. */
 static bool identity_file_read(const char *state_directory, struct buf *ret_record)
@@ -64,6 +68,34 @@ static enum address_owner identity_file_find_owner(const struct buf *record, con
     return listed ? OWNER_OTHER : OWNER_NONE;
 }
 
+static bool identity_file_has_moved(const struct buf *record, const char *name, const char *written)
+{
+    char kept[SETTING_TEXT_SIZE];
+
+    return state_file_text(record, name, kept, sizeof kept) && presence_find(written) == PRESENCE_HERE &&
+           presence_find(kept) == PRESENCE_ELSEWHERE;
+}
+
+/*
+ * Returns whether this host lacks the recorded address, and has the written one. Then the record was copied, and not
+ * raftmgr.conf. Both settings are tried, because peer_listen may be a wildcard, and peer_advertise may lie behind NAT.
+ */
+static bool identity_file_is_copy(const struct buf *record, const struct settings *settings)
+{
+    if (!finding_is_final)
+        record_is_copy =
+            identity_file_has_moved(record, "peer_listen", settings->peer_listen) ||
+            identity_file_has_moved(record, "peer_advertise",
+                                    settings->peer_advertise[0] ? settings->peer_advertise : settings->peer_listen);
+    return record_is_copy;
+}
+
+bool identity_file_end_lookups(void)
+{
+    finding_is_final = true;
+    return record_is_copy;
+}
+
 void identity_file_apply(struct settings *settings, identity_file_ignored_fn *ignored, void *ctx)
 {
     char written[SETTING_TEXT_SIZE];
@@ -77,7 +109,7 @@ void identity_file_apply(struct settings *settings, identity_file_ignored_fn *ig
     const bool other_id = identity_file_differs(&record, settings, "node_id", written, kept);
     const enum address_owner owner = other_id ? identity_file_find_owner(&record, settings) : OWNER_SELF;
     const bool copied = owner == OWNER_OTHER;
-    if (owner == OWNER_NONE)
+    if (owner == OWNER_NONE || (copied && identity_file_is_copy(&record, settings)))
         return;
     for (const struct identity_row *row = rows; row < rows + ARRAY_LEN(rows); row++) {
         if (!identity_file_differs(&record, settings, row->name, written, kept))

@@ -6,7 +6,8 @@
  * used only if that file was evidently written for another member, or for the other kind of node.
  *
  * A file with another node_id and an address that no member has describes a new host, which was made from the image of
- * a member. It applies as it is written, because that host must not act as the member.
+ * a member. It applies as it is written, because that host must not act as the member. The same holds for
+ * the replacement of another member: it has that member's address, and lacks the recorded one.
  *
  * The record names the Raft id, and so it ends with the membership, even if an earlier release has ended that.
  */
@@ -21,6 +22,10 @@ typedef void identity_file_ignored_fn(void *ctx, const char *name, const char *w
 /* Puts the recorded values into settings that have just been read. A record that is missing, damaged or not readable by
  * this user changes nothing. `ignored` may be NULL. */
 void identity_file_apply(struct settings *settings, identity_file_ignored_fn *ignored, void *ctx);
+
+/* Returns whether the record was found to come from another member's host. Later calls of identity_file_apply() keep
+ * this finding and look up no name, so that a reload never waits for the name service. */
+bool identity_file_end_lookups(void);
 
 /* Records these settings for this member, durably. Returns 1 if that has changed the file, 0 if not, or an error. */
 int identity_file_write(const struct settings *settings, uint64_t cluster_id, uint64_t raft_id, struct err *err);

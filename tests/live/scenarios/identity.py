@@ -143,6 +143,30 @@ def host_from_image(stage, _note, recorded=True):
     is_well(commits.primary)
 
 
+@variant("replacement-from-image-unrecorded", "also if the image is from an earlier release", {"recorded": False})
+@scenario(durability=(), bare=BARE, root=True)
+def replacement_from_image(stage, _note, recorded=True):
+    """a lost standby's replacement that was made from the primary's image joins as that standby"""
+    commits = Commits(stage)
+    cluster, primary, node = commits.cluster, commits.primary, commits.standby
+    commits.write()
+    postmaster = primary.postmaster()
+    node.host.kill()
+    run(["rm", "-r", node.host.path("state"), node.data])
+    run(["cp", "-a", primary.host.path("state"), node.host.path("state")])
+    if not recorded:
+        os.unlink(node.host.path("state", "identity"))
+    node.configure(join=[primary])
+    cluster.clone(node, primary, "--fast-checkpoint", "--force")
+    node.boot()
+    cluster.wait_control(node)
+    node.rmctl("standby", "register", "--force", timeout_s=WAIT_S)
+    commits.check_whole()
+    hold("the primary was left alone", primary.postmaster() == postmaster)
+    wait_for("its new record", lambda: node.host.count_in(f"node_id {node.number}", "state", "identity"), WAIT_S)
+    is_well(primary)
+
+
 @scenario(durability=(), bare=BARE)
 def identity_of_lost_cluster(stage, _note):
     """the witness of a cluster that is gone joins another cluster under another node_id and node_name"""
