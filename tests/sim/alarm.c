@@ -3,16 +3,29 @@
 
 #define AFTERMATH_US (20 * SEC) /* the last faults end, and each node is compared with the primary */
 
+/* Returns whether the two have different WAL at this position, under one timeline number (G3.22). */
+static bool alarm_records_collide(const struct world *world, struct wal wal, struct wal primary, uint64_t at)
+{
+    return wal_common(world, primary, wal) < at && at <= wal.end &&
+           wal_timeline(world, (struct wal){ wal.branch, at }) ==
+               wal_timeline(world, (struct wal){ primary.branch, at });
+}
+
 /*
  * Returns whether a node has commits that the primary really lacks, under the primary's timeline number. That follows
  * if the source has returned from a snapshot, or if it and the cluster have each begun a timeline with one number.
- * The same holds for the two sides of a forced promotion, and for the forks of last_copies.c.
+ * The same holds for the two sides of a forced promotion, and for the forks of last_copies.c. The primary may have
+ * left that timeline since, so the ends of its earlier timelines are tried too.
  */
 static bool alarm_shares_timeline_only(const struct world *world, struct wal wal, struct wal primary)
 {
-    return wal_fork_is_hidden(world, wal, primary) ||
-           (wal_common(world, primary, wal) < wal.end &&
-            wal_timeline(world, wal) == wal_timeline(world, (struct wal){ primary.branch, wal.end }));
+    struct history history;
+
+    wal_history(world, primary, &history);
+    for (uint32_t i = 0; i < history.count; i++)
+        if (alarm_records_collide(world, wal, primary, history.rows[i].end.at))
+            return true;
+    return wal_fork_is_hidden(world, wal, primary) || alarm_records_collide(world, wal, primary, wal.end);
 }
 
 void alarm_check_event(const struct host *host, enum event event)
