@@ -32,8 +32,7 @@ struct wal_lookup {
      * (core/node/state/continuity.h). */
     int64_t started_us; /* wall clock of the last start of a postmaster; 0: not known */
     bool slotless;      /* no replication slot of another node holds any WAL */
-    bool by_postmaster; /* the last start was a postmaster's, and not one in single-user mode; false: not known */
-    bool search_failed; /* by_postmaster is not known because a file could not be read */
+    bool has_marker;    /* nothing was started after the server that the mark names; false: not known */
 };
 
 enum wal_match {

@@ -2,6 +2,7 @@
 #include "daemon/daemon.h"
 #include "base/file.h"
 #include "daemon/high_water_file.h"
+#include "daemon/marker_keeper.h"
 #include "daemon/membership/state_aside.h"
 
 #include "base/clock.h"
@@ -201,6 +202,7 @@ static void daemon_turn_parts(uv_prepare_t *prepare)
             if (has_data)
                 data_keeper_turn(&daemon->data_keeper, now_us);
             history_keeper_turn(&daemon->history_keeper, daemon->manager, &daemon->settings, now_us);
+            marker_keeper_turn(daemon->manager, &daemon->settings);
             bridge_keeper_turn(&daemon->bridge_keeper, now_us);
             post_promote_turn(daemon->post_promote, now_us);
             role_change_turn(daemon->role_change, now_us);

@@ -252,9 +252,9 @@ static struct wal_lookup port_find_record(void *ctx, struct wal_point end)
     return pg_find_record(((const struct daemon *)ctx)->pg, end);
 }
 
-static void port_explain_missing(void *ctx, bool with_start, struct wal_lookup *found)
+static void port_explain_missing(void *ctx, int64_t server_us, bool with_slots, struct wal_lookup *found)
 {
-    pg_explain_missing(((const struct daemon *)ctx)->pg, with_start, found);
+    pg_explain_missing(((const struct daemon *)ctx)->pg, server_us, with_slots, found);
 }
 
 static void port_save_wal(void *ctx, enum saving task, struct directory_id directory, struct wal_point end)

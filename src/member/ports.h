@@ -67,9 +67,9 @@ struct ports {
     void (*save_high_water)(void *ctx, const struct high_water *mark);
     /* Reads the record that contains the last byte before this position. May be NULL. */
     struct wal_lookup (*find_record)(void *ctx, struct wal_point end);
-    /* Adds the signs of why its segment is missing, and by_postmaster only if with_start is set. It reads files that
-     * are seldom in the kernel's cache, so call it only where a decision needs them. May be NULL. */
-    void (*explain_missing)(void *ctx, bool with_start, struct wal_lookup *found);
+    /* Adds the signs of why its segment is missing, for the server that the mark names. It sets slotless only with
+     * with_slots, because the slots' files are seldom in the kernel's cache. May be NULL. */
+    void (*explain_missing)(void *ctx, int64_t server_us, bool with_slots, struct wal_lookup *found);
     /* Begins a task for the segment up to this position, in place of one that still runs. May be NULL. */
     void (*save_wal)(void *ctx, enum saving task, struct directory_id directory, struct wal_point end);
     /* Returns the result of that task, or NULL while it runs. */

@@ -3,7 +3,6 @@
 #include "member/parts.h"
 
 #include "core/node/facts/comparison.h"
-#include "core/node/facts/continuity.h"
 #include "core/node/facts/high_water.h"
 #include "core/node/observe/observe.h"
 #include "core/wal_files.h"
@@ -27,6 +26,22 @@ static struct wal_lookup comparison_read_history(struct manager *manager, struct
     return comparison_read(manager, timeline, wanted.end);
 }
 
+/* Reads the slots once for each missing record, and again only if a server has stopped with other WAL. */
+static void comparison_explain_missing(struct manager *manager, const struct pg_status *seen)
+{
+    struct mark_evidence *evidence = &manager->node.evidence;
+    const struct lsn stopped_at = { seen->state == PG_STOPPED || seen->state == PG_ORPHANS ? seen->end.at : 0 };
+    const bool known =
+        evidence->slots.record_end.at == evidence->expected.end.at && evidence->slots.stopped_at.at == stopped_at.at;
+
+    evidence->found.slotless = known && evidence->slots.slotless;
+    manager->ports.explain_missing(manager->ports.ctx, high_water_of(&manager->node).continuity.server_us, !known,
+                                   &evidence->found);
+    evidence->slots.record_end = evidence->expected.end;
+    evidence->slots.stopped_at = stopped_at;
+    evidence->slots.slotless = evidence->found.slotless;
+}
+
 void manager_read_marks(struct manager *manager, const struct pg_status *seen)
 {
     struct mark_evidence *evidence = &manager->node.evidence;
@@ -36,11 +51,8 @@ void manager_read_marks(struct manager *manager, const struct pg_status *seen)
     if (seen->flushed.at != manager->node.high_water.record.end.at)
         evidence->flushed = comparison_read(manager, seen->timeline, seen->flushed).record;
     evidence->found = comparison_read(manager, evidence->expected.timeline, evidence->expected.end);
-    if (evidence->found.result != LOOKUP_MISSING || !manager->ports.explain_missing)
-        return;
-    const bool asks = continuity_asks_for_start(&manager->node, &manager->cluster, seen);
-    manager->ports.explain_missing(manager->ports.ctx, asks, &evidence->found);
-    continuity_keep_start(&manager->node, seen, asks);
+    if (evidence->found.result == LOOKUP_MISSING && manager->ports.explain_missing)
+        comparison_explain_missing(manager, seen);
 }
 
 static void comparison_name_last(struct manager *manager)

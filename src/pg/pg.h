@@ -125,7 +125,7 @@ void pg_details(struct pg *pg, bool with_size);
 struct wal_ports pg_wal_ports(struct pg *pg);
 /* The ports find_record(), explain_missing(), save_wal() and saving_result() of member/ports.h. */
 struct wal_lookup pg_find_record(const struct pg *pg, struct wal_point end);
-void pg_explain_missing(const struct pg *pg, bool with_start, struct wal_lookup *found);
+void pg_explain_missing(const struct pg *pg, int64_t server_us, bool with_slots, struct wal_lookup *found);
 void pg_save_wal(struct pg *pg, enum saving task, struct directory_id directory, struct wal_point end);
 const struct err *pg_saving_result(const struct pg *pg);
 

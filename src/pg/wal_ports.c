@@ -10,7 +10,7 @@
 #include "pg/adapter.h"
 #include "pg/connections/postmaster.h"
 #include "pg/files/archive_notes.h"
-#include "pg/files/relation_caches.h"
+#include "pg/files/run_marker.h"
 #include "pg/files/slot_file.h"
 #include "pg/files/wal.h"
 #include "pg/files/wal_folder.h"
@@ -242,21 +242,27 @@ static struct segments wal_ports_segments(const struct pg *pg, struct timeline t
     return segments;
 }
 
-/* Each postmaster writes postmaster.opts when it starts. */
-void pg_explain_missing(const struct pg *pg, bool with_start, struct wal_lookup *found)
+static bool wal_ports_is_slotless(const char *data_directory)
 {
-    const char *data_directory = pg->config.data_directory;
     AUTO(folder) slots = folder_of(path_of("%s/pg_replslot", data_directory).text);
     struct slot_file slot;
 
-    found->started_us = file_changed_us(path_of("%s/postmaster.opts", data_directory).text);
     while (folder_next(&slots))
         if (slot_kind_of(slots.name) == SLOT_OF_NODE &&
             (!slot_file_read(data_directory, slots.name, &slot) || (slot.restart.at != 0 && !slot.is_invalid)))
-            return;
-    found->slotless = slots.error == 0;
-    found->by_postmaster =
-        with_start && found->slotless && relation_caches_show_postmaster(data_directory, &found->search_failed);
+            return false;
+    return slots.error == 0;
+}
+
+/* Each postmaster writes postmaster.opts when it starts. */
+void pg_explain_missing(const struct pg *pg, int64_t server_us, bool with_slots, struct wal_lookup *found)
+{
+    const char *data_directory = pg->config.data_directory;
+
+    found->started_us = file_changed_us(path_of("%s/postmaster.opts", data_directory).text);
+    found->has_marker = run_marker_exists(data_directory, server_us);
+    if (with_slots)
+        found->slotless = wal_ports_is_slotless(data_directory);
 }
 
 struct wal_lookup pg_find_record(const struct pg *pg, struct wal_point end)

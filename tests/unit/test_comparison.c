@@ -243,6 +243,7 @@ static void a_missing_segment_counts_only_after_a_run_by_hand(void)
         const bool restarted = i & 2;
         const bool slotless = i & 4;
         begin_recycled(primary ? A : B, restarted, slotless);
+        view.evidence.found.has_marker = !restarted;
         CU_ASSERT_EQUAL(is_suspect(), restarted && slotless);
         CU_ASSERT_EQUAL(be_asked(missing), restarted && !primary ? MATCH_DIFFERENT : MATCH_UNKNOWN);
         CU_ASSERT_EQUAL(is_suspect(), restarted && (slotless || primary));

@@ -52,7 +52,8 @@ static void only_a_synchronous_primary_must_keep_its_slots_and_its_mark(void)
 {
     CU_ASSERT(BLIND(A, run_without_postmaster()) && !BLIND(B, run_without_postmaster()));
     CU_ASSERT(!BLIND(A, run_without_postmaster(), view.pg.state = PG_PRIMARY));
-    CU_ASSERT(!BLIND(A, run_without_postmaster(), view.pg.clean = false));
+    CU_ASSERT(BLIND(A, run_without_postmaster(), view.pg.clean = false));
+    CU_ASSERT(BLIND(A, run_without_postmaster(), view.pg.clean = false, view.pg.state = PG_ORPHANS));
     CU_ASSERT(!BLIND(A, run_without_postmaster(), view.stop_watched = true));
     CU_ASSERT(!BLIND(A, run_without_postmaster(), view.evidence.found.slotless = false));
     CU_ASSERT(!BLIND(A, run_without_postmaster(), lose_synchrony()));
@@ -64,72 +65,28 @@ static void only_a_synchronous_primary_must_keep_its_slots_and_its_mark(void)
     CU_ASSERT(!BLIND(B, lose_mark(), view.pg.was_primary = true));
 }
 
-/* The watched server has run until its clean shutdown. */
-static void keep_running_in_pause(void)
+/* The watched server has run until its end. */
+static void keep_running(void)
 {
-    cluster->pause = PAUSE_ON;
     noted->server_us = view.evidence.found.started_us = 1000 * SECOND_US;
-    view.evidence.found.by_postmaster = true;
-    view.pg.clean = true;
+    view.evidence.found.has_marker = true;
 }
 
-static void a_paused_primary_that_has_only_kept_running_may_lose_its_slots(void)
+static void a_primary_that_has_only_kept_running_may_lose_its_slots(void)
 {
-    CU_ASSERT(!BLIND(A, keep_running_in_pause()));
-    CU_ASSERT(BLIND(A, keep_running_in_pause(), view.evidence.found.by_postmaster = false));
-    CU_ASSERT(BLIND(A, keep_running_in_pause(), view.evidence.found.started_us += 9 * SECOND_US));
-    CU_ASSERT(BLIND(A, keep_running_in_pause(), view.evidence.found.started_us -= 99 * SECOND_US));
-    CU_ASSERT(BLIND(A, keep_running_in_pause(), noted->server_us = 0));
-    CU_ASSERT(BLIND(A, keep_running_in_pause(), cluster->pause = PAUSE_OFF));
+    CU_ASSERT(!BLIND(A, keep_running()) && !BLIND(A, keep_running(), view.pg.clean = true));
+    CU_ASSERT(!BLIND(A, keep_running(), cluster->pause = PAUSE_ON));
+    CU_ASSERT(!BLIND(A, keep_running(), view.pg.state = PG_ORPHANS));
+    CU_ASSERT(!BLIND(A, keep_running(), view.evidence.found.started_us -= 99 * SECOND_US));
+    CU_ASSERT(BLIND(A, keep_running(), view.evidence.found.has_marker = false));
+    CU_ASSERT(BLIND(A, keep_running(), view.evidence.found.started_us += 9 * SECOND_US));
 }
 
-#define ASKS(node, ...)                                                                                                \
-    (begin_recycled(node, true, true), keep_running_in_pause(), __VA_ARGS__,                                           \
-     continuity_asks_for_start(&view, cluster, &view.pg))
-
-static void the_databases_are_searched_only_for_a_stopped_primary_in_a_pause(void)
+static void a_missing_marker_alone_is_no_evidence(void)
 {
-    CU_ASSERT(ASKS(A, UNCHANGED) && !ASKS(B, UNCHANGED));
-    CU_ASSERT(!ASKS(A, cluster->pause = PAUSE_OFF) && ASKS(A, cluster->pause = PAUSE_OFF, view.hello = false));
-    CU_ASSERT(!ASKS(B, view.hello = false));
-    CU_ASSERT(!ASKS(A, view.pg.state = PG_PRIMARY));
-    CU_ASSERT(!ASKS(A, view.pg.clean = false));
-    CU_ASSERT(!ASKS(A, view.pg.volumes = VOLUMES_MISSING));
-    CU_ASSERT(!ASKS(A, lose_synchrony()));
-    CU_ASSERT(!ASKS(A, (void)continuity_observe_status(&view, cluster)));
-}
-
-/* Imitates one status. `answer` is what a search would find. Returns whether there was a search. */
-static bool search(bool answer)
-{
-    const bool asks = continuity_asks_for_start(&view, cluster, &view.pg);
-
-    view.evidence.found.by_postmaster = asks && answer;
-    continuity_keep_start(&view, &view.pg, asks);
-    return asks;
-}
-
-static void the_databases_are_searched_once_until_the_server_runs_again(void)
-{
-    CU_ASSERT(ASKS(A, view.hello = false));
-    CU_ASSERT(search(true) && view.evidence.found.by_postmaster);
-    CU_ASSERT(!search(false) && view.evidence.found.by_postmaster);
-    view.pg.end.at += 120;
-    CU_ASSERT(search(false) && !view.evidence.found.by_postmaster);
-    CU_ASSERT(!search(true) && !view.evidence.found.by_postmaster);
-
-    CU_ASSERT(ASKS(A, UNCHANGED) && search(true));
-    view.pg.end.at += 120;
-    view.pg.volumes = VOLUMES_MISSING;
-    CU_ASSERT(!search(true) && !view.evidence.found.by_postmaster);
-
-    CU_ASSERT(ASKS(A, view.evidence.found.slotless = false) && search(false));
-    view.evidence.found.slotless = true;
-    CU_ASSERT(search(true) && view.evidence.found.by_postmaster);
-
-    CU_ASSERT(ASKS(A, view.evidence.found.search_failed = true) && search(false));
-    view.evidence.found.search_failed = false;
-    CU_ASSERT(search(true) && view.evidence.found.by_postmaster);
+    CU_ASSERT(!BLIND(A, keep_running(), view.evidence.found.has_marker = view.evidence.found.slotless = false));
+    CU_ASSERT(!BLIND(A, keep_running(), view.evidence.found.has_marker = false, view.pg.state = PG_PRIMARY));
+    CU_ASSERT(!BLIND(A, keep_running(), view.evidence.found = (struct wal_lookup){ .result = LOOKUP_FOUND }));
 }
 
 static void the_mark_does_not_rise_before_the_node_knows_its_role(void)
@@ -391,12 +348,9 @@ static const struct unit_test tests[] = {
     { "the doubt begins at the earliest record in question", the_doubt_begins_at_the_earliest_record_in_question },
     { "a stopped primary and a new server are noted", a_stopped_primary_and_a_new_server_are_noted },
     { "only a member can end the doubt", only_a_member_can_end_the_doubt },
-    { "a paused primary that has only kept running may lose its slots",
-      a_paused_primary_that_has_only_kept_running_may_lose_its_slots },
-    { "the databases are searched only for a stopped primary in a pause",
-      the_databases_are_searched_only_for_a_stopped_primary_in_a_pause },
-    { "the databases are searched once, until the server runs again",
-      the_databases_are_searched_once_until_the_server_runs_again },
+    { "a primary that has only kept running may lose its slots",
+      a_primary_that_has_only_kept_running_may_lose_its_slots },
+    { "a missing marker alone is no evidence", a_missing_marker_alone_is_no_evidence },
     { "a blind spot makes a suspect only where a slot should have kept the WAL",
       a_blind_spot_makes_a_suspect_only_where_a_slot_should_have_kept_the_wal },
     { "a start by the daemon lasts until a session shows the server",

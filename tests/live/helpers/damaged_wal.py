@@ -1,5 +1,6 @@
 """Helpers for scenarios that damage or replace a node's WAL."""
 
+import glob
 import os
 import re
 import shutil
@@ -13,6 +14,7 @@ BARE = "an archive would have a sound copy of the damaged WAL"
 ROWS = 100
 WAIT_S = 40
 PAGE_BYTES = 8192
+MARKER = "pg_replslot/.raftmgr-run.tmp"
 KEEPS = "has confirmed commits that the primary lacks"
 # What an operator does after a full disk. The next checkpoint then recycles the segment that would be compared.
 DROP_SLOTS = "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE NOT active"
@@ -79,6 +81,15 @@ class Commits:
         self.cluster.wait_settled()
         for node in self.cluster.data_nodes:
             wait_for(f"the rows on {node.name}", lambda node=node: self.check(node) or True, WAIT_S, 0.2)
+
+
+def markers(node):
+    return glob.glob("*", root_dir=os.path.join(node.data, MARKER))
+
+
+def await_marker(node):
+    """Waits until raftmgrd has written the run marker of this primary, and returns markers()."""
+    return wait_for("the marker", lambda: markers(node), WAIT_S)
 
 
 def recycle_wal(primary):

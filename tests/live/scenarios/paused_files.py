@@ -10,7 +10,7 @@ import sys
 
 from checks import hold, wait_says
 from disturbances import Bystander, client_session
-from helpers.damaged_wal import WAIT_S, Commits, boot, recycle_wal, shut_down
+from helpers.damaged_wal import WAIT_S, Commits, await_marker, boot, recycle_wal, shut_down
 from helpers.disks import trial_on
 from helpers.host_faults import HTTP, OWN_DISKS, STALL_S
 from helpers.routes import HTTP_PORT
@@ -27,7 +27,6 @@ PAUSE_S = 6     # longer than a lease, and than the time between two logins
 ANSWER_S = 3
 HANG_S = 35     # longer than the lease thread stands in for a loop that waits for a file
 INSERT = "INSERT INTO public.t VALUES (1)"
-OWN_DATABASE = "SELECT oid FROM pg_database WHERE datname = current_database()"
 GUARD_ALONE = "without the module, a lost lease ends all sessions"
 # Opens a file, and executes another program when it is told to. That closes the file, which waits for its file system.
 STRANGER = ("import os, sys; file = open(sys.argv[1], 'w'); print(flush=True); input(); print(flush=True);"
@@ -137,7 +136,6 @@ def uncached_beside_returning_standby(stage, note):
         session.sql(INSERT)
         stays("the commits", lambda: session.sql(INSERT) or True, PAUSE_S, 0.5)
         cold = glob.glob(f"{primary.data}/pg_replslot/*/state")
-        cold.append(f"{primary.data}/base/{session.value(OWN_DATABASE)}/pg_internal.init")
         run(["sync", "-f", disk.path])
         ending.callback(disk.relieve)
         disk.hang_reads_of(cold)
@@ -172,12 +170,12 @@ def slots_lost_beside_hung_tablespace(stage, _note):
     commits = Commits(stage, kind=ClusterWithoutArchive, volumes=("space",))
     primary, standby = commits.primary, commits.standby
     primary.host.run([*primary.psql("repmgr"), "-c", "ALTER DATABASE app SET TABLESPACE space"])
+    await_marker(primary)
     primary.rmctl("pause")
     primary.stop_daemon()
     commits.write()
     shut_down(standby)
     recycle_wal(primary)
-    primary.sql("SELECT 1", "app")
     shut_down(commits.witness, primary)
     with primary.volumes["space"].paused():
         boot(commits.witness, standby, primary)

@@ -7,11 +7,11 @@ import time
 
 import named_problems
 from checks import hold, refused, wait_says
-from cluster import Cluster, server_major
+from cluster import Cluster
 from disturbances import Disk
 from helpers.clones import COPY_S, old_data
-from helpers.damaged_wal import (BARE, DROP_SLOTS, KEEPS, PASS_SEGMENTS, WAIT_S, Commits, boot, recycle_wal, run_by_hand,
-                                 run_confirmed, run_program, shut_down, take_cold_snapshot, write_by_hand,
+from helpers.damaged_wal import (BARE, DROP_SLOTS, KEEPS, PASS_SEGMENTS, WAIT_S, Commits, await_marker, boot, recycle_wal,
+                                 run_by_hand, run_confirmed, run_program, shut_down, take_cold_snapshot, write_by_hand,
                                  write_in_single_user_mode)
 from patience import Patience
 from shell import stays, wait_for
@@ -62,41 +62,20 @@ def recycled_after_reset(stage, _note, reset=True, looks=False):
     commits.check_whole()
 
 
-def move_to_tablespace(primary):
-    """Moves the application's database. That of raftmgrd stays in the data directory."""
-    for node in primary.cluster.data_nodes:
-        node.sql("ALTER SYSTEM SET allow_in_place_tablespaces = on")
-    primary.host.run([*primary.psql("repmgr"), "-c", "SET allow_in_place_tablespaces = on",
-                      "-c", "CREATE TABLESPACE space LOCATION ''", "-c", "ALTER DATABASE app SET TABLESPACE space"])
-
-
-@variant("recycled-in-single-user-copying", "also if that session copies its own database", {"copies": True})
-@variant("recycled-in-single-user-tablespace", "also if a tablespace is absent meanwhile, and keeps its old files",
-         {"tablespace": True})
 @scenario(durability=(), bare=BARE)
-def recycled_in_single_user(stage, _note, copies=False, tablespace=False):
+def recycled_in_single_user(stage, _note):
     """pg_resetwal and single-user mode on the primary during a pause: it does not serve again without the rows"""
     commits = Commits(stage)
     primary, standby = commits.primary, commits.standby
-    if tablespace:
-        move_to_tablespace(primary)
+    await_marker(primary)
     primary.rmctl("pause")
     primary.sql("CHECKPOINT", "app")
     commits.write()
     commits.cut_power()
     for slot in glob.glob(f"{primary.data}/pg_replslot/*"):
         shutil.rmtree(slot)
-    spaces = glob.glob(f"{primary.data}/pg_tblspc/*")
-    for space in spaces:
-        os.rename(space, f"{primary.data}.absent")
     run_program(primary, "pg_resetwal", "-f")
-    strategy = "STRATEGY file_copy" * (server_major(commits.cluster.pg) >= 15)
-    write_in_single_user_mode(primary, *[f"CREATE DATABASE copied TEMPLATE postgres {strategy}"] * copies, *PASS_SEGMENTS)
-    left = glob.glob(f"{primary.data}/base/*/pg_internal.init")  # PostgreSQL 15 writes none in that mode
-    hold("only that session's files are left", len(left) in (0, 1 + copies))
-    for space in spaces:
-        os.rename(f"{primary.data}.absent", space)
-        hold("the tablespace has kept its file", glob.glob(f"{space}/*/*/pg_internal.init"))
+    write_in_single_user_mode(primary, *PASS_SEGMENTS)
     boot(*commits.cluster.nodes)
     wait_for("a decision",
              lambda: commits.cluster.writable_nodes() or "has run without raftmgrd" in commits.witness.status_text(),
@@ -125,39 +104,23 @@ def recycled_during_pause(stage, _note):
     hold("no node has raised an alarm", not any(node.host.count_in("pg.wal_damaged", "daemon.log") for node in cluster.nodes))
 
 
-def boot_without_caches(node):
-    """Boots a node that cannot read its files pg_internal.init for a while. Its peers must be down."""
-    caches = glob.glob(f"{node.data}/base/*/pg_internal.init")
-    for mode in (0, 0o600):
-        for cache in caches:
-            os.chmod(cache, mode)
-        if mode == 0:
-            node.boot()
-        stays("the stopped server", lambda: not node.postmaster(), 4, 0.5)
-
-
-@variant("slots-lost-during-pause-unreadable", "also if its files cannot be read at first", {"unreadable": True})
-@variant("slots-lost-during-pause-tablespace", "also if the application's database is in a tablespace", {"tablespace": True})
 @scenario(durability=(), bare="it stops its servers by hand")
-def slots_lost_during_pause(stage, _note, tablespace=False, unreadable=False):
+def slots_lost_during_pause(stage, _note):
     """a paused primary loses its standby's slot without raftmgrd and is shut down: it serves again without a question"""
     commits = Commits(stage)
     cluster, primary, standby = commits.cluster, commits.primary, commits.standby
-    if tablespace:
-        move_to_tablespace(primary)
+    await_marker(primary)
     primary.rmctl("pause")
     primary.stop_daemon()
     commits.write()
     shut_down(standby)
     recycle_wal(primary)
-    primary.sql("SELECT 1", "app")
     shut_down(commits.witness, primary)
-    if unreadable:
-        boot_without_caches(primary)
-    boot(*(node for node in cluster.nodes if not unreadable or node is not primary))
-    wait_for("a decision", lambda: cluster.writable_nodes() or "has run without raftmgrd" in commits.witness.status_text(),
-             WAIT_S, 0.3)
-    hold("the primary serves again", cluster.writable_nodes() == [primary])
+    boot(*cluster.nodes)
+    decision = wait_for("a decision",
+                        lambda: cluster.writable_nodes() or "has run without raftmgrd" in commits.witness.status_text(),
+                        WAIT_S, 0.3)
+    hold("the primary serves again", decision == [primary])
     commits.check(primary)
 
 

@@ -17,18 +17,6 @@ bool continuity_is_synchronous(const struct cluster *cluster)
     return true;
 }
 
-bool continuity_asks_for_start(const struct node_view *view, const struct cluster *cluster,
-                               const struct pg_status *seen)
-{
-    if (seen->state != PG_STOPPED || !seen->clean || !seen->was_primary || seen->volumes != VOLUMES_COMPLETE ||
-        high_water_record(view).end.at == view->wal.continuity.judged.at ||
-        seen->end.at == view->evidence.searched_at.at)
-        return false;
-    /* A status from before this node's HELLO is judged at that HELLO, and the cluster's state is not known yet. */
-    return !view->hello || (cluster->pause != PAUSE_OFF && continuity_is_of_primary(view, cluster) &&
-                            continuity_is_synchronous(cluster));
-}
-
 bool continuity_hides(const struct node_view *view, struct wal_record record)
 {
     const struct continuity known = high_water_of(view).continuity;

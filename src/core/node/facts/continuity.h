@@ -8,10 +8,6 @@
 bool continuity_is_of_primary(const struct node_view *view, const struct cluster *cluster);
 /* Every acknowledged commit is on a standby too, whose slot keeps its last record on the primary. */
 bool continuity_is_synchronous(const struct cluster *cluster);
-/* Returns whether the judgement of this new status may depend on by_postmaster (struct wal_lookup), and the databases
- * must be searched for it. */
-bool continuity_asks_for_start(const struct node_view *view, const struct cluster *cluster,
-                               const struct pg_status *seen);
 /* This record of another node is missing here, and lies in the blind spot. */
 bool continuity_hides(const struct node_view *view, struct wal_record record);
 /* The primary has removed this standby's last record, and nothing shows that it has ever had that record. */

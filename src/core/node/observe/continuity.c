@@ -6,7 +6,6 @@
 #include "core/node/observe/observe.h"
 
 #define START_SLACK_US INT64_C(1000000) /* between the time of a file and the server's own start time */
-#define START_LEAD_US INT64_C(60000000) /* a server writes that file at most so long before its start time */
 #define LEVEL_BYTES (UINT64_C(1) << 20) /* a standby within this distance of the mark had not fallen behind */
 
 static void continuity_store(struct node_view *view, struct continuity next)
@@ -15,18 +14,6 @@ static void continuity_store(struct node_view *view, struct continuity next)
     view->high_water.directory = view->directory;
     view->high_water.continuity = next;
     view->high_water_unsaved = true;
-}
-
-void continuity_keep_start(struct node_view *view, const struct pg_status *seen, bool asked)
-{
-    struct mark_evidence *evidence = &view->evidence;
-
-    /* The databases are not searched while a slot holds WAL. A search that has failed is repeated. */
-    if (asked && evidence->found.slotless && !evidence->found.search_failed) {
-        evidence->searched_at = seen->end;
-        evidence->by_postmaster = evidence->found.by_postmaster;
-    }
-    evidence->found.by_postmaster = evidence->by_postmaster && evidence->searched_at.at == seen->end.at;
 }
 
 /* Returns whether the server has run without a daemon's knowledge since the mark was last raised. */
@@ -39,13 +26,13 @@ static bool continuity_ran_unwatched(const struct node_view *view, const struct 
         return false;
     if (mark.continuity.server_us != 0 && found->started_us > mark.continuity.server_us + START_SLACK_US)
         return true;
-    /* During a pause, the watched server may keep running without a daemon, and lose its slots meanwhile. */
-    if (cluster->pause != PAUSE_OFF && found->by_postmaster && mark.continuity.server_us != 0 &&
-        found->started_us > mark.continuity.server_us - START_LEAD_US)
+    /* The watched server may have kept running without a daemon, as in a pause, and lost its slots meanwhile. */
+    if (found->has_marker)
         return false;
     /* Single-user mode starts no postmaster, so only the missing slots may show it. A pause alone does not explain
-     * them, because raftmgrd drops the slots of other nodes only on a standby (own_slots.c). */
-    return view->pg.state == PG_STOPPED && view->pg.clean && !view->stop_watched && found->slotless &&
+     * them, because raftmgrd drops the slots of other nodes only on a standby (own_slots.c). That mode may have ended
+     * with a shutdown or a crash. If it still runs, its process counts as an orphan. */
+    return (view->pg.state == PG_STOPPED || view->pg.state == PG_ORPHANS) && !view->stop_watched && found->slotless &&
            continuity_is_of_primary(view, cluster) && continuity_is_synchronous(cluster);
 }
 

@@ -45,12 +45,6 @@ void confirmed_observe_status(struct node_view *view, const struct cluster *clus
 void confirmed_observe_reports(struct node_view *view, const struct cluster *cluster);
 
 /* --- continuity.c --- */
-/*
- * Keeps the result of a search that continuity_asks_for_start() has asked for, or puts the kept one into the evidence.
- * It holds until the end of WAL moves, as it does with every run of the server. A search for each status would leave no
- * time for the peers on a slow disk.
- */
-void continuity_keep_start(struct node_view *view, const struct pg_status *seen, bool asked);
 /* Looks for a blind spot after a status query. Returns false if that is not decided yet, so the mark must not rise. */
 bool continuity_observe_status(struct node_view *view, const struct cluster *cluster);
 /* Before each decision, when the other members' questions are answered: ends or confirms the doubt. */

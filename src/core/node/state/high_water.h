@@ -30,9 +30,12 @@ struct mark_evidence {
     struct wal_record expected; /* high_water_record() at that time, */
     struct wal_lookup found;    /* and what is there now */
     struct wal_record flushed;  /* the record at pg_status.flushed */
-    /* These two outlast the status (continuity_keep_start()). */
-    struct lsn searched_at; /* the end of WAL when the databases were last searched, */
-    bool by_postmaster;     /* and the result of that search */
+    /* Outlasts the status, because slow files that are read for each status would leave no time for the peers. */
+    struct {
+        struct lsn record_end; /* the slots were read because this record was missing, */
+        struct lsn stopped_at; /* while the WAL ended here; 0: the server ran */
+        bool slotless;
+    } slots;
 };
 
 /* What this daemon has found out about the WAL of one data directory. */

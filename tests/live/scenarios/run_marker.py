@@ -1,0 +1,224 @@
+"""The run marker tells a primary that has only kept running from one that was started in single-user mode (G3.24)."""
+
+import glob
+import os
+import shutil
+import signal
+import subprocess
+import time
+
+from checks import hold
+from helpers.backups import with_backups
+from helpers.damaged_wal import (BARE, PASS_SEGMENTS, MARKER, WAIT_S, Commits, await_marker, boot, recycle_wal, run_by_hand,
+                                 run_confirmed, run_program, markers, shut_down, write_in_single_user_mode)
+from shell import run, wait_for, write_file
+from streamed import BarmanBackup
+from trial import scenario, variant
+
+BY_HAND = "it stops its servers by hand"
+STRACE = "/usr/bin/strace"
+UNWATCHED = "has run without raftmgrd"
+
+
+def begin_single_user_mode(node, *statements):
+    """Runs the statements and a checkpoint. Returns the process, which then waits for more."""
+    done = node.host.path("single.done")
+    write_file(node.host.path("single.sql"), "\n".join((*statements, "CHECKPOINT", f"COPY (SELECT 1) TO '{done}'", "")), 0o644)
+    os.unlink(os.path.join(node.data, "standby.signal"))
+    node.host.start(["sh", "-c", 'tail -n +1 -f single.sql | "$0" --single -D "$1" -c synchronous_standby_names= postgres',
+                     os.path.join(node.cluster.pg, "postgres"), node.data], "single.log")
+    wait_for("the checkpoint in single-user mode", lambda: os.path.exists(done), WAIT_S)
+    with open(os.path.join(node.data, "postmaster.pid"), encoding="utf-8") as file:
+        return -int(file.readline())
+
+
+def remove_slots(node):
+    for slot in glob.glob(f"{node.data}/pg_replslot/*"):
+        shutil.rmtree(slot)
+
+
+def await_decision(commits):
+    """Returns the nodes that accept writes, or True if status names a run without raftmgrd."""
+    return wait_for("a decision", lambda: commits.cluster.writable_nodes() or UNWATCHED in commits.witness.status_text(),
+                    WAIT_S, 0.3)
+
+
+@scenario(quick=True, durability=(), bare=BY_HAND)
+def marker_ends_at_each_start(stage, _note):
+    """PostgreSQL keeps the marker while it runs and when it ends, and removes it at each kind of start"""
+    cluster = stage.new_cluster(1, 0)
+    cluster.found()
+    node = cluster.nodes[0]
+    name = await_marker(node)[0]
+    folder, copy = os.path.join(node.data, MARKER), node.host.path("marker")
+    run(["cp", "-a", folder, copy])
+    node.sql("SELECT pg_create_physical_replication_slot('passing', true)")
+    recycle_wal(node)
+    node.host.run([os.path.join(cluster.pg, "pg_basebackup"), "-h", node.host.path("sockets"), "-p", str(node.pg_port), "-U",
+                   "postgres", "-D", node.host.path("backup"), "-c", "fast", "--no-sync"])
+    hold("a base backup has no marker", not os.listdir(node.host.path("backup", "pg_replslot")))
+    node.rmctl("pause")
+    shut_down(node)
+    hold("work, checkpoints and a shutdown keep the marker", markers(node) == [name])
+    for what, start in (("a postmaster", lambda: run_by_hand(node)),
+                        ("single-user mode", lambda: write_in_single_user_mode(node, "SELECT 1")),
+                        ("single-user mode that has not ended", lambda: begin_single_user_mode(node))):
+        start()
+        hold(f"{what} removes the marker", not os.path.exists(folder))
+        run(["cp", "-a", copy, folder])
+    node.host.kill()
+    write_file(os.path.join(node.data, "standby.signal"), "", 0o600, cluster.place.owner)
+    write_in_single_user_mode(node, "SELECT 1")
+    hold("a crash recovery removes the marker", not os.path.exists(folder))
+
+
+def take_hot_snapshot(node):
+    """Copies the data and the state while the server runs. Returns a function that reverts the host to them."""
+    folders = (node.data, node.host.path("state"))
+    node.host.freeze()
+    for folder in folders:
+        run(["cp", "-a", folder, f"{folder}.snapshot"])
+    node.host.thaw()
+
+    def revert():
+        for folder in folders:
+            shutil.rmtree(folder)
+            os.rename(f"{folder}.snapshot", folder)
+        os.unlink(os.path.join(node.data, "postmaster.pid"))
+    return revert
+
+
+@variant("single-user-left-running", "also if that process still runs when raftmgrd starts", {"killed": False})
+@variant("single-user-killed-in-pause", "also during a pause", {"paused": True})
+@variant("single-user-after-revert", "also after a revert to a snapshot that has the marker", {"paused": True, "reverted": True},
+         root=True)
+@scenario(durability=(), bare=BARE)
+def single_user_killed(stage, _note, killed=True, paused=False, reverted=False):
+    """pg_resetwal and single-user mode that ends with a crash: the primary does not serve again without the rows"""
+    commits = Commits(stage)
+    primary, standby = commits.primary, commits.standby
+    await_marker(primary)
+    if paused:
+        primary.rmctl("pause")
+    primary.sql("CHECKPOINT")
+    revert = take_hot_snapshot(primary) if reverted else lambda: run_program(primary, "pg_resetwal", "-f")
+    commits.write()
+    commits.cut_power()
+    revert()
+    remove_slots(primary)
+    hold("the marker is there before single-user mode", markers(primary))
+    process = begin_single_user_mode(primary, *PASS_SEGMENTS)
+    if killed:
+        primary.host.signal(process, signal.SIGKILL)
+        primary.host.kill()
+    boot(*commits.cluster.nodes)
+    await_decision(commits)
+    for node in commits.cluster.writable_nodes():
+        commits.check(node)
+    if paused:
+        commits.witness.rmctl("unpause")
+    commits.check_waits(UNWATCHED, f"{standby.name} has reported", "waits for an operator")
+    run_confirmed(standby, "standby", "promote")
+    commits.check(commits.cluster.wait_primary(deadline_s=WAIT_S))
+
+
+def remove_caches(node):
+    """Leaves no sign of a session in any database, and makes the last start look as if it had taken five minutes."""
+    for cache in glob.glob(f"{node.data}/**/pg_internal.init", recursive=True):
+        os.unlink(cache)
+    options = os.path.join(node.data, "postmaster.opts")
+    os.utime(options, (time.time(), os.stat(options).st_mtime - 300))
+
+
+@variant("slots-lost-before-crash", "also if it then loses power", {"crashes": True})
+@variant("slots-lost-marked-late", "also if an earlier release has started it, which writes no marker", {"late": True})
+@scenario(durability=(), bare=BY_HAND)
+def slots_lost_without_caches(stage, _note, crashes=False, late=False):
+    """a paused primary loses its slots without raftmgrd, and analyzes all databases: it serves again without a question"""
+    commits = Commits(stage)
+    cluster, primary = commits.cluster, commits.primary
+    await_marker(primary)
+    primary.rmctl("pause")
+    primary.stop_daemon()
+    if late:
+        shutil.rmtree(os.path.join(primary.data, MARKER))
+        primary.start_daemon()
+        await_marker(primary)
+        primary.stop_daemon()
+    commits.write()
+    shut_down(commits.standby)
+    recycle_wal(primary)
+    for database in ("app", "repmgr", "postgres", "template1"):
+        primary.host.run([*primary.psql(database), "-c", "SET synchronous_commit = local", "-c", "VACUUM ANALYZE"])
+    shut_down(commits.witness)
+    if crashes:
+        primary.host.kill()
+    else:
+        shut_down(primary)
+    remove_caches(primary)
+    boot(*cluster.nodes)
+    hold("the primary serves again", await_decision(commits) == [primary])
+    commits.check(primary)
+
+
+@scenario(durability=(), root=True, bare=BY_HAND, program=STRACE)
+def slow_slot_file(stage, _note):
+    """a paused primary has recycled its mark, and each open() of a slot's file takes 10 s: it serves again"""
+    commits = Commits(stage)
+    primary = commits.primary
+    primary.rmctl("pause")
+    primary.stop_daemon()
+    commits.write()
+    oldest = "SELECT min(name) FROM pg_ls_waldir() WHERE length(name) = 24"
+    wait_for("the recycling", lambda: recycle_wal(primary) or primary.value(oldest) > commits.segment, WAIT_S)
+    shut_down(commits.witness, primary, commits.standby)
+    files = [f"-P{path}" for path in glob.glob(f"{primary.data}/pg_replslot/*/state")]
+    hold("the primary has kept its slot", files)
+    primary.boot()
+    commits.cluster.wait_control(primary)
+    with subprocess.Popen([STRACE, "-qq", *files, "-e", "trace=openat", "-e", "inject=openat:delay_enter=10000000", "-o",
+                           primary.host.path("trace"), "-p", str(primary.daemon.pid)]) as tracer:
+        try:
+            wait_for("strace to attach", lambda: not primary.host.count_in("TracerPid:\t0", f"/proc/{primary.daemon.pid}/status"),
+                     WAIT_S)
+            boot(commits.witness, commits.standby)
+            wait_for("the primary", lambda: commits.cluster.writable_nodes() == [primary], WAIT_S, 0.3)
+        finally:
+            tracer.terminate()
+    commits.check(primary)
+
+
+@scenario(durability=(), program="pgbackrest", bare=BARE)
+def marker_beside_pgbackrest(stage, _note):
+    """pgBackRest checks, backs up and restores a primary without a warning, and the copy has no marker"""
+    cluster = with_backups(stage)
+    primary = cluster.primary()
+    marked = await_marker(primary)
+    copy = cluster.stranger(9, "test")
+    cluster.give_pgbackrest(copy)
+    for node, command in ((primary, "check"), (primary, "--type=full --start-fast backup"), (copy, "restore")):
+        said = cluster.shell(node, f"pgbackrest --stanza=main {command}")
+        hold(f"{command} does not warn: {said}", "WARN" not in said)
+    hold("only the primary has the marker", markers(primary) == marked and not os.listdir(f"{copy.data}/pg_replslot"))
+
+
+@scenario(durability=(), program="barman", bare=BARE)
+def marker_beside_barman_and_rewind(stage, _note):
+    """neither Barman nor pg_rewind gives a copy the marker of its source"""
+    commits = Commits(stage)
+    cluster, primary, standby = commits.cluster, commits.primary, commits.standby
+    marked = await_marker(primary)
+    backup = BarmanBackup(cluster).begin()
+    backup.catch_up()
+    backup.put_in_place()
+    hold("Barman's copy has no marker", not os.listdir(f"{backup.copy.data}/pg_replslot"))
+    primary.rmctl("pause")
+    standby.stop_daemon()
+    standby.sql("ALTER SYSTEM SET wal_keep_size = '1GB'")
+    standby.pg_ctl("stop", "-m", "fast")
+    run_by_hand(standby, "SELECT pg_promote()", "CHECKPOINT")
+    run(["cp", "-a", os.path.join(primary.data, MARKER), os.path.join(standby.data, MARKER)])
+    said = standby.host.run([os.path.join(cluster.pg, "pg_rewind"), "-D", standby.data, "--no-sync", "--source-server",
+                             f"host={primary.host.path('sockets')} port={primary.pg_port} user=postgres"]).stderr
+    hold(f"pg_rewind has rewound: {said}", "rewinding from" in said)
+    hold("only its source has the marker", markers(primary) == marked and not os.listdir(f"{standby.data}/pg_replslot"))
