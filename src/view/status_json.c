@@ -5,6 +5,7 @@
 #include "base/moment.h"
 #include "core/compatibility.h"
 #include "core/control_protocol.h"
+#include "core/operate/pending.h"
 #include "view/change.h"
 #include "view/copies_json.h"
 #include "view/json_put.h"
@@ -226,6 +227,13 @@ static const char *module_name(const struct report *report)
     return report ? names[report->module] : NULL;
 }
 
+static const char *parameters_name(const struct status_facts *facts, const struct report *report)
+{
+    if (pending_parameters(status_cluster(facts), report))
+        return "loading";
+    return report && report->pg_answering && report->differing.count > 0 ? "differing" : NULL;
+}
+
 static json_t *json_member(const struct status_facts *facts, const struct overview_member *row)
 {
     json_t *part = json_object();
@@ -251,6 +259,7 @@ static json_t *json_member(const struct status_facts *facts, const struct overvi
     json_put_number(part, "lease_left_ms", row->lease_left_ms);
     json_put(part, "guard_armed", row->pg && row->report ? json_boolean(row->report->guard_armed) : NULL);
     json_put_text(part, "restart", restart_name(row->report));
+    json_put_text(part, "shared_parameters", parameters_name(facts, row->report));
     json_put_text(part, "binaries", binaries_name(row->report));
     json_put_text(part, "fence_module", module_name(row->report));
     json_put_text(part, "action", row->action);

@@ -4,6 +4,10 @@
 
 #define HALF_BACK                                                                                                      \
     "{\"ok\":true,\"result\":{\"members\":[{\"kind\":\"data\",\"answering\":true},{\"kind\":\"data\"}]}}\n"
+/* The answers to the first wait, in which all nodes take the present parameters. */
+#define PARAMETERS(state)                                                                                              \
+    "{\"ok\":true,\"result\":{\"members\":[{\"node_name\":\"node1\",\"shared_parameters\":" state "}]}}\n"
+#define PARAMETERS_TAKEN PARAMETERS("null")
 #define RESTART_STATUS(attached)                                                                                       \
     "{\"ok\":true,\"result\":{\"primary\":{\"node_id\":1},\"survivable\":{\"one_more_failure\":false},\"members\":["   \
     "{\"node_id\":1,\"node_name\":\"node1\",\"kind\":\"data\",\"answering\":true,\"lsn\":\"0/5\"},"                    \
@@ -15,6 +19,7 @@
 static void restarts_all(void)
 {
     static const char *const answers[] = {
+        PARAMETERS_TAKEN,
         HALF_BACK,
         HALF_BACK,
         RESTART_STATUS("\"streaming\""),
@@ -49,6 +54,7 @@ static void restarts_all(void)
 static void restarts_all_again(void)
 {
     static const char *const answers[] = {
+        PARAMETERS_TAKEN,
         LOWERED_STATUS("1", "null", "null"), /* it does not show yet */
         LOWERED_STATUS("1", "null", "null"),
         LOWERED_STATUS("1", "\"in place\"", "null"),
@@ -81,6 +87,7 @@ static void restarts_all_again(void)
 static void restarts_the_rest(void)
 {
     static const char *const answers[] = {
+        PARAMETERS_TAKEN,
         LOWERED_STATUS("1", "\"needed\"", "null"),
         LOWERED_STATUS("1", "\"needed\"", "\"needed\""), /* all wait: nothing to wait for */
         LOWERED_STATUS("1", "\"needed\"", "null"),
@@ -90,6 +97,9 @@ static void restarts_the_rest(void)
     };
     /* Standbys keep a higher value until their primary has the lower one. Then they need a restart, too. */
     static const char *const lowered[] = {
+        PARAMETERS("\"loading\""),
+        PARAMETERS("\"loading\""),
+        PARAMETERS_TAKEN,
         LOWERED_STATUS("1", "\"in place\"", "\"needed\""),
         LOWERED_STATUS("1", "\"in place\"", "null"),
         LOWERED_STATUS("1", "\"in place\"", "null"),

@@ -49,7 +49,8 @@ static int restart_node(struct cli *cli, const char *node_name, struct err *err)
     return failed;
 }
 
-#define RESTART_SETTLE_S 5 /* a changed parameter shows on all nodes within this time */
+#define RESTART_PARAMETERS_S 20 /* a node that has not taken a change by then is held up by something else */
+#define RESTART_SETTLE_S 5      /* a changed parameter shows on all nodes within this time */
 
 static bool restart_strands_slot(const struct status *status)
 {
@@ -95,11 +96,62 @@ static struct rolling_view restart_view(const struct status *status)
     return view;
 }
 
+/* ctx gets the name of a node that has not taken the present parameters yet, or "". */
+static bool restart_all_have_parameters(const struct status *status, void *ctx)
+{
+    char *late = ctx;
+
+    late[0] = '\0';
+    EACH (member, status->members)
+        if (member->loads_parameters)
+            (void)text_copy(late, NAME_SIZE, member->node_name);
+    return !late[0];
+}
+
+/* A node that restarts before it has taken the present parameters starts with the old ones again. */
+static void restart_await_parameters(const struct cli *cli, char ret_late[NAME_SIZE])
+{
+    (void)await_status(cli,
+                       cli->options.timeout_s < RESTART_PARAMETERS_S ? cli->options.timeout_s : RESTART_PARAMETERS_S,
+                       restart_all_have_parameters, ret_late);
+}
+
+/* The primary reports that a value differs a moment before it reports which kind of restart that needs. */
+static bool restart_primary_has_told(const struct status *status, void *ctx)
+{
+    bool *lowered = ctx;
+    bool told = true;
+
+    *lowered = false;
+    EACH (member, status->members) {
+        if (member->node_id != status->primary.node_id)
+            continue;
+        *lowered = member->restarts_in_place;
+        told = !member->loads_parameters && (!member->has_other_parameters || member->has_restart);
+    }
+    return told;
+}
+
+/* Returns whether a lowered value has shown only after the last node's turn, so that a switchover has kept the old one.
+ */
+static bool restart_has_kept_value(const struct cli *cli, const struct rolling *rolling)
+{
+    char late[NAME_SIZE];
+    bool lowered = false;
+
+    if (cli->options.dry_run || rolling->in_place || rolling->count == 0)
+        return false;
+    restart_await_parameters(cli, late);
+    (void)await_status(cli, RESTART_SETTLE_S, restart_primary_has_told, &lowered);
+    return lowered;
+}
+
 static bool restart_all_wait(const struct status *status, void *ctx)
 {
     const struct rolling_view view = restart_view(status);
+    bool lowered;
 
-    return rolling_count_waiting(&view, ctx);
+    return rolling_count_waiting(&view, ctx) && restart_primary_has_told(status, &lowered);
 }
 
 /* A change of a moment ago may not show on any node yet. */
@@ -119,6 +171,7 @@ struct interval {
     enum rolling_step step;     /* the last decision, */
     bool next_streams;          /* and whether the next node streamed then */
     bool without_slots;         /* the copy of a logical slot has taken too long, and is not waited for */
+    char late[NAME_SIZE];       /* a node that lacked the present parameters at the beginning; "": none did */
 };
 
 static const char *interval_name(const struct interval *interval, int32_t node_id)
@@ -244,6 +297,8 @@ static int restart_in_order(struct cli *cli, const struct status *status, struct
             return failed;
         }
     }
+    if (restart_has_kept_value(cli, rolling))
+        interval->again = "the primary has to restart before the standbys";
     return 0;
 }
 
@@ -257,6 +312,11 @@ static int restart_check_end(struct cli *cli, const struct interval *interval, s
                          "when it is back, \"rmctl status\" says whether it needs a restart");
         return err_set(err, ERR_NODE_STATUS, "PostgreSQL on node \"%s\" %s: it does not answer", name,
                        cli->options.dry_run ? "would not be restarted" : "was not restarted");
+    }
+    if (interval->late[0] && !cli->options.dry_run) {
+        (void)text_copy(cli->hint, sizeof cli->hint, "repeat this command");
+        return err_set(err, ERR_NODE_STATUS, "node \"%s\" had not taken the present parameters when the restarts began",
+                       interval->late);
     }
     if (!interval->moved)
         return 0;
@@ -273,6 +333,7 @@ static int restart_all(struct cli *cli, struct err *err)
 
     if (loaded)
         return loaded;
+    restart_await_parameters(cli, interval.late);
     if (!cli->options.force)
         (void)await_status(cli, RESTART_SETTLE_S, cli->options.pending ? restart_pending_wait : restart_all_wait,
                            &waiting);

@@ -1,5 +1,8 @@
 """Parameters of PostgreSQL that all nodes share: set while clients write, put into effect by restarts, and never a trap."""
 
+import os
+from concurrent.futures import ThreadPoolExecutor
+
 from shell import Failure, now_us, wait_for
 from trial import scenario
 
@@ -57,6 +60,37 @@ def max_connections_for_all(trial):
     restart_all(trial, "70")
     trial.primary.rmctl("config", "reset", "max_connections")
     restart_all(trial, "60")
+
+
+@scenario(fresh=True)
+def restart_before_primary_has_value(trial):
+    """restart --all puts a lowered value into effect even if the primary takes it only after the standby's restart"""
+    trial.fault(now_us())
+    old = trial.primary
+    draft = os.path.join(old.data, "raftmgr.shared-parameters.conf.raftmgr-new")
+    os.mkdir(draft)  # the primary cannot write its file while this is there
+    old.rmctl("config", "set", "--postgresql", "max_connections", "50", timeout_s=RESTARTS_S)
+    before = old.postmaster()
+
+    def let_write():
+        wait_for("the switchover", lambda: old.postmaster() != before, RESTARTS_S)
+        os.rmdir(draft)
+
+    with ThreadPoolExecutor() as pool:
+        writable = pool.submit(let_write)
+        restart_all(trial, "50")
+        writable.result()
+
+
+@scenario(fresh=True)
+def restart_at_once(trial):
+    """restart --all directly after a lowered value restarts the primary first, and needs no switchover"""
+    trial.fault(now_us())
+    old = trial.primary
+    old.rmctl("config", "set", "--postgresql", "max_connections", "50")
+    restart_all(trial, "50")
+    if trial.primary is not old:
+        raise Failure("the primary has changed")
 
 
 @scenario(fresh=True)
