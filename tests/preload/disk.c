@@ -10,6 +10,8 @@
  *
  * With RAFTMGR_LIVE_SIGNALS and RAFTMGR_MARK_CALLS set, raftmgrd gets SIGCHLD at the end of each blocking call.
  *
+ * With RAFTMGR_LIVE_NO_WCHAN set to a file, raftmgrd reads that in place of each /proc/PID/wchan.
+ *
  * Each shared memory segment that a server creates is listed in the file RAFTMGR_LIVE_SEGMENTS. A killed server leaves
  * its segments in /dev/shm, where nothing else shows to which test they belong.
  */
@@ -17,6 +19,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
+#include <stdarg.h>
 #include <stdlib.h>
 #include <sys/file.h>
 #include <sys/mman.h>
@@ -122,6 +125,23 @@ __attribute__((visibility("default"))) pid_t getppid(void)
     }
     *(void **)&next = disk_next("getppid");
     return next();
+}
+
+__attribute__((visibility("default"))) int openat(int directory, const char *path, int flags, ...)
+{
+    static int (*_Atomic next)(int, const char *, int, ...);
+    const char *other = slow[0] && strstr(path, "/wchan") ? getenv("RAFTMGR_LIVE_NO_WCHAN") : NULL;
+    int (*found)(int, const char *, int, ...) = next;
+    va_list rest;
+
+    if (!found) {
+        *(void **)&found = disk_next("openat64");
+        next = found;
+    }
+    va_start(rest, flags);
+    const mode_t mode = (flags & O_CREAT) || (flags & O_TMPFILE) == O_TMPFILE ? va_arg(rest, mode_t) : 0;
+    va_end(rest);
+    return found(directory, other ? other : path, flags, mode);
 }
 
 #define DISK_CALL(wait, skip, type, name, parameters, arguments)                                                       \

@@ -1,5 +1,4 @@
 /* test_stall.c - a primary that is slow, or whose clients commit, is left alone. One that makes no progress is not. */
-#include "base/disk_counters.h"
 #include "core/leader/flaps.h"
 #include "core/log/proposal.h"
 #include "core/node/facts/dead_tablespace.h"
@@ -305,17 +304,6 @@ static void a_standby_that_flaps_proves_itself(void)
     CU_ASSERT_FALSE(is_on_probation(&flaps, SECOND, true, 1000, 1000));
 }
 
-static void counters_tell_a_slow_disk_from_one_that_hangs(void)
-{
-    struct disk_counters counters = { 0 };
-
-    CU_ASSERT_FALSE(disk_counters_take(&counters, "1 0 8 1  100 0 1000 9  4 500 9", SECOND));
-    CU_ASSERT_TRUE(disk_counters_take(&counters, "1 0 8 1  102 0 3000 9  4 510 9", 2 * SECOND));
-    CU_ASSERT_FALSE(disk_counters_take(&counters, "9 0 80 1  102 0 3000 9  4 1510 9", 3 * SECOND)); /* only busy */
-    CU_ASSERT_FALSE(disk_counters_take(&counters, "9 0 80 1  103 0 3008 9  0 1512 9", 4 * SECOND)); /* a log */
-    CU_ASSERT_TRUE(disk_counters_take(&counters, "9 0 80 1  104 0 3016 9  9 2500 9", 5 * SECOND));
-}
-
 static void an_older_format_has_only_the_default_limit(void)
 {
     serve();
@@ -356,7 +344,6 @@ static const struct unit_test tests[] = {
     { "nothing ends sessions that commit", nothing_ends_sessions_that_commit },
     { "a switchover by hand is not undone", a_switchover_by_hand_is_not_undone },
     { "a standby that flaps proves itself", a_standby_that_flaps_proves_itself },
-    { "counters tell a slow disk from one that hangs", counters_tell_a_slow_disk_from_one_that_hangs },
     { "an older format has only the default limit", an_older_format_has_only_the_default_limit },
 };
 

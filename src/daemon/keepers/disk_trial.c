@@ -12,10 +12,11 @@
 #include <unistd.h>
 
 #include "base/background.h"
+#include "base/clock.h"
 #include "base/disk_child.h"
 #include "base/file.h"
-#include "base/proc.h"
 #include "base/text.h"
+#include "base/wait_channel.h"
 
 #define EVERY_US INT64_C(2000000)
 #define WITNESS_EVERY_US INT64_C(10000000)
@@ -25,8 +26,9 @@
 #define TRIAL_NAME "pgsql_tmp.raftmgr" /* pg_basebackup and pg_rewind pass over it */
 #define NO_FILES (-1)                  /* beside the values of errno */
 #define NO_ANSWER (-2)
+#define PROOFS_MAX 32 /* further devices are judged without a proof */
 
-static const enum hindrance kinds[] = { HINDRANCE_OWN_FILES, HINDRANCE_DISK, HINDRANCE_TABLESPACE };
+static const enum hindrance kinds[DISK_TRIAL_KINDS] = { HINDRANCE_OWN_FILES, HINDRANCE_DISK, HINDRANCE_TABLESPACE };
 
 /* The background job. While it hangs, the loop reads where it has stopped. */
 struct disk_results {
@@ -36,13 +38,19 @@ struct disk_results {
     bool runs;                        /* the server. Otherwise a missing directory is named by whatever needs it */
     bool vacant;                      /* the tablespaces that are missing have no tables, so no commit needs them */
     bool syncs;                       /* the trial of the data goes beyond the kernel's cache */
+    bool through;                     /* this is the second job, which tries only disks that have data but no WAL */
+    _Atomic bool has_data_disk;       /* such a disk was seen */
     bool commits;                     /* the server is the primary, whose test commits already reach the WAL's device */
     _Atomic dev_t data_device, wal_device; /* as last seen; 0: not known */
-    int64_t synced_us;                     /* when the last such trial began */
+    int64_t synced_us;                     /* when the last trial with `syncs` began */
     _Atomic enum hindrance at;             /* what the child tries now */
     uint64_t room_bytes;                   /* how much must be free there, */
     _Atomic dev_t device;                  /* and on which device that is; 0: not known */
-    _Atomic pid_t child;                   /* the last one */
+    _Atomic pid_t child;                   /* the last one, or the thread while it looks for a tablespace */
+    struct {
+        _Atomic dev_t device;
+        _Atomic enum disk_proof proof;
+    } proofs[PROOFS_MAX];
     struct {
         char path[PATH_MAX];
         _Atomic int error;
@@ -50,21 +58,30 @@ struct disk_results {
 };
 
 /*
- * Returns whether this write has to reach the device. On a primary, the WAL's device is left to the test commits, which
- * allow a busy server more time (core/node/state/stall.h). They never touch a disk that has only data. A file system
- * without a block device of its own, such as btrfs, ZFS or NFS, has no counters by which a busy disk differs from a
- * dead one.
+ * Returns whether the device that is being tried has data but no WAL. The WAL's device is left to the test commits,
+ * which allow a busy server more time (core/node/state/stall.h). A file system without a block device of its own, such
+ * as btrfs, ZFS or NFS, has no counters by which a busy disk differs from a dead one.
  */
-static bool disk_trial_syncs(const struct disk_results *trial)
+static bool disk_trial_is_at_data_disk(const struct disk_results *trial)
 {
-    if (!trial->syncs || trial->at == HINDRANCE_OWN_FILES)
-        return false;
-    return !trial->commits ||
-           (trial->wal_device != 0 && trial->device != trial->wal_device && major(trial->device) != 0);
+    return trial->at != HINDRANCE_OWN_FILES && trial->wal_device != 0 && trial->device != trial->wal_device &&
+           major(trial->device) != 0;
+}
+
+/* Returns the record of the device that is being tried, or NULL if there is no room for it. */
+static _Atomic enum disk_proof *disk_trial_find_proof(struct disk_results *trial)
+{
+    for (size_t i = 0; i < PROOFS_MAX; i++) {
+        if (trial->proofs[i].device == 0)
+            trial->proofs[i].device = trial->device;
+        if (trial->proofs[i].device == trial->device)
+            return &trial->proofs[i].proof;
+    }
+    return NULL;
 }
 
 /* Returns errno, or 0. The file has no name where the file system allows that, so no backup program meets it. */
-static int disk_trial_write(const char *directory, const struct disk_results *trial)
+static int disk_trial_write_file(const char *directory, const struct disk_results *trial)
 {
     static const char zeros[TRIAL_BYTES];
     struct statvfs room;
@@ -74,7 +91,7 @@ static int disk_trial_write(const char *directory, const struct disk_results *tr
         return errno;
     if (room.f_blocks > 0 && (uint64_t)room.f_bavail * room.f_frsize < trial->room_bytes)
         return ENOSPC;
-    int flags = O_WRONLY | O_CLOEXEC | (disk_trial_syncs(trial) ? O_DSYNC : 0);
+    int flags = O_WRONLY | O_CLOEXEC | (trial->syncs && trial->at != HINDRANCE_OWN_FILES ? O_DSYNC : 0);
     int fd = open(directory, O_TMPFILE | flags, 0600);
     if (fd < 0 && (errno == EOPNOTSUPP || errno == EISDIR)) {
         const struct path path = path_of("%s/" TRIAL_NAME, directory);
@@ -87,6 +104,22 @@ static int disk_trial_write(const char *directory, const struct disk_results *tr
     for (int i = 0; i < 2 && !error && !trial->took_bytes; i++) /* a write that is cut short has no error */
         error = write(fd, zeros, sizeof zeros) < 0 ? errno : 0;
     return close(fd) < 0 && !error ? errno : error;
+}
+
+/* The second job also records whether the device's counters notice its write. */
+static int disk_trial_write(const char *directory, struct disk_results *trial)
+{
+    if (!trial->through)
+        return disk_trial_write_file(directory, trial);
+    if (!disk_trial_is_at_data_disk(trial))
+        return 0;
+    const struct disk_counters before = disk_counters_read(trial->device, clock_boot_us());
+    const int error = disk_trial_write_file(directory, trial);
+    const struct disk_counters after = disk_counters_read(trial->device, clock_boot_us());
+    _Atomic enum disk_proof *proof = disk_trial_find_proof(trial);
+    if (proof && !error && !trial->took_bytes)
+        *proof = disk_counters_prove(*proof, &before, &after);
+    return error;
 }
 
 /* Names the place that is tried next. Returns NULL if one of its kind has failed, because the first failure stays. */
@@ -105,6 +138,8 @@ static const char *disk_trial_go_to(struct disk_results *results, enum hindrance
     if (stat(path, &found) == 0)
         results->device = found.st_dev;
     results->took_bytes = before != 0 && before == results->device;
+    if (disk_trial_is_at_data_disk(results))
+        results->has_data_disk = true;
     return path;
 }
 
@@ -127,14 +162,18 @@ static void disk_trial_try(struct disk_results *results, enum hindrance kind, co
 static void disk_trial_try_main(struct disk_results *results, const char *data_directory)
 {
     results->room_bytes = 0; /* the files in the runtime directory do not grow */
-    disk_trial_try(results, HINDRANCE_OWN_FILES, results->runtime.text, "");
+    if (!results->through)
+        disk_trial_try(results, HINDRANCE_OWN_FILES, results->runtime.text, "");
     results->room_bytes = ROOM_BYTES;
-    disk_trial_try(results, HINDRANCE_OWN_FILES, results->state.text, "");
+    if (!results->through)
+        disk_trial_try(results, HINDRANCE_OWN_FILES, results->state.text, "");
     if (!data_directory)
         return;
     disk_trial_try(results, HINDRANCE_DISK, data_directory, "");
     results->data_device = results->device;
     disk_trial_try(results, HINDRANCE_DISK, data_directory, "/base");
+    if (results->through)
+        return;
     disk_trial_try(results, HINDRANCE_DISK, data_directory, "/pg_wal");
     results->wal_device = results->device;
 }
@@ -173,6 +212,7 @@ static void disk_trial_try_tablespace(struct disk_results *results, const char *
 {
     glob_t versions = { 0 };
 
+    results->child = gettid();
     if (!disk_trial_go_to(results, HINDRANCE_TABLESPACE, link, ""))
         return;
     if (glob(path_of("%s/PG_*", link).text, GLOB_NOESCAPE, NULL, &versions) == 0)
@@ -200,111 +240,182 @@ static void disk_trial_run(void *job)
     globfree(&links);
 }
 
-static void disk_trial_tell(struct manager *manager, enum hindrance kind, const char *path, int error)
+static void disk_trial_describe(char text[TEXT_SIZE], enum hindrance kind, const char *path, int error)
 {
     const char *whose = kind == HINDRANCE_DISK        ? "PostgreSQL cannot write"
                         : kind == HINDRANCE_OWN_FILES ? "raftmgrd cannot write"
                                                       : "a tablespace takes no writes";
-    char text[TEXT_SIZE] = "";
     char reason[128];
 
+    text[0] = '\0';
     if (error == ENOSPC)
-        (void)text_print(text, sizeof text, "%s: no disk space is left in %s. Free some space (\"df -h\")", whose,
-                         path);
+        (void)text_print(text, TEXT_SIZE, "%s: no disk space is left in %s. Free some space (\"df -h\")", whose, path);
     else if (error == NO_FILES)
-        (void)text_print(text, sizeof text, "%s: the file system of %s takes no more files. Remove some (\"df -i\")",
+        (void)text_print(text, TEXT_SIZE, "%s: the file system of %s takes no more files. Remove some (\"df -i\")",
                          whose, path);
     else if (error)
-        (void)text_print(text, sizeof text, "%s in %s: %s. Repair its %s", whose, path,
+        (void)text_print(text, TEXT_SIZE, "%s in %s: %s. Repair its %s", whose, path,
                          error == NO_ANSWER ? "it does not answer" : strerror_r(error, reason, sizeof reason),
                          error == EDQUOT   ? "quota (\"quota -s\")"
                          : error == EACCES ? "owner and mode (\"ls -ld\")"
                                            : "mount (\"findmnt\", \"dmesg\")");
-    manager_hindrance(manager, kind, text);
+}
+
+static enum disk_proof disk_trial_recall_proof(const struct disk_trial *trial, dev_t device)
+{
+    const struct disk_results *results = trial->through.results;
+
+    for (size_t i = 0; results && i < PROOFS_MAX; i++)
+        if (results->proofs[i].device == device)
+            return results->proofs[i].proof;
+    return DISK_PROOF_NONE;
+}
+
+/* Reads the counters of the device for which the job waits. The first reading of a trial only serves the second. */
+static void disk_trial_count(const struct disk_trial *trial, struct disk_job *job, int64_t now_us)
+{
+    const struct disk_counters before = job->counters;
+    const bool is_first = job->counted_us == job->begun_us;
+
+    if (now_us - job->counted_us < EVERY_US)
+        return;
+    job->counted_us = now_us;
+    job->counters = disk_counters_read(job->results->device, now_us);
+    if (disk_counters_show_writes(&before, &job->counters))
+        job->moved_us = now_us;
+    job->stands = disk_counters_show_no_work(disk_trial_recall_proof(trial, before.device), &before, &job->counters);
+    if (!job->stands && !is_first)
+        job->worked_us = now_us;
 }
 
 /*
- * A disk that completes writes is only slow. A standby reports after half of the time, so that the leader knows of it
- * before it replaces a primary whose disk has stopped at the same moment.
+ * Returns whether the job's disk is known to have done no work for so long. The disk of a frozen file system does none
+ * either. If the kernel does not name the wait, only a usual trial that has passed since then rules a freeze out.
  */
-static bool disk_trial_hangs(struct disk_trial *trial, const struct cluster *cluster, bool standby, int64_t now_us)
+static bool disk_trial_is_dead(const struct disk_trial *trial, const struct disk_job *job, int64_t limit_us,
+                               int64_t now_us)
 {
+    if (!job->stands || job->counters.device != job->results->device || now_us - job->worked_us <= limit_us)
+        return false;
+    const enum wait_channel channel = wait_channel_read(job->results->child);
+    if (channel == CHANNEL_UNKNOWN)
+        return trial->usual.answered_us > job->worked_us + EVERY_US;
+    return channel != CHANNEL_FROZEN;
+}
+
+/* Notes the results so far. hangs: the place that is being tried does not answer. dead: its disk is known to be so. */
+static void disk_trial_find(const struct disk_trial *trial, struct disk_job *job, bool hangs, bool dead)
+{
+    const struct disk_results *results = job->results;
+    /* The state directory is tried first, so it would hide a dead data disk on which it lies. */
+    const bool shares = dead && results->commits && results->at == HINDRANCE_OWN_FILES &&
+                        results->device == results->data_device && results->device != results->wal_device;
+    const char *needed = shares ? results->data.text : NULL;
+
+    job->tablespace_is_dead = dead && results->commits && results->at == HINDRANCE_TABLESPACE;
+    if (job->tablespace_is_dead && trial->tablespace_is_needed)
+        needed = results->places[HINDRANCE_TABLESPACE].path;
+    for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
+        if (needed && kinds[i] == HINDRANCE_DISK)
+            disk_trial_describe(job->findings[i], kinds[i], needed, NO_ANSWER);
+        else
+            disk_trial_describe(job->findings[i], kinds[i], results->places[kinds[i]].path,
+                                hangs && results->at == kinds[i] ? NO_ANSWER : results->places[kinds[i]].error);
+    }
+}
+
+static void disk_trial_tell(struct disk_trial *trial, struct manager *manager)
+{
+    trial->tablespace_hangs = trial->usual.tablespace_is_dead || trial->through.tablespace_is_dead;
+    for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
+        manager_hindrance(manager, kinds[i],
+                          trial->usual.findings[i][0] ? trial->usual.findings[i] : trial->through.findings[i]);
+}
+
+/*
+ * Looks at a job that runs, and returns whether it has ended. A disk that completes writes is only slow. A standby
+ * reports after half of the time, so that the leader knows of it before it replaces a primary whose disk has stopped at
+ * the same moment.
+ */
+static bool disk_trial_watch(struct disk_trial *trial, struct disk_job *job, struct manager *manager, int64_t now_us)
+{
+    const struct cluster *cluster = manager_snapshot(manager).cluster;
     int64_t limit_us = cluster->cluster_id != 0 ? policy_stall_us(&cluster->policy) : STALL_MS_DEFAULT * INT64_C(1000);
 
-    if (now_us - trial->begun_us >= EVERY_US && now_us - trial->counted_us >= EVERY_US) {
-        trial->counted_us = now_us;
-        if (disk_counters_move(&trial->counters, trial->results->device, now_us))
-            trial->moved_us = now_us;
+    job->runs = !background_await(job->results, 0);
+    if (manager_snapshot(manager).node->pg.state == PG_STANDBY)
+        limit_us /= 2;
+    if (job->runs)
+        disk_trial_count(trial, job, now_us);
+    else if (job->results->complete)
+        job->answered_us = job->begun_us;
+    const bool dead = job->runs && disk_trial_is_dead(trial, job, limit_us, now_us);
+    const bool hangs = job->results->through ? dead : now_us - job->moved_us > limit_us;
+    if (job->runs ? hangs : job->results->complete) {
+        disk_trial_find(trial, job, job->runs, dead);
+        disk_trial_tell(trial, manager);
     }
-    return now_us - trial->moved_us > (standby ? limit_us / 2 : limit_us);
+    return !job->runs;
 }
 
-/* Returns whether the child waits for a file system that is frozen, as for a snapshot. */
-static bool disk_trial_is_frozen(const struct disk_results *results)
+/* A place that has failed is tried through the cache at once, so that the cache cannot hide the failure. */
+static bool disk_trial_sync_is_due(const struct disk_results *results, int64_t now_us)
 {
-    char wchan[128];
-
-    return proc_read(results->child, "wchan", wchan, sizeof wchan) > 0 && strstr(wchan, "percpu_rwsem");
+    return !results || now_us - results->synced_us >= SYNC_EVERY_US || results->places[HINDRANCE_DISK].error ||
+           results->places[HINDRANCE_TABLESPACE].error;
 }
 
-/* Reports the results so far. hangs: the place that is being tried does not answer. */
-static void disk_trial_tell_all(struct disk_trial *trial, struct manager *manager, bool hangs)
+static void disk_trial_begin(struct disk_trial *trial, struct disk_job *job, const struct settings *settings,
+                             const struct pg_status *pg, bool with_data, int64_t now_us)
 {
-    const struct disk_results *results = trial->results;
-    /* The state directory is tried first, so it would hide a dead data disk on which it lies. */
-    const bool shares = hangs && results->commits && results->at == HINDRANCE_OWN_FILES &&
-                        major(results->device) != 0 && results->device == results->data_device &&
-                        results->device != results->wal_device;
-    const char *dead = shares && !disk_trial_is_frozen(results) ? results->data.text : NULL;
+    if (!job->results)
+        job->results = background_new(sizeof *job->results, NULL);
+    struct disk_results *results = job->results;
+    results->through = job == &trial->through;
+    results->runs = pg->state == PG_PRIMARY || pg->state == PG_STANDBY;
+    results->commits = pg->state == PG_PRIMARY;
+    /* A standby can stream for long beside a dead data disk, which its promotion would need. */
+    results->syncs = results->through || (pg->state == PG_STANDBY && disk_trial_sync_is_due(results, now_us));
+    results->synced_us = results->syncs ? now_us : results->synced_us;
+    results->wal_device = trial->usual.results->wal_device;
+    for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
+        results->places[kinds[i]].error = 0;
+    results->vacant = pg->volume_way == WAY_OF_VOLUME_CREATE;
+    job->begun_us = job->moved_us = job->worked_us = job->counted_us = now_us;
+    job->counters.at_us = 0;
+    job->stands = false;
+    results->runtime = path_of("%s", settings->runtime_directory);
+    results->state = path_of("%s", settings->state_directory);
+    results->data = path_of("%s", with_data ? settings->data_directory : "");
+    job->runs = true;
+    background_start(results, disk_trial_run);
+}
 
-    trial->tablespace_hangs =
-        hangs && results->commits && results->at == HINDRANCE_TABLESPACE && major(results->device) != 0;
-    if (trial->tablespace_hangs && trial->tablespace_is_needed)
-        dead = results->places[HINDRANCE_TABLESPACE].path;
-    for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
-        if (dead && kinds[i] == HINDRANCE_DISK)
-            disk_trial_tell(manager, kinds[i], dead, NO_ANSWER);
-        else
-            disk_trial_tell(manager, kinds[i], results->places[kinds[i]].path,
-                            hangs && results->at == kinds[i] ? NO_ANSWER : results->places[kinds[i]].error);
-    }
+static void disk_trial_turn_through(struct disk_trial *trial, const struct settings *settings, struct manager *manager,
+                                    bool with_data, int64_t now_us)
+{
+    const struct pg_status *pg = &manager_snapshot(manager).node->pg;
+    struct disk_job *job = &trial->through;
+
+    if (job->runs)
+        (void)disk_trial_watch(trial, job, manager, now_us);
+    else if (pg->state != PG_PRIMARY || !with_data || !trial->usual.results || !trial->usual.results->has_data_disk)
+        *job = (struct disk_job){ .results = job->results }; /* the next usual trial withdraws its findings */
+    else if (now_us - job->begun_us >= EVERY_US && disk_trial_sync_is_due(job->results, now_us))
+        disk_trial_begin(trial, job, settings, pg, true, now_us);
 }
 
 bool disk_trial_turn(struct disk_trial *trial, const struct settings *settings, struct manager *manager, bool with_data,
                      int64_t now_us)
 {
-    enum pg_state state = manager_snapshot(manager).node->pg.state;
-    struct disk_results *results = trial->results;
+    struct disk_job *job = &trial->usual;
 
-    if (trial->runs) {
-        bool ended = background_await(results, 0);
-        bool hangs = !ended && disk_trial_hangs(trial, manager_snapshot(manager).cluster, state == PG_STANDBY, now_us);
-        if (ended ? results->complete : hangs)
-            disk_trial_tell_all(trial, manager, hangs);
-        trial->runs = !ended;
-        return ended;
-    }
-    bool seldom = settings->node_kind == NODE_WITNESS && results && !results->places[HINDRANCE_OWN_FILES].error;
-    if (trial->begun_us != 0 && now_us - trial->begun_us < (seldom ? WITNESS_EVERY_US : EVERY_US))
-        return false;
-    if (!results)
-        results = trial->results = background_new(sizeof *results, NULL);
-    results->runs = state == PG_PRIMARY || state == PG_STANDBY;
-    results->commits = state == PG_PRIMARY;
-    /* Beside a dead data disk, a standby can stream for long, and a primary completes its test commits. */
-    results->syncs =
-        results->runs && (now_us - results->synced_us >= SYNC_EVERY_US || results->places[HINDRANCE_DISK].error ||
-                          results->places[HINDRANCE_TABLESPACE].error);
-    results->synced_us = results->syncs ? now_us : results->synced_us;
-    for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
-        results->places[kinds[i]].error = 0;
-    results->vacant = manager_snapshot(manager).node->pg.volume_way == WAY_OF_VOLUME_CREATE;
-    trial->begun_us = trial->moved_us = now_us;
-    trial->counters.at_us = 0;
-    results->runtime = path_of("%s", settings->runtime_directory);
-    results->state = path_of("%s", settings->state_directory);
-    results->data = path_of("%s", with_data ? settings->data_directory : "");
-    trial->runs = true;
-    background_start(results, disk_trial_run);
+    disk_trial_turn_through(trial, settings, manager, with_data, now_us);
+    if (job->runs)
+        return disk_trial_watch(trial, job, manager, now_us);
+    bool seldom =
+        settings->node_kind == NODE_WITNESS && job->results && !job->results->places[HINDRANCE_OWN_FILES].error;
+    if (job->begun_us == 0 || now_us - job->begun_us >= (seldom ? WITNESS_EVERY_US : EVERY_US))
+        disk_trial_begin(trial, job, settings, &manager_snapshot(manager).node->pg, with_data, now_us);
     return false;
 }

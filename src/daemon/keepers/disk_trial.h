@@ -2,6 +2,10 @@
  * disk_trial.h - tries every few seconds whether each file system of this node takes a new file and more bytes.
  *
  * A child process does it, so a mount that hangs holds up nothing else. The results are hindrances (core/hindrance.h).
+ *
+ * A primary's test commits never touch a disk that has only data, and the kernel's cache can hide its death for
+ * minutes. So a second job writes through the cache to such disks. That write also waits on a disk that is only busy,
+ * and therefore its delay counts only while the device is known to do no work at all (base/disk_counters.h).
  */
 #ifndef RAFTMGR_DAEMON_KEEPERS_DISK_TRIAL_H
 #define RAFTMGR_DAEMON_KEEPERS_DISK_TRIAL_H
@@ -12,13 +16,26 @@
 
 struct disk_results;
 
-struct disk_trial {
-    struct disk_results *results; /* the background job */
+#define DISK_TRIAL_KINDS 3 /* of hindrances */
+
+/* A background job, and what the loop has seen of it. */
+struct disk_job {
+    struct disk_results *results;
     bool runs;
-    int64_t begun_us; /* of the last trial */
-    int64_t moved_us; /* when it began, or when the disk that it waits for last completed writes */
+    int64_t begun_us;    /* of the last trial */
+    int64_t answered_us; /* when the last trial began that has ended */
+    int64_t moved_us;    /* when it began, or when the disk that it waits for last completed writes */
+    int64_t worked_us;   /* when it began, or when that disk may last have done any work */
+    bool stands;         /* the last two readings show that it has done none */
     int64_t counted_us;
     struct disk_counters counters;
+    bool tablespace_is_dead;
+    char findings[DISK_TRIAL_KINDS][TEXT_SIZE];
+};
+
+struct disk_trial {
+    struct disk_job usual;
+    struct disk_job through;   /* the second job */
     bool tablespace_hangs;     /* on the primary. The caller then tells */
     bool tablespace_is_needed; /* whether a client waits for it, and a failover would help */
 };

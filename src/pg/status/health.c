@@ -15,6 +15,7 @@
 
 #include "base/clock.h"
 #include "base/proc.h"
+#include "base/wait_channel.h"
 #include "pg/status/listening.h"
 #include "pg/status/status.h"
 
@@ -180,10 +181,9 @@ bool health_is_calm(const struct probe *probe)
  */
 static bool health_postmaster_listens(const struct probe *probe)
 {
-    char place[64];
+    const enum wait_channel channel = wait_channel_read(probe->postmaster.pid);
 
-    return proc_read(probe->postmaster.pid, "wchan", place, sizeof place) > 0 &&
-           (strstr(place, "poll") || strstr(place, "select"));
+    return channel == CHANNEL_EPOLL || channel == CHANNEL_SELECT;
 }
 
 static bool health_postmaster_shows(const struct probe *probe, const char *file, const char *wanted)
@@ -202,10 +202,9 @@ bool health_postmaster_is_idle(const struct probe *probe)
 {
     if (!health_postmaster_shows(probe, "status", "\nShdPnd:\t0000000000000000\n"))
         return false;
-    if (health_postmaster_shows(probe, "wchan", "ep_poll") || health_postmaster_shows(probe, "wchan", "epoll"))
-        return true;
-    return health_postmaster_listens(probe) &&
-           health_postmaster_shows(probe, "status", "\nSigBlk:\t0000000000000000\n");
+    const enum wait_channel channel = wait_channel_read(probe->postmaster.pid);
+    return channel == CHANNEL_EPOLL ||
+           (channel == CHANNEL_SELECT && health_postmaster_shows(probe, "status", "\nSigBlk:\t0000000000000000\n"));
 }
 
 void health_greet(struct probe *probe, int64_t now_us)

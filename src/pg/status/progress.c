@@ -5,6 +5,7 @@
 
 #include "base/path.h"
 #include "base/proc.h"
+#include "base/wait_channel.h"
 #include "core/types.h"
 #include "pg/status/disk_wait.h"
 
@@ -27,15 +28,16 @@ static bool progress_file_has(pid_t pid, const char *name, const char *words)
     return proc_read(pid, name, text, sizeof text) > 0 && strstr(text, words) != NULL;
 }
 
-/* A frozen process, or one that starts a program, sleeps in the same way as one that waits for a disk. */
-static bool progress_waits_for_disk(pid_t pid, const struct process_state *state)
+/*
+ * A frozen process, or one that starts a program, sleeps in the same way as one that waits for a disk. A wait without
+ * a name counts here, because the answer can only give the server more time.
+ */
+static bool progress_may_wait_for_disk(pid_t pid, const struct process_state *state)
 {
-    static const char *const others[] = { "refrigerator", "vfork", "kernel_clone", "do_fork", "percpu_rwsem" };
-    bool waits = state->letter == 'D';
-
-    for (size_t i = 0; waits && i < ARRAY_LEN(others); i++)
-        waits = !progress_file_has(pid, "wchan", others[i]);
-    return waits;
+    if (state->letter != 'D')
+        return false;
+    const enum wait_channel channel = wait_channel_read(pid);
+    return channel != CHANNEL_FROZEN && channel != CHANNEL_CHILD;
 }
 
 static struct server_census progress_count(struct progress *progress, pid_t postmaster)
@@ -48,7 +50,7 @@ static struct server_census progress_count(struct progress *progress, pid_t post
         if (!disk_wait_read_state(pid, &state) || state.parent != postmaster)
             continue;
         census.running += state.letter == 'R';
-        if (!progress_waits_for_disk(pid, &state))
+        if (!progress_may_wait_for_disk(pid, &state))
             continue;
         census.waits_for_disk = true;
         if (progress_file_has(pid, "cmdline", ": checkpointer")) {
@@ -80,7 +82,9 @@ void progress_look(struct progress *progress, const char *data_directory, pid_t 
         return;
     progress->looked_at_us = now_us;
     struct server_census census = progress_count(progress, postmaster);
-    bool disk_works = disk_counters_move(&progress->counters, progress->wal_device, now_us);
+    const struct disk_counters before = progress->counters;
+    progress->counters = disk_counters_read(progress->wal_device, now_us);
+    bool disk_works = disk_counters_show_writes(&before, &progress->counters);
     bool crowded = census.running >= CROWD && now_us - progress->calm_at_us < CROWD_MAX_US;
     if ((disk_works && census.waits_for_disk) || census.checkpointer_got_on || crowded)
         progress->got_on_at_us = now_us;
@@ -88,7 +92,7 @@ void progress_look(struct progress *progress, const char *data_directory, pid_t 
         progress->worked_at_us = now_us;
     (void)disk_wait_read_state(postmaster, &state);
     if (state.letter == 'R' || (progress->postmaster_sleeps != 0 && progress->postmaster_sleeps != state.sleeps) ||
-        (disk_works && progress_waits_for_disk(postmaster, &state)))
+        (disk_works && progress_may_wait_for_disk(postmaster, &state)))
         progress->postmaster_ran_at_us = now_us;
     progress->postmaster_sleeps = state.sleeps;
 }
@@ -124,7 +128,8 @@ static bool progress_waits_for_client(pid_t pid, pid_t postmaster, uint64_t *ret
 {
     struct process_state state;
 
-    if (!disk_wait_read_state(pid, &state) || state.parent != postmaster || !progress_waits_for_disk(pid, &state))
+    if (!disk_wait_read_state(pid, &state) || state.parent != postmaster || state.letter != 'D' ||
+        wait_channel_read(pid) != CHANNEL_OTHER)
         return false;
     *ret_sleeps = state.sleeps;
     return progress_is_client(pid) || progress_file_has(pid, "cmdline", ": io worker");

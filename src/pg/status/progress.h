@@ -34,7 +34,8 @@ void progress_look(struct progress *progress, const char *data_directory, pid_t 
 /* Whether a client backend has run in the last seconds. For a server in which raftmgrd has no session. */
 bool progress_sees_clients(struct progress *progress, pid_t postmaster, int64_t now_us);
 /* Returns whether a client's backend, or an I/O worker, has been in one wait for a disk for seconds. A file system that
- * is frozen for a snapshot does not count. Call it often, for as long as the answer matters. */
+ * is frozen for a snapshot does not count, nor does a wait that the kernel does not name. Call it often, for as long as
+ * the answer matters. */
 bool progress_client_is_stuck(struct progress *progress, pid_t postmaster, int64_t now_us);
 
 #endif

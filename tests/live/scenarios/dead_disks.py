@@ -13,7 +13,7 @@ from helpers.disks import trial_on
 from helpers.host_faults import HTTP, OWN_DISKS, add_tablespace, is_offered, left_alone
 from injectors import FaultyDisk
 from session import Session
-from shell import Failure, ms, now_us, run, stays, wait_for
+from shell import Failure, ms, now_us, run, stays, wait_for, write_file
 from trial import SETTLE_S, scenario, variant
 
 SYNC_EVERY_S = 15   # the disk trial reaches the device so often
@@ -53,9 +53,18 @@ class BtrfsDisk(FaultyDisk):
         os.mkdir(os.path.join(path, "lost+found"))
 
 
+def switch_counters(disk, value):
+    """Sets queue/iostats of the test's own loop device."""
+    with open(f"/sys/dev/block/{os.major(disk.device)}:{os.minor(disk.device)}/queue/iostats", "w", encoding="ascii") as file:
+        file.write(f"{value}\n")
+
+
 @contextlib.contextmanager
-def own_disk(stage, note, place="data", kind="ext4", state=False):
-    """Yields a trial without clients, and the disk on which its primary has the data, the WAL or a tablespace."""
+def own_disk(stage, note, place="data", kind="ext4", state=False, **kernel):
+    """Yields a trial without clients, and the disk on which its primary has the data, the WAL or a tablespace.
+
+    counters=False: the disk's counters are off from the start. wchan=False: the kernel names no wait.
+    """
     if not shutil.which(f"mkfs.{kind}"):
         note(f"left out: {kind}, for mkfs.{kind} is missing")
         kind = "ext4"
@@ -65,7 +74,13 @@ def own_disk(stage, note, place="data", kind="ext4", state=False):
         first, data=place == "data", state=state, size_mb=600)
     if place == "wal":
         os.symlink(first.host.mkdir("pg/pg_wal", 0o700), first.host.path("wal"))
-    with trial_on(cluster, note) as trial, contextlib.ExitStack() as ending:
+    if not kernel.get("wchan", True):
+        write_file(first.host.path("wchan"), "0", 0o644)
+        first.host.variables["RAFTMGR_LIVE_NO_WCHAN"] = first.host.path("wchan")
+    with contextlib.ExitStack() as ending:
+        ending.callback(switch_counters, disk, 1)   # the setting would stay for the next user of the device
+        switch_counters(disk, int(kernel.get("counters", True)))
+        trial = ending.enter_context(trial_on(cluster, note))
         ending.callback(disk.relieve)
         cluster.config_set("stall_timeout", f"{STALL_S}s")
         trial.load.stop()
@@ -83,6 +98,9 @@ def keep_working(session):
 
 
 @variant("data-disk-dies-on-ext4", "also on ext4", {"kind": "ext4"})
+@variant("data-disk-dies-uncounted", "without counters, if a write to the cache hangs",
+         {"kind": "ext4", "counters": False, "client": True})
+@variant("data-disk-dies-without-wchan", "and the kernel names no wait", {"wchan": False})
 @variant("data-disk-dies-with-state", "and if the state directory is on that disk", {"kind": "ext4", "state": True})
 @variant("data-disk-dies-uncached", "and while a client waits for its table", {"client": True})
 @variant("data-disk-dies-uncached-on-ext4", "the same on ext4", {"client": True, "kind": "ext4"})
@@ -145,15 +163,44 @@ def tablespace_dies_everywhere(stage, note):
         is_offered(trial, SYNC_EVERY_S + 2 * STALL_S)
 
 
+@variant("data-and-state-frozen-without-wchan", "and the kernel names no wait", {"wchan": False})
 @scenario(durability=(), root=True, bare=OWN_DISKS)
-def data_and_state_frozen(stage, note):
+def data_and_state_frozen(stage, note, wchan=True):
     """a volume with the data and the state directory is frozen for long, and the WAL is elsewhere: the primary stays"""
-    with own_disk(stage, note, state=True) as (trial, disk):
+    with own_disk(stage, note, state=True, wchan=wchan) as (trial, disk):
         postmaster = trial.primary.postmaster()
         disk.freeze()
         stays("the standby", trial.standbys[0].in_recovery, 5 * STALL_S, 0.5)
         disk.thaw()
         hold("the server has kept running", trial.primary.postmaster() == postmaster)
+
+
+@variant("tablespace-frozen-without-wchan", "and the kernel names no wait", {"wchan": False})
+@scenario(durability=(), root=True, bare=OWN_DISKS)
+def tablespace_frozen(stage, note, wchan=True):
+    """a tablespace is frozen for long, and a client waits for it: no session ends"""
+    with own_disk(stage, note, "tablespace", wchan=wchan) as (trial, disk):
+        with left_alone(trial), Session(trial.primary) as session:
+            disk.freeze()
+            session.send(b"Q", b"CREATE TABLE public.late TABLESPACE space AS SELECT 1\0")
+            is_offered(trial, 5 * STALL_S)
+            disk.thaw()
+
+
+@variant("busy-disk-loses-counters", "but they are turned off only while the disk is busy", {"later": True})
+@scenario(durability=(), root=True, bare=OWN_DISKS)
+def busy_disk_without_counters(stage, note, later=False):
+    """a checkpoint saturates a data disk whose counters are turned off: no session ends"""
+    with own_disk(stage, note, kind="xfs", counters=later) as (trial, disk):
+        with left_alone(trial):
+            dirty_pages(trial.primary, 30)
+            disk.throttle(0.4)
+            with Session(trial.primary) as session:
+                session.send(b"Q", b"CHECKPOINT\0")
+                is_offered(trial, STALL_S)
+                switch_counters(disk, 0)
+                is_offered(trial, 2 * SYNC_EVERY_S + 3 * STALL_S)
+            disk.relieve()
 
 
 @scenario(durability=(), root=True, bare=OWN_DISKS)
