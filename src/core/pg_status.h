@@ -161,7 +161,8 @@ struct pg_status {
     bool receiver_streaming;       /* and it streams */
     bool receiver_unproved;        /* from_files: or it only tries to connect, which no session can tell */
     bool has_received;             /* STANDBY: this server has asked an upstream for WAL since its start */
-    bool wal_gone;                 /* the upstream has removed WAL that this standby needs */
+    bool history_gone;             /* the upstream has answered that it lacks a history file that this standby needs */
+    bool log_names_wal;            /* no_wal_reason names a file of the WAL. A local error can do that too */
     char no_wal_reason[TEXT_SIZE]; /* why no WAL has come from the upstream for a while, for people */
     int64_t replay_lag_us;         /* STANDBY: age of the last replayed commit while behind, 0 when level */
 

@@ -363,13 +363,15 @@ void manager_list_problems(const struct manager *manager, struct problems *ret_p
                      "raftmgr stopped PostgreSQL, because no majority of the members renewed the lease in time");
     problems_of_module(manager, problems);
     manager_list_source_problems(manager, problems);
-    if (pg->restore_broken && (pg->wal_gone || wal_report_shows_gone(&manager->node, pg)))
+    if (pg->restore_broken && (pg->log_names_wal || wal_report_shows_gone(&manager->node, pg)))
         problems_add(problems, PROBLEM_RESTORE_COMMAND_NEEDED,
                      "needs WAL from the archive, but its restore_command cannot run. Repair that command, or remove "
                      "the setting if the archive is lost");
     else if (pg->no_wal_reason[0])
-        problems_add(problems, PROBLEM_RECEIVER_FAILS, "receives no WAL: %s", pg->no_wal_reason);
-    if (!pg->wal_gone && !pg->restore_broken && manager->node_plan.why != WHY_STANDBY_LAST_COPY &&
+        problems_add(problems, PROBLEM_RECEIVER_FAILS, "receives no WAL: %s%s", pg->no_wal_reason,
+                     pg->log_names_wal && wal_report_shows_gone(&manager->node, pg) ? " (the primary no longer has it)"
+                                                                                    : "");
+    if (!pg->log_names_wal && !pg->restore_broken && manager->node_plan.why != WHY_STANDBY_LAST_COPY &&
         wal_report_shows_gone(&manager->node, pg))
         problems_advise(problems, PROBLEM_STANDBY_WAL_GONE,
                         advice_anywhere("rmctl node reinit %s", shell_word(node_name).text),

@@ -345,6 +345,9 @@ static void disk_show_slots(struct disk *disk, struct wal_status *wal)
 
 void disk_look(struct host *host, struct pg_status *seen)
 {
+    /* A primary shows where its WAL begins also in a world without disks, where a fault moves that position. */
+    if (!host->world->archives.on && seen->state == PG_PRIMARY)
+        seen->wal.room.oldest.at = host->server.oldest;
     if (!host->world->archives.on || host->server.wal.branch < 0 || seen->hung)
         return;
     struct disk *disk = disk_of(host);

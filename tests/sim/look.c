@@ -161,7 +161,8 @@ void server_look(struct host *host, struct pg_status *ret_seen)
     ret_seen->can_rewind_again = ret_seen->state == PG_ABSENT && server_can_rewind_again(host);
     if (ret_seen->state == PG_ABSENT)
         return;
-    ret_seen->wal_gone = server->wal_gone && server_runs(server);
+    ret_seen->log_names_wal = server->wal_gone && server_runs(server);
+    ret_seen->history_gone = ret_seen->log_names_wal && server->lacks_history;
     ret_seen->system_identifier = server->system;
     ret_seen->version_number = server->major * 10000 + 18;
     ret_seen->conf_present = server->conf_present;

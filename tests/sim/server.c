@@ -221,6 +221,7 @@ static bool server_recovers(struct host *host)
         return true;
     if (!upstream || !stream_may_connect(host, upstream))
         return false;
+    server->lacks_history = false;
     server->wal_gone = server->wal.end < upstream->server.oldest;
     if (!server->wal_gone && wal_holds(host->world, upstream->server.wal, server->needs))
         server->wal = server->needs;

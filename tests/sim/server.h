@@ -79,12 +79,13 @@ struct server {
     uint32_t major;
     enum lent lent;
     bool present, incomplete;
-    bool by_rewind;   /* a rewind has made it incomplete, so another one can follow */
-    uint64_t oldest;  /* WAL before this position is removed */
-    bool wal_gone;    /* the upstream has said that it no longer has the WAL that this standby needs */
-    struct wal wal;   /* up to the last whole record */
-    struct torn torn; /* behind it */
-    struct wal needs; /* after a rewind: recovery must come so far before the server is consistent; end 0: it is */
+    bool by_rewind;     /* a rewind has made it incomplete, so another one can follow */
+    uint64_t oldest;    /* WAL before this position is removed */
+    bool lacks_history; /* with wal_gone: what the upstream lacks is a history file */
+    bool wal_gone;      /* the upstream has said that it no longer has the WAL that this standby needs */
+    struct wal wal;     /* up to the last whole record */
+    struct torn torn;   /* behind it */
+    struct wal needs;   /* after a rewind: recovery must come so far before the server is consistent; end 0: it is */
     bool clean, was_primary, signal;
     bool cut_off;              /* settings_file_cut_off() */
     uint32_t control_timeline; /* of the newest checkpoint, which pg_rewind takes for that of the server */

@@ -153,7 +153,7 @@ static bool fetch_histories(struct host *host, const struct server *upstream, ui
     for (uint32_t timeline = from + 1; timeline <= to; timeline++) {
         if (histories_has(server, timeline))
             continue;
-        server->wal_gone = !histories_has(upstream, timeline); /* the adapter reads both errors alike */
+        server->wal_gone = server->lacks_history = !histories_has(upstream, timeline);
         if (server->wal_gone || (world_permille(host->world, 20) && !steady))
             return false;
         histories_add(server, timeline);
@@ -215,6 +215,7 @@ static void connect_to(struct host *host, struct host *upstream, bool beside)
     }
     if (fork == UINT64_MAX && check_excuses_twin(host, upstream))
         fork = wal_common(world, upstream->server.wal, server->wal); /* the next record does not fit */
+    server->lacks_history = false;
     server->wal_gone = server->wal.end < upstream->server.oldest;
     struct sender *sender = server->wal_gone ? NULL : new_sender(upstream, host);
     if (!sender) {

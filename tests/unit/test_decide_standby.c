@@ -285,11 +285,11 @@ static void an_interrupted_rewind_is_repeated(void)
     CU_ASSERT_EQUAL(bench.plan.action.kind, ACT_NONE);
 }
 
-/* Its server runs, and asks the primary in vain for WAL that was removed. */
+/* Its server runs, and asks the primary in vain for a history file. */
 static void a_standby_whose_wal_is_gone_is_cloned(void)
 {
     static struct bench bench;
-    struct pg_status seen = { .state = PG_STANDBY, .at_us = NOW, .wal_gone = true, .conf_present = true };
+    struct pg_status seen = { .state = PG_STANDBY, .at_us = NOW, .history_gone = true, .conf_present = true };
 
     begin_without_its_source(&bench, 900);
     seen.timeline = bench.cluster.primary.timeline;
@@ -305,7 +305,7 @@ static void a_standby_whose_wal_is_gone_is_cloned(void)
     node_decide(&bench.cluster, &bench.view, NOW, &bench.plan);
     CU_ASSERT(bench.plan.action.kind == ACT_STOP && bench.plan.why == WHY_STANDBY_WAL_GONE);
     seen.state = PG_STOPPED;
-    seen.wal_gone = false;
+    seen.history_gone = false;
     node_observe_status(&bench.view, &bench.cluster, &seen, NOW);
     node_decide(&bench.cluster, &bench.view, NOW, &bench.plan);
     CU_ASSERT(bench.plan.action.kind == ACT_CLONE && bench.plan.action.once);

@@ -200,7 +200,7 @@ static void fall_behind(void)
 
 static void missing_wal_is_told_once_and_without_harmful_advice(void)
 {
-    CU_ASSERT(ADVISES_CLONE(UNCHANGED) && !ADVISES_CLONE(pg->wal_gone = true));
+    CU_ASSERT(ADVISES_CLONE(UNCHANGED) && !ADVISES_CLONE(pg->log_names_wal = true));
     CU_ASSERT(!ADVISES_CLONE(pg->restore_broken = true));
     CU_ASSERT(!ADVISES_CLONE(manager->node_plan.why = WHY_STANDBY_LAST_COPY));
 }

@@ -140,7 +140,7 @@ static void a_silent_upstream_is_left_for_a_while(void)
     begin(&bench);
     seen = bench.view.pg;
     seen.conf.upstream = B;
-    seen.conf.cascaded = seen.wal_gone = true;
+    seen.conf.cascaded = seen.history_gone = seen.log_names_wal = true;
     node_observe_status(&bench.view, &bench.cluster, &seen, NOW);
     CU_ASSERT(bench.view.direct_until_us == 0 && bench.view.wal_gone_under.no == 0);
     node_observe_status(&bench.view, &bench.cluster, &seen, NOW + 6000000);

@@ -19,7 +19,7 @@ static bool is_found_gone(struct pg_status seen, uint64_t oldest, uint64_t step)
         seen.at_us = second * SECOND_US;
         seen.replayed.at += step;
         node_observe_status(&view, &cluster, &seen, seen.at_us);
-        CU_ASSERT(second > 10 || view.wal_gone_under.no == 0);
+        CU_ASSERT(second > 10 || seen.history_gone || view.wal_gone_under.no == 0);
     }
     return token_is(view.wal_gone_under, cluster.primary.token);
 }
@@ -42,8 +42,51 @@ static void only_a_starved_standby_has_lost_its_wal(void)
     CU_ASSERT_FALSE(is_found_gone(seen, 0x4000000, 0));
 }
 
+static void the_log_alone_proves_nothing(void)
+{
+    struct pg_status seen = {
+        .state = PG_STANDBY, .replay_starved = true, .end.at = 0x3000100, .conf.upstream = A, .log_names_wal = true
+    };
+
+    CU_ASSERT_FALSE(is_found_gone(seen, 0x3000000, 0)); /* a local error has named the segment */
+    CU_ASSERT_FALSE(is_found_gone(seen, 0, 0));
+    seen.end_hidden = true; /* a delayed standby after its restart */
+    CU_ASSERT_TRUE(is_found_gone(seen, 0x4000000, 0));
+    seen.replay_starved = false; /* it still has WAL to replay, or that is not known */
+    CU_ASSERT_FALSE(is_found_gone(seen, 0x4000000, 0));
+    seen.log_names_wal = false; /* it logs to syslog */
+    seen.history_gone = true;
+    CU_ASSERT_TRUE(is_found_gone(seen, 0x3000000, 0));
+}
+
+/* The server has stood with this end of WAL, and then runs without accepting connections. */
+static bool is_found_gone_unasked(uint64_t end, uint64_t oldest)
+{
+    static struct cluster cluster;
+    static struct node_view view;
+    static struct report primary;
+    struct pg_status seen = { .state = PG_STOPPED, .end.at = end, .end_final = end != 0, .conf.upstream = A };
+
+    agreed_four(&cluster, 1);
+    primary = (struct report){ .node_id = A, .wal.oldest.at = oldest };
+    view = (struct node_view){ .node_id = B, .primary = &primary };
+    node_observe_status(&view, &cluster, &seen, SECOND_US);
+    seen = (struct pg_status){ .state = PG_STANDBY, .from_files = true, .log_names_wal = true, .conf.upstream = A };
+    node_observe_status(&view, &cluster, &seen, 20 * SECOND_US);
+    return view.wal_gone_under.no != 0;
+}
+
+static void without_a_session_the_end_on_disk_counts(void)
+{
+    CU_ASSERT_TRUE(is_found_gone_unasked(0x3000100, 0x4000000));
+    CU_ASSERT_FALSE(is_found_gone_unasked(0x3000100, 0x3000000));
+    CU_ASSERT_FALSE(is_found_gone_unasked(0, 0x4000000));
+}
+
 static const struct unit_test tests[] = {
     { "only a standby that gets no WAL from anywhere has lost it", only_a_starved_standby_has_lost_its_wal },
+    { "a line of the log alone proves nothing", the_log_alone_proves_nothing },
+    { "without a session, the end on disk counts", without_a_session_the_end_on_disk_counts },
 };
 
 const struct unit_suite suite_wal_gone = UNIT_SUITE("wal_gone", tests);

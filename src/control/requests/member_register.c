@@ -6,6 +6,7 @@
  * ends early, the operator can run it again.
  */
 #include "control/request.h"
+#include "core/node/facts/others_wal.h"
 
 #include "base/shell.h"
 #include "base/text.h"
@@ -150,7 +151,8 @@ static void member_register_await_streaming(struct request *request)
     else if (control->settings->node_kind == NODE_WITNESS || member_register_streams(request) ||
              manager_serves_writes(manager, request->now_us))
         task->step = MEMBER_REGISTER_VOTE;
-    else if (pg->wal_gone && !pg->restore_broken && control->settings->rejoin != REJOIN_CLONE)
+    else if (wal_report_shows_gone(manager_snapshot(manager).node, pg) && !pg->restore_broken &&
+             control->settings->rejoin != REJOIN_CLONE)
         request_refuse_advice(request, ERR_REFUSED,
                               advice_anywhere("rmctl node reinit %s", shell_word(control->settings->node_name).text),
                               "to rebuild it, run",

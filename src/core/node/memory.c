@@ -171,7 +171,7 @@ static void observe_stream(struct node_view *view, const struct cluster *cluster
 {
     const struct member *self = cluster_member(cluster, view->node_id);
 
-    if (self && seen->receiver_streaming && !seen->wal_gone && !reinit_is_open(&self->reinit))
+    if (self && seen->receiver_streaming && !seen->log_names_wal && !reinit_is_open(&self->reinit))
         view->streamed_after = self->reinit.at;
 }
 

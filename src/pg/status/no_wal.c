@@ -3,6 +3,7 @@
 
 #include "base/background.h"
 #include "base/clock.h"
+#include "pg/files/wal.h"
 #include "pg/status/server_log.h"
 
 #define NO_WAL_US 10000000      /* after so long without WAL the reason is searched in the log, */
@@ -14,7 +15,8 @@ struct log_search {
     char bindir[PATH_SIZE];
     off_t from; /* the size of the collector's log when WAL ceased to come */
     char reason[TEXT_SIZE];
-    bool gone;
+    bool names_wal;
+    struct timeline lacked; /* the first one, from the server's own on, whose history file it lacks; 0: not known */
 };
 
 static void no_wal_measure_log(void *job)
@@ -23,14 +25,20 @@ static void no_wal_measure_log(void *job)
 
     search->from = server_log_size(&search->probe);
     search->reason[0] = '\0';
-    search->gone = false;
+    search->names_wal = false;
+    search->lacked.no = 0;
 }
 
 static void no_wal_read_log(void *job)
 {
     struct log_search *search = job;
 
-    search->gone = server_log_reason_without_wal(&search->probe, search->from, search->reason, sizeof search->reason);
+    search->names_wal =
+        server_log_reason_without_wal(&search->probe, search->from, search->reason, sizeof search->reason);
+    search->lacked = search->probe.status.timeline;
+    while (search->lacked.no == 1 ||
+           (search->lacked.no != 0 && history_exists(search->config.data_directory, search->lacked)))
+        search->lacked.no++;
 }
 
 static void no_wal_start(const struct probe *probe, background_fn *run)
@@ -43,14 +51,20 @@ static void no_wal_start(const struct probe *probe, background_fn *run)
     search->probe.bindir = search->bindir;
     search->probe.log_from = probe->log_from;
     search->probe.status.programs_major = probe->status.programs_major;
+    search->probe.status.timeline = probe->status.timeline;
     background_start(search, run);
 }
 
 static void no_wal_take_result(struct probe *probe)
 {
     struct pg_status *status = &probe->status;
+    struct log_search *search = probe->log_search;
 
-    status->wal_gone = probe->log_search->gone;
+    if (search->lacked.no != 0 && status->conf.upstream > 0 && !status->conf.cascaded)
+        upstream_history_ask(&probe->upstream_history, probe->pool, probe->conninfo, probe->config->passfile,
+                             status->system_identifier, search->lacked);
+    search->lacked.no = 0; /* one question for each search */
+    status->log_names_wal = search->names_wal;
     (void)text_copy(status->no_wal_reason, sizeof status->no_wal_reason, probe->log_search->reason);
 }
 
@@ -66,9 +80,13 @@ void no_wal_find_reason(struct probe *probe)
     if (!runs || !status->conf_present || status->conf.upstream == 0 || status->receiver_streaming || replays) {
         probe->check_log_at_us = 0;
         status->no_wal_reason[0] = '\0';
-        status->wal_gone = false;
+        status->log_names_wal = status->history_gone = false;
+        upstream_history_forget(&probe->upstream_history);
         return;
     }
+    /* The answer of an earlier upstream says nothing about this one. */
+    status->history_gone =
+        probe->upstream_history.gone && strcmp(probe->upstream_history.conninfo, probe->conninfo) == 0;
     if (!probe->log_search)
         probe->log_search = background_new(sizeof *probe->log_search, NULL);
     if (!background_await(probe->log_search, 0))

@@ -529,6 +529,7 @@ void probe_end(struct probe *probe)
     buf_release(&probe->whole_storage);
     background_drop(probe->older_wal);
     background_drop(probe->log_search);
+    upstream_history_forget(&probe->upstream_history);
     background_drop(probe->wal_watch.temporary);
     background_drop(probe->login_files);
     probe_release_postmaster(probe);

@@ -23,6 +23,7 @@
 #include "pg/status/rest.h"
 #include "pg/status/status_query.h"
 #include "pg/status/test_commits.h"
+#include "pg/status/upstream_history.h"
 #include "pg/status/wal_watch.h"
 
 /* A search for the end of WAL with pg_waldump, and its result (wal_end.c). */
@@ -135,12 +136,12 @@ struct probe {
     struct timespec settings_mtime;
     int64_t check_log_at_us;       /* when to search the log for the reason why no WAL comes; 0: WAL comes */
     struct log_search *log_search; /* the background job of no_wal_find_reason() */
-    struct lsn replayed_before;    /* in the last status */
-    struct timeline
-        newest_timeline;       /* standby: the timeline its WAL goes up to, as known since the postmaster started */
-    struct timeline asked_for; /* standby: the newest timeline that a receiver has asked for; it may have got nothing */
-    struct lsn received;       /* standby: the end of the last whole record, by a receiver's position; 0: not known */
-    struct timeline history_of; /* the timeline whose history is cached */
+    struct upstream_history upstream_history;
+    struct lsn replayed_before;      /* in the last status */
+    struct timeline newest_timeline; /* standby: its WAL goes up to this one, as known since the postmaster started */
+    struct timeline asked_for;       /* standby: the newest one that a receiver has asked for, perhaps in vain */
+    struct lsn received;             /* standby: the last whole record's end, by a receiver's position; 0: not known */
+    struct timeline history_of;      /* the timeline whose history is cached */
     struct history history;
     struct history_rows whole_history; /* only if `history` is full; its rows are in the next field */
     struct buf whole_storage;

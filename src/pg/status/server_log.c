@@ -157,10 +157,7 @@ void server_log_explain(const struct probe *probe, char *text, size_t size)
     (void)text_print(text, size, "see its log (%s)", path.text);
 }
 
-/*
- * A message with the name of a WAL segment or of a timeline's history: the upstream does not have that file. A cloned
- * upstream lacks the histories of earlier timelines.
- */
+/* Returns whether a message has the name of a WAL segment or of a timeline's history. */
 static bool server_log_names_wal_file(const char *text)
 {
     while (*text) {
@@ -187,10 +184,9 @@ bool server_log_reason_without_wal(const struct probe *probe, off_t from, char *
     char words[TEXT_SIZE / 2 + 32];
 
     server_log_reason_from(probe, from, line, sizeof line);
-    bool gone = server_log_names_wal_file(line);
     (void)text_print(words, sizeof words, "%s", line);
-    (void)text_print(text, size, "%s%s", words, gone ? " (the primary no longer has it)" : "");
-    return gone;
+    (void)text_print(text, size, "%s", words);
+    return server_log_names_wal_file(line);
 }
 
 bool server_log_names_parameter(const struct probe *probe)

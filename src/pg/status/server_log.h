@@ -14,8 +14,8 @@ void server_log_explain(const struct probe *probe, char *text, size_t size);
 /* The size of the logging collector's present file. */
 off_t server_log_size(const struct probe *probe);
 /*
- * Why a running server receives no WAL, and what to do if that WAL is gone, which is the result. Empty when its logs
- * name no reason. The collector's file is read from `from` on: it may have older lines of another data directory.
+ * Why a running server receives no WAL. The text is empty when its logs name no reason. Returns whether it names a file
+ * of the WAL. The collector's file is read from `from` on: it may have older lines of another data directory.
  */
 bool server_log_reason_without_wal(const struct probe *probe, off_t from, char *text, size_t size);
 /* True when the server ended for lack of disk space, memory or rights, say: a new data directory would not help. */

@@ -235,6 +235,54 @@ def catch_up_impossible(stage, note):
     cluster.wait_settled()
 
 
+def found_with_clones(stage, conf, **shape):
+    """Returns a cluster that keeps its WAL and may clone by itself, and its last data node, which has just gone away."""
+    cluster = new_cluster(stage, "wal_keep_size = 64MB\n" + conf, **shape)
+    first, absent = cluster.data_nodes[0], cluster.data_nodes[-1]
+    absent.settings["rejoin"] = "clone"
+    cluster.found()
+    write_segments(first, 1)
+    await_rows(absent, first)
+    if not cluster.witnesses:
+        await_known_position(absent)
+    Path(absent.data, "pgsql_tmp.original").touch()     # no clone has this file
+    absent.host.kill()
+    return cluster, absent
+
+
+@scenario(durability=(), bare=BARE)
+def unreadable_segment_is_not_gone(stage, _note):
+    """a standby's log names a segment that the primary has, but cannot read for a while: it is not cloned"""
+    cluster, standby = found_with_clones(stage, "")
+    primary = cluster.data_nodes[0]
+    write_segments(primary, 1)
+    segment = Path(primary.data, "pg_wal", primary.value("SELECT pg_walfile_name(pg_current_wal_lsn() + 1)"))
+    write_segments(primary, 2)
+    segment.chmod(0)
+    standby.boot()
+    wait_says(primary, segment.name)
+    stays("the standby's data", lambda: Path(standby.data, "pgsql_tmp.original").exists() and standby.postmaster(), 20, 0.2)
+    segment.chmod(0o600)
+    await_rows(standby, primary)
+    cluster.wait_settled()
+
+
+@scenario(durability=(), bare=BARE)
+def history_is_gone(stage, _note):
+    """all WAL is there, but no node has a history file that a standby needs, and its log says nothing: it is cloned"""
+    cluster, third = found_with_clones(stage, "log_min_messages = panic\n", data=3, witnesses=0)
+    first, second, _ = cluster.data_nodes
+    for target in (second, first):
+        switch_without(third, target)
+        write_segments(target, 1)
+    for node in (first, second):
+        Path(node.data, "pg_wal", "00000002.history").unlink()
+    third.boot()
+    wait_for("a clone", lambda: not Path(third.data, "pgsql_tmp.original").exists(), 2 * SAID_S, 0.5)
+    cluster.wait_settled()
+    await_rows(third, first)
+
+
 @scenario(durability=(), root=True, bare=BARE)
 def cut_at_the_fork(stage, note):
     """a standby that is taken back has received two timelines without applying them: it keeps all WAL before the fork"""

@@ -11,11 +11,17 @@ bool wal_report_lacks(const struct report *report, struct lsn from)
 bool wal_report_shows_gone(const struct node_view *view, const struct pg_status *seen)
 {
     const struct report *primary = view->primary;
-    /* Without a session, `end` may be old. After a rewind, the server needs WAL from before it. */
-    bool placed = seen->needs_wal || (seen->state == PG_STANDBY && !seen->from_files && seen->replay_starved);
+    /*
+     * Without a session, `end` may be old. After a rewind, the server needs WAL from before it. A starved server asks
+     * for the WAL after what it has replayed, whatever else it may once have received.
+     */
+    bool placed = (seen->needs_wal && !seen->end_hidden) ||
+                  (seen->state == PG_STANDBY && !seen->from_files && seen->replay_starved);
     bool starved = view->silent_since_us != 0 && seen->at_us - view->silent_since_us >= STARVED_US;
 
-    return starved && placed && !seen->end_hidden && primary && primary->node_id == seen->conf.upstream &&
+    if (seen->history_gone && !seen->conf.cascaded)
+        return true;
+    return starved && placed && primary && primary->node_id == seen->conf.upstream &&
            wal_report_lacks(primary, seen->end);
 }
 

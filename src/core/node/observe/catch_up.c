@@ -52,11 +52,23 @@ static bool catch_up_continues(struct node_view *view, const struct cluster *clu
     return seen->state != PG_STANDBY || reached.at < catch_up->until.at || wal_report_lacks(view->primary, reached);
 }
 
+/*
+ * A server that accepts no connections shows no position. So this compares the end that was read from its disk before
+ * it started. An archive may have moved that end unseen, and therefore the finding also needs the server's complaint.
+ */
+static bool catch_up_is_gone_unasked(const struct node_view *view, const struct pg_status *seen)
+{
+    return seen->from_files && view->primary && view->primary->node_id == seen->conf.upstream &&
+           wal_report_lacks(view->primary, view->catch_up.read_end) && seen->log_names_wal;
+}
+
 void catch_up_observe(struct node_view *view, const struct cluster *cluster, const struct pg_status *seen,
                       int64_t now_us)
 {
     struct catch_up *catch_up = &view->catch_up;
-    const bool gone = (seen->wal_gone && !seen->conf.cascaded) || wal_report_shows_gone(view, seen);
+    const bool gone = wal_report_shows_gone(view, seen) || catch_up_is_gone_unasked(view, seen);
+    /* The log is reason enough to try another standby, which destroys nothing. */
+    const bool suspected = seen->log_names_wal && !seen->conf.cascaded;
     const bool answers = seen->state == PG_STANDBY && !seen->from_files;
     const bool lacks = answers && !seen->end_hidden && wal_report_lacks(view->primary, seen->end);
     const bool starved =
@@ -67,9 +79,13 @@ void catch_up_observe(struct node_view *view, const struct cluster *cluster, con
 
     if (!token_is(catch_up->token, cluster->token))
         *catch_up = (struct catch_up){ .token = cluster->token };
+    if (seen->state == PG_STOPPED)
+        catch_up->read_end.at = seen->end_final ? seen->end.at : 0;
+    else if (answers || seen->state == PG_ABSENT || (seen->receiver_streaming && view->pg.receiver_streaming))
+        catch_up->read_end.at = 0;
     if (!catch_up_continues(view, cluster, seen, now_us))
         catch_up->source = 0;
-    if (catch_up->source == 0 && (gone || starved) && view->primary && node_follows(cluster, seen))
+    if (catch_up->source == 0 && (gone || starved || suspected) && view->primary && node_follows(cluster, seen))
         catch_up_choose(view, cluster, seen, now_us);
     /* While restore_command cannot run, the archive may well have that WAL. */
     if (gone && catch_up->source == 0 && !seen->restore_broken)

@@ -14,6 +14,7 @@ struct catch_up {
     struct token token;               /* of the primary that all of this is about */
     int32_t source;                   /* the node to stream from; 0: none */
     struct lsn until;                 /* the primary's end of WAL when the source was chosen */
+    struct lsn read_end;              /* of the WAL on disk when the server last stood; 0: it may have moved since */
     int64_t progress_at_us;           /* when the source was chosen, or last delivered WAL */
     int64_t retry_at_us[MEMBERS_MAX]; /* for members that have delivered nothing, by index in cluster->members */
 };
