@@ -27,7 +27,7 @@ LIBRAFT_PACKAGES="autoconf automake libtool ca-certificates curl"
 DEMO_PACKAGES="postgresql-common python3 util-linux"
 TEST_PACKAGES="libcunit1-dev iproute2 nftables procps python3-jsonschema openssl pgbackrest e2fsprogs xfsprogs"
 CHECK_PACKAGES="clang clang-format clang-tidy mandoc pylint mypy shellcheck clojure git"
-ROUTES_PACKAGES="haproxy libpostgresql-jdbc-java python3-asyncpg python3-psycopg barman barman-cli postgresql-postgis chromium chromium-driver bindfs btrfs-progs gdb strace python3-etcd"
+ROUTES_PACKAGES="haproxy libpostgresql-jdbc-java python3-asyncpg python3-psycopg barman barman-cli postgresql-postgis chromium chromium-driver bindfs unionfs-fuse btrfs-progs gdb strace python3-etcd"
 DEBIAN_PACKAGES="build-essential debhelper dpkg-dev fakeroot lintian"
 
 # shellcheck source=tools/debian.sh

@@ -38,6 +38,42 @@ static struct {
     _Atomic size_t waiting_bytes;
 } relay;
 
+static int log_reopen(int fd, int flags)
+{
+    char link[32];
+
+    (void)snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
+    return open(link, flags | O_CLOEXEC);
+}
+
+/*
+ * Exchanges the descriptor of a file for one that only refers to it (O_PATH). Each child of the daemon has to close the
+ * descriptors that it inherits. FUSE and NFS ask their server when an open file is closed, so a stalled mount would
+ * hold up the child, and the loop that waits for it. Unlike a name, the reference follows a log that is renamed for
+ * rotation.
+ */
+static int log_keep_reference(int fd)
+{
+    const int reference = blocking_is_file(fd) ? log_reopen(fd, O_PATH) : -1;
+
+    if (reference < 0)
+        return fd;
+    (void)close(fd);
+    return reference;
+}
+
+/* Writes to a descriptor, or to the file to which it refers. */
+static bool log_append(int fd, const char *lines, size_t length)
+{
+    if (write(fd, lines, length) >= 0)
+        return true;
+    const int opened = errno == EBADF ? log_reopen(fd, O_WRONLY | O_APPEND) : -1;
+    if (opened < 0)
+        return false;
+    const bool written = write(opened, lines, length) >= 0;
+    return close(opened) == 0 && written;
+}
+
 int log_set_file(const char *path)
 {
     if (!path) {
@@ -50,6 +86,7 @@ int log_set_file(const char *path)
         fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0640);
     if (fd < 0)
         return -errno;
+    fd = log_keep_reference(fd);
     int number = file_fd >= 0 && dup3(fd, file_fd, O_CLOEXEC) < 0 ? errno : 0;
     if (file_fd >= 0)
         (void)close(fd);
@@ -70,7 +107,7 @@ static bool log_write_batch(void *argument)
 {
     const struct log_batch *batch = argument;
 
-    return write(batch->fd, batch->lines, (size_t)batch->length) >= 0;
+    return log_append(batch->fd, batch->lines, (size_t)batch->length);
 }
 
 static void log_relay_lines(void *unused)
@@ -112,10 +149,9 @@ static bool log_write(const char *line, size_t length)
     if (poll(&ready, 1, 0) != 1)
         return false;
     relay.waiting_bytes += relays ? length : 0;
-    ssize_t done = send(ready.fd, line, length, MSG_DONTWAIT | MSG_NOSIGNAL);
-    if (done < 0 && errno == ENOTSOCK)
-        done = write(ready.fd, line, length);
-    return done >= 0;
+    if (send(ready.fd, line, length, MSG_DONTWAIT | MSG_NOSIGNAL) >= 0)
+        return true;
+    return (errno == ENOTSOCK || errno == EBADF) && log_append(ready.fd, line, length);
 }
 
 /* systemd names the stream to the journal in this variable: systemd.exec(5). */

@@ -151,6 +151,26 @@ static void stalled_reader_delays_nothing(void)
     stalled_reader(ends);
 }
 
+/* A script may rename or truncate the file, and may reload the daemon much later. */
+static void rotation_loses_no_line(void)
+{
+    char path[200];
+    char renamed[200];
+
+    CU_ASSERT_EQUAL_FATAL(log_set_file(unit_path(path, sizeof path, "rotated")), 0);
+    write_one();
+    const int64_t line = file_size(path);
+    CU_ASSERT(line > 0 && truncate(path, 0) == 0);
+    write_one();
+    CU_ASSERT_EQUAL(rename(path, unit_path(renamed, sizeof renamed, "rotated.1")), 0);
+    write_one();
+    CU_ASSERT(file_size(renamed) == 2 * line && !file_exists(path));
+    CU_ASSERT_EQUAL(log_set_file(path), 0);
+    write_one();
+    CU_ASSERT(file_size(renamed) == 2 * line && file_size(path) == line);
+    CU_ASSERT_EQUAL(log_set_file(NULL), 0);
+}
+
 static void unwritable_file_keeps_the_old_target(void)
 {
     CU_ASSERT_TRUE(log_set_file("/nowhere/at/all") < 0);
@@ -163,6 +183,7 @@ static const struct unit_test tests[] = {
     { "quoted values stay in their line", quoted_values_stay_in_their_line },
     { "quoted values too long are cut inside the storage", quoted_values_are_cut_inside },
     { "a stalled reader delays nothing, and missed lines are reported", stalled_reader_delays_nothing },
+    { "a log that is renamed or truncated loses no line", rotation_loses_no_line },
     { "a file that cannot be opened is an error", unwritable_file_keeps_the_old_target },
 };
 

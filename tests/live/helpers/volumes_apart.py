@@ -10,6 +10,7 @@ from lived.certificates import Authority
 from shell import run, wait_for, write_file
 
 BINDFS = "/usr/bin/bindfs"
+UNIONFS = "/usr/bin/unionfs"
 VOLUMES = ("pg", "wal", "space", "etc", "programs", "log", "certificates", "state", "archive")
 SETTINGS = """include_dir = '{top}/etc'
 hba_file = '{top}/etc/rules'
@@ -49,6 +50,18 @@ class PausingMount:
         run(["umount", "-l", self.path], check=False)
         self.server.kill()
         self.server.wait()
+
+
+class FlushingMount(PausingMount):
+    """Unlike bindfs, unionfs is asked each time a descriptor is closed."""
+
+    def __init__(self, host, name):  # pylint: disable=super-init-not-called
+        self.path = host.mkdir(name)
+        # pylint: disable-next=consider-using-with
+        self.server = subprocess.Popen([UNIONFS, "-f", "-o", "allow_other", host.mkdir(f"{name}.real") + "=RW", self.path],
+                                       start_new_session=True)
+        host.parts.append(self)
+        wait_for(f"{self.path} to be mounted", lambda: os.path.ismount(self.path), 10)
 
 
 class NodeApart(Node):

@@ -3,6 +3,7 @@
 import contextlib
 import glob
 import itertools
+import os
 import re
 import signal
 import subprocess
@@ -12,9 +13,9 @@ from checks import hold, wait_says
 from disturbances import Bystander, client_session
 from helpers.damaged_wal import WAIT_S, Commits, await_marker, boot, recycle_wal, shut_down
 from helpers.disks import trial_on
-from helpers.host_faults import HTTP, OWN_DISKS, STALL_S
+from helpers.host_faults import HTTP, OWN_DISKS, STALL_S, is_offered, left_alone
 from helpers.routes import HTTP_PORT
-from helpers.volumes_apart import BINDFS, VOLUMES, ClusterApart, NodeApart, PausingMount
+from helpers.volumes_apart import BINDFS, UNIONFS, VOLUMES, ClusterApart, FlushingMount, NodeApart, PausingMount
 from injectors import FaultyDisk
 from patience import Patience
 from place import process_state
@@ -232,6 +233,24 @@ def signal_during_spawn(stage, _note):
     standby.kill_postmaster()
     wait_for("a new server", lambda: standby.postmaster() not in (None, server), 60)
     cluster.wait_settled()
+
+
+@scenario(durability=(), root=True, bare=OWN_DISKS, program=UNIONFS)
+def log_mount_stalls(stage, note):
+    """the mount under the primary's log_file stalls: no session ends, and afterwards the log can be rotated by a rename"""
+    cluster = stage.new_cluster(**HTTP)
+    first = cluster.data_nodes[0]
+    mount = FlushingMount(first.host, "events")
+    log = first.settings["log_file"] = f"{mount.path}/raftmgrd.log"
+    with trial_on(cluster, note) as trial:
+        cluster.config_set("stall_timeout", "5s")
+        with left_alone(trial), mount.paused():
+            is_offered(trial, 40)
+        os.rename(log, f"{log}.1")
+        size = os.path.getsize(f"{log}.1")
+        cluster.config_set("stall_timeout", "20s")
+        wait_for("a line in the renamed log", lambda: os.path.getsize(f"{log}.1") > size, ANSWER_S)
+        hold("there is no new log before a reload", not os.path.exists(log))
 
 
 @scenario(root=True, fresh=True, bare=OWN_DISKS, unfenced="the guard alone must stop the server", program=BINDFS)
