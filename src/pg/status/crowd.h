@@ -15,6 +15,8 @@ struct crowd {
 
 /* Looks how many processes want a processor now. */
 void crowd_look(struct crowd *crowd, int64_t now_us);
+/* The same for the text of /proc/loadavg. An empty one changes nothing. */
+void crowd_take(struct crowd *crowd, const char *text, long cores, int64_t now_us);
 /* By this the times are multiplied that a server gets for an answer. 1: the host is not crowded. */
 unsigned crowd_factor(const struct crowd *crowd);
 

@@ -451,7 +451,7 @@ static void pg_status_watch_summarizer(struct probe *probe, const struct status_
  * Whether replay has found no more WAL. A startup process that is suspended, swapped out or without a CPU keeps its
  * last wait event although WAL has arrived. So the event counts only once the process was seen asleep at this position.
  */
-static bool pg_status_is_starved(const struct pg_status *before, const struct status_answer *answer)
+bool pg_status_is_starved(const struct pg_status *before, const struct status_answer *answer)
 {
     struct process startup;
 
@@ -459,7 +459,7 @@ static bool pg_status_is_starved(const struct pg_status *before, const struct st
         return false;
     if (before->replay_starved && lsn_cmp(before->replayed, answer->replayed) == 0)
         return true;
-    return !process_look(answer->startup, &startup) || startup.state == 'S';
+    return process_look(answer->startup, &startup) && startup.state == 'S';
 }
 
 void pg_status_from_answer(struct probe *probe, const struct status_answer *answer, bool new_conn)

@@ -16,5 +16,7 @@ void pg_status_from_answer(struct probe *probe, const struct status_answer *answ
 void pg_status_read_settings(struct probe *probe);
 /* Hands the status to probe->report. */
 void pg_status_report(struct probe *probe);
+/* Returns whether replay has found no more WAL. False also if the state of the startup process is not known. */
+bool pg_status_is_starved(const struct pg_status *before, const struct status_answer *answer);
 
 #endif
