@@ -182,7 +182,7 @@ void move_record_report(struct cli *cli, json_t *status)
     char sentence[HINT_SIZE];
     struct advice advice;
     AUTO(facts_store) store = { 0 };
-    struct move_record record;
+    struct move_record record = { 0 };
 
     (void)text_copy(cluster, sizeof cluster,
                     cli->cluster[0] || cli->config_path[0] ? cli->cluster : move_record_find_cluster().text);

@@ -79,11 +79,12 @@ static int patroni_server_ask(const char *conninfo, const char *passfile, const 
 
 int patroni_server_is_standby(const char *conninfo, const char *passfile, bool *ret, struct err *err)
 {
-    AUTO_TEXT answer = NULL;
+    char *answer = NULL;
 
     int failed = patroni_server_ask(conninfo, passfile, "SELECT pg_is_in_recovery()", NULL, NULL, &answer, err);
     if (!failed)
-        *ret = answer[0] == 't';
+        *ret = answer && answer[0] == 't';
+    free(answer);
     return failed;
 }
 

@@ -80,7 +80,7 @@ static int leave_check_cluster(struct move *move, struct label *ret_durability, 
         control_ask(cli->settings.control_socket, "config_export", NULL, CONTROL_WAIT_MS, &export, cli->hint, err);
     if (failed)
         return failed;
-    AUTO_TEXT text = strdup(pick_text(export, "text"));
+    char *text = strdup(pick_text(export, "text"));
     settings_text_find(pick_text(export, "text"), "durability", ret_durability->text, sizeof ret_durability->text);
     if (!ret_durability->text[0]) /* the export leaves out a default */
         *ret_durability = label_of("quorum");
@@ -89,6 +89,7 @@ static int leave_check_cluster(struct move *move, struct label *ret_durability, 
             report_loss(move, NULL,
                         "Patroni lacks this setting of \"rmctl config export\", unless you have added it there: %.*s",
                         (int)strcspn(line, " ="), line);
+    free(text);
     return 0;
 }
 
