@@ -273,6 +273,22 @@ static void reads_environment_files(void)
     }
 }
 
+/* A directory stands in for a file that only root may read, because the tests can run as root. */
+static void keeps_recorded_variables_of_a_closed_file(void)
+{
+    static const char *const rows[][2] = { { ".", "recorded" }, { "missing", "unit" }, { "open", "file" } };
+    json_auto_t *recorded = parse("'A': 'recorded'");
+    char folder[PATH_SIZE];
+
+    CU_ASSERT_EQUAL(file_make_directory(unit_path(folder, sizeof folder, "variables"), 0700, NULL), 0);
+    CU_ASSERT_EQUAL(file_replace(path_of("%s/open", folder).text, "A=file", strlen("A=file"), 0600, NULL), 0);
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        json_auto_t *variables = parse("'A': 'unit'");
+        variables_add_file(path_of("%s/%s", folder, rows[i][0]).text, recorded, variables);
+        expect(rows[i][0], pick_text(variables, "A"), rows[i][1]);
+    }
+}
+
 static void finds_directives(void)
 {
     char text[] = "[Service]\n# Nice=1\n  CPUQuota = 5%\nEnvironment=A=1 \\\n# a note\n  hidden=2\nCPUQuota=\nGroup=a";
@@ -451,6 +467,7 @@ static const struct unit_test tests[] = {
     { "each health check, variable, directive and file that changes is listed", keeps_its_promise },
     { "a value cannot add keywords to a connection string", quotes_connection_strings },
     { "an EnvironmentFile is read as systemd reads it", reads_environment_files },
+    { "a closed EnvironmentFile keeps the recorded values", keeps_recorded_variables_of_a_closed_file },
     { "each directive of a unit is found, but no part of a value", finds_directives },
     { "a key's fate follows what Patroni does with it", classifies },
     { "settings are carried over into a valid file", carries_over },

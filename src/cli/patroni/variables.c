@@ -2,7 +2,9 @@
 #include "cli/patroni/variables.h"
 
 #include <ctype.h>
+#include <errno.h>
 #include <pwd.h>
+#include <unistd.h>
 
 #include "base/file.h"
 #include "base/ini.h"
@@ -74,7 +76,17 @@ void variables_parse_file(const char *text, json_t *variables)
     }
 }
 
-void variables_add_unit(const char *unit, json_t *variables)
+void variables_add_file(const char *path, json_t *recorded, json_t *variables)
+{
+    AUTO(buf) text = { 0 };
+
+    if (file_read_text(path, FILE_BYTES_MAX, &text, NULL) == 0)
+        variables_parse_file((const char *)text.bytes, variables);
+    else if (recorded && (access(path, F_OK) == 0 || errno != ENOENT))
+        (void)json_object_update(variables, recorded);
+}
+
+static void variables_add_unit(const char *unit, json_t *recorded, json_t *variables)
 {
     const char *const show[] = { "systemctl", "show", "-pEnvironment", "--value", "--", unit, NULL };
     const char *const list[] = { "systemctl", "show", "-pEnvironmentFiles", "--value", "--", unit, NULL };
@@ -90,9 +102,8 @@ void variables_add_unit(const char *unit, json_t *variables)
     rest = system_read(list, &files);
     for (char *line; (line = strsep(&rest, "\n"));) {
         const char *end = strstr(line, " (ignore_errors=");
-        AUTO(buf) text = { 0 };
-        if (end && file_read_text(text_of("%.*s", (int)(end - line), line).text, FILE_BYTES_MAX, &text, NULL) == 0)
-            variables_parse_file((const char *)text.bytes, variables);
+        if (end)
+            variables_add_file(text_of("%.*s", (int)(end - line), line).text, recorded, variables);
     }
 }
 
@@ -121,7 +132,7 @@ json_t *variables_of_next_server(const struct move *move)
     }
     pick_put_text(variables, "USER", move->owner.name);
     pick_put_text(variables, "LOGNAME", move->owner.name);
-    variables_add_unit(host_cluster_unit(move->cli->cluster, "raftmgrd").text, variables);
+    variables_add_unit(host_cluster_unit(move->cli->cluster, "raftmgrd").text, NULL, variables);
     for (size_t i = 0; i < ARRAY_LEN(withheld); i++)
         (void)json_object_del(variables, withheld[i]);
     (void)ini_load(path_of("%s/environment", move->record.config_directory).text, variables_take_entry, variables,
@@ -132,14 +143,15 @@ json_t *variables_of_next_server(const struct move *move)
 
 json_t *variables_of_next_patroni(const struct move *move)
 {
-    json_auto_t *variables = json_object();
+    json_auto_t *recorded = json_object();
     json_t *pairs = json_array();
     const char *name;
     json_t *value;
 
     EACH (pair, move->record.environment)
-        variables_put_pair(variables, *pair);
-    variables_add_unit(move->record.unit, variables);
+        variables_put_pair(recorded, *pair);
+    json_auto_t *variables = json_copy(recorded);
+    variables_add_unit(move->record.unit, recorded, variables);
     json_object_foreach (variables, name, value)
         (void)json_array_append_new(pairs, json_sprintf("%s=%s", name, json_string_value(value)));
     return pairs;
