@@ -185,6 +185,22 @@ def describe_logins(server: Json) -> List[Json]:
     return logins
 
 
+def correct_parameters(parameters: Json, data_directory: str) -> Json:
+    """Returns the parameters as Patroni writes them: it limits a number to its range, and leaves out an invalid value.
+    If its validator cannot be used, they stay as they are."""
+    try:
+        with open(os.path.join(data_directory, "PG_VERSION"), encoding="ascii") as file:
+            version = int(file.read()) * 10000
+        correct = import_module("patroni.postgresql.validator").transform_postgresql_parameter_value
+        # Some releases also take the names that the server knows.
+        known = [set(parameters)] if correct.__code__.co_argcount > 3 else []
+        found = {name: value if RECOVERY.match(name) else correct(version, name, value, *known)
+                 for name, value in parameters.items()}
+        return {name: str(value) for name, value in found.items() if value is not None}
+    except Exception:  # pylint: disable=broad-except
+        return parameters
+
+
 def describe_parameters(server: Json, directory: str, has_logical_slots: bool) -> Json:
     """Returns what Patroni writes into postgresql.conf, including the recovery settings of a replica."""
     found = {"hba_file": "pg_hba.conf", "ident_file": "pg_ident.conf",
@@ -198,7 +214,7 @@ def describe_parameters(server: Json, directory: str, has_logical_slots: bool) -
         found["wal_level"] = "replica"
     if has_logical_slots:
         found["hot_standby_feedback"] = "on"
-    return found
+    return correct_parameters(found, server["data_dir"])
 
 
 def describe_next(config: Any, dynamic: Optional[Json]) -> Json:
