@@ -3,6 +3,7 @@
 
 #include <pthread.h>
 
+#include "base/disk_child.h"
 #include "base/path.h"
 #include "daemon/priority.h"
 #include "pg/files/run_marker.h"
@@ -23,19 +24,25 @@ static struct {
     int64_t marked_us; /* this server has its marker */
 } keeper = { .lock = PTHREAD_MUTEX_INITIALIZER, .wake = PTHREAD_COND_INITIALIZER };
 
+static bool marker_keeper_write(void *argument)
+{
+    static struct run_marking marking;
+    const struct marker_order *order = argument;
+
+    return run_marker_advance(&marking, order->data_directory.text, order->server_us, order->asked_at_us);
+}
+
 static void marker_keeper_run(void *unused)
 {
-    struct run_marking marking = { 0 };
-
     (void)unused;
     (void)pthread_mutex_lock(&keeper.lock);
     for (;;) {
         while (!keeper.pending || keeper.order.server_us == keeper.marked_us)
             (void)pthread_cond_wait(&keeper.wake, &keeper.lock);
-        const struct marker_order order = keeper.order;
+        struct marker_order order = keeper.order;
         keeper.pending = false;
         (void)pthread_mutex_unlock(&keeper.lock);
-        const bool marked = run_marker_advance(&marking, order.data_directory.text, order.server_us, order.asked_at_us);
+        const bool marked = disk_child_run(&(struct disk_child){ .work = marker_keeper_write, .argument = &order });
         (void)pthread_mutex_lock(&keeper.lock);
         if (marked)
             keeper.marked_us = order.server_us;

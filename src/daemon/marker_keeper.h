@@ -1,8 +1,9 @@
 /*
  * marker_keeper.h - gives each primary that the high-water mark names a marker (pg/files/run_marker.h).
  *
- * A thread writes it, so that the loop does not wait for the data disk just after a promotion. A failed write is
- * repeated with the next status. It is not reported, because a missing marker is no evidence against the server.
+ * The child of a thread writes it (base/disk_child.h). So the loop does not wait for the data disk just after a
+ * promotion, the daemon can end while that disk is frozen, and no hook inherits the umask 0 of the mkdir(). A failed
+ * write is repeated with the next status. It is not reported, because a missing marker is no evidence.
  */
 #ifndef RAFTMGR_DAEMON_MARKER_KEEPER_H
 #define RAFTMGR_DAEMON_MARKER_KEEPER_H

@@ -8,16 +8,19 @@ import subprocess
 import time
 
 from checks import hold
+from disturbances import Disk
 from helpers.backups import with_backups
 from helpers.damaged_wal import (BARE, PASS_SEGMENTS, MARKER, WAIT_S, Commits, await_marker, boot, recycle_wal, run_by_hand,
                                  run_confirmed, run_program, markers, shut_down, write_in_single_user_mode)
-from shell import run, wait_for, write_file
+from helpers.host_faults import OWN_DISKS
+from shell import run, stays, wait_for, write_file
 from streamed import BarmanBackup
 from trial import scenario, variant
 
 BY_HAND = "it stops its servers by hand"
 STRACE = "/usr/bin/strace"
 UNWATCHED = "has run without raftmgrd"
+WATCHED_S = 8  # long enough for a daemon to begin the marker
 
 
 def begin_single_user_mode(node, *statements):
@@ -186,6 +189,53 @@ def slow_slot_file(stage, _note):
         finally:
             tracer.terminate()
     commits.check(primary)
+
+
+@scenario(durability=(), root=True, bare=OWN_DISKS)
+def marker_on_frozen_disk(stage, _note):
+    """the marker cannot be written yet, as on a full disk, and a snapshot freezes the data: the daemon can still end"""
+    cluster = stage.new_cluster(1, 0)
+    node = cluster.nodes[0]
+    disk = Disk(node, 200)
+    cluster.found()
+    node.rmctl("pause")
+    postmaster, slots = node.postmaster(), os.path.join(node.data, "pg_replslot")
+    node.stop_daemon()
+    shutil.rmtree(os.path.join(node.data, MARKER), ignore_errors=True)
+    os.chmod(slots, 0o500)
+    node.start_daemon()
+    stays("the daemon", node.daemon_runs, WATCHED_S, 0.3)
+    disk.freeze()
+    try:
+        stays("the daemon", node.daemon_runs, WATCHED_S, 0.3)
+        node.stop_daemon()
+    finally:
+        disk.thaw()
+    os.chmod(slots, 0o700)
+    node.start_daemon()
+    await_marker(node)
+    hold("the server was left alone", node.postmaster() == postmaster)
+
+
+@scenario(durability=(), root=True, bare="it opens its data to the group", program=STRACE)
+def marker_keeps_umask(stage, _note):
+    """the group may read the data, and the marker's mkdir() is slow: no hook could inherit the umask 0 meanwhile"""
+    cluster = stage.new_cluster(1, 0)
+    cluster.found()
+    node = cluster.nodes[0]
+    folder, status = os.path.join(node.data, MARKER), f"/proc/{node.daemon.pid}/status"
+    os.chmod(node.data, 0o750)
+    with subprocess.Popen([STRACE, "-qqf", "-b", "execve", f"-P{folder}", "-e", "trace=/^mkdir", "-e",
+                           "inject=/^mkdir:delay_enter=3000000", "-o", node.host.path("trace"), "-p",
+                           str(node.daemon.pid)]) as tracer:
+        try:
+            wait_for("strace to attach", lambda: not node.host.count_in("TracerPid:\t0", status), WAIT_S)
+            node.rmctl("restart", timeout_s=WAIT_S)
+            stays("the daemon's umask", lambda: not node.host.count_in("Umask:\t0000", status), WATCHED_S, 0.1)
+        finally:
+            tracer.terminate()
+    await_marker(node)
+    hold("the group may read the marker", os.stat(folder).st_mode & 0o777 == 0o750)
 
 
 @scenario(durability=(), program="pgbackrest", bare=BARE)
