@@ -381,6 +381,22 @@ static void a_missing_slot_is_listed_by_what_the_standbys_have(void)
     CU_ASSERT(STAYS(PRESENT, false, other.wal.slot_count = other.wal.slots[0].used = view.pg.wal.more_logical = true));
 }
 
+static void name_after_table(void)
+{
+    (void)text_copy(LISTED.name, NAME_SIZE, "pg_16390_sync_16384_7");
+    (void)text_copy(other.wal.slots[0].name, NAME_SIZE, LISTED.name);
+}
+
+static void a_finished_table_waits_for_no_absent_standby(void)
+{
+    CU_ASSERT(!STAYS(PRESENT, true, name_after_table(), view.reports[1] = NULL));
+    CU_ASSERT(!STAYS(PRESENT, true, name_after_table(), other.wal.listed = false));
+    CU_ASSERT(STAYS(PRESENT, true, name_after_table(), other.wal.slot_count = 1));
+    /* A former primary has such a slot as its own, and drops it only because of this row. */
+    CU_ASSERT(STAYS(PRESENT, true, name_after_table(), view.reports[1] = NULL, LISTED.synced = true));
+    CU_ASSERT(STAYS(DROPPED, true, name_after_table(), view.reports[1] = NULL, LISTED.node_id = B));
+}
+
 static struct command listing;
 
 #define APPLIED(result, by, ...)                                                                                       \
@@ -547,6 +563,7 @@ static const struct unit_test tests[] = {
     { "each change of a slot is listed", each_change_of_a_slot_is_listed },
     { "only a new slot ends the doubt about its consumer", only_a_new_slot_ends_the_doubt_about_its_consumer },
     { "a missing slot is listed by what the standbys have", a_missing_slot_is_listed_by_what_the_standbys_have },
+    { "a finished table waits for no absent standby", a_finished_table_waits_for_no_absent_standby },
     { "the log takes only a valid list of the primary", the_log_takes_only_a_valid_list_of_the_primary },
     { "a slot that exists is not forgotten", a_slot_that_exists_is_not_forgotten },
     { "only a failover to other data exposes the consumers", only_a_failover_to_other_data_exposes_the_consumers },

@@ -41,16 +41,23 @@ static void logical_list_awaited(const struct node_turn *turn, struct slot_list 
     }
 }
 
-/* Returns whether a standby may still have the slot. With `used`, a client must have read it there. */
-static bool logical_is_elsewhere(const struct node_turn *turn, const char *name, bool used)
+/*
+ * Returns whether a standby may still have the slot. With `used`, a client must have read it there.
+ * An absent standby does not count for a table's slot that this primary has made, because a subscription with many
+ * tables would fill the list. That standby can only have a copy, which PostgreSQL removes by itself.
+ */
+static bool logical_is_elsewhere(const struct node_turn *turn, const struct listed_slot *row, bool used)
 {
+    const char *name = row->name;
+    const bool counts_absent = !slot_copies_table(name) || row->synced || row->node_id != turn->view->node_id;
+
     for (uint32_t i = 0; i < turn->cluster->member_count; i++) {
         const struct report *report = turn->view->reports[i];
         const struct reported_slot *there = report ? slots_find_reported(&report->wal, name) : NULL;
         if (&turn->cluster->members[i] == turn->self || turn->cluster->members[i].kind != NODE_DATA)
             continue;
         if (used ? there && there->used && report->following
-                 : !report || !report->wal.listed || !slots_report_lacks(&report->wal, name))
+                 : (report && report->wal.listed ? !slots_report_lacks(&report->wal, name) : counts_absent))
             return true;
     }
     return false;
@@ -115,10 +122,10 @@ static void logical_list_missing(const struct node_turn *turn, struct listed_slo
         row.fate = token_is(list->token, next->token) ? FATE_DROPPED : FATE_LOST;
     bool exposed = list->exposed && !generation_upgrades(turn->cluster, list->token);
     row.ahead = row.fate != FATE_DROPPED && (row.ahead || exposed);
-    if (row.fate == FATE_DROPPED && !(row.failover && logical_is_elsewhere(turn, row.name, false)))
+    if (row.fate == FATE_DROPPED && !(row.failover && logical_is_elsewhere(turn, &row, false)))
         return;
     /* From PostgreSQL 16 on, a consumer that knows one host continues there when it becomes a standby. */
-    if (row.fate == FATE_LOST && !row.failover && logical_is_elsewhere(turn, row.name, true))
+    if (row.fate == FATE_LOST && !row.failover && logical_is_elsewhere(turn, &row, true))
         return;
     next->slots[next->count++] = row;
 }
