@@ -11,8 +11,12 @@
  * Before PostgreSQL 17 there are no columns `failover` and `synced`, and these names find the outer row. The extension
  * pg_failover_slots copies the slots that its list of names matches. raftmgr empties that list to pause it.
  * A subscription copies a table's rows in one transaction, in a session that it names after the table's slot.
+ * Its connection string may set another name. But each session that copies has one idle slot, so if their numbers
+ * agree, each idle slot has such a session.
  */
 #define WAL_WATCH_FILTER "current_setting('pg_failover_slots.synchronize_slot_names')"
+#define WAL_WATCH_IDLE_TABLE "NOT active AND slot_name LIKE 'pg%sync%'"
+#define WAL_WATCH_SNAPSHOTS " FROM pg_stat_get_activity(NULL) WHERE backend_xmin IS NOT NULL"
 #define WAL_WATCH_SQL                                                                                                  \
     "concat_ws(' ', current_setting('archive_mode'), pg_size_bytes(current_setting('max_wal_size'))"                   \
     ", pg_size_bytes(current_setting('max_slot_wal_keep_size')), current_setting('max_replication_slots')"             \
@@ -22,8 +26,9 @@
     ", concat('-', CASE WHEN plugin IS NOT NULL THEN concat('l'"                                                       \
     "  , CASE WHEN failover THEN 'f' END"                                                                              \
     "  , CASE WHEN synced THEN 's' END"                                                                                \
-    "  , CASE WHEN NOT active AND slot_name LIKE 'pg%sync%' AND slot_name::text IN (SELECT application_name"           \
-    "   FROM pg_stat_get_activity(NULL) WHERE backend_xmin IS NOT NULL) THEN 't' END"                                  \
+    "  , CASE WHEN " WAL_WATCH_IDLE_TABLE " AND (slot_name::text IN (SELECT application_name" WAL_WATCH_SNAPSHOTS ")"  \
+    "   OR (SELECT count(*)" WAL_WATCH_SNAPSHOTS " AND backend_type = 'walsender' AND query LIKE 'COPY %')"            \
+    "   = (SELECT count(*) FROM pg_get_replication_slots() WHERE " WAL_WATCH_IDLE_TABLE ")) THEN 't' END"              \
     "  , CASE WHEN current_setting('pg_failover_slots.version', true) IS NULL OR failover IS NOT NULL THEN ''"         \
     "   WHEN " WAL_WATCH_FILTER " ~ ('^$|plugin:' || plugin) OR slot_name LIKE ANY (string_to_array("                  \
     "    regexp_replace(" WAL_WATCH_FILTER ", 'name(_like)?:|[ \"]', '', 'g'), ',')) THEN 'e' END) END"                \

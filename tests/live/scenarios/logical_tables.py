@@ -140,11 +140,15 @@ def logical_table_in_maintenance(stage, note):
     stage.place.cluster = cluster
 
 
+@variant("logical_table_copies_rows_named", "also if the subscription sets application_name", {"named": True})
 @scenario(**NATIVE)
-def logical_table_copies_rows(stage, _note):
+def logical_table_copies_rows(stage, _note, named=False):
     """a switchover does not warn of the slot of a table in state d, and the subscription copies that table again"""
     cluster, subscription = found_with_subscriber(stage)
     first, second = cluster.data_nodes
+    if named:
+        conninfo = " ".join(line for line, in subscription.sql("SELECT subconninfo FROM pg_subscription"))
+        subscription.sql(f"ALTER SUBSCRIPTION sales CONNECTION $${conninfo} application_name=shop$$")
     table = AddedTable(subscription, "d")
     first.stop_daemon()
     first.start_daemon()
