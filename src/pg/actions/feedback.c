@@ -98,8 +98,9 @@ static int feedback_found(struct action *action, const struct conn_answer *answe
         return feedback_end(action, answer->problem);
     feedback->catalog_xmin = strtoull(PQgetvalue(answer->rows, 0, 0), NULL, 10);
     feedback->upstream.pool = action->probe->pool;
-    const struct conninfo_pair user = { "user", config->replication_user };
-    if (conninfo_change(action->what.conf.upstream_conninfo, &user, config->replication_user[0] ? 1 : 0, &conninfo,
+    /* As for a WAL receiver, the password file's line for this connection names the database "replication". */
+    const struct conninfo_pair pairs[] = { { "dbname", "replication" }, { "user", config->replication_user } };
+    if (conninfo_change(action->what.conf.upstream_conninfo, pairs, config->replication_user[0] ? 2 : 1, &conninfo,
                         &failure) != 0)
         return feedback_end(action, failure.text);
     const struct path text = text_of("%.*s", (int)conninfo.length, (const char *)conninfo.bytes);

@@ -3,7 +3,7 @@
 import named_problems
 from checks import hold
 from helpers.logical import NATIVE, NativeCluster, has_slot, power_off
-from shell import stays, wait_for
+from shell import stays, wait_for, write_file
 from trial import scenario, variant
 
 COMMAND_S = 60
@@ -98,10 +98,31 @@ def is_vacuumed(primary):
     return primary.value("SELECT pg_relation_size('passing')", database="app") == "0"
 
 
+def stream_as_other_role(primary, standby):
+    """The standby streams as a role whose line in the password file is only for replication."""
+    cluster = primary.cluster
+    primary.sql("CREATE ROLE streamer LOGIN REPLICATION PASSWORD 'other'")
+    for node in cluster.data_nodes:
+        with open(f"{node.data}/pg_hba.conf", "a", encoding="utf-8") as file:
+            file.write("host replication streamer samenet scram-sha-256\n")
+        node.sql("SELECT pg_reload_conf()")
+    standby.configure(cluster.others(standby), replication_user="streamer")
+    cluster.permit(standby)
+    write_file(standby.host.path("passfile"), f"*:*:*:repmgr:{cluster.password}\n*:*:replication:streamer:other\n", 0o600,
+               cluster.place.owner)
+    standby.stop_daemon()
+    standby.start_daemon()
+    wait_for("its stream", lambda: primary.sql("SELECT 1 FROM pg_stat_replication WHERE usename = 'streamer'"), RECEIVES_S, 0.3)
+    cluster.wait_settled()
+
+
+@variant("delayed-releases-rows-as-streamer", "also with a password that is only for replication", {"other_role": True})
 @scenario(**NATIVE)
-def delayed_releases_rows(stage, _note):
+def delayed_releases_rows(stage, _note, other_role=False):
     """a delayed standby holds back VACUUM while its server sends feedback, and no longer after a restart"""
     primary, delayed = found_with_feedback(stage)
+    if other_role:
+        stream_as_other_role(primary, delayed)
     set_delay(primary, delayed, "1h")
     primary.sql("INSERT INTO passing SELECT generate_series(1, 1000); DELETE FROM passing", database="app")
     wait_received(primary, delayed)
