@@ -163,6 +163,7 @@ struct pg_status {
     bool has_received;             /* STANDBY: this server has asked an upstream for WAL since its start */
     bool history_gone;             /* the upstream has answered that it lacks a history file that this standby needs */
     bool log_names_wal;            /* no_wal_reason names a file of the WAL. A local error can do that too */
+    struct lsn log_segment;        /* log_names_wal: where that file begins; 0: it is no segment */
     char no_wal_reason[TEXT_SIZE]; /* why no WAL has come from the upstream for a while, for people */
     int64_t replay_lag_us;         /* STANDBY: age of the last replayed commit while behind, 0 when level */
 

@@ -29,7 +29,8 @@ static void a_file_of_the_wal_is_recognized(void)
     (void)unit_path(config.data_directory, sizeof config.data_directory, "no-data");
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         CU_ASSERT_EQUAL_FATAL(file_replace(config.log_file, rows[i].line, strlen(rows[i].line), 0600, NULL), 0);
-        CU_ASSERT_EQUAL(server_log_reason_without_wal(&probe, 0, text, sizeof text), rows[i].gone);
+        CU_ASSERT_EQUAL(server_log_reason_without_wal(&probe, 0, text, sizeof text, &(struct wal_name){ 0 }),
+                        rows[i].gone);
         CU_ASSERT_PTR_NULL(strstr(text, "no longer has it")); /* the line cannot show that */
     }
 }
@@ -61,7 +62,7 @@ static void expect_reason(const struct log_case *row)
     CU_ASSERT_EQUAL(file_replace(path, row->text, strlen(row->text), 0600, NULL), 0);
     server_log_reason(&probe, text, sizeof text);
     CU_ASSERT_EQUAL(strncmp(text, row->reason, strlen(row->reason)), 0);
-    CU_ASSERT_EQUAL(server_log_reason_without_wal(&probe, 0, text, sizeof text), row->gone);
+    CU_ASSERT_EQUAL(server_log_reason_without_wal(&probe, 0, text, sizeof text, &(struct wal_name){ 0 }), row->gone);
     CU_ASSERT_EQUAL(server_log_has_outer_cause(&probe), row->outer);
     CU_ASSERT_EQUAL(server_log_names_parameter(&probe), row->parameter);
 }

@@ -97,7 +97,7 @@ static void missing_log_names_no_cause(void)
     char text[TEXT_SIZE];
 
     (void)unit_path(config.data_directory, sizeof config.data_directory, "logs-to-syslog");
-    CU_ASSERT_FALSE(server_log_reason_without_wal(&probe, 0, text, sizeof text));
+    CU_ASSERT_FALSE(server_log_reason_without_wal(&probe, 0, text, sizeof text, &(struct wal_name){ 0 }));
     CU_ASSERT_STRING_EQUAL(text, "");
     CU_ASSERT_FALSE(server_log_names_parameter(&probe));
     CU_ASSERT_PTR_NULL(server_log_find_low_setting(&probe));

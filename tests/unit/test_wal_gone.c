@@ -19,7 +19,7 @@ static bool is_found_gone(struct pg_status seen, uint64_t oldest, uint64_t step)
         seen.at_us = second * SECOND_US;
         seen.replayed.at += step;
         node_observe_status(&view, &cluster, &seen, seen.at_us);
-        CU_ASSERT(second > 10 || seen.history_gone || view.wal_gone_under.no == 0);
+        CU_ASSERT(second > 10 || seen.history_gone || seen.log_segment.at != 0 || view.wal_gone_under.no == 0);
     }
     return token_is(view.wal_gone_under, cluster.primary.token);
 }
@@ -83,10 +83,25 @@ static void without_a_session_the_end_on_disk_counts(void)
     CU_ASSERT_FALSE(is_found_gone_unasked(0, 0x4000000));
 }
 
+static void after_a_rewind_the_primary_must_lack_the_named_segment(void)
+{
+    struct pg_status seen = { .state = PG_STARTING, .from_files = true, .needs_wal = true, .conf.upstream = A };
+
+    seen.end.at = 0x7000100; /* where it would become consistent */
+    seen.log_segment.at = 0x3000000;
+    CU_ASSERT_FALSE(is_found_gone(seen, 0x4000000, 0)); /* the complaint is over */
+    seen.log_names_wal = true;
+    CU_ASSERT_TRUE(is_found_gone(seen, 0x4000000, 0));
+    CU_ASSERT_FALSE(is_found_gone(seen, 0x3000000, 0)); /* the primary has it, and cannot read it for now */
+    CU_ASSERT_FALSE(is_found_gone(seen, 0, 0));
+}
+
 static const struct unit_test tests[] = {
     { "only a standby that gets no WAL from anywhere has lost it", only_a_starved_standby_has_lost_its_wal },
     { "a line of the log alone proves nothing", the_log_alone_proves_nothing },
     { "without a session, the end on disk counts", without_a_session_the_end_on_disk_counts },
+    { "after a rewind, the primary must lack the named segment",
+      after_a_rewind_the_primary_must_lack_the_named_segment },
 };
 
 const struct unit_suite suite_wal_gone = UNIT_SUITE("wal_gone", tests);

@@ -16,6 +16,7 @@ struct log_search {
     off_t from; /* the size of the collector's log when WAL ceased to come */
     char reason[TEXT_SIZE];
     bool names_wal;
+    struct lsn segment;     /* where the segment begins that the reason names; 0: none */
     struct timeline lacked; /* the first one, from the server's own on, whose history file it lacks; 0: not known */
 };
 
@@ -26,15 +27,21 @@ static void no_wal_measure_log(void *job)
     search->from = server_log_size(&search->probe);
     search->reason[0] = '\0';
     search->names_wal = false;
+    search->segment.at = 0;
     search->lacked.no = 0;
 }
 
 static void no_wal_read_log(void *job)
 {
     struct log_search *search = job;
+    struct wal_name name;
+    uint64_t segment_bytes;
 
     search->names_wal =
-        server_log_reason_without_wal(&search->probe, search->from, search->reason, sizeof search->reason);
+        server_log_reason_without_wal(&search->probe, search->from, search->reason, sizeof search->reason, &name);
+    if (!name.text[0] || wal_segment_bytes(search->config.data_directory, &segment_bytes, NULL) < 0 ||
+        !wal_file_position(name.text, segment_bytes, &search->segment))
+        search->segment.at = 0;
     search->lacked = search->probe.status.timeline;
     while (search->lacked.no == 1 ||
            (search->lacked.no != 0 && history_exists(search->config.data_directory, search->lacked)))
@@ -65,6 +72,7 @@ static void no_wal_take_result(struct probe *probe)
                              status->system_identifier, search->lacked);
     search->lacked.no = 0; /* one question for each search */
     status->log_names_wal = search->names_wal;
+    status->log_segment = search->segment;
     (void)text_copy(status->no_wal_reason, sizeof status->no_wal_reason, probe->log_search->reason);
 }
 

@@ -157,11 +157,13 @@ void server_log_explain(const struct probe *probe, char *text, size_t size)
     (void)text_print(text, size, "see its log (%s)", path.text);
 }
 
-/* Returns whether a message has the name of a WAL segment or of a timeline's history. */
-static bool server_log_names_wal_file(const char *text)
+/* Returns whether a message has the name of a WAL segment or of a timeline's history, and copies a segment's. */
+static bool server_log_names_wal_file(const char *text, struct wal_name *ret_segment)
 {
     while (*text) {
         size_t digits = strspn(text, "0123456789ABCDEF");
+        if (digits == SEGMENT_DIGITS)
+            (void)text_print(ret_segment->text, sizeof ret_segment->text, "%.*s", SEGMENT_DIGITS, text);
         text += digits;
         if (digits == SEGMENT_DIGITS || (digits == TIMELINE_DIGITS && strncmp(text, ".history", 8) == 0))
             return true;
@@ -178,7 +180,8 @@ off_t server_log_size(const struct probe *probe)
     return server_log_collector_path(probe, &path) && stat(path.text, &file) == 0 ? file.st_size : 0;
 }
 
-bool server_log_reason_without_wal(const struct probe *probe, off_t from, char *text, size_t size)
+bool server_log_reason_without_wal(const struct probe *probe, off_t from, char *text, size_t size,
+                                   struct wal_name *ret_segment)
 {
     char line[4 * TEXT_SIZE];
     char words[TEXT_SIZE / 2 + 32];
@@ -186,7 +189,8 @@ bool server_log_reason_without_wal(const struct probe *probe, off_t from, char *
     server_log_reason_from(probe, from, line, sizeof line);
     (void)text_print(words, sizeof words, "%s", line);
     (void)text_print(text, size, "%s", words);
-    return server_log_names_wal_file(line);
+    ret_segment->text[0] = '\0';
+    return server_log_names_wal_file(line, ret_segment);
 }
 
 bool server_log_names_parameter(const struct probe *probe)

@@ -3,6 +3,7 @@
 #define RAFTMGR_PG_STATUS_SERVER_LOG_H
 
 #include "base/path.h"
+#include "core/wal_files.h"
 #include "pg/status/probe.h"
 
 /* The file that the server writes to before its logging collector runs. */
@@ -16,8 +17,10 @@ off_t server_log_size(const struct probe *probe);
 /*
  * Why a running server receives no WAL. The text is empty when its logs name no reason. Returns whether it names a file
  * of the WAL. The collector's file is read from `from` on: it may have older lines of another data directory.
+ * *ret_segment is empty unless that file is a segment.
  */
-bool server_log_reason_without_wal(const struct probe *probe, off_t from, char *text, size_t size);
+bool server_log_reason_without_wal(const struct probe *probe, off_t from, char *text, size_t size,
+                                   struct wal_name *ret_segment);
 /* True when the server ended for lack of disk space, memory or rights, say: a new data directory would not help. */
 bool server_log_has_outer_cause(const struct probe *probe);
 

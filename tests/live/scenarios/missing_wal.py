@@ -217,6 +217,26 @@ def catch_up_after_rewind(stage, _note):
     cluster.wait_settled()
 
 
+@scenario(durability=(), root=True, bare=BARE)
+def wal_gone_after_rewind(stage, _note):
+    """a rewound server needs WAL to become consistent, and no node has it: it is cloned"""
+    cluster = new_cluster(stage, "wal_keep_size = 64MB\n")
+    first = cluster.data_nodes[0]
+    first.settings["rejoin"] = "clone"
+    cluster.found()
+    write_segments(first, 1)
+    wait_for("a failover to be possible", lambda: cluster.status()["survivable"]["one_more_failure"], SAID_S, 0.2)
+    first.write_alone("CREATE TABLE public.diverged AS SELECT 1")
+    first.host.kill()
+    primary = cluster.wait_primary(not_node=first, deadline_s=60)
+    first.host.heal()
+    write_segments(primary, 4)
+    remove_old_wal(primary)
+    first.boot()
+    await_rows(first, primary)
+    cluster.wait_settled()
+
+
 @scenario(durability=(), bare=BARE)
 def catch_up_impossible(stage, note):
     """no node has the WAL for an absent standby: the switchover says so, and status does under each later primary"""
