@@ -14,6 +14,7 @@
 #include <stdlib.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <unistd.h>
 
 #define LINE_MAX_BYTES 4096
@@ -46,15 +47,29 @@ static int log_reopen(int fd, int flags)
     return open(link, flags | O_CLOEXEC);
 }
 
+/* The types are FUSE, NFS, CIFS, SMB2, Ceph and 9P: statfs(2). Older kernel headers do not name them all. */
+static bool log_has_file_server(int fd)
+{
+    static const uint32_t types[] = { 0x65735546, 0x6969, 0xFF534D42, 0xFE534D42, 0x00C36400, 0x01021997 };
+    struct statfs found;
+
+    if (fstatfs(fd, &found) < 0)
+        return false;
+    for (size_t i = 0; i < ARRAY_LEN(types); i++)
+        if ((uint32_t)found.f_type == types[i])
+            return true;
+    return false;
+}
+
 /*
  * Exchanges the descriptor of a file for one that only refers to it (O_PATH). Each child of the daemon has to close the
  * descriptors that it inherits. FUSE and NFS ask their server when an open file is closed, so a stalled mount would
  * hold up the child, and the loop that waits for it. Unlike a name, the reference follows a log that is renamed for
- * rotation.
+ * rotation. A local file stays open, because it then takes lines even after its owner or mode has changed.
  */
 static int log_keep_reference(int fd)
 {
-    const int reference = blocking_is_file(fd) ? log_reopen(fd, O_PATH) : -1;
+    const int reference = blocking_is_file(fd) && log_has_file_server(fd) ? log_reopen(fd, O_PATH) : -1;
 
     if (reference < 0)
         return fd;

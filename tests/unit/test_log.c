@@ -4,10 +4,13 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/file.h"
 #include "base/log.h"
+
+#define NOBODY 65534
 
 /* Lets write() log into a fresh file and reads it back as a text. */
 static const char *logged(char *text, size_t size, void (*write)(void))
@@ -171,6 +174,21 @@ static void rotation_loses_no_line(void)
     CU_ASSERT_EQUAL(log_set_file(NULL), 0);
 }
 
+/* A script may protect the rotated file before the daemon is reloaded. Root would pass any mode. */
+static void protected_file_loses_no_line(void)
+{
+    char path[200];
+    const uid_t user = geteuid();
+
+    CU_ASSERT_EQUAL_FATAL(log_set_file(unit_path(path, sizeof path, "protected")), 0);
+    CU_ASSERT_EQUAL(chmod(path, 0440), 0);
+    CU_ASSERT_EQUAL(seteuid(user == 0 ? NOBODY : user), 0);
+    write_one();
+    CU_ASSERT_EQUAL(seteuid(user), 0);
+    CU_ASSERT(file_size(path) > 0);
+    CU_ASSERT_EQUAL(log_set_file(NULL), 0);
+}
+
 static void unwritable_file_keeps_the_old_target(void)
 {
     CU_ASSERT_TRUE(log_set_file("/nowhere/at/all") < 0);
@@ -184,6 +202,7 @@ static const struct unit_test tests[] = {
     { "quoted values too long are cut inside the storage", quoted_values_are_cut_inside },
     { "a stalled reader delays nothing, and missed lines are reported", stalled_reader_delays_nothing },
     { "a log that is renamed or truncated loses no line", rotation_loses_no_line },
+    { "a log that is made read-only loses no line", protected_file_loses_no_line },
     { "a file that cannot be opened is an error", unwritable_file_keeps_the_old_target },
 };
 
