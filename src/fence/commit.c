@@ -177,8 +177,11 @@ static void run_utility(PlannedStmt *plan, const char *text, READ_ONLY_PARAMETER
         bool is_last = statement_is(plan, TRANS_STMT_COMMIT, TRANS_STMT_PREPARE);
         has_changed = has_changed || IsA(plan->utilityStmt, TruncateStmt) ||
                       (IsA(plan->utilityStmt, CopyStmt) && ((const CopyStmt *)plan->utilityStmt)->is_from);
+        const NodeTag tag = nodeTag(plan->utilityStmt);
+        fence_errors_note_utility(tag, 1);
         next_utility(keep_standby_names(plan), text, READ_ONLY_ARGUMENT context, parameters, environment, receiver,
                      completion);
+        fence_errors_note_utility(tag, -1);
         add_early_callback(is_last);
         return;
     }

@@ -31,6 +31,7 @@
 #define BUFFER_BYTES 8192 /* PQ_SEND_BUFFER_SIZE: the buffer is never smaller */
 #define HEADER_BYTES 5
 #define ERROR_MESSAGE 'E'
+#define READY_MESSAGE 'Z'
 #define COPY_DATA_MESSAGE 'd'
 #define SMALL_BYTES 1024           /* an early flush for such a message costs less than a check for each */
 #define LOGIN_PATIENCE_US 500000   /* well below the shortest connect_timeout of libpq */
@@ -188,10 +189,9 @@ static int output_flush_if_writable(void)
 /* Only the message tells: PostgreSQL clears ProcDiePending before it, and begins the exit after it. */
 static bool is_last_error(const char *fields, size_t length)
 {
-    for (size_t at = 0; at < length && fields[at]; at += strlen(fields + at) + 1)
-        if (fields[at] == PG_DIAG_SEVERITY_NONLOCALIZED)
-            return strcmp(fields + at + 1, "ERROR") != 0;
-    return false;
+    const char *severity = fence_error_field(fields, length, PG_DIAG_SEVERITY_NONLOCALIZED);
+
+    return severity[0] && strcmp(severity, "ERROR") != 0;
 }
 
 static int output_put(char type, const char *bytes, size_t length)
@@ -199,8 +199,12 @@ static int output_put(char type, const char *bytes, size_t length)
     size_t size = HEADER_BYTES + length;
 
     held_by_guest = false;
-    if (unlikely(type == ERROR_MESSAGE) && is_last_error(bytes, length))
-        last_words = true;
+    if (unlikely(type == ERROR_MESSAGE)) {
+        last_words = last_words || is_last_error(bytes, length);
+        fence_errors_note_sent(bytes, length);
+    } else if (type == READY_MESSAGE) {
+        fence_errors_note_ready();
+    }
     if (unlikely(am_walsender)) {
         fence_standby_note_message(type);
         if (type == COPY_DATA_MESSAGE)

@@ -8,9 +8,30 @@
 
 #include <postgres.h>
 
+#include <nodes/nodes.h>
+
 #include <stdatomic.h>
 
+#include "fence/protocol.h"
+
 #define FENCE_ADDRESS_SIZE 48
+#define FENCE_ROUTINE_SIZE 48
+#define FENCE_FORMAT_SIZE 128
+
+/* One kind of error in one database. Only the process that begins the row writes the fields that are not atomic. */
+struct fence_error_row {
+    _Atomic uint64 key;
+    _Atomic int64 last_at_us;
+    _Atomic int64 count;
+    _Atomic int64 first_s; /* wall clock */
+    _Atomic int64 last_s;
+    int code;
+    int os_error;
+    bool at_login;
+    char database[NAMEDATALEN];
+    char routine[FENCE_ROUTINE_SIZE];
+    char format[FENCE_FORMAT_SIZE];
+};
 
 /* Memory that all processes of one server share. */
 struct fence_shared {
@@ -30,6 +51,8 @@ struct fence_shared {
     int32 refused_pid;
     char refused_address[FENCE_ADDRESS_SIZE];
     char refused_name[NAMEDATALEN];
+
+    struct fence_error_row errors[FENCE_ERROR_ROWS]; /* errors.c. The last row counts what has no other */
 };
 
 extern struct fence_shared *fence_shared;
@@ -82,6 +105,33 @@ const char *fence_output_closure(void);
 /* --- admission.c --- */
 
 void fence_admission_begin(void);
+
+/* --- errors.c --- */
+
+void fence_errors_begin(void);
+
+/* Returns a field of an ErrorResponse, or "" if it has none of this type. */
+const char *fence_error_field(const char *fields, size_t length, char type);
+
+/* The session sends an ErrorResponse, or a ReadyForQuery. */
+void fence_errors_note_sent(const char *fields, size_t length);
+void fence_errors_note_ready(void);
+
+/* A utility statement begins (step 1), or has succeeded (step -1). */
+void fence_errors_note_utility(NodeTag statement, int step);
+
+/* --- blame.c --- */
+
+/* No text is NULL. `message` and `detail` may contain what a client has sent, and must not be kept. */
+struct fence_error {
+    int code;
+    int os_error;
+    const char *file, *function, *format, *message, *detail;
+    bool at_login;
+    bool names_files; /* it comes from a statement such as LOAD, in which the client names a file or a locale */
+};
+
+bool fence_blames_server(const struct fence_error *error);
 
 /* --- port.c --- */
 

@@ -49,7 +49,18 @@
  * lack this setting. Raise the number in each release that changes what the module does.
  */
 #define FENCE_REVISION_SETTING "raftmgr.fence_revision"
-#define FENCE_REVISION 1
+#define FENCE_REVISION 2
+
+/*
+ * The errors that clients have got through the server's fault. Each line has these fields, separated by tabs: the
+ * count, the first and the last time in seconds since 1970, 1 for logins, errno, the SQLSTATE, the database in hex,
+ * the function, and the format string of the message. A line without an SQLSTATE counts the errors that had no room.
+ * A line ends when its error has not occurred for FENCE_ERRORS_QUIET_S. Modules of 0.8.0 and earlier lack this setting.
+ */
+#define FENCE_ERRORS_SETTING "raftmgr.client_errors"
+#define FENCE_ERRORS_REVISION 2
+#define FENCE_ERRORS_QUIET_S 300
+#define FENCE_ERROR_ROWS 32
 
 /* "pid address name" of a replication connection that was refused in the last seconds, or nothing. */
 #define FENCE_REFUSED_SETTING "raftmgr.refused_standby"
