@@ -21,13 +21,16 @@ enum module_output {
     MODULE_OUTPUT_UNTOLD = 3,      /* it is the module of version 0.2.0 */
 };
 
+struct client_errors;
+
 struct module_status {
     enum module_state state;
     enum module_output output;
-    bool outdated;                   /* it is of an earlier release, which behaves differently */
-    uint32_t grace_ms;               /* how long a primary with it may outlive its lease */
-    char problem[TEXT_SIZE];         /* FAILED: why */
-    struct walsender_status refused; /* pid, name and address of a foreign connection that it has just refused */
+    bool outdated;                      /* it is of an earlier release, which behaves differently */
+    uint32_t grace_ms;                  /* how long a primary with it may outlive its lease */
+    char problem[TEXT_SIZE];            /* FAILED: why */
+    struct walsender_status refused;    /* pid, name and address of a foreign connection that it has just refused */
+    const struct client_errors *errors; /* NULL: they are not counted, or no session answers */
 };
 
 #endif

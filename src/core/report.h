@@ -144,6 +144,12 @@ static inline bool report_hangs(const struct report *report)
     return (report->service.hindered & HINDERED(STALL)) != 0;
 }
 
+/* Its server lacks the files of a database. The report may be NULL. */
+static inline bool report_lacks_database(const struct report *report)
+{
+    return report && problems_named(&report->problems, PROBLEM_DATABASE_FILES_MISSING);
+}
+
 struct lease_ask {
     struct token token;
     int32_t node_id;

@@ -65,7 +65,8 @@ struct traits {
     struct ends ends;
     struct unsafe_settings unsafe;
     struct page_failures pages;
-    struct archive_faults archive; /* valid even if the rest is not `known` */
+    struct archive_faults archive;          /* valid even if the rest is not `known` */
+    char lost_databases[TRAITS_NAMES_SIZE]; /* whose files are missing; likewise */
 };
 
 /* What it tells the others. */

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/host_cluster.h"
+#include "core/client_errors.h"
 #include "http/checks.h"
 #include "view/change.h"
 #include "view/last_failover.h"
@@ -276,6 +277,29 @@ static void metrics_put_pages(const struct metrics *metrics, const struct status
                 "Reads of damaged pages, in databases that had one within seven days. Absent without data checksums.");
 }
 
+static void metrics_put_client_errors(const struct metrics *metrics, const struct client_errors *errors)
+{
+    static const char *const series[][2] = {
+        { "raftmgr_client_errors",
+          "Logins or statements that have failed through the server's fault with this error." },
+        { "raftmgr_client_errors_first_timestamp_seconds", "Time of the first of them, in seconds since 1970." },
+        { "raftmgr_client_errors_last_timestamp_seconds", "Time of the last of them, in seconds since 1970." },
+    };
+
+    metrics_put(metrics, "raftmgr_client_errors_counted", errors != NULL,
+                "Value is 1 if the fence module counts the errors of this node's clients.");
+    for (size_t i = 0; errors && errors->count > 0 && i < ARRAY_LEN(series); i++) {
+        metrics_describe(metrics, series[i][0], series[i][1]);
+        for (const struct client_error *error = errors->list; error < errors->list + errors->count; error++) {
+            const int64_t values[] = { error->count, error->first_s, error->last_s };
+            (void)fprintf(metrics->out,
+                          "%s{%s,database=\"%s\",phase=\"%s\",sqlstate=\"%s\",routine=\"%s\"} %" PRId64 "\n",
+                          series[i][0], metrics->labels, error->database, error->at_login ? "login" : "statement",
+                          error->sqlstate, error->routine, values[i]);
+        }
+    }
+}
+
 /* Writes one series for each name among the notes about a node, or about the cluster (NULL). Returns their number. */
 static unsigned metrics_put_problems_of(const struct metrics *metrics, const struct overview *overview,
                                         const struct overview_member *about, unsigned written)
@@ -342,6 +366,7 @@ static void metrics_put_self(const struct metrics *metrics, const struct overvie
         metrics_put_source(metrics, source_view_follower(overview->facts, self->member));
     metrics_put_role(metrics, &node, self);
     metrics_put_server(metrics, overview->facts, &node, self);
+    metrics_put_client_errors(metrics, manager_snapshot(overview->facts->manager).node->pg.module.errors);
     metrics_put(metrics, "raftmgr_lag_bytes", node.lag_bytes, "Bytes that this standby is behind the primary.");
     metrics_put_ms(metrics, "raftmgr_lease_left_seconds", self->lease_left_ms,
                    "Time until this primary's lease ends, unless it is renewed.");

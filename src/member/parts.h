@@ -93,4 +93,8 @@ void manager_read_marks(struct manager *manager, const struct pg_status *seen);
 /* Before each decision: names this node's last record, and answers the questions of the other members. */
 void manager_compare_wal(struct manager *manager, int64_t now_us);
 
+/* databases.c */
+void manager_list_lost_databases(const struct manager *manager, struct problems *problems);
+void manager_list_client_errors(const struct manager *manager, struct problems *problems);
+
 #endif

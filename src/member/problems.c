@@ -362,6 +362,7 @@ void manager_list_problems(const struct manager *manager, struct problems *ret_p
         problems_add(problems, PROBLEM_NO_LEASE,
                      "raftmgr stopped PostgreSQL, because no majority of the members renewed the lease in time");
     problems_of_module(manager, problems);
+    manager_list_lost_databases(manager, problems);
     manager_list_source_problems(manager, problems);
     if (pg->restore_broken && (pg->log_names_wal || wal_report_shows_gone(&manager->node, pg)))
         problems_add(problems, PROBLEM_RESTORE_COMMAND_NEEDED,
@@ -413,4 +414,5 @@ void manager_list_problems(const struct manager *manager, struct problems *ret_p
     problems_of_membership(manager, problems);
     manager_list_refusals(manager, problems);
     problems_of_differences(manager, problems);
+    manager_list_client_errors(manager, problems);
 }

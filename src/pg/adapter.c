@@ -231,6 +231,7 @@ void pg_close(struct pg *pg, void (*done)(void *ctx), void *ctx)
     wal_saver_end(pg);
     background_drop(pg->spare_copy);
     background_drop(pg->login_files);
+    background_drop(pg->survey.database_look);
     for (size_t i = 0; i < ASIDE_COUNT; i++)
         action_close(&pg->asides[i]);
     server_forget(&pg->action);

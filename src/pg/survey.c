@@ -16,6 +16,7 @@
 #include "pg/adapter.h"
 #include "pg/connections/postmaster.h"
 #include "pg/connections/rights.h"
+#include "pg/survey_databases.h"
 #include "pg/survey_ends.h"
 
 #define EVERY_US INT64_C(15000000)
@@ -182,6 +183,7 @@ static void survey_ended(void *ctx, const struct pg_result *result)
         if (pg->probe.answer.read_only && !pg->probe.status.read_only)
             traits_add_name(survey->found.read_only, "each role and database that does not turn it off");
         survey->found.archive = survey->traits.archive;
+        memcpy(survey->found.lost_databases, survey->traits.lost_databases, sizeof survey->found.lost_databases);
         survey->traits = survey->found;
         survey->traits.known = true;
     } else {
@@ -350,6 +352,7 @@ static int survey_ask_for_rights(struct action *action, struct err *err)
 static const struct step survey_steps[] = {
     { "reading files", action_read_ahead, ALWAYS },
     { "connecting", action_connect_once, ALWAYS },
+    { "looking for the files of the databases", survey_check_databases, ALWAYS },
     { "asking for the rights", survey_ask_for_rights, ALWAYS },
     { "asking", survey_ask, ALWAYS },
     { "looking for unlogged tables", survey_find_unlogged, survey_is_of_primary },
@@ -409,6 +412,8 @@ const struct traits *pg_survey(struct pg *pg, uint64_t round, bool changed)
         survey->traits.known = false;
         changed = true;
     }
+    if (status->state == PG_ABSENT)
+        survey->traits.lost_databases[0] = '\0';
     if (changed) {
         action_drop(task);
         survey->traits.outdated = true;

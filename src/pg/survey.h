@@ -18,6 +18,7 @@ struct survey {
     /* Of the survey that is under way. */
     struct traits found;
     unsigned question;
+    void *database_look; /* a background job of survey_databases.c */
 };
 
 #endif

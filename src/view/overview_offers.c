@@ -95,6 +95,7 @@ void overview_check_offers(struct overview *overview)
     const struct sight sight = status_sight(overview->facts);
 
     offers_add_locale(overview, &sight);
+    overview_offer_databases(overview, &sight);
     offers_check_list(&sight, &overview->problems);
     offers_check_list(&sight, &overview->notes);
     for (uint32_t i = 0; i < overview->member_count; i++)

@@ -18,6 +18,9 @@ void overview_add_no_stream(const struct status_facts *facts, const struct membe
 void overview_add_failed_calls(const struct status_facts *facts, struct notes *list);
 /* overview_offers.c. It comes after everything that adds a problem or a note. */
 void overview_check_offers(struct overview *overview);
+/* overview_databases.c */
+void overview_offer_databases(struct overview *overview, const struct sight *sight);
+
 /* overview_slots.c. The second one says that no failure is survivable while a standby is about to get a copy. */
 void overview_add_slots(struct overview *overview, const struct assessment *members);
 void overview_await_slots(struct overview *overview, const struct assessment *members);

@@ -7,6 +7,7 @@
 #include "core/control_protocol.h"
 #include "core/operate/pending.h"
 #include "view/change.h"
+#include "view/client_errors_json.h"
 #include "view/copies_json.h"
 #include "view/json_put.h"
 #include "view/overview.h"
@@ -560,6 +561,7 @@ json_t *status_json(const struct status_facts *facts)
     put_notes(status, "notes", &overview.notes);
     json_put(status, "named_problems", json_named_problems(&overview));
     json_put(status, "advice", json_advice(&overview));
+    json_put(status, "client_errors", client_errors_json(manager_snapshot(facts->manager).node->pg.module.errors));
     json_put(status, "cluster", founded ? json_cluster(overview.cluster) : NULL);
     json_put(status, "format", founded ? json_format(&overview) : NULL);
     json_put(status, "keys", overview.takes_part ? json_keys(&overview.keys) : NULL);

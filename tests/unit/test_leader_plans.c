@@ -110,6 +110,29 @@ static void a_standby_of_the_location_may_report_first(void)
     CU_ASSERT(leader_elects(&bench) && bench.plan.commands[0].elect.node_id == C);
 }
 
+/* B would win by its node ID. C gets a second to report or to copy the last WAL, and then B is elected. */
+static void a_standby_that_lacks_a_database_comes_last(void)
+{
+    static struct bench bench;
+
+    writer_silent(&bench);
+    struct report *b = &bench.reports[index_of(&bench, B)];
+    struct report *c = &bench.reports[index_of(&bench, C)];
+    problems_add(&b->problems, PROBLEM_CLIENT_ERRORS, "statements fail");
+    CU_ASSERT(leader_elects(&bench) && bench.plan.commands[0].elect.node_id == B);
+    problems_add(&b->problems, PROBLEM_DATABASE_FILES_MISSING, "lacks the files");
+    CU_ASSERT(leader_elects(&bench) && bench.plan.commands[0].elect.node_id == C);
+    bench.cluster.requirements[0] = REQUIREMENT(1, B);
+    c->fence.data = false;
+    bench.view.writer_over_since_us = NOW - SECOND / 2;
+    CU_ASSERT(!leader_elects(&bench) && bench.plan.why == WHY_LOCATION_FIRST);
+    has_data(c, &bench.cluster, MISSED);
+    c->fence.grants_over = true;
+    CU_ASSERT(!leader_elects(&bench) && bench.plan.fetch.node_id == C && bench.plan.fetch.from == B);
+    bench.view.writer_over_since_us = NOW - SECOND;
+    CU_ASSERT(leader_elects(&bench) && bench.plan.commands[0].elect.node_id == B);
+}
+
 /* B has more WAL than C, and its daemon has not seen where that came from. */
 static struct report *begin_comparison(struct bench *bench)
 {
@@ -508,6 +531,7 @@ static const struct unit_test tests[] = {
     { "a winner gets its time", a_winner_gets_its_time },
     { "a winner has time as long as it replays WAL", a_winner_has_time_while_it_replays },
     { "a standby of the old primary's location may report first", a_standby_of_the_location_may_report_first },
+    { "a standby that lacks a database comes last, and is not barred", a_standby_that_lacks_a_database_comes_last },
     { "a standby of the old primary's location copies what it lacks", a_standby_of_the_location_copies_what_it_lacks },
     { "the longest WAL is compared before it wins", the_longest_wal_is_compared_before_it_wins },
     { "an election waits for no needless answer", an_election_waits_for_no_needless_answer },

@@ -112,6 +112,18 @@ tests:
 
   - interval: 1m
     input_series:
+      - { series: 'raftmgr_client_errors{scope="c",name="db1",database="app",sqlstate="58P01"}', values: "1 3" }
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: ClientsGetServerErrors
+        exp_alerts:
+          - exp_labels: { scope: c, name: db1, database: app, severity: warning }
+            exp_annotations:
+              summary: "Clients of database app fail through a fault of db1"
+              description: "`rmctl status` shows the error, and PostgreSQL's log has the details."
+
+  - interval: 1m
+    input_series:
       - { series: 'raftmgr_checksum_failures{scope="c",name="db1"}', values: "0 0 2 2" }
       - { series: 'raftmgr_checksum_failures{scope="c",name="db2"}', values: "0x3" }
     alert_rule_test:

@@ -64,6 +64,14 @@ groups:
           summary: "{{ $labels.name }} has read a page with a wrong checksum"
           description: "Scan all nodes before you rebuild any: see 'A page is damaged' in emergencies.md."
 
+      - alert: ClientsGetServerErrors
+        expr: sum by (scope, name, database) (raftmgr_client_errors) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "Clients of database {{ $labels.database }} fail through a fault of {{ $labels.name }}"
+          description: "`rmctl status` shows the error, and PostgreSQL's log has the details."
+
       - alert: StandbyBehind
         expr: raftmgr_lag_bytes > 100 * 1024 * 1024
         for: 5m

@@ -25,7 +25,8 @@ enum last_copy last_copy_find(enum give_up what, const struct member *member, co
         return LAST_COPY_UNCOMPARED;
     /* A rewind copies only the pages that this node has changed, and makes it a standby to which one can switch over.
      */
-    if (what != GIVE_UP_WAL && primary && problems_named(&primary->problems, PROBLEM_CHECKSUM_FAILURES))
+    if (what != GIVE_UP_WAL && primary &&
+        (problems_named(&primary->problems, PROBLEM_CHECKSUM_FAILURES) || report_lacks_database(primary)))
         return LAST_COPY_OF_PAGES;
     return LAST_COPY_NO;
 }

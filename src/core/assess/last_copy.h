@@ -27,7 +27,7 @@ enum last_copy {
     LAST_COPY_OF_WAL,     /* the primary could not recover from a crash */
     LAST_COPY_OF_COMMITS, /* it has confirmed commits that an election has lost */
     LAST_COPY_UNCOMPARED, /* the primary may never have had its last record (node/state/continuity.h) */
-    LAST_COPY_OF_PAGES,   /* the primary has a damaged page */
+    LAST_COPY_OF_PAGES,   /* the primary has a damaged page, or lacks a database */
 };
 
 /* `own` is from the member's current report, and `primary` is the primary's. Either may be NULL. */

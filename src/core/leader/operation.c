@@ -262,7 +262,7 @@ static bool location_may_copy(const struct leader_turn *turn, uint32_t index)
 /*
  * The failover would leave the old primary's location, although a standby there may have the same WAL in a moment: its
  * report is only later, or it copies what it lacks. With synchronous_locations = other, the reports from elsewhere are
- * enough for an election.
+ * enough for an election. If the winner lacks a database, a standby at any location gets the same chance.
  */
 static bool location_comes_first(struct leader_turn *turn)
 {
@@ -271,12 +271,16 @@ static bool location_comes_first(struct leader_turn *turn)
     const struct member *winner = cluster_member(cluster, turn->plan->ranking.winner);
     uint32_t due = 0, behind = 0;
 
-    if (!old || !winner || strcmp(winner->location, old->location) == 0 || reports_due_us(turn) >= LOCATION_FIRST_US)
+    if (!old || !winner || reports_due_us(turn) >= LOCATION_FIRST_US)
+        return false;
+    const bool anywhere =
+        !winner->nominated && report_lacks_database(assessment_report(&turn->plan->members, winner->node_id));
+    if (!anywhere && strcmp(winner->location, old->location) == 0)
         return false;
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         const struct assessed *row = &turn->plan->members.members[i];
         if (row->primary || row->verdict != VERDICT_READY || turn->view->failures.avoid >> i & 1 ||
-            strcmp(row->member->location, old->location) != 0)
+            report_lacks_database(row->report) || (!anywhere && strcmp(row->member->location, old->location) != 0))
             continue;
         due |= (uint32_t)report_is_due(turn, i) << i;
         behind |= (uint32_t)location_may_copy(turn, i) << i;

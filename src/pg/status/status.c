@@ -42,6 +42,8 @@ static void pg_status_check_module(struct probe *probe)
     module->outdated = probe->answer.module_outdated;
     if (probe->conn)
         module->refused = probe->answer.refused;
+    if (probe->conn && probe->answer.module_counts)
+        module->errors = &probe->answer.client_errors;
     if (module->state == MODULE_ON && (probe->conn || probe->answer.module_output == MODULE_OUTPUT_UNTOLD))
         module->output = probe->answer.module_output;
 }

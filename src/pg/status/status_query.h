@@ -5,6 +5,7 @@
 #include <libpq-fe.h>
 
 #include "base/buf.h"
+#include "core/client_errors.h"
 #include "core/instance.h"
 #include "pg/files/parameters.h"
 #include "pg/files/settings_text.h"
@@ -84,6 +85,8 @@ struct status_answer {
     enum module_output module_output;
     bool module_dismisses;
     bool module_outdated;
+    bool module_counts; /* it has client_errors */
+    struct client_errors client_errors;
     uint32_t walsender_count;
     struct walsender_status walsenders[MEMBERS_MAX];
     struct copy_status copy; /* only its backups */

@@ -1,0 +1,123 @@
+/* client_errors.c - see client_errors.h. */
+#include "pg/status/client_errors.h"
+
+#include <stdlib.h>
+
+#include "base/text.h"
+#include "base/utf8.h"
+#include "fence/protocol.h"
+
+#define HEX 16
+
+enum { COUNT, FIRST, LAST, AT_LOGIN, OS_ERROR, SQLSTATE, DATABASE, ROUTINE, FORMAT, FIELDS };
+
+_Static_assert(FENCE_ERROR_ROWS <= CLIENT_ERRORS_MAX, "each row of the module must fit");
+
+void database_name_make_plain(char *name)
+{
+    const char *end = name + strlen(name);
+
+    for (const char *at = name; at < end;) {
+        char *letter = name + (at - name);
+        const uint32_t code = utf8_next(&at, end);
+        if (code == UTF8_INVALID || code <= ' ' || code == '\\' || utf8_is_control(code) ||
+            utf8_is_hidden_blank(code) || utf8_quote_kind(code) != 0)
+            memset(letter, '?', (size_t)(at - letter));
+    }
+}
+
+static const char *client_errors_explain(const char *sqlstate)
+{
+    static const char *const meanings[][2] = {
+        { "XX001", "data is corrupted" },          { "XX002", "an index is corrupted" },
+        { "58P01", "a file is missing" },          { "58030", "input/output error" },
+        { "53100", "no space is left" },           { "53000", "too many open files" },
+        { "42501", "no access to a file" },        { "3D000", "the directory of the database is missing" },
+        { "42883", "a library lacks a function" },
+    };
+
+    for (size_t i = 0; i < ARRAY_LEN(meanings); i++)
+        if (strcmp(meanings[i][0], sqlstate) == 0)
+            return meanings[i][1];
+    return "see the server's log";
+}
+
+/* Writes a format string with "..." in place of each value. Only the error of the operating system is known. */
+static void client_errors_expand(const char *format, int os_error, char text[CLIENT_ERROR_TEXT_SIZE])
+{
+    while (*format) {
+        const size_t plain = strcspn(format, "%");
+        text_add(text, CLIENT_ERROR_TEXT_SIZE, "", "%.*s", (int)plain, format);
+        format += plain;
+        if (!*format)
+            break;
+        format += 1 + strspn(format + 1, "0123456789.*-lz");
+        text_add(text, CLIENT_ERROR_TEXT_SIZE, "", "%s", *format == 'm' ? strerror(os_error) : "...");
+        format += *format != '\0';
+    }
+}
+
+static bool client_errors_read_line(char *line, struct client_error *ret_error)
+{
+    char *fields[FIELDS];
+
+    for (size_t i = 0; i < FIELDS; i++)
+        fields[i] = strsep(&line, "\t");
+    if (!fields[FORMAT])
+        return false;
+    *ret_error = (struct client_error){ .count = strtoll(fields[COUNT], NULL, 10),
+                                        .first_s = strtoll(fields[FIRST], NULL, 10),
+                                        .last_s = strtoll(fields[LAST], NULL, 10),
+                                        .at_login = fields[AT_LOGIN][0] == '1' };
+    (void)text_copy(ret_error->sqlstate, sizeof ret_error->sqlstate, fields[SQLSTATE]);
+    (void)text_copy(ret_error->routine, sizeof ret_error->routine, fields[ROUTINE]);
+    for (size_t i = 0; i < sizeof ret_error->database - 1 && 2 * i + 1 < strlen(fields[DATABASE]); i++) {
+        const char digits[] = { fields[DATABASE][2 * i], fields[DATABASE][2 * i + 1], '\0' };
+        ret_error->database[i] = (char)strtol(digits, NULL, HEX);
+    }
+    database_name_make_plain(ret_error->database);
+    /* For a missing directory, PostgreSQL's message says that the database does not exist. */
+    if (strchr(fields[FORMAT], ' ') && strcmp(ret_error->sqlstate, "3D000") != 0)
+        client_errors_expand(fields[FORMAT], (int)strtol(fields[OS_ERROR], NULL, 10), ret_error->text);
+    else
+        (void)text_copy(ret_error->text, sizeof ret_error->text, client_errors_explain(ret_error->sqlstate));
+    return ret_error->count > 0;
+}
+
+static void client_errors_add(struct client_errors *errors, const struct client_error *error)
+{
+    for (struct client_error *same = errors->list; same < errors->list + errors->count; same++) {
+        if (same->at_login != error->at_login || strcmp(same->sqlstate, error->sqlstate) != 0 ||
+            strcmp(same->database, error->database) != 0 || strcmp(same->routine, error->routine) != 0)
+            continue;
+        same->count += error->count;
+        same->first_s = error->first_s < same->first_s ? error->first_s : same->first_s;
+        same->last_s = error->last_s > same->last_s ? error->last_s : same->last_s;
+        return;
+    }
+    if (errors->count < CLIENT_ERRORS_MAX)
+        errors->list[errors->count++] = *error;
+}
+
+static int client_errors_compare(const void *left, const void *right)
+{
+    const struct client_error *a = left;
+    const struct client_error *b = right;
+
+    return a->count != b->count ? (a->count < b->count ? 1 : -1) : strcmp(a->database, b->database);
+}
+
+void client_errors_parse(const char *text, struct client_errors *ret_errors)
+{
+    ret_errors->count = 0;
+    while (*text) {
+        char line[2 * TEXT_SIZE];
+        struct client_error error;
+        const size_t length = strcspn(text, "\n");
+        (void)snprintf(line, sizeof line, "%.*s", (int)length, text);
+        if (client_errors_read_line(line, &error))
+            client_errors_add(ret_errors, &error);
+        text += length + (text[length] == '\n');
+    }
+    qsort(ret_errors->list, ret_errors->count, sizeof ret_errors->list[0], client_errors_compare);
+}

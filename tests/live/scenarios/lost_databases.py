@@ -1,0 +1,145 @@
+"""A node that lacks the files of a database is named and ranks last. Databases that are dropped or moved are not."""
+
+import glob
+import os
+import shutil
+import time
+
+import named_problems
+from checks import hold
+from helpers.mistakes import fails
+from session import Session
+from shell import stays, wait_for
+from trial import scenario
+from wal import is_well
+
+BARE = "it deletes the files of a database"
+LOST = "database_files_missing"
+WAIT_S = 60
+TWO_SURVEYS_S = 36
+
+
+def found(stage, **shape):
+    cluster = stage.new_cluster(fence_module="on", **shape)
+    cluster.found()
+    cluster.claim_tested = True
+    primary = cluster.wait_settled()
+    primary.sql("CREATE DATABASE shop", timeout_s=WAIT_S)
+    primary.sql("CREATE TABLE orders AS SELECT generate_series(1, 100) AS id", database="shop")
+    standbys = cluster.others(primary, *cluster.witnesses)
+    checkpoint(primary, *standbys)
+    return primary, *standbys
+
+
+def checkpoint(primary, *standbys):
+    end = primary.value("CHECKPOINT; SELECT pg_current_wal_flush_lsn()", timeout_s=WAIT_S)
+    for node in standbys:
+        wait_for("the replay", lambda node=node: node.value(f"SELECT pg_last_wal_replay_lsn() >= '{end}'") == "t", WAIT_S)
+        node.sql("CHECKPOINT", timeout_s=WAIT_S)
+
+
+def folder_of(node, database="shop"):
+    return os.path.join(node.data, "base", node.value(f"SELECT oid FROM pg_database WHERE datname = '{database}'"))
+
+
+def delete_files(node, pattern="*"):
+    for path in glob.glob(os.path.join(folder_of(node), pattern)):
+        os.remove(path)
+
+
+def check_rows(node):
+    hold(f"{node.name} has the rows", node.value("SELECT count(*) FROM orders", database="shop") == "100")
+
+
+@scenario(durability=(), bare=BARE)
+def database_lost(stage, note):
+    """status names a primary that has lost a database's files, and its commands repair it: a switchover, then a rebuild"""
+    primary, standby = found(stage)
+    witness, = primary.cluster.witnesses
+    delete_files(primary)
+    fails(primary, "not a valid data directory", database="shop")
+    note(named_problems.wait(witness, LOST, primary, WAIT_S, quotes=["shop"])["text"])
+    named_problems.wait(witness, "client_errors", primary, quotes=["1 login to database shop"])
+    hold("status exits with 25", witness.rmctl("status", check=False).returncode == 25)
+    hold("no rebuild is offered yet", "node reinit" not in witness.status_text())
+    hold("nothing has moved by itself", primary.cluster.primary() is primary)
+    named_problems.follow(witness, "database_on_standby", primary)
+    check_rows(standby)
+    named_problems.wait(witness, "database_on_primary", primary, command=True)
+    hold("the outlook warns", f"but {primary.name} lacks the files" in witness.status_text())
+    named_problems.follow(witness, "database_on_primary", primary)
+    primary.cluster.wait_settled()
+    check_rows(primary)
+    is_well(witness)
+
+
+@scenario(durability=(), root=True, bare=BARE)
+def database_lost_ranks_last(stage, _note):
+    """a failover prefers the standby that has all databases, but elects one that lacks some if no other is left"""
+    primary, damaged, sound = found(stage, data=3, witnesses=2)
+    cluster, witness = primary.cluster, primary.cluster.witnesses[0]
+
+    def next_primary():
+        return next((row["node_id"] for row in witness.status()["candidates"] if row["rank"] == 1), None)
+
+    wait_for("the usual order", lambda: next_primary() == damaged.number, WAIT_S)
+    shutil.rmtree(folder_of(damaged))
+    fails(damaged, "does not exist", database="shop")
+    named_problems.wait(witness, LOST, damaged, WAIT_S, quotes=["shop"])
+    named_problems.wait(witness, "client_errors", damaged, quotes=["directory of the database is missing"])
+    hold("it ranks last", next_primary() == sound.number)
+    primary.host.freeze()
+    hold("the sound standby is elected", cluster.wait_primary(primary, WAIT_S) is sound)
+    check_rows(sound)
+
+    delete_files(sound, "[0-9]*")
+    named_problems.wait(witness, LOST, sound, WAIT_S, quotes=["shop"])
+    offered = named_problems.names(witness) & {"database_on_standby", "database_on_primary"}
+    hold(f"no command is offered while no node has the files: {offered}", not offered)
+    wait_for("a synchronous standby", lambda: [[damaged.name]] == sound.sql(
+        "SELECT application_name FROM pg_stat_replication WHERE sync_state <> 'async'"), WAIT_S)
+    sound.host.freeze()
+    wait_for("the last standby to be promoted", lambda: damaged.in_recovery() is False, WAIT_S)
+
+
+@scenario(durability=(), bare=BARE)
+def databases_come_and_go(stage, note):
+    """databases that are created, dropped, moved, rewritten or invalid are not called lost, nor on a delayed or paused standby"""
+    primary, standby, delayed = found(stage, data=3, witnesses=0)
+    with Session(primary, "postgres", WAIT_S) as session:
+        session.sql("SET allow_in_place_tablespaces = on")
+        session.sql("CREATE TABLESPACE other LOCATION ''")
+        session.sql("CREATE DATABASE invalid")
+        session.sql("CREATE DATABASE late")
+        session.sql("UPDATE pg_database SET datconnlimit = -2 WHERE datname = 'invalid'")
+        checkpoint(primary, standby, delayed)
+        for node in (primary, standby, delayed):
+            shutil.rmtree(folder_of(node, "invalid"))
+        primary.rmctl("member", "set", delayed.name, "recovery_min_apply_delay", "1h")
+        wait_for("the delay", lambda: delayed.value("SHOW recovery_min_apply_delay") != "0", WAIT_S)
+        session.sql("DROP DATABASE late")
+
+        def nothing_is_lost():
+            shown = named_problems.names(primary) & {LOST, "client_errors"}
+            hold(f"status shows no loss: {primary.status_text() if shown else ''}", not shown)
+            return True
+
+        rounds, end = 0, time.monotonic() + TWO_SURVEYS_S
+        while time.monotonic() < end:
+            rounds += 1
+            standby.sql("SELECT pg_wal_replay_pause()" if rounds % 3 == 1 else "SELECT pg_wal_replay_resume()")
+            for statement in ("CREATE DATABASE brief", "ALTER DATABASE shop SET TABLESPACE other", "DROP DATABASE brief",
+                              "ALTER DATABASE shop SET TABLESPACE pg_default"):
+                session.sql(statement)
+                nothing_is_lost()
+            primary.sql("VACUUM FULL pg_class", database="shop")
+        standby.sql("SELECT pg_wal_replay_resume()")
+        session.sql("ALTER DATABASE shop SET TABLESPACE other")
+        stays("no loss", nothing_is_lost, 3, 0.5)
+        note(f"{rounds} rounds")
+
+    checkpoint(primary, standby)
+    moved, = glob.glob(f"{standby.data}/pg_tblspc/*/PG_*/*/PG_VERSION")
+    os.remove(moved)
+    named_problems.wait(primary, LOST, standby, WAIT_S, quotes=["database shop,"])
+    hold("only that node is named", [row["node_id"] for row in named_problems.rows(primary) if row["name"] == LOST] == [standby.number])
