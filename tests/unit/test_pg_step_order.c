@@ -126,6 +126,7 @@ static const struct {
                       "waiting for the target to replay the rest\n" },
     { ACT_RECEIVE, "finding the end of the WAL on disk\n"
                    "choosing where to begin\n"
+                   "releasing the rows that its slot holds\n"
                    "receiving WAL\n" },
 };
 
