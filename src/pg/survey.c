@@ -173,7 +173,7 @@ static void survey_ended(void *ctx, const struct pg_result *result)
     struct survey *survey = &pg->survey;
     bool complete = result->code == 0;
     int64_t now_us = clock_boot_us();
-    int64_t rest_us = (now_us - pg->asides[ASIDE_SURVEY].begun_us) * REST_FACTOR;
+    int64_t rest_us = (now_us - pg->asides[ASIDE_SURVEY].begun_us - survey->paused_us) * REST_FACTOR;
 
     survey->traits.round = survey->found.round;
     survey->traits.put_off = false;
@@ -313,11 +313,28 @@ static int survey_ask(struct action *action, struct err *err)
     const struct survey *survey = &((struct pg *)action->ctx)->survey;
 
     (void)err;
-    if (survey->question >= ARRAY_LEN(questions))
+    if (survey->question >= survey->last_question)
         return 0;
     const struct question *question = &questions[survey->question];
     bool old = question->old_sql && conn_version(action->conn) < DATABASE_COLLATION_VERSION;
     return action_query_within(action, old ? question->old_sql : question->sql, QUERY_US, survey_answered);
+}
+
+/* The first questions only set the session up. */
+static int survey_set_up(struct action *action, struct err *err)
+{
+    struct survey *survey = &((struct pg *)action->ctx)->survey;
+
+    survey->last_question = 0;
+    while (questions[survey->last_question].use == USE_NONE)
+        survey->last_question++;
+    return survey_ask(action, err);
+}
+
+static int survey_ask_all(struct action *action, struct err *err)
+{
+    ((struct pg *)action->ctx)->survey.last_question = ARRAY_LEN(questions);
+    return survey_ask(action, err);
 }
 
 /* The check of the configuration rests after a refusal, until its right has come. */
@@ -352,9 +369,10 @@ static int survey_ask_for_rights(struct action *action, struct err *err)
 static const struct step survey_steps[] = {
     { "reading files", action_read_ahead, ALWAYS },
     { "connecting", action_connect_once, ALWAYS },
-    { "looking for the files of the databases", survey_check_databases, ALWAYS },
     { "asking for the rights", survey_ask_for_rights, ALWAYS },
-    { "asking", survey_ask, ALWAYS },
+    { "setting the session up", survey_set_up, ALWAYS },
+    { "looking for the files of the databases", survey_check_databases, ALWAYS },
+    { "asking", survey_ask_all, ALWAYS },
     { "looking for unlogged tables", survey_find_unlogged, survey_is_of_primary },
 };
 static const struct procedure survey_procedure = { survey_steps, ARRAY_LEN(survey_steps), 0, NULL };
@@ -429,6 +447,7 @@ const struct traits *pg_survey(struct pg *pg, uint64_t round, bool changed)
              (survey_is_due(pg, now_us) || survey->traits.round != round || survey_is_overtaken(pg))) {
         survey->loaded_us = pg->probe.answer.loaded_us;
         survey->found = (struct traits){ .round = round };
+        survey->paused_us = 0;
         (void)pg_begin_aside(pg, ASIDE_SURVEY, &survey_procedure, SURVEY_US, survey_ended);
     }
     archive_check_turn(pg, round);

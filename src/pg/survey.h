@@ -18,7 +18,9 @@ struct survey {
     /* Of the survey that is under way. */
     struct traits found;
     unsigned question;
-    void *database_look; /* a background job of survey_databases.c */
+    unsigned last_question; /* the present step ends before this one */
+    int64_t paused_us;      /* the part of its duration in which it has only waited */
+    void *database_look;    /* a background job of survey_databases.c */
 };
 
 #endif

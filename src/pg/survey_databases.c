@@ -148,8 +148,10 @@ static int databases_await_look(struct action *action, struct err *err)
         survey->traits.lost_databases[0] = '\0';
         return 0;
     }
-    if (look->looks == 1)
+    if (look->looks == 1) {
+        survey->paused_us = AGAIN_MS * INT64_C(1000);
         return action_later(action, AGAIN_MS, databases_begin_look);
+    }
     return action_query_within(action, DATABASES_SQL, QUERY_US, databases_confirm);
 }
 

@@ -12,6 +12,7 @@
 #include "pg/files/host_settings.h"
 #include "pg/files/settings_text.h"
 #include "pg/files/wal.h"
+#include "pg/status/client_errors.h"
 #include "pg/status/log_formats.h"
 #include "pg/status/wal_end.h"
 
@@ -38,6 +39,7 @@ static const struct {
     { FORM_OUTPUT, "Latest checkpoint location:  0/3000060\nLatest checkpoint's REDO location:    0/3000028\n"
                    "Latest checkpoint's TimeLineID:       2\nMinimum recovery ending location:     0/4000000\n"
                    "Min recovery ending loc's timeline:   3\n" },
+    { FORM_OUTPUT, "3\t10\t20\t0\t2\t58P01\t617070\tmdopenfork\tcould not open file \"%s\": %m\n" },
     { FORM_OUTPUT, "pg_waldump: error: error in WAL record at 0/3000110: invalid record length at 0/3000148\n" },
     { FORM_OUTPUT, "connection failed: FATAL:  28000: role \"a\" is not permitted to log in\n"
                    "LOCATION:  InitializeSessionUserId, x\n" },
@@ -142,6 +144,7 @@ static void read_others(enum form form, const char *text, const uint8_t *bytes, 
 {
     static struct history history;
     static struct postmaster_file postmaster;
+    static struct client_errors errors;
     AUTO(buf) lines = { .max = RESULT_MAX };
     char reason[TEXT_SIZE];
     struct control control;
@@ -161,6 +164,7 @@ static void read_others(enum form form, const char *text, const uint8_t *bytes, 
         log_formats_from_json(text, &lines);
     } else if (form == FORM_OUTPUT) {
         (void)wal_end_parse(text, &lsn);
+        client_errors_parse(text, &errors);
         refusal_text(text, "role", "database", reason, sizeof reason);
     }
 }
