@@ -26,7 +26,7 @@ CREATE ROLE absent NOLOGIN
 IN_WORKER = ("SELECT set_config(name, 'on', true) FROM pg_settings"
              " WHERE name IN ('force_parallel_mode', 'debug_parallel_query'); ")
 
-# Each statement, and words of its error.
+# Each statement, and words of its error, unless they differ between the versions.
 OF_USER = {
     "SELEC": "syntax error",
     "TABLE nothing": "does not exist",
@@ -36,7 +36,7 @@ OF_USER = {
     "SELECT 1 / 0": "division by zero",
     "SELECT 'x'::int": "invalid input",
     "SET LOCAL statement_timeout = 20; SELECT pg_sleep(5)": "canceling",
-    "SELECT repeat('x', 2000000000)": "too large",
+    "SELECT repeat('x', 2000000000)": "",
     "SELECT pg_describe_object(1, 1, 1)": "class",
     "SELECT * FROM pg_get_multixact_members('4000000')": "MultiXactId",
     "SELECT pg_read_file('PG_VERSION')": "permission denied",

@@ -11,7 +11,7 @@ from helpers import mistakes, releases
 from helpers.clones import restart_with
 from helpers.mistakes import HIDDEN, IN_WORKER, NO_FILE, fails
 from releases import FORMAT_7, TODAY
-from shell import run, wait_for
+from shell import wait_for
 from trial import scenario, variant
 from wal import is_well
 
@@ -71,19 +71,20 @@ def lose_table(primary, standby):
 
 def lose_library(primary):
     """As after the removal of an extension's package."""
-    libraries = run([os.path.join(primary.cluster.pg, "pg_config"), "--pkglibdir"]).stdout.strip()
+    libraries = primary.value("SELECT setting FROM pg_config WHERE name = 'PKGLIBDIR'")
     library = shutil.copy(f"{libraries}/fuzzystrmatch.so", f"{primary.cluster.bin}/{SECRET}.so")
     primary.sql(f"CREATE FUNCTION sound(text) RETURNS text LANGUAGE c PARALLEL SAFE AS '{library}', 'soundex'", database="app")
     os.remove(library)
 
 
 def zero_index(primary):
-    """A page of zeroes has no checksum to fail. A copied database has no page in the server's cache."""
+    """A page of zeroes has no checksum to fail. A copied database has no page in the server's cache. Returns the path."""
     primary.sql("CREATE DATABASE origin")
     primary.sql("CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t SELECT generate_series(1, 10)", database="origin")
     primary.sql("CREATE DATABASE shop TEMPLATE origin" + " STRATEGY file_copy" * (server_major() >= 15), timeout_s=SHOWN_S)
     with open(file_of(primary, "t_pkey", "shop"), "r+b") as file:
         os.pwrite(file.fileno(), bytes(8192), 8192)
+        return file.name
 
 
 def block_temporary_files(primary):
@@ -95,7 +96,7 @@ def block_temporary_files(primary):
 
 @scenario(durability=(), root=True, bare=BARE)
 def client_errors(stage, note):
-    """five faults that no rule knows are shown with node, database, count and time, and change no exit status or check"""
+    """seven faults that no rule knows are shown with node, database, count and time, and change no exit status or check"""
     primary, standby = found(stage)
     witness, = primary.cluster.witnesses
     is_well(witness)
@@ -120,7 +121,7 @@ def client_errors(stage, note):
     fails(primary, NO_FILE, call, **HIDDEN)
     wait_counted(primary, 3, database="app", routine="internal_load_library")
 
-    zero_index(primary)
+    index = zero_index(primary)
     lookup = "SET enable_seqscan = off; SET enable_bitmapscan = off; SELECT * FROM t WHERE id = 1"
     fails(primary, "zero page", lookup, database="shop")
     fails(primary, "zero page", IN_WORKER + lookup, database="shop")
@@ -134,6 +135,12 @@ def client_errors(stage, note):
     fails(primary, NO_FILE, database="origin", user="writer")
     fails(primary, NO_FILE, database="origin", user="writer")
     note(named_problems.wait(witness, "client_errors", primary, quotes=["2 logins to database origin"])["text"])
+
+    for name, words in (("pg_filenode.map", "relation mapping file"), ("PG_VERSION", "not a valid data directory")):
+        with open(os.path.join(os.path.dirname(index), name), "r+b") as file:
+            file.write(b"broken")
+        fails(primary, words, database="shop", user="writer")
+        named_problems.wait(witness, "client_errors", primary, quotes=["1 login to database shop", words])
 
     for node in (primary, standby):
         shown = [str(node.status()), get(node, "/metrics"), get(node, "/ui"), str(node.sql("SHOW raftmgr.client_errors"))]

@@ -142,6 +142,7 @@ def databases_come_and_go(stage, note):
     moved, = glob.glob(f"{standby.data}/pg_tblspc/*/PG_*/*/PG_VERSION")
     os.rename(moved, moved + ".away")
     named_problems.wait(primary, LOST, standby, WAIT_S, quotes=["database shop,"])
-    hold("only that node is named", [row["node_id"] for row in named_problems.rows(primary) if row["name"] == LOST] == [standby.number])
+    named = [row["node_id"] for row in named_problems.rows(primary) if row["name"] == LOST]
+    hold("only that node is named", named == [standby.number])
     os.rename(moved + ".away", moved)
     named_problems.wait_gone(primary, LOST, within_s=WAIT_S)
