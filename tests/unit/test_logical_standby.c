@@ -466,6 +466,31 @@ static void a_standby_reports_its_copies_and_a_primary_its_consumers(void)
     CU_ASSERT(!REPORTED(view.pg.state = PG_PRIMARY, copy->active = true, copy->kind = SLOT_PHYSICAL).active);
 }
 
+/* Returns whether status offers the switchover for this stranded slot only on a condition. */
+static bool asks_for_table_state(const char *name, bool listed)
+{
+    char node[NAME_SIZE] = { 0 };
+
+    begin(FATE_LOST);
+    copy->synced = false;
+    (void)text_copy(copy->name, NAME_SIZE, name);
+    (void)text_copy(cluster.slots.slots[0].name, NAME_SIZE, name);
+    cluster.slots.count = listed;
+    (void)text_copy(cluster.members[1].name, NAME_SIZE, memset(node, 'n', NAME_SIZE - 1));
+    CU_ASSERT_FATAL(has_problem(PROBLEM_SLOT_ON_STANDBY));
+    const struct problem *problem = problems_named(&standby.problems, PROBLEM_SLOT_ON_STANDBY);
+    CU_ASSERT(strstr(problem_advice(problem, node).command, node) && strstr(problem->text, "rmctl slot forget"));
+    return strstr(problem->text, "srsubstate f") != NULL;
+}
+
+static void a_table_that_was_begun_again_needs_no_switchover(void)
+{
+    const char *const longest = "pg_4294967295_sync_4294967295_18446744073709551615";
+
+    CU_ASSERT(asks_for_table_state(longest, false));
+    CU_ASSERT(!asks_for_table_state(longest, true) && !asks_for_table_state("sales", false));
+}
+
 static void delay(void)
 {
     cluster.members[1].replication.apply_delay_ms = view.pg.conf.apply_delay_ms = 3600000;
@@ -517,6 +542,7 @@ static void a_copy_that_stands_behind_its_slot_is_named(void)
 }
 
 static const struct unit_test tests[] = {
+    { "a table that was begun again needs no switchover", a_table_that_was_begun_again_needs_no_switchover },
     { "a delayed standby copies nothing", a_delayed_standby_copies_nothing },
     { "a copy that nothing advances is named", a_copy_that_nothing_advances_is_named },
     { "a copy that stands behind its slot is named", a_copy_that_stands_behind_its_slot_is_named },

@@ -13,12 +13,24 @@ static void logical_list_stranded(const struct cluster *cluster, const struct no
     const struct advice back = advice_anywhere("rmctl switchover %s", shell_word(self->name).text);
     struct slot_tally tally = slot_tally_begin(wal->slot_count, NAMED_SLOTS);
 
-    for (const struct slot_status *slot = wal->slots; slot < wal->slots + wal->slot_count; slot++)
-        if (logical_is_stranded(cluster, view, slot) && slot_tally_names(&tally))
+    for (const struct slot_status *slot = wal->slots; slot < wal->slots + wal->slot_count; slot++) {
+        if (!logical_is_stranded(cluster, view, slot) || !slot_tally_names(&tally))
+            continue;
+        /*
+         * A table's slot is not listed while its rows are copied. The subscription has then probably begun that table
+         * again, and a switchover would put a slot on the primary that nobody ever reads or drops.
+         */
+        if (slot_copies_table(slot->name) && !slot_list_find(&cluster->slots, slot->name))
+            problems_advise(problems, PROBLEM_SLOT_ON_STANDBY, back,
+                            "has the slot %s, unlike the primary. \"rmctl slot forget SLOT\" drops it. Only if a "
+                            "subscriber's table has srsubstate f, run",
+                            slot->name);
+        else
             problems_advise(problems, PROBLEM_SLOT_ON_STANDBY, back,
                             "has the logical slot %s, which the primary lacks. \"rmctl slot forget %s\" drops it. To "
                             "bring it back, run",
                             slot->name, shell_word(strlen(slot->name) < NAME_SIZE / 2 ? slot->name : "SLOT").text);
+    }
     if (tally.further > 0)
         problems_advise(problems, PROBLEM_SLOT_ON_STANDBY, back,
                         "has %" PRIu32 " more logical slots that the primary lacks. To bring them back, run",
