@@ -253,6 +253,14 @@ static void follow_since(uint64_t demoted_at)
     view.primary = NULL;
 }
 
+static bool others_are_released(void)
+{
+    struct slot_plan plan = { 0 };
+
+    logical_plan_start(&cluster, &view, &plan);
+    return plan.count == 0 && plan.others == SLOT_MARK_OWN;
+}
+
 static void only_a_direct_standby_marks_copies(void)
 {
     MARKED(KEEP, PRESENT, view.node_id = A);
@@ -261,6 +269,9 @@ static void only_a_direct_standby_marks_copies(void)
     MARKED(MARK_COPY, PRESENT, cascade(0));
     MARKED(MARK_COPY, PRESENT, cascade(A));
     MARKED(MARK_OWN, PRESENT, cascade(C), hear_upstream());
+    /* The copy of a dropped slot would keep it on the primary only for a moment. */
+    CU_ASSERT((WITH(DROPPED, cascade(C), hear_upstream()), logical_has_dropped_copy(&cluster, &view)));
+    CU_ASSERT(others_are_released());
     MARKED(MARK_COPY, PRESENT, cascade(C), cluster.policy.durability = DURABILITY_ASYNC);
     MARKED(MARK_COPY, PRESENT, agreed_do_fence(&cluster), cascade(C));
     MARKED(MARK_COPY, PRESENT, primary.wal.slot_count = primary.wal.listed = false);

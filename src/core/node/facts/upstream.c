@@ -46,8 +46,8 @@ static bool upstream_has_to_confirm(const struct node_turn *turn)
     return near_ones || newest->k < policy->synchronous_count;
 }
 
-/* NULL: the primary. */
-const struct member *upstream_find_standby(const struct node_turn *turn)
+/* has_errand: the node would leave its wanted upstream for a moment. NULL: the primary. */
+static const struct member *upstream_choose(const struct node_turn *turn, bool has_errand)
 {
     const struct cluster *cluster = turn->cluster;
     const struct replication *replication = &turn->self->replication;
@@ -60,12 +60,23 @@ const struct member *upstream_find_standby(const struct node_turn *turn)
     if (source)
         return source;
     /* A primary counts the confirmations of its own connections only. A delayed standby cannot change its upstream
-     * before it has replayed all that it has. PostgreSQL removes the copy of a slot only on a direct standby. */
+     * before it has replayed all that it has. */
     if (cluster_requires(cluster, turn->self) || upstream_has_to_confirm(turn) || replication->apply_delay_ms != 0 ||
-        turn->now_us < turn->view->direct_until_us || logical_has_dropped_copy(cluster, turn->view))
+        turn->now_us < turn->view->direct_until_us || has_errand)
         return NULL;
     const struct member *wanted = cluster_member(cluster, replication->upstream);
     return wanted && wanted != turn->self && upstream_may_feed(turn, wanted) ? wanted : NULL;
+}
+
+/* PostgreSQL removes the copy of a dropped slot only on a direct standby. */
+const struct member *upstream_find_standby(const struct node_turn *turn)
+{
+    return upstream_choose(turn, logical_has_dropped_copy(turn->cluster, turn->view));
+}
+
+bool upstream_stays_primary(const struct node_turn *turn)
+{
+    return upstream_choose(turn, false) == NULL;
 }
 
 /* A copy holds what its source has replayed. If that is far behind, the primary may have removed the WAL that follows.

@@ -41,7 +41,7 @@ static bool logical_stays_direct(const struct cluster *cluster, const struct nod
         .cluster = cluster, .view = view, .self = cluster_member(cluster, view->node_id), .now_us = view->pg.at_us
     };
 
-    return logical_can_copy(cluster, view) && !upstream_find_standby(&turn);
+    return logical_can_copy(cluster, view) && upstream_stays_primary(&turn);
 }
 
 /*
