@@ -9,7 +9,7 @@ SEEDS ?= kept $(SEED)-$(shell expr $(SEED) + 19) matrix:wal-*/flipped matrix:his
 soak: all helpers ## a seeded search on real servers (root): SEEDS=1-300, matrix, or a file of draws; ARGS=--help lists the rest
 	@exec tests/soak/run --jobs $(CLUSTERS) $(ARGS) $(SEEDS)
 
-soak-pairs: all helpers ## each pair of features and operations on real servers (root): MAJOR=18; ONLY=slots takes the pairs with slots
+soak-pairs: all helpers previous-release ## each pair of features, states and operations on real servers (root): MAJOR=18; ONLY=slots takes the pairs with slots
 	@exec tests/soak/run --jobs $(CLUSTERS) $(MAJOR:%=--pg %) $(ARGS) pairs$(ONLY:%=:%)
 
 soak-controls: all helpers ## each judge of `make soak` notices damage that is done on purpose

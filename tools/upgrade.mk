@@ -1,9 +1,11 @@
 # The upgrade from earlier releases. They are built from the git history, each in a directory of its own.
 
-.PHONY: releases test-upgrade test-upgrade-hosts test-patch-day test-patch-day-hosts
+.PHONY: releases previous-release test-upgrade test-upgrade-hosts test-patch-day test-patch-day-hosts
 
 # The commits of the formats 0 to 7.
 RELEASES := 02c6a0d 33cd4d1 aa441fe e1b0a56 a03d0e2 31aa709 afce6ae 77d6acd
+# The newest release, whether or not it has a format of its own. The search over pairs lets it found clusters.
+PREVIOUS_RELEASE := 3f715944
 RELEASES_DIR := $(BUILD)/releases
 UPGRADE_TRIALS := upgrade-0-host-by-host upgrade-0-reboot upgrade-0-two-nodes upgrade-0-without-pause upgrade-1-rolling \
 	upgrade-0-in-rewind upgrade-0-in-clone upgrade-1-in-rewind upgrade-1-in-clone upgrade-1-slow-way-back \
@@ -34,7 +36,7 @@ $(RELEASES_DIR)/%/built: $(RELEASES_DIR)/%/build/recorder.o
 
 # From format 3 on, the steps come from `make recorders`, so these releases need only the programs.
 # Debugging information would lengthen their build by a quarter.
-$(patsubst %,$(RELEASES_DIR)/%/built,e1b0a56 a03d0e2 31aa709 afce6ae 77d6acd): $(RELEASES_DIR)/%/built: $(RELEASES_DIR)/%/Makefile
+$(patsubst %,$(RELEASES_DIR)/%/built,e1b0a56 a03d0e2 31aa709 afce6ae 77d6acd $(PREVIOUS_RELEASE)): $(RELEASES_DIR)/%/built: $(RELEASES_DIR)/%/Makefile
 	+$(MAKE) -C $(@D) BUILD=build WERROR= OPT="$(filter-out -g,$(OPT))" all
 	@touch $@
 
@@ -53,6 +55,9 @@ recorders: $(BUILD)/test/upgrade/recorder.o sim-bin
 		$(addprefix $(BUILD)/test/unit-recorded/,main.o libraftmgr.a) -lcunit $(LIBS_ALL)
 
 releases: $(patsubst %,$(RELEASES_DIR)/%/built,$(RELEASES))
+
+previous-release: $(RELEASES_DIR)/$(PREVIOUS_RELEASE)/built
+	@ln -sfn $(PREVIOUS_RELEASE) $(RELEASES_DIR)/previous
 
 test-upgrade: deps ## build the earlier releases, compare their rules with today's, and upgrade real clusters of them
 	+@$(MAKE) $(PARALLEL) all helpers releases unit-bin T=format_steps

@@ -24,13 +24,13 @@ SEEDS_EACH, SOAK_EACH = 500, 4  # each search takes only minutes, so that a budg
 PROFILES = ("archives", "full-disks", "changes", "upgrades", "untrusted", "untrusted-any", "takeovers", "volumes",
             "lasting", "lasting-untrusted", "source", "source-wide", "rewrites", "damage")
 SOAK_KINDS = ("all", "logical", "lasting", "changes", "disturbances", "plain", "pairs")
-# Seeds of the search over pairs. They have each durability, and each operation but the major upgrade.
-GATE_PAIRS = "1020 260 3766"
+# Seeds of the search over pairs. They have each durability, each operation but the major upgrade, and most untidy states.
+GATE_PAIRS = "1612 1845 2839"
 LIVE_S = 3600
 # These scenarios run alone. The first blocks other programs that search /proc, and the others measure times.
 ALONE = ("stranger-hangs-in-exec", "pooled-switchovers", "ten-clusters")
 BUILT = ("make deps-all", "make pg13 pg15 pg17 pg18", f"{MAKE} all helpers")
-SOAK_BUILT = (*BUILT, f"make pg19 && {MAKE} helpers")
+SOAK_BUILT = (*BUILT, f"make pg19 && {MAKE} helpers", f"{MAKE} previous-release")
 SOAK = "tests/soak/run --jobs ${CLUSTERS:-2}"
 # The commit of each format's release.
 RELEASES = re.search(r"^RELEASES := (.*)", (TOP / "tools/upgrade.mk").read_text("utf-8"), re.M)[1].split()

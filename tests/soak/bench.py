@@ -23,7 +23,7 @@ from play import Play
 from shell import Failure, build_directory, run, write_file
 
 ROOM_BYTES = 16 << 30   # with less free room, a failed case keeps its logs only
-CASE_S = 1800
+CASE_S = 2700
 HELPERS = ("writer", "disk.so")     # of the tests: always those of this tree
 
 
@@ -41,7 +41,8 @@ def too_late(*_):
 class Bench:
     """It has a copy of the programs, so that a build beside it changes no run."""
 
-    def __init__(self, build, debug=False, keep=False):
+    def __init__(self, build, previous, debug=False, keep=False):
+        """previous: the build of the previous release, which may be missing."""
         self.debug = debug
         self.keep = keep
         self.directory = tempfile.mkdtemp(prefix="raftmgr-bench-")
@@ -51,6 +52,9 @@ class Bench:
             for path in sorted(glob.glob(os.path.join(build_directory() if pattern in HELPERS else build, "bin", pattern))):
                 with open(shutil.copy2(path, os.path.join(self.directory, "bin")), "rb") as file:
                     digest.update(file.read())
+        self.has_previous = os.path.exists(os.path.join(previous, "bin", "raftmgrd"))
+        if self.has_previous:
+            os.symlink(os.path.abspath(os.path.join(previous, "bin")), os.path.join(self.directory, "previous"))
         self.programs = digest.hexdigest()[:8]
         self.running = {}   # (process, what takes its result) by its pipe
 
@@ -74,6 +78,8 @@ class Bench:
             judge, player = week.Week.verdicts, week.Week
         try:
             write_file(os.path.join(place.directory, "case"), draws.text(case))
+            if case["previous_release"] == "yes" and not self.has_previous:
+                raise Failure("the programs of the previous release are missing: run 'make previous-release'")
             cluster = DrawnCluster(place, self.directory, case, self.directory, self.debug)
             cluster.found()
             pressure.worst_ms = 0   # starvation during the founding explains no later failure

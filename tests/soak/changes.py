@@ -62,6 +62,7 @@ class Change(ABC):
         self.marks = 0
         self.answers = []   # of all its commands
         self.base = set()   # CONTENTS before the change
+        self.without = ["--without", cluster.down.name] if cluster.down else []
         self.node = self.primary = cluster.primary()
         if self.case["change.on"] == "standby":
             self.node = next(node for node in cluster.data_nodes if node is not self.primary)
@@ -278,7 +279,8 @@ class Restore(FromBackup):
             self.cancel()
 
     def copy(self, target, *options):
-        answer = self.rmctl("restore", "--to", target.word, "--on", self.node.name, *self.archive.options(), *options)
+        answer = self.rmctl("restore", "--to", target.word, "--on", self.node.name, *self.archive.options(), *options,
+                            *self.without)
         if answer.status:
             self.may_fail(answer)
         else:
@@ -335,7 +337,8 @@ class Upgrade(Change):
         self.write_marks(2)
         old_timeline = self.timeline()
         answer = self.rmctl("upgrade", "--to", str(new), "--bindir", bindir_of_major(new), "--update-extensions",
-                            *self.acceptance(), *PATIENT * (self.case["week"] == "yes"), meanwhile=self.keep_backlog)
+                            *self.acceptance(), *self.without, *PATIENT * (self.case["week"] == "yes"),
+                            meanwhile=self.keep_backlog)
         self.play.calm = False
         committed = self.is_committed(answer)
         self.outcome("committed" if committed else "refused")

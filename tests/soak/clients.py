@@ -30,6 +30,7 @@ class Clients:
     def __init__(self, cluster, serial=0):
         case = cluster.case
         self.cluster = cluster
+        self.names = {f"{node.host.address}:{node.pg_port}": node.name for node in cluster.data_nodes}
         self.idle = case["load"] == "none"
         timing = {"pause_ms": min(PAUSE_MS[case["load"]] * (5 if serial else 1), PAUSE_MS["light"]), "limit_ms": LIMIT_MS}
         self.main = Writer(cluster, serial, cluster.data_nodes, **timing)
@@ -137,8 +138,7 @@ class Clients:
 
     def acks(self):
         """All acknowledged rows. `host` is the node, also for a row that came through the pooler."""
-        names = {f"{node.host.address}:{node.pg_port}": node.name for node in self.cluster.data_nodes}
-        return [row._replace(host=names[row.server]) if row.host == "pooler" else row
+        return [row._replace(host=self.names[row.server]) if row.host == "pooler" else row
                 for writer in self.writers for row in acknowledged(writer.rows())] + self.prepared
 
     def stop(self):

@@ -11,10 +11,11 @@ class Command:
     """It runs in the background, because the next event may be due in its midst.
 
     effect: a function that says whether the command has done its work. It is None if the command may refuse.
-    typed: its input.
+    typed: its input. success: the exit status with which it has done its work.
     """
 
-    def __init__(self, node, words, effect, typed=None):
+    def __init__(self, node, words, effect, typed=None, success=0):
+        self.success = success
         self.name = f"rmctl {' '.join(words[:2] if words[0] != 'switchover' else words[:1])}"
         self.effect = effect
         self.log = node.host.path(f"operator-{now_us()}.log")
@@ -27,13 +28,13 @@ class Command:
 
     def outcome(self):
         status = self.process.poll()
-        return f"{self.name} " + {None: "hung", 0: "succeeded", -signal.SIGKILL: "lost its host"}.get(status, "failed")
+        return f"{self.name} " + {None: "hung", self.success: "succeeded", -signal.SIGKILL: "lost its host"}.get(status, "failed")
 
     def check(self):
         """Raises Failure if it has crashed or still runs, or if it had to succeed and has not. The cluster is whole again."""
         status = self.process.poll()
-        if status is None or (status != 0 if self.effect else status < 0 and status != -signal.SIGKILL):
+        if status is None or (status != self.success if self.effect else status < 0 and status != -signal.SIGKILL):
             said = " ".join(self.output().split())[-500:]
             raise Failure(f"{self.name} has {'not ended' if status is None else f'ended with {status}'}: {said}")
         if self.effect:
-            wait_for(f"the effect of {self.name}, which has ended with 0", self.effect, EFFECT_S)
+            wait_for(f"the effect of {self.name}, which has ended with {status}", self.effect, EFFECT_S)

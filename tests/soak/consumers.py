@@ -7,6 +7,8 @@ The draw `consumers` says how those of the logical slots behave:
     idle        the same, but their publication has no table
     away        they leave when the first copies are made, and return at the end. Nobody reads a later slot until then
     one-leaves  the first one does not return after its first interruption, until the end
+
+With `one_host`, one more consumer has a plain slot, and connects only to the node on which that slot was created.
 """
 
 import contextlib
@@ -24,9 +26,10 @@ from shell import Failure, wait_for
 TURN_S = 0.05
 CONFIRM_S = 1
 ASK_S = 30
-SPARE = 20      # slots and WAL senders, for the members and for backups
+SPARE = 30      # slots and WAL senders, for the members, backups, a subscription and leftovers
 FAILOVER, PLAIN, PHYSICAL = "tenant", "feed", "tool"    # each kind of slot, which is also the beginning of its name
-NAME = rf"\b(?:{FAILOVER}|{PLAIN}|{PHYSICAL})_\d+\b"
+SUBSCRIBED = r"\b(?:sales|pg_\d+_sync_\d+_\d+)\b"     # the slots of new_tables.py
+NAME = rf"\b(?:{FAILOVER}|{PLAIN}|{PHYSICAL})_\d+\b|{SUBSCRIBED}"
 
 
 class Slot(NamedTuple):
@@ -35,6 +38,7 @@ class Slot(NamedTuple):
     logical: bool
     usable: bool    # it is neither temporary nor invalidated
     active: bool
+    failover: bool
     restart: int
     confirmed: int
 
@@ -43,11 +47,17 @@ def slots_on(node):
     return {name: Slot(*(flag == "t" for flag in flags), int(restart or 0), int(confirmed or 0))
             for name, *flags, restart, confirmed in node.sql(
                 "SELECT slot_name, slot_type = 'logical', NOT temporary AND wal_status IS DISTINCT FROM 'lost', active,"
-                " restart_lsn - '0/0', confirmed_flush_lsn - '0/0' FROM pg_replication_slots", timeout_s=ASK_S)}
+                " to_jsonb(slot) @> '{\"failover\": true}', restart_lsn - '0/0', confirmed_flush_lsn - '0/0'"
+                " FROM pg_replication_slots slot", timeout_s=ASK_S)}
 
 
 def usable_on(node):
     return {name for name, slot in slots_on(node).items() if slot.usable}
+
+
+def left_on(standby):
+    """The plain slots that have stayed on a former primary."""
+    return {name for name, slot in slots_on(standby).items() if name.startswith(PLAIN) and not slot.failover}
 
 
 def counts(case):
@@ -71,6 +81,7 @@ class Consumer:
         self.publication = publication
         self.present = True     # it is connected, or tries to be
         self.leaves = False     # at the next interruption
+        self.only_on = None     # the one node that it knows
         self.ids = set()
         self.session = None
         self.unread = b""
@@ -118,12 +129,14 @@ class Consumer:
 
 
 class Consumers:
-    """They use the Unix socket of whichever node is the primary. Only the operator creates a slot."""
+    """They use the Unix socket of whichever node is the primary, unless they know only one. Only the operator creates a slot."""
 
     def __init__(self, cluster):
         self.cluster = cluster
         self.manner = cluster.case["consumers"]
         self.all = {}
+        self.lasting = set()    # those that know one host, or once did. They do not come and go
+        self.retired = {}       # those whose slots were dropped for good
         self.numbers = {kind: itertools.count(1) for kind in counts(cluster.case)}
         self.lock = threading.Lock()
         self.selector = selectors.DefaultSelector()
@@ -132,6 +145,8 @@ class Consumers:
         if cluster.case["pg.wal_level"] == "logical":
             primary.sql("CREATE PUBLICATION tenants FOR TABLE live_rows; CREATE PUBLICATION quiet", database="app")
         self.create(primary, [self.add(kind) for kind, count in counts(cluster.case).items() for _ in range(count)])
+        if cluster.case["one_host"] == "yes":
+            self.add_one_host(primary)
         for work in (self.reconnect, self.serve):
             threading.Thread(target=work, daemon=True).start()
 
@@ -146,6 +161,34 @@ class Consumers:
             self.all[name] = Consumer(name, kind, "quiet" if self.manner == "idle" else "tenants")
             self.all[name].present = present
         return name
+
+    def add_one_host(self, primary):
+        name = self.add(PLAIN)
+        self.all[name].only_on = primary
+        self.lasting.add(name)
+        self.create(primary, [name])
+
+    def strays(self, primary):
+        """The consumers that know only a former primary."""
+        return [each for each in self.all.values() if each.only_on not in (None, primary)]
+
+    def convert(self, primary, consumer):
+        """The operator learns from the loss: the consumer gets a failover slot, and all hosts. A new one repeats the mistake."""
+        with self.lock:
+            self.disconnect(consumer)
+            consumer.kind, consumer.only_on = FAILOVER, None
+        self.create(primary, [consumer.name])
+        self.add_one_host(primary)
+
+    def outdated(self, primary):
+        """The slots that a former primary has brought back from before their conversion."""
+        return self.names(FAILOVER) & {name for name, slot in slots_on(primary).items() if not slot.failover}
+
+    def readmit(self, primary):
+        """A new primary may still have the slot of a retired consumer. Status asks for no drop there, so it is read again."""
+        for name in set(self.retired) & set(slots_on(primary)):
+            with self.lock:
+                self.all[name] = self.retired.pop(name)
 
     def drop(self, node, names):
         def dropped():
@@ -173,15 +216,17 @@ class Consumers:
     def turn_over(self, primary):
         """Of each kind with several slots, one is dropped and a new one is created, as tenants come and go."""
         for kind in self.numbers:
-            if len(names := sorted(self.names(kind))) > 1:
+            if len(names := sorted(name for name in self.names(kind) if name not in self.lasting)) > 1:
                 with self.lock:
-                    self.disconnect(self.all.pop(names[1]))
+                    self.disconnect(gone := self.all.pop(names[1]))
+                if kind != PHYSICAL:
+                    self.retired[gone.name] = gone
                 self.drop(primary, names[1:2])
                 self.create(primary, [self.add(kind, kind == PHYSICAL or self.manner != "away")])
 
     def take_leave(self):
         """Those who are drawn to stay away do so from now on."""
-        logical = [each for each in self.all.values() if each.kind != PHYSICAL]
+        logical = [each for each in self.all.values() if each.kind != PHYSICAL and not each.only_on]
         with self.lock:
             for each in {"away": logical, "one-leaves": logical[:1]}.get(self.manner, ()):
                 each.leaves = True
@@ -208,8 +253,10 @@ class Consumers:
         waiting = [each for each in list(self.all.values()) if each.present and not each.session]
         for node in self.cluster.data_nodes if waiting else ():
             with contextlib.suppress(Failure, OSError):
-                there = usable_on(node) if node.in_recovery() is False else ()
-                for each in (each for each in waiting if each.name in there):
+                is_primary = node.in_recovery() is False
+                own = [each for each in waiting if (each.only_on is node if each.only_on else is_primary)]
+                there = usable_on(node) if own else ()
+                for each in (each for each in own if each.name in there):
                     with self.lock:
                         if self.all.get(each.name) is each and each.present and not each.session:
                             each.connect(node)

@@ -12,6 +12,7 @@ import draws
 import judges
 import matrix
 import named_problems
+import new_tables
 import observers
 import parameters
 import week_judges
@@ -474,12 +475,57 @@ def week_harms_slots(play):
     has_noticed(play, "consumers", "tenant_002 miss commits", week_judges.delivered)
     replace_rmctl(play.cluster, '"$0.real" "$@" | sed s/tenant_/other_/g')
     go_on = suspend(play.cluster.node("n2").processes("slotsync"))
+    primary.sql("INSERT INTO live_rows VALUES (-2, 0, '')", database="app")     # the copies may have had all earlier WAL
     has_noticed(play, "copies", "on n2, the copies of tenant_001", week_judges.copies)
     go_on()
     before = week_judges.Before(play)
     consumers.drop(primary, ["tenant_003"])
     has_noticed(play, "slots", "had in good order", week_judges.losses, Work("failover", False), before)
     has_noticed(play, "slots", "status does not say so", week_judges.losses, Work("failover", False), before)
+
+
+@control("settings=feedback", player=Week)
+def week_holds_the_horizon(play):
+    """The case knows nothing of an old snapshot on the standby."""
+    primary = play.cluster.primary()
+    xmin = "SELECT xmin FROM pg_replication_slots WHERE slot_name = 'repmgr_slot_2'"
+    wait_for("the feedback", lambda: primary.value(xmin), WAIT_S)
+    week_judges.horizon(play)
+    with Session(play.cluster.node("n2")) as session:
+        held = session.value("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT pg_snapshot_xmin(pg_current_snapshot())")
+        wait_for("the feedback of that snapshot", lambda: primary.value(xmin) == held, WAIT_S)
+        has_noticed(play, "vacuum", "xmin of repmgr_slot_2 on n1 stands still", week_judges.horizon)
+
+
+@control("one_host=yes", "major=18", "1.what=switchover", player=Week)
+def week_keeps_a_leftover(play):
+    """The advice of status removes the slot from the former primary. After the next switchover, a script hides that advice."""
+    play.begin()
+    play.do(*play.agenda()[0])
+    replace_rmctl(play.cluster, '"$0.real" "$@" | sed s/pg_drop_replication_slot/nothing/g')
+    play.happen(play.steps[0])
+    play.make_whole()
+    play.renew_slots()
+    named_problems.wait(play.cluster, "slot_unused", within_s=2 * WAIT_S)
+    has_noticed(play, "kept", "feed_002 on n2, and status does not advise a drop", week_judges.left_behind)
+    has_noticed(play, "copies", "no advice of status helps", week_judges.copies)
+
+
+@control("new_table=catching-up", "major=18", player=Week)
+def week_stops_a_table(play):
+    """The first table is completed. The second one loses its slot, and nobody tells the operator."""
+    tables = play.tables
+    play.begin()
+    tables.add()
+    tables.release()
+    play.look_after_subscriber(set())
+    tables.add()
+    before = week_judges.Before(play)
+    before.warnings = ""
+    play.consumers.drop(play.cluster.primary(), [tables.slot])
+    tables.release()
+    has_noticed(play, "alarm", f"has lost {tables.slot}, and nothing had warned", week_judges.losses, Work("reboot"), before)
+    has_noticed(play, "subscriber", "rows of added_2 differ", new_tables.subscriber)
 
 
 @control(f"major={draws.NEWEST}")

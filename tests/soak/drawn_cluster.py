@@ -31,6 +31,7 @@ CREATE TABLE kept AS SELECT n AS id, md5(n::text) AS filler FROM generate_series
 # Several large clusters share the processors, and no judge of `week` measures an outage.
 PATIENT = {"failure_timeout": "4s", "lease_ttl": "8s"}
 DELAY = "1h"
+SHORT_DELAY_S = 60  # the shortest one for which raftmgrd receives the WAL
 
 
 class DrawnNode(Node):
@@ -77,12 +78,16 @@ class DrawnCluster(Cluster):
     node_type = DrawnNode
     delayed = cascaded = None   # the nodes that have these settings now
     region = None               # its standby cluster
+    down = None                 # the member that is off for a long time. It is not among `nodes` meanwhile
 
     def __init__(self, place, build, case, templates, debug=False):
         super().__init__(place, build, int(case["nodes"]) + (case["delayed"] == "yes"), int(case["witness"] == "yes"), debug,
                          durability=case["durability"], synchronous_count=case["synchronous_count"], fence_module=case["module"],
                          rejoin=case["rejoin"], **(PATIENT if case["week"] == "yes" else {}))
         self.case = case
+        self.own_programs = os.path.join(build, "bin")
+        if case["previous_release"] == "yes":
+            self.install_programs(os.path.join(build, "previous"))
         self.untrusted = case["untrusted"] == "yes"
         self.major = int(case["major"])
         self.pg = bindir_of_major(self.major)
@@ -104,6 +109,26 @@ class DrawnCluster(Cluster):
                 node.settings["tablespace_mapping"] = [f"{other.space}={node.space}" for other in self.data_nodes
                                                        if other is not node]
 
+    def install_programs(self, directory):
+        """Replaces the files as a package does. Processes that run keep the old ones."""
+        for name in os.listdir(directory):
+            if name.startswith(("raftmgr", "rmctl")):
+                os.chmod(shutil.copy(os.path.join(directory, name), self.program("new")), 0o755)
+                os.replace(self.program("new"), self.program(name))
+
+    def lose(self, node):
+        self.down, self.nodes = node, self.others(node)
+
+    def regain(self):
+        self.down, self.nodes = None, sorted([*self.nodes, self.down], key=lambda node: node.number)
+
+    def node(self, key):
+        return self.down if self.down and key in (self.down.number, self.down.name) else super().node(key)
+
+    @property
+    def has_short_delay(self):
+        return self.case["settings"] in ("short-delay", "both")
+
     @property
     def data_nodes(self):
         """A delayed standby is left out, because it neither has the present rows nor can become the primary."""
@@ -116,7 +141,7 @@ class DrawnCluster(Cluster):
     def settled(self, nodes=None):
         """A cascaded standby need not stream from the primary, and raftmgrd may receive the WAL of a delayed one."""
         super().settled(nodes or self.others(self.delayed, self.cascaded))
-        if self.cascaded and self.cascaded is not (primary := self.primary()):
+        if self.cascaded in self.nodes and self.cascaded is not (primary := self.primary()):
             status = self.status()
             self.check_member(next(member for member in status["members"] if member["node_id"] == self.cascaded.number),
                               primary, status["primary"]["timeline"])
@@ -201,8 +226,9 @@ class DrawnCluster(Cluster):
             primary.rmctl("member", "set", "n3", "upstream_node_id", "2")
         if self.case["delayed"] == "yes":
             self.delayed = self.servers[-1]
-            primary.rmctl("member", "set", self.delayed.name, "recovery_min_apply_delay", DELAY)
-            wait_for("the delay", lambda: self.delayed.value("SHOW recovery_min_apply_delay") == DELAY, REGISTER_S, 0.2)
+            delay = f"{SHORT_DELAY_S // 60}min" if self.has_short_delay else DELAY
+            primary.rmctl("member", "set", self.delayed.name, "recovery_min_apply_delay", delay)
+            wait_for("the delay", lambda: self.delayed.value("SHOW recovery_min_apply_delay") == delay, REGISTER_S, 0.2)
 
     def found_region(self):
         """Creates a standby cluster of one node, which is enough for a planned switch."""

@@ -41,6 +41,16 @@ INSTALLATION = {
     "links": chance(0.2),                       # the hosts are at different sites: LINKS
     "state_on_disk": chance(0.5),               # the state directory freezes and slows down with the data
 }
+# What lasts for days in real installations, and holds whenever an operation begins: untidy.py.
+STATES = {
+    "down": chance(0.3),                        # a standby's host is off
+    "new_table": {"no": 2, "copying": 1, "catching-up": 1.5},   # of a subscription: new_tables.py
+    "late_copies": chance(0.6),                 # the standbys see the slot of that table too late for a copy
+    "leftovers": chance(0.5),                   # the operator follows the advice about slots only after the last operation
+    "settings": {"default": 2, "feedback": 1, "short-delay": 1, "both": 1},     # hot_standby_feedback; a delay of a minute
+    "one_host": chance(0.4),                    # a consumer knows only the host on which its slot was created
+    "previous_release": chance(0.4),            # it has founded the cluster
+}
 # Only the kind `pairs` draws these, so the seeds of the other kinds keep their cases. Each of them turns `week` on.
 FEATURES = {
     "failover_slots": {"0": 2, "1": 3, "3": 3, "60": 3, "200": 0},
@@ -51,6 +61,7 @@ FEATURES = {
     "cascaded": chance(0.4),                    # n3 streams from n2
     "standby_cluster": chance(0.3),
     "parameter": chance(0.35),                  # max_connections is raised before the first step, and lowered before the last
+    **STATES,
     "week": {"no": 0, "yes": 1},                # an operator looks at the cluster after each step: week.py
 }
 FAILOVER_SLOTS_MAJOR = 17
@@ -256,12 +267,48 @@ def fit_features(case, plain):
     plain("slot", "change.disaster")
     if int(case["major"]) < FAILOVER_SLOTS_MAJOR:
         case.update(plain_slots=max(case["plain_slots"], case["failover_slots"], key=int), failover_slots="0")
+    fit_states(case, plain)
     if case["failover_slots"] == case["plain_slots"] == "0":
         plain("consumers")
-    else:
+    if has_logical_slots(case):
         case["pg.wal_level"] = "logical"
     if case["nodes"] == "2" and (case["cascaded"] == "yes" or not survives_a_loss(case)):
         case["nodes"] = "3"
+
+
+def has_logical_slots(case):
+    return any(case[name] != PLAIN[name] for name in ("failover_slots", "plain_slots", "new_table", "one_host"))
+
+
+def fit_states(case, plain):
+    if int(case["major"]) < FAILOVER_SLOTS_MAJOR:
+        plain("new_table", "one_host")
+    if case["new_table"] == "no":
+        plain("late_copies")
+    if case["plain_slots"] == "0":                          # they are what a change of the primary leaves behind
+        plain("leftovers")
+    if case["settings"] == "feedback" and case["delayed"] == "yes":     # it would rightly stop VACUUM for an hour
+        case["settings"] = "both"
+    if case["settings"] in ("short-delay", "both"):
+        case["delayed"] = "yes"
+    if case["settings"] in ("feedback", "both"):
+        case["pg.hot_standby_feedback"] = "on"
+    if case["durability"] == "strict":                      # a failover would need yet another standby
+        plain("down")
+    if case["down"] == "yes":                               # five voters survive the loss of a second host
+        case.update(nodes="3" if case["delayed"] == "yes" else "4", witness="yes")
+
+
+def agenda(case):
+    """The work of a case with `week`, in its order: the steps, and the names of the other work."""
+    found = steps(case)
+    if case["parameter"] == "yes":
+        lower_at = next((at for at, step in enumerate(found) if step["what"] == "demotion"), max(len(found) - 1, 0))
+        found.insert(lower_at, "lowering")
+        found.insert(0, "raising")
+    if case["change"] != "none":    # only earlier work can leave something behind for it
+        found.insert(len(found) if case["change.when"] == "last" else int(case["leftovers"] == "yes"), case["change"])
+    return found
 
 
 def fit_lasting(case, plain):

@@ -21,6 +21,7 @@ TEAR_S = 0.4    # well below failure_timeout
 UNDONE_S = 5
 BACKUP_S = 8
 CHECK_S = 60
+SKIPPED_NODE = 25   # the exit status of a rolling restart that has left out a node which is down
 STATEMENTS = {"reset-all": "RESET ALL", "primary_conninfo": "SET primary_conninfo = ''",
               "restart_after_crash": "SET restart_after_crash = on",
               "synchronous_standby_names": "SET synchronous_standby_names = ''"}
@@ -54,11 +55,11 @@ def revive(node):
         node.boot()
 
 
-def operate(play, node, step, words, effect):
+def operate(play, node, step, words, effect, **options):
     """Starts rmctl. On a whole cluster it must succeed and have its effect, unless the next event comes in its midst."""
     if node.daemon_runs():
         must_succeed = play.calm and step["hold"] == "nothing"
-        play.commands.append(Command(node, words, effect if must_succeed else None))
+        play.commands.append(Command(node, words, effect if must_succeed else None, **options))
 
 
 def all_restarted(nodes):
@@ -221,7 +222,7 @@ def switchover(play, _node, step):
 
 
 def wait_survivable(play, node):
-    if not play.until(lambda: node.rmctl("status", "--survivable", check=False).returncode == 0, CHECK_S, 0.5):
+    if not play.until(lambda: play.may_reboot(node), max(CHECK_S, play.settle_s), 0.5):
         raise Failure(f"the check before a reboot keeps failing: {node.status_text()}")
 
 
@@ -261,7 +262,8 @@ def restart(play, node, step):
 
 @event(planned=True, harm="end")
 def restart_all(play, node, step):
-    operate(play, node, step, ["restart", "--all", "--force"], all_restarted(play.cluster.data_nodes))
+    operate(play, node, step, ["restart", "--all", "--force"], all_restarted(play.cluster.data_nodes),
+            success=SKIPPED_NODE if play.cluster.down else 0)
 
 
 @event(planned=True, harm="standby")

@@ -1,4 +1,4 @@
-"""The pairs of features and operations, and the choice of seeds that cover them. No server runs here."""
+"""The pairs of features, states and operations, and the choice of seeds that cover them. No server runs here."""
 
 import collections
 import itertools
@@ -13,8 +13,11 @@ FEATURES = {
     "tablespace": "yes", "failover_slots": "1 3 60", "plain_slots": "1 3 60", "consumers": "running idle away one-leaves",
     "physical_slots": "yes", "delayed": "yes", "cascaded": "yes", "standby_cluster": "yes", "parameter": "yes",
 }
+# A state must meet each operation. It need not meet each feature, which would take twice as many cases.
+STATES = [f"{name}={value}" for name, values in draws.STATES.items() for value in list(values)[1:]]
+LEAVE_SLOTS = ("switchover", "reboot", "restart-all", "raising")    # they move the primary, and rewind no node
 OPERATIONS = (*draws.OPERATIONS, "upgrade", "restore")
-SLOTS = ("failover_slots", "plain_slots", "consumers", "physical_slots")
+SLOTS = ("failover_slots", "plain_slots", "consumers", "physical_slots", "new_table", "late_copies", "leftovers", "one_host")
 # No case has these pairs, for these reasons.
 EXCLUDED = {
     ("untrusted=yes", "witness=no"): "only a witness can be untrusted",
@@ -50,12 +53,18 @@ def pairs_of(features, operations):
 
 
 def planned(case):
-    return pairs_of(features_of(case), {case["change"], *(step["what"] for step in draws.steps(case))} & set(OPERATIONS))
+    work = [each if isinstance(each, str) else each["what"] for each in draws.agenda(case)]
+    first = work.index("upgrade") if "upgrade" in work and case["change.when"] == "first" else 0   # on the wanted version
+    states = [state for name in draws.STATES if (state := f"{name}={case[name]}") in STATES]
+    return pairs_of(features_of(case), set(work[first:]) & set(OPERATIONS)) | {
+        (state, name) for at, name in enumerate(work) for state in states
+        if at >= first and name in OPERATIONS and (state != "leftovers=yes" or at > 0 and work[at - 1] in LEAVE_SLOTS)}
 
 
 def all_pairs(only_slots):
     features = [f"{name}={value}" for name, values in FEATURES.items() for value in values.split()]
-    names = {pair: [each.partition("=")[0] for each in pair] for pair in pairs_of(features, OPERATIONS)}
+    names = {pair: [each.partition("=")[0] for each in pair]
+             for pair in pairs_of(features, OPERATIONS) | set(itertools.product(STATES, OPERATIONS))}
     return {pair for pair, (one, other) in names.items() if one != other and (not only_slots or one in SLOTS or other in SLOTS)}
 
 
@@ -90,13 +99,16 @@ class Cover:
 
     def add(self, case, result):
         """Counts what a case has really done. result is None if it has not run."""
-        ran = [(name, major) for name, major in (result or {}).get("ran", ()) if major == self.major or name == "upgrade"]
+        ran = [(name, states) for name, major, states in (result or {}).get("ran", ())
+               if major == self.major or name == "upgrade"]
+        self.missing -= {(state, name) for name, states in ran for state in states}
         features = features_of(case)
         if not any(name.startswith("lowering") for name, _ in ran):
             features = [each for each in features if each != "parameter=yes"]
         self.missing -= pairs_of(features, {name for name, _ in ran} & set(OPERATIONS))
         for operation, message in (result or {}).get("refused", {}).items():
-            self.refusals.update({(feature, operation): message for feature in features})
+            self.refusals.update({(feature, operation): message
+                                  for feature in features + [f"{name}={case[name]}" for name in draws.STATES]})
 
     def report(self):
         """Lines for people."""

@@ -94,12 +94,12 @@ class Play:
     def tell(self, text):
         tell(self.cluster, text)
 
-    def must(self, node, *words):
+    def must(self, node, *words, success=(0,)):
         """Runs rmctl to its end, and returns what it has printed. Raises Failure if it fails."""
         done = node.rmctl(*words, check=False, timeout_s=3 * self.settle_s)
         said = done.stdout + done.stderr
         self.tell(f"on {node.host.name}, rmctl {' '.join(words)} has ended with {done.returncode}: {said.strip()}")
-        if done.returncode:
+        if done.returncode not in success:
             raise Failure(f"rmctl {' '.join(words)} has ended with {done.returncode}: {' '.join(said.split())[-500:]}")
         return said
 
@@ -229,9 +229,12 @@ class Play:
     def estimates(self):
         return (self.cluster.status() or {}).get("survivable") or {}
 
+    def may_reboot(self, node):
+        return node.rmctl("status", "--survivable", check=False).returncode == 0
+
     def wait_ready(self):
         """A cluster that can survive a loss must say so. The next step does not wait for the copy of a subscriber's slot."""
-        has_slots = self.cluster.subscription or self.cluster.case["failover_slots"] != "0"
+        has_slots = self.cluster.subscription or draws.has_logical_slots(self.cluster.case)
 
         def is_ready():
             said = self.estimates()

@@ -8,7 +8,8 @@ import re
 import shlex
 import time
 
-from consumers import FAILOVER, PHYSICAL, PLAIN, slots_on, usable_on
+from consumers import FAILOVER, PHYSICAL, PLAIN, SUBSCRIBED, left_on, slots_on, usable_on
+from drawn_cluster import SHORT_DELAY_S
 from helpers.logical import ids_on
 from shell import Failure
 from sight import Sight, describe, key_of, slots_in, some, unmentioned
@@ -18,7 +19,7 @@ LIMITS_S = {
     "passing": 30,  # in addition, for a problem that says that it passes
     "alarm": 45,    # for exit status 0. A standby that has flapped is not synchronous for 30 s
     "advice": 25,   # for the end of a problem after its command
-    "copies": 45,   # the manual says 30 s
+    "copies": 75,   # the manual says 30 s. Before that, status may need 30 s to name a slot that is in the way
     "vacuum": 30,
     "kept": 75,     # status names an unused slot after 30 s. A position may pass through three nodes, in 20 s each
     "consumers": 45,
@@ -28,15 +29,16 @@ SNAPSHOT_MAJOR = 16
 DROP = re.compile(r"SELECT pg_drop_replication_slot\('\w+'\)")
 # These warnings are true of each case in which they appear.
 TRUE_WARNINGS = re.compile("unlogged|it is the only synchronous standby")
+SUBSCRIBERS_SENDER = "(walsender repmgr app "   # its title. The other consumers log in as postgres
 PARAMETER = "max_connections"
 LATE = ("slot_unused", "slot_invalidated")
 ABANDONED = "slot_copy_abandoned"
 FOLLOWED_NOTES = (ABANDONED, "parameter_left_higher")   # the operator always runs their commands
 
 
-def remaining(play, limit, find):
+def remaining(play, limit, find, more_s=0):
     """Calls find() until it returns nothing, or the time is over. Returns its last result. A server may restart meanwhile."""
-    end = time.monotonic() + play.limits_s[limit]
+    end = time.monotonic() + play.limits_s[limit] + more_s
     while True:
         late = time.monotonic() >= end
         try:
@@ -71,10 +73,12 @@ class Before:
     def __init__(self, play):
         self.primary = play.cluster.primary()
         self.usable = {node: usable_on(node) for node in play.cluster.data_nodes}
+        self.left = {node: left_on(node) for node in play.cluster.data_nodes if node is not self.primary}
         self.connected = {name for name, slot in slots_on(self.primary).items() if slot.active}
+        self.needed = set(play.tables.needed) if play.tables else set()    # by the subscriber
         self.warnings = ""
-        if play.consumers.all:
-            logical = self.usable[self.primary] & play.consumers.names(FAILOVER, PLAIN)
+        if play.consumers.all or play.tables:
+            logical = self.usable[self.primary] & (play.consumers.names(FAILOVER, PLAIN) | self.needed)
             play.until(lambda: logical <= {slot["name"] for slot in Sight(play.cluster).status["logical_slots"] or ()},
                        NEW_SLOT_S, 0.2)
             self.warnings = Sight(play.cluster).risks()
@@ -84,12 +88,12 @@ def losses(play, work, before):
     """Returns the slots that the work has lost. Each needs a reason and a report, and planned work must have warned of it."""
     cluster, consumers = play.cluster, play.consumers
     primary = cluster.primary()
-    lost = set(consumers.all) - usable_on(primary)
-    logical = lost & consumers.names(FAILOVER, PLAIN) & before.usable[before.primary]
+    lost = (set(consumers.all) | before.needed) - usable_on(primary)
+    logical = lost & (consumers.names(FAILOVER, PLAIN) | before.needed) & before.usable[before.primary]
     if work.name == "demotion":     # it has warned of them, and the operator may have dropped them
         return lost
     if work.name == "upgrade":
-        safe = before.connected
+        safe = before.connected - (before.needed if len(before.needed) > 1 else set())    # the held table stops them both
     else:
         safe = before.usable.get(primary, set()) - (consumers.names(PLAIN) if primary is not before.primary else set())
     if lost:
@@ -98,10 +102,14 @@ def losses(play, work, before):
         play.complain("slots", f"{work.name} has lost {some(needless)}, which {primary.name} had in good order")
     if work.planned and not work.accepts_losses and (sudden := unmentioned(logical, before.warnings)):
         play.complain("alarm", f"{work.name} has lost {some(sudden)}, and nothing had warned of that")
-    told = work.said if work.name == "upgrade" else ""
-    if silent := remaining(play, "named", lambda: unmentioned(logical, f"{Sight(cluster).reports()}\n{told}")):
+
+    def unreported():
+        """A consumer that knows one host has lost nothing while it reads on from there."""
+        reading = {each.name for each in consumers.strays(primary) if each.session}
+        return unmentioned(logical - reading, f"{Sight(cluster).reports()}\n{work.said if work.name == 'upgrade' else ''}")
+    if silent := remaining(play, "named", unreported):
         play.complain("slots", f"{work.name} has lost {some(silent)}, and status does not say so")
-    return lost
+    return lost | before.left.get(primary, set())   # an older slot of the same name is not the one that was left behind
 
 
 # --- alarm: planned work raises no false one ---
@@ -109,7 +117,8 @@ def losses(play, work, before):
 def is_true(play, row, harmed):
     """Whether a problem speaks only of slots that are harmed, that the case has left on a standby, or that nobody reads."""
     if row["name"] in ("slot_unused", "slot_invalidated"):
-        harmed = harmed | play.consumers.names(PLAIN)
+        harmed = harmed | {name for name in slots_in(row["text"]) if name.startswith(PLAIN) or re.match(SUBSCRIBED, name)}
+        harmed |= play.consumers.names(PLAIN)
     if row["name"] == "slot_holds_wal":
         harmed = harmed | play.consumers.names(FAILOVER, PLAIN, present=False)
     return ("slot" in row["name"] or row["name"] == "more_problems") and bool(harmed) and slots_in(row["text"]) <= harmed
@@ -122,7 +131,8 @@ def alarm(play, cluster, work, harmed, expected=()):
     """
     def untrue():
         return [row for row in Sight(cluster).problems
-                if key_of(row) not in play.given_up and row["name"] not in expected and not is_true(play, row, harmed) and
+                if not (cluster.down and row["node_id"] == cluster.down.number) and
+                key_of(row) not in play.given_up and row["name"] not in expected and not is_true(play, row, harmed) and
                 not (PARAMETER in row["text"] and PARAMETER in work.announced)]
     false = remaining(play, "named", untrue)
     if any(row["passes"] for row in false):
@@ -134,6 +144,10 @@ def alarm(play, cluster, work, harmed, expected=()):
     for line in re.findall(r"WARNING: (.*?)(?= ?\b(?:INFO|NOTICE|WARNING|ERROR|HINT|DETAIL): |$)", " ".join(work.said.split())):
         if "timed out" in line:
             wrong = work.lingers and not ("a new problem" in line and (harmed or false or play.given_up))
+        elif work.down and re.search(rf"\b{work.down.name}\b", line) and "slot" not in line:
+            wrong = False
+        elif "was held up" in line and work.stuck:
+            wrong = not all(slots_in(part) & work.stuck or SUBSCRIBERS_SENDER in part for part in line.split("; "))
         elif work.accepts_losses or TRUE_WARNINGS.search(line) or PARAMETER in line and PARAMETER in work.announced:
             wrong = False
         else:
@@ -160,6 +174,14 @@ def all_clear(play, cluster, what):
 def remedy_of(row):
     """The command of a problem, or the SQL in its text. None if it has neither."""
     return row["command"] or next(iter(DROP.findall(row["text"])), None)
+
+
+def removal_of(row):
+    """The other command that a problem offers: the one that gives its slot up."""
+    slots = re.findall(r"slot ([a-z0-9_]+)", row["text"])
+    if "rmctl slot forget" in row["text"]:
+        return f"rmctl slot forget {slots[0]}"
+    return f"SELECT pg_drop_replication_slot('{slots[0]}')" if "srsubstate" in row["text"] else row["command"]
 
 
 def paste(play, cluster, row, command):
@@ -200,6 +222,27 @@ def advice(play, cluster, commands):
 
 # --- vacuum, kept: nothing is held for nobody ---
 
+def feedback_s(play):
+    """So long the operator's own settings keep dead rows."""
+    return SHORT_DELAY_S if play.cluster.case["settings"] == "both" else 0
+
+
+def horizon(play):
+    """The xmin of each slot on the primary advances. That takes less time to see than its effect on VACUUM."""
+    def holders():
+        return set(map(tuple, primary.sql("SELECT slot_name, xmin FROM pg_replication_slots WHERE xmin IS NOT NULL")))
+
+    def standing():
+        primary.sql("SELECT txid_current()", timeout_s=30)
+        return first & holders()
+    primary = play.cluster.primary()
+    first = holders()
+    if first and "vacuum" not in play.given_up and (found := remaining(play, "vacuum", standing, feedback_s(play))):
+        play.complain("vacuum", f"after {play.work.name}, the xmin of {some(name for name, _ in found)} on {primary.name}"
+                                " stands still")
+        play.given_up.add("vacuum")
+
+
 def vacuum(play, primary):
     """VACUUM removes dead rows. It cuts the table off after the last row that anybody may still see."""
     def has_rows():
@@ -211,7 +254,7 @@ def vacuum(play, primary):
     for statement in ("CREATE TABLE dead_rows WITH (autovacuum_enabled = off) AS SELECT generate_series(1, 1000)",
                       "DELETE FROM dead_rows"):
         primary.sql(statement, database="app", timeout_s=30)
-    if remaining(play, "vacuum", has_rows):
+    if remaining(play, "vacuum", has_rows, feedback_s(play)):
         holders = primary.sql("SELECT slot_name, age(xmin) FROM pg_replication_slots WHERE xmin IS NOT NULL")
         play.complain("vacuum", f"VACUUM on {primary.host.name} keeps 1000 dead rows. The ages of the slots' xmin are {holders}")
         play.given_up.add("vacuum")
@@ -233,6 +276,19 @@ def standing_slots(play, node, primary, mark):
     return {name for name, slot in slots_on(node).items() if (node.host.name, name) not in play.given_up and
             (name not in originals and slot.logical if node is play.cluster.delayed else
              0 < slot.restart < mark and not (name in wanted and (node is primary or not name.startswith(PLAIN))))}
+
+
+def left_behind(play):
+    """Status names each plain slot on a former primary, and the operator drops it as it says."""
+    def left():
+        play.follow_commands(play.cluster, lambda row: row["name"] in LATE)
+        primary = play.cluster.primary()
+        return {(node.host.name, name) for node in play.cluster.data_nodes if node is not primary
+                for name in left_on(node)} - play.given_up
+    if found := remaining(play, "kept", left):
+        play.complain("kept", f"after {play.work.name}, nobody reads {some(f'{name} on {host}' for host, name in found)},"
+                              " and status does not advise a drop")
+        play.given_up |= found | {"wal"}
 
 
 def kept(play, primary):
@@ -259,7 +315,7 @@ def kept(play, primary):
         return [node.host.name for node in nodes if node is not play.cluster.delayed and node.sql(
             f"CHECKPOINT; SELECT 1 FROM pg_ls_waldir() WHERE length(name) = 24 AND substr(name, 9) <= '{segment}'", timeout_s=30)]
     move_on()
-    for node, names in remaining(play, "kept", standing).items():
+    for node, names in remaining(play, "kept", standing, SHORT_DELAY_S * play.cluster.has_short_delay).items():
         said = "names it without a remedy" if not unmentioned(names, Sight(node.cluster).reports(node)) else "does not say so"
         play.complain("kept", f"{node.host.name} keeps WAL for {some(names)}, which nobody reads, and status {said}")
         play.given_up |= {(node.host.name, name) for name in names} | {"wal"}
@@ -278,15 +334,17 @@ def copies(play):
     standbys = [node for node in cluster.data_nodes if node not in (primary, play.catching_up)]
     mark = position_of(primary)
 
+    def is_direct(node):
+        return node is not cluster.cascaded or primary.name == "n2"
+
     def behind_on(node):
-        direct = node is not cluster.cascaded or primary.name == "n2"
         there = slots_on(node)
         return {name for name in consumers.names(FAILOVER, PHYSICAL, present=True) if (node, name) not in play.given_up and
-                (not (slot := there.get(name)) and (direct or name.startswith(PHYSICAL)) or
+                (not (slot := there.get(name)) and (is_direct(node) or name.startswith(PHYSICAL)) or
                  slot and not (slot.usable and (slot.confirmed if slot.logical else slot.restart) >= mark))}
 
     def behind():
-        play.follow_commands(cluster, lambda row: row["name"] == ABANDONED)
+        play.follow_commands(cluster, lambda row: row["name"] in (ABANDONED, *LATE))
         let_time_pass(primary, standbys)
         return {node: names for node in standbys if (names := behind_on(node))}
     if not consumers.names(FAILOVER, PHYSICAL, present=True):
@@ -300,7 +358,10 @@ def copies(play):
         if silent := unmentioned(names - stuck, Sight(cluster).risks(node)):
             play.complain("copies", f"on {node.name}, the copies of {some(silent)} are missing or stand still, and status does"
                                     " not name them")
-        else:
+        if is_direct(node) and (named := names - stuck - silent):
+            play.complain("copies", f"on {node.name}, the copies of {some(named)} are missing or stand still, and no advice of"
+                                    " status helps")
+        elif not silent:
             play.outcomes.append("status has named a copy that stands still")
             play.tell(f"status names {some(names)}, which stand still on {node.name}")
 
