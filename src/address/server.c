@@ -1,6 +1,8 @@
 /* server.c - see server.h. */
 #include "address/server.h"
 
+#include <arpa/inet.h>
+#include <errno.h>
 #include <limits.h>
 #include <netinet/in.h>
 #include <poll.h>
@@ -10,15 +12,18 @@
 
 #include "base/file.h"
 #include "base/linux.h"
+#include "base/text.h"
 #include "core/mentions.h"
 
 enum { LINE_PID = 1, LINE_PORT = 4, LINE_ADDRESS = 6, LINE_STATUS = 8 };
 
+enum port_use { PORT_UNKNOWN, PORT_FREE, PORT_TAKEN };
+
 struct server {
     long pid;
-    long port;
-    bool local;   /* it has no address at all, as under pg_upgrade */
-    bool started; /* it has opened its sockets, and not begun to stop */
+    uint16_t port;
+    char address[IP_TEXT_SIZE]; /* the first of listen_addresses; "": it has none, as under pg_upgrade */
+    bool started;               /* it has opened its sockets, and not begun to stop */
 };
 
 static struct server server_read(const char *data_directory)
@@ -34,9 +39,9 @@ static struct server server_read(const char *data_directory)
         if (line == LINE_PID)
             server.pid = strtol(text, NULL, 10);
         else if (line == LINE_PORT)
-            server.port = strtol(text, NULL, 10);
+            server.port = (uint16_t)strtol(text, NULL, 10);
         else if (line == LINE_ADDRESS)
-            server.local = text[0] == '\n';
+            (void)text_print(server.address, sizeof server.address, "%.*s", (int)strcspn(text, "\n"), text);
         else if (line == LINE_STATUS)
             server.started = strncmp(text, "ready", 5) == 0 || strncmp(text, "standby", 7) == 0;
     }
@@ -61,7 +66,7 @@ bool server_runs(const char *data_directory)
 }
 
 /* With SO_REUSEADDR, only a listener stands in the way of this socket, and it stands in nobody's way. */
-static bool server_port_is_free(const struct ip *ip, uint16_t port)
+static enum port_use server_try_port(const struct ip *ip, uint16_t port)
 {
     struct sockaddr_in v4 = { .sin_family = AF_INET, .sin_port = htons(port) };
     struct sockaddr_in6 v6 = { .sin6_family = AF_INET6, .sin6_port = htons(port) };
@@ -69,24 +74,46 @@ static bool server_port_is_free(const struct ip *ip, uint16_t port)
 
     memcpy(&v4.sin_addr, ip->bytes, sizeof v4.sin_addr);
     memcpy(&v6.sin6_addr, ip->bytes, sizeof v6.sin6_addr);
-    int fd = socket(ip->is_v6 ? AF_INET6 : AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    AUTO_FD fd = socket(ip->is_v6 ? AF_INET6 : AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
     if (fd < 0)
-        return false;
+        return PORT_UNKNOWN;
     bool is_free =
         setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) == 0 &&
         setsockopt(fd, IPPROTO_IP, IP_FREEBIND, &on, sizeof on) == 0 &&
         (ip->is_v6 ? bind(fd, (struct sockaddr *)&v6, sizeof v6) : bind(fd, (struct sockaddr *)&v4, sizeof v4)) == 0;
-    (void)close(fd);
-    return is_free;
+    if (is_free)
+        return PORT_FREE;
+    return errno == EADDRINUSE ? PORT_TAKEN : PORT_UNKNOWN;
+}
+
+/*
+ * Returns whether the server listens at the first address in postmaster.pid. If that is a name, any listener on its
+ * port counts. The fence module closes all sockets of a primary without a lease, and no setting is wrong then.
+ */
+static bool server_listens_elsewhere(const struct server *server)
+{
+    struct ip first = { .is_v6 = strchr(server->address, ':') != NULL };
+    const struct ip any_v6 = { .is_v6 = true };
+
+    if (inet_pton(first.is_v6 ? AF_INET6 : AF_INET, server->address, first.bytes) == 1)
+        return server_try_port(&first, server->port) == PORT_TAKEN;
+    return server_try_port(&first, server->port) == PORT_TAKEN || server_try_port(&any_v6, server->port) == PORT_TAKEN;
 }
 
 int server_check_listening(const char *data_directory, const struct ip *ip, struct err *err)
 {
     struct server server = server_read(data_directory);
 
-    if (!server.started || server.local || !server_port_is_free(ip, (uint16_t)server.port) ||
+    /* The other address is tried before and after this one, because the sockets may close or open in between. */
+    if (!server.started || !server.address[0] || !server_listens_elsewhere(&server) ||
+        server_try_port(ip, server.port) != PORT_FREE || !server_listens_elsewhere(&server) ||
         !server_runs(data_directory))
         return 0;
+    if (strcmp(server.address, "*") == 0)
+        return err_set(
+            err, ERR_CONFIG,
+            "PostgreSQL does not listen at %s, although listen_addresses is '*': the log of its start says why",
+            ip->text);
     return err_set(err, ERR_CONFIG,
                    "PostgreSQL does not listen at %s: set listen_addresses = '*', and " MENTION_RESTART, ip->text);
 }

@@ -87,3 +87,17 @@ def address_hindered(trial):
     follow(trial, applications, "unpause")
     for application in applications:
         application.stop()
+
+
+@scenario(root=True, fresh=True)
+def address_port_closed(trial):
+    """the fence module closes the port of a primary without a lease, and raftmgr-address does not blame listen_addresses"""
+    _, applications = prepare(trial)
+    old = trial.primary
+    blamed = old.host.count_in("does not listen", "address.log")
+    trial.fault(old.stop_daemon(signal.SIGKILL))
+    wait_for("the port to close", lambda: old.host.run(["ss", "-Hltn", f"sport = {old.pg_port}"]).stdout == "", 40, 0.3)
+    stays("no advice", lambda: old.host.count_in("does not listen", "address.log") == blamed, 8, 0.5)
+    trial.failover()
+    for application in applications:
+        application.stop()
