@@ -56,4 +56,15 @@ static inline const char *fixed_words_shortfall(const char *note)
     return strncmp(note, CHANGE_INCOMPLETE, length) == 0 ? note + length : NULL;
 }
 
+/* In the log: begins the note of a restore test that says when its backup has ended. A moment_text() follows. */
+#define CHANGE_BACKUP_ENDED "The backup was taken at "
+
+/* Returns the text after that beginning in these lines of notes, or NULL. */
+static inline const char *fixed_words_backup_end(const char *notes)
+{
+    const char *line = strstr(notes, "\n" CHANGE_BACKUP_ENDED);
+
+    return line ? line + strlen("\n" CHANGE_BACKUP_ENDED) : NULL;
+}
+
 #endif

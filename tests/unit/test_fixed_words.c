@@ -19,6 +19,7 @@ static void sentences_are_unchanged(void)
     CU_ASSERT_STRING_EQUAL(JOIN_UNKNOWN, "the cluster does not know this secret or invitation");
     CU_ASSERT_STRING_EQUAL(REINIT_CANCELED, "an operator has canceled it");
     CU_ASSERT_STRING_EQUAL(CHANGE_INCOMPLETE, "Incomplete: ");
+    CU_ASSERT_STRING_EQUAL(CHANGE_BACKUP_ENDED, "The backup was taken at ");
 }
 
 static void member_stays(void)

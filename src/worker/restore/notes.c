@@ -1,9 +1,11 @@
 /* notes.c - what the operator should know about the candidate before committing it. */
 #include "base/clock.h"
 #include "base/fixed_words.h"
+#include "base/moment.h"
 #include "base/text.h"
 #include "pg/actions/own_slots.h"
 #include "pg/connections/programs.h"
+#include "pg/files/control.h"
 #include "worker/restore/recovery.h"
 
 #define DATABASES_MAX 5
@@ -82,6 +84,25 @@ static void notes_check_archive(const struct restore *restore)
                   name.text);
 }
 
+/* A copy has the control file of its backup, which may be older than the run of pg_checksums. */
+static void notes_check_checksums(struct restore *restore)
+{
+    struct work *work = restore->work;
+    struct control control;
+    char setting[TEXT_SIZE];
+
+    if (control_read(restore->places.data.text, &control, NULL) < 0 || !control_lacks_checksums(&control))
+        return;
+    AUTO_CONNECTION primary = work->order.primary[0] ? session_of_role(work, work->order.primary, NULL) : NULL;
+    if (strcmp(session_ask(primary, "SHOW data_checksums", setting), "on") != 0 &&
+        (control_read(work->config.data_directory, &control, NULL) < 0 || !control.has_checksums))
+        return;
+    work_note(work,
+              CHANGE_WARNING "The cluster has data checksums, but this backup is from before they were enabled. %s",
+              work->order.wish.drill ? "A restore from it would turn them off, so take a new full backup."
+                                     : "--commit turns them off on all nodes. Enable them again afterwards.");
+}
+
 /* It goes before all others, where the cluster looks for it. */
 static void notes_put_shortfall(struct restore *restore)
 {
@@ -106,8 +127,11 @@ void notes_write(struct restore *restore)
               copy->source, copy->backup.name, LSN_PARTS(copy->base.lsn), copy->base.timeline.no);
     if (work->result.last_commit_us)
         work_note(work, "Its last commit was at %s.", clock_wall_text(work->result.last_commit_us).text);
+    if (work->order.wish.drill && copy->backup.ended_us != 0)
+        work_note(work, CHANGE_BACKUP_ENDED "%s.", moment_text(copy->backup.ended_us).text);
     if (!copy->verified)
         work_note(work, "The backup has no manifest, so its files are not verified.");
+    notes_check_checksums(restore);
     if (!session || work->order.wish.drill)
         return;
     if (inspect_databases(restore, &err) < 0)

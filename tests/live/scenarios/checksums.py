@@ -3,6 +3,7 @@
 import named_problems
 from checks import expect, hold
 from helpers.damaged_wal import WAIT_S, run_program, shut_down
+from restoring import ArchivingCluster, commit, mark, new_cluster, restore
 from shell import wait_for
 from trial import scenario, variant
 from wal import is_well, switch_to
@@ -61,3 +62,35 @@ def checksums_differ(stage, note):
         is_well(primary)
         expect(primary.rmctl("switchover", target.name, "--dry-run").stderr, "has data checksums")
         hold("the switchover succeeds", switch_to(cluster, target) is target)
+
+
+class PlainArchivingCluster(ArchivingCluster):
+    def initdb(self, node, checksums=False):
+        super().initdb(node, checksums)
+
+
+@scenario(durability=(), bare="it changes the data checksums of its servers")
+def checksums_restored_off(stage, _note):
+    """a restore and a drill warn of a backup from before checksums were enabled, and of no other"""
+    cluster = new_cluster(stage, kind=PlainArchivingCluster)
+    older = cluster.back_up()
+    target = mark(cluster, "a")
+    mark(cluster, "b")
+    cluster.wait_archived()
+    hold("no node has checksums to lose", "checksums" not in restore(cluster.primary(), "--drill", "--backup", older))
+    for node in reversed(cluster.data_nodes):
+        if node is cluster.primary():
+            switch_to(cluster, cluster.data_nodes[1])
+        shut_down(node)
+        run_program(node, "pg_checksums", "--enable", "--no-sync")
+        node.boot()
+        cluster.wait_settled()
+    primary = cluster.primary()
+    newer = cluster.back_up()
+    mark(cluster, "c")
+    cluster.wait_archived()
+    hold("the new backup has checksums", "checksums" not in restore(primary, "--drill", "--backup", newer))
+    expect(restore(primary, "--drill", "--backup", older), "WARNING: The cluster has data checksums", "take a new full backup")
+    expect(restore(primary, "--to", target, "--backup", older), "WARNING: The cluster has data checksums")
+    expect(restore(primary, "--commit", check=False), "turns them off on all nodes")
+    hold("the warning was true", commit(cluster, primary).value("SHOW data_checksums") == "off")
