@@ -50,8 +50,8 @@ static const struct {
 };
 
 /* These options came after 0.5.0. They must not take an abbreviation, such as --archive, from an earlier one. */
-static const enum option_id later_options[] = { OPTION_SOURCE,     OPTION_ARCHIVE, OPTION_REWIND,
-                                                OPTION_SOURCE_END, OPTION_NODE,    OPTION_UNDO };
+static const enum option_id later_options[] = { OPTION_SOURCE, OPTION_ARCHIVE, OPTION_REWIND,   OPTION_SOURCE_END,
+                                                OPTION_NODE,   OPTION_UNDO,    OPTION_DURATION, OPTION_MAX_OUTAGE };
 
 /* The tables for getopt_long, made from options.def. */
 struct getopt_tables {
@@ -486,6 +486,7 @@ static const struct {
     { run_node_cleanup, OPTION_CONFIRM, "needed if the old data may be the only copy of commits" },
     { run_node_reinit, OPTION_CONFIRM, "needed if the data may be the only copy of commits" },
     { run_node_reinit, OPTION_TIMEOUT, "stop watching after so many seconds (no limit)" },
+    { run_rehearse, OPTION_TIMEOUT, "seconds to wait for a primary at the end (60)" },
     { run_restart, OPTION_ALL, "all nodes, one after the other" },
     { run_restart, OPTION_FORCE, "with --all: also nodes that need no restart" },
     { run_restore, OPTION_DBNAME, "the database for --look" },

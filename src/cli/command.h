@@ -15,6 +15,7 @@
 #define SWITCHOVER_TIMEOUT_S 60
 #define EVENTS_SHOWN 20
 #define MIGRATING_PAGE "/usr/share/doc/raftmgr/migrating.md"
+#define OPERATIONS_PAGE "/usr/share/doc/raftmgr/operations.md"
 #define WAIT_S 15 /* --wait without a value, as in repmgr */
 #define OPTION_LIST_MAX 32
 

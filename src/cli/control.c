@@ -12,6 +12,8 @@
 #include "base/clock.h"
 #include "base/host_cluster.h"
 #include "base/json_text.h"
+#include "base/last_error.h"
+#include "base/moment.h"
 #include "cli/move_record.h"
 #include "cli/revision.h"
 #include "cli/say.h"
@@ -61,6 +63,27 @@ static int control_wait_ready(int fd, short events, int64_t deadline_ms, struct 
     }
 }
 
+/* Says why nobody listens at the socket. If the daemon has left an error, another start alone would not help. */
+static void control_explain_absence(const char *path, char *ret_hint, struct err *err)
+{
+    const struct last_error last = last_error_read(path);
+
+    if (last.wall_us == 0) {
+        (void)snprintf(ret_hint, HINT_SIZE,
+                       "is raftmgrd running on this host, with the same configuration? Start it with \"sudo "
+                       "systemctl enable --now raftmgrd\", or without systemd with \"raftmgrd -f raftmgr.conf\". "
+                       "If it is running, and its socket was deleted, restart it");
+        return;
+    }
+    if (err)
+        text_add(err->text, sizeof err->text, ". ", "raftmgrd has failed at %s%s%s", moment_text(last.wall_us).text,
+                 last.text[0] ? ": " : "", last.text);
+    (void)snprintf(ret_hint, HINT_SIZE,
+                   last.text[0] ? "correct the cause of that error. A service manager then starts raftmgrd again, "
+                                  "unless you have stopped it"
+                                : "run rmctl as the user of the daemon, or as root, to see its error");
+}
+
 /* Returns the socket or a negative code. */
 static int control_connect(const char *path, char *ret_hint, struct err *err)
 {
@@ -80,6 +103,7 @@ static int control_connect(const char *path, char *ret_hint, struct err *err)
             continue;
         }
         (void)close(fd);
+        (void)err_set_errno(err, number, "could not reach the local daemon at '%s'", path);
         if (number == EACCES || number == EPERM)
             (void)snprintf(ret_hint, HINT_SIZE,
                            "run rmctl as the user of the daemon, or as root. Other users may only ask for the status, "
@@ -87,11 +111,7 @@ static int control_connect(const char *path, char *ret_hint, struct err *err)
         else if (number == EAGAIN)
             (void)snprintf(ret_hint, HINT_SIZE, "raftmgrd is running, but accepts no connection: look at its log");
         else
-            (void)snprintf(ret_hint, HINT_SIZE,
-                           "is raftmgrd running on this host, with the same configuration? Start it with \"sudo "
-                           "systemctl enable --now raftmgrd\", or without systemd with \"raftmgrd -f raftmgr.conf\". "
-                           "If it is running, restart it");
-        (void)err_set_errno(err, number, "could not reach the local daemon at '%s'", path);
+            control_explain_absence(path, ret_hint, err);
         err->code = number == EACCES || number == EPERM ? ERR_REFUSED : number == EAGAIN ? ERR_TIMEOUT : ERR_DAEMON;
         return -(int)err->code;
     }

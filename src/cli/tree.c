@@ -334,6 +334,16 @@ static const struct command top_commands[] = {
               "find a standby. It contains no password. Every user of this host may run it.\n"
               "With --host, it has that address in place of the nodes: a virtual IP or a load balancer.",
       .run = run_dsn },
+    { .name = "rehearse",
+      .topic = TOPIC_LOOK,
+      .args = "CONNINFO",
+      .args_min = 1,
+      .args_max = ARGUMENTS_MAX,
+      .takes = OPTIONS(OPTION_DURATION, OPTION_MAX_OUTAGE, OPTION_TIMEOUT, OPTION_JSON),
+      .brief = "commit rows as an application does, and report outages and lost commits",
+      .more = "You cause the faults meanwhile. It uses a table of its own, and needs no raftmgrd and no raftmgr.conf.\n"
+              "It exits with 30 if a commit was lost, and with 31 if an outage was longer than --max-outage.",
+      .run = run_rehearse },
     { .name = "switchover",
       .topic = TOPIC_PLAN,
       SWITCHOVER,

@@ -103,7 +103,7 @@ void join_right_explain(enum join_right right, char *ret_text, size_t size)
                                                : "put node_name into its common name or a DNS name");
     else
         (void)text_print(ret_text, size,
-                         "%s: %srun \"rmctl member invite --expires 1h%s\" on a member, and register with --join",
+                         "%s: %srun \"rmctl member invite --expires 1h%s\" on a data node, and register with --join",
                          join_right_reason(right), right == RIGHT_NONE ? "copy the cluster's secret, or " : "",
                          right == RIGHT_ONLY_NEW ? " --replace NODE" : "");
 }

@@ -157,6 +157,13 @@ static const char *control_take_back(void *ctx, uint64_t confirmed, uint64_t *re
     return join->returned[0] ? join->returned : NULL;
 }
 
+static void control_expect_stop(void *ctx, int64_t now_us)
+{
+    struct daemon *daemon = ctx;
+
+    departure_expect_stop(&daemon->departure, now_us);
+}
+
 static void control_write_schema(void *ctx)
 {
     struct daemon *daemon = ctx;
@@ -207,6 +214,7 @@ void control_live(struct daemon *daemon, struct control *ret_control)
         .read_log = control_read_log,
         .begin_anew = control_begin_anew,
         .take_back = control_take_back,
+        .expect_stop = control_expect_stop,
         .write_schema = control_write_schema,
         .schema_written = control_schema_written,
         .schema_origin = control_schema_origin,

@@ -12,6 +12,7 @@
 #include "base/clock.h"
 #include "base/disk_child.h"
 #include "base/file.h"
+#include "base/last_error.h"
 #include "base/no_core.h"
 #include "base/our_file.h"
 #include "base/thread_state.h"
@@ -31,6 +32,7 @@ struct frames {
 
 static _Atomic pid_t writer; /* the thread that writes the record */
 static struct path copy_path;
+static struct path socket_path;
 static char copy[64 * 1024];
 
 static struct {
@@ -97,7 +99,9 @@ static void crash_log_frames(pid_t thread, const struct frames *frames, const vo
 static bool crash_write_copy(void *unused)
 {
     (void)unused;
-    return file_write(copy_path.text, copy, strlen(copy), 0600, NULL) == 0;
+    bool written = file_write(copy_path.text, copy, strlen(copy), 0600, NULL) == 0;
+    last_error_write(socket_path.text, "it has crashed or hung, and its log has the backtrace");
+    return written;
 }
 
 static void crash_end_record(void)
@@ -129,8 +133,9 @@ void crash_begin(void)
     no_core_set_last_words(crash_tell_signal);
 }
 
-void crash_keep_in(const char *runtime_directory)
+void crash_keep_in(const char *runtime_directory, const char *control_socket)
 {
+    socket_path = path_of("%s", control_socket);
     copy_path = our_file_path(OUR_FILE_BACKTRACE, runtime_directory);
 }
 

@@ -12,8 +12,8 @@
 
 /* From now on a fatal signal leaves the backtrace of its thread. Call no_core_begin() first. */
 void crash_begin(void);
-/* Names the directory for the copy. */
-void crash_keep_in(const char *runtime_directory);
+/* Names the directory for the copy, and the socket beside which rmctl learns of the crash (base/last_error.h). */
+void crash_keep_in(const char *runtime_directory, const char *control_socket);
 /* Writes the backtraces of all other threads, and ends the process by SIGABRT. `threads` is of thread_state_open(). */
 _Noreturn void crash_end_hang(int threads, int64_t wasted_ms);
 

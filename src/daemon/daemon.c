@@ -1,6 +1,7 @@
 /* daemon.c - opens the parts of raftmgrd, and turns the crank before the loop sleeps. See daemon.h. */
 #include "daemon/daemon.h"
 #include "base/file.h"
+#include "daemon/failure_note.h"
 #include "daemon/high_water_file.h"
 #include "daemon/marker_keeper.h"
 #include "daemon/membership/state_aside.h"
@@ -212,6 +213,7 @@ static void daemon_turn_parts(uv_prepare_t *prepare)
         }
     }
     admission_turn(&daemon->admission, now_us);
+    failure_note_turn(daemon->manager);
     control_socket_turn(daemon->control_socket, now_us);
     control_socket_turn(daemon->status_socket, now_us);
     certificate_keeper_turn(&daemon->certificate_keeper, daemon->net, now_us);

@@ -11,6 +11,7 @@
 
 #define SYSTEMD_RUNS "/run/systemd/system" /* exists where systemd is the init system: sd_booted(3) */
 #define ASK_MS 1000
+#define STOP_EXPECTED_US 30000000
 
 static void departure_next(struct departure *departure, enum departure_step step)
 {
@@ -27,10 +28,21 @@ static void departure_finish(struct departure *departure)
 
 /* -- does the host shut down? ------------------------------------------------------------------------------------- */
 
+static bool departure_has_standby(const struct departure *departure)
+{
+    const struct manager_snapshot seen = manager_snapshot(departure->manager);
+
+    return seen.node->pg.state == PG_STANDBY && seen.cluster->primary.node_id != departure->settings->node_id;
+}
+
 static void departure_take_answer(struct departure *departure, bool host_stops)
 {
     if (departure->step != DEPARTURE_ASK)
         return;
+    if (!host_stops && clock_boot_us() < departure->stop_until_us && departure_has_standby(departure)) {
+        departure_next(departure, DEPARTURE_STAND_DOWN);
+        return;
+    }
     if (!host_stops) {
         manager_leave(departure->manager, departure->settings->daemon_restart_time, clock_boot_us());
         departure_next(departure, DEPARTURE_LEASE);
@@ -84,6 +96,11 @@ void departure_begin(struct departure *departure, bool host_stops)
         departure_take_answer(departure, host_stops);
 }
 
+void departure_expect_stop(struct departure *departure, int64_t now_us)
+{
+    departure->stop_until_us = now_us + STOP_EXPECTED_US;
+}
+
 static bool departure_waits(const struct departure *departure, int64_t now_us)
 {
     const struct sight sight = manager_sight(departure->manager, now_us);
@@ -117,7 +134,9 @@ void departure_turn(struct departure *departure, int64_t now_us)
         departure_begin_hand_over(departure, now_us);
     if (departure->step == DEPARTURE_HAND_OVER)
         departure_hand_over(departure, now_us);
-    if (departure->step == DEPARTURE_STOP)
+    if (departure->step == DEPARTURE_STAND_DOWN && !departure_waits(departure, now_us))
+        departure_finish(departure);
+    if (departure->step == DEPARTURE_STOP || departure->step == DEPARTURE_STAND_DOWN)
         manager_host_stops(departure->manager);
     if (departure->step == DEPARTURE_STOP && !departure_waits(departure, now_us))
         departure_next(departure, DEPARTURE_VOTE);

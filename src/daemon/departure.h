@@ -27,6 +27,7 @@ struct departure {
     void *ctx;
     enum departure_step step;
     int64_t since_us;       /* when the present step began */
+    int64_t stop_until_us;  /* see departure_expect_stop() */
     struct request request; /* the switchover; its `control` is set by the owner */
     struct pool pool;
     struct child *question;
@@ -37,6 +38,12 @@ struct departure {
  * The caller has set the members above `step` and request.control.
  */
 void departure_begin(struct departure *departure, bool host_stops);
+/*
+ * rmctl is about to end this daemon, and then to stop the server. If the order to end comes within a short time, and
+ * this node is a standby, the daemon begins that stop itself and reports it. Otherwise commits would wait for
+ * failure_timeout.
+ */
+void departure_expect_stop(struct departure *departure, int64_t now_us);
 /* Call before every turn of the manager. The daemon may end in it. */
 void departure_turn(struct departure *departure, int64_t now_us);
 /* The daemon closes. Call it also if no departure has begun. */

@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "daemon/common/event_log.h"
+#include "daemon/failure_note.h"
 #include "daemon/restart.h"
 #include "daemon/run.h"
 
@@ -19,6 +20,7 @@ void daemon_fail(struct daemon *daemon, const struct err *err)
         return;
     event_log(EVENT_DAEMON_FAILED, "error=%s", log_quoted(err->text).text);
     daemon->exit_status = err_exit_status(err->code);
+    failure_note_leave(&daemon->settings, err);
     daemon_close(daemon);
 }
 

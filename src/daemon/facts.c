@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "daemon/failure_note.h"
 
 static void facts_add_failed_calls(const struct daemon *daemon, struct status_facts *facts)
 {
@@ -31,6 +32,8 @@ void daemon_facts(const struct daemon *daemon, int64_t now_us, struct status_fac
         .http_ends = &daemon->http_keeper.ends,
         .member_ends = &daemon->certificate_keeper.ends,
         .guard_attached = guard_alive(&daemon->guard_keeper.guard),
+        .begun_us = daemon->begun_us,
+        .crashed_wall_us = failure_note_crashed_us(),
         .now_us = now_us,
         .wall_us = clock_wall_us(),
     };

@@ -11,6 +11,7 @@
 #include "daemon/common/event_log.h"
 #include "daemon/crash.h"
 #include "daemon/disk_calls.h"
+#include "daemon/failure_note.h"
 #include "daemon/hang_watch.h"
 #include "daemon/library_output.h"
 #include "daemon/membership/identity_keeper.h"
@@ -237,6 +238,7 @@ static int main_run_daemon(struct daemon *daemon, char *const *argv)
         daemon_fail(daemon, &err);
     } else {
         (void)state_aside_after_start(daemon->settings.state_directory, false);
+        failure_note_begin(&daemon->settings, daemon->manager);
         (void)notify_ready();
     }
     hang_watch_begin(daemon);
@@ -399,6 +401,8 @@ static int main_load_settings(struct daemon *daemon, const char *path, bool chec
     /* A member still votes while PostgreSQL cannot be reached. */
     if (failed || (!check && required_files_of_conninfo(&daemon->settings, err) < 0))
         main_print("ERROR", err->text);
+    if (failed && !check)
+        failure_note_leave(&daemon->settings, err);
     return failed;
 }
 
@@ -430,13 +434,14 @@ int main(int argc, char **argv)
     }
     if (use_log(&daemon.settings, &err) < 0) {
         main_print("ERROR", err.text);
+        failure_note_leave(&daemon.settings, &err);
         return err_exit_status(err.code);
     }
     if (daemon.settings.log_file[0])
         log_warnings();
     /* Up to four lookups of names may hang, and the Raft log needs a thread too. */
     (void)setenv("UV_THREADPOOL_SIZE", "5", 0);
-    crash_keep_in(daemon.settings.runtime_directory);
+    crash_keep_in(daemon.settings.runtime_directory, daemon.settings.control_socket);
     library_output_begin();
     priority_raise();
     resident_lock_code();

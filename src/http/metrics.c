@@ -187,7 +187,7 @@ static void metrics_put_silences(const struct metrics *metrics, const struct ove
                    "A longer stall of the primary's raftmgrd or PostgreSQL causes a failover.");
 }
 
-static void metrics_put_drills(const struct metrics *metrics, const struct drills *drills)
+static void metrics_put_drills(const struct metrics *metrics, const struct drills *drills, int64_t backup_us)
 {
     metrics_put(metrics, "raftmgr_restore_drill_failed", drills->failure[0] != '\0',
                 "Value is 1 if the last restore drill has failed.");
@@ -197,6 +197,9 @@ static void metrics_put_drills(const struct metrics *metrics, const struct drill
                    "Time at which a restore drill last passed, in seconds since 1970.");
     metrics_put_ms(metrics, "raftmgr_restore_proved_duration_seconds", drills->took_us / 1000,
                    "How long that drill took.");
+    metrics_put(metrics, "raftmgr_restore_proved_backup_timestamp_seconds",
+                backup_us != 0 ? backup_us / 1000000 : NOT_KNOWN,
+                "Time at which the backup ended that this drill has used, in seconds since 1970. Absent if not known.");
 }
 
 static void metrics_put_slots(const struct metrics *metrics, const struct slot_outlook *outlook)
@@ -234,7 +237,7 @@ static void metrics_put_cluster(const struct metrics *metrics, const struct over
     metrics_put_last_failover(metrics, overview->cluster);
     metrics_put(metrics, "raftmgr_wal_archiving", overview_archives(overview),
                 "Value is 1 if the primary has archive_mode on.");
-    metrics_put_drills(metrics, &overview->cluster->drills);
+    metrics_put_drills(metrics, &overview->cluster->drills, change_drilled_backup_us(overview->cluster));
     metrics_put_slots(metrics, &overview->logical_slots);
 }
 
@@ -300,6 +303,14 @@ static void metrics_put_client_errors(const struct metrics *metrics, const struc
     }
 }
 
+static void metrics_put_daemon(const struct metrics *metrics, const struct status_facts *facts)
+{
+    metrics_put(metrics, "raftmgr_daemon_uptime_seconds", (facts->now_us - facts->begun_us) / 1000000,
+                "Time since this raftmgrd has started.");
+    metrics_put(metrics, "raftmgr_daemon_crash_timestamp_seconds", facts->crashed_wall_us / 1000000,
+                "Time at which raftmgrd last crashed or hung, in seconds since 1970. 0 if it has not since the boot.");
+}
+
 /* Writes one series for each name among the notes about a node, or about the cluster (NULL). Returns their number. */
 static unsigned metrics_put_problems_of(const struct metrics *metrics, const struct overview *overview,
                                         const struct overview_member *about, unsigned written)
@@ -359,6 +370,7 @@ static void metrics_put_self(const struct metrics *metrics, const struct overvie
     metrics_put(metrics, "raftmgr_problems", problems, "Number of problems of this node that rmctl status shows.");
     metrics_put_ends(metrics, overview->facts);
     metrics_put_pages(metrics, overview->facts);
+    metrics_put_daemon(metrics, overview->facts);
     if (self->member->kind != NODE_DATA)
         return;
     check_node_make(overview->facts, &node);

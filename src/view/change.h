@@ -20,6 +20,11 @@ void overview_add_change(struct overview *overview);
 /* The key `change` of the status; NULL: there was none. */
 json_t *change_json(const struct overview *overview);
 /* The key `drill`, likewise. */
-json_t *change_json_drill(const struct cluster *cluster);
+json_t *change_json_drill(const struct cluster *cluster, int64_t wall_us);
+/*
+ * When the backup ended that the last restore test has used, or 0. Only the notes of the newest change have that, so it
+ * is not known after a test has failed, or while another test, a restore or an upgrade is the newest change.
+ */
+int64_t change_drilled_backup_us(const struct cluster *cluster);
 
 #endif

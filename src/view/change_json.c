@@ -2,6 +2,8 @@
 #include "view/change.h"
 
 #include "base/clock.h"
+#include "base/fixed_words.h"
+#include "base/moment.h"
 #include "base/text.h"
 #include "core/log/generation.h"
 #include "view/json_put.h"
@@ -108,9 +110,22 @@ json_t *change_json(const struct overview *overview)
     return part;
 }
 
-json_t *change_json_drill(const struct cluster *cluster)
+int64_t change_drilled_backup_us(const struct cluster *cluster)
+{
+    const char *words = fixed_words_backup_end(cluster->change.notes);
+    int64_t wall_us;
+
+    if (!words || cluster->change.phase != PHASE_REHEARSED)
+        return 0;
+    const struct label moment = label_of("%.*s", (int)strcspn(words, "."), words);
+    return moment_read(moment.text, 0, &wall_us, NULL) == 0 ? wall_us : 0;
+}
+
+json_t *change_json_drill(const struct cluster *cluster, int64_t wall_us)
 {
     const struct drills *drills = &cluster->drills;
+    const int64_t backup_us = change_drilled_backup_us(cluster);
+    const int64_t age_ms = wall_us > backup_us ? (wall_us - backup_us) / 1000 : 0; /* these are two hosts' clocks */
 
     if (drills->ended_us == 0)
         return NULL;
@@ -122,5 +137,7 @@ json_t *change_json_drill(const struct cluster *cluster)
     change_json_time(part, "proved", drills->proved_us);
     json_put_number(part, "duration_ms", drills->proved_us != 0 ? drills->took_us / 1000 : NOT_KNOWN);
     json_put_lsn(part, "lsn", drills->reached);
+    change_json_time(part, "backup_ended", backup_us);
+    json_put_number(part, "backup_age_ms", backup_us != 0 ? age_ms : NOT_KNOWN);
     return part;
 }

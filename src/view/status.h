@@ -42,6 +42,8 @@ struct status_facts {
     } failed_calls[MEMBERS_MAX];
     bool guard_attached, guard_armed;
     int32_t guard_pid;
+    int64_t begun_us;        /* when this daemon has started */
+    int64_t crashed_wall_us; /* when an earlier one has crashed or hung; 0: none has since the boot */
     int64_t now_us;
     int64_t wall_us;
 };

@@ -584,7 +584,7 @@ json_t *status_json(const struct status_facts *facts)
     json_put_flag(status, "archiving", founded && overview_archives(&overview));
     if (overview.cluster->removed_count > 0)
         json_put(status, "removed_node_ids", json_removed(overview.cluster));
-    json_put(status, "drill", founded ? change_json_drill(overview.cluster) : NULL);
+    json_put(status, "drill", founded ? change_json_drill(overview.cluster, facts->wall_us) : NULL);
     json_put(status, "copies", copies_json(&overview));
     json_put(status, "candidates", json_candidates(&overview));
     json_put(status, "survivable", overview.takes_part || overview.survives_why[0] ? json_survivable(&overview) : NULL);

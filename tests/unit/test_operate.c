@@ -204,6 +204,7 @@ static void each_step_of_a_shutdown_has_an_aim_and_a_limit(void)
     manager->node.acting = ACT_NONE;
     CU_ASSERT_FALSE(waits_in(DEPARTURE_STOP, 0));
     CU_ASSERT(waits_in(DEPARTURE_RELEASE, SECOND) && !waits_in(DEPARTURE_RELEASE, 2 * SECOND));
+    CU_ASSERT(waits_in(DEPARTURE_STAND_DOWN, 2 * SECOND) && !waits_in(DEPARTURE_STAND_DOWN, 3 * SECOND));
 }
 
 static void a_primary_without_a_successor_stops_at_once(void)

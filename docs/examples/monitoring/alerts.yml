@@ -125,6 +125,15 @@ groups:
           summary: "The newest backup could not be restored"
           description: "`rmctl status` says why."
 
+      # A test also passes with an old backup. The limit allows for weekly backups.
+      - alert: DrilledBackupOld
+        expr: max by (scope) (raftmgr_restore_proved_timestamp_seconds - raftmgr_restore_proved_backup_timestamp_seconds) > 8 * 86400
+        labels:
+          severity: warning
+        annotations:
+          summary: "The last restore test has used a backup that was more than eight days old"
+          description: "Check the backup jobs."
+
       # The timer runs weekly. The second condition covers a cluster whose backups have never passed a test.
       - alert: RestoreDrillOverdue
         expr: >-

@@ -1,4 +1,5 @@
 /* clone_checks.c - checks before a clone, with repmgr's words. See clone_call.h. */
+#include <errno.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -77,6 +78,11 @@ int clone_call_check_writable(const struct clone_call *call, const char *directo
 {
     if (writable_path(directory, true))
         return 0;
+    if (errno != EACCES) { /* another owner does not help, for example on a read-only file system */
+        (void)err_set_errno(err, errno, "could not write to '%s'", directory);
+        err->code = ERR_REFUSED;
+        return -ERR_REFUSED;
+    }
     (void)snprintf(call->cli->hint, sizeof call->cli->hint, "run as root: install -d -o %u -g %u '%.400s'",
                    (unsigned)geteuid(), (unsigned)getegid(), directory);
     return err_set(err, ERR_REFUSED, "this user cannot write to '%s'", directory);

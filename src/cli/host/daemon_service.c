@@ -6,10 +6,15 @@
  */
 
 #include "cli/host/daemon_service.h"
+#include "base/clock.h"
+#include "base/last_error.h"
 #include "cli/await.h"
 #include "cli/host/system.h"
 #include "cli/rights/rights.h"
 #include "cli/say.h"
+
+#define ANNOUNCE_MS 2000
+#define FILE_TIME_STEP_US 10000 /* the kernel takes a file's time from a clock that lags by up to one tick */
 
 /* Whether the other voters are a majority without this node. */
 static bool daemon_has_majority_without(const struct status *status, int64_t self)
@@ -120,11 +125,23 @@ int daemon_check_stop(struct cli *cli, struct err *err)
     return err_set(err, ERR_REFUSED, "only root can stop raftmgrd, which would start PostgreSQL again");
 }
 
+/* Returns whether the daemon has left an error since that moment of the wall clock, and then sets it. */
+static bool daemon_quote_error(const struct cli *cli, int64_t since_us, struct err *err)
+{
+    const struct last_error last = last_error_read(cli->settings.control_socket);
+
+    if (last.wall_us < since_us - FILE_TIME_STEP_US || !last.text[0])
+        return false;
+    (void)err_set(err, ERR_DAEMON, "raftmgrd does not start: %s", last.text);
+    return true;
+}
+
 /* Runs the command, and waits until the daemon answers, or does not answer any more. */
 static int daemon_order(struct cli *cli, bool up, struct err *err)
 {
     const struct options *options = &cli->options;
     const char *configured = daemon_configured(&cli->settings, up);
+    const int64_t begun_us = clock_wall_us();
     const char *command;
 
     if (daemon_calls_repmgr(configured)) {
@@ -146,6 +163,8 @@ static int daemon_order(struct cli *cli, bool up, struct err *err)
     failed = rights_of_root()
                  ? root_ask(ROOT_DAEMON_COMMAND, ROOT_WORDS_OF(up ? "start" : "stop", "run"), NULL, NULL, NULL)
                  : system_run(argv, NULL);
+    if (failed && !needs_root && up && daemon_quote_error(cli, begun_us, err))
+        return -ERR_DAEMON;
     if (failed) {
         (void)snprintf(cli->hint, sizeof cli->hint, "%s%.100s%s %s in raftmgr.conf", needs_root ? "run \"sudo " : "",
                        needs_root ? command : "", needs_root ? "\", or set" : "look at the log of raftmgrd, and at",
@@ -155,6 +174,8 @@ static int daemon_order(struct cli *cli, bool up, struct err *err)
     if (options->no_wait)
         return 0;
     if (!await_status(cli, options->wait_s, up ? await_answers : await_silent, NULL)) {
+        if (up && daemon_quote_error(cli, begun_us, err))
+            return -ERR_DAEMON;
         (void)snprintf(cli->hint, sizeof cli->hint, "look at the log of raftmgrd");
         return err_set(err, ERR_DAEMON, "raftmgrd %s after %d s", up ? "does not answer" : "still runs",
                        (int)options->wait_s);
@@ -176,6 +197,17 @@ int run_daemon_start(struct cli *cli, struct err *err)
     return daemon_order(cli, true, err);
 }
 
+/* `node service` stops PostgreSQL next. If the daemon is too old for this request, commits only wait a little longer.
+ */
+static void daemon_announce_server_stop(const struct cli *cli)
+{
+    json_auto_t *result = NULL;
+    char hint[HINT_SIZE];
+    struct err ignored;
+
+    (void)control_ask(cli->settings.control_socket, "expect_stop", NULL, ANNOUNCE_MS, &result, hint, &ignored);
+}
+
 int run_daemon_stop(struct cli *cli, struct err *err)
 {
     const char *harm = NULL;
@@ -192,5 +224,7 @@ int run_daemon_stop(struct cli *cli, struct err *err)
     }
     if (harm)
         say(SAY_WARNING, "%s", harm);
+    if (cli->options.action && !cli->options.dry_run)
+        daemon_announce_server_stop(cli);
     return daemon_order(cli, false, err);
 }

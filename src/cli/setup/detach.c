@@ -235,7 +235,7 @@ static int detach_server(const struct settings *settings, const char *note, bool
     if (detach_is_started_by_daemon(postmaster))
         say(SAY_HINT,
             "raftmgrd has started this server, so systemd does not know it: \"systemctl stop\" leaves it running. "
-            "Restart it once, as \"Let systemd manage PostgreSQL again\" in " MIGRATING_PAGE " says");
+            "Restart it once, as \"Stop using raftmgr\" in " OPERATIONS_PAGE " says");
     return 0;
 }
 

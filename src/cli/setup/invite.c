@@ -28,12 +28,32 @@ static int invite_describe_member(const struct settings *settings, struct invita
     return failed;
 }
 
+/* An untrusted witness cannot make such an invitation either, so a witness sends the operator to a data node. */
+static void invite_advise_expiring(struct cli *cli)
+{
+    AUTO(status) status = { 0 };
+    const char *data_node = NULL;
+    struct err ignored;
+
+    if (cli->settings.node_kind == NODE_WITNESS)
+        (void)status_ask(cli, &status, cli->hint, &ignored);
+    EACH (member, status.members)
+        if (!data_node && member->reachable && member->is_data)
+            data_node = member->node_name;
+    if (data_node)
+        cli_advise(cli, advice_on(data_node, "rmctl member invite --expires 1h"),
+                   "for an invitation that needs no secret, run");
+    else
+        (void)text_print(cli->hint, sizeof cli->hint, "use \"rmctl member invite --expires 1h\"%s",
+                         cli->settings.node_kind == NODE_WITNESS ? " on a data node" : "");
+}
+
 static int invite_for_ever(struct cli *cli, struct invitation *invitation, struct err *err)
 {
     int failed = secret_read(cli->settings.secret_file, invitation->secret, err);
 
     if (!failed && (invitation_ends(invitation->secret) || passes_is_outdated(cli, invitation->secret))) {
-        (void)text_copy(cli->hint, sizeof cli->hint, "use \"rmctl member invite --expires 1h\"");
+        invite_advise_expiring(cli);
         return err_set(err, ERR_REFUSED, "this host does not have the cluster's secret");
     }
     if (!failed)

@@ -2,6 +2,7 @@
 
 #include "cli/setup/register.h"
 #include "base/file.h"
+#include "base/last_error.h"
 #include "base/shell.h"
 #include "base/text.h"
 #include "cli/await.h"
@@ -83,7 +84,8 @@ static int register_ask(struct cli *cli, const char *name, json_t *arguments, in
     if (failed == -(int)ERR_DAEMON && !cli->options.dry_run && system_start_daemon(cli->config_path))
         failed = control_command(cli, name, json_incref(arguments), wait_ms, ret_result, err);
     json_decref(arguments);
-    if (failed == -(int)ERR_DAEMON && cli->hint[0])
+    if (failed == -(int)ERR_DAEMON && cli->hint[0] &&
+        (anew || last_error_read(cli->settings.control_socket).wall_us == 0))
         register_name_start(cli);
     return failed;
 }

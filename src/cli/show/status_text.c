@@ -508,9 +508,12 @@ static void print_module(const struct status *status, const struct page *page)
 
 static void print_drill(const struct status *status, const struct page *page)
 {
+    const struct label age = label_of(" that is now %s old", duration_text(status->drill.backup_age_ms).text);
+
     if (status->drill.has_proved)
-        page_put(page, PAGE_PLAIN, "Last successful restore test: ", "%.19s UTC (it took %s)", status->drill.proved,
-                 duration_text(status->drill.duration_ms).text);
+        page_put(page, PAGE_PLAIN, "Last successful restore test: ", "%.19s UTC (it took %s)%s%s", status->drill.proved,
+                 duration_text(status->drill.duration_ms).text, status->drill.has_backup_age_ms ? ", of a backup" : "",
+                 status->drill.has_backup_age_ms ? age.text : "");
     else if (status->archiving && !status->drill.given)
         page_put(page, PAGE_PLAIN, "Backups: ", "never tested. \"rmctl restore --drill\" tests a restore");
 }

@@ -5,6 +5,7 @@
 #define STOP_MAX_US 60000000
 #define VOTE_MAX_US 15000000
 #define RELEASE_MAX_US 2000000
+#define STAND_DOWN_MAX_US 3000000
 #define LEADERLESS_MAX_US 1000000 /* an election is usually over by then */
 
 static bool shutdown_is_primary(const struct sight *sight)
@@ -58,7 +59,7 @@ static bool shutdown_has_successor(const struct sight *sight)
 
 bool shutdown_waits(const struct sight *sight, enum departure_step step, int64_t waited_us)
 {
-    assert(step >= DEPARTURE_LISTEN && step <= DEPARTURE_RELEASE);
+    assert(step >= DEPARTURE_LISTEN && step <= DEPARTURE_STAND_DOWN);
     if (step == DEPARTURE_LISTEN)
         return shutdown_has_successor(sight) && waited_us < LISTEN_US;
     /* All hosts may be shutting down. Then no node takes over, and the server has to stop before its lease ends. A node
@@ -70,5 +71,8 @@ bool shutdown_waits(const struct sight *sight, enum departure_step step, int64_t
         return !shutdown_has_stopped(sight->node) && waited_us <= STOP_MAX_US;
     if (step == DEPARTURE_VOTE)
         return shutdown_needs_vote(sight) && waited_us <= VOTE_MAX_US;
+    /* rmctl waits for the end of the stop, which may take longer than the daemon would allow. */
+    if (step == DEPARTURE_STAND_DOWN)
+        return shutdown_is_required(sight) && waited_us < STAND_DOWN_MAX_US;
     return shutdown_is_required(sight) && waited_us < RELEASE_MAX_US;
 }

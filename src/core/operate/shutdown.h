@@ -18,13 +18,14 @@ enum departure_step {
     DEPARTURE_STOP,      /* PostgreSQL is being stopped */
     DEPARTURE_VOTE,      /* the other nodes get a majority without this one */
     DEPARTURE_RELEASE,   /* the primary stops waiting for this node's confirmations */
+    DEPARTURE_STAND_DOWN, /* instead of all these: rmctl stops this standby, and the primary stops waiting for it */
     DEPARTURE_DONE,
 };
 
 #define SHUTDOWN_SWITCHOVER_MS 20000 /* the time limit of DEPARTURE_HAND_OVER */
 
 /*
- * Whether the daemon stays in this step, from DEPARTURE_LISTEN to DEPARTURE_RELEASE, in which it has been for
+ * Whether the daemon stays in this step, from DEPARTURE_LISTEN to DEPARTURE_STAND_DOWN, in which it has been for
  * waited_us. Otherwise the next one follows. DEPARTURE_HAND_OVER also ends when its switchover has failed.
  */
 bool shutdown_waits(const struct sight *sight, enum departure_step step, int64_t waited_us);

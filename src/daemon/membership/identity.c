@@ -31,8 +31,8 @@ int identity_make_directory(const char *path, mode_t mode, const char *what, str
 {
     if (file_make_directory(path, mode | FILE_NEW | FILE_SYNC, NULL) == 0 || errno == EEXIST)
         return 0;
-    return err_set_errno(err, errno, "could not create %s '%s' (create it for the user that runs raftmgrd)", what,
-                         path);
+    return err_set_errno(err, errno, "could not create %s '%s'%s", what, path,
+                         errno == EACCES || errno == ENOENT ? " (create it for the user that runs raftmgrd)" : "");
 }
 
 static int lock_state(struct identity *identity, struct err *err)
@@ -45,8 +45,8 @@ static int lock_state(struct identity *identity, struct err *err)
     const struct path path = path_of("%s/lock", directory);
     identity->lock_fd = open(path.text, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (identity->lock_fd < 0)
-        return err_set_errno(
-            err, errno, "could not open '%s' (state_directory must belong to the user that runs raftmgrd)", path.text);
+        return err_set_errno(err, errno, "could not open '%s'%s", path.text,
+                             errno == EACCES ? " (state_directory must belong to the user that runs raftmgrd)" : "");
     if (flock(identity->lock_fd, LOCK_EX | LOCK_NB) < 0)
         return err_set(err, ERR_REFUSED, "another raftmgrd uses state_directory '%s': stop it first", directory);
     return 0;

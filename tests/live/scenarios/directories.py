@@ -56,7 +56,7 @@ def runtime_files_deleted(trial):
     stays("a status without problems", lambda: standby.rmctl("status", check=False).returncode == 0, 3, 0.5)
     for socket in glob.glob(primary.host.path("run", "*.sock")):
         os.unlink(socket)
-    expect(primary.rmctl("status", check=False).stderr, "If it is running, restart it")
+    expect(primary.rmctl("status", check=False).stderr, "its socket was deleted, restart it")
     primary.stop_daemon()
     primary.start_daemon()
     trial.cluster.wait_control(primary)

@@ -78,12 +78,13 @@ def follow_instructions(player):
             expect(player.type(command, "SELECT current_database(), pg_is_in_recovery();"), "app", "| f")
         elif command.startswith("tail"):
             expect(player.type(command), "==> n1/", "==> n2/")
-    player.type(player.printed("writer"), "CREATE TABLE kept AS SELECT 'still here';")
+    player.type(player.printed("writer@"), "CREATE TABLE kept AS SELECT 'still here';")
+    expect(player.type(player.printed("rehearse") + " --duration 3s"), "PASSED")
     player.type(player.printed("switchover"))
     player.wait_whole("n2")
     player.type(player.printed("kill"))
     player.wait_whole("n1")
-    expect(player.type(player.printed("writer"), "TABLE kept;"), "still here")
+    expect(player.type(player.printed("writer@"), "TABLE kept;"), "still here")
 
 
 def end_witness(player):

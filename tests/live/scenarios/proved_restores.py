@@ -7,6 +7,7 @@ import re
 import shutil
 import signal
 import threading
+import time
 import zoneinfo
 
 import manual
@@ -376,8 +377,12 @@ def restore_drill(stage, note):
         shown = cluster.witnesses[0].ask("status")["drill"]
         if not (shown["passed"] and shown["proved"] and shown["duration_ms"] > 0 and shown["node_id"] == standby.number):
             raise Failure(f"status shows {shown}")
-        expect(primary.status_text(), "Last successful restore test")
-        expect(metrics(), "raftmgr_restore_proved_timestamp_seconds{", "raftmgr_restore_proved_duration_seconds{")
+        taken = os.stat(os.path.join(backup, "backup_manifest")).st_mtime
+        if abs(time.time() - shown["backup_age_ms"] / 1000 - taken) > 5:
+            raise Failure(f"the backup is of {time.ctime(taken)}, but status shows {shown}")
+        expect(" ".join(primary.status_text().split()), "Last successful restore test", "of a backup that is now")
+        expect(metrics(), "raftmgr_restore_proved_timestamp_seconds{", "raftmgr_restore_proved_duration_seconds{",
+               "raftmgr_restore_proved_backup_timestamp_seconds{")
         now = checksums(cluster.archive)
         if set(os.listdir(standby.host.directory)) != entries or not before.items() <= now.items() or \
                 any("/00000003" in name for name in now) or primary.sql("SELECT FROM pg_extension WHERE extname = 'amcheck'"):

@@ -1,0 +1,46 @@
+"""A planned stop of the synchronous standby costs the clients no more than a reboot of its host."""
+
+from checks import hold
+from patience import Patience
+from shell import now_us, run, stays
+from trial import scenario
+
+NOTICED = Patience("a wait for the standby's silence must differ clearly from a planned stop", failure_timeout="6s")
+
+
+def configure_stop(node):
+    node.configure(repmgrd_service_stop_command=f"kill {node.daemon.pid}")
+
+
+def is_synchronous(trial, node):
+    return node.name in trial.primary.value("SELECT string_agg(application_name, ' ') FROM pg_stat_replication"
+                                            " WHERE sync_state <> 'async'")
+
+
+@scenario(durability=("quorum", "strict"), fresh=True, patient=NOTICED)
+def standby_stopped(trial):
+    """commits go on after `node service --action=stop`, unless they are strict. A stop of raftmgrd alone changes nothing"""
+    cluster, node = trial.cluster, trial.standbys[0]
+    postmaster = node.postmaster()
+    configure_stop(node)
+    node.rmctl("daemon", "stop")
+    stays("the synchronous standby", lambda: is_synchronous(trial, node) and node.postmaster() == postmaster, 2, 0.3)
+    node.start_daemon()
+    cluster.wait_control(node)
+    cluster.wait_settled()
+
+    configure_stop(node)
+    trial.fault(now_us())
+    node.rmctl("node", "service", "--action=stop")
+    control = run([f"{cluster.pg}/pg_controldata", node.data], env={"LC_ALL": "C"}).stdout
+    hold("the server has stopped cleanly, as pg_checksums needs it", "shut down in recovery" in control)
+    if trial.durability == "strict":
+        trial.silence(1)
+        count = len(trial.main.acks())
+        stays("strict commits to wait", lambda: len(trial.main.acks()) == count, 8, 0.5)
+    else:
+        trial.writes_again()
+        trial.outage_below(3_000_000)
+    node.start_daemon()
+    trial.writes_again()
+    trial.no_failover()
