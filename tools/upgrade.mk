@@ -13,7 +13,8 @@ UPGRADE_TRIALS := upgrade-0-host-by-host upgrade-0-reboot upgrade-0-two-nodes up
 	upgrade-3-mixed upgrade-3-torn upgrade-3-torn-elected upgrade-3-torn-repaired upgrade-4-rolling upgrade-4-mixed \
 	pin-over-releases upgrade-3-scripts upgrade-4-scripts upgrade-5-rolling upgrade-5-mixed upgrade-5-scripts \
 	upgrade-5-offers upgrade-6-rolling upgrade-6-mixed upgrade-6-scripts upgrade-6-slots upgrade-6-http \
-	upgrade-7-rolling upgrade-7-mixed upgrade-7-scripts upgrade-7-way-back upgrade-7-client-errors
+	upgrade-7-rolling upgrade-7-mixed upgrade-7-scripts upgrade-7-way-back upgrade-7-client-errors \
+	upgrade-7-packet-loss
 
 $(RELEASES_DIR)/%/Makefile:
 	@git cat-file -e $*^{commit} || { echo "commit $* is missing: this needs a clone with the whole history" >&2; exit 1; }

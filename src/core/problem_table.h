@@ -25,7 +25,7 @@ enum problem_course {
     COURSE_STRANDED, /* likewise, and a command that waits for this standby to stream gives up */
 };
 
-/* The check that must accept the problem's command before status offers it. */
+/* The kind of command that a problem comes with. offer_judge() decides whether status prints it. */
 enum problem_offer {
     OFFER_NONE,    /* the problem has no command to paste */
     OFFER_LOCAL,   /* the command works without a majority */

@@ -35,7 +35,7 @@ struct report {
     bool leads;         /* it leads the Raft group */
     int32_t fetch_node; /* leader: this member must receive WAL from fetch_from under `token` (R28); 0: none */
     int32_t fetch_from;
-    bool want_primary_data; /* leader: the standbys' reports do not meet the requirements under `token` (G3) */
+    bool want_primary_data; /* leader: the standbys lack WAL that only the old primary has, under `token` (G3, G5) */
 
     enum pg_state pg_state;
     bool pg_answering;

@@ -70,6 +70,14 @@ static void port_send(void *ctx, uint64_t raft_id, const struct message *message
         net_send(daemon->net, raft_id, bytes.bytes, bytes.length);
 }
 
+static struct link_counts port_count_packets(void *ctx, uint64_t raft_id)
+{
+    struct daemon *daemon = ctx;
+    const struct net_packets packets = daemon->net ? net_peer_packets(daemon->net, raft_id) : (struct net_packets){ 0 };
+
+    return (struct link_counts){ .delivered = packets.delivered, .resent = packets.resent };
+}
+
 struct proposal {
     struct daemon *daemon;
     uint64_t ticket;
@@ -300,6 +308,13 @@ static void port_try_port(void *ctx, const char *conninfo, int64_t timeout_us)
     knocker_try_port(&((struct daemon *)ctx)->knocker, conninfo, timeout_us);
 }
 
+static int32_t port_find_stopped_process(void *ctx)
+{
+    const struct daemon *daemon = ctx;
+
+    return daemon->pg ? pg_find_stopped_process(daemon->pg) : 0;
+}
+
 static void port_work(void *ctx, const struct work_order *order, bool owns)
 {
     live_send_gathered(ctx);
@@ -317,6 +332,8 @@ struct ports live_ports(struct daemon *daemon)
         .ctx = daemon,
         .send = port_send,
         .send_held = port_send_held,
+        .count_packets = port_count_packets,
+        .find_stopped_process = port_find_stopped_process,
         .propose = port_propose,
         .flush = port_flush,
         .transfer = port_transfer,

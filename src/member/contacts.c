@@ -11,7 +11,43 @@
 #define TRY_FOR_US INT64_C(3500000)   /* TCP sends its first packet three times in this time */
 #define TRY_SELDOM_US INT64_C(300000000)
 #define HELD_UP_US INT64_C(3000000)
+#define METER_EVERY_US INT64_C(200000)
+#define SEEK_STOPPED_US INT64_C(1000000)
 #define FAILURES_BLOCKED 2
+
+/* A silence of the primary on a lossy link says nothing about its host, so it is no reason for a longer timeout. */
+static void contacts_meter_links(struct manager *manager, int64_t now_us)
+{
+    const struct cluster *cluster = &manager->cluster;
+    struct silence_record *record = &manager->lead.silence.record;
+
+    if (!manager->ports.count_packets || now_us - manager->contacts.metered_at_us < METER_EVERY_US)
+        return;
+    manager->contacts.metered_at_us = now_us;
+    for (uint32_t i = 0; i < cluster->member_count; i++) {
+        const struct member *member = &cluster->members[i];
+        if (member->raft_id != manager->node.raft_id)
+            link_meter_observe(&manager->contacts.members[i].link, cluster,
+                               manager->ports.count_packets(manager->ports.ctx, member->raft_id), now_us);
+        if (member->node_id == cluster->primary.node_id && manager->lead.peers[i].loses_packets)
+            record->host_ms = record->daemon_ms = 0;
+    }
+}
+
+/* Looks for a cause in this standby's own processes, but only while its stream is broken. */
+static void contacts_find_stopped_process(struct manager *manager, int64_t now_us)
+{
+    const struct member *self = cluster_member(&manager->cluster, manager->node.node_id);
+    const struct pg_status *pg = &manager->node.pg;
+
+    if (!manager->ports.find_stopped_process || !self || pg->state != PG_STANDBY ||
+        (pg->receiver_streaming && manager->lead.unseen_since_us[self - manager->cluster.members] == 0)) {
+        manager->stopped_pid = 0;
+    } else if (now_us - manager->stopped_sought_us >= SEEK_STOPPED_US) {
+        manager->stopped_sought_us = now_us;
+        manager->stopped_pid = manager->ports.find_stopped_process(manager->ports.ctx);
+    }
+}
 
 void manager_observe_contacts(struct manager *manager, int64_t now_us)
 {
@@ -25,6 +61,8 @@ void manager_observe_contacts(struct manager *manager, int64_t now_us)
             log.stored[member - cluster->members] = raft->servers[i].stored;
     }
     contact_observe(&manager->contacts, cluster, &log, manager->lead.peers, now_us);
+    contacts_meter_links(manager, now_us);
+    contacts_find_stopped_process(manager, now_us);
 }
 
 /* This member is responsible for that server's port, and the server should accept connections now. */

@@ -16,6 +16,8 @@ struct ports {
     void (*send)(void *ctx, uint64_t raft_id, const struct message *message);
     /* send() may hold a message back until the end of the turn. This sends it before slow work. May be NULL. */
     void (*send_held)(void *ctx);
+    /* The packets of the messages to that member. May be NULL. */
+    struct link_counts (*count_packets)(void *ctx, uint64_t raft_id);
     /* Leader only: propose encoded bytes. manager_proposed() follows exactly once, never from inside. */
     void (*propose)(void *ctx, const uint8_t *bytes, size_t length, uint64_t ticket);
     /* Leader only: an empty entry, so that followers learn the commit index at once (R39). */
@@ -53,6 +55,8 @@ struct ports {
      */
     void (*work)(void *ctx, const struct work_order *order, bool owns);
     void (*work_cancel)(void *ctx);
+    /* The server's WAL receiver or startup process, if a signal has stopped it; else 0. May be NULL. */
+    int32_t (*find_stopped_process)(void *ctx);
     /* Query PostgreSQL's status again soon; manager_pg_status() follows. */
     void (*query_status)(void *ctx);
     void (*guard)(void *ctx, enum guard_wish wish, int64_t kill_at_us, int64_t fast_us, int64_t grace_us,

@@ -85,6 +85,8 @@ struct manager {
     struct source_looks looks;
     struct port_trials port_trials;
     struct contacts contacts;
+    int32_t stopped_pid;                    /* the last result of ports.find_stopped_process(), */
+    int64_t stopped_sought_us;              /* and its time */
     struct tail_offer offered[MEMBERS_MAX]; /* by index of the member */
     const struct login_rules *logins;       /* NULL: not known */
     const struct traits *traits;            /* likewise */

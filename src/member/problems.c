@@ -372,6 +372,10 @@ void manager_list_problems(const struct manager *manager, struct problems *ret_p
         problems_add(problems, PROBLEM_RECEIVER_FAILS, "receives no WAL: %s%s", pg->no_wal_reason,
                      pg->log_names_wal && wal_report_shows_gone(&manager->node, pg) ? " (the primary no longer has it)"
                                                                                     : "");
+    if (manager->stopped_pid != 0)
+        problems_add(problems, PROBLEM_STANDBY_PROCESS_STOPPED,
+                     "its WAL receiver or startup process (%" PRId32 ") was stopped by a signal or a debugger",
+                     manager->stopped_pid);
     if (!pg->log_names_wal && !pg->restore_broken && manager->node_plan.why != WHY_STANDBY_LAST_COPY &&
         wal_report_shows_gone(&manager->node, pg))
         problems_advise(problems, PROBLEM_STANDBY_WAL_GONE,

@@ -49,5 +49,7 @@ void manager_list_reached(const struct manager *manager, int64_t now_us, struct 
     }
     for (uint32_t i = 0; i < cluster->member_count; i++)
         if (cluster->members[i].raft_id == manager->node.raft_id)
-            ret_reach->rows[i] = (struct reach_row){ cluster->members[i].node_id, true, reached };
+            ret_reach->rows[i] = (struct reach_row){ cluster->members[i].node_id, true, reached, LINK_UNKNOWN };
+        else
+            ret_reach->rows[i].link = manager->contacts.members[i].link.state;
 }

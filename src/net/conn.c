@@ -79,6 +79,8 @@ void conn_fail(struct conn *conn, const struct err *why)
         conn->net->conns = conn->next;
     if (conn->next)
         conn->next->prev = conn->prev;
+    if (conn->watch)
+        counts_read(conn->watch->fd, &conn->packets);
     watch_close(conn->watch);
     conn->watch = NULL;
     uv_close((uv_handle_t *)&conn->timer, conn_free);

@@ -63,7 +63,8 @@ struct conn {
     struct buf in;         /* the beginning of a frame */
     uint8_t *out;          /* unsent bytes: out_start to out_end of out_size bytes */
     size_t out_start, out_end, out_size;
-    struct err why; /* ERR_OK: none yet */
+    struct net_packets packets; /* as last read from the socket, which is also done before it is closed */
+    struct err why;             /* ERR_OK: none yet */
 };
 
 /* Creates a connection without a socket, in net->conns. It lives until conn_fail or conn_close. */

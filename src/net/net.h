@@ -12,6 +12,7 @@
 
 #include "base/err.h"
 #include "base/key.h"
+#include "net/counts.h"
 
 #include <uv.h>
 
@@ -137,6 +138,8 @@ struct net_call {
     bool up;
 };
 struct net_call net_peer_call(const struct net *net, uint64_t raft_id);
+/* The packets of all outgoing connections to a peer so far. */
+struct net_packets net_peer_packets(struct net *net, uint64_t raft_id);
 /* Ends the connections to and from this peer, without a call of peer_state. Unknown ids are ignored. */
 void net_peer_drop(struct net *net, uint64_t raft_id);
 

@@ -25,9 +25,10 @@ struct peer {
     struct peer *next;
     uint64_t raft_id;
     char address[NET_ADDRESS_MAX];
-    struct conn *conn;   /* NULL: waiting for the timer */
-    struct conn *spare;  /* is being dialled, because conn stalls; NULL: none */
-    uint64_t owed_since; /* uv_now() of a message after which the peer's host has acknowledged nothing */
+    struct conn *conn;        /* NULL: waiting for the timer */
+    struct conn *spare;       /* is being dialled, because conn stalls; NULL: none */
+    uint64_t owed_since;      /* uv_now() of a message after which the peer's host has acknowledged nothing */
+    struct net_packets ended; /* of the connections that it no longer has */
     struct seek seek;
     uv_timer_t timer;
     unsigned retry_ms;
@@ -45,6 +46,16 @@ static struct peer *peer_find(const struct net *net, uint64_t raft_id)
     while (peer && peer->raft_id != raft_id)
         peer = peer->next;
     return peer;
+}
+
+static void peer_add_packets(struct net_packets *sum, struct conn *conn)
+{
+    if (!conn)
+        return;
+    if (conn->watch)
+        counts_read(conn->watch->fd, &conn->packets);
+    sum->delivered += conn->packets.delivered;
+    sum->resent += conn->packets.resent;
 }
 
 static void peer_retry(uv_timer_t *timer)
@@ -76,6 +87,7 @@ static void peer_up(struct conn *conn)
         /* The Raft stream has the same way. An idle one would show that only in the next election. */
         conn_close_to(conn->net, peer->raft_id, conn);
         conn->follows_stall = true;
+        peer_add_packets(&peer->ended, peer->conn);
         peer->conn->owner = NULL;
         peer->conn = conn;
         peer->spare = NULL;
@@ -96,6 +108,7 @@ static void peer_down(struct conn *conn)
 
     if (!peer)
         return;
+    peer_add_packets(&peer->ended, conn);
     struct conn *other = conn == peer->spare ? peer->conn : peer->spare;
     peer->conn = other;
     peer->spare = NULL;
@@ -131,6 +144,7 @@ static void peer_dial(struct peer *peer)
 static void peer_hang_up(struct peer *peer, enum err_code code, const char *reason)
 {
     if (peer->spare) {
+        peer_add_packets(&peer->ended, peer->spare);
         peer->spare->owner = NULL;
         conn_close(peer->spare, code, reason);
         peer->spare = NULL;
@@ -170,6 +184,18 @@ struct net_call net_peer_call(const struct net *net, uint64_t raft_id)
 
     return peer ? (struct net_call){ .address = peer->address, .up = peer->told_up, .failure = peer->told_reason }
                 : (struct net_call){ .address = "", .failure = "" };
+}
+
+struct net_packets net_peer_packets(struct net *net, uint64_t raft_id)
+{
+    const struct peer *peer = peer_find(net, raft_id);
+
+    if (!peer)
+        return (struct net_packets){ 0 };
+    struct net_packets sum = peer->ended;
+    peer_add_packets(&sum, peer->conn);
+    peer_add_packets(&sum, peer->spare);
+    return sum;
 }
 
 static void peer_free(uv_handle_t *handle)

@@ -1,5 +1,6 @@
 /* adapter.c - opens and closes the adapter, and hands each call to its part. See pg.h. */
 #include "pg/adapter.h"
+#include "pg/connections/postmaster.h"
 
 #include <sys/stat.h>
 #include <unistd.h>
@@ -299,6 +300,11 @@ void *pg_begin_aside(struct pg *pg, enum aside which, const struct procedure *pr
 bool pg_may_log_in(struct pg *pg)
 {
     return read_ahead_is_done(&pg->login_files, &pg->config, NULL);
+}
+
+int32_t pg_find_stopped_process(const struct pg *pg)
+{
+    return pg->probe.postmaster.pid > 0 ? postmaster_find_stopped_replication(pg->probe.postmaster.pid) : 0;
 }
 
 bool pg_prepares_stop(const struct pg *pg)

@@ -98,6 +98,8 @@ void pg_act_cancel(struct pg *pg);
 bool pg_may_log_in(struct pg *pg);
 /* An ACT_STOP runs, and has not told the server to shut down yet. */
 bool pg_prepares_stop(const struct pg *pg);
+/* The WAL receiver or the startup process, if a signal or a debugger has stopped it; else 0. */
+int32_t pg_find_stopped_process(const struct pg *pg);
 
 /* Connects to another server as a WAL receiver of this host would: with its user and password file, for replication.
  * One at a time: must not be called before the last one's tried_upstream(). */

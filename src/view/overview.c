@@ -3,6 +3,7 @@
 #include "view/overview.h"
 #include "base/moment.h"
 #include "core/operate/jobs.h"
+#include "core/operate/offers.h"
 #include "core/operate/survivor.h"
 
 #include "base/text.h"
@@ -45,12 +46,14 @@ static struct advice overview_advise_takeover(const struct status_facts *facts)
 {
     const struct member *primary = cluster_member(status_cluster(facts), status_cluster(facts)->primary.node_id);
     const struct report *report = status_fresh(facts, primary);
+    const bool runs = report && report->pg_state == PG_PRIMARY;
+    const struct advice advice = advice_on(runs ? primary->name : facts->settings->node_name, "rmctl standby promote");
+    const struct sight sight = status_sight(facts);
 
-    if (report && report->pg_state == PG_PRIMARY)
-        return advice_on(primary->name, "rmctl standby promote");
-    if (facts->settings->node_kind != NODE_WITNESS)
-        return advice_on(facts->settings->node_name, "rmctl standby promote");
-    return (struct advice){ .is_cut = false };
+    if ((!runs && facts->settings->node_kind == NODE_WITNESS) ||
+        offer_judge(&sight, &(struct offer){ .command = advice.command }).obstacle)
+        return (struct advice){ .is_cut = false };
+    return advice;
 }
 
 /*
@@ -482,6 +485,18 @@ static void overview_demand_candidate(struct overview *overview)
     (void)text_copy(overview->survives_why, sizeof overview->survives_why, "no node is ready to become the primary");
 }
 
+/* What the next election would do. */
+static void overview_add_election(struct overview *overview, const struct leader_plan *plan)
+{
+    const struct report *primary = assessment_report(&plan->members, overview->cluster->primary.node_id);
+
+    overview_add_candidates(overview, plan);
+    overview_demand_candidate(overview);
+    (void)text_copy(overview->lost_slot, sizeof overview->lost_slot, primary ? primary->lost_slot : "");
+    wal_report_find_lost(overview->cluster, &plan->members, &overview->lost_slots);
+    overview_await_slots(overview, &plan->members);
+}
+
 void overview_make(const struct status_facts *facts, struct overview *ret)
 {
     const struct cluster *cluster = status_cluster(facts);
@@ -516,18 +531,11 @@ void overview_make(const struct status_facts *facts, struct overview *ret)
     overview_add_operation(ret, &plan);
     overview_add_history(ret);
     overview_add_upgrade(ret, &plan);
-    overview_check_offers(ret);
     ret->takes_part = manager_snapshot(facts->manager).node->hello;
     overview_add_survival(ret, &plan);
-    if (!ret->takes_part)
-        return;
-    overview_add_keys(ret);
-    if (cluster_follows(cluster))
-        return;
-    overview_add_candidates(ret, &plan);
-    overview_demand_candidate(ret);
-    const struct report *primary = assessment_report(&plan.members, cluster->primary.node_id);
-    (void)text_copy(ret->lost_slot, sizeof ret->lost_slot, primary ? primary->lost_slot : "");
-    wal_report_find_lost(cluster, &plan.members, &ret->lost_slots);
-    overview_await_slots(ret, &plan.members);
+    if (ret->takes_part)
+        overview_add_keys(ret);
+    if (ret->takes_part && !cluster_follows(cluster))
+        overview_add_election(ret, &plan);
+    overview_check_offers(ret);
 }

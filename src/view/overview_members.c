@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "base/path.h"
 #include "base/shell.h"
 #include "core/log/generation.h"
 #include "core/operate/updates.h"
@@ -232,7 +233,13 @@ static void members_add_reported(const struct status_facts *facts, const struct 
 {
     if (problem->name == PROBLEM_COMMITS_LOST && (member_keeps_commits(member) || member->written_off))
         return; /* the log decides: member_problems() has named it, or an operator has accepted the loss */
-    if (problem->name == PROBLEM_COMMITS_WAIT && status_isolated_us(facts) != 0)
+    /* The error of a connection over a lossy link is quoted with its likely cause. */
+    const int32_t tried = problem->node_id != 0 ? problem->node_id : status_fresh(facts, member)->upstream;
+    const struct member *lossy = overview_find_lossy_end(facts, member, tried);
+    if (lossy && (problem->name == PROBLEM_COULD_NOT_FOLLOW || problem->name == PROBLEM_RECONNECT_WOULD_FAIL ||
+                  problem->name == PROBLEM_RECEIVER_FAILS))
+        notes_add(list, problem->name, "%s (%s loses packets)", problem->text, lossy->name);
+    else if (problem->name == PROBLEM_COMMITS_WAIT && status_isolated_us(facts) != 0)
         notes_add(list, PROBLEM_COMMITS_WAIT_CUT_OFF,
                   "commits wait for a synchronous standby, which cannot be changed without a majority");
     else if (outdated && problem->name == PROBLEM_COMMITS_WAIT)
@@ -248,15 +255,14 @@ static void members_add_unseen(const struct status_facts *facts, const struct me
     const struct cluster *cluster = status_cluster(facts);
     const struct assessed *row = &manager_snapshot(facts->manager).members->members[member - cluster->members];
 
-    if (row->unseen_us <= assess_current_us(cluster))
+    if (row->unseen_us <= assess_current_us(cluster) ||
+        overview_add_lossy_stream(facts, member, cluster->primary.node_id, list))
         return;
     if (row->catches_up)
         notes_add(list, PROBLEM_STANDBY_CATCHING_UP,
                   "is catching up with the primary. If its lag does not fall, its link or its disk is too slow");
     else
-        notes_advise(list, PROBLEM_STANDBY_UNSEEN, advice_anywhere("rmctl restart %s", shell_word(member->name).text),
-                     "the primary does not see it stream: its disk or its WAL receiver hangs, or the link stalls on "
-                     "large packets (path MTU). If this persists, repair the disk or the link, or run");
+        overview_add_broken_stream(facts, member, PROBLEM_STANDBY_UNSEEN, "the primary does not see it stream", list);
 }
 
 static void member_problems(const struct status_facts *facts, const struct member *member, const struct report *report,
@@ -274,8 +280,9 @@ static void member_problems(const struct status_facts *facts, const struct membe
         return;
     }
     if (!status_fresh(facts, member)) {
-        notes_add(list, PROBLEM_NO_HEARTBEAT, "no heartbeat from its raftmgrd for %s. " CHECK_HOST,
-                  status_duration(age_us).text);
+        const struct member *lossy = overview_find_lossy_end(facts, member, facts->settings->node_id);
+        notes_add(list, PROBLEM_NO_HEARTBEAT, "no heartbeat from its raftmgrd for %s%s", status_duration(age_us).text,
+                  lossy ? text_of(", probably because %s loses packets", lossy->name).text : ". " CHECK_HOST);
         return;
     }
     /* The problem of a hindrance says more. */
@@ -467,6 +474,7 @@ static void overview_add_member(struct overview *overview, const struct member *
                                : NOT_KNOWN;
     row->lease_left_ms = primary && status_leased(facts, &left_us) ? left_us / 1000 : NOT_KNOWN;
     row->action = row->report && row->report->acting != ACT_NONE ? act_name(row->report->acting) : NULL;
+    overview_add_loss(facts, member, &row->problems);
     member_problems(facts, member, row->last, age_us, &row->problems);
     overview_add_contact(facts, member, &row->problems);
 }

@@ -63,7 +63,6 @@ static bool mentions_take_ending(const struct mention *mention, const struct mem
         return false;
     (void)text_print(ret_step->sentence, sizeof ret_step->sentence, "%.*s%s", (int)kept, text, mention->replacement);
     ret_step->advice = mentions_make_advice(mention, target->name);
-    ret_step->target = target;
     return true;
 }
 

@@ -8,7 +8,6 @@
 struct next_step {
     char sentence[NOTE_SIZE]; /* ends with the word "run" */
     struct advice advice;
-    const struct member *target; /* the member on which the command acts, or NULL */
 };
 
 /*

@@ -14,8 +14,19 @@ void overview_add_candidates(struct overview *overview, const struct leader_plan
 void overview_add_contact(const struct status_facts *facts, const struct member *member, struct notes *list);
 void overview_add_no_stream(const struct status_facts *facts, const struct member *member, const struct report *report,
                             struct notes *list);
+/* Adds a symptom of a running standby's stream, with its cause or with what is not known about that. */
+void overview_add_broken_stream(const struct status_facts *facts, const struct member *member, enum problem_name name,
+                                const char *symptom, struct notes *list);
 /* Without a majority: the addresses at which this node calls the missing members, and how to correct them. */
 void overview_add_failed_calls(const struct status_facts *facts, struct notes *list);
+/* overview_loss.c. Adds the problems of a member that loses packets on all its links. */
+void overview_add_loss(const struct status_facts *facts, const struct member *member, struct notes *list);
+/* Returns the end of the link between two members that loses packets on all its links, or NULL. */
+const struct member *overview_find_lossy_end(const struct status_facts *facts, const struct member *member,
+                                             int32_t other_id);
+/* Explains a standby's broken stream by the loss on its link. Returns false if that link is not lossy. */
+bool overview_add_lossy_stream(const struct status_facts *facts, const struct member *member, int32_t upstream_id,
+                               struct notes *list);
 /* overview_offers.c. It comes after everything that adds a problem or a note. */
 void overview_check_offers(struct overview *overview);
 /* overview_databases.c */

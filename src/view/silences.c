@@ -62,6 +62,8 @@ void silences_add_notes(const struct status_facts *facts, struct notes *notes)
     const struct cluster *cluster = status_cluster(facts);
     struct silence_record longest = silences_find(facts);
 
+    if (assessment_loses_packets(manager_snapshot(facts->manager).members, cluster->primary.node_id))
+        return; /* that explains the silences, and has a problem of its own */
     silences_add_note(notes, "the primary's host sent no heartbeat", longest.host_ms, "failure_timeout",
                       assess_current_us(cluster));
     silences_add_note(notes, "the primary's raftmgrd sent no heartbeat", longest.daemon_ms, "stall_timeout",

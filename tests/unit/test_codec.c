@@ -130,6 +130,8 @@ static void fill_report(struct report *report, uint32_t format)
     report->reach.count = number_to(MEMBERS_MAX);
     for (uint32_t i = 0; i < report->reach.count; i++) {
         FILL2(&report->reach.rows[i], node_id, reached);
+        report->reach.rows[i].reached &= UINT16_MAX;
+        report->reach.rows[i].link = (enum link_state)number_to(LINK_LOSSY);
         report->reach.rows[i].known = number_to(1);
     }
     if (format >= 2)
@@ -568,7 +570,7 @@ static void no_field_is_new(void)
     CU_ASSERT_EQUAL(sizeof(struct command_nominate), 16);
     CU_ASSERT_EQUAL(sizeof(struct command), 39240);
     CU_ASSERT_EQUAL(sizeof(struct fence_report), 48);
-    CU_ASSERT_EQUAL(sizeof(struct report), 74344); /* reported_lsn.voted_at is not sent */
+    CU_ASSERT_EQUAL(sizeof(struct report), 74408); /* reported_lsn.voted_at is not sent */
     CU_ASSERT_EQUAL(sizeof(struct lease_ask), 56);
     CU_ASSERT_EQUAL(sizeof(struct lease_reply), 40);
 }

@@ -41,6 +41,13 @@ static bool offers(const char *command)
            (outage_find_standby(&sight, overview.members[2].member).way == WAY_REINIT) == rebuilds;
 }
 
+static const char *obstacle_of(const char *command, enum problem_name name)
+{
+    const struct sight sight = status_sight(&world.facts);
+
+    return offer_judge(&sight, &(struct offer){ command, name, .target = &world.manager.cluster.members[2] }).obstacle;
+}
+
 static void a_rebuild_needs_evidence(void)
 {
     (void)strand(PROBLEM_STANDBY_REJOINING, PG_STARTING);
@@ -50,7 +57,7 @@ static void a_rebuild_needs_evidence(void)
     (void)strand(PROBLEM_REBUILD_FAILED, PG_STOPPED);
     CU_ASSERT(offers(""));
     (void)strand(PROBLEM_STANDBY_RECONNECTING, PG_STANDBY);
-    CU_ASSERT(offers("rmctl restart node3"));
+    CU_ASSERT(offers(""));
     (void)strand(PROBLEM_STANDBY_NOT_REWOUND, PG_STOPPED);
     CU_ASSERT(offers(REINIT_C));
 }
@@ -90,11 +97,9 @@ static void the_last_good_copy_is_not_offered(void)
     risks_list_pages(&(struct page_failures){ .count = 1 }, &world_hear(&world, A, 0)->problems);
     CU_ASSERT(offers("") && !needs_code(REINIT_CLONE, 0, false) && needs_code(REINIT_CLONE, REINIT_DISCARD, false));
     CU_ASSERT(needs_code(REINIT_CLEANUP, 0, false) && !needs_code(REINIT_CLEANUP, 0, true));
-    const struct sight sight = status_sight(&world.facts);
-    CU_ASSERT_STRING_EQUAL(offer_find_obstacle(&sight, OFFER_REINIT, &world.manager.cluster.members[2]),
-                           "the primary has no damaged page");
+    CU_ASSERT_STRING_EQUAL(obstacle_of(REINIT_C, PROBLEM_NONE), "the primary has no damaged page");
     strand(PROBLEM_STANDBY_RECONNECTING, PG_STANDBY)->comparison.fragile = true;
-    CU_ASSERT(offers(""));
+    CU_ASSERT_STRING_EQUAL(obstacle_of(RESTART_C, PROBLEM_NONE), "it is known to start again");
 }
 
 static void a_restart_needs_a_running_server(void)
@@ -253,15 +258,89 @@ static void a_new_module_needs_upgraded_nodes(void)
 
 static void a_silent_node_gets_no_offer(void)
 {
-    const struct member *member = &world.manager.cluster.members[2];
-
     world_make(&world);
     (void)world_hear(&world, C, 30000000);
     world_link(&world);
-    const struct sight sight = status_sight(&world.facts);
-    CU_ASSERT_STRING_EQUAL(offer_find_obstacle(&sight, OFFER_CLEANUP, member), "the node answers");
-    CU_ASSERT_STRING_EQUAL(offer_find_obstacle(&sight, OFFER_NEW_MODULE, member), "the node answers");
-    CU_ASSERT_PTR_NULL(offer_find_obstacle(&sight, OFFER_SWITCHOVER, NULL)); /* the other standby can take over */
+    CU_ASSERT_STRING_EQUAL(obstacle_of(CLEANUP_C, PROBLEM_OLD_DATA_KEPT), "the node answers");
+    CU_ASSERT_STRING_EQUAL(obstacle_of(RESTART_ALL, PROBLEM_MODULE_OUTDATED), "the node answers");
+    CU_ASSERT_PTR_NULL(obstacle_of("rmctl switchover node2", PROBLEM_NONE));
+}
+
+static void a_broken_stream_needs_a_stopped_process(void)
+{
+    struct report *report = strand(PROBLEM_STANDBY_RECONNECTING, PG_STANDBY);
+
+    CU_ASSERT(withholds(C, PROBLEM_STANDBY_RECONNECTING, "It is not known"));
+    CU_ASSERT_PTR_NOT_NULL(obstacle_of(RESTART_C, PROBLEM_STANDBY_UNSEEN));
+    problems_add(&report->problems, PROBLEM_RECEIVER_FAILS, "no pg_hba.conf entry");
+    CU_ASSERT(withholds(C, PROBLEM_STANDBY_RECONNECTING, "the error above"));
+    report->problems.count = 0;
+    report->service.shut_out = true;
+    CU_ASSERT(withholds(C, PROBLEM_STANDBY_SHUT_OUT, "firewalls"));
+    report->service.shut_out = false;
+    problems_add(&report->problems, PROBLEM_STANDBY_PROCESS_STOPPED, "stopped");
+    CU_ASSERT_STRING_EQUAL(command_for(C, PROBLEM_STANDBY_RECONNECTING), RESTART_C);
+}
+
+/* Neither a restart nor a rebuild of C would bring its stream back after any of these. */
+static void a_fault_elsewhere_withholds_the_command(void)
+{
+    static struct problems refusal;
+
+    for (int fault = 0; fault <= 6; fault++) {
+        world_make(&world);
+        report_of(C)->service.shut_out = fault == 1;
+        report_of(A)->service.hindered = fault == 2 ? HINDERED(DISK) : 0;
+        report_of(A)->trouble = fault == 3 ? TROUBLE_HUNG : TROUBLE_NONE;
+        report_of(A)->reach = (struct reach){ 1, { { .node_id = C, .link = fault == 4 ? LINK_LOSSY : LINK_SOUND } } };
+        if (fault == 5)
+            problems_add(&report_of(C)->problems, PROBLEM_RECONNECT_WOULD_FAIL, "password authentication failed");
+        refusal.count = 0;
+        problems_add(&refusal, PROBLEM_COULD_NOT_FOLLOW, "no pg_hba.conf entry");
+        problems_add_about(&report_of(C)->problems, &refusal, fault == 6 ? A : B);
+        world_link(&world);
+        CU_ASSERT_EQUAL(obstacle_of(RESTART_C, PROBLEM_RESTART_PENDING) != NULL, fault != 0);
+        CU_ASSERT_EQUAL(obstacle_of(REINIT_C, PROBLEM_STANDBY_WAL_GONE) != NULL, fault != 0);
+    }
+}
+
+static void a_switchover_needs_a_better_standby(void)
+{
+    world_make(&world);
+    report_of(A)->service.hindered = report_of(B)->service.hindered = HINDERED(CERTIFICATE);
+    world_link(&world);
+    CU_ASSERT_PTR_NOT_NULL(obstacle_of("rmctl switchover --to=node2", PROBLEM_PRIMARY_KEEPS_FAULT));
+    CU_ASSERT_PTR_NULL(obstacle_of("rmctl switchover --to=node3", PROBLEM_PRIMARY_KEEPS_FAULT));
+}
+
+static void a_command_of_the_cluster_passes_its_checks(void)
+{
+    world_make(&world);
+    world.manager.cluster.policy.durability = DURABILITY_QUORUM;
+    CU_ASSERT_PTR_NULL(obstacle_of("rmctl config set durability async", PROBLEM_COMMITS_WAIT));
+    CU_ASSERT_PTR_NOT_NULL(obstacle_of("rmctl config set durability quorum", PROBLEM_COMMITS_WAIT));
+    CU_ASSERT_PTR_NULL(obstacle_of("rmctl member remove node3", PROBLEM_WITNESS_MISBEHAVES));
+    CU_ASSERT_PTR_NOT_NULL(obstacle_of("rmctl member remove node1", PROBLEM_WITNESS_MISBEHAVES));
+    CU_ASSERT_PTR_NULL(obstacle_of("rmctl role password", PROBLEM_PASSWORD_REFUSED));
+    (void)world_hear(&world, B, 30000000);
+    CU_ASSERT_PTR_NOT_NULL(obstacle_of("rmctl role password", PROBLEM_PASSWORD_REFUSED));
+}
+
+static void a_mentioned_command_gets_its_host(void)
+{
+    hear_problem(A, PROBLEM_COMMITS_WAIT, "bring it back, or run \"rmctl config set durability async\". Then wait");
+    (void)command_for(A, PROBLEM_COMMITS_WAIT);
+    CU_ASSERT_PTR_NOT_NULL(strstr(shown, "async\". Then wait"));
+    /* The Raft leader does not hear this node. */
+    report_of(B)->contact = (struct contact_report){ .count = 1, .rows = { { .node_id = W, .silent = true } } };
+    (void)command_for(A, PROBLEM_COMMITS_WAIT);
+    CU_ASSERT_PTR_NOT_NULL(strstr(shown, "async\" on node1. Then wait"));
+    report_of(B)->contact.count = 0;
+    world.manager.cluster.members[3].keys.untrusted = true;
+    (void)command_for(A, PROBLEM_COMMITS_WAIT);
+    CU_ASSERT_PTR_NOT_NULL(strstr(shown, "async\" on node1. Then wait"));
+    report_of(A)->contact.held_up = true;
+    CU_ASSERT(withholds(A, PROBLEM_COMMITS_WAIT, "waits for a disk. Then wait"));
 }
 
 /* A 0.6.0 member would offer a reported command without a check, so today's members must only mention it. */
@@ -406,6 +485,11 @@ static void no_restart_is_offered_with_a_bypassed_error(void)
 }
 
 static const struct unit_test tests[] = {
+    { "a broken stream needs a stopped process", a_broken_stream_needs_a_stopped_process },
+    { "a fault elsewhere withholds the command", a_fault_elsewhere_withholds_the_command },
+    { "a switchover needs a better standby", a_switchover_needs_a_better_standby },
+    { "a command of the cluster passes its checks", a_command_of_the_cluster_passes_its_checks },
+    { "a mentioned command gets its host", a_mentioned_command_gets_its_host },
     { "no restart is offered with a bypassed error", no_restart_is_offered_with_a_bypassed_error },
     { "a standby with the locale is offered", a_standby_with_the_locale_is_offered },
     { "no reset is advised for a shared catalog", no_reset_is_advised_for_a_shared_catalog },

@@ -28,7 +28,7 @@ static void says_it_reaches(struct report *report, int32_t own, int32_t first, i
     report->reach = (struct reach){ .count = 2, .rows = { { second, false, 0 }, { first, false, 0 } } };
     for (uint32_t i = 0; i < 2; i++)
         if (report->reach.rows[i].node_id == own)
-            report->reach.rows[i] = (struct reach_row){ own, true, 3 };
+            report->reach.rows[i] = (struct reach_row){ own, true, 3, LINK_UNKNOWN };
 }
 
 static void own_row(void)

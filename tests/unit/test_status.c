@@ -263,7 +263,7 @@ static void tells_what_a_failover_waits_for(void)
     CU_ASSERT_PTR_NOT_NULL(strstr(text(operation, "waiting_for"), "(1.3 s left)"));
     CU_ASSERT_PTR_NOT_NULL(strstr(why, "node2 has reported 0/5000148 on timeline 3"));
     CU_ASSERT_PTR_NOT_NULL(strstr(why, "node1 has not answered for 5.0 s"));
-    CU_ASSERT_PTR_NOT_NULL(strstr(why, "rmctl node reinit node3"));
+    CU_ASSERT(!strstr(why, "rmctl node reinit") && strstr(why, "when another node runs as the primary"));
     CU_ASSERT_STRING_EQUAL(text(of_node(at(status, "members"), B), "state"), "fenced");
     CU_ASSERT_EQUAL(number(of_node(at(status, "candidates"), C), "rank"), 0);
     free(why);
@@ -275,9 +275,10 @@ static void names_a_standby_that_hangs(void)
 {
     world_make(&world);
     world.manager.leader_plan.members.members[2].unseen_us = 60000000;
+    problems_add(&world.manager.peers[2].report.problems, PROBLEM_STANDBY_PROCESS_STOPPED, "a process is stopped");
     json_t *status = status_json(&world.facts);
     const json_t *members = at(status, "members");
-    const char *problem = json_string_value(json_array_get(at(of_node(members, C), "problems"), 0));
+    const char *problem = json_string_value(json_array_get(at(of_node(members, C), "problems"), 1));
 
     CU_ASSERT(problem && strstr(problem, ": rmctl restart node3"));
     CU_ASSERT_EQUAL(json_array_size(at(of_node(members, B), "problems")), 0);

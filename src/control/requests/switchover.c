@@ -16,11 +16,12 @@
 #include "view/notes.h"
 #include "view/overview.h"
 
-#define TRIALS_US 5000000     /* two connections that time out. After this, older results count */
-#define SLOT_NAMES_SIZE 1024  /* in a warning */
-#define STALE_COPY_US 6000000 /* a standby wakes its copying process within 3 s, and then reports */
-#define CONFIRMED_US 1000000  /* for the report that ends the outage */
-#define HELD_UP_US 5000000    /* a daemon without a turn for so long has missed the stages of the outage */
+#define TRIALS_US 5000000        /* two connections that time out. After this, older results count */
+#define SLOT_NAMES_SIZE 1024     /* in a warning */
+#define STALE_COPY_US 6000000    /* a standby wakes its copying process within 3 s, and then reports */
+#define CONFIRMED_US 1000000     /* for the report that ends the outage */
+#define LOSSY_FOLLOW_US 10000000 /* for an old primary that loses packets, until it streams */
+#define HELD_UP_US 5000000       /* a daemon without a turn for so long has missed the stages of the outage */
 
 enum switchover_step { SWITCHOVER_TRY, SWITCHOVER_CHECK, SWITCHOVER_PROPOSE, SWITCHOVER_RUN, SWITCHOVER_FOLLOW };
 enum switchover_shown { SHOWN_NOTHING, SHOWN_OPEN, SHOWN_ELECTED };
@@ -34,7 +35,7 @@ struct switchover {
     enum switchover_step step;
     uint64_t trials; /* the round of trial connections that it has asked for */
     int64_t trials_until_us;
-    bool awaited_slots;
+    bool awaited; /* the copies of slots, or a lossy link */
     int32_t from_id, to_id;
     struct token token;    /* the cluster's token before the switchover */
     uint64_t record_count; /* the records of that time: later ones tell what became of the switchover */
@@ -300,6 +301,19 @@ static bool switchover_awaits_slots(struct request *request, const struct cluste
     return name != NULL;
 }
 
+/* Waits for a moment in which the link of a lossy primary works, for at most two thirds of the request's time. */
+static bool switchover_awaits_link(struct request *request, const struct sight *sight,
+                                   const struct conditions *conditions, const struct member *to)
+{
+    const struct switchover *switchover = request->task;
+
+    if (switchover->hurry || request->now_us - request->begun_us >= request->timeout_ms * 1000 * 2 / 3 ||
+        !conditions_await_link(sight, conditions))
+        return false;
+    request_wait(request, "node \"%s\" to stream from the primary, which loses packets", to->name);
+    return true;
+}
+
 static void switchover_check(struct request *request)
 {
     struct switchover *switchover = request->task;
@@ -327,11 +341,12 @@ static void switchover_check(struct request *request)
     }
     conditions_check(&sight, to, switchover->dry_run && switchover->ends_pause && cluster->pause == PAUSE_ON,
                      &conditions);
-    if (to && !conditions.failed && switchover_awaits_slots(request, cluster, to)) {
-        switchover->awaited_slots = true;
+    if (to && (conditions.failed ? switchover_awaits_link(request, &sight, &conditions, to)
+                                 : switchover_awaits_slots(request, cluster, to))) {
+        switchover->awaited = true;
         return;
     }
-    if (switchover->awaited_slots) /* the switchover itself still gets the whole timeout */
+    if (switchover->awaited) /* the switchover itself still gets the whole timeout */
         request->begun_us = request->now_us;
     switchover_tell_conditions(request, &conditions);
     if (to) {
@@ -479,13 +494,20 @@ static void switchover_follow(struct request *request)
         return;
     }
     (void)request_tell_held_stop(request, switchover->to_id, &switchover->target_held_no);
-    if (old && old->pg_state == PG_STANDBY && old->following && old->receiver_streaming) {
+    /* A node that loses packets may need minutes to connect, which says nothing about the switchover. */
+    const bool lossy =
+        assessment_loses_packets(manager_snapshot(request->control->manager).members, switchover->from_id);
+    if ((old && old->pg_state == PG_STANDBY && old->following && old->receiver_streaming) ||
+        (lossy && (request->now_us - switchover->promoted_us > LOSSY_FOLLOW_US || request_is_late(request)))) {
         /* If commits need this standby, the outage ends with the new primary's next report. */
         const struct outage *outage = manager_snapshot(request->control->manager).outage;
         switchover->followed_us = switchover->followed_us ? switchover->followed_us : request->now_us;
         if (outage->counted_to_us != 0 && request->now_us - switchover->followed_us < CONFIRMED_US &&
             !request_is_late(request))
             return;
+        if (lossy)
+            request_tell(request, "WARNING",
+                         "the old primary loses packets, so it may not stream until that is repaired");
         json_t *result = json_pack("{s:o, s:o, s:I, s:I}", "from", request_node_json(request, switchover->from_id),
                                    "to", request_node_json(request, switchover->to_id), "token",
                                    (json_int_t)primary->token.no, "timeline", (json_int_t)primary->timeline.no);

@@ -133,6 +133,8 @@ static void assess_member(const struct cluster *cluster, const struct member *me
     row->on_probation = peer->on_probation;
     row->lacks_log = peer->lacks_log;
     row->misses = peer->misses;
+    row->lossy_links = peer->lossy_links;
+    row->loses_packets = peer->loses_packets;
     row->verdict = judge_data(cluster, row);
     row->holds_data = row->verdict == VERDICT_READY;
     row->streams = row->holds_data && row->report->following && row->report->receiver_streaming;
@@ -161,6 +163,22 @@ const struct report *assessment_report(const struct assessment *assessment, int3
     const struct assessed *row = assessment_member(assessment, node_id);
 
     return row ? row->report : NULL;
+}
+
+bool assessment_loses_packets(const struct assessment *assessment, int32_t node_id)
+{
+    const struct assessed *row = assessment_member(assessment, node_id);
+
+    return row && row->loses_packets;
+}
+
+bool assessment_link_is_lossy(const struct assessment *assessment, int32_t one_id, int32_t other_id)
+{
+    const struct assessed *one = assessment_member(assessment, one_id);
+    const struct assessed *other = assessment_member(assessment, other_id);
+
+    return one && other &&
+           (one->loses_packets || other->loses_packets || one->lossy_links >> (other - assessment->members) & 1);
 }
 
 const char *verdict_text(enum verdict verdict)

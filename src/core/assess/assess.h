@@ -22,6 +22,8 @@ struct peer_report {
     bool on_probation;   /* commits have waited for it, and it has not proved itself since (leader/flaps.h) */
     bool lacks_log;      /* it has not stored or applied recent entries of the Raft log (contact.h) */
     uint32_t misses;     /* the running members whose reports do not reach it, as bits by index */
+    uint32_t lossy_links; /* the members to which its link loses packets, or seems to; likewise (packet_loss.h) */
+    bool loses_packets;   /* its own network is the cause of that */
 
     int64_t answered_for_us; /* when the newest question that it has answered was asked (leader/alone.h) */
 };
@@ -58,13 +60,15 @@ struct assessed {
     bool primary;                /* the log names it as primary, also while it is being replaced */
     bool holds_data;             /* its WAL counts if the primary is replaced now */
     bool streams;                /* its server receives WAL from the primary */
-    int64_t detached_us;         /* this and the next six: see struct peer_report */
+    int64_t detached_us;         /* this and the next eight: see struct peer_report */
     int64_t unseen_us;
     int64_t unfit_us;
     bool catches_up;
     bool on_probation;
     bool lacks_log;
     uint32_t misses;
+    uint32_t lossy_links;
+    bool loses_packets;
     enum verdict verdict; /* if the primary were lost now: VERDICT_READY, or why it would not be elected */
 };
 
@@ -97,6 +101,10 @@ int64_t assess_current_us(const struct cluster *cluster);
 const struct assessed *assessment_member(const struct assessment *assessment, int32_t node_id);
 /* Its current report; NULL: none, or no such member. */
 const struct report *assessment_report(const struct assessment *assessment, int32_t node_id);
+/* This member loses packets on all its links. */
+bool assessment_loses_packets(const struct assessment *assessment, int32_t node_id);
+/* The link between these two members loses packets, or seems to. */
+bool assessment_link_is_lossy(const struct assessment *assessment, int32_t one_id, int32_t other_id);
 
 /* May the member be the target of a switchover? It must be a registered data node, and not delayed. Returns
  * VERDICT_READY, or the reason why not. */

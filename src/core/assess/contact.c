@@ -105,6 +105,7 @@ void contact_observe(struct contacts *contacts, const struct cluster *cluster, c
     contacts->last_index = log->last_index;
     contact_observe_logs(contacts, cluster, log, peers, now_us);
     contact_observe_links(contacts, cluster, peers, now_us);
+    packet_loss_judge(cluster, peers, contacts->lossy_since_us, now_us);
 }
 
 /*

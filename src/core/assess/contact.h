@@ -8,7 +8,7 @@
 #ifndef RAFTMGR_CORE_ASSESS_CONTACT_H
 #define RAFTMGR_CORE_ASSESS_CONTACT_H
 
-#include "core/assess/assess.h"
+#include "core/assess/packet_loss.h"
 
 /* What the Raft leader knows about the members' logs. */
 struct log_progress {
@@ -29,15 +29,18 @@ struct contact {
     int64_t round_trip_us;                /* of such answers, smoothed; 0: not known */
     bool unstored;                        /* by the newest statement of a Raft leader */
     int64_t missed_since_us[MEMBERS_MAX]; /* since when it gets no reports from that running member; 0: it does */
+    struct link_meter link;
 };
 
 struct contacts {
     struct contact members[MEMBERS_MAX]; /* by index in cluster->members */
     uint64_t last_index;
-    int64_t appended_at_us; /* when last_index last changed */
+    int64_t appended_at_us;              /* when last_index last changed */
+    int64_t metered_at_us;               /* when the links were last sampled */
+    int64_t lossy_since_us[MEMBERS_MAX]; /* see packet_loss_judge() */
 };
 
-/* Updates the memory, and sets `lacks_log` and `misses` in peers[]. Call it in each turn. */
+/* Updates the memory, and sets the findings about logs and links in peers[]. Call it in each turn. */
 void contact_observe(struct contacts *contacts, const struct cluster *cluster, const struct log_progress *log,
                      struct peer_report peers[MEMBERS_MAX], int64_t now_us);
 /* Returns whether this member is the Raft leader and should append an empty entry now. If so, notes the time. */

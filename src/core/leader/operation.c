@@ -530,6 +530,8 @@ void leader_switchover(struct leader_turn *turn)
     const struct member *to = cluster_member(cluster, operation->to);
     int64_t waited_us = turn->now_us - turn->view->operation_since_us;
     int64_t timeout_us = (int64_t)operation->timeout_ms * 1000;
+    /* Its reports are often late, and its stream may break. Giving up early would only elect it again. */
+    const bool lossy = assessment_loses_packets(&turn->plan->members, operation->from);
 
     assert(operation->kind == OPERATION_SWITCHOVER && !cluster_fenced(cluster));
     if (cluster->primary.phase == PRIMARY_ELECTED) {
@@ -538,7 +540,7 @@ void leader_switchover(struct leader_turn *turn)
     }
     turn->plan->wake_at_us = turn->now_us + 100000;
     if (!old) {
-        if (waited_us > leader_failure_us(turn) && !leader_was_away(turn))
+        if (waited_us > (lossy ? timeout_us : leader_failure_us(turn)) && !leader_was_away(turn))
             leader_fence(turn, WHY_SWITCHOVER_SILENT,
                          "the old primary stopped sending heartbeats during the switchover");
         else
@@ -584,9 +586,10 @@ void leader_switchover(struct leader_turn *turn)
         elect_back(turn, old, "the old primary did not stop cleanly");
     } else if (target && target->pg_state == PG_ABSENT) {
         elect_back(turn, old, "the data of the target is incomplete");
-    } else if (waited_us > timeout_us || switchover_target_is_late(turn, target)) {
+    } else if (waited_us > timeout_us || (!(lossy && target) && switchover_target_is_late(turn, target))) {
         elect_back(turn, old, "the target did not receive the shutdown checkpoint in time");
     } else {
+        turn->plan->want_primary_data = lossy && target && !report_receives(target);
         leader_because(turn, WHY_SWITCHOVER_RECEIVING, NULL);
     }
 }

@@ -3,7 +3,10 @@
 #include "core/log/codec_walk.h"
 
 #define PROBLEMS_OF_FORMAT_1 6
+#define LINK_SHIFT 16
+#define REACHED_BITS ((1U << LINK_SHIFT) - 1)
 
+_Static_assert(MEMBERS_MAX <= LINK_SHIFT, "a row of the reach needs a bit for each member");
 _Static_assert(2 * sizeof(struct report) <= REPORT_BYTES_MAX && COMMAND_BYTES_MAX + 64 <= MESSAGE_BYTES_MAX,
                "every message must fit");
 
@@ -143,13 +146,25 @@ static void walk_release(struct walk *walk, struct release *release)
     walk_text(walk, release->version, sizeof release->version);
 }
 
+/* The state of the link uses bits of `reached` that stand for no member, and that earlier releases ignore. */
+static void walk_reached(struct walk *walk, struct reach_row *row)
+{
+    uint32_t bits = (row->reached & REACHED_BITS) | (uint32_t)row->link << LINK_SHIFT;
+
+    walk_u32(walk, &bits);
+    if (walk->to)
+        return;
+    row->reached = bits & REACHED_BITS;
+    row->link = (enum link_state)(bits >> LINK_SHIFT & LINK_LOSSY);
+}
+
 static void walk_reach(struct walk *walk, struct reach *reach)
 {
     walk_small(walk, &reach->count, MEMBERS_MAX);
     for (uint32_t i = 0; i < reach->count; i++) {
         walk_i32(walk, &reach->rows[i].node_id);
         walk_bool(walk, &reach->rows[i].known);
-        walk_u32(walk, &reach->rows[i].reached);
+        walk_reached(walk, &reach->rows[i]);
     }
 }
 

@@ -1,7 +1,8 @@
 /* conditions.c - see conditions.h. */
 #include "core/operate/conditions.h"
 
-#define RETURN_MS 10000 /* part of the timeout that is reserved for returning to the old primary */
+#define RECONNECTS_US INT64_C(120000000) /* a standby without a stream for so long is not about to get one */
+#define RETURN_MS 10000                  /* part of the timeout that is reserved for returning to the old primary */
 
 /* The list that is being made, and the member that the next conditions are about. */
 struct checks {
@@ -170,6 +171,55 @@ bool conditions_await_leader(const struct sight *sight)
 {
     return sight->raft->leader_id == 0 && sight->leaderless_since_us != 0 &&
            sight_leaderless_us(sight) <= assess_current_us(sight->applied);
+}
+
+/* The trial connection has failed on its way, and no server has refused it. These are libpq's English words. */
+static bool condition_shows_lost_connection(const struct problem *problem)
+{
+    static const char *const errors[] = { "timeout expired", "timed out", "closed the connection", "reset by peer" };
+
+    for (size_t i = 0; i < ARRAY_LEN(errors); i++)
+        if (strstr(problem->text, errors[i]))
+            return true;
+    return false;
+}
+
+static bool condition_depends_on_link(const struct sight *sight, const struct condition *condition)
+{
+    const bool of_primary = condition->member && condition->member->node_id == sight->applied->primary.node_id;
+
+    switch (condition->kind) {
+    case CONDITION_LEADER:
+    case CONDITION_LEASE:
+    case CONDITION_GUARD:
+        return true;
+    case CONDITION_REACHABLE:
+        return of_primary || cluster_is_primary(sight->applied, sight->node->node_id);
+    case CONDITION_MAJORITY:
+        return cluster_is_primary(sight->applied, sight->node->node_id);
+    case CONDITION_STREAMS:
+        return condition->report->following &&
+               assessment_member(sight->members, condition->member->node_id)->detached_us < RECONNECTS_US &&
+               !problems_named(&condition->report->problems, PROBLEM_STANDBY_WAL_GONE) &&
+               !problems_named(&condition->report->problems, PROBLEM_STANDBY_PROCESS_STOPPED);
+    case CONDITION_RECEIVED:
+    case CONDITION_REPLAYED:
+        return condition->figure == 0; /* the primary's position is not known */
+    case CONDITION_FOLLOWERS:
+        return of_primary && condition_shows_lost_connection(condition->problem);
+    default:
+        return false;
+    }
+}
+
+bool conditions_await_link(const struct sight *sight, const struct conditions *conditions)
+{
+    if (conditions->failed == 0 || !assessment_loses_packets(sight->members, sight->applied->primary.node_id))
+        return false;
+    for (uint32_t i = 0; i < conditions->count; i++)
+        if (!conditions->list[i].met && !condition_depends_on_link(sight, &conditions->list[i]))
+            return false;
+    return true;
 }
 
 struct command_switchover conditions_make_command(int32_t to, struct token token, int64_t timeout_ms)

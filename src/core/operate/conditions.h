@@ -53,6 +53,12 @@ void conditions_check(const struct sight *sight, const struct member *to, bool e
 /* A healthy cluster has no Raft leader for a moment when one member hands that role on. The check waits for that. */
 bool conditions_await_leader(const struct sight *sight);
 
+/*
+ * The primary loses packets, and only conditions fail that this loss breaks for moments, such as the target's stream.
+ * The switchover then waits for them, because it is the way out of that state.
+ */
+bool conditions_await_link(const struct sight *sight, const struct conditions *conditions);
+
 /* The command for a switchover that has to be over in timeout_ms, a return to the old primary included. */
 struct command_switchover conditions_make_command(int32_t to, struct token token, int64_t timeout_ms);
 

@@ -84,6 +84,22 @@ static struct outage_wait outage_make(struct wait wait, const struct member *abo
     };
 }
 
+/* Takes the command away unless status may print it, and names the host that it needs. */
+static struct outage_wait outage_check_way(const struct sight *sight, struct outage_wait outage)
+{
+    const struct member *subject = outage.way == WAY_SWITCHOVER ? outage.run_on : outage.about;
+    char command[TEXT_SIZE];
+
+    if (outage.way == WAY_NONE)
+        return outage;
+    wait_describe_command(outage.way, subject ? subject->name : "", command, sizeof command);
+    const struct offer_verdict verdict =
+        offer_judge(sight, &(struct offer){ .command = command, .run_on = outage.run_on });
+    outage.way = verdict.obstacle ? WAY_NONE : outage.way;
+    outage.run_on = verdict.run_on;
+    return outage;
+}
+
 struct outage_wait outage_find(const struct sight *sight, const struct leader_plan *plan)
 {
     const struct cluster *cluster = sight->cluster;
@@ -94,7 +110,7 @@ struct outage_wait outage_find(const struct sight *sight, const struct leader_pl
         outage.run_on = cluster_member(cluster, sight->node->node_id);
     if (outage.way == WAY_SWITCHOVER) {
         outage.run_on = replace_find_successor(sight, plan);
-        if (!outage.run_on || !offer_may_switch_to(sight, outage.run_on))
+        if (!outage.run_on)
             outage.way = WAY_NONE;
     }
     if (outage.way == WAY_PROMOTE) {
@@ -105,7 +121,7 @@ struct outage_wait outage_find(const struct sight *sight, const struct leader_pl
         if (outage.run_on && !cluster_fenced(cluster) && !assess_is_fit(sight_recent(sight, outage.run_on)))
             outage.way = WAY_NONE;
     }
-    return outage;
+    return outage_check_way(sight, outage);
 }
 
 /* A standby's reason says what raftmgrd is doing. Its problem also says whether that can still succeed. */
@@ -131,7 +147,7 @@ struct outage_wait outage_find_standby(const struct sight *sight, const struct m
         return outage_make((struct wait){ .kind = WAIT_NONE }, member);
     enum problem_name problem = sight_recent(sight, member)->no_stream;
     struct outage_wait outage = outage_make(outage_qualify_standby(wait, problem), member);
-    if (problem_row(problem)->offer != OFFER_REINIT || offer_find_obstacle(sight, OFFER_REINIT, member))
+    if (problem_row(problem)->offer != OFFER_REINIT)
         outage.way = WAY_NONE;
-    return outage;
+    return outage_check_way(sight, outage);
 }

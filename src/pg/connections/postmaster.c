@@ -293,6 +293,18 @@ pid_t postmaster_find_startup(pid_t postmaster)
     return postmaster_find_children(postmaster, postmaster_title_is_startup, 0).last;
 }
 
+pid_t postmaster_find_stopped_replication(pid_t postmaster)
+{
+    const pid_t pids[] = { postmaster_find_children(postmaster, postmaster_title_is_receiver, 0).last,
+                           postmaster_find_startup(postmaster) };
+    struct process process;
+
+    for (size_t i = 0; i < ARRAY_LEN(pids); i++)
+        if (pids[i] > 0 && process_look(pids[i], &process) && (process.state == 'T' || process.state == 't'))
+            return pids[i];
+    return 0;
+}
+
 pid_t postmaster_find_summarizer(pid_t postmaster)
 {
     return postmaster_find_children(postmaster, postmaster_title_is_summarizer, 0).last;

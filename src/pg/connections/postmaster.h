@@ -56,6 +56,8 @@ pid_t postmaster_find_idle_archiver(pid_t postmaster);
 void postmaster_signal_senders(pid_t postmaster, int signal);
 /* The startup process of this postmaster; 0: there is none. */
 pid_t postmaster_find_startup(pid_t postmaster);
+/* The WAL receiver or the startup process, if a signal or a debugger has stopped it; else 0. */
+pid_t postmaster_find_stopped_replication(pid_t postmaster);
 /* The WAL summarizer; 0: there is none. */
 pid_t postmaster_find_summarizer(pid_t postmaster);
 /* The archiver looks now for files that are ready, and not up to a minute later. */

@@ -3,6 +3,7 @@
 import os
 import shutil
 import signal
+from pathlib import Path
 
 import named_problems
 from checks import hold, wait_says
@@ -41,6 +42,11 @@ def check_commands_wait(primary, standby):
     hold("both succeed", [command.wait(WAIT_S) for command in commands] == [0, 0])
 
 
+def offers_no_restart(cluster, duration_s):
+    stays("a status without a restart", lambda: all("rmctl restart" not in node.status_text() for node in cluster.nodes),
+          duration_s, 0.3)
+
+
 def offers_no_rebuild(node, duration_s):
     stays("a status without a rebuild", lambda: "node reinit" not in node.status_text(), duration_s, 0.1)
 
@@ -57,15 +63,32 @@ def rejoin_awaits_reconnection(trial):
 
 @scenario(root=True, fresh=True, bare="it stops the standby's receiver")
 def restart_renews_stream(trial):
-    """the offered restart helps a standby whose WAL receiver hangs, and one that a firewall had shut out"""
+    """a restart is offered for a stopped WAL receiver, but not for a stopped WAL sender, a firewall or pg_hba.conf"""
     primary, standby = trial.primary, trial.standbys[0]
     trial.fault(now_us())
     standby.host.signal(int(standby.value("SELECT pid FROM pg_stat_wal_receiver")), signal.SIGSTOP)
     named_problems.follow(primary, "standby_unseen")
     trial.cluster.wait_settled()
+    sender = int(primary.value(f"SELECT pid FROM pg_stat_replication WHERE application_name = '{standby.name}'"))
+    primary.host.signal(sender, signal.SIGSTOP)
+    offers_no_restart(trial.cluster, 15)
+    primary.host.signal(sender, signal.SIGCONT)
+    trial.cluster.wait_settled()
     admit = filter_input(primary.host, f"ip saddr {standby.host.address} tcp dport {primary.pg_port} tcp flags == syn drop")
     drop_streams(primary)
-    named_problems.follow(primary, "standby_shut_out", first=admit)
+    named_problems.wait(primary, "standby_shut_out")
+    offers_no_restart(trial.cluster, 2)
+    admit()
+    named_problems.wait_gone(primary, "standby_shut_out")
+    trial.cluster.wait_settled()
+    rules = Path(primary.value("SHOW hba_file"))
+    before = rules.read_text("utf-8")
+    rules.write_text("host replication all all reject\n" + before, "utf-8")
+    primary.sql("SELECT pg_reload_conf()")
+    wait_for("a refused stream", lambda: drop_streams(primary) or "receiver_fails" in named_problems.names(primary), WAIT_S, 1)
+    offers_no_restart(trial.cluster, 2)
+    rules.write_text(before, "utf-8")
+    primary.sql("SELECT pg_reload_conf()")
 
 
 @scenario(fresh=True, bare="it takes the standby's socket directory away")

@@ -3,6 +3,7 @@
 #include "core/node/facts/others_wal.h"
 #include "core/node/facts/permission.h"
 #include "core/node/roles/roles.h"
+#include "core/node/steps/conf.h"
 #include "core/node/steps/guard.h"
 #include "core/node/steps/steps.h"
 
@@ -76,6 +77,34 @@ static void report_stop(struct node_turn *turn, struct token reserved)
     report->stopped = true;
     turn->plan->guard = WISH_STANDBY;
     node_because(turn, WHY_SWITCHOVER_WAIT, NULL);
+}
+
+/*
+ * After a clean stop, the leader may ask for the last WAL again, because a lossy link has broken the target's stream.
+ * The server is then started as a standby without an upstream, to which the target reconnects. As in a failover, such a
+ * server adds no WAL and cannot write, so the report of the stop stays true (G5.2). Returns whether this applies.
+ */
+static bool serves_last_wal(struct node_turn *turn, struct token reserved)
+{
+    const struct node_view *view = turn->view;
+    const struct fence_report *before = &view->fence;
+    const bool begun = view->acting_why == WHY_SWITCHOVER_WAIT && view->acting_in == turn->cluster->operation.at;
+    const bool due = view->want_primary_data && view->pg.state == PG_STOPPED && view->acting == ACT_NONE;
+    const bool runs = view->acting == ACT_START_STANDBY || view->pg.state == PG_STANDBY;
+    struct pg_conf conf;
+
+    if (!token_is(before->token, reserved) || !before->stopped || !before->clean || !before->data ||
+        !directory_is(before->directory, view->directory) || !(begun ? runs : due) || node_may_become_primary(view))
+        return false;
+    if (!begun || view->acting == ACT_START_STANDBY) {
+        node_conf_detached(turn, &conf);
+        node_want(turn, ACT_START_STANDBY, node_limit_us(turn, WAIT_STANDBY_STARTS), &conf)->confirm_us =
+            CONFIRM_TIMEOUT_US;
+    }
+    turn->plan->fence = *before;
+    turn->plan->guard = WISH_STANDBY;
+    node_because(turn, WHY_SWITCHOVER_WAIT, "sends its last WAL again, as a standby");
+    return true;
 }
 
 /*
@@ -168,6 +197,8 @@ void node_switchover_primary(struct node_turn *turn)
     if (calls_off(turn, reserved))
         return;
     turn->plan->fence.token = reserved;
+    if (serves_last_wal(turn, reserved))
+        return;
     if (started_again(turn, reserved)) {
         stop_again(turn, reserved);
         return;
