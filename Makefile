@@ -115,7 +115,7 @@ SIM_BIN := $(BUILD)/bin/raftmgr-sim
 SIM_VIEW := $(filter $(addprefix $(BUILD)/obj/,view/overview.o view/overview_%.o view/status.o view/notes.o view/silences.o \
 	view/source_view.o view/repmgr_rows.o pg/connections/conninfo.o),$(SHELL_PARTS) $(PG))
 # tests/sim/plant_rules.c plants bugs in these rules.
-SIM_WRAPS := -Wl,--wrap=node_elected,--wrap=node_primary
+SIM_WRAPS := -Wl,--wrap=node_elected,--wrap=node_primary,--wrap=offer_judge,--wrap=packet_loss_judge
 SIM_OBJECTS = $(call tests,sim) $(SIM_VIEW) $(MEMBER) $(CORE) $(BASE)
 
 # Each C file of the live tests, the demonstration and the measurements is a program of its own.

@@ -22,7 +22,8 @@ BUILD = os.environ.get("BUILD") or "build"
 SEEDS_EACH, SOAK_EACH = 500, 4  # each search takes only minutes, so that a budget of an hour reaches all kinds
 # The default draws them seldom, or never.
 PROFILES = ("archives", "full-disks", "changes", "upgrades", "untrusted", "untrusted-any", "takeovers", "volumes",
-            "lasting", "lasting-untrusted", "source", "source-wide", "rewrites", "damage")
+            "lasting", "lasting-untrusted", "one-sided", "one-sided-untrusted",
+            "source", "source-wide", "rewrites", "damage")
 SOAK_KINDS = ("all", "logical", "lasting", "changes", "disturbances", "plain", "pairs")
 # Seeds of the search over pairs. They have each durability, each operation but the major upgrade, and most untidy states.
 GATE_PAIRS = "1612 1845 2839"

@@ -34,6 +34,8 @@
  *   CLAIM   "one more failure: survivable" was not true, or a whole cluster does not say so (claim.c)
  *   OUTAGE  while one fault lasts, clients do not commit again within a fixed limit (lasting.h)
  *   TRUTH   meanwhile, the first line of status contradicts the clients
+ *   REMEDY  meanwhile, status keeps printing a command that cannot help, or none where one would (remedies.h)
+ *   CAUSE   meanwhile, status names the wrong member for packet loss, or none (one_sided.c)
  *   WAIT    meanwhile, status names no row of wait.def, or one whose limit has passed (waits.h)
  *   STALE   a server with the fence module answered without a lease, or after its successor had opened (module.c);
  *           a reader on an open connection missed a commit that a successor had acknowledged (reader.c)
@@ -55,7 +57,7 @@
 #define CHECKERS                                                                                                       \
     "G1", "GATE", "G2", "G3", "ALARM", "LAST", "READ", "G4", "G5", "G7", "G8", "G11", "G12", "ROOM", "GEN", "SEAL",    \
         "COPIES", "BACK", "LIVE", "CALM", "ROLL", "ADVICE", "CLAIM", "OUTAGE", "TRUTH", "WAIT", "STALE", "TRUST",      \
-        "STATE", "FORMAT", "RAFT", "CIRCLE"
+        "REMEDY", "CAUSE", "STATE", "FORMAT", "RAFT", "CIRCLE"
 
 #define THAW_LATE_US 100000            /* after a thaw, PostgreSQL may run for so long before the guard does */
 #define UNDERWAY_BYTES UINT64_C(20000) /* the WAL that a healthy standby has yet to receive */

@@ -158,6 +158,8 @@ static struct ports ports_of(struct host *host)
         .knock = absence_knock,
         .try_port = absence_try_port,
         .try_upstream = profile_has(host->world, FAMILY_LASTING, false) ? absence_try_upstream : NULL,
+        .count_packets = profile_has(host->world, FAMILY_LASTING, false) ? lasting_count_packets : NULL,
+        .find_stopped_process = lasting_find_stopped_process,
         .look_at_source = source_begin_look,
         .query_status = port_query_status,
         .guard = port_guard,

@@ -1,5 +1,6 @@
 /* lasting.c - plays and judges a run with a fault that is never repaired. See lasting.h. The limits are the soak's. */
 #include "core/settings.h"
+#include "remedies.h"
 #include "view/overview.h"
 #include "waits.h"
 #include "world.h"
@@ -25,6 +26,8 @@ struct lasting_run {
     int64_t commits_since_us;                             /* 0: clients do not commit now */
     int64_t promised_us[HOSTS_MAX], denied_us[HOSTS_MAX]; /* for how long each host's status has been wrong */
     struct shown_wait waits[HOSTS_MAX];
+    bool has_one_fault;
+    int64_t wrong_since_us[HOSTS_MAX]; /* see remedies_judge() */
 };
 
 void lasting_draw(struct world *world)
@@ -85,6 +88,9 @@ static void lasting_judge_status(struct lasting_run *run)
             commit && overview && overview->cluster->primary.node_id == (int32_t)world->check.last_ack_host + 1;
         if (overview)
             lasting_judge_remedy(&world->hosts[i], overview);
+        if (overview && run->has_one_fault)
+            remedies_judge(&world->hosts[i], overview, run->victim,
+                           commit && run->now_us - run->commits_since_us > STEADY_US, &run->wrong_since_us[i]);
         waits_judge(&run->waits[i], &world->hosts[i], overview && !commit);
         if (world->plant == PLANT_VAIN_PROMISE && overview)
             writes = WRITES_YES;
@@ -197,12 +203,23 @@ static void lasting_test_claim(struct lasting_run *run)
         if (!overview || !overview->takes_part || !overview->survives_one_more)
             continue;
         struct host *lost = lasting_choose_host(world);
+        run->has_one_fault = false;
         host_power_off(lost);
         if (!lasting_await_commits(run, 0, false))
             check_fail(world, "CLAIM", "n%u has said \"survivable\", and no commit returns since %s is lost", i + 1,
                        lost->name);
         return;
     }
+}
+
+static void lasting_play_fault(struct lasting_run *run)
+{
+    run->on_links = lasting_strike(run->victim);
+    run->has_one_fault = true;
+    if (lasting_await_commits(run, WATCH_US, true))
+        lasting_test_claim(run);
+    else
+        check_fail(run->world, "OUTAGE", "the fault of %s lasts, and clients do not commit again", run->victim->name);
 }
 
 void lasting_run(struct world *world)
@@ -220,11 +237,10 @@ void lasting_run(struct world *world)
         return;
     run.now_us = world->now_us;
     run.victim = lasting_choose_host(world);
-    run.on_links = lasting_strike(run.victim);
-    if (lasting_await_commits(&run, WATCH_US, true))
-        lasting_test_claim(&run);
+    if (world->named->is_one_sided)
+        one_sided_run(run.victim);
     else
-        check_fail(world, "OUTAGE", "the fault of %s lasts, and clients do not commit again", run.victim->name);
+        lasting_play_fault(&run);
     if (!world->check.async && !wal_holds_all_acked(world, world->hosts[world->check.last_ack_host].server.wal, &lost))
         check_fail(world, "G3", "at the end the commit acknowledged at %" PRIu64 " is lost", lost.end);
 }

@@ -3,6 +3,7 @@
 
 #define ALL_TRAFFIC ((1U << TRAFFIC_COUNT) - 1)
 #define RESTART_MS 10000
+#define STOPPED_PID 4711
 
 /* Faults of links come first, then those of any host, and from DISK_HANGS on those of a data node. */
 #define LASTING_FAULTS(X)                                                                                              \
@@ -167,4 +168,24 @@ bool lasting_strike(struct host *victim)
     else
         lasting_strike_server(victim, fault);
     return fault < LASTING_HOST_LOST;
+}
+
+bool lasting_receiver_is_stopped(const struct host *host)
+{
+    return host->lasting.stopped_run != 0 && host->lasting.stopped_run == host->server.run;
+}
+
+struct link_counts lasting_count_packets(void *ctx, uint64_t raft_id)
+{
+    const struct host *host = ctx;
+    const struct host *to = world_host_by_raft(host, raft_id);
+
+    return to ? host->lasting.counts[to->index] : (struct link_counts){ 0 };
+}
+
+int32_t lasting_find_stopped_process(void *ctx)
+{
+    const struct host *host = ctx;
+
+    return lasting_receiver_is_stopped(host) || host->world->plant == PLANT_SYMPTOM_RESTARTS ? STOPPED_PID : 0;
 }

@@ -4,9 +4,36 @@
  */
 #include "world.h"
 
+#define RETRANSMIT_US (200 * MS)
+#define RETRANSMIT_MAX_US (3 * SEC)
+
 bool net_open(const struct world *world, uint32_t from, uint32_t to, enum traffic traffic)
 {
     return world->now_us >= world->cut_until_us[from][to][traffic];
+}
+
+/* TCP sends a lost packet again, and waits twice as long each time. Returns the delay that this causes. */
+static int64_t net_retransmit(struct world *world, uint32_t from, uint32_t to)
+{
+    const uint32_t permille = world->hosts[from].lasting.lost_permille[to];
+    int64_t delay_us = 0;
+
+    while (permille != 0 && delay_us < RETRANSMIT_MAX_US && world_permille(world, permille))
+        delay_us += delay_us + RETRANSMIT_US;
+    return delay_us;
+}
+
+/* Counts a message as its sender's kernel does. A lost acknowledgment causes a retransmission too. */
+static void net_count(struct host *from, const struct host *to)
+{
+    struct world *world = from->world;
+    struct link_counts *counts = &from->lasting.counts[to->index];
+    const bool answered = to->up && net_open(world, from->index, to->index, TRAFFIC_PEER) &&
+                          net_open(world, to->index, from->index, TRAFFIC_PEER);
+
+    counts->delivered += answered;
+    counts->resent += !answered || net_retransmit(world, from->index, to->index) != 0 ||
+                      net_retransmit(world, to->index, from->index) != 0;
 }
 
 int64_t net_delay(struct world *world, uint32_t from, uint32_t to)
@@ -15,7 +42,8 @@ int64_t net_delay(struct world *world, uint32_t from, uint32_t to)
 
     if (world->now_us < world->bad_net_until_us)
         delay_us += world_chance(world, 0, world->delay_us);
-    return delay_us + sites_delay(world, from, to);
+    return delay_us + sites_delay(world, from, to) +
+           (from < HOSTS_MAX && to < HOSTS_MAX ? net_retransmit(world, from, to) : 0);
 }
 
 static struct slot *slot_take(struct world *world, uint16_t *ret_number)
@@ -99,6 +127,7 @@ void net_send(struct host *host, uint64_t raft_id, const struct message *message
     net_copy_message(&slot->message, message);
     if (message->kind == MESSAGE_LEASE_ASK && message->ask.length_us != 0)
         check_asked(host, &message->ask);
+    net_count(host, to);
     send_slot(host, to, number, TRAFFIC_PEER, 0);
     host->world->check.messages++;
 }

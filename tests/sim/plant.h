@@ -93,6 +93,11 @@
     PLANT(NO_WAIT_ROW, "no-wait-row", "WAIT", "status never says what an outage waits for")                            \
     PLANT(ENDLESS_WAIT, "endless-wait", "WAIT", "status shows a wait of one second for a whole outage")                \
     PLANT(VAIN_PROMISE, "vain-promise", "TRUTH", "status always says that the cluster accepts writes")                 \
+    PLANT(SYMPTOM_RESTARTS, "symptom-restarts", "REMEDY", "any broken stream passes for a fault of the standby")       \
+    PLANT(ANY_HOST, "any-host", "REMEDY", "status prints each command for the host on which it is asked")              \
+    PLANT(NO_OFFER, "no-offer", "REMEDY", "status withholds each command")                                             \
+    PLANT(LOSS_UNSEEN, "loss-unseen", "CAUSE REMEDY", "nobody compares the links")                                     \
+    PLANT(ONE_LINK_BLAMES, "one-link-blames", "CAUSE", "a single lossy link names its ends as the cause")              \
     PLANT(STATE_DIFFERS, "state-differs", "STATE", "one node applies an entry in its own way")                         \
     PLANT(NOT_OFF, "host-is-not-off", "G1", "an operator says of a host that runs that it is off (R17)")               \
     PLANT(NO_FLOOR, "word-keeps-nothing", "G3", "a word does not say what is kept")                                    \

@@ -105,6 +105,10 @@ static const struct named_profile profiles[] = {
     { "lasting", "the default timeouts, and one fault that is never repaired", .always = FAMILY_LASTING },
     { "lasting-untrusted", "the same on two nodes and an untrusted witness",
       .always = FAMILY_LASTING | FAMILY_UNTRUSTED, .hosts = 3, .data = 2 },
+    { "one-sided", "one lasting fault that only some members see: lost packets, or a link that works in one direction",
+      .always = FAMILY_LASTING, .is_one_sided = true },
+    { "one-sided-untrusted", "the same on two nodes and an untrusted witness",
+      .always = FAMILY_LASTING | FAMILY_UNTRUSTED, .is_one_sided = true, .hosts = 3, .data = 2 },
     { "source", "a standby cluster follows a source that fails and is restored; it is promoted and demoted",
       .always = FAMILY_SOURCE, .may = FAMILY_MODULE, .faults = SOURCE_FAULTS, .every_ms = 3000, .hosts = 3 },
     { "source-wide", "the same on five hosts, with delayed, cascaded and barred members", .always = FAMILY_SOURCE,
@@ -128,7 +132,7 @@ const struct named_profile *profile_by_name(const char *name)
 void profile_print_names(FILE *to)
 {
     for (size_t i = 0; i < ARRAY_LEN(profiles); i++)
-        (void)fprintf(to, "  %-17s %s\n", profiles[i].name, profiles[i].what);
+        (void)fprintf(to, "  %-19s %s\n", profiles[i].name, profiles[i].what);
 }
 
 bool profile_has(const struct world *world, enum family family, bool drawn)

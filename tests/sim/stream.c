@@ -316,7 +316,8 @@ void stream_wal(struct host *host, const struct moment *moment)
     uint64_t whole = moment->b >> TORN_BITS;
     uint64_t sent = whole + (moment->b & ((1U << TORN_BITS) - 1));
 
-    if (!receiver->running || receiver->connection != connection || server->state == SERVER_DOWN)
+    if (!receiver->running || receiver->connection != connection || server->state == SERVER_DOWN ||
+        lasting_receiver_is_stopped(host))
         return;
     if (!net_open(world, receiver->from, host->index, TRAFFIC_WAL)) {
         world_put(host, AT_WAL, TRANSMIT_US, moment->a, moment->b);
@@ -421,7 +422,7 @@ void stream_receiver(struct host *host, const struct moment *moment)
 
     if (moment->a != server->run || server->state != SERVER_STANDBY)
         return;
-    if (receiver->running) {
+    if (receiver->running && !lasting_receiver_is_stopped(host)) {
         struct host *from = &world->hosts[receiver->from];
         bool reset = path_open(world, host->index, receiver->from) && from->up && !host_frozen(from) &&
                      !sender_of(&from->server, receiver->connection);
@@ -442,7 +443,7 @@ void stream_hangup(struct host *host, const struct moment *moment)
 
     if (sender && !host->lasting.senders_hang)
         sender->used = false;
-    if (!server->receiver.running || server->receiver.connection != moment->a)
+    if (!server->receiver.running || server->receiver.connection != moment->a || lasting_receiver_is_stopped(host))
         return;
     server->receiver.running = false;
     if (server->state == SERVER_STANDBY && !server->attaching)
