@@ -29,7 +29,8 @@ static void contacts_meter_links(struct manager *manager, int64_t now_us)
         if (member->raft_id != manager->node.raft_id)
             link_meter_observe(&manager->contacts.members[i].link, cluster,
                                manager->ports.count_packets(manager->ports.ctx, member->raft_id), now_us);
-        if (member->node_id == cluster->primary.node_id && manager->lead.peers[i].loses_packets)
+        if (member->node_id == cluster->primary.node_id &&
+            (manager->lead.peers[i].loses_packets || manager->contacts.members[i].link.state == LINK_LOSSY))
             record->host_ms = record->daemon_ms = 0;
     }
 }

@@ -13,7 +13,11 @@ struct silence_record silences_find(const struct status_facts *facts)
 
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         const struct report *report = status_fresh(facts, &cluster->members[i]);
-        if (!report)
+        /* Over a lossy link, a member measures the loss and not the primary. */
+        if (!report || (report->node_id != cluster->primary.node_id &&
+                        assessment_link_is_lossy(manager_snapshot(facts->manager).members, report->node_id,
+                                                 cluster->primary.node_id) &&
+                        report->silence.record.replaced.silent_ms == 0))
             continue;
         const struct silence_record *one = &report->silence.record;
         all.host_ms = one->host_ms > all.host_ms ? one->host_ms : all.host_ms;
