@@ -70,8 +70,8 @@ pack_tree
 write_spec 1
 "$HERE/tools/libraft-source.sh" "$ROOT/SOURCES" >/dev/null
 if is_debian; then
-    # rpm does not know what dpkg has installed.
-    set -- --nodeps --define "dist .debian"
+    # rpm does not know what dpkg has installed. Since 4.20 it would also split a debug package off, and so strip less.
+    set -- --nodeps --define "dist .debian" --undefine _enable_debug_packages
     headers=$(find "$HERE/build/deps/" -maxdepth 1 -name 'headers-*' -printf '%p ' 2>/dev/null) || :
     [ -z "$headers" ] || set -- "$@" --define "server_headers $headers"
 else
