@@ -11,5 +11,5 @@ lint-ansible: ## ansible-lint on the role, with its strictest profile; installs 
 	cd packaging/ansible && LC_ALL=C.UTF-8 PYTHONDONTWRITEBYTECODE=1 XDG_CACHE_HOME=$(abspath $(BUILD))/lint \
 		ansible-lint --offline --strict --profile production site.yml inventory.example.yml roles/raftmgr </dev/null
 
-test-ansible: ansible-plan lint-ansible current-deb $(BUILD)/bin/writer ## the role on new hosts (T=fleet, accidents, disasters, example, later or links)
+test-ansible: ansible-plan lint-ansible current-deb $(BUILD)/bin/writer ## the role on new hosts (T=production, fleet, accidents, disasters, example, later or links)
 	BUILD=$(BUILD) tests/packages/ansible $(BUILD)/raftmgr_$(VERSION)_*.deb $(T)

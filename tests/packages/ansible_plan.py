@@ -39,8 +39,8 @@ def plan(*states, older=False, **more):
                                    for host, state in hosts.items() if state != "unseen"})
 
 
-def backup_plan(states, system="7", major="15", generation=0, foreign="", repository=True, **more):
-    """The repository host r has a stanza of this system, without a backup."""
+def backup_plan(states, system="7", major="15", generation=0, foreign="", repository=True, archive=(None, "none"), **more):
+    """The repository host r has a stanza of this system, without a backup. archive: the cluster's stanza and timeout."""
     clusters = {"shop": {"postgresql": 15, "nodes": NODES, "backup": {"host": "r"}, **more}}
     stanza = {"configured": True, "foreign": foreign, "servers": {"a": "/known"}, "system": system, "major": major, "backups": 0,
               "timers": []}
@@ -49,11 +49,26 @@ def backup_plan(states, system="7", major="15", generation=0, foreign="", reposi
         if state == "unseen":
             continue
         asked = PLAN["request"](clusters, host, "", False)
-        nodes = {"shop": seen(host, state, []) | {"archives_to": None, "archives_always": False}} if asked["nodes"] else {}
+        archiving = {"archives_to": archive[0], "archive_timeout": archive[1], "archives_always": False}
+        nodes = {"shop": seen(host, state, []) | archiving} if asked["nodes"] else {}
         if state == "member":
-            nodes["shop"]["status"] |= {"generation": generation, "archiving": False}
+            nodes["shop"]["status"] |= {"generation": generation, "archiving": False, "drilled": False}
         looks[host] = json.dumps({"layout": asked["layout"], "packages": {}, "nodes": nodes, "pgbackrest": {
             "key": f"key of {host}", "host_key": "x", "stanzas": dict.fromkeys(asked["stanzas"], stanza)}})
+    return PLAN["plan"](clusters, looks)
+
+
+def tls_plan(states, certified="ab", active=True, foreign=False):
+    """The hosts of `certified` have a certificate, and trust only their own."""
+    clusters = {"shop": {"postgresql": 15, "nodes": NODES, "tls": True}}
+    looks, down = {}, [host for host, state in zip(NODES, states) if state != "member"]
+    for host, state in zip(NODES, states):
+        certificate = f"<{host}>" if host in certified else ""
+        tls = {"certificate": certificate, "trusted": certificate, "foreign": foreign, "active": active and state == "member",
+               "login": {"user": "keeper"} if state == "member" else {}}
+        if state != "unseen":
+            looks[host] = json.dumps({"layout": PLAN["request"](clusters, host, "", False)["layout"], "packages": {},
+                                      "nodes": {"shop": seen(host, state, down) | {"tls": tls}}})
     return PLAN["plan"](clusters, looks)
 
 
@@ -149,6 +164,13 @@ class Backups(unittest.TestCase):
                          [[], ["b"], ["r"], ["a", "b"]])
         self.assertFalse(made["manage"]["b"][0]["imports"])
 
+    def test_sets_archive_timeout_only_together_with_archiving(self):
+        for archive, sets, keeps in (((None, "none"), True, True), ((None, "other"), False, False),
+                                     (("shop", "none"), False, False), (("shop", "role's"), False, True)):
+            made = backup_plan(self.ALL, archive=archive)
+            self.assertEqual((["archive_timeout", "60s"] in made["archive"].get("b", [{}])[0].get("parameters", []),
+                              "postgresql.archive_timeout" in made["manage"]["b"][0]["kept"]), (sets, keeps))
+
     def test_the_witness_gets_no_access(self):
         made = backup_plan(self.ALL)
         self.assertEqual({host: [peer["host"] for peer in steps[0]["peers"]] for host, steps in made["access"].items()},
@@ -186,6 +208,42 @@ class Backups(unittest.TestCase):
                              ({"parameters": {"archive_command": "true"}}, "remove archive_mode")):
             with self.assertRaisesRegex(ValueError, words):
                 backup_plan(self.ALL, **wrong)
+
+
+class Tls(unittest.TestCase):
+    ALL = ("member", "member", "member")
+
+    def test_a_cluster_without_the_key_gets_nothing(self):
+        for made in all_plans().values():
+            self.assertFalse(made["certify"] or made["trust"] or made["encrypt"])
+            self.assertFalse(any(steps[0]["defaults"] for steps in made["configure"].values()))
+
+    def test_a_founder_verifies_only_after_its_server_has_the_certificate(self):
+        made = tls_plan(("empty",) * 3, certified="")
+        self.assertEqual((list(made["certify"]), made["found"]["a"][0]["defaults"], made["encrypt"]), (["a", "b"], {}, {}))
+        made = tls_plan(self.ALL, active=False)
+        self.assertEqual(list(made["encrypt"]), ["b"])
+        self.assertEqual([host for host, steps in made["configure"].items() if steps[0]["defaults"]], ["a", "b"])
+
+    def test_a_new_node_is_trusted_and_logs_in_like_the_others(self):
+        made = tls_plan(("empty", "member", "member"))
+        self.assertEqual({host: steps[0]["certificates"] for host, steps in made["trust"].items()}, dict.fromkeys("ab", "<a><b>"))
+        self.assertRegex(made["join"]["a"][0]["defaults"]["conninfo"], "^host=a .*user=keeper .*sslmode=verify-full")
+        self.assertIn("sslmode=verify-full", made["join"]["a"][0]["clone"][-1])
+
+    def test_a_node_that_is_down_stays_trusted_and_blocks_only_new_certificates(self):
+        made = tls_plan(("unseen", "member", "member"))
+        self.assertFalse(made["refused"] or made["trust"])
+        self.assertIn("verify-full", made["configure"]["b"][0]["defaults"]["conninfo"])
+        for facts in ({"active": False}, {"certified": "a"}):
+            made = tls_plan(("unseen", "member", "member"), **facts)
+            self.assertTrue(made["refused"] and not made["encrypt"] and not made["configure"])
+
+    def test_settings_of_the_operator_are_not_replaced(self):
+        self.assertIn("would drop", tls_plan(self.ALL, foreign=True)["refused"][0])
+        for wrong in ({"parameters": {"ssl_cert_file": "x"}}, {"node_settings": {"conninfo": "x"}}):
+            with self.assertRaisesRegex(ValueError, "tls "):
+                plan(tls=True, **wrong)
 
 
 if __name__ == "__main__":

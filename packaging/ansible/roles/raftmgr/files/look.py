@@ -24,6 +24,7 @@ MEMBER_KEYS = ("node_id", "node_name", "kind", "role", "registered", "reachable"
 PGBACKREST = Path("/etc/pgbackrest")
 NOBODY = 65534
 LINKS_MAX = 40
+PLAIN_OPTION = r"(host|port|user|dbname|connect_timeout|sslmode|sslrootcert)=[\w.:/-]+"
 DURABILITY = ("durability", "synchronous_count", "synchronous_locations")
 
 
@@ -144,9 +145,26 @@ def status(node: Json) -> Json:
         "changing": (whole.get("change") or {}).get("open"),
         "generation": (whole.get("change") or {}).get("generation"),
         "archiving": whole.get("archiving"),
+        "drilled": bool(whole.get("drill")),
         "system": (whole.get("cluster") or {}).get("system_identifier"),
         "survivable": (whole.get("survivable") or {}).get("one_more_failure"),
         "members": [{key: row.get(key) for key in MEMBER_KEYS} for row in whole.get("members") or []],
+    }
+
+
+def tls(directory: str, conninfo: str, exported: Json) -> Json:
+    """The certificate goes into a file of the other hosts. Other options of conninfo may be secrets, and are not shown."""
+    certificate = read(Path(directory, "server.crt"))
+    if certificate and not re.fullmatch(r"-+BEGIN CERTIFICATE-+\n[A-Za-z0-9+/=\n]+-+END CERTIFICATE-+\n", certificate):
+        sys.exit(f"{directory}/server.crt is not a single certificate")
+    foreign = not all(re.fullmatch(PLAIN_OPTION, word, re.ASCII) for word in conninfo.split())
+    wanted = {"ssl": "on", "ssl_cert_file": f"{directory}/server.crt", "ssl_key_file": f"{directory}/server.key"}
+    return {
+        "certificate": certificate,
+        "trusted": read(Path(directory, "trusted.crt")),
+        "foreign": foreign,
+        "login": {} if foreign else dict(re.findall(r"\b(user|dbname|connect_timeout)=(\S+)", conninfo)),
+        "active": all(exported.get(f"postgresql.{name}") == f"'{value}'" for name, value in wanted.items()),
     }
 
 
@@ -180,6 +198,8 @@ def instance(node: Json) -> Json:
         "durability": {name: exported.get(name, "").strip("'") or None for name in DURABILITY},
         "archives_to": pushes[1] if pushes and mode in ("on", "always") else None,
         "archives_always": mode == "always",
+        "archive_timeout": {"": "none", "'60s'": "role's"}.get(exported.get("postgresql.archive_timeout", ""), "other"),
+        "tls": tls(node["tls_directory"], settings.get("conninfo", ""), exported) if node["tls_directory"] else {},
         "status": status(node) if active else {},
         "server": {} if node["witness"] else server(node, settings.get("data_directory", "")),
     }

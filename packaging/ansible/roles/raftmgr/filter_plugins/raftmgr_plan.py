@@ -3,6 +3,7 @@
 A cluster whose state is in doubt gets no step, and a sentence that says why. A plan has no values of settings.
 """
 import hashlib
+import ipaddress
 import json
 import re
 from dataclasses import dataclass, field
@@ -11,15 +12,16 @@ from typing import Any
 Json = dict[str, Any]
 
 STEPS = ("install", "start", "found", "prepare", "join", "remove", "retire", "configure", "manage", "report",
-         "access", "stanza", "archive", "schedule", "drill")
+         "access", "stanza", "archive", "schedule", "drill", "certify", "trust", "encrypt")
 CLUSTER_KEYS: Json = {"postgresql": (int, str), "port": int, "peer_port": int, "nodes": dict, "node_settings": dict,
-                      "settings": dict, "parameters": dict, "hba": list, "backup": dict}
+                      "settings": dict, "parameters": dict, "hba": list, "backup": dict, "tls": bool}
 BACKUP_KEYS: Json = {"host": str, "address": str, "path": str, "retention": int, "full": str, "differential": str,
                      "drill": bool, "options": dict}
 BACKUP_DEFAULTS: Json = {"path": "/var/lib/pgbackrest", "retention": 2, "full": "Sun 01:00", "differential": "Mon..Sat 01:00",
                          "drill": True}
 NODE_KEYS: Json = {"id": int, "witness": bool, "state": str, "name": str, "address": str, "data_directory": str,
                    "settings": dict}
+ARCHIVE_TIMEOUT = "60s"
 DEFAULT_PRIORITY = 100
 FIXED_SETTINGS = {"node_id", "node_name", "node_kind", "data_directory", "state_directory", "runtime_directory",
                   "control_socket", "join"}
@@ -55,6 +57,8 @@ def read_node(name: str, cluster: Json, host: str) -> Json:
     require(given.get("state", "present") in ("present", "absent"), f"{where}.state is neither present nor absent")
     settings = {*cluster.get("node_settings", {}), *given.get("settings", {})}
     require(not settings & FIXED_SETTINGS, f"{where}: settings cannot change {', '.join(settings & FIXED_SETTINGS)}")
+    tls = cluster.get("tls") and not given.get("witness")
+    require(not tls or "conninfo" not in settings, f"{where}: tls sets conninfo, so remove it from the settings")
     named = name != "default"
     config = f"/etc/raftmgr/{name}/raftmgr.conf" if named else "/etc/raftmgr/raftmgr.conf"
     version = str(cluster["postgresql"])
@@ -65,7 +69,9 @@ def read_node(name: str, cluster: Json, host: str) -> Json:
         "name": given.get("name", host if re.fullmatch(r"[\d.]+", host) else host.partition(".")[0]),
         "witness": given.get("witness", False), "absent": given.get("state") == "absent", "has_settings": bool(settings),
         "priority": int(priority) if priority.isdecimal() else DEFAULT_PRIORITY,
-        "address": given.get("address"), "port": int(cluster.get("port", 5432)), "peer_port": cluster.get("peer_port"),
+        # A certificate is made before rmctl init, which therefore must not detect another address.
+        "address": given.get("address", host if tls else None), "tls_directory": f"/etc/ssl/raftmgr/{name}" if tls else "",
+        "port": int(cluster.get("port", 5432)), "peer_port": cluster.get("peer_port"),
         "major": major, "minor": version if version != major else "", "server_name": server,
         "data_directory": given.get("data_directory", f"/var/lib/postgresql/{major}/{server}"),
         "config": config, "state_directory": f"/var/lib/raftmgr-{name}" if named else "/var/lib/raftmgr",
@@ -83,6 +89,8 @@ def read_nodes(clusters: Json) -> list[Json]:
                 f"{where}: a name is a text of up to 40 letters, digits, _ and -")
         check_keys(where, cluster, CLUSTER_KEYS, ("postgresql", "nodes"))
         require(re.fullmatch(r"\d+(\.\d+)?", str(cluster["postgresql"])), f'{where}.postgresql is not like 15 or "15.8"')
+        require(not cluster.get("tls") or not {"ssl", "ssl_cert_file", "ssl_key_file"} & set(cluster.get("parameters", {})),
+                f"{where}.tls makes the certificates: remove ssl, ssl_cert_file and ssl_key_file from parameters")
         own = [read_node(name, cluster, host) for host in cluster["nodes"]]
         for key in ("id", "name"):
             require(len({str(node[key]).lower() for node in own}) == len(own), f"{where}: two nodes have the same {key}")
@@ -173,6 +181,17 @@ class Cluster:
 
     def member(self, node: Json) -> Json:
         return next((row for row in self.status.get("members", []) if row["node_id"] == node["id"]), {})
+
+    def keep(self, parameters: Json) -> None:
+        """The imports of this run get these parameters, unless the variables have another value."""
+        for step in self.steps:
+            if step["step"] in ("prepare", "manage"):
+                step["kept"] = step["kept"] | {f"postgresql.{name}": value for name, value in parameters.items()}
+
+    def contact(self) -> Json | None:
+        """The node that runs the commands for the whole cluster."""
+        host = next((step["host"] for step in self.steps if step["step"] == "manage"), None)
+        return next((node for node in self.nodes if node["host"] == host), None)
 
     def is_complete(self) -> bool:
         return bool(self.status) and all(row["reachable"] for row in self.status["members"])
@@ -395,11 +414,13 @@ def plan_archiving(cluster: Cluster, contact: Json, stanza: Json) -> None:
     """The stanza exists. The first backup needs archive_mode, and so the restart of the step `manage`."""
     backup = cluster.backup
     wanted = {"archive_command": backup["archive_command"], "archive_mode": "always" if contact["archives_always"] else "on"}
-    for step in cluster.steps:
-        if step["step"] in ("prepare", "manage"):
-            step["kept"] = step["kept"] | {f"postgresql.{name}": value for name, value in wanted.items()}
-    if contact["archives_to"] != backup["stanza"]:
-        cluster.add("archive", contact, "turn archiving on", parameters=wanted)
+    begins = contact["archives_to"] != backup["stanza"]
+    # A cluster that archives already gets no timeout. It comes first, so that a run that is cut off does not lose it.
+    if contact["archive_timeout"] == "role's" or (begins and contact["archive_timeout"] == "none"):
+        wanted = {"archive_timeout": ARCHIVE_TIMEOUT} | wanted
+    cluster.keep(wanted)
+    if begins:
+        cluster.add("archive", contact, "turn archiving on", parameters=[list(pair) for pair in wanted.items()])
     if not stanza:
         return
     cluster.add_on("schedule", backup["host"], "" if stanza["backups"] else "take the first backup", backup=backup,
@@ -408,7 +429,9 @@ def plan_archiving(cluster: Cluster, contact: Json, stanza: Json) -> None:
     for node in cluster.nodes:
         if node["cluster_id"] and not node["witness"]:
             cluster.add("drill", node, timer=node["unit"].replace("raftmgrd", "raftmgr-drill", 1) + ".timer",
-                        on=backup["drill"] and not node["absent"])
+                        on=backup["drill"] and not node["absent"],
+                        first=node is contact and not stanza["backups"] and not cluster.status["drilled"],
+                        archiving=cluster.status["archiving"], complete=cluster.is_complete())
 
 
 def plan_backup(cluster: Cluster, hosts: Json) -> None:
@@ -429,10 +452,74 @@ def plan_backup(cluster: Cluster, hosts: Json) -> None:
     for step in with_data:
         if host in hosts or stanzas.get(step["host"], {}).get("configured"):
             step.update(configures=True, defaults={"restore_command": f'pgbackrest --stanza={name} archive-get %f "%p"'})
-    manager = next((step["host"] for step in with_data if step["step"] == "manage"), None)
-    contact = next((node for node in cluster.nodes if node["host"] == manager), None)
+    contact = cluster.contact()
     if contact and (plan_stanza(cluster, stanzas[host]) if host in hosts else contact["archives_to"] == name):
         plan_archiving(cluster, contact, stanzas.get(host, {}))
+
+
+# -- verified replication -----------------------------------------------------------------------------------------------------
+
+def certified_name(node: Json) -> str:
+    return str(node["source"].get("host") or address(node))
+
+
+def alternative_name(host: str) -> str:
+    try:
+        return f"IP:{ipaddress.ip_address(host)}"
+    except ValueError:
+        require(re.fullmatch(r"[\w.-]+", host, re.ASCII), f"tls needs a host name or an IP address, not {host!r}")
+        return f"DNS:{host}"
+
+
+def verification(node: Json) -> str:
+    return f"sslmode=verify-full sslrootcert={node['tls_directory']}/trusted.crt"
+
+
+def verified_conninfo(node: Json, login: Json) -> str:
+    """login: the user and the database of a node that has no raftmgr.conf yet."""
+    options = {"host": certified_name(node), "port": node["port"], **login, "connect_timeout": 2, **node["source"],
+               **node["tls"]["login"]}
+    return " ".join([*(f"{key}={value}" for key, value in options.items()), verification(node)])
+
+
+def plan_certificates(cluster: Cluster, nodes: list[Json]) -> None:
+    """Each node signs its own certificate and trusts those of all nodes, so there is no CA key to keep."""
+    trusted = "".join(node["tls"]["certificate"] for node in nodes)
+    for node in nodes:
+        if not node["tls"]["certificate"]:
+            cluster.add("certify", node, f"make a certificate on {node['host']}", directory=node["tls_directory"],
+                        subject=f"/CN=raftmgr node {node['id']}", name=alternative_name(certified_name(node)),
+                        reloads=is_admitted(node))
+        elif node["tls"]["trusted"] != trusted:
+            cluster.add("trust", node, f"renew the trusted certificates on {node['host']}", directory=node["tls_directory"],
+                        certificates=trusted)
+
+
+def plan_tls(cluster: Cluster) -> None:
+    nodes = [node for node in cluster.present() if node["tls_directory"]]
+    unseen = [node for node in cluster.unseen if node["tls_directory"] and not node["absent"]]
+    contact = cluster.contact()
+    for node in nodes:
+        require(not node["tls"]["foreign"], f"tls would drop options of conninfo on {node['host']}: remove them, or the key tls")
+    begins = bool(contact and not contact["tls"]["active"])
+    if unseen:
+        require(not begins and all(node["tls"]["certificate"] and is_admitted(node) for node in nodes),
+                f"a new certificate needs all nodes with data in the run, but it lacks {names(unseen)}")
+    else:
+        plan_certificates(cluster, nodes)
+    if contact:
+        wanted = {"ssl_key_file": f"{contact['tls_directory']}/server.key",
+                  "ssl_cert_file": f"{contact['tls_directory']}/server.crt", "ssl": "on"}
+        cluster.keep(wanted)
+        if begins:
+            cluster.add("encrypt", contact, "turn verified TLS on", parameters=[list(pair) for pair in wanted.items()])
+    login = {"user": "repmgr", "dbname": "repmgr", **(contact["tls"]["login"] if contact else {})}
+    # A founder's server has no such certificate yet. Its conninfo changes with the step `configure`.
+    for step, node in ((step, node) for step in cluster.steps for node in nodes if step["host"] == node["host"]):
+        if step["step"] in ("join", "configure") and (contact or node["tls"]["active"]):
+            step.update(configures=True, defaults=step["defaults"] | {"conninfo": verified_conninfo(node, login)})
+        if step.get("clone"):
+            step["clone"] += [f"--dbname={verification(node)}"]
 
 
 def plan_cluster(cluster: Cluster, looks: Json) -> None:
@@ -445,6 +532,8 @@ def plan_cluster(cluster: Cluster, looks: Json) -> None:
             plan_founding(cluster)
         if cluster.backup and cluster.steps:
             plan_backup(cluster, {host: look["pgbackrest"] for host, look in looks.items()})
+        if cluster.steps and any(node["tls_directory"] for node in cluster.nodes):
+            plan_tls(cluster)
     except Refused as refusal:
         cluster.steps, cluster.status = [], {}
         cluster.refused.append(str(refusal))

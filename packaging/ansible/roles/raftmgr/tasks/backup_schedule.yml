@@ -86,3 +86,12 @@
   loop: "{{ raftmgr_plan.drill[inventory_hostname] | default([]) }}"
   loop_control:
     label: "{{ item.cluster }}"
+
+- name: Test the first backup
+  ansible.builtin.command:
+    argv: "{{ item.rmctl + ['restore', '--drill'] }}"
+  loop: "{{ raftmgr_plan.drill[inventory_hostname] | default([]) | selectattr('first') | selectattr('on') | list }}"
+  loop_control:
+    label: "{{ item.cluster }}"
+  when: item.archiving or (raftmgr_restart | bool and item.complete)
+  changed_when: true

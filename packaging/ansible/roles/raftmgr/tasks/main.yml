@@ -27,6 +27,11 @@
   ansible.builtin.include_tasks: install.yml
   when: not ansible_check_mode and raftmgr_plan.install | length > 0
 
+# A new standby verifies the source of its clone.
+- name: Give the nodes their certificates
+  ansible.builtin.include_tasks: certificates.yml
+  when: not ansible_check_mode and (raftmgr_plan.certify | length > 0 or raftmgr_plan.trust | length > 0)
+
 # A new standby uses restore_command from its first start.
 - name: Connect the nodes and their repository hosts
   ansible.builtin.include_tasks: backup_access.yml
@@ -47,12 +52,14 @@
       ansible.builtin.include_tasks: backup_stanza.yml
       when: raftmgr_plan.stanza | length > 0
 
-    - name: Turn archiving on
+    - name: Turn archiving and TLS on
       ansible.builtin.command:
-        argv: "{{ item.0.rmctl + ['config', 'set', '--postgresql', item.1, item.0.parameters[item.1]] }}"
-      loop: "{{ raftmgr_plan.archive[inventory_hostname] | default([]) | product(['archive_command', 'archive_mode']) | list }}"
+        argv: "{{ item.0.rmctl + ['config', 'set', '--postgresql'] + item.1 }}"
+      loop: >-
+        {{ (raftmgr_plan.archive[inventory_hostname] | default([]) + raftmgr_plan.encrypt[inventory_hostname] | default([]))
+           | subelements('parameters') }}
       loop_control:
-        label: "{{ item.0.cluster }}: {{ item.1 }}"
+        label: "{{ item.0.cluster }}: {{ item.1.0 }}"
       register: raftmgr_archiving
       changed_when: true
 
