@@ -130,7 +130,7 @@ DOCUMENTS := $(sort $(wildcard *.md */*.md docs/*/*.md))
 .DEFAULT_GOAL := all
 .DELETE_ON_ERROR:
 .SUFFIXES:
-.PHONY: all deps deps-strict deps-all need-deps test test-strict test-both test-all test-fresh check demo cluster bench bench-peers install uninstall deb tarball test-hosts test-hosts-major dist clean help helpers FORCE
+.PHONY: all deps deps-strict deps-all need-deps need-cunit test test-strict test-both test-all test-fresh check demo cluster bench bench-peers install uninstall deb tarball test-hosts test-hosts-next-debian test-hosts-major dist clean help helpers FORCE
 .PHONY: layers circles safety-core observers one-way file-calls purity hardening hdr-check man-check rmctl-page references texts format format-check limits examples schemas monitoring chart commands agreements advice unit unit-bin unit-gdb sim sim-bin \
 	sim-many sim-fast sim-self-test stories live test-matrix pg13 pg14 pg15 pg16 pg17 pg18 pg19 \
 	sanitized unit-asan live-asan live-tsan asan sim-asan clang cover
@@ -155,6 +155,9 @@ deps-all: deps-strict ## the same, and what only `make test-all` needs: Barman, 
 # Says what is missing instead of a compiler's error, and builds libraft; asked before anything is compiled.
 need-deps: $(filter deps,$(MAKECMDGOALS))
 	@tools/need-deps.sh $(LIB_RAFT) $(PKGS)
+
+need-cunit: need-deps
+	@tools/need-deps.sh $(LIB_RAFT) cunit
 
 # Short lines for long commands; V=1 shows the commands.
 Q := $(if $(V),,@)
@@ -366,9 +369,11 @@ $(UNIT_DIR)/objects.list: FORCE
 	@printf '%s\n' $(UNIT_OBJECTS) >$@.new
 	@cmp -s $@.new $@ && rm $@.new || mv $@.new $@
 
-$(UNIT_DIR)/main.o: tests/unit/main.c $(UNIT_DIR)/suites.inc | need-deps $(COMMANDS)
+$(UNIT_DIR)/main.o: tests/unit/main.c $(UNIT_DIR)/suites.inc | need-cunit $(COMMANDS)
 	$(call says,CC)
 	$(Q)$(CC) $(CFLAGS_ALL) $(WERROR) -I$(UNIT_DIR) -Itests/unit -MMD -MP -c -o $@ $< $(keep_warnings)
+
+$(patsubst %,$(BUILD)/test/unit/test_%.o,$(UNIT_NAMES)): | need-cunit
 
 # A library, so that a suite takes in only what it uses.
 $(UNIT_DIR)/libraftmgr.a: $(UNIT_DIR)/objects.list $(UNIT_OBJECTS)
@@ -638,13 +643,16 @@ tarball: ## build programs for other distributions with glibc 2.31 or newer, in 
 	@tools/tarball.sh $(VERSION)
 
 test-hosts: current-deb $(BUILD)/bin/writer $(BUILD)/bin/hang.so $(BUILD)/bin/ids.so ## run the manual's commands for three hosts on new hosts with systemd (root; docs/internals/testing.md)
-	for script in $(or $(T),run quick-start sites clusters drill-timer replace-host routes administration standby deadlocks recipes root-packaging root-rmctl); do \
+	for script in $(or $(T),run by-hand quick-start sites clusters drill-timer replace-host routes administration standby deadlocks recipes root-packaging root-rmctl); do \
 		tests/packages/$$script $(BUILD)/raftmgr_$(VERSION)_*.deb || exit; done
 
 .PHONY: test-hosts-patroni
 test-hosts-patroni: current-deb $(BUILD)/bin/writer ## move clusters of Patroni and return them, on new hosts (T="move old varied refusals")
 	@tools/patroni.sh
 	tests/packages/patroni $(BUILD)/raftmgr_$(VERSION)_*.deb $(or $(T),move old varied refusals kills reboots undos undo-reboots resumed surprises losses)
+
+test-hosts-next-debian: current-deb $(BUILD)/bin/writer ## upgrade new hosts from Debian 12 to 13, as docs/upgrading.md says (root, on Debian 12)
+	tests/packages/next-debian $(BUILD)/raftmgr_$(VERSION)_*.deb
 
 test-hosts-major: current-deb ## a major upgrade and a restore on hosts whose apt has both versions (HOSTS=PROGRAM FROM=13 TO=15)
 	tests/packages/major $(BUILD)/raftmgr_$(VERSION)_*.deb $(FROM) $(TO)

@@ -19,7 +19,7 @@ INSERT = "INSERT INTO orders VALUES (%s, %s) ON CONFLICT (request_id) DO NOTHING
 def place_order(dsn: str, item: str) -> bool:
     """Returns False if an earlier attempt had already stored the order."""
     request_id = uuid.uuid4()  # the same for all attempts
-    deadline = time.monotonic() + 60
+    deadline = time.monotonic() + 120  # outlasts a query timeout of 60 s
     while True:
         try:
             with psycopg.connect(dsn) as connection:  # commits at its end

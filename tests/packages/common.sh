@@ -10,6 +10,8 @@
 #   $HOSTS cut NAME            cuts its power
 #   $HOSTS boot NAME           starts it again
 #   $HOSTS down NAME           removes the host
+#
+# The tests by-hand and next-debian also need /srv/shared, a directory that all hosts share.
 
 HERE=$(cd "$(dirname "$0")/../.." && pwd)
 export HOSTS=${HOSTS:-$HERE/tests/packages/hosts}
@@ -100,7 +102,7 @@ sql() {
     on "$1" "cd /; runuser -u postgres -- psql -XAtq -v ON_ERROR_STOP=1" <<<"$2"
 }
 
-# Runs the rmctl commands of docs/install.md on db1, db2 and db3, which have the packages.
+# Runs the rmctl commands of README.md on db1, db2 and db3, which have the packages.
 make_cluster() {
     local host command invitation=
     while read -r -u 3 host command; do
@@ -109,7 +111,7 @@ make_cluster() {
         *status) ;;
         *) on "${host%#}" "$command" <<<"$invitation" >"$scratch/output" 2>&1 || { cat "$scratch/output" >&2; return 1; } ;;
         esac
-    done 3< <(grep -E '^    db[123]# rmctl ' "$HERE/docs/install.md")
+    done 3< <(grep -E '^    db[123]# rmctl ' "$HERE/README.md")
     await on db3 "rmctl status && rmctl status | grep 'failure: survivable'"
 }
 

@@ -103,16 +103,18 @@ def packages():
     yield Test("packages/reproducible", "make test-reproducible", BUILT[:2])
     yield Test("packages/tarball", "make tarball", lacks=NO_ROOT)
     yield Test("packages/rpm", "make rpm")
+    yield Test("packages/rpm-13", "SUITE=trixie tools/fresh.sh 'make rpm'", lacks=NO_ROOT)
     yield Test("packages/image", "make test-image", lacks=NO_ROOT or NO_X86)
     yield Test("hosts/rpm", "make test-hosts-rpm", HOSTS_BUILT, lacks=NO_HOSTS)
     for script in ("run", "quick-start", "sites", "clusters", "drill-timer", "replace-host", "routes", "administration",
-                   "standby", "deadlocks", "recipes", "root-packaging", "root-rmctl"):
+                   "standby", "deadlocks", "recipes", "root-packaging", "root-rmctl", "by-hand"):
         yield Test(f"hosts/{script}", f"make test-hosts T={script}", HOSTS_BUILT, lacks=NO_HOSTS)
     for case in ("move", "old", "varied", "refusals", "kills", "reboots", "undos", "undo-reboots", "resumed",
                  "surprises", "losses"):
         yield Test(f"hosts/patroni/{case}", f"make test-hosts-patroni T={case}", HOSTS_BUILT, lacks=NO_HOSTS)
-    for part in ("fleet", "accidents", "disasters", "example", "later", "links"):
+    for part in ("fleet", "accidents", "disasters", "production", "example", "later", "links"):
         yield Test(f"hosts/ansible/{part}", f"make test-ansible T={part}", HOSTS_BUILT, lacks=NO_HOSTS)
+    yield Test("hosts/next-debian", "make test-hosts-next-debian", HOSTS_BUILT, lacks=NO_HOSTS)
     yield Test("hosts/major", "make test-hosts-major FROM=${FROM:-13} TO=${TO:-15}", lacks=NO_TWO_MAJORS)
     yield Test("hosts/patch-day", "make test-patch-day-hosts", HOSTS_BUILT, lacks=NO_HOSTS)
     yield Test("hosts/repository", "make test-hosts-repository", HOSTS_BUILT, lacks=NO_HOSTS or NO_CONDA)
