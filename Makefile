@@ -99,9 +99,11 @@ CLI := $(filter-out $(CLI_MAIN),$(call objects,cli))
 COMMANDS := $(BUILD)/gen/cli/commands.inc
 
 BINS := $(addprefix $(BUILD)/bin/,raftmgrd rmctl raftmgr-guard raftmgr-address raftmgr-worker)
+# Only the entry points of the container images run it, so it is not installed in PATH.
+CONTAINER_BIN := $(BUILD)/bin/raftmgr-container
 
 # What unit tests may link; a suite of the inner layers runs alone with fewer (UNIT_DIRS="base core" T=lease).
-UNIT_DIRS ?= base core member consensus net pg guard view control http daemon cli worker address
+UNIT_DIRS ?= base core member consensus net pg guard view control http daemon cli worker address container
 UNIT_OBJECTS = $(filter-out %/main.o $(DAEMON_MAIN),$(foreach dir,$(UNIT_DIRS),$(call objects,$(dir))))
 # Other targets take a T with colons or several words, which would break the rules below.
 UNIT_SUITE := $(if $(findstring :,$(T))$(word 2,$(T)),,$(T))
@@ -137,7 +139,7 @@ DOCUMENTS := $(sort $(wildcard *.md */*.md docs/*/*.md))
 
 include tools/fence.mk
 
-all: $(BINS) ## build the programs and the fence module into build/bin
+all: $(BINS) $(CONTAINER_BIN) ## build the programs and the fence module into build/bin
 
 help: ## list the targets
 	@awk -f tools/help.awk $(MAKEFILE_LIST)
@@ -216,6 +218,11 @@ $(BUILD)/bin/raftmgr-address: $(call objects,address) $(CORE) $(BASE)
 	$(call says,LD)
 	$(Q)$(CC) $(LDFLAGS_ALL) -o $@ $^
 
+$(CONTAINER_BIN): $(call objects,container) $(BUILD)/obj/core/container.o $(BASE)
+	@mkdir -p $(@D)
+	$(call says,LD)
+	$(Q)$(CC) $(LDFLAGS_ALL) -pthread -o $@ $^ $(LIB_PQ) $(LIB_JSON)
+
 # A new VERSION rebuilds only the objects that contain it.
 $(BUILD)/gen/version: FORCE
 	@mkdir -p $(@D)
@@ -283,7 +290,7 @@ purity: $(CORE) ## core's objects may need nothing but what tests/lint/core-symb
 	@tools/purity.sh tests/lint/core-symbols.txt $(CORE)
 
 comma := ,
-hardening: $(BINS) ## the programs and libraft have the compiler's protections, and libraft its assertions
+hardening: $(BINS) $(CONTAINER_BIN) ## the programs and libraft have the compiler's protections, and libraft its assertions
 	@$(if $(filter -O0,$(OPT)),echo "hardening: skipped$(comma) it needs optimization",tests/lint/hardening.sh $(BUILD) $(LIB_RAFT))
 
 hdr-check: $(patsubst %,$(BUILD)/lint/%.alone,$(filter-out $(FENCE_UNCHECKED),$(HEADERS))) ## every header compiles alone
@@ -610,6 +617,7 @@ part = $(word $(1),$(subst :, ,$(file)))
 man_file = share/man/man$(subst .,,$(suffix $(1)))/$(notdir $(1))
 # What is installed: the file, its place below $(DESTDIR)$(PREFIX), its mode.
 INSTALLED := $(foreach bin,$(BINS),$(bin):bin/$(notdir $(bin)):755) \
+	$(CONTAINER_BIN):lib/raftmgr/raftmgr-container:755 \
 	$(foreach fence,$(FENCES),$(fence):lib/raftmgr/$(notdir $(fence)):644) \
 	$(foreach page,$(MAN_PAGES),$(page):$(call man_file,$(page)):644) \
 	docs/reference/raftmgr.conf.sample:share/doc/raftmgr/examples/raftmgr.conf.sample:644 \
@@ -661,7 +669,7 @@ dist: ## pack the committed tree and the source of libraft as build/raftmgr-VERS
 	@tools/dist.sh $(VERSION) $(BUILD)
 
 clean: ## remove what was built, but for the fetched libraft
-	rm -rf $(addprefix $(BUILD)/,obj bin fence gen test lint log arm64 proof reproducible deb rpm image kube kube.lock sanitized asan tsan debug fast clang cover fuzz) $(wildcard $(BUILD)/raftmgr[-_]*)
+	rm -rf $(addprefix $(BUILD)/,obj bin fence gen test lint log arm64 proof reproducible deb rpm docker kube kube.lock sanitized asan tsan debug fast clang cover fuzz) $(wildcard $(BUILD)/raftmgr[-_]*)
 
 include tools/ansible.mk tools/arm64.mk tools/editor.mk tools/stops.mk tools/conditions.mk tools/proof.mk
 include tools/docs.mk tools/fuzz.mk tools/lint.mk tools/packages.mk tools/jepsen.mk tools/upgrade.mk tools/release.mk tools/soak.mk

@@ -1,7 +1,8 @@
-# Two PostgreSQL nodes and a witness, for Docker Compose or Podman. docs/reference/container.md describes the variables.
+# Two nodes of the image with its own PostgreSQL, a witness, and a proxy. docs/reference/container.md describes the variables.
+# If you use "image: postgres" today, begin with compose-postgres.yaml instead.
 #
 #     docker build -f packaging/Containerfile -t raftmgr .
-#     docker compose -f docs/examples/compose.yaml up -d
+#     docker compose -f docs/examples/compose.yaml up -d --wait
 #     docker compose -f docs/examples/compose.yaml exec pg-0 rmctl status
 #
 # On one host this is for trying it out. For real use, run each node on a host of its own.
@@ -11,6 +12,8 @@ x-node: &node
   restart: unless-stopped
   # The primary hands over to another node before it stops.
   stop_grace_period: 90s
+  # Parallel queries need more than the default of 64 MB.
+  shm_size: 256mb
 
 x-variables: &variables
   # Make your own: openssl rand -hex 32
@@ -26,7 +29,15 @@ x-database: &database
   POSTGRESQL_PASSWORD: custompassword
   POSTGRESQL_DATABASE: customdatabase
   POSTGRESQL_POSTGRES_PASSWORD: adminpassword
+  # The locale of the official image. The default is C.
+  POSTGRESQL_INITDB_ARGS: --locale=en_US.utf8
   REPMGR_PASSWORD: a-long-random-password
+  # The proxy needs the HTTP port. The timeouts are those for virtual machines.
+  RAFTMGR_SETTINGS: |
+    http_listen = '0.0.0.0:8008'
+    lease_ttl = 10s
+    failure_timeout = 5s
+    raft_election_timeout = 1s
 
 services:
   pg-0:
@@ -51,6 +62,16 @@ services:
       <<: *variables
       REPMGR_NODE_NAME: pg-2
       REPMGR_NODE_TYPE: witness
+  # Applications connect to db:5432. Publish only this port: clients cannot fail over between the published ports of nodes.
+  db:
+    image: raftmgr
+    restart: unless-stopped
+    command: proxy
+    environment:
+      REPMGR_PARTNER_NODES: pg-0,pg-1,pg-2
+    ports: ["127.0.0.1:5432:5432"]
+    healthcheck: {interval: 3s, start_period: 10m}
+    depends_on: [pg-0, pg-1, pg-2]
 
 volumes:
   pg_0_data:

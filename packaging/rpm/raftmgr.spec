@@ -81,7 +81,7 @@ LIBRAFT_SOURCE=%{SOURCE1} tools/libraft.sh
 export PKG_CONFIG_PATH=%{_prefix}/pgsql-%{pgmajorversion}/lib/pkgconfig
 %make_install PREFIX=%{_prefix}
 chmod 755 %{buildroot}%{lib}/raftmgr/*.so
-%{!?_enable_debug_packages:strip %{buildroot}%{_bindir}/raftmgr-* %{buildroot}%{_bindir}/rmctl %{buildroot}%{lib}/raftmgr/*.so}
+%{!?_enable_debug_packages:strip %{buildroot}%{_bindir}/raftmgr-* %{buildroot}%{_bindir}/rmctl %{buildroot}%{lib}/raftmgr/*.so %{buildroot}%{lib}/raftmgr/raftmgr-container}
 %{!?_enable_debug_packages:strip --strip-debug %{buildroot}%{_bindir}/raftmgrd}
 gzip -9n %{buildroot}%{_mandir}/man?/*
 (cd %{buildroot}%{_docdir}/raftmgr/examples &&

@@ -52,8 +52,10 @@ static int find_config(struct cli *cli, const char *path, struct err *err)
         if (file_exists(search[i]))
             path = search[i];
     if (!path) {
-        (void)snprintf(cli->hint, sizeof cli->hint,
-                       "specify one with -f FILE. On a new host, \"rmctl init\" writes it");
+        (void)text_copy(cli->hint, sizeof cli->hint,
+                        getenv("RAFTMGR_CONTAINER")
+                            ? CONTROL_CONTAINER_HINT
+                            : "specify one with -f FILE. On a new host, \"rmctl init\" writes it");
         return err_set(err, ERR_CONFIG, "no configuration file: there is no %s, %s or %s", search[0], search[1],
                        search[2]);
     }

@@ -110,6 +110,8 @@ static int control_connect(const char *path, char *ret_hint, struct err *err)
                            "if the setting status_access allows it and they can enter the directory of this socket");
         else if (number == EAGAIN)
             (void)snprintf(ret_hint, HINT_SIZE, "raftmgrd is running, but accepts no connection: look at its log");
+        else if (getenv("RAFTMGR_CONTAINER"))
+            (void)snprintf(ret_hint, HINT_SIZE, CONTROL_CONTAINER_HINT);
         else
             control_explain_absence(path, ret_hint, err);
         err->code = number == EACCES || number == EPERM ? ERR_REFUSED : number == EAGAIN ? ERR_TIMEOUT : ERR_DAEMON;

@@ -15,6 +15,8 @@
 #define CONTROL_LINE_MAX (1024u << 10)
 #define CONTROL_WAIT_MS 15000      /* for the next line, while the daemon works on the request */
 #define CONTROL_WAIT_EXTRA_MS 5000 /* in addition to the daemon's own timeout */
+/* For a missing configuration or daemon in one of the container images, which set RAFTMGR_CONTAINER. */
+#define CONTROL_CONTAINER_HINT "a node's container starts raftmgrd by itself, and its log says what it waits for"
 
 /*
  * Sends {"command": name, ...arguments} to socket_path, prints the progress lines, and returns the result, which the

@@ -53,7 +53,10 @@ class Container:
         os.symlink("/run", os.path.join(self.root, "var", "run"))
         for name in COPIED:
             run(["cp", "-L", f"/etc/{name}", os.path.join(self.root, "etc")])
-        run(["cp", os.path.join(TOP, "packaging", "container", "entrypoint.sh"), self.root])
+        run(["cp", "-a", "/etc/alternatives", os.path.join(self.root, "etc")])  # for awk
+        run(["cp", "-r", os.path.join(TOP, "packaging", "container"), os.path.join(self.root, "scripts")])
+        run(["chmod", "-R", "a+rX", os.path.join(self.root, "scripts")])
+        os.symlink("scripts/entrypoint.sh", os.path.join(self.root, "entrypoint.sh"))
         with open(os.path.join(self.root, "etc", "hosts"), "w", encoding="ascii") as file:
             file.writelines(f"{address} {name}\n" for name, address in names.items())
         for directory in ("etc/raftmgr", "run", "run/postgresql", "tmp", "bitnami/postgresql"):

@@ -63,12 +63,12 @@ static bool password_read_variable(const char *name, char text[TEXT_BYTES])
     return value && value[0] && text_copy(text, TEXT_BYTES, value);
 }
 
-/* Warns if a container with a new volume would get another password. Each container needs REPMGR_PRIMARY_HOST. */
+/* Warns if a container with a new volume would get another password. Each one has one of these variables. */
 static void password_warn_in_container(const char *password)
 {
     char value[TEXT_BYTES] = "";
 
-    if (!password_read_variable("REPMGR_PRIMARY_HOST", value))
+    if (!password_read_variable("REPMGR_PRIMARY_HOST", value) && !getenv("RAFTMGR_CONTAINER"))
         return;
     bool same = password_read_variable("REPMGR_PASSWORD", value) && strcmp(value, password) == 0;
     explicit_bzero(value, sizeof value);

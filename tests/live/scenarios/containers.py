@@ -38,7 +38,8 @@ def example_variables(name):
     def variables(text):
         taken = [item for anchor in re.findall(r"<<: \*(\w+)", text) for item in variables(anchors[anchor])]
         return taken + re.findall(r"^ +([A-Z_]+): (.+)$", text, re.MULTILINE)
-    return dict(variables(own))
+    # The tests keep the short timeouts, and this machine may lack the locale.
+    return {key: value for key, value in variables(own) if key not in ("RAFTMGR_SETTINGS", "POSTGRESQL_INITDB_ARGS")}
 
 
 def bitnami_variables(name):
