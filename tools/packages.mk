@@ -1,6 +1,6 @@
 # The files of a release, the rpm, and the tests of the packages and of the container image.
 
-.PHONY: current-deb test-reproducible release rpm test-hosts-repository test-hosts-rpm test-image test-chart
+.PHONY: current-deb test-reproducible release rpm test-hosts-repository test-hosts-rpm test-docker test-chart
 
 deb release rpm test-hosts-rpm: $(if $(REUSE),all)
 
@@ -34,9 +34,9 @@ test-hosts-rpm: ## install, upgrade and erase the rpm on new hosts with PGDG's l
 	@tools/rpm.sh $(VERSION) 1 2
 	tests/packages/rpm build/raftmgr-$(VERSION)-1.*.rpm build/raftmgr-$(VERSION)-2.*.rpm
 
-test-image: ## build the container image, and run it with podman in a QEMU guest (root); T=boot repeats only the run
-	tests/image/run $(T)
+test-docker: current-deb ## build both container images, and run the examples under Docker (BASE_IMAGE=postgres:17; T=short, or a case)
+	tests/docker/run $(if $(BASE_IMAGE),--base $(BASE_IMAGE)) $(T)
 
-test-chart: ## build the container image, and test the Helm chart with real pods (root, Kubernetes' programs); T=CASE
-	tests/image/run base earlier archives
+test-chart: current-deb ## build the container image, and test the Helm chart with real pods (root, Kubernetes' programs); T=CASE
+	tests/docker/run archives
 	tests/kube/run $(T)

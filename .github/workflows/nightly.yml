@@ -25,6 +25,7 @@ jobs:
           - { tier: rotation, part: versions }
           - { tier: rotation, part: packages }
           - { tier: rotation, part: hosts }
+          - { tier: rotation, part: docker }
           - { tier: rotation, part: fresh }
           - { tier: rotation, part: soak }
           - { tier: rotation, part: jepsen, debian: trixie, packages: leiningen gnuplot-nox graphviz }

@@ -33,14 +33,14 @@ def install():
 
 
 def upgrade_release():
-    """Installs the earlier release, and upgrades its chart and its image. The new values are absent then."""
+    """Installs the earlier release, and upgrades its chart and its image."""
     install_from(EARLIER_TREE)
     check_outcome()
     before = get("secret", NAME)["data"]
     upgrade_with("--set=image.repository=localhost/raftmgr", *WAIT)
     hold("the upgrade keeps the Secret", get("secret", NAME)["data"] == before)
     for pod in PODS:
-        kubectl("exec", pod, "--", "test", "-L", "/etc/raftmgr/pgpass")  # only the new image makes this link
+        kubectl("exec", pod, "--", "test", "-x", "/usr/lib/raftmgr/raftmgr-container")  # only the new image has it
 
 
 def delete_primary():

@@ -1,4 +1,4 @@
-"""Reads the commands of docs/containers.md, and runs them as printed.
+"""Reads the commands of docs/kubernetes.md, and runs them as printed.
 
 A block of commands is found by a phrase of the paragraph above it.
 """
@@ -7,7 +7,7 @@ import os
 import re
 
 from kube_cluster import HERE
-from shell import Failure, run
+from shell import Failure, read_file, run
 
 THIS_TREE = os.path.dirname(os.path.dirname(HERE))
 COMMANDS_S = 660
@@ -15,9 +15,12 @@ followed = set()
 
 
 def blocks(tree):
-    """Returns the paragraph and the commands of each block in the section on Kubernetes."""
-    with open(os.path.join(tree, "docs", "containers.md"), encoding="utf-8") as file:
-        section = file.read().partition("\n## Kubernetes\n")[2].partition("\n## ")[0]
+    """Returns the paragraph and the commands of each block on that page. In 0.8.0, it was a section of another one."""
+    page = os.path.join(tree, "docs", "kubernetes.md")
+    if os.path.exists(page):
+        section = read_file(page)
+    else:
+        section = read_file(os.path.join(tree, "docs", "containers.md")).partition("\n## Kubernetes\n")[2].partition("\n## ")[0]
     found = re.findall(r"^([^\s`].*)\n\n(?:((?:    .*\n)+)|```console\n((?s:.*?))^```)", section, re.MULTILINE)
     return [(paragraph, indented or "\n".join(re.findall(r"^\$ (.*)", console, re.MULTILINE)))
             for paragraph, indented, console in found]

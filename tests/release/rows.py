@@ -44,6 +44,8 @@ HOSTS_BUILT = () if OWN_HOSTS else ("tests/packages/host-image",)
 NO_TWO_MAJORS = "" if OWN_HOSTS else "it needs HOSTS=PROGRAM for hosts whose apt has two major versions"
 NO_X86 = "" if os.uname().machine == "x86_64" else "it needs x86_64"
 NO_JEPSEN = NO_ROOT or ("" if shutil.which("lein") or os.environ.get("JEPSEN_CLASSPATH") else "it needs Leiningen")
+HAS_IMAGES = os.environ.get("DOCKER_IMAGES") or os.path.exists("/var/run/docker.sock")
+NO_BASE_IMAGE = "" if HAS_IMAGES else "it needs a Docker Engine that can pull postgres:17, or DOCKER_IMAGES"
 NO_CONDA = "" if shutil.which("micromamba") else "it needs micromamba"
 
 
@@ -104,7 +106,10 @@ def packages():
     yield Test("packages/tarball", "make tarball", lacks=NO_ROOT)
     yield Test("packages/rpm", "make rpm")
     yield Test("packages/rpm-13", "SUITE=trixie tools/fresh.sh 'make rpm'", lacks=NO_ROOT)
-    yield Test("packages/image", "make test-image", lacks=NO_ROOT or NO_X86)
+    for part in ("short", "findings", "example", "mixed"):
+        yield Test(f"docker/{part}", f"make test-docker T={part}", lacks=NO_ROOT)
+    for part in ("on-postgres", "build"):
+        yield Test(f"docker/{part}", f"make test-docker T={part}", lacks=NO_ROOT or NO_BASE_IMAGE)
     yield Test("hosts/rpm", "make test-hosts-rpm", HOSTS_BUILT, lacks=NO_HOSTS)
     for script in ("run", "quick-start", "sites", "clusters", "drill-timer", "replace-host", "routes", "administration",
                    "standby", "deadlocks", "recipes", "root-packaging", "root-rmctl", "by-hand"):
