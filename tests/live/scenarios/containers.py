@@ -275,7 +275,7 @@ def container_volume(stage, _note):
     send(node.first(), signal.SIGHUP)
     wait_for("raftmgrd to reload", lambda: node.host.count_in("daemon.reload", "container.log"), GOES_ON_S)
     variables = [f"{name}={value}" for name, value in node.variables.items()]
-    expect(node.execute("env", *variables, "timeout", "3", "/entrypoint.sh", check=False).stderr, "waiting for another container")
+    expect(node.execute("env", *variables, "timeout", "10", "/entrypoint.sh", check=False).stderr, "waiting for another container")
 
     for each in nodes:
         each.host.kill()
