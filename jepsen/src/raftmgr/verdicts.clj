@@ -7,6 +7,9 @@
   [f op]
   (and (= f (:f op)) (map? (:value op))))
 
+(defn- client? [{:keys [process]}]
+  (integer? process))
+
 (defn- write? [{:keys [type f value]}]
   (and (= :ok type)
        (or (#{:add :transfer} f) (and (= :txn f) (not-every? #(= :r (first %)) value)))))
@@ -24,10 +27,11 @@
   2000000000)
 
 (defn- felt?
-  "Whether this fault has interrupted the writes before its end, or moved the primary."
+  "Whether this fault has interrupted the writes before its end, or moved the primary. The time after the last operation of
+  a client does not count, because the clients stop at the time limit, and the fault may last longer."
   [history {:keys [f time value] :as op}]
   (let [[during after] (split-with #(not= (plan/end-of f) (:f %)) (rest (drop-while #(not= op %) history)))
-        moments        (concat [time] (map :time (filter write? during)) (map :time (take 1 after)))
+        moments        (concat [time] (map :time (filter write? during)) (map :time (take-last 1 (filter client? during))))
         next-primary   (:value (second (filter #(= :await-writes (:f %)) after)))]
     (or (some (fn [[from to]] (<= outage-ns (- to from))) (partition 2 1 moments))
         (and (string? next-primary) (:primary value) (not= next-primary (:primary value))))))

@@ -186,14 +186,15 @@
 
 (deftest a-full-disk-counts-only-if-it-was-felt
   (let [at     (fn [second op] (assoc op :time (* second 1000000000)))
-        writes (fn [seconds] (for [second seconds] (at second {:type :ok, :f :add, :value second})))
-        round  (fn [seconds primary]
-                 (concat (writes [0]) [(at 1 (on-primary :fill-disk))] (writes seconds) [(at 7 {:type :info, :f :end-fill-disk})]
+        writes (fn [seconds] (for [second seconds] (at second {:type :ok, :f :add, :value second, :process 0})))
+        round  (fn [seconds primary & more]
+                 (concat (writes [0]) [(at 1 (on-primary :fill-disk))] (writes seconds) more [(at 7 {:type :info, :f :end-fill-disk})]
                          (for [value [nil primary]] (at 8 {:type :info, :f :await-writes, :value value}))))]
     (are [verdict history] (= verdict ((juxt :valid? :unfelt) (verdicts/effect {:faults [:fill-disk :loss], :at-once 1} history)))
       [false 1] (round [2 3 4 5 6] "n1")
       [true 0]  (round [2 5 6] "n1")
-      [true 0]  (round [2 3] "n1")
+      [true 0]  (round [2 3] "n1" (at 6 {:type :fail, :f :add, :process 0}))
+      [false 1] (round [2 3] "n1") ; the clients have stopped at the time limit
       [true 0]  (round [2 3 4 5 6] "n2")
       [true 1]  (cons (on-primary :loss) (round [2 3 4 5 6] "n1")))))
 
