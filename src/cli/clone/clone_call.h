@@ -77,5 +77,8 @@ int clone_call_check_rights(const struct clone_call *call, struct err *err);
 int clone_call_check_writable(const struct clone_call *call, const char *directory, struct err *err);
 /* The program that copies is there, and its options are understood. */
 int clone_call_check_program(const struct clone_call *call, struct err *err);
+/* Sets the hint for a clone that finds a server or a daemon running. Only a member that is not the primary can be
+ * rebuilt. */
+void clone_call_hint_at_running(const struct clone_call *call, const char *otherwise);
 
 #endif

@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "base/writable.h"
 #include "cli/clone/clone_call.h"
+#include "cli/control.h"
 #include "cli/say.h"
 #include "core/units.h"
 #include "pg/connections/programs.h"
@@ -28,6 +29,25 @@ static int clone_checks_finished(const struct clone_call *call, struct err *err)
                        "\"%s\" holds no backup of the source: restore one there, or set clone_command",
                        call->config.data_directory);
     return clone_check_copy(call->config.data_directory, 0, err);
+}
+
+void clone_call_hint_at_running(const struct clone_call *call, const char *otherwise)
+{
+    struct cli *cli = call->cli;
+    AUTO(status) status = { 0 };
+    struct err ignored;
+
+    if (file_is_same(cli->settings.data_directory, call->config.data_directory))
+        (void)status_ask(cli, &status, cli->hint, &ignored);
+    const bool is_member = status.given && status_own_member(&status)->node_id != 0;
+    if (is_member && status.primary.given && status.primary.node_id == status.node.node_id)
+        (void)text_copy(cli->hint, sizeof cli->hint, "this node is the primary: is this the right host?");
+    else if (is_member)
+        (void)text_print(cli->hint, sizeof cli->hint, "to replace this member's data, run \"rmctl node reinit %s\"",
+                         shell_word(call->config.node_name).text);
+    else
+        (void)text_print(cli->hint, sizeof cli->hint, "%s",
+                         status.given ? "stop raftmgrd and its server, clone, and start raftmgrd again" : otherwise);
 }
 
 int clone_call_check_directory(struct clone_call *call, struct err *err)
@@ -55,9 +75,7 @@ int clone_call_check_directory(struct clone_call *call, struct err *err)
     case CLONE_DIRECTORY_EMPTY:
         return 0;
     case CLONE_DIRECTORY_RUNNING:
-        (void)text_print(cli->hint, sizeof cli->hint,
-                         "run \"rmctl node reinit %s\"; or stop raftmgrd and that server first",
-                         shell_word(call->config.node_name).text);
+        clone_call_hint_at_running(call, "stop that server first");
         return err_set(err, ERR_REFUSED, "a PostgreSQL server runs in directory \"%s\"", directory);
     case CLONE_DIRECTORY_OTHER:
         if (unfinished_read(&call->config, what, &token)) /* its data was being set aside */

@@ -71,9 +71,7 @@ static int standby_clone_keep_daemon_away(const struct clone_call *call, struct 
     int failed = await_lock(call->cli, 0, err);
 
     if (failed == -(int)ERR_REFUSED)
-        (void)text_print(call->cli->hint, sizeof call->cli->hint,
-                         "run \"rmctl node reinit %s\"; or stop raftmgrd, clone, and start it again",
-                         shell_word(call->config.node_name).text);
+        clone_call_hint_at_running(call, "stop raftmgrd, clone, and start it again");
     return failed;
 }
 

@@ -42,12 +42,13 @@ static const char *daemon_find_harm(const struct status *status)
 }
 
 /* A daemon that hangs can only be stopped by force, because nothing shows what that does to the cluster. */
-static int daemon_ask_harm(struct cli *cli, const char **ret_harm, struct err *err)
+static int daemon_ask_harm(struct cli *cli, const char **ret_harm, bool *ret_is_primary, struct err *err)
 {
     AUTO(status) status = { 0 };
     int failed = status_ask(cli, &status, cli->hint, err);
 
     *ret_harm = failed ? "raftmgrd does not answer, so this node may be the primary" : daemon_find_harm(&status);
+    *ret_is_primary = !failed && status.primary.node_id == status.node.node_id;
     if (failed == -(int)ERR_TIMEOUT && cli->options.force)
         return 0;
     if (failed == -(int)ERR_TIMEOUT)
@@ -211,15 +212,16 @@ static void daemon_announce_server_stop(const struct cli *cli)
 int run_daemon_stop(struct cli *cli, struct err *err)
 {
     const char *harm = NULL;
+    bool is_primary = false;
     int failed = daemon_check_options(cli, err);
 
     if (!failed)
-        failed = daemon_ask_harm(cli, &harm, err);
+        failed = daemon_ask_harm(cli, &harm, &is_primary, err);
     if (failed)
         return failed;
     if (harm && !cli->options.force) {
-        (void)snprintf(cli->hint, sizeof cli->hint,
-                       "run \"rmctl service pause\" first, or \"rmctl switchover\"; --force stops it anyway");
+        (void)snprintf(cli->hint, sizeof cli->hint, "run \"rmctl service pause\" first, or %s; --force stops it anyway",
+                       is_primary ? "\"rmctl switchover\"" : "bring the missing members back");
         return err_set(err, ERR_REFUSED, "%s", harm);
     }
     if (harm)

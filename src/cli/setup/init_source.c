@@ -73,11 +73,12 @@ static int init_source_take_role(struct init_source *source, const struct connin
                        "the cluster gets a role of its own",
                        login->user, config.passfile);
     int failed = clone_follower_ask_source(&config, source->cli->options.source, &origin, err);
-    if (failed)
+    if (failed && strstr(err->text, "pg_hba.conf"))
         (void)text_print(source->cli->hint, HINT_SIZE,
-                         "nothing was changed. Check the address and the password. The "
-                         "source's pg_hba.conf needs a rule such as: %s",
+                         "nothing was changed. The source's pg_hba.conf needs a rule such as: %s",
                          init_source_rule(source).text);
+    else if (failed)
+        (void)text_copy(source->cli->hint, HINT_SIZE, "nothing was changed");
     if (!failed && origin.look.major != source->server->major)
         failed = err_set(err, ERR_REFUSED,
                          "the source runs PostgreSQL %" PRIu32 ", and this host has major version %u: "

@@ -76,12 +76,18 @@ static void follow_refuse_login(struct request *request, const struct source_loo
 {
     char user[NAME_SIZE];
 
+    /* PostgreSQL names that file in each language if a rule is missing, and not for a wrong password or a missing role.
+     */
+    if (!strstr(look->error, "pg_hba.conf")) {
+        request_refuse(request, ERR_DB_CONN, "nothing was changed", "could not use the source: %s", look->error);
+        return;
+    }
     request->control->user_of(look->conninfo, user);
     request_refuse_advice(
         request, ERR_DB_CONN,
         advice_on("the other cluster", "rmctl hba add %s",
                   shell_word(label_of("host all,replication %s NETWORK scram-sha-256", user).text).text),
-        "nothing was changed. Check the password. The source's pg_hba.conf also needs this rule, with the network of "
+        "nothing was changed. The source's pg_hba.conf needs this rule, with the network of "
         "this cluster's nodes. If raftmgr manages it, run",
         "could not use the source: %s", look->error);
 }

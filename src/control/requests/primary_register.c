@@ -48,7 +48,10 @@ static bool primary_register_server_fits(struct request *request)
                        "could not connect to the server of this host: %s", status->problem);
     } else {
         request_refuse(request, ERR_REFUSED,
-                       "start PostgreSQL once by hand (pg_ctl start); from then on raftmgrd does it",
+                       status->state == PG_STOPPED
+                           ? "start PostgreSQL once by hand (pg_ctl start); from then on raftmgrd does it"
+                       : status->state == PG_ABSENT ? "check data_directory, and whether its volume is mounted"
+                                                    : "processes of an earlier server are still running there",
                        "the server in '%s' is not running (%s)", request->control->settings->data_directory,
                        pg_state_name(status->state));
     }

@@ -92,5 +92,5 @@ def checksums_restored_off(stage, _note):
     hold("the new backup has checksums", "checksums" not in restore(primary, "--drill", "--backup", newer))
     expect(restore(primary, "--drill", "--backup", older), "WARNING: The cluster has data checksums", "take a new full backup")
     expect(restore(primary, "--to", target, "--backup", older), "WARNING: The cluster has data checksums")
-    expect(restore(primary, "--commit", check=False), "turns them off on all nodes")
+    expect(restore(primary, "--commit"), "turns them off on all nodes")
     hold("the warning was true", commit(cluster, primary).value("SHOW data_checksums") == "off")

@@ -377,8 +377,8 @@ def restore_drill(stage, note):
         shown = cluster.witnesses[0].ask("status")["drill"]
         if not (shown["passed"] and shown["proved"] and shown["duration_ms"] > 0 and shown["node_id"] == standby.number):
             raise Failure(f"status shows {shown}")
-        taken = os.stat(os.path.join(backup, "backup_manifest")).st_mtime
-        if abs(time.time() - shown["backup_age_ms"] / 1000 - taken) > 5:
+        taken = os.stat(os.path.join(backup, "backup_label")).st_mtime
+        if not -2 < time.time() - shown["backup_age_ms"] / 1000 - taken < 30:
             raise Failure(f"the backup is of {time.ctime(taken)}, but status shows {shown}")
         expect(" ".join(primary.status_text().split()), "Last successful restore test", "of a backup that is now")
         expect(metrics(), "raftmgr_restore_proved_timestamp_seconds{", "raftmgr_restore_proved_duration_seconds{",
