@@ -18,7 +18,7 @@ meets_checklist() {
         await on $host "rmctl status --survivable"
         on $host "curl -fsS http://$host:8008/metrics" | grep '^raftmgr_survives_one_more_failure.* 1$'
     done
-    on db1 "rmctl status | tee /dev/stderr | grep 'Fence module: active on db1, db2'"
+    on db1 "rmctl status | grep 'Fence module: active on db1, db2'"
     # The pages spell the three timeouts out, so the command that sets them together must find nothing to change.
     on db1 "rmctl config export >before; rmctl config set timeouts vm; rmctl config export | cmp - before"
     for host in db1 db2; do
