@@ -18,11 +18,15 @@
 #define MAP_ROWS 62   /* of pg_filenode.map, in every version */
 #define PG_CLASS_OID 1259
 
-/* A connection limit of -2 marks a database whose DROP has begun. */
+/*
+ * A connection limit of -2 marks a database whose DROP has begun. Before PostgreSQL 13.12, 14.9 and 15.4, only the xmax
+ * of its row shows that. So a row is also left out while the transaction that deletes it may still be open.
+ */
 #define DATABASES_SQL                                                                                                  \
     "SELECT oid, xmin, CASE dattablespace WHEN 1663 THEN 'base' ELSE concat('pg_tblspc/', dattablespace, '/PG_'"       \
     ", current_setting('server_version_num')::int / 10000, '_', (SELECT catalog_version_no FROM pg_control_system()))" \
-    " END, datname FROM pg_database WHERE datconnlimit <> -2 ORDER BY oid"
+    " END, datname FROM pg_database WHERE datconnlimit <> -2"                                                          \
+    " AND age(xmax) > age(pg_snapshot_xmin(pg_current_snapshot())::xid) ORDER BY oid"
 enum { COLUMN_OID, COLUMN_XMIN, COLUMN_PLACE, COLUMN_NAME };
 
 struct database_look {

@@ -146,3 +146,27 @@ def databases_come_and_go(stage, note):
     hold("only that node is named", named == [standby.number])
     os.rename(moved + ".away", moved)
     named_problems.wait_gone(primary, LOST, within_s=WAIT_S)
+
+
+@scenario(durability=(), bare=BARE)
+def database_dropped_slowly(stage, _note):
+    """a database is not called lost while its row is being deleted, but it is if that transaction rolls back"""
+    primary, standby = found(stage)
+
+    def survey_now():
+        primary.rmctl("switchover", standby.name, "--dry-run", check=False, timeout_s=WAIT_S)
+
+    with Session(primary, "postgres", WAIT_S) as session:
+        # DROP DATABASE did this before PostgreSQL 15.4, and could take long to remove the files.
+        session.sql("BEGIN")
+        session.sql("DELETE FROM pg_database WHERE datname = 'shop'")
+        checkpoint(primary, standby)
+        for node in (primary, standby):
+            delete_files(node)
+        survey_now()
+        stays("no loss", lambda: LOST not in named_problems.names(primary), 10, 1)
+        session.sql("ROLLBACK")
+    checkpoint(primary, standby)
+    survey_now()
+    for node in (primary, standby):
+        named_problems.wait(primary, LOST, node, WAIT_S, quotes=["shop"])
