@@ -64,8 +64,8 @@ struct control {
     /* This node has returned, and is no member. Returns what the Raft leader has last listed for it (returning_list()),
      * and the version of that; NULL: nothing. Unless `confirmed` is 0, it asks for TAKE_BACK with that version. */
     const char *(*take_back)(void *ctx, uint64_t confirmed, uint64_t *ret_version);
-    /* The server is to be stopped after this daemon: departure_expect_stop(). */
-    void (*expect_stop)(void *ctx, int64_t now_us);
+    /* Whether the server is to be stopped after this daemon: departure_expect_stop(). */
+    void (*expect_stop)(void *ctx, bool expected, int64_t now_us);
     /* Writes the repmgr schema again, soon. */
     void (*write_schema)(void *ctx);
     /* Whether the schema in the database is current. If not, *ret_problem is the error of the last attempt, or "". */

@@ -157,11 +157,11 @@ static const char *control_take_back(void *ctx, uint64_t confirmed, uint64_t *re
     return join->returned[0] ? join->returned : NULL;
 }
 
-static void control_expect_stop(void *ctx, int64_t now_us)
+static void control_expect_stop(void *ctx, bool expected, int64_t now_us)
 {
     struct daemon *daemon = ctx;
 
-    departure_expect_stop(&daemon->departure, now_us);
+    departure_expect_stop(&daemon->departure, expected, now_us);
 }
 
 static void control_write_schema(void *ctx)

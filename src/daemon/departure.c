@@ -96,9 +96,9 @@ void departure_begin(struct departure *departure, bool host_stops)
         departure_take_answer(departure, host_stops);
 }
 
-void departure_expect_stop(struct departure *departure, int64_t now_us)
+void departure_expect_stop(struct departure *departure, bool expected, int64_t now_us)
 {
-    departure->stop_until_us = now_us + STOP_EXPECTED_US;
+    departure->stop_until_us = expected ? now_us + STOP_EXPECTED_US : 0;
 }
 
 static bool departure_waits(const struct departure *departure, int64_t now_us)

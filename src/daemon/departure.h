@@ -41,9 +41,9 @@ void departure_begin(struct departure *departure, bool host_stops);
 /*
  * rmctl is about to end this daemon, and then to stop the server. If the order to end comes within a short time, and
  * this node is a standby, the daemon begins that stop itself and reports it. Otherwise commits would wait for
- * failure_timeout.
+ * failure_timeout. Without `expected`, rmctl takes its announcement back.
  */
-void departure_expect_stop(struct departure *departure, int64_t now_us);
+void departure_expect_stop(struct departure *departure, bool expected, int64_t now_us);
 /* Call before every turn of the manager. The daemon may end in it. */
 void departure_turn(struct departure *departure, int64_t now_us);
 /* The daemon closes. Call it also if no departure has begun. */

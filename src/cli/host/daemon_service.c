@@ -137,6 +137,12 @@ static bool daemon_quote_error(const struct cli *cli, int64_t since_us, struct e
     return true;
 }
 
+/* The value of --action would not tell, because `daemon stop` accepts that option and ignores it. */
+static bool daemon_stops_with_server(const struct cli *cli)
+{
+    return cli->command->run == run_node_service;
+}
+
 /* Runs the command, and waits until the daemon answers, or does not answer any more. */
 static int daemon_order(struct cli *cli, bool up, struct err *err)
 {
@@ -181,9 +187,8 @@ static int daemon_order(struct cli *cli, bool up, struct err *err)
         return err_set(err, ERR_DAEMON, "raftmgrd %s after %d s", up ? "does not answer" : "still runs",
                        (int)options->wait_s);
     }
-    /* `node service` stops PostgreSQL next. */
     say(SAY_NOTICE, "raftmgrd was %s%s", up ? "started" : "stopped",
-        up || options->action ? "" : "; PostgreSQL keeps running");
+        up || daemon_stops_with_server(cli) ? "" : "; PostgreSQL keeps running");
     return 0;
 }
 
@@ -198,15 +203,15 @@ int run_daemon_start(struct cli *cli, struct err *err)
     return daemon_order(cli, true, err);
 }
 
-/* `node service` stops PostgreSQL next. If the daemon is too old for this request, commits only wait a little longer.
- */
-static void daemon_announce_server_stop(const struct cli *cli)
+/* Says whether PostgreSQL will stop next. If the daemon is too old for this, commits only wait a little longer. */
+static void daemon_announce_server_stop(const struct cli *cli, bool cancel)
 {
     json_auto_t *result = NULL;
     char hint[HINT_SIZE];
     struct err ignored;
 
-    (void)control_ask(cli->settings.control_socket, "expect_stop", NULL, ANNOUNCE_MS, &result, hint, &ignored);
+    (void)control_ask(cli->settings.control_socket, "expect_stop", json_pack("{s:b}", "cancel", cancel), ANNOUNCE_MS,
+                      &result, hint, &ignored);
 }
 
 int run_daemon_stop(struct cli *cli, struct err *err)
@@ -226,7 +231,11 @@ int run_daemon_stop(struct cli *cli, struct err *err)
     }
     if (harm)
         say(SAY_WARNING, "%s", harm);
-    if (cli->options.action && !cli->options.dry_run)
-        daemon_announce_server_stop(cli);
-    return daemon_order(cli, false, err);
+    const bool announces = daemon_stops_with_server(cli) && !cli->options.dry_run;
+    if (announces)
+        daemon_announce_server_stop(cli, false);
+    failed = daemon_order(cli, false, err);
+    if (announces && failed) /* otherwise a plain restart of the daemon could stop the server */
+        daemon_announce_server_stop(cli, true);
+    return failed;
 }

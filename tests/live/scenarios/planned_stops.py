@@ -44,3 +44,25 @@ def standby_stopped(trial):
     node.start_daemon()
     trial.writes_again()
     trial.no_failover()
+
+
+@scenario(fresh=True)
+def daemon_stopped_alone(trial):
+    """`daemon stop` leaves the server running, also with an ignored --action, and after `node service` has failed"""
+    cluster, node = trial.cluster, trial.standbys[0]
+    postmaster = node.postmaster()
+
+    def stop_daemon_alone(*options):
+        configure_stop(node)
+        said = node.rmctl("daemon", "stop", *options).stderr
+        stays("the same server", lambda: node.postmaster() == postmaster and node.in_recovery(), 2, 0.3)
+        hold("rmctl says so", "PostgreSQL keeps running" in said)
+        node.start_daemon()
+        cluster.wait_control(node)
+        cluster.wait_settled()
+
+    stop_daemon_alone("--action=stop")
+    node.configure(repmgrd_service_stop_command="false")
+    hold("the stop fails", node.rmctl("node", "service", "--action=stop", check=False).returncode != 0)
+    stop_daemon_alone()
+    trial.no_failover()
