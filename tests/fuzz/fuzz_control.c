@@ -156,6 +156,13 @@ static uint32_t rule_digest(const char *rule)
     return (uint32_t)strlen(rule);
 }
 
+static void expect_nothing(void *ctx, bool expected, int64_t now_us)
+{
+    (void)ctx;
+    (void)expected;
+    (void)now_us;
+}
+
 static bool schema_written(void *ctx, const char **ret_problem)
 {
     (void)ctx;
@@ -191,6 +198,7 @@ static const struct control control = {
     .user_of = user_of,
     .begin_anew = refuse_anew,
     .take_back = list_returned,
+    .expect_stop = expect_nothing,
     .write_schema = do_nothing,
     .schema_written = schema_written,
     .schema_origin = schema_origin,
