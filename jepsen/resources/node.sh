@@ -157,13 +157,33 @@ hang-disk() {
     fsfreeze --freeze "/var/lib/$1"
 }
 
+ask() {
+    timeout 5 runuser -u postgres -- psql -XAtqc "$1" 2>&1
+}
+
+# Switches segments until the server lacks the room for another, because the clients write too little to get there in time.
+# The argument is the number of files in pg_wal, of which some are spare segments. It prints the outcome for the history.
+exhaust-wal() {
+    local said switches
+    for ((switches = 0; switches <= $1; switches++)); do
+        said=$(ask "SELECT pg_logical_emit_message(false, 'jepsen', ''), pg_switch_wal()") && continue
+        [[ $said == *pg_wal*"No space left"* ]] && echo "exhausted" || echo "not exhausted: ${said:-no answer}"
+        return
+    done
+    echo "not exhausted: $switches switches have succeeded"
+}
+
 fill-disk() {
+    local segments=
     is_loop_disk "$1" || die "/var/lib/$1 is no disk of the suite"
+    # This connects while there is room, because the first session after a start must write a file.
+    [ "$1" != postgresql ] || segments=$(ask 'SELECT count(*) FROM pg_ls_waldir() HAVING NOT pg_is_in_recovery()') || true
     fallocate --length "$(df --block-size=1 --output=avail "/var/lib/$1" | tail -n 1)" "/var/lib/$1/ballast" 2>/dev/null || true
     cat /dev/zero >>"/var/lib/$1/ballast" 2>/dev/null || true
-    # The clients write too little to reach the next segment of WAL in time.
-    if [ "$1" = postgresql ]; then
-        timeout 2 runuser -u postgres -- psql -Xqc 'SELECT pg_switch_wal()' >/dev/null 2>&1 || true
+    if [[ $segments =~ ^[0-9]+$ ]]; then
+        exhaust-wal "$segments"
+    elif [ "$1" = postgresql ]; then
+        echo "not exhausted: ${segments:-this is no primary, or it does not answer}"
     fi
 }
 

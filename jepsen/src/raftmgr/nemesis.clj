@@ -49,9 +49,9 @@
     (:freeze-postgres :freeze-daemon :freeze-guard) {:stopped (hit! :STOP fault)}
     :freeze-host                                   (do (node! :freeze) nil)
     (:hang-disk :fill-disk) (let [data? (some #{victim} (plan/data-hosts (:members test)))
-                                  disk  (if data? (rand-nth [:postgresql :postgresql :raftmgr]) :raftmgr)]
-                              (node! fault disk)
-                              {:disk disk})
+                                  disk  (if data? (rand-nth [:postgresql :postgresql :raftmgr]) :raftmgr)
+                                  wal   (not-empty (node! fault disk))]
+                              (cond-> {:disk disk} wal (assoc :wal wal)))
     :switchover                                    (rmctl! test running :propose-switchover)
     :member                                        (rmctl! test running :member :remove victim)
     (cut! test fault victim running)))
