@@ -294,7 +294,7 @@ END {
         check_status(part[1], part[2])
         check_tests(part[1], part[2], "unit")
         check_tests(part[1], part[2], "live")
-        if (part[1] ~ /races\.md:/)
+        if (part[1] ~ /(races|proof)\.md:/)
             check_plants(part[1], part[2])
     }
     if (bad)
