@@ -198,7 +198,7 @@ static bool condition_depends_on_link(const struct sight *sight, const struct co
     case CONDITION_MAJORITY:
         return cluster_is_primary(sight->applied, sight->node->node_id);
     case CONDITION_STREAMS:
-        return condition->report->following &&
+        return condition->member && condition->report->following &&
                assessment_member(sight->members, condition->member->node_id)->detached_us < RECONNECTS_US &&
                !problems_named(&condition->report->problems, PROBLEM_STANDBY_WAL_GONE) &&
                !problems_named(&condition->report->problems, PROBLEM_STANDBY_PROCESS_STOPPED);

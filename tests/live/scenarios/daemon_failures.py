@@ -68,7 +68,8 @@ def crash_noted(trial):
 
     def metric(name):
         def ask():
-            return re.search(rf"^{name}{{.*}} (\d+)$", node.host.run(["curl", "-s", f"http://{http}/metrics"], False).stdout, re.M)
+            metrics = node.host.run(["curl", "-s", f"http://{http}/metrics"], False).stdout
+            return re.search(rf"^{name}{{.*}} (\d+)$", metrics, re.M)
         return int(wait_for(name, ask, END_S, 0.3).group(1))
 
     node.stop_daemon()
