@@ -22,8 +22,10 @@ def options_of(text):
 
 
 def listed_in(source):
-    """The same for the items of a part of the page."""
+    """The same for the items of a part of the page, and for the shared options that it only names."""
     items = re.findall(r"^\.It Fl (?:(.) , )?-([\w-]+)", source.replace("\\&", ""), re.M)
+    for names in re.findall(r"^Shared options:\n\.Fl (.*)", source, re.M):
+        items += [("", name) for name in re.findall(r"-([\w-]+)", names)]
     return {f"--{name}": short and f"-{short}" for short, name in items}
 
 
