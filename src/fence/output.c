@@ -306,6 +306,8 @@ static void authenticated(Port *port, int status)
         next_authentication(port, status);
     if (status != STATUS_OK || !fence_shared->in_force)
         return;
+    if (am_walsender && !am_db_walsender)
+        fence_hasten_retransmission(port->sock);
     serves_daemon = is_daemon(port);
     exempt = (am_walsender && !am_db_walsender) || serves_daemon;
     if (!exempt)

@@ -170,4 +170,7 @@ void fence_standby_begin(void);
 /* A walsender sends a message of this type. Ends a connection that would confirm commits in a standby's place. */
 void fence_standby_note_message(char type);
 
+/* retransmit.c */
+void fence_hasten_retransmission(int socket);
+
 #endif

@@ -10,7 +10,8 @@ from trial import scenario
 
 NAMED_S = 90
 WATCH_S = 20
-KEEPS_LEASE = Patience("the primary must keep its lease while it loses packets", failure_timeout="4s", lease_ttl="20s")
+OPERATOR_COMES_S = 70
+KEEPS_LEASE = Patience("the primary must keep its lease while it loses packets", failure_timeout="4s", lease_ttl="10s")
 BLAMES = {"standby_unseen", "standby_shut_out", "port_blocked", "primary_port_blocked", "link_down", "raft_log_behind",
           "near_timeout", "packet_loss"}
 
@@ -47,16 +48,19 @@ def names_nobody(cluster, duration_s, nodes=None):
           lambda: not any("packet_loss" in named_problems.names(node) for node in nodes or cluster.nodes), duration_s, 0.5)
 
 
-def check_named(cluster, victim):
+def check_named(cluster, victim, watch_s=WATCH_S):
     wait_for("every node to name the cause", lambda: names_only(cluster, victim), NAMED_S, 0.5)
-    stays("the cause", lambda: names_only(cluster, victim), WATCH_S, 0.5)
+    stays("the cause", lambda: names_only(cluster, victim), watch_s, 0.5)
 
 
 def check_primary_moves(trial, lose, percent):
     cluster, old, asked = trial.cluster, trial.primary, trial.cluster.nodes[-1]
+    # A standby whose stream breaks would have to fetch all this again.
+    old.value("SELECT pg_switch_wal()")
+    old.value("SELECT pg_logical_emit_message(true, 'test', repeat('x', 8000000))")
     trial.fault(now_us())
     repair = lose(old, percent)
-    check_named(cluster, old)
+    check_named(cluster, old, OPERATOR_COMES_S)
     hold("status exits with 25", asked.rmctl("status", check=False).returncode == 25)
     hold("no failover has followed", asked.status()["primary"]["token"] == trial.token)
     trial.note(named_problems.follow(asked, "primary_loses_packets").stderr.splitlines()[-2])
