@@ -144,7 +144,60 @@ static void the_shutdown_ends_within_the_limit(void)
     }
 }
 
+/* The old primary has stopped, and has reported its end of WAL. */
+static void report_the_stop(bool clean)
+{
+    begin_switchover();
+    view.pg.state = PG_STOPPED;
+    view.pg.end_final = view.pg.was_primary = true;
+    view.pg.clean = clean;
+    view.want_primary_data = false;
+    decide(NOW);
+    CU_ASSERT_FATAL(plan.fence.stopped && plan.fence.data && plan.fence.clean == clean);
+}
+
+static void the_last_wal_is_served_by_a_standby(void)
+{
+    report_the_stop(true);
+    const struct lsn end = plan.fence.end;
+    decide(NOW);
+    CU_ASSERT(plan.action.kind == ACT_NONE);
+    view.want_primary_data = true;
+    decide(NOW);
+    CU_ASSERT_FATAL(plan.action.kind == ACT_START_STANDBY && plan.action.conf.upstream == 0);
+    node_observe_start(&view, &cluster, &plan, NOW);
+    view.acting = ACT_NONE;
+    view.pg.state = PG_STANDBY;
+    view.want_primary_data = false;
+    decide(NOW);
+    CU_ASSERT(plan.action.kind == ACT_NONE && plan.guard == WISH_STANDBY && !plan.lease);
+    CU_ASSERT(plan.fence.stopped && plan.fence.clean && plan.fence.end.at == end.at);
+    view.pg.state = PG_PRIMARY; /* somebody has promoted it */
+    decide(NOW);
+    CU_ASSERT(plan.action.kind == ACT_KILL && !plan.fence.stopped);
+}
+
+static void only_a_clean_stop_serves_its_last_wal(void)
+{
+    report_the_stop(false);
+    view.want_primary_data = true;
+    decide(NOW);
+    CU_ASSERT(plan.action.kind == ACT_NONE && plan.fence.stopped);
+}
+
+static void a_standby_of_another_program_is_stopped(void)
+{
+    report_the_stop(true);
+    view.want_primary_data = true;
+    view.pg.state = PG_STANDBY;
+    decide(NOW);
+    CU_ASSERT(plan.action.kind == ACT_STOP && !plan.fence.stopped);
+}
+
 static const struct unit_test tests[] = {
+    { "on request, the old primary serves its last WAL as a standby", the_last_wal_is_served_by_a_standby },
+    { "after a crash it does not serve its last WAL", only_a_clean_stop_serves_its_last_wal },
+    { "a standby that another program has started is stopped", a_standby_of_another_program_is_stopped },
     { "a checkpoint from before the switchover does not count", an_earlier_checkpoint_does_not_count },
     { "a checkpoint that does not end calls the switchover off", a_checkpoint_without_end_calls_it_off },
     { "the shutdown ends within the time limit", the_shutdown_ends_within_the_limit },
