@@ -26,6 +26,11 @@ servers() {
     done
 }
 
+# The example explains this filter. Debian 11's HAProxy neither has nor needs it.
+filter() {
+    [[ $(/usr/sbin/haproxy -v) == *" version 2.2."* ]] || echo "    filter trace quiet"
+}
+
 configuration() {
     local partner
     cat <<CONFIG
@@ -56,6 +61,7 @@ listen primary
     bind :$PORT
     bind $SOCKETS/.s.PGSQL.$PORT mode 777
     maxconn $CONNECTIONS_MAX
+$(filter)
     # HAProxy regards a server as healthy until its first check. So clients go to the one that has said that it is the primary.
     tcp-request connection reject unless { var(proc.primary) -m found }
 $(for partner in "${PARTNERS[@]%%:*}"; do echo "    use-server $partner if { var(proc.name) -m str primary/$partner }"; done)

@@ -16,10 +16,11 @@ OWN_NODES = ("pg-0", "pg-1", "pg-2")
 
 
 def kill(project, writer):
-    """Kills the primary, and starts it again when another one serves."""
+    """Kills the primary, and starts it again when another one serves. No client that connects meanwhile may hang."""
     primary = project.settled()
     project.compose("kill", primary)
-    writer.goes_on()
+    with writer.crowd():
+        writer.goes_on()
     project.compose("start", primary)
 
 
@@ -48,7 +49,8 @@ def disconnect(project, writer):
     """Takes the primary out of the network."""
     primary = project.settled()
     docker("network", "disconnect", f"{project.name}_default", project.container(primary))
-    writer.goes_on()
+    with writer.crowd():
+        writer.goes_on()
     docker("network", "connect", "--alias", primary, f"{project.name}_default", project.container(primary))
 
 

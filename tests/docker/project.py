@@ -27,6 +27,11 @@ WRITER = """while :; do
     echo 'INSERT INTO written VALUES (gen_random_uuid()) RETURNING id, extract(epoch FROM now()) \\watch 0.05' | psql -XAtq "$0"
     sleep 0.1
 done"""
+# Some of these clients are always connecting when the proxy gives up a lost node.
+CROWD = """rm -f /tmp/enough
+until [ -e /tmp/enough ]; do psql -XAtq "$0" -c '' 2>/dev/null & sleep 0.1; done
+wait"""
+CROWD_END_S = 30
 options = argparse.Namespace(base="postgres:17", earlier=False, jobs=1, needs=False, names=[])
 
 
@@ -223,6 +228,17 @@ class Writer:
         """Waits for further rows."""
         count = len(self.rows())
         wait_for("the writer", lambda: len(self.rows()) > count + 10, SETTLE_S, 0.5)
+
+    @contextlib.contextmanager
+    def crowd(self):
+        """Further clients keep connecting during the block. Each of them must get a session or an error."""
+        with subprocess.Popen(["docker", "exec", self.name, "bash", "-c", CROWD, f"host=db {self.project.dsn}"]) as clients:
+            try:
+                yield
+                docker("exec", self.name, "touch", "/tmp/enough")
+                wait_for("the end of the clients that have connected meanwhile", lambda: clients.poll() is not None, CROWD_END_S)
+            finally:
+                clients.kill()
 
     def check(self, service="db"):
         """Fails unless the service has each acknowledged row."""

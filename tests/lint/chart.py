@@ -63,7 +63,7 @@ def main():
     os.chdir(Path(__file__).resolve().parents[2])
     if find(r"^(?:version|appVersion): (.*)", f"{CHART}/Chart.yaml") != 2 * find(r"^VERSION := (.*)", "Makefile"):
         sys.exit("chart: set version and appVersion in Chart.yaml to the Makefile's VERSION")
-    rules = r"^ +((?:http-|acl |option httpchk).*)"
+    rules = r"^ +((?:http-|acl |option httpchk|filter ).*)"
     if find(rules, f"{CHART}/templates/proxy-config.yaml") != find(rules, "docs/examples/haproxy.cfg"):
         sys.exit("chart: the health checks in proxy-config.yaml differ from those in docs/examples/haproxy.cfg")
     if int(*find(r"\(len \$host\) (\d+)", f"{CHART}/templates/_helpers.tpl")) + 1 != \

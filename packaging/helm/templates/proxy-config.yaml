@@ -36,6 +36,7 @@ data:
 
     listen primary
         bind :5000
+        filter trace quiet
         option httpchk
         http-check connect addr 127.0.0.1 port 5009
         http-check send meth GET uri /primary
@@ -67,6 +68,7 @@ data:
 
     listen standbys
         bind :5001
+        filter trace quiet
         balance leastconn
         option httpchk OPTIONS /replica?lag=10MB
         http-check expect status 200
