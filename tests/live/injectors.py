@@ -223,7 +223,7 @@ def drop_large_packets(host, others, size=1400):
 
 
 def lose_packets(host, others, percent):
-    return filter_between(host, others, f"numgen random mod 100 < {percent} drop")
+    return filter_between(host, others, f"numgen random mod 100 < {percent} drop" if percent < 100 else "drop")
 
 
 def cut_one_way(senders, receivers):

@@ -112,6 +112,8 @@ def stream_as_other_role(primary, standby):
                cluster.place.owner)
     standby.stop_daemon()
     standby.start_daemon()
+    cluster.wait_settled()
+    primary.rmctl("restart", standby.name, timeout_s=COMMAND_S)  # a start writes primary_conninfo again
     wait_for("its stream", lambda: primary.sql("SELECT 1 FROM pg_stat_replication WHERE usename = 'streamer'"), RECEIVES_S, 0.3)
     cluster.wait_settled()
 
