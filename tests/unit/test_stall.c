@@ -254,6 +254,20 @@ static void nothing_ends_sessions_that_commit(void)
     }
 }
 
+static bool advises_restart(enum login login)
+{
+    serve();
+    bring(HINDRANCE_SESSION, login);
+    (void)pass(5 * LIMIT, NOTHING);
+    CU_ASSERT(view.service.report.hindered & HINDERED(SESSION));
+    return strstr(view.service.findings[HINDRANCE_SESSION].text, "rmctl restart") != NULL;
+}
+
+static void a_restart_is_advised_only_for_lost_shared_memory(void)
+{
+    CU_ASSERT(advises_restart(LOGIN_NO_SHARED) && !advises_restart(LOGIN_BROKEN) && !advises_restart(LOGIN_LACKS));
+}
+
 static void a_switchover_by_hand_is_not_undone(void)
 {
     for (int by_hand = 0; by_hand < 2; by_hand++) {
@@ -330,6 +344,7 @@ static void a_tablespace_that_hangs_everywhere_is_not_left(void)
 }
 
 static const struct unit_test tests[] = {
+    { "a restart is advised only for lost shared memory", a_restart_is_advised_only_for_lost_shared_memory },
     { "a tablespace that hangs everywhere is not left", a_tablespace_that_hangs_everywhere_is_not_left },
     { "a stall has its own limit", a_stall_has_its_own_limit },
     { "a slow server is not replaced", a_slow_server_is_not_replaced },

@@ -51,7 +51,12 @@ static uint32_t service_find_network(struct service *service, const struct node_
 
 static uint32_t service_find_login(struct service *service, const struct pg_status *pg)
 {
-    if (pg->login == LOGIN_BROKEN || pg->login == LOGIN_NO_SHARED)
+    /* A restart makes new shared memory, but brings back no file. */
+    if (pg->login == LOGIN_BROKEN)
+        return service_find(service, HINDRANCE_SESSION,
+                            "no new session can begin, and a restart is not known to help: correct this error. ",
+                            pg->login_error);
+    if (pg->login == LOGIN_NO_SHARED)
         return service_find(service, HINDRANCE_SESSION,
                             "no new session can begin: repair this host, and run \"rmctl restart NODE\".  ",
                             pg->login_error);
