@@ -96,7 +96,7 @@ void overview_await_slots(struct overview *overview, const struct assessment *me
 
     for (const struct assessed *row = members->members; row < members->members + members->count; row++) {
         bool counts = overview->survives_one_more && primary && row->report && row->verdict == VERDICT_READY;
-        const char *name = counts ? slot_outlook_find_coming(primary, row->report) : NULL;
+        const char *name = counts ? slot_outlook_find_coming(primary, row->report, false) : NULL;
         if (!name)
             continue;
         overview->survives_one_more = false;

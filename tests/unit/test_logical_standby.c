@@ -135,9 +135,9 @@ static void a_copy_is_awaited_only_while_it_can_come(void)
     copy->unfinished = true;
     CU_ASSERT_STRING_EQUAL(state_after(1), "copying");
     CU_ASSERT_STRING_EQUAL(state_after(49), "copying");
-    CU_ASSERT_TRUE(slot_outlook_find_coming(&primary, &standby) && !has_problem(PROBLEM_SLOT_NOT_COPIED));
+    CU_ASSERT_TRUE(slot_outlook_find_coming(&primary, &standby, true) && !has_problem(PROBLEM_SLOT_NOT_COPIED));
     CU_ASSERT_STRING_EQUAL(state_after(1), "no_copy");
-    CU_ASSERT_TRUE(!slot_outlook_find_coming(&primary, &standby) && has_problem(PROBLEM_SLOT_NOT_COPIED));
+    CU_ASSERT_TRUE(!slot_outlook_find_coming(&primary, &standby, true) && has_problem(PROBLEM_SLOT_NOT_COPIED));
     original->consumed = false;
     CU_ASSERT_STRING_EQUAL(state_after(1), "no_copy");
     original->consumed = true;
@@ -363,7 +363,7 @@ static void a_report_tells_of_consumers_and_of_usable_copies(void)
 
 #define COMING(...)                                                                                                    \
     (WITH(PRESENT, copy->unfinished = true, (void)state_after(1), __VA_ARGS__),                                        \
-     slot_outlook_find_coming(&primary, &standby) != NULL)
+     slot_outlook_find_coming(&primary, &standby, true) != NULL)
 #define STALE(fate, ...)                                                                                               \
     (WITH(fate, (void)state_after(1), __VA_ARGS__), slot_outlook_find_stale(&cluster, &primary, &standby) != NULL)
 

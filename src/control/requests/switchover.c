@@ -293,7 +293,7 @@ static bool switchover_awaits_slots(struct request *request, const struct cluste
         return false;
     if (waited_us >= request->timeout_ms * 1000 * 2 / 3)
         return false;
-    const char *name = slot_outlook_find_coming(primary, target);
+    const char *name = slot_outlook_find_coming(primary, target, true);
     if (!name && waited_us < STALE_COPY_US)
         name = slot_outlook_find_stale(cluster, primary, target);
     if (name)

@@ -35,11 +35,12 @@ static bool slot_outlook_is_coming(const struct report *primary, const struct re
            !problems_named(&standby->problems, PROBLEM_WAL_LEVEL_DIFFERS);
 }
 
-const char *slot_outlook_find_coming(const struct report *primary, const struct report *standby)
+const char *slot_outlook_find_coming(const struct report *primary, const struct report *standby, bool with_tables)
 {
-    for (uint32_t i = 0; i < primary->wal.slot_count; i++)
-        if (slot_outlook_is_coming(primary, standby, &primary->wal.slots[i]))
-            return primary->wal.slots[i].name;
+    for (const struct reported_slot *slot = primary->wal.slots; slot < primary->wal.slots + primary->wal.slot_count;
+         slot++)
+        if ((with_tables || !slot_copies_table(slot->name)) && slot_outlook_is_coming(primary, standby, slot))
+            return slot->name;
     return NULL;
 }
 

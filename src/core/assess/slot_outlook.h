@@ -29,8 +29,11 @@ struct slot_outlook {
 void slot_outlook_make(const struct cluster *cluster, const struct assessment *members, struct slot_outlook *ret);
 const char *slot_state_name(enum slot_state state);
 
-/* Returns the name of a slot whose copy on this standby is expected within seconds, or NULL. */
-const char *slot_outlook_find_coming(const struct report *primary, const struct report *standby);
+/*
+ * Returns the name of a slot whose copy on this standby is expected within seconds, or NULL. with_tables: the slot of a
+ * subscription's new table counts too. Each new table has one for a moment, and most end before they get a copy.
+ */
+const char *slot_outlook_find_coming(const struct report *primary, const struct report *standby, bool with_tables);
 /*
  * Returns the name of a copy that has not caught up with the end of its consumer or with the drop of its slot, or NULL.
  * After a switchover, the former primary's slot would be ahead of it, and PostgreSQL would stop copying until the
