@@ -10,10 +10,11 @@ void overview_add_loss(const struct status_facts *facts, const struct member *me
 
     if (!assessment_loses_packets(sight.members, member->node_id))
         return;
-    notes_add(list, PROBLEM_PACKET_LOSS,
-              "its network loses packets on all its links, while the links between other members are sound. Check the "
-              "network card, the cable and the switch port of %s (\"ip -s link\")",
-              member->name);
+    notes_add(
+        list, PROBLEM_PACKET_LOSS,
+        "its network loses packets on all its links, while the links between other members are sound. Check the "
+        "network card, the cable and the switch port of %s (\"ip -s link\"), and whether traffic saturates its line",
+        member->name);
     if (member != status_agreed_primary(facts) || sight.cluster->operation.kind != OPERATION_NONE)
         return;
     const struct member *successor = offer_find_successor(&sight);
