@@ -26,8 +26,10 @@ static void databases_list_errors(const struct client_errors *errors, struct pro
     uint32_t listed = 0;
     int64_t others = 0;
     int64_t since_s = INT64_MAX;
+    bool of_data = false;
 
     for (const struct client_error *error = errors->list; error < errors->list + errors->count; error++) {
+        of_data = of_data || error->of_data;
         if (error->sqlstate[0] && listed++ < ERRORS_LISTED) {
             databases_add_error(error, problems);
             continue;
@@ -40,6 +42,10 @@ static void databases_list_errors(const struct client_errors *errors, struct pro
                      "further logins or statements (%" PRId64
                      ") failed through the server's fault since %s, in other databases or with other errors",
                      others, moment_text(since_s * US_PER_S).text);
+    if (of_data)
+        problems_add(problems, PROBLEM_DATA_SUSPECT,
+                     "its data files may be damaged, and another node may have the only sound copy. Find that out "
+                     "before you rebuild a node from this one, or remove old data");
 }
 
 void manager_list_lost_databases(const struct manager *manager, struct problems *problems)

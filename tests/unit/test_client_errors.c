@@ -24,6 +24,24 @@ static void an_error_without_words_is_explained(void)
     CU_ASSERT_STRING_EQUAL(errors.list[1].text, "data is corrupted");
 }
 
+static bool blames_data(const char *sqlstate, const char *routine)
+{
+    char line[TEXT_SIZE];
+
+    (void)snprintf(line, sizeof line, "1\t1\t1\t0\t0\t%s\t61\t%s\t\n", sqlstate, routine);
+    client_errors_parse(line, &errors);
+    return errors.count == 1 && errors.list[0].of_data;
+}
+
+static void only_some_errors_blame_the_data(void)
+{
+    CU_ASSERT(blames_data("XX001", "heap_fetch") && blames_data("XX002", "_bt_checkpage"));
+    CU_ASSERT(blames_data("58P01", "mdopenfork") && blames_data("58030", "_mdnblocks"));
+    CU_ASSERT(blames_data("XX000", "SlruReportIOError") && blames_data("22023", "ValidatePgVersion"));
+    CU_ASSERT(!blames_data("53100", "mdextend") && !blames_data("53000", "mdopenfork"));
+    CU_ASSERT(!blames_data("58P01", "internal_load_library") && !blames_data("58030", "BufFileDumpBuffer"));
+}
+
 static void rows_of_one_error_are_added(void)
 {
     client_errors_parse("3\t10\t20" OPEN_FAILED "4\t8\t15" OPEN_FAILED, &errors);
@@ -46,6 +64,7 @@ static void names_become_plain(void)
 }
 
 static const struct unit_test tests[] = {
+    { "only some errors blame the data", only_some_errors_blame_the_data },
     { "a message has no values, and the most frequent error comes first", values_are_left_out },
     { "an error without a message gets the meaning of its code", an_error_without_words_is_explained },
     { "two rows of the same error are added up", rows_of_one_error_are_added },

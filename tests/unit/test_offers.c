@@ -242,6 +242,21 @@ static void a_cleanup_needs_a_working_copy(void)
     CU_ASSERT_STRING_EQUAL(command_for(A, PROBLEM_OLD_DATA_KEPT), "rmctl node cleanup node1");
 }
 
+static void a_primary_with_suspect_files_displaces_no_copy(void)
+{
+    (void)strand(PROBLEM_STANDBY_WAL_GONE, PG_STANDBY);
+    problems_add(&report_of(A)->problems, PROBLEM_CLIENT_ERRORS, "a library is missing");
+    CU_ASSERT(offers(REINIT_C));
+    problems_add(&report_of(A)->problems, PROBLEM_DATA_SUSPECT, "damaged");
+    CU_ASSERT(offers("") && !needs_code(REINIT_CLONE, REINIT_DISCARD, false));
+
+    hear_problem(C, PROBLEM_OLD_DATA_KEPT, "old data" OLD_DATA_ENDING);
+    problems_add(&report_of(C)->problems, PROBLEM_DATA_SUSPECT, "damaged");
+    CU_ASSERT_STRING_EQUAL(command_for(C, PROBLEM_OLD_DATA_KEPT), CLEANUP_C);
+    problems_add(&report_of(A)->problems, PROBLEM_DATA_SUSPECT, "damaged");
+    CU_ASSERT(withholds(C, PROBLEM_OLD_DATA_KEPT, "errors from its data files"));
+}
+
 static void a_new_module_needs_upgraded_nodes(void)
 {
     hear_problem(C, PROBLEM_MODULE_OUTDATED, "old: \"rmctl restart --all\" loads the new one");
@@ -504,6 +519,7 @@ static const struct unit_test tests[] = {
     { "a restart is checked on the node that it names", a_restart_is_checked_on_the_node_that_it_names },
     { "a switchover is checked for its target", a_switchover_is_checked_for_its_target },
     { "a cleanup needs a working copy", a_cleanup_needs_a_working_copy },
+    { "a primary with suspect files displaces no copy", a_primary_with_suspect_files_displaces_no_copy },
     { "a new module needs upgraded nodes", a_new_module_needs_upgraded_nodes },
     { "a member reports the released sentence", a_member_reports_the_released_sentence },
     { "only a lasting error needs an operator", only_a_lasting_error_needs_an_operator },

@@ -67,6 +67,15 @@ const char *evidence_for_restart(const struct sight *sight, enum problem_name pr
     return evidence_reaches(sight, own, cluster_member(sight->cluster, own->upstream));
 }
 
+const char *evidence_spares_last_copy(const struct sight *sight)
+{
+    const struct report *primary = sight_recent(sight, cluster_member(sight->cluster, sight->cluster->primary.node_id));
+
+    return primary && !cluster_follows(sight->cluster) && problems_named(&primary->problems, PROBLEM_DATA_SUSPECT)
+               ? "clients of the primary no longer get errors from its data files"
+               : NULL;
+}
+
 const char *evidence_for_rebuild(const struct sight *sight, const struct member *member)
 {
     const struct member *primary = cluster_member(sight->cluster, sight->cluster->primary.node_id);
@@ -74,7 +83,8 @@ const char *evidence_for_rebuild(const struct sight *sight, const struct member 
 
     if (source && problems_named(&source->problems, PROBLEM_COPY_WOULD_FAIL))
         return "all files of the primary can be read";
-    return evidence_reaches(sight, sight_recent(sight, member), primary);
+    const char *damage = evidence_spares_last_copy(sight);
+    return damage ? damage : evidence_reaches(sight, sight_recent(sight, member), primary);
 }
 
 const char *evidence_for_switchover(const struct sight *sight, const struct member *to)

@@ -120,7 +120,7 @@ static const char *offer_judge_cleanup(const struct reading *reading)
         return obstacle == REINIT_NO_PRIMARY ? "a primary is running" : "the node streams";
     return !forced && reinit_find_last_copy(sight, member, REINIT_CLEANUP) != LAST_COPY_NO
                ? "that data cannot be the only copy"
-               : NULL;
+               : evidence_spares_last_copy(sight);
 }
 
 static const char *offer_judge_target(const struct sight *sight, const struct member *to)

@@ -57,6 +57,22 @@ static void client_errors_expand(const char *format, int os_error, char text[CLI
     }
 }
 
+/*
+ * These routines of PostgreSQL use the files of tables and transactions, pg_filenode.map and PG_VERSION. Class 53 is a
+ * lack of space or descriptors, which says nothing about the data.
+ */
+static bool client_errors_blame_data(const struct client_error *error)
+{
+    static const char *const routines[] = { "md", "_md", "Slru", "load_relmap", "read_relmap", "ValidatePgVersion" };
+
+    if (strcmp(error->sqlstate, "XX001") == 0 || strcmp(error->sqlstate, "XX002") == 0)
+        return true;
+    for (size_t i = 0; i < ARRAY_LEN(routines); i++)
+        if (strncmp(error->routine, routines[i], strlen(routines[i])) == 0)
+            return strncmp(error->sqlstate, "53", 2) != 0;
+    return false;
+}
+
 static bool client_errors_read_line(char *line, struct client_error *ret_error)
 {
     char *fields[FIELDS];
@@ -76,6 +92,7 @@ static bool client_errors_read_line(char *line, struct client_error *ret_error)
         ret_error->database[i] = (char)strtol(digits, NULL, HEX);
     }
     database_name_make_plain(ret_error->database);
+    ret_error->of_data = client_errors_blame_data(ret_error);
     /* For a missing directory, PostgreSQL's message says that the database does not exist. */
     if (strchr(fields[FORMAT], ' ') && strcmp(ret_error->sqlstate, "3D000") != 0)
         client_errors_expand(fields[FORMAT], (int)strtol(fields[OS_ERROR], NULL, 10), ret_error->text);

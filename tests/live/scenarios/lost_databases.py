@@ -73,6 +73,19 @@ def database_lost(stage, note):
     is_well(witness)
 
 
+@scenario(durability=(), bare=BARE)
+def database_lost_beside_table(stage, _note):
+    """no rebuild is offered for a standby that lacks a database, but has the only copy of a table that the primary has lost"""
+    primary, standby = found(stage)
+    os.remove(os.path.join(primary.data, primary.value("SELECT pg_relation_filepath('orders')", database="shop")))
+    fails(primary, "could not open file", "TABLE orders", database="shop")
+    shutil.rmtree(folder_of(standby, "app"))
+    row = named_problems.wait(primary, "database_on_primary", standby, WAIT_S)
+    hold(f"the command is withheld: {row}", not row["command"] and "errors from its data files" in row["text"])
+    hold("status names the primary", "data_suspect" in named_problems.names(primary, primary))
+    check_rows(standby)
+
+
 @scenario(durability=(), root=True, bare=BARE)
 def database_lost_ranks_last(stage, _note):
     """a failover prefers the standby that has all databases, but elects one that lacks some if no other is left"""
