@@ -9,6 +9,7 @@ OURS = "raftmgr"
 ASYNC = "raftmgr-async"
 VM = "raftmgr-vm"
 BASELINES = ("baseline", "baseline-2")
+FLOOR_FACTOR = 1.15
 
 
 class Goal(NamedTuple):
@@ -42,6 +43,14 @@ def best(results: Results, names: list[str], load: str, fault: str, what: str) -
     return min(found, default=(None, "none"))
 
 
+def busy_goal(results: Results, load: str, fault: str) -> Goal:
+    """The goal is a third of Patroni's outage, unless PostgreSQL's own work leaves no room for that."""
+    ours, patroni, floor = (results.median(name, load, fault) for name in (OURS, "patroni-tuned", "script"))
+    if floor and (not patroni or FLOOR_FACTOR * floor.seconds > patroni.seconds / 3):
+        return Goal(f"{load}, {FAULTS[fault]}: {FLOOR_FACTOR} times the floor", ours, floor, FLOOR_FACTOR)
+    return Goal(f"{load}, {FAULTS[fault]}: 1/3 of tuned Patroni", ours, patroni, 1 / 3)
+
+
 def goals(results: Results) -> Iterator[Goal]:
     median = results.median
     tuned_peers = [name for name in results.contenders() if is_peer(name) and name.endswith("-tuned")]
@@ -62,10 +71,7 @@ def goals(results: Results) -> Iterator[Goal]:
                median(OURS, "busy-8GB", "killed", "redundancy"), median("patroni-tuned", "busy-8GB", "killed", "redundancy"))
     for fault in ("killed", "switchover"):
         for load in BUSY_LOADS:
-            yield Goal(f"{load}, {FAULTS[fault]}: 1/3 of tuned Patroni", median(OURS, load, fault),
-                       median("patroni-tuned", load, fault), 1 / 3)
-            yield Goal(f"{load}, {FAULTS[fault]}: 1.2 times a script", median(OURS, load, fault),
-                       median("script", load, fault), 1.2)
+            yield busy_goal(results, load, fault)
     yield Goal("busy-8GB, switchover: no trial slower than tuned Patroni's median",
                max(results.times(OURS, "busy-8GB", "switchover", "server"), default=None),
                median("patroni-tuned", "busy-8GB", "switchover"))

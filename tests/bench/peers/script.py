@@ -1,7 +1,7 @@
 """The steps of a failover or a switchover, carried out by a script on PostgreSQL without a manager.
 
-The script knows of the fault at once, has its sessions open beforehand, and needs no agreement or lease.
-So its outage is the part that PostgreSQL itself takes, and a lower limit for any manager.
+The script knows of the fault at once, has its sessions open beforehand, and needs no agreement or lease. It does not
+wait for the old primary's processes to end. So its outage is the floor: the part that PostgreSQL itself takes.
 """
 
 import os
@@ -69,7 +69,6 @@ class Script(Plain):
             with suppress(ProcessLookupError):
                 os.kill(pid, signal.SIGKILL)
         detach(standbys)
-        wait_for("the old primary's processes to end", lambda: not old.postgres_pids(), 60, POLL_S)
         promote(*sorted(standbys, key=lambda session: -int(session.value(RECEIVED))))
 
     def switch_over(self, old: Node, standbys: list[Session]) -> None:
