@@ -74,8 +74,17 @@ def has_attributes(path: Path, request: Json) -> bool:
     return uid in (-1, found.st_uid) and gid in (-1, found.st_gid) and int(request.get("mode", f"{mode:o}"), 8) == mode
 
 
+def behind_roots_links(path: Path, links: int = 0) -> Path:
+    """Resolves the links that only root can change, even if they lead to a directory of another user."""
+    for step in (*reversed(path.parents), path):
+        if step.is_symlink() and step.lstat().st_uid == 0 and controller(step.parent) == 0 and links < LINKS_MAX:
+            return behind_roots_links(step.parent / os.readlink(step) / path.relative_to(step), links + 1)
+    return path
+
+
 def make_directory(path: Path, request: Json) -> None:
     """Only root can give a directory away, so it opens one step after the other, and follows only links that root controls."""
+    path = behind_roots_links(path)
     own = next(step for step in (path, *path.parents) if os.path.lexists(step) and controller(step) == 0)
     here = os.open(own, os.O_RDONLY | os.O_DIRECTORY)
     for name in path.relative_to(own).parts:
