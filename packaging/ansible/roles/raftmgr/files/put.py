@@ -30,6 +30,19 @@ BEGIN, END = "# BEGIN Ansible", "# END Ansible"
 LINKS_MAX = 40
 
 
+def other_writer(found: os.stat_result) -> int:
+    """Whom the mode lets write besides the owner: postgres, otherwise a user with that primary group, otherwise 0."""
+    if not found.st_mode & (stat.S_IWGRP | stat.S_IWOTH):
+        return 0
+    users = pwd.getpwall()
+    postgres = next((user for user in users if user.pw_name == "postgres"), None)
+    if postgres and (found.st_mode & stat.S_IWOTH or found.st_gid in os.getgrouplist("postgres", postgres.pw_gid)):
+        return postgres.pw_uid
+    if found.st_gid == 0 or not found.st_mode & stat.S_IWGRP:
+        return 0
+    return next((user.pw_uid for user in users if user.pw_gid == found.st_gid), 0)
+
+
 def controller(path: Path, links: int = 0) -> int:
     """The first user other than root who can change a step of this path, or 0."""
     for step in (*reversed(path.parents), path):
@@ -42,8 +55,9 @@ def controller(path: Path, links: int = 0) -> int:
             return controller(step.parent / os.readlink(step) / path.relative_to(step), links + 1)
         if found.st_mode & stat.S_IWGRP and "system.posix_acl_access" in os.listxattr(step, follow_symlinks=False):
             return pwd.getpwnam("postgres").pw_uid      # that list may let it write
-        if found.st_gid != 0 and found.st_mode & (stat.S_IWGRP | stat.S_ISVTX) == stat.S_IWGRP:
-            return next((user.pw_uid for user in pwd.getpwall() if user.pw_gid == found.st_gid), 0)
+        writer = 0 if found.st_mode & stat.S_ISVTX else other_writer(found)
+        if writer != 0:
+            return writer
     return 0
 
 
