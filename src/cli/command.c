@@ -105,6 +105,8 @@ static int take_number(const struct option_row *row, const char *text, int32_t *
 
     if (seconds && !strcmp(end, "s"))
         end++;
+    if (strchr(text, '=') || strstr(text, "://")) /* it is not quoted, because it may have a password */
+        return err_set(err, ERR_USAGE, "--%s takes a whole number, not a connection string", row->name);
     if (end == text || *end || text[0] == '-' || number < least || number > (seconds ? SECONDS_MAX : NUMBER_MAX))
         return err_set(err, ERR_USAGE, "--%s takes a whole number%s, not '%s'", row->name,
                        seconds           ? " of seconds up to 86400"
@@ -170,7 +172,7 @@ static int refuse_long_option(const char *word, struct err *err)
     }
     if (names[0])
         return err_set(err, ERR_USAGE, "option '%.*s' is not clear: it begins %s", length, word, names);
-    return err_set(err, ERR_USAGE, "unknown option '%s'", word);
+    return err_set(err, ERR_USAGE, "unknown option '%.*s'", length, word); /* the value may be a password */
 }
 
 /* A long option with one hyphen would be read as letters, and some of them exist: -force is -f with the file "orce". */

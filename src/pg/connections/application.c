@@ -28,6 +28,27 @@ static const char *options_find(const PQconninfoOption *options, const char *key
     return "";
 }
 
+/* With a wrong separator, or after an empty value as in "user= password=x", the password is a part of another option.
+ */
+static bool options_swallow_password(const PQconninfoOption *given)
+{
+    for (const PQconninfoOption *option = given; option->keyword; option++)
+        if (option->val && !option->dispchar[0] && strcasestr(option->val, "password="))
+            return true;
+    return strstr(options_find(given, "dbname"), "://") != NULL;
+}
+
+/* Whether a URI has "@" in its path. The "/" before it is then probably a part of the password. */
+static bool uri_splits_password(const char *conninfo)
+{
+    const char *scheme_end = conninfo + strcspn(conninfo, ":=");
+
+    if (strncmp(scheme_end, "://", 3) != 0)
+        return false;
+    const char *path = scheme_end + 3 + strcspn(scheme_end + 3, "/?");
+    return path[strcspn(path, "@?")] == '@';
+}
+
 /* A password with "@" or "/" that is not encoded in a URI becomes a part of the host or the port, which errors quote.
  */
 static bool options_are_plausible(const PQconninfoOption *given)
@@ -67,7 +88,8 @@ static PQconninfoOption *options_with_defaults(const char *conninfo)
 int application_read_options(const char *conninfo, struct application_options *ret, struct err *err)
 {
     PQconninfoOption *given = conninfo[0] ? PQconninfoParse(conninfo, NULL) : NULL;
-    bool valid = given && options_are_plausible(given);
+    bool valid =
+        given && options_are_plausible(given) && !options_swallow_password(given) && !uri_splits_password(conninfo);
 
     *ret = (struct application_options){ 0 };
     for (const PQconninfoOption *option = given; valid && option->keyword; option++)
@@ -77,8 +99,8 @@ int application_read_options(const char *conninfo, struct application_options *r
     if (!valid)
         return err_set(
             err, ERR_USAGE,
-            "libpq cannot use this connection string. Give keywords such as \"host=db1,db2 dbname=test\", or a "
-            "postgresql:// URI in which special characters are percent-encoded");
+            "libpq cannot use this connection string. Give keywords with values, separated by spaces, such as "
+            "\"host=db1,db2 dbname=test\", or a postgresql:// URI in which special characters are percent-encoded");
     PQconninfoOption *merged = options_with_defaults(conninfo);
     options_take(merged, ret);
     PQconninfoFree(merged);

@@ -124,6 +124,7 @@ def rehearsal_plain_server(stage, _note):
     node.configure()
     cluster.initdb(node)
     place = f"host={node.host.address} port={node.pg_port}"
+    uri = f"postgresql://writer@{node.host.address}:{node.pg_port}"
     good = f"{place} user=writer dbname=app password={SECRET}"
 
     def rehearse(status, *words):
@@ -135,10 +136,16 @@ def rehearsal_plain_server(stage, _note):
 
     expect(rehearse(0, good, "--max-outage", "1min"), "Lost commits:         0", "PASSED", "user=writer")
     rehearse(0, f"postgresql://writer:{SECRET}@{node.host.address}:{node.pg_port}/app", "--json")
+    rehearse(0, f"{uri}/app?application_name=a@b&password={SECRET}")
+    rehearse(0, f"{good} application_name=http://a/b@c options=-cpassword_encryption=md5")
     for wrong in (f"{place} password=a {SECRET}", f"postgresql://writer:a@{SECRET}@db/app", f"postgresql://writer:{SECRET}/b@db",
-                  f"postgresql://writer:{SECRET}%zz@db", SECRET, ""):
+                  f"postgresql://writer:{SECRET}%zz@db", SECRET, "", f"{place} user= password={SECRET}",
+                  f"{place} dbname=app;Password={SECRET}", f"{place} dbname=postgresql://writer:{SECRET}@db",
+                  f"{uri}/app&password={SECRET}", f"postgresql://writer:a@{SECRET}/b@db/app"):
         expect(rehearse(1, wrong), "cannot use this connection string")
     expect(rehearse(1, *good.split()), "put it in quotes")
+    expect(rehearse(1, good, f"--password={SECRET}"), "unknown option '--password'")
+    expect(rehearse(1, "--timeout", good), "--timeout takes a whole number")
     expect(rehearse(1, good, "--max-outage", "soon"), "--max-outage needs a time")
     expect(rehearse(6, f"{good} dbname=missing", "--duration=20s"), "missing")
     expect(rehearse(7, f"{good} options=-cdefault_transaction_read_only=on", "--duration=20s"), "could not create the table")
