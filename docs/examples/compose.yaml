@@ -21,6 +21,12 @@ x-variables: &variables
   # pg-0 founds the cluster when all partners have said that they are new. So list every node, and let none wait for pg-0's health.
   REPMGR_PRIMARY_HOST: pg-0
   REPMGR_PARTNER_NODES: pg-0,pg-1,pg-2
+  # The proxy needs the HTTP port. The timeouts are those for virtual machines.
+  RAFTMGR_SETTINGS: |
+    http_listen = '0.0.0.0:8008'
+    lease_ttl = 10s
+    failure_timeout = 5s
+    raft_election_timeout = 1s
 
 # The witness gets none of these.
 x-database: &database
@@ -32,12 +38,6 @@ x-database: &database
   # The locale of the official image. The default is C.
   POSTGRESQL_INITDB_ARGS: --locale=en_US.utf8
   REPMGR_PASSWORD: a-long-random-password
-  # The proxy needs the HTTP port. The timeouts are those for virtual machines.
-  RAFTMGR_SETTINGS: |
-    http_listen = '0.0.0.0:8008'
-    lease_ttl = 10s
-    failure_timeout = 5s
-    raft_election_timeout = 1s
 
 services:
   pg-0:

@@ -397,7 +397,7 @@ raftmgr_conf() {
         [ "$1" != joins ] || [ "${partner%%:*}" = "$HOST" ] || join+="${partner%%:*} "
     done
     setting join "$join"
-    image_settings "$1"
+    image_settings
     printf '%s\n' "${VALUE[RAFTMGR_SETTINGS]}"
 }
 

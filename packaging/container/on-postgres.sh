@@ -100,17 +100,16 @@ lock_data() {
     done
 }
 
+# The timeouts are those for virtual machines. Only the founder's count, but a node whose file has others logs a warning.
 image_settings() {
+    default lease_ttl 10s
+    default failure_timeout 5s
+    default raft_election_timeout 1s
     [ "$KIND" = data ] || return 0
     default http_listen 0.0.0.0:8008
     default server_log_file "$SERVER_LOG"
     default pg_bindir "/usr/lib/postgresql/$PG_MAJOR/bin"
     default waldir "${POSTGRES_INITDB_WALDIR-}"
-    [ "$1" != joins ] || return 0
-    # These are the timeouts for virtual machines. Only the founder's file sets them.
-    default lease_ttl 10s
-    default failure_timeout 5s
-    default raft_election_timeout 1s
 }
 
 run_initdb() {

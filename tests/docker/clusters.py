@@ -88,6 +88,7 @@ def update(project, writer, nodes=("db1", "db2", "db3")):
     before = [project.state(node, "StartedAt") for node in nodes]
     with writer.through("update"):
         project.shell(script)
+    hold("no node warns about its settings", not any("the file differs" in project.log(node) for node in nodes))
     hold("each node is new", not set(before) & {project.state(node, "StartedAt") for node in nodes})
 
 
