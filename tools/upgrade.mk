@@ -2,8 +2,8 @@
 
 .PHONY: releases previous-release test-upgrade test-upgrade-hosts test-patch-day test-patch-day-hosts
 
-# The commits of the formats 0 to 7.
-RELEASES := 02c6a0d 33cd4d1 aa441fe e1b0a56 a03d0e2 31aa709 afce6ae 77d6acd
+# The commits of the formats 0 to 8.
+RELEASES := 02c6a0d 33cd4d1 aa441fe e1b0a56 a03d0e2 31aa709 afce6ae 77d6acd 3f715944
 # The newest release, whether or not it has a format of its own. The search over pairs lets it found clusters.
 PREVIOUS_RELEASE := 3f715944
 RELEASES_DIR := $(BUILD)/releases
@@ -14,7 +14,7 @@ UPGRADE_TRIALS := upgrade-0-host-by-host upgrade-0-reboot upgrade-0-two-nodes up
 	pin-over-releases upgrade-3-scripts upgrade-4-scripts upgrade-5-rolling upgrade-5-mixed upgrade-5-scripts \
 	upgrade-5-offers upgrade-6-rolling upgrade-6-mixed upgrade-6-scripts upgrade-6-slots upgrade-6-http \
 	upgrade-7-rolling upgrade-7-mixed upgrade-7-scripts upgrade-7-way-back upgrade-7-client-errors \
-	upgrade-7-packet-loss
+	upgrade-7-packet-loss upgrade-8-rolling upgrade-8-mixed upgrade-8-scripts upgrade-8-way-back
 
 $(RELEASES_DIR)/%/Makefile:
 	@git cat-file -e $*^{commit} || { echo "commit $* is missing: this needs a clone with the whole history" >&2; exit 1; }
@@ -37,7 +37,7 @@ $(RELEASES_DIR)/%/built: $(RELEASES_DIR)/%/build/recorder.o
 
 # From format 3 on, the steps come from `make recorders`, so these releases need only the programs.
 # Debugging information would lengthen their build by a quarter.
-$(patsubst %,$(RELEASES_DIR)/%/built,e1b0a56 a03d0e2 31aa709 afce6ae 77d6acd $(PREVIOUS_RELEASE)): $(RELEASES_DIR)/%/built: $(RELEASES_DIR)/%/Makefile
+$(patsubst %,$(RELEASES_DIR)/%/built,$(sort $(wordlist 4,99,$(RELEASES)) $(PREVIOUS_RELEASE))): $(RELEASES_DIR)/%/built: $(RELEASES_DIR)/%/Makefile
 	+$(MAKE) -C $(@D) BUILD=build WERROR= OPT="$(filter-out -g,$(OPT))" all
 	@touch $@
 

@@ -7,7 +7,7 @@ from helpers.hba import passfile
 from helpers.host_faults import set_parameter
 from helpers.releases import OLD_PROGRAMS, replace_and_settle, wait_format
 from patience import DEFAULTS, EARLY_RELEASE
-from releases import FORMAT_3, FORMAT_4, FORMAT_5, FORMAT_6, FORMAT_7, NEWEST, PATIENCE_S, TODAY, MixedCluster
+from releases import FORMAT_3, FORMAT_4, FORMAT_5, FORMAT_6, FORMAT_7, FORMAT_8, NEWEST, PATIENCE_S, TODAY, MixedCluster
 from restoring import MARKS, RESTORE_S, make_marks, mark
 from shell import Failure, now_us, wait_for
 from streamed import end_segment
@@ -117,6 +117,7 @@ SCRIPTS = (import_export, import_own_file, commit_locally, restore_to_host_time,
 ADDED_TO_3 = {"switchover_events": ["lease.lost", "lease.released"]}
 
 
+@variant("upgrade-8-scripts", "for 0.8.0", {"release": FORMAT_8, "other": ("0.3", "local")}, patient=None)
 @variant("upgrade-7-scripts", "for 0.7.0", {"release": FORMAT_7, "other": ("0.3", "local")}, patient=None)
 @variant("upgrade-6-scripts", "for 0.6.0", {"release": FORMAT_6, "other": ("0.3", "local")}, patient=None)
 @variant("upgrade-5-scripts", "for 0.5.0", {"release": FORMAT_5, "other": ("0.3", "local")}, patient=None)

@@ -1,13 +1,14 @@
-"""Upgrades of clusters of the releases 0.4.0 to 0.7.0."""
+"""Upgrades of clusters of the releases 0.4.0 to 0.8.0."""
 
 from helpers.releases import (OLD_PROGRAMS, begin_backup, check_no_gap, check_restore, check_same_servers, found, join_witness,
                               load_new_module, replace_and_settle, roll, there_and_back, wait_format)
-from releases import FORMAT_4, FORMAT_5, FORMAT_6, FORMAT_7, NEWEST, TODAY, agreed_facts, check_kept
+from releases import FORMAT_4, FORMAT_5, FORMAT_6, FORMAT_7, FORMAT_8, NEWEST, TODAY, agreed_facts, check_kept
 from shell import now_us
 from streamed import StreamedBackup
 from trial import scenario, variant
 
 
+@variant("upgrade-8-rolling", "but from 0.8.0", {"release": FORMAT_8})
 @variant("upgrade-7-rolling", "but from 0.7.0", {"release": FORMAT_7})
 @variant("upgrade-6-rolling", "but from 0.6.0", {"release": FORMAT_6})
 @variant("upgrade-5-rolling", "but from 0.5.0", {"release": FORMAT_5})
@@ -22,6 +23,7 @@ def upgrade_4_rolling(stage, note, release=FORMAT_4):
     check_restore(cluster, backup, note)
 
 
+@variant("upgrade-8-mixed", "but with 0.8.0", {"release": FORMAT_8})
 @variant("upgrade-7-mixed", "but with 0.7.0", {"release": FORMAT_7})
 @variant("upgrade-6-mixed", "but with 0.6.0", {"release": FORMAT_6})
 @variant("upgrade-5-mixed", "but with 0.5.0", {"release": FORMAT_5})
@@ -43,7 +45,7 @@ def upgrade_4_mixed(stage, note, release=FORMAT_4):
     facts = agreed_facts(cluster.leader())
     facts["settings"] = {name: facts["settings"][name] for name in old_settings}
     replace_and_settle(cluster, new, release)
-    wait_format(cluster, {FORMAT_4: 4, FORMAT_5: 5, FORMAT_6: 6, FORMAT_7: 7}[release])
+    wait_format(cluster, {FORMAT_4: 4, FORMAT_5: 5, FORMAT_6: 6}.get(release, NEWEST))
     check_kept(facts, new)
 
     # The old release does not update the files that today's program has left in the state directory.
@@ -55,10 +57,11 @@ def upgrade_4_mixed(stage, note, release=FORMAT_4):
     note(cluster.check_rows())
 
 
+@variant("upgrade-8-way-back", "but to 0.8.0", {"release": FORMAT_8})
 @scenario(long=True, durability=None, root=True, bare=OLD_PROGRAMS)
-def upgrade_7_way_back(stage, note):
+def upgrade_7_way_back(stage, note, release=FORMAT_7):
     """a cluster that has run wholly on today's programs and module goes back to 0.7.0 under load, and fails over there"""
-    cluster = found(stage, FORMAT_7)
+    cluster = found(stage, release)
     old_settings = agreed_facts(cluster.primary())["settings"]
     for node in cluster.nodes:
         replace_and_settle(cluster, node, TODAY)
@@ -70,7 +73,7 @@ def upgrade_7_way_back(stage, note):
     facts, postmasters, begun_us = agreed_facts(primary), cluster.postmasters(), now_us()
     facts["settings"] = {name: facts["settings"][name] for name in old_settings}
     for node in (*cluster.others(primary), primary):
-        replace_and_settle(cluster, node, FORMAT_7)
+        replace_and_settle(cluster, node, release)
     wait_format(cluster, 7)
     cluster.writes_go_on()
     check_no_gap(cluster, begun_us, note)
