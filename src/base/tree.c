@@ -150,6 +150,9 @@ static int tree_take(struct removal *removal, const struct tree_entry *entry, st
             return 0;
         if (errno != ENOTEMPTY && errno != EACCES && errno != EBUSY)
             return err_set_errno(err, errno, "could not remove '%s'", entry->path);
+        /* The walk has passed over a directory that it may not read, which is why that is not empty. */
+        if (first && errno == ENOTEMPTY && access(entry->path, R_OK | X_OK) < 0)
+            (void)err_set_errno(first, errno, "could not empty directory '%s'", entry->path);
     }
     return is_directory && removal->how & FILE_SYNC && access(entry->path, R_OK | W_OK) == 0
                ? file_sync_dir(entry->path, err)

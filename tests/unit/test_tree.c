@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/program.h"
+#include "base/text.h"
 #include "base/tree.h"
 
 static char top[PATH_TEXT_SIZE];
@@ -50,6 +51,25 @@ static void removal_spares_other_users(void)
     begin("tree-users", "mkdir -p t/a t/b; touch t/a/theirs t/a/ours t/b/ours; chown 65534 t/a/theirs");
     CU_ASSERT(tree_remove(at("t").text, FILE_SYNC, &err) == 0 && sh("[ \"$(find t | xargs)\" = 't t/a t/a/theirs' ]"));
     CU_ASSERT(tree_remove(at("t").text, TREE_ALL, &err) == 0 && sh("[ ! -e t ]"));
+}
+
+static void removal_names_a_closed_directory(void)
+{
+    struct err err;
+    int status = 0;
+
+    begin("tree-closed", "chmod 777 .");
+    (void)fflush(NULL);
+    pid_t pid = fork();
+    if (pid == 0) {
+        if (chdir(top) < 0 || (geteuid() == 0 && setuid(65534) < 0))
+            _exit(1);
+        (void)text_copy(top, sizeof top, ".");
+        _exit(!(sh("mkdir -p t/closed t/empty; touch t/closed/f; chmod 0 t/closed t/empty") &&
+                tree_remove("t", TREE_ALL, &err) < 0 && strstr(err.text, "'t/closed': Permission denied") &&
+                sh("[ ! -e t/empty ]; chmod 700 t/closed") && tree_remove("t", TREE_ALL, &err) == 0));
+    }
+    CU_ASSERT(waitpid(pid, &status, 0) == pid && status == 0);
 }
 
 static bool removes_around_mounts(void)
@@ -143,6 +163,7 @@ static void move_takes_what_is_chosen(void)
 static const struct unit_test tests[] = {
     { "a removal follows no link", removal_follows_no_link },
     { "a removal spares the files of other users", removal_spares_other_users },
+    { "a removal names a directory that it may not read", removal_names_a_closed_directory },
     { "a removal stops at mount points", removal_stops_at_mount_points },
     { "a walk sees each file once", walk_sees_each_file_once },
     { "a copy keeps modes and links", copy_keeps_modes_and_links },
