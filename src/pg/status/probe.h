@@ -124,6 +124,7 @@ struct probe {
     struct pg_status status;
     int64_t status_at_us; /* when the status was asked for: later changes by an action are not in it */
     struct status_answer answer;
+    struct restart_flags restart;
     bool came_to_end;  /* by that answer the server streams or writes WAL, and needs no other receiver */
     bool replayed_all; /* standby without an upstream: replay has waited for more WAL at the position of that answer */
 
@@ -145,9 +146,8 @@ struct probe {
     struct history history;
     struct history_rows whole_history; /* only if `history` is full; its rows are in the next field */
     struct buf whole_storage;
-    struct lsn stamps_from;    /* its rows from here on may still get their stamps */
-    struct wal_end wal_end;    /* for pg_status.end */
-    struct wal_end stored_end; /* for pg_status.stored */
+    struct lsn stamps_from;             /* its rows from here on may still get their stamps */
+    struct wal_end wal_end, stored_end; /* for pg_status.end and pg_status.stored */
     struct wal_watch wal_watch;
     struct older_wal *older_wal; /* the background job of recoverable_check() */
     uv_timer_t wake_timer;       /* wakes startup for a while after a change of its upstream */

@@ -334,6 +334,7 @@ void pg_status_without_server(struct probe *probe)
     int left = probe_server_is_ending(probe) ? 0 : instance_has_any(&probe->instance, &err);
 
     pg_status_clear_running(status);
+    probe->restart.flagged[0] = probe->restart.withdrawn[0] = '\0';
     probe->history_of.no = 0; /* a rewind or clone may bring another timeline of the same number */
     status->end_hidden = received_exists(probe->config->data_directory);
     pg_status_read_settings(probe);
@@ -411,6 +412,16 @@ void pg_status_find_system(struct probe *probe)
 
     if (probe->status.system_identifier == 0 && control_read(probe->config->data_directory, &control, NULL) == 0)
         probe->status.system_identifier = control.system_identifier;
+}
+
+static void pg_status_list_pending(struct probe *probe)
+{
+    probe->status.pending_restart[0] = '\0';
+    for (const char *at = probe->restart.flagged; *(at += strspn(at, " ")); at += strcspn(at, " ")) {
+        const int length = (int)strcspn(at, " ");
+        if (!strstr(probe->restart.withdrawn, text_of(" %.*s ", length, at).text))
+            text_add(probe->status.pending_restart, TEXT_SIZE, " ", "%.*s", length, at);
+    }
 }
 
 /* A new program waits for a restart, as a setting does. */
@@ -520,7 +531,8 @@ void pg_status_from_answer(struct probe *probe, const struct status_answer *answ
     wal_watch_answer(&probe->wal_watch, probe->config, &answer->wal, status);
     probe_check_settings(probe, answer, new_conn);
     if (new_conn)
-        (void)text_copy(status->pending_restart, sizeof status->pending_restart, answer->pending_restart);
+        (void)text_copy(probe->restart.flagged, sizeof probe->restart.flagged, answer->pending_restart);
+    pg_status_list_pending(probe);
     /* The settings file always has wal_log_hints, but this session may be older than the file. */
     if (!answer->can_rewind && !status->pending_restart[0])
         (void)text_copy(status->pending_restart, sizeof status->pending_restart, "wal_log_hints");

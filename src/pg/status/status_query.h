@@ -93,6 +93,12 @@ struct status_answer {
     uint32_t unlisted_backups;
 };
 
+/* What pg_status.pending_restart is made from. */
+struct restart_flags {
+    char flagged[TEXT_SIZE];   /* the settings with pending_restart, as a new connection saw them last */
+    char withdrawn[TEXT_SIZE]; /* those that no file changes any more, with a blank before and after each */
+};
+
 /* The server takes longer to plan the statement than to run it, so each session prepares it once. */
 enum status_form {
     STATUS_FULL,    /* not prepared; it also asks for the settings that wait for a restart */

@@ -37,12 +37,14 @@
  * A primary may still have the higher value from its time as a standby. Unless the lower one was set for all nodes,
  * nobody has asked for the restart that would lower it.
  *
+ * PostgreSQL leaves pending_restart on if a new line is removed again before the restart. Such a change is `withdrawn`.
+ *
  * A rule of pg_hba.conf that has a type is loaded. Its error is only a remark: hostssl while TLS is off.
  *
  * Each scan of pg_settings formats all settings, so the parts after `f` share one. `f` keeps its own, because reading
  * pg_file_settings updates pending_restart.
  */
-#define CHECK_SQL                                                                                                      \
+#define CHECK_WITH                                                                                                     \
     "WITH f AS MATERIALIZED (SELECT f.*, s.setting AS present, coalesce(s.pending_restart, false) AS waits"            \
     ", CASE WHEN " LIBRARIES_OF_FILES " THEN 'configuration file' ELSE s.source END AS source"                         \
     " FROM pg_file_settings AS f LEFT JOIN pg_settings AS s ON lower(s.name) = lower(f.name)),"                        \
@@ -56,11 +58,14 @@
     "file')"                                                                                                           \
     "  OR (" LIBRARIES_OF_FILES " AND setting <> ''))"                                                                 \
     "  AND lower(name) NOT IN (SELECT lower(name) FROM f WHERE name IS NOT NULL))"                                     \
+    ", withdrawn AS (SELECT name FROM guc WHERE pending_restart AND name NOT IN (SELECT name FROM removed)"            \
+    "  AND lower(name) NOT IN (SELECT lower(name) FROM f WHERE name IS NOT NULL))"                                     \
     ", five AS (SELECT name, source, setting::numeric AS now, CASE WHEN value ~ '^[0-9]+$' THEN value::numeric END"    \
     "  AS own, source = 'command line' AND name NOT IN (SELECT lower(name) FROM f"                                     \
     "   WHERE sourcefile LIKE '%/" SHARED_FILE "') AS inherited"                                                       \
     "  FROM (SELECT s.*, coalesce((SELECT setting FROM f WHERE lower(f.name) = s.name ORDER BY seqno DESC"             \
-    "  LIMIT 1), boot_val) AS value FROM guc AS s WHERE name IN " PARAMETERS_SQL ") AS s)"                             \
+    "  LIMIT 1), boot_val) AS value FROM guc AS s WHERE name IN " PARAMETERS_SQL ") AS s)"
+#define CHECK_SELECT                                                                                                   \
     " SELECT current_setting('config_file')"                                                                           \
     ", (SELECT concat(CASE error WHEN 'setting could not be applied' THEN 'invalid value for parameter' ELSE error "   \
     "END"                                                                                                              \
@@ -81,8 +86,7 @@
     "  UNION SELECT name FROM removed AS s WHERE " LIBRARIES_OF_FILES ") AS p)"                                        \
     ", (SELECT bool_or(own < now AND NOT inherited) FROM five) AND NOT pg_is_in_recovery()"                            \
     ", (SELECT string_agg(name, ' ' ORDER BY name) FROM guc AS s WHERE pending_restart"                                \
-    "  AND (" LIBRARIES_OF_FILES " OR source <> 'command "                                                             \
-    "line'))"                                                                                                          \
+    "  AND name NOT IN (TABLE withdrawn) AND (" LIBRARIES_OF_FILES " OR source <> 'command line'))"                    \
     ", coalesce((SELECT setting ~* '^(on|1|t.*|y.*)$' FROM f WHERE lower(name) = 'ssl' ORDER BY seqno DESC LIMIT 1), " \
     "false)"                                                                                                           \
     ", (extract(epoch FROM pg_postmaster_start_time()) * 1000000)::bigint"                                             \
@@ -94,7 +98,8 @@
     "  AND current_setting('server_version_num')::int >= 160000 THEN pg_get_userbyid(id) ~ substr(u, 2) END)"          \
     "  AS n(name))"                                                                                                    \
     ", (SELECT name || ' ' || now FROM five WHERE own < now AND inherited"                                             \
-    "  ORDER BY name <> 'max_prepared_transactions' LIMIT 1)"
+    "  ORDER BY name <> 'max_prepared_transactions' LIMIT 1)"                                                          \
+    ", (SELECT ' ' || string_agg(name, ' ') || ' ' FROM withdrawn)"
 
 enum {
     COLUMN_CONFIG_FILE,
@@ -111,11 +116,15 @@ enum {
     COLUMN_IDENT_FILE,
     COLUMN_GROUPS,
     COLUMN_INHERITED,
+    COLUMN_WITHDRAWN,
 };
 
 const char *config_check_sql(void)
 {
-    return CHECK_SQL;
+    static char sql[sizeof CHECK_WITH + sizeof CHECK_SELECT]; /* C promises no single literal of this length */
+
+    (void)text_print(sql, sizeof sql, "%s%s", CHECK_WITH, CHECK_SELECT);
+    return sql;
 }
 
 bool config_check_is_due(const struct probe *probe)
@@ -329,6 +338,8 @@ void config_check_answered(struct probe *probe, const struct conn_answer *answer
     const char *error = PQgetvalue(rows, 0, COLUMN_ERROR);
     /* An invalid value alone does not keep the server from loading the other settings. */
     bool blocks = PQgetvalue(rows, 0, COLUMN_BLOCKS)[0] == 't';
+    (void)text_copy(probe->restart.withdrawn, sizeof probe->restart.withdrawn,
+                    error[0] ? "" : PQgetvalue(rows, 0, COLUMN_WITHDRAWN));
     config_check_note(probe, error, !blocks || (ours && config_check_use(probe, true)));
     if (error[0])
         return;

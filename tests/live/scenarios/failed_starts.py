@@ -67,6 +67,28 @@ def restart_with_too_little(stage, _note):
         stays_primary(cluster, second, name, kept)
 
 
+@scenario(durability=(), bare=BARE)
+def restart_withdrawn(stage, _note):
+    """a new setting that is removed again needs no restart, also after a start has failed with it; one in effect does"""
+    cluster = new_cluster(stage)
+    cluster.found()
+    standby = cluster.data_nodes[1]
+    for settings in ({"max_files_per_process": 900}, {"shared_preload_libraries": "misspelled"}):
+        set_in_file(standby, **settings)
+        named_problems.wait(standby, "restart_pending", standby, quotes=settings)
+        if "shared_preload_libraries" in settings:
+            order(standby, "restart", status=1, names=["not in effect", "misspelled"])
+            named_problems.wait(standby, "config_error_bypassed", standby)
+            stays("the error", lambda: "config_error_bypassed" in named_problems.names(standby), 10, 1)
+        set_in_file(standby)
+        named_problems.wait_gone(standby, "restart_pending")
+        named_problems.wait_gone(standby, "config_error_bypassed")
+    for settings in ({"max_files_per_process": 900}, {}):
+        set_in_file(standby, **settings)
+        named_problems.follow(standby, "restart_pending", standby)
+    is_well(standby)
+
+
 @scenario(durability=(), bare=BARE, root=True)
 def restart_ends_in_failover(stage, _note):
     """the primary cannot start again, and another node takes over: the command says both, and does not end with 0"""
