@@ -2,7 +2,7 @@
 
 from checks import hold
 from patience import Patience
-from shell import now_us, run, stays
+from shell import now_us, run, stays, wait_for
 from trial import scenario
 
 NOTICED = Patience("a wait for the standby's silence must differ clearly from a planned stop", failure_timeout="6s")
@@ -66,3 +66,20 @@ def daemon_stopped_alone(trial):
     hold("the stop fails", node.rmctl("node", "service", "--action=stop", check=False).returncode != 0)
     stop_daemon_alone()
     trial.no_failover()
+
+
+@scenario(durability=("quorum", "strict"), fresh=True, patient=NOTICED)
+def primary_lost_after_stop(trial):
+    """the primary's host is lost just after that stop. The standby returns, and takes over only if it has every commit"""
+    cluster, node = trial.cluster, trial.standbys[0]
+    configure_stop(node)
+    node.rmctl("node", "service", "--action=stop")
+    if trial.durability == "quorum":
+        trial.writes_again(deadline_s=3)
+    trial.fault(trial.primary.host.kill())
+    node.start_daemon()
+    if trial.durability == "strict":
+        cluster.wait_primary(not_node=trial.primary, deadline_s=40)
+    else:
+        wait_for("the standby's server", node.in_recovery, 30)
+        stays("the standby that lacks commits", lambda: not cluster.writable_nodes(), 15, 0.5)
