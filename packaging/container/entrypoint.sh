@@ -4,6 +4,7 @@
 # The variables are those of Bitnami's image for repmgr. The first start makes the data: the node that REPMGR_PRIMARY_HOST names
 # founds the cluster when all nodes are new, and the others join it. Later starts only run raftmgrd, which knows the rest.
 set -eu
+[ -n "${BASH_VERSION-}" ] || exec bash "$0" "$@" # a wrapper may pass this script to sh
 
 SELF=$(readlink -f "$0")
 # shellcheck source=packaging/container/node.sh
@@ -18,12 +19,14 @@ SUPERUSER=postgres
 SERVER_LOG=$DATA/raftmgr-server.log
 HBA_RULES=$ETC/entrypoint-hba-rules.conf
 HBA_DEFAULT='host all,replication all all scram-sha-256'
+HBA_SCRIPTS='local all all trust # only while the init scripts run'
 RIGHTS_ADVICE="This image runs as user 1001: set no other user, and give a mounted directory to that one with 'chown -R 1001:1001'"
 BESIDE_ADVICE="To keep the data of the official image, use the image that is built on top of it: see \"Containers\" in the manual"
 USUAL_MOUNTS=(/bitnami /bitnami/postgresql /bitnami/postgresql/data /var/lib/postgresql /var/lib/postgresql/data
     /var/lib/postgresql/*/docker /var/lib/postgresql/*/main /var/lib/pgsql/data ${PGDATA:+"$PGDATA"})
 PARAMETER_NAMES=(max_connections shared_preload_libraries timezone log_timezone log_line_prefix log_connections log_disconnections
     statement_timeout)
+FOUNDER_VARIABLES=(POSTGRESQL_{USERNAME,DATABASE,PASSWORD,POSTGRES_PASSWORD}) # a node that joins may lack their files
 OWN_PARAMETERS=(port listen_addresses unix_socket_directories data_directory config_file hba_file)
 name_files
 
@@ -31,13 +34,9 @@ read_variables() {
     local parameters=("${PARAMETER_NAMES[@]^^}")
     load_variables die "${NODE_VARIABLES[@]}"
     load_variables refuse_if_new "${SETTING_VARIABLES[@]}" RAFTMGR_HBA_RULES "${parameters[@]/#/POSTGRESQL_}" \
-        POSTGRESQL_{PORT_NUMBER,USERNAME,DATABASE,INITDB_ARGS,ENABLE_TLS,TLS_CERT_FILE,TLS_KEY_FILE,TLS_CA_FILE}
+        POSTGRESQL_{PORT_NUMBER,INITDB_ARGS,ENABLE_TLS,TLS_CERT_FILE,TLS_KEY_FILE,TLS_CA_FILE}
     read_node "${VALUE[POSTGRESQL_PORT_NUMBER]:-5432}"
-    # Only the node that creates the roles needs their passwords.
-    if is_first; then
-        load_variables refuse_if_new POSTGRESQL_{PASSWORD,POSTGRES_PASSWORD}
-    fi
-    name_ignored_variables POSTGRESQL_{VOLUME_DIR,DATA_DIR,PASSWORD,POSTGRES_PASSWORD}
+    name_ignored_variables POSTGRESQL_{VOLUME_DIR,DATA_DIR} "${FOUNDER_VARIABLES[@]}"
     [ -z "${PGDATA-}" ] || [ "$PGDATA" = "$DATA" ] || note "the variable PGDATA is ignored: the data is in $DATA"
     case ${VALUE[POSTGRESQL_ENABLE_TLS]:-no}:${VALUE[POSTGRESQL_TLS_CERT_FILE]} in
     yes:* | no:) ;;
@@ -219,8 +218,11 @@ run_initdb() {
     initdb -D "$1" -U postgres -k -E UTF8 --auth-local=peer --auth-host=scram-sha-256 ${VALUE[POSTGRESQL_INITDB_ARGS]} >/dev/null
 }
 
+# Init scripts may edit the server's files. They find them with SHOW, or below the name that the draft had in earlier images.
 fill_data() {
     set -o pipefail
+    trap 'rm -f "$DATA.new"' EXIT
+    ln -s "$DATA" "$DATA.new" 2>/dev/null || true
     cat >>"$DATA/postgresql.conf" <<CONF
 
 # Written by the container.
@@ -232,19 +234,21 @@ include_dir = '$VOLUME/conf/conf.d'
 include = '$VOLUME/node.conf'
 CONF
     echo "$HBA_DEFAULT" >>"$DATA/pg_hba.conf"
-    start_closed_server -c listen_addresses=
+    sed -i "1i $HBA_SCRIPTS" "$DATA/pg_hba.conf"
+    start_server -c listen_addresses=
     make_roles | sql -d postgres
     [ "$(sql -d postgres -c 'SELECT datctype FROM pg_database WHERE oid = 1')" != C ] ||
         say "the databases have the locale C. For that of the official image, set POSTGRESQL_INITDB_ARGS to --locale=en_US.utf8"
     run_init_scripts
     stop_server
+    ! grep -qs "^$HBA_SCRIPTS" "$DATA/pg_hba.conf" || sed -i "/^$HBA_SCRIPTS/d" "$DATA/pg_hba.conf"
 }
 
 prepare_data() {
     if has_data; then
         name_unused_init_scripts "$DATA has a database already"
     else
-        load_variables die POSTGRESQL_{PASSWORD,POSTGRES_PASSWORD}
+        load_variables die "${FOUNDER_VARIABLES[@]}"
         refuse_beside_data /bitnami /var/lib/postgresql "$VOLUME"
         rm -rf "$DATA.new" # the draft of an earlier image
         make_data run_initdb fill_data

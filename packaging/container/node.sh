@@ -18,9 +18,10 @@ RUN=/run/raftmgr
 SOCKETS=/var/run/postgresql
 PASSFILE=$ETC/pgpass
 SECRET=$ETC/secret
-DESCRIPTION=$RUN/container.conf # for raftmgr-container
-ID_START=1000                   # as in Bitnami's image: pg-0 is node 1000
-START_WAIT_S=86400              # the replay of WAL can take hours
+CLOSED_HBA=$RUN/closed.pg_hba.conf # while it exists, health.sh fails
+DESCRIPTION=$RUN/container.conf    # for raftmgr-container
+ID_START=1000                      # as in Bitnami's image: pg-0 is node 1000
+START_WAIT_S=86400                 # the replay of WAL can take hours
 NODE_VARIABLES=(REPMGR_{NODE_NAME,NODE_NETWORK_NAME,NODE_TYPE,NODE_ID,NODE_ID_START_SEED,PORT_NUMBER,PRIMARY_HOST,PARTNER_NODES}
     REPMGR_{USERNAME,DATABASE,PASSWORD} RAFTMGR_{SECRET,CREATE_CLUSTER,NEXT_CONF_DIR})
 SETTING_VARIABLES=(REPMGR_{NODE_PRIORITY,NODE_LOCATION,FAILOVER,LOG_LEVEL,MONITORING_HISTORY,MONITOR_INTERVAL_SECS}
@@ -80,13 +81,14 @@ refuse_if_new() {
 # -- variables and arguments ------------------------------------------------------------------------------------------
 
 # load_variables ON_FAILURE NAME...: sets VALUE[NAME] to the content of the file NAME_FILE, or to $NAME. This happens before
-# anything uses them, because a command substitution among a command's arguments would hide a failure.
+# anything uses them, because a command substitution among a command's arguments would hide a failure. Newlines at the end do not
+# count, because a Secret of Kubernetes that was made from a file has one.
 load_variables() {
     local on_failure=$1 name file value
     shift
     for name in "$@"; do
         file=${name}_FILE
-        value=${!name-}
+        value=$(printf '%s' "${!name-}")
         if [ -n "${!file-}" ]; then
             [ -z "$value" ] || note "$name is ignored, because $file is set"
             if ! value=$(cat -- "${!file}"); then
@@ -456,17 +458,21 @@ remove_server_locks() {
     rm -f "$DATA/postmaster.pid" "$SOCKETS/.s.PGSQL.$PORT.lock" "$RUN/.s.PGSQL.$PORT.lock"
 }
 
-# start_closed_server ARGUMENT...: starts a server that admits only this user at its socket, and the nodes' role. It inherits the
-# container's output, and writes an error in its configuration there. pg_ctl passes the arguments through a shell.
-start_closed_server() {
+# start_server ARGUMENT...: starts a server whose socket only this user can open. It inherits the container's output, and writes an
+# error in its configuration there. pg_ctl passes the arguments through a shell.
+start_server() {
     local argument options=
-    printf 'local all all trust\nhost all,replication %s all scram-sha-256\n' "$(identifier "$ROLE")" >"$RUN/closed.pg_hba.conf"
-    for argument in -c "unix_socket_directories=$SOCKETS" "$@" -c "hba_file=$RUN/closed.pg_hba.conf" \
-        -c unix_socket_permissions=0700 -c container.founding=on; do
+    for argument in -c "unix_socket_directories=$SOCKETS" "$@" -c unix_socket_permissions=0700 -c container.founding=on; do
         options+=" '${argument//\'/\'\\\'\'}'"
     done
     remove_server_locks
     pg_ctl -D "$DATA" -s -w -t $START_WAIT_S -o "$options" start
+}
+
+# The same, for a server that admits only this user at its socket, and the nodes' role.
+start_closed_server() {
+    printf 'local all all trust\nhost all,replication %s all scram-sha-256\n' "$(identifier "$ROLE")" >"$CLOSED_HBA"
+    start_server "$@" -c "hba_file=$CLOSED_HBA"
 }
 
 stop_server() {
@@ -483,7 +489,10 @@ run_step() {
         RAFTMGR_STEP=found write_node_conf
         start_closed_server -p "$PORT"
         ;;
-    founded) write_raftmgr_conf founded ;;
+    founded)
+        write_raftmgr_conf founded
+        rm -f "$CLOSED_HBA"
+        ;;
     cloned) write_node_conf ;;
     *) die "RAFTMGR_STEP is only for the image's own use" ;;
     esac
@@ -493,6 +502,7 @@ run_step() {
 supervise() {
     restrict_group "$STATE" g-rwx
     chmod 700 "$STATE"
+    rm -f "$CLOSED_HBA" # a restarted container still has it
     write_secret
     [ "$KIND" != data ] || write_passfile
     [ "$KIND" != data ] || write_node_conf

@@ -7,7 +7,9 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <poll.h>
 #include <signal.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -18,6 +20,7 @@
 #define EARLIER_FILES_MAX 64
 #define UNKNOWN_TAIL_BYTES 65536 /* how much is copied of a file that has appeared with content, as after a clone */
 #define KEPT_BYTES (8 << 20)     /* how much of what was copied stays in the file, for raftmgrd and for reports */
+#define PIPE_SHARE 4             /* the copy waits while more than a quarter of the log's pipe is unread */
 #define COLLECTOR_WORD "stderr "
 
 struct followed {
@@ -52,6 +55,20 @@ static void server_output_note(struct earlier *earlier, const char *path)
         earlier->count++;
 }
 
+/* Leaves room in the log's pipe, because raftmgrd drops each line that the pipe does not accept at once. */
+static void server_output_await_room(void)
+{
+    int capacity = fcntl(STDERR_FILENO, F_GETPIPE_SZ);
+    int unread = 0;
+
+    for (int pause_ms = 1; capacity > 0; pause_ms *= pause_ms < POLL_MS ? 2 : 1) {
+        if (ioctl(STDERR_FILENO, FIONREAD, &unread) < 0 || unread <= capacity / PIPE_SHARE)
+            return;
+        if (poll(&(struct pollfd){ .fd = STDERR_FILENO }, 1, pause_ms) > 0) /* the pipe has no reader any more */
+            return;
+    }
+}
+
 /* Writes whole lines, and at most PIPE_BUF bytes at once, so that they do not mix with those of raftmgrd. */
 static void server_output_copy(struct followed *followed)
 {
@@ -66,6 +83,7 @@ static void server_output_copy(struct followed *followed)
         const char *last = length > 0 ? memrchr(bytes, '\n', (size_t)length) : NULL;
         if (!last && length < (ssize_t)sizeof bytes)
             return;
+        server_output_await_room();
         ssize_t written = write(STDERR_FILENO, bytes, last ? (size_t)(last + 1 - bytes) : sizeof bytes);
         if (written <= 0)
             return;

@@ -11,6 +11,7 @@ import traceback
 import adoptions
 import clusters
 import findings
+import unchanged
 from project import EARLIER_IMAGE, EARLIER_TREE, OWN_IMAGE, ROOT, Skipped, build, docker, has_base, options
 from shell import Failure, write_file
 
@@ -37,7 +38,7 @@ def archives():
 GROUPS = {
     "findings": ([case for name, case in vars(findings).items() if name[0] == "d" and name[1].isdigit()], {"own", "earlier"}),
     "example": ([clusters.own_example], {"own"}),
-    "mixed": ([clusters.mixed], {"own", "earlier"}),
+    "mixed": ([clusters.mixed, *unchanged.CASES], {"own", "earlier"}),
     "on-postgres": ([clusters.adoption, clusters.from_nothing, clusters.stale_volume, clusters.lost_volumes, clusters.three_hosts,
                      adoptions.refusals, adoptions.misplaced_data, adoptions.official_still_runs, adoptions.own_configuration,
                      adoptions.failed_init, adoptions.killed], {"base", "adopting"}),

@@ -19,9 +19,14 @@ VARIABLES = {"REPMGR_PRIMARY_HOST": "db", "REPMGR_PARTNER_NODES": "db", "REPMGR_
              "POSTGRESQL_USERNAME": "app", "POSTGRESQL_PASSWORD": "secret", "POSTGRESQL_DATABASE": "app"}
 
 
+def tested_image():
+    """Returns the image of the tested release."""
+    return EARLIER_IMAGE if options.earlier else OWN_IMAGE
+
+
 def node_file(volumes=(VOLUME,), variables=None, **keys):
     """Returns a Compose file with a cluster of one node."""
-    node = {"image": EARLIER_IMAGE if options.earlier else OWN_IMAGE, "hostname": "db", "volumes": list(volumes),
+    node = {"image": tested_image(), "hostname": "db", "volumes": list(volumes),
             "environment": {**VARIABLES, **(variables or {})}, **keys}
     return json.dumps({"services": {"db": node}, "volumes": {"data": None, "more": None}})
 
