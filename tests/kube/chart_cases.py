@@ -10,8 +10,8 @@ import sys
 import time
 
 from checks import expect, hold
-from kube_cluster import (HERE, add_node, add_volume, create, get, ip, kubectl, power_off, reach_services_without, running_nodes,
-                          start, start_cluster, wait_for_nodes)
+from kube_cluster import (HERE, NODES_MAX, add_node, add_volume, create, get, ip, kubectl, power_off, reach_services_without,
+                          running_nodes, start, start_cluster, wait_for_nodes)
 from manual import THIS_TREE, follow, unfollowed
 from release import (CHART, EARLIER_TREE, NAME, PODS, SETTLE_S, TREE, acknowledged, check_outcome, helm, install_from,
                      make_primary, node_of, note, primary, proxies, query, secret, sql, status, upgrade_with, wait_settled,
@@ -57,7 +57,8 @@ def force_primary():
 
 def upgrade():
     """Rolls out a new image tag, new parameters, an archive, TLS and rules for pg_hba.conf."""
-    archive = add_volume(list(running_nodes), "shared", "ReadWriteMany")
+    # The pods keep the archive, so the nodes that later cases add need it too.
+    archive = add_volume([f"node-{number}" for number in range(1, NODES_MAX + 1)], "shared", "ReadWriteMany")
     create("PersistentVolumeClaim", "archive",
            spec={"accessModes": ["ReadWriteMany"], "storageClassName": "shared", "resources": {"requests": {"storage": "1Gi"}}})
     run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=db", "-keyout", "db.key", "-out", "db.crt",
@@ -170,6 +171,15 @@ def change_password():
     lose_volume()
 
 
+def repair_secret():
+    """The nodes' password changes, but the Secret does not. A pod with a new volume joins after the manual's repair."""
+    make_primary(PODS[0])
+    kubectl("exec", PODS[0], "--", "rmctl", "role", "password")
+    replace_volumes(PODS[2])
+    wait_for("the new pod's advice", lambda: "if the nodes' password was changed" in kubectl("logs", PODS[2]), SETTLE_S, 2)
+    follow(TREE, "Copy the password from a pod that works")
+
+
 def open_sessions(through):
     """Returns busy sessions of the application. At least one of them goes through the proxy with this address."""
     dsn, pod = note("Writes"), primary()
@@ -268,8 +278,8 @@ def lose_all_volumes():
 
 
 INSTALLING = (upgrade_release, install)
-CASES = (upgrade_release, bad_parameter, install, delete_primary, force_primary, lose_volume, change_password, restart_proxies,
-         upgrade, restart_all, cut_node, drain, scale, lose_node, reinstall, lose_all_volumes)
+CASES = (upgrade_release, bad_parameter, install, delete_primary, force_primary, lose_volume, change_password, repair_secret,
+         restart_proxies, upgrade, restart_all, cut_node, drain, scale, lose_node, reinstall, lose_all_volumes)
 
 
 def attempt(case):
