@@ -187,6 +187,7 @@ struct pg_status {
     char pending_restart[TEXT_SIZE];    /* names of settings that wait for a restart, blank separated */
     char pending_parameters[TEXT_SIZE]; /* likewise: those of pg/files/parameters.h that the command line sets now */
     bool updated;                       /* another postgres binary is installed than the one that runs */
+    char missing_library[NAME_SIZE];    /* one that the next start would preload, and that is not installed; "": none */
     char broken_library[NAME_SIZE];     /* an installed library that only that binary can load; "": none */
     bool lowered;                       /* PRIMARY: one of these is lower in the files than in effect */
     char inherited[TEXT_SIZE];          /* "name value" of one that only the command line keeps so high */

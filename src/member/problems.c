@@ -221,6 +221,11 @@ static void problems_of_server(const struct pg_status *pg, const char *node_name
     else if ((pg->pending_restart[0] || pg->pending_parameters[0]) && !hints_only)
         problems_add(problems, PROBLEM_RESTART_PENDING, "needs a restart of PostgreSQL: %s%s%s", pg->pending_restart,
                      pg->pending_restart[0] && pg->pending_parameters[0] ? " " : "", pg->pending_parameters);
+    if (pg->missing_library[0] && strstr(pg->pending_restart, "shared_preload_libraries"))
+        problems_add(problems, PROBLEM_LIBRARY_MISSING,
+                     "shared_preload_libraries names \"%s\", which is not installed on this host: install it, or "
+                     "correct the setting",
+                     pg->missing_library);
 }
 
 /* The daemon knows of a lease that has ended also when no session of its own answers. */

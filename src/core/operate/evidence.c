@@ -61,6 +61,8 @@ const char *evidence_for_restart(const struct sight *sight, enum problem_name pr
     if (problems_find(&own->problems, PROBLEM_KIND_SETTINGS) ||
         (problems_find(&own->problems, PROBLEM_KIND_SETTINGS_KEPT) && problem != PROBLEM_LIBRARY_BROKEN && !of_stream))
         return "the error in its configuration is corrected";
+    if (problem == PROBLEM_RESTART_PENDING && problems_named(&own->problems, PROBLEM_LIBRARY_MISSING))
+        return "each library that it would preload is installed";
     /* A library that cannot be loaded may itself be why the connections fail. */
     if (own->pg_state != PG_STANDBY || problem == PROBLEM_LIBRARY_BROKEN)
         return NULL;

@@ -9,22 +9,11 @@
 #include "base/text.h"
 #include "pg/connections/postmaster.h"
 #include "pg/connections/programs.h"
+#include "pg/files/libraries.h"
 
-#define PLPGSQL "plpgsql.so"
 #define MAPS_BYTES_MAX (1U << 20)
 #define VERSION_PREFIX "postgres (PostgreSQL) "
 #define BINARY_BYTES_MAX (128U << 20)
-
-/* Finds $libdir in the layouts of Debian and PGDG, of a build from source, and of Red Hat. */
-static struct path update_find_libraries(const char *bindir)
-{
-    static const char *const places[] = { "lib", "lib/postgresql", "lib64", "lib64/pgsql", "lib64/postgresql" };
-
-    for (size_t i = 0; i < ARRAY_LEN(places); i++)
-        if (file_exists(path_of("%s/../%s/" PLPGSQL, bindir, places[i]).text))
-            return path_of("%s/../%s", bindir, places[i]);
-    return (struct path){ "" };
-}
 
 static int64_t update_changed_ns(const char *path, int64_t at_least_ns)
 {
@@ -75,7 +64,7 @@ static void update_find_broken(struct probe *probe, const char *old, const char 
     AUTO(symbols) installed = symbols_read(new, SYMBOLS_DEFINED);
 
     probe->status.broken_library[0] = '\0';
-    update_judge(probe, libraries, PLPGSQL, &running, &installed);
+    update_judge(probe, libraries, LIBRARY_PLPGSQL, &running, &installed);
     for (AUTO(folder) folder = folder_of(libraries); folder_next(&folder);) {
         const char *suffix = strrchr(folder.name, '.');
         if (suffix && strcmp(suffix, ".so") == 0)
@@ -107,9 +96,9 @@ void update_check(struct probe *probe)
     const struct path running = path_of("/proc/%d/exe", (int)probe->postmaster.pid);
     const struct path bindir = path_parent(file_read_link(running.text).text);
     const struct path installed = path_of("%s/postgres", bindir.text);
-    const struct path libraries = update_find_libraries(bindir.text);
+    const struct path libraries = libraries_directory(bindir.text);
     int64_t changed_ns = update_changed_ns(installed.text, update_changed_ns(libraries.text, 0));
-    changed_ns = update_changed_ns(path_of("%s/" PLPGSQL, libraries.text).text, changed_ns);
+    changed_ns = update_changed_ns(path_of("%s/" LIBRARY_PLPGSQL, libraries.text).text, changed_ns);
     if (!known || changed_ns != probe->postmaster.update_ns) {
         probe->postmaster.other_major = update_is_other_major(installed.text, probe->config->data_directory);
         update_find_broken(probe, running.text, installed.text, libraries.text);

@@ -11,6 +11,7 @@
 #include "fence/protocol.h"
 #include "pg/connections/programs.h"
 #include "pg/files/last_start.h"
+#include "pg/files/libraries.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/settings_text.h"
 #include "pg/files/start_file.h"
@@ -99,7 +100,9 @@
     "  AS n(name))"                                                                                                    \
     ", (SELECT name || ' ' || now FROM five WHERE own < now AND inherited"                                             \
     "  ORDER BY name <> 'max_prepared_transactions' LIMIT 1)"                                                          \
-    ", (SELECT ' ' || string_agg(name, ' ') || ' ' FROM withdrawn)"
+    ", (SELECT ' ' || string_agg(name, ' ') || ' ' FROM withdrawn)"                                                    \
+    ", (SELECT setting FROM f WHERE lower(name) = 'shared_preload_libraries' AND waits AND EXISTS"                     \
+    "  (SELECT FROM guc WHERE name = 'dynamic_library_path' AND setting = '$libdir') ORDER BY seqno DESC LIMIT 1)"
 
 enum {
     COLUMN_CONFIG_FILE,
@@ -117,6 +120,7 @@ enum {
     COLUMN_GROUPS,
     COLUMN_INHERITED,
     COLUMN_WITHDRAWN,
+    COLUMN_NEW_LIBRARIES,
 };
 
 const char *config_check_sql(void)
@@ -292,7 +296,10 @@ static void config_check_accept(struct probe *probe, const PGresult *rows)
         return;
     }
     bool saved = start_file_save_accepted(probe->config, PQgetvalue(rows, 0, COLUMN_LINES), NULL) == 0;
-    check->complete = saved;
+    /* The installation of a library changes no configuration file, so the check is repeated while one is missing. */
+    (void)text_print(probe->status.missing_library, sizeof probe->status.missing_library, "%s",
+                     libraries_find_missing(probe->bindir, PQgetvalue(rows, 0, COLUMN_NEW_LIBRARIES)).text);
+    check->complete = saved && !probe->status.missing_library[0];
     if (saved && check->saved_for_us != started_us) {
         check->saved_for_us = started_us;
         last_start_save(probe->config, started_us);

@@ -3,7 +3,7 @@
 import os
 
 import named_problems
-from checks import wait_says
+from checks import hold, wait_says
 from helpers.stops import WAIT_S, order, switch
 from shell import Failure, stays, wait_for
 from trial import scenario
@@ -77,13 +77,15 @@ def restart_withdrawn(stage, _note):
         set_in_file(standby, **settings)
         named_problems.wait(standby, "restart_pending", standby, quotes=settings)
         if "shared_preload_libraries" in settings:
+            named_problems.wait(standby, "library_missing", standby, quotes=["misspelled"])
+            hold("no restart is advised", not named_problems.wait(standby, "restart_pending", standby)["command"])
             order(standby, "restart", status=1, names=["not in effect", "misspelled"])
             named_problems.wait(standby, "config_error_bypassed", standby)
             stays("the error", lambda: "config_error_bypassed" in named_problems.names(standby), 10, 1)
         set_in_file(standby)
         named_problems.wait_gone(standby, "restart_pending")
         named_problems.wait_gone(standby, "config_error_bypassed")
-    for settings in ({"max_files_per_process": 900}, {}):
+    for settings in ({"max_files_per_process": 900}, {"shared_preload_libraries": "'auto_explain, $libdir/plpgsql'"}, {}):
         set_in_file(standby, **settings)
         named_problems.follow(standby, "restart_pending", standby)
     is_well(standby)
