@@ -344,6 +344,19 @@ static void standbys_that_wait_their_turn_stay_synchronous(void)
     CU_ASSERT(leader_proposes(COMMAND_ADD) && bench.plan.commands[0].add.requirement.k == 0);
 }
 
+/* The primary's first report after a partition lacks its standbys, whose own reports have not arrived yet. */
+static void standbys_are_excused_from_the_first_report_on(void)
+{
+    for (int was_away = 0; was_away < 2; was_away++) {
+        begin_healthy();
+        report_of(A)->walsender_count = 0;
+        bench.view.peers[index_of(&bench, B)].report = bench.view.peers[index_of(&bench, C)].report = NULL;
+        leader_observe_turn(&bench.view, &bench.cluster, NOW);
+        bench.view.silence.excused_until_us = bench.view.silence.streams_due_us = was_away ? NOW + SECOND : 0;
+        CU_ASSERT_EQUAL(leader_proposes(COMMAND_ADD), !was_away);
+    }
+}
+
 static void only_the_wait_for_a_distant_answer_keeps_the_leader(void)
 {
     begin_healthy();
@@ -362,6 +375,7 @@ static void only_the_wait_for_a_distant_answer_keeps_the_leader(void)
 }
 
 static const struct unit_test tests[] = {
+    { "standbys are excused from the first report on", standbys_are_excused_from_the_first_report_on },
     { "a primary with a slow disk gets few new terms", a_primary_with_a_slow_disk_gets_few_new_terms },
     { "a leader gives way only after its own attempt", a_leader_gives_way_only_after_its_own_attempt },
     { "standbys that wait their turn stay synchronous", standbys_that_wait_their_turn_stay_synchronous },

@@ -14,7 +14,9 @@ static bool standby_is_excused(const struct leader_turn *turn)
 
     for (const struct assessed *row = members->members; row < members->members + members->count; row++) {
         bool may_stream = row->report ? row->report->pg_state == PG_STANDBY : leader_was_away(turn);
-        bool was_away = row->detached_us > 0 && turn->now_us < turn->view->silence.streams_due_us;
+        /* detached_us is still 0 in the turn that first misses the standby. */
+        bool is_missed = turn->view->detached_since_us[row - members->members] != 0;
+        bool was_away = is_missed && turn->now_us < turn->view->silence.streams_due_us;
         bool reconnects = row->report && turn->now_us < turn->view->reconnect_until_us;
         if (requirement_names(cluster_requirement(turn->cluster), row->member->directory) && may_stream &&
             (was_away || reconnects))
