@@ -40,7 +40,8 @@ def stop(project, writer):
 def pause(project, writer):
     """Freezes the primary, so that only the proxy can end the writer's session."""
     primary = project.settled()
-    project.compose("pause", primary)
+    # With cgroup v1, runc gives up on a container that keeps forking, and leaves it running.
+    wait_for("the engine to freeze it", lambda: project.compose("pause", primary) is not None, SETTLE_S, 1)
     writer.goes_on()
     project.compose("unpause", primary)
 
