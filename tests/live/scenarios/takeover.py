@@ -142,7 +142,14 @@ def untrusted_gives_the_reason(trial):
     reason = "may exist only on nodes that have not reported"
     for node in (behind, witness):
         wait_for(f"{node.name} to give the reason", lambda node=node: reason in words_of(node, "status"), 30)
-    wait_for("the same reasons in JSON", lambda: reasons_of(witness) == reasons_of(behind), 30)
+
+    def agree():
+        """The witness also names the host on which the advised command works."""
+        own, others = str(reasons_of(witness)), str(reasons_of(behind))
+        if own != others.replace("run: rmctl", f"run on {behind.name}: rmctl"):
+            raise Failure(f"{witness.name} has {own}, and {behind.name} has {others}")
+        return True
+    wait_for("the same reasons in JSON", agree, 30)
     expect(words_of(witness, "failover", "status"), reason)
     for node in (primary, ahead):
         node.boot()
