@@ -5,6 +5,7 @@
 #include "core/copy_status.h"
 #include "core/history.h"
 #include "core/module_status.h"
+#include "core/reach_status.h"
 #include "core/volume.h"
 #include "core/wal_status.h"
 #include "core/walsender.h"
@@ -17,32 +18,6 @@ enum pg_state {
     PG_STARTING = 4, /* a postmaster runs and does not accept connections yet */
     PG_STANDBY = 5,  /* runs in recovery */
     PG_PRIMARY = 6,  /* runs read-write */
-};
-
-/* Does the server listen at the address of `conninfo`? A firewall, a refused login or a name service is not asked. */
-enum listening {
-    LISTENING_UNKNOWN = 0,
-    LISTENING_YES,
-    LISTENING_NOT,        /* this host has the address, and nothing answers there */
-    LISTENING_NO_ADDRESS, /* this host does not have the address, and nothing answers there */
-    LISTENING_NO_LINK,    /* the card that has the address has no link */
-    LISTENING_BLOCKED, /* it listens, but neither its own host nor a standby gets through. Only the core finds this */
-};
-
-/* How a new login of raftmgrd ends, by what that means for clients. */
-enum login {
-    LOGIN_WORKS = 0,
-    LOGIN_OWN,       /* it fails for a reason that concerns raftmgr alone, such as its password */
-    LOGIN_UNREACHED, /* the server was not reached, which may concern this host's own connections alone */
-    LOGIN_NO_RULE,   /* pg_hba.conf does not admit raftmgr */
-    LOGIN_FULL,      /* all connections are taken */
-    LOGIN_NO_FORK,   /* the server may start no more processes, */
-    LOGIN_USED_UP,   /* or its clients have used up locks, memory or open files */
-    LOGIN_HANGS,
-    LOGIN_BROKEN,    /* it fails for a fault of the server's host */
-    LOGIN_NO_SHARED, /* likewise: shared memory is gone, which VACUUM, standbys and open sessions need too */
-    LOGIN_LACKS,     /* likewise, and no restart would help: a file of the installation is missing */
-    LOGIN_FAILS,     /* for any other reason */
 };
 
 /* The content of raftmgr's own settings file in the data directory. A durable rename replaces the whole file. */
