@@ -29,9 +29,10 @@
 #define FAKE_AWAIT(expression)                                                                                         \
     do {                                                                                                               \
         int64_t fake_end_us = clock_boot_us() + FAKE_PATIENCE_MS * 1000;                                               \
-        while (!(expression) && clock_boot_us() < fake_end_us)                                                         \
+        bool fake_held; /* it is not evaluated again, because a process is not counted during its exec */              \
+        while (!(fake_held = (expression)) && clock_boot_us() < fake_end_us)                                           \
             (void)usleep(1000);                                                                                        \
-        CU_ASSERT_TRUE(expression);                                                                                    \
+        (void)CU_assertImplementation(fake_held, __LINE__, #expression, __FILE__, "", CU_FALSE);                       \
     } while (0)
 
 /* Directories of one test, made below the run's own. */
