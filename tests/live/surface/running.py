@@ -110,6 +110,14 @@ class Survey:
         wait_for("a switchover", lambda: self.rmctl(new, "propose-switchover", "--to", new.name), PATIENCE_S, 1)
         self.cluster.wait_settled(PATIENCE_S)
 
+    def rehearse(self, primary):
+        """Notes the JSON of a short rehearsal. Unlike the other commands, it takes no raftmgr.conf."""
+        if ("command rehearse", "--json") not in self.known:
+            return
+        conninfo = f"{primary.conninfo} passfile={primary.host.path('passfile')}"
+        done = primary.host.run([self.cluster.program("rmctl"), "rehearse", conninfo, "--duration=1s", "--max-outage=1min", "--json"])
+        self.items |= json_items("rehearse", json.loads(done.stdout))
+
     def confirm(self, node, command, *words):
         """With the oldest flag for the code that this release has, and the code from the oldest key."""
         shown = wait_for(f"rmctl {command}", lambda: self.rmctl(node, command, *words), PATIENCE_S, 0.5)
@@ -162,6 +170,7 @@ class Survey:
                      2 * PATIENCE_S, 0.5)
             self.look(primary)
         self.try_candidates(primary)
+        self.rehearse(primary)
         self.items |= {tuple(row) for row in primary.sql("SET search_path = '';" + SQL_OBJECTS)}
         self.items.add(("exit status", f"usage={primary.rmctl('status', '--none', check=False).returncode}"))
         self.lose_the_only_copy()

@@ -33,6 +33,10 @@ def log(tree):
     return items
 
 
+def problems(tree):
+    return {("problem", name) for name in re.findall(r'^PROBLEM\(\w+,\s*"(\w+)"', read(tree, "src/core/problems.def"), re.M)}
+
+
 def exit_statuses(tree):
     rows = re.findall(r"^ERR\((\w+),\s*(\d+)", read(tree, "src/base/err.def"), re.M)
     return {("exit", f"{name}={number}") for name, number in rows}
@@ -46,7 +50,7 @@ def in_source(tree, candidates):
 
 
 def survey(tree, candidates):
-    return settings(tree) | log(tree) | exit_statuses(tree) | in_source(tree, candidates)
+    return settings(tree) | log(tree) | problems(tree) | exit_statuses(tree) | in_source(tree, candidates)
 
 
 def candidates_of(tree):
