@@ -443,7 +443,7 @@ static void registers_a_delayed_standby(void)
 
     fd = dial(); /* its receiver runs for a moment, and the primary sends nothing */
     manager->report.upstream = C;
-    manager->node.pg.history_gone = true;
+    manager->node.pg.history_gone = manager->node.pg.log_names_wal = true;
     say(fd, "{\"command\":\"standby_register\",\"force\":true,\"dry_run\":true}\n");
     expect(fd, "REFUSED");
     close_leads(fd);

@@ -292,6 +292,7 @@ static void a_standby_whose_wal_is_gone_is_cloned(void)
     struct pg_status seen = { .state = PG_STANDBY, .at_us = NOW, .history_gone = true, .conf_present = true };
 
     begin_without_its_source(&bench, 900);
+    seen.log_names_wal = true;
     seen.timeline = bench.cluster.primary.timeline;
     node_conf_follow(&(struct node_turn){ .cluster = &bench.cluster,
                                           .view = &bench.view,
@@ -305,7 +306,7 @@ static void a_standby_whose_wal_is_gone_is_cloned(void)
     node_decide(&bench.cluster, &bench.view, NOW, &bench.plan);
     CU_ASSERT(bench.plan.action.kind == ACT_STOP && bench.plan.why == WHY_STANDBY_WAL_GONE);
     seen.state = PG_STOPPED;
-    seen.history_gone = false;
+    seen.history_gone = seen.log_names_wal = false;
     node_observe_status(&bench.view, &bench.cluster, &seen, NOW);
     node_decide(&bench.cluster, &bench.view, NOW, &bench.plan);
     CU_ASSERT(bench.plan.action.kind == ACT_CLONE && bench.plan.action.once);

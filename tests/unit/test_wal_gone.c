@@ -54,8 +54,31 @@ static void the_log_alone_proves_nothing(void)
     CU_ASSERT_TRUE(is_found_gone(seen, 0x4000000, 0));
     seen.replay_starved = false; /* it still has WAL to replay, or that is not known */
     CU_ASSERT_FALSE(is_found_gone(seen, 0x4000000, 0));
+}
+
+/* restore_command takes longer than the pause between two attempts, so the server is never seen to wait for WAL. */
+static void a_slow_archive_does_not_hide_the_loss(void)
+{
+    struct pg_status seen = { .state = PG_STANDBY, .end.at = 0x3000100, .conf.upstream = A };
+
+    CU_ASSERT_FALSE(is_found_gone(seen, 0x4000000, 0)); /* the command may still deliver */
+    seen.log_names_wal = true;
+    seen.log_segment.at = 0x3000000;
+    CU_ASSERT_TRUE(is_found_gone(seen, 0x4000000, 0));
+    CU_ASSERT_FALSE(is_found_gone(seen, 0x3000000, 0)); /* a local error has named the segment */
+    seen.end.at = 0x4000100;
+    CU_ASSERT_FALSE(is_found_gone(seen, 0x4000000, 0)); /* the server is beyond that segment */
+}
+
+static void a_history_file_may_still_come_from_the_archive(void)
+{
+    struct pg_status seen = { .state = PG_STANDBY, .end.at = 0x3000100, .conf.upstream = A, .history_gone = true };
+
+    CU_ASSERT_FALSE(is_found_gone(seen, 0x4000000, 0));
+    seen.log_names_wal = true;
+    CU_ASSERT_TRUE(is_found_gone(seen, 0x3000000, 0));
     seen.log_names_wal = false; /* it logs to syslog */
-    seen.history_gone = true;
+    seen.replay_starved = true;
     CU_ASSERT_TRUE(is_found_gone(seen, 0x3000000, 0));
 }
 
@@ -99,6 +122,8 @@ static void after_a_rewind_the_primary_must_lack_the_named_segment(void)
 static const struct unit_test tests[] = {
     { "only a standby that gets no WAL from anywhere has lost it", only_a_starved_standby_has_lost_its_wal },
     { "a line of the log alone proves nothing", the_log_alone_proves_nothing },
+    { "a slow archive does not hide the loss", a_slow_archive_does_not_hide_the_loss },
+    { "a history file may still come from the archive", a_history_file_may_still_come_from_the_archive },
     { "without a session, the end on disk counts", without_a_session_the_end_on_disk_counts },
     { "after a rewind, the primary must lack the named segment",
       after_a_rewind_the_primary_must_lack_the_named_segment },

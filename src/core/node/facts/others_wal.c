@@ -8,21 +8,26 @@ bool wal_report_lacks(const struct report *report, struct lsn from)
     return report && from.at != 0 && from.at < lsn_max(report->wal.oldest, report->wal.whole_from).at;
 }
 
+/*
+ * Recovery asks its upstream only after restore_command has failed. A server that waits for WAL has got that far. With
+ * a slow command it hardly ever waits, and then only its complaint about the upstream shows the same.
+ */
 bool wal_report_shows_gone(const struct node_view *view, const struct pg_status *seen)
 {
     const struct report *primary = view->primary;
-    /*
-     * Without a session, `end` may be old. After a rewind, the server needs WAL from before it. A starved server asks
-     * for the WAL after what it has replayed, whatever else it may once have received.
-     */
-    bool placed = (seen->needs_wal && !seen->end_hidden) ||
-                  (seen->state == PG_STANDBY && !seen->from_files && seen->replay_starved);
-    bool starved = view->silent_since_us != 0 && seen->at_us - view->silent_since_us >= STARVED_US;
+    /* Without a session, `end` may be old. A server that waits asks for the WAL after what it has replayed. */
+    const bool waits = seen->state == PG_STANDBY && !seen->from_files && seen->replay_starved;
+    const bool starved = view->silent_since_us != 0 && seen->at_us - view->silent_since_us >= STARVED_US;
 
-    if (seen->history_gone && !seen->conf.cascaded)
+    if (seen->history_gone && !seen->conf.cascaded && (waits || seen->log_names_wal))
         return true;
-    return starved && placed && primary && primary->node_id == seen->conf.upstream &&
-           wal_report_lacks(primary, seen->end);
+    if (!primary || primary->node_id != seen->conf.upstream)
+        return false;
+    /* After a rewind, the server needs WAL from before `end`, which only its complaint names. */
+    if (seen->log_names_wal && wal_report_lacks(primary, seen->log_segment) &&
+        (seen->from_files || wal_report_lacks(primary, seen->end)))
+        return true;
+    return starved && (waits || (seen->needs_wal && !seen->end_hidden)) && wal_report_lacks(primary, seen->end);
 }
 
 /* Until it follows, a server may have WAL that the primary lacks. It could still be elected with that, and owe it. */

@@ -6,7 +6,7 @@
 
 /* The report, which may be NULL, shows that its node cannot send all WAL from this position on. */
 bool wal_report_lacks(const struct report *report, struct lsn from);
-/* This standby waits for WAL or a history file that the primary lacks. No text of the server's log counts here. */
+/* This standby waits for WAL or a history file that the primary lacks. A line of its log alone never shows that. */
 bool wal_report_shows_gone(const struct node_view *view, const struct pg_status *seen);
 /* What the primary says about the archive, if that is another node; NULL: nothing. All zero: it does not archive. */
 const struct archive_mark *wal_report_heard_mark(const struct node_view *view);

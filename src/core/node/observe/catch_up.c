@@ -55,14 +55,11 @@ static bool catch_up_continues(struct node_view *view, const struct cluster *clu
 /*
  * A server that accepts no connections shows no position. So this compares the end that was read from its disk before
  * it started. An archive may have moved that end unseen, and therefore the finding also needs the server's complaint.
- * That end is not always known. After a rewind, for example, the server needs all WAL from the fork on. So it is also
- * enough that the primary reports the lack of the very segment of which the server complains.
  */
 static bool catch_up_is_gone_unasked(const struct node_view *view, const struct pg_status *seen)
 {
     return seen->from_files && view->primary && view->primary->node_id == seen->conf.upstream && seen->log_names_wal &&
-           (wal_report_lacks(view->primary, view->catch_up.read_end) ||
-            wal_report_lacks(view->primary, seen->log_segment));
+           wal_report_lacks(view->primary, view->catch_up.read_end);
 }
 
 void catch_up_observe(struct node_view *view, const struct cluster *cluster, const struct pg_status *seen,
