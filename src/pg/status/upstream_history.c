@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/text.h"
+#include "pg/connections/conninfo.h"
 
 #define ANSWER_MS 10000
 #define UNDEFINED_FILE "58P01"
@@ -47,14 +48,26 @@ static void upstream_history_opened(void *ctx, const struct conn_answer *answer)
     }
 }
 
+/* As for a WAL receiver, the password file's line for this connection names the database "replication". */
+static bool upstream_history_begin(struct upstream_history *history, const char *conninfo, const char *passfile)
+{
+    static const struct conninfo_pair database = { "dbname", "replication" };
+    AUTO(buf) changed = { .max = CONNINFO_SIZE };
+
+    if (!text_copy(history->conninfo, sizeof history->conninfo, conninfo) ||
+        conninfo_change(conninfo, &database, 1, &changed, NULL) < 0)
+        return false;
+    buf_put_u8(&changed, 0);
+    return !changed.failed && server_address_begin(&history->address, (const char *)changed.bytes, passfile, NULL) >= 0;
+}
+
 void upstream_history_ask(struct upstream_history *history, struct pool *pool, const char *conninfo,
                           const char *passfile, uint64_t system_identifier, struct timeline wanted)
 {
     if (strcmp(history->conninfo, conninfo) != 0) {
         upstream_history_forget(history);
         history->address.pool = pool;
-        if (!text_copy(history->conninfo, sizeof history->conninfo, conninfo) ||
-            server_address_begin(&history->address, conninfo, passfile, NULL) < 0)
+        if (!upstream_history_begin(history, conninfo, passfile))
             upstream_history_forget(history);
     }
     if (history->conn || !history->conninfo[0])

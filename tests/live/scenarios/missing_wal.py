@@ -9,7 +9,7 @@ from helpers.archives import ARCHIVE_S, Archive, await_rows, pending, remove_old
 from helpers.disks import WAL_MB, SmallDisks, WalDiskCluster
 from helpers.emergencies import PROMOTE_S, REGISTER_S, go_on_alone, take_back_code, words_of
 from patience import STANDBY_HELD
-from shell import Failure, run, stays, wait_for
+from shell import Failure, run, stays, wait_for, write_file
 from trial import scenario, variant
 from wal import BARE, SAID_S, is_well, mounted, new_cluster, remove_unheld_wal, switch_to, write_segments
 
@@ -287,11 +287,22 @@ def unreadable_segment_is_not_gone(stage, _note):
     cluster.wait_settled()
 
 
+def stream_as_other_role(primary, absent):
+    """The absent standby will stream as a role whose line in the password file is only for replication."""
+    cluster = primary.cluster
+    primary.sql("CREATE ROLE streamer LOGIN REPLICATION PASSWORD 'other'")
+    primary.rmctl("hba", "add", "host replication streamer samenet scram-sha-256")
+    absent.configure(cluster.others(absent), replication_user="streamer")
+    write_file(absent.host.path("passfile"), f"*:*:*:repmgr:{cluster.password}\n*:*:replication:streamer:other\n", 0o600,
+               cluster.place.owner)
+
+
 @scenario(durability=(), bare=BARE)
 def history_is_gone(stage, _note):
     """all WAL is there, but no node has a history file that a standby needs, and its log says nothing: it is cloned"""
     cluster, third = found_with_clones(stage, "log_min_messages = panic\n", data=3, witnesses=0)
     first, second, _ = cluster.data_nodes
+    stream_as_other_role(first, third)
     for target in (second, first):
         switch_without(third, target)
         write_segments(target, 1)
