@@ -84,6 +84,22 @@ static bool rejoin_owner_is_forgotten(const struct host *host)
             (branch->timeline == first->timeline.no && first->node_id != host->node_id));
 }
 
+/*
+ * Returns whether this node rightly keeps its data for an operator (G3.24). The primary has removed the WAL with which
+ * the daemons could compare it, and no other standby vouches for the primary. The daemon's word alone excuses nothing.
+ */
+static bool rejoin_cannot_be_compared(const struct host *host, const struct host *primary)
+{
+    const struct world *world = host->world;
+    const struct server *server = &host->server;
+
+    for (const struct host *other = world->hosts; other < world->hosts + world->profile.data; other++)
+        if (other != primary && other->server.receiver.running && other->server.receiver.from == primary->index)
+            return false;
+    return host->daemon_up && host->manager.report.comparison.doubts_primary && server->present &&
+           !server->incomplete && server->wal.end < primary->server.oldest;
+}
+
 bool rejoin_is_stranded(const struct host *host)
 {
     struct world *world = host->world;
@@ -91,7 +107,11 @@ bool rejoin_is_stranded(const struct host *host)
     const struct host *primary = world_host(world, world->check.reference.primary.node_id);
     enum rejoin rejoin = rejoin_of(host);
 
-    if (!primary || host == primary || primary->server.state != SERVER_PRIMARY || rejoin == REJOIN_CLONE)
+    if (!primary || host == primary || primary->server.state != SERVER_PRIMARY)
+        return false;
+    if (rejoin_cannot_be_compared(host, primary))
+        return true;
+    if (rejoin == REJOIN_CLONE)
         return false;
     if (!server->present || server->system != primary->server.system || damage_needs_clone(host))
         return true;
