@@ -180,6 +180,14 @@ EXPORTED int open(const char *path, int flags, ...) /* NOLINT(readability-incons
     return openat(AT_FDCWD, path, flags, mode);
 }
 
+/* The search for a library to preload calls this, with a path that leads from the directory of the programs. */
+EXPORTED int access(const char *path, int mode) /* NOLINT(readability-inconsistent-*) */
+{
+    if (strstr(path, "/../lib"))
+        hang_delay("slow libraries");
+    return faccessat(AT_FDCWD, path, mode, 0);
+}
+
 EXPORTED int uv_prepare_init(uv_loop_t *loop, uv_prepare_t *prepare)
 {
     if (!first_prepare)

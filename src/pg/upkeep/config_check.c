@@ -297,9 +297,9 @@ static void config_check_accept(struct probe *probe, const PGresult *rows)
     }
     bool saved = start_file_save_accepted(probe->config, PQgetvalue(rows, 0, COLUMN_LINES), NULL) == 0;
     /* The installation of a library changes no configuration file, so the check is repeated while one is missing. */
-    (void)text_print(probe->status.missing_library, sizeof probe->status.missing_library, "%s",
-                     libraries_find_missing(probe->bindir, PQgetvalue(rows, 0, COLUMN_NEW_LIBRARIES)).text);
-    check->complete = saved && !probe->status.missing_library[0];
+    bool searched = libraries_search(&check->search, probe->bindir, PQgetvalue(rows, 0, COLUMN_NEW_LIBRARIES),
+                                     probe->status.missing_library);
+    check->complete = saved && searched && !probe->status.missing_library[0];
     if (saved && check->saved_for_us != started_us) {
         check->saved_for_us = started_us;
         last_start_save(probe->config, started_us);

@@ -12,6 +12,7 @@
 
 struct probe;
 struct child;
+struct library_search;
 
 struct config_check {
     int64_t loaded_us;       /* the server's last reload that was noticed */
@@ -23,6 +24,8 @@ struct config_check {
     int64_t switched_at_us;  /* when the start file was last changed: the answer to an older check is of other files */
     char pending[TEXT_SIZE]; /* settings that waited for a restart at the last check */
     int64_t saved_for_us;    /* the start of the server for which last_start_save() has been called */
+
+    struct library_search *search; /* the background job of libraries_search() */
 };
 
 /* True when the next check is due: the query config_check_sql(), between these two calls. */

@@ -4,6 +4,7 @@
 #include <signal.h>
 #include <stdlib.h>
 
+#include "base/background.h"
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/path.h"
@@ -320,4 +321,5 @@ void upkeep_end(struct probe *probe)
     if (probe->upkeep->hba_watch)
         uv_close((uv_handle_t *)probe->upkeep->hba_watch, upkeep_watch_closed);
     child_kill(probe->upkeep->config_check.program);
+    background_drop(probe->upkeep->config_check.search);
 }

@@ -4,6 +4,7 @@ import os
 
 import named_problems
 from checks import hold, wait_says
+from helpers import hangs
 from helpers.stops import WAIT_S, order, switch
 from shell import Failure, stays, wait_for
 from trial import scenario
@@ -89,6 +90,24 @@ def restart_withdrawn(stage, _note):
         set_in_file(standby, **settings)
         named_problems.follow(standby, "restart_pending", standby)
     is_well(standby)
+
+
+@scenario(durability=(), bare=BARE)
+def libraries_on_slow_disk(stage, _note):
+    """the search for a library to preload does not hold the daemon up, and names a missing one when the disk answers"""
+    cluster = new_cluster(stage)
+    primary = cluster.data_nodes[0]
+    hangs.preload(primary, hangs.install_library(stage, cluster.place))
+    cluster.found()
+    hangs.order(primary, "slow libraries")
+    set_in_file(primary, shared_preload_libraries="misspelled")
+    named_problems.wait(primary, "restart_pending", primary)
+    stays("an unknown result", lambda: "library_missing" not in named_problems.names(primary), 5, 1)
+    primary.rmctl("config", "set", "durability", "async", timeout_s=10)
+    hangs.order(primary, "")
+    named_problems.wait(primary, "library_missing", primary, quotes=["misspelled"])
+    set_in_file(primary, shared_preload_libraries="auto_explain")
+    named_problems.wait(primary, "restart_pending", primary, command=True)
 
 
 @scenario(durability=(), bare=BARE, root=True)
