@@ -32,6 +32,7 @@ static const enum problem_name sought_names[] = {
     PROBLEM_COPY_WOULD_FAIL,
     PROBLEM_DATA_SUSPECT,
     PROBLEM_LIBRARY_MISSING,
+    PROBLEM_CLEANUP_WOULD_FAIL,
 };
 _Static_assert(PROBLEM_KINDS + MEMBERS_MAX + ARRAY_LEN(sought_names) < PROBLEMS_MAX,
                "all problems that code looks for must fit into a report");

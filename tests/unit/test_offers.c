@@ -236,6 +236,10 @@ static void a_cleanup_needs_a_working_copy(void)
     member->kept.no = member->directory.no + 1;
     CU_ASSERT(withholds(C, PROBLEM_OLD_DATA_KEPT, "the only copy"));
     member->kept.no = 0;
+    problems_add(&report_of(B)->problems, PROBLEM_CLEANUP_WOULD_FAIL, "it belongs to root");
+    CU_ASSERT_STRING_EQUAL(command_for(C, PROBLEM_OLD_DATA_KEPT), CLEANUP_C);
+    problems_add(&report_of(C)->problems, PROBLEM_CLEANUP_WOULD_FAIL, "it belongs to root");
+    CU_ASSERT(withholds(C, PROBLEM_OLD_DATA_KEPT, "can remove all of it"));
     world.manager.cluster.format = command_since(COMMAND_REINIT) - 1;
     CU_ASSERT(withholds(C, PROBLEM_OLD_DATA_KEPT, "all members are upgraded"));
     hear_problem(A, PROBLEM_OLD_DATA_KEPT, "old data" OLD_DATA_ENDING);

@@ -69,13 +69,23 @@ const char *evidence_for_restart(const struct sight *sight, enum problem_name pr
     return evidence_reaches(sight, own, cluster_member(sight->cluster, own->upstream));
 }
 
-const char *evidence_spares_last_copy(const struct sight *sight)
+/* For a command that gives up a copy of the data: the errors of the primary's clients show no damage in its own. */
+static const char *evidence_spares_last_copy(const struct sight *sight)
 {
     const struct report *primary = sight_recent(sight, cluster_member(sight->cluster, sight->cluster->primary.node_id));
 
     return primary && !cluster_follows(sight->cluster) && problems_named(&primary->problems, PROBLEM_DATA_SUSPECT)
                ? "clients of the primary no longer get errors from its data files"
                : NULL;
+}
+
+const char *evidence_for_cleanup(const struct sight *sight, const struct member *member)
+{
+    const char *damage = evidence_spares_last_copy(sight);
+
+    return !damage && problems_named(&sight_recent(sight, member)->problems, PROBLEM_CLEANUP_WOULD_FAIL)
+               ? "raftmgrd can remove all of it"
+               : damage;
 }
 
 const char *evidence_for_rebuild(const struct sight *sight, const struct member *member)

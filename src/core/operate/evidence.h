@@ -14,8 +14,8 @@ bool evidence_is_heard(const struct sight *sight, const struct member *member);
 /* The report that has raised a problem describes the present. */
 const char *evidence_is_current(const struct sight *sight, const struct member *reporter);
 const char *evidence_for_restart(const struct sight *sight, enum problem_name problem, const struct member *member);
-/* For a command that gives up a copy of the data: the errors of the primary's clients show no damage in its own. */
-const char *evidence_spares_last_copy(const struct sight *sight);
+/* The errors of the primary's clients show no damage, and the member knows of nothing that it could not remove. */
+const char *evidence_for_cleanup(const struct sight *sight, const struct member *member);
 /* The copy would not fail for a cause outside the standby's data. */
 const char *evidence_for_rebuild(const struct sight *sight, const struct member *member);
 /* The target is free of the primary's faults. */

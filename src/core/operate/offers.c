@@ -118,9 +118,9 @@ static const char *offer_judge_cleanup(const struct reading *reading)
         reinit_prepare(sight, member, (struct reinit){ .task = REINIT_CLEANUP }, forced, &command);
     if (obstacle != REINIT_MAY_BEGIN)
         return obstacle == REINIT_NO_PRIMARY ? "a primary is running" : "the node streams";
-    return !forced && reinit_find_last_copy(sight, member, REINIT_CLEANUP) != LAST_COPY_NO
-               ? "that data cannot be the only copy"
-               : evidence_spares_last_copy(sight);
+    if (!forced && reinit_find_last_copy(sight, member, REINIT_CLEANUP) != LAST_COPY_NO)
+        return "that data cannot be the only copy";
+    return evidence_for_cleanup(sight, member);
 }
 
 static const char *offer_judge_target(const struct sight *sight, const struct member *to)

@@ -64,6 +64,7 @@ static void inspection_tell_history(struct data_inspection *found, const struct 
 static void inspection_tell_old_data(struct data_inspection *found, const struct pg_config *config)
 {
     struct old_data old;
+    struct err obstacle = { 0 };
     char text[TEXT_SIZE] = "";
     char more[48] = "";
 
@@ -74,6 +75,9 @@ static void inspection_tell_old_data(struct data_inspection *found, const struct
         (void)text_print(text, sizeof text, "data from before a clone uses disk space in '%.130s'%s" MENTION_CLEANUP,
                          old.paths[0], more);
     inspection_note(found, SOURCE_OLD_DATA, text);
+    if (old.large > 0)
+        (void)old_data_check_removable(&old, &obstacle);
+    inspection_tell(found, SOURCE_OLD_STUCK, "its old data cannot be removed", obstacle.text);
 }
 
 /* Nothing rotates the default log. The file also remains when server_log_file names another one. */

@@ -1,11 +1,18 @@
 /* old_data.c - see old_data.h. Such a directory is known by its name (clone_paths.h), which ends in a number. */
 #include "pg/clone/old_data.h"
 
+#include <errno.h>
+#include <unistd.h>
+
+#include "base/tree.h"
 #include "pg/files/clone_paths.h"
 #include "pg/files/data_place.h"
 #include "pg/files/former_note.h"
 #include "pg/files/unfinished.h"
 #include "pg/files/volumes.h"
+
+#define CHECKED_ENTRIES_MAX 10000 /* of one directory tree */
+#define NO_PERMISSION "raftmgrd may not change directory '%.130s': correct its owner or its permissions"
 
 /* Adds the directories whose path is `stem` and a number, unless the node's own data lies in them. */
 static void old_data_add(struct old_data *old, const char *place, const char *stem, const char *in_use)
@@ -50,6 +57,52 @@ int old_data_check_unused(const struct old_data *old, struct err *err)
     for (unsigned i = 0; i < old->large; i++)
         if (data_place_count_processes(old->paths[i], NULL) > 0)
             return err_set(err, ERR_REFUSED, "a PostgreSQL server runs in '%s': stop it first", old->paths[i]);
+    return 0;
+}
+
+static bool old_data_is_denied(const char *path, int mode)
+{
+    return access(path, mode) < 0 && (errno == EACCES || errno == EPERM || errno == EROFS);
+}
+
+/* An empty directory needs no rights of its own to be removed. Only root can see whether lost+found is empty. */
+static bool old_data_may_have_entries(const char *directory)
+{
+    AUTO(folder) folder = folder_of(directory);
+
+    return folder_next(&folder) || (folder.error == EACCES && strcmp(path_name(directory), "lost+found") != 0);
+}
+
+/* The owner of a file does not matter. The directory of a database is not listed, because it may be huge. */
+static int old_data_check_entry(void *ctx, const struct tree_entry *entry, struct err *err)
+{
+    unsigned *count = ctx;
+    const char *name = path_name(entry->path);
+
+    if (++*count > CHECKED_ENTRIES_MAX)
+        return ERR_TOO_BIG;
+    if (!S_ISDIR(entry->status.st_mode))
+        return 0;
+    if (file_is_mount_point(entry->path))
+        return err_set(err, ERR_REFUSED, "'%.130s' is a mount point: unmount it", entry->path);
+    if (old_data_is_denied(entry->path, R_OK | W_OK | X_OK) && old_data_may_have_entries(entry->path))
+        return err_set(err, ERR_REFUSED, NO_PERMISSION, entry->path);
+    return name[strspn(name, "0123456789")] ? 0 : TREE_SKIP;
+}
+
+int old_data_check_removable(const struct old_data *old, struct err *err)
+{
+    for (unsigned i = 0; i < old->count; i++) {
+        const struct path above = path_parent(old->paths[i]);
+        struct err obstacle = { 0 };
+        unsigned count = 0;
+
+        if (old_data_is_denied(above.text, W_OK | X_OK))
+            return err_set(err, ERR_REFUSED, NO_PERMISSION, above.text);
+        (void)tree_walk(old->paths[i], FILE_IF_THERE | TREE_READABLE, old_data_check_entry, &count, &obstacle);
+        if (obstacle.code == ERR_REFUSED)
+            return err_set(err, ERR_REFUSED, "%s", obstacle.text);
+    }
     return 0;
 }
 

@@ -17,6 +17,8 @@ struct old_data {
 void old_data_find(const struct pg_config *config, bool with_diverged, struct old_data *ret);
 /* ERR_REFUSED if somebody runs a server in one of these directories. */
 int old_data_check_unused(const struct old_data *old, struct err *err);
+/* ERR_REFUSED if permissions or a mount point would make the removal fail. The search is bounded, and may miss one. */
+int old_data_check_removable(const struct old_data *old, struct err *err);
 /* Removes all of it, unless that check fails. After an interruption it goes on. removes() may be NULL. */
 int old_data_remove(const struct pg_config *config, bool with_diverged, void (*removes)(const char *path),
                     struct err *err);

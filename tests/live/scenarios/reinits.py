@@ -68,6 +68,24 @@ def reinit(trial):
     hold(f"one order has begun and ended: {events}", events.count("raftmgr_reinit") == 2)
 
 
+@scenario(durability=(), root=True, bare="only the permissions of old data matter")
+def cleanup_needs_rights(stage, _note):
+    """no cleanup is offered while a directory of root would make it fail. Root's files and empty directories do not"""
+    cluster = stage.new_cluster()
+    cluster.found()
+    witness, node = cluster.witnesses[0], cluster.data_nodes[1]
+    old = node.host.mkdir(os.path.basename(node.data) + ".old-1")
+    for name, mode in (("saved", 0o755), ("empty", 0o755), ("lost+found", 0o700)):
+        os.mkdir(os.path.join(old, name), mode)
+    for name in ("saved/file", "file"):
+        write_file(os.path.join(old, name), "")
+    named_problems.wait(witness, "cleanup_would_fail", node, quotes=[f"{old}/saved"])
+    hold("no cleanup is offered", not named_problems.wait(witness, "old_data_kept", node)["command"])
+    hold("it is only a note", witness.rmctl("status", check=False).returncode == 0)
+    os.chown(os.path.join(old, "saved"), *node.host.place.owner)
+    named_problems.follow(witness, "old_data_kept", node)
+
+
 def needs_reinit(cluster, node):
     """Status and `node rejoin` name the command, and it repairs the node."""
     witness = cluster.witnesses[0]
