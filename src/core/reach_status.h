@@ -22,6 +22,7 @@ enum login {
     LOGIN_NO_FORK,   /* the server may start no more processes, */
     LOGIN_USED_UP,   /* or its clients have used up locks, memory or open files */
     LOGIN_HANGS,
+    LOGIN_NO_FILES,  /* it hangs, because the postmaster has no file descriptor for the connection */
     LOGIN_BROKEN,    /* it fails for a fault of the server's host */
     LOGIN_NO_SHARED, /* likewise: shared memory is gone, which VACUUM, standbys and open sessions need too */
     LOGIN_LACKS,     /* likewise, and no restart would help: a file of the installation is missing */

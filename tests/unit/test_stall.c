@@ -208,6 +208,28 @@ static void a_postmaster_that_stands_is_a_stall(void)
     CU_ASSERT_TRUE(pass(SECOND, WAL_FLOWS | CLIENTS_COMMIT));
 }
 
+/* The postmaster runs, but answers no greeting. The test commit follows each greeting, and so comes late. */
+static void short_stalls_do_not_hide_failing_logins(void)
+{
+    static const enum login logins[] = { LOGIN_HANGS, LOGIN_NO_FILES };
+
+    for (size_t i = 0; i < ARRAY_LEN(logins); i++) {
+        const bool named = logins[i] == LOGIN_NO_FILES;
+        serve();
+        view.pg.hung = true;
+        view.pg.login = logins[i];
+        for (int second = 0; second < 60; second++) {
+            view.pg.stands_since_us = now_us;
+            view.pg.answered_at_us = second % 4 == 0 ? now_us : view.pg.answered_at_us;
+            CU_ASSERT_FALSE(pass(SECOND, NOTHING));
+            const uint32_t shown = view.service.report.hindered & (HINDERED(LOGIN) | HINDERED(STALL));
+            CU_ASSERT(named ? shown == HINDERED(LOGIN)
+                            : second < 13 || shown == HINDERED(LOGIN) || shown == HINDERED(STALL));
+        }
+        CU_ASSERT(pass(2 * LIMIT, NOTHING) && view.service.report.hindered & HINDERED(STALL));
+    }
+}
+
 static void the_daemons_own_absence_proves_nothing(void)
 {
     serve();
@@ -346,6 +368,7 @@ static void a_tablespace_that_hangs_everywhere_is_not_left(void)
 static const struct unit_test tests[] = {
     { "a restart is advised only for lost shared memory", a_restart_is_advised_only_for_lost_shared_memory },
     { "a tablespace that hangs everywhere is not left", a_tablespace_that_hangs_everywhere_is_not_left },
+    { "short stalls do not hide failing logins", short_stalls_do_not_hide_failing_logins },
     { "a stall has its own limit", a_stall_has_its_own_limit },
     { "a slow server is not replaced", a_slow_server_is_not_replaced },
     { "progress without a commit has a limit", progress_without_a_commit_has_a_limit },

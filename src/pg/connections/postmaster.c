@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -420,4 +421,18 @@ int postmaster_open_alive_pipe(pid_t postmaster)
         before = found.stx_ino;
     }
     return -1;
+}
+
+/* The limit applies to the number of a new descriptor, so those above it take no place. */
+int64_t postmaster_count_spare_files(pid_t postmaster, int64_t *ret_limit)
+{
+    struct rlimit limit;
+
+    if (postmaster == 0 || prlimit(postmaster, RLIMIT_NOFILE, NULL, &limit) < 0 || limit.rlim_cur > INT32_MAX)
+        return -1;
+    int64_t spare = *ret_limit = (int64_t)limit.rlim_cur;
+    AUTO(folder) files = folder_of(path_of("/proc/%d/fd", (int)postmaster).text);
+    while (folder_next(&files))
+        spare -= strtol(files.name, NULL, 10) < *ret_limit;
+    return files.error ? -1 : spare;
 }

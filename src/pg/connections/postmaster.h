@@ -77,6 +77,8 @@ pid_t postmaster_startup_runs_program(pid_t postmaster);
 bool postmaster_startup_sleeps(pid_t postmaster);
 /* Opens the reading end of the pipe that the postmaster keeps open for as long as it lives. Returns -1 on failure. */
 int postmaster_open_alive_pipe(pid_t postmaster);
+/* How many more files it may open, and its limit. -1: that is not known. */
+int64_t postmaster_count_spare_files(pid_t postmaster, int64_t *ret_limit);
 /* Ends all sessions of clients. */
 void postmaster_end_sessions(pid_t postmaster);
 /* The same, if the startup process waits for one before it replays more WAL. */

@@ -13,6 +13,7 @@
 
 #include "base/background.h"
 #include "base/clock.h"
+#include "base/text.h"
 #include "pg/connections/postmaster.h"
 #include "pg/connections/rights.h"
 #include "pg/connections/server_address.h"
@@ -38,6 +39,7 @@
 #define ORPHANS_REST 20      /* or so many times the check's own time: they need the processors in order to end */
 #define SILENT_STANDBY_MS 50 /* between queries while a synchronous standby does not reply */
 #define LOGIN_FILES_MS 50    /* between checks whether the files for a login have been read */
+#define SESSION_FILES 4      /* descriptors that a new process needs before it can answer */
 #define PATIENCE_MS_MIN 500
 #define RENEW_US (5 * INT64_C(1000000))
 #define SESSION_US (300 * INT64_C(1000000))
@@ -234,6 +236,20 @@ void probe_report_files(struct probe *probe)
     pg_status_report(probe);
 }
 
+/* Only the server's log has this error. The client gets no answer, or its process ends before it can send one. */
+static bool probe_find_file_limit(struct probe *probe, int64_t needed)
+{
+    int64_t limit = 0;
+    const int64_t spare = postmaster_count_spare_files(probe->postmaster.pid, &limit);
+
+    if (spare < 0 || spare >= needed)
+        return false;
+    (void)text_print(probe->status.login_error, sizeof probe->status.login_error,
+                     "Too many open files: the postmaster (PID %d) has a limit of %" PRId64 ". Raise it with prlimit",
+                     (int)probe->postmaster.pid, limit);
+    return true;
+}
+
 /* Only a primary's second refusal in a row counts: a server that ends, or is busy for a moment, makes one. */
 static void probe_note_login(struct probe *probe, const struct conn_answer *answer)
 {
@@ -241,11 +257,16 @@ static void probe_note_login(struct probe *probe, const struct conn_answer *answ
     const char *words = strstr(answer->problem, " failed: ");
     bool counts = status->state == PG_STANDBY || probe->refused > 0 || status->login != LOGIN_WORKS;
 
+    if (status->state != PG_STARTING && answer->login == LOGIN_HANGS && probe_find_file_limit(probe, 1)) {
+        status->login = LOGIN_NO_FILES;
+        return;
+    }
     if (answer->login != LOGIN_UNREACHED && (probe->new_is_walsender || !counts))
         return;
     status->login = status->state == PG_STARTING ? LOGIN_WORKS : answer->login;
-    (void)text_copy(status->login_error, sizeof status->login_error,
-                    words ? words + strlen(" failed: ") : answer->problem);
+    if (answer->login != LOGIN_BROKEN || answer->sqlstate[0] || !probe_find_file_limit(probe, SESSION_FILES))
+        (void)text_copy(status->login_error, sizeof status->login_error,
+                        words ? words + strlen(" failed: ") : answer->problem);
 }
 
 static void probe_new_failed(struct probe *probe, const struct conn_answer *answer)

@@ -3,10 +3,11 @@
 import os
 import signal
 
+import named_problems
 from helpers.host_faults import HTTP, NO_WRITES, OUTAGE, SHOWN_S, denied, nothing_moves, promised, set_parameter
 from helpers.poolers import PORT, PROGRAM, Pooler
 from helpers.sessions import Session, take_connections
-from shell import now_us, wait_for, write_file
+from shell import now_us, stays, wait_for, write_file
 from trial import scenario
 
 
@@ -82,6 +83,21 @@ def no_new_client(trial):
         primary.host.signal(primary.postmaster(), signal.SIGHUP)
         promised(trial)
     ends_in_place(trial)
+
+
+@scenario(root=True, fresh=True, bare=OUTAGE)
+def postmaster_lacks_files(trial):
+    """a postmaster without a free file descriptor is named as the cause, for as long as that lasts, and is left alone"""
+    primary, witness = trial.primary, trial.cluster.witnesses[0]
+    pid = primary.postmaster()
+    limit = min(set(range(100)) - {int(name) for name in os.listdir(f"/proc/{pid}/fd")})
+    primary.host.run(["prlimit", "--pid", str(pid), f"--nofile={limit}:"])
+    named_problems.wait(witness, "logins_fail", primary, quotes=["Too many open files", str(pid)])
+    stays("the cause", lambda: "NO WRITES from new clients" in witness.status_text() and
+          "primary_stalls" not in named_problems.names(witness), 10, 0.3)
+    primary.host.run(["prlimit", "--pid", str(pid), "--nofile=1000:"])
+    named_problems.wait_gone(witness, "logins_fail")
+    trial.no_failover()
 
 
 @scenario(root=True, fresh=True, program=PROGRAM, bare=OUTAGE, **HTTP)

@@ -12,6 +12,7 @@
 #define HUNG_LOGIN_US (12 * SECOND_US) /* longer than the timeouts of a name service that is down */
 #define BEHIND_BYTES 65536             /* more than the test commits that may be in transit */
 #define HANDOVERS_KEPT_US (3600 * SECOND_US)
+#define LOGINS (HINDERED(LOGIN) | HINDERED(OWN_LOGIN))
 
 void service_tell(struct service *service, enum hindrance kind, const char *text)
 {
@@ -70,6 +71,8 @@ static uint32_t service_find_login(struct service *service, const struct pg_stat
                             "all connection slots are in use: end sessions with pg_terminate_backend(), or raise the "
                             "limit with \"rmctl config set --postgresql max_connections NUMBER\"",
                             "");
+    if (pg->login == LOGIN_NO_FILES)
+        return service_find(service, HINDRANCE_LOGIN, "PostgreSQL cannot accept a connection. ", pg->login_error);
     if (pg->login == LOGIN_NO_FORK)
         return service_find(service, HINDRANCE_LOGIN,
                             "PostgreSQL can start no more processes: end sessions, or raise the limit of its host "
@@ -209,7 +212,8 @@ static uint32_t service_find_stall(struct service *service, const struct node_vi
     char *text = service->findings[HINDRANCE_STALL].text;
     int64_t waited_us = stall_waited_us(view, now_us);
 
-    if (waited_us <= assess_current_us(cluster) + SECOND_US)
+    /* Each test commit first waits for the postmaster's answer, which cannot come without a file descriptor. */
+    if (waited_us <= (assess_current_us(cluster) + SECOND_US) * (view->pg.login == LOGIN_NO_FILES ? 3 : 1))
         return 0;
     if (now_us - view->pg.got_on_at_us < QUIET_US && view->pg.got_on_at_us != 0 && view->pg.stands_since_us == 0)
         (void)text_copy(text, TEXT_SIZE,
@@ -252,8 +256,9 @@ static uint32_t service_find_all(struct node_view *view, const struct cluster *c
                service_find(service, HINDRANCE_STALL, "PostgreSQL hangs, which may hold up a failover: ", pg->problem);
     if (pg->state != PG_PRIMARY)
         return found & ~hindrances_with_remedy(REMEDY_NONE);
+    /* A postmaster that runs but does not answer stalls only now and then. The time of failing logins must go on. */
     if (service_find_stall(service, view, cluster, now_us))
-        return (found & ~(HINDERED(LOGIN) | HINDERED(OWN_LOGIN))) | HINDERED(STALL);
+        return (pg->stands_since_us != 0 ? found : found & ~LOGINS) | HINDERED(STALL);
     if (!(found & HINDERED(LOGIN)))
         found |= service_find_blocked(service, view);
     return found | service_find_commit(service, pg) | service_find_waiting(service, view, cluster);
@@ -268,6 +273,8 @@ static int64_t service_patience_us(const struct cluster *cluster, const struct p
 
     if ((kind == HINDRANCE_LOGIN || kind == HINDRANCE_OWN_LOGIN) && pg->login == LOGIN_HANGS)
         return kind == HINDRANCE_LOGIN ? HUNG_LOGIN_US : SLOW_LOGIN_US;
+    if (kind == HINDRANCE_LOGIN && pg->login == LOGIN_NO_FILES)
+        return 0;
     return passes ? assess_current_us(cluster) + SECOND_US : 0;
 }
 
@@ -384,14 +391,17 @@ static void service_observe_handover(struct node_view *view, const struct cluste
 }
 
 /*
- * Adds the hindrance LOGIN to a stall of the postmaster alone. Open sessions still commit then, so status must deny
- * writes only for new clients. The stall keeps its time limit.
+ * A stall explains failing logins. But a stall of the postmaster alone gets the hindrance LOGIN. Open sessions still
+ * commit then, so status must deny writes only for new clients. The stall keeps its time limit.
  */
 static void service_qualify_stall(struct node_view *view, const struct cluster *cluster, int64_t now_us)
 {
     struct service *service = &view->service;
 
-    if (service->report.hindered & HINDERED(STALL) && view->pg.stands_since_us != 0 &&
+    if (!(service->report.hindered & HINDERED(STALL)) || view->pg.login == LOGIN_NO_FILES)
+        return;
+    service->report.hindered &= ~LOGINS;
+    if (view->pg.stands_since_us != 0 &&
         stall_clients_commit(view, cluster, view->pg.stands_since_us + 2 * SECOND_US, now_us))
         service->report.hindered |= service_find(service, HINDRANCE_LOGIN, "only open sessions still commit", "");
 }
