@@ -178,13 +178,23 @@ static bool rejoin_order_clone(struct host *through, struct host *host)
     return host->daemon_up && host->guard.alive && !host_frozen(host) && rejoin_clone_by_hand(host);
 }
 
+/* No value of `rejoin` repairs a node that cannot be compared, so such a node gets an operator in every profile. */
+static bool rejoin_awaits_operator(const struct host *host)
+{
+    const struct host *primary = world_host(host->world, host->world->check.reference.primary.node_id);
+
+    return (host->world->profile.attended || (primary && rejoin_cannot_be_compared(host, primary))) &&
+           rejoin_is_stranded(host);
+}
+
 void rejoin_moment(struct world *world)
 {
-    if (!world->profile.attended || world->story)
+    if (world->story)
         return;
     for (struct host *host = world->hosts; host < world->hosts + world->profile.data; host++) {
         /* A volume that is not mounted comes back, and so does a host that the operator keeps off. */
-        if (!rejoin_is_stranded(host) || host->aside.present || !host->joined || host->epoch != world->check.epoch) {
+        if (!rejoin_awaits_operator(host) || host->aside.present || !host->joined ||
+            host->epoch != world->check.epoch) {
             host->stranded_us = 0;
             continue;
         }
