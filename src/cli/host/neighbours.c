@@ -10,6 +10,7 @@
 #include "base/ip.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "base/user.h"
 #include "cli/control.h"
 #include "cli/host/system.h"
 #include "cli/rights/apart.h"
@@ -95,7 +96,14 @@ static int neighbours_fetch_status(void *context, struct buf *ret, struct err *e
     return failed;
 }
 
-/* Root asks as the user of each cluster, whose file names the socket. */
+/* Runs in a child process. */
+static int neighbours_root_is_stuck(void *user, struct buf *ret, struct err *err)
+{
+    (void)ret;
+    return user_become_without_groups(*(uid_t *)user, err) < 0 && errno == EPERM;
+}
+
+/* Root asks as the user of each cluster, whose file names the socket. Like "rmctl status", it stays root if it must. */
 int neighbours_ask_status(const char *name, struct status *ret, struct err *err)
 {
     char hint[HINT_SIZE] = "";
@@ -104,6 +112,8 @@ int neighbours_ask_status(const char *name, struct status *ret, struct err *err)
 
     int failed =
         rights_must_drop() ? entry_find_user(host_cluster_config(name).text, NODE_USER_BY_SOCKET, &user, err) : 0;
+    if (user != 0 && apart_run(0, neighbours_root_is_stuck, &user, NULL, NULL) > 0)
+        user = 0;
     if (!failed)
         failed = user ? apart_run(user, neighbours_fetch_status, (void *)name, &text, err)
                       : neighbours_fetch_status((void *)name, &text, err);

@@ -125,19 +125,17 @@ static int restore_add_wish(struct cli *cli, json_t *arguments, struct err *err)
     const struct options *options = &cli->options;
     char exact[MOMENT_TEXT_SIZE];
     int64_t at_us = 0;
-    char *backup = options->backup && options->backup[0] == '.' ? realpath(options->backup, NULL) : NULL;
     int failed = options->to ? restore_time_read(cli, options->to, &at_us, err) : 0;
 
     if (!failed &&
-        json_object_update_new(
-            arguments, json_pack("{s:s, s:s, s:b, s:s, s:i, s:b, s:b, s:b}", "target",
-                                 at_us != 0 ? moment_exact_text(at_us, exact) : or_empty(options->to), "node_name",
-                                 or_empty(options->from ? options->from : options->on), "from_delayed",
-                                 options->from != NULL, "backup", or_empty(backup ? backup : options->backup),
-                                 "timeline", options->timeline, "drill", options->drill, "amcheck", options->amcheck,
-                                 "name_backup", !options->no_wait && !options->import)) < 0)
+        json_object_update_new(arguments,
+                               json_pack("{s:s, s:s, s:b, s:s, s:i, s:b, s:b, s:b}", "target",
+                                         at_us != 0 ? moment_exact_text(at_us, exact) : or_empty(options->to),
+                                         "node_name", or_empty(options->from ? options->from : options->on),
+                                         "from_delayed", options->from != NULL, "backup", or_empty(options->backup),
+                                         "timeline", options->timeline, "drill", options->drill, "amcheck",
+                                         options->amcheck, "name_backup", !options->no_wait && !options->import)) < 0)
         failed = err_set(err, ERR_USAGE, "the arguments are not valid text (UTF-8)");
-    free(backup);
     return failed;
 }
 
@@ -239,6 +237,15 @@ static int change_order(struct cli *cli, enum change_kind kind, int64_t *ret_num
     return 0;
 }
 
+/* This comes before the settings, because root's command then leaves its directory. */
+static void restore_resolve_backup(struct options *options)
+{
+    static char resolved[PATH_MAX];
+
+    if (options->backup && options->backup[0] == '.' && realpath(options->backup, resolved))
+        options->backup = resolved;
+}
+
 static int change_run(struct cli *cli, enum change_kind kind, struct err *err)
 {
     const struct options *options = &cli->options;
@@ -247,6 +254,7 @@ static int change_run(struct cli *cli, enum change_kind kind, struct err *err)
 
     cli->keeps_secrets = options->look; /* the copy may fetch WAL from the archive */
     int failed = change_check_options(cli, err);
+    restore_resolve_backup(&cli->options);
     if (!failed && options->import)
         config_import_read_ahead(options->import);
     if (!failed)

@@ -1,6 +1,7 @@
 /* entry.c - see entry.h. */
 #include "cli/rights/entry.h"
 
+#include <errno.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -21,6 +22,13 @@ struct entry_answer {
     struct node_user_facts facts;
     bool is_private; /* root may read the file for that user, who cannot choose what it is */
     bool is_closed;  /* it is root's and that user cannot read it, but may be able to replace it */
+    bool needs_no_groups;
+};
+
+struct entry_trial {
+    uid_t user;
+    const char *config; /* NULL: root reads it */
+    const char *socket, *state;
 };
 
 /* A file that rmctl has only found in the current directory may be that of any user. */
@@ -30,6 +38,26 @@ static bool entry_is_named(const char *config)
 
     return options->config_file || (options->argument_count > 0 && file_is_same(options->arguments[0], config)) ||
            strcmp(path_parent(config).text, "/etc") == 0;
+}
+
+static int entry_skip_line(void *context, const struct ini_entry *entry, struct err *err)
+{
+    (void)context;
+    (void)entry;
+    (void)err;
+    return 0;
+}
+
+/* Runs in a child process. Returns 1 if the user reaches its configuration, its daemon and its state without groups. */
+static int entry_try_without_groups(void *context, struct buf *ret, struct err *err)
+{
+    const struct entry_trial *trial = context;
+
+    (void)ret;
+    return user_become_without_groups(trial->user, err) == 0 &&
+           (!trial->config || ini_load(trial->config, entry_skip_line, NULL, err) == 0) &&
+           (access(trial->socket, W_OK) == 0 || errno != EACCES) &&
+           (access(trial->state, X_OK) == 0 || errno != EACCES);
 }
 
 /* Runs in a child process. A file with errors, or one of repmgr, still gives the paths that it has. */
@@ -52,7 +80,12 @@ static int entry_look(const void *context, void *ret, struct err *err)
     /* A descriptor of root's script is closed with the change of the user. */
     answer->is_private = answer->facts.changer == 0 || path_is_within(config, "/dev/fd") ||
                          path_is_within(config, "/proc/self/fd") || strcmp(config, "/dev/stdin") == 0;
-    if (answer->is_private || user_become(user, err) < 0 || access(config, R_OK) == 0)
+    /* Status and health checks must not wait for a directory server, which may be down with the network. */
+    struct entry_trial trial = { user, answer->is_private ? NULL : config, settings.control_socket,
+                                 question->sign == NODE_USER_BY_SOCKET ? "/" : settings.state_directory };
+    answer->needs_no_groups =
+        user != 0 && rights_only_need_socket() && apart_run(0, entry_try_without_groups, &trial, NULL, NULL) > 0;
+    if (answer->is_private || answer->needs_no_groups || user_become(user, err) < 0 || access(config, R_OK) == 0)
         return 0;
     answer->is_private = answer->facts.is_chosen && user != answer->facts.changer;
     answer->is_closed = is_roots;
@@ -93,6 +126,8 @@ static void entry_enter(const char *config, enum node_user_sign sign, bool reads
     }
     if (apart_fill(entry_look, &(struct entry_question){ config, sign }, &answer, sizeof answer, &err) < 0)
         rights_fail(&err);
+    if (answer.needs_no_groups)
+        rights_spare_groups();
     if (!answer.is_private && !(answer.is_closed && reads_closed))
         entry_drop(&answer.facts, config);
 }

@@ -30,6 +30,8 @@ int login_prepare(const struct settings *settings, struct err *err)
 {
     if (settings->node_kind == NODE_DATA)
         return rights_check_owner(settings->data_directory, err);
+    if (rights_are_stuck())
+        return err_set(err, ERR_REFUSED, "root cannot become the witness's user here: run rmctl as that user");
     int failed = geteuid() == 0 ? 0 : login_borrow("pgpass", "PGPASSFILE", err);
     return failed || geteuid() == 0 ? failed : login_borrow("root.crt", "PGSSLROOTCERT", err);
 }

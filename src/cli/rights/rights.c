@@ -32,6 +32,7 @@ static struct {
     struct root_facts facts;
     bool has_dropped;
     bool is_stuck; /* root cannot change its user, and the command may go on all the same */
+    bool spares_groups;
     pid_t command; /* the only process that may use the socket */
     pid_t root;
     int socket;
@@ -56,6 +57,21 @@ bool rights_of_root(void)
 bool rights_must_drop(void)
 {
     return rights.side && !rights.is_stuck && geteuid() == 0;
+}
+
+bool rights_are_stuck(void)
+{
+    return rights.is_stuck;
+}
+
+bool rights_only_need_socket(void)
+{
+    return rights.side->need(rights.facts.cli) == RIGHTS_NEEDS_SOCKET;
+}
+
+void rights_spare_groups(void)
+{
+    rights.spares_groups = true;
 }
 
 /* Keeps the descriptors of root's script from the programs that rmctl runs. They stay open for "-f /dev/fd/N". */
@@ -170,10 +186,11 @@ void rights_drop(uid_t user)
     if (!failed) {
         wire_close_others(rights.socket);
         environment_forget_root(cli->keeps_secrets);
-        failed =
-            chdir("/") < 0 ? err_set_errno(&err, errno, "could not enter the root directory") : user_become(user, &err);
+        failed = chdir("/") < 0 ? err_set_errno(&err, errno, "could not enter the root directory") : 0;
     }
-    rights.is_stuck = failed && errno == EPERM && rights.side->only_uses_socket(cli);
+    if (!failed)
+        failed = rights.spares_groups ? user_become_without_groups(user, &err) : user_become(user, &err);
+    rights.is_stuck = failed && errno == EPERM && rights.side->need(cli) != RIGHTS_NEEDS_USER;
     if (rights.is_stuck)
         return;
     if (failed)

@@ -54,10 +54,17 @@ struct root_request {
     char words[ROOT_WORDS][PATH_SIZE];
 };
 
+/* What a command needs of the node's user. */
+enum rights_need {
+    RIGHTS_NEEDS_SOCKET, /* it only asks the daemon */
+    RIGHTS_NEEDS_FILES,  /* it also reads files, and uses libpq or a program only after rights_check_owner() */
+    RIGHTS_NEEDS_USER,   /* unlike the others, it must not run where root cannot change its user */
+};
+
 /* main() passes these in, so that this folder need not know the operations. */
 struct root_side {
     bool (*has_operations)(const struct cli *cli);
-    bool (*only_uses_socket)(const struct cli *cli); /* so it may run where root lacks CAP_SETUID */
+    enum rights_need (*need)(const struct cli *cli);
     int (*perform)(const struct root_facts *facts, const struct root_request *request, const struct buf *data,
                    struct buf *ret, struct err *err);
 };
@@ -74,11 +81,17 @@ const struct cli *rights_cli(void);
 bool rights_of_root(void);
 /* Whether this process is root, and has to become the node's user before it uses that user's files. */
 bool rights_must_drop(void);
+/* Whether the command goes on as root, because root may not change its user here. */
+bool rights_are_stuck(void);
+/* Whether the command only asks the daemon. */
+bool rights_only_need_socket(void);
 
 /* Sets facts for the operations. Only calls before rights_drop() count, and only the first one for each. NULL: none. */
 void rights_pin(const char *config, const void *more);
 /* Becomes this user for good, in the directory "/". Does nothing for the user 0, or unless rights_must_drop(). */
 void rights_drop(uid_t user);
+/* Lets that call do without the user's groups, which a directory server may have to supply. */
+void rights_spare_groups(void);
 /* Ends the process if giving up root has failed, because some commands go on after an error, and none may do so as
  * root. */
 _Noreturn void rights_fail(const struct err *err);

@@ -77,35 +77,37 @@ static bool operations_exist(const struct cli *cli)
     return operations_of(cli) != 0;
 }
 
-/* These connect to no server, and run no program of the node's user. A hardened monitoring agent may need them. */
-static bool operations_only_use_socket(const struct cli *cli)
-{
-    static int (*const commands[])(struct cli *, struct err *) = {
-        run_status,
-        run_why,
-        run_dsn,
-        run_failover_status,
-        run_config_show,
-        run_config_export,
-        run_hba_list,
-        run_member_keys,
-        run_node_status,
-        run_node_check,
-        run_service_status,
-        run_cluster_show,
-        run_cluster_matrix,
-        run_cluster_crosscheck,
-        run_pause,
-        run_unpause,
-        run_switchover,
-        run_restart,
-        run_report,
-    };
+typedef int command_fn(struct cli *cli, struct err *err);
 
-    for (size_t i = 0; i < ARRAY_LEN(commands); i++)
-        if (cli->command->run == commands[i])
-            return true;
-    return false;
+static bool operations_list_has(command_fn *const *list, const struct cli *cli)
+{
+    while (*list && *list != cli->command->run)
+        list++;
+    return *list != NULL;
+}
+
+/* A hardened agent or service may run these as a root that cannot change its user. */
+static enum rights_need operations_find_need(const struct cli *cli)
+{
+    /* clang-format off */
+    static command_fn *const asking[] = {
+        run_status, run_why, run_dsn, run_failover_status, run_node_status, run_node_check, run_service_status,
+        run_cluster_show, run_cluster_matrix, run_cluster_crosscheck, run_config_show, run_config_export, run_hba_list,
+        run_member_keys, run_pause, run_unpause, run_switchover, run_standby_switchover, run_restart, run_hba_add,
+        run_hba_remove, run_member_set, run_member_remove, run_member_new_key, run_member_take_back,
+        run_primary_unregister, run_standby_unregister, run_witness_unregister, run_standby_promote, run_standby_follow,
+        run_node_rejoin, run_cluster_demote, run_cluster_promote, run_write_off, run_accept_loss, run_slot_forget,
+        run_confirm_backup, run_role_password, NULL,
+    };
+    static command_fn *const reading[] = {
+        run_report, run_cluster_event, run_config_set, run_config_reset, run_config_import, run_daemon_start,
+        run_daemon_stop, run_node_reinit, run_node_cleanup, run_restore, run_upgrade, NULL,
+    };
+    /* clang-format on */
+
+    if (cli->options.dump_config || operations_list_has(reading, cli))
+        return RIGHTS_NEEDS_FILES;
+    return operations_list_has(asking, cli) ? RIGHTS_NEEDS_SOCKET : RIGHTS_NEEDS_USER;
 }
 
 static int operations_perform(const struct root_facts *facts, const struct root_request *request,
@@ -118,4 +120,4 @@ static int operations_perform(const struct root_facts *facts, const struct root_
     return functions[request->operation](&call, err);
 }
 
-const struct root_side root_operations = { operations_exist, operations_only_use_socket, operations_perform };
+const struct root_side root_operations = { operations_exist, operations_find_need, operations_perform };
