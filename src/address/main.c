@@ -117,7 +117,8 @@ static int drop_rights(struct err *err)
 
     if (stat(settings.runtime_directory, &owner) < 0)
         return err_set_errno(err, errno, "could not look at runtime_directory '%s'", settings.runtime_directory);
-    int failed = geteuid() == 0 ? leave_root(path_user_find(settings.runtime_directory), err) : 0;
+    uid_t user = path_user_owner(settings.runtime_directory);
+    int failed = geteuid() == 0 ? leave_root(user ? user : path_user_find(settings.runtime_directory), err) : 0;
     if (failed)
         return failed;
     if (!keep_capabilities(CAPABILITIES) || prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0)

@@ -164,19 +164,21 @@ static int host_check_as_user(const char *path, const struct settings *settings,
     return failed || settings->node_kind != NODE_DATA ? failed : host_check_server(settings, remark, err);
 }
 
-static int host_leave_root(const char *path, const struct settings *settings, struct err *err)
+static int host_leave_root(const char *path, const struct settings *settings, remark_fn *remark, struct err *err)
 {
     const struct node_user_facts facts = node_user_gather(path, settings, NODE_USER_BY_DATA, true);
     uid_t user = node_user_choose(&facts);
+    struct err problem = { 0 };
 
-    int failed = node_user_explain(&facts, path, err);
-    return failed || user == 0 ? failed : user_become(user, err);
+    if (node_user_explain(&facts, path, &problem) < 0)
+        remark(problem.text);
+    return user == 0 ? 0 : user_become(user, err);
 }
 
 int node_config_check_host(const char *path, const struct settings *settings, void (*remark)(const char *text),
                            struct http_faults *ret_http, struct err *err)
 {
-    int failed = geteuid() == 0 ? host_leave_root(path, settings, err) : 0;
+    int failed = geteuid() == 0 ? host_leave_root(path, settings, remark, err) : 0;
 
     *ret_http = (struct http_faults){ 0 };
     if (!failed)

@@ -1,6 +1,7 @@
 /* units.c - see units.h. The note of a disabled unit lies where only root writes, since root enables what it names. */
 #include "cli/host/units.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
 #include <stdlib.h>
@@ -192,6 +193,14 @@ static void units_release(const char *data_directory, uid_t owner)
     (void)system_control("daemon-reload", NULL, NULL);
 }
 
+/* NFS with root_squash may keep root from the directory. The caller has then checked its owner as that user. */
+static bool units_may_be_of(const char *directory, uid_t owner)
+{
+    struct stat found;
+
+    return path_user_owner(directory) == owner || (stat(directory, &found) < 0 && errno == EACCES);
+}
+
 void units_give_back(const char *data_directory, uid_t owner)
 {
     char noted[PATH_SIZE];
@@ -205,7 +214,7 @@ void units_give_back(const char *data_directory, uid_t owner)
         const char *name = path_name(folder.text);
         const struct path unit = path_of("%.*s", (int)(strlen(name) - strlen(".d")), name);
         if (file_read_start(AT_FDCWD, notes.gl_pathv[i], noted, sizeof noted) <= 0 ||
-            !file_is_same(noted, data_directory) || path_user_owner(noted) != owner)
+            !file_is_same(noted, data_directory) || !units_may_be_of(noted, owner))
             continue;
         if (geteuid() != 0 || system_control("enable", unit.text, NULL) < 0) {
             (void)text_copy(left.name, sizeof left.name, unit.text);

@@ -6,11 +6,13 @@
  */
 #include <errno.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/file.h"
 #include "base/text.h"
 #include "cli/host/system.h"
 #include "cli/host/units.h"
+#include "cli/rights/apart.h"
 #include "cli/root/parts.h"
 #include "cli/say.h"
 
@@ -37,18 +39,26 @@ static int claim_stop_unit(const char *unit, struct err *err)
     return failed;
 }
 
+/* Runs as the node's user, because NFS with root_squash may keep root from the directory. */
+static int claim_check_owner(void *context, struct buf *ret, struct err *err)
+{
+    const char *directory = context;
+    struct stat found;
+
+    (void)ret;
+    if (stat(directory, &found) < 0)
+        return errno == ENOENT ? 0 : err_set_errno(err, errno, "could not look at '%s'", directory);
+    if (found.st_uid != geteuid())
+        return err_set(err, ERR_REFUSED, "'%s' does not belong to the node's user", directory);
+    return 0;
+}
+
 /* Refuses a directory that is not the user's, because its unit would be that of another user's server. */
 static int claim_check_directory(const struct root_call *call, const char *directory, struct err *err)
 {
-    struct stat found;
-
     if (directory[0] != '/' || !text_is_line(directory))
         return root_refuse(err);
-    if (stat(directory, &found) < 0)
-        return errno == ENOENT ? 0 : err_set_errno(err, errno, "could not look at '%s'", directory);
-    if (found.st_uid != call->facts->user)
-        return err_set(err, ERR_REFUSED, "'%s' does not belong to the node's user", directory);
-    return 0;
+    return apart_run(call->facts->user, claim_check_owner, (void *)directory, NULL, err);
 }
 
 int root_claim(const struct root_call *call, struct err *err)

@@ -61,11 +61,8 @@ def controller(path: Path, links: int = 0) -> int:
     return 0
 
 
-def become(uid: int) -> None:
+def take_ids(uid: int) -> None:
     """The change is permanent. The child of a fork can start a session, which has no terminal."""
-    child = os.fork()
-    if child:
-        sys.exit(os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]))
     user = pwd.getpwuid(uid)
     os.setsid()
     os.chdir("/")
@@ -73,6 +70,13 @@ def become(uid: int) -> None:
     os.initgroups(user.pw_name, user.pw_gid)
     os.setresgid(user.pw_gid, user.pw_gid, user.pw_gid)
     os.setresuid(uid, uid, uid)
+
+
+def become(uid: int) -> None:
+    child = os.fork()
+    if child:
+        sys.exit(os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]))
+    take_ids(uid)
 
 
 def wanted_ids(request: Json) -> tuple[int, int]:
@@ -114,6 +118,20 @@ def make_directory(path: Path, request: Json) -> None:
     os.fchmod(here, int(request["mode"], 8))
 
 
+def open_roots_directory(path: Path) -> int:
+    """Opens the file's directory without following another user's link. Returns -1 unless only root can change both."""
+    path = behind_roots_links(path)
+    try:
+        here = os.open("/", os.O_PATH)
+        for name in path.parent.parts[1:]:
+            here = os.open(name, os.O_PATH | os.O_DIRECTORY | os.O_NOFOLLOW, dir_fd=here)
+    except OSError:
+        return -1
+    file = Path(f"/proc/self/fd/{here}", path.name)
+    found = [os.fstat(here), *([file.lstat()] if os.path.lexists(file) else [])]
+    return here if all(one.st_uid == 0 and not one.st_mode & (stat.S_IWGRP | stat.S_IWOTH) for one in found) else -1
+
+
 def edited(old: str, request: Json) -> str:
     if "content" in request:
         return str(request["content"])
@@ -131,7 +149,16 @@ def edited(old: str, request: Json) -> str:
     return "".join(f"{line}\n" for line in kept[:first] + new + kept[first:])
 
 
-def replace(path: Path, text: bytes, request: Json) -> None:
+def validate(name: Path, request: Json, user: int) -> None:
+    """The command runs as the user who controls the path, also where root writes the file."""
+    done = subprocess.run([*request["validate"], name], stdin=subprocess.DEVNULL, capture_output=True, check=False,
+                          encoding="utf-8", errors="replace",
+                          preexec_fn=(lambda: take_ids(user)) if user != os.getuid() else None)
+    if done.returncode:
+        sys.exit(f"the new {request['path']} is not valid: {done.stdout}{done.stderr}")
+
+
+def replace(path: Path, text: bytes, request: Json, user: int) -> None:
     """A user who owns the file but not its directory can only overwrite it."""
     beside = os.access(path.parent, os.W_OK)
     mode, (uid, gid) = int(request.get("mode", "600"), 8), wanted_ids(request)
@@ -148,10 +175,7 @@ def replace(path: Path, text: bytes, request: Json) -> None:
             os.fchmod(handle, mode)
             os.fsync(handle)
         if "validate" in request:
-            done = subprocess.run([*request["validate"], name], stdin=subprocess.DEVNULL, capture_output=True, check=False,
-                                  encoding="utf-8", errors="replace")
-            if done.returncode:
-                sys.exit(f"the new {path} is not valid: {done.stdout}{done.stderr}")
+            validate(Path(name).resolve(), request, user)
         if beside:
             os.rename(name, path)
         else:
@@ -162,16 +186,18 @@ def replace(path: Path, text: bytes, request: Json) -> None:
 
 def put_file(path: Path, request: Json) -> bool:
     user = controller(path)
-    if user != 0:
+    own = open_roots_directory(path) if user != 0 else -1
+    if own < 0 and user != 0:
         become(user)
-    path = path.resolve()
+    # That user cannot write to a directory of root below its own. It can only rename it, which leaves the descriptor valid.
+    path = path.resolve() if own < 0 else Path(f"/proc/self/fd/{own}", behind_roots_links(path).name)
     if (path.exists() or "block" in request) and not path.is_file():
         sys.exit(f"{path} is not a regular file")
     old = path.read_bytes().decode(errors="surrogateescape") if path.exists() else ""
     new = edited(old, request)
     changes = new != old or (bool(new) and not has_attributes(path, request))
     if changes and not request["check"]:
-        replace(path, new.encode(errors="surrogateescape"), request)
+        replace(path, new.encode(errors="surrogateescape"), request, user)
     return changes
 
 
