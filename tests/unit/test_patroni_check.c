@@ -160,6 +160,8 @@ static void needs_acceptance(void)
         { NEXT("PYTHONPATH=/hidden", ""), "environment" },
         { NEXT("BACKUP_DIRECTORY=/hidden", ""), "environment" },
         { NEXT("RUNTIME_DIRECTORY=/run/x", ""), "" },
+        { "'environment': ['PG_OOM_ADJUST_FILE=/proc/self/oom_score_adj', 'PG_OOM_ADJUST_VALUE=0']", "" },
+        { "'environment': ['ETCDCTL_API=3', 'CONSUL_HTTP_TOKEN=hidden']", "" },
         { DIRECTIVE("BindPaths", "'BindPaths': '/hidden'"), "unit" },
         { DIRECTIVE("BindPaths", "'BindPaths': '/a'") ", 'next_unit': {'BindPaths': '/a'}", "" },
         { "'not_started': 'pgbouncer.service'", "unit" },

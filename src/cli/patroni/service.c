@@ -11,13 +11,16 @@
 
 #define ADD_IT "if PostgreSQL needs it, add it to raftmgrd's unit"
 
-/* systemd sets these for each run, or only Patroni reads them. raftmgrd's unit gets the runtime directory. */
+/* systemd sets these for each run, or only Patroni reads them. raftmgrd supplies those of the last line. */
 #define OWN_VARIABLES                                                                                                  \
     "@(PATRONI_*|PATRONICTL_*|PYTHON@(UNBUFFERED|DONTWRITEBYTECODE|FAULTHANDLER|WARNINGS)|VIRTUAL_ENV|SHLVL|"          \
     "?(OLD)PWD|_|INVOCATION_ID|JOURNAL_STREAM|NOTIFY_SOCKET|SYSTEMD_EXEC_PID|WATCHDOG_@(PID|USEC)|"                    \
-    "MEMORY_PRESSURE_@(WATCH|WRITE)|RUNTIME_DIRECTORY)"
+    "MEMORY_PRESSURE_@(WATCH|WRITE)|KUBERNETES_*|"                                                                     \
+    "RUNTIME_DIRECTORY|PG_OOM_ADJUST_@(FILE|VALUE))"
 /* Programs rarely depend on these, so they are reported without a need for acceptance. */
-#define MINOR_VARIABLES "@(LANG?(UAGE)|LC_*|SHELL|?(PG_)MALLOC_ARENA_MAX|@(STATE|CACHE|LOGS|CONFIGURATION)_DIRECTORY)"
+#define MINOR_VARIABLES                                                                                                \
+    "@(LANG?(UAGE)|LC_*|SHELL|TERM|?(PG_)MALLOC_ARENA_MAX|@(STATE|CACHE|LOGS|CONFIGURATION)_DIRECTORY|"                \
+    "ETCD?(CTL)_*|CONSUL_*)"
 
 /* These describe how Patroni itself runs, or other checks cover them. */
 #define OWN_DIRECTIVES                                                                                                 \
