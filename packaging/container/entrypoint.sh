@@ -17,6 +17,8 @@ DATA=${POSTGRESQL_DATA_DIR:-$VOLUME/data}
 ADOPTS=no
 SUPERUSER=postgres
 SERVER_LOG=$DATA/raftmgr-server.log
+APPLIES_ARGUMENTS=$VOLUME/applies-arguments # see mark_volume
+COPIES_LOG=$VOLUME/copies-log
 HBA_RULES=$ETC/entrypoint-hba-rules.conf
 HBA_DEFAULT='host all,replication all all scram-sha-256'
 HBA_SCRIPTS='local all all trust # only while the init scripts run'
@@ -61,7 +63,7 @@ read_command() {
     -* | postgres | */bin/postgres)
         [[ $1 == -* ]] || shift
         ! starts_no_server "$@" || exec postgres "$@"
-        read_arguments refuse_if_new "$@"
+        read_arguments note "$@"
         ;;
     *)
         [ -n "${RAFTMGR_STEP-}" ] || is_leftover "$1" || exec_as_given "$@"
@@ -75,7 +77,8 @@ read_command() {
 
 # -- the volume -------------------------------------------------------------------------------------------------------
 
-# The image declares a volume, so the engine supplies an anonymous one if the user's is mounted in another place.
+# The image declares a volume, so the engine supplies an anonymous one if the user's is mounted in another place. A file system in
+# memory is the user's own choice.
 check_mounts() {
     local path loss='' misplaced=''
     for path in "$DATA" "$VOLUME"; do
@@ -88,7 +91,7 @@ check_mounts() {
     done
     [ -n "$loss" ] || return 0
     loss+=", so it is lost when this container is removed"
-    if [ -z "$misplaced" ]; then
+    if [[ -z $misplaced || $loss == *" is only in memory,"* ]]; then
         say "WARNING: $loss. Mount a named volume at $VOLUME"
     elif has_joined || has_data; then
         say "WARNING: $loss. The volume at $misplaced does not hold it. Dump the databases, and mount that volume at $VOLUME"
@@ -119,6 +122,19 @@ undo_fs_group() {
     for directory in "$(dirname "$DATA")"/*; do
         [ ! -e "$directory/PG_VERSION" ] || restrict_group "$directory" $data_mode
     done
+}
+
+# An upgrade of the image changes nothing for an older volume. Its arguments were ignored, and might keep the server from starting.
+# The engine's log may have no limit. Arguments that are added later do apply.
+mark_volume() {
+    has_joined || : >"$COPIES_LOG"
+    [ -e "$COPIES_LOG" ] || SERVER_LOG=
+    [ ! -e "$APPLIES_ARGUMENTS" ] || return 0
+    if has_joined && [ ${#PARAMETERS[@]} != 0 ]; then
+        say "the arguments are ignored, as by the image that made this volume. To apply them, create the file $APPLIES_ARGUMENTS"
+    else
+        touch "$APPLIES_ARGUMENTS" || has_joined # a member also starts on a full disk
+    fi
 }
 
 # Root must not work in directories that another user can change, because it would follow that user's links.
@@ -171,7 +187,7 @@ write_node_conf() {
             setting ssl_key_file "${VALUE[POSTGRESQL_TLS_KEY_FILE]}"
             setting ssl_ca_file "${VALUE[POSTGRESQL_TLS_CA_FILE]}"
         fi
-        parameter_lines "${OWN_PARAMETERS[@]}"
+        [ ! -e "$APPLIES_ARGUMENTS" ] || parameter_lines "${OWN_PARAMETERS[@]}"
     } >"$VOLUME/node.conf"
     write_hba_rules
 }
@@ -244,15 +260,25 @@ CONF
     ! grep -qs "^$HBA_SCRIPTS" "$DATA/pg_hba.conf" || sed -i "/^$HBA_SCRIPTS/d" "$DATA/pg_hba.conf"
 }
 
+# Another database nearby may be a backup, or the source of an init script.
 prepare_data() {
+    local found
     if has_data; then
         name_unused_init_scripts "$DATA has a database already"
     else
         load_variables die "${FOUNDER_VARIABLES[@]}"
-        refuse_beside_data /bitnami /var/lib/postgresql "$VOLUME"
+        found=$(find_data_beside /bitnami /var/lib/postgresql "$VOLUME")
+        [ -z "$found" ] || say "WARNING: an empty database is created in $DATA, although $found has one. $BESIDE_ADVICE"
         rm -rf "$DATA.new" # the draft of an earlier image
         make_data run_initdb fill_data
     fi
+}
+
+# The server admits clients at once, because a script may log in as soon as pg_isready succeeds. Only the health check waits.
+start_founder() {
+    : >"$CLOSED_HBA"
+    remove_server_locks
+    pg_ctl -D "$DATA" -s -w -t $START_WAIT_S start
 }
 
 trap 'exit 0' TERM INT # the first process of a container ignores signals without a trap
@@ -277,5 +303,6 @@ need_directories "$VOLUME" "$VOLUME/log" "$STATE" "$RUN"
 [ ! -e "$DATA" ] || has_joined || need_directories "$DATA"
 lock_volume
 undo_fs_group
+[ "$KIND" = witness ] || mark_volume
 has_joined || remove_draft
 supervise "$@"

@@ -3,7 +3,7 @@
 # proxy while there is a primary.
 set -eu
 
-[ ! -e /run/raftmgr/closed.pg_hba.conf ] || { echo "the server admits no clients until the cluster is created" && exit 1; }
+[ ! -e /run/raftmgr/closed.pg_hba.conf ] || { echo "the cluster is not created yet" && exit 1; }
 [ -e /run/raftmgr/haproxy.cfg ] || exec rmctl node check --role
 exec 3<>/dev/tcp/127.0.0.1/5002
 printf 'GET / HTTP/1.0\r\n\r\n' >&3

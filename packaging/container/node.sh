@@ -3,7 +3,8 @@
 # raftmgr-container (src/container) does the rest: it decides whether this node founds a cluster or joins one, and supervises
 # raftmgrd. For some steps it runs the entry point again, with their name in RAFTMGR_STEP.
 #
-# An entry point sets VOLUME, DATA, ADOPTS, SUPERUSER and SERVER_LOG, and defines write_node_conf, prepare_data and image_settings.
+# An entry point sets VOLUME, DATA, ADOPTS, SUPERUSER and SERVER_LOG, and defines write_node_conf, prepare_data, start_founder and
+# image_settings. With an empty SERVER_LOG, the server's log is not copied.
 # shellcheck shell=bash disable=SC2034,SC2153,SC2154 # the entry points set and use some of the variables
 
 # The user's variables may have the names of these scripts' own, such as PORT. Other programs get them back: see exec_as_given.
@@ -271,13 +272,18 @@ find_databases() {
     done | sort -u || true
 }
 
-# refuse_beside_data DIRECTORY...: an empty cluster would hide that the user's data is in another place than expected.
-refuse_beside_data() {
-    local found
+# find_data_beside DIRECTORY...: prints another database if this node has none. An empty cluster would hide that the user's data is
+# in another place than expected.
+find_data_beside() {
     if has_joined || has_data || [ -e "$STATE/unfinished" ]; then
         return 0
     fi
-    found=$(find_databases "$@" | grep -vxF -e "$DATA" -e "$DATA.new" -e "$DRAFT" | head -n 1) || true
+    find_databases "$@" | grep -vxF -e "$DATA" -e "$DATA.new" -e "$DRAFT" | head -n 1 || true
+}
+
+refuse_beside_data() {
+    local found
+    found=$(find_data_beside "$@")
     [ -z "$found" ] || die "$DATA has no database, but $found has one. No empty database is created beside it. $BESIDE_ADVICE"
 }
 
@@ -438,7 +444,7 @@ write_description() {
         [ "$KIND" = witness ] || [ ! -L "$PASSFILE" ] || line kept_passfile "$KEPT_PASSFILE"
         line variable_passfile "$RUN/variable.pgpass"
         line next_conf "${VALUE[RAFTMGR_NEXT_CONF_DIR]}"
-        line server_log "${log:-$SERVER_LOG}"
+        [ -z "$SERVER_LOG" ] || line server_log "${log:-$SERVER_LOG}"
     } >"$DESCRIPTION"
 }
 
@@ -487,7 +493,7 @@ run_step() {
         write_raftmgr_conf founds
         prepare_data
         RAFTMGR_STEP=found write_node_conf
-        start_closed_server -p "$PORT"
+        start_founder
         ;;
     founded)
         write_raftmgr_conf founded

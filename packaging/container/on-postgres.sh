@@ -112,6 +112,10 @@ image_settings() {
     default waldir "${POSTGRES_INITDB_WALDIR-}"
 }
 
+start_founder() {
+    start_closed_server -p "$PORT"
+}
+
 run_initdb() {
     PGDATA=$1 docker_init_database_dir
 }

@@ -229,8 +229,8 @@ static void first_start_register_as(const struct container_node *node, const cha
     }
 }
 
-/* The founder's server admits no clients, and its HTTP port is closed, until raftmgrd has restarted the server. So no
- * client delays the fence module, and none loses its session. */
+/* The founder's HTTP port is closed until now, so that no client of a proxy delays the fence module. On top of the
+ * official image, the server also admits no clients until raftmgrd has restarted it. */
 static int first_start_open(const struct container_node *node, struct err *err)
 {
     static const char *const restart[] = { "rmctl", "restart", NULL };

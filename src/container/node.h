@@ -42,7 +42,7 @@ struct container_node {
     struct path kept_passfile;     /* the file in the volume to which passfile is a link; "": it is none */
     struct path variable_passfile; /* has the password of REPMGR_PASSWORD */
     struct path next_conf;         /* RAFTMGR_NEXT_CONF_DIR */
-    struct path server_log;
+    struct path server_log;        /* "": the server's log is not copied to the container's */
 };
 
 int container_node_load(struct container_node *node, const char *path, struct err *err);

@@ -207,7 +207,8 @@ int supervisor_run(const struct container_node *node, struct err *err)
 
     (void)signal(SIGPIPE, SIG_IGN);
     supervisor_handle_signals(supervisor_leave);
-    int failed = node->witness ? 0 : supervisor_start(&supervisor, CHILD_OUTPUT, "follow-log", err);
+    bool copies_log = !node->witness && node->server_log.text[0];
+    int failed = !copies_log ? 0 : supervisor_start(&supervisor, CHILD_OUTPUT, "follow-log", err);
     if (!failed)
         failed = password_choose(node, &comparison, err);
     supervisor_handle_signals(supervisor_note_signal);

@@ -231,13 +231,3 @@ def d10_early_status():
         project.compose("up", "-d")
         project.wait_log("db", "founding no cluster")
         expect(project.compose("exec", "db", "rmctl", "status", check=False), "its log says what it waits for")
-
-
-def d10_early_client():
-    """A client that keeps connecting during the founding does not delay the fence module."""
-    with Project(node_file()) as project:
-        project.compose("up", "-d")
-        docker("exec", "-d", project.container("db"), "sh", "-c",
-               f"until psql 'host=db {project.dsn}' -c 'SELECT pg_sleep(600)'; do sleep 0.02; done")
-        project.wait_log("db", "the node is registered")
-        expect(project.on("db", "psql", "-XAtc", "SELECT current_setting('raftmgr.fence', true)"), "on")

@@ -3,7 +3,7 @@
 from checks import expect, hold
 from clusters import OWN_NODES, own_project
 from findings import INIT, VOLUME, node_file, start, tested_image
-from project import SETTLE_S, Project
+from project import EARLIER_IMAGE, SETTLE_S, Project, options
 from shell import wait_for
 
 SLOW_READER = 'entrypoint.sh 2>&1 | while read -r line; do echo "$$line"; sleep 0.01; done'
@@ -11,6 +11,8 @@ FIRST_HEALTH = """check=/usr/local/lib/raftmgr/health.sh
 [ -e $check ] || check='rmctl node check --role'
 until $check >/dev/null 2>&1; do sleep 0.02; done
 psql -XAt "$0" -c 'SELECT 42'"""
+FIRST_READY = """until pg_isready -q -h db; do sleep 0.02; done
+psql -XAt "$0" -c 'SELECT 42 FROM pg_sleep(5)'"""
 
 
 def final_newline():
@@ -73,4 +75,39 @@ def slow_log_reader():
         wait_for("each request in the log", lambda: project.log("db").count('unpause\\"') == 5, SETTLE_S / 6, 1)
 
 
-CASES = [final_newline, scripts_edit_files, wrapped_in_sh, founders_files, healthy_admits, slow_log_reader]
+def ready_admits():
+    """The application can log in as soon as pg_isready says so, and keeps its session."""
+    with Project(node_file()) as project:
+        project.compose("up", "-d")
+        expect(project.on("db", "bash", "-c", FIRST_READY, f"host=db {project.dsn}"), "42")
+
+
+def beside_backup():
+    """A first start goes on beside a base backup, in memory beside a volume for the home, and with an unusable argument."""
+    with Project(node_file([VOLUME, "./backups:/var/lib/postgresql/backups"])) as project:
+        project.write("backups/backup_label", "")
+        project.write("backups/global/pg_control", "")
+        start(project)
+    in_memory = node_file(["more:/var/lib/postgresql"], tmpfs=["/bitnami/postgresql:uid=1001"], command="postgres -d 1")
+    with Project(in_memory) as project:
+        start(project)
+
+
+def earlier_volume():
+    """With a volume of 0.8.0, the arguments stay without effect, and PostgreSQL's log stays out of the container's."""
+    with Project(node_file(image=EARLIER_IMAGE, command=["postgres", "-c", "work_mem=77MB"])) as project:
+        start(project)
+        project.edit(db={"image": tested_image()})
+        start(project)
+        expect(project.sql("SHOW work_mem"), "4MB")
+        project.on("db", "sh", "-c", "psql -c 'SELECT no_such_column'; sleep 1")
+        hold("the log has no statement", "no_such_column" not in project.log("db"))
+        if not options.earlier:
+            project.on("db", "touch", "/bitnami/postgresql/applies-arguments", "/bitnami/postgresql/copies-log")
+            start(project)
+            expect(project.sql("SHOW work_mem"), "77MB")
+            project.wait_log("db", "database system is ready")
+
+
+CASES = [final_newline, scripts_edit_files, wrapped_in_sh, founders_files, healthy_admits, slow_log_reader, ready_admits,
+         beside_backup, earlier_volume]
