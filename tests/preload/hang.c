@@ -180,11 +180,13 @@ EXPORTED int open(const char *path, int flags, ...) /* NOLINT(readability-incons
     return openat(AT_FDCWD, path, flags, mode);
 }
 
-/* The search for a library to preload calls this, with a path that leads from the directory of the programs. */
+/* The check of old data calls this. So does the search for a library, with a path from the programs' directory. */
 EXPORTED int access(const char *path, int mode) /* NOLINT(readability-inconsistent-*) */
 {
     if (strstr(path, "/../lib"))
         hang_delay("slow libraries");
+    if (strstr(path, ".old-"))
+        hang_delay("slow old data");
     return faccessat(AT_FDCWD, path, mode, 0);
 }
 

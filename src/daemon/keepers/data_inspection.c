@@ -64,7 +64,6 @@ static void inspection_tell_history(struct data_inspection *found, const struct 
 static void inspection_tell_old_data(struct data_inspection *found, const struct pg_config *config)
 {
     struct old_data old;
-    struct err obstacle = { 0 };
     char text[TEXT_SIZE] = "";
     char more[48] = "";
 
@@ -75,9 +74,6 @@ static void inspection_tell_old_data(struct data_inspection *found, const struct
         (void)text_print(text, sizeof text, "data from before a clone uses disk space in '%.130s'%s" MENTION_CLEANUP,
                          old.paths[0], more);
     inspection_note(found, SOURCE_OLD_DATA, text);
-    if (old.large > 0)
-        (void)old_data_check_removable(&old, &obstacle);
-    inspection_tell(found, SOURCE_OLD_STUCK, "its old data cannot be removed", obstacle.text);
 }
 
 /* Nothing rotates the default log. The file also remains when server_log_file names another one. */
@@ -166,4 +162,16 @@ void data_inspection_run(void *job)
     inspection_tell_timeline(found, config);
     inspection_tell_history(found, config);
     inspection_tell(found, SOURCE_ENVIRONMENT, "PostgreSQL would start without some variables", environment.text);
+}
+
+void data_inspection_run_old(void *job)
+{
+    struct old_inspection *found = job;
+    struct old_data old;
+    struct err obstacle = { 0 };
+
+    data_directory_follow_links(found->config.data_directory);
+    old_data_find(&found->config, false, &old);
+    if (old_data_check_removable(&old, &obstacle) < 0)
+        (void)text_print(found->text, sizeof found->text, "its old data cannot be removed: %s", obstacle.text);
 }

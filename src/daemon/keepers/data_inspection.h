@@ -27,7 +27,15 @@ struct data_inspection {
     } problems[SOURCE_COUNT];
 };
 
+/* Old data has a job of its own, because it may lie on a disk that hangs while the node's data is sound. */
+struct old_inspection {
+    struct pg_config config; /* set by the caller */
+    char text[TEXT_SIZE];    /* why a cleanup would fail, or "" */
+};
+
 /* Takes a struct data_inspection. */
 void data_inspection_run(void *job);
+/* Takes a struct old_inspection. */
+void data_inspection_run_old(void *job);
 
 #endif

@@ -67,6 +67,27 @@ static void data_keeper_inspect(struct data_keeper *keeper)
     background_start(inspection, data_inspection_run);
 }
 
+/* Follows an inspection that has found old data. It keeps its own pace, because inspections may run in each turn. */
+static void data_keeper_look_at_old(struct data_keeper *keeper, int64_t now_us)
+{
+    const bool kept = manager_problem_text(keeper->manager, SOURCE_OLD_DATA)[0];
+    const bool begins = kept && !keeper->old && now_us >= keeper->old_next_at_us;
+
+    if (begins) {
+        keeper->old_next_at_us = now_us + LOOK_EVERY_US;
+        keeper->old = background_new(sizeof *keeper->old, NULL);
+        pg_config_take(&keeper->old->config, keeper->settings);
+        background_start(keeper->old, data_inspection_run_old);
+    }
+    if (keeper->old && background_await(keeper->old, begins ? BACKGROUND_GLANCE_US : 0)) {
+        manager_problem(keeper->manager, SOURCE_OLD_STUCK, keeper->old->text);
+        background_drop(keeper->old);
+        keeper->old = NULL;
+    }
+    if (!kept)
+        manager_problem(keeper->manager, SOURCE_OLD_STUCK, "");
+}
+
 static void data_keeper_look_at_unit(const struct data_keeper *keeper, bool managed)
 {
     char unit[PACKAGE_UNIT_SIZE];
@@ -123,6 +144,7 @@ void data_keeper_turn(struct data_keeper *keeper, int64_t now_us)
 
     data_keeper_clear_way(keeper, runs, now_us);
     data_keeper_await(keeper, runs, busy, 0);
+    data_keeper_look_at_old(keeper, now_us);
     /* The problem ends as soon as the command has run. */
     if (manager_problem_text(keeper->manager, SOURCE_UNIT)[0] && now_us - keeper->unit_at_us >= UNIT_EVERY_US) {
         keeper->unit_at_us = now_us;
@@ -142,5 +164,6 @@ void data_keeper_turn(struct data_keeper *keeper, int64_t now_us)
     keeper->ran = runs;
     data_keeper_inspect(keeper);
     data_keeper_await(keeper, runs, busy, BACKGROUND_GLANCE_US);
+    data_keeper_look_at_old(keeper, now_us);
     data_keeper_look_at_unit(keeper, runs && node->pg.conf_present);
 }

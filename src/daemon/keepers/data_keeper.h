@@ -16,7 +16,9 @@ struct data_keeper {
     struct disk_trial disks;
     struct data_inspection *inspection; /* the background job; NULL: none runs */
     bool overtaken;                     /* its result will be out of date */
-    int64_t unit_at_us;                 /* when a unit that status names was looked at last */
+    struct old_inspection *old;         /* the job for old data, likewise */
+    int64_t old_next_at_us;
+    int64_t unit_at_us; /* when a unit that status names was looked at last */
     int64_t next_at_us;
     int64_t aside_until_us; /* files are kept out of the way until then; 0: none is */
     bool aside_for_rewind;

@@ -6,6 +6,7 @@ import signal
 
 import named_problems
 from checks import hold, refused
+from helpers import hangs
 from helpers.clones import COPY_S, links, old_data, restart_with
 from programs import Programs
 from shell import now_us, run, wait_for, write_file
@@ -72,13 +73,17 @@ def reinit(trial):
 def cleanup_needs_rights(stage, _note):
     """no cleanup is offered while a directory of root would make it fail. Root's files and empty directories do not"""
     cluster = stage.new_cluster()
-    cluster.found()
     witness, node = cluster.witnesses[0], cluster.data_nodes[1]
+    hangs.preload(node, hangs.install_library(stage, cluster.place))
+    cluster.found()
+    hangs.order(node, "slow old data")
     old = node.host.mkdir(os.path.basename(node.data) + ".old-1")
     for name, mode in (("saved", 0o755), ("empty", 0o755), ("lost+found", 0o700)):
         os.mkdir(os.path.join(old, name), mode)
     for name in ("saved/file", "file"):
         write_file(os.path.join(old, name), "")
+    named_problems.wait(witness, "old_data_kept", node)     # a disk that hangs under it holds up no other finding
+    hangs.order(node, "")
     named_problems.wait(witness, "cleanup_would_fail", node, quotes=[f"{old}/saved"])
     hold("no cleanup is offered", not named_problems.wait(witness, "old_data_kept", node)["command"])
     hold("it is only a note", witness.rmctl("status", check=False).returncode == 0)
