@@ -35,7 +35,8 @@ void slow_login_note(struct probe *probe, const struct conn_answer *answer)
         return;
     if (!answer->timed_out) {
         probe->pool->login_ms = took_ms <= USUAL_MS ? 0 : took_ms < PATIENT_MS / 2 ? 2 * took_ms : PATIENT_MS;
-        probe->status.login_ms = took_ms >= TOLD_MS ? (uint32_t)took_ms : 0;
+        /* A login that has waited for the postmaster to get a file descriptor was not slow itself. */
+        probe->status.login_ms = took_ms >= TOLD_MS && probe->status.login != LOGIN_NO_FILES ? (uint32_t)took_ms : 0;
         conn_drop(probe->slow_conn);
         probe->slow_conn = NULL;
     } else if (!probe->slow_conn) {

@@ -97,6 +97,7 @@ def postmaster_lacks_files(trial):
           "primary_stalls" not in named_problems.names(witness), 10, 0.3)
     primary.host.run(["prlimit", "--pid", str(pid), "--nofile=1000:"])
     named_problems.wait_gone(witness, "logins_fail")
+    stays("no other cause", lambda: "own_login_slow" not in named_problems.names(witness), 2, 0.3)
     trial.no_failover()
 
 
