@@ -11,6 +11,7 @@ from week_judges import let_time_pass, remaining
 
 SLOT = "sales"
 LATE_S = 10
+PASSING_S = 2
 # The subscriber waits at each row for the advisory lock with the row's id.
 GATE = """CREATE FUNCTION gate() RETURNS trigger LANGUAGE plpgsql AS
     'BEGIN PERFORM pg_advisory_xact_lock_shared(NEW.id); RETURN NEW; END'"""
@@ -53,7 +54,10 @@ class NewTables:
             f" FROM pg_subscription_rel, pg_control_system() WHERE srsubstate = '{state}'")}
 
     def catching_up(self):
-        return self.slots_in_state("f")
+        """Looks twice, because a table that has begun again passes through this state with a new slot of the same name."""
+        if first := self.slots_in_state("f"):
+            self.play.pause(PASSING_S)
+        return first & self.slots_in_state("f")
 
     def wait_held(self, state, row):
         query = f"SELECT 1 FROM pg_subscription_rel, pg_locks WHERE srsubstate = '{state}' AND objid = {row} AND NOT granted"
