@@ -47,15 +47,18 @@ static bool user_leave_keyring(const struct user_ids *ids)
     return syscall(SYS_keyctl, KEYCTL_JOIN_SESSION_KEYRING, NULL) >= 0 || (errno != EDQUOT && errno != ENOMEM);
 }
 
-/* systemd's SystemCallFilter kills a process for a forbidden call. So under such a filter, a child tries first. */
-static bool user_step_is_fatal(bool (*step)(const struct user_ids *ids), const struct user_ids *ids)
+/*
+ * systemd's SystemCallFilter kills a process for a forbidden call. So under such a filter, a child tries first. It
+ * keeps root's IDs, because the user could otherwise kill it, and so make a command stay root.
+ */
+static bool user_step_is_fatal(bool (*step)(const struct user_ids *ids))
 {
     pid_t child = prctl(PR_GET_SECCOMP, 0, 0, 0, 0) > 0 ? fork() : -1;
     int status = 0;
 
     if (child == 0) {
         (void)prctl(PR_SET_DUMPABLE, 0, 0, 0, 0);
-        _exit(!step(&(struct user_ids){ ids->user, ids->group, NULL }));
+        _exit(!step(&(struct user_ids){ (uid_t)-1, (gid_t)-1, NULL }));
     }
     return child > 0 && TEMP_FAILURE_RETRY(waitpid(child, &status, 0)) == child && WIFSIGNALED(status);
 }
@@ -63,8 +66,8 @@ static bool user_step_is_fatal(bool (*step)(const struct user_ids *ids), const s
 static int user_change(const struct user_ids *ids, struct err *err)
 {
     assert(ids->user != 0);
-    bool is_forbidden = user_step_is_fatal(user_take_ids, ids);
-    bool has_left = is_forbidden || user_step_is_fatal(user_leave_keyring, ids) || user_leave_keyring(ids);
+    bool is_forbidden = user_step_is_fatal(user_take_ids);
+    bool has_left = is_forbidden || user_step_is_fatal(user_leave_keyring) || user_leave_keyring(ids);
 
     errno = EPERM;
     if (is_forbidden || !user_take_ids(ids))

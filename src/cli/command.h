@@ -65,6 +65,7 @@ struct cli {
     char config_given[PATH_SIZE]; /* the same with its links: by this path it is read */
     char cluster[NAME_SIZE];      /* choice.h */
     bool as_repmgr;               /* the program was called as repmgr */
+    bool reads_data;              /* it looks into the data directory itself */
     bool only_asks;               /* it needs only the daemon's socket, and must work while the node's disks pause */
     bool makes_node;      /* it may make a new node, so the identity that the host has recorded does not apply */
     bool reports;         /* it goes on if the node's disks hang */

@@ -28,7 +28,7 @@ struct entry_answer {
 struct entry_trial {
     uid_t user;
     const char *config; /* NULL: root reads it */
-    const char *socket, *state;
+    const char *socket, *state, *data;
 };
 
 /* A file that rmctl has only found in the current directory may be that of any user. */
@@ -48,7 +48,7 @@ static int entry_skip_line(void *context, const struct ini_entry *entry, struct 
     return 0;
 }
 
-/* Runs in a child process. Returns 1 if the user reaches its configuration, its daemon and its state without groups. */
+/* Runs in a child process. Returns 1 if the user reaches all of these paths without groups. */
 static int entry_try_without_groups(void *context, struct buf *ret, struct err *err)
 {
     const struct entry_trial *trial = context;
@@ -57,7 +57,7 @@ static int entry_try_without_groups(void *context, struct buf *ret, struct err *
     return user_become_without_groups(trial->user, err) == 0 &&
            (!trial->config || ini_load(trial->config, entry_skip_line, NULL, err) == 0) &&
            (access(trial->socket, W_OK) == 0 || errno != EACCES) &&
-           (access(trial->state, X_OK) == 0 || errno != EACCES);
+           (access(trial->state, X_OK) == 0 || errno != EACCES) && (access(trial->data, X_OK) == 0 || errno != EACCES);
 }
 
 /* Runs in a child process. A file with errors, or one of repmgr, still gives the paths that it has. */
@@ -82,7 +82,8 @@ static int entry_look(const void *context, void *ret, struct err *err)
                          path_is_within(config, "/proc/self/fd") || strcmp(config, "/dev/stdin") == 0;
     /* Status and health checks must not wait for a directory server, which may be down with the network. */
     struct entry_trial trial = { user, answer->is_private ? NULL : config, settings.control_socket,
-                                 question->sign == NODE_USER_BY_SOCKET ? "/" : settings.state_directory };
+                                 question->sign == NODE_USER_BY_SOCKET ? "/" : settings.state_directory,
+                                 rights_cli()->reads_data ? settings.data_directory : "/" };
     answer->needs_no_groups =
         user != 0 && rights_only_need_socket() && apart_run(0, entry_try_without_groups, &trial, NULL, NULL) > 0;
     if (answer->is_private || answer->needs_no_groups || user_become(user, err) < 0 || access(config, R_OK) == 0)

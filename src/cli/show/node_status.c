@@ -238,6 +238,7 @@ int run_node_status(struct cli *cli, struct err *err)
 
     if (options->csv && options->json)
         return err_set(err, ERR_USAGE, "only one of --csv and --json can be used");
+    cli->reads_data = options->shut_cleanly;
     int failed = cli_load_settings(cli, err);
     if (!failed && options->shut_cleanly) {
         print_shutdown_state(&cli->settings);
