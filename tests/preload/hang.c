@@ -14,6 +14,7 @@
 #include <signal.h>
 #include <stdarg.h>
 #include <stdlib.h>
+#include <sys/socket.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 #include <uv.h>
@@ -188,6 +189,20 @@ EXPORTED int access(const char *path, int mode) /* NOLINT(readability-inconsiste
     if (strstr(path, ".old-"))
         hang_delay("slow old data");
     return faccessat(AT_FDCWD, path, mode, 0);
+}
+
+/* Holds the loop up after each refused connection, as a busy host may. */
+EXPORTED int connect(int fd, __CONST_SOCKADDR_ARG to, socklen_t size) /* NOLINT(readability-inconsistent-*) */
+{
+    const int result = NEXT(connect)(fd, to, size);
+    const int error = errno;
+    struct pollfd opened = { .fd = fd, .events = POLLOUT };
+
+    if (gettid() == daemon_pid && hang_is_ordered("late refusals") && poll(&opened, 1, 0) > 0 &&
+        opened.revents & POLLERR)
+        (void)poll(NULL, 0, SLOW_CALL_MS);
+    errno = error;
+    return result;
 }
 
 EXPORTED int uv_prepare_init(uv_loop_t *loop, uv_prepare_t *prepare)

@@ -282,10 +282,13 @@ static void probe_new_failed(struct probe *probe, const struct conn_answer *answ
         status->answering = false;
     if (!probe->conn)
         pg_status_from_files(probe);
-    /* 57P03 and similar codes: the server is starting or stopping. */
-    status->login_refused =
-        !answer->timed_out && status->state != PG_STARTING && strncmp(answer->sqlstate, "57P", 3) != 0;
-    probe_note_login(probe, answer);
+    /* A port that was closed during the start proves nothing, although the server may be ready by now. */
+    if (!probe->new_is_early || answer->login != LOGIN_UNREACHED || answer->timed_out) {
+        /* 57P03 and similar codes: the server is starting or stopping. */
+        status->login_refused =
+            !answer->timed_out && status->state != PG_STARTING && strncmp(answer->sqlstate, "57P", 3) != 0;
+        probe_note_login(probe, answer);
+    }
     probe->refused++;
     server_address_renew(&probe->address);
     probe->query_soon = probe->query_soon || probe->query_again;
@@ -426,6 +429,8 @@ static void probe_open_new(struct probe *probe, int64_t now_us)
 
     target.as_client = target.lasting = true;
     target.walsender = probe->new_is_walsender = !probe->conn && probe->refused % 2 == 1;
+    probe->new_is_early =
+        !probe->postmaster.ready && probe->status.state != PG_PRIMARY && probe->status.state != PG_STANDBY;
     probe->tried_at_us = probe->new_asked_at_us = now_us;
     probe->new_conn = conn_open(probe->pool, &target, probe_attempt_ms(probe), probe_new_opened, probe);
     probe->logs_in(probe->config, PQuser(conn_pq(probe->new_conn)));

@@ -94,6 +94,7 @@ struct probe {
     int64_t tried_at_us;            /* when the last new connection was begun */
     int64_t new_asked_at_us;        /* when the query over the new connection began */
     bool new_is_walsender;          /* new_conn is one, so it does not show what clients meet */
+    bool new_is_early;              /* it was begun before the server was ready */
     unsigned refused;               /* new connections in a row that failed */
     bool commit_owed;               /* the postmaster answered while conn was busy: the test of a commit follows */
     int64_t commit_since_us;        /* since when a commit is under way over conn; 0: none is */

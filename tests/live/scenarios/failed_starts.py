@@ -6,6 +6,7 @@ import named_problems
 from checks import hold, wait_says
 from helpers import hangs
 from helpers.stops import WAIT_S, order, switch
+from patience import Patience
 from shell import Failure, stays, wait_for
 from trial import scenario
 from wal import is_well, new_cluster
@@ -158,3 +159,23 @@ def no_server_starts(stage, _note):
     for node in cluster.data_nodes:
         node.host.mkdir("logs")
     cluster.wait_settled()
+
+
+@scenario(durability=(), root=True, bare="it preloads a library into a daemon",
+          patient=Patience("a daemon is held up for a second, and its logins are slow", failure_timeout="4s", lease_ttl="5s"))
+def refused_during_start(stage, _note):
+    """a login that was refused before the server listened is no sign of a firewall, however late the daemon notices it"""
+    cluster = stage.new_cluster(data=3, witnesses=0)
+    primary, upstream, cascaded = cluster.data_nodes
+    hangs.preload(upstream, hangs.install_library(stage, cluster.place))
+    cluster.found()
+    primary.rmctl("member", "set", cascaded.name, "upstream_node_id", str(upstream.number))
+    wait_for("the cascade", lambda: upstream.sql("SELECT 1 FROM pg_stat_replication"), WAIT_S)
+    upstream.sql("ALTER SYSTEM SET shared_buffers = '1GB'")     # so that the port opens well after postmaster.pid is written
+    upstream.sql("ALTER SYSTEM SET pre_auth_delay = 2")         # and the next login does not correct the verdict at once
+    hangs.order(upstream, "late refusals")
+    primary.rmctl("restart", upstream.name, timeout_s=WAIT_S)
+    stays("a sound port", lambda: "firewall" not in primary.status_text(), 3)
+    hangs.order(upstream, "")
+    upstream.sql("ALTER SYSTEM RESET pre_auth_delay")
+    upstream.sql("SELECT pg_reload_conf()")
