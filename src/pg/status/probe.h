@@ -24,19 +24,8 @@
 #include "pg/status/status_query.h"
 #include "pg/status/test_commits.h"
 #include "pg/status/upstream_history.h"
+#include "pg/status/wal_end_search.h"
 #include "pg/status/wal_watch.h"
-
-/* A search for the end of WAL with pg_waldump, and its result (wal_end.c). */
-struct wal_end {
-    struct probe *probe;
-    struct child *waldump;
-    struct lsn replayed; /* the replay position for which pg_waldump was run */
-    struct lsn end;      /* the end of WAL that it found; 0: not yet */
-    struct timeline timeline;
-    struct lsn from;            /* timeline and start of the present run */
-    struct lsn till;            /* the end of the last segment that is there */
-    struct timespec stopped_at; /* of a stopped server: when its control file changed last; 0: the server runs */
-};
 
 enum stall {
     STALL_NONE,

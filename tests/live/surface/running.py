@@ -115,7 +115,8 @@ class Survey:
         if ("command rehearse", "--json") not in self.known:
             return
         conninfo = f"{primary.conninfo} passfile={primary.host.path('passfile')}"
-        done = primary.host.run([self.cluster.program("rmctl"), "rehearse", conninfo, "--duration=1s", "--max-outage=1min", "--json"])
+        done = primary.host.run([self.cluster.program("rmctl"), "rehearse", conninfo,
+                                 "--duration=1s", "--max-outage=1min", "--json"])
         self.items |= json_items("rehearse", json.loads(done.stdout))
 
     def confirm(self, node, command, *words):
