@@ -39,18 +39,21 @@ static int claim_stop_unit(const char *unit, struct err *err)
     return failed;
 }
 
-/* Runs as the node's user, because NFS with root_squash may keep root from the directory. */
-static int claim_check_owner(void *context, struct buf *ret, struct err *err)
+static int claim_check_owner(const char *directory, uid_t user, struct err *err)
 {
-    const char *directory = context;
     struct stat found;
 
-    (void)ret;
     if (stat(directory, &found) < 0)
         return errno == ENOENT ? 0 : err_set_errno(err, errno, "could not look at '%s'", directory);
-    if (found.st_uid != geteuid())
+    if (found.st_uid != user)
         return err_set(err, ERR_REFUSED, "'%s' does not belong to the node's user", directory);
     return 0;
+}
+
+static int claim_check_as_user(void *context, struct buf *ret, struct err *err)
+{
+    (void)ret;
+    return claim_check_owner(context, geteuid(), err);
 }
 
 /* Refuses a directory that is not the user's, because its unit would be that of another user's server. */
@@ -58,7 +61,11 @@ static int claim_check_directory(const struct root_call *call, const char *direc
 {
     if (directory[0] != '/' || !text_is_line(directory))
         return root_refuse(err);
-    return apart_run(call->facts->user, claim_check_owner, (void *)directory, NULL, err);
+    /* Root looks itself where it can, because a path such as /proc/self means something else to another process. NFS
+     * with root_squash may keep it out. */
+    if (access(directory, F_OK) < 0 && errno == EACCES)
+        return apart_run(call->facts->user, claim_check_as_user, (void *)directory, NULL, err);
+    return claim_check_owner(directory, call->facts->user, err);
 }
 
 int root_claim(const struct root_call *call, struct err *err)
