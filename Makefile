@@ -206,7 +206,7 @@ $(BUILD)/bin/raftmgr-guard: PIE := $(if $(SANITIZE),-no-pie,-static-pie)
 $(BUILD)/bin/raftmgr-guard: $(GUARD_MAIN) $(GUARD) $(filter-out %/user.o %/path_user.o,$(BASE))
 	@mkdir -p $(@D)
 	$(call says,LD)
-	$(Q)$(CC) $(LDFLAGS_ALL) -o $@ $^
+	$(Q)$(CC) $(LDFLAGS_ALL) -pthread -o $@ $^
 
 $(BUILD)/bin/raftmgr-worker: $(call objects,worker) $(PG) $(NET) $(GUARD) $(CORE) $(BASE)
 	@mkdir -p $(@D)
@@ -216,7 +216,7 @@ $(BUILD)/bin/raftmgr-worker: $(call objects,worker) $(PG) $(NET) $(GUARD) $(CORE
 $(BUILD)/bin/raftmgr-address: $(call objects,address) $(CORE) $(BASE)
 	@mkdir -p $(@D)
 	$(call says,LD)
-	$(Q)$(CC) $(LDFLAGS_ALL) -o $@ $^
+	$(Q)$(CC) $(LDFLAGS_ALL) -pthread -o $@ $^
 
 $(CONTAINER_BIN): $(call objects,container) $(BUILD)/obj/core/container.o $(BASE)
 	@mkdir -p $(@D)
