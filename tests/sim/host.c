@@ -493,6 +493,8 @@ static void on_mount(struct host *host)
 
     host_power_off(host);
     run = host->server.run;
+    if (host->server.present && host->server.system != SYSTEM_OTHER && host->server.wal.branch >= 0)
+        host->volume.had = host->server.wal; /* a clone, whose last reply may still be on its way */
     host->server = host->aside;
     host->directory = host->aside_directory; /* it is a file among the data, which a switch has not seen */
     host->server.run = run + 1;

@@ -162,6 +162,7 @@ void server_look(struct host *host, struct pg_status *ret_seen)
     if (ret_seen->state == PG_ABSENT)
         return;
     ret_seen->log_names_wal = server->wal_gone && server_runs(server);
+    ret_seen->log_segment.at = ret_seen->log_names_wal && !server->lacks_history ? server->wal.end : 0;
     ret_seen->history_gone = ret_seen->log_names_wal && server->lacks_history;
     ret_seen->system_identifier = server->system;
     ret_seen->version_number = server->major * 10000 + 18;
@@ -190,8 +191,10 @@ void server_look(struct host *host, struct pg_status *ret_seen)
                      (ret_seen->state == PG_PRIMARY ||
                       (server->state == SERVER_STOPPING && server->stopping_from == SERVER_PRIMARY));
     ret_seen->got_on_at_us = ret_seen->hung && server->disk_works ? clock_of(host) : 0;
-    if (ret_seen->state == PG_STARTING)
+    if (ret_seen->state == PG_STARTING) {
+        ret_seen->from_files = ret_seen->log_names_wal; /* it waits for WAL, and admits no session before it has that */
         return;
+    }
     if (!ret_seen->hung)
         server->answered_us = clock_of(host);
     server->session = server->session || !refuses;

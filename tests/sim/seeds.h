@@ -6,7 +6,7 @@
 
 #include "profile.h"
 
-#define SEEDS_MAX 200
+#define SEEDS_MAX 400
 
 struct seeds {
     uint32_t count;
