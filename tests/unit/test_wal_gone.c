@@ -115,7 +115,7 @@ static void after_a_rewind_the_primary_must_lack_the_named_segment(void)
     CU_ASSERT_FALSE(is_found_gone(seen, 0x4000000, 0)); /* the complaint is over */
     seen.log_names_wal = true;
     CU_ASSERT_TRUE(is_found_gone(seen, 0x4000000, 0));
-    CU_ASSERT_FALSE(is_found_gone(seen, 0x3000000, 0)); /* the primary has it, and cannot read it for now */
+    CU_ASSERT_FALSE(is_found_gone(seen, 0x3000000, 0)); /* the primary has it, but has failed to read it */
     CU_ASSERT_FALSE(is_found_gone(seen, 0, 0));
 }
 
