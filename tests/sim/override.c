@@ -148,9 +148,11 @@ static struct wal wal_of(struct world *world, const struct cluster *cluster, int
 }
 
 /* Notes the intended meaning: the hosts that are still asked for, and the WAL that is kept. */
-static void override_note_meaning(struct world *world, const struct cluster *cluster, enum command_kind kind,
-                                  struct command_override *override, int32_t best)
+static void override_note_meaning(struct world *world, const struct situation *situation, enum command_kind kind,
+                                  struct command_override *override)
 {
+    const struct cluster *cluster = situation->cluster;
+    int32_t best = situation->best->node_id;
     struct meant *meant = &world->overrides.meant[world->overrides.meant_count++ % WORDS_MAX];
 
     *meant = (struct meant){ .token = cluster->token.no, .timeline = cluster->primary.timeline.no };
@@ -161,6 +163,7 @@ static void override_note_meaning(struct world *world, const struct cluster *clu
     (void)snprintf(meant->text, sizeof meant->text, "loss %u", world->overrides.meant_count);
     (void)text_copy(override->loss, sizeof override->loss, meant->text);
     meant->keeper = best;
+    meant->undoes_restore = situation->undoes_restore;
     meant->kept = wal_of(world, cluster, best, override->position);
     for (uint32_t i = 0; i < cluster->requirement_count && kind == COMMAND_WRITE_OFF; i++)
         for (uint32_t j = 0; j < world->profile.data; j++)
@@ -274,7 +277,7 @@ bool words_say(struct host *leader, enum command_kind kind, const struct member 
 
     if (!situation || !override_ask(leader, situation, kind, member, &command))
         return false;
-    override_note_meaning(world, situation->cluster, kind, &command.override, situation->best->node_id);
+    override_note_meaning(world, situation, kind, &command.override);
     plant_word(world, &command.kind, &command.override);
     world_trace(leader, "operator: %s n%d, keeps %" PRIX64, command_name(command.kind), command.override.node_id,
                 command.override.position.at);
@@ -394,6 +397,8 @@ void override_committed(struct world *world, const struct command *command)
         const struct meant *meant = &world->overrides.meant[i];
         if (strcmp(meant->text, command->override.loss) == 0 && world->overrides.said_count < WORDS_MAX) {
             world->overrides.said[world->overrides.said_count++] = *meant;
+            if (meant->undoes_restore && meant->kept.branch >= 0 && !check_is_current(world, meant->kept))
+                world->changes.undone = true;
             return;
         }
     }

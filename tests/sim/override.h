@@ -15,8 +15,9 @@ struct meant {
     uint64_t token;
     uint32_t timeline; /* of the primary that was replaced */
     struct wal kept;
-    int32_t keeper; /* the node that had this WAL */
-    uint32_t asked; /* WRITE_OFF: hosts that the requirements still ask for; all that they hold is kept */
+    int32_t keeper;      /* the node that had this WAL */
+    uint32_t asked;      /* WRITE_OFF: hosts that the requirements still ask for; all that they hold is kept */
+    bool undoes_restore; /* rmctl has warned of that */
 };
 
 struct override_said {

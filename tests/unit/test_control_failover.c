@@ -134,6 +134,47 @@ static void a_loss_is_accepted_by_its_code(void)
     close_leads(fd);
 }
 
+static bool warns_of_restore(int fd, const char *command)
+{
+    char request[128];
+    bool warned = false;
+    json_t *line;
+
+    (void)snprintf(request, sizeof request, "{\"command\":\"%s\",\"node_name\":\"node3\"}\n", command);
+    say(fd, request);
+    while (json_object_get(line = hear(fd), "progress")) {
+        char *text = json_dumps(line, 0);
+        warned = warned || strstr(text, "undoes the restore");
+        free(text);
+        json_decref(line);
+    }
+    CU_ASSERT_PTR_NOT_NULL(json_object_get(json_object_get(line, "result"), "kept_lsn"));
+    json_decref(line);
+    return warned;
+}
+
+/* B has a volume from before a restore. Its WAL ends below the base, so it ranks, although it may have forked. */
+static void data_from_before_a_restore_is_named(void)
+{
+    int fd = open_fenced();
+    struct generation *generation = &served.manager.cluster.generation;
+
+    CU_ASSERT_FALSE(warns_of_restore(fd, "accept_loss"));
+    *generation = (struct generation){ .no = 1,
+                                       .wish.kind = CHANGE_RESTORE,
+                                       .made.base = { { AGREED_TIMELINE }, { 0x6000000 } },
+                                       .timeline_before = { AGREED_TIMELINE } };
+    CU_ASSERT_TRUE(warns_of_restore(fd, "accept_loss"));
+    CU_ASSERT_TRUE(warns_of_restore(fd, "write_off"));
+    CU_ASSERT_TRUE(warns_of_restore(fd, "failover_status"));
+    generation->made.base.lsn.at = 0x5000100; /* the restore has ended exactly at B's end of WAL */
+    CU_ASSERT_FALSE(warns_of_restore(fd, "accept_loss"));
+    generation->made.base.lsn.at = 0x4000000;
+    generation->made.base.timeline.no = --generation->timeline_before.no; /* B was cloned after the restore */
+    CU_ASSERT_FALSE(warns_of_restore(fd, "accept_loss"));
+    close_leads(fd);
+}
+
 static void only_a_missing_member_is_written_off(void)
 {
     int fd = open_fenced();
@@ -194,6 +235,7 @@ static void a_host_is_off_while_its_daemon_is_silent(void)
 static const struct unit_test tests[] = {
     { "overrides need an open failover", overrides_need_an_open_failover },
     { "a loss is accepted by the confirmation code that was given for it", a_loss_is_accepted_by_its_code },
+    { "data from before a restore is named before it is kept", data_from_before_a_restore_is_named },
     { "only a missing member can be written off", only_a_missing_member_is_written_off },
     { "a loss is accepted only after the old primary stopped and a standby reported",
       a_loss_needs_a_stop_and_a_report },

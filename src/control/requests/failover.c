@@ -124,6 +124,10 @@ static void inquiry_tell(const struct inquiry *inquiry)
         inquiry_loss_text(inquiry, loss, sizeof loss);
         request_tell(inquiry->request, "WARNING", "without the missing nodes, you would lose: %s", loss);
     }
+    if (situation->undoes_restore)
+        request_tell(inquiry->request, "WARNING",
+                     "the data of node \"%s\" is from before the last restore. Promoting it undoes the restore",
+                     situation->best->name);
 }
 
 /* Fills the inquiry from the current state. False: the request has been answered. */

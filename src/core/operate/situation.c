@@ -3,6 +3,7 @@
 
 #include "core/assess/lag_limit.h"
 #include "core/assess/writer.h"
+#include "core/log/generation.h"
 
 bool situation_is_open(const struct cluster *cluster)
 {
@@ -27,6 +28,12 @@ struct situation situation_find_for(const struct sight *sight, const struct lead
         members.members[situation.from - cluster->members].report = NULL;
     situation.best =
         cluster_member(cluster, ranking_most_advanced(cluster, &members, chosen, &situation.timeline, &situation.lsn));
+    if (situation.best) {
+        const struct report *report = members.members[situation.best - cluster->members].report;
+        const struct wal_held wal = { .timeline = situation.timeline, .end = situation.lsn };
+        situation.undoes_restore =
+            generation_gave_up(cluster, situation.best, situation.best->directory, &report->history, wal);
+    }
     return situation;
 }
 

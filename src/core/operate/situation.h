@@ -15,6 +15,7 @@ struct situation {
     const struct member *best; /* the member with the most WAL; NULL: no member has reported */
     struct timeline timeline;  /* end of WAL of `best`: all WAL up to here is kept */
     struct lsn lsn;
+    bool undoes_restore; /* the data of `best` is from before the last restore (G9.5) */
 };
 
 enum override_obstacle {
