@@ -66,6 +66,7 @@ struct cli {
     char cluster[NAME_SIZE];      /* choice.h */
     bool as_repmgr;               /* the program was called as repmgr */
     bool reads_data;              /* it looks into the data directory itself */
+    bool checks_data;             /* it does so only after the daemon has answered */
     bool only_asks;               /* it needs only the daemon's socket, and must work while the node's disks pause */
     bool makes_node;      /* it may make a new node, so the identity that the host has recorded does not apply */
     bool reports;         /* it goes on if the node's disks hang */

@@ -2,11 +2,14 @@
 #include "cli/rights/entry.h"
 
 #include <errno.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/un.h>
 #include <unistd.h>
 
 #include "base/file.h"
 #include "base/path_user.h"
+#include "base/text.h"
 #include "base/user.h"
 #include "cli/rights/apart.h"
 #include "cli/rights/rights.h"
@@ -48,6 +51,18 @@ static int entry_skip_line(void *context, const struct ini_entry *entry, struct 
     return 0;
 }
 
+/* Returns whether the command will open the data directory. If not, a disk that hangs must not delay it. */
+static bool entry_uses_data(const struct settings *settings)
+{
+    struct sockaddr_un address = { .sun_family = AF_UNIX };
+
+    if (!rights_cli()->checks_data || !text_copy(address.sun_path, sizeof address.sun_path, settings->control_socket))
+        return rights_cli()->reads_data;
+    AUTO_FD fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    return fd < 0 || connect(fd, (struct sockaddr *)&address, sizeof address) == 0 ||
+           (errno != ENOENT && errno != ECONNREFUSED);
+}
+
 /* Runs in a child process. Returns 1 if the user reaches all of these paths without groups. */
 static int entry_try_without_groups(void *context, struct buf *ret, struct err *err)
 {
@@ -83,7 +98,7 @@ static int entry_look(const void *context, void *ret, struct err *err)
     /* Status and health checks must not wait for a directory server, which may be down with the network. */
     struct entry_trial trial = { user, answer->is_private ? NULL : config, settings.control_socket,
                                  question->sign == NODE_USER_BY_SOCKET ? "/" : settings.state_directory,
-                                 rights_cli()->reads_data ? settings.data_directory : "/" };
+                                 entry_uses_data(&settings) ? settings.data_directory : "/" };
     answer->needs_no_groups =
         user != 0 && rights_only_need_socket() && apart_run(0, entry_try_without_groups, &trial, NULL, NULL) > 0;
     if (answer->is_private || answer->needs_no_groups || user_become(user, err) < 0 || access(config, R_OK) == 0)

@@ -124,7 +124,7 @@ int run_node_check(struct cli *cli, struct err *err)
             return err_set(err, ERR_USAGE, "only one of --%s and --%s can be used", wanted->name, kind->name);
         wanted = kind;
     }
-    cli->reads_data = !wanted || wanted->option == OPTION_CHECK_DATA_DIRECTORY || wanted->option == OPTION_CHECK_OWNER;
+    cli->checks_data = !wanted || wanted->option == OPTION_CHECK_DATA_DIRECTORY || wanted->option == OPTION_CHECK_OWNER;
     if (wanted)
         return check_one(cli, wanted, err);
     if (options->nagios || options->optformat) {
