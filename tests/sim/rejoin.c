@@ -111,8 +111,9 @@ bool rejoin_is_stranded(const struct host *host)
         return false;
     if (rejoin_cannot_be_compared(host, primary))
         return true;
+    /* In format 1, no report says where the primary's WAL begins, and a line of the log alone must destroy no data. */
     if (rejoin == REJOIN_CLONE)
-        return false;
+        return world->check.reference.format < 2 && server->present && !server->receiver.running && server->wal_gone;
     if (!server->present || server->system != primary->server.system || damage_needs_clone(host))
         return true;
     if (server->incomplete)
