@@ -25,7 +25,6 @@ skipped=0
 culprits=
 queued=()
 beside=()
-groups=()
 
 # reasons NAME - the lines in which a step says why it has skipped a test.
 reasons() {
@@ -80,16 +79,15 @@ run_idle() {
 start_queued() {
     [ ${#queued[@]} -gt 0 ] || return 0
     setsid bash -c "$(declare -f run_idle); run_idle \"\$@\"" tally "$logs" "${queued[@]}" &
-    groups+=("-$!")
     queued=()
 }
 
 # Once only they are left, the machine's other work must not starve them.
 end_idling() {
-    local group pid
-    for group in "${groups[@]}"; do
-        echo 0 >"/proc/${group#-}/autogroup"
-        for pid in $(pgrep --session "${group#-}"); do
+    local row pid
+    for row in $(jobs -p); do
+        echo 0 >"/proc/$row/autogroup"
+        for pid in $(pgrep --session "$row"); do
             chrt --other --pid 0 "$pid"
         done
     done
@@ -99,7 +97,6 @@ show_beside() {
     local name status seconds
     end_idling 2>/dev/null
     wait
-    groups=()
     for name in "${beside[@]}"; do
         read -r status seconds <"$logs/$name.end" || status=1 seconds=0
         count "$name" "$status" "$seconds"
@@ -107,7 +104,16 @@ show_beside() {
     beside=()
 }
 
-trap '[ ${#groups[@]} -eq 0 ] || kill -- "${groups[@]}" 2>/dev/null' EXIT
+# Ends each row, and then its process group, which does not exist until the row has called setsid. The rows are taken from
+# the shell's list of jobs, because a signal can come between the fork and a command that would record the row.
+end_rows() {
+    local row
+    for row in $(jobs -p); do
+        kill -- "$row" "-$row" 2>/dev/null
+    done
+}
+
+trap end_rows EXIT
 trap 'exit 130' INT
 echo "The output of each step is in $logs."
 for step in "$@" wait; do
