@@ -114,6 +114,17 @@ static void check_note_survivor(struct host *host)
         host->world->changes.undone = true;
 }
 
+/* An override undoes a restore only if its own failover elects data from before it. A restored node may win instead. */
+static void check_note_elected(struct host *host)
+{
+    struct world *world = host->world;
+    const struct meant *word = override_under(world, world->check.reference.token.no);
+    struct wal wal = host_wal(host);
+
+    if (word && word->undoes_restore && wal.branch >= 0 && !check_is_current(world, wal))
+        world->changes.undone = true;
+}
+
 void check_change_committed(struct world *world, const struct command *command)
 {
     const struct generation *generation = &world->check.reference.generation;
@@ -123,6 +134,8 @@ void check_change_committed(struct world *world, const struct command *command)
         check_note_wish(world, &command->change);
     if (command->kind == COMMAND_BEGIN_ANEW)
         check_note_survivor(world_host(world, world->check.reference.primary.node_id));
+    if (command->kind == COMMAND_ELECT)
+        check_note_elected(world_host(world, world->check.reference.primary.node_id));
     if (generation->made.id == world->changes.made)
         return;
     const struct image *image = change_image(world, generation->made.id);

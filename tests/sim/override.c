@@ -397,8 +397,6 @@ void override_committed(struct world *world, const struct command *command)
         const struct meant *meant = &world->overrides.meant[i];
         if (strcmp(meant->text, command->override.loss) == 0 && world->overrides.said_count < WORDS_MAX) {
             world->overrides.said[world->overrides.said_count++] = *meant;
-            if (meant->undoes_restore && meant->kept.branch >= 0 && !check_is_current(world, meant->kept))
-                world->changes.undone = true;
             return;
         }
     }
