@@ -5,6 +5,11 @@
 #include "control/confirm.h"
 #include "control/request.h"
 
+/* The end of the warning "the data of NODE is ...", which each command gives before it promotes such data (G9.5). */
+#define LOSS_UNDOES_RESTORE                                                                                            \
+    "from before the last restore. Promoting such data undoes the restore: the changes that it removed return, and "   \
+    "all commits since are lost"
+
 /*
  * Tells the client what the open failover would lose if this node were chosen, and makes the ACCEPT_LOSS and its
  * confirmation code. False: the request has been refused.

@@ -144,7 +144,7 @@ static bool warns_of_restore(int fd, const char *command)
     say(fd, request);
     while (json_object_get(line = hear(fd), "progress")) {
         char *text = json_dumps(line, 0);
-        warned = warned || strstr(text, "undoes the restore");
+        warned = warned || strstr(text, "undoes the restore: the changes that it removed return");
         free(text);
         json_decref(line);
     }

@@ -125,8 +125,7 @@ static void inquiry_tell(const struct inquiry *inquiry)
         request_tell(inquiry->request, "WARNING", "without the missing nodes, you would lose: %s", loss);
     }
     if (situation->undoes_restore)
-        request_tell(inquiry->request, "WARNING",
-                     "the data of node \"%s\" is from before the last restore. Promoting it undoes the restore",
+        request_tell(inquiry->request, "WARNING", "the data of node \"%s\" is " LOSS_UNDOES_RESTORE,
                      situation->best->name);
 }
 

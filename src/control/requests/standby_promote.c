@@ -269,9 +269,7 @@ static void promote_tell_risks(struct request *request, const struct survivor *s
     const struct policy *policy = &survivor->cluster->policy;
 
     if (survivor->undoes_restore)
-        request_tell(request, "WARNING",
-                     "the data of this node %s from before the last restore. Promoting such data undoes the restore: "
-                     "the changes that it removed return, and all commits since are lost",
+        request_tell(request, "WARNING", "the data of this node %s " LOSS_UNDOES_RESTORE,
                      survivor->wal.timeline.no != 0 ? "is" : "may be");
     if (policy->durability == DURABILITY_STRICT)
         request_tell(request, "WARNING",
