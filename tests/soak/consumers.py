@@ -13,6 +13,7 @@ With `one_host`, one more consumer has a plain slot, and connects only to the no
 
 import contextlib
 import itertools
+import os
 import selectors
 import struct
 import threading
@@ -268,6 +269,13 @@ class Consumers:
             self.connect_waiting()
 
     def serve(self):
+        """Runs with real-time priority, as if the consumers had their own hosts.
+
+        Otherwise a hundred walsenders that shut down take the processors from this one thread. The consumers then lag,
+        and raftmgrd rightly ends their connections.
+        """
+        with contextlib.suppress(PermissionError):
+            os.sched_setscheduler(0, os.SCHED_FIFO, os.sched_param(1))
         due = 0
         while not self.ending.wait(TURN_S):
             with self.lock:
