@@ -123,9 +123,20 @@ class NewTables:
         rows = node.sql(f"SELECT id FROM {self.table}", database="app") if self.table else ()
         return {("live_rows", number) for number in ids_on(node)} | {(self.table, number) for number, in rows}
 
+    def drop_unused_slot(self):
+        """Drops the slot of the complete table if the primary still has it, as the manual says.
+
+        The subscriber drops it only on the node where the table became complete. A switchover back therefore revives
+        a slot that nobody reads.
+        """
+        if self.cluster.primary().sql("SELECT slot_name, pg_drop_replication_slot(slot_name) FROM pg_replication_slots"
+                                      f" WHERE slot_name = '{self.slot}' AND NOT active", database="app", timeout_s=DELIVERY_S):
+            self.play.tell(f"{self.table} is complete, and its slot was left on the primary")
+
     def forget_table(self):
         """The complete table leaves the publication, so that a resynchronization has no slots for more tables."""
         if self.table:
+            self.drop_unused_slot()
             self.cluster.primary().sql(f"ALTER PUBLICATION sales DROP TABLE {self.table}", database="app", timeout_s=DELIVERY_S)
             self.subscription.sql("ALTER SUBSCRIPTION sales REFRESH PUBLICATION")
         self.table, self.slot, self.needed = None, None, {SLOT}
