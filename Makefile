@@ -37,7 +37,9 @@ SIM_FLAGS = --seconds $(SECONDS_EACH) $(if $(PROFILE),--profile $(PROFILE))
 # HTTP=no builds without libmicrohttpd. The setting http_listen then only gives a warning.
 HTTP ?= yes
 PKGS := libuv jansson openssl liblz4 libpq $(if $(filter no,$(HTTP)),,libmicrohttpd)
-CSTD := -std=gnu17 -D_GNU_SOURCE
+CSTD := $(shell tools/standard.sh $(CC)) -D_GNU_SOURCE
+# $(call for_older_tools,FLAGS) adapts CSTD to the tools that are older than CC: clang-tidy, clangd and Debian's cross-compiler.
+for_older_tools = $(filter-out -fzero-init-padding-bits=%,$(subst -std=gnu23,-std=gnu2x,$(1)))
 WARN := -Wall -Wextra -Wpedantic -Wconversion -Wshadow -Wvla -Wmissing-prototypes -Wstrict-prototypes
 # Warnings are errors in the checks alone: a compiler that is newer than this code may warn of more.
 WERROR ?=
@@ -157,6 +159,12 @@ deps-all: deps-strict ## the same, and what only `make test-all` needs: Barman, 
 # Says what is missing instead of a compiler's error, and builds libraft; asked before anything is compiled.
 need-deps: $(filter deps,$(MAKECMDGOALS))
 	@tools/need-deps.sh $(LIB_RAFT) $(PKGS)
+
+# Only the checks need GCC 16. The programs must also build with the compiler of each distribution that gets a package.
+.PHONY: need-gcc
+test-strict test-both test-all check: need-gcc
+need-gcc:
+	@$(if $(filter yes,$(ANY_CC)),:,tools/need-gcc.sh $(CC))
 
 need-cunit: need-deps
 	@tools/need-deps.sh $(LIB_RAFT) cunit

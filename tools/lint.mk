@@ -59,7 +59,7 @@ $(eval $(call linter,lint-shell,$(SHELLCHECK),shellcheck,$(NEW_SHELL),shellcheck
 # How far the analyzer follows the paths through a function. Its own default, 225000, takes six times as long.
 TIDY_NODES ?= 10000
 # Optimization would add the inline functions of the C library to each file, and a third to the time.
-TIDY_FLAGS = -x c $(CFLAGS_ALL) -O0 -U_FORTIFY_SOURCE -Itests
+TIDY_FLAGS = -x c $(call for_older_tools,$(CFLAGS_ALL)) -O0 -U_FORTIFY_SOURCE -Itests
 TIDY = $(CLANG_TIDY) --quiet --header-filter='^$$'
 TIDY_LIMIT = -Xclang -analyzer-config -Xclang max-nodes=$(TIDY_NODES)
 $(BUILD)/lint/%.tidy: % .clang-tidy | need-deps $(COMMANDS)

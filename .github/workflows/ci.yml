@@ -13,13 +13,17 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          - { debian: bookworm, runner: ubuntu-24.04 }
-          - { debian: bookworm, runner: ubuntu-24.04-arm }
-          - { debian: trixie, runner: ubuntu-24.04 }
+          - { name: gcc, image: "gcc:16", runner: ubuntu-24.04 }
+          # The compilers that build the packages.
+          - { name: bookworm, image: "debian:bookworm", runner: ubuntu-24.04, any_cc: "yes" }
+          - { name: bookworm, image: "debian:bookworm", runner: ubuntu-24.04-arm, any_cc: "yes" }
+          - { name: trixie, image: "debian:trixie", runner: ubuntu-24.04, any_cc: "yes" }
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 25
+    env:
+      ANY_CC: ${{ matrix.any_cc }}
     container:
-      image: debian:${{ matrix.debian }}
+      image: ${{ matrix.image }}
       # The tests with real servers cut links between network namespaces of their own.
       options: --privileged
     steps:
@@ -30,7 +34,7 @@ jobs:
       - uses: actions/upload-artifact@v4
         if: failure()
         with:
-          name: log-${{ matrix.debian }}-${{ runner.arch }}
+          name: log-${{ matrix.name }}-${{ runner.arch }}
           path: build/log
 
   # What .ci/run leaves out: seeds with the sanitizers, and a second compiler.

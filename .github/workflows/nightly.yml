@@ -35,6 +35,8 @@ jobs:
           - { tier: search, part: jepsen, debian: trixie, packages: leiningen gnuplot-nox graphviz }
     runs-on: ubuntu-24.04
     timeout-minutes: 350
+    env:
+      ANY_CC: "yes" # these jobs use Debian's compilers
     container:
       image: debian:${{ matrix.debian || 'bookworm' }} # Jepsen needs the Java of trixie
       # The tests make network namespaces, control groups and mounts of their own.

@@ -390,7 +390,7 @@ static void socket_ready(void *owner, int events)
         (void)err_set_errno(&why, number ? number : ECONNRESET,
                             conn->phase == CONN_CONNECTING ? "could not connect" : "connection broke");
         conn->why = why;
-        if (conn->phase != CONN_CONNECTING || !conn->establish->unreachable || !conn->establish->unreachable(conn))
+        if (conn->phase != CONN_CONNECTING || !conn->establish->try_another || !conn->establish->try_another(conn))
             conn_fail(conn, NULL);
         return;
     }
@@ -440,7 +440,7 @@ static void conn_timed_out(uv_timer_t *timer)
     };
 
     (void)err_set(&conn->why, ERR_TIMEOUT, "%s", texts[conn->phase]);
-    if (conn->phase == CONN_CONNECTING && conn->establish->unreachable && conn->establish->unreachable(conn))
+    if (conn->phase == CONN_CONNECTING && conn->establish->try_another && conn->establish->try_another(conn))
         return;
     conn_fail(conn, NULL);
 }

@@ -25,7 +25,7 @@ struct conn_ops {
     size_t frame_bytes_max;
     /* The socket failed before TLS was up. Returns true if another socket has been started. Only of establish; may
      * be NULL. */
-    bool (*unreachable)(struct conn *conn);
+    bool (*try_another)(struct conn *conn);
     /* The handshake is done. Only of establish. */
     void (*secured)(struct conn *conn);
     /* A whole frame; bytes are borrowed until return. */

@@ -190,7 +190,7 @@ static void dial_free(struct conn *conn)
 
 static const struct conn_ops establish_ops = {
     .frame_bytes_max = PROOF_BYTES_MAX + HELLO_BYTES_MAX,
-    .unreachable = dial_unreachable,
+    .try_another = dial_unreachable,
     .secured = dial_send_hello,
     .frame = dial_read_answer,
     .down = dial_free,
