@@ -37,7 +37,8 @@ SIM_FLAGS = --seconds $(SECONDS_EACH) $(if $(PROFILE),--profile $(PROFILE))
 # HTTP=no builds without libmicrohttpd. The setting http_listen then only gives a warning.
 HTTP ?= yes
 PKGS := libuv jansson openssl liblz4 libpq $(if $(filter no,$(HTTP)),,libmicrohttpd)
-CSTD := $(shell tools/standard.sh $(CC)) -D_GNU_SOURCE
+# The compiler is asked when first needed, because `make deps` may install it before.
+CSTD = $(call once,CSTD,$(shell tools/standard.sh $(CC)) -D_GNU_SOURCE)
 # $(call for_older_tools,FLAGS) adapts CSTD to the tools that are older than CC: clang-tidy, clangd and Debian's cross-compiler.
 for_older_tools = $(filter-out -fzero-init-padding-bits=%,$(subst -std=gnu23,-std=gnu2x,$(1)))
 WARN := -Wall -Wextra -Wpedantic -Wconversion -Wshadow -Wvla -Wmissing-prototypes -Wstrict-prototypes
