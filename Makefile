@@ -44,7 +44,7 @@ for_older_tools = $(filter-out -fzero-init-padding-bits=%,$(subst -std=gnu23,-st
 WARN := -Wall -Wextra -Wpedantic -Wconversion -Wshadow -Wvla -Wmissing-prototypes -Wstrict-prototypes
 # Warnings are errors in the checks alone: a compiler that is newer than this code may warn of more.
 WERROR ?=
-HARDEN := $(shell tools/hardening.sh $(CC))
+HARDEN = $(call once,HARDEN,$(shell tools/hardening.sh $(CC)))
 OPT ?= -O2 -g
 
 # What pkg-config says is asked for when first needed, and once: `make deps` may install it before.
@@ -63,7 +63,7 @@ RAFT_DIR := build/deps/libraft
 RAFT_CFLAGS := -isystem $(RAFT_DIR)/include
 LIB_RAFT := $(RAFT_DIR)/lib/libraft.a
 
-SAFETY := $(if $(SANITIZE),-fsanitize=$(SANITIZE) -fno-omit-frame-pointer -fno-sanitize-recover=all,$(HARDEN))
+SAFETY = $(if $(SANITIZE),-fsanitize=$(SANITIZE) -fno-omit-frame-pointer -fno-sanitize-recover=all,$(HARDEN))
 CFLAGS_ALL = $(CSTD) $(WARN) $(OPT) $(SAFETY) -fPIE -DRAFTMGR_VERSION='"$(VERSION)"' \
 	-Isrc -I$(BUILD)/gen $(RAFT_CFLAGS) $(PKG_CFLAGS) $(CFLAGS)
 # AddressSanitizer needs an address range where a kernel may put a position-independent program.
