@@ -70,7 +70,8 @@ CFLAGS_ALL = $(CSTD) $(WARN) $(OPT) $(SAFETY) -fPIE -DRAFTMGR_VERSION='"$(VERSIO
 PIE := $(if $(SANITIZE),-no-pie,-pie)
 # As shared libraries, gcc's sanitizers bear no preloaded library, and only one of them writes its reports to a file.
 SANITIZER_LIBS := -fsanitize=$(SANITIZE) $(if $(findstring clang,$(CC)),,-static-libasan -static-libubsan -static-libtsan)
-LDFLAGS_ALL = $(PIE) $(if $(SANITIZE),$(SANITIZER_LIBS),-Wl,-z,relro,-z,now) $(LDFLAGS)
+# The record of a crash names the build ID. Debian's GCC passes it and --as-needed to the linker by default, but others do not.
+LDFLAGS_ALL = $(PIE) -Wl,--build-id $(if $(SANITIZE),$(SANITIZER_LIBS),-Wl,-z,relro,-z,now,--as-needed) $(LDFLAGS)
 LIBS_ALL = $(LIB_RAFT) $(LIB_UV) $(LIB_LZ4) $(LIB_TLS) $(LIB_PQ) $(LIB_JSON) $(LIB_HTTP)
 
 # --- what there is to build ------------------------------------------------------------------------------------------

@@ -25,7 +25,7 @@ $(BUILD)/bin/raftmgr-fence-%.so: $(wildcard src/fence/*) src/guard/page_layout.h
 	$(Q)$(MAKE) $(if $(V),,-s) --no-print-directory -C $(BUILD)/fence/$* -f $(CURDIR)/src/fence/Makefile \
 		PG_CONFIG=$(call fence_part,2,$(FENCE_SERVER)) includedir_server=$(call fence_part,3,$(FENCE_SERVER)) \
 		PGXS=$(call fence_part,4,$(FENCE_SERVER)) CC="$(CC)" \
-		CFLAGS="$(FENCE_CFLAGS) $(FENCE_PATHS) -isystem $(call fence_part,3,$(FENCE_SERVER))" LDFLAGS="-Wl,-z,relro,-z,now $(LDFLAGS)" rpath=
+		CFLAGS="$(FENCE_CFLAGS) $(FENCE_PATHS) -isystem $(call fence_part,3,$(FENCE_SERVER))" LDFLAGS="-Wl,--build-id,-z,relro,-z,now $(LDFLAGS)" rpath=
 	$(Q)install -m 755 $(BUILD)/fence/$*/fence.so $@
 
 # Another library in the server, for the live tests.

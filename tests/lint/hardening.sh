@@ -30,6 +30,7 @@ for name in raftmgrd rmctl raftmgr-guard raftmgr-address raftmgr-worker raftmgr-
     has "$program" "read-only relocations" 'GNU_RELRO' --segments
     has "$program" "binding at its start" 'FLAGS_1.* NOW' --dynamic
     has "$program" "a stack that cannot be executed" 'GNU_STACK.* RW +0x' --segments
+    has "$program" "a build ID" 'Build ID: [0-9a-f]+' --notes
     has "$program" "stack canaries" '__stack_chk_fail' --symbols
     has "$program" "_FORTIFY_SOURCE" '__v?snprintf_chk' --symbols
 done
