@@ -59,6 +59,7 @@ make_system() {
     [ -n "$(command -v debootstrap)" ] || install debootstrap
     say "installing Debian 11 into $SYSTEM"
     rm -rf "$SYSTEM"
+    mkdir -p "$(dirname "$SYSTEM")"
     debootstrap --variant=minbase --include="$(echo "$PACKAGES" | tr ' ' ,)" "$SUITE" "$SYSTEM" "$(mirror)" >"$SYSTEM.log" ||
         die "could not install Debian 11, see $SYSTEM.log"
     : >"$SYSTEM.complete"
