@@ -14,6 +14,7 @@ struct check_node {
     bool running;   /* its PostgreSQL accepts connections */
     bool standby;   /* it runs as a standby */
     bool drained;   /* noloadbalance: as a standby, it is not offered for reads */
+    bool stale;     /* likewise, because a serving primary is far ahead of it */
     bool streaming;
     bool synchronous;
     bool witness;

@@ -350,6 +350,7 @@ static void decide_node(struct manager *manager, int64_t now_us)
         service_observe(node, &manager->cluster, now_us);
     else
         node->service.report.hindered = node->service.told & HINDERED(OWN_FILES);
+    staleness_observe(node, &manager->cluster, now_us);
     node_observe_seal(node, &manager->cluster);
     node_observe_marks(node, &manager->cluster);
     confirmed_observe_reports(node, &manager->cluster);

@@ -377,6 +377,11 @@ void manager_list_problems(const struct manager *manager, struct problems *ret_p
         problems_add(problems, PROBLEM_RECEIVER_FAILS, "receives no WAL: %s%s", pg->no_wal_reason,
                      pg->log_names_wal && wal_report_shows_gone(&manager->node, pg) ? " (the primary no longer has it)"
                                                                                     : "");
+    if (manager->node.staleness.stale)
+        problems_add(problems, PROBLEM_STANDBY_STALE,
+                     "its data is more than %d s behind the primary's, so it fails the health checks for reads until "
+                     "it has caught up",
+                     STALE_AFTER_S);
     if (manager->stopped_pid != 0)
         problems_add(problems, PROBLEM_STANDBY_PROCESS_STOPPED,
                      "its WAL receiver or startup process (%" PRId32 ") was stopped by a signal or a debugger",

@@ -112,6 +112,20 @@ static void a_drained_standby_offers_no_reads(void)
     CU_ASSERT_EQUAL(check_status(&leader, "/primary", &plain), 200);
 }
 
+static void a_stale_standby_offers_no_reads(void)
+{
+    static const char *const reads[] = { "/replica", "/read-only", "/sync", "/quorum", "/read-only-sync", "/async" };
+    const struct check_query generous = { .lag = "1GB" };
+    struct check_node standby = synchronous;
+
+    standby.stale = standby.standby_leader = true;
+    for (size_t i = 0; i < 2 * ARRAY_LEN(reads); i++) {
+        standby.synchronous = i % 2;
+        CU_ASSERT_EQUAL(check_status(&standby, reads[i / 2], &generous), 503);
+    }
+    CU_ASSERT_EQUAL(check_status(&standby, "/health", &generous), 200);
+}
+
 /* A standby whose replay is held has received everything, but its readers see old rows. */
 static void readiness_may_ignore_replay(void)
 {
@@ -364,6 +378,7 @@ static const struct unit_test tests[] = {
     { "all members know that a primary is closed", all_members_know_of_a_closed_server },
     { "a rolling update waits until a failover is possible", an_update_waits_for_a_possible_failover },
     { "a drained standby offers no reads", a_drained_standby_offers_no_reads },
+    { "a stale standby offers no reads", a_stale_standby_offers_no_reads },
     { "a read-only primary serves readers only", a_read_only_primary_serves_readers_only },
     { "each path has its answer in each state", answers_each_path },
     { "a standby is chosen by its tags and its state", tags_and_states_choose_standbys },

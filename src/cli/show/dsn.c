@@ -11,6 +11,7 @@
 #include "cli/control.h"
 #include "cli/say.h"
 #include "core/compatibility.h"
+#include "core/problem_table.h"
 #include "core/types.h"
 #include "pg/connections/conninfo.h"
 
@@ -34,13 +35,23 @@ struct dsn {
     struct conninfo_facts servers[MEMBERS_MAX];
 };
 
-/*
- * For reads, a delayed standby is left out because it shows old data, and a drained one because the operator wants
- * that. The primary stays despite noloadbalance, since it serves the reads when no standby answers.
- */
-static bool dsn_wants(const struct status_member *member, const struct options *options)
+static bool dsn_is_stale(const struct status *status, const struct status_member *member)
 {
-    bool offers_reads = member->apply_delay_ms == 0 && (!member->noloadbalance || member->is_primary);
+    EACH (problem, status->named_problems)
+        if (problem->node_id == member->node_id &&
+            text_is_same(problem->name, problem_row(PROBLEM_STANDBY_STALE)->name))
+            return true;
+    return false;
+}
+
+/*
+ * For reads, a delayed or stale standby is left out because it shows old data, and a drained one because the operator
+ * wants that. The primary stays despite noloadbalance, since it serves the reads when no standby answers.
+ */
+static bool dsn_wants(const struct status *status, const struct status_member *member, const struct options *options)
+{
+    bool offers_reads =
+        member->apply_delay_ms == 0 && !dsn_is_stale(status, member) && (!member->noloadbalance || member->is_primary);
 
     return member->registered && member->is_data && (offers_reads || !options->read_only);
 }
@@ -52,7 +63,7 @@ static int dsn_find_servers(const struct status *status, const struct options *o
     for (size_t i = 0; i < status->members.count && ret->count < MEMBERS_MAX; i++) {
         const struct status_member *member = &status->members.at[i];
         struct conninfo_facts *server = &ret->servers[ret->count];
-        if (!dsn_wants(member, options))
+        if (!dsn_wants(status, member, options))
             continue;
         int failed = conninfo_read(member->conninfo, server, err);
         if (failed)
@@ -378,6 +389,11 @@ int run_dsn(struct cli *cli, struct err *err)
         failed = dsn_make(&status, &cli->options, &text, err);
     if (!failed)
         puts((const char *)text.bytes);
+    EACH (member, status.members)
+        if (!failed && cli->options.read_only && !cli->options.host && dsn_is_stale(&status, member))
+            say(SAY_NOTICE,
+                "%s is left out, because it is far behind the primary. Run this again when it has caught up",
+                member->node_name);
     if (!failed && status.source.given && !cli->options.read_only)
         say(SAY_NOTICE, "this is a standby cluster, so this string connects only after its promotion. For readers, add "
                         "--read-only");

@@ -72,6 +72,14 @@ def example(trial, name, directory, more=""):
     return path
 
 
+def get(trial, node, path):
+    """Returns the status code and the text of an HTTP path of this node."""
+    done = trial.cluster.client.run(["curl", "-s", "-m", "5", "-w", "\n%{http_code}",
+                                     f"http://{node.host.address}:{HTTP_PORT}{path}"], check=False)
+    text, _, code = done.stdout.rpartition("\n")
+    return int(code), text
+
+
 def dsn(trial, *words):
     """What rmctl prints on the witness."""
     return trial.cluster.witnesses[0].rmctl("dsn", "-U", "writer", "-d", "app", *words).stdout.strip()

@@ -8,7 +8,7 @@ import manual
 from browser import Browser
 from checks import expect, hold, wait_says
 from helpers.poolers import SWITCHOVER_S
-from helpers.routes import HAPROXY, HTTP_PORT, dsn, example
+from helpers.routes import HAPROXY, HTTP_PORT, dsn, example, get
 from shell import wait_for, write_file
 from trial import scenario
 
@@ -30,14 +30,6 @@ while (texts.nextNode())
 const table = document.querySelector('table');
 return table.getBoundingClientRect().right > innerWidth ? ['the table is too wide'] : broken;
 """
-
-
-def get(trial, node, path):
-    """Returns the status code and the text of an HTTP path of this node."""
-    done = trial.cluster.client.run(["curl", "-s", "-m", "5", "-w", "\n%{http_code}",
-                                     f"http://{node.host.address}:{HTTP_PORT}{path}"], check=False)
-    text, _, code = done.stdout.rpartition("\n")
-    return int(code), text
 
 
 def read_pool(trial):

@@ -105,6 +105,10 @@ void source_observe_result(struct node_view *view, const struct pg_result *resul
 void source_observe_look(struct node_view *view, const struct cluster *cluster, const struct source_inquiry *inquiry,
                          const struct source_look *look, int64_t now_us);
 
+/* --- staleness.c --- */
+/* Call it in each turn, after the reports are linked. */
+void staleness_observe(struct node_view *view, const struct cluster *cluster, int64_t now_us);
+
 /* --- stall.c --- */
 /* Call it before each decision. */
 void stall_observe(struct node_view *view, int64_t now_us);

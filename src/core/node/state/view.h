@@ -18,6 +18,7 @@
 #include "core/node/state/service.h"
 #include "core/node/state/slow_archive.h"
 #include "core/node/state/source_watch.h"
+#include "core/node/state/staleness.h"
 #include "core/node/state/stall.h"
 #include "core/node/state/walsenders.h"
 #include "core/settings.h"
@@ -166,6 +167,7 @@ struct node_view {
     struct listening_memory listening;
     struct service service;
     struct stall_memory stall;
+    struct staleness staleness;
     bool cut_off;           /* this node has known no Raft leader for failure_timeout */
     bool stopped_for_lease; /* it was the primary, and its lease had ended or was about to end */
     int64_t guard_due_us;   /* when the guard may last have been stopping the running server; 0: it was not */
