@@ -208,6 +208,7 @@ static void keeps_its_promise(void)
 {
     static const char *const rows[][2] = {
         { WITH_REPLICA(DB3), "" },
+        { WITH_REPLICA(DB3) MODE("false"), "" },
         { WITH_REPLICA(DB3) MODE("true"), "/async!; /sync, /read-only-sync!" },
         { WITH_REPLICA(DB3) MODE("true, 'synchronous_node_count': 2"), "" },
         { WITH_REPLICA("") MODE("true"), "" },
@@ -342,7 +343,14 @@ static void classifies(void)
 static void carries_over(void)
 {
     static const char *const rows[][3] = {
-        { "'local': {'synchronous_mode': true}", "durability", "async" },
+        { "", "durability", "quorum" },
+        { "'local': {'synchronous_mode': true}", "durability", "quorum" },
+        { "'dynamic': {'synchronous_mode': null}", "durability", "quorum" },
+        { "'dynamic': {'synchronous_mode': false}", "durability", "async" },
+        { "'local': {'synchronous_mode': false}", "durability", "async" },
+        { "'server': {'synchronous_commit': 'local'}", "durability", "async" },
+        { "'server': {'synchronous_commit': 'on'}", "durability", "quorum" },
+        { WITH_REPLICA(", 'tags': {'nosync': true}"), "durability", "async" },
         { "'dynamic': {'synchronous_mode': 'off', 'synchronous_mode_strict': true}", "durability", "async" },
         { "'dynamic': {'synchronous_mode': 'quorum'}", "durability", "quorum" },
         { "'dynamic': {'synchronous_mode': 'on', 'synchronous_mode_strict': true}", "durability", "strict" },

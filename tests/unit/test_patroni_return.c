@@ -188,7 +188,7 @@ static void judges_commits(void)
         { "", "async", "" },
         { "", "quorum", "durability" },
         { NEXT("'durability': 'quorum'"), "quorum", "?" },
-        { "'record': {'plan': {'durability': 'quorum'}}", "quorum", "" }, /* the operator has changed Patroni's mode */
+        { "'record': {'plan': {'durability': 'quorum'}}", "quorum", "?" }, /* Patroni had no mode */
         { NEXT(STRICT), "strict", "" },
         { NEXT(STRICT) ", 'record': {'voters': []}", "async", "commits_wait" },
         { NEXT(STRICT ", 'has_voters': true") ", 'record': {'voters': []}", "", "" },

@@ -46,7 +46,10 @@ static void health_list_synchronous(struct move *move)
     }
     if (move_is(move->record.plan.durability, "async") || standbys == 0)
         return;
-    if (!has_mode || (standbys > count && (!is_quorum || has_nofailover)))
+    /* Each cluster with Patroni's defaults meets this, and few use that check. So it is named, and stops no move. */
+    if (!has_mode && move_is(move->record.plan.durability, "quorum"))
+        report_effect(move, "Only standbys with nosync will pass /async: use /replica, or set that tag.");
+    else if (!has_mode || (standbys > count && (!is_quorum || has_nofailover)))
         health_lose(move, "/async", "only standbys with nosync will pass it: use /replica, or set that tag");
     if (has_mode && standbys > count && !is_quorum)
         health_lose(move, "/sync, /read-only-sync",

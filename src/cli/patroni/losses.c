@@ -112,9 +112,11 @@ void losses_judge_commits(struct move *move, const char *durability)
     const char *moved = move->record.plan.durability;
     const char *next = move->seen.next.is_whole ? move->seen.next.durability : moved;
 
-    if (losses_rank(durability) > losses_rank(next) && strcmp(durability, moved) != 0)
-        report_loss(move, "durability", "durability is %s, and with Patroni it will be %s: set its synchronous_mode%s",
-                    durability, next, strcmp(durability, "strict") == 0 ? "_strict" : "");
+    /* Only a durability that was raised after the move needs acceptance: the way back restores Patroni's own mode. */
+    if (losses_rank(durability) > losses_rank(next))
+        report_loss(move, strcmp(durability, moved) != 0 ? "durability" : NULL,
+                    "durability is %s, and with Patroni it will be %s: set its synchronous_mode%s", durability, next,
+                    strcmp(durability, "strict") == 0 ? "_strict" : "");
     if (strcmp(next, "quorum") == 0)
         report_loss(move, NULL,
                     "commits will have no second copy until a standby has returned. To keep that short, start the "

@@ -43,6 +43,21 @@ static int64_t plan_count_in(const char *names)
     return list && number && number < list ? strtoll(number, NULL, 10) : 1;
 }
 
+/*
+ * Whether somebody has decided that commits wait for no standby. A missing synchronous_mode is no decision. Patroni
+ * ignores that key in its local file, but it shows the operator's wish there too.
+ */
+static bool plan_finds_async_chosen(const struct move *move, int64_t standbys)
+{
+    const json_t *mode = pick(move->seen.cluster.dynamic, "synchronous_mode");
+
+    if (!mode || json_is_null(mode))
+        mode = pick(move->seen.local, "synchronous_mode");
+    return (mode && !json_is_null(mode) && !pick_flag(mode, "")) ||
+           move_matches("@(off|local)", move->server.synchronous_commit) ||
+           (standbys == 0 && move->seen.cluster.members.count > 1);
+}
+
 /* Patroni waits for no more standbys than it has, so the count is limited in the same way. */
 static void plan_put_durability(const struct move *move, struct move_plan *plan)
 {
@@ -56,7 +71,7 @@ static void plan_put_durability(const struct move *move, struct move_plan *plan)
     EACH (member, move->seen.cluster.members)
         standbys += plan_turn(member) != TURN_LEADER && !pick_flag(member->tags, "nosync");
     count = count < standbys ? count : standbys;
-    plan->durability = strict ? "strict" : has_mode ? "quorum" : "async";
+    plan->durability = strict ? "strict" : has_mode || !plan_finds_async_chosen(move, standbys) ? "quorum" : "async";
     plan->synchronous_count = count > 1 ? count : 1;
 }
 

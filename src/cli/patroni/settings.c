@@ -162,6 +162,14 @@ static void settings_list_effects(struct move *move)
     if (strict && !has_mode)
         settings_lose(move, "synchronous_standby_names",
                       "commits keep waiting, but for any standby without nosync, and for no other program");
+    if (!has_mode && move_is(move->record.plan.durability, "quorum"))
+        report_effect(move,
+                      "Commits will wait for a standby, so that a failover loses none. Each takes longer by a round "
+                      "trip and the standby's flush, and they pause for some seconds if the last standby fails. "
+                      "To keep them asynchronous, first run \"patronictl edit-config -s synchronous_mode=false\".");
+    if (move_is(move->record.plan.durability, "async"))
+        report_effect(move, "Commits stay asynchronous, as chosen by synchronous_mode, synchronous_commit or nosync. A "
+                            "failover can lose the last ones.");
     if (strict && has_mode && move->record.plan.synchronous_count > 1)
         settings_lose(move, "synchronous_node_count",
                       "strict commits wait for all of this number, whereas Patroni continues with one standby");

@@ -1,5 +1,6 @@
 """The move from Patroni and back, by the steps by hand of docs/reference/patroni.md, under a writer."""
 
+import contextlib
 import json
 import os
 import shlex
@@ -8,6 +9,7 @@ from pathlib import Path
 
 import manual
 from acks import Load, acknowledged, lost_rows, outcomes, stored_ids
+from cgroups import Cgroup
 from checks import expect, hold
 from cluster import Cluster, Node, server_major
 from helpers.hosts import Machine
@@ -68,7 +70,7 @@ class PatroniNode(Node):
             "etcd3": {"hosts": [f"{self.cluster.witnesses[0].host.address}:2379"]},
             "restapi": {"listen": f"{address}:8008", "connect_address": f"{address}:8008"},
             "bootstrap": {"initdb": ["no-sync", {"encoding": "UTF8"}],
-                          "dcs": {"synchronous_mode": True, "loop_wait": 2, "postgresql": {
+                          "dcs": {**self.cluster.mode, "loop_wait": 2, "postgresql": {
                               "use_pg_rewind": True, "pg_hba": rules, "parameters": {"max_connections": 70, "work_mem": "5MB"}}}},
             "postgresql": {"listen": f"{address}:5432", "connect_address": f"{address}:5432", "data_dir": self.data,
                            "bin_dir": self.cluster.pg, "pgpass": self.host.path("pgpass"), "parameters": parameters,
@@ -116,6 +118,7 @@ class PatroniCluster(Cluster):
     node_type = PatroniNode
     scope = "shop"
     invitation = None
+    mode = {"synchronous_mode": True}
 
     def found(self):
         first, second, third = (self.node(number) for number in (1, 2, 3))
@@ -135,8 +138,9 @@ class PatroniCluster(Cluster):
         self.wait_patroni(first, second)
 
     def wait_patroni(self, leader, standby):
-        wait_for(f"{leader.name} to lead Patroni's cluster, with a synchronous standby",
-                 lambda: leader.patroni_roles() == {leader.name: "leader", standby.name: "sync_standby"}, WAIT_S, 0.5)
+        role = "sync_standby" if self.mode else "replica"
+        wait_for(f"{leader.name} to lead Patroni's cluster, with a {role}",
+                 lambda: leader.patroni_roles() == {leader.name: "leader", standby.name: role}, WAIT_S, 0.5)
 
     def follow(self, block):
         """Runs commands of the manual. The test has no systemd, and its hosts have neither names nor the usual paths."""
@@ -183,6 +187,12 @@ class DebianCluster(PatroniCluster):
     @property
     def scope(self):
         return f"{server_major()}-shop"
+
+
+class DefaultCluster(PatroniCluster):
+    """Nobody has thought about synchronous_mode."""
+
+    mode = {}
 
 
 def prepare_replica(first, second, lines, rule):
@@ -260,3 +270,42 @@ def from_patroni(stage, _note, kind=PatroniCluster):
     load.stop()
     hold("no row is lost", not lost_rows(cluster, load))
     go_back(cluster, Load(cluster, 1, pinned=False, pause_ms=20, limit_ms=10000), back)
+
+
+@contextlib.contextmanager
+def as_service(node):
+    """Makes the node's Patroni look like the main process of a unit. Yields the variables that rmctl needs for that."""
+    group, tools = Cgroup("patroni.service", node.host.cgroup), node.host.mkdir("service")
+    write_file(f"{tools}/systemctl", f'#!/bin/sh\n[ "$1 $3" != "show patroni.service" ] || echo MainPID={node.patroni.pid}\n', 0o755)
+    Path(group.path, "cgroup.procs").write_text(str(node.patroni.pid), "ascii")
+    try:
+        yield [f"PATH={tools}:{os.environ['PATH']}"]
+    finally:
+        for pid in group.pids():
+            Path(node.host.groups["programs"].path, "cgroup.procs").write_text(str(pid), "ascii")
+        group.remove()
+
+
+@scenario(durability=(), root=True, program=PATRONI, bare="Patroni creates the servers")
+def patroni_durability(stage, _note):
+    """the move plans synchronous commits and names their cost, unless the operator has turned synchronous_mode off"""
+    cluster = stage.new_cluster(kind=DefaultCluster)
+    cluster.claim_tested = True
+    cluster.found()
+    leader = cluster.nodes[0]
+    file = leader.host.path("patroni.yml")
+
+    def plan():
+        """Without raftmgrd's unit, the check ends with a refusal. The report is complete nevertheless."""
+        with as_service(leader) as variables:
+            said = leader.machine.rmctl("migrate", "--dry-run", "--json", file, or_status=1, variables=variables)
+        expect(said, '"raftmgr_conf"')
+        report, _ = json.JSONDecoder().raw_decode(said)
+        return report["raftmgr_conf"]["durability"], " ".join(report["effects"])
+
+    durability, effects = plan()
+    hold(f"Patroni's default gives quorum, not {durability}", durability == "quorum")
+    expect(effects, "Each takes longer", "patronictl edit-config -s synchronous_mode=false")
+    leader.host.run(["patronictl", "-c", file, "edit-config", "--force", "-s", "synchronous_mode=false"])
+    wait_for("the operator's choice to count", lambda: plan()[0] == "async", WAIT_S, 1)
+    expect(plan()[1], "A failover can lose the last ones")
