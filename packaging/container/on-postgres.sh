@@ -116,8 +116,16 @@ start_founder() {
     start_closed_server -p "$PORT"
 }
 
+# Before PostgreSQL 18, initdb neither turns on data checksums by itself, nor knows the option that turns them off.
 run_initdb() {
-    PGDATA=$1 docker_init_database_dir
+    local options=${POSTGRES_INITDB_ARGS-}
+    if [ "$PG_MAJOR" -lt 18 ]; then
+        case " $options " in
+        *" --no-data-checksums "*) options=${options//--no-data-checksums/} ;;
+        *) options="--data-checksums $options" ;;
+        esac
+    fi
+    PGDATA=$1 POSTGRES_INITDB_ARGS=$options docker_init_database_dir
 }
 
 # These are the steps of the official script.

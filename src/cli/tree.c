@@ -404,7 +404,7 @@ static const struct command top_commands[] = {
       .topic = TOPIC_NODES,
       .takes = OPTIONS(OPTION_JOIN, OPTION_WITNESS, OPTION_NODE_ID, OPTION_NODE_NAME, OPTION_ADDRESS, OPTION_PGDATA,
                        OPTION_FORCE, OPTION_SUPERUSER, OPTION_NEW_BINDIR, OPTION_BINDIR, OPTION_PORT, OPTION_PEER_PORT,
-                       OPTION_OWNER, OPTION_SOURCE, OPTION_ARCHIVE),
+                       OPTION_OWNER, OPTION_SOURCE, OPTION_ARCHIVE, OPTION_DATA_CHECKSUMS, OPTION_NO_DATA_CHECKSUMS),
       .brief = "prepare this host for a cluster, and write its raftmgr.conf",
       .more =
           "Run it as root. Without --join it prepares the first host, whose PostgreSQL keeps its data. It asks before "

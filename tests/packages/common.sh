@@ -109,6 +109,7 @@ make_cluster() {
         case $command in
         *invite*) invitation=$(on "${host%#}" "$command" </dev/null) ;;
         *status) ;;
+        "rmctl init") on "${host%#}" "$command ${init_options-}" </dev/null >"$scratch/output" 2>&1 || { cat "$scratch/output" >&2; return 1; } ;;
         *) on "${host%#}" "$command" <<<"$invitation" >"$scratch/output" 2>&1 || { cat "$scratch/output" >&2; return 1; } ;;
         esac
     done 3< <(grep -E '^    db[123]# rmctl ' "$HERE/README.md")

@@ -362,21 +362,27 @@ int servers_find(struct cli *cli, struct host_server *ret, struct err *err)
     return failed;
 }
 
-/* The server goes on with its log file. Without one it would hold the output of this command open. Its former options
- * are in its configuration by now, and may have had a relative path. */
-static int servers_run_pg_ctl(const struct host_server *server, const char *action, struct err *err)
+/* The running server goes on with its log file. Without one it would hold the output of this command open. */
+static struct path servers_find_log(const struct host_server *server)
+{
+    const struct path log = system_process_link(server->postmaster.pid, "fd/2");
+    struct stat found;
+
+    if (stat(log.text, &found) < 0 || !S_ISREG(found.st_mode) || access(log.text, W_OK) < 0)
+        return path_of("%s/raftmgr-server.log", server->data_directory);
+    return log;
+}
+
+/* The server's former options are in its configuration by now, and may have had a relative path. */
+static int servers_run_pg_ctl(const struct host_server *server, const char *action, const char *log, struct err *err)
 {
     const struct path program = path_of("%s/pg_ctl", server->bindir);
     const struct path options = server->config_directory[0]
                                     ? text_of("--config-file='%s/postgresql.conf'", server->config_directory)
                                     : (struct path){ "" };
-    struct path log = system_process_link(server->postmaster.pid, "fd/2");
-    const char *const argv[] = { program.text,           action, "-s",     "-t", "3600",       "-D",
-                                 server->data_directory, "-l",   log.text, "-o", options.text, NULL };
-    struct stat found;
+    const char *const argv[] = { program.text,           action, "-s", "-t", "3600",       "-D",
+                                 server->data_directory, "-l",   log,  "-o", options.text, NULL };
 
-    if (stat(log.text, &found) < 0 || !S_ISREG(found.st_mode) || access(log.text, W_OK) < 0)
-        (void)text_print(log.text, sizeof log.text, "%s/raftmgr-server.log", server->data_directory);
     int failed = system_run(argv, err);
     if (!failed)
         say(SAY_NOTICE, "ran \"%s %s -D %s\"", program.text, action, server->data_directory);
@@ -388,10 +394,27 @@ bool servers_need_root(const struct host_server *server, const char *action)
     return server->is_debian || (server->unit.active && strcmp(action, "reload") != 0);
 }
 
-int servers_control(const struct host_server *server, const char *action, struct err *err)
+static int servers_act(const struct host_server *server, const char *action, const char *log, struct err *err)
 {
     return servers_need_root(server, action) ? root_ask(ROOT_INIT_SERVER, ROOT_WORDS_OF(action), NULL, NULL, err)
-                                             : servers_run_pg_ctl(server, action, err);
+                                             : servers_run_pg_ctl(server, action, log, err);
+}
+
+int servers_control(const struct host_server *server, const char *action, struct err *err)
+{
+    return servers_act(server, action, servers_need_root(server, action) ? "" : servers_find_log(server).text, err);
+}
+
+int servers_run_while_stopped(const struct host_server *server, servers_work_fn *work, struct err *err)
+{
+    const struct path log = servers_need_root(server, "start") ? (struct path){ "" } : servers_find_log(server);
+
+    int failed = servers_act(server, "stop", log.text, err);
+    if (failed)
+        return failed;
+    failed = work(server, err);
+    int unstarted = servers_act(server, "start", log.text, err);
+    return unstarted ? unstarted : failed;
 }
 
 int servers_control_as_root(const struct host_server *server, const char *action, struct err *err)

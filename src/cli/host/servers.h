@@ -29,6 +29,9 @@ int servers_ask_programs(struct cli *cli, struct host_server *server, struct err
 
 /* Runs "stop", "restart" or "reload" by what has started the server: Debian's tool, its unit, or pg_ctl. */
 int servers_control(const struct host_server *server, const char *action, struct err *err);
+typedef int servers_work_fn(const struct host_server *server, struct err *err);
+/* Stops the server in that way, calls `work`, and starts the server again, whatever that has returned. */
+int servers_run_while_stopped(const struct host_server *server, servers_work_fn *work, struct err *err);
 /* Whether root has to do that, by the function after it. */
 bool servers_need_root(const struct host_server *server, const char *action);
 int servers_control_as_root(const struct host_server *server, const char *action, struct err *err);

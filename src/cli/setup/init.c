@@ -19,6 +19,7 @@
 #include "cli/rights/rights.h"
 #include "cli/say.h"
 #include "cli/setup/host_address.h"
+#include "cli/setup/init_checksums.h"
 #include "cli/setup/init_host.h"
 #include "cli/setup/init_source.h"
 #include "cli/setup/invitation.h"
@@ -44,6 +45,7 @@ struct init {
     char node_name[NAME_SIZE];
     int32_t node_id;
     int port, peer_port;
+    bool enables_checksums;
 };
 
 /* -- looking and asking ------------------------------------------------------------------------------------------- */
@@ -74,6 +76,10 @@ static int init_read_options(struct init *init, struct err *err)
     if (options->witness && (options->port || options->new_bindir))
         return err_set(err, ERR_USAGE,
                        "a witness has no PostgreSQL: --port and --bindir are not for it. See --peer-port");
+    if (options->data_checksums && options->no_data_checksums)
+        return err_set(err, ERR_USAGE, "only one of --data-checksums and --no-data-checksums can be used");
+    if ((options->data_checksums || options->no_data_checksums) && (options->witness || servers_get_clone(init->cli)))
+        return err_set(err, ERR_USAGE, "data checksums are chosen on the first host, and its clones inherit them");
     if (options->pgdata) {
         init->pgdata = path_in(system_real_path(".").text, options->pgdata);
         options->pgdata = init->pgdata.text;
@@ -290,9 +296,16 @@ static int init_look_at_server(struct init *init, struct err *err)
                        init->passfile.text, init->server.owner.name);
     if (joins && (init->facts.clients || init->facts.databases))
         return init_confirm(init, "it will be stopped, and replaced by a copy of the primary", err);
-    if (!joins && init->facts.needs_restart && init->facts.clients)
-        return init_confirm(init, "it has to be restarted once, for settings that the cluster needs", err);
-    return 0;
+    if (joins)
+        return 0;
+    int failed = init_checksums_choose(init->cli, &init->server, &init->facts, &init->enables_checksums, err);
+    if (failed || !init->facts.clients)
+        return failed;
+    if (init->enables_checksums)
+        return init_confirm(init, "it has to be stopped once, to turn on data checksums", err);
+    return init->facts.needs_restart
+               ? init_confirm(init, "it has to be restarted once, for settings that the cluster needs", err)
+               : 0;
 }
 
 /* -- changing ----------------------------------------------------------------------------------------------------- */
@@ -373,7 +386,9 @@ static int init_change_server(const struct init *init, struct err *err)
         return failed;
     if (joins)
         failed = root_ask(ROOT_INIT_SERVER, ROOT_WORDS_OF("take"), NULL, NULL, err);
-    if (!failed && server->runs)
+    if (!failed && init->enables_checksums)
+        failed = init_checksums_enable(server, err);
+    else if (!failed && server->runs)
         failed = servers_control(server, joins ? "stop" : init->facts.needs_restart ? "restart" : "reload", err);
     if (!failed && server->is_debian)
         failed = system_control_daemon("daemon-reload", err);
@@ -471,6 +486,8 @@ static void init_say_next(const struct init *init)
             : servers_get_clone(init->cli)
                 ? ", and prepared pg_hba.conf"
                 : ", and prepared raftmgr's role, pg_hba.conf and the settings of PostgreSQL");
+    if (init->enables_checksums)
+        say(SAY_NOTICE, "turned on data checksums");
     if (options->join && !options->witness && !init->invitation.passfile[0])
         say(SAY_WARNING, "put the password of role \"%s\" into ~%s/.pgpass, as on the other hosts",
             init->invitation.user, init->server.owner.name);

@@ -69,6 +69,24 @@ static int prepare_read_paths(PGconn *connection, struct prepare_facts *ret, str
     return rows ? 0 : -(int)ERR_DB_QUERY;
 }
 
+/* Only a server without checksums is measured, because that looks at each file. */
+static int prepare_read_checksums(PGconn *connection, struct prepare_facts *ret, struct err *err)
+{
+    unsigned count = 0;
+
+    int failed = prepare_run(connection, "SELECT count(*) WHERE current_setting('data_checksums') = 'on'", &count, err);
+    ret->has_checksums = count > 0;
+    if (failed || ret->has_checksums)
+        return failed;
+    failed = prepare_run(connection, "SELECT (sum(pg_database_size(oid)) / 1048576)::int FROM pg_database",
+                         &ret->data_mb, err);
+    return failed ? failed
+                  : prepare_run(connection,
+                                "SELECT (SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'walsender' AND "
+                                "datid IS NULL) + count(*) FROM pg_replication_slots WHERE slot_type = 'physical'",
+                                &ret->standbys, err);
+}
+
 int prepare_read(int port, const char *user, struct prepare_facts *ret, struct err *err)
 {
     unsigned roles = 0;
@@ -97,6 +115,8 @@ int prepare_read(int port, const char *user, struct prepare_facts *ret, struct e
     }
     if (!failed)
         failed = prepare_run(connection, "SELECT count(*) WHERE pg_is_in_recovery()", &standby, err);
+    if (!failed)
+        failed = prepare_read_checksums(connection, ret, err);
     ret->is_standby = standby > 0;
     ret->has_role = roles > 0;
     return failed ? failed : prepare_read_paths(connection, ret, err);

@@ -17,6 +17,9 @@ struct prepare_facts {
     bool has_role;
     unsigned clients;   /* other connections */
     unsigned databases; /* besides those that each new server has */
+    unsigned standbys;  /* physical replication connections and slots */
+    unsigned data_mb;
+    bool has_checksums;
     bool needs_restart; /* a setting has to change that takes effect at a start only */
     char config_file[PATH_SIZE], hba_file[PATH_SIZE], data_directory[PATH_SIZE];
 };

@@ -20,6 +20,9 @@ def stale_reads(trial):
         return {get(trial, asked, path)[0] for path in READS}
 
     trial.load.stop()
+    primary.sql("ALTER SYSTEM SET autovacuum = off")    # its WAL would end the idleness
+    primary.sql("SELECT pg_reload_conf()")
+    primary.sql("SELECT pg_sleep(1)")
     node.host.inside(["nft", "-f", "-"], input=NO_WAL % primary.host.address)
     stays("reads from both standbys of an idle primary", lambda: answers(node) == answers(other) == {200}, LIMIT_S + 5, 1)
     primary.sql("CREATE TABLE unseen AS SELECT generate_series(1, 1000)", database="app")

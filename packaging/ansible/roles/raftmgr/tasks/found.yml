@@ -23,7 +23,7 @@
 
     - name: Prepare the founder
       ansible.builtin.command:
-        argv: "{{ item.init + (['--force'] if raftmgr_restart | bool else []) }}"
+        argv: "{{ item.init + raftmgr_init_options + (['--force'] if raftmgr_restart | bool else []) }}"
       loop: "{{ raftmgr_steps }}"
       loop_control:
         label: "{{ item.cluster }}"
