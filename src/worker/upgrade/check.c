@@ -200,7 +200,7 @@ static int check_primary(struct check *check, PGconn *old, struct err *err)
     if (value_is_true(rows, 0, 1))
         work_note(work, "Take a new base backup afterwards: the present ones restore only the old version.");
     int failed = differences_of_primary(&check->upgrade, &check->old, err);
-    return failed ? failed : chores_foretell(&check->upgrade, &check->old, err);
+    return failed ? failed : stale_judge(&check->upgrade, &check->old, true, err);
 }
 
 /* The primary's pg_control goes to all nodes. BUILD looks again, also if the upstream has not answered here. */

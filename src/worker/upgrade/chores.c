@@ -15,24 +15,6 @@
 #define INDEX_COPIES 3 /* the new index, its sort, and its WAL */
 #define NOTE_BYTES_MAX (1U << 20)
 
-/*
- * The indexes whose entries the new version computes otherwise; $1 and $2 are the two versions. Each version from 18 on
- * has newer tables of Unicode for the builtin provider and for normalize(). And from 18 on, text search and pg_trgm ask
- * the database's provider in place of the C library.
- */
-static const char stale_sql[] =
-    "SELECT indexrelid::regclass, d.oid || '-' || indexrelid, indisexclusion, pg_relation_size(indexrelid)"
-    " FROM pg_index JOIN pg_class c ON c.oid = indexrelid, pg_database d, to_jsonb(d) j, pg_get_indexdef(indexrelid) "
-    "def"
-    " WHERE datname = current_database() AND indexrelid >= 16384 AND relkind = 'i' AND indisvalid AND relpersistence "
-    "<> 't'"
-    " AND (def ~* 'normalize|unicode_assigned' AND concat(indexprs, indpred) <> ''"
-    "  OR EXISTS (SELECT FROM regexp_matches(concat(indexprs, indpred), ':inputcollid (\\d+)', 'g') m"
-    "   JOIN pg_collation k ON k.oid = m[1]::oid, to_jsonb(k) l WHERE CASE collprovider"
-    "   WHEN 'd' THEN j->>'datlocprovider' = 'b' AND j->>'datlocale' <> 'C' WHEN 'b' THEN l->>'colllocale' <> 'C' END)"
-    "  OR $1::int < 18 AND $2::int >= 18 AND j->>'datlocprovider' IN ('b', 'i') AND (def ~ 'to_tsvector'"
-    "   OR EXISTS (SELECT FROM pg_opclass o WHERE o.oid = ANY (indclass) AND opcname ~ 'trgm')))"
-    " ORDER BY NOT indisunique, 1";
 /* What an interrupted REINDEX CONCURRENTLY leaves is invalid, and has the definition of another index. */
 static const char remains_sql[] =
     "SELECT i.indexrelid::regclass, format('DROP INDEX CONCURRENTLY %s', i.indexrelid::regclass) FROM pg_index i"
@@ -55,9 +37,9 @@ struct chores {
     unsigned old_major;
     struct err first; /* the first object that has failed */
     struct buf note;  /* lines: the change, "analyzed 1" once each table has had its turn, and the rebuilt indexes */
-    struct names stale;
     /* The present pass through the databases: */
     const char *settings, *list, *doing;
+    bool unique; /* it rebuilds the unique indexes, and not the others */
 };
 
 static void chores_release(struct chores *chores)
@@ -139,15 +121,6 @@ static int chores_pass(struct chores *chores, const struct local_login *login, c
     return login_visit_databases(login, chores_visit, chores, err);
 }
 
-static PGresult *chores_list_stale(const struct chores *chores, PGconn *database, struct err *err)
-{
-    const struct path from = text_of("%u", chores->old_major);
-    const struct path to = text_of("%" PRIu32, chores->work->order.wish.major);
-    const char *const values[] = { from.text, to.text };
-
-    return client_query(database, stale_sql, 2, values, "could not list the indexes", err);
-}
-
 static void chores_drop_remains(struct chores *chores, PGconn *database, const char *index)
 {
     AUTO_ROWS rows = client_query(database, remains_sql, 1, &index, "", NULL);
@@ -159,19 +132,21 @@ static void chores_drop_remains(struct chores *chores, PGconn *database, const c
 /* An index that is rebuilt concurrently gets a new OID, which the note has then. */
 static int chores_rebuild(struct chores *chores, PGconn *database, const PGresult *rows, int row, struct err *err)
 {
-    const char *name = PQgetvalue(rows, row, 0);
+    const char *name = PQgetvalue(rows, row, STALE_NAME);
 
     if (file_room(chores->work->config.data_directory, UINT64_MAX) / INDEX_COPIES <
-        strtoull(PQgetvalue(rows, row, 3), NULL, 10)) {
-        (void)err_set(&chores->first, ERR_NO_SPACE,
-                      "the index %s in database %s may miss rows, and there is no disk space to rebuild it", name,
-                      PQdb(database));
+        strtoull(PQgetvalue(rows, row, STALE_BYTES), NULL, 10)) {
+        (void)err_set(
+            &chores->first, ERR_NO_SPACE,
+            "the index %s in database %s cannot be used until it is rebuilt, and there is no disk space for that", name,
+            PQdb(database));
         return 0;
     }
     work_progress("rebuilding the index %s in database %s", name, PQdb(database));
     chores_drop_remains(chores, database, name);
     if (!chores_run(chores, database, name,
-                    text_of("REINDEX INDEX %s %s", value_is_true(rows, row, 2) ? "" : "CONCURRENTLY", name).text)) {
+                    text_of("REINDEX INDEX %s %s", value_is_true(rows, row, STALE_EXCLUDES) ? "" : "CONCURRENTLY", name)
+                        .text)) {
         chores_drop_remains(chores, database, name);
         return 0;
     }
@@ -185,41 +160,25 @@ static int chores_rebuild(struct chores *chores, PGconn *database, const PGresul
 static int chores_reindex(void *ctx, PGconn *database, struct err *err)
 {
     struct chores *chores = ctx;
-    AUTO_ROWS rows = chores_list_stale(chores, database, err);
+    AUTO_ROWS rows = stale_list_indexes(database, chores->old_major, chores->work->order.wish.major, err);
     int failed = rows ? 0 : -ERR_DB_QUERY;
 
     chores->doing = "rebuild the index";
     PQclear(PQexec(database, "SET lock_timeout = 0")); /* it waits for older transactions */
     for (int i = 0; !failed && i < PQntuples(rows); i++)
-        if (!chores_has_noted(chores, text_of("0 %s", PQgetvalue(rows, i, 1)).text))
+        if (value_is_true(rows, i, STALE_IS_UNIQUE) == chores->unique &&
+            !chores_has_noted(chores, text_of("0 %s", PQgetvalue(rows, i, STALE_KEY)).text))
             failed = chores_rebuild(chores, database, rows, i, err);
     return failed;
 }
 
-static int chores_name_stale(void *ctx, PGconn *database, struct err *err)
+static int chores_pass_indexes(struct chores *chores, const struct local_login *login, bool unique, struct err *err)
 {
-    struct chores *chores = ctx;
-    AUTO_ROWS rows = chores_list_stale(chores, database, err);
-
-    for (int i = 0; i < PQntuples(rows); i++)
-        names_add(&chores->stale, path_of("%s.%s", PQdb(database), PQgetvalue(rows, i, 0)).text);
-    return rows ? 0 : -ERR_DB_QUERY;
+    chores->unique = unique;
+    return login_visit_databases(login, chores_reindex, chores, err);
 }
 
-int chores_foretell(const struct upgrade *upgrade, const struct local_login *old, struct err *err)
-{
-    struct chores chores = { .work = upgrade->work, .old_major = upgrade->old_major };
-
-    int failed = login_visit_databases(old, chores_name_stale, &chores, err);
-    if (chores.stale.text[0])
-        work_note(upgrade->work,
-                  "The new version treats some characters differently. These indexes are rebuilt afterwards, and may "
-                  "miss rows until then: %s",
-                  chores.stale.text);
-    return failed;
-}
-
-/* Rough statistics come first, since they are quick. They go only to tables without any. */
+/* Upserts wait for the unique indexes. Rough statistics are quick, and go only to tables without any. */
 int upgrade_chores(struct work *work, struct err *err)
 {
     static const char rough[] =
@@ -235,6 +194,8 @@ int upgrade_chores(struct work *work, struct err *err)
         failed = chores_read_note(&chores, err);
     chores.old_major = (unsigned)generation.major_before;
     bool analyzed = chores_has_noted(&chores, "analyzed 1");
+    if (!failed)
+        failed = chores_pass_indexes(&chores, &login, true, err);
     if (!failed && work->order.wish.update_extensions)
         failed = chores_pass(&chores, &login, "update the extension", "", updates_sql, err);
     if (!failed && !analyzed)
@@ -243,7 +204,7 @@ int upgrade_chores(struct work *work, struct err *err)
                              " AND relkind <> 'p' AND NOT EXISTS (SELECT FROM pg_statistic WHERE starelid = c.oid)",
                              err);
     if (!failed)
-        failed = login_visit_databases(&login, chores_reindex, &chores, err);
+        failed = chores_pass_indexes(&chores, &login, false, err);
     if (!failed)
         failed = chores_pass(&chores, &login, "analyze", "SET synchronous_commit = off",
                              analyzed ? TABLES_SQL NEVER_ANALYZED : TABLES_SQL, err);

@@ -99,6 +99,8 @@ static int old_directory_compare(struct upgrade *upgrade, struct err *err)
     if (failed)
         return failed;
     failed = differences_of_primary(upgrade, &old, err);
+    if (!failed)
+        failed = stale_judge(upgrade, &old, false, err);
     int running = private_stop(upgrade, PRIVATE_OLD, failed ? NULL : err);
     return failed ? failed : running;
 }
@@ -118,6 +120,8 @@ int old_directory_upgrade(struct upgrade *upgrade, struct err *err)
         failed = slots_hide(upgrade, old_directory_file(upgrade->work, "slots").text, err);
     if (goes_on && !failed)
         failed = pg_upgrade_run(upgrade, NULL, err);
+    if (goes_on && !failed)
+        failed = stale_disable_indexes(upgrade, err);
     if (goes_on && !failed)
         failed = slots_complete(upgrade, err);
     if (!failed) /* the candidate gets the physical slots that it finds here */

@@ -34,6 +34,7 @@ struct upgrade {
     char old_bindir[PATH_SIZE];
     PGresult *slots;        /* MAKE: the logical slots at the seal, */
     struct buf slots_go_on; /* and a byte for each row: whether the new version gets that slot */
+    bool has_stale_indexes;
 };
 
 /* Where a server of this host is reached. */
@@ -123,7 +124,17 @@ void slots_judge_standby(struct upgrade *upgrade);
 int slots_adopt(const struct upgrade *upgrade, bool late, struct err *err);
 int slots_drop_spare(const struct work *work, struct err *err);
 
-/* needs.c, host.c, chores.c and rehearsal.c */
+/* stale.c */
+
+enum { STALE_NAME, STALE_KEY, STALE_EXCLUDES, STALE_BYTES, STALE_IS_VALID, STALE_IS_UNIQUE, STALE_OID };
+/* The indexes that an upgrade between these versions makes stale, with the columns above. */
+PGresult *stale_list_indexes(PGconn *database, unsigned from, unsigned to, struct err *err);
+/* Judges the stored values, and sets has_stale_indexes. tells: it names those indexes. */
+int stale_judge(struct upgrade *upgrade, const struct local_login *old, bool tells, struct err *err);
+/* After pg_upgrade: marks them invalid in the candidate. */
+int stale_disable_indexes(struct upgrade *upgrade, struct err *err);
+
+/* needs.c, host.c and rehearsal.c */
 
 /* *ret_lacking: a rehearsal would only fail at the same things. */
 int needs_check(struct upgrade *upgrade, const struct local_login *old, PGconn *fresh, bool *ret_lacking,
@@ -131,8 +142,6 @@ int needs_check(struct upgrade *upgrade, const struct local_login *old, PGconn *
 void host_check_settings(struct work *work);
 /* The candidate is stopped. */
 void host_check_huge_pages(const struct upgrade *upgrade);
-/* Names the indexes that CHORES will rebuild. */
-int chores_foretell(const struct upgrade *upgrade, const struct local_login *old, struct err *err);
 /* Loads the schema of the old server into the new one. */
 int rehearsal_run(const struct upgrade *upgrade, const struct local_login *old, const struct local_login *fresh,
                   struct err *err);
