@@ -22,6 +22,7 @@ static const struct {
     { "unpause", "dry_run", 2 },
     { "member_invite", "untrusted", 3 },
     { "restore", "drill", 4 },
+    { "switchover", "accept", 6 },
 };
 
 int64_t revision_of_status(const struct status *status)

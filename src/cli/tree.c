@@ -281,7 +281,7 @@ static const struct command debug_commands[] = {
 #define SWITCHOVER                                                                                                     \
     .args = "[NODE]", .args_max = 1,                                                                                   \
     .takes = OPTIONS(TAKES_CONFIG, OPTION_TO, OPTION_TO_LOCATION, OPTION_AT, OPTION_CANCEL, OPTION_DRY_RUN,            \
-                     OPTION_TIMEOUT),                                                                                  \
+                     OPTION_ACCEPT, OPTION_TIMEOUT),                                                                   \
     .run = run_switchover
 
 #define CHANGE(...)                                                                                                    \
@@ -293,7 +293,8 @@ static const struct command debug_commands[] = {
 static const struct command top_commands[] = {
     { .name = "status",
       .topic = TOPIC_LOOK,
-      .takes = OPTIONS(TAKES_CONFIG, OPTION_WATCH, OPTION_NAGIOS, OPTION_SURVIVABLE, OPTION_BEFORE_REBOOT),
+      .takes =
+          OPTIONS(TAKES_CONFIG, OPTION_WATCH, OPTION_NAGIOS, OPTION_SURVIVABLE, OPTION_BEFORE_REBOOT, OPTION_ACCEPT),
       .brief = "show the state of the cluster, its problems and what is in progress",
       .more =
           "The exit status is 0 if the cluster accepts writes, no operation is in progress and no node has a problem.\n"

@@ -95,7 +95,7 @@ const struct command standby_commands[] = {
           "upstream permanently: the number of another standby, or that of the primary.",
       .run = run_standby_follow },
     { .name = "switchover",
-      .takes = OPTIONS(TAKES_CONFIG, OPTION_DRY_RUN, OPTION_TIMEOUT, OPTION_FORCE_UNPAUSE),
+      .takes = OPTIONS(TAKES_CONFIG, OPTION_DRY_RUN, OPTION_TIMEOUT, OPTION_FORCE_UNPAUSE, OPTION_ACCEPT),
       .unneeded = OPTIONS(OPTION_FORCE, OPTION_ALWAYS_PROMOTE, OPTION_FORCE_REWIND, OPTION_SIBLINGS, OPTION_NO_PAUSE,
                           OPTION_SUPERUSER),
       .brief = "make this node the primary without losing data",

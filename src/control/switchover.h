@@ -14,4 +14,11 @@ bool switchover_begin_in_hurry(struct request *request, int64_t timeout_ms, int6
 /* Tells the client each condition, and whether it is met. */
 void switchover_tell_conditions(struct request *request, const struct conditions *conditions);
 
+/* requests/switchover_losses.c. The losses that the argument or the cluster accepts. False: the request is refused. */
+bool switchover_read_accepted(struct request *request, const char *accept, uint32_t *ret_accepted);
+/* True: the request waits, because the primary has not looked for unlogged tables since this round of trials began. */
+bool switchover_awaits_search(struct request *request, uint64_t round, uint32_t accepted);
+/* True: the request is refused for a loss that is not accepted. */
+bool switchover_refuse_losses(struct request *request, const struct member *to, uint32_t accepted, bool dry_run);
+
 #endif

@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "base/utf8.h"
+#include "core/losses.h"
 #include "core/member_settings.h"
 #include "core/shared_rules.h"
 #include "core/skipped.h"
@@ -11,6 +12,12 @@
 #define END_VALUE "of settings"
 #define END_LINE END_NAME " = '" END_VALUE "'"
 #define TWICE "%s is set twice"
+
+bool manifest_is_parameter(const char *name)
+{
+    return !shared_is_rule(name) && strcmp(name, FORMAT_MAX_PARAMETER) != 0 &&
+           strcmp(name, SKIPPED_REPAIRED_PARAMETER) != 0 && strcmp(name, ACCEPTED_LOSSES_PARAMETER) != 0;
+}
 
 /* -- writing ------------------------------------------------------------------------------------------------------ */
 
@@ -83,6 +90,8 @@ static void manifest_write_settings(const struct manifest *manifest, struct buf 
     }
     if (shared_find(&manifest->shared, FORMAT_MAX_PARAMETER, &held))
         manifest_write_line(text, FORMAT_MAX_SETTING, held.value);
+    if (shared_find(&manifest->shared, ACCEPTED_LOSSES_PARAMETER, &held))
+        manifest_write_line(text, ACCEPTED_LOSSES_SETTING, held.value);
     manifest_write_common(&manifest->common, text);
 }
 
@@ -121,7 +130,7 @@ void manifest_write(const struct manifest *manifest, struct buf *text)
     manifest_end_part(text);
     for (const char *at = shared_next(manifest->shared.text, &row); at; at = shared_next(at, &row)) {
         (void)text_print(name, sizeof name, MANIFEST_PARAMETER "%s", row.name);
-        if (!shared_is_rule(row.name) && strcmp(row.name, FORMAT_MAX_PARAMETER) != 0)
+        if (manifest_is_parameter(row.name))
             manifest_write_line(text, name, row.value);
     }
     manifest_end_part(text);
@@ -166,8 +175,7 @@ bool manifest_read_parameter(const struct ini_entry *entry, struct shared_parame
 static int manifest_take_parameter(struct manifest *manifest, const struct ini_entry *entry,
                                    const struct shared_parameter *row, struct err *err)
 {
-    if (!shared_name_is_valid(row->name) || shared_is_rule(row->name) || !strcmp(row->name, FORMAT_MAX_PARAMETER) ||
-        !strcmp(row->name, SKIPPED_REPAIRED_PARAMETER))
+    if (!shared_name_is_valid(row->name) || !manifest_is_parameter(row->name))
         return err_set(err, ERR_CONFIG, "'%s' is not a parameter name", entry->name);
     if (!shared_value_is_valid(entry->value))
         return err_set(err, ERR_CONFIG, "the value of %s has a control character, or more than %d bytes", row->name,
@@ -196,6 +204,16 @@ static int manifest_take_format(struct manifest *manifest, const char *value, st
         return err_set(err, ERR_CONFIG, FORMAT_MAX_SETTING " must be none, or a format from %u to %u", FORMAT_OLDEST,
                        FORMAT_NEWEST);
     return manifest_put_shared(manifest, &row, FORMAT_MAX_SETTING, err);
+}
+
+static int manifest_take_losses(struct manifest *manifest, const char *value, struct err *err)
+{
+    struct shared_parameter row = { .name = ACCEPTED_LOSSES_PARAMETER };
+    uint32_t bits = 0;
+
+    int failed = losses_read_of_switchover(value, &bits, err);
+    (void)text_copy(row.value, sizeof row.value, losses_text(bits).text);
+    return failed || bits == 0 ? failed : manifest_put_shared(manifest, &row, ACCEPTED_LOSSES_SETTING, err);
 }
 
 const struct manifest_member *manifest_find_member(const struct manifest *manifest, const char *name)
@@ -282,6 +300,8 @@ int manifest_accept(void *context, const struct ini_entry *entry, struct err *er
         failed = manifest_take_rule(manifest, entry->value, &why);
     else if (strcmp(entry->name, FORMAT_MAX_SETTING) == 0)
         failed = manifest_take_format(manifest, entry->value, &why);
+    else if (strcmp(entry->name, ACCEPTED_LOSSES_SETTING) == 0)
+        failed = manifest_take_losses(manifest, entry->value, &why);
     else if (manifest_read_parameter(entry, &row))
         failed = manifest_take_parameter(manifest, entry, &row, &why);
     else

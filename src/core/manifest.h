@@ -23,7 +23,7 @@
 struct manifest {
     struct policy policy;
     struct common_settings common;
-    struct shared_parameters shared; /* parameters, rules and format_max */
+    struct shared_parameters shared; /* parameters, rules, format_max and accepted_losses */
     uint32_t member_count;
     struct manifest_member {
         char name[NAME_SIZE];
@@ -36,6 +36,8 @@ struct manifest {
     bool ended;
 };
 
+/* This row of the shared parameters is one of PostgreSQL, and neither a rule nor a value of raftmgr itself. */
+bool manifest_is_parameter(const char *name);
 void manifest_of_cluster(const struct cluster *cluster, struct manifest *ret);
 /* Appends the text of the file. It is UTF-8, whatever the values are. */
 void manifest_write(const struct manifest *manifest, struct buf *text);

@@ -54,7 +54,7 @@ struct traits {
     uint32_t count;
     struct trait list[TRAITS_MAX]; /* by key */
 
-    char unlogged[TRAITS_NAMES_SIZE];      /* databases with unlogged tables or sequences */
+    char unlogged[TRAITS_NAMES_SIZE];      /* databases with unlogged rows or sequences */
     char unconfirmed[TRAITS_NAMES_SIZE];   /* for which synchronous_commit is off or local */
     char subscriptions[TRAITS_NAMES_SIZE]; /* likewise */
     char read_only[TRAITS_NAMES_SIZE];     /* for which default_transaction_read_only is on */

@@ -157,7 +157,15 @@ class Node:
         """Runs rmctl -f FILE WORDS on this node's host; returns the CompletedProcess."""
         if words[:2] == ("config", "set") and len(words) > 3:
             self.cluster.place.check_settings({words[2]: words[3]})
-        return self.host.run([self.cluster.program("rmctl"), "-f", self.conf, *words], check, timeout_s, **kwargs)
+        command = [self.cluster.program("rmctl"), "-f", self.conf, *words]
+        if self.cluster.accepts_losses and {"switchover", "propose-switchover", "--action=stop"} & set(words):
+            done = self.host.run(command, False, timeout_s, **kwargs)
+            if not (advised := re.search(r"config set accepted_losses ([a-z,]+)", done.stderr) if done.returncode else None):
+                if check and done.returncode:
+                    raise Failure(f"{' '.join(map(str, command))}: exit status {done.returncode}: {done.stderr.strip()[-2000:]}")
+                return done
+            self.rmctl("config", "set", "accepted_losses", advised[1])
+        return self.host.run(command, check, timeout_s, **kwargs)
 
     def start_daemon(self):
         self.cluster.place.check_settings({**self.cluster.settings, **self.settings})
@@ -312,6 +320,7 @@ class Cluster:
     node_type = Node
     clone_s = CLONE_S
     lived_in = False
+    accepts_losses = True   # if a switchover is refused for unlogged rows or slots, Node.rmctl() follows its advice
     superuser = bool(os.environ.get("LIVE_SUPERUSER"))  # raftmgr's role is one
     untrusted = bool(os.environ.get("LIVE_UNTRUSTED"))  # its witnesses are
 

@@ -7,6 +7,7 @@
 /* The answers to the first wait, in which all nodes take the present parameters. */
 #define PARAMETERS(state)                                                                                              \
     "{\"ok\":true,\"result\":{\"members\":[{\"node_name\":\"node1\",\"shared_parameters\":" state "}]}}\n"
+#define NO_LOSSES "{\"ok\":true,\"result\":{\"losses\":\"\"}}\n"
 #define PARAMETERS_TAKEN PARAMETERS("null")
 #define RESTART_STATUS(attached)                                                                                       \
     "{\"ok\":true,\"result\":{\"primary\":{\"node_id\":1},\"survivable\":{\"one_more_failure\":false},\"members\":["   \
@@ -29,6 +30,7 @@ static void restarts_all(void)
         RESTART_STATUS("null"),
         RESTART_STATUS("\"catchup\""),
         RESTART_STATUS("\"streaming\""),
+        NO_LOSSES,
         "{\"ok\":true,\"result\":{\"to\":{\"node_id\":2,\"node_name\":\"node2\"},\"token\":5,\"timeline\":2}}\n",
         NULL,
     };
@@ -92,6 +94,7 @@ static void restarts_the_rest(void)
         LOWERED_STATUS("1", "\"needed\"", "\"needed\""), /* all wait: nothing to wait for */
         LOWERED_STATUS("1", "\"needed\"", "null"),
         LOWERED_STATUS("1", "\"needed\"", "null"),
+        NO_LOSSES,
         "{\"ok\":false,\"code\":\"REFUSED\",\"error\":\"no\"}\n",
         NULL,
     };

@@ -52,6 +52,10 @@ static void the_primary_goes_last_unless_a_value_was_lowered(void)
     view.strands_slot = true;
     CU_ASSERT_STRING_EQUAL(play(&view, false), "r2 r3 r1 ");
     view.strands_slot = false;
+    struct rolling losing = begin(&view, false);
+    losing.next = losing.count - 1;
+    losing.loses = true;
+    CU_ASSERT_EQUAL(rolling_way(&losing), ROLLING_RESTART);
     view.nodes[FIRST].need = RESTART_NOT_NEEDED;
     CU_ASSERT_STRING_EQUAL(play(&view, false), "r3 s1 ");
     CU_ASSERT_EQUAL(begin(&view, false).omitted[0].why, ROLLING_NO_NEED);

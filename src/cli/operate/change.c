@@ -13,6 +13,7 @@
 #include "base/path.h"
 #include "base/shell.h"
 #include "base/text.h"
+#include "cli/losses.h"
 #include "cli/operate/change_watch.h"
 #include "cli/operate/config.h"
 #include "cli/operate/restore_time.h"
@@ -98,17 +99,13 @@ static int upgrade_add_wish(const struct options *options, json_t *arguments, st
     char *end = NULL;
     long major = strtol(or_empty(options->to), &end, 10);
     uint64_t pause_ms = 0;
-    char accepted[TEXT_SIZE] = "";
+    const struct path accepted = losses_given(options);
     uint32_t bits;
 
-    for (size_t i = 0; i < OPTION_LIST_MAX && options->accept[i]; i++) {
-        (void)text_append(accepted, sizeof accepted, i ? "," : "");
-        (void)text_append(accepted, sizeof accepted, options->accept[i]);
-    }
-    if (losses_read(accepted, &bits, err) < 0)
+    if (losses_read(accepted.text, &bits, err) < 0)
         return -ERR_USAGE;
     if (bits != 0) /* an earlier daemon refuses an argument that it does not know */
-        (void)json_object_set_new(arguments, "accept", json_string(accepted));
+        (void)json_object_set_new(arguments, "accept", json_string(accepted.text));
     if (*end || major <= 0 || major > INT32_MAX)
         return err_set(err, ERR_USAGE, "--to needs a major version of PostgreSQL, such as 18");
     if (options->max_pause &&

@@ -10,6 +10,7 @@
 #include "core/common_settings.h"
 #include "core/compatibility.h"
 #include "core/log/format.h"
+#include "core/losses.h"
 #include "core/timeouts.h"
 #include "pg/connections/conninfo.h"
 
@@ -197,7 +198,8 @@ int run_config_reset(struct cli *cli, struct err *err)
     const char *name = cli->options.arguments[0];
     const struct setting *row = cli->options.postgresql ? NULL : settings_find(name);
 
-    if (!cli->options.postgresql && text_is_same(name, FORMAT_MAX_SETTING))
+    if (!cli->options.postgresql &&
+        (text_is_same(name, FORMAT_MAX_SETTING) || text_is_same(name, ACCEPTED_LOSSES_SETTING)))
         return set_setting(cli, "none", err);
     if (!cli->options.postgresql && text_is_same(name, TIMEOUTS_SETTING))
         return set_setting(cli, TIMEOUTS_DEFAULT, err);

@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "cli/await.h"
 #include "cli/control.h"
+#include "cli/losses.h"
 #include "cli/operate/interrupted.h"
 #include "cli/operate/schedule.h"
 #include "cli/say.h"
@@ -260,16 +261,33 @@ static void restart_note_rest(const struct interval *interval, bool begun)
         interrupted_say(names[0] ? "not restarted: %s. \"rmctl restart NODE\" restarts one of them" : NULL, names);
 }
 
-static int restart_next(struct cli *cli, const struct interval *interval, struct err *err)
+/* Asks only when the primary's turn has come, because the answer takes a search for unlogged tables. */
+static int restart_weigh_switchover(struct cli *cli, struct rolling *rolling, struct err *err)
+{
+    json_auto_t *result = NULL;
+
+    if (rolling_way(rolling) != ROLLING_SWITCHOVER)
+        return 0;
+    int failed = losses_ask(cli, &result, err);
+    rolling->loses = !failed && result_text(result, "losses")[0];
+    if (rolling->loses)
+        say(SAY_NOTICE, "the primary restarts in place, because a switchover would %s", result_text(result, "text"));
+    return failed;
+}
+
+static int restart_next(struct cli *cli, struct interval *interval, struct err *err)
 {
     const char *node_name = interval_name(interval, interval->rolling.order[interval->rolling.next]);
 
     if (interval->rolling.strands_slot && interval->rolling.order[interval->rolling.next] == interval->rolling.primary)
         say(SAY_NOTICE, "the primary restarts in place, because a switchover would leave a failover slot behind");
+    int failed = restart_weigh_switchover(cli, &interval->rolling, err);
+    if (failed)
+        return failed;
     if (rolling_way(&interval->rolling) == ROLLING_RESTART)
         return restart_node(cli, node_name, err);
     cli->options.to = NULL;
-    int failed = run_switchover(cli, err);
+    failed = run_switchover(cli, err);
     if (failed)
         cli_advise(cli, advice_anywhere("rmctl restart %s", shell_word(node_name).text),
                    "to restart the primary without a switchover, run");

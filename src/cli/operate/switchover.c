@@ -1,5 +1,6 @@
 /* switchover.c - rmctl switchover, and repmgr's standby switchover, which also works during a pause. */
 #include "cli/await.h"
+#include "cli/losses.h"
 #include "cli/operate/interrupted.h"
 #include "cli/operate/schedule.h"
 #include "cli/say.h"
@@ -25,10 +26,12 @@ static void print_done(json_t *result)
 static int switchover_request(struct cli *cli, bool ends_pause, struct err *err)
 {
     const struct options *options = &cli->options;
+    const struct path accept = losses_given(options);
     json_auto_t *result = NULL;
-    json_t *arguments = json_pack("{s:s, s:s, s:b, s:b, s:i}", "to", options->to ? options->to : "", "to_location",
-                                  options->to_location ? options->to_location : "", "dry_run", options->dry_run,
-                                  "ends_pause", ends_pause, "timeout_ms", options->timeout_s * 1000);
+    json_t *arguments = json_pack("{s:s, s:s, s:b, s:b, s:s*, s:i}", "to", options->to ? options->to : "",
+                                  "to_location", options->to_location ? options->to_location : "", "dry_run",
+                                  options->dry_run, "ends_pause", ends_pause, "accept",
+                                  options->accept[0] ? accept.text : NULL, "timeout_ms", options->timeout_s * 1000);
 
     if (!arguments)
         return err_set(err, ERR_USAGE, "the arguments are not valid text (UTF-8)");
@@ -57,6 +60,9 @@ int run_switchover(struct cli *cli, struct err *err)
         return err_set(err, ERR_USAGE, "a node and --to-location cannot be used together");
     if ((options->to && !options->to[0]) || (options->to_location && !options->to_location[0]))
         return err_set(err, ERR_USAGE, "%s must not be empty", options->to ? "the name of the node" : "--to-location");
+    if (schedule_is_meant(options) && options->accept[0])
+        return err_set(err, ERR_USAGE,
+                       "a scheduled switchover cannot keep --accept: set accepted_losses for the cluster");
     if (schedule_is_meant(options))
         return schedule_command(cli, "switchover", options->to, run_switchover, err);
     return switchover_request(cli, false, err);

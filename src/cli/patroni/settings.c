@@ -183,7 +183,6 @@ static void settings_list_effects(struct move *move)
                        "rotates: set server_log_file or logging_collector");
 }
 
-/* The guide's last step restarts the servers, and ends with a switchover. */
 static void settings_list_logical_slots(struct move *move)
 {
     const struct patroni_server *server = &move->server;
@@ -194,7 +193,7 @@ static void settings_list_logical_slots(struct move *move)
         if (move_is(slot->slot_type, "logical") && !slot->failover && !slot->temporary &&
             !strstr(server->shared_preload_libraries, SLOTS_EXTENSION))
             report_setting(move, "server", text_of("slot %s", slot->slot_name).text, FATE_LOST, "logical_slots",
-                           text_of("a failover or switchover loses it, and so does \"rmctl restart --all\", until you "
+                           text_of("a failover loses it, and a switchover is refused, until you "
                                    "%s: see logical-replication.md",
                                    remedy)
                                .text);

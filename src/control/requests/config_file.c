@@ -189,7 +189,7 @@ static void import_try_at_once(struct request *request)
     struct shared_parameter now;
 
     for (const char *at = import->manifest.shared.text; !import->asked.version && (at = shared_next(at, &row));)
-        if (!shared_is_rule(row.name) && strcmp(row.name, FORMAT_MAX_PARAMETER) != 0 &&
+        if (manifest_is_parameter(row.name) &&
             (!shared_find(&config_cluster(request)->shared, row.name, &now) || strcmp(now.value, row.value) != 0))
             (void)shared_set(&import->asked, row.name, row.value);
     rows->version = (uint64_t)request->begun_us + 1;

@@ -2,8 +2,10 @@
 #include "control/request.h"
 
 #include "base/text.h"
+#include "control/accepted_losses.h"
 #include "control/common_values.h"
 #include "control/format_max.h"
+#include "core/losses.h"
 #include "core/manifest.h"
 #include "core/timeouts.h"
 
@@ -155,6 +157,12 @@ static void config_set_step(struct request *request)
         return;
     if (text_is_same(set->name, FORMAT_MAX_SETTING)) {
         format_max_step(request, set->value, set->old[0] ? set->old : format_max_text(cluster, set->old));
+        return;
+    }
+    if (text_is_same(set->name, ACCEPTED_LOSSES_SETTING)) {
+        if (!set->old[0])
+            (void)text_copy(set->old, sizeof set->old, losses_text(losses_accepted_in(&cluster->shared)).text);
+        accepted_losses_step(request, set->value, set->old);
         return;
     }
     if (common_find(set->name) != COMMON_COUNT) {

@@ -3,9 +3,9 @@
 
 #include "control/format_max.h"
 #include "core/leader/upgrade.h"
+#include "core/losses.h"
+#include "core/manifest.h"
 #include "core/member_settings.h"
-#include "core/shared_rules.h"
-#include "core/skipped.h"
 #include "view/json_put.h"
 
 /*
@@ -38,8 +38,7 @@ static json_t *config_show_shared(const struct shared_parameters *shared)
     struct shared_parameter row;
 
     for (const char *at = shared->text; (at = shared_next(at, &row)) != NULL;)
-        if (strcmp(row.name, FORMAT_MAX_PARAMETER) != 0 && strcmp(row.name, SKIPPED_REPAIRED_PARAMETER) != 0 &&
-            !shared_is_rule(row.name))
+        if (manifest_is_parameter(row.name))
             (void)json_object_set_new(object, row.name, json_make_text(row.value));
     return object;
 }
@@ -48,7 +47,8 @@ static json_t *config_show_shared(const struct shared_parameters *shared)
 static json_t *config_show_sources(const struct settings *settings, const struct cluster *cluster)
 {
     const struct member *self = cluster_member(cluster, settings->node_id);
-    json_t *object = json_pack("{s:s}", FORMAT_MAX_SETTING, upgrade_held_at(cluster) ? "cluster" : "default");
+    json_t *object = json_pack("{s:s, s:s}", FORMAT_MAX_SETTING, upgrade_held_at(cluster) ? "cluster" : "default",
+                               ACCEPTED_LOSSES_SETTING, losses_accepted_in(&cluster->shared) ? "cluster" : "default");
     struct policy defaults;
     char text[SETTING_TEXT_SIZE];
     char other[SETTING_TEXT_SIZE];
@@ -104,6 +104,8 @@ static void config_show_step(struct request *request)
             (void)json_object_set_new(differs, row->name, json_string(own));
     }
     (void)json_object_set_new(agreed, FORMAT_MAX_SETTING, json_string(format_max_text(cluster, text)));
+    (void)json_object_set_new(agreed, ACCEPTED_LOSSES_SETTING,
+                              json_string(losses_text(losses_accepted_in(&cluster->shared)).text));
     json_t *node = config_show_node(settings, cluster_member(cluster, settings->node_id), differs);
     request_answer(request,
                    json_pack("{s:o, s:o, s:o, s:o, s:o, s:o}", "cluster", agreed, "file", differs, "node", node,

@@ -29,6 +29,8 @@ enum switchover_shown { SHOWN_NOTHING, SHOWN_OPEN, SHOWN_ELECTED };
 struct switchover {
     char to[NAME_SIZE];          /* name or number; "": the best standby */
     char to_location[NAME_SIZE]; /* of this location; "": of any */
+    char accept[NAME_SIZE];      /* losses, with commas */
+    uint32_t accepted;           /* these and the cluster's */
     bool dry_run;
     bool hurry;      /* the host shuts down: the last trial connections count */
     bool ends_pause; /* dry run: the client would end a pause first */
@@ -51,9 +53,13 @@ struct switchover {
 };
 
 static const struct argument switchover_arguments[] = {
-    { ARGUMENT(switchover, to, TEXT) },         { ARGUMENT(switchover, to_location, TEXT) },
-    { ARGUMENT(switchover, dry_run, FLAG) },    { ARGUMENT(switchover, hurry, FLAG) },
-    { ARGUMENT(switchover, ends_pause, FLAG) }, { .name = NULL },
+    { ARGUMENT(switchover, to, TEXT) },
+    { ARGUMENT(switchover, to_location, TEXT) },
+    { ARGUMENT(switchover, dry_run, FLAG) },
+    { ARGUMENT(switchover, hurry, FLAG) },
+    { ARGUMENT(switchover, ends_pause, FLAG) },
+    { ARGUMENT(switchover, accept, TEXT) },
+    { .name = NULL },
 };
 
 /* -- checks ------------------------------------------------------------------------------------------------------- */
@@ -258,6 +264,8 @@ static void switchover_try(struct request *request)
     const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
     bool done = true;
 
+    if (!switchover_read_accepted(request, switchover->accept, &switchover->accepted))
+        return;
     if (switchover->trials_until_us == 0 && !switchover->hurry) {
         int64_t share_us = (int64_t)request->timeout_ms * 1000 / 8;
         switchover->trials_until_us = request->now_us + (share_us < TRIALS_US ? share_us : TRIALS_US);
@@ -271,16 +279,16 @@ static void switchover_try(struct request *request)
              (report->traits.surveys && report->traits.round < switchover->trials)))
             done = false;
     }
-    if (done || cluster->operation.kind != OPERATION_NONE || request->now_us >= switchover->trials_until_us)
-        switchover->step = SWITCHOVER_CHECK;
-    else
+    if (!done && cluster->operation.kind == OPERATION_NONE && request->now_us < switchover->trials_until_us)
         request_wait(request, "the nodes to try their replication connections");
+    else if (cluster->operation.kind != OPERATION_NONE ||
+             !switchover_awaits_search(request, switchover->trials, switchover->accepted))
+        switchover->step = SWITCHOVER_CHECK;
 }
 
 /*
- * Waits for the target's copies of logical slots, for at most two thirds of the request's time. It does not
- * refuse then, because any long transaction would block an urgent switchover. Returns false if the switchover may
- * begin.
+ * Waits for the target's copies of logical slots, for at most two thirds of the request's time. A copy that
+ * is still missing then is a loss, which the operator can accept. Returns false if the wait is over.
  */
 static bool switchover_awaits_slots(struct request *request, const struct cluster *cluster, const struct member *to)
 {
@@ -364,6 +372,8 @@ static void switchover_check(struct request *request)
                        conditions.failed, conditions.failed == 1 ? "is" : "are");
         return;
     }
+    if (!switchover->hurry && switchover_refuse_losses(request, to, switchover->accepted, switchover->dry_run))
+        return;
     switchover->held_no = request_report(request, from->node_id)->held_stop.no;
     switchover->target_held_no = request_report(request, to->node_id)->held_stop.no;
     switchover->from_id = from->node_id;

@@ -80,7 +80,8 @@ enum rolling_step rolling_way(const struct rolling *rolling)
 {
     assert(rolling->next < rolling->count);
     bool last = rolling->order[rolling->next] == rolling->primary && !rolling->in_place;
-    return last && rolling->replaceable && !rolling->strands_slot ? ROLLING_SWITCHOVER : ROLLING_RESTART;
+    return last && rolling->replaceable && !rolling->strands_slot && !rolling->loses ? ROLLING_SWITCHOVER
+                                                                                     : ROLLING_RESTART;
 }
 
 /* WAL tells a standby that its primary has a lower value now. Before that, it would start with the old one again. */

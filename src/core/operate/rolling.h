@@ -47,6 +47,7 @@ struct rolling {
     bool in_place;     /* the primary restarts first */
     bool replaceable;  /* a standby can take its role over */
     bool strands_slot; /* but a switchover would leave a failover slot behind */
+    bool loses;        /* or have a loss that is not accepted. The caller finds that out at the primary's turn */
     uint32_t count, next;
     int32_t order[MEMBERS_MAX]; /* node ids; the pass is over when `next` is `count` */
     uint32_t omitted_count;

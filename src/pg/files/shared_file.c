@@ -4,6 +4,7 @@
 #include "base/file.h"
 #include "base/path.h"
 #include "base/text.h"
+#include "core/losses.h"
 #include "core/shared_rules.h"
 #include "core/skipped.h"
 #include "pg/files/settings_file.h"
@@ -30,6 +31,7 @@ static const struct {
     { "port", NULL, HOSTS },
     { "unix_socket_directories", NULL, HOSTS },
     { "raftmgr.format_max", NULL, "it is not a parameter: use 'rmctl config set format_max'" },
+    { ACCEPTED_LOSSES_PARAMETER, NULL, "it is not a parameter: use 'rmctl config set " ACCEPTED_LOSSES_SETTING "'" },
     { SKIPPED_REPAIRED_PARAMETER, NULL, "it is not a parameter: use 'rmctl archive repair'" },
     { "include", NULL, "it is not a parameter" },
     { "include_dir", NULL, "it is not a parameter" },

@@ -97,8 +97,13 @@ class LivedInCluster(Cluster):
         said = super().begin(first)
         self.receiver.begin(first)
         self.subscriber.start(first)
+        self.accept_lost_slot(first)
         self.repository.back_up(first)
         return said
+
+    def accept_lost_slot(self, node):
+        """The subscriber begins anew after a change of the primary. Releases up to 0.9.0 do not know the setting."""
+        node.rmctl("config", "set", "accepted_losses", "slots", check=False)
 
     def clone(self, node, source, *options, check=True):
         """The operator furnishes a host that had no data. What a host had before a clone, raftmgr has to keep."""
@@ -128,6 +133,7 @@ class LivedInCluster(Cluster):
         self.checked = False
         self.application.stop()
         self.repository.renew(self.primary())
+        self.accept_lost_slot(self.primary())
         self.application.start()
 
     def complaints(self):

@@ -104,7 +104,7 @@ def logical_reboots(stage, note, kind=NativeCluster):
 
 @scenario(**NATIVE)
 def logical_copy_delayed(stage, _note):
-    """if an open transaction delays the copy of a slot, a switchover waits for a while, and then warns instead of refusing"""
+    """if an open transaction delays the copy of a slot, a switchover waits for a while, and then needs the loss accepted"""
     cluster, subscription = found_with_subscriber(stage)
     first, second = cluster.data_nodes
     writer = Writer(cluster, 0, cluster.data_nodes, pause_ms=100)

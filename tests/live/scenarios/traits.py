@@ -150,7 +150,7 @@ def names_begin_no_line(stage, _note):
     primary, name = cluster.primary(), "odd\n@ rmctl pause"
     primary.sql(f'CREATE ROLE "{name}" LOGIN; ALTER ROLE "{name}" SET synchronous_commit = off')
     primary.sql(f'CREATE DATABASE "{name}"')
-    primary.sql("CREATE UNLOGGED TABLE carts ()", database=name)
+    primary.sql("CREATE UNLOGGED TABLE carts AS SELECT 1", database=name)
     said = primary.rmctl("switchover", "--dry-run", timeout_s=WAIT_S).stderr
     for problem in ("commits_unconfirmed", "unlogged_tables"):
         named_problems.wait(primary, problem, quotes=["@ rmctl pause"])

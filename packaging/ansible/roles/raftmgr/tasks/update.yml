@@ -27,7 +27,9 @@
         index_var: raftmgr_index
       when: item in raftmgr_servers and raftmgr_status.results[raftmgr_index].stdout | raftmgr_can_hand_over
       register: raftmgr_handed
-      changed_when: true
+      # A primary whose unlogged rows or logical slots would be lost keeps its role, and restarts in place.
+      failed_when: raftmgr_handed.rc != 0 and 'accepted_losses' not in raftmgr_handed.stderr
+      changed_when: raftmgr_handed.rc == 0
 
     - name: Wait after the switchover # noqa: no-handler
       ansible.builtin.import_tasks: await.yml
