@@ -101,7 +101,7 @@ int high_water_file_write(const char *state_directory, const struct high_water *
                 mark->directory.no, mark->end.timeline.no, mark->end.lsn.at, mark->wrote, mark->unserved.no,
                 mark->confirmed.timeline.no, mark->confirmed.lsn.at, mark->record.timeline.no, mark->record.end.at,
                 mark->record.checksum, mark->forked, mark->strayed, (uint64_t)mark->continuity.server_us,
-                mark->continuity.unproved.at, mark->continuity.blind.no, mark->continuity.slotless);
+                mark->continuity.unproved.at, mark->continuity.blind.no, mark->continuity.needs_proof);
     const struct path text = text_of("%s" CHECKSUM_FIELD " %08" PRIx32 "\n" STATE_FILE_VERSION_LINE, fields.text,
                                      crc_of((const uint8_t *)fields.text, strlen(fields.text)));
     const size_t length = strlen(text.text);

@@ -130,6 +130,15 @@ static bool port_save_trail(void *ctx, const struct trail_mark *mark)
     return true;
 }
 
+/* No simulated host runs PostgreSQL in single-user mode. */
+static void port_explain_missing(void *ctx, int64_t server_us, bool with_slots, struct wal_lookup *found)
+{
+    (void)ctx;
+    (void)server_us;
+    (void)with_slots;
+    found->has_marker = true;
+}
+
 static struct wal_lookup port_find_record(void *ctx, struct wal_point end)
 {
     const struct host *host = ctx;
@@ -168,6 +177,7 @@ static struct ports ports_of(struct host *host)
         .save_trail = port_save_trail,
         .save_high_water = port_save_high_water,
         .find_record = port_find_record,
+        .explain_missing = port_explain_missing,
         .identity = port_identity,
         .wall_us = port_wall_us,
         .event = port_event,

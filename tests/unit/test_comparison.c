@@ -244,7 +244,7 @@ static void a_missing_segment_counts_only_after_a_run_by_hand(void)
         const bool slotless = i & 4;
         begin_recycled(primary ? A : B, restarted, slotless);
         view.evidence.found.has_marker = !restarted;
-        CU_ASSERT_EQUAL(is_suspect(), restarted && slotless);
+        CU_ASSERT_EQUAL(is_suspect(), restarted && (slotless || primary));
         CU_ASSERT_EQUAL(be_asked(missing), restarted && !primary ? MATCH_DIFFERENT : MATCH_UNKNOWN);
         CU_ASSERT_EQUAL(is_suspect(), restarted && (slotless || primary));
         CU_ASSERT(be_asked(found(11)) == MATCH_SAME && !is_suspect());
@@ -261,11 +261,12 @@ static void a_missing_segment_counts_only_after_a_run_by_hand(void)
     bench.cluster.pause = PAUSE_OFF;
     CU_ASSERT(is_suspect());
     for (unsigned i = 0; i < 4; i++) { /* single-user mode, or only a clean stop; a pause makes no difference */
-        const bool slotless = i & 1;
-        begin_recycled(A, false, slotless);
+        const bool has_marker = i & 1;
+        begin_recycled(A, false, false);
+        view.evidence.found.has_marker = has_marker;
         view.pg.clean = true;
         bench.cluster.pause = i & 2 ? PAUSE_ON : PAUSE_OFF;
-        CU_ASSERT_EQUAL(is_suspect(), slotless);
+        CU_ASSERT_EQUAL(is_suspect(), !has_marker);
     }
     begin_recycled(A, false, false);
     view.high_water = (struct high_water){ 0 };
@@ -294,6 +295,7 @@ static void a_suspect_raises_no_alarm_before_the_answer(void)
 static void a_stream_proves_the_wal_of_a_booted_primary(void)
 {
     begin_recycled(A, false, false);
+    view.evidence.found.has_marker = true;
     CU_ASSERT(!is_suspect() && view.high_water.continuity.unproved.at == 9000);
     view.pg.state = PG_PRIMARY;
     view.pg.wal.room.oldest.at = 8000;

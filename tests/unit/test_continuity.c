@@ -48,16 +48,16 @@ static void lose_mark(void)
     view.high_water = (struct high_water){ 0 };
 }
 
-static void only_a_synchronous_primary_must_keep_its_slots_and_its_mark(void)
+static void only_a_primary_must_keep_its_marker_and_its_mark(void)
 {
     CU_ASSERT(BLIND(A, run_without_postmaster()) && !BLIND(B, run_without_postmaster()));
     CU_ASSERT(!BLIND(A, run_without_postmaster(), view.pg.state = PG_PRIMARY));
     CU_ASSERT(BLIND(A, run_without_postmaster(), view.pg.clean = false));
     CU_ASSERT(BLIND(A, run_without_postmaster(), view.pg.clean = false, view.pg.state = PG_ORPHANS));
     CU_ASSERT(!BLIND(A, run_without_postmaster(), view.stop_watched = true));
-    CU_ASSERT(!BLIND(A, run_without_postmaster(), view.evidence.found.slotless = false));
-    CU_ASSERT(!BLIND(A, run_without_postmaster(), lose_synchrony()));
-    CU_ASSERT(!BLIND(A, run_without_postmaster(), cluster->primary.phase = PRIMARY_ELECTED));
+    CU_ASSERT(BLIND(A, run_without_postmaster(), lose_synchrony()));
+    CU_ASSERT(BLIND(A, run_without_postmaster(), cluster->primary.phase = PRIMARY_ELECTED));
+    CU_ASSERT(BLIND(A, lose_mark()) && !noted->needs_proof);
     CU_ASSERT(BLIND(A, lose_mark()) && !BLIND(A, lose_mark(), lose_synchrony()));
     CU_ASSERT(!BLIND(A, lose_mark(), view.pg.state = PG_PRIMARY));
     CU_ASSERT(!BLIND(A, lose_mark(), view.pg.was_primary = false));
@@ -82,9 +82,22 @@ static void a_primary_that_has_only_kept_running_may_lose_its_slots(void)
     CU_ASSERT(BLIND(A, keep_running(), view.evidence.found.started_us += 9 * SECOND_US));
 }
 
+static void watch_stop(uint64_t end)
+{
+    run_without_postmaster();
+    view.stop_watched = true;
+    view.wal.continuity.stopped_at.at = end;
+}
+
 static void a_missing_marker_alone_is_no_evidence(void)
 {
-    CU_ASSERT(!BLIND(A, keep_running(), view.evidence.found.has_marker = view.evidence.found.slotless = false));
+    /* Together with a missing record it is, whatever the slots look like. */
+    CU_ASSERT(BLIND(A, keep_running(), view.evidence.found.has_marker = view.evidence.found.slotless = false) &&
+              noted->needs_proof);
+    CU_ASSERT(BLIND(B, view.evidence.found.slotless = false) && !noted->needs_proof);
+    CU_ASSERT(BLIND(A, watch_stop(5000)) && !BLIND(A, watch_stop(9000)) && !BLIND(B, watch_stop(5000)));
+    CU_ASSERT(!BLIND(A, watch_stop(0)) && view.wal.continuity.stopped_at.at == 9000);
+    CU_ASSERT(!BLIND(A, watch_stop(5000), view.pg.state = PG_PRIMARY) && view.wal.continuity.stopped_at.at == 0);
     CU_ASSERT(!BLIND(A, keep_running(), view.evidence.found.has_marker = false, view.pg.state = PG_PRIMARY));
     CU_ASSERT(!BLIND(A, keep_running(), view.evidence.found = (struct wal_lookup){ .result = LOOKUP_FOUND }));
 }
@@ -107,7 +120,7 @@ static void the_doubt_begins_at_the_earliest_record_in_question(void)
     CU_ASSERT_EQUAL(UNPROVED(A, view.high_water.end.lsn.at = FAR), 1);
     CU_ASSERT_EQUAL(UNPROVED(A, view.high_water.end.lsn.at = FAR, lose_synchrony()), FAR - 1048576);
     CU_ASSERT_EQUAL(UNPROVED(A, lose_synchrony()), 1);
-    CU_ASSERT(BLIND(B, noted->slotless = true, view.evidence.found.slotless = false) && noted->slotless);
+    CU_ASSERT(BLIND(B, noted->needs_proof = true, view.evidence.found.slotless = false) && noted->needs_proof);
 }
 
 static void keep_segment(void)
@@ -131,7 +144,7 @@ static void a_stopped_primary_and_a_new_server_are_noted(void)
 static void begin_blind(int32_t node_id)
 {
     begin_recycled(node_id, true, true);
-    *noted = (struct continuity){ .unproved = { 1 }, .blind = known.timeline, .slotless = true };
+    *noted = (struct continuity){ .unproved = { 1 }, .blind = known.timeline, .needs_proof = true };
 }
 
 #define PROVED(node, ...)                                                                                              \
@@ -171,7 +184,7 @@ static void only_a_member_can_end_the_doubt(void)
 
 static void hide_record_of(uint32_t index, int32_t node_id)
 {
-    noted->slotless = false;
+    noted->needs_proof = false;
     view.comparison.questions[index] = (struct wal_question){ .answer.node_id = node_id, .hidden = true };
 }
 
@@ -342,8 +355,8 @@ static void data_is_taken_back_once_no_clone_can_follow(void)
 
 static const struct unit_test tests[] = {
     { "only the marked record counts as missing", only_the_marked_record_counts_as_missing },
-    { "only a synchronous primary must keep its slots and its mark",
-      only_a_synchronous_primary_must_keep_its_slots_and_its_mark },
+    { "only a primary must keep its marker and its mark",
+      only_a_primary_must_keep_its_marker_and_its_mark },
     { "the mark does not rise before the node knows its role", the_mark_does_not_rise_before_the_node_knows_its_role },
     { "the doubt begins at the earliest record in question", the_doubt_begins_at_the_earliest_record_in_question },
     { "a stopped primary and a new server are noted", a_stopped_primary_and_a_new_server_are_noted },

@@ -1,7 +1,7 @@
 /*
  * run_marker.h - a file that exists only until PostgreSQL is started again, in whatever way (G3.24).
  *
- * Suppose that a primary is found stopped, without its slots and without the WAL that raftmgrd saw last. It may only
+ * Suppose that a primary is found stopped, and without the WAL that raftmgrd saw last. It may only
  * have kept running during a pause. Or somebody has run pg_resetwal or reverted a snapshot, and has then worked in
  * single-user mode, which leaves no trace of its own. The marker of the watched server rules out the second case.
  *

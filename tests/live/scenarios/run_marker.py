@@ -2,6 +2,7 @@
 
 import glob
 import os
+import re
 import shutil
 import signal
 import subprocess
@@ -11,7 +12,8 @@ from checks import hold
 from disturbances import Disk
 from helpers.backups import with_backups
 from helpers.damaged_wal import (BARE, PASS_SEGMENTS, MARKER, WAIT_S, Commits, await_marker, boot, recycle_wal, run_by_hand,
-                                 run_confirmed, run_program, markers, shut_down, write_in_single_user_mode)
+                                 run_confirmed, run_program, markers, shut_down, write_by_hand,
+                                 write_in_single_user_mode)
 from helpers.host_faults import OWN_DISKS
 from shell import run, stays, wait_for, write_file
 from streamed import BarmanBackup
@@ -123,6 +125,67 @@ def single_user_killed(stage, _note, killed=True, paused=False, reverted=False):
     commits.check_waits(UNWATCHED, f"{standby.name} has reported", "waits for an operator")
     run_confirmed(standby, "standby", "promote")
     commits.check(commits.cluster.wait_primary(deadline_s=WAIT_S))
+
+
+def remove_old_wal(node):
+    """Deletes the segments before the last checkpoint, whatever a slot says."""
+    control = node.host.run([os.path.join(node.cluster.pg, "pg_controldata"), node.data]).stdout
+    node.host.run([os.path.join(node.cluster.pg, "pg_archivecleanup"), f"{node.data}/pg_wal",
+                   re.search(r"REDO WAL file: +(\w+)", control)[1]])
+
+
+@variant("reset-with-new-slots", "also with new slots, and a standby that boots late", {"renewed": True})
+@variant("reset-by-hand-with-slots", "also after a run with a postmaster, and a standby that boots late", {"single": False})
+@scenario(durability=(), bare=BARE)
+def reset_with_slots(stage, _note, renewed=False, single=True):
+    """pg_resetwal, single-user mode and pg_archivecleanup leave the slots: the failover waits, and no rebuild is offered"""
+    commits = Commits(stage)
+    primary, standby = commits.primary, commits.standby
+    await_marker(primary)
+    primary.sql("CHECKPOINT")
+    commits.write()
+    commits.cut_power()
+    run_program(primary, "pg_resetwal", "-f")
+    slot, = glob.glob("*", root_dir=f"{primary.data}/pg_replslot")
+    (write_in_single_user_mode if single else write_by_hand)(primary, *PASS_SEGMENTS)
+    if renewed:
+        remove_slots(primary)
+        write_in_single_user_mode(primary, f"SELECT pg_create_physical_replication_slot('{slot}', true)")
+    hold("the slot is there", os.path.exists(f"{primary.data}/pg_replslot/{slot}/state"))
+    remove_old_wal(primary)
+    boot(primary, commits.witness)
+    if renewed or not single:
+        await_decision(commits)
+        commits.check_waits(UNWATCHED)
+    standby.boot()
+    await_decision(commits)
+    commits.check_waits(UNWATCHED, f"{standby.name} has reported", "waits for an operator")
+    hold("no rebuild of the standby is offered", f"node reinit {standby.name}" not in commits.witness.status_text())
+    run_confirmed(standby, "standby", "promote")
+    commits.check(commits.cluster.wait_primary(deadline_s=WAIT_S))
+
+
+@variant("sound-without-marker-late", "also if the standby boots late", {"late": True})
+@scenario(durability=(), bare=BY_HAND)
+def sound_without_marker(stage, _note, late=False):
+    """a sound primary has recycled its mark, and has no marker: its standby vouches for it, and no question is asked"""
+    commits = Commits(stage)
+    cluster, primary, standby = commits.cluster, commits.primary, commits.standby
+    await_marker(primary)
+    primary.rmctl("pause")
+    primary.stop_daemon()
+    commits.write()
+    oldest = "SELECT min(name) FROM pg_ls_waldir() WHERE length(name) = 24"
+    wait_for("the recycling", lambda: recycle_wal(primary) or primary.value(oldest) > commits.segment, WAIT_S)
+    shut_down(commits.witness, primary, standby)
+    shutil.rmtree(os.path.join(primary.data, MARKER))
+    remove_old_wal(primary)
+    boot(primary, commits.witness)
+    if late:
+        await_decision(commits)
+    standby.boot()
+    commits.check_whole()
+    hold("the primary has stayed", cluster.primary() is primary)
 
 
 def remove_caches(node):

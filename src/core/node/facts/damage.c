@@ -34,7 +34,7 @@ bool high_water_describe(const struct node_view *view, char ret_text[TEXT_SIZE])
         return false;
     else if (continuity_is_suspect(view))
         (void)text_copy(ret_text, TEXT_SIZE,
-                        "its server has run without raftmgrd, and has removed WAL that a slot should have kept. So it "
+                        "its server has run without raftmgrd, and has removed the WAL that raftmgrd saw last. So it "
                         "cannot be compared with the other nodes, and may lack commits, for example after pg_resetwal");
     else if (check.is_short && comparison_ask(view, view->primary) != MATCH_DAMAGED)
         (void)text_print(ret_text, TEXT_SIZE,

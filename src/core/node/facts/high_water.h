@@ -14,7 +14,7 @@ bool high_water_differs(const struct node_view *view);
 struct wal_record high_water_record(const struct node_view *view);
 /* The newest status describes the data with the present identity, because nothing is replacing that data. */
 bool high_water_may_observe(const struct node_view *view, const struct cluster *cluster);
-/* The node has a blind spot where a slot should have kept the WAL. It does not count in an election. */
+/* The node has a blind spot that only another node can excuse. It does not count in an election. */
 bool continuity_is_suspect(const struct node_view *view);
 /* What the node reports about its WAL. */
 struct wal_check high_water_check(const struct node_view *view);

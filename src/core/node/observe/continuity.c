@@ -29,14 +29,22 @@ static bool continuity_ran_unwatched(const struct node_view *view, const struct 
     /* The watched server may have kept running without a daemon, as in a pause, and lost its slots meanwhile. */
     if (found->has_marker)
         return false;
-    /* Single-user mode starts no postmaster, so only the missing slots may show it. A pause alone does not explain
-     * them, because raftmgrd drops the slots of other nodes only on a standby (own_slots.c). That mode may have ended
-     * with a shutdown or a crash. If it still runs, its process counts as an orphan. */
-    return (view->pg.state == PG_STOPPED || view->pg.state == PG_ORPHANS) && !view->stop_watched && found->slotless &&
-           continuity_is_of_primary(view, cluster) && continuity_is_synchronous(cluster);
+    /* Single-user mode starts no postmaster, so only the missing marker shows it. That mode may have ended with a
+     * shutdown or a crash. If it still runs, its process counts as an orphan. Only a primary has a marker. */
+    if (view->pg.state != PG_STOPPED && view->pg.state != PG_ORPHANS)
+        return false;
+    if (!view->stop_watched)
+        return mark.wrote;
+    /* The watched end of a server may have removed the record, but no WAL is written after that end. */
+    return continuity_is_of_primary(view, cluster) && view->wal.continuity.stopped_at.at != 0 &&
+           view->wal.continuity.stopped_at.at != view->pg.end.at;
 }
 
-static void continuity_note_blind_spot(struct node_view *view, const struct cluster *cluster)
+/*
+ * The slots of a primary excuse nothing. They outlast pg_resetwal and the removal of their WAL, and whoever has run the
+ * server can advance them or create new ones. Only another node can show that this one has the acknowledged commits.
+ */
+static void continuity_note_blind_spot(struct node_view *view, const struct cluster *cluster, bool lost_record)
 {
     const struct high_water mark = high_water_of(view);
     struct continuity next = mark.continuity;
@@ -49,7 +57,7 @@ static void continuity_note_blind_spot(struct node_view *view, const struct clus
     if (next.unproved.at == 0 || from.at < next.unproved.at)
         next.unproved = from;
     next.blind = view->pg.timeline;
-    next.slotless = next.slotless || view->evidence.found.slotless;
+    next.needs_proof = next.needs_proof || (lost_record && (mark.wrote || view->evidence.found.slotless));
     continuity_store(view, next);
 }
 
@@ -68,9 +76,14 @@ bool continuity_observe_status(struct node_view *view, const struct cluster *clu
         return true;
     if (!view->hello)
         return !missing && !unmarked;
-    if ((missing && continuity_ran_unwatched(view, cluster)) ||
-        (unmarked && continuity_is_of_primary(view, cluster) && continuity_is_synchronous(cluster)))
-        continuity_note_blind_spot(view, cluster);
+    if (missing && continuity_ran_unwatched(view, cluster))
+        continuity_note_blind_spot(view, cluster, true);
+    else if (unmarked && continuity_is_of_primary(view, cluster) && continuity_is_synchronous(cluster))
+        continuity_note_blind_spot(view, cluster, false);
+    if (pg->state == PG_STOPPED && pg->end_final)
+        memory->stopped_at = pg->end;
+    else if (memory->own_start || pg->state == PG_PRIMARY || pg->state == PG_STANDBY)
+        memory->stopped_at.at = 0;
     if (missing)
         memory->judged = record.end;
 
@@ -128,7 +141,7 @@ static bool continuity_find_suspect(const struct node_view *view, const struct c
         return false;
     /* During a pause, raftmgrd drops the slots itself. A reverted node may first replay a pause that has ended. */
     if (cluster->primary.node_id != view->node_id)
-        return known.slotless && (high_water_of(view).wrote || cluster->pause == PAUSE_OFF);
+        return known.needs_proof && (high_water_of(view).wrote || cluster->pause == PAUSE_OFF);
     if (!continuity_is_of_primary(view, cluster) || !continuity_is_synchronous(cluster))
         return false;
     for (uint32_t i = 0; i < cluster->member_count; i++) {
@@ -136,7 +149,7 @@ static bool continuity_find_suspect(const struct node_view *view, const struct c
         if (question->answer.node_id != 0 && question->hidden && cluster_requires(cluster, &cluster->members[i]))
             return true;
     }
-    return known.slotless;
+    return known.needs_proof;
 }
 
 void continuity_observe_others(struct node_view *view, const struct cluster *cluster)

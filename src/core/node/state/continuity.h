@@ -16,12 +16,13 @@ struct continuity {
     int64_t server_us;     /* postmaster_started_us of the last server that a daemon has watched; 0: not known */
     struct lsn unproved;   /* see struct comparison_report */
     struct timeline blind; /* there is a blind spot on this timeline; 0: there is none */
-    bool slotless;         /* the slots that should have kept that WAL were gone too */
+    bool needs_proof;      /* the node was a primary, or the slots that should have kept that WAL were gone too */
 };
 
 /* What the daemon remembers in addition. */
 struct continuity_memory {
     struct lsn judged; /* the missing record with this end has been judged */
+    struct lsn stopped_at; /* the end of the WAL when the server was last seen stopped; 0: it has run since */
     bool own_start;    /* this daemon has started the server that runs */
     bool suspect;
 };
