@@ -22,20 +22,6 @@ void risks_list_settings(struct unsafe_settings settings, struct problems *probl
                      "corrupt the data. Turn it on in this node's PostgreSQL configuration, and reload");
 }
 
-void risks_list_pages(const struct page_failures *pages, struct problems *problems)
-{
-    /* No function resets the counter of the shared catalogs. They come first in the list. */
-    const bool shared = strncmp(pages->databases, "a shared catalog", strlen("a shared catalog")) == 0;
-
-    if (pages->count > 0)
-        problems_add(problems, PROBLEM_CHECKSUM_FAILURES,
-                     "PostgreSQL has read a damaged page in %s, and its log names the file. Scan all nodes before you "
-                     "rebuild any. %s",
-                     pages->databases,
-                     shared ? "This warning lasts seven days, or until the node is rebuilt as a standby"
-                            : "After a repair in place, run \"SELECT pg_stat_reset()\" there");
-}
-
 void risks_list_archive(const struct archive_faults *faults, struct problems *problems)
 {
     if (faults->archive_program[0])

@@ -1,7 +1,7 @@
 /*
  * risks.h - settings and missing programs that do no harm yet, but will after a crash or a promotion.
  *
- * None of them keeps a node from becoming the primary. All but damaged pages are notes, which change no exit status.
+ * None of them keeps a node from becoming the primary. They are notes, which change no exit status.
  */
 #ifndef RAFTMGR_CORE_RISKS_H
 #define RAFTMGR_CORE_RISKS_H
@@ -15,13 +15,6 @@ struct unsafe_settings {
     bool fsync_off, full_page_writes_off;
 };
 
-/* Pages with a wrong checksum that the server has read, from pg_stat_database. */
-struct page_failures {
-    bool counted;  /* data checksums are on */
-    int64_t count; /* in the databases that have had a failure within the last seven days */
-    char databases[NAME_SIZE];
-};
-
 /* What is wrong with the commands for the archive. The commands may contain secrets, so only programs are named. */
 struct archive_faults {
     char archive_program[RISKS_PROGRAM_SIZE]; /* that archive_command needs, and that cannot be run; "": none */
@@ -31,7 +24,6 @@ struct archive_faults {
 };
 
 void risks_list_settings(struct unsafe_settings settings, struct problems *problems);
-void risks_list_pages(const struct page_failures *pages, struct problems *problems);
 void risks_list_archive(const struct archive_faults *faults, struct problems *problems);
 
 /*

@@ -74,7 +74,7 @@ void traits_add_name(char names[TRAITS_NAMES_SIZE], const char *name)
 void traits_report(const struct traits *traits, struct trait_report *ret_report)
 {
     ret_report->surveys = true;
-    ret_report->round = traits->round;
+    ret_report->round = traits->databases_unchecked ? 0 : traits->round;
     ret_report->known = traits->known && !traits->outdated;
     ret_report->count = ret_report->known ? traits->count : 0;
     for (uint32_t i = 0; i < ret_report->count; i++)
@@ -229,7 +229,6 @@ void traits_list_own(const struct traits *own, bool primary, bool synchronous, s
     if (!own->known)
         return;
     risks_list_settings(own->unsafe, problems);
-    risks_list_pages(&own->pages, problems);
     if (own->locale_error[0])
         problems_add(problems, PROBLEM_LOCALE_MISSING,
                      "lacks the locale of a database, so no client can connect to that one: install the locale (%s)",
@@ -250,6 +249,11 @@ void traits_list_own(const struct traits *own, bool primary, bool synchronous, s
             "a failover or switchover empties the unlogged tables and resets the unlogged sequences in database "
             "%s. \"ALTER TABLE ... SET LOGGED\" keeps one",
             own->unlogged);
+    else if (own->unlogged_unknown)
+        problems_add(
+            problems, PROBLEM_UNLOGGED_TABLES,
+            "the search of its data directory for unlogged tables has failed or timed out. If there are any, a "
+            "failover or switchover empties them");
     if (synchronous && own->unconfirmed[0])
         problems_add(problems, PROBLEM_COMMITS_UNCONFIRMED,
                      "a failover can lose acknowledged commits, because synchronous_commit is off or local for %s",

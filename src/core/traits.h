@@ -9,6 +9,7 @@
 #define RAFTMGR_CORE_TRAITS_H
 
 #include "core/ends.h"
+#include "core/findings.h"
 #include "core/problems.h"
 #include "core/risks.h"
 
@@ -64,15 +65,18 @@ struct traits {
     struct lacking_rights rights;
     struct ends ends;
     struct unsafe_settings unsafe;
-    struct page_failures pages;
+    bool has_checksums;
+    bool unlogged_unknown;                  /* the search for them fails */
+    bool databases_unchecked;               /* the last survey could not look at the files of each database */
     struct archive_faults archive;          /* valid even if the rest is not `known` */
     char lost_databases[TRAITS_NAMES_SIZE]; /* whose files are missing; likewise */
+    struct findings findings;               /* likewise */
 };
 
 /* What it tells the others. */
 struct trait_report {
-    bool surveys; /* `round` follows the trials */
-    uint64_t round;
+    bool surveys;   /* `round` follows the trials */
+    uint64_t round; /* 0 also if the files of its databases could not be checked */
     bool known;
     uint32_t count;
     struct trait_digest list[TRAITS_MAX];

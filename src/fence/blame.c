@@ -139,11 +139,34 @@ static bool lacks_directory(const struct fence_error *error)
            (kind_of(error->code) == SYSTEM || find_path(error->detail));
 }
 
+/* The name of such a file begins with a "t". */
+static bool file_is_temporary(const struct fence_error *error)
+{
+    const char *path = find_path(error->message);
+    const char *slash = path ? memrchr(path, '/', strspn(path, PATH_LETTERS ".")) : NULL;
+
+    return slash && slash[1] == 't';
+}
+
+/*
+ * An index is empty while it is built, and a function in its expression can make the planner read it. The indexes of a
+ * temporary table are also built at a commit. Functions and LISTEN can ask for the state of a transaction that is gone,
+ * but they check the range of pg_xact.
+ */
+bool fence_may_be_provoked(const struct fence_error *error)
+{
+    return error->changes_files || file_is_temporary(error) ||
+           (list_has(" slru ", error->file) && !strstr(error->detail, "pg_xact/"));
+}
+
 bool fence_blames_server(const struct fence_error *error)
 {
     const unsigned kind = kind_of(error->code);
 
     if (list_has(" md ", error->file) && file_is_not_due(error))
+        return false;
+    /* A variable can refer to a long value whose table the same transaction has emptied. */
+    if (kind == CORRUPT && list_has(" md heaptoast ", error->file) && fence_may_be_provoked(error))
         return false;
     for (const struct rule *rule = rules; rule < rules + lengthof(rules); rule++)
         if (rule->kinds & kind && list_has(rule->files, error->file) &&

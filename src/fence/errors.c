@@ -10,6 +10,7 @@
  */
 #include "fence/parts.h"
 
+#include <access/xact.h>
 #include <libpq/libpq-be.h>
 #include <miscadmin.h>
 #include <nodes/nodes.h>
@@ -28,12 +29,15 @@ static char *errors_setting;
 static bool logged_in;
 static bool hook_has_seen; /* the error that is sent next */
 static int naming_statements;
+static bool changes_files;
 
 /* FNV-1a of all that tells one row from another. 0 marks a row that is being written. */
 static uint64 error_key(const struct fence_error *error)
 {
     const uint64 prime = UINT64_C(1099511628211);
-    uint64 key = ((uint64)MyDatabaseId << 32 | (uint64)error->code << 1 | error->at_login) * prime;
+    uint64 key = ((uint64)MyDatabaseId << 32 | (uint64)error->code << 2 | (uint64)fence_may_be_provoked(error) << 1 |
+                  error->at_login) *
+                 prime;
 
     for (const char *at = error->function; *at; at++)
         key = (key ^ (uint8)*at) * prime;
@@ -62,6 +66,7 @@ static void row_describe(struct fence_error_row *row, const struct fence_error *
     row->code = error->code;
     row->os_error = error->os_error;
     row->at_login = error->at_login;
+    row->unprovoked = !fence_may_be_provoked(error);
 }
 
 /* Adds to a row that has this key. Returns false if it has another one, or if its errors have ended. */
@@ -98,6 +103,7 @@ static void count_error(struct fence_error *error)
 
     error->at_login = !logged_in;
     error->names_files = naming_statements > 0;
+    error->changes_files = changes_files;
     if (MyBackendType != B_BACKEND || !MyProcPort || fence_output_is_exempt() || !fence_blames_server(error))
         return;
     const uint64 key = error_key(error);
@@ -158,6 +164,21 @@ void fence_errors_note_ready(void)
 {
     logged_in = true;
     naming_statements = 0;
+    changes_files = changes_files && IsTransactionOrTransactionBlock();
+}
+
+/* What such a statement runs within it is seen by itself. */
+static bool statement_leaves_files(NodeTag statement)
+{
+    static const NodeTag harmless[] = { T_TransactionStmt, T_VariableSetStmt, T_VariableShowStmt, T_CopyStmt,
+                                        T_PrepareStmt,     T_ExecuteStmt,     T_DeallocateStmt,   T_DeclareCursorStmt,
+                                        T_FetchStmt,       T_ClosePortalStmt, T_DoStmt,           T_CallStmt,
+                                        T_LockStmt };
+
+    for (size_t i = 0; i < lengthof(harmless); i++)
+        if (statement == harmless[i])
+            return true;
+    return false;
 }
 
 void fence_errors_note_utility(NodeTag statement, int step)
@@ -165,6 +186,7 @@ void fence_errors_note_utility(NodeTag statement, int step)
     if (statement == T_LoadStmt || statement == T_CreateFunctionStmt || statement == T_DefineStmt ||
         statement == T_AlterTSDictionaryStmt || statement == T_CreatedbStmt)
         naming_statements += step;
+    changes_files = changes_files || !statement_leaves_files(statement);
 }
 
 /* The name of a database may be invalid in the reader's encoding, which would fail its query. So it is in hex. */
@@ -174,10 +196,10 @@ static int row_print(const struct fence_error_row *row, char *to)
 
     for (size_t i = 0; i < NAMEDATALEN - 1 && row->database[i]; i++)
         (void)snprintf(database + 2 * i, sizeof "ff", "%02x", (uint8)row->database[i]);
-    return snprintf(to, LINE_BYTES, "%lld\t%lld\t%lld\t%d\t%d\t%s\t%s\t%.*s\t%.*s\n", (long long)row->count,
+    return snprintf(to, LINE_BYTES, "%lld\t%lld\t%lld\t%d\t%d\t%s\t%s\t%.*s\t%.*s\t%d\n", (long long)row->count,
                     (long long)row->first_s, (long long)row->last_s, row->at_login, row->os_error,
                     row->code ? unpack_sql_state(row->code) : "", database, FENCE_ROUTINE_SIZE - 1, row->routine,
-                    FENCE_FORMAT_SIZE - 1, row->format);
+                    FENCE_FORMAT_SIZE - 1, row->format, row->unprovoked);
 }
 
 static const char *show_errors(void)

@@ -28,6 +28,7 @@ struct fence_error_row {
     int code;
     int os_error;
     bool at_login;
+    bool unprovoked;
     char database[NAMEDATALEN];
     char routine[FENCE_ROUTINE_SIZE];
     char format[FENCE_FORMAT_SIZE];
@@ -128,10 +129,13 @@ struct fence_error {
     int os_error;
     const char *file, *function, *format, *message, *detail;
     bool at_login;
-    bool names_files; /* it comes from a statement such as LOAD, in which the client names a file or a locale */
+    bool names_files;   /* it comes from a statement such as LOAD, in which the client names a file or a locale */
+    bool changes_files; /* its transaction or statement may have created, emptied or dropped a relation */
 };
 
 bool fence_blames_server(const struct fence_error *error);
+/* Returns whether a file that this error calls short or missing may be so with sound data. */
+bool fence_may_be_provoked(const struct fence_error *error);
 
 /* --- port.c --- */
 

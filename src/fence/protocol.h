@@ -49,12 +49,13 @@
  * lack this setting. Raise the number in each release that changes what the module does.
  */
 #define FENCE_REVISION_SETTING "raftmgr.fence_revision"
-#define FENCE_REVISION 2
+#define FENCE_REVISION 3
 
 /*
  * The errors that clients have got through the server's fault. Each line has these fields, separated by tabs: the
  * count, the first and the last time in seconds since 1970, 1 for logins, errno, the SQLSTATE, the database in hex,
- * the function, and the format string of the message. A line without an SQLSTATE counts the errors that had no room.
+ * the function, the format string of the message, and 1 unless fence_may_be_provoked(), which modules of 0.9.0 lack.
+ * A line without an SQLSTATE counts the errors that had no room.
  * A line ends when its error has not occurred for FENCE_ERRORS_QUIET_S. Modules of 0.8.0 and earlier lack this setting.
  */
 #define FENCE_ERRORS_SETTING "raftmgr.client_errors"

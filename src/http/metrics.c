@@ -276,8 +276,8 @@ static void metrics_put_pages(const struct metrics *metrics, const struct status
     const struct traits *traits = manager_snapshot(facts->manager).traits;
 
     metrics_put(metrics, "raftmgr_checksum_failures",
-                traits && traits->known && traits->pages.counted ? traits->pages.count : NOT_KNOWN,
-                "Reads of damaged pages, in databases that had one within seven days. Absent without data checksums.");
+                traits && traits->known && traits->has_checksums ? findings_count_pages(&traits->findings) : NOT_KNOWN,
+                "Reads of damaged pages, until they are repaired. Absent without data checksums.");
 }
 
 static void metrics_put_client_errors(const struct metrics *metrics, const struct client_errors *errors)

@@ -1,7 +1,8 @@
-/* databases.c - what this member reports about single databases: missing files, and the errors that clients get. */
+/* databases.c - what this member reports about single databases: lost or damaged files, and the errors of clients. */
 #include "member/parts.h"
 
 #include "base/moment.h"
+#include "base/text.h"
 #include "core/client_errors.h"
 
 #define ERRORS_LISTED 6 /* the metrics have them all */
@@ -26,10 +27,8 @@ static void databases_list_errors(const struct client_errors *errors, struct pro
     uint32_t listed = 0;
     int64_t others = 0;
     int64_t since_s = INT64_MAX;
-    bool of_data = false;
 
     for (const struct client_error *error = errors->list; error < errors->list + errors->count; error++) {
-        of_data = of_data || error->of_data;
         if (error->sqlstate[0] && listed++ < ERRORS_LISTED) {
             databases_add_error(error, problems);
             continue;
@@ -42,19 +41,28 @@ static void databases_list_errors(const struct client_errors *errors, struct pro
                      "further logins or statements (%" PRId64
                      ") failed through the server's fault since %s, in other databases or with other errors",
                      others, moment_text(since_s * US_PER_S).text);
-    if (of_data)
-        problems_add(problems, PROBLEM_DATA_SUSPECT,
-                     "its data files may be damaged, and another node may have the only sound copy. Find that out "
-                     "before you rebuild a node from this one, or remove old data");
 }
 
 void manager_list_lost_databases(const struct manager *manager, struct problems *problems)
 {
-    if (manager->traits && manager->traits->lost_databases[0] && manager->node.pg.state != PG_ABSENT)
+    if (!manager->traits || manager->node.pg.state == PG_ABSENT)
+        return;
+    if (manager->traits->lost_databases[0])
         problems_add(problems, PROBLEM_DATABASE_FILES_MISSING,
                      "lacks the files of database %s, so no client can connect to it on this node. Rebuild no node "
                      "that still has them",
                      manager->traits->lost_databases);
+    findings_list_problems(&manager->traits->findings, manager->cluster.format >= 2, problems);
+}
+
+/* The other nodes may have lost the same files since their last survey, so status waits for a new one from each. */
+void manager_note_lost_databases(struct manager *manager)
+{
+    const char *lost = manager->traits && manager->traits->known ? manager->traits->lost_databases : "";
+
+    if (lost[0] && strcmp(lost, manager->lost_databases) != 0)
+        (void)manager_ask_for_trials(manager);
+    (void)text_copy(manager->lost_databases, sizeof manager->lost_databases, lost);
 }
 
 void manager_list_client_errors(const struct manager *manager, struct problems *problems)

@@ -94,6 +94,7 @@ void manager_read_marks(struct manager *manager, const struct pg_status *seen);
 void manager_compare_wal(struct manager *manager, int64_t now_us);
 
 /* databases.c */
+void manager_note_lost_databases(struct manager *manager);
 void manager_list_lost_databases(const struct manager *manager, struct problems *problems);
 void manager_list_client_errors(const struct manager *manager, struct problems *problems);
 

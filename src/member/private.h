@@ -91,6 +91,7 @@ struct manager {
     const struct login_rules *logins;       /* NULL: not known */
     const struct traits *traits;            /* likewise */
     const struct in_force *in_force;        /* likewise */
+    char lost_databases[TRAITS_NAMES_SIZE]; /* for which a survey of all nodes was asked for */
     struct value_check check;
     struct common_report common;
     struct password_report password;

@@ -55,6 +55,7 @@ void manager_in_force(struct manager *manager, const struct in_force *in_force)
 void manager_traits(struct manager *manager, const struct traits *traits)
 {
     manager->traits = traits;
+    manager_note_lost_databases(manager);
 }
 
 void manager_check(struct manager *manager, const struct value_check *check)

@@ -191,6 +191,7 @@ int pg_open(struct pg **ret, uv_loop_t *loop, const struct pg_config *config, co
         return failed;
     }
     pg->replaced_for = signal_files_find_replaced(&pg->config);
+    damage_keeper_open(&pg->survey.damage, &pg->config);
     pg->pool.empty = pg_all_closed;
     probe_begin(&pg->probe);
     action_open(&pg->action);
@@ -233,6 +234,7 @@ void pg_close(struct pg *pg, void (*done)(void *ctx), void *ctx)
     background_drop(pg->spare_copy);
     background_drop(pg->login_files);
     background_drop(pg->survey.database_look);
+    damage_keeper_close(&pg->survey.damage, &pg->config);
     for (size_t i = 0; i < ASIDE_COUNT; i++)
         action_close(&pg->asides[i]);
     server_forget(&pg->action);

@@ -21,12 +21,10 @@
 
 #define EVERY_US INT64_C(15000000)
 #define UNWATCHED_US INT64_C(60000000)
-#define FIRST_US INT64_C(3000000) /* a server that was just started or promoted has more urgent work */
-#define REST_FACTOR 50            /* a survey of very many files is repeated less often, */
-#define REST_MAX_US INT64_C(600000000)
-#define LIST_AT_REST_US INT64_C(50000000)
+#define FIRST_US INT64_C(3000000)     /* a server that was just started or promoted has more urgent work */
+#define REST_FACTOR 50                /* a slow survey is repeated less often, */
+#define REST_MAX_US INT64_C(45000000) /* but still about once a minute */
 #define QUERY_US INT64_C(5000000)
-#define PROGRAM_US INT64_C(60000000)
 #define SURVEY_US INT64_C(180000000)
 #define SQL_SIZE 4096
 #define INSUFFICIENT_PRIVILEGE "42501"
@@ -34,10 +32,7 @@
 #define DATABASE_COLLATION_VERSION 150000 /* from this version on a database has a provider and a version */
 #define LOGICAL_ON_DEMAND_VERSION "190000"
 
-static const char unlogged_script[] =
-#include "pg/survey_unlogged.sh.inc"
-    ;
-#define UNLOGGED_SQL "SELECT datname FROM pg_database WHERE oid = ANY ('{%.*s}') ORDER BY 1"
+#define UNLOGGED_SQL "SELECT datname FROM pg_database WHERE oid = ANY ('{%s}') ORDER BY 1"
 
 /* Those of a host, and those that raftmgr sets by the server's role. */
 #define OWN_SETTINGS                                                                                                   \
@@ -72,12 +67,8 @@ static const char unlogged_script[] =
     " OR current_setting('server_version_num')::int >= " LOGICAL_ON_DEMAND_VERSION " WHERE pg_is_in_recovery()"        \
     " OR EXISTS (SELECT FROM pg_get_replication_slots() WHERE slot_type = 'logical')"
 #define CHECKSUMS_SQL "SELECT 'data_checksums', current_setting('data_checksums') = 'on'"
-/* The counters outlive a repair, so old failures are left out. The OID 0 stands for the shared catalogs. */
 #define UNSAFE_SQL                                                                                                     \
-    "SELECT current_setting('fsync'), current_setting('full_page_writes'), current_setting('data_checksums')"          \
-    ", sum(pg_stat_get_db_checksum_failures(oid)), string_agg(name, ', ' ORDER BY name)"                               \
-    " FROM (SELECT oid, 'database ' || datname AS name FROM pg_database UNION ALL SELECT 0, 'a shared catalog') AS d"  \
-    " WHERE pg_stat_get_db_checksum_last_failure(oid) > now() - interval '7 days'"
+    "SELECT current_setting('fsync'), current_setting('full_page_writes'), current_setting('data_checksums')"
 #define UNCONFIRMED "(off?|local|f.*|no?|0)$'"
 #define SERVER_COMMIT_SQL                                                                                              \
     "SELECT 'the whole server' FROM (SELECT setting FROM pg_file_settings WHERE lower(name) = 'synchronous_commit'"    \
@@ -109,17 +100,20 @@ static const char unlogged_script[] =
 enum answer_use {
     USE_NONE,
     USE_STUCK_SENDER,
+    USE_FINDINGS,
     USE_UNSAFE,
+    USE_IDS,
     USE_ENDS,
     USE_TRAIT,
     USE_UNCONFIRMED,
     USE_READ_ONLY,
     USE_SUBSCRIPTION,
     USE_ANALYZED,
+    USE_UNLOGGED,
     USE_LOCALE
 };
 
-/* The list of traits may fill up, so the important ones come first. */
+/* The important ones come first: a question that times out ends the survey, and the list of traits may fill up. */
 static const struct question {
     const char *sql;
     enum answer_use use;
@@ -129,7 +123,11 @@ static const struct question {
     { .sql = CONN_QUIET_SQL },
     { .sql = "SET lock_timeout = '1s'" },
     { .sql = STUCK_SENDER_SQL, .use = USE_STUCK_SENDER },
+    { .sql = FINDINGS_SQL, .use = USE_FINDINGS },
     { .sql = UNSAFE_SQL, .use = USE_UNSAFE },
+    { .sql = ENDS_IDS_SQL, .use = USE_IDS },
+    { .sql = ENDS_MEMBERS_SQL, .use = USE_IDS },
+    { .sql = ENDS_HOLDER_SQL, .use = USE_IDS },
     { .sql = ARCHIVER_SQL, .use = USE_TRAIT, .kind = TRAIT_ARCHIVER },
     { .sql = LOGICAL_SQL, .use = USE_TRAIT, .kind = TRAIT_LOGICAL },
     { .sql = CHECKSUMS_SQL, .use = USE_TRAIT, .kind = TRAIT_CHECKSUMS },
@@ -143,9 +141,7 @@ static const struct question {
     { .sql = ANALYZED_SQL, .use = USE_ANALYZED },
     { .sql = ENDS_TLS_SQL, .use = USE_ENDS },
     { .sql = ENDS_ROLES_SQL, .use = USE_ENDS },
-    { .sql = ENDS_IDS_SQL, .use = USE_ENDS },
-    { .sql = ENDS_MEMBERS_SQL, .use = USE_ENDS },
-    { .sql = ENDS_HOLDER_SQL, .use = USE_ENDS },
+    { .use = USE_UNLOGGED },
     { .sql = LOCALES_SQL, .use = USE_LOCALE },
 };
 
@@ -166,29 +162,71 @@ static void survey_compare_limits(pid_t postmaster, struct traits *found)
     }
 }
 
-/* The earlier traits stay if the survey is not complete. */
+/* A question that has failed has found nothing out, so the earlier answer stays. */
+static void survey_keep_answer(const struct traits *earlier, enum answer_use use, struct traits *found)
+{
+    if (use == USE_UNSAFE) {
+        found->unsafe = earlier->unsafe;
+        found->has_checksums = earlier->has_checksums;
+    } else if (use == USE_IDS) {
+        for (enum id_kind kind = ID_TRANSACTION; kind < ID_KINDS; kind++)
+            if (!found->ends.ids[kind].known)
+                found->ends.ids[kind] = earlier->ends.ids[kind];
+    } else if (use == USE_ENDS) {
+        memcpy(found->ends.list, earlier->ends.list, sizeof found->ends.list);
+        found->ends.now_s = clock_wall_us() / 1000000;
+    } else if (use == USE_TRAIT) {
+        found->count = earlier->count;
+        memcpy(found->list, earlier->list, sizeof found->list);
+        found->outdated = earlier->outdated || !earlier->known;
+    } else if (use == USE_UNCONFIRMED) {
+        memcpy(found->unconfirmed, earlier->unconfirmed, TRAITS_NAMES_SIZE);
+    } else if (use == USE_READ_ONLY) {
+        memcpy(found->read_only, earlier->read_only, TRAITS_NAMES_SIZE);
+    } else if (use == USE_SUBSCRIPTION) {
+        memcpy(found->subscriptions, earlier->subscriptions, TRAITS_NAMES_SIZE);
+    } else if (use == USE_ANALYZED) {
+        found->unanalyzed = earlier->unanalyzed;
+    } else if (use == USE_UNLOGGED) {
+        memcpy(found->unlogged, earlier->unlogged, TRAITS_NAMES_SIZE);
+    } else if (use == USE_LOCALE) {
+        memcpy(found->locale_error, earlier->locale_error, TRAITS_NAMES_SIZE);
+    }
+}
+
+/* Makes the answers so far the server's traits. */
+static void survey_adopt(struct pg *pg)
+{
+    struct survey *survey = &pg->survey;
+
+    survey_compare_limits(pg->probe.postmaster.pid, &survey->found);
+    if (pg->probe.answer.read_only && !pg->probe.status.read_only)
+        traits_add_name(survey->found.read_only, "each role and database that does not turn it off");
+    for (unsigned i = 0; i < ARRAY_LEN(questions); i++)
+        if (i >= survey->question || survey->failed_uses & 1U << questions[i].use)
+            survey_keep_answer(&survey->traits, questions[i].use, &survey->found);
+    survey->found.archive = survey->traits.archive;
+    survey->found.round = survey->traits.round;
+    survey->found.findings = survey->traits.findings;
+    memcpy(survey->found.lost_databases, survey->traits.lost_databases, sizeof survey->found.lost_databases);
+    survey->traits = survey->found;
+    survey->traits.known = true;
+}
+
 static void survey_ended(void *ctx, const struct pg_result *result)
 {
     struct pg *pg = ctx;
     struct survey *survey = &pg->survey;
-    bool complete = result->code == 0;
+    bool complete = result->code == 0 && survey->failed_uses == 0;
     int64_t now_us = clock_boot_us();
     int64_t rest_us = (now_us - pg->asides[ASIDE_SURVEY].begun_us - survey->paused_us) * REST_FACTOR;
 
-    survey->traits.round = survey->found.round;
+    survey->round = survey->begun_round;
     survey->traits.put_off = false;
     survey->complete_at_us = complete ? pg->asides[ASIDE_SURVEY].begun_us : 0;
-    if (complete) {
-        survey_compare_limits(pg->probe.postmaster.pid, &survey->found);
-        if (pg->probe.answer.read_only && !pg->probe.status.read_only)
-            traits_add_name(survey->found.read_only, "each role and database that does not turn it off");
-        survey->found.archive = survey->traits.archive;
-        memcpy(survey->found.lost_databases, survey->traits.lost_databases, sizeof survey->found.lost_databases);
-        survey->traits = survey->found;
-        survey->traits.known = true;
-    } else {
-        survey->listed_at_us = 0;
-    }
+    if (survey->has_answers)
+        survey_adopt(pg);
+    survey->traits.databases_unchecked = survey->found.databases_unchecked;
     rest_us = complete && rest_us > EVERY_US ? rest_us : EVERY_US;
     survey->next_at_us = now_us + (rest_us < REST_MAX_US ? rest_us : REST_MAX_US);
     pg_refresh(pg);
@@ -207,9 +245,7 @@ static void survey_take_unsafe(struct traits *found, const PGresult *rows)
 {
     found->unsafe.fsync_off = strcmp(PQgetvalue(rows, 0, 0), "off") == 0;
     found->unsafe.full_page_writes_off = strcmp(PQgetvalue(rows, 0, 1), "off") == 0;
-    found->pages.counted = strcmp(PQgetvalue(rows, 0, 2), "on") == 0;
-    found->pages.count = strtoll(PQgetvalue(rows, 0, 3), NULL, 10);
-    (void)text_copy(found->pages.databases, sizeof found->pages.databases, PQgetvalue(rows, 0, 4));
+    found->has_checksums = strcmp(PQgetvalue(rows, 0, 2), "on") == 0;
 }
 
 static void survey_take_row(struct pg *pg, const struct question *question, const PGresult *rows, int row)
@@ -223,7 +259,7 @@ static void survey_take_row(struct pg *pg, const struct question *question, cons
         postmaster_end_child(pg->probe.postmaster.pid, (pid_t)strtol(first, NULL, 10));
     else if (question->use == USE_UNSAFE)
         survey_take_unsafe(found, rows);
-    else if (question->use == USE_ENDS)
+    else if (question->use == USE_ENDS || question->use == USE_IDS)
         survey_ends_take(&pg->config, &pg->survey.traits.ends, rows, row, &found->ends);
     else if (question->use == USE_UNCONFIRMED)
         traits_add_name(found->unconfirmed, first);
@@ -231,61 +267,10 @@ static void survey_take_row(struct pg *pg, const struct question *question, cons
         traits_add_name(found->read_only, first);
     else if (question->use == USE_SUBSCRIPTION)
         traits_add_name(found->subscriptions, first);
+    else if (question->use == USE_UNLOGGED)
+        traits_add_name(found->unlogged, first);
     else if (question->use == USE_ANALYZED)
         found->unanalyzed = survey_is_promoted_after(pg, strtoll(first, NULL, 10));
-}
-
-static int survey_have_unlogged(struct action *action, const struct conn_answer *answer, struct err *err)
-{
-    struct pg *pg = action->ctx;
-
-    for (int row = 0; answer->rows && row < PQntuples(answer->rows); row++)
-        traits_add_name(pg->survey.found.unlogged, PQgetvalue(answer->rows, row, 0));
-    return answer->problem[0] ? err_set(err, ERR_DB_QUERY, "%s", answer->problem) : 0;
-}
-
-static int survey_have_files(struct action *action, const struct child_end *end, struct err *err)
-{
-    int length = (int)strspn(end->output, "0123456789,");
-    char sql[SQL_SIZE];
-
-    if (length == 0)
-        return 0;
-    if (!conn_is_idle(action->conn))
-        return err_set(err, ERR_DB_CONN, "the connection has ended");
-    (void)text_print(sql, sizeof sql, UNLOGGED_SQL, length, end->output);
-    return action_query_within(action, sql, QUERY_US, survey_have_unlogged);
-}
-
-/* Nobody has written since the last search. Only the end of a transaction that was open then may go unseen. */
-static bool survey_knows_unlogged(const struct pg *pg, int64_t now_us)
-{
-    const struct survey *survey = &pg->survey;
-
-    return survey->traits.known && survey->traits.round == survey->found.round && pg->probe.rest.resting &&
-           pg->probe.rest.since_us < survey->listed_at_us && now_us - survey->listed_at_us < LIST_AT_REST_US;
-}
-
-/* A program reads the directories: they may be large, or on a disk that hangs. */
-static int survey_find_unlogged(struct action *action, struct err *err)
-{
-    struct pg *pg = action->ctx;
-    int64_t now_us = clock_boot_us();
-    const char *argv[] = { "sh", "-c", unlogged_script, "sh", action->config->data_directory, NULL };
-
-    (void)err;
-    if (survey_knows_unlogged(pg, now_us)) {
-        memcpy(pg->survey.found.unlogged, pg->survey.traits.unlogged, sizeof pg->survey.found.unlogged);
-        return 0;
-    }
-    pg->survey.listed_at_us = now_us;
-    action->run_limit_us = PROGRAM_US;
-    return action_run(action, argv, NULL, survey_have_files);
-}
-
-static bool survey_is_of_primary(const struct action *action)
-{
-    return ((const struct pg *)action->ctx)->survey.state == PG_PRIMARY;
 }
 
 static int survey_ask(struct action *action, struct err *err);
@@ -301,8 +286,14 @@ static int survey_answered(struct action *action, const struct conn_answer *answ
         (void)text_print(survey->found.locale_error, TRAITS_NAMES_SIZE, "%s",
                          locale ? locale + strspn(locale, ": ") : answer->problem);
     } else if (answer->problem[0] && strcmp(answer->sqlstate, INSUFFICIENT_PRIVILEGE) != 0) {
-        return err_set(err, ERR_DB_QUERY, "%s", answer->problem);
+        survey->failed_uses |= 1U << question->use;
+        if (question->use == USE_NONE || !conn_is_idle(action->conn))
+            return err_set(err, ERR_DB_QUERY, "%s", answer->problem);
+        return survey_ask(action, err);
     }
+    survey->has_answers = survey->has_answers || question->use != USE_NONE;
+    if (question->use == USE_FINDINGS && answer->rows)
+        damage_keeper_take(&survey->damage, answer->rows, conn_version(action->conn));
     for (int row = 0; question->use != USE_NONE && answer->rows && row < PQntuples(answer->rows); row++)
         survey_take_row(pg, question, answer->rows, row);
     return survey_ask(action, err);
@@ -310,9 +301,18 @@ static int survey_answered(struct action *action, const struct conn_answer *answ
 
 static int survey_ask(struct action *action, struct err *err)
 {
-    const struct survey *survey = &((struct pg *)action->ctx)->survey;
+    struct survey *survey = &((struct pg *)action->ctx)->survey;
+    char sql[SQL_SIZE];
 
     (void)err;
+    if (survey->question < survey->last_question && questions[survey->question].use == USE_UNLOGGED) {
+        survey->unlogged.unnamed = false;
+        if (survey->unlogged.oids[0]) {
+            (void)text_print(sql, sizeof sql, UNLOGGED_SQL, survey->unlogged.oids);
+            return action_query_within(action, sql, QUERY_US, survey_answered);
+        }
+        survey->question++;
+    }
     if (survey->question >= survey->last_question)
         return 0;
     const struct question *question = &questions[survey->question];
@@ -373,7 +373,6 @@ static const struct step survey_steps[] = {
     { "setting the session up", survey_set_up, ALWAYS },
     { "looking for the files of the databases", survey_check_databases, ALWAYS },
     { "asking", survey_ask_all, ALWAYS },
-    { "looking for unlogged tables", survey_find_unlogged, survey_is_of_primary },
 };
 static const struct procedure survey_procedure = { survey_steps, ARRAY_LEN(survey_steps), 0, NULL };
 
@@ -417,6 +416,32 @@ void pg_set_watched(struct pg *pg, bool watched)
     pg->survey.unwatched = !watched;
 }
 
+static void survey_begin(struct pg *pg, uint64_t round)
+{
+    struct survey *survey = &pg->survey;
+
+    survey->loaded_us = pg->probe.answer.loaded_us;
+    survey->found = (struct traits){ .databases_unchecked = true };
+    survey->begun_round = round;
+    survey->paused_us = 0;
+    survey->failed_uses = 0;
+    survey->has_answers = survey->has_news = survey->unlogged.unnamed = false;
+    (void)pg_begin_aside(pg, ASIDE_SURVEY, &survey_procedure, SURVEY_US, survey_ended);
+}
+
+static void survey_keep_damage(struct pg *pg)
+{
+    struct survey *survey = &pg->survey;
+    const struct damage_record *known = &survey->damage.known;
+
+    /* The survey learns the OID of a new finding's database, and whether a checksum has failed there. */
+    if (damage_keeper_turn(&survey->damage, &pg->config, &pg->probe.status))
+        survey->has_news = true;
+    survey->traits.findings.count = known->findings.count;
+    memcpy(survey->traits.findings.list, known->findings.list, known->findings.count * sizeof(struct damage_finding));
+    memcpy(survey->traits.lost_databases, known->lost_databases, sizeof survey->traits.lost_databases);
+}
+
 const struct traits *pg_survey(struct pg *pg, uint64_t round, bool changed)
 {
     struct survey *survey = &pg->survey;
@@ -428,28 +453,35 @@ const struct traits *pg_survey(struct pg *pg, uint64_t round, bool changed)
         survey->state = status->state;
         survey->started_us = status->postmaster_started_us;
         survey->traits.known = false;
+        damage_keeper_note_change(&survey->damage);
+        unlogged_search_restart(pg);
         changed = true;
     }
-    if (status->state == PG_ABSENT)
-        survey->traits.lost_databases[0] = '\0';
+    survey_keep_damage(pg);
     if (changed) {
         action_drop(task);
         survey->traits.outdated = true;
-        survey->listed_at_us = 0;
         survey->next_at_us = now_us + FIRST_US;
     }
     bool runs =
         status->answering && !status->from_files && (status->state == PG_PRIMARY || status->state == PG_STANDBY);
     survey->traits.put_off = survey->traits.put_off && runs && !changed;
-    if (!runs)
-        survey->traits.round = round;
-    else if (!task->running &&
-             (survey_is_due(pg, now_us) || survey->traits.round != round || survey_is_overtaken(pg))) {
-        survey->loaded_us = pg->probe.answer.loaded_us;
-        survey->found = (struct traits){ .round = round };
-        survey->paused_us = 0;
-        (void)pg_begin_aside(pg, ASIDE_SURVEY, &survey_procedure, SURVEY_US, survey_ended);
+    bool begins = runs && !task->running &&
+                  (survey_is_due(pg, now_us) || survey->round != round || survey->has_news ||
+                   survey->unlogged.unnamed || survey_is_overtaken(pg));
+    if (begins)
+        survey_begin(pg, round);
+    if (runs && status->state == PG_PRIMARY)
+        unlogged_search_turn(pg, round, begins);
+    else
+        survey->unlogged.round = round;
+    if (!runs) {
+        survey->round = round;
+        survey->traits.databases_unchecked = false;
     }
+    if (!runs || (!task->running && survey->round == round && survey->unlogged.round == round))
+        survey->traits.round = round;
+    survey->traits.unlogged_unknown = survey->unlogged.failing;
     archive_check_turn(pg, round);
     survey->traits.archive = pg->archive_check.faults;
     return &survey->traits;

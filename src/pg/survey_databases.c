@@ -32,6 +32,7 @@ enum { COLUMN_OID, COLUMN_XMIN, COLUMN_PLACE, COLUMN_NAME };
 struct database_look {
     char data_directory[PATH_SIZE];
     unsigned looks;
+    bool unreadable; /* an error has kept a database from being checked */
     int count;
     struct looked_database {
         unsigned long oid, xmin;
@@ -71,14 +72,18 @@ static uint32_t database_find_class_file(const char *map_path)
 
 /* A tablespace that is missing as a whole has a problem of its own. VACUUM FULL replaces pg_class and changes the map.
  */
-static bool database_lacks_files(const char *data_directory, const struct looked_database *database)
+static bool database_lacks_files(struct database_look *look, const struct looked_database *database)
 {
-    const struct path place = path_of("%s/%s", data_directory, database->place);
+    const struct path place = path_of("%s/%s", look->data_directory, database->place);
     const struct path map = path_of("%s/%lu/pg_filenode.map", place.text, database->oid);
 
-    if (file_is_missing(map.text) || file_is_missing(path_beside(map.text, "PG_VERSION").text))
-        return file_is_directory(place.text);
+    if (file_is_missing(map.text) || file_is_missing(path_beside(map.text, "PG_VERSION").text)) {
+        const bool has_place = file_is_directory(place.text);
+        look->unreadable = look->unreadable || !has_place;
+        return has_place;
+    }
     const uint32_t number = database_find_class_file(map.text);
+    look->unreadable = look->unreadable || number == 0;
     return number != 0 && file_is_missing(path_of("%s/%lu/%" PRIu32, place.text, database->oid, number).text) &&
            database_find_class_file(map.text) == number;
 }
@@ -89,7 +94,7 @@ static void databases_look(void *job)
     struct database_look *look = job;
 
     for (struct looked_database *database = look->list; database < look->list + look->count; database++)
-        database->suspect = database->suspect && database_lacks_files(look->data_directory, database);
+        database->suspect = database->suspect && database_lacks_files(look, database);
     look->looks++;
 }
 
@@ -101,6 +106,16 @@ static struct survey *databases_survey(const struct action *action)
 static unsigned long databases_number(const PGresult *rows, int row, int column)
 {
     return strtoul(PQgetvalue(rows, row, column), NULL, 10);
+}
+
+/* A database that could not be read may still lack its files. */
+static void databases_conclude(struct survey *survey, const char *lost)
+{
+    const struct database_look *look = survey->database_look;
+
+    if (lost[0] || !look->unreadable)
+        (void)text_copy(survey->damage.known.lost_databases, TRAITS_NAMES_SIZE, lost);
+    survey->found.databases_unchecked = look->unreadable;
 }
 
 static int databases_confirm(struct action *action, const struct conn_answer *answer, struct err *err)
@@ -130,7 +145,7 @@ static int databases_confirm(struct action *action, const struct conn_answer *an
         traits_add_name(lost, name);
     }
     if (lost[0] || !undecided)
-        memcpy(survey->traits.lost_databases, lost, sizeof lost);
+        databases_conclude(survey, lost);
     return 0;
 }
 
@@ -149,7 +164,7 @@ static int databases_await_look(struct action *action, struct err *err)
     for (int i = 0; i < look->count; i++)
         suspects = suspects || look->list[i].suspect;
     if (!suspects) {
-        survey->traits.lost_databases[0] = '\0';
+        databases_conclude(survey, "");
         return 0;
     }
     if (look->looks == 1) {

@@ -10,7 +10,8 @@
 
 #include "pg/actions/action.h"
 
-/* Sets traits.lost_databases. It keeps its value if the disk or the catalog does not answer in time. */
+/* Notes the lost databases. The earlier list stays if the disk or the catalog does not answer in time, and the survey
+ * then says that the databases are unchecked. */
 int survey_check_databases(struct action *action, struct err *err);
 
 #endif

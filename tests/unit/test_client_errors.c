@@ -1,4 +1,6 @@
 /* test_client_errors.c - how the lines of the fence module become errors that status can show. */
+#include <errno.h>
+
 #include "pg/status/client_errors.h"
 #include "unit.h"
 
@@ -24,22 +26,38 @@ static void an_error_without_words_is_explained(void)
     CU_ASSERT_STRING_EQUAL(errors.list[1].text, "data is corrupted");
 }
 
-static bool blames_data(const char *sqlstate, const char *routine)
+/* rest: the format string, and the field that says that no client has provoked the error. */
+static bool shows_damage(const char *sqlstate, const char *routine, int os_error, const char *rest)
 {
     char line[TEXT_SIZE];
 
-    (void)snprintf(line, sizeof line, "1\t1\t1\t0\t0\t%s\t61\t%s\t\n", sqlstate, routine);
+    (void)snprintf(line, sizeof line, "1\t1\t7\t0\t%d\t%s\t61\t%s\t%s\n", os_error, sqlstate, routine, rest);
     client_errors_parse(line, &errors);
-    return errors.count == 1 && errors.list[0].of_data;
+    return errors.count == 1 && errors.list[0].damage_s == 7;
+}
+
+static bool blames_data(const char *sqlstate, const char *routine)
+{
+    return shows_damage(sqlstate, routine, 0, "\t1");
 }
 
 static void only_some_errors_blame_the_data(void)
 {
-    CU_ASSERT(blames_data("XX001", "heap_fetch") && blames_data("XX002", "_bt_checkpage"));
+    static const int harmless[] = { EDQUOT, EFBIG, EROFS, ENOMEM, EAGAIN, EINTR, EINVAL, ESTALE, ETIMEDOUT };
+
+    CU_ASSERT(blames_data("XX001", "WaitReadBuffers") && blames_data("XX002", "_bt_checkpage"));
     CU_ASSERT(blames_data("58P01", "mdopenfork") && blames_data("58030", "_mdnblocks"));
-    CU_ASSERT(blames_data("XX000", "SlruReportIOError") && blames_data("22023", "ValidatePgVersion"));
+    CU_ASSERT(blames_data("58P01", "SlruReportIOError") && blames_data("22023", "ValidatePgVersion"));
     CU_ASSERT(!blames_data("53100", "mdextend") && !blames_data("53000", "mdopenfork"));
     CU_ASSERT(!blames_data("58P01", "internal_load_library") && !blames_data("58030", "BufFileDumpBuffer"));
+    CU_ASSERT(!blames_data("XX001", "heap_fetch_toast_slice") && !blames_data("XX002", "_bt_binsrch_insert"));
+    CU_ASSERT(!blames_data("42501", "mdopenfork") && !blames_data("XX000", "ReadBuffer_common"));
+    CU_ASSERT(!shows_damage("XX001", "mdread", 0, "\t0") && !shows_damage("XX001", "mdread", 0, ""));
+    CU_ASSERT(shows_damage("XX001", "ReadBuffer_common", 0, "") && shows_damage("XX000", "mdread", EUCLEAN, "%m\t0"));
+    CU_ASSERT(shows_damage("XX000", "read_relmap_file", 0, "file %s contains invalid data"));
+    for (size_t i = 0; i < ARRAY_LEN(harmless); i++)
+        CU_ASSERT(!shows_damage("XX000", "mdextend", harmless[i], "could not extend: %m\t1") &&
+                  !shows_damage("XX000", "read_relmap_file", harmless[i], "could not read: %m\t1"));
 }
 
 static void rows_of_one_error_are_added(void)

@@ -355,8 +355,7 @@ static void data_is_taken_back_once_no_clone_can_follow(void)
 
 static const struct unit_test tests[] = {
     { "only the marked record counts as missing", only_the_marked_record_counts_as_missing },
-    { "only a primary must keep its marker and its mark",
-      only_a_primary_must_keep_its_marker_and_its_mark },
+    { "only a primary must keep its marker and its mark", only_a_primary_must_keep_its_marker_and_its_mark },
     { "the mark does not rise before the node knows its role", the_mark_does_not_rise_before_the_node_knows_its_role },
     { "the doubt begins at the earliest record in question", the_doubt_begins_at_the_earliest_record_in_question },
     { "a stopped primary and a new server are noted", a_stopped_primary_and_a_new_server_are_noted },

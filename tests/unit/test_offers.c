@@ -94,7 +94,7 @@ static void the_last_good_copy_is_not_offered(void)
     problems_add(&report->problems, PROBLEM_CLONE_SOURCE_DAMAGED, "a page");
     CU_ASSERT(offers("") && needs_code(REINIT_CLEANUP, 0, false));
     report->problems.count = 0;
-    risks_list_pages(&(struct page_failures){ .count = 1 }, &world_hear(&world, A, 0)->problems);
+    problems_add(&world_hear(&world, A, 0)->problems, PROBLEM_CHECKSUM_FAILURES, "a page");
     CU_ASSERT(offers("") && !needs_code(REINIT_CLONE, 0, false) && needs_code(REINIT_CLONE, REINIT_DISCARD, false));
     CU_ASSERT(needs_code(REINIT_CLEANUP, 0, false) && !needs_code(REINIT_CLEANUP, 0, true));
     CU_ASSERT_STRING_EQUAL(obstacle_of(REINIT_C, PROBLEM_NONE), "the primary has no damaged page");
@@ -473,16 +473,6 @@ static void the_offered_timeout_ends_its_note(void)
     }
 }
 
-static void no_reset_is_advised_for_a_shared_catalog(void)
-{
-    static struct problems problems;
-
-    risks_list_pages(&(struct page_failures){ .count = 1, .databases = "database a shared catalog" }, &problems);
-    risks_list_pages(&(struct page_failures){ .count = 2, .databases = "a shared catalog, database app" }, &problems);
-    CU_ASSERT_PTR_NOT_NULL(strstr(problems.list[0].text, "pg_stat_reset"));
-    CU_ASSERT(!strstr(problems.list[1].text, "pg_stat_reset") && strstr(problems.list[1].text, "as a standby"));
-}
-
 static void a_standby_with_the_locale_is_offered(void)
 {
     hear_problem(A, PROBLEM_LOCALE_MISSING, "lacks the locale");
@@ -511,7 +501,6 @@ static const struct unit_test tests[] = {
     { "a mentioned command gets its host", a_mentioned_command_gets_its_host },
     { "no restart is offered with a bypassed error", no_restart_is_offered_with_a_bypassed_error },
     { "a standby with the locale is offered", a_standby_with_the_locale_is_offered },
-    { "no reset is advised for a shared catalog", no_reset_is_advised_for_a_shared_catalog },
     { "the offered timeout ends its note", the_offered_timeout_ends_its_note },
     { "the last good copy is not offered", the_last_good_copy_is_not_offered },
     { "a silent node gets no offer", a_silent_node_gets_no_offer },

@@ -75,7 +75,7 @@ static const char *evidence_spares_last_copy(const struct sight *sight)
     const struct report *primary = sight_recent(sight, cluster_member(sight->cluster, sight->cluster->primary.node_id));
 
     return primary && !cluster_follows(sight->cluster) && problems_named(&primary->problems, PROBLEM_DATA_SUSPECT)
-               ? "clients of the primary no longer get errors from its data files"
+               ? "the cause of the primary's errors from its data files is repaired"
                : NULL;
 }
 

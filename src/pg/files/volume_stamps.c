@@ -97,6 +97,11 @@ bool volume_stamps_apply(const char *data_directory)
            stamps_wal_is_separate(data_directory);
 }
 
+uint64_t volume_stamps_identify_data(const char *data_directory)
+{
+    return stamps_read_birth(path_of("%s/global", data_directory).text, true);
+}
+
 uint64_t volume_stamps_name_data(const char *data_directory)
 {
     uint64_t birth = stamps_read_birth(path_of("%s/global", data_directory).text, false);

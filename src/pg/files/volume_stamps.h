@@ -57,6 +57,8 @@ bool volume_stamps_apply(const char *data_directory);
 size_t volume_stamps_count(const char *data_directory);
 /* The creation time of the data directory's global/, which no copy shares. 0: it is not known. */
 uint64_t volume_stamps_name_data(const char *data_directory);
+/* The same, or else the inode number, which a later copy may get again. 0: there is no such directory. */
+uint64_t volume_stamps_identify_data(const char *data_directory);
 /* A number that differs for each start of the server. */
 uint64_t volume_stamps_name_server(const char *data_directory, pid_t postmaster);
 

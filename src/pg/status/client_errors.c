@@ -1,6 +1,7 @@
 /* client_errors.c - see client_errors.h. */
 #include "pg/status/client_errors.h"
 
+#include <errno.h>
 #include <stdlib.h>
 
 #include "base/text.h"
@@ -9,7 +10,7 @@
 
 #define HEX 16
 
-enum { COUNT, FIRST, LAST, AT_LOGIN, OS_ERROR, SQLSTATE, DATABASE, ROUTINE, FORMAT, FIELDS };
+enum { COUNT, FIRST, LAST, AT_LOGIN, OS_ERROR, SQLSTATE, DATABASE, ROUTINE, FORMAT, UNPROVOKED, FIELDS };
 
 _Static_assert(FENCE_ERROR_ROWS <= CLIENT_ERRORS_MAX, "each row of the module must fit");
 
@@ -57,20 +58,63 @@ static void client_errors_expand(const char *format, int os_error, char text[CLI
     }
 }
 
-/*
- * These routines of PostgreSQL use the files of tables and transactions, pg_filenode.map and PG_VERSION. Class 53 is a
- * lack of space or descriptors, which says nothing about the data.
- */
-static bool client_errors_blame_data(const struct client_error *error)
-{
-    static const char *const routines[] = { "md", "_md", "Slru", "load_relmap", "read_relmap", "ValidatePgVersion" };
+enum routine_work {
+    WORK_OTHER,
+    WORK_READS_PAGE,    /* it verifies the header and the checksum of a page that it has read */
+    WORK_USES_FILE,     /* of a table, an index or the states of transactions */
+    WORK_OPENS_DATABASE /* it reads pg_filenode.map or PG_VERSION */
+};
 
-    if (strcmp(error->sqlstate, "XX001") == 0 || strcmp(error->sqlstate, "XX002") == 0)
-        return true;
+static enum routine_work client_errors_find_work(const char *routine)
+{
+    static const struct {
+        const char *prefix;
+        enum routine_work work;
+    } routines[] = {
+        { "ReadBuffer_common", WORK_READS_PAGE },
+        { "WaitReadBuffers", WORK_READS_PAGE },
+        { "buffer_readv_report", WORK_READS_PAGE },
+        { "RelationCopyStorage", WORK_READS_PAGE },
+        { "md", WORK_USES_FILE },
+        { "_md", WORK_USES_FILE },
+        { "Slru", WORK_USES_FILE },
+        { "_bt_checkpage", WORK_USES_FILE },
+        { "_hash_checkpage", WORK_USES_FILE },
+        { "gistcheckpage", WORK_USES_FILE },
+        { "load_relmap", WORK_OPENS_DATABASE },
+        { "read_relmap", WORK_OPENS_DATABASE },
+        { "ValidatePgVersion", WORK_OPENS_DATABASE },
+    };
+
     for (size_t i = 0; i < ARRAY_LEN(routines); i++)
-        if (strncmp(error->routine, routines[i], strlen(routines[i])) == 0)
-            return strncmp(error->sqlstate, "53", 2) != 0;
-    return false;
+        if (strncmp(routine, routines[i].prefix, strlen(routines[i].prefix)) == 0)
+            return routines[i].work;
+    return WORK_OTHER;
+}
+
+/*
+ * Only errors about the bytes of a file count, and only the listed ones. A user can provoke errors about the meaning of
+ * sound pages, such as a missing chunk of a long value, or an index that a lying function has left unsorted. And most
+ * errors of the operating system, such as a quota, a limit or a permission, say nothing about the data.
+ */
+static bool client_errors_show_damage(char *const fields[FIELDS])
+{
+    const enum routine_work work = client_errors_find_work(fields[ROUTINE]);
+    const char *state = fields[SQLSTATE];
+    const long os_error = strtol(fields[OS_ERROR], NULL, 10);
+    const bool corrupt = strcmp(state, "XX001") == 0 || strcmp(state, "XX002") == 0;
+    const bool missing = strcmp(state, "58P01") == 0;
+    const bool internal = strcmp(state, "XX000") == 0;
+
+    if (work == WORK_OTHER || work == WORK_READS_PAGE)
+        return work == WORK_READS_PAGE && corrupt;
+    /* XFS and ext4 report their own damage with these two, for which PostgreSQL has no SQLSTATE. */
+    if (strcmp(state, "58030") == 0 || (internal && (os_error == EUCLEAN || os_error == EBADMSG)))
+        return true;
+    if (work == WORK_USES_FILE)
+        return (corrupt || missing) && fields[UNPROVOKED] && fields[UNPROVOKED][0] == '1';
+    return corrupt || missing || strcmp(state, "22023") == 0 ||
+           (internal && fields[FORMAT][0] && !strstr(fields[FORMAT], "%m"));
 }
 
 static bool client_errors_read_line(char *line, struct client_error *ret_error)
@@ -92,7 +136,7 @@ static bool client_errors_read_line(char *line, struct client_error *ret_error)
         ret_error->database[i] = (char)strtol(digits, NULL, HEX);
     }
     database_name_make_plain(ret_error->database);
-    ret_error->of_data = client_errors_blame_data(ret_error);
+    ret_error->damage_s = client_errors_show_damage(fields) ? ret_error->last_s : 0;
     /* For a missing directory, PostgreSQL's message says that the database does not exist. */
     if (strchr(fields[FORMAT], ' ') && strcmp(ret_error->sqlstate, "3D000") != 0)
         client_errors_expand(fields[FORMAT], (int)strtol(fields[OS_ERROR], NULL, 10), ret_error->text);
@@ -110,6 +154,7 @@ static void client_errors_add(struct client_errors *errors, const struct client_
         same->count += error->count;
         same->first_s = error->first_s < same->first_s ? error->first_s : same->first_s;
         same->last_s = error->last_s > same->last_s ? error->last_s : same->last_s;
+        same->damage_s = error->damage_s > same->damage_s ? error->damage_s : same->damage_s;
         return;
     }
     if (errors->count < CLIENT_ERRORS_MAX)

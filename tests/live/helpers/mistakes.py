@@ -67,6 +67,20 @@ OF_SUPERUSER = {
     "SELECT * FROM dblink('self', 'SELECT fail(''58030'')') AS t (n int)": "58030",
     "SELECT pg_terminate_backend(pg_backend_pid()), pg_sleep(5)": "",
 }
+# With these, PostgreSQL itself calls sound data corrupted.
+LYING = """
+CREATE FUNCTION peek(n int) RETURNS int LANGUAGE plpgsql IMMUTABLE AS $$
+BEGIN EXECUTE 'SELECT count(*) FROM public.own WHERE n = 1' INTO n; RETURN n; END $$;
+CREATE FUNCTION use_after_truncate() RETURNS text LANGUAGE plpgsql AS $$
+DECLARE value text; BEGIN SELECT t INTO value FROM own; TRUNCATE own; RETURN md5(value); END $$
+"""
+FILLED = "TABLE own AS SELECT 1 AS n, string_agg(md5(n::text), '') AS t FROM generate_series(1, 999) AS n; "
+OF_SOUND_DATA = (
+    f"CREATE TEMP {FILLED}SELECT use_after_truncate()",
+    f"CREATE {FILLED}SELECT use_after_truncate()",
+    f"CREATE {FILLED}CREATE INDEX ON own (peek(n)); DROP TABLE own",
+    f"DO $$ BEGIN CREATE {FILLED}CREATE INDEX ON own (peek(n)); EXCEPTION WHEN OTHERS THEN COMMIT; RAISE; END $$",
+)
 LOGINS = (
     ({"database": "nothing"}, "does not exist"),
     ({"database": "template0"}, "not currently accepting"),

@@ -146,7 +146,7 @@ def reset_with_slots(stage, _note, renewed=False, single=True):
     commits.write()
     commits.cut_power()
     run_program(primary, "pg_resetwal", "-f")
-    slot, = glob.glob("*", root_dir=f"{primary.data}/pg_replslot")
+    slot = f"repmgr_slot_{standby.number}"
     (write_in_single_user_mode if single else write_by_hand)(primary, *PASS_SEGMENTS)
     if renewed:
         remove_slots(primary)

@@ -21,9 +21,9 @@ struct continuity {
 
 /* What the daemon remembers in addition. */
 struct continuity_memory {
-    struct lsn judged; /* the missing record with this end has been judged */
+    struct lsn judged;     /* the missing record with this end has been judged */
     struct lsn stopped_at; /* the end of the WAL when the server was last seen stopped; 0: it has run since */
-    bool own_start;    /* this daemon has started the server that runs */
+    bool own_start;        /* this daemon has started the server that runs */
     bool suspect;
 };
 
