@@ -36,7 +36,7 @@ $(BUILD)/bin/guest-%.so: tests/module/guest.c
 
 .PHONY: formats
 formats: ## src/pg/files/formats.h agrees with the headers of each server that is there
-	@$(foreach server,$(FENCE_SERVERS),$(CC) $(CSTD) -Isrc -isystem $(call fence_part,3,$(server)) -fsyntax-only tests/module/formats.c &&) \
+	@$(foreach server,$(FENCE_SERVERS),$(CC) $(CSTD) -Isrc -isystem $(call fence_part,3,$(server)) -fsyntax-only tests/module/formats*.c &&) \
 		echo "formats: $(if $(strip $(FENCE_SERVERS)),as in PostgreSQL $(sort $(foreach server,$(FENCE_SERVERS),$(call fence_part,1,$(server)))),skipped$(comma) no server has headers)"
 
 .PHONY: test-module

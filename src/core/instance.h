@@ -7,6 +7,7 @@
 #ifndef RAFTMGR_INSTANCE_H
 #define RAFTMGR_INSTANCE_H
 
+#include "core/data_loss.h"
 #include "core/holders.h"
 #include "core/pg_status.h"
 #include "core/slot_plan.h"
@@ -55,13 +56,15 @@ struct pg_action {
     struct lsn bridge_below;             /* PROMOTE: but only if its WAL, with the tail, ends below this position */
     struct tail_wish tail;               /* PROMOTE */
     struct token token;                  /* names the directory for a diverged tail: diverged/<token>/ */
-    char source_conninfo[CONNINFO_SIZE]; /* REWIND, CLONE: the primary, */
+    char source_conninfo[CONNINFO_SIZE]; /* REWIND, CLONE, REMOVE_OLD: the primary, */
     bool from_standby;                   /* CLONE: or a standby that follows it */
     int32_t source_id;                   /* its node id, for people */
     char source_name[NAME_SIZE];         /* likewise; "": it is no member */
     uint64_t cluster_id;                 /* TAKE_BACK: for the identity of the data */
     uint64_t order;                      /* the `at` of the operator's order that this is done for; 0: none */
     bool discard, moves_foreign, forgets_mounts; /* CLONE, CHECK_CLONE: see enum reinit_permit */
+    uint32_t accepted_loss;                      /* CLONE, CHECK_CLONE, REMOVE_OLD: see data_loss_permits() */
+    bool compares_pages;                         /* CHECK_CLONE: no clone follows that would */
     bool with_diverged;                          /* REMOVE_OLD: likewise */
     struct lsn fork; /* REWIND: WAL from here on is not the primary's; 0: not known. It is only cut off if the server
                         has not applied it */
@@ -102,6 +105,7 @@ struct pg_result {
     bool read_wal;          /* STOP: it has come as far as reading the WAL from disk */
     bool from_backup;       /* REWIND, CLONE: the copy is not of the source */
     bool source_damaged;    /* REWIND, CLONE: the copy has failed on a page with a wrong checksum */
+    struct data_loss loss;  /* what a comparison has found, if there was one. After a CLONE it is in the old data */
     struct timeline taken;  /* nothing was done: the archive (PROMOTE) or a promotion by hand (START) has this one */
     bool ended_in_recovery; /* START_STANDBY: the server stopped by itself during recovery, without an external cause */
     char held_by[HOLDERS_TEXT_SIZE]; /* CHECKPOINT, STOP, PROMOTE: what has held it up, and what became of that */

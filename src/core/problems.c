@@ -35,8 +35,11 @@ static const enum problem_name sought_names[] = {
     PROBLEM_DATA_SUSPECT,
     PROBLEM_LIBRARY_MISSING,
     PROBLEM_CLEANUP_WOULD_FAIL,
+    PROBLEM_SOLE_COPY,
+    PROBLEM_OLD_SOLE_COPY,
 };
-_Static_assert(PROBLEM_KINDS + MEMBERS_MAX + ARRAY_LEN(sought_names) < PROBLEMS_MAX,
+/* No code looks for OTHER or NOTE, and UPSTREAM has a place for each other member instead. */
+_Static_assert((PROBLEM_KINDS - 3) + (MEMBERS_MAX - 1) + ARRAY_LEN(sought_names) <= PROBLEMS_MAX,
                "all problems that code looks for must fit into a report");
 
 /* PROBLEM_KIND_LOGIN is none: a failover needs no login. */
@@ -64,7 +67,7 @@ static bool problem_is_sought(enum problem_name name)
 static bool problems_need(const struct problems *problems, uint32_t count, enum problem_name name,
                           enum problem_kind kind, int32_t node_id)
 {
-    bool first_of_kind = true;
+    bool first_of_kind = kind != PROBLEM_KIND_OTHER && kind != PROBLEM_KIND_NOTE;
     bool first_of_name = problem_is_sought(name);
 
     for (const struct problem *earlier = problems->list; earlier < problems->list + count; earlier++) {

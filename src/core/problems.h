@@ -21,7 +21,8 @@ struct problem {
     bool runs_here;      /* the command must run on the host of the member that reports it */
     /* Format 6. older_problems.h derives both for the reports of earlier releases. */
     enum problem_name name;
-    uint32_t repair; /* problem_digest() of the options of `rmctl archive repair` that it advises; 0: none */
+    /* problem_digest() of the options of `rmctl archive repair` that it advises, or the code of a loss; 0: none */
+    uint32_t repair;
 };
 
 struct problems {

@@ -44,6 +44,7 @@ static const struct field order_fields[] = {
     NUMBER(work_order, cluster_id),
     NUMBER(work_order, directory),
     TEXT(work_order, slots),
+    NUMBER(work_order, accepted_loss),
     TEXT(work_order, primary),
     TEXT(work_order, archive_command),
     TEXT(work_order, restore_command),
@@ -56,6 +57,9 @@ static const struct field result_fields[] = {
     NUMBER(work_result, pause_ms),
     NUMBER(work_result, last_commit_us),
     NUMBER(work_result, has_candidate),
+    NUMBER(work_result, loss.state),
+    NUMBER(work_result, loss.code),
+    TEXT(work_result, loss.text),
 };
 
 static const char *const task_names[] = {

@@ -10,6 +10,7 @@
 #define RAFTMGR_CORE_WORK_H
 
 #include "base/err.h"
+#include "core/data_loss.h"
 #include "core/log/change.h"
 
 /* How the problem of a task begins that is repeated, and fails each time. */
@@ -73,7 +74,8 @@ struct work_order {
     uint64_t cluster_id;
     struct directory_id directory;       /* SWITCH */
     char slots[MEMBERS_MAX * NAME_SIZE]; /* MAKE, BUILD: the physical slots of the other members, with commas */
-    char primary[CONNINFO_SIZE];         /* FETCH: the conninfo of the present primary; "": there is none */
+    uint32_t accepted_loss;              /* FINISH: see data_loss_permits() */
+    char primary[CONNINFO_SIZE];         /* FETCH, FINISH: the conninfo of the present primary; "": there is none */
     char archive_command[CONNINFO_SIZE]; /* FETCH: the cluster's parameters, for a node that has lost its files */
     char restore_command[CONNINFO_SIZE];
     uint32_t branch_count; /* FETCH: oldest first; the last one is the present generation */
@@ -89,6 +91,7 @@ struct work_result {
     bool has_candidate;
     char notes[CHANGE_NOTES_SIZE];    /* for people: one on each line */
     char refusals[CHANGE_NOTES_SIZE]; /* likewise: each reason why a task of an upgrade has failed */
+    struct data_loss loss;            /* FINISH: why the old data stays */
 };
 
 /* "check", for example. */

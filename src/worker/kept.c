@@ -6,6 +6,7 @@
 
 #include "base/state_file.h"
 #include "base/tree.h"
+#include "pg/clone/give_up.h"
 #include "pg/connections/server_signal.h"
 #include "pg/files/data_place.h"
 #include "worker/backlog.h"
@@ -154,12 +155,41 @@ int kept_archive(const struct work *work, struct err *err)
     return failed;
 }
 
-int kept_finish(const struct work *work, struct err *err)
+static void kept_tell_progress(void *ctx)
+{
+    (void)ctx;
+    work_progress("comparing the old data with the new");
+}
+
+static int kept_check_copies(struct work *work, struct err *err)
+{
+    struct giving_up step = { .accepted = work->order.accepted_loss,
+                              .primary = work->order.primary,
+                              .tick = kept_tell_progress };
+    AUTO(kept) kept = { 0 };
+    AUTO(buf) paths = { .max = KEPT_BYTES_MAX * sizeof kept.path };
+    char real[PATH_MAX];
+
+    int failed = kept_open(work, &kept, err);
+    while (!failed && kept_next(&kept))
+        if (kept.generation <= work->order.generation && realpath(kept.path, real) && !kept_is_in_use(work, real))
+            buf_put(&paths, (const void *)&kept.path, sizeof kept.path);
+    assert(!paths.failed);
+    if (!failed)
+        failed = give_up_old_data(&step, &work->config, (const char *const *)(const void *)paths.bytes,
+                                  (unsigned)(paths.length / sizeof kept.path), true, err);
+    work->result.loss = step.loss;
+    return failed;
+}
+
+int kept_finish(struct work *work, struct err *err)
 {
     AUTO(kept) kept = { 0 };
     AUTO(buf) text = { .max = KEPT_BYTES_MAX };
 
     int failed = kept_archive(work, err);
+    if (!failed)
+        failed = kept_check_copies(work, err);
     if (!failed)
         failed = kept_open(work, &kept, err);
     while (!failed && kept_next(&kept))

@@ -12,8 +12,9 @@ struct path kept_doubted(const struct work *work, const struct layout *layout);
 
 /* Archives what the old data directories still owe: see backlog.h. */
 int kept_archive(const struct work *work, struct err *err);
-/* Does so, and then removes the data of all generations before order.generation. */
-int kept_finish(const struct work *work, struct err *err);
+/* Does so, and then removes the data of all generations before order.generation, if the gate permits
+ * (core/data_loss.h). */
+int kept_finish(struct work *work, struct err *err);
 
 /* replaced.c: PostgreSQL or raftmgr makes an entry of exactly this name at the top of a data directory. */
 bool kept_is_of_server(const char *name);

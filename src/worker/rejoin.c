@@ -3,10 +3,33 @@
 
 #include "base/text.h"
 #include "pg/clone/clone.h"
+#include "pg/files/rewound.h"
 
 #define FAILED " failed: "
 #define KILLED " was killed"
 #define STATUS_OF_SIGNALS 128
+
+struct compare_order rejoin_compare_order(const struct rejoin_task *task, struct pg_conn *source,
+                                          enum compare_scope scope)
+{
+    const struct pg_config *config = &task->order.config;
+    const struct pg_action *what = &task->order.what;
+    const bool of_primary = !what->from_standby && what->conf.upstream >= 0;
+    struct rewound_note note;
+    struct control control;
+
+    const bool rewound = rewound_is_interrupted(config) || (control_read(config->data_directory, &control, NULL) == 0 &&
+                                                            rewound_lacks_wal(config, &control));
+    (void)rewound_read(config, &note);
+    const bool forks_earlier = rewound && note.fork.at != 0 && (what->fork.at == 0 || note.fork.at < what->fork.at);
+    return (struct compare_order){ .own = config->data_directory,
+                                   .own_runs = what->kind == ACT_CHECK_CLONE,
+                                   .server = source,
+                                   .keeper_name = of_primary ? "the primary's data" : "the source's data",
+                                   .scope = scope,
+                                   .fork = forks_earlier ? note.fork : what->fork,
+                                   .mixed = rewound };
+}
 
 void rejoin_say(const struct rejoin_task *task, const char *format, ...)
 {

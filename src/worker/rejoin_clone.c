@@ -176,6 +176,44 @@ static int clone_check_directory(const struct clone *clone, const char *suffix, 
     return 0;
 }
 
+/* The data directory has what an earlier try has copied. */
+static bool clone_has_begun(const struct clone *clone)
+{
+    const struct pg_config *config = &clone->config;
+
+    return unfinished_is_our_clone(config) || (clone_is_restore(&config->clone) && unfinished_has_place(config));
+}
+
+/* Data that is kept needs no gate, but what the source lacks of it is easier to find now than at its cleanup. */
+static int clone_compare(struct clone *clone, enum compare_scope scope, struct err *err)
+{
+    struct rejoin_task *task = clone->task;
+
+    if (clone_has_begun(clone) || !compare_has_pages(clone->config.data_directory))
+        return 0;
+    rejoin_step(task, "comparing its data with the source");
+    AUTO_CONNECTION source = clone_connect(&clone->options, CLONE_LOGIN_USER, err);
+    if (!source)
+        return err_wrap(err, "the source does not answer");
+    if (clone->what->discard)
+        return give_up_data(&task->giving_up, rejoin_compare_order(task, source, scope), err);
+    give_up_note_doubts(&task->giving_up, &clone->config, rejoin_compare_order(task, source, scope));
+    return 0;
+}
+
+/* Most losses show in the sizes of files, and so the server need not be stopped to find them. */
+static int clone_compare_beforehand(struct clone *clone, struct err *err)
+{
+    const struct pg_action *what = clone->what;
+
+    if (!what->discard || (what->accepted_loss != 0 && !what->compares_pages))
+        return 0;
+    int failed = clone_compare(clone, what->compares_pages ? COMPARE_ALL : COMPARE_SIZES, err);
+    if (!failed && !what->compares_pages)
+        clone->task->giving_up.loss.state = LOSS_UNEXAMINED;
+    return failed;
+}
+
 /* A clone in the place of pg_rewind keeps the logs, as that does. An earlier try may have moved some of them. */
 static int clone_move_logs_aside(const struct clone *clone, struct err *err)
 {
@@ -302,6 +340,8 @@ static int clone_copy(struct clone *clone, struct err *err)
     rejoin_step(clone->task, "freeing disk space for the copy");
     int failed = clone_check_directory(clone, suffix.text, err);
     if (!failed)
+        failed = clone_compare(clone, COMPARE_ALL, err);
+    if (!failed)
         failed = former_data_note(&clone->config, what, err);
     if (failed)
         return failed;
@@ -350,7 +390,7 @@ static int clone_try(struct rejoin_task *task, bool *ret_unfit, struct err *err)
     if (!failed)
         failed = clone_ask_sizes(&clone, err);
     if (failed || only_checks)
-        return failed;
+        return failed ? failed : clone_compare_beforehand(&clone, err);
     failed = clone_ask_addresses(&clone, err);
     if (!failed && clone_is_restore(&clone.options.how))
         failed = clone_ask_lineage(&clone, err);

@@ -40,10 +40,12 @@ RECOVERY(senders, max_wal_senders);
 RECOVERY(prepared, max_prepared_xacts);
 RECOVERY(locks, max_locks_per_xact);
 RECOVERY(commit_timestamps, track_commit_timestamp);
-#define FITS(version, recovery, segment, checksums, checksum)                                                          \
+#define FITS(version, recovery, segment, checksums, checksum, oldest, block)                                           \
     || ((version) == PG_CONTROL_VERSION && (recovery) == offsetof(ControlFileData, minRecoveryPoint) &&                \
         (segment) == offsetof(ControlFileData, xlog_seg_size) &&                                                       \
         (checksums) == offsetof(ControlFileData, data_checksum_version) &&                                             \
+        (block) == offsetof(ControlFileData, blcksz) && (block) + 4 == offsetof(ControlFileData, relseg_size) &&       \
+        (oldest) == offsetof(ControlFileData, checkPointCopy.oldestXid) &&                                             \
         (checksum) == offsetof(ControlFileData, crc))
 _Static_assert(0 CONTROL_LAYOUTS(FITS), "a row of CONTROL_LAYOUTS");
 EQUAL(CONTROL_HAS_CHECKSUMS, PG_DATA_CHECKSUM_VERSION);

@@ -388,11 +388,14 @@ static int64_t step_copy(struct host *host)
             server_write_conf(host, &act->action.conf);
             return DONE; /* "no rewind required" */
         }
+        if (!tables_permit(host, source))
+            return act_fail(host, ERR_REFUSED, "it has the only copy of a table");
         act->step = 1;
         return act_work_time(host, 20 * MS, 100 * MS); /* the tail is saved */
     }
     if (act->step == 1) {
         reinit_check_clone(host);
+        tables_give_up(host);
         check_source_copy(host);
         server->incomplete = true;
         server->by_rewind = rewind;
@@ -406,12 +409,23 @@ static int64_t step_copy(struct host *host)
     if (source->server.state != SERVER_PRIMARY && rewind)
         return act_fail(host, ERR_REJOIN, "the source is no primary any more");
     take_source(host, source);
+    tables_take(host, source);
     rejoin_note_copy(host);
     if (!rewind)
         volumes_note_clone(host);
     disk_copy(host, source, rewind);
     server_write_conf(host, &act->action.conf);
     return DONE;
+}
+
+static int64_t step_remove_old(struct host *host)
+{
+    if (host->act.step++ > 0)
+        return DONE;
+    if (!tables_permit(host, NULL))
+        return act_fail(host, ERR_REFUSED, "it has the only copy of a table");
+    tables_give_up(host);
+    return act_work_time(host, 20 * MS, 2 * SEC);
 }
 
 static int64_t step_slots(struct host *host)
@@ -493,7 +507,7 @@ static int64_t act_next_step(struct host *host)
     case ACT_TAKE_BACK:
         return act_fail(host, ERR_NOT_FOUND, "a simulated clone keeps no old data");
     case ACT_REMOVE_OLD:
-        return host->act.step++ == 0 ? act_work_time(host, 20 * MS, 2 * SEC) : DONE;
+        return step_remove_old(host);
     case ACT_SLOTS:
         return step_slots(host);
     case ACT_CHECKPOINT:

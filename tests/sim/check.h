@@ -9,6 +9,7 @@
  *   ALARM   a node says that it keeps lost commits, and none is lost; a loss is silent, or its last copy goes (alarm.h)
  *   LAST    a standby that may never start again is stopped, or a last copy is rewound or cloned;
  *           the final gate has had to prevent that (last_copies.h)
+ *   SOUND   a rewind, a rebuild or a cleanup destroys the only sound copy of a table without a code (tables.h)
  *   READ    a commit that readers saw on a primary, and that the next primary lacks
  *   G4      with durability=async, a failover that loses more than maximum_lag_on_failover, counted from the position
  *           that the primary reported last; a node that returns gives up WAL of which no operator was told
@@ -55,9 +56,9 @@
 
 /* The names above. A checker that is not listed cannot report, and one that is listed needs a planted bug. */
 #define CHECKERS                                                                                                       \
-    "G1", "GATE", "G2", "G3", "ALARM", "LAST", "READ", "G4", "G5", "G7", "G8", "G11", "G12", "ROOM", "GEN", "SEAL",    \
-        "COPIES", "BACK", "LIVE", "CALM", "ROLL", "ADVICE", "CLAIM", "OUTAGE", "TRUTH", "WAIT", "STALE", "TRUST",      \
-        "REMEDY", "CAUSE", "STATE", "FORMAT", "RAFT", "CIRCLE"
+    "G1", "GATE", "G2", "G3", "ALARM", "LAST", "SOUND", "READ", "G4", "G5", "G7", "G8", "G11", "G12", "ROOM", "GEN",   \
+        "SEAL", "COPIES", "BACK", "LIVE", "CALM", "ROLL", "ADVICE", "CLAIM", "OUTAGE", "TRUTH", "WAIT", "STALE",       \
+        "TRUST", "REMEDY", "CAUSE", "STATE", "FORMAT", "RAFT", "CIRCLE"
 
 #define THAW_LATE_US 100000            /* after a thaw, PostgreSQL may run for so long before the guard does */
 #define UNDERWAY_BYTES UINT64_C(20000) /* the WAL that a healthy standby has yet to receive */
@@ -78,6 +79,9 @@ enum reached {
     REACHED_MENDED,
     REACHED_FORKED,
     REACHED_LAST_WAL,
+    REACHED_REWIND_HELD, /* these three are those of tables.c */
+    REACHED_ORDER_HELD,
+    REACHED_LOSS_CONFIRMED,
     REACHED_COUNT
 };
 

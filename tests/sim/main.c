@@ -234,6 +234,9 @@ static void print_reached(const struct tally *tally)
         [REACHED_MENDED] = "a fragile standby has got its WAL back",
         [REACHED_FORKED] = "a standby keeps forked WAL",
         [REACHED_LAST_WAL] = "no clone, because the primary could not recover",
+        [REACHED_REWIND_HELD] = "no rewind, because the primary lacks a table",
+        [REACHED_ORDER_HELD] = "an order would delete the only sound table, and is refused",
+        [REACHED_LOSS_CONFIRMED] = "an operator has given the only sound table up",
     };
 
     for (enum reached what = 0; what < REACHED_COUNT; what++)

@@ -78,6 +78,8 @@ const struct named_profile *plant_profile(enum plant plant)
         [PLANT_FALSE_ALARM] = "forks",
         [PLANT_FRAGILE_RESTARTS] = "last-copies",
         [PLANT_DAMAGE_UNSEEN] = "last-copies",
+        [PLANT_UNCOMPARED] = "tables",
+        [PLANT_FORCE_CONFIRMS] = "tables",
         [PLANT_UNVERIFIED] = "damage",
         [PLANT_NO_HIGH_WATER] = "damage",
         [PLANT_LENGTH_ONLY] = "rewrites",

@@ -53,6 +53,8 @@
     PLANT(FRAGILE_RESTARTS, "fragile-restarts", "LAST",                                                                \
           "a standby with overwritten WAL passes for one that can restart")                                            \
     PLANT(DAMAGE_UNSEEN, "damage-unseen", "LAST", "a primary that could not recover passes for a sound source")        \
+    PLANT(UNCOMPARED, "tables-uncompared", "SOUND", "data is given up unless somebody has noticed damage")             \
+    PLANT(FORCE_CONFIRMS, "force-confirms", "SOUND", "--force passes for the code of a loss")                          \
     PLANT(SHORT_MEMORY, "short-memory", "G4", "voters forget how far the primary had come")                            \
     PLANT(RETURNS_UNSEEN, "returns-unseen", "G4", "a node that was left behind shows no WAL of its own")               \
     PLANT(MUTE_SWITCHOVER, "mute-switchover", "G5", "nothing ends a switchover")                                       \

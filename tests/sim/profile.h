@@ -65,6 +65,7 @@ struct named_profile {
     uint32_t always, may; /* families that each run has, and those that the seed may add */
     bool has_slots;       /* consumers.c */
     bool has_last_copies; /* last_copies.c */
+    bool has_tables;      /* tables.c */
     bool is_one_sided;    /* one_sided.c */
     uint32_t faults;      /* classes by bit, fault.h */
     uint32_t every_ms;    /* mean time between them */

@@ -31,6 +31,7 @@
 #include "server.h"
 #include "source.h"
 #include "stream.h"
+#include "tables.h"
 #include "takeover.h"
 #include "unit/seeded.h"
 #include "untrusted.h"
@@ -156,6 +157,7 @@ struct world {
     struct source_fake source;
     struct consumers consumers;
     struct last_copies last_copies;
+    struct tables tables;
     uint32_t free_count;
     uint16_t free_slots[SLOTS_MAX];
     struct slot slots[SLOTS_MAX];

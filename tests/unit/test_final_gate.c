@@ -4,6 +4,7 @@
  */
 #include "agreed_following.h"
 #include "comparison_bench.h"
+#include "core/node/facts/keeping.h"
 #include "core/node/gate/gate.h"
 
 static struct member *self(void)
@@ -64,6 +65,52 @@ static void a_last_copy_is_neither_stopped_nor_replaced(void)
     CU_ASSERT(!DROPS(STOP, begin_fragile(), view.comparison.restartable = true));
     CU_ASSERT(!DROPS(STOP, begin_keeper(), view.pg.state = PG_STANDBY));
     CU_ASSERT(!DROPS(DETACH, begin_fragile()) && !DROPS(START_STANDBY, begin_keeper()));
+}
+
+static const struct data_loss table = { LOSS_FOUND, 0x1234, "has the only copy of a table" };
+
+/* The worker has refused this action, which was begun for this order. */
+static void refuse(enum act_kind kind, uint64_t order)
+{
+    const struct pg_result result = { .kind = kind, .code = -ERR_REFUSED, .unchanged = true, .loss = table };
+
+    view.acting_token = bench.cluster.token;
+    view.acting_order = order;
+    (void)node_observe_result(&view, &bench.cluster, &result, 1);
+}
+
+static void begin_refused(enum act_kind kind)
+{
+    begin_standby(PG_STOPPED);
+    refuse(kind, kind == ACT_REWIND ? 0 : 5);
+}
+
+static void a_refused_rewind_is_not_repeated(void)
+{
+    CU_ASSERT(DROPS(CLONE, begin_refused(ACT_REWIND)) && keeping_holds_rewind(&view, &bench.cluster));
+    CU_ASSERT(!DROPS(CLONE, begin_refused(ACT_REWIND), bench.cluster.token.no++));
+    CU_ASSERT(!DROPS(CLONE, begin_refused(ACT_CHECK_CLONE)) && !DROPS(CLONE, begin_refused(ACT_REMOVE_OLD)));
+}
+
+static uint32_t accepted_by(enum reinit_task task, bool has_code)
+{
+    self()->reinit = (struct reinit){ 6, task, REINIT_ORDERED, has_code ? reinit_loss_permit(task) : 0, "" };
+    return keeping_accepted_loss(new_turn());
+}
+
+static void a_code_covers_only_the_loss_that_was_reported(void)
+{
+    begin_refused(ACT_CHECK_CLONE);
+    CU_ASSERT(accepted_by(REINIT_CLONE, true) == table.code && accepted_by(REINIT_CLONE, false) == 0);
+    CU_ASSERT(accepted_by(REINIT_CLEANUP, true) == 0);
+    refuse(ACT_CLONE, 6); /* the order itself has found more */
+    CU_ASSERT(accepted_by(REINIT_CLONE, true) == 0 && view.order.hopeless);
+    begin_refused(ACT_REMOVE_OLD);
+    CU_ASSERT(accepted_by(REINIT_CLEANUP, true) == table.code && accepted_by(REINIT_CLONE, true) == 0);
+    begin_standby(PG_STOPPED); /* a new daemon */
+    CU_ASSERT(accepted_by(REINIT_CLONE, true) == 0);
+    begin_keeper();
+    CU_ASSERT(accepted_by(REINIT_CLONE, true) == LOSS_ANY && accepted_by(REINIT_CLONE, false) == 0);
 }
 
 static void a_damaged_primary_prevents_only_a_full_copy(void)
@@ -293,6 +340,8 @@ static void unusual_clusters_may_write_too(void)
 }
 
 static const struct unit_test tests[] = {
+    { "a refused rewind is not repeated", a_refused_rewind_is_not_repeated },
+    { "a code covers only the loss that was reported", a_code_covers_only_the_loss_that_was_reported },
     { "only a current member may write", only_a_current_member_may_write },
     { "only the primary of the log may write", only_the_primary_of_the_log_may_write },
     { "only the current token lets a server write", only_the_current_token_lets_a_server_write },

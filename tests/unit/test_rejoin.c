@@ -17,11 +17,13 @@
 #define UNDO                                                                                                           \
     "restoring the WAL that the last rewind has removed\n"                                                             \
     "finding what the last rewind has changed\n"                                                                       \
+    "comparing the changed files with the source\n"                                                                    \
     "undoing the last rewind\n"
 #define LOOK                                                                                                           \
     "asking for restore_command\n"                                                                                     \
     "looking for a checkpoint on the newest timeline\n"
-#define FORK "finding the fork\ncomparing the state of data checksums\n"
+#define CHECKSUMS "finding the fork\ncomparing the state of data checksums\n"
+#define FORK CHECKSUMS "comparing its data with the source\n"
 #define SAVE                                                                                                           \
     "removing what an earlier rewind has saved\n"                                                                      \
     "saving the diverged WAL\n"                                                                                        \
@@ -123,10 +125,10 @@ static void a_rewind_never_turns_checksums_on(void)
 
     host_put_control_with(CONTROL_SHUT_DOWN, 0);
     put_source("echo on");
-    expect(pg, action, -ERR_REJOIN, CHECK SETTINGS LOOK FORK);
+    expect(pg, action, -ERR_REJOIN, CHECK SETTINGS LOOK CHECKSUMS);
     CU_ASSERT(host.result.unchanged && strstr(host.result.text, "data checksums"));
     put_source("exit 1");
-    expect(pg, action, -ERR_DB_CONN, CHECK SETTINGS LOOK FORK);
+    expect(pg, action, -ERR_DB_CONN, CHECK SETTINGS LOOK CHECKSUMS);
     put_source("echo on");
     host_put("pg_rewind", "#!/bin/sh\necho 'pg_rewind: no rewind required' >&2\n");
     host_run(pg, &action);
@@ -135,7 +137,7 @@ static void a_rewind_never_turns_checksums_on(void)
     host_put("pg_rewind", DRY_RUN "exit 1\n");
     expect(pg, action, -ERR_REJOIN, CHECK SETTINGS LOOK FORK SAVE REWIND);
     put_source("echo on"); /* the interrupted rewind continues from another source */
-    expect(pg, action, 0, CHECK UNDO SETTINGS LOOK FORK ASK COPY STANDBY);
+    expect(pg, action, 0, CHECK UNDO SETTINGS LOOK CHECKSUMS ASK COPY STANDBY);
     host_close(pg);
 }
 

@@ -51,7 +51,8 @@ static void orders_and_results_come_back(void)
         .branches = { { 17, { 18 }, 19, { 0 } }, { 20, { 21 }, 0, { 22 } } },
     };
     static const struct work_result result = {
-        -5, "why", { 1, 2, 3, { { 4 }, { 5 } }, { 6 } }, 7, 8, true, "one\ntwo\n", "three\nfour\n"
+        -5,           "why",           { 1, 2, 3, { { 4 }, { 5 } }, { 6 } }, 7, 8, true,
+        "one\ntwo\n", "three\nfour\n", { LOSS_FOUND, 9, "a table" }
     };
     static struct work_order order_read;
     static struct work_result result_read;

@@ -38,6 +38,7 @@ struct watch {
     int64_t paused_us;  /* since when writes pause; 0: they do not */
     int64_t settled_us; /* since when only standbys are waited for */
     char error[ERR_TEXT_MAX];
+    char keeper[NAME_SIZE]; /* the error is that this node keeps its old data; "": it is another one */
 };
 
 static void watch_show_node(struct watch *watch, size_t index, const struct status_change_node *node)
@@ -145,6 +146,19 @@ static void watch_find_failing_start(struct watch *watch, const struct status *s
     watch->no_start_us = !fails ? 0 : watch->no_start_us ? watch->no_start_us : watch->answered_us;
 }
 
+/* A node keeps old data that may be the only copy of something, until an operator confirms its loss. */
+static void watch_find_sole_copy(struct watch *watch, const struct status *status)
+{
+    EACH (node, status->change.nodes)
+        EACH (problem, status_member_by_id(status, node->node_id)->problems) {
+            if (!watch->cli->options.finish || !node->keeps_old_data ||
+                status_name_problem(status, node->node_id, *problem) != PROBLEM_OLD_SOLE_COPY)
+                continue;
+            (void)text_print(watch->error, sizeof watch->error, "node \"%s\": %s", node->node_name, *problem);
+            (void)text_copy(watch->keeper, sizeof watch->keeper, node->node_name);
+        }
+}
+
 static enum ending watch_judge(struct watch *watch, const struct status *status)
 {
     const struct status_change *change = &status->change;
@@ -158,9 +172,10 @@ static enum ending watch_judge(struct watch *watch, const struct status *status)
         return REPLACED;
     watch->number = change->number;
     watch_show(watch, status);
-    watch->error[0] = '\0';
+    watch->error[0] = watch->keeper[0] = '\0';
     bool works = watch_has_work(watch, status, &attached);
     watch_find_failing_start(watch, status);
+    watch_find_sole_copy(watch, status);
     if (change->open)
         return change->is_held ? ENDED : GOES_ON;
     if (watch->error[0])
@@ -320,6 +335,10 @@ int change_watch(struct cli *cli, enum change_kind kind, int64_t number, struct 
     case REPLACED:
         return err_set(err, ERR_STALE, "another upgrade or restore has begun since: see \"rmctl cluster event\"");
     case FAILS:
+        if (watch->keeper[0])
+            return err_advise(err, ERR_REFUSED,
+                              advice_anywhere("rmctl node cleanup %s", shell_word(watch->keeper).text),
+                              "%s. It is kept. For the code that gives it up, run", watch->error);
         (void)text_print(cli->hint, sizeof cli->hint, "%s. raftmgrd repeats that task until it succeeds", watch->text);
         return err_set(err, ERR_COMMAND, "%s", watch->error);
     default:

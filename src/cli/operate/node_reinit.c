@@ -3,6 +3,7 @@
  *
  * Each puts an order into the log, and then only watches the status. So it may be ended and run again at any time.
  */
+#include <stdlib.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -70,6 +71,19 @@ static bool order_has_ended(const struct status *status, void *ctx)
     return watch->ended;
 }
 
+/* If the order has failed because it would lose data, the daemon names the command that confirms that. */
+static int order_explain(struct cli *cli, const char *request, json_t *arguments, const struct order_watch *watch,
+                         struct err *err)
+{
+    json_auto_t *result = NULL;
+
+    if (json_object_set_new(arguments, "recall", json_true()) == 0 &&
+        control_command(cli, request, json_incref(arguments), CONTROL_WAIT_MS, &result, err) == -ERR_REFUSED)
+        return -ERR_REFUSED;
+    cli->hint[0] = '\0';
+    return err_set(err, ERR_REFUSED, "node \"%s\": %s", watch->name, watch->error);
+}
+
 /* Gives the order, and waits for its end. Takes ownership of the arguments. */
 static int order_give(struct cli *cli, const char *request, json_t *arguments, struct order_watch *watch,
                       struct err *err)
@@ -79,6 +93,7 @@ static int order_give(struct cli *cli, const char *request, json_t *arguments, s
 
     if (!arguments || (options->code && json_object_set_new(arguments, "confirm", json_string(options->code)) < 0))
         return err_set(err, ERR_USAGE, "the arguments are not valid text (UTF-8)");
+    json_auto_t *repeated = json_deep_copy(arguments);
     int failed = control_command(cli, request, arguments, CONTROL_WAIT_MS, &result, err);
     if (failed)
         return failed;
@@ -91,7 +106,7 @@ static int order_give(struct cli *cli, const char *request, json_t *arguments, s
     (void)await_status(cli, options->dry_run || options->given[OPTION_TIMEOUT] ? options->timeout_s : FOLLOW_S,
                        order_has_ended, watch);
     if (watch->ended)
-        return watch->error[0] ? err_set(err, ERR_REFUSED, "node \"%s\": %s", watch->name, watch->error) : 0;
+        return watch->error[0] ? order_explain(cli, request, repeated, watch, err) : 0;
     (void)text_copy(cli->hint, sizeof cli->hint,
                     "it continues: \"rmctl status\" shows the progress, and so does the same command");
     return err_set(err, ERR_TIMEOUT, "node \"%s\" is not ready yet%s%s", watch->name, watch->shown[0] ? ": " : "",
@@ -135,17 +150,30 @@ static void cleanup_tell(const char *path)
 /* Needs no daemon: that may be out of the cluster because its disk is full. */
 static int cleanup_here(struct cli *cli, struct err *err)
 {
+    const struct options *options = &cli->options;
+    const unsigned long code = options->code ? strtoul(options->code, NULL, 16) : 0;
+    struct giving_up step = { .accepted = code < LOSS_ANY ? (uint32_t)code : 0 };
     struct pg_config config = { 0 };
     struct old_data old;
 
     pg_config_take(&config, &cli->settings);
     data_directory_follow_links(config.data_directory);
-    if (!cli->options.dry_run)
-        return old_data_remove(&config, cli->options.all, cleanup_tell, err);
-    old_data_find(&config, cli->options.all, &old);
+    if (!options->dry_run) {
+        int failed = old_data_remove(&config, options->all, &step, cleanup_tell, err);
+        if (step.loss.code == 0)
+            return failed;
+        return err_advise(err, ERR_REFUSED,
+                          advice_here("rmctl node cleanup --force%s --confirm=%s", options->all ? " --all" : "",
+                                      shell_word(data_loss_code_text(step.loss.code).text).text),
+                          "its old data %s. If you do not need that data, run", step.loss.text);
+    }
+    old_data_find(&config, options->all, &old);
     int failed = old_data_check_unused(&old, err);
     for (unsigned i = 0; i < old.count && !failed; i++)
         say(SAY_INFO, "would remove '%s'", old.paths[i]);
+    if (!failed && old_data_check_copies(&config, &old, &step, NULL) == -ERR_REFUSED)
+        say(SAY_WARNING, "its old data %s, so this needs --confirm=%s", step.loss.text,
+            data_loss_code_text(step.loss.code).text);
     return failed;
 }
 

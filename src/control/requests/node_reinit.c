@@ -14,6 +14,7 @@ struct node_reinit {
     char node_name[NAME_SIZE];
     char confirm[NAME_SIZE];
     bool dry_run, force, cancel, discard, set_aside_foreign, forget_mounts, all;
+    bool recall;            /* no order is given: the refusal of the last one is repeated, with its code */
     struct command command; /* kind 0: not made yet */
 };
 
@@ -26,6 +27,7 @@ static const struct argument node_reinit_arguments[] = {
     { ARGUMENT(node_reinit, set_aside_foreign, FLAG) },
     { ARGUMENT(node_reinit, forget_mounts, FLAG) },
     { ARGUMENT(node_reinit, confirm, TEXT) },
+    { ARGUMENT(node_reinit, recall, FLAG) },
     { .name = NULL },
 };
 
@@ -35,6 +37,7 @@ static const struct argument node_cleanup_arguments[] = {
     { ARGUMENT(node_reinit, force, FLAG) },
     { ARGUMENT(node_reinit, all, FLAG) },
     { ARGUMENT(node_reinit, confirm, TEXT) },
+    { ARGUMENT(node_reinit, recall, FLAG) },
     { .name = NULL },
 };
 
@@ -130,6 +133,46 @@ static void reinit_check_code(struct request *request, const struct member *memb
                               ONLY_COPY, data, member->name, last_copy_text(evidence));
 }
 
+/* The member's last comparison has closed the gate before this kind of order (core/data_loss.h). */
+static const struct problem *reinit_find_loss(struct request *request, const struct member *member,
+                                              enum reinit_task kind)
+{
+    const struct report *report = request_report(request, member->node_id);
+
+    return report
+               ? problems_named(&report->problems, kind == REINIT_CLEANUP ? PROBLEM_OLD_SOLE_COPY : PROBLEM_SOLE_COPY)
+               : NULL;
+}
+
+static void reinit_refuse_loss(struct request *request, const struct member *member, enum reinit_task kind,
+                               const struct problem *loss)
+{
+    request_refuse_advice(
+        request, ERR_REFUSED,
+        reinit_advise_code(request->task, member, kind == REINIT_CLEANUP, data_loss_code_text(loss->repair).text),
+        "nothing was changed. If you do not need that data, run", "node \"%s\": %s", member->name, loss->text);
+}
+
+/* Returns whether the operator has given a code for the data. Only the node can find out whether it needs one. */
+static bool reinit_takes_code(struct request *request, const struct sight *sight, const struct member *member,
+                              struct reinit order)
+{
+    const struct node_reinit *task = request->task;
+    const struct problem *loss = reinit_find_loss(request, member, order.task);
+    const enum last_copy evidence = reinit_find_last_copy(sight, member, order.task);
+    const bool names_loss = loss && strcmp(task->confirm, data_loss_code_text(loss->repair).text) == 0;
+
+    /* A comparison finds the damaged pages, but not the commits after a fork. */
+    if (reinit_needs_code(sight, member, order, task->force) && !(names_loss && evidence == LAST_COPY_OF_PAGES)) {
+        reinit_check_code(request, member, order, evidence);
+        return true;
+    }
+    /* No order repeats the comparison of the data from before an upgrade or a restore. */
+    if (loss && !names_loss && order.task == REINIT_CLEANUP && member->part.old == OLD_TO_REMOVE)
+        reinit_refuse_loss(request, member, order.task, loss);
+    return names_loss;
+}
+
 /* Makes the command. False: the request has ended. */
 static bool reinit_make_command(struct request *request, const struct member *member, enum reinit_task kind)
 {
@@ -155,8 +198,8 @@ static bool reinit_make_command(struct request *request, const struct member *me
     if (obstacle != REINIT_MAY_BEGIN)
         request_refuse(request, ERR_REFUSED, refusals[obstacle].hint, "node \"%s\" %s", member->name,
                        refusals[obstacle].text);
-    else if (reinit_needs_code(&sight, member, order, task->force))
-        reinit_check_code(request, member, order, reinit_find_last_copy(&sight, member, kind));
+    else if (reinit_takes_code(request, &sight, member, order))
+        task->command.reinit.order.permits |= reinit_loss_permit(kind);
     if (request->open && kind != REINIT_CLEANUP)
         reinit_warn(request, &sight, member);
     return request->open;
@@ -190,6 +233,14 @@ static void reinit_step(struct request *request, enum reinit_task kind)
                                               : "finish the upgrade. Or stop raftmgrd on that node, run \"rmctl "
                                                 "standby clone --force -c -h PRIMARY\" there, and start it",
                        "this needs format 3, and the cluster still has format %" PRIu32, cluster->format);
+        return;
+    }
+    if (task->recall) {
+        const struct problem *loss = reinit_find_loss(request, member, kind);
+        if (loss && strcmp(loss->text, member->reinit.failure) == 0)
+            reinit_refuse_loss(request, member, kind, loss);
+        else
+            reinit_answer(request, member, false);
         return;
     }
     if (!task->command.kind && !reinit_make_command(request, member, kind))

@@ -33,6 +33,15 @@ enum reinit_permit {
     REINIT_PERMITS = 31,
 };
 
+/*
+ * The permit that says that the operator has confirmed a loss (core/data_loss.h). Each task uses the bit of one that
+ * means nothing to it, so that all formats can store it.
+ */
+static inline uint32_t reinit_loss_permit(enum reinit_task task)
+{
+    return task == REINIT_CLEANUP ? REINIT_FOREIGN : REINIT_DIVERGED;
+}
+
 /* The newest order for a member. */
 struct reinit {
     uint64_t at; /* cluster version when it was given; 0: there was none */

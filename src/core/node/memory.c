@@ -51,6 +51,7 @@ void node_observe_state(struct node_view *view, const struct cluster *cluster)
     }
     view->hello = hello;
     observe_rival(view, &cluster->primary);
+    keeping_observe_state(view, self);
     if (view->lease.token.no != 0 && !token_is(view->lease.token, cluster->token))
         lease_drop(&view->lease);
     if ((view->restart == RESTART_CHECKPOINT || view->restart == RESTART_PREPARE) && !cluster_is_at_rest(cluster))
@@ -193,6 +194,8 @@ void node_observe_status(struct node_view *view, const struct cluster *cluster, 
         view->stopped_for_lease = view->pg.state == PG_PRIMARY && cluster->pause == PAUSE_OFF &&
                                   view->lease.end_us != 0 && now_us >= lease_give_up_at_us(&view->lease);
     }
+    if (view->pg.state == PG_STANDBY && !runs && !own)
+        view->sole.holds_rewind = false; /* the operator may have repaired the primary */
     if (view->restart == RESTART_START && (seen->state == PG_PRIMARY || seen->state == PG_STANDBY))
         view->restart = RESTART_NONE;
     if (runs && (!ran || anew))

@@ -38,6 +38,16 @@ static void in_worker_take_end(struct action *action, const char *text)
                       rest + strspn(rest, " "));
 }
 
+static void in_worker_take_loss(struct data_loss *loss, const char *text)
+{
+    char *rest;
+    unsigned long state = strtoul(text, &rest, 10);
+
+    loss->state = state <= LOSS_UNKNOWN ? (enum data_loss_state)state : LOSS_UNKNOWN;
+    loss->code = (uint32_t)strtoul(rest, &rest, 10);
+    (void)text_copy(loss->text, sizeof loss->text, rest + strspn(rest, " "));
+}
+
 static bool line_is(const char *line, const char *name)
 {
     return strncmp(line, name, strcspn(line, "=") + 1) == 0;
@@ -69,6 +79,8 @@ static void in_worker_hear(void *ctx, const char *line)
         action->result.from_backup = value[0] == '1';
     else if (line_is(line, REJOIN_DAMAGED))
         action->result.source_damaged = true;
+    else if (line_is(line, REJOIN_LOSS))
+        in_worker_take_loss(&action->result.loss, value);
     else if (line_is(line, REJOIN_END))
         in_worker_take_end(action, value);
 }

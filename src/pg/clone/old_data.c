@@ -106,8 +106,18 @@ int old_data_check_removable(const struct old_data *old, struct err *err)
     return 0;
 }
 
-int old_data_remove(const struct pg_config *config, bool with_diverged, void (*removes)(const char *path),
-                    struct err *err)
+int old_data_check_copies(const struct pg_config *config, const struct old_data *old, struct giving_up *step,
+                          struct err *err)
+{
+    const char *paths[OLD_DATA_MAX];
+
+    for (unsigned i = 0; i < old->large; i++)
+        paths[i] = old->paths[i];
+    return give_up_old_data(step, config, paths, old->large, false, err);
+}
+
+int old_data_remove(const struct pg_config *config, bool with_diverged, struct giving_up *step,
+                    void (*removes)(const char *path), struct err *err)
 {
     struct old_data old = { .count = OLD_DATA_MAX };
     int failed = 0;
@@ -115,6 +125,8 @@ int old_data_remove(const struct pg_config *config, bool with_diverged, void (*r
     while (!failed && old.count == OLD_DATA_MAX) {
         old_data_find(config, with_diverged, &old);
         failed = old_data_check_unused(&old, err);
+        if (!failed)
+            failed = old_data_check_copies(config, &old, step, err);
         if (!failed) /* the node must not return to data that is partly removed */
             failed = former_note_remove(config, err);
         for (unsigned i = 0; i < old.count && !failed; i++) {
@@ -123,5 +135,5 @@ int old_data_remove(const struct pg_config *config, bool with_diverged, void (*r
             failed = data_place_remove(old.paths[i], err);
         }
     }
-    return failed;
+    return failed ? failed : give_up_forget_doubts(config, err);
 }

@@ -2,8 +2,7 @@
 #ifndef RAFTMGR_PG_CLONE_OLD_DATA_H
 #define RAFTMGR_PG_CLONE_OLD_DATA_H
 
-#include "base/err.h"
-#include "pg/files/config.h"
+#include "pg/clone/give_up.h"
 
 #define OLD_DATA_MAX 32 /* of one search: the next one finds the rest */
 
@@ -19,8 +18,11 @@ void old_data_find(const struct pg_config *config, bool with_diverged, struct ol
 int old_data_check_unused(const struct old_data *old, struct err *err);
 /* ERR_REFUSED if permissions or a mount point would make the removal fail. The search is bounded, and may miss one. */
 int old_data_check_removable(const struct old_data *old, struct err *err);
-/* Removes all of it, unless that check fails. After an interruption it goes on. removes() may be NULL. */
-int old_data_remove(const struct pg_config *config, bool with_diverged, void (*removes)(const char *path),
-                    struct err *err);
+/* ERR_REFUSED if it may be the only copy of something (give_up.h). */
+int old_data_check_copies(const struct pg_config *config, const struct old_data *old, struct giving_up *step,
+                          struct err *err);
+/* Removes all of it, unless it is in use or the only copy. After an interruption it goes on. removes() may be NULL. */
+int old_data_remove(const struct pg_config *config, bool with_diverged, struct giving_up *step,
+                    void (*removes)(const char *path), struct err *err);
 
 #endif

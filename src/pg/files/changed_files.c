@@ -37,19 +37,14 @@ int changed_files_list(const char *data_directory, const char *list, struct err 
     return failed ? failed : file_write(list, text.bytes, text.length, 0600, err);
 }
 
-struct lines {
-    struct buf text;
-    const char **at;
-    size_t count;
-};
-
-static void lines_release(struct lines *lines)
+void changed_files_release(struct changed_files *files)
 {
-    free(lines->at);
-    buf_release(&lines->text);
+    free(files->paths);
+    buf_release(&files->text);
 }
 
-static int lines_read(struct lines *lines, const char *path, struct err *err)
+/* The paths are whole lines at first. */
+static int changed_files_read(struct changed_files *lines, const char *path, struct err *err)
 {
     size_t room = 0;
 
@@ -61,39 +56,58 @@ static int lines_read(struct lines *lines, const char *path, struct err *err)
         *end = '\0';
         if (lines->count == room) {
             room = room ? 2 * room : 1024;
-            lines->at = realloc(lines->at, room * sizeof *lines->at);
-            assert(lines->at);
+            lines->paths = realloc(lines->paths, room * sizeof *lines->paths);
+            assert(lines->paths);
         }
-        lines->at[lines->count++] = line;
+        lines->paths[lines->count++] = line;
     }
     return 0;
 }
 
-static int lines_compare(const void *left, const void *right)
+static int changed_files_compare(const void *left, const void *right)
 {
     return strcmp(*(const char *const *)left, *(const char *const *)right);
 }
 
-static bool lines_have(const struct lines *lines, const char *line)
+static void changed_files_sort(struct changed_files *files)
 {
-    return lines->count > 0 && bsearch(&line, lines->at, lines->count, sizeof *lines->at, lines_compare) != NULL;
+    if (files->count > 0)
+        qsort(files->paths, files->count, sizeof *files->paths, changed_files_compare);
+}
+
+bool changed_files_have(const struct changed_files *files, const char *path)
+{
+    return files->count > 0 &&
+           bsearch(&path, files->paths, files->count, sizeof *files->paths, changed_files_compare) != NULL;
+}
+
+int changed_files_find(const char *before, const char *now, struct changed_files *ret, struct err *err)
+{
+    AUTO(changed_files) old = { 0 };
+    size_t count = 0;
+
+    int failed = changed_files_read(&old, before, err);
+    if (!failed)
+        failed = changed_files_read(ret, now, err);
+    if (failed)
+        return failed;
+    changed_files_sort(&old);
+    for (size_t i = 0; i < ret->count; i++) {
+        const char *path = strchr(ret->paths[i], ' ');
+        if (path && !changed_files_have(&old, ret->paths[i]))
+            ret->paths[count++] = path + 1;
+    }
+    ret->count = count;
+    changed_files_sort(ret);
+    return 0;
 }
 
 int changed_files_remove(const char *before, const char *now, struct err *err)
 {
-    AUTO(lines) old = { 0 };
-    AUTO(lines) new = { 0 };
+    AUTO(changed_files) files = { 0 };
 
-    int failed = lines_read(&old, before, err);
-    if (!failed)
-        failed = lines_read(&new, now, err);
-    if (failed)
-        return failed;
-    if (old.count > 0)
-        qsort(old.at, old.count, sizeof *old.at, lines_compare);
-    for (size_t i = 0; i < new.count && !failed; i++) {
-        const char *path = strchr(new.at[i], ' ');
-        failed = path && !lines_have(&old, new.at[i]) ? file_drop(path + 1, err) : 0;
-    }
+    int failed = changed_files_find(before, now, &files, err);
+    for (size_t i = 0; i < files.count && !failed; i++)
+        failed = file_drop(files.paths[i], err);
     return failed;
 }

@@ -19,7 +19,7 @@
 
 static const struct control_layout {
     uint32_t version;
-    size_t recovery, segment_bytes, data_checksums, checksum;
+    size_t recovery, segment_bytes, data_checksums, checksum, oldest_xid, block_bytes;
 } control_layouts[] = {
 #define ROW(...) { __VA_ARGS__ },
     CONTROL_LAYOUTS(ROW)
@@ -67,6 +67,9 @@ static void control_take_rest(const uint8_t *bytes, const struct control_layout 
     ret->commit_timestamps = rest.commit_timestamps != 0;
     ret->has_checksums = u32_at(bytes, layout->data_checksums) == CONTROL_HAS_CHECKSUMS;
     ret->segment_bytes = u32_at(bytes, layout->segment_bytes);
+    ret->block_bytes = u32_at(bytes, layout->block_bytes);
+    ret->blocks_a_file = u32_at(bytes, layout->block_bytes + sizeof(uint32_t));
+    ret->oldest_xid = u32_at(bytes, layout->oldest_xid);
 }
 
 int control_parse(const void *bytes, size_t length, struct control *ret, struct err *err)

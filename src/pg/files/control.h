@@ -38,6 +38,8 @@ struct control {
     bool commit_timestamps;
     bool has_checksums;
     uint32_t segment_bytes;
+    uint32_t block_bytes, blocks_a_file; /* of relations */
+    uint32_t oldest_xid;                 /* pg_xact has none before it */
 };
 
 struct path control_path(const char *data_directory);

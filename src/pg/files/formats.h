@@ -55,12 +55,13 @@ struct control_recovery {
     uint8_t commit_timestamps;
 };
 
-/* The version, and its places for the struct above, the size of a segment, data checksums, and its own checksum. */
+/* The version, and its places for the struct above, the size of a segment, data checksums, its own checksum, the oldest
+ * transaction, and the size of a block, which the number of blocks in a file follows. */
 #define CONTROL_LAYOUTS(X)                                                                                             \
-    X(1300, 136, 228, 252, 288) /* PostgreSQL 13 to 16 */                                                              \
-    X(1700, 136, 228, 252, 288)                                                                                        \
-    X(1800, 136, 228, 252, 292)                                                                                        \
-    X(1905, 144, 240, 268, 308)
+    X(1300, 136, 228, 252, 288, 84, 216) /* PostgreSQL 13 to 16 */                                                     \
+    X(1700, 136, 228, 252, 288, 84, 216)                                                                               \
+    X(1800, 136, 228, 252, 292, 84, 216)                                                                               \
+    X(1905, 144, 240, 268, 308, 96, 224)
 
 #define CONTROL_HAS_CHECKSUMS 1
 

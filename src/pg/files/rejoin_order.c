@@ -63,6 +63,8 @@ static const struct field fields[] = {
     NUMBER(what.discard),
     NUMBER(what.moves_foreign),
     NUMBER(what.forgets_mounts),
+    NUMBER(what.accepted_loss),
+    NUMBER(what.compares_pages),
     NUMBER(what.with_diverged),
     NUMBER(what.fork),
     NUMBER(what.may_copy),

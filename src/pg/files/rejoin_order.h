@@ -25,6 +25,7 @@
 #define REJOIN_CRASHED "crashed"    /* the rewind goes on when the daemon has recovered the server */
 #define REJOIN_BACKUP "backup="     /* 1: the copy is not of the source */
 #define REJOIN_DAMAGED "damaged"    /* the source has a page with a wrong checksum */
+#define REJOIN_LOSS "loss="         /* the result of a comparison: enum data_loss_state, the code, and the text */
 #define REJOIN_END "end="           /* the last line: enum err_code, and the error */
 
 struct rejoin_order {

@@ -216,6 +216,7 @@ static void rewind_steps(struct rewind *rewind)
         if (rewind->again) {
             step(rewind, "restoring the WAL that the last rewind has removed", preserve_wal_restore);
             step(rewind, "finding what the last rewind has changed", rewind_again_find_changes);
+            step(rewind, "comparing the changed files with the source", rewind_compare_changed);
             step(rewind, "undoing the last rewind", rewind_again_undo);
         }
         step(rewind, "writing the settings file", rewind_write_settings);
@@ -248,8 +249,10 @@ static void rewind_steps(struct rewind *rewind)
         step(rewind, "saving the diverged WAL", save_diverged_wal);
         step(rewind, "cutting off WAL that was not applied", rewind_cut_wal);
     }
-    if (rewind->fork == REWIND_FORK_FOUND)
+    if (rewind->fork == REWIND_FORK_FOUND) {
         step(rewind, "comparing the state of data checksums", rewind_checksums_check);
+        step(rewind, "comparing its data with the source", rewind_compare);
+    }
     if (rewind->fork == REWIND_FORK_FOUND && !rewind->again) { /* else all was saved before the first one */
         step(rewind, "removing what an earlier rewind has saved", rewind_again_clear);
         step(rewind, "saving the diverged WAL", save_diverged_wal);
@@ -292,7 +295,10 @@ int rewind_run(struct rejoin_task *task, struct err *err)
     if (rewind.whole) {
         what->discard = true;
         what->once = false;
-        return rejoin_clone(task, err);
+        int failed = rejoin_clone(task, err);
+        if (failed && rewind.whole_pays) /* the next try uses pg_rewind, which gives up less */
+            task->giving_up.loss.state = LOSS_UNEXAMINED;
+        return failed;
     }
     if (rewind.crashed)
         rejoin_say(task, REJOIN_CRASHED);

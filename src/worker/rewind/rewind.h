@@ -78,6 +78,11 @@ PGconn *rewind_connect(const struct rewind *rewind, struct err *err);
 /* The task goes on as a clone that gives the data up, whose diverged WAL is saved. */
 int rewind_whole(struct rewind *rewind, struct err *err);
 
+/* rewind_compare.c: ERR_REFUSED if pg_rewind would destroy what only this node has. */
+int rewind_compare(struct rewind *rewind, struct err *err);
+/* The same for the undo of an earlier rewind, which removes each file that has changed since. */
+int rewind_compare_changed(struct rewind *rewind, struct err *err);
+
 /* rewind_checksums.c: fails with ERR_REJOIN if only the source has data checksums. */
 int rewind_checksums_check(struct rewind *rewind, struct err *err);
 

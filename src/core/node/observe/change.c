@@ -37,6 +37,14 @@ void node_observe_work(struct node_view *view, const struct cluster *cluster, co
         return;
     if (key.task == WORK_BUILD && result->code != 0)
         memory->at_seal = 0;
+    const struct member *self = cluster_member_by_raft(cluster, view->raft_id);
+    if (key.task == WORK_FINISH && self)
+        view->sole.finished = (struct sole_copy){ result->loss, self->reinit.at, now_us };
+    if (result->loss.code != 0) { /* it has a problem of its own */
+        memory->failures[key.task] = 1;
+        memory->failed_at_us[key.task] = now_us;
+        return;
+    }
     bool shown = memory->failures[key.task] >= FAILURES_SHOWN;
     memory->failures[key.task] = result->code != 0 ? memory->failures[key.task] + 1 : 0;
     if (shown || memory->failures[key.task] >= FAILURES_SHOWN)

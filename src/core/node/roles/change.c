@@ -74,6 +74,7 @@ static void order_fill(const struct node_turn *turn, struct work_key key, struct
         .generation = generation->no,
         .cluster_id = cluster->cluster_id,
         .directory = turn->self->part.data == DATA_TO_SWITCH ? turn->self->directory : (struct directory_id){ 0 },
+        .accepted_loss = key.task == WORK_FINISH ? turn->view->sole.accepted : 0,
         .branch_count = generation->branch_count + 1,
     };
     memcpy(order->branches, generation->branches, sizeof generation->branches);
@@ -287,7 +288,9 @@ static enum work_task find_task_of_generation(const struct node_turn *turn)
         serves && !(restored && cluster->generation.chores) && turn->self->part.data == DATA_UNSETTLED ? WORK_SETTLE
                                                                                                        : WORK_NONE,
         chores && serves ? WORK_CHORES : WORK_NONE,
-        turn->self->part.old == OLD_TO_REMOVE ? WORK_FINISH : WORK_NONE,
+        /* A comparison reads all data, so one that has found a loss is not repeated. */
+        turn->self->part.old == OLD_TO_REMOVE && turn->view->sole.finished.loss.state != LOSS_FOUND ? WORK_FINISH
+                                                                                                    : WORK_NONE,
     };
     enum work_task found = WORK_NONE;
 

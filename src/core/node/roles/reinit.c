@@ -7,6 +7,7 @@
  */
 #include "core/node/facts/facts.h"
 #include "core/node/facts/high_water.h"
+#include "core/node/facts/keeping.h"
 #include "core/node/facts/repair.h"
 #include "core/node/roles/follower.h"
 #include "core/node/roles/roles.h"
@@ -62,6 +63,8 @@ static void order_want_clone(struct node_turn *turn, enum act_kind kind, bool di
     action->order = action->conf.cloned_for = order->at;
     action->strange = turn->other_system;
     action->discard = (discard || order->permits & REINIT_DISCARD) && !turn->other_system;
+    action->accepted_loss = keeping_accepted_loss(turn);
+    action->compares_pages = order->task == REINIT_DRY_RUN;
     action->moves_foreign = order->permits & REINIT_FOREIGN;
     action->forgets_mounts = order->permits & REINIT_UNMOUNTED;
     turn->plan->forget_directory = turn->plan->forget_directory && kind == ACT_CLONE;
@@ -91,6 +94,10 @@ static void order_run_errand(struct node_turn *turn, const struct order_memory *
         struct pg_action *action = node_want(turn, ACT_REMOVE_OLD, LONG_TIMEOUT_US, NULL);
         action->order = order->at;
         action->with_diverged = order->permits & REINIT_DIVERGED;
+        action->accepted_loss = keeping_accepted_loss(turn);
+        if (!cluster_follows(turn->cluster))
+            (void)text_copy(action->source_conninfo, sizeof action->source_conninfo,
+                            cluster_member(turn->cluster, turn->cluster->primary.node_id)->conninfo);
     }
 }
 

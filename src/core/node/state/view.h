@@ -101,6 +101,7 @@ struct node_view {
     uint32_t failed_count; /* in a row */
     struct order_memory order;
     struct damaged_source damaged_source;
+    struct sole_copies sole;
     struct work_memory work;
     struct repair repair; /* of a server that ends in recovery */
 

@@ -23,6 +23,9 @@ bool node_refuses_copy(struct node_turn *turn, enum act_kind kind)
     else if (evidence != LAST_COPY_NO && evidence != LAST_COPY_OF_PAGES)
         reason = "it may have commits that the primary lacks: that server was started without a comparison, and has "
                  "removed the WAL for one. Compare their data, copy what you need, and only then rebuild this node";
+    else if (keeping_holds_rewind(turn->view, turn->cluster) && !reinit_clones(&turn->self->reinit))
+        reason = "it is not rewound, because that would destroy what the primary lacks. Copy what you need from it, "
+                 "then " RUN_REINIT;
     else if (kind == ACT_CLONE && keeping_shuns_source(turn->view, turn->cluster) &&
              !reinit_clones(&turn->self->reinit))
         reason = "its clone has failed on a damaged page of the source, and is not repeated. Repair the source, "
