@@ -1,10 +1,12 @@
 """No rewind, rebuild or cleanup destroys what only one copy has, and a sound cluster does not notice the comparison."""
 
+import glob
 import os
 import shutil
 
 import named_problems
 from checks import hold
+from helpers.damaged_wal import PASS_SEGMENTS, Commits, run_program, write_in_single_user_mode
 from helpers.logs import actions
 from helpers.rewinds import Rewinds, come_back_rewound, diverge
 from session import Session
@@ -184,6 +186,27 @@ def sole_copy_rebuild(stage, _note):
     flush(primary, standby)
     run_with_code(primary, "node", "cleanup", standby.name)
     named_problems.wait_gone(primary, "old_sole_copy")
+
+
+@variant("sound_copy_after_crash", "but not after a crash without pg_resetwal", given={"resets": False})
+@scenario(durability=(), bare=BARE)
+def sole_copy_after_reset(stage, note, resets=True):
+    """the comparison alone, without any daemon, keeps commits that pg_resetwal has removed and whose numbers are used again"""
+    commits = Commits(stage)
+    primary, standby = commits.primary, commits.standby
+    flush(primary, standby)
+    commits.write()
+    commits.cut_power()
+    if resets:
+        run_program(primary, "pg_resetwal", "-f")
+    write_in_single_user_mode(primary, "CREATE TABLE later (n int)", *["INSERT INTO later VALUES (1)"] * 500, *PASS_SEGMENTS)
+    for segment in sorted(glob.glob(f"{primary.data}/pg_wal/{'?' * 24}"))[:2]:
+        os.remove(segment)
+    shutil.move(standby.data, f"{primary.data}.old-1")
+    done = primary.rmctl("node", "cleanup", "--force", check=False, timeout_s=WAIT_S)
+    note(done.stderr.splitlines()[0])
+    hold(f"only a loss is refused: {done.stderr}", (done.returncode, '"kept"' in done.stderr) == (int(resets), resets))
+    hold("the old data stays with the loss", os.path.exists(f"{primary.data}.old-1") == resets)
 
 
 def change_much(run, side):
