@@ -14,11 +14,12 @@ enum slot_deed {
     SLOT_ADVANCE,   /* forward to `to` */
     SLOT_PLACE,     /* it is made if it is missing or lost, is set to `to` in either direction, and loses its xmin */
     SLOT_CONFIRM,   /* the logical slot moves forward to `to`, which its consumer has confirmed on a former primary */
+    SLOT_DISCARD,   /* the logical slot of the primary is dropped, and its consumer is disconnected for that */
     SLOT_MARK_COPY, /* before a start: the failover slot becomes a copy of the primary's */
     SLOT_MARK_OWN,  /* before a start: it is not a copy, so PostgreSQL does not remove it */
 };
 
-/* No order changes a slot while a client uses it. */
+/* No order but SLOT_DISCARD changes a slot while a client uses it. */
 struct slot_order {
     char name[NAME_SIZE];
     enum slot_deed deed;

@@ -51,6 +51,11 @@ bool slot_is_dispensable(const struct reported_slot *slot)
     return slot->logical && !slot->used && slot_copies_table(slot->name);
 }
 
+bool slots_need_extension(uint32_t version_number)
+{
+    return version_number != 0 && version_number / 10000 < FAILOVER_SLOTS_MAJOR;
+}
+
 bool slot_is_copy(const struct slot_status *slot)
 {
     return slot->synced || slot->by_extension;

@@ -7,9 +7,10 @@
 
 #include "core/slot_rows.h"
 
-#define PHYSICAL_SLOTS_MAX 48 /* of one server; raftmgr's own come first */
-#define SHARED_SLOTS_MAX 24   /* physical slots of other programs in a report */
-#define OLDER_REPORT_SLOTS 24 /* before format 8, a report has so many slots of both kinds together */
+#define FAILOVER_SLOTS_MAJOR 17 /* from this version on standbys can copy logical slots */
+#define PHYSICAL_SLOTS_MAX 48   /* of one server; raftmgr's own come first */
+#define SHARED_SLOTS_MAX 24     /* physical slots of other programs in a report */
+#define OLDER_REPORT_SLOTS 24   /* before format 8, a report has so many slots of both kinds together */
 #define SERVER_SLOTS_MAX (PHYSICAL_SLOTS_MAX + LOGICAL_SLOTS_MAX)
 #define REPORTED_SLOTS_MAX (SHARED_SLOTS_MAX + LOGICAL_SLOTS_MAX)
 
@@ -160,6 +161,8 @@ bool slot_is_usable_logical(const struct slot_status *slot);
 bool slot_has_consumer(const struct slot_status *slot);
 /* Returns whether the primary has seen that a subscription is still copying the rows of this slot's table. */
 bool slot_is_dispensable(const struct reported_slot *slot);
+/* Returns whether a server with this version number copies logical slots only by pg_failover_slots. 0 is not known. */
+bool slots_need_extension(uint32_t version_number);
 /* Returns whether a standby's logical slot follows that of the primary. */
 bool slot_is_copy(const struct slot_status *slot);
 /* These return the slot with this name, or NULL. */

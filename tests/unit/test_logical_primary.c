@@ -546,7 +546,19 @@ static void a_copy_of_the_extension_is_named_unless_it_is_decodable(void)
     CU_ASSERT(!SKIPS(view.unseen = ACT_PROMOTE) && !token_is(cluster.slots.token, cluster.token));
 }
 
+static void a_doubted_copy_goes_and_stays_reported(void)
+{
+    CU_ASSERT(!SKIPS(COPY.decodable = true) && !logical_would_mislead(&cluster, &view, &COPY));
+    CU_ASSERT(SKIPS(view.pg.version_number = 150018) && logical_would_mislead(&cluster, &view, &COPY));
+    COPY.by_extension = false;
+    CU_ASSERT_FALSE(logical_would_mislead(&cluster, &view, &COPY));
+    view.pg.wal.slot_count = 0;
+    (void)pass(3);
+    CU_ASSERT(cluster.slots.count == 1 && LISTED.fate == FATE_LOST && is_named(RECORD_SLOT_LOST));
+}
+
 static const struct unit_test tests[] = {
+    { "a doubted copy of the extension goes, and stays reported", a_doubted_copy_goes_and_stays_reported },
     { "a copy of the extension is named unless it is decodable",
       a_copy_of_the_extension_is_named_unless_it_is_decodable },
     { "before format 7 async leaves the list to the operator", before_format_7_async_leaves_the_list_to_the_operator },

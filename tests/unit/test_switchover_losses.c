@@ -29,6 +29,9 @@ static void finds_what_the_target_lacks(void)
     CU_ASSERT_EQUAL(switchover_losses_find(&primary, &target, true), 0);
     target.wal.slots[target.wal.slot_count++] = *slot;
     CU_ASSERT_EQUAL(switchover_losses_find(&primary, &target, false), 0);
+    primary.version_number = 160009; /* the copy is that of pg_failover_slots */
+    CU_ASSERT_EQUAL(switchover_losses_find(&primary, &target, true), SLOTS);
+    primary.version_number = 170005;
     problems_add(&primary.problems, PROBLEM_UNLOGGED_TABLES, "in database app");
     CU_ASSERT_EQUAL(switchover_losses_find(&primary, &target, false), UNLOGGED);
 }

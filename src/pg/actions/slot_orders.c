@@ -13,6 +13,7 @@
 #include "base/path.h"
 #include "base/text.h"
 #include "pg/actions/feedback.h"
+#include "pg/connections/postmaster.h"
 #include "pg/connections/rights.h"
 #include "pg/files/limit_file.h"
 
@@ -34,6 +35,9 @@
 #define CATALOG_XMIN_SQL                                                                                               \
     "SELECT x + (catalog_xmin::text::bigint - x)::bit(32)::int"                                                        \
     " FROM pg_replication_slots, txid_snapshot_xmax(txid_current_snapshot()) AS x WHERE slot_name = '%s'"
+#define DISCARD_SQL                                                                                                    \
+    "SELECT active_pid, CASE WHEN NOT active THEN pg_drop_replication_slot(slot_name) END FROM pg_replication_slots"   \
+    " WHERE slot_name = '%s' AND slot_type = 'logical' AND NOT pg_is_in_recovery()"
 #define DROP_SQL "SELECT pg_drop_replication_slot(slot_name)" UNUSED_SLOT
 #define MAKE_SQL                                                                                                       \
     "SELECT pg_create_physical_replication_slot('%s', %s)"                                                             \
@@ -141,6 +145,14 @@ static int slot_orders_ran(struct action *action, const struct conn_answer *answ
     return failed ? failed : slot_orders_run(action, err);
 }
 
+/* A slot that is in use cannot be dropped. Its consumer goes now, and the next order drops it. */
+static int slot_orders_discarded(struct action *action, const struct conn_answer *answer, struct err *err)
+{
+    if (answer->rows && PQntuples(answer->rows) == 1 && !PQgetisnull(answer->rows, 0, 0))
+        postmaster_end_child(action->probe->postmaster.pid, (pid_t)strtol(PQgetvalue(answer->rows, 0, 0), NULL, 10));
+    return slot_orders_ran(action, answer, err);
+}
+
 int slot_orders_run(struct action *action, struct err *err)
 {
     const struct slot_order *order = slot_orders_next(action, false);
@@ -149,6 +161,8 @@ int slot_orders_run(struct action *action, struct err *err)
     (void)err;
     if (!order)
         return 0;
+    if (order->deed == SLOT_DISCARD)
+        return action_query(action, text_of(DISCARD_SQL, order->name).text, slot_orders_discarded);
     if (order->deed == SLOT_ADVANCE)
         (void)snprintf(sql, sizeof sql, ADVANCE_SQL, LSN_PARTS(order->to), order->name, LSN_PARTS(order->to));
     else if (order->deed == SLOT_DROP && order->to.at != 0) /* unless somebody has advanced it since the order */

@@ -18,7 +18,6 @@
 #define SETTINGS_BYTES_MAX (4u << 20) /* of any settings file that is read or edited; pg_hba.conf may be long */
 #define SETTINGS_VALUE_MAX (MEMBERS_MAX * (2 * NAME_SIZE + 3) + 32)
 #define SETTINGS_CONNINFO_MAX (2 * CONNINFO_SIZE + 2 * PATH_SIZE)
-#define FAILOVER_SLOTS_MAJOR 17             /* from this version on standbys can copy logical slots */
 #define SLOTS_EXTENSION "pg_failover_slots" /* before that, they need this extension */
 
 struct settings_extra {

@@ -151,8 +151,9 @@ class Subscription:
             return
         primary = self.cluster.wait_settled()
         if is_named(primary):
-            named_problems.follow(primary, "slot_consumer_ahead")
+            named_problems.wait(primary, "slot_lost")
             self.resynchronize()
+            named_problems.wait_gone(primary, "slot_lost")
             wait_copies(self.cluster, within_s=2 * COPY_S)
             self.move_copies()
 
@@ -195,7 +196,7 @@ class Subscription:
 def is_named(primary):
     """Returns whether status doubts the consumer's data, after the time in which a new primary lists its slots."""
     stays("the primary", lambda: primary.in_recovery() is False, LISTED_S, 0.5)
-    return "slot_consumer_ahead" in named_problems.names(primary)
+    return bool({"slot_consumer_ahead", "slot_lost"} & named_problems.names(primary))
 
 
 def has_slot(node, name, condition="true"):

@@ -1,7 +1,7 @@
 """Logical replication in failures: no consumer has a silent gap, and none stops while commits go on."""
 
 import named_problems
-from checks import expect, hold, wait_says
+from checks import expect, hold, refused, wait_says
 from cluster import server_major
 from helpers.logical import (DELIVERY_S, EXTENSION, FAILOVER_SLOTS_MAJOR, NATIVE, OWN_CLUSTER, WITH_EXTENSION, ExtensionCluster,
                              LogicalCluster, NativeCluster, Subscription, found_with_subscriber, has_slot, ids_on, insert,
@@ -54,7 +54,7 @@ def logical_slot(stage, note, kind=NativeCluster):
 @variant("logical_busy_extension", **WITH_EXTENSION)
 @scenario(**NATIVE)
 def logical_busy(stage, note, kind=NativeCluster):
-    """a slot that was copied during a transaction delivers its commit after a failover, or status and an event name it"""
+    """a slot that was copied during a transaction delivers its commit after a failover, or its subscriber fails"""
     cluster, subscription = found_with_subscriber(stage, kind)
     first, second = cluster.data_nodes
     subscription.disable_within_transaction()
@@ -62,12 +62,12 @@ def logical_busy(stage, note, kind=NativeCluster):
     subscription.enable()
     cluster.wait_primary(not_node=first)
     if kind is ExtensionCluster:
-        before = ids_on(second)
-        wait_for("a later row at the subscriber", lambda: insert(second) or ids_on(subscription.server) - before, DELIVERY_S, 1)
+        wait_for("the doubted slot to go", lambda: not has_slot(second, "sales"), DELIVERY_S, 0.2)
         note(f"the commit was skipped: {1 not in ids_on(subscription.server)}")
-        named_problems.wait(second, "slot_consumer_ahead", quotes=["sales"])
+        before = ids_on(subscription.server)
+        stays("the subscriber's failure", lambda: insert(second) or ids_on(subscription.server) == before, 6, 1)
+        named_problems.wait(second, "slot_lost", quotes=["sales"])
         expect(second.rmctl("cluster", "event").stdout, "raftmgr_slot_ahead", "pg_failover_slots")
-        named_problems.follow(second, "slot_consumer_ahead")
         subscription.resynchronize()
     subscription.check_rows(second)
     hold("no report about the slot", not is_named(second))
@@ -75,16 +75,11 @@ def logical_busy(stage, note, kind=NativeCluster):
 
 @scenario(**{**OWN_CLUSTER, "program": EXTENSION})
 def logical_harmless_copies(stage, _note):
-    """with pg_failover_slots, status names neither the copy from a quiet primary, nor a slot that has its own snapshot"""
+    """with pg_failover_slots, a switchover needs the risk accepted; the copy from a quiet primary stays, and is not named"""
     cluster, subscription = found_with_subscriber(stage, ExtensionCluster)
     first, second = cluster.data_nodes
-    subscription.disable_within_transaction()
-    second.rmctl("switchover", second.name, timeout_s=120)
-    named_problems.follow(second, "slot_consumer_ahead")
-    first.rmctl("switchover", first.name, timeout_s=120)
-    subscription.enable()
-    subscription.check_rows(first)
-    hold("no report on the former primary", not is_named(first))
+    cluster.accepts_losses = False
+    refused(second, ["switchover"], "--accept slots")
     subscription.settle_copies()
     subscription.disable()
     insert(first)
@@ -157,12 +152,11 @@ def logical_async(stage, _note, kind=NativeCluster):
     subscription.check_rows(second, 20)
     second.host.kill()
     cluster.wait_primary(not_node=second)
-    named_problems.wait(first, "slot_consumer_ahead", quotes=["sales"])
+    problem = "slot_lost" if kind is ExtensionCluster else "slot_consumer_ahead"
+    named_problems.wait(first, problem, quotes=["sales"])
     expect(first.rmctl("cluster", "event").stdout, "raftmgr_slot_ahead")
-    if kind is ExtensionCluster:
-        named_problems.follow(first, "slot_consumer_ahead")
     subscription.resynchronize()
-    named_problems.wait_gone(first, "slot_consumer_ahead")
+    named_problems.wait_gone(first, problem)
     subscription.check_rows(first)
 
 

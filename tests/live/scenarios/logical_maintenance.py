@@ -78,6 +78,8 @@ def logical_reboots(stage, note, kind=NativeCluster):
     """reboots and restarts keep a failover slot; after a rebuild, the check for scripts and a switchover wait for its copy"""
     cluster, subscription = found_with_subscriber(stage, kind)
     first, second = cluster.data_nodes
+    if kind is ExtensionCluster:
+        cluster.config_set("accepted_losses", "slots")
     for change in (subscription.disable, subscription.enable):
         change()
         for node in (first, second):
@@ -98,8 +100,9 @@ def logical_reboots(stage, note, kind=NativeCluster):
         move()
         subscription.follow_report()
         subscription.check_rows(rebuilt)
-    event = "raftmgr_slot_lost" if kind is ExtensionCluster else "raftmgr_slot"
-    hold("no event about a slot", event not in first.rmctl("cluster", "event", "--all").stdout)
+    events = first.rmctl("cluster", "event", "--all").stdout
+    doubted = events.count("raftmgr_slot_ahead") if kind is ExtensionCluster else 0
+    hold("no event about a slot, except for copies that were doubted", events.count("raftmgr_slot_") == 2 * doubted)
 
 
 @scenario(**NATIVE)

@@ -118,8 +118,10 @@ static void logical_list_missing(const struct node_turn *turn, struct listed_slo
 
     if (slot && slot_is_usable_logical(slot))
         return;
+    /* See logical_would_mislead(). Only the extension makes failover slots on these versions. */
+    const bool discarded = row.ahead && row.failover && slots_need_extension(turn->view->pg.version_number);
     if (row.fate == FATE_PRESENT && (slot || slots_lack(wal, row.name)))
-        row.fate = token_is(list->token, next->token) ? FATE_DROPPED : FATE_LOST;
+        row.fate = token_is(list->token, next->token) && !discarded ? FATE_DROPPED : FATE_LOST;
     bool exposed = list->exposed && !generation_upgrades(turn->cluster, list->token);
     row.ahead = row.fate != FATE_DROPPED && (row.ahead || exposed);
     if (row.fate == FATE_DROPPED && !(row.failover && logical_is_elsewhere(turn, &row, false)))

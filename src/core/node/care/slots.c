@@ -204,7 +204,9 @@ static void slots_plan_logical(struct planner *planner, const struct slot_status
 {
     const struct lsn confirmed = logical_find_confirmed(planner->cluster, planner->view, slot);
 
-    if (confirmed.at != 0)
+    if (logical_would_mislead(planner->cluster, planner->view, slot))
+        slots_order(planner, slot->name, SLOT_DISCARD, (struct lsn){ 0 });
+    else if (confirmed.at != 0)
         slots_order(planner, slot->name, SLOT_CONFIRM, confirmed);
     else if (slots_is_superseded(planner, slot))
         slots_order(planner, slot->name, SLOT_DROP, (struct lsn){ 0 });

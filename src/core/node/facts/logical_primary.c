@@ -89,3 +89,12 @@ struct lsn logical_find_confirmed(const struct cluster *cluster, const struct no
     }
     return confirmed;
 }
+
+/* The log has the doubt before the slot goes, so the list then calls that slot lost, and not dropped (G12.5). */
+bool logical_would_mislead(const struct cluster *cluster, const struct node_view *view, const struct slot_status *slot)
+{
+    const struct listed_slot *known = slot->by_extension ? slot_list_find(&cluster->slots, slot->name) : NULL;
+
+    return known && known->ahead && known->fate == FATE_PRESENT && view->pg.state == PG_PRIMARY &&
+           cluster_is_primary(cluster, view->node_id) && token_is(cluster->slots.token, cluster->token);
+}

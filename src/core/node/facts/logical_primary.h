@@ -12,5 +12,7 @@ void logical_conf_awaited(const struct cluster *cluster, const struct node_view 
 /* Returns the position to which this slot of the primary must move, so that the standbys can copy it; 0: none. */
 struct lsn logical_find_confirmed(const struct cluster *cluster, const struct node_view *view,
                                   const struct slot_status *slot);
+/* Returns whether this copy by pg_failover_slots has to go, so that its consumer fails instead of skipping commits. */
+bool logical_would_mislead(const struct cluster *cluster, const struct node_view *view, const struct slot_status *slot);
 
 #endif
