@@ -23,6 +23,7 @@ static const struct {
     { "member_invite", "untrusted", 3 },
     { "restore", "drill", 4 },
     { "switchover", "accept", 6 },
+    { "cluster_demote", "accept", 6 },
 };
 
 int64_t revision_of_status(const struct status *status)

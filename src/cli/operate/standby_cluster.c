@@ -7,6 +7,7 @@
 #include "cli/control.h"
 #include "cli/host/node_claim.h"
 #include "cli/host/system.h"
+#include "cli/losses.h"
 #include "cli/say.h"
 #include "core/source.h"
 
@@ -33,8 +34,11 @@ static int standby_cluster_ask(struct cli *cli, const char *name, json_t *argume
 
 static json_t *standby_cluster_name_source(const struct options *options)
 {
-    return json_pack("{s:s*, s:s*, s:s*, s:b, s:b}", "source", options->source, "archive", options->archive, "confirm",
-                     options->code, "rewind", options->rewind, "dry_run", options->dry_run);
+    const struct path accept = losses_given(options);
+
+    return json_pack("{s:s*, s:s*, s:s*, s:s*, s:b, s:b}", "accept", options->accept[0] ? accept.text : NULL, "source",
+                     options->source, "archive", options->archive, "confirm", options->code, "rewind", options->rewind,
+                     "dry_run", options->dry_run);
 }
 
 int run_cluster_follow(struct cli *cli, struct err *err)

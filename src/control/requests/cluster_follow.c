@@ -6,8 +6,10 @@
 #include "base/shell.h"
 #include "control/confirm.h"
 #include "control/request.h"
+#include "control/switchover.h"
 #include "core/operate/demotion.h"
 #include "core/operate/promotion.h"
+#include "core/operate/switchover_losses.h"
 #include "core/source_warnings.h"
 #include "core/units.h"
 #include "member/following.h"
@@ -22,6 +24,9 @@ struct follow {
     char source[CONNINFO_SIZE];
     char archive[CONNINFO_SIZE];
     char confirm[NAME_SIZE];
+    char accept[NAME_SIZE];
+    uint32_t accepted;
+    uint64_t round; /* of the trials, in which the primary looks for unlogged tables */
     bool rewind;
     bool dry_run;
     uint64_t trial;
@@ -35,8 +40,13 @@ struct follow {
 };
 
 static const struct argument follow_arguments[] = {
-    { ARGUMENT(follow, source, TEXT) }, { ARGUMENT(follow, archive, TEXT) }, { ARGUMENT(follow, confirm, TEXT) },
-    { ARGUMENT(follow, rewind, FLAG) }, { ARGUMENT(follow, dry_run, FLAG) }, { .name = NULL },
+    { ARGUMENT(follow, source, TEXT) },
+    { ARGUMENT(follow, archive, TEXT) },
+    { ARGUMENT(follow, confirm, TEXT) },
+    { ARGUMENT(follow, rewind, FLAG) },
+    { ARGUMENT(follow, dry_run, FLAG) },
+    { ARGUMENT(follow, accept, TEXT) },
+    { .name = NULL },
 };
 
 static const struct cluster *follow_cluster(const struct request *request)
@@ -362,11 +372,44 @@ static void demote_warn_of_slots(struct request *request)
     request_tell(request, "WARNING", "to list them, run on this cluster's primary: " LOGICAL_SLOTS_SQL ";");
 }
 
+/* False: the request waits, or is refused. */
+static bool demote_knows_losses(struct request *request)
+{
+    struct follow *task = request->task;
+
+    if (task->trial != 0)
+        return true;
+    if (!switchover_read_accepted(request, task->accept, &task->accepted))
+        return false;
+    if (task->round == 0) {
+        task->round = manager_ask_for_trials(request->control->manager);
+        request->control->wake(request->control->ctx);
+    }
+    return !switchover_awaits_search(request, task->round, task->accepted);
+}
+
+/* The primary restarts as a standby. Logical slots stay on this side, so they only get a warning. */
+static bool demote_refuse_losses(struct request *request)
+{
+    const struct follow *task = request->task;
+    const struct report *primary = request_report(request, follow_cluster(request)->primary.node_id);
+
+    if (!(switchover_losses_find(primary, NULL, false) & ~task->accepted & 1U << LOSS_UNLOGGED))
+        return false;
+    request_refuse(request, ERR_REFUSED,
+                   "\"rmctl status\" names their databases. To accept that, add --accept unlogged",
+                   "the demotion was not started, because it would empty unlogged tables");
+    return true;
+}
+
+/* Beside another primary, nothing is refused for a loss: each further commit is one. */
 static void demote_begin(struct request *request)
 {
     struct follow *task = request->task;
-    const struct source_look *look = follow_try_source(request);
 
+    if (!demote_knows_losses(request))
+        return;
+    const struct source_look *look = follow_try_source(request);
     task->source_writable = look && look->primary;
     if (look && look->conninfo[0] && !look->primary && !look->receives)
         request_tell(request, "WARNING",
@@ -377,7 +420,7 @@ static void demote_begin(struct request *request)
             request, "WARNING",
             "the source %s accepts writes already. What only this cluster has stays until you confirm a rewind",
             look->host);
-    if (!look)
+    if (!look || (!task->source_writable && demote_refuse_losses(request)))
         return;
     demote_warn_of_slots(request);
     follow_prepare(request, STEP_STOP);

@@ -5,7 +5,7 @@ import signal
 
 import named_problems
 from acks import Writer, overlap_us, stored_ids
-from checks import expect, hold
+from checks import expect, hold, refused
 from helpers.logical import LogicalCluster
 from helpers.major_upgrades import Cases
 from regions import (FOLLOW_S, OWN, ask, check_follows, confirmed, conninfo, demote, insert, last_checkpoint,
@@ -107,7 +107,7 @@ def source_last_record_late(stage, _note):
 
 @scenario(**OWN)
 def source_switch_leaves(stage, _note):
-    """A demotion names the logical slots that stay behind. A parameter that the new source needs is only a note."""
+    """A demotion names the logical slots that stay behind, and asks for unlogged rows. A parameter that the new source needs is only a note."""
     old = raftmgr_source(stage, 2, 0, kind=LogicalCluster)
     old.primary().rmctl("config", "set", "--postgresql", "max_connections", "50")
     old.primary().rmctl("restart", "--pending", timeout_s=FOLLOW_S)
@@ -118,6 +118,9 @@ def source_switch_leaves(stage, _note):
     new.nodes[0].rmctl("restart", "--pending", timeout_s=FOLLOW_S)
     words = ("cluster", "demote", "--source", conninfo(new.data_nodes))
     hold("no slot, no warning", "logical" not in primary.rmctl(*words, "--dry-run").stderr)
+    primary.sql("CREATE UNLOGGED TABLE carts AS SELECT 1", "app")
+    refused(standby, words, "would empty unlogged tables", "--accept unlogged")
+    words += ("--accept", "unlogged")
     primary.sql("SELECT pg_create_logical_replication_slot('tenant_' || n, 'pgoutput') FROM generate_series(1, 5) n", "app")
     with Cases() as case:
         with case("the slots"):
