@@ -19,7 +19,8 @@ static int run(int seconds, uint64_t written, uint64_t received, uint64_t replay
     for (int second = 1; second <= seconds; second++) {
         now_us += 1000000;
         primary.end.at += written;
-        voter.reported_lsn.lsn = primary.end;
+        voter.reported_lsn.lsn = view->source.contact.end.lsn = primary.end;
+        view->source.looked_at_us = view->source.contact.at_us = now_us;
         view->pg.end.at = view->pg.end.at + received < primary.end.at ? view->pg.end.at + received : primary.end.at;
         view->pg.replayed.at =
             view->pg.replayed.at + replayed < view->pg.end.at ? view->pg.replayed.at + replayed : view->pg.end.at;
@@ -90,6 +91,19 @@ static void a_voter_tells_of_an_unreachable_primary(void)
     CU_ASSERT_EQUAL(run(5, 0, 0, 0), -1);
 }
 
+static void a_standby_cluster_compares_with_its_source(void)
+{
+    begin();
+    cluster->operation.kind = OPERATION_FOLLOW;
+    view->primary = NULL;
+    view->source.inquiry.token = cluster->token;
+    view->source.look.primary = true;
+    CU_ASSERT_EQUAL(run(60, BUSY, BUSY, BUSY), -1);
+    CU_ASSERT_EQUAL(run(60, BUSY, 0, 0), 1 + STALE_AFTER_S);
+    view->source.look.primary = false;
+    CU_ASSERT_EQUAL(run(5, 0, 0, 0), -1);
+}
+
 static void old_and_abandoned_wal_count_for_nothing(void)
 {
     begin();
@@ -106,6 +120,7 @@ static const struct unit_test tests[] = {
     { "late replay, an idle primary and a chosen delay change nothing", ordinary_lag_changes_nothing },
     { "reads go on without a primary", reads_go_on_without_a_primary },
     { "a voter tells of a primary that the standby cannot reach", a_voter_tells_of_an_unreachable_primary },
+    { "a standby cluster compares with its source", a_standby_cluster_compares_with_its_source },
     { "old and abandoned WAL count for nothing", old_and_abandoned_wal_count_for_nothing },
 };
 

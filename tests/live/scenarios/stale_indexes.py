@@ -102,3 +102,25 @@ def stale_values(stage, _note):
     hold(f"the check refuses: {done.stderr}", done.returncode != 0)
     expect(done.stderr, "rows: app.public.texts.stems; plan", "--accept stored-values")
     primary.rmctl(*majors.words(18, "--dry-run", "--accept", "stored-values"), timeout_s=WAIT_S)
+
+
+KINDS = r"""
+CREATE EXTENSION ltree; CREATE EXTENSION fuzzystrmatch; CREATE EXTENSION pg_trgm; CREATE EXTENSION citext;
+CREATE TABLE things (path ltree, t text, c citext);
+CREATE INDEX paths ON things USING gist (path); CREATE INDEX sounds ON things (soundex(t));
+CREATE INDEX digits ON things (regexp_replace(t, '\D', '')); CREATE INDEX normal ON things (normalize(t));
+CREATE INDEX sound_path ON things (path); CREATE INDEX sound_trigrams ON things USING gin (t gin_trgm_ops);
+CREATE INDEX sound_citext ON things (c); CREATE INDEX sound_pattern ON things (regexp_replace(t, '\d', ''));
+CREATE TABLE parts (t text) PARTITION BY HASH (soundex(t)); CREATE TABLE sound_parts (t text) PARTITION BY HASH (length(t));
+"""
+
+
+@scenario(durability=None, root=True, bare="it has data of its own")
+@needs(13, 19)
+def stale_kinds(stage, _note):
+    """from 13 to 19, the dry run names each kind that changes with the C library's locales, and none of their twins"""
+    primary = found(stage, 13, 19).primary()
+    primary.sql(KINDS, database="app")
+    said = primary.rmctl(*majors.words(19, "--dry-run", "--accept", "stored-values"), timeout_s=WAIT_S).stderr
+    expect(said, *(f"app.public.{name}" for name in ("paths", "sounds", "digits", "normal", "parts (its partition key)")))
+    hold(f"no sound object is named: {said}", "sound_" not in said)
