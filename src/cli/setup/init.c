@@ -482,12 +482,11 @@ static void init_say_next(const struct init *init)
         say(SAY_NOTICE, "enabled the service %s, which starts at a boot", unit.text);
     if (!say_shows_checks())
         say(SAY_NOTICE, "wrote '%s'%s", init->config_file.text,
-            options->witness ? ""
-            : servers_get_clone(init->cli)
-                ? ", and prepared pg_hba.conf"
+            options->witness               ? ""
+            : servers_get_clone(init->cli) ? ", and prepared pg_hba.conf"
+            : init->enables_checksums
+                ? ", turned on data checksums, and prepared raftmgr's role, pg_hba.conf and the settings of PostgreSQL"
                 : ", and prepared raftmgr's role, pg_hba.conf and the settings of PostgreSQL");
-    if (init->enables_checksums)
-        say(SAY_NOTICE, "turned on data checksums");
     if (options->join && !options->witness && !init->invitation.passfile[0])
         say(SAY_WARNING, "put the password of role \"%s\" into ~%s/.pgpass, as on the other hosts",
             init->invitation.user, init->server.owner.name);
