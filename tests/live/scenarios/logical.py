@@ -155,6 +155,8 @@ def logical_async(stage, _note, kind=NativeCluster):
     problem = "slot_lost" if kind is ExtensionCluster else "slot_consumer_ahead"
     named_problems.wait(first, problem, quotes=["sales"])
     expect(first.rmctl("cluster", "event").stdout, "raftmgr_slot_ahead")
+    if kind is NativeCluster:
+        named_problems.follow(first, "slot_consumer_ahead")
     subscription.resynchronize()
     named_problems.wait_gone(first, problem)
     subscription.check_rows(first)
