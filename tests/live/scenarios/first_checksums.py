@@ -75,8 +75,8 @@ def first_checksums_interrupted(stage, _note):
     program, pid_file = f"{pg_bindir()}/pg_checksums", host.path("checksums.pid")
     write_file(host.path("hangs"), HANGS.format(pid_file), 0o755)
     run([*machine.enter, "mount", "--bind", host.path("hangs"), program])
-    init = host.start([*machine.enter, machine.node.cluster.program("rmctl"), "init", "--cluster=shop", "--node-id=1", "--address",
-                       host.address, "--pgdata", host.path("shop")], "init.log", as_root=True)
+    init = host.start([*machine.enter, machine.node.cluster.program("rmctl"), "init", "--cluster=shop", "--node-id=1",
+                       "--address", host.address, "--pgdata", host.path("shop")], "init.log", as_root=True)
     wait_for("pg_checksums", lambda: os.path.exists(pid_file) and os.path.getsize(pid_file), PATIENCE_S)
     hold("the server does not start meanwhile", server.start(check=False).returncode != 0)
     with open(pid_file, encoding="ascii") as file:

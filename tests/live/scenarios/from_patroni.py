@@ -276,7 +276,8 @@ def from_patroni(stage, _note, kind=PatroniCluster):
 def as_service(node):
     """Makes the node's Patroni look like the main process of a unit. Yields the variables that rmctl needs for that."""
     group, tools = Cgroup("patroni.service", node.host.cgroup), node.host.mkdir("service")
-    write_file(f"{tools}/systemctl", f'#!/bin/sh\n[ "$1 $3" != "show patroni.service" ] || echo MainPID={node.patroni.pid}\n', 0o755)
+    write_file(f"{tools}/systemctl",
+               f'#!/bin/sh\n[ "$1 $3" != "show patroni.service" ] || echo MainPID={node.patroni.pid}\n', 0o755)
     Path(group.path, "cgroup.procs").write_text(str(node.patroni.pid), "ascii")
     try:
         yield [f"PATH={tools}:{os.environ['PATH']}"]

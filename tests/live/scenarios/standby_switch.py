@@ -107,7 +107,7 @@ def source_last_record_late(stage, _note):
 
 @scenario(**OWN)
 def source_switch_leaves(stage, _note):
-    """A demotion names the logical slots that stay behind, and asks for unlogged rows. A parameter that the new source needs is only a note."""
+    """A demotion names the slots that stay, and refuses to lose unlogged rows. A parameter that the source needs is a note."""
     old = raftmgr_source(stage, 2, 0, kind=LogicalCluster)
     old.primary().rmctl("config", "set", "--postgresql", "max_connections", "50")
     old.primary().rmctl("restart", "--pending", timeout_s=FOLLOW_S)
