@@ -15,8 +15,10 @@ CREATE EXTENSION unaccent; CREATE EXTENSION btree_gist; CREATE EXTENSION amcheck
 CREATE FUNCTION plain(text) RETURNS text LANGUAGE sql IMMUTABLE AS $$SELECT public.unaccent('public.unaccent', $1)$$;
 CREATE TABLE words (id int PRIMARY KEY, t text) PARTITION BY HASH (id);
 CREATE TABLE all_words PARTITION OF words FOR VALUES WITH (MODULUS 1, REMAINDER 0);
-INSERT INTO words SELECT row_number() OVER (), t FROM unnest('{university,organization,huizen,Lehrerinnen,Haeuser,divano}'::text[]) t;
-CREATE INDEX english ON words USING gin (to_tsvector('english', t)); CREATE INDEX german ON words USING gin (to_tsvector('german', t));
+INSERT INTO words SELECT row_number() OVER (), t
+    FROM unnest('{university,organization,huizen,Lehrerinnen,Haeuser,divano}'::text[]) t;
+CREATE INDEX english ON words USING gin (to_tsvector('english', t));
+CREATE INDEX german ON words USING gin (to_tsvector('german', t));
 CREATE INDEX dutch ON words USING gin (to_tsvector('dutch', t));
 CREATE INDEX simple ON all_words USING gin (to_tsvector('simple', t)); CREATE INDEX lowered ON all_words (lower(t));
 CREATE TABLE names (t text, EXCLUDE USING gist (plain(t) WITH =)); CREATE UNIQUE INDEX one_name ON names (plain(t));
