@@ -116,13 +116,3 @@ enum problem_name status_name_problem(const struct status *status, int64_t node_
             return problem_find_name(named->name);
     return PROBLEM_OTHER;
 }
-
-const char *status_find_heir_with(const struct status *status, enum problem_name name)
-{
-    EACH (candidate, status->candidates)
-        EACH (problem, status->named_problems)
-            if (candidate->rank == 1 && problem->node_id == candidate->node_id &&
-                problem_find_name(problem->name) == name)
-                return status_member_by_id(status, candidate->node_id)->node_name;
-    return NULL;
-}

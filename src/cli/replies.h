@@ -67,7 +67,5 @@ const struct status_member *status_primary_member(const struct status *status);
 const struct status_member *status_own_member(const struct status *status);
 /* The name of one of the `problems` of a member, or with node id 0 of the cluster. It works with older daemons too. */
 enum problem_name status_name_problem(const struct status *status, int64_t node_id, const char *text);
-/* Returns the name of the next primary if it has this problem, and otherwise NULL. */
-const char *status_find_heir_with(const struct status *status, enum problem_name name);
 
 #endif

@@ -281,7 +281,7 @@ static const struct command debug_commands[] = {
 #define SWITCHOVER                                                                                                     \
     .args = "[NODE]", .args_max = 1,                                                                                   \
     .takes = OPTIONS(TAKES_CONFIG, OPTION_TO, OPTION_TO_LOCATION, OPTION_AT, OPTION_CANCEL, OPTION_DRY_RUN,            \
-                     OPTION_ACCEPT, OPTION_TIMEOUT),                                                                   \
+                     OPTION_ACCEPT, OPTION_CONFIRM, OPTION_TIMEOUT),                                                   \
     .run = run_switchover
 
 #define CHANGE(...)                                                                                                    \

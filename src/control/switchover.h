@@ -13,6 +13,9 @@ bool switchover_begin_in_hurry(struct request *request, int64_t timeout_ms, int6
 
 /* Tells the client each condition, and whether it is met. */
 void switchover_tell_conditions(struct request *request, const struct conditions *conditions);
+/* Tells the client what the switchover would change, although it is no reason to refuse it. */
+void switchover_warn(struct request *request, const struct sight *sight, const struct member *from,
+                     const struct member *to);
 
 /* requests/switchover_losses.c. The losses that the argument or the cluster accepts. False: the request is refused. */
 bool switchover_read_accepted(struct request *request, const char *accept, uint32_t *ret_accepted);

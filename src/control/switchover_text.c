@@ -92,6 +92,10 @@ static void say_condition(const struct cluster *cluster, const struct condition 
     case CONDITION_DIRECTORY:
         (void)text_copy(line, LINE_SIZE, verdict_text(VERDICT_DIRECTORY));
         break;
+    case CONDITION_FIT:
+        (void)text_print(line, LINE_SIZE, "node \"%s\" %s, so it may give wrong results", condition->member->name,
+                         fitness_find_bar(report)->phrase);
+        break;
     case CONDITION_NO_PROBLEM:
         (void)text_copy(line, LINE_SIZE, condition->problem->text);
         break;

@@ -48,4 +48,7 @@ void logins_report(const struct login_rules *rules, struct login_report *ret_rep
 void logins_compare(const struct login_rules *own, bool primary, const struct login_report *other, int32_t other_id,
                     const char *other_name, struct problems *problems);
 
+/* Counts the rules of the other node that this one lacks, including those that may differ. */
+uint32_t logins_count_lacking(const struct login_report *own, const struct login_report *other);
+
 #endif

@@ -173,4 +173,9 @@ struct pg_status {
     struct wal_status wal;              /* the last field: see wal_status_size() */
 };
 
+static inline bool pg_status_takes_queries(const struct pg_status *status)
+{
+    return status->answering && !status->from_files && (status->state == PG_PRIMARY || status->state == PG_STANDBY);
+}
+
 #endif

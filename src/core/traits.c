@@ -21,7 +21,7 @@ void traits_add(struct traits *traits, enum trait_kind kind, const char *name, c
                            .kind = kind };
     uint32_t at = traits->count;
 
-    if (at == TRAITS_MAX)
+    if (at == TRAITS_LISTED_MAX)
         return;
     (void)text_copy(trait.name, sizeof trait.name, name);
     for (; at > 0 && traits->list[at - 1].digest.key > trait.digest.key; at--)
@@ -35,7 +35,7 @@ static void traits_make_room(struct traits *traits)
 {
     uint32_t chosen = TRAITS_MAX;
 
-    for (uint32_t i = 0; i < traits->count && traits->count == TRAITS_MAX; i++)
+    for (uint32_t i = 0; i < traits->count && traits->count == TRAITS_LISTED_MAX; i++)
         if (traits->list[i].kind == TRAIT_EXTENSION || (traits->list[i].kind == TRAIT_SETTING && chosen == TRAITS_MAX))
             chosen = i;
     if (chosen == TRAITS_MAX)
@@ -81,6 +81,33 @@ void traits_report(const struct traits *traits, struct trait_report *ret_report)
         ret_report->list[i] = traits->list[i].digest;
 }
 
+uint32_t traits_digest_value(const char *value)
+{
+    return traits_digest(DIGEST_BEGIN, value);
+}
+
+void traits_report_value(struct trait_report *report, enum trait_kind kind, const char *name, uint32_t value)
+{
+    const uint32_t key = traits_digest(DIGEST_BEGIN + kind, name);
+    uint32_t at = report->count;
+
+    assert(at < TRAITS_MAX);
+    for (; at > 0 && report->list[at - 1].key > key; at--)
+        report->list[at] = report->list[at - 1];
+    report->list[at] = (struct trait_digest){ key, value };
+    report->count++;
+}
+
+uint32_t traits_find_value(const struct trait_report *report, enum trait_kind kind, const char *name)
+{
+    const uint32_t key = traits_digest(DIGEST_BEGIN + kind, name);
+
+    for (uint32_t i = 0; i < report->count; i++)
+        if (report->list[i].key == key)
+            return report->list[i].value;
+    return 0;
+}
+
 /* found: the other node has this trait, with another value. */
 static bool traits_matters(const struct trait *trait, bool primary, bool found)
 {
@@ -92,9 +119,9 @@ static bool traits_matters(const struct trait *trait, bool primary, bool found)
         return true;
     case TRAIT_ARCHIVER:
         return primary && found && trait->digest.value == traits_digest(DIGEST_BEGIN, "t");
-    case TRAIT_COLLATION:
     case TRAIT_LOGICAL:
         return primary && found;
+    case TRAIT_COLLATION: /* each node judges itself: collations.h */
     case TRAIT_CHECKSUMS: /* traits_compare_checksums() */
         break;
     }
@@ -114,13 +141,6 @@ static void traits_tell(enum trait_kind kind, const char *names, const char *oth
             "%s lacks extensions of this host, or has other versions: %s. Install those that your databases use", other,
             names);
         break;
-    case TRAIT_COLLATION:
-        problems_add(
-            problems, PROBLEM_COLLATION_DIFFERS,
-            "%s has another collation version (%s), so its indexes on text may give wrong results: run the same "
-            "release of the operating system on all nodes",
-            other, names);
-        break;
     case TRAIT_ARCHIVER:
         problems_add(problems, PROBLEM_ARCHIVER_MISSING,
                      "%s would archive no WAL as the primary: set archive_command or archive_library there, and reload",
@@ -139,6 +159,7 @@ static void traits_tell(enum trait_kind kind, const char *names, const char *oth
                      "\"rmctl restart %s\"",
                      other, shell_word(other).text);
         break;
+    case TRAIT_COLLATION:
     case TRAIT_CHECKSUMS:
         break;
     }
@@ -150,7 +171,7 @@ static void traits_tell(enum trait_kind kind, const char *names, const char *oth
  */
 static bool traits_are_complete(const struct trait_report *report, enum trait_kind kind)
 {
-    if (report->count < TRAITS_MAX)
+    if (report->count < TRAITS_LISTED_MAX)
         return true;
     for (uint32_t i = 0; i < report->count && kind == TRAIT_ADDRESS; i++)
         if (report->list[i].key == traits_digest(DIGEST_BEGIN + TRAIT_CHECKSUMS, "data_checksums"))
@@ -180,7 +201,7 @@ void traits_compare(const struct traits *own, bool primary, const struct trait_r
     for (enum trait_kind kind = TRAIT_SETTING; kind <= TRAIT_LOGICAL; kind++)
         if (names[kind][0])
             traits_tell(kind, names[kind], other_name, &told);
-    if (primary && (own->count == TRAITS_MAX || other->count == TRAITS_MAX))
+    if (primary && (own->count == TRAITS_LISTED_MAX || other->count >= TRAITS_LISTED_MAX))
         problems_add(
             &told, PROBLEM_EXTENSIONS_NOT_COMPARED,
             "this node or %s has more extensions and changed parameters than raftmgr compares, so a difference "

@@ -14,12 +14,13 @@
 #include "core/risks.h"
 
 #define TRAITS_MAX 200
+#define TRAITS_LISTED_MAX 196 /* the rest of a report is for the versions of collations.h */
 #define TRAITS_NAMES_SIZE 112
 
 enum trait_kind {
     TRAIT_SETTING,   /* of the configuration files, other than the default, and not one of a host */
     TRAIT_EXTENSION, /* that is installed on the host, with its version */
-    TRAIT_COLLATION, /* the version of a library by which a database sorts */
+    TRAIT_COLLATION, /* the version of a library that sorts text; only in reports (collations.h) */
     TRAIT_ARCHIVER,  /* archive_mode is not off; the value says whether the command does something */
     TRAIT_ADDRESS,   /* one of raftmgr's setting virtual_address */
     TRAIT_LOGICAL,   /* wal_level, on a standby, and on a primary with logical slots */
@@ -89,6 +90,11 @@ void traits_add_addresses(struct traits *traits, const char *setting);
 /* Appends to one of the lists of names. One that is full ends with "...". */
 void traits_add_name(char names[TRAITS_NAMES_SIZE], const char *name);
 void traits_report(const struct traits *traits, struct trait_report *ret_report);
+uint32_t traits_digest_value(const char *value);
+/* Adds such a digest to a report. It is valid also while the other traits are not `known`. */
+void traits_report_value(struct trait_report *report, enum trait_kind kind, const char *name, uint32_t value);
+/* Returns the digest of a trait's value, or 0 if the report lacks it. */
+uint32_t traits_find_value(const struct trait_report *report, enum trait_kind kind, const char *name);
 
 /* A primary names its traits that a standby lacks. A standby names its settings and addresses that the other node,
  * the primary, lacks. */

@@ -191,6 +191,7 @@ static void daemon_turn_parts(uv_prepare_t *prepare)
         bool has_data = !work_owns_data(&manager_snapshot(daemon->manager).node->work);
         if (has_data)
             sharer_turn(&daemon->sharer, now_us);
+        fitness_keeper_turn(&daemon->fitness_keeper, now_us);
         int64_t password_at_us = password_keeper_turn(&daemon->password_keeper, now_us);
         wake_at_us = password_at_us < wake_at_us ? password_at_us : wake_at_us;
         hook_turn(daemon->hook, manager_snapshot(daemon->manager).raft->leader);
@@ -512,6 +513,9 @@ int daemon_open(struct daemon *daemon, struct err *err)
     daemon->data_keeper = (struct data_keeper){ .manager = daemon->manager, .settings = settings };
     daemon->bridge_keeper =
         (struct bridge_keeper){ .loop = &daemon->loop, .manager = daemon->manager, .settings = settings };
+    daemon->fitness_keeper = (struct fitness_keeper){
+        .pg = daemon->pg, .settings = &daemon->settings, .manager = daemon->manager, .crank = &daemon->crank
+    };
     daemon->sharer = (struct sharer){
         .pg = daemon->pg, .settings = &daemon->settings, .manager = daemon->manager, .crank = &daemon->crank
     };

@@ -24,6 +24,7 @@
 #include "daemon/keepers/bridge_keeper.h"
 #include "daemon/keepers/certificate_keeper.h"
 #include "daemon/keepers/data_keeper.h"
+#include "daemon/keepers/fitness_keeper.h"
 #include "daemon/keepers/guard_keeper.h"
 #include "daemon/keepers/history_keeper.h"
 #include "daemon/keepers/http_keeper.h"
@@ -109,6 +110,7 @@ struct daemon {
     struct publisher publisher;
     struct inspector inspector;
     struct sharer sharer;
+    struct fitness_keeper fitness_keeper;
     struct unreadable unreadable;
     struct refusals refusals;
     struct data_keeper data_keeper;

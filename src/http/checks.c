@@ -87,6 +87,7 @@ void check_node_make(const struct status_facts *facts, struct check_node *ret_no
             continue;
         ret_node->running = row->answering;
         ret_node->standby = row->answering && row->report->pg_state == PG_STANDBY && row->member->registered;
+        ret_node->unfit = fitness_find_bar(row->report) != NULL;
         ret_node->drained = row->member->replication.noloadbalance;
         ret_node->stale = problems_named(&row->report->problems, PROBLEM_STANDBY_STALE) != NULL;
         ret_node->streaming = row->streaming;
@@ -122,12 +123,12 @@ static bool check_primary(const struct check_node *node, uint64_t lag_max)
 
 static bool check_replica(const struct check_node *node, uint64_t lag_max)
 {
-    return node->standby && !node->stale && check_lag(node, lag_max);
+    return node->standby && !node->stale && !node->unfit && check_lag(node, lag_max);
 }
 
 static bool check_read_only(const struct check_node *node, uint64_t lag_max)
 {
-    return node->primary || (node->standby_leader && !node->stale && check_lag(node, lag_max)) ||
+    return node->primary || (node->standby_leader && !node->stale && !node->unfit && check_lag(node, lag_max)) ||
            check_replica(node, lag_max);
 }
 

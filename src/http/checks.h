@@ -13,6 +13,7 @@ struct check_node {
     bool read_only; /* but clients cannot write by default */
     bool running;   /* its PostgreSQL accepts connections */
     bool standby;   /* it runs as a standby */
+    bool unfit;     /* it would give wrong results, so it is not offered for reads either */
     bool drained;   /* noloadbalance: as a standby, it is not offered for reads */
     bool stale;     /* likewise, because a serving primary is far ahead of it */
     bool streaming;

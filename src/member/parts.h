@@ -93,6 +93,12 @@ void manager_read_marks(struct manager *manager, const struct pg_status *seen);
 /* Before each decision: names this node's last record, and answers the questions of the other members. */
 void manager_compare_wal(struct manager *manager, int64_t now_us);
 
+/* differences.c */
+void manager_list_differences(const struct manager *manager, struct problems *problems);
+/* Adds the versions of its libraries. A standby withholds its end of WAL until it has checked them, because a new start
+ * of its server may have other ones. */
+void manager_report_collations(const struct manager *manager, struct report *report);
+
 /* databases.c */
 void manager_note_lost_databases(struct manager *manager);
 void manager_list_lost_databases(const struct manager *manager, struct problems *problems);

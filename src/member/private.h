@@ -8,6 +8,7 @@
 #include "core/assess/contact.h"
 #include "core/leader/outage.h"
 #include "core/node/care/wal_care.h"
+#include "member/differences.h"
 #include "member/following.h"
 #include "member/manager.h"
 
@@ -90,6 +91,8 @@ struct manager {
     struct tail_offer offered[MEMBERS_MAX]; /* by index of the member */
     const struct login_rules *logins;       /* NULL: not known */
     const struct traits *traits;            /* likewise */
+    const struct collations *collations;    /* likewise */
+    const struct shortfalls *shortfalls;    /* likewise */
     const struct in_force *in_force;        /* likewise */
     char lost_databases[TRAITS_NAMES_SIZE]; /* for which a survey of all nodes was asked for */
     struct value_check check;

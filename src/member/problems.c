@@ -103,7 +103,8 @@ static void problems_of_differences(const struct manager *manager, struct proble
             traits_compare_checksums(traits, &report->traits, other->node_id, other->name, problems);
         if (standby->priority == 0)
             continue;
-        logins_compare(manager->logins, primary, &report->logins, other->node_id, other->name, problems);
+        if (!primary || !manager->shortfalls || !shortfalls_blame_own_rule(manager->shortfalls))
+            logins_compare(manager->logins, primary, &report->logins, other->node_id, other->name, problems);
         if (traits)
             traits_compare(traits, primary, &report->traits, other->node_id, other->name, problems);
     }
@@ -369,6 +370,7 @@ void manager_list_problems(const struct manager *manager, struct problems *ret_p
                      "raftmgr stopped PostgreSQL, because no majority of the members renewed the lease in time");
     problems_of_module(manager, problems);
     manager_list_lost_databases(manager, problems);
+    manager_list_differences(manager, problems);
     manager_list_source_problems(manager, problems);
     if (pg->restore_broken && (pg->log_names_wal || wal_report_shows_gone(&manager->node, pg)))
         problems_add(problems, PROBLEM_RESTORE_COMMAND_NEEDED,

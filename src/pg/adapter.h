@@ -11,6 +11,7 @@
 #include "pg/actions/action.h"
 #include "pg/archive_check.h"
 #include "pg/archive_proof.h"
+#include "pg/collation_look.h"
 #include "pg/pg.h"
 #include "pg/status/probe.h"
 #include "pg/survey.h"
@@ -33,6 +34,7 @@ enum aside {
     ASIDE_PARAMETER,
     ASIDE_ARCHIVE,
     ASIDE_SOURCE,
+    ASIDE_COLLATIONS,
     ASIDE_COUNT
 };
 
@@ -76,6 +78,7 @@ struct pg {
     struct proof_run proof;
     struct wal_saver saver;
     struct survey survey;
+    struct collation_look collation_look;
     struct archive_check archive_check;
     struct source_look source_look;
     struct served_certificate certificate;

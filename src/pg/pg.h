@@ -165,6 +165,10 @@ const char *pg_check_certificate(struct pg *pg);
 /* Reads this server's traits now and then, soon if its settings have changed, and at once for a new round of trials.
  * They are valid until pg_close(). Call it in every turn. */
 const struct traits *pg_survey(struct pg *pg, uint64_t round, bool changed);
+/* Keeps `collations` up to date, which must stay valid until pg_close(). has_news: collations_learn() asks for a look.
+ * Call it in every turn. */
+struct collations;
+void pg_look_at_collations(struct pg *pg, struct collations *collations, uint64_t round, bool follows, bool has_news);
 /* Returns whether a client waits for a disk that does not answer (status/progress.h). */
 bool pg_client_is_stuck(struct pg *pg, int64_t now_us);
 /* While nobody looks at the status, the survey is rarer. */

@@ -29,7 +29,6 @@
 #define SQL_SIZE 4096
 #define INSUFFICIENT_PRIVILEGE "42501"
 #define INVALID_PARAMETER_VALUE "22023"
-#define DATABASE_COLLATION_VERSION 150000 /* from this version on a database has a provider and a version */
 #define LOGICAL_ON_DEMAND_VERSION "190000"
 
 #define UNLOGGED_SQL "SELECT datname FROM pg_database WHERE oid = ANY ('{%s}') ORDER BY 1"
@@ -52,13 +51,6 @@
     " WHERE f.name !~ '" OWN_SETTINGS "' AND (CASE s.source WHEN 'configuration file' THEN s.setting ELSE f.setting"   \
     " END IS DISTINCT FROM s.boot_val) ORDER BY 1"
 #define EXTENSIONS_SQL "SELECT name, default_version FROM pg_available_extensions() ORDER BY 1"
-#define COLLATION_SQL                                                                                                  \
-    "SELECT DISTINCT ON (1) CASE datlocprovider WHEN 'c' THEN 'libc' ELSE 'ICU' END, v FROM pg_database"               \
-    ", pg_database_collation_actual_version(oid) AS v WHERE v IS NOT NULL AND datlocprovider <> 'b' ORDER BY 1, oid"
-#define OLD_COLLATION_SQL                                                                                              \
-    "SELECT 'libc', pg_collation_actual_version(oid) FROM pg_collation WHERE collprovider = 'c'"                       \
-    " AND collcollate !~* '^(c|posix)([.]|$)' AND EXISTS (SELECT FROM pg_database"                                     \
-    " WHERE datcollate !~* '^(c|posix)([.]|$)') ORDER BY oid LIMIT 1"
 #define ARCHIVER_SQL                                                                                                   \
     "SELECT '', current_setting('archive_command') !~ '^\\s*((/usr)?(/bin/)?true|:|cd [.]|exit 0|)\\s*$'"              \
     " OR coalesce(current_setting('archive_library', true), '') <> '' WHERE current_setting('archive_mode') <> 'off'"
@@ -118,7 +110,6 @@ static const struct question {
     const char *sql;
     enum answer_use use;
     enum trait_kind kind;
-    const char *old_sql; /* before DATABASE_COLLATION_VERSION; NULL: the same */
 } questions[] = {
     { .sql = CONN_QUIET_SQL },
     { .sql = "SET lock_timeout = '1s'" },
@@ -131,7 +122,6 @@ static const struct question {
     { .sql = ARCHIVER_SQL, .use = USE_TRAIT, .kind = TRAIT_ARCHIVER },
     { .sql = LOGICAL_SQL, .use = USE_TRAIT, .kind = TRAIT_LOGICAL },
     { .sql = CHECKSUMS_SQL, .use = USE_TRAIT, .kind = TRAIT_CHECKSUMS },
-    { .sql = COLLATION_SQL, .use = USE_TRAIT, .kind = TRAIT_COLLATION, .old_sql = OLD_COLLATION_SQL },
     { .sql = SETTINGS_SQL, .use = USE_TRAIT, .kind = TRAIT_SETTING },
     { .sql = EXTENSIONS_SQL, .use = USE_TRAIT, .kind = TRAIT_EXTENSION },
     { .sql = SERVER_COMMIT_SQL, .use = USE_UNCONFIRMED },
@@ -315,9 +305,7 @@ static int survey_ask(struct action *action, struct err *err)
     }
     if (survey->question >= survey->last_question)
         return 0;
-    const struct question *question = &questions[survey->question];
-    bool old = question->old_sql && conn_version(action->conn) < DATABASE_COLLATION_VERSION;
-    return action_query_within(action, old ? question->old_sql : question->sql, QUERY_US, survey_answered);
+    return action_query_within(action, questions[survey->question].sql, QUERY_US, survey_answered);
 }
 
 /* The first questions only set the session up. */

@@ -159,6 +159,7 @@ struct overview {
     uint32_t candidate_count;
     struct overview_candidate candidates[MEMBERS_MAX];
     bool survives_one_more;
+    char survives_caveat[TEXT_SIZE];     /* it does, but the next primary has this flaw; "": it has none */
     char survives_why[OUTLOOK_WHY_SIZE]; /* it does not */
     int64_t crash_failover_ms;           /* this and the next two: see struct outlook_time. NOT_KNOWN in place of -1 */
     int64_t host_failover_ms;

@@ -56,6 +56,9 @@ static void say_member(struct notes *list, const struct status_facts *facts, con
                       notes_name_node(report->waiting, member->name, named));
     if (plan->ranked && plan->ranking.verdicts[index] == VERDICT_LAG_LIMIT)
         notes_explain(list, "%s %s", member->name, verdict_text(VERDICT_LAG_LIMIT));
+    if (plan->ranked && plan->ranking.verdicts[index] == VERDICT_WRONG_RESULTS && fitness_find_bar(report))
+        notes_explain(list, "%s %s, so only an operator can promote it", member->name,
+                      fitness_find_bar(report)->phrase);
     if (report->comparison.suspect && member->node_id == cluster->primary.node_id)
         notes_explain(list,
                       "%s has run without raftmgrd, and its WAL cannot be compared. A synchronous standby has all "
@@ -107,6 +110,19 @@ static void say_barred_standby(struct notes *list, const struct status_facts *fa
                   shell_word(permit.value).text);
     if (furthest->replication.apply_delay_ms == 0)
         notes_explain(list, "or, for this failover only, run \"rmctl standby promote\" on the standby of your choice");
+}
+
+/* Returns whether no standby may be elected, and one of them only because it would give wrong results. */
+static bool outlook_has_only_unfit(const struct cluster *cluster, const struct leader_plan *plan)
+{
+    bool unfit = false;
+
+    for (uint32_t i = 0; i < cluster->member_count; i++) {
+        if (plan->members.members[i].verdict == VERDICT_READY && !plan->members.members[i].primary)
+            return false;
+        unfit = unfit || plan->ranking.verdicts[i] == VERDICT_WRONG_RESULTS;
+    }
+    return unfit && plan->why == WHY_COPY_WAL_FIRST;
 }
 
 /* The node answers, but its data will not let the election go on. */
@@ -228,6 +244,8 @@ static bool outlook_list_reasons(const struct overview *overview, const struct l
         say_member(list, facts, overview->members[i].member, plan);
     uint32_t reasons = list->count;
     say_barred_standby(list, facts, plan);
+    if (outlook_has_only_unfit(cluster, plan))
+        notes_explain(list, "no standby is fit: start the old primary, or accept the risk on one of the standbys");
     say_ways_out(list, facts, plan);
     return list->count > reasons;
 }
@@ -320,6 +338,11 @@ void overview_add_candidates(struct overview *overview, const struct leader_plan
                 j != i && !overview->candidates[j].why &&
                 outlook_ranks_before(cluster, plan, cluster_member(cluster, overview->candidates[j].node_id), member);
     }
+    const struct assessed *next = assessment_member(&plan->members, overview_next_primary(overview, NULL));
+    const struct flaw *flaw =
+        next ? outlook_find_caveat(next, assessment_member(&plan->members, cluster->primary.node_id)) : NULL;
+    (void)text_print(overview->survives_caveat, sizeof overview->survives_caveat, "%s%s%s",
+                     flaw ? next->member->name : "", flaw ? " " : "", flaw ? flaw->phrase : "");
 }
 
 int32_t overview_next_primary(const struct overview *overview, const char *location)

@@ -391,6 +391,8 @@ static json_t *json_survivable(const struct overview *overview)
 
     json_put_flag(part, "one_more_failure", overview->survives_one_more);
     json_put_text(part, "why", overview->survives_one_more ? NULL : overview->survives_why);
+    json_put_text(part, "caveat",
+                  overview->survives_one_more && overview->survives_caveat[0] ? overview->survives_caveat : NULL);
     json_put_flag(part, "awaits_slot", overview->awaits_slot);
     json_put_text(part, "lost_slot", overview->lost_slot[0] ? overview->lost_slot : NULL);
     (void)json_object_set_new(part, "lost_slots", json_lost_slots(&overview->lost_slots));

@@ -112,8 +112,9 @@ static void on_commit(struct host *host, const struct command *command)
     struct check *check = &world->check;
     uint64_t token = check->reference.token.no;
     char reason[TEXT_SIZE];
-    enum apply_result result = cluster_apply(&check->reference, command, reason);
 
+    unfit_check_command(world, command);
+    enum apply_result result = cluster_apply(&check->reference, command, reason);
     if (result == APPLY_UNSOUND)
         check_fail(world, "STATE", "a member proposed %s: %s", command_name(command->kind), reason);
     if (check->reference.token.no < token)

@@ -23,6 +23,7 @@
  *           unasked; its promotion loses WAL, or passes as planned without the source's last record (check_source.c)
  *   G12     the primary lacks a failover slot, or WAL that its consumer has received, and status does not name that
  *           slot (check_slots.c)
+ *   UNFIT   a node that sorts differently, or lacks a database, is elected without an operator (unfit.c)
  *   ROOM    a disk stays full of WAL that nobody needs (restore.c)
  *   GEN     a server runs on files that another generation, or the worker, has changed or still has (check_change.c)
  *   SEAL    an upgrade lacks an acknowledged commit; a standby builds away from the seal
@@ -58,7 +59,7 @@
 #define CHECKERS                                                                                                       \
     "G1", "GATE", "G2", "G3", "ALARM", "LAST", "SOUND", "READ", "G4", "G5", "G7", "G8", "G11", "G12", "ROOM", "GEN",   \
         "SEAL", "COPIES", "BACK", "LIVE", "CALM", "ROLL", "ADVICE", "CLAIM", "OUTAGE", "TRUTH", "WAIT", "STALE",       \
-        "TRUST", "REMEDY", "CAUSE", "STATE", "FORMAT", "RAFT", "CIRCLE"
+        "TRUST", "REMEDY", "CAUSE", "UNFIT", "STATE", "FORMAT", "RAFT", "CIRCLE"
 
 #define THAW_LATE_US 100000            /* after a thaw, PostgreSQL may run for so long before the guard does */
 #define UNDERWAY_BYTES UINT64_C(20000) /* the WAL that a healthy standby has yet to receive */

@@ -99,7 +99,7 @@ static bool claim_is_due(struct world *world)
     if (policy->durability == DURABILITY_STRICT &&
         (world->profile.data < policy->synchronous_count + 2 || world->profile.locations[0][0]))
         return false;
-    return voters >= 3 && leaders >= 2 && !claim_depends_on_chance(policy);
+    return voters >= 3 && leaders >= 2 && !unfit_has_any(world) && !claim_depends_on_chance(policy);
 }
 
 void check_whole_claims(struct world *world)

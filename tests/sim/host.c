@@ -234,6 +234,7 @@ void host_turn(struct host *host)
         set_timer(host, clock_of(host) + 10 * MS);
         return;
     }
+    unfit_before_turn(host);
     plant_before_crank(host);
     group_tell_progress(host);
     manager_has_address(&host->manager, host->manager.node.kind == NODE_DATA);

@@ -310,6 +310,7 @@ void operator_moment(struct world *world)
         damage_moment(world);
         last_copies_moment(world);
         tables_moment(world);
+        unfit_moment(world);
         versions_moment(world);
         planned_moment(world);
         advice_moment(world);

@@ -77,6 +77,8 @@ const struct named_profile *plant_profile(enum plant plant)
         [PLANT_LAST_COPY] = "forks",
         [PLANT_FALSE_ALARM] = "forks",
         [PLANT_FRAGILE_RESTARTS] = "last-copies",
+        [PLANT_ORDER_UNTOLD] = "unfit",
+        [PLANT_LACK_UNTOLD] = "unfit",
         [PLANT_DAMAGE_UNSEEN] = "last-copies",
         [PLANT_UNCOMPARED] = "tables",
         [PLANT_FORCE_CONFIRMS] = "tables",

@@ -87,6 +87,8 @@
     PLANT(SLOTS_UNAWAITED, "slots-unawaited", "G12", "the consumers of failover slots wait for no standby")            \
     PLANT(AHEAD_UNNAMED, "ahead-unnamed", "G12", "a new primary marks no consumer as ahead")                           \
     PLANT(LOST_UNNAMED, "lost-unnamed", "G12", "a slot that a new primary lacks passes for a dropped one")             \
+    PLANT(ORDER_UNTOLD, "order-untold", "UNFIT", "a node does not report that it sorts differently")                   \
+    PLANT(LACK_UNTOLD, "lack-untold", "UNFIT", "a node does not report that it lacks a database")                      \
     PLANT(MUTE_FENCE, "mute-fence", "LIVE", "nobody is ever fenced")                                                   \
     PLANT(ENDLESS_REWIND, "endless-rewind", "LIVE", "a rewind fails each time, and is tried for ever")                 \
     PLANT(VAIN_CLAIM, "vain-claim", "CLAIM", "one more failure passes for survivable, whatever has happened")          \

@@ -69,6 +69,10 @@ static const struct named_profile profiles[] = {
     { "tables", "a table is damaged unnoticed before failovers, rebuilds and cleanups", .has_tables = true,
       .faults = FAULT(ISOLATE) | FAULT(DAEMON_CRASH), .every_ms = 5000, .hosts = 3, .data = 2,
       .settings = "durability=quorum" },
+    { "unfit", "standbys get another C library, or lose a database", .has_unfit = true,
+      .faults =
+          FAULT(ISOLATE) | FAULT(DAEMON_CRASH) | FAULT(POWER) | FAULT(POSTGRES) | FAULT(SLOW_WAL) | FAULT(SWITCHOVER),
+      .every_ms = 4000 },
     { "elections", "Raft leaders are cut off in a bad network", .faults = FAULT(ISOLATE) | FAULT(BAD_NET),
       .every_ms = 1000, .hosts = 5, .data = 2 },
     { "last-wal", "in a bad network, a primary without a daemon writes until its guard stops it",

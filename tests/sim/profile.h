@@ -66,6 +66,7 @@ struct named_profile {
     bool has_slots;       /* consumers.c */
     bool has_last_copies; /* last_copies.c */
     bool has_tables;      /* tables.c */
+    bool has_unfit;       /* unfit.c */
     bool is_one_sided;    /* one_sided.c */
     uint32_t faults;      /* classes by bit, fault.h */
     uint32_t every_ms;    /* mean time between them */

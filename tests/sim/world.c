@@ -245,6 +245,7 @@ void world_begin(struct world *world, uint64_t seed, int64_t seconds)
     lasting_draw(world);
     last_copies_draw(world);
     tables_draw(world);
+    unfit_draw(world);
     agenda_clear(&world->agenda);
     consumers_draw(world);
     world->free_count = SLOTS_MAX;

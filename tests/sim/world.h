@@ -33,6 +33,7 @@
 #include "stream.h"
 #include "tables.h"
 #include "takeover.h"
+#include "unfit.h"
 #include "unit/seeded.h"
 #include "untrusted.h"
 #include "versions.h"
@@ -158,6 +159,7 @@ struct world {
     struct consumers consumers;
     struct last_copies last_copies;
     struct tables tables;
+    struct unfit unfit;
     uint32_t free_count;
     uint16_t free_slots[SLOTS_MAX];
     struct slot slots[SLOTS_MAX];

@@ -102,15 +102,16 @@ static void expect_named(const char *own, const char *other, bool primary, bool 
     problems.count = 0;
     hba_rules_list(&owner, own, ident ? HBA_IDENT : HBA_CLIENTS, &rules);
     logins_compare(&rules, primary, &report, 2, "db2", &problems);
-    CU_ASSERT_EQUAL_FATAL(problems.count, words ? 1 : 0);
-    CU_ASSERT(!words || (strstr(problems.list[0].text, words) && problems.list[0].node_id == 2));
+    CU_ASSERT_EQUAL_FATAL(problems.count, !words ? 0 : strstr(words, " more)") ? 3 : 1);
+    CU_ASSERT(!words || (strstr(problems.list[problems.count - 1].text, words) && problems.list[0].node_id == 2));
 }
 
 static void differences_are_named(void)
 {
     expect_named(OWN APP, OWN, true, false,
                  "db2 lacks a rule of this node's pg_hba.conf. Run: rmctl hba add '" APP "'");
-    expect_named(APP "\n" ALL, "host shop app samenet trust", true, false, "(and 1 more)");
+    expect_named(APP "\n" ALL "\nhost a b all trust\nhost c d all trust", "host shop app samenet trust", true, false,
+                 "(and 1 more)");
     expect_named("host a b all ldap ldapbindpasswd=x", "", true, false, "'host a b all ldap ...'");
     expect_named(APP "\n" NONE, NONE "\n" APP, true, false, "move '" APP "' up");
     expect_named("staff anna app", "staff bert app", true, true, "pg_ident.conf: add 'staff anna app'");

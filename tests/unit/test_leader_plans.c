@@ -110,8 +110,8 @@ static void a_standby_of_the_location_may_report_first(void)
     CU_ASSERT(leader_elects(&bench) && bench.plan.commands[0].elect.node_id == C);
 }
 
-/* B would win by its node ID. C gets a second to report or to copy the last WAL, and then B is elected. */
-static void a_standby_that_lacks_a_database_comes_last(void)
+/* B would win by its node ID. C gets some time to report or to copy the last WAL, and then B is elected. */
+static void a_standby_with_a_flaw_comes_last(void)
 {
     static struct bench bench;
 
@@ -120,17 +120,38 @@ static void a_standby_that_lacks_a_database_comes_last(void)
     struct report *c = &bench.reports[index_of(&bench, C)];
     problems_add(&b->problems, PROBLEM_CLIENT_ERRORS, "statements fail");
     CU_ASSERT(leader_elects(&bench) && bench.plan.commands[0].elect.node_id == B);
-    problems_add(&b->problems, PROBLEM_DATABASE_FILES_MISSING, "lacks the files");
+    problems_add(&b->problems, PROBLEM_CHECKSUM_FAILURES, "has read a damaged page");
     CU_ASSERT(leader_elects(&bench) && bench.plan.commands[0].elect.node_id == C);
     bench.cluster.requirements[0] = REQUIREMENT(1, B);
     c->fence.data = false;
     bench.view.writer_over_since_us = NOW - SECOND / 2;
-    CU_ASSERT(!leader_elects(&bench) && bench.plan.why == WHY_LOCATION_FIRST);
+    CU_ASSERT(!leader_elects(&bench) && bench.plan.why == WHY_SOUNDER_FIRST);
     has_data(c, &bench.cluster, MISSED);
     c->fence.grants_over = true;
     CU_ASSERT(!leader_elects(&bench) && bench.plan.fetch.node_id == C && bench.plan.fetch.from == B);
-    bench.view.writer_over_since_us = NOW - SECOND;
+    bench.view.writer_over_since_us = NOW - 3 * SECOND;
     CU_ASSERT(leader_elects(&bench) && bench.plan.commands[0].elect.node_id == B);
+}
+
+static void an_unfit_standby_needs_an_operator(void)
+{
+    static const enum problem_name bars[] = { PROBLEM_DATABASE_FILES_MISSING, PROBLEM_COLLATION_DIFFERS };
+    static struct bench bench;
+
+    for (size_t i = 0; i < ARRAY_LEN(bars); i++) {
+        writer_silent(&bench);
+        struct report *c = &bench.reports[index_of(&bench, C)];
+        problems_add(&bench.reports[index_of(&bench, B)].problems, bars[i], "is unfit");
+        CU_ASSERT(leader_elects(&bench) && bench.plan.commands[0].elect.node_id == C);
+        has_data(c, &bench.cluster, MISSED);
+        c->fence.grants_over = true;
+        bench.view.writer_over_since_us = NOW - 100 * SECOND;
+        CU_ASSERT(!leader_elects(&bench) && bench.plan.fetch.node_id == C && bench.plan.fetch.from == B);
+        problems_add(&c->problems, bars[i], "is unfit");
+        CU_ASSERT(!leader_elects(&bench) && bench.plan.fetch.node_id == 0);
+        bench.cluster.members[index_of(&bench, B)].nominated = true;
+        CU_ASSERT(leader_elects(&bench) && bench.plan.commands[0].elect.node_id == B);
+    }
 }
 
 /* B has more WAL than C, and its daemon has not seen where that came from. */
@@ -531,7 +552,8 @@ static const struct unit_test tests[] = {
     { "a winner gets its time", a_winner_gets_its_time },
     { "a winner has time as long as it replays WAL", a_winner_has_time_while_it_replays },
     { "a standby of the old primary's location may report first", a_standby_of_the_location_may_report_first },
-    { "a standby that lacks a database comes last, and is not barred", a_standby_that_lacks_a_database_comes_last },
+    { "a standby with a flaw comes last, and is not barred", a_standby_with_a_flaw_comes_last },
+    { "a standby that would give wrong results needs an operator", an_unfit_standby_needs_an_operator },
     { "a standby of the old primary's location copies what it lacks", a_standby_of_the_location_copies_what_it_lacks },
     { "the longest WAL is compared before it wins", the_longest_wal_is_compared_before_it_wins },
     { "an election waits for no needless answer", an_election_waits_for_no_needless_answer },

@@ -121,7 +121,7 @@ static void it_waits_until_servers_have_loaded_the_settings(void)
     CU_ASSERT_EQUAL(count_waits(0), 0);
 
     CU_ASSERT(pending_rules(&bench.cluster, standby));
-    standby->problems.list[standby->problems.count++].kind = PROBLEM_KIND_HBA; /* the server has rejected the rules */
+    problems_add(&standby->problems, PROBLEM_HBA_NOT_APPLIED, "the server has rejected the rules");
     CU_ASSERT(!pending_rules(&bench.cluster, standby));
     report_of(C)->logins.loaded = 7;
     CU_ASSERT(!pending_rules(&bench.cluster, report_of(C)));

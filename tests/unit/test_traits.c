@@ -42,7 +42,6 @@ static void differences_have_their_weight(void)
         { TRAIT_EXTENSION, "1", "2", true, PROBLEM_KIND_NOTE },
         { TRAIT_EXTENSION, "1", NULL, false, PROBLEM_KIND_NOTE },
         { TRAIT_EXTENSION, "1", "2", false, PROBLEM_KIND_OTHER },
-        { TRAIT_COLLATION, "1", "2", true, PROBLEM_KIND_UNLIKE },
         { TRAIT_COLLATION, "1", NULL, true, PROBLEM_KIND_OTHER },
         { TRAIT_ARCHIVER, "t", "f", true, PROBLEM_KIND_UNLIKE },
         { TRAIT_ARCHIVER, "f", "t", true, PROBLEM_KIND_OTHER },
@@ -125,7 +124,7 @@ static void what_is_not_known_is_not_named(void)
     CU_ASSERT_EQUAL(compare(true), 0);
     other.known = true;
     CU_ASSERT(compare(true) == 1 && strstr(problems.list[0].text, "postgis"));
-    while (other.count < TRAITS_MAX - 1)
+    while (other.count < TRAITS_LISTED_MAX - 1)
         traits_add(&other, TRAIT_SETTING, "a", "1");
     CU_ASSERT(compare(true) == 1 && problems.list[0].name == PROBLEM_EXTENSIONS_DIFFER);
     traits_add(&other, TRAIT_SETTING, "a", "1");

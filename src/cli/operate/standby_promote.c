@@ -55,10 +55,8 @@ static int promote_wait(struct cli *cli, bool alone, int64_t staying, struct err
  * The request was not confirmed. A script that goes on after a success, for example to move an address, must not go on
  * here. The code stands in the error itself, because -q and -t hide hints.
  */
-static int promote_tell_code(const struct cli *cli, const char *code, bool alone, struct err *err)
+static int promote_tell_code(const struct cli *cli, const char *code, const char *condition, struct err *err)
 {
-    const char *condition = alone ? "all missing servers are certainly stopped" : "you accept this loss";
-
     if (!cli->options.dry_run)
         return err_advise(err, ERR_PROMOTE, advice_here("rmctl standby promote --confirm=%s", shell_word(code).text),
                           "this node was not promoted. If %s, run", condition);
@@ -81,7 +79,11 @@ int run_standby_promote(struct cli *cli, struct err *err)
     if (result_true(result, "begun"))
         failed = promote_wait(cli, alone, result_number(result, "staying", 0), err);
     else if (result_has(result, "confirm"))
-        failed = promote_tell_code(cli, result_text(result, "confirm"), alone, err);
+        failed = promote_tell_code(cli, result_text(result, "confirm"),
+                                   alone                          ? "all missing servers are certainly stopped"
+                                   : result_true(result, "unfit") ? "you accept this risk"
+                                                                  : "you accept this loss",
+                                   err);
     else if (result_true(result, "would_begin"))
         say(SAY_INFO, "no client can commit on the primary: a failover to this node would begin");
     else

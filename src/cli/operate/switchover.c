@@ -28,10 +28,11 @@ static int switchover_request(struct cli *cli, bool ends_pause, struct err *err)
     const struct options *options = &cli->options;
     const struct path accept = losses_given(options);
     json_auto_t *result = NULL;
-    json_t *arguments = json_pack("{s:s, s:s, s:b, s:b, s:s*, s:i}", "to", options->to ? options->to : "",
-                                  "to_location", options->to_location ? options->to_location : "", "dry_run",
-                                  options->dry_run, "ends_pause", ends_pause, "accept",
-                                  options->accept[0] ? accept.text : NULL, "timeout_ms", options->timeout_s * 1000);
+    json_t *arguments =
+        json_pack("{s:s, s:s, s:b, s:b, s:s*, s:i, s:s*}", "to", options->to ? options->to : "", "to_location",
+                  options->to_location ? options->to_location : "", "dry_run", options->dry_run, "ends_pause",
+                  ends_pause, "accept", options->accept[0] ? accept.text : NULL, "timeout_ms",
+                  options->timeout_s * 1000, "confirm", options->code);
 
     if (!arguments)
         return err_set(err, ERR_USAGE, "the arguments are not valid text (UTF-8)");
@@ -63,6 +64,8 @@ int run_switchover(struct cli *cli, struct err *err)
     if (schedule_is_meant(options) && options->accept[0])
         return err_set(err, ERR_USAGE,
                        "a scheduled switchover cannot keep --accept: set accepted_losses for the cluster");
+    if (options->code && (!options->to || schedule_is_meant(options)))
+        return err_set(err, ERR_USAGE, "--confirm needs the name of a node, and cannot be used with a schedule");
     if (schedule_is_meant(options))
         return schedule_command(cli, "switchover", options->to, run_switchover, err);
     return switchover_request(cli, false, err);

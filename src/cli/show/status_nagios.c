@@ -25,7 +25,8 @@ static void nagios_add_outlook(const struct status *status, char *text, size_t s
     else if (status->operation.given)
         text_add(text, size, ", ", "but a %s is in progress", status->operation.kind);
     else
-        text_add(text, size, ", ", "and one more failure is survivable");
+        text_add(text, size, ", ", "and one more failure is survivable%s%s", survivable->caveat[0] ? ", but " : "",
+                 survivable->caveat);
     bool at_risk = status->paused || !survivable->one_more_failure;
     if (at_risk && problem[0])
         text_add(text, size, ". ", "It also needs repair: %s", problem);

@@ -252,13 +252,8 @@ static void print_outlook(const struct status *status, const struct page *page)
 
     if (!status->survivable.given)
         return;
-    const char *heir = status_find_heir_with(status, PROBLEM_LOCALE_MISSING);
-    const char *damaged = status_find_heir_with(status, PROBLEM_DATABASE_FILES_MISSING);
-    if (survivable->one_more_failure && damaged)
-        page_put(page, PAGE_WARNING, "", "One more failure: survivable, but %s lacks the files of a database.",
-                 damaged);
-    else if (survivable->one_more_failure && heir)
-        page_put(page, PAGE_WARNING, "", "One more failure: survivable, but %s lacks the locale of a database.", heir);
+    if (survivable->one_more_failure && survivable->caveat[0])
+        page_put(page, PAGE_WARNING, "", "One more failure: survivable, but %s.", survivable->caveat);
     else if (survivable->one_more_failure)
         page_put(page, PAGE_PLAIN, "", "One more failure: survivable%s.",
                  status->source.given ? ", the cluster could still be promoted" : "");

@@ -394,10 +394,12 @@ static bool accept_loss_begin_failover(struct request *request)
     }
     status_plan(&facts, &plan);
     const struct member *successor = replace_find_successor(&sight, &plan);
-    /* Only "standby promote" may end a standby's delay, or stop a primary on which some clients still commit. */
+    /* Only "standby promote" may end a standby's delay, accept wrong results, or stop a primary on which some clients
+     * still commit. */
     const struct report *primary = sight_recent(&sight, cluster_member(cluster, cluster->primary.node_id));
     bool serves = !failover->began && primary && primary->wait.clients_commit && verdict_on_writes(&sight).serves;
-    if (!successor || serves || member_may_be_primary(successor) == VERDICT_DELAYED)
+    if (!successor || serves || member_may_be_primary(successor) == VERDICT_DELAYED ||
+        fitness_find_bar(sight_recent(&sight, successor)))
         return false;
     enum replace_step step = replace_next_step(&sight, &plan, successor, &command);
     if (step != REPLACE_PROPOSE && (step != REPLACE_WAIT || !failover->began))

@@ -9,6 +9,7 @@
 #include "base/path.h"
 #include "base/shell.h"
 #include "control/loss.h"
+#include "control/unfit.h"
 
 #include "core/operate/replace.h"
 #include "core/operate/survivor.h"
@@ -18,6 +19,7 @@ struct standby_promote {
     bool dry_run;
     bool joined;           /* the request has seen a failover, or has begun one, */
     struct token replaces; /* against the primary with this token */
+    bool accepts_flaw;     /* the operator has confirmed that this node may give wrong results */
     bool confirmed;
     struct command loss; /* the ACCEPT_LOSS that the operator has confirmed */
 };
@@ -79,6 +81,47 @@ static bool promote_confirm_fence(struct request *request, const struct cluster 
     }
     task->confirm[0] = '\0'; /* a loss of commits needs a code of its own */
     return true;
+}
+
+/*
+ * Takes the confirmation code for a node that may give wrong results. It covers the stop of the primary too. Returns
+ * false if the request has been answered.
+ */
+static bool promote_confirm_flaw(struct request *request, const struct sight *sight, const struct member *self)
+{
+    struct standby_promote *task = request->task;
+    const struct report *report = sight_recent(sight, self);
+    char code[CONFIRM_SIZE];
+
+    if (task->accepts_flaw || !fitness_find_bar(report))
+        return true;
+    unfit_make_code(sight->applied, report, code);
+    if (!task->confirm[0] || task->dry_run) {
+        unfit_warn(request, self, report);
+        if (!task->joined)
+            request_tell(request, "WARNING", "a failover would begin, and end all sessions of the primary");
+        request_answer(request,
+                       json_pack("{s:b, s:b, s:b, s:s}", "begun", 0, "by_election", 1, "unfit", 1, "confirm", code));
+        return false;
+    }
+    if (strcmp(task->confirm, code) != 0) {
+        promote_refuse_code(request, task->confirm);
+        return false;
+    }
+    task->confirm[0] = '\0'; /* a loss of commits needs a code of its own */
+    task->accepts_flaw = true;
+    return true;
+}
+
+/* Takes the code that is needed before this node is nominated. Returns false if the request has been answered. */
+static bool promote_confirm_start(struct request *request, const struct sight *sight, const struct member *self)
+{
+    const struct standby_promote *task = request->task;
+
+    if (!promote_confirm_flaw(request, sight, self))
+        return false;
+    return task->joined || task->accepts_flaw || !replace_needs_code(sight) ||
+           promote_confirm_fence(request, sight->applied);
 }
 
 /* command: the REPLACE or NOMINATE that is due; NULL: the failover only needs time. */
@@ -143,8 +186,7 @@ static void promote_by_majority(struct request *request, const struct status_fac
     if (task->joined || (status_fresh(facts, primary) && cluster->format >= command_since(COMMAND_REPLACE)))
         request_allow_time(request);
     enum replace_step step = replace_next_step(&sight, &plan, self, &command);
-    if (step == REPLACE_PROPOSE && !task->joined && replace_needs_code(&sight) &&
-        !promote_confirm_fence(request, cluster))
+    if (step == REPLACE_PROPOSE && !promote_confirm_start(request, &sight, self))
         return;
     switch (step) {
     case REPLACE_PROPOSE:
@@ -325,6 +367,7 @@ static void promote_tell(struct request *request, const struct status_facts *fac
         "if you have promoted a missing node before, run \"rmctl node forget\" there before its raftmgrd starts. "
         "Otherwise it may replace this node, and what this node has written is lost");
     promote_tell_risks(request, survivor);
+    unfit_warn(request, survivor->self, manager_snapshot(request->control->manager).report);
     if (cluster_follows(cluster))
         promote_tell_source(request, &cluster->following.link);
     if (survivor->wal.timeline.no == 0)
@@ -353,6 +396,7 @@ static uint64_t promote_digest(const struct status_facts *facts, const struct pg
         if (&cluster->members[i] != survivor->self && status_fresh(facts, &cluster->members[i]))
             sum = confirm_add(sum, (uint64_t)cluster->members[i].node_id);
     sum = confirm_add(confirm_add(confirm_add(sum, cluster->cluster_id), cluster->epoch), survivor->wal.timeline.no);
+    sum = unfit_add_to_code(sum, manager_snapshot(facts->manager).report);
     if (survivor->undoes_restore)
         sum = confirm_add(sum, cluster->generation.no);
     /* A primary of a paused cluster still writes: it loses nothing, and its end moves on. So does the end of a node

@@ -11,13 +11,13 @@
 #include <stdlib.h>
 
 #include "base/path.h"
+#include "control/unfit.h"
 #include "core/leader/outage.h"
 #include "core/node/report/wal_report.h"
 #include "view/notes.h"
 #include "view/overview.h"
 
 #define TRIALS_US 5000000        /* two connections that time out. After this, older results count */
-#define SLOT_NAMES_SIZE 1024     /* in a warning */
 #define STALE_COPY_US 6000000    /* a standby wakes its copying process within 3 s, and then reports */
 #define CONFIRMED_US 1000000     /* for the report that ends the outage */
 #define LOSSY_FOLLOW_US 10000000 /* for an old primary that loses packets, until it streams */
@@ -31,6 +31,7 @@ struct switchover {
     char to_location[NAME_SIZE]; /* of this location; "": of any */
     char accept[NAME_SIZE];      /* losses, with commas */
     uint32_t accepted;           /* these and the cluster's */
+    char confirm[NAME_SIZE];     /* the code that accepts a target that may give wrong results; "": not given */
     bool dry_run;
     bool hurry;      /* the host shuts down: the last trial connections count */
     bool ends_pause; /* dry run: the client would end a pause first */
@@ -53,141 +54,13 @@ struct switchover {
 };
 
 static const struct argument switchover_arguments[] = {
-    { ARGUMENT(switchover, to, TEXT) },
-    { ARGUMENT(switchover, to_location, TEXT) },
-    { ARGUMENT(switchover, dry_run, FLAG) },
-    { ARGUMENT(switchover, hurry, FLAG) },
-    { ARGUMENT(switchover, ends_pause, FLAG) },
-    { ARGUMENT(switchover, accept, TEXT) },
-    { .name = NULL },
+    { ARGUMENT(switchover, to, TEXT) },         { ARGUMENT(switchover, to_location, TEXT) },
+    { ARGUMENT(switchover, dry_run, FLAG) },    { ARGUMENT(switchover, hurry, FLAG) },
+    { ARGUMENT(switchover, ends_pause, FLAG) }, { ARGUMENT(switchover, accept, TEXT) },
+    { ARGUMENT(switchover, confirm, TEXT) },    { .name = NULL },
 };
 
 /* -- checks ------------------------------------------------------------------------------------------------------- */
-
-/* Says whether an absent standby can catch up later, by its last report and the WAL that the other members have. */
-static void switchover_warn_of_absent(struct request *request, const struct assessment *members,
-                                      const struct assessed *absent)
-{
-    const struct member *member = absent->member;
-    const struct lsn end = absent->last ? lsn_max(absent->last->end, absent->last->stored.end) : (struct lsn){ 0 };
-    bool known = end.at != 0;
-
-    for (uint32_t i = 0; i < members->count; i++) {
-        const struct report *report = members->members[i].report;
-        if (!report || members->members[i].member->kind != NODE_DATA)
-            continue;
-        known = known && report->wal.whole_from.at != 0;
-        if (report->wal.whole_from.at == 0 || report->wal.whole_from.at > end.at ||
-            !(members->members[i].primary || report->receiver_streaming))
-            continue;
-        request_tell(
-            request, "WARNING",
-            "node \"%s\" (ID: %d) is not reachable: it follows the new primary when it is back. Node \"%s\" has "
-            "the WAL that it needs",
-            member->name, member->node_id, members->members[i].member->name);
-        return;
-    }
-    request_tell(request, "WARNING",
-                 "node \"%s\" (ID: %d) is not reachable, and %s. If restore_command does not deliver that WAL either, "
-                 "the node needs a clone when it is back: run \"rmctl node reinit %s\" then",
-                 member->name, member->node_id,
-                 known ? "no other node has the WAL from its last known position on"
-                       : "the other nodes may lack WAL that it needs",
-                 shell_word(member->name).text);
-}
-
-/* The other standbys follow the new primary as soon as they can. The switchover does not depend on them. */
-static void switchover_warn_of_others(struct request *request, const struct sight *sight, const struct member *from,
-                                      const struct member *to)
-{
-    for (uint32_t i = 0; i < sight->members->count; i++) {
-        const struct assessed *other = &sight->members->members[i];
-        if (other->member != from && other->member != to && other->member->kind == NODE_DATA && !other->report)
-            switchover_warn_of_absent(request, sight->members, other);
-    }
-}
-
-/* The old primary pauses the clients of a PgBouncer, and the new one leads them to itself. */
-static void switchover_warn_of_poolers(struct request *request, const struct sight *sight, const struct member *member)
-{
-    const struct report *report = assessment_report(sight->members, member->node_id);
-
-    for (uint32_t i = 0; report && i < report->problems.count; i++)
-        if (report->problems.list[i].kind == PROBLEM_KIND_POOLER)
-            request_tell(request, "WARNING", "clients may get errors. Node \"%s\" has a problem with %s", member->name,
-                         report->problems.list[i].text);
-}
-
-/* A load balancer finds the new primary only by its HTTP port. */
-static void switchover_warn_of_http(struct request *request, const struct sight *sight, const struct member *to)
-{
-    const struct report *report = assessment_report(sight->members, to->node_id);
-
-    for (uint32_t i = 0; report && i < report->problems.count; i++) {
-        const struct problem *problem = &report->problems.list[i];
-        if (problem->name == PROBLEM_HTTP_UNPROTECTED || problem->name == PROBLEM_HTTP_CERTIFICATE ||
-            problem->name == PROBLEM_HTTP_FAILS)
-            request_tell(request, "WARNING", "load balancers may not find the new primary. Node \"%s\" says: %s",
-                         to->name, problem->text);
-    }
-}
-
-/* Hosts may differ on purpose, so this is no condition. other_id: the node at the other end of the switchover. */
-static void switchover_warn_of_differences(struct request *request, const struct sight *sight,
-                                           const struct member *member, int32_t other_id)
-{
-    const struct report *report = assessment_report(sight->members, member->node_id);
-    const struct report *primary = assessment_report(sight->members, sight->applied->primary.node_id);
-    bool restarts = primary && primary->restart_need != RESTART_NOT_NEEDED;
-    char named[NOTE_SIZE];
-
-    for (uint32_t i = 0; report && i < report->problems.count; i++) {
-        const struct problem *problem = &report->problems.list[i];
-        if (problem->node_id != other_id && problem->node_id != 0)
-            continue;
-        /* Settings differ until both have restarted, which this switchover is about to do. */
-        if (problem->kind == PROBLEM_KIND_NOTE && problem->node_id != 0 && restarts)
-            continue;
-        if (problem->kind == PROBLEM_KIND_UNLIKE || problem->kind == PROBLEM_KIND_NOTE)
-            request_tell(request, problem->kind == PROBLEM_KIND_NOTE ? "NOTICE" : "WARNING", "node \"%s\" says: %s",
-                         member->name, notes_name_node(problem->text, member->name, named));
-        if (problem->kind == PROBLEM_KIND_HBA)
-            request_tell(request, "WARNING", "applications may be refused after the switchover. Node \"%s\" says: %s",
-                         member->name, notes_name_node(problem->text, member->name, named));
-    }
-}
-
-static void switchover_warn_of_slots(struct request *request, const struct member *from, const struct member *to)
-{
-    const struct report *primary = request_report(request, from->node_id);
-    const struct report *target = request_report(request, to->node_id);
-    char names[SLOT_NAMES_SIZE] = "";
-    uint32_t further = 0;
-
-    if (!primary || !target || target->pg_from_files)
-        return;
-    for (const struct reported_slot *slot = primary->wal.slots; slot < primary->wal.slots + primary->wal.slot_count;
-         slot++) {
-        if (!slot->logical || !wal_report_lacks_slot(target, slot))
-            continue;
-        if (strlen(names) + NAME_SIZE + 2 < sizeof names)
-            text_add(names, sizeof names, ", ", "%s", slot->name);
-        else
-            further++;
-    }
-    if (primary->wal.more_logical || target->wal.more_logical)
-        request_tell(request, "WARNING",
-                     "there are more logical slots than node \"%s\" can report, and one without a copy there would be "
-                     "lost. Upgrade raftmgr on all hosts first, and keep at most %d slots",
-                     target->wal.more_logical ? to->name : from->name, LOGICAL_SLOTS_MAX);
-    if (!names[0] && !primary->lost_slot[0])
-        return;
-    request_tell(request, "WARNING",
-                 "logical slots are left behind, since node \"%s\" has no copy of them: %s%s. Their consumers have "
-                 "to be initialized again, unless \"rmctl status\" then offers a switchover back",
-                 to->name, names[0] ? names : primary->lost_slot,
-                 further > 0 ? text_of(", and %" PRIu32 " more that \"rmctl status\" lists", further).text : "");
-}
 
 /* Tells why the nodes of this location cannot become primary. */
 static void switchover_tell_obstacles(struct request *request, const struct overview *overview, const char *location)
@@ -322,6 +195,38 @@ static bool switchover_awaits_link(struct request *request, const struct sight *
     return true;
 }
 
+/* Returns whether the operator has given the code for a target that may give wrong results. */
+static bool switchover_is_confirmed(const struct request *request, const struct cluster *cluster,
+                                    const struct member *to, char ret_code[CONFIRM_SIZE])
+{
+    const struct report *report = to ? request_report(request, to->node_id) : NULL;
+
+    ret_code[0] = '\0';
+    if (!fitness_find_bar(report))
+        return false;
+    unfit_make_code(cluster, report, ret_code);
+    return strcmp(((const struct switchover *)request->task)->confirm, ret_code) == 0;
+}
+
+/* code: the one that would lift the only condition that is not met; "": there is none. */
+static void switchover_refuse(struct request *request, const struct conditions *conditions, const struct member *to,
+                              const char *code)
+{
+    const struct switchover *switchover = request->task;
+
+    if (code[0])
+        request_refuse_advice(
+            request, ERR_REFUSED,
+            advice_anywhere("rmctl switchover %s --confirm=%s", shell_word(to->name).text, shell_word(code).text),
+            "if you accept this risk, run", "the switchover was not started, because %s",
+            switchover->confirm[0] ? "the confirmation code is not valid for this situation"
+                                   : "its target may give wrong results");
+    else
+        request_refuse(request, ERR_REFUSED, "solve the problems above, then try again",
+                       "the switchover was not started, because %" PRIu32 " of its conditions %s not met",
+                       conditions->failed, conditions->failed == 1 ? "is" : "are");
+}
+
 static void switchover_check(struct request *request)
 {
     struct switchover *switchover = request->task;
@@ -329,6 +234,7 @@ static void switchover_check(struct request *request)
     const struct cluster *cluster = sight.applied;
     const struct member *from = cluster_member(cluster, cluster->primary.node_id);
     struct conditions conditions;
+    char code[CONFIRM_SIZE];
 
     if (conditions_await_leader(&sight)) {
         request_wait(request, "the election of a Raft leader");
@@ -349,6 +255,9 @@ static void switchover_check(struct request *request)
     }
     conditions_check(&sight, to, switchover->dry_run && switchover->ends_pause && cluster->pause == PAUSE_ON,
                      &conditions);
+    const bool confirmed = switchover_is_confirmed(request, cluster, to, code);
+    if (confirmed)
+        conditions_accept_flaw(&conditions);
     if (to && (conditions.failed ? switchover_awaits_link(request, &sight, &conditions, to)
                                  : switchover_awaits_slots(request, cluster, to))) {
         switchover->awaited = true;
@@ -357,19 +266,10 @@ static void switchover_check(struct request *request)
     if (switchover->awaited) /* the switchover itself still gets the whole timeout */
         request->begun_us = request->now_us;
     switchover_tell_conditions(request, &conditions);
-    if (to) {
-        switchover_warn_of_others(request, &sight, from, to);
-        switchover_warn_of_slots(request, from, to);
-        switchover_warn_of_poolers(request, &sight, from);
-        switchover_warn_of_poolers(request, &sight, to);
-        switchover_warn_of_http(request, &sight, to);
-        switchover_warn_of_differences(request, &sight, from, to->node_id);
-        switchover_warn_of_differences(request, &sight, to, from->node_id);
-    }
+    if (to)
+        switchover_warn(request, &sight, from, to);
     if (conditions.failed || !to) {
-        request_refuse(request, ERR_REFUSED, "solve the problems above, then try again",
-                       "the switchover was not started, because %" PRIu32 " of its conditions %s not met",
-                       conditions.failed, conditions.failed == 1 ? "is" : "are");
+        switchover_refuse(request, &conditions, to, conditions.failed == 1 && !confirmed ? code : "");
         return;
     }
     if (!switchover->hurry && switchover_refuse_losses(request, to, switchover->accepted, switchover->dry_run))

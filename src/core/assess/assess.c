@@ -68,6 +68,13 @@ enum verdict member_may_be_elected(const struct member *member)
     return member->manual ? VERDICT_MANUAL : VERDICT_READY;
 }
 
+enum verdict assess_may_be_elected(const struct member *member, const struct report *report)
+{
+    enum verdict verdict = member_may_be_elected(member);
+
+    return verdict == VERDICT_READY && !member->nominated && fitness_find_bar(report) ? VERDICT_WRONG_RESULTS : verdict;
+}
+
 /*
  * Why this member's data does not count. VERDICT_READY: it counts. While an operation is open, standbys are detached
  * from the old primary. So it does not matter then which upstream their settings name.
@@ -140,7 +147,26 @@ static void assess_member(const struct cluster *cluster, const struct member *me
     row->streams = row->holds_data && row->report->following && row->report->receiver_streaming;
     /* The replaced primary may always be elected again. */
     if (row->holds_data && !row->primary)
-        row->verdict = member_may_be_elected(member);
+        row->verdict = assess_may_be_elected(member, row->report);
+}
+
+/* Gives each flaw in this member's report to the member that has it. Only a node itself can bar its election. */
+static void assess_flaws(const struct cluster *cluster, const struct assessed *reporter, struct assessment *assessment)
+{
+    const struct problems *problems = &reporter->report->problems;
+
+    for (const struct problem *problem = problems->list; problem < problems->list + problems->count; problem++) {
+        const struct flaw *flaw = fitness_find_flaw(problem->name);
+        if (!flaw || (flaw->weight == FLAW_WRONG_RESULTS && problem->node_id != 0))
+            continue;
+        const struct member *subject =
+            cluster_member(cluster, fitness_find_subject(problem, reporter->member->node_id, reporter->primary));
+        /* The primary is the standard for the others, and no standby is. */
+        if (!subject || (subject != reporter->member && !reporter->primary))
+            continue;
+        struct assessed *row = &assessment->members[subject - cluster->members];
+        row->flaw = fitness_pick_worse(row->flaw, flaw);
+    }
 }
 
 void assess(const struct cluster *cluster, const struct peer_report peers[MEMBERS_MAX], struct assessment *ret)
@@ -148,6 +174,9 @@ void assess(const struct cluster *cluster, const struct peer_report peers[MEMBER
     ret->count = cluster->member_count;
     for (uint32_t i = 0; i < ret->count; i++)
         assess_member(cluster, &cluster->members[i], &peers[i], &ret->members[i]);
+    for (uint32_t i = 0; i < ret->count; i++)
+        if (ret->members[i].report && cluster->members[i].kind == NODE_DATA)
+            assess_flaws(cluster, &ret->members[i], ret);
 }
 
 const struct assessed *assessment_member(const struct assessment *assessment, int32_t node_id)
@@ -204,6 +233,7 @@ const char *verdict_text(enum verdict verdict)
         [VERDICT_PRIMARY] = "is the primary",
         [VERDICT_NO_STANDBY] = "its PostgreSQL is not a running standby of the primary",
         [VERDICT_DAMAGED] = "may lack WAL that it had flushed, or have WAL of its own",
+        [VERDICT_WRONG_RESULTS] = "would give wrong results",
     };
 
     assert((size_t)verdict < ARRAY_LEN(texts));

@@ -8,6 +8,7 @@
 #ifndef RAFTMGR_CORE_ASSESS_ASSESS_H
 #define RAFTMGR_CORE_ASSESS_ASSESS_H
 
+#include "core/assess/fitness.h"
 #include "core/log/cluster.h"
 #include "core/report.h"
 
@@ -50,6 +51,7 @@ enum verdict {
     VERDICT_PRIMARY,          /* it is the primary */
     VERDICT_NO_STANDBY,       /* its PostgreSQL is not a running standby of the primary */
     VERDICT_DAMAGED,          /* it has less WAL than it had flushed, or its WAL is disputed */
+    VERDICT_WRONG_RESULTS,    /* it would give them to clients (fitness.h) */
 };
 
 struct assessed {
@@ -69,7 +71,8 @@ struct assessed {
     uint32_t misses;
     uint32_t lossy_links;
     bool loses_packets;
-    enum verdict verdict; /* if the primary were lost now: VERDICT_READY, or why it would not be elected */
+    const struct flaw *flaw; /* its worst one, by its own report or by another member's; NULL: none */
+    enum verdict verdict;    /* if the primary were lost now: VERDICT_READY, or why it would not be elected */
 };
 
 struct assessment {
@@ -112,6 +115,9 @@ enum verdict member_may_be_primary(const struct member *member);
 /* The same for an election in a failover. It also needs a priority above 0 and failover=automatic. An operator can lift
  * these two conditions, and that of the delay, for one failover. */
 enum verdict member_may_be_elected(const struct member *member);
+/* The same, and its report shows no reason for wrong results, which an operator can accept too. `report` may be NULL.
+ */
+enum verdict assess_may_be_elected(const struct member *member, const struct report *report);
 
 const char *verdict_text(enum verdict verdict);
 

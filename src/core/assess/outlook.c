@@ -182,7 +182,7 @@ static bool outlook_winner_commits(const struct outlook *outlook, const struct a
     return following >= requirement->k;
 }
 
-static bool outlook_is_behind(const struct assessment *members, uint32_t index)
+static bool outlook_is_behind(const struct assessment *members, uint32_t index, uint64_t margin)
 {
     const struct report *own = members->members[index].report;
     bool behind = !own;
@@ -190,16 +190,18 @@ static bool outlook_is_behind(const struct assessment *members, uint32_t index)
     for (uint32_t i = 0; own && i < members->count; i++) {
         const struct assessed *other = &members->members[i];
         behind = behind || (other->report && other->holds_data && !other->primary &&
-                            other->report->end.at > own->end.at + SAME_WAL_BYTES);
+                            other->report->end.at > own->end.at + margin);
     }
     return behind;
 }
 
 bool outlook_prefers(const struct cluster *cluster, const struct assessment *members, uint32_t left, uint32_t right)
 {
-    bool left_behind = outlook_is_behind(members, left);
+    const bool copies = fitness_weigh(members->members[left].flaw) != fitness_weigh(members->members[right].flaw);
+    const uint64_t margin = copies ? RANKING_COPY_BYTES : SAME_WAL_BYTES;
+    bool left_behind = outlook_is_behind(members, left, margin);
 
-    if (left_behind != outlook_is_behind(members, right))
+    if (left_behind != outlook_is_behind(members, right, margin))
         return !left_behind;
     return ranking_prefers(cluster, members, left, right);
 }
@@ -537,6 +539,10 @@ static void outlook_say_causes(struct outlook *outlook)
     outlook_say_members(outlook, unstored & ~full, "does not store the Raft log", "do not store the Raft log");
     outlook_say_members(outlook, unlinked, "has a broken link to another member", "have broken links to other members");
     outlook_say_members(outlook, full, "has no disk space left", "have no disk space left");
+    for (const struct assessed *row = outlook->members->members;
+         row < outlook->members->members + outlook->members->count; row++)
+        if (row->verdict == VERDICT_WRONG_RESULTS)
+            outlook_say(outlook, "%s %s; ", row->member->name, row->flaw->phrase);
 }
 
 /* "if db1 or db2 fails, no majority is left": the members with the same reason as the first one, each said once. */

@@ -23,6 +23,9 @@ bool outlook_survives_one_more(const struct cluster *cluster, const struct asses
 /* Why this member is not shown as a next primary; NULL: it could be elected if the primary were lost now. */
 const char *outlook_find_obstacle(const struct assessed *row);
 
+/* Returns the flaw of the next primary, or NULL. One of its setup does not count if the present primary shares it. */
+const struct flaw *outlook_find_caveat(const struct assessed *next, const struct assessed *primary);
+
 /* What the loss of hosts would mean. */
 struct outlook_loss {
     bool primary_stays; /* the present primary goes on */

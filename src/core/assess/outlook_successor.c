@@ -5,6 +5,8 @@ const char *outlook_find_obstacle(const struct assessed *row)
 {
     if (!row->report)
         return "is unreachable";
+    if (row->verdict == VERDICT_WRONG_RESULTS)
+        return row->flaw->phrase;
     if (row->verdict != VERDICT_READY)
         return verdict_text(row->verdict);
     if (!assess_is_fit(row->report))
@@ -14,4 +16,11 @@ const char *outlook_find_obstacle(const struct assessed *row)
     if (assess_is_unheard(row->report))
         return "no client can connect to it";
     return row->streams && report_surely_receives(row->report) ? NULL : "does not stream from the primary";
+}
+
+const struct flaw *outlook_find_caveat(const struct assessed *next, const struct assessed *primary)
+{
+    const bool is_shared = primary && next->flaw == primary->flaw && fitness_weigh(next->flaw) == FLAW_SETUP;
+
+    return is_shared ? NULL : next->flaw;
 }

@@ -160,8 +160,8 @@ static uint32_t ranking_weigh(const struct report *report)
 }
 
 /*
- * Of two members with the same WAL, the left one is preferred. One that lacks a database comes last, and one with a
- * fault of its host would only hand over again.
+ * Of two members with the same WAL, the left one is preferred. One with a flaw (fitness.h) comes last, and one with
+ * a fault of its host would only hand over again.
  * The old primary's location comes before the priority:
  * its clients are near, and priorities then order the standbys of each location. So a standby elsewhere wins only if it
  * has more WAL, if an operator wants it, or if no standby at that location can be elected or the one there has just
@@ -181,7 +181,8 @@ static bool ranking_goes_first(const struct order *order, uint32_t left, uint32_
     uint64_t b_steps = ranking_replay_steps(order->assessment->members[right].report);
     uint32_t a_faults = ranking_weigh(order->assessment->members[left].report);
     uint32_t b_faults = ranking_weigh(order->assessment->members[right].report);
-    bool b_lacks = report_lacks_database(order->assessment->members[right].report);
+    enum flaw_weight a_flaw = fitness_weigh(order->assessment->members[left].flaw);
+    enum flaw_weight b_flaw = fitness_weigh(order->assessment->members[right].flaw);
 
     if (a_avoid != b_avoid)
         return b_avoid;
@@ -191,8 +192,8 @@ static bool ranking_goes_first(const struct order *order, uint32_t left, uint32_
         return a->node_id == order->preferred;
     if (a->nominated != b->nominated)
         return a->nominated;
-    if (report_lacks_database(order->assessment->members[left].report) != b_lacks)
-        return b_lacks;
+    if (a_flaw != b_flaw)
+        return a_flaw < b_flaw;
     if (a_faults != b_faults)
         return a_faults < b_faults;
     if (a_near != b_near)
@@ -287,9 +288,9 @@ static bool lags_too_far(const struct cluster *cluster, const struct assessed *r
 static enum verdict may_lead(const struct cluster *cluster, const struct assessed *row,
                              const struct fence_report *furthest, struct lsn async_lsn)
 {
-    enum verdict permitted = member_may_be_elected(row->member);
+    enum verdict permitted = assess_may_be_elected(row->member, row->report);
 
-    /* The replaced primary may go on as primary, even with priority 0 or manual failover. */
+    /* The replaced primary may go on as primary, even with priority 0, manual failover or a flaw. */
     if (permitted != VERDICT_READY && (!row->primary || permitted == VERDICT_UNREGISTERED))
         return permitted;
     if (compare_wal(&row->fence, furthest) != 0)

@@ -7,6 +7,8 @@
 #include "core/assess/assess.h"
 #include "core/log/coverage.h"
 
+#define RANKING_COPY_BYTES (16u << 20) /* a standby that is preferred, but lacks so much WAL, copies it in a moment */
+
 struct ranking {
     bool covered;           /* the members that have reported hold every acknowledged commit, except for a loss within
                                maximum_lag_on_failover (async) or one that operators accepted */

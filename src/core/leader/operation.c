@@ -6,15 +6,15 @@
  */
 #include "core/assess/lag_limit.h"
 #include "core/assess/writer.h"
+#include "core/leader/fetch.h"
 #include "core/leader/leader.h"
 #include "core/log/generation.h"
 
-#define FETCH_REPORT_US 5000000 /* for a standby that has copied WAL, until it reports again */
 #define RESTART_FIRST_US 1000000
 #define STANDBYS_FIRST_US 500000  /* for the standbys' reports, before the old primary is asked for its data */
 #define LOCATION_FIRST_US 1000000 /* for standbys at the old primary's location, before one elsewhere is elected */
 #define COMPARE_FIRST_US 5000000  /* for a standby's answer, which never comes if it does not hear the other node */
-#define LOCATION_LAG_BYTES (16u << 20) /* such a standby copies this in less time */
+#define SOUNDER_FIRST_US 3000000  /* for the start of a copy from a winner with a flaw */
 
 /*
  * With fence_wait = none, the fenced standbys keep the old primary's commits from being acknowledged. After an
@@ -145,104 +145,6 @@ static void name_missing(const struct leader_turn *turn, const struct ranking *r
     }
 }
 
-/* The settings of this member do not let it be elected. */
-static bool fetch_is_barred(const struct leader_turn *turn, int32_t node_id)
-{
-    return member_may_be_elected(cluster_member(turn->cluster, node_id)) != VERDICT_READY;
-}
-
-/*
- * One standby copies WAL at a time, until it has the requested position, the other one is lost, or it stops advancing.
- * The copy also ends when an operator lets the other one be elected. True while it goes on.
- */
-static bool fetch_goes_on(struct leader_turn *turn)
-{
-    const struct fetch *fetch = &turn->view->fetch;
-    const struct report *report = leader_report(turn, fetch->node_id);
-    const struct report *from = leader_report(turn, fetch->from);
-
-    if (fetch->node_id == 0 || !token_is(fetch->token, turn->cluster->token) || !report || !from || !from->fence.data ||
-        !token_is(from->fence.token, fetch->token) ||
-        (report->timeline.no == fetch->timeline.no && lsn_cmp(report->end, fetch->position) >= 0))
-        return false;
-    if (fetch->from_barred && !fetch_is_barred(turn, fetch->from))
-        return false;
-    struct fetch next = *fetch;
-    if (lsn_cmp(report->end, fetch->reached) > 0) {
-        next.reached = report->end;
-        next.reached_us = turn->now_us;
-    }
-    if (!leader_wait(turn, wait_since(WAIT_COPY_WAL, &turn->cluster->policy, next.reached_us)))
-        return false;
-    turn->plan->fetch = next;
-    return true;
-}
-
-/* A standby has copied the WAL, and will report in a moment. A second copy would only take another report away. */
-static bool fetch_is_done(const struct leader_turn *turn, const struct ranking *ranking)
-{
-    const struct report *report = leader_report(turn, turn->view->last_fetcher);
-
-    return report && !report->fence.data && turn->now_us - turn->view->last_fetch_us < FETCH_REPORT_US &&
-           report->timeline.no == ranking->timeline.no && lsn_cmp(report->end, ranking->position) >= 0;
-}
-
-/* Counts the signs that this standby would copy nothing. With paused replay, for example, it starts no WAL receiver. */
-static unsigned fetch_count_doubts(const struct leader_turn *turn, const struct report *report, int32_t from)
-{
-    bool timed_out =
-        turn->view->last_fetcher == report->node_id && turn->now_us - turn->view->last_fetch_us < FETCH_REPORT_US;
-
-    return (unsigned)timed_out + (problems_obstacle(&report->problems) != NULL) +
-           (problems_upstream(&report->problems, from) != NULL);
-}
-
-static bool fetch_prefers(const struct leader_turn *turn, const struct report *left, const struct report *right,
-                          int32_t from)
-{
-    unsigned left_doubts = fetch_count_doubts(turn, left, from);
-    unsigned right_doubts = fetch_count_doubts(turn, right, from);
-
-    return left_doubts != right_doubts ? left_doubts < right_doubts : lsn_cmp(left->fence.end, right->fence.end) > 0;
-}
-
-/*
- * The most advanced standby may not become primary, its promotion fails, or it is at another location. The best other
- * standby copies the missing WAL from it. The WAL of the other standby has to be a beginning of this WAL (R28).
- * among: the members that may copy, as bits by index.
- */
-static void begin_fetch(struct leader_turn *turn, const struct ranking *ranking, uint32_t among)
-{
-    const struct cluster *cluster = turn->cluster;
-    const struct report *furthest = leader_report(turn, ranking->furthest);
-    const struct report *best = NULL;
-
-    if (!furthest || fetch_is_done(turn, ranking))
-        return;
-    for (uint32_t i = 0; i < cluster->member_count; i++) {
-        const struct report *report = turn->plan->members.members[i].report;
-        /* A server that was stopped to read its end of WAL receives nothing (node/steps/closed.c). */
-        if (among >> i & 1 && ranking->verdicts[i] == VERDICT_BEHIND && report && report->pg_state == PG_STANDBY &&
-            history_contains(&furthest->history, ranking->timeline, report->fence.timeline, report->fence.end) &&
-            (!best || fetch_prefers(turn, report, best, ranking->furthest)))
-            best = report;
-    }
-    if (!best)
-        return;
-    turn->plan->fetch = (struct fetch){
-        .token = cluster->token,
-        .node_id = best->node_id,
-        .from = ranking->furthest,
-        .from_barred = fetch_is_barred(turn, ranking->furthest),
-        .timeline = ranking->timeline,
-        .position = ranking->position,
-        .since_us = turn->now_us,
-        .reached = best->end,
-        .reached_us = turn->now_us,
-    };
-    turn->plan->wait = (struct wait){ .kind = WAIT_COPY_WAL };
-}
-
 /*
  * This standby at the old primary's location lacks so little WAL that it can copy it in a moment. Meanwhile its report
  * does not count. So the election must not need it: if its host died now, the others would still be sure to have every
@@ -256,13 +158,13 @@ static bool location_may_copy(const struct leader_turn *turn, uint32_t index)
 
     return ranking->verdicts[index] == VERDICT_BEHIND && !cluster_is_async(cluster) &&
            !cluster_requires(cluster, &cluster->members[index]) &&
-           fence->end.at + LOCATION_LAG_BYTES >= ranking->position.at;
+           fence->end.at + RANKING_COPY_BYTES >= ranking->position.at;
 }
 
 /*
  * The failover would leave the old primary's location, although a standby there may have the same WAL in a moment: its
  * report is only later, or it copies what it lacks. With synchronous_locations = other, the reports from elsewhere are
- * enough for an election. If the winner lacks a database, a standby at any location gets the same chance.
+ * enough for an election.
  */
 static bool location_comes_first(struct leader_turn *turn)
 {
@@ -271,22 +173,54 @@ static bool location_comes_first(struct leader_turn *turn)
     const struct member *winner = cluster_member(cluster, turn->plan->ranking.winner);
     uint32_t due = 0, behind = 0;
 
-    if (!old || !winner || reports_due_us(turn) >= LOCATION_FIRST_US)
-        return false;
-    const bool anywhere =
-        !winner->nominated && report_lacks_database(assessment_report(&turn->plan->members, winner->node_id));
-    if (!anywhere && strcmp(winner->location, old->location) == 0)
+    if (!old || !winner || reports_due_us(turn) >= LOCATION_FIRST_US || strcmp(winner->location, old->location) == 0)
         return false;
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         const struct assessed *row = &turn->plan->members.members[i];
         if (row->primary || row->verdict != VERDICT_READY || turn->view->failures.avoid >> i & 1 ||
-            report_lacks_database(row->report) || (!anywhere && strcmp(row->member->location, old->location) != 0))
+            fetch_is_sounder(turn, winner->node_id, row->member->node_id) ||
+            strcmp(row->member->location, old->location) != 0)
             continue;
         due |= (uint32_t)report_is_due(turn, i) << i;
         behind |= (uint32_t)location_may_copy(turn, i) << i;
     }
     if (!fetch_goes_on(turn) && !due)
         begin_fetch(turn, &turn->plan->ranking, behind);
+    return due || turn->plan->fetch.node_id != 0;
+}
+
+/*
+ * The winner has a flaw, and a sounder standby may have the same WAL in a moment: its report is only later, or it
+ * copies what it lacks. The election waits until that one has reported again, because the old primary might win
+ * meanwhile.
+ */
+static bool sounder_comes_first(struct leader_turn *turn)
+{
+    const struct ranking *ranking = &turn->plan->ranking;
+    const struct leader_view *view = turn->view;
+    const struct assessed *winner = assessment_member(&turn->plan->members, ranking->winner);
+    uint32_t due = 0, behind = 0;
+
+    if (!view->fetch.from_barred && fetch_is_sounder(turn, view->fetch.node_id, view->fetch.from) &&
+        fetch_goes_on(turn))
+        return true;
+    if (!winner || winner->member->nominated || change_prefers(turn->cluster) != 0)
+        return false;
+    for (uint32_t i = 0; i < turn->cluster->member_count; i++) {
+        const struct assessed *row = &turn->plan->members.members[i];
+        const bool has_copied =
+            row->member->node_id == view->last_fetcher && turn->now_us - view->last_fetch_us < FETCH_REPORT_US;
+        if (row->primary || row->verdict != VERDICT_READY || view->failures.avoid >> i & 1 ||
+            assess_is_unheard(row->report) || !fetch_is_sounder(turn, row->member->node_id, ranking->winner))
+            continue;
+        due |= (uint32_t)(report_is_due(turn, i) && (has_copied || reports_due_us(turn) < SOUNDER_FIRST_US)) << i;
+        behind |= (uint32_t)(ranking->verdicts[i] == VERDICT_BEHIND && !winner->primary &&
+                             row->fence.end.at + RANKING_COPY_BYTES >= ranking->position.at &&
+                             fetch_count_doubts(turn, row->report, ranking->winner) == 0)
+                  << i;
+    }
+    if (!due && reports_due_us(turn) < SOUNDER_FIRST_US)
+        begin_fetch(turn, ranking, behind);
     return due || turn->plan->fetch.node_id != 0;
 }
 
@@ -421,13 +355,17 @@ static void operation_elect_or_wait(struct leader_turn *turn)
     plan->compares = ranking_lacks_answer(cluster, &plan->members, &plan->ranking);
     bool compare_first = plan->compares && ((plan->compares & ~turn->view->compared) ||
                                             turn->now_us - turn->view->compares_since_us < COMPARE_FIRST_US);
-    bool location_first = plan->ranking.covered && !compare_first && location_comes_first(turn);
+    bool sounder_first = !compare_first && sounder_comes_first(turn);
+    plan->want_primary_data = plan->want_primary_data && !sounder_first;
+    bool location_first = plan->ranking.covered && !compare_first && !sounder_first && location_comes_first(turn);
     if (!plan->writer_over) {
         leader_because(turn, WHY_WRITER_LIVE, NULL);
         bool endless = cluster->pause != PAUSE_OFF && !leader_report(turn, cluster->primary.node_id);
         plan->wait = (struct wait){ .kind = endless ? WAIT_OLD_PAUSED : WAIT_OLD_LEASE };
     } else if (leader_awaits_first(turn)) {
         leader_because(turn, WHY_CHANGE_WAITS, "the servers start");
+    } else if (sounder_first) {
+        leader_because(turn, WHY_SOUNDER_FIRST, NULL);
     } else if (plan->ranking.winner == 0 && fetch_goes_on(turn)) {
         leader_because(turn, WHY_COPY_WAL_FIRST, NULL);
     } else if (plan->ranking.less) {

@@ -128,6 +128,8 @@ static void checks_target(struct checks *checks, const struct report *primary)
                    report->pg_state == PG_STANDBY && report->pg_answering && !report->host_stops)
             ->met)
         checks_data(checks, primary);
+    if (fitness_find_bar(report))
+        checks_add(checks, CONDITION_FIT, false);
 }
 
 /* The old primary and the other standbys will stream from the target. Each of them has tried it (member/upstreams.c).
@@ -165,6 +167,17 @@ void conditions_check(const struct sight *sight, const struct member *to, bool e
     }
     checks_target(&checks, primary);
     checks_followers(&checks, to);
+}
+
+void conditions_accept_flaw(struct conditions *conditions)
+{
+    uint32_t kept = 0;
+
+    for (uint32_t i = 0; i < conditions->count; i++)
+        if (conditions->list[i].kind != CONDITION_FIT)
+            conditions->list[kept++] = conditions->list[i];
+    conditions->failed -= conditions->count - kept;
+    conditions->count = kept;
 }
 
 bool conditions_await_leader(const struct sight *sight)

@@ -25,6 +25,7 @@ enum condition_kind {
     CONDITION_RECEIVED, /* figure: the bytes that it is behind */
     CONDITION_REPLAYED, /* likewise */
     CONDITION_DIRECTORY,
+    CONDITION_FIT,        /* it would give no wrong results; only listed when it is not met */
     CONDITION_NO_PROBLEM, /* the primary or the target reports `problem`; only listed when it is not met */
     CONDITION_FOLLOWERS, /* the others can stream from the target; listed for each member that cannot, with `problem` */
     CONDITION_KINDS,
@@ -49,6 +50,9 @@ struct conditions {
  * ends_pause: a pause would be ended before the switchover.
  */
 void conditions_check(const struct sight *sight, const struct member *to, bool ends_pause, struct conditions *ret);
+
+/* An operator accepts that the target may give wrong results. */
+void conditions_accept_flaw(struct conditions *conditions);
 
 /* A healthy cluster has no Raft leader for a moment when one member hands that role on. The check waits for that. */
 bool conditions_await_leader(const struct sight *sight);

@@ -8,10 +8,8 @@
 
 bool pending_rules(const struct cluster *cluster, const struct report *report)
 {
-    for (uint32_t i = 0; report && i < report->problems.count; i++)
-        if (report->problems.list[i].kind == PROBLEM_KIND_HBA && report->problems.list[i].node_id == 0)
-            return false;
-    return report && report->pg_answering && report->logins.loaded < cluster->shared.version;
+    return report && !problems_named(&report->problems, PROBLEM_HBA_NOT_APPLIED) && report->pg_answering &&
+           report->logins.loaded < cluster->shared.version;
 }
 
 bool pending_parameters(const struct cluster *cluster, const struct report *report)

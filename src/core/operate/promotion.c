@@ -198,10 +198,16 @@ static bool promotion_prefers(const struct copies *copies, uint32_t left, uint32
     const struct member *one = &copies->cluster->members[left];
     const struct member *other = &copies->cluster->members[right];
     const bool electable = member_may_be_elected(one) == VERDICT_READY;
+    const enum flaw_weight one_flaw = fitness_weigh(fitness_find_own(copies->of[left]));
+    const enum flaw_weight other_flaw = fitness_weigh(fitness_find_own(copies->of[right]));
     const int more = wal_point_cmp(promotion_end_of(copies->of[left]), promotion_end_of(copies->of[right]));
 
+    if (!fitness_find_bar(copies->of[left]) != !fitness_find_bar(copies->of[right]))
+        return !fitness_find_bar(copies->of[left]);
     if (electable != (member_may_be_elected(other) == VERDICT_READY))
         return electable;
+    if (one_flaw != other_flaw)
+        return one_flaw < other_flaw;
     if (more != 0)
         return more > 0;
     return one->priority != other->priority ? one->priority > other->priority : one->node_id < other->node_id;

@@ -81,6 +81,8 @@ static bool replace_prefers(const struct sight *sight, const struct leader_plan 
 
     if (one->holds_data != other->holds_data)
         return one->holds_data;
+    if (!fitness_find_bar(one->report) != !fitness_find_bar(other->report))
+        return !fitness_find_bar(one->report);
     /* A node that holds all acknowledged commits and may be elected comes before one with priority 0 or a delay. */
     bool electable = member_may_be_elected(one->member) == VERDICT_READY;
     if (one->holds_data && electable != (member_may_be_elected(other->member) == VERDICT_READY))

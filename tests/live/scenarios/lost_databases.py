@@ -1,12 +1,14 @@
-"""A node that lacks the files of a database is named and ranks last. Databases that are dropped or moved are not."""
+"""A node that lacks the files of a database is named and not elected. Databases that are dropped or moved are not."""
 
 import glob
 import os
+import re
 import shutil
+import signal
 import time
 
 import named_problems
-from checks import hold
+from checks import hold, wait_says
 from helpers.mistakes import fails
 from helpers.shop import LOST, WAIT_S, checkpoint, folder_of, found
 from session import Session
@@ -42,7 +44,7 @@ def database_lost(stage, note):
     named_problems.follow(witness, "database_on_standby", primary)
     check_rows(standby)
     named_problems.wait(witness, "database_on_primary", primary, command=True)
-    hold("the outlook warns", f"but {primary.name} lacks the files" in witness.status_text())
+    hold("the outlook warns", f"NOT SURVIVABLE: {primary.name} lacks the files" in " ".join(witness.status_text().split()))
     named_problems.follow(witness, "database_on_primary", primary)
     primary.cluster.wait_settled()
     check_rows(primary)
@@ -63,8 +65,8 @@ def database_lost_beside_table(stage, _note):
 
 
 @scenario(durability=(), root=True, bare=BARE)
-def database_lost_ranks_last(stage, _note):
-    """a failover prefers the standby that has all databases, but elects one that lacks some if no other is left"""
+def database_lost_is_not_elected(stage, _note):
+    """a failover prefers the standby that has all databases, and one that lacks some needs a code, even if no other is left"""
     primary, damaged, sound = found(stage, data=3, witnesses=2)
     cluster, witness = primary.cluster, primary.cluster.witnesses[0]
 
@@ -76,11 +78,12 @@ def database_lost_ranks_last(stage, _note):
     fails(damaged, "does not exist", database="shop")
     named_problems.wait(witness, LOST, damaged, WAIT_S, quotes=["shop"])
     named_problems.wait(witness, "client_errors", damaged, quotes=["directory of the database is missing"])
-    hold("it ranks last", next_primary() == sound.number)
+    hold("it is no candidate", next_primary() == sound.number)
     primary.host.freeze()
     hold("the sound standby is elected", cluster.wait_primary(primary, WAIT_S) is sound)
     check_rows(sound)
 
+    wait_for("a synchronous standby alone", lambda: [row["k"] for row in witness.status()["requirements"]] == [1], WAIT_S)
     delete_files(sound, "[0-9]*")
     named_problems.wait(witness, LOST, sound, WAIT_S, quotes=["shop"])
     offered = named_problems.names(witness) & {"database_on_standby", "database_on_primary"}
@@ -88,6 +91,12 @@ def database_lost_ranks_last(stage, _note):
     wait_for("a synchronous standby", lambda: [[damaged.name]] == sound.sql(
         "SELECT application_name FROM pg_stat_replication WHERE sync_state <> 'async'"), WAIT_S)
     sound.host.freeze()
+    damaged.stop_daemon(signal.SIGKILL)
+    damaged.start_daemon()
+    wait_says(damaged, "rmctl standby promote", "lacks the files of a database, so only an operator", deadline_s=WAIT_S)
+    stays("the failover waits", damaged.in_recovery, 3, 0.5)
+    code = re.search(r"--confirm=\w+", damaged.rmctl("standby", "promote", check=False).stderr)
+    damaged.rmctl("standby", "promote", code.group(), timeout_s=WAIT_S)
     wait_for("the last standby to be promoted", lambda: damaged.in_recovery() is False, WAIT_S)
 
 

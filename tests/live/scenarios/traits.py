@@ -5,14 +5,13 @@ import shutil
 
 import named_problems
 from checks import wait_says
-from shell import Failure, run, wait_for, write_file
+from shell import Failure, wait_for, write_file
 from trial import scenario
 from wal import is_well, new_cluster, switch_to
 
 BARE = "its nodes must be equal at first"
 WAIT_S = 90
 LOCALE = "xx_XX.UTF-8"
-OTHER_LIBC = 'const char *gnu_get_libc_version(void) { return "9.9"; }\n'
 
 
 def warns(target, *texts):
@@ -105,28 +104,24 @@ def restart_with(node, variable):
     node.cluster.wait_settled()
 
 
-@scenario(durability=(), bare=BARE, program="cc")
+@scenario(durability=(), bare=BARE)
 def unlike_standby(stage, note):
-    """a standby with an idle archive_command, a low wal_level, another libc or a missing locale is a problem"""
+    """a standby with an idle archive_command, a low wal_level or a missing locale is a problem"""
     cluster = new_cluster(stage, "wal_level = logical\narchive_mode = on\narchive_command = 'test -f %p'\n")
     first, second = cluster.data_nodes
     for node in cluster.data_nodes:
         give_locale(node)
     cluster.found()
     first.sql(f"CREATE DATABASE sorted TEMPLATE template0 LOCALE '{LOCALE}'")
-    first.sql(f"CREATE COLLATION sorted (LOCALE = '{LOCALE}')")
     first.sql("SELECT pg_create_logical_replication_slot('feed', 'pgoutput')")
     warns(second)
     is_well(first)
 
-    library = second.host.path("libc.so")
-    write_file(second.host.path("source"), OTHER_LIBC)
-    run(["cc", "-shared", "-fPIC", "-o", library, "-xc", second.host.path("source")])
     alter_system(second, "SET archive_command = '/bin/true'", "SET wal_level = replica")
-    restart_with(second, f"LD_PRELOAD = '{library}'")
-    texts = ("would archive no WAL", "wal_level = logical", "another collation version (libc)")
+    restart_with(second, "")
+    texts = ("would archive no WAL", "wal_level = logical")
     warns(second, *texts)
-    for name in ("archiver_missing", "wal_level_differs", "collation_differs"):
+    for name in ("archiver_missing", "wal_level_differs"):
         named_problems.wait(cluster, name, first)
     note("named")
 
