@@ -135,7 +135,8 @@ def unfit_waits_for_operator(stage, note):
     hold("an unfit one does not", not serves_reads(standby))
     postmaster = primary.postmaster()
     primary.kill_postmaster()
-    wait_for("a start in place", lambda: primary.postmaster() not in (None, postmaster) and primary.in_recovery() is False, WAIT_S)
+    wait_for("a start in place",
+             lambda: primary.postmaster() not in (None, postmaster) and primary.in_recovery() is False, WAIT_S)
     cluster.wait_settled()
     note("started in place")
 
@@ -246,7 +247,7 @@ def admits(node, user):
 
 @scenario(durability=(), root=True, bare=BARE)
 def missing_rule_outlasts_failover(stage, _note):
-    """a standby that lacks two rules is elected, and status names it and prints `hba add` for each while the old primary is off"""
+    """a standby that lacks two rules is elected, and status prints `hba add` for each while the old primary is off"""
     primary, standby = found(stage, options="")
     witness = primary.cluster.witnesses[0]
     primary.sql("CREATE ROLE clerk LOGIN; CREATE ROLE porter LOGIN")
@@ -269,7 +270,7 @@ def missing_rule_outlasts_failover(stage, _note):
 @scenario(durability=(), root=True, bare=BARE)
 def missing_rule_ranks_last(stage, _note):
     """a standby that lacks a rule hands its last WAL to one that has added it in time, and that one is not blamed afterwards"""
-    primary, flawed, sound = found(stage, options="", data=3, witnesses=0)
+    primary, _flawed, sound = found(stage, options="", data=3, witnesses=0)
     add_rules(primary, "clerk")
     named_problems.wait(primary, "hba_rule_missing", quotes=[sound.name])
     add_rules(sound, "clerk")
