@@ -134,7 +134,8 @@ def init_keeps_options(stage, _note):
 def first_steps_are_brief(stage, _note):
     """init, and a clone at a terminal, print a few lines; -v has the rest"""
     def lines_of(text):
-        return re.findall(r"^(?:INFO|NOTICE|DETAIL|HINT)\b", text, re.MULTILINE)
+        """One notice depends on the machine that runs the test."""
+        return re.findall(r"^(?:INFO|NOTICE|DETAIL|HINT)\b(?!: this host is a virtual machine)", text, re.MULTILINE)
 
     cluster = stage.new_cluster(2, 0)
     first, second = cluster.data_nodes
