@@ -10,8 +10,7 @@
 #include "core/collations.h"
 #include "core/shortfalls.h"
 #include "profile.h"
-
-#include "base/rand.h"
+#include "unit/seeded.h"
 
 struct host;
 
