@@ -27,10 +27,17 @@ struct module_status {
     enum module_state state;
     enum module_output output;
     bool outdated;                      /* it is of an earlier release, which behaves differently */
+    bool renewable;                     /* a restart would load that of this release */
     uint32_t grace_ms;                  /* how long a primary with it may outlive its lease */
-    char problem[TEXT_SIZE];            /* FAILED: why */
+    char problem[TEXT_SIZE];            /* FAILED, or outdated and not renewable: why */
     struct walsender_status refused;    /* pid, name and address of a foreign connection that it has just refused */
     const struct client_errors *errors; /* NULL: they are not counted, or no session answers */
 };
+
+/* The server has the module of this release, which also protects subscriptions, sequences and logical slots. */
+static inline bool module_is_current(const struct module_status *module)
+{
+    return module->state == MODULE_ON && !module->outdated;
+}
 
 #endif

@@ -244,7 +244,8 @@ void traits_list_rights(const struct traits *own, bool notes, struct problems *p
                          "%s", own->rights.list[i].text);
 }
 
-void traits_list_own(const struct traits *own, bool primary, bool synchronous, struct problems *problems)
+void traits_list_own(const struct traits *own, bool primary, bool synchronous, bool has_module,
+                     struct problems *problems)
 {
     risks_list_archive(&own->archive, problems);
     if (!own->known)
@@ -279,10 +280,9 @@ void traits_list_own(const struct traits *own, bool primary, bool synchronous, s
         problems_add(problems, PROBLEM_COMMITS_UNCONFIRMED,
                      "a failover can lose acknowledged commits, because synchronous_commit is off or local for %s",
                      own->unconfirmed);
-    if (synchronous && own->subscriptions[0])
+    if (synchronous && !has_module && own->subscriptions[0])
         problems_add(problems, PROBLEM_SUBSCRIPTION_UNCONFIRMED,
-                     "a failover can permanently lose rows of the subscription %s: run \"ALTER SUBSCRIPTION ... SET "
-                     "(synchronous_commit = on)\"",
+                     "without this release's fence module, a failover can permanently lose rows of the subscription %s",
                      own->subscriptions);
     if (own->unanalyzed)
         problems_add(problems, PROBLEM_STATISTICS_RESET,

@@ -105,7 +105,11 @@ void traits_compare_checksums(const struct traits *own, const struct trait_repor
                               const char *other_name, struct problems *problems);
 /* notes: the cluster's format has them. */
 void traits_list_rights(const struct traits *own, bool notes, struct problems *problems);
-/* What this server shows by itself. synchronous: the cluster promises to lose no acknowledged commit. */
-void traits_list_own(const struct traits *own, bool primary, bool synchronous, struct problems *problems);
+/*
+ * What this server shows by itself. synchronous: the cluster promises to lose no acknowledged commit.
+ * has_module: see module_is_current().
+ */
+void traits_list_own(const struct traits *own, bool primary, bool synchronous, bool has_module,
+                     struct problems *problems);
 
 #endif

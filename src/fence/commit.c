@@ -15,7 +15,6 @@
 #include <postmaster/bgworker.h>
 #include <replication/syncrep.h>
 #include <replication/walsender.h>
-#include <replication/worker_internal.h>
 #include <storage/ipc.h>
 #include <tcop/utility.h>
 
@@ -83,21 +82,6 @@ static void hold_new_worker(void)
     has_started = true;
 }
 
-/*
- * Makes the worker of a subscription wait for the standbys before it connects. It resumes after its last local commit
- * and confirms that to the publisher, although its predecessor may have ended while that commit still waited.
- */
-static void hold_new_subscriber(void)
-{
-    static bool has_waited;
-
-    if (likely(!MySubscription) || has_waited)
-        return;
-    has_waited = true;
-    if (SyncRepRequested())
-        fence_confirm_await_wal();
-}
-
 /* Records a commit that a client is about to learn of. Those of background workers and of raftmgrd do not count. */
 static void note_client_commit(void)
 {
@@ -112,7 +96,7 @@ static void transaction_event(XactEvent event, void *context)
 {
     if (event == XACT_EVENT_PRE_COMMIT || event == XACT_EVENT_PRE_PREPARE) {
         hold_new_worker();
-        hold_new_subscriber();
+        fence_subscriber_attach();
         early_event(event, context);
         fence_confirm_watch();
     } else if (event != XACT_EVENT_PARALLEL_PRE_COMMIT) {

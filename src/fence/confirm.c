@@ -81,15 +81,24 @@ static void close_until_confirmed(XLogRecPtr position)
         continue;
 }
 
-void fence_confirm_await_wal(void)
+XLogRecPtr fence_confirm_flushed(void)
 {
 #if PG_VERSION_NUM >= 150000
-    const XLogRecPtr position = GetFlushRecPtr(NULL);
+    return GetFlushRecPtr(NULL);
 #else
-    const XLogRecPtr position = GetFlushRecPtr();
+    return GetFlushRecPtr();
 #endif
+}
 
-    while (fence_shared->in_force && standbys_may_be_required() && !standbys_have(position)) {
+bool fence_confirm_covers(XLogRecPtr position)
+{
+    return !fence_shared->in_force || !standbys_may_be_required() || standbys_have(position);
+}
+
+void fence_confirm_await(XLogRecPtr position)
+{
+    while (!fence_confirm_covers(position)) {
+        fence_output_dismiss();
         (void)WaitLatch(NULL, WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, LOOK_EVERY_MS / 4, WAIT_EVENT_SYNC_REP);
         CHECK_FOR_INTERRUPTS();
         if (ConfigReloadPending) {

@@ -4,6 +4,7 @@
  * The guard can only kill, and comes too late after a thaw. Here each process looks at the lease itself (lease.c),
  * before it sends (output.c) and before it commits (commit.c). confirm.c keeps a commit hidden until the standbys have
  * it, and standby.c checks who they are. port.c and archiver.c make the server look stopped to other programs.
+ * subscriber.c tells a publisher only of rows that the standbys have.
  * errors.c counts the errors that clients get through the server's fault, which blame.c tells from their own.
  *
  * raftmgrd names the module on the command line of the server, and no file does. So a copy of the data directory, a
@@ -158,7 +159,7 @@ void _PG_init(void)
     DefineCustomStringVariable(FENCE_CLIENT_XID_SETTING, "The last transaction that a client has committed.", NULL,
                                &client_xid_setting, "0", PGC_INTERNAL, GUC_DISALLOW_IN_FILE | GUC_NO_SHOW_ALL, NULL,
                                NULL, show_client_xid);
-    DefineCustomIntVariable(FENCE_REVISION_SETTING, "The revision of raftmgr's fence.", NULL, &revision_setting,
+    DefineCustomIntVariable(FENCE_REVISION_SETTING, FENCE_REVISION_MARK, NULL, &revision_setting,
                             FENCE_REVISION, FENCE_REVISION, FENCE_REVISION, PGC_INTERNAL,
                             GUC_DISALLOW_IN_FILE | GUC_NO_SHOW_ALL, NULL, NULL, NULL);
     fence_output_begin();

@@ -8,6 +8,7 @@
 
 #include <postgres.h>
 
+#include <access/xlogdefs.h>
 #include <nodes/nodes.h>
 
 #include <stdatomic.h>
@@ -161,8 +162,14 @@ void fence_confirm_begin(void);
 void fence_confirm_watch(void);
 void fence_confirm_unwatch(void);
 
-/* Waits until the synchronous standbys have all WAL that is flushed now, or until none is required. */
-void fence_confirm_await_wal(void);
+/* The end of the WAL that this server has flushed. */
+XLogRecPtr fence_confirm_flushed(void);
+
+/* The synchronous standbys have this flushed position, or none is required. It can err towards false. */
+bool fence_confirm_covers(XLogRecPtr position);
+
+/* Waits for that, in a background worker. */
+void fence_confirm_await(XLogRecPtr position);
 
 /* No commit is visible whose wait for the standbys has ended too early. */
 bool fence_commits_are_confirmed(void);
@@ -173,6 +180,11 @@ void fence_standby_begin(void);
 
 /* A walsender sends a message of this type. Ends a connection that would confirm commits in a standby's place. */
 void fence_standby_note_message(char type);
+
+/* --- subscriber.c --- */
+
+/* Called at each commit. The worker of a subscription commits once before it connects to its publisher. */
+void fence_subscriber_attach(void);
 
 /* retransmit.c */
 void fence_hasten_retransmission(int socket);

@@ -45,11 +45,15 @@
 #define FENCE_CLIENT_XID_SETTING "raftmgr.client_xid"
 
 /*
- * The revision of the loaded module, by which status asks for a restart after an upgrade. Modules of 0.6.0 and earlier
+ * The revision of the loaded module, by which raftmgr restarts a server after an upgrade. Modules of 0.6.0 and earlier
  * lack this setting. Raise the number in each release that changes what the module does.
  */
 #define FENCE_REVISION_SETTING "raftmgr.fence_revision"
 #define FENCE_REVISION 3
+#define FENCE_QUOTE(number) #number
+#define FENCE_MARK(number) "raftmgr's fence has revision " FENCE_QUOTE(number) "."
+/* raftmgrd looks for this text in the installed library, to see whether a restart would load that revision. */
+#define FENCE_REVISION_MARK FENCE_MARK(FENCE_REVISION)
 
 /*
  * The errors that clients have got through the server's fault. Each line has these fields, separated by tabs: the

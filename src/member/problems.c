@@ -84,7 +84,8 @@ static void problems_of_differences(const struct manager *manager, struct proble
         traits_list_rights(manager->traits, traits != NULL, problems);
     if (traits)
         traits_list_own(traits, primary && manager->node.pg.state == PG_PRIMARY,
-                        cluster->policy.durability != DURABILITY_ASYNC, problems);
+                        cluster->policy.durability != DURABILITY_ASYNC, module_is_current(&manager->node.pg.module),
+                        problems);
     if (primary && manager->logins->shut && manager->logins->local)
         problems_add(problems, PROBLEM_HBA_ADMITS_NOBODY,
                      "its pg_hba.conf admits no client of another host any more. Unless they come through a pooler on "
@@ -207,7 +208,7 @@ static void problems_of_server(const struct pg_status *pg, const char *node_name
                      "its WAL summarizer is stuck, so pg_wal grows and incremental backups fail: the server's log has "
                      "the error. If WAL is missing, turn summarize_wal off until two checkpoints have passed, then "
                      "take a full backup");
-    if (pg->module.state == MODULE_FAILED)
+    if (pg->module.state == MODULE_FAILED || pg->module.problem[0])
         problems_add(problems, PROBLEM_MODULE_FAILED, "%s", pg->module.problem);
     /* In a standby cluster only the setting at the source counts, which has a note of its own. */
     if (known && !pg->can_rewind && !follows)
@@ -247,7 +248,7 @@ static void problems_of_module(const struct manager *manager, struct problems *p
         problems_add(
             problems, PROBLEM_MODULE_OUTDATED,
             "its server has the fence module of version 0.2.0, with which a cancel can crash it" MENTION_NEW_MODULE);
-    else if (manager->node.pg.module.outdated && manager->cluster.format >= 2)
+    else if (manager->node.pg.module.renewable && manager->cluster.format >= 2)
         problems_add(problems, PROBLEM_MODULE_OUTDATED,
                      "its server has the fence module of an earlier release" MENTION_NEW_MODULE_LATER);
 }

@@ -107,6 +107,8 @@ static void a_closed_fence_is_told_with_its_cause(void)
     manager->node.pg.module.output = MODULE_OUTPUT_OPEN;
     CU_ASSERT_FALSE(tells_of(manager, "restart --all"));
     manager->node.pg.module.outdated = true;
+    CU_ASSERT_FALSE(tells_of(manager, "restart --all"));
+    manager->node.pg.module.renewable = true;
     CU_ASSERT(tells_of(manager, "restart --all"));
     manager->cluster.format = 1; /* a member of that release may still run */
     CU_ASSERT_FALSE(tells_of(manager, "restart --all"));

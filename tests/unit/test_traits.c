@@ -161,11 +161,14 @@ static void an_asynchronous_cluster_promises_no_commit(void)
     traits_add_name(own.unconfirmed, "role app");
     traits_add_name(own.subscriptions, "feed");
     problems.count = 0;
-    traits_list_own(&own, true, false, &problems);
-    traits_list_own(&own, false, true, &problems);
+    traits_list_own(&own, true, false, false, &problems);
+    traits_list_own(&own, false, true, false, &problems);
     CU_ASSERT_EQUAL(problems.count, 0);
-    traits_list_own(&own, true, true, &problems);
+    traits_list_own(&own, true, true, false, &problems);
     CU_ASSERT_EQUAL(problems.count, 2);
+    problems.count = 0;
+    traits_list_own(&own, true, true, true, &problems);
+    CU_ASSERT(problems.count == 1 && problems.list[0].name == PROBLEM_COMMITS_UNCONFIRMED);
 }
 
 static const struct unit_test tests[] = {

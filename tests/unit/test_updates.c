@@ -67,6 +67,33 @@ static void the_operator_decides(void)
     CU_ASSERT_STRING_EQUAL(job_within(100), "");
 }
 
+static void begin_with_old_modules(void)
+{
+    begin(BINARIES_SAME, BINARIES_SAME);
+    for (int i = 0; i < 3; i++)
+        problems_add(&reports[i]->problems, PROBLEM_MODULE_OUTDATED, "old");
+}
+
+static void an_old_module_is_replaced_after_the_upgrade(void)
+{
+    begin_with_old_modules();
+    reports[2]->release.format_max--;
+    CU_ASSERT_STRING_EQUAL(job_within(1000), "");
+    reports[2]->release.format_max++;
+    CU_ASSERT_STRING_EQUAL(job_within(299), "");
+    CU_ASSERT_STRING_EQUAL(job_within(10), "restart of node2");
+    reports[1]->problems.count = 0;
+    CU_ASSERT_STRING_EQUAL(job_within(5), "restart of node3");
+    reports[2]->problems.count = 0;
+    CU_ASSERT_STRING_EQUAL(job_within(5), "restart of node1");
+    begin_with_old_modules();
+    cluster->policy.restart_after_update = UPDATE_RESTART_OFF;
+    CU_ASSERT_STRING_EQUAL(job_within(1000), "");
+    begin_with_old_modules();
+    reports[0]->binaries = BINARIES_INCOMPATIBLE;
+    CU_ASSERT_STRING_EQUAL(job_within(5), "restart of node1");
+}
+
 static void a_server_that_stays_down_stops_the_restarts(void)
 {
     begin(BINARIES_INCOMPATIBLE, BINARIES_INCOMPATIBLE);
@@ -93,6 +120,7 @@ static void failures_are_repeated_less_often(void)
 }
 
 static const struct unit_test tests[] = {
+    { "an old module is replaced after the upgrade", an_old_module_is_replaced_after_the_upgrade },
     { "standbys go first", standbys_go_first },
     { "the setting and a pause are respected", the_operator_decides },
     { "a server that stays down stops the restarts", a_server_that_stays_down_stops_the_restarts },

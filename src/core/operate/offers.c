@@ -31,19 +31,6 @@ static bool offer_lacks_log(const struct sight *sight, const struct member *memb
     return row && row->lacks_log;
 }
 
-/* A server that restarts before its host is upgraded loads the old module again. A silent node is not restarted. */
-static bool offer_has_one_release(const struct sight *sight, const struct report *own)
-{
-    for (uint32_t i = 0; i < sight->cluster->member_count; i++) {
-        const struct member *other = &sight->cluster->members[i];
-        const struct report *report = other->kind == NODE_DATA ? sight_recent(sight, other) : NULL;
-        if (report && (report->release.format_max != own->release.format_max ||
-                       strcmp(report->release.version, own->release.version) != 0))
-            return false;
-    }
-    return true;
-}
-
 static const char *offer_judge_restart(const struct reading *reading)
 {
     static const char *const conditions[] = {
@@ -58,7 +45,7 @@ static const char *offer_judge_restart(const struct reading *reading)
 
     if (!reading->target)
         return NULL; /* the operator chooses the nodes */
-    if (own && problem_row(reading->offer->problem)->offer == OFFER_NEW_MODULE && !offer_has_one_release(sight, own))
+    if (own && problem_row(reading->offer->problem)->offer == OFFER_NEW_MODULE && !sight_has_one_release(sight, own))
         return "all nodes are upgraded";
     if (cluster_follows(sight->cluster) && !cluster_is_at_rest(sight->cluster))
         return "the promotion has ended";

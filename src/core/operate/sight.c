@@ -111,3 +111,15 @@ bool sight_shows_majority(const struct sight *sight, bool with_self)
     }
     return voters >= cluster_majority(cluster) && (servers == 0 || answering > servers / 2);
 }
+
+bool sight_has_one_release(const struct sight *sight, const struct report *own)
+{
+    for (uint32_t i = 0; i < sight->cluster->member_count; i++) {
+        const struct member *other = &sight->cluster->members[i];
+        const struct report *report = other->kind == NODE_DATA ? sight_recent(sight, other) : NULL;
+        if (report && (report->release.format_max != own->release.format_max ||
+                       strcmp(report->release.version, own->release.version) != 0))
+            return false;
+    }
+    return true;
+}

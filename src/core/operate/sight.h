@@ -36,5 +36,7 @@ bool sight_shows_writes(const struct sight *sight);
 bool sight_shows_majority(const struct sight *sight, bool with_self);
 /* This server was started in place, and is closed to clients until its standbys have confirmed its WAL (R22). */
 bool sight_is_closed(const struct node_view *node);
+/* Each data node that reports has the release of this report. One that is not upgraded would load its old module. */
+bool sight_has_one_release(const struct sight *sight, const struct report *own);
 
 #endif

@@ -7,14 +7,18 @@
 #define TIMEOUT_S 120
 #define DOUBLINGS_MAX 7
 
+static bool updates_cover_binaries(const struct cluster *cluster, const struct report *report)
+{
+    return report->binaries == BINARIES_INCOMPATIBLE ||
+           (report->binaries == BINARIES_UPDATED && cluster->policy.restart_after_update == UPDATE_RESTART_ALWAYS);
+}
+
 bool updates_cover(const struct cluster *cluster, const struct report *report)
 {
-    uint32_t setting = cluster->policy.restart_after_update;
-
-    if (!report || cluster->format < 5 || cluster->pause != PAUSE_OFF || setting == UPDATE_RESTART_OFF)
+    if (!report || cluster->format < 5 || cluster->pause != PAUSE_OFF ||
+        cluster->policy.restart_after_update == UPDATE_RESTART_OFF)
         return false;
-    return report->binaries == BINARIES_INCOMPATIBLE ||
-           (report->binaries == BINARIES_UPDATED && setting == UPDATE_RESTART_ALWAYS);
+    return updates_cover_binaries(cluster, report) || problems_named(&report->problems, PROBLEM_MODULE_OUTDATED);
 }
 
 static bool updates_server_runs(const struct report *report)
@@ -29,9 +33,11 @@ static bool updates_is_stranded(const struct report *report)
 }
 
 /* A stranded standby goes first. A standby that still works does not hold up a broken primary. */
-static int updates_urgency(const struct report *report)
+static int updates_urgency(const struct cluster *cluster, const struct report *report)
 {
-    return 2 * (int)report->binaries + (report->pg_state == PG_STANDBY) + updates_is_stranded(report);
+    const int need = updates_cover_binaries(cluster, report) ? (int)report->binaries : 0;
+
+    return 2 * need + (report->pg_state == PG_STANDBY) + updates_is_stranded(report);
 }
 
 const struct assessed *updates_find_next(const struct cluster *cluster, const struct assessment *members)
@@ -41,7 +47,7 @@ const struct assessed *updates_find_next(const struct cluster *cluster, const st
     for (const struct assessed *row = members->members; row < members->members + members->count; row++)
         if (updates_cover(cluster, row->report) && updates_server_runs(row->report) &&
             (row->report->trouble == TROUBLE_NONE || row->report->trouble == TROUBLE_UNHEARD) &&
-            (!next || updates_urgency(row->report) > updates_urgency(next->report)))
+            (!next || updates_urgency(cluster, row->report) > updates_urgency(cluster, next->report)))
             next = row;
     return next;
 }
@@ -79,20 +85,33 @@ static bool updates_are_held(const struct sight *sight, int64_t wall_us)
 static int64_t updates_due_us(struct updates_memory *memory, const struct assessed *next, int64_t now_us)
 {
     if (memory->node_id != next->member->node_id || memory->started_us != next->report->server_started_us)
-        *memory =
-            (struct updates_memory){ .node_id = next->member->node_id, .started_us = next->report->server_started_us };
+        *memory = (struct updates_memory){ .node_id = next->member->node_id,
+                                           .started_us = next->report->server_started_us,
+                                           .upgraded_us = memory->upgraded_us };
     if (memory->since_us == 0)
         memory->since_us = now_us;
     return now_us - memory->since_us -
            (memory->attempts == 0 ? UPDATES_SETTLE_US : UPDATES_RETRY_US << (memory->attempts - 1));
 }
 
+/* The operator gets time to check the upgrade, and to go back or choose the moment. */
+static bool updates_await_upgrade(struct updates_memory *memory, const struct sight *sight, const struct report *report)
+{
+    if (!sight_has_one_release(sight, report))
+        memory->upgraded_us = 0;
+    else if (memory->upgraded_us == 0)
+        memory->upgraded_us = sight->now_us;
+    return memory->upgraded_us == 0 || sight->now_us - memory->upgraded_us < UPDATES_MODULE_US;
+}
+
 bool updates_decide(struct updates_memory *memory, const struct sight *sight, int64_t wall_us,
                     struct command_schedule *ret_add)
 {
     const struct assessed *next = updates_find_next(sight->applied, sight->members);
+    const bool for_module = next && !updates_cover_binaries(sight->applied, next->report);
 
-    if (!next || updates_are_held(sight, wall_us)) {
+    if (!next || (for_module && updates_await_upgrade(memory, sight, next->report)) ||
+        updates_are_held(sight, wall_us)) {
         memory->since_us = 0;
         return false;
     }
@@ -106,8 +125,12 @@ bool updates_decide(struct updates_memory *memory, const struct sight *sight, in
         .version = sight->applied->schedule.version,
         .job = { .kind = JOB_RESTART, .node_id = next->member->node_id, .at_us = wall_us, .timeout_s = TIMEOUT_S }
     };
-    (void)text_print(ret_add->text, sizeof ret_add->text, "now, because PostgreSQL was updated on %s%s",
-                     next->member->name, broken ? " and cannot load its libraries" : "");
+    if (for_module)
+        (void)text_print(ret_add->text, sizeof ret_add->text, "now, to load the fence module of this release on %s",
+                         next->member->name);
+    else
+        (void)text_print(ret_add->text, sizeof ret_add->text, "now, because PostgreSQL was updated on %s%s",
+                         next->member->name, broken ? " and cannot load its libraries" : "");
     memory->attempts += memory->attempts <= DOUBLINGS_MAX;
     memory->since_us = 0;
     return true;

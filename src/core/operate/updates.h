@@ -1,5 +1,6 @@
 /*
- * updates.h - the automatic rolling restart after an update of PostgreSQL's binaries (restart_after_update).
+ * updates.h - the automatic rolling restart after an update of PostgreSQL's binaries or of the fence module
+ * (restart_after_update).
  *
  * The Raft leader schedules one job at a time (jobs.h): a restart for each standby, and then one for the primary. That
  * stays in place, because a switchover would lose its logical slots and the rows of unlogged tables. Each step follows
@@ -13,12 +14,14 @@
 #define UPDATES_SETTLE_US INT64_C(3000000)    /* before each step, so that the reports show the last one */
 #define UPDATES_PATIENCE_US INT64_C(30000000) /* how long a broken server waits for the standbys to be ready */
 #define UPDATES_RETRY_US INT64_C(30000000)    /* after a step without effect; it doubles with each attempt */
+#define UPDATES_MODULE_US INT64_C(300000000)  /* from the upgrade of the last data node to the first restart */
 
 struct updates_memory {
     int32_t node_id;    /* the server that is next, */
     int64_t started_us; /* and when it was started */
     int64_t since_us;   /* since when nothing else has been under way; 0: something is */
     uint32_t attempts;  /* jobs that were proposed for this server */
+    int64_t upgraded_us; /* since when a module is due, and all data nodes run one release; 0: not now */
 };
 
 /* Whether the cluster restarts the server of this report by itself. */

@@ -3,6 +3,7 @@
 
 #include <fcntl.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -45,14 +46,40 @@ int fence_module_argument(const char *libraries, const char *path, char ret[FENC
     return err_set(err, ERR_TOO_BIG, "'%s' cannot be added to " FENCE_MODULE_SETTING, path);
 }
 
+static bool fence_module_contains(const char *path, const char *text)
+{
+    AUTO(buf) library = { .max = LIBRARY_BYTES_MAX };
+
+    return file_read(path, &library, NULL) == 0 && library.length > 0 &&
+           memmem(library.bytes, library.length, text, strlen(text) + 1);
+}
+
 /* A module of an earlier release may be left over from another installation, and would admit every client. */
 bool fence_module_can_close(unsigned major)
 {
     char path[PATH_SIZE];
-    AUTO(buf) library = { .max = LIBRARY_BYTES_MAX };
 
-    return fence_module_find(major, path, NULL) == 0 && file_read(path, &library, NULL) == 0 && library.length > 0 &&
-           memmem(library.bytes, library.length, FENCE_AGENT_ONLY_SETTING, sizeof FENCE_AGENT_ONLY_SETTING);
+    return fence_module_find(major, path, NULL) == 0 && fence_module_contains(path, FENCE_AGENT_ONLY_SETTING);
+}
+
+bool fence_module_can_renew(const struct pg_config *config, struct fence_library *known, char ret_problem[TEXT_SIZE])
+{
+    const unsigned major = programs_major(config->data_directory);
+    char path[PATH_SIZE];
+    struct stat file;
+
+    if (fence_module_find(major, path, NULL) < 0 || stat(path, &file) < 0) {
+        *known = (struct fence_library){ 0 };
+    } else if (known->changed.tv_sec != file.st_ctim.tv_sec || known->changed.tv_nsec != file.st_ctim.tv_nsec) {
+        known->changed = file.st_ctim;
+        known->is_current = fence_module_contains(path, FENCE_REVISION_MARK);
+    }
+    if (!known->is_current)
+        (void)text_print(ret_problem, TEXT_SIZE,
+                         "runs the fence module of an earlier release, because this release's " FENCE_LIBRARY
+                         "%u.so is not installed: install raftmgr for this version of PostgreSQL",
+                         major);
+    return known->is_current;
 }
 
 bool fence_module_is_named(const char *error)

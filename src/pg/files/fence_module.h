@@ -5,6 +5,8 @@
 #ifndef RAFTMGR_PG_FILES_FENCE_MODULE_H
 #define RAFTMGR_PG_FILES_FENCE_MODULE_H
 
+#include <time.h>
+
 #include "base/err.h"
 #include "core/instance.h"
 #include "pg/files/config.h"
@@ -28,6 +30,15 @@ void fence_module_note_error(const struct pg_config *config, const char *error);
 
 /* Compares the running server with the setting. ret_problem says why a restart would not help; "": it would. */
 enum module_state fence_module_judge(const struct pg_config *config, bool in_force, char ret_problem[TEXT_SIZE]);
+
+/* What is known of the installed library, so that it is read only once. */
+struct fence_library {
+    struct timespec changed;
+    bool is_current;
+};
+
+/* Returns whether a restart would load the module of this release. Otherwise ret_problem says what to do. */
+bool fence_module_can_renew(const struct pg_config *config, struct fence_library *known, char ret_problem[TEXT_SIZE]);
 
 /* Returns whether the module keeps the server from listening on TCP now, because the lease is overdue. */
 bool fence_module_port_is_closed(const struct pg_config *config);

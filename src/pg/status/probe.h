@@ -14,6 +14,7 @@
 #include "pg/connections/greeting.h"
 #include "pg/connections/server_address.h"
 #include "pg/files/config.h"
+#include "pg/files/fence_module.h"
 #include "pg/files/hba.h"
 #include "pg/files/wal.h"
 #include "pg/status/crowd.h"
@@ -139,6 +140,7 @@ struct probe {
     struct lsn stamps_from;             /* its rows from here on may still get their stamps */
     struct wal_end wal_end, stored_end; /* for pg_status.end and pg_status.stored */
     struct wal_watch wal_watch;
+    struct fence_library fence_library;
     struct older_wal *older_wal; /* the background job of recoverable_check() */
     uv_timer_t wake_timer;       /* wakes startup for a while after a change of its upstream */
     int64_t wake_since_us;

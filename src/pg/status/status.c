@@ -40,6 +40,8 @@ static void pg_status_check_module(struct probe *probe)
     /* The clients of an earlier module learn of a successor only when their server ends. */
     module->grace_ms = probe->answer.module_dismisses ? UINT32_MAX : OLD_MODULE_GRACE_MS;
     module->outdated = probe->answer.module_outdated;
+    if (module->outdated && probe->config->fence_module)
+        module->renewable = fence_module_can_renew(probe->config, &probe->fence_library, module->problem);
     if (probe->conn)
         module->refused = probe->answer.refused;
     if (probe->conn && probe->answer.module_counts)

@@ -48,10 +48,8 @@ def notes_before_a_change(stage, note):
     alter_system(second, "SET timezone = 'Asia/Tokyo'", "SET temp_buffers = '9MB'", "SET work_mem = '65536kB'")
     first.sql("CREATE UNLOGGED TABLE carts AS SELECT 1", database="app")
     first.sql("ALTER ROLE writer IN DATABASE app SET synchronous_commit = off")
-    first.sql("CREATE SUBSCRIPTION feed CONNECTION 'host=/nowhere' PUBLICATION feed WITH (connect = false)", database="app")
-    first.sql("ALTER SUBSCRIPTION feed ENABLE", database="app")
     texts = ("statement_timeout", "timezone", "temp_buffers", "unlogged tables", "in database app.", "the whole server",
-             "role writer in database app", "subscription feed")
+             "role writer in database app")
     warns(second, *texts)
     wait_says(cluster.witnesses[0], *texts)
     if "work_mem" in first.status_text():
@@ -61,8 +59,7 @@ def notes_before_a_change(stage, note):
 
     for node in (first, second):
         alter_system(node, "RESET ALL")
-    first.sql("ALTER TABLE carts SET LOGGED; ALTER ROLE writer IN DATABASE app RESET ALL;"
-              " ALTER SUBSCRIPTION feed SET (synchronous_commit = on)", database="app")
+    first.sql("ALTER TABLE carts SET LOGGED; ALTER ROLE writer IN DATABASE app RESET ALL", database="app")
     first.sql("CHECKPOINT")
     falls_silent(first, "Notes:")
     first.host.run(["prlimit", "--pid", str(first.daemon.pid), "--nofile=500:"])
