@@ -24,6 +24,7 @@ static ExecutorEnd_hook_type next_executor_end;
 static ProcessUtility_hook_type next_utility;
 static int early_callbacks;
 static bool lease_awaited; /* by this transaction */
+static bool sequences_secured;
 static bool has_changed;   /* it has changed rows. Those of a foreign table give it no transaction ID */
 
 /*
@@ -53,6 +54,10 @@ static void await_lease(bool dismisses)
 static void early_event(XactEvent event, void *context)
 {
     (void)context;
+    if (event == XACT_EVENT_PRE_COMMIT && !sequences_secured && fence_shared->in_force) {
+        sequences_secured = true;
+        fence_sequence_secure(has_changed);
+    }
     bool changes = TransactionIdIsValid(GetTopTransactionIdIfAny()) || (has_changed && !RecoveryInProgress());
     bool writes = event == XACT_EVENT_PRE_PREPARE || (event == XACT_EVENT_PRE_COMMIT && changes);
     if (writes && !lease_awaited && fence_shared->in_force) {
@@ -103,7 +108,7 @@ static void transaction_event(XactEvent event, void *context)
         fence_confirm_unwatch();
         if (event == XACT_EVENT_COMMIT || event == XACT_EVENT_PREPARE)
             note_client_commit();
-        lease_awaited = has_changed = false;
+        lease_awaited = sequences_secured = has_changed = false;
         for (; early_callbacks > 0; early_callbacks--)
             UnregisterXactCallback(early_event, NULL);
     }

@@ -4,7 +4,7 @@
  * The guard can only kill, and comes too late after a thaw. Here each process looks at the lease itself (lease.c),
  * before it sends (output.c) and before it commits (commit.c). confirm.c keeps a commit hidden until the standbys have
  * it, and standby.c checks who they are. port.c and archiver.c make the server look stopped to other programs.
- * subscriber.c tells a publisher only of rows that the standbys have.
+ * subscriber.c tells a publisher only of rows that the standbys have, and sequence.c does so for a sequence's values.
  * errors.c counts the errors that clients get through the server's fault, which blame.c tells from their own.
  *
  * raftmgrd names the module on the command line of the server, and no file does. So a copy of the data directory, a
@@ -165,6 +165,7 @@ void _PG_init(void)
     fence_output_begin();
     fence_confirm_begin();
     fence_commit_begin();
+    fence_sequence_begin();
     fence_standby_begin();
     fence_errors_begin();
     fence_port_begin(runtime_directory);
