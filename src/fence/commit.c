@@ -25,7 +25,7 @@ static ProcessUtility_hook_type next_utility;
 static int early_callbacks;
 static bool lease_awaited; /* by this transaction */
 static bool sequences_secured;
-static bool has_changed;   /* it has changed rows. Those of a foreign table give it no transaction ID */
+static bool has_changed; /* it has changed rows. Those of a foreign table give it no transaction ID */
 
 /*
  * Nothing is written yet, so this wait may be canceled. It keeps WAL that a failover would lose from being written.

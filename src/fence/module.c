@@ -5,6 +5,7 @@
  * before it sends (output.c) and before it commits (commit.c). confirm.c keeps a commit hidden until the standbys have
  * it, and standby.c checks who they are. port.c and archiver.c make the server look stopped to other programs.
  * subscriber.c tells a publisher only of rows that the standbys have, and sequence.c does so for a sequence's values.
+ * slots.c makes logical slots survive a failover.
  * errors.c counts the errors that clients get through the server's fault, which blame.c tells from their own.
  *
  * raftmgrd names the module on the command line of the server, and no file does. So a copy of the data directory, a
@@ -159,13 +160,14 @@ void _PG_init(void)
     DefineCustomStringVariable(FENCE_CLIENT_XID_SETTING, "The last transaction that a client has committed.", NULL,
                                &client_xid_setting, "0", PGC_INTERNAL, GUC_DISALLOW_IN_FILE | GUC_NO_SHOW_ALL, NULL,
                                NULL, show_client_xid);
-    DefineCustomIntVariable(FENCE_REVISION_SETTING, FENCE_REVISION_MARK, NULL, &revision_setting,
-                            FENCE_REVISION, FENCE_REVISION, FENCE_REVISION, PGC_INTERNAL,
-                            GUC_DISALLOW_IN_FILE | GUC_NO_SHOW_ALL, NULL, NULL, NULL);
+    DefineCustomIntVariable(FENCE_REVISION_SETTING, FENCE_REVISION_MARK, NULL, &revision_setting, FENCE_REVISION,
+                            FENCE_REVISION, FENCE_REVISION, PGC_INTERNAL, GUC_DISALLOW_IN_FILE | GUC_NO_SHOW_ALL, NULL,
+                            NULL, NULL);
     fence_output_begin();
     fence_confirm_begin();
     fence_commit_begin();
     fence_sequence_begin();
+    fence_slots_begin();
     fence_standby_begin();
     fence_errors_begin();
     fence_port_begin(runtime_directory);

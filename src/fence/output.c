@@ -33,6 +33,7 @@
 #define ERROR_MESSAGE 'E'
 #define READY_MESSAGE 'Z'
 #define COPY_DATA_MESSAGE 'd'
+#define STREAM_MESSAGE 'W'
 #define SMALL_BYTES 1024           /* an early flush for such a message costs less than a check for each */
 #define LOGIN_PATIENCE_US 500000   /* well below the shortest connect_timeout of libpq */
 #define END_PATIENCE_US 100000     /* for the last words of a session that is being ended */
@@ -204,9 +205,13 @@ static int output_put(char type, const char *bytes, size_t length)
         fence_errors_note_sent(bytes, length);
     } else if (type == READY_MESSAGE) {
         fence_errors_note_ready();
+        if (unlikely(serves_daemon))
+            fence_slots_convert(false);
     }
     if (unlikely(am_walsender)) {
         fence_standby_note_message(type);
+        if (am_db_walsender && (type == STREAM_MESSAGE || type == READY_MESSAGE))
+            fence_slots_convert(true);
         if (type == COPY_DATA_MESSAGE)
             fence_output_dismiss();
     }

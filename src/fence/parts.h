@@ -48,6 +48,9 @@ struct fence_shared {
     /* confirm.c */
     _Atomic uint64 unconfirmed; /* the standbys must have this position before any output; 0: none */
 
+    /* slots.c */
+    _Atomic bool slots_unsaved; /* a slot was converted, and its file may not say so yet */
+
     /* standby.c: only shown to people, so a mix of two refusals does no harm */
     _Atomic int64 refused_at_us;
     int32 refused_pid;
@@ -190,6 +193,13 @@ void fence_sequence_begin(void);
  * has_changed: it has run a statement such as INSERT, which fills an identity column without calling nextval().
  */
 void fence_sequence_secure(bool has_changed);
+
+/* --- slots.c --- */
+
+void fence_slots_begin(void);
+
+/* Makes failover slots of those that should be. saves: this process may wait for the disk. A checkpoint saves too. */
+void fence_slots_convert(bool saves);
 
 /* --- subscriber.c --- */
 

@@ -2,7 +2,8 @@
 #ifndef RAFTMGR_FENCE_PROTOCOL_H
 #define RAFTMGR_FENCE_PROTOCOL_H
 
-#include <stddef.h> /* ISO C wants a declaration in each file */
+#include <stdbool.h>
+#include <string.h>
 
 /* The file of the module is this, the major version of PostgreSQL, and ".so". */
 #define FENCE_LIBRARY "raftmgr-fence-"
@@ -15,6 +16,24 @@
 
 /* In raftmgr's settings file. "on": only raftmgr's role and standbys may connect. Modules up to 0.5.0 ignore it. */
 #define FENCE_AGENT_ONLY_SETTING "raftmgr.agent_only"
+
+/* Set by the operator: the logical slots that the module does not turn into failover slots. */
+#define FENCE_LOCAL_SLOTS_SETTING "raftmgr.local_slots"
+#define FENCE_LOCAL_SLOTS_RULE "list names of slots (a-z, 0-9 and _), separated by commas; a name may end with *"
+#define FENCE_SLOT_SEPARATORS ", \t"
+#define FENCE_SLOT_LETTERS "abcdefghijklmnopqrstuvwxyz0123456789_"
+
+static inline bool fence_local_slots_are_valid(const char *list)
+{
+    for (const char *at = list; *at;) {
+        at += strspn(at, FENCE_SLOT_SEPARATORS);
+        at += strspn(at, FENCE_SLOT_LETTERS);
+        at += *at == '*';
+        if (*at && !strchr(FENCE_SLOT_SEPARATORS, *at))
+            return false;
+    }
+    return true;
+}
 
 /* What the module reports: "off", or FENCE_ON and the process id of the session. No settings file can say that. */
 #define FENCE_STATE_SETTING "raftmgr.fence"

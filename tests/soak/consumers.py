@@ -69,8 +69,8 @@ def counts(case):
 def settings(case):
     """For postgresql.conf. A standby's frequent feedback shortens the wait of the judge `vacuum`."""
     room = SPARE + sum(counts(case).values())
-    return {"max_replication_slots": room, "max_wal_senders": room, "wal_receiver_status_interval": "2s"} \
-        if case["week"] == "yes" else {}
+    return {"max_replication_slots": room, "max_wal_senders": room, "wal_receiver_status_interval": "2s",
+            "raftmgr.local_slots": f"{PLAIN}_*"} if case["week"] == "yes" else {}
 
 
 class Consumer:

@@ -17,10 +17,10 @@
 #define UPDATES_MODULE_US INT64_C(300000000)  /* from the upgrade of the last data node to the first restart */
 
 struct updates_memory {
-    int32_t node_id;    /* the server that is next, */
-    int64_t started_us; /* and when it was started */
-    int64_t since_us;   /* since when nothing else has been under way; 0: something is */
-    uint32_t attempts;  /* jobs that were proposed for this server */
+    int32_t node_id;     /* the server that is next, */
+    int64_t started_us;  /* and when it was started */
+    int64_t since_us;    /* since when nothing else has been under way; 0: something is */
+    uint32_t attempts;   /* jobs that were proposed for this server */
     int64_t upgraded_us; /* since when a module is due, and all data nodes run one release; 0: not now */
 };
 

@@ -7,6 +7,7 @@
 #include "core/losses.h"
 #include "core/shared_rules.h"
 #include "core/skipped.h"
+#include "fence/protocol.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/settings_text.h"
 #include "pg/files/start_file.h"
@@ -57,6 +58,8 @@ const char *shared_file_refusal(const char *name, const char *value)
         return "it is not a parameter: use 'rmctl hba'";
     if (settings_text_owns(name))
         return "raftmgr sets it: see raftmgr.conf(5)";
+    if (text_is_same(FENCE_LOCAL_SLOTS_SETTING, name) && !fence_local_slots_are_valid(value))
+        return FENCE_LOCAL_SLOTS_RULE;
     for (size_t i = 0; i < ARRAY_LEN(refused); i++)
         if (text_is_same(refused[i].name, name) && (!refused[i].value || text_is_same(refused[i].value, value)))
             return refused[i].reason;

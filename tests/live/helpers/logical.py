@@ -112,8 +112,6 @@ class Subscription:
         nodes = self.cluster.data_nodes
         places = {"db1,db2": ",".join(node.host.address for node in nodes), "5432": ",".join(str(node.pg_port) for node in nodes),
                   "user=sales dbname=shop": f"user=repmgr password={self.cluster.password} dbname=app"}
-        if server_major(self.cluster.pg) < FAILOVER_SLOTS_MAJOR:
-            places["WITH (failover = true)"] = ""
         self.sql(manual.with_places("\n".join(manual.blocks("Subscribe to the cluster", GUIDE)[0]), places))
         wait_for("the first copy of the table",
                  lambda: self.sql("SELECT 1 FROM pg_subscription_rel WHERE srsubstate IN ('s', 'r')"), DELIVERY_S, 0.2)
@@ -197,6 +195,13 @@ def is_named(primary):
     """Returns whether status doubts the consumer's data, after the time in which a new primary lists its slots."""
     stays("the primary", lambda: primary.in_recovery() is False, LISTED_S, 0.5)
     return bool({"slot_consumer_ahead", "slot_lost"} & named_problems.names(primary))
+
+
+def keep_local(cluster, names):
+    """Lists these slots as exceptions, so that they stay without `failover`."""
+    cluster.primary().rmctl("config", "set", "--postgresql", "raftmgr.local_slots", names)
+    wait_for("the list of exceptions", lambda: all(node.value("SELECT current_setting('raftmgr.local_slots', true)") == names
+                                                   for node in cluster.data_nodes), DELIVERY_S, 0.2)
 
 
 def has_slot(node, name, condition="true"):

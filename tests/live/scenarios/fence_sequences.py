@@ -4,8 +4,7 @@ import signal
 
 from checks import hold
 from helpers.fence import BARE, Session, found_with_stuck_standby, stay_silent, wait_waiting
-from injectors import block_port
-from patience import COMMITS_WAIT
+from patience import COMMITS_WAIT, WRITES_ALONE
 from session import Session as LocalSession
 from shell import Failure
 from trial import scenario
@@ -42,9 +41,9 @@ PASSING = (
 )
 
 
-@scenario(durability=(), root=True, bare="the application of the installation would wait for the standby too")
+@scenario(durability=(), root=True, bare="the application of the installation would wait for the standby too", patient=WRITES_ALONE)
 def sequence_cut_off(stage, note):
-    """the next primary repeats no value that a client has committed while the standby got no WAL"""
+    """the next primary repeats no value that a client has committed while the primary was cut off"""
     cluster = stage.cluster = stage.new_cluster()
     cluster.found()
     first, second = cluster.data_nodes
@@ -52,7 +51,7 @@ def sequence_cut_off(stage, note):
     committed = []
     with LocalSession(first) as opener, LocalSession(first, timeout_s=1) as client:
         committed.append(int(client.value("SELECT nextval('invoice')")))
-        block_port(first.host, f"{first.pg_port} ip saddr {second.host.address}", established=True)
+        first.host.cut([node.host for node in cluster.others(first)])
         opener.sql("BEGIN; SELECT nextval('invoice') FROM generate_series(1, 40)")  # this writes the next record
         try:
             for _ in range(5):

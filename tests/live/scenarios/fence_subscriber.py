@@ -7,6 +7,7 @@ from checks import hold
 from cluster import server_major
 from helpers.logical import DELIVERY_S, OWN_CLUSTER, LogicalCluster, has_slot, ids_on, insert, plain_server, publish
 from injectors import block_port
+from patience import WRITES_ALONE
 from session import Session
 from shell import stays, wait_for
 from trial import scenario, variant
@@ -57,7 +58,7 @@ def withhold_wal(primary, standby):
 
 @variant("subscriber_cut_off_streamed", "with large and prepared transactions, applied in parallel from PostgreSQL 16 on",
          given={"large": True}, min_pg=15)
-@scenario(**OWN_CLUSTER)
+@scenario(**OWN_CLUSTER, patient=WRITES_ALONE)
 def subscriber_cut_off(stage, note, large=False):
     """a plain subscription loses none of the rows that its primary applies while it is cut off"""
     streaming = "parallel" if server_major() >= 16 else "on"
@@ -77,10 +78,8 @@ def subscriber_cut_off(stage, note, large=False):
                 rows = f"COMMIT PREPARED 'row {number}'"
             session.sql(rows)
             return True
-        withhold_wal(first, second)
-        stays("the publisher's writes", write, 1, 0.05)
         first.host.cut([node.host for node in cluster.others(first)])
-        stays("the publisher's writes", write, 1, 0.05)
+        stays("the publisher's writes", write, 2, 0.05)
     cluster.wait_primary(not_node=first)
     first.host.kill()
     note(f"the failover has taken back {len(ids_on(publisher) - ids_on(second))} rows")

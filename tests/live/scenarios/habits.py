@@ -7,6 +7,7 @@ from checks import wait_says
 from cluster import server_major
 from helpers.archives import Archive
 from helpers.hba import LATER, RULE, logs_in
+from helpers.logical import keep_local
 from helpers.rewinds import BARE, WAIT_S, come_back_rewound, diverge, expect
 from helpers.server_settings import named
 from patience import WRITES_ALONE
@@ -264,6 +265,7 @@ def logical_slot_left_behind(stage, note):
     cluster = new_cluster(stage, "wal_level = logical\n")
     first, second = cluster.data_nodes
     cluster.found()
+    keep_local(cluster, "feed")
     create = "SELECT pg_create_logical_replication_slot('feed', 'pgoutput')"
     first.sql(create)
     switch_to(cluster, second)

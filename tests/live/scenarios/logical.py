@@ -5,7 +5,7 @@ from checks import expect, hold, refused, wait_says
 from cluster import server_major
 from helpers.logical import (DELIVERY_S, EXTENSION, FAILOVER_SLOTS_MAJOR, NATIVE, OWN_CLUSTER, WITH_EXTENSION, ExtensionCluster,
                              LogicalCluster, NativeCluster, Subscription, found_with_subscriber, has_slot, ids_on, insert,
-                             is_named, plain_server, publish, wait_copies, wait_survivable)
+                             is_named, keep_local, plain_server, publish, wait_copies, wait_survivable)
 from injectors import filter_input, lose_host
 from shell import now_us, stays, wait_for
 from trial import Trial, scenario, variant
@@ -97,6 +97,7 @@ def logical_slot_lost(stage, _note):
     cluster.found()
     first, second = cluster.data_nodes
     native = server_major() >= FAILOVER_SLOTS_MAJOR
+    keep_local(cluster, "dropped, plain")
     subscription = Subscription(cluster)
     subscription.disable()
     for name, option in (("dropped", ""), ("plain", ""), *[("spare", ", failover => true")] * native):

@@ -8,8 +8,8 @@ from acks import Writer
 from checks import expect, hold, wait_says
 from disturbances import Disk
 from helpers.logical import (COPY_S, EXTENSION, NATIVE, NATIVE_BINDIR, OWN_CLUSTER, WITH_EXTENSION, ExtensionCluster,
-                             NativeCluster, Subscription, found_with_subscriber, has_copy, has_slot, insert, power_off,
-                             slot_state, wait_copies, wait_survivable)
+                             NativeCluster, Subscription, found_with_subscriber, has_copy, has_slot, insert, keep_local,
+                             power_off, slot_state, wait_copies, wait_survivable)
 from helpers.releases import wait_format
 from releases import FORMAT_6, NEWEST, TODAY, MixedCluster
 from session import Session
@@ -214,10 +214,11 @@ def logical_only_slot(stage, _note):
 
 @scenario(**NATIVE)
 def logical_slot_converted(stage, _note):
-    """status prints the statement that turns a slot into a failover slot"""
+    """status prints the statement that turns a listed exception into a failover slot"""
     cluster = stage.cluster = stage.new_cluster(kind=NativeCluster)
     cluster.found()
     primary = cluster.primary()
+    keep_local(cluster, "sales")
     primary.sql("SELECT pg_create_logical_replication_slot('sales', 'test_decoding')", database="app")
     statement = "ALTER_REPLICATION_SLOT sales (FAILOVER true)"
     wait_says(primary, statement)
@@ -285,6 +286,7 @@ def logical_name_taken(stage, _note):
     cluster = stage.cluster = stage.new_cluster(kind=NativeCluster)
     cluster.found()
     first, second = cluster.data_nodes
+    keep_local(cluster, "audit")
     first.sql("SELECT pg_create_logical_replication_slot('audit', 'test_decoding')", database="app")
     switch_to(second)
     cluster.wait_settled()

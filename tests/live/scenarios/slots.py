@@ -6,6 +6,7 @@ import signal
 
 from checks import wait_says
 from cluster import server_major
+from helpers.logical import keep_local
 from shell import Failure, stays, wait_for
 from trial import scenario
 from wal import BARE, is_well, new_cluster, position, remove_unheld_wal, slots, switch_to, write_segments
@@ -158,6 +159,7 @@ def slots_of_programs(stage, note):
     first.sql("SELECT pg_create_physical_replication_slot('backup', true)")
     receive(cluster, first)
     follow(first, (second, third))
+    keep_local(cluster, "feed_*")
     for name in ("feed_a", "feed_b"):
         first.sql(f"SELECT pg_create_logical_replication_slot('{name}', 'pgoutput')")
     wait_says(third, "would lose", "'feed_a'", "'feed_b'")
