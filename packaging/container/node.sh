@@ -59,7 +59,6 @@ exec_as_given() {
 name_files() {
     STATE=$VOLUME/raftmgr
     REGISTERED=$VOLUME/registered              # exists when the first start is complete
-    FENCED=$VOLUME/fenced                      # exists in a volume whose server gets the fence module
     MEMBER=$STATE/member                       # exists when this node belongs to a cluster
     KEPT_PASSFILE=$VOLUME/raftmgr-nodes.pgpass # the password file, to which PASSFILE is a link
     DRAFT=$DATA/raftmgr.initdb                 # exists until initdb and all init scripts have succeeded
@@ -396,7 +395,6 @@ raftmgr_conf() {
         setting passfile "$PASSFILE"
         setting data_directory "$DATA"
         default rejoin clone
-        [ ! -e "$FENCED" ] || default fence_module on
     fi
     setting priority "${VALUE[REPMGR_NODE_PRIORITY]}"
     setting location "${VALUE[REPMGR_NODE_LOCATION]}"
@@ -512,7 +510,6 @@ supervise() {
     write_secret
     [ "$KIND" != data ] || write_passfile
     [ "$KIND" != data ] || write_node_conf
-    has_joined || : >"$FENCED"
     write_raftmgr_conf joins
     write_description
     exec_as_given raftmgr-container supervise "$DESCRIPTION" "$SELF" "$@"

@@ -34,8 +34,10 @@ const struct command primary_commands[] = {
       .brief = "create a cluster; the running PostgreSQL of this host becomes its primary",
       .more =
           "The daemon of this host must run, with an empty state directory and without \"join\" in its configuration.\n"
-          "PostgreSQL keeps running. --force writes the record of a registered primary again. --superuser\n"
-          "gives the role of conninfo the rights that it lacks.",
+          "PostgreSQL needs one restart for the fence module: at once if it has no clients or you agree, and "
+          "otherwise\n"
+          "after five minutes. --force writes the record of a registered primary again. --superuser gives the role of\n"
+          "conninfo the rights that it lacks.",
       .run = run_primary_register },
     { .name = "unregister",
       .takes = OPTIONS(TAKES_UNREGISTER),

@@ -27,7 +27,7 @@ struct module_status {
     enum module_state state;
     enum module_output output;
     bool outdated;                      /* it is of an earlier release, which behaves differently */
-    bool renewable;                     /* a restart would load that of this release */
+    bool renewable;                     /* outdated or PENDING, and a restart would load that of this release */
     uint32_t grace_ms;                  /* how long a primary with it may outlive its lease */
     char problem[TEXT_SIZE];            /* FAILED, or outdated and not renewable: why */
     struct walsender_status refused;    /* pid, name and address of a foreign connection that it has just refused */

@@ -248,6 +248,10 @@ static void problems_of_module(const struct manager *manager, struct problems *p
         problems_add(
             problems, PROBLEM_MODULE_OUTDATED,
             "its server has the fence module of version 0.2.0, with which a cancel can crash it" MENTION_NEW_MODULE);
+    else if (manager->node.pg.module.renewable && manager->node.pg.module.state == MODULE_PENDING)
+        problems_add(problems, PROBLEM_MODULE_PENDING,
+                     "its server needs one restart to load the fence module. Until then, a failover can lose rows that "
+                     "clients have seen");
     else if (manager->node.pg.module.renewable && manager->cluster.format >= 2)
         problems_add(problems, PROBLEM_MODULE_OUTDATED,
                      "its server has the fence module of an earlier release" MENTION_NEW_MODULE_LATER);

@@ -317,7 +317,9 @@ static enum restart_need report_restart_need(const struct pg_status *pg)
 {
     if (pg->lowered)
         return RESTART_IN_PLACE;
-    return pg_waits_for_restart(pg) ? RESTART_NEEDED : RESTART_NOT_NEEDED;
+    return pg_waits_for_restart(pg) || (pg->module.state == MODULE_PENDING && pg->module.renewable)
+               ? RESTART_NEEDED
+               : RESTART_NOT_NEEDED;
 }
 
 static void report_postgres(struct manager *manager, struct report *report)

@@ -332,7 +332,7 @@ class Cluster:
         self.bin = place.install(build)
         self.password = "live"
         self.debug = debug or bool(os.environ.get("LIVE_DEBUG"))
-        self.settings = {**place.settings, **settings}
+        self.settings = {"fence_module": "off", **place.settings, **settings}  # the runner turns it on; None: the default
         self.base_port = None if place.several_addresses else free_ports(data + witnesses)
         self.nodes = []
         for number in range(1, data + witnesses + 1):
@@ -351,7 +351,7 @@ class Cluster:
 
     @property
     def has_module(self):
-        return self.settings.get("fence_module") == "on"
+        return self.settings.get("fence_module") in ("on", None)
 
     @property
     def data_nodes(self):

@@ -94,6 +94,21 @@ static void an_old_module_is_replaced_after_the_upgrade(void)
     CU_ASSERT_STRING_EQUAL(job_within(5), "restart of node1");
 }
 
+static void a_missing_module_waits_for_the_operator(void)
+{
+    begin(BINARIES_SAME, BINARIES_SAME);
+    problems_add(&reports[0]->problems, PROBLEM_MODULE_PENDING, "not loaded");
+    cluster->member_count--;
+    CU_ASSERT_STRING_EQUAL(job_within(200), "");
+    cluster->member_count++;
+    CU_ASSERT_STRING_EQUAL(job_within(299), "");
+    CU_ASSERT_STRING_EQUAL(job_within(10), "restart of node1");
+    cluster->schedule.jobs[cluster->schedule.count++] = (struct job){ .kind = JOB_RESTART, .at_us = 9999 * SECOND };
+    CU_ASSERT_STRING_EQUAL(job_within(1000), "");
+    cluster->schedule.jobs[0].kind = JOB_SWITCHOVER;
+    CU_ASSERT_STRING_EQUAL(job_within(400), "restart of node1");
+}
+
 static void a_server_that_stays_down_stops_the_restarts(void)
 {
     begin(BINARIES_INCOMPATIBLE, BINARIES_INCOMPATIBLE);
@@ -120,6 +135,7 @@ static void failures_are_repeated_less_often(void)
 }
 
 static const struct unit_test tests[] = {
+    { "a missing module waits for the operator", a_missing_module_waits_for_the_operator },
     { "an old module is replaced after the upgrade", an_old_module_is_replaced_after_the_upgrade },
     { "standbys go first", standbys_go_first },
     { "the setting and a pause are respected", the_operator_decides },

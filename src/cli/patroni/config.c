@@ -77,7 +77,6 @@ static void config_put_node(const struct move *move, json_t *config)
     if (!move_is(move->record.config_directory, move->record.data_directory))
         config_put(config, "config_directory", move->record.config_directory);
     config_put(config, "pg_bindir", move->record.bindir);
-    config_put(config, "fence_module", move->record.has_module ? "on" : "");
     host_address_for_peers(self->host, port, address, sizeof address);
     config_put(config, "peer_listen", label_of("*:%d", port).text);
     config_put(config, "peer_advertise", address);

@@ -11,6 +11,7 @@
 #include "cli/host/node_claim.h"
 #include "cli/patroni/leave.h"
 #include "cli/say.h"
+#include "cli/setup/first_restart.h"
 #include "cli/setup/host_address.h"
 #include "cli/setup/register.h"
 #include "pg/actions/prepare.h"
@@ -301,9 +302,11 @@ static int forward_register(struct move *move, struct err *err)
         failed = move_await(move, forward_find_admitted, err);
     if (!failed)
         failed = forward_send_registration(move, err);
-    if (!failed)
-        say(SAY_NOTICE, "raftmgr manages this server now");
-    return failed;
+    if (failed)
+        return failed;
+    say(SAY_NOTICE, "raftmgr manages this server now");
+    first_restart_announce(move->cli);
+    return 0;
 }
 
 /* -- Patroni's slots ---------------------------------------------------------------------------------------------- */
@@ -421,17 +424,9 @@ static void forward_say_done(const struct move *move)
                    "two nodes need a witness to fail over when a host is lost. To add one, run");
     say_advice(SAY_HINT, advice_anywhere("rmctl config set timeouts default"),
                "a failover begins after 5 s of silence, which suits virtual machines. For 1 s, run");
-    if (facts_has_text(&move->record.accepted, "logical_slots")) {
-        say(SAY_WARNING,
-            "a switchover loses the logical slots, and \"rmctl restart --all\" ends with one. First convert "
-            "them, or before PostgreSQL 17 load pg_failover_slots: see logical-replication.md");
-        say_advice(SAY_HINT, advice_here("rmctl restart"),
-                   "to load the fence module and end Patroni's command-line options without a switchover, at a quiet "
-                   "time and on each host in turn run");
-        return;
-    }
-    say_advice(SAY_HINT, advice_anywhere("rmctl restart --all --force"),
-               "to load the fence module and end Patroni's command-line options, at a quiet time run");
+    if (facts_has_text(&move->record.accepted, "logical_slots"))
+        say(SAY_WARNING, "a switchover loses the logical slots until the primary has been restarted, and before "
+                         "PostgreSQL 17 also later, unless you load pg_failover_slots: see logical-replication.md");
 }
 
 int forward_run(struct move *move, struct err *err)

@@ -432,7 +432,6 @@ static void init_make_config(const struct init *init, struct buf *text)
         init_put(text, "data_directory", init->server.data_directory);
         init_put(text, "config_directory", init->server.config_directory);
         init_put(text, "pg_bindir", init->server.bindir);
-        init_put(text, "fence_module", init_find_module(init, NULL) == 0 ? "on" : "");
     }
     host_address_for_peers(init->address, init->peer_port, address, sizeof address);
     /* The default is IPv4 alone, which this host may not have. */
@@ -491,7 +490,7 @@ static void init_say_next(const struct init *init)
         say(SAY_WARNING, "put the password of role \"%s\" into ~%s/.pgpass, as on the other hosts",
             init->invitation.user, init->server.owner.name);
     if (!options->witness && init_find_module(init, &absent) < 0)
-        say(SAY_NOTICE, "PostgreSQL will run without the fence module: %s", absent.text);
+        say(SAY_WARNING, "PostgreSQL will run without the fence module: %s", absent.text);
     if (!options->witness)
         say(SAY_NOTICE, "PostgreSQL %u has its data in '%s', and port %d", init->server.major,
             init->server.data_directory, init->port);

@@ -18,7 +18,6 @@ struct migration {
     struct buf lost;           /* lines of repmgr.conf whose values have no effect in raftmgr */
     mode_t mode;               /* the permissions of the new raftmgr.conf */
     bool has_failover;         /* repmgr.conf sets failover; repmgr's default is manual */
-    bool has_module;           /* the file sets fence_module */
     struct repmgr_cluster old; /* the repmgr cluster */
     struct repmgr_node self;   /* this node: as in the table if it is there, and as its server says */
     const struct repmgr_node *primary;

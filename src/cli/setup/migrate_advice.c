@@ -9,6 +9,7 @@
 #include "base/file.h"
 #include "base/shell.h"
 #include "cli/say.h"
+#include "cli/setup/first_restart.h"
 
 const char *migrate_role_name(enum repmgr_role role)
 {
@@ -113,6 +114,7 @@ void migrate_print_next(const struct migration *migration)
         say(SAY_HINT, "a witness of raftmgr has no PostgreSQL: you may stop this host's server now");
         return;
     }
+    first_restart_announce(migration->cli);
     say(SAY_WARNING, "use rmctl from now on, also in scripts: while the extension repmgr is installed, \"repmgr "
                      "service pause\" does not pause failover, and \"repmgr service status\" shows no daemon");
     say(SAY_WARNING,

@@ -23,7 +23,6 @@
 #include "cli/setup/invitation.h"
 #include "pg/connections/conninfo.h"
 #include "pg/connections/programs.h"
-#include "pg/files/fence_module.h"
 #include "pg/files/settings_text.h"
 #include "pg/node_config.h"
 
@@ -73,7 +72,6 @@ static int migrate_accept(void *context, const struct ini_entry *entry, struct e
     const char *why = "";
 
     migration->has_failover = migration->has_failover || !strcmp(entry->name, "failover");
-    migration->has_module = migration->has_module || !strcmp(entry->name, "fence_module");
     if (settings_repmgr_meaning(entry->name, entry->value, &why) == REPMGR_LOST) {
         say(SAY_WARNING, "repmgr's parameter \"%s\" has no effect in raftmgr: %s", entry->name, why);
         buf_print(&migration->lost, "\n# No effect in raftmgr: %s.\n# ", why);
@@ -216,26 +214,6 @@ static void migrate_warn_of_manual(const struct migration *migration)
         shell_word(migration->settings.node_name).text);
 }
 
-/* A server gets the module at its next start. The migration causes none. */
-static void migrate_choose_module(struct migration *migration)
-{
-    struct settings *settings = &migration->settings;
-    unsigned major = programs_major(settings->data_directory);
-    char bindir[PATH_SIZE];
-    char path[PATH_SIZE];
-    struct err absent = { 0 };
-
-    if (migration->self.role == REPMGR_ROLE_WITNESS || migration->has_module)
-        return;
-    if (major == 0 && programs_find(settings->pg_bindir, settings->data_directory, bindir, NULL) == 0)
-        (void)programs_version(bindir, &major, NULL); /* a new standby has no data yet */
-    settings->fence_module = fence_module_find(major, path, &absent) == 0;
-    if (settings->fence_module)
-        say(SAY_NOTICE, "this node gets fence_module = on: PostgreSQL loads the module at its next start");
-    else
-        say(SAY_NOTICE, "PostgreSQL will run without the fence module: %s", absent.text);
-}
-
 static void migrate_put_text(const struct migration *migration, const char *host, struct buf *text)
 {
     bool witness = migration->self.role == REPMGR_ROLE_WITNESS;
@@ -285,7 +263,6 @@ int migrate_write_config(struct migration *migration, struct err *err)
     const char *host = facts.hostaddr[0] ? facts.hostaddr : facts.host;
     if (!host[0] || host[0] == '/')
         return err_set(err, ERR_CONFIG, "conninfo in '%s' does not specify the host of this node", migration->source);
-    migrate_choose_module(migration);
     migrate_put_text(migration, host, &text);
     if (text.failed)
         return err_set(err, ERR_TOO_BIG, "the text of '%s' is too long", migration->target);

@@ -18,7 +18,8 @@ bool updates_cover(const struct cluster *cluster, const struct report *report)
     if (!report || cluster->format < 5 || cluster->pause != PAUSE_OFF ||
         cluster->policy.restart_after_update == UPDATE_RESTART_OFF)
         return false;
-    return updates_cover_binaries(cluster, report) || problems_named(&report->problems, PROBLEM_MODULE_OUTDATED);
+    return updates_cover_binaries(cluster, report) || problems_named(&report->problems, PROBLEM_MODULE_OUTDATED) ||
+           problems_named(&report->problems, PROBLEM_MODULE_PENDING);
 }
 
 static bool updates_server_runs(const struct report *report)
@@ -87,17 +88,31 @@ static int64_t updates_due_us(struct updates_memory *memory, const struct assess
     if (memory->node_id != next->member->node_id || memory->started_us != next->report->server_started_us)
         *memory = (struct updates_memory){ .node_id = next->member->node_id,
                                            .started_us = next->report->server_started_us,
-                                           .upgraded_us = memory->upgraded_us };
+                                           .upgraded_us = memory->upgraded_us,
+                                           .member_count = memory->member_count };
     if (memory->since_us == 0)
         memory->since_us = now_us;
     return now_us - memory->since_us -
            (memory->attempts == 0 ? UPDATES_SETTLE_US : UPDATES_RETRY_US << (memory->attempts - 1));
 }
 
-/* The operator gets time to check the upgrade, and to go back or choose the moment. */
-static bool updates_await_upgrade(struct updates_memory *memory, const struct sight *sight, const struct report *report)
+/* Returns whether a node has joined, or a restart is scheduled. The jobs of this file are due when they are added. */
+static bool updates_operator_is_at_work(struct updates_memory *memory, const struct cluster *cluster, int64_t wall_us)
 {
-    if (!sight_has_one_release(sight, report))
+    const bool has_grown = cluster->member_count > memory->member_count;
+
+    memory->member_count = cluster->member_count;
+    for (uint32_t i = 0; i < cluster->schedule.count; i++)
+        if (cluster->schedule.jobs[i].kind != JOB_SWITCHOVER && cluster->schedule.jobs[i].at_us > wall_us)
+            return true;
+    return has_grown;
+}
+
+/* The operator gets time to check an upgrade or a migration, and to go back or choose the moment. */
+static bool updates_await_operator(struct updates_memory *memory, const struct sight *sight, int64_t wall_us,
+                                   const struct report *report)
+{
+    if (updates_operator_is_at_work(memory, sight->applied, wall_us) || !sight_has_one_release(sight, report))
         memory->upgraded_us = 0;
     else if (memory->upgraded_us == 0)
         memory->upgraded_us = sight->now_us;
@@ -110,7 +125,7 @@ bool updates_decide(struct updates_memory *memory, const struct sight *sight, in
     const struct assessed *next = updates_find_next(sight->applied, sight->members);
     const bool for_module = next && !updates_cover_binaries(sight->applied, next->report);
 
-    if (!next || (for_module && updates_await_upgrade(memory, sight, next->report)) ||
+    if (!next || (for_module && updates_await_operator(memory, sight, wall_us, next->report)) ||
         updates_are_held(sight, wall_us)) {
         memory->since_us = 0;
         return false;

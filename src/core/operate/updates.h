@@ -14,7 +14,7 @@
 #define UPDATES_SETTLE_US INT64_C(3000000)    /* before each step, so that the reports show the last one */
 #define UPDATES_PATIENCE_US INT64_C(30000000) /* how long a broken server waits for the standbys to be ready */
 #define UPDATES_RETRY_US INT64_C(30000000)    /* after a step without effect; it doubles with each attempt */
-#define UPDATES_MODULE_US INT64_C(300000000)  /* from the upgrade of the last data node to the first restart */
+#define UPDATES_MODULE_US INT64_C(300000000)  /* from the last node's upgrade or join to the first restart */
 
 struct updates_memory {
     int32_t node_id;     /* the server that is next, */
@@ -22,6 +22,7 @@ struct updates_memory {
     int64_t since_us;    /* since when nothing else has been under way; 0: something is */
     uint32_t attempts;   /* jobs that were proposed for this server */
     int64_t upgraded_us; /* since when a module is due, and all data nodes run one release; 0: not now */
+    uint32_t member_count;
 };
 
 /* Whether the cluster restarts the server of this report by itself. */

@@ -18,6 +18,7 @@
 
 #define QUOTE_SIZE 140 /* of PostgreSQL's error: the remedy behind it has to fit into a problem */
 #define LIBRARY_BYTES_MAX (4u << 20)
+#define ENVIRONMENT_BYTES_MAX (1u << 20)
 #define CLOSED_COUNTS_US 2000000
 
 int fence_module_find(unsigned major, char *ret_path, struct err *err)
@@ -69,7 +70,8 @@ bool fence_module_can_renew(const struct pg_config *config, struct fence_library
     struct stat file;
 
     if (fence_module_find(major, path, NULL) < 0 || stat(path, &file) < 0) {
-        *known = (struct fence_library){ 0 };
+        known->changed = (struct timespec){ 0 };
+        known->is_current = false;
     } else if (known->changed.tv_sec != file.st_ctim.tv_sec || known->changed.tv_nsec != file.st_ctim.tv_nsec) {
         known->changed = file.st_ctim;
         known->is_current = fence_module_contains(path, FENCE_REVISION_MARK);
@@ -80,6 +82,19 @@ bool fence_module_can_renew(const struct pg_config *config, struct fence_library
                          "%u.so is not installed: install raftmgr for this version of PostgreSQL",
                          major);
     return known->is_current;
+}
+
+bool fence_module_was_left_out(pid_t postmaster, struct fence_library *known)
+{
+    AUTO(buf) variables = { .max = ENVIRONMENT_BYTES_MAX };
+
+    if (known->postmaster != postmaster &&
+        file_read(path_of("/proc/%d/environ", (int)postmaster).text, &variables, NULL) == 0 && variables.length > 0) {
+        known->postmaster = postmaster;
+        known->was_left_out =
+            !memmem(variables.bytes, variables.length, FENCE_DIRECTORY_VARIABLE "=", sizeof FENCE_DIRECTORY_VARIABLE);
+    }
+    return known->postmaster == postmaster && known->was_left_out;
 }
 
 bool fence_module_is_named(const char *error)

@@ -5,6 +5,7 @@
 #ifndef RAFTMGR_PG_FILES_FENCE_MODULE_H
 #define RAFTMGR_PG_FILES_FENCE_MODULE_H
 
+#include <sys/types.h>
 #include <time.h>
 
 #include "base/err.h"
@@ -31,14 +32,22 @@ void fence_module_note_error(const struct pg_config *config, const char *error);
 /* Compares the running server with the setting. ret_problem says why a restart would not help; "": it would. */
 enum module_state fence_module_judge(const struct pg_config *config, bool in_force, char ret_problem[TEXT_SIZE]);
 
-/* What is known of the installed library, so that it is read only once. */
+/* What is known of the installed library and of the server's start, so that each is read only once. */
 struct fence_library {
     struct timespec changed;
     bool is_current;
+    pid_t postmaster; /* the one that was_left_out is about */
+    bool was_left_out;
 };
 
 /* Returns whether a restart would load the module of this release. Otherwise ret_problem says what to do. */
 bool fence_module_can_renew(const struct pg_config *config, struct fence_library *known, char ret_problem[TEXT_SIZE]);
+
+/*
+ * Returns whether this server was started without an attempt to load the module: by hand, or with fence_module = off.
+ * If an attempt has not made the module active, a restart may not either.
+ */
+bool fence_module_was_left_out(pid_t postmaster, struct fence_library *known);
 
 /* Returns whether the module keeps the server from listening on TCP now, because the lease is overdue. */
 bool fence_module_port_is_closed(const struct pg_config *config);

@@ -42,6 +42,8 @@ static void pg_status_check_module(struct probe *probe)
     module->outdated = probe->answer.module_outdated;
     if (module->outdated && probe->config->fence_module)
         module->renewable = fence_module_can_renew(probe->config, &probe->fence_library, module->problem);
+    else if (module->state == MODULE_PENDING)
+        module->renewable = fence_module_was_left_out(probe->postmaster.pid, &probe->fence_library);
     if (probe->conn)
         module->refused = probe->answer.refused;
     if (probe->conn && probe->answer.module_counts)

@@ -72,9 +72,9 @@ def fence_loading(stage, note):
 
 @scenario(durability=None, bare="it founds a cluster whose server has no clients")
 def fence_from_the_start(stage, note):
-    """primary register restarts a server that nobody uses, for the module; it leaves a server with a client alone"""
+    """by default, primary register restarts a server that nobody uses for the module, and announces the restart of another"""
     for used in (False, True):
-        cluster = stage.new_cluster(1, 0, fence_module="on")
+        cluster = stage.new_cluster(1, 0, fence_module=None)
         cluster.claim_tested = True
         node = cluster.nodes[0]
         node.configure()
@@ -86,7 +86,7 @@ def fence_from_the_start(stage, note):
         said = node.rmctl("primary", "register", timeout_s=PATIENCE_S).stderr
         if session:
             session.ask("SELECT 'undisturbed'", "undisturbed")
-        if ("rmctl restart" if used else "was restarted") not in said:
+        if ("disconnects its clients" if used else "was restarted") not in said:
             raise Failure(said)
         wait_module(node, "pending" if used else "on")
     note("restarted, and left alone")

@@ -59,7 +59,7 @@ def withhold_wal(primary, standby):
 @variant("subscriber_cut_off_streamed", "with large and prepared transactions, applied in parallel from PostgreSQL 16 on",
          given={"large": True}, min_pg=15)
 @scenario(**OWN_CLUSTER, patient=WRITES_ALONE)
-def subscriber_cut_off(stage, note, large=False):
+def subscriber_cut_off(stage, _note, large=False):
     """a plain subscription loses none of the rows that its primary applies while it is cut off"""
     streaming = "parallel" if server_major() >= 16 else "on"
     cluster, publisher = found(stage, f"WITH (streaming = {streaming}, two_phase = on)" if large else "")
@@ -82,7 +82,6 @@ def subscriber_cut_off(stage, note, large=False):
         stays("the publisher's writes", write, 2, 0.05)
     cluster.wait_primary(not_node=first)
     first.host.kill()
-    note(f"the failover has taken back {len(ids_on(publisher) - ids_on(second))} rows")
     deliver(publisher, second)
 
 

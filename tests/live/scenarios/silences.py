@@ -121,7 +121,7 @@ def network_away_for_a_minute(trial):
 @scenario(durability=(), root=True, bare="its nodes get file systems of their own")
 def state_frozen(stage, note):
     """the file systems with data, state and log are frozen, on the primary and on all nodes: without the module, no lease ends"""
-    cluster = stage.new_cluster(debug=True, fence_module=None, **HTTP)
+    cluster = stage.new_cluster(debug=True, fence_module="off", **HTTP)
     disks = {node: Disk(node, 600, with_state=True) for node in cluster.nodes}
     for node in cluster.nodes:
         node.settings["log_file"] = node.host.path("state", "raftmgrd.log")
