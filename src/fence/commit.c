@@ -7,6 +7,7 @@
  * may be in the middle of its list.
  */
 #include "fence/parts.h"
+#include "fence/remedies.h"
 
 #include <access/xact.h>
 #include <access/xlog.h>

@@ -13,6 +13,7 @@
  * Nothing here may keep raftmgrd from starting a server.
  */
 #include "fence/parts.h"
+#include "fence/remedies.h"
 
 #include <common/controldata_utils.h>
 #include <fmgr.h>

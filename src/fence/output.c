@@ -8,6 +8,7 @@
  * Bytes leave at a flush, or when PostgreSQL's buffer overflows. Messages that certainly fit need no check.
  */
 #include "fence/parts.h"
+#include "fence/remedies.h"
 
 #include <access/xlog.h>
 #include <libpq/auth.h>

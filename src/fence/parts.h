@@ -184,28 +184,6 @@ void fence_standby_begin(void);
 /* A walsender sends a message of this type. Ends a connection that would confirm commits in a standby's place. */
 void fence_standby_note_message(char type);
 
-/* --- sequence.c --- */
-
-void fence_sequence_begin(void);
-
-/*
- * Before a commit: makes it wait for the standbys if they lack a sequence value that it may have drawn.
- * has_changed: it has run a statement such as INSERT, which fills an identity column without calling nextval().
- */
-void fence_sequence_secure(bool has_changed);
-
-/* --- slots.c --- */
-
-void fence_slots_begin(void);
-
-/* Makes failover slots of those that should be. saves: this process may wait for the disk. A checkpoint saves too. */
-void fence_slots_convert(bool saves);
-
-/* --- subscriber.c --- */
-
-/* Called at each commit. The worker of a subscription commits once before it connects to its publisher. */
-void fence_subscriber_attach(void);
-
 /* retransmit.c */
 void fence_hasten_retransmission(int socket);
 

@@ -7,6 +7,7 @@
  * safe yet, the transaction gets an ID and an empty record, and PostgreSQL commits it like any other.
  */
 #include "fence/parts.h"
+#include "fence/remedies.h"
 
 #include <access/relation.h>
 #include <access/xact.h>

@@ -8,6 +8,7 @@
  * That happens before any consumer reads. The queries of raftmgrd find the slots that nobody reads.
  */
 #include "fence/parts.h"
+#include "fence/remedies.h"
 
 #include <access/xlog.h>
 #include <catalog/objectaccess.h>

@@ -9,6 +9,7 @@
  * is not flushed. It also covers a position that a keepalive has brought.
  */
 #include "fence/parts.h"
+#include "fence/remedies.h"
 
 #include <access/xact.h>
 #include <access/xlog.h>
