@@ -105,6 +105,7 @@ static void faults_of_a_server_have_their_names(void)
     REPORTS(A, "pooler_fails", manager_hindrance(&world.manager, HINDRANCE_POOLER, "refused"));
     REPORTS(A, "hba_admits_nobody", manager_hindrance(&world.manager, HINDRANCE_RULES, "no rule"));
     REPORTS(A, "module_failed", pg->module.state = MODULE_FAILED);
+    REPORTS(A, "module_pending", (pg->module.state = MODULE_PENDING, pg->module.renewable = true));
     REPORTS(B, "receiver_fails", pg->no_wal_reason[0] = 'x');
     REPORTS(B, "replay_needs_parameter", pg->low_parameter[0] = 'x');
     REPORTS(B, "standby_not_open", pg->unopened = true);

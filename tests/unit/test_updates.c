@@ -97,7 +97,9 @@ static void an_old_module_is_replaced_after_the_upgrade(void)
 static void a_missing_module_waits_for_the_operator(void)
 {
     begin(BINARIES_SAME, BINARIES_SAME);
-    problems_add(&reports[0]->problems, PROBLEM_MODULE_PENDING, "not loaded");
+    reports[0]->module = MODULE_PENDING; /* its start has tried to load the module */
+    CU_ASSERT_STRING_EQUAL(job_within(1000), "");
+    reports[0]->restart_need = RESTART_NEEDED;
     cluster->member_count--;
     CU_ASSERT_STRING_EQUAL(job_within(200), "");
     cluster->member_count++;

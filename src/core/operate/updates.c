@@ -19,7 +19,7 @@ bool updates_cover(const struct cluster *cluster, const struct report *report)
         cluster->policy.restart_after_update == UPDATE_RESTART_OFF)
         return false;
     return updates_cover_binaries(cluster, report) || problems_named(&report->problems, PROBLEM_MODULE_OUTDATED) ||
-           problems_named(&report->problems, PROBLEM_MODULE_PENDING);
+           (report->module == MODULE_PENDING && report->restart_need != RESTART_NOT_NEEDED);
 }
 
 static bool updates_server_runs(const struct report *report)
