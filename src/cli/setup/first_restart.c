@@ -16,9 +16,10 @@ static bool first_restart_helps(const struct settings *settings)
     char path[PATH_SIZE];
     struct err absent = { 0 };
 
-    if (!settings->fence_module)
+    const unsigned major = programs_major(settings->data_directory);
+    if (!settings->fence_module || major == 0)
         return false;
-    if (fence_module_find(programs_major(settings->data_directory), path, &absent) == 0)
+    if (fence_module_find(major, path, &absent) == 0)
         return true;
     say(SAY_WARNING,
         "PostgreSQL runs without the fence module, because %s: install raftmgr for this version of PostgreSQL",

@@ -74,6 +74,7 @@ def sequence_waits(stage, _note):
     primary.sql(SCHEMA, database="app", timeout_s=60)
     waiting, passing = [Session(primary) for _ in WAITING], Session(primary)
     passing.ask(r"CREATE TEMPORARY TABLE passing (id serial)\; SELECT nextval('settled'), 'drawn'", "drawn")
+    passing.ask("INSERT INTO passing DEFAULT VALUES", "INSERT")    # the first one may prune the catalog, which writes WAL
     waiting[1].ask("SELECT draw(), 'drawn'", "drawn")  # PL/pgSQL keeps its expression from now on
     primary.host.signal(receiver, signal.SIGSTOP)
     try:
@@ -84,7 +85,11 @@ def sequence_waits(stage, _note):
             session.send(statement)
         wait_waiting(primary, len(WAITING))
         for statement in PASSING:
-            passing.ask(f"{statement}; SELECT 'done'", "done")
+            try:
+                passing.ask(f"{statement}; SELECT 'done'", "done")
+            except Failure as failure:
+                state = primary.sql(f"SELECT state, wait_event, query FROM pg_stat_activity WHERE pid = {passing.pid}")
+                raise Failure(f"{statement} has not ended: {state}") from failure
             hold(f"{statement} succeeds", "ERROR" not in passing.answer())
         primary.sql(f"SELECT pg_cancel_backend({waiting[0].pid})")
         stay_silent("a value has left before the standby had it", *waiting[:5])
