@@ -1,5 +1,5 @@
 /*
- * sequence.c - a transaction that has drawn a sequence value commits only when a failover would not repeat it (G3.26).
+ * sequence.c - a transaction that has drawn a sequence value commits only when a failover would not repeat it (G3.27).
  *
  * One WAL record of a sequence covers its next 32 values, and only the transaction that writes it waits for the
  * standbys. Another one can commit one of those values before that. If it has written nothing, its commit waits for
