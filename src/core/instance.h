@@ -49,19 +49,20 @@ struct pg_action {
     bool read_end;        /* STOP: then find the end of WAL on disk; with hands_over, unless the stop was clean */
     bool ends_sessions;   /* CONFIGURE: of all clients, since one of them holds up the replay */
     bool stopped;         /* PROMOTE: the server is stopped. Start it first, as a standby with `conf` */
-    struct timeline timeline;            /* PROMOTE: the reserved number. START_STANDBY, REWIND: the primary's */
-    struct timeline seen;                /* the server's own, in the status that the action was decided on */
-    struct lsn position;                 /* PROMOTE: replay must have reached this before the order to promote */
-    bool consecutive;                    /* PROMOTE: it asks the archive for that number, and bridges skipped ones */
-    struct lsn bridge_below;             /* PROMOTE: but only if its WAL, with the tail, ends below this position */
-    struct tail_wish tail;               /* PROMOTE */
-    struct token token;                  /* names the directory for a diverged tail: diverged/<token>/ */
-    char source_conninfo[CONNINFO_SIZE]; /* REWIND, CLONE, REMOVE_OLD: the primary, */
-    bool from_standby;                   /* CLONE: or a standby that follows it */
-    int32_t source_id;                   /* its node id, for people */
-    char source_name[NAME_SIZE];         /* likewise; "": it is no member */
-    uint64_t cluster_id;                 /* TAKE_BACK: for the identity of the data */
-    uint64_t order;                      /* the `at` of the operator's order that this is done for; 0: none */
+    struct timeline timeline;             /* PROMOTE: the reserved number. START_STANDBY, REWIND: the primary's */
+    struct timeline seen;                 /* the server's own, in the status that the action was decided on */
+    struct lsn position;                  /* PROMOTE: replay must have reached this before the order to promote */
+    bool consecutive;                     /* PROMOTE: it asks the archive for that number, and bridges skipped ones */
+    struct lsn bridge_below;              /* PROMOTE: but only if its WAL, with the tail, ends below this position */
+    struct tail_wish tail;                /* PROMOTE */
+    struct token token;                   /* names the directory for a diverged tail: diverged/<token>/ */
+    char source_conninfo[CONNINFO_SIZE];  /* REWIND, CLONE, REMOVE_OLD: the primary, */
+    bool from_standby;                    /* CLONE: or a standby that follows it */
+    char primary_conninfo[CONNINFO_SIZE]; /* then the data is compared with this one, since that standby may lag */
+    int32_t source_id;                    /* its node id, for people */
+    char source_name[NAME_SIZE];          /* likewise; "": it is no member */
+    uint64_t cluster_id;                  /* TAKE_BACK: for the identity of the data */
+    uint64_t order;                       /* the `at` of the operator's order that this is done for; 0: none */
     bool discard, moves_foreign, forgets_mounts; /* CLONE, CHECK_CLONE: see enum reinit_permit */
     uint32_t accepted_loss;                      /* CLONE, CHECK_CLONE, REMOVE_OLD: see data_loss_permits() */
     bool compares_pages;                         /* CHECK_CLONE: no clone follows that would */

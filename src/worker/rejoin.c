@@ -14,7 +14,7 @@ struct compare_order rejoin_compare_order(const struct rejoin_task *task, struct
 {
     const struct pg_config *config = &task->order.config;
     const struct pg_action *what = &task->order.what;
-    const bool of_primary = !what->from_standby && what->conf.upstream >= 0;
+    const bool of_primary = what->conf.upstream >= 0;
     struct rewound_note note;
     struct control control;
 

@@ -188,13 +188,16 @@ static bool clone_has_begun(const struct clone *clone)
 static int clone_compare(struct clone *clone, enum compare_scope scope, struct err *err)
 {
     struct rejoin_task *task = clone->task;
+    struct clone_options options = clone->options;
 
     if (clone_has_begun(clone) || !compare_has_pages(clone->config.data_directory))
         return 0;
     rejoin_step(task, "comparing its data with the source");
-    AUTO_CONNECTION source = clone_connect(&clone->options, CLONE_LOGIN_USER, err);
+    (void)text_copy(options.primary_conninfo, sizeof options.primary_conninfo, clone->what->primary_conninfo);
+    conninfo_take_own(options.primary_conninfo, "", "passfile");
+    AUTO_CONNECTION source = clone_connect(&options, CLONE_LOGIN_PRIMARY, clone->what->discard ? err : NULL);
     if (!source)
-        return err_wrap(err, "the source does not answer");
+        return clone->what->discard ? err_wrap(err, "its data cannot be compared") : 0;
     if (clone->what->discard)
         return give_up_data(&task->giving_up, rejoin_compare_order(task, source, scope), err);
     give_up_note_doubts(&task->giving_up, &clone->config, rejoin_compare_order(task, source, scope));

@@ -2,6 +2,7 @@
 #include "postgres.h"
 
 #include "access/clog.h"
+#include "access/gist.h"
 #include "access/heapam_xlog.h"
 #include "access/htup_details.h"
 #include "access/slru.h"
@@ -28,6 +29,7 @@ EQUAL(BLOCK_UPPER, offsetof(PageHeaderData, pd_upper));
 EQUAL(BLOCK_SPECIAL, offsetof(PageHeaderData, pd_special));
 EQUAL(BLOCK_ITEMS, offsetof(PageHeaderData, pd_linp));
 EQUAL(BLOCK_FLAGS_VALID, PD_VALID_FLAG_BITS);
+EQUAL(LSN_OF_INDEX_BUILD, GistBuildLSN);
 EQUAL(ITEM_IS_NORMAL, LP_NORMAL);
 EQUAL(sizeof(struct item_id), sizeof(ItemIdData));
 
@@ -81,6 +83,9 @@ EQUAL(STATISTICS_ITEM_BYTES(MAJOR), sizeof(xl_xact_stats_item));
 #endif
 
 EQUAL(MANAGER_STORAGE, RM_SMGR_ID);
+EQUAL(MANAGER_XACT_FILES, RM_CLOG_ID);
+EQUAL(INFO_XACT_FILES_CUT, CLOG_TRUNCATE);
+EQUAL(sizeof(xl_clog_truncate) - 8, offsetof(xl_clog_truncate, oldestXact));
 EQUAL(MANAGER_MULTIXACT, RM_MULTIXACT_ID);
 EQUAL(MANAGER_HEAP2, RM_HEAP2_ID);
 EQUAL(INFO_HEAP_MASK, XLOG_HEAP_OPMASK);

@@ -201,6 +201,7 @@ void action_begin(struct action *action, const struct pg_action *what, const str
     if (what->kind != ACT_SLOTS && what->kind != ACT_NONE)
         rest_end(&action->probe->rest);
     conninfo_take_own_files(action->what.source_conninfo, action->config->conninfo);
+    conninfo_take_own_files(action->what.primary_conninfo, action->config->conninfo);
     if (action->what.conf.upstream >= 0)
         conninfo_take_own_files(action->what.conf.upstream_conninfo, action->config->conninfo);
     action->result = (struct pg_result){ .id = what->id, .kind = what->kind };

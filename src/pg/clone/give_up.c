@@ -76,6 +76,7 @@ static PGconn *give_up_connect(const struct pg_config *config, const char *conni
     struct clone_options options = { 0 };
 
     (void)text_copy(options.source_conninfo, sizeof options.source_conninfo, conninfo);
+    conninfo_take_own_files(options.source_conninfo, config->conninfo);
     conninfo_take_own(options.source_conninfo, "", "passfile");
     clone_options_take(&options, config);
     return clone_connect(&options, CLONE_LOGIN_USER, err);

@@ -196,6 +196,9 @@ static void news_take(struct news *news, struct wal_entry *entry, unsigned major
         news_take_storage(news, entry, place);
     else if (entry->manager == MANAGER_DATABASE)
         news_take_database(news, entry, major, place);
+    else if (entry->manager == MANAGER_XACT_FILES && entry->info == INFO_XACT_FILES_CUT && place & YOUNG &&
+             entry->data.length >= sizeof(uint64_t))
+        news->oldest_xid = u32_at(entry->data.bytes, entry->data.length - sizeof(uint64_t));
     else if (entry->manager == MANAGER_MULTIXACT)
         news->multixacts = true;
 }

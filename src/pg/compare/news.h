@@ -48,6 +48,7 @@ struct news {
     uint64_t parted_after; /* the record before that; 0: not known */
     bool met, interrupted; /* the keeper's WAL was read from there on; but a later part was missing */
     bool multixacts;       /* pg_multixact has changed */
+    uint32_t oldest_xid;   /* the keeper has cut pg_xact there; 0: not in this WAL */
     uint64_t kept_redo;
     struct wal_walk kept;
     void (*tick)(void *ctx); /* is called now and then */

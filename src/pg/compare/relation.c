@@ -6,7 +6,8 @@
 #include "pg/compare/xact.h"
 #include "pg/files/changed_files.h"
 
-#define NEAR_END_BLOCKS 1024 /* PostgreSQL 15 adds up to 512 empty pages at once */
+#define NEAR_END_BLOCKS 1024       /* PostgreSQL 15 adds up to 512 empty pages at once */
+#define MOVING_FROZEN_XID_MAJOR 15 /* before, a VACUUM may leave all statistics of a queue as they were */
 
 struct pair {
     struct comparison *comparison;
@@ -39,13 +40,10 @@ static bool row_is_shared(struct comparison *comparison, const struct row *row)
 {
     const struct news *news = &comparison->news;
 
-    if (!(row->xmin_committed || xact_is_committed(&comparison->own, row->xmin)) ||
-        news_has_xid(news, XID_DIVERGED, row->xmin))
+    if (!xact_is_shared(&comparison->own, news, row->xmin, row->xmin_committed))
         return false;
-    if (row->xmax == 0 || row->xmax_is_multi)
-        return row->xmax == 0;
-    return news_has_xid(news, XID_DIVERGED, row->xmax) ||
-           !(row->xmax_committed || xact_is_committed(&comparison->own, row->xmax));
+    return row->xmax == 0 ||
+           (!row->xmax_is_multi && !xact_is_shared(&comparison->own, news, row->xmax, row->xmax_committed));
 }
 
 static enum page_holds own_page_weigh(struct comparison *comparison, const struct own_page *page)
@@ -54,7 +52,8 @@ static enum page_holds own_page_weigh(struct comparison *comparison, const struc
 
     if (page->is_stale)
         return page->news->filled ? HOLDS_ROWS : HOLDS_ENTRIES;
-    if (page->kind == PAGE_OF_ZEROES)
+    /* Some kinds of index get their WAL only when they are complete, so no standby has the pages of a failed build. */
+    if (page->kind == PAGE_OF_ZEROES || (page->kind == PAGE_OF_OTHER && page_lsn(page->bytes) <= LSN_OF_INDEX_BUILD))
         return HOLDS_NOTHING;
     if (page->kind == PAGE_OF_OTHER && page_lsn(page->bytes) <= comparison->news.fork)
         return HOLDS_ENTRIES;
@@ -108,7 +107,7 @@ static enum page_kept pair_compare_rows(const struct pair *pair, const struct ow
             continue;
         const bool is_taken = page_row(kept, item, &theirs);
         if (!is_taken || theirs.xmin != ours.xmin) {
-            if (!changed || (is_taken && knows_commits && xact_is_shared(&comparison->own, news, theirs.xmin)))
+            if (!changed || (is_taken && knows_commits && xact_is_shared(&comparison->own, news, theirs.xmin, false)))
                 return KEPT_WITHOUT_ROWS;
             result = KEPT_ROWS_REMOVED;
         } else if (!in_place &&
@@ -144,6 +143,17 @@ static enum page_kept pair_compare_pages(const struct pair *pair, const struct o
 
 /* --- the verdict --- */
 
+/* Only VACUUM makes a visibility map. */
+static bool pair_was_ever_vacuumed(const struct pair *pair)
+{
+    struct side *keeper = &pair->comparison->keeper;
+    int64_t size;
+
+    side_read_sizes(keeper, path_parent(pair->kept_path.text).text,
+                    label_of("%" PRIu32 "_vm", pair->file->relation.file).text, &size, 1);
+    return size >= 0;
+}
+
 /* VACUUM sets these statistics after it has cut a table. ANALYZE sets them too, and the two cannot be told apart. */
 static void pair_ask_catalogs(struct pair *pair)
 {
@@ -159,7 +169,8 @@ static void pair_ask_catalogs(struct pair *pair)
     pair->known.vacuumed =
         kept.oid != 0 && kept.statistics.rows >= 0 &&
         (own.entry != ENTRY_PRESENT || kept.kind == 0 || own.statistics.pages != kept.statistics.pages ||
-         own.statistics.rows != kept.statistics.rows || own.statistics.frozen_xid != kept.statistics.frozen_xid);
+         own.statistics.rows != kept.statistics.rows || own.statistics.frozen_xid != kept.statistics.frozen_xid ||
+         (comparison->keeper.major < MOVING_FROZEN_XID_MAJOR && pair_was_ever_vacuumed(pair)));
 }
 
 static enum page_verdict pair_judge(const struct pair *pair, const struct own_page *own, enum page_kept kept)

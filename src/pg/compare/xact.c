@@ -36,16 +36,20 @@ bool xact_is_committed(struct side *side, uint32_t xid)
     return (bytes[at % xact_file_bytes(side)] >> xid % XIDS_A_BYTE * 2 & 3) == XACT_COMMITTED;
 }
 
-bool xact_is_shared(struct side *own, const struct news *news, uint32_t xid)
+/* A page may be written long before pg_xact, which waits for the next checkpoint. */
+bool xact_is_shared(struct side *own, const struct news *news, uint32_t xid, bool hinted)
 {
-    return xact_is_committed(own, xid) && !news_has_xid(news, XID_DIVERGED, xid);
+    return (hinted || xact_is_committed(own, xid) || news_has_xid(news, XID_OWN_COMMIT, xid)) &&
+           !news_has_xid(news, XID_DIVERGED, xid);
 }
 
 /* The keeper has frozen the rows of transactions before its oldest one, and may have removed their files. */
 static bool xact_is_lost(struct side *keeper, const struct news *news, uint32_t xid)
 {
-    return (int32_t)(xid - keeper->control.oldest_xid) >= 0 && !news_has_xid(news, XID_DIVERGED, xid) &&
-           !news_has_xid(news, XID_YOUNG_COMMIT, xid) && !xact_is_committed(keeper, xid);
+    return (int32_t)(xid - keeper->control.oldest_xid) >= 0 &&
+           (news->oldest_xid == 0 || (int32_t)(xid - news->oldest_xid) >= 0) &&
+           !news_has_xid(news, XID_DIVERGED, xid) && !news_has_xid(news, XID_YOUNG_COMMIT, xid) &&
+           !xact_is_committed(keeper, xid);
 }
 
 static uint64_t xact_commits_in(const uint8_t *bytes, size_t at)

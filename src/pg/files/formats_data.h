@@ -28,6 +28,7 @@ static inline uint16_t u16_at(const void *bytes, size_t at)
 #define BLOCK_SPECIAL 16
 #define BLOCK_ITEMS 24
 #define BLOCK_FLAGS_VALID 0x0007
+#define LSN_OF_INDEX_BUILD 1 /* or 0: the page is not in the WAL yet */
 #define ITEM_IS_NORMAL 1
 
 struct item_id {
@@ -86,11 +87,13 @@ struct item_id {
 #define IMAGE_IS_COMPRESSED(major) ((major) < 15 ? 0x02 : 0x1C)
 
 #define MANAGER_STORAGE 2
+#define MANAGER_XACT_FILES 3
 #define MANAGER_MULTIXACT 6
 #define MANAGER_HEAP2 9
 #define INFO_HEAP_MASK 0x70
 #define INFO_HEAP_BEGINS_PAGE 0x80
 #define INFO_MULTI_INSERT 0x50     /* of MANAGER_HEAP2 */
+#define INFO_XACT_FILES_CUT 0x10   /* its data ends with the oldest transaction, and a database */
 #define INFO_STORAGE_CREATE 0x10   /* its data: tablespace, database, file, fork */
 #define INFO_STORAGE_TRUNCATE 0x20 /* the new length, these three, and flags */
 #define TRUNCATE_MAIN_FORK 0x0001

@@ -56,6 +56,7 @@ static const struct field fields[] = {
     NUMBER(what.token),
     TEXT(what.source_conninfo),
     NUMBER(what.from_standby),
+    TEXT(what.primary_conninfo),
     TEXT(what.source_name),
     NUMBER(what.cluster_id),
     NUMBER(what.directory),

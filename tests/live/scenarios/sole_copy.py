@@ -8,6 +8,7 @@ import named_problems
 from checks import hold
 from helpers.damaged_wal import PASS_SEGMENTS, Commits, run_program, write_in_single_user_mode
 from helpers.logs import actions
+from helpers.mistakes import fails
 from helpers.rewinds import Rewinds, come_back_rewound, diverge
 from session import Session
 from shell import wait_for
@@ -17,12 +18,14 @@ from wal import is_well, run_with_code
 BARE = "it damages the files of tables"
 WAIT_S = 90
 ROWS = 5000
+XACT_FILE_BYTES = 262144
 TABLE = ("CREATE TABLE {0} (id int PRIMARY KEY, note text) WITH (autovacuum_enabled = off);"
          f" INSERT INTO {{0}} SELECT g, md5(g::text) FROM generate_series(1, {ROWS}) g")
 
 
-def found(stage, *tables, checksums=True, **settings):
+def found(stage, *tables, checksums=True, prepare=None, **settings):
     cluster = stage.new_cluster(fence_module="on", **settings)
+    cluster.before_first_start = prepare or cluster.before_first_start
     initdb = cluster.initdb
     cluster.initdb = lambda node: initdb(node, checksums)
     cluster.found()
@@ -36,9 +39,14 @@ def found(stage, *tables, checksums=True, **settings):
     return primary, standby
 
 
-def flush(primary, standby):
-    end = primary.value("CHECKPOINT; SELECT pg_current_wal_flush_lsn()", timeout_s=WAIT_S)
+def await_replay(primary, standby):
+    end = primary.value("SELECT pg_current_wal_flush_lsn()")
     wait_for("the replay", lambda: standby.value(f"SELECT pg_last_wal_replay_lsn() >= '{end}'") == "t", WAIT_S)
+
+
+def flush(primary, standby):
+    primary.sql("CHECKPOINT", timeout_s=WAIT_S)
+    await_replay(primary, standby)
     standby.sql("CHECKPOINT", timeout_s=WAIT_S)
 
 
@@ -188,6 +196,25 @@ def sole_copy_rebuild(stage, _note):
     named_problems.wait_gone(primary, "old_sole_copy")
 
 
+def use_few_buffers(node):
+    with open(os.path.join(node.data, "postgresql.conf"), "a", encoding="ascii") as file:
+        file.write("shared_buffers = 2MB\n")
+
+
+@scenario(durability=(), bare=BARE)
+def sole_copy_of_new_rows(stage, _note):
+    """rows count whose pages are written, while their commit is only in the standby's WAL"""
+    primary, standby = found(stage, prepare=use_few_buffers)
+    primary.sql(TABLE.format("orders"), database="shop")
+    primary.sql("CREATE TABLE large AS SELECT g, md5(g::text) FROM generate_series(1, 100000) g;"
+                " UPDATE large SET g = 0", database="shop", timeout_s=WAIT_S)
+    await_replay(primary, standby)
+    halve(file_of(primary, "orders"))
+    done = primary.rmctl("node", "reinit", standby.name, "--discard-old-data", check=False, timeout_s=WAIT_S)
+    hold(f"it is refused: {done.stderr}", done.returncode == 1 and '"orders"' in done.stderr)
+    hold("the standby has every row", has_all_rows(standby))
+
+
 @variant("sound_copy_after_crash", "but not after a crash without pg_resetwal", given={"resets": False})
 @scenario(durability=(), bare=BARE)
 def sole_copy_after_reset(stage, note, resets=True):
@@ -215,7 +242,7 @@ def change_much(run, side):
                       f"DELETE FROM cut_{side} WHERE id > 100", f"VACUUM cut_{side}",
                       f"DELETE FROM refilled_{side}", f"VACUUM refilled_{side}",
                       f"INSERT INTO refilled_{side} SELECT g, 'new' FROM generate_series(1, {ROWS}) g",
-                      "UPDATE orders SET note = note WHERE id % 3 = 0", "VACUUM orders", "REINDEX TABLE orders",
+                      "UPDATE orders SET note = note WHERE id % 3 = 0", "VACUUM orders", "REINDEX INDEX orders_pkey",
                       TABLE.format(f"new_{side}"), f"CREATE UNLOGGED TABLE loose_{side} AS TABLE orders",
                       f"DROP DATABASE other_{side}", f"CREATE DATABASE newer_{side}"):
         run(statement)
@@ -224,6 +251,9 @@ def change_much(run, side):
 def found_for_changes(stage, sides, **settings):
     tables = [f"{name}_{side}" for side in sides for name in ("dropped", "emptied", "rewritten", "cut", "refilled")]
     primary, standby = found(stage, "orders", *tables, **settings)
+    # A failed build leaves pages that no standby has.
+    fails(primary, "division by zero", f"CREATE INDEX CONCURRENTLY ON orders USING gin ((ARRAY[1 / (id - {ROWS})]))",
+          database="shop")
     for side in sides:
         primary.sql(f"CREATE DATABASE other_{side}", timeout_s=WAIT_S)
     flush(primary, standby)
@@ -272,3 +302,58 @@ def sound_copy_rebuild(stage, _note):
     primary.rmctl("node", "reinit", standby.name, "--discard-old-data", timeout_s=WAIT_S)
     primary.cluster.wait_settled(WAIT_S)
     is_well(primary)
+
+
+def skip_transactions(node):
+    """The next few hundred transactions fill the first file of pg_xact."""
+    os.truncate(os.path.join(node.data, "pg_xact", "0000"), XACT_FILE_BYTES)
+    run_program(node, "pg_resetwal", "-x", str(XACT_FILE_BYTES * 4 - 500))
+
+
+@scenario(durability=(), bare=BARE)
+def sound_copy_vacuumed(stage, _note):
+    """no code is needed when VACUUM has just removed a file of pg_xact, or has emptied a queue once more"""
+    primary, standby = found(stage, "queue", prepare=skip_transactions)
+    primary.sql("DO $$ BEGIN FOR i IN 1..600 LOOP PERFORM txid_current(); COMMIT; END LOOP; END $$", timeout_s=WAIT_S)
+    flush(primary, standby)
+    standby.sql("SELECT pg_wal_replay_pause()")
+    primary.sql("ALTER DATABASE template0 ALLOW_CONNECTIONS true")
+    for database, in primary.sql("SELECT datname FROM pg_database"):
+        primary.sql("VACUUM FREEZE", database=database, timeout_s=WAIT_S)
+    hold("the file is gone", not os.path.exists(os.path.join(primary.data, "pg_xact", "0000")))
+    primary.rmctl("node", "reinit", standby.name, "--discard-old-data", "--dry-run", timeout_s=WAIT_S)
+    standby.sql("SELECT pg_wal_replay_resume()")
+
+    def empty():
+        primary.sql("DELETE FROM queue", database="shop")
+        wait_for("VACUUM to cut the queue", lambda: primary.sql("VACUUM queue", database="shop") or primary.value(
+            "SELECT pg_relation_size('queue')", database="shop") == "0", WAIT_S)
+
+    empty()
+    primary.sql(f"INSERT INTO queue SELECT g, '' FROM generate_series(1, {ROWS}) g", database="shop")
+    flush(primary, standby)
+    primary.rmctl("node", "reinit", standby.name, timeout_s=WAIT_S)
+    empty()
+    for _ in range(2):
+        primary.pass_wal(32)
+        flush(primary, standby)
+    primary.rmctl("node", "cleanup", standby.name, timeout_s=WAIT_S)
+
+
+@scenario(durability=(), bare=BARE)
+def sound_copy_beside_late_source(stage, _note):
+    """a rebuild from a standby at the same location needs no code, although that standby has replayed less"""
+    cluster = stage.new_cluster(data=3, witnesses=0)
+    for node, location in zip(cluster.nodes, ("north", "south", "south")):
+        node.configure(location=location)
+    cluster.found()
+    cluster.claim_tested = True
+    primary = cluster.wait_settled()
+    source, rebuilt = cluster.others(primary)
+    primary.sql("CREATE TABLE orders (id int)", database="app")
+    flush(primary, source)
+    source.sql("SELECT pg_wal_replay_pause()")
+    primary.sql(f"INSERT INTO orders SELECT generate_series(1, {ROWS})", database="app")
+    flush(primary, rebuilt)
+    primary.rmctl("node", "reinit", rebuilt.name, "--discard-old-data", "--dry-run", timeout_s=WAIT_S)
+    source.sql("SELECT pg_wal_replay_resume()")

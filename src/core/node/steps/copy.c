@@ -65,6 +65,7 @@ void node_rewind_or_clone(struct node_turn *turn, enum act_kind kind, enum why w
     struct pg_action *action = node_want(turn, kind, node_limit_us(turn, WAIT_STANDBY_COPIES), &conf);
     const struct member *near = kind == ACT_CLONE ? node_find_near_source(turn, primary) : NULL;
     action->from_standby = near != NULL;
+    (void)text_copy(action->primary_conninfo, sizeof action->primary_conninfo, near ? primary->conninfo : "");
     action->no_backup = node_has_unproved_backup(turn);
     action->last_try = turn->view->failed_kind == ACT_CLONE && turn->view->failed_count + 1 >= BACKUP_TRIES;
     /* A base backup in the place of a rewind keeps no old data, so even a damaged page of the primary prevents it. */
