@@ -5,6 +5,7 @@
 #include "agreed_following.h"
 #include "comparison_bench.h"
 #include "core/node/facts/keeping.h"
+#include "core/node/facts/slots.h"
 #include "core/node/gate/gate.h"
 
 static struct member *self(void)
@@ -90,6 +91,56 @@ static void a_refused_rewind_is_not_repeated(void)
     CU_ASSERT(DROPS(CLONE, begin_refused(ACT_REWIND)) && keeping_holds_rewind(&view, &bench.cluster));
     CU_ASSERT(!DROPS(CLONE, begin_refused(ACT_REWIND), bench.cluster.token.no++));
     CU_ASSERT(!DROPS(CLONE, begin_refused(ACT_CHECK_CLONE)) && !DROPS(CLONE, begin_refused(ACT_REMOVE_OLD)));
+}
+
+/* Returns whether this action cancels a cleanup that has run so long. */
+static bool cancels_cleanup(enum act_kind kind, int64_t seconds)
+{
+    struct node_turn *turn = new_turn();
+
+    view.acting = ACT_REMOVE_OLD;
+    view.acting_order = 5;
+    view.acted_at_us = 0;
+    view.acting_since_us = turn->now_us - seconds * 1000000;
+    self()->reinit = (struct reinit){ .at = 5, .task = REINIT_CLEANUP, .step = REINIT_ORDERED };
+    plan.action.kind = kind;
+    node_pace_action(turn);
+    return plan.cancel;
+}
+
+static void a_long_comparison_comes_to_its_end(void)
+{
+    const struct pg_result canceled = { .kind = ACT_REMOVE_OLD, .code = -ERR_CANCELED };
+
+    begin_standby(PG_STANDBY);
+    view.slots_at_us = 1;
+    view.slots_for = node_slots(&bench.cluster, B);
+    CU_ASSERT(!cancels_cleanup(ACT_SLOTS, 290) && cancels_cleanup(ACT_SLOTS, 310) && cancels_cleanup(ACT_CONFIGURE, 1));
+    (void)node_observe_result(&view, &bench.cluster, &canceled, 1);
+    CU_ASSERT(!cancels_cleanup(ACT_SLOTS, 590) && cancels_cleanup(ACT_SLOTS, 610));
+    view.slots_for++;
+    CU_ASSERT(cancels_cleanup(ACT_SLOTS, 1));
+}
+
+static void observe_state(enum pg_state state)
+{
+    static struct pg_status seen;
+
+    seen = view.pg;
+    seen.state = state;
+    node_observe_status(&view, &bench.cluster, &seen, 1);
+}
+
+static void a_restart_repeats_a_refused_rewind(void)
+{
+    begin_refused(ACT_REWIND);
+    observe_state(PG_STARTING);
+    observe_state(PG_STOPPED);
+    observe_state(PG_STANDBY);
+    observe_state(PG_STARTING); /* a shutdown looks like that */
+    CU_ASSERT(keeping_holds_rewind(&view, &bench.cluster));
+    observe_state(PG_STOPPED);
+    CU_ASSERT(!keeping_holds_rewind(&view, &bench.cluster));
 }
 
 static uint32_t accepted_by(enum reinit_task task, bool has_code)
@@ -340,6 +391,8 @@ static void unusual_clusters_may_write_too(void)
 }
 
 static const struct unit_test tests[] = {
+    { "a long comparison comes to its end", a_long_comparison_comes_to_its_end },
+    { "a restart repeats a refused rewind", a_restart_repeats_a_refused_rewind },
     { "a refused rewind is not repeated", a_refused_rewind_is_not_repeated },
     { "a code covers only the loss that was reported", a_code_covers_only_the_loss_that_was_reported },
     { "only a current member may write", only_a_current_member_may_write },

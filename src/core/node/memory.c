@@ -194,8 +194,7 @@ void node_observe_status(struct node_view *view, const struct cluster *cluster, 
         view->stopped_for_lease = view->pg.state == PG_PRIMARY && cluster->pause == PAUSE_OFF &&
                                   view->lease.end_us != 0 && now_us >= lease_give_up_at_us(&view->lease);
     }
-    if (view->pg.state == PG_STANDBY && !runs && !own)
-        view->sole.holds_rewind = false; /* the operator may have repaired the primary */
+    keeping_observe_status(view, seen);
     if (view->restart == RESTART_START && (seen->state == PG_PRIMARY || seen->state == PG_STANDBY))
         view->restart = RESTART_NONE;
     if (runs && (!ran || anew))

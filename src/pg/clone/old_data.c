@@ -12,6 +12,7 @@
 #include "pg/files/volumes.h"
 
 #define CHECKED_ENTRIES_MAX 10000 /* of one directory tree */
+#define GIVEN_UP ".0"             /* ends the name of a directory whose removal has begun. No clone gives that number */
 #define NO_PERMISSION "raftmgrd may not change directory '%.130s': correct its owner or its permissions"
 
 /* Adds the directories whose path is `stem` and a number, unless the node's own data lies in them. */
@@ -106,14 +107,32 @@ int old_data_check_removable(const struct old_data *old, struct err *err)
     return 0;
 }
 
+static bool old_data_is_given_up(const char *path)
+{
+    return strcmp(path + strlen(path) - strlen(GIVEN_UP), GIVEN_UP) == 0;
+}
+
 int old_data_check_copies(const struct pg_config *config, const struct old_data *old, struct giving_up *step,
                           struct err *err)
 {
     const char *paths[OLD_DATA_MAX];
+    unsigned count = 0;
 
     for (unsigned i = 0; i < old->large; i++)
-        paths[i] = old->paths[i];
-    return give_up_old_data(step, config, paths, old->large, false, err);
+        if (!old_data_is_given_up(old->paths[i]))
+            paths[count++] = old->paths[i];
+    return give_up_old_data(step, config, paths, count, false, err);
+}
+
+/* What an interrupted removal leaves would be another loss than the one that has passed the gate. */
+static void old_data_mark_given_up(struct old_data *old)
+{
+    for (unsigned i = 0; i < old->large; i++) {
+        const struct path marked = path_of("%s" GIVEN_UP, old->paths[i]);
+        if (!old_data_is_given_up(old->paths[i]) && compare_has_pages(old->paths[i]) &&
+            strlen(marked.text) < PATH_SIZE && file_rename(old->paths[i], marked.text, FILE_NEW, NULL) == 0)
+            (void)text_copy(old->paths[i], PATH_SIZE, marked.text);
+    }
 }
 
 int old_data_remove(const struct pg_config *config, bool with_diverged, struct giving_up *step,
@@ -129,11 +148,12 @@ int old_data_remove(const struct pg_config *config, bool with_diverged, struct g
             failed = old_data_check_copies(config, &old, step, err);
         if (!failed) /* the node must not return to data that is partly removed */
             failed = former_note_remove(config, err);
-        for (unsigned i = 0; i < old.count && !failed; i++) {
-            if (removes)
-                removes(old.paths[i]);
+        for (unsigned i = 0; i < old.count && !failed && removes; i++)
+            removes(old.paths[i]);
+        if (!failed)
+            old_data_mark_given_up(&old);
+        for (unsigned i = 0; i < old.count && !failed; i++)
             failed = data_place_remove(old.paths[i], err);
-        }
     }
     return failed ? failed : give_up_forget_doubts(config, err);
 }

@@ -81,6 +81,7 @@ void logical_observe_standby(struct node_view *view, const struct cluster *clust
 void node_observe_order(struct node_view *view, const struct pg_result *result, int64_t now_us);
 /* A cleanup with the code also gives up the data from before an upgrade or a restore. `self` may be NULL. */
 void keeping_observe_state(struct node_view *view, const struct member *self);
+void keeping_observe_status(struct node_view *view, const struct pg_status *seen);
 void keeping_observe_result(struct node_view *view, const struct pg_result *result, int64_t now_us);
 
 /* --- repair.c --- */

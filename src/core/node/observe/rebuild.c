@@ -8,10 +8,14 @@ void node_observe_order(struct node_view *view, const struct pg_result *result, 
     struct order_memory *memory = &view->order;
     bool refused = result->code == -(int)ERR_NO_SPACE || result->code == -(int)ERR_REFUSED;
 
-    if (view->acting_order == 0 || result->code == -(int)ERR_CANCELED)
+    if (view->acting_order == 0)
         return;
     if (memory->at != view->acting_order)
         *memory = (struct order_memory){ .at = view->acting_order };
+    if (result->code == -(int)ERR_CANCELED) {
+        memory->cancels++;
+        return;
+    }
     (void)text_copy(memory->failure, sizeof memory->failure, result->text);
     if (result->code != 0 && result->loss.code != 0 && refused) {
         memory->hopeless = true;
@@ -74,4 +78,14 @@ void keeping_observe_state(struct node_view *view, const struct member *self)
     sole->accepted = sole->finished.loss.code;
     sole->finished = (struct sole_copy){ 0 };
     view->work.failures[WORK_FINISH] = 0;
+}
+
+/* An operator who restarts the server may have repaired the primary. A server that never starts causes no loop. */
+void keeping_observe_status(struct node_view *view, const struct pg_status *seen)
+{
+    struct sole_copies *sole = &view->sole;
+
+    if (sole->has_served && seen->state == PG_STOPPED)
+        sole->holds_rewind = false;
+    sole->has_served = sole->holds_rewind && (sole->has_served || seen->state == PG_STANDBY);
 }

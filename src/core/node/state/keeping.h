@@ -22,6 +22,7 @@ struct sole_copies {
     struct sole_copy data, old_data;
     struct token data_under;   /* of the primary that `data` was compared with */
     bool holds_rewind;         /* until then, or until the server has been restarted, nothing repairs the node */
+    bool has_served;           /* its server has run since */
     struct sole_copy finished; /* the data from before an upgrade or a restore, */
     uint32_t accepted;         /* and the code with which an operator has given that up */
 };
@@ -32,6 +33,7 @@ struct order_memory {
     bool done;         /* its errand has succeeded */
     bool hopeless;     /* another try would not help */
     uint32_t failures; /* of its errand */
+    uint32_t cancels;  /* likewise */
     int64_t failed_at_us;
     char failure[TEXT_SIZE];
 };
