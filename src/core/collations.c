@@ -4,6 +4,7 @@
 #include "base/text.h"
 
 #define BUILT_ELSEWHERE 1U /* in place of a digest: only the catalog shows that another version has built indexes */
+#define SINCE_TRAIT "first transaction"
 #define OLDEST_GLIBC_MINOR 17
 #define CODE_POINTS_GLIBC_MINOR 35 /* from this version on, C.UTF-8 sorts strictly by code point */
 
@@ -54,6 +55,12 @@ bool collations_learn(struct collations *collations, const struct trait_report *
         const uint32_t built = traits_find_value(primary, TRAIT_COLLATION, libraries[library].built_trait);
         if (version != 0 && collations_set_standard(collations, library, version, built != 0 ? built : version))
             news = true;
+    }
+    /* A standby may have been away while the primary built its first indexes. */
+    const uint32_t since_xid = traits_find_value(primary, TRAIT_COLLATION, SINCE_TRAIT);
+    if (since_xid != 0 && since_xid != collations->since_xid) {
+        collations->since_xid = since_xid;
+        news = true;
     }
     /* The usual case, a node like its primary, needs no look. */
     if (!news || (!collations_are_in_doubt(collations) && collations->result.standing == COLLATION_SOUND &&
@@ -117,6 +124,9 @@ static bool use_depends_on_libc(const struct collation_use *use, const struct li
 
 static bool use_is_wrong(const struct collation_use *use, const struct library_versions *versions)
 {
+    /* The catalog keeps the old version until all indexes are rebuilt, and the operator has refreshed it. */
+    if (use->is_rebuilt && versions_are_changing(versions) && versions_differ_from_primary(versions))
+        return true;
     if (use->catalog != CATALOG_NONE)
         return use->catalog == CATALOG_OTHER;
     if (!versions_are_changing(versions))
@@ -130,7 +140,8 @@ static void result_add(struct collation_result *result, enum collation_standing 
                        const char *database)
 {
     if (standing > result->standing)
-        *result = (struct collation_result){ .standing = standing, .library = library };
+        *result =
+            (struct collation_result){ .standing = standing, .library = library, .is_partial = result->is_partial };
     const size_t used = strlen(result->databases), length = strlen(database);
     /* The uses of one database come in a row. */
     const bool is_named = used >= length && strcmp(result->databases + used - length, database) == 0 &&
@@ -154,6 +165,7 @@ void collations_judge(const struct collations *collations, const struct collatio
 void collations_miss(const char *database, struct collation_result *result)
 {
     result_add(result, COLLATION_UNCHECKED, SORT_LIBC, database);
+    result->is_partial = true;
 }
 
 bool collations_are_decided(const struct collations *collations, const struct collation_result *result)
@@ -166,6 +178,10 @@ bool collations_are_decided(const struct collations *collations, const struct co
 
 void collations_end_look(struct collations *collations, const struct collation_result *result, bool is_primary)
 {
+    /* A database that could not be examined may be the one for which this node was barred. */
+    if (result->is_partial && collations->result.standing == COLLATION_DIFFERS &&
+        collations_are_decided(collations, &collations->result))
+        return;
     collations->result = *result;
     if (!is_primary || result->standing != COLLATION_SOUND)
         return;
@@ -182,6 +198,8 @@ void collations_report(const struct collations *collations, struct trait_report 
         traits_report_value(report, TRAIT_COLLATION, libraries[library].own_trait, versions->own);
         traits_report_value(report, TRAIT_COLLATION, libraries[library].built_trait, versions->built);
     }
+    if (collations->since_xid != 0)
+        traits_report_value(report, TRAIT_COLLATION, SINCE_TRAIT, collations->since_xid);
 }
 
 void collations_list_problems(const struct collations *collations, struct problems *problems)

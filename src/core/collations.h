@@ -5,7 +5,7 @@
  * all hosts may have been upgraded long ago. So each node remembers two versions of each library, that of the primary
  * and that which built the indexes, and only a node that differs from one of them examines its databases. There, the
  * catalog decides for each collation that has a version. PostgreSQL 13 and 14 record none for a database, and no
- * release does for C.UTF-8. Such an index counts as the primary's once it has been rebuilt under that primary.
+ * release does for C.UTF-8. Any index counts as the primary's once it has been built under that primary.
  *
  * The primary keeps the version of the indexes until none of them is outdated, and the standbys copy it from its
  * reports. So a difference is judged against the node that was right, also after the other one was promoted.
@@ -36,6 +36,7 @@ struct collation_result {
     enum collation_standing standing;
     enum sort_library library; /* that causes it */
     char databases[TRAITS_NAMES_SIZE];
+    bool is_partial; /* not stored: a database could not be examined */
 };
 
 /* What a node remembers. It outlasts a restart of the daemon. */

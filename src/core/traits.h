@@ -14,7 +14,7 @@
 #include "core/risks.h"
 
 #define TRAITS_MAX 200
-#define TRAITS_LISTED_MAX 196 /* the rest of a report is for the versions of collations.h */
+#define TRAITS_LISTED_MAX 195 /* the rest of a report is for the versions of collations.h */
 #define TRAITS_NAMES_SIZE 112
 
 enum trait_kind {

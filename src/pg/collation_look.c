@@ -54,7 +54,7 @@ enum { FACT_LIBC, FACT_ICU, FACT_LIBC_MISMATCH, FACT_ICU_MISMATCH, FACT_XID };
 #define USES_SQL                                                                                                       \
     ", i AS (SELECT indcollation::oid[] AS keys, indclass::oid[] AS classes, concat(indexprs, indpred) AS tree"        \
     ", true AS is_index, age(c.xmin) BETWEEN 0 AND age('%" PRIu32 "'::xid) AS rebuilt FROM pg_index"                   \
-    " JOIN pg_class c ON c.oid = indexrelid WHERE indexrelid >= 16384 AND relkind = 'i' AND relpersistence <> 't'"     \
+    " JOIN pg_class c ON c.oid = indexrelid WHERE indexrelid >= 16384 AND relkind = 'i' AND relpersistence = 'p'"      \
     " UNION ALL SELECT partcollation::oid[], partclass::oid[], concat(partexprs), false, false"                        \
     " FROM pg_partitioned_table WHERE partstrat = 'r')"                                                                \
     ", u AS (SELECT key, class >= 16384 AS folds, is_index, rebuilt FROM i, unnest(keys, classes) AS k(key, class)"    \
@@ -72,6 +72,7 @@ enum { USE_PROVIDER, USE_COLLATE, USE_CTYPE, USE_CATALOG, USE_IS_INDEX, USE_IS_R
 
 struct look_state {
     struct collation_result result;
+    struct collation_result of_unused; /* the defaults of the two databases that initdb has made */
     bool in_doubt;
     char (*databases)[NAME_SIZE];
     int count, next;
@@ -141,7 +142,14 @@ static struct label look_make_name(const char *database)
     return name;
 }
 
-static void look_judge_row(struct action *action, const PGresult *rows, int row, const char *database)
+/* These are usually empty, and have the host's locale whatever the others use. So only their indexes count. */
+static bool look_is_of_initdb(const char *database)
+{
+    return strcmp(database, "postgres") == 0 || strcmp(database, "template1") == 0;
+}
+
+static void look_judge_row(struct action *action, const PGresult *rows, int row, const char *database,
+                           struct collation_result *result)
 {
     const struct collation_use use = {
         .provider = PQgetvalue(rows, row, USE_PROVIDER)[0],
@@ -152,8 +160,7 @@ static void look_judge_row(struct action *action, const PGresult *rows, int row,
         .is_rebuilt = PQgetvalue(rows, row, USE_IS_REBUILT)[0] == 't',
     };
 
-    collations_judge(look_of(action)->collations, &use, look_make_name(database).text,
-                     &((struct look_state *)action->state)->result);
+    collations_judge(look_of(action)->collations, &use, look_make_name(database).text, result);
 }
 
 static int look_have_defaults(struct action *action, const struct conn_answer *answer, struct err *err)
@@ -167,7 +174,8 @@ static int look_have_defaults(struct action *action, const struct conn_answer *a
     assert(state->databases);
     for (int row = 0; row < state->count; row++) {
         (void)text_copy(state->databases[row], NAME_SIZE, PQgetvalue(answer->rows, row, USE_DATABASE));
-        look_judge_row(action, answer->rows, row, state->databases[row]);
+        look_judge_row(action, answer->rows, row, state->databases[row],
+                       look_is_of_initdb(state->databases[row]) ? &state->of_unused : &state->result);
     }
     return 0;
 }
@@ -190,10 +198,12 @@ static int look_leave_database(struct action *action, const PGresult *rows)
         state->as_owner = true;
         return action_later(action, 0, look_enter_database);
     }
+    if (!rows && look_is_of_initdb(database) && state->of_unused.standing > state->result.standing)
+        state->result = state->of_unused;
     if (!rows)
         collations_miss(look_make_name(database).text, &state->result);
     for (int row = 0; rows && row < PQntuples(rows); row++)
-        look_judge_row(action, rows, row, database);
+        look_judge_row(action, rows, row, database, &state->result);
     state->next++;
     state->as_owner = false;
     action_note_progress(action);

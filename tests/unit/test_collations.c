@@ -97,7 +97,43 @@ static void the_catalog_alone_bars_no_node(void)
     CU_ASSERT_STRING_EQUAL(result.databases, "shop, op");
 }
 
+static void a_rebuilt_index_counts_before_the_catalog_is_refreshed(void)
+{
+    struct collation_use index = { 'c', "en_US.UTF-8", "", CATALOG_SAME, true, false };
+    struct collations first = { 0 }, second = { 0 };
+
+    (void)look(&first, OLD, true, index);
+    follow(&second, &first);
+    CU_ASSERT_EQUAL(look(&second, NEW, true, english), COLLATION_OUTDATED);
+    second.since_xid = 650;
+    follow(&first, &second);
+    CU_ASSERT_EQUAL(look(&first, OLD, false, index), COLLATION_SOUND);
+    CU_ASSERT_EQUAL(first.since_xid, 650);
+    index.is_rebuilt = true;
+    CU_ASSERT_EQUAL(look(&first, OLD, false, index), COLLATION_DIFFERS);
+}
+
+static void a_look_that_fails_lifts_no_bar(void)
+{
+    struct collations primary = { 0 }, standby = { 0 };
+    struct collation_result partial = { 0 };
+
+    (void)look(&primary, OLD, true, english);
+    follow(&standby, &primary);
+    CU_ASSERT_EQUAL(look(&standby, NEW, false, english), COLLATION_DIFFERS);
+    collations_miss("shop", &partial);
+    collations_end_look(&standby, &partial, false);
+    CU_ASSERT_EQUAL(standby.result.standing, COLLATION_DIFFERS);
+    (void)look(&standby, OLD, false, english);
+    CU_ASSERT_EQUAL(standby.result.standing, COLLATION_SOUND);
+    collations_end_look(&standby, &partial, false);
+    CU_ASSERT_EQUAL(standby.result.standing, COLLATION_UNCHECKED);
+}
+
 static const struct unit_test tests[] = {
+    { "a rebuilt index counts before the catalog is refreshed",
+      a_rebuilt_index_counts_before_the_catalog_is_refreshed },
+    { "a look that fails lifts no bar", a_look_that_fails_lifts_no_bar },
     { "only what depends on the library that differs counts", only_what_depends_on_the_library_counts },
     { "the standard moves when the indexes are rebuilt, and not with the primary",
       the_standard_moves_with_the_indexes },

@@ -197,10 +197,28 @@ def unfit_by_one_index(stage, _note):
 
 
 @scenario(durability=(), root=True, bare=BARE, program="cc")
+def unfit_after_reindex(stage, _note):
+    """the node with the old library is unfit once an index is rebuilt, also if it was away then, and before any refresh"""
+    former, primary = found(stage, http_listen=f"0.0.0.0:{HTTP_PORT}")
+    upgrade_library(primary)
+    named_problems.wait(former, "collation_differs", primary, WAIT_S)
+    run_confirmed(former, "switchover", primary.name)
+    former.stop_daemon()
+    named_problems.wait(primary, "collation_outdated", primary, WAIT_S)
+    primary.sql("REINDEX TABLE names", database="shop", timeout_s=WAIT_S)
+    former.start_daemon()
+    named_problems.wait(primary, "collation_differs", former, WAIT_S, quotes=["shop"])
+    hold("it serves no reads", not serves_reads(former))
+
+
+@scenario(durability=(), root=True, bare=BARE, program="cc")
 def other_library_is_harmless(stage, _note):
     """another C library and ICU change nothing for databases with C and C.UTF-8, until an index folds the case of letters"""
     primary, standby = found(stage, options="TEMPLATE template0 LOCALE 'C.UTF-8'", http_listen=f"0.0.0.0:{HTTP_PORT}")
     primary.sql("CREATE TABLE documents (body jsonb); CREATE INDEX ON documents ((body ->> 'name'))", database="shop")
+    primary.sql('CREATE UNLOGGED TABLE loose (name text COLLATE "de-x-icu" PRIMARY KEY)', database="shop")
+    primary.sql("DROP DATABASE postgres")
+    primary.sql(f"CREATE DATABASE postgres {SORTED}", timeout_s=WAIT_S)  # as initdb makes it on most hosts
     upgrade_library(standby, OTHER_ICU + 'const char *gnu_get_libc_version(void) { return "9.9"; }')
     primary.sql("CREATE INDEX folded ON names (lower(name))", database="shop")
     named_problems.wait(primary, "collation_differs", standby, WAIT_S, quotes=["libc"])
