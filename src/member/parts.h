@@ -50,6 +50,8 @@ void manager_list_problems(const struct manager *manager, struct problems *ret_p
 void manager_list_reached(const struct manager *manager, int64_t now_us, struct reach *ret_reach);
 /* Brings manager->report up to date. */
 void manager_build_report(struct manager *manager, int64_t now_us);
+/* Fills in the lease and the contact with the others, which also change while the daemon waits for a disk. */
+void manager_report_presence(struct manager *manager, int64_t now_us, struct report *report);
 /* Sends this member's report when it has changed or is due. Returns when it is due next. */
 int64_t manager_send_report(struct manager *manager, int64_t now_us);
 

@@ -4,6 +4,7 @@
  */
 #include "agreed_following.h"
 #include "comparison_bench.h"
+#include "core/node/care/slots.h"
 #include "core/node/facts/keeping.h"
 #include "core/node/facts/slots.h"
 #include "core/node/gate/gate.h"
@@ -93,8 +94,8 @@ static void a_refused_rewind_is_not_repeated(void)
     CU_ASSERT(!DROPS(CLONE, begin_refused(ACT_CHECK_CLONE)) && !DROPS(CLONE, begin_refused(ACT_REMOVE_OLD)));
 }
 
-/* Returns whether this action cancels a cleanup that has run so long. */
-static bool cancels_cleanup(enum act_kind kind, int64_t seconds)
+/* Returns whether the upkeep of slots cancels a cleanup that has run so long. */
+static bool cancels_cleanup(int64_t seconds)
 {
     struct node_turn *turn = new_turn();
 
@@ -103,7 +104,8 @@ static bool cancels_cleanup(enum act_kind kind, int64_t seconds)
     view.acted_at_us = 0;
     view.acting_since_us = turn->now_us - seconds * 1000000;
     self()->reinit = (struct reinit){ .at = 5, .task = REINIT_CLEANUP, .step = REINIT_ORDERED };
-    plan.action.kind = kind;
+    view.slots_at_us = turn->now_us - 3600 * INT64_C(1000000);
+    (void)node_keep_slots(turn, WHY_STANDBY_SLOTS);
     node_pace_action(turn);
     return plan.cancel;
 }
@@ -113,13 +115,12 @@ static void a_long_comparison_comes_to_its_end(void)
     const struct pg_result canceled = { .kind = ACT_REMOVE_OLD, .code = -ERR_CANCELED };
 
     begin_standby(PG_STANDBY);
-    view.slots_at_us = 1;
     view.slots_for = node_slots(&bench.cluster, B);
-    CU_ASSERT(!cancels_cleanup(ACT_SLOTS, 290) && cancels_cleanup(ACT_SLOTS, 310) && cancels_cleanup(ACT_CONFIGURE, 1));
+    CU_ASSERT(!cancels_cleanup(290) && cancels_cleanup(310));
     (void)node_observe_result(&view, &bench.cluster, &canceled, 1);
-    CU_ASSERT(!cancels_cleanup(ACT_SLOTS, 590) && cancels_cleanup(ACT_SLOTS, 610));
+    CU_ASSERT(!cancels_cleanup(590) && cancels_cleanup(610));
     view.slots_for++;
-    CU_ASSERT(cancels_cleanup(ACT_SLOTS, 1));
+    CU_ASSERT(cancels_cleanup(1));
 }
 
 static void observe_state(enum pg_state state)

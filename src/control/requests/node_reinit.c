@@ -139,9 +139,10 @@ static const struct problem *reinit_find_loss(struct request *request, const str
 {
     const struct report *report = request_report(request, member->node_id);
 
-    return report
-               ? problems_named(&report->problems, kind == REINIT_CLEANUP ? PROBLEM_OLD_SOLE_COPY : PROBLEM_SOLE_COPY)
-               : NULL;
+    if (!report)
+        return NULL;
+    return kind == REINIT_CLEANUP ? problems_named(&report->problems, PROBLEM_OLD_SOLE_COPY)
+                                  : problems_named(&report->problems, PROBLEM_SOLE_COPY);
 }
 
 static void reinit_refuse_loss(struct request *request, const struct member *member, enum reinit_task kind,

@@ -41,7 +41,8 @@ PASSING = (
 )
 
 
-@scenario(durability=(), root=True, bare="the application of the installation would wait for the standby too", patient=WRITES_ALONE)
+@scenario(durability=(), root=True, bare="the application of the installation would wait for the standby too",
+          patient=WRITES_ALONE)
 def sequence_cut_off(stage, note):
     """the next primary repeats no value that a client has committed while the primary was cut off"""
     cluster = stage.cluster = stage.new_cluster()

@@ -12,6 +12,8 @@
 #include "core/node/steps/steps.h"
 #include "core/wal_limit.h"
 
+#define ERRAND_US INT64_C(300000000)
+#define ERRAND_DOUBLED_MAX 10
 #define URGENT_EVERY_US INT64_C(1000000)
 #define RESTING_EVERY_US INT64_C(120000000)
 #define FREE_EVERY_US INT64_C(3000000)
@@ -438,14 +440,29 @@ static bool slots_pass_is_due(const struct node_turn *turn, int64_t since_us)
     return since_us >= RESTING_EVERY_US || !slots_may_rest(turn->cluster, turn->view, &plan);
 }
 
+/*
+ * These orders cancel an errand, which may be comparing all data, and then begins anew. So those that can wait do so,
+ * and twice as long after each interruption.
+ */
+static bool slots_await_errand(const struct node_turn *turn)
+{
+    const struct node_view *view = turn->view;
+    const uint32_t cancels = view->order.at == view->acting_order ? view->order.cancels : 0;
+
+    return act_is_errand(view->acting) &&
+           turn->now_us - view->acting_since_us < ERRAND_US
+                                                      << (cancels < ERRAND_DOUBLED_MAX ? cancels : ERRAND_DOUBLED_MAX);
+}
+
 /* After a failure the urgent orders wait for the regular turn, so that they do not hold up the node's other work. */
 static bool slots_are_due(const struct node_turn *turn)
 {
     const struct node_view *view = turn->view;
+    const bool waits = slots_await_errand(turn);
     int64_t since_us = turn->now_us - view->slots_at_us;
     struct slot_plan plan;
 
-    if (view->foreign_walsender_again || view->slots_at_us == 0 || slots_pass_is_due(turn, since_us) ||
+    if (view->foreign_walsender_again || view->slots_at_us == 0 || (!waits && slots_pass_is_due(turn, since_us)) ||
         view->slots_for != node_slots(turn->cluster, view->node_id))
         return true;
     if (since_us < URGENT_EVERY_US || view->slots_failed)
@@ -453,7 +470,7 @@ static bool slots_are_due(const struct node_turn *turn)
     if (slots_plan(turn->cluster, view, turn->now_us, &plan))
         return true;
     bool wakes = plan.copies_lag != 0 && plan.copies_lag != view->logical.woken_for;
-    return since_us >= FREE_EVERY_US &&
+    return !waits && since_us >= FREE_EVERY_US &&
            (wakes || slot_plan_has(&plan, SLOT_CONFIRM) || slots_plan_frees_wal(&view->pg.wal, &plan));
 }
 

@@ -1,14 +1,11 @@
 /* pace.c - holds back what a plan wants too early: a second action, or a repetition of an action or a proposal. */
 #include "core/node/facts/comparison.h"
 #include "core/node/facts/facts.h"
-#include "core/node/facts/slots.h"
 #include "core/node/gate/gate.h"
 
 #define PROPOSE_EVERY_US INT64_C(300000)
 #define PROPOSE_AGAIN_US INT64_C(20000) /* if the state has changed since: a refused proposal may fit now */
 #define PROPOSE_DOUBLED_MAX 5
-#define ERRAND_US INT64_C(300000000)
-#define ERRAND_DOUBLED_MAX 10
 
 static bool pace_is_urgent(enum act_kind kind)
 {
@@ -59,22 +56,6 @@ static bool node_order_cancels(const struct node_turn *turn)
     return lasts && reinit_clones(order) && turn->plan->action.kind != ACT_NONE && turn->plan->action.order != 0;
 }
 
-/*
- * An errand may compare all data, and then begins anew each time. So the regular upkeep of slots waits for it, and
- * twice as long after each interruption. A slot that a member needs does not wait.
- */
-static bool pace_errand_yields(const struct node_turn *turn, enum act_kind kind)
-{
-    const struct node_view *view = turn->view;
-    const uint32_t cancels = view->order.at == view->acting_order ? view->order.cancels : 0;
-
-    if (kind != ACT_SLOTS)
-        return kind != ACT_NONE;
-    return view->slots_at_us == 0 || view->slots_for != node_slots(turn->cluster, view->node_id) ||
-           turn->now_us - view->acting_since_us > ERRAND_US
-                                                      << (cancels < ERRAND_DOUBLED_MAX ? cancels : ERRAND_DOUBLED_MAX);
-}
-
 void node_pace_action(struct node_turn *turn)
 {
     const struct node_view *view = turn->view;
@@ -89,7 +70,7 @@ void node_pace_action(struct node_turn *turn)
         /* A primary also stops fetching WAL for other actions, because the member that sends it may have failed. */
         patient = patient || (view->acting == ACT_SLOTS && view->acting_conf.upstream != 0 &&
                               action->kind != ACT_NONE && action->kind != ACT_SLOTS && view->pg.state == PG_PRIMARY);
-        patient = patient || (act_is_errand(view->acting) && pace_errand_yields(turn, action->kind));
+        patient = patient || (act_is_errand(view->acting) && action->kind != ACT_NONE);
         turn->plan->cancel = (((pace_is_urgent(action->kind) || patient) && !same) || node_order_cancels(turn)) &&
                              !over_stop && !view->acting_cancelled;
         action->kind = ACT_NONE;
