@@ -212,6 +212,8 @@ static int clone_compare_beforehand(struct clone *clone, struct err *err)
     if (!what->discard || (what->accepted_loss != 0 && !what->compares_pages))
         return 0;
     int failed = clone_compare(clone, what->compares_pages ? COMPARE_ALL : COMPARE_SIZES, err);
+    if (failed == -ERR_REFUSED && !what->compares_pages) /* so that one code covers all that is lost */
+        return clone_compare(clone, COMPARE_ALL, err);
     if (!failed && !what->compares_pages)
         clone->task->giving_up.loss.state = LOSS_UNEXAMINED;
     return failed;

@@ -70,6 +70,18 @@ static void order_want_clone(struct node_turn *turn, enum act_kind kind, bool di
     turn->plan->forget_directory = turn->plan->forget_directory && kind == ACT_CLONE;
 }
 
+/* The code of a cleanup also releases the finish of an upgrade or a restore, which is a task of its own. */
+static void order_end_cleanup(struct node_turn *turn)
+{
+    const struct member *self = turn->self;
+
+    if (self->part.old != OLD_TO_REMOVE || !(self->reinit.permits & reinit_loss_permit(REINIT_CLEANUP)) ||
+        turn->view->sole.accepted == 0)
+        order_report(turn, REINIT_DONE, "");
+    else if (turn->view->work.failures[WORK_FINISH] > 0)
+        order_report(turn, REINIT_FAILED, turn->view->work.result.text);
+}
+
 /* The checks of a clone, or a cleanup. Only a real clone goes before the work of the node's role. */
 static void order_run_errand(struct node_turn *turn, const struct order_memory *memory)
 {
@@ -79,6 +91,10 @@ static void order_run_errand(struct node_turn *turn, const struct order_memory *
     bool fails = view->failed_at_us != 0 && view->failed_kind == planned;
     bool idle = planned == ACT_NONE || planned == ACT_RECEIVE || fails;
 
+    if (memory->done && order->task == REINIT_CLEANUP) {
+        order_end_cleanup(turn);
+        return;
+    }
     if (memory->done) {
         order_report(turn, order->task == REINIT_CLONE ? REINIT_CHECKED : REINIT_DONE, "");
         return;
