@@ -31,6 +31,11 @@ static const char *reviewed(enum problem_name name, bool resets_itself)
     return shown(name);
 }
 
+static bool says(const char *text, const char *words)
+{
+    return text && strstr(text, words);
+}
+
 static void count(int database, int64_t failures, int64_t failed_us, int64_t reset_us)
 {
     databases[database].failures = failures;
@@ -64,7 +69,7 @@ static void the_first_count_of_an_old_server_is_no_reset(void)
 
 static void a_shared_catalog_ends_although_its_counter_stays(void)
 {
-    CU_ASSERT_PTR_NOT_NULL(strstr(PAGES_TEXT(begin(), count(SHARED, 1, 100, 0)), "a shared catalog"));
+    CU_ASSERT(says(PAGES_TEXT(begin(), count(SHARED, 1, 100, 0)), "a shared catalog"));
     CU_ASSERT(!PAGES(count(SHARED, 1, 100, 200)) && !PAGES(count(SHARED, 1, 100, 200)));
     CU_ASSERT(PAGES(count(SHARED, 2, 300, 200)));
 }
@@ -85,8 +90,7 @@ static void only_a_later_error_raises_a_finding_again(void)
 static void a_finding_follows_its_database(void)
 {
     CU_ASSERT(SUSPECT(begin(), (void)findings_note_error(&findings, "app", 100)));
-    CU_ASSERT_PTR_NOT_NULL(
-        strstr(SUSPECT_TEXT((void)text_copy(databases[APP].name, NAME_SIZE, "new")), "database new,"));
+    CU_ASSERT(says(SUSPECT_TEXT((void)text_copy(databases[APP].name, NAME_SIZE, "new")), "database new,"));
     CU_ASSERT(!SUSPECT(databases[APP].oid = 8));
     CU_ASSERT(SUSPECT((void)findings_note_error(&findings, "created since", NOW + 1)));
 }
@@ -100,11 +104,10 @@ static void a_full_list_loses_no_evidence(void)
         (void)text_print(name, sizeof name, "d%d", i);
         (void)findings_note_error(&findings, name, 100 + i % 7);
     }
-    CU_ASSERT_PTR_NOT_NULL(strstr(shown(PROBLEM_DATA_SUSPECT), "database d0 and 30 more"));
+    CU_ASSERT(says(shown(PROBLEM_DATA_SUSPECT), "database d0 and 30 more"));
     /* The named databases are gone, so their places are free again. */
-    CU_ASSERT_PTR_NOT_NULL(
-        strstr(PAGES_TEXT(count(APP, 1, 100, 0), count(SHARED, 1, 100, 0)), "database app and 1 more"));
-    CU_ASSERT_PTR_NOT_NULL(strstr(shown(PROBLEM_DATA_SUSPECT), "raftmgr's database,"));
+    CU_ASSERT(says(PAGES_TEXT(count(APP, 1, 100, 0), count(SHARED, 1, 100, 0)), "database app and 1 more"));
+    CU_ASSERT(says(shown(PROBLEM_DATA_SUSPECT), "raftmgr's database,"));
 }
 
 static const struct unit_test tests[] = {

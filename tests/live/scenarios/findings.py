@@ -19,9 +19,9 @@ BARE = "it damages files, and compares all notes of status"
 PAGES, SUSPECT, UNLOGGED = "checksum_failures", "data_suspect", "unlogged_tables"
 
 
-def survey(primary, standby):
+def survey(asked, target):
     """A dry run makes all nodes survey their servers."""
-    primary.rmctl("switchover", standby.name, "--dry-run", check=False, timeout_s=WAIT_S)
+    asked.rmctl("switchover", target.name, "--dry-run", check=False, timeout_s=WAIT_S)
 
 
 def wrap_find(node, script):
