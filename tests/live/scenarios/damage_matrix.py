@@ -96,9 +96,13 @@ class Rewind(Discard):
         self.own = self.cluster.wait_settled(WAIT_S)
         self.primary = diverge(self.cluster, self.own)
 
+    def words(self):
+        return *super().words(), "--force"    # for the WAL that only this node has
+
     def attempt(self, victim):
         if self.own.daemon_runs():
-            self.primary.rmctl("restart", self.own.name, check=False, timeout_s=WAIT_S)
+            self.own.stop_daemon()      # the next daemon compares again
+            self.own.start_daemon()
         else:
             self.own.boot()
 
@@ -230,7 +234,7 @@ def matrix_restore(stage, _note, checksums=True):
         cluster.wait_archived()
         restoring.restore(primary, "--to", target, "--backup", backup)
         primary = restoring.commit(cluster, primary)
-        wait_for("the finish", lambda: restoring.restore(primary, "--finish", "--force"), WAIT_S, 1)
+        wait_for("the finish", lambda: restoring.restore(primary, "--finish"), WAIT_S, 1)
     cluster = found(stage, checksums, WithArchive)
     restoring.make_marks(cluster)
     run_copying_step(cluster, "the finish of a restore", restore)
@@ -260,7 +264,7 @@ def matrix_upgrade(stage, note, side=0, noticed=False, checksums=True):
         for victim in (*grave, before):
             verdicts.check_rows(victim, "a refused upgrade")
         grave.pop(0).drop(primary)
-        wait_for("the end of that attempt", lambda: not cluster.status()["change"], WAIT_S, 0.5)
+        named_problems.wait_gone(primary, "change_open", within_s=WAIT_S)
     primary = majors.take_over(cluster, 18)
     for node in cluster.data_nodes:     # now only the links of the old data have that table
         after.paths["removed"] = node.value("SELECT pg_relation_filepath('removed')", database=after.name)
