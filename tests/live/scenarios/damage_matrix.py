@@ -169,6 +169,15 @@ def matrix_cleanup(stage, _note, checksums=True):
     run_refusing_step(found(stage, checksums), Cleanup)
 
 
+def finish(primary, change):
+    """It either removes the old data, or leaves it to a cleanup."""
+    def has_ended():
+        done = primary.rmctl(change, "--finish", check=False, timeout_s=WAIT_S)
+        hold(f"it ends: {done.stderr}", done.returncode == 0 or "rmctl node cleanup" in done.stderr)
+        return True
+    wait_for("the finish", has_ended, WAIT_S, 1)
+
+
 def give_up_old_data(cluster, verdicts, victim, step):
     """No cleanup loses a row without the code, and with it all old data goes."""
     primary = cluster.wait_settled(WAIT_S)
@@ -234,7 +243,7 @@ def matrix_restore(stage, _note, checksums=True):
         cluster.wait_archived()
         restoring.restore(primary, "--to", target, "--backup", backup)
         primary = restoring.commit(cluster, primary)
-        wait_for("the finish", lambda: restoring.restore(primary, "--finish"), WAIT_S, 1)
+        finish(primary, "restore")
     cluster = found(stage, checksums, WithArchive)
     restoring.make_marks(cluster)
     run_copying_step(cluster, "the finish of a restore", restore)
@@ -252,24 +261,29 @@ def matrix_upgrade(stage, note, side=0, noticed=False, checksums=True):
     cluster.checksums = checksums
     cluster.found()
     verdicts = Verdicts(cluster)
-    mild = tuple(name for name in WHILE_STREAMING if name != "removed")
-    *grave, before, after = make_victims(cluster, [Case((DATABASE,), noticed), Case(("removed",), noticed), Case(mild, noticed),
-                                                   Case(("removed",))])
-    for victim in (*grave, before):
+    mild = tuple(name for name in WHILE_STREAMING if name not in ("removed", *INVALID))
+    *grave, invalid, before, after = make_victims(cluster, [
+        Case((DATABASE,), noticed), Case(("removed",), noticed), Case(INVALID, noticed), Case(mild, noticed), Case(("removed",))])
+    for victim in (*grave, invalid, before):
         victim.damage(cluster.pair()[side])
     # An upgrade may refuse to begin without a file. The operator then gives that database up.
-    while (done := cluster.pair()[0].rmctl(*majors.words(18), check=False, timeout_s=majors.UPGRADE_S)).returncode != 0:
+    while True:
+        done = cluster.pair()[0].rmctl(*majors.words(18), check=False, timeout_s=majors.UPGRADE_S)
+        if done.returncode == 0 or "is committed" in done.stderr:
+            break
         hold(f"the upgrade goes through: {done.stderr}", grave)
         primary = cluster.wait_settled(WAIT_S)
-        for victim in (*grave, before):
+        for victim in (*grave, invalid, before):
             verdicts.check_rows(victim, "a refused upgrade")
         grave.pop(0).drop(primary)
         named_problems.wait_gone(primary, "change_open", within_s=WAIT_S)
     primary = majors.take_over(cluster, 18)
+    verdicts.check_rows(invalid, "the upgrade")
+    invalid.drop(primary)   # no ANALYZE gets past its pages
     for node in cluster.data_nodes:     # now only the links of the old data have that table
         after.paths["removed"] = node.value("SELECT pg_relation_filepath('removed')", database=after.name)
         after.damage(node)
-    wait_for("the finish", lambda: primary.rmctl("upgrade", "--finish", timeout_s=WAIT_S), WAIT_S, 1)
+    finish(primary, "upgrade")
     for victim in (*grave, before):
         verdicts.check_rows(victim, "the finish of an upgrade")
     give_up_old_data(cluster, verdicts, after, "the finish of an upgrade")
@@ -315,7 +329,6 @@ def matrix_sound_rewind(stage, _note, checksums=True):
     former, primary = prepare_harmless(cluster, "abc")
     run_harmless(former, "a")
     checkpoint(former, primary)
-    wait_for("a failover to be possible", lambda: cluster.status()["survivable"]["one_more_failure"], WAIT_S, 0.2)
     run_harmless(former, "b", lambda: former.host.cut([primary.host]))
     former.host.kill()
     cluster.wait_primary(not_node=former, deadline_s=WAIT_S)
