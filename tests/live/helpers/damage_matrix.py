@@ -169,9 +169,13 @@ class Verdicts:
 
 
 def run_with_codes(node, *words):
-    """Runs a command, and repeats it with the code that it prints. It must go through with that."""
-    done = node.rmctl(*words, check=False, timeout_s=WAIT_S)
-    if done.returncode != 0:
-        code = re.search(r"--confirm=\w+", done.stderr)
-        hold(f"rmctl {' '.join(words)} prints a code: {done.stderr}", code)
-        node.rmctl(*words, code[0], timeout_s=WAIT_S)
+    """Runs a command, and repeats it with the code that it prints. A rebuild reads the pages only once the server has
+    stopped, so it may then name a further loss, with a second code."""
+    more = []
+    for _ in range(2 if "reinit" in words else 1):
+        done = node.rmctl(*words, *more, check=False, timeout_s=WAIT_S)
+        if done.returncode == 0:
+            return
+        more = re.findall(r"--confirm=\w+", done.stderr)[-1:]
+        hold(f"rmctl {' '.join(words)} prints a code: {done.stderr}", more)
+    node.rmctl(*words, *more, timeout_s=WAIT_S)

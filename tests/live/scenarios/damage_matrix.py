@@ -136,7 +136,7 @@ def run_refusing_step(cluster, kind):
         run_with_codes(step.primary, *step.words())
     earlier.drop(step.primary)
     cluster.wait_settled(WAIT_S)
-    hold(f"with the code, nothing is kept: {kept_data(cluster)}", not kept_data(cluster))
+    wait_for("the old data to go with the code", lambda: not kept_data(cluster), WAIT_S, 0.3)
     wait_unmarked(step.primary)
     for victim in victims[len(cases):]:
         victim.damage(step.next_own())
@@ -189,7 +189,7 @@ def give_up_old_data(cluster, verdicts, victim, step):
     for node in cluster.data_nodes:
         if any(path.startswith(node.host.directory + "/") for path in kept_data(cluster)):
             run_with_codes(primary, "node", "cleanup", node.name)
-    hold(f"with the code, nothing is kept: {kept_data(cluster)}", not kept_data(cluster))
+    wait_for("the old data to go with the code", lambda: not kept_data(cluster), WAIT_S, 0.3)
     victim.drop(primary)
     wait_unmarked(primary)
 
