@@ -5,7 +5,7 @@
 # The commits of the formats 0 to 8.
 RELEASES := 02c6a0d 33cd4d1 aa441fe e1b0a56 a03d0e2 31aa709 afce6ae 77d6acd 3f715944
 # The newest release, whether or not it has a format of its own. The search over pairs lets it found clusters.
-PREVIOUS_RELEASE := 3f715944
+PREVIOUS_RELEASE := e8f4c8af
 RELEASES_DIR := $(BUILD)/releases
 UPGRADE_TRIALS := upgrade-0-host-by-host upgrade-0-reboot upgrade-0-two-nodes upgrade-0-without-pause upgrade-1-rolling \
 	upgrade-0-in-rewind upgrade-0-in-clone upgrade-1-in-rewind upgrade-1-in-clone upgrade-1-slow-way-back \
@@ -14,7 +14,8 @@ UPGRADE_TRIALS := upgrade-0-host-by-host upgrade-0-reboot upgrade-0-two-nodes up
 	pin-over-releases upgrade-3-scripts upgrade-4-scripts upgrade-5-rolling upgrade-5-mixed upgrade-5-scripts \
 	upgrade-5-offers upgrade-6-rolling upgrade-6-mixed upgrade-6-scripts upgrade-6-slots upgrade-6-http \
 	upgrade-7-rolling upgrade-7-mixed upgrade-7-scripts upgrade-7-way-back upgrade-7-client-errors \
-	upgrade-7-packet-loss upgrade-8-rolling upgrade-8-mixed upgrade-8-scripts upgrade-8-way-back
+	upgrade-7-packet-loss upgrade-8-rolling upgrade-8-mixed upgrade-8-scripts upgrade-8-way-back \
+	upgrade-9-rolling upgrade-9-mixed upgrade-9-way-back
 
 $(RELEASES_DIR)/%/Makefile:
 	@git cat-file -e $*^{commit} || { echo "commit $* is missing: this needs a clone with the whole history" >&2; exit 1; }
@@ -55,7 +56,7 @@ recorders: $(BUILD)/test/upgrade/recorder.o sim-bin
 	$(Q)$(LINK_RECORDED) -o $(BUILD)/bin/recorded-unit $(REPORTS) $(RECORDED_SUITES:%=$(BUILD)/test/unit/test_%.o) \
 		$(addprefix $(BUILD)/test/unit-recorded/,main.o libraftmgr.a) -lcunit $(LIBS_ALL)
 
-releases: $(patsubst %,$(RELEASES_DIR)/%/built,$(RELEASES))
+releases: $(patsubst %,$(RELEASES_DIR)/%/built,$(sort $(RELEASES) $(PREVIOUS_RELEASE)))
 
 previous-release: $(RELEASES_DIR)/$(PREVIOUS_RELEASE)/built
 	@ln -sfn $(PREVIOUS_RELEASE) $(RELEASES_DIR)/previous

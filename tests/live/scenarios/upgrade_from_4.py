@@ -1,13 +1,14 @@
-"""Upgrades of clusters of the releases 0.4.0 to 0.8.0."""
+"""Upgrades of clusters of the releases 0.4.0 to 0.9.0."""
 
 from helpers.releases import (OLD_PROGRAMS, begin_backup, check_no_gap, check_restore, check_same_servers, found, join_witness,
                               load_new_module, replace_and_settle, roll, there_and_back, wait_format)
-from releases import FORMAT_4, FORMAT_5, FORMAT_6, FORMAT_7, FORMAT_8, NEWEST, TODAY, agreed_facts, check_kept
+from releases import FORMAT_4, FORMAT_5, FORMAT_6, FORMAT_7, FORMAT_8, NEWEST, RELEASE_9, TODAY, agreed_facts, check_kept
 from shell import now_us
 from streamed import StreamedBackup
 from trial import scenario, variant
 
 
+@variant("upgrade-9-rolling", "but from 0.9.0", {"release": RELEASE_9})
 @variant("upgrade-8-rolling", "but from 0.8.0", {"release": FORMAT_8})
 @variant("upgrade-7-rolling", "but from 0.7.0", {"release": FORMAT_7})
 @variant("upgrade-6-rolling", "but from 0.6.0", {"release": FORMAT_6})
@@ -23,6 +24,7 @@ def upgrade_4_rolling(stage, note, release=FORMAT_4):
     check_restore(cluster, backup, note)
 
 
+@variant("upgrade-9-mixed", "but with 0.9.0", {"release": RELEASE_9})
 @variant("upgrade-8-mixed", "but with 0.8.0", {"release": FORMAT_8})
 @variant("upgrade-7-mixed", "but with 0.7.0", {"release": FORMAT_7})
 @variant("upgrade-6-mixed", "but with 0.6.0", {"release": FORMAT_6})
@@ -57,6 +59,7 @@ def upgrade_4_mixed(stage, note, release=FORMAT_4):
     note(cluster.check_rows())
 
 
+@variant("upgrade-9-way-back", "but to 0.9.0", {"release": RELEASE_9})
 @variant("upgrade-8-way-back", "but to 0.8.0", {"release": FORMAT_8})
 @scenario(long=True, durability=None, root=True, bare=OLD_PROGRAMS)
 def upgrade_7_way_back(stage, note, release=FORMAT_7):
