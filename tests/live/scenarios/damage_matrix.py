@@ -116,7 +116,9 @@ def run_refusing_step(cluster, kind):
     """Damages the copy that would remain, in each way. Then damages the one that is given up."""
     step, verdicts = kind(cluster), Verdicts(cluster)
     cases = [*(Case((name,)) for name in (*step.damages, DATABASE)), Case((DATABASE,), True), Case(step.damages, True)]
-    own_cases = [Case(WHILE_STREAMING), Case((*WHILE_STREAMING, DATABASE), True)]
+    # Without checksums, nothing tells which of two values is the right one, so a refusal is correct.
+    evident = tuple(name for name in WHILE_STREAMING if cluster.checksums or name != "altered")
+    own_cases = [Case(evident), Case((*evident, DATABASE), True)]
     victims = make_victims(cluster, cases + own_cases)
     went, earlier = True, None
     for victim in victims[:len(cases)]:
@@ -194,10 +196,10 @@ def give_up_old_data(cluster, verdicts, victim, step):
     wait_unmarked(primary)
 
 
-def run_copying_step(cluster, name, copy, on_standby=True):
+def run_copying_step(cluster, name, copy):
     """The step copies the damage of the primary, or replaces that of the standby."""
     damages = tuple(each for each in WHILE_STREAMING if not (cluster.checksums and each in INVALID))
-    cases = [(Case(damages), 0), (Case((DATABASE,)), 0), (Case(damages, True), 0), *[(Case(WHILE_STREAMING), 1)] * on_standby]
+    cases = [(Case(damages), 0), (Case((DATABASE,)), 0), (Case(damages, True), 0), (Case(WHILE_STREAMING), 1)]
     verdicts = Verdicts(cluster)
     for victim, (_, side) in zip(make_victims(cluster, [case for case, _ in cases]), cases):
         victim.damage(cluster.pair()[side])
