@@ -24,6 +24,8 @@ static const struct {
     { "restore", "drill", 4 },
     { "switchover", "accept", 6 },
     { "cluster_demote", "accept", 6 },
+    { "member_invite", "trusted", 7 },
+    { "member_distrust", "force", 7 },
 };
 
 int64_t revision_of_status(const struct status *status)

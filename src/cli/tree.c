@@ -3,12 +3,11 @@
 
 static const struct command member_commands[] = {
     { .name = "invite",
-      .takes =
-          OPTIONS(OPTION_CONFIG_FILE, OPTION_EXPIRES, OPTION_ONCE, OPTION_WITNESS, OPTION_UNTRUSTED, OPTION_REPLACE),
+      .takes = OPTIONS(OPTION_CONFIG_FILE, OPTION_EXPIRES, OPTION_ONCE, OPTION_WITNESS, OPTION_TRUSTED,
+                       OPTION_UNTRUSTED, OPTION_REPLACE),
       .brief = "print what a new host needs to join the cluster",
-      .more = "It is one line, for \"rmctl init --join\": keep it secret. With any of these options it expires, by "
-              "default after 1h.\n"
-              "Without them it never expires, and contains the cluster's secret and the password of the role repmgr.",
+      .more = "It is one line, for \"rmctl init --join\": keep it secret. A witness that joins by it is untrusted.\n"
+              "With \"--expires never\" it contains the cluster's secret and the password of the role repmgr.",
       .run = run_member_invite },
     { .name = "withdraw",
       .args = "[INVITATION]",
@@ -49,14 +48,15 @@ static const struct command member_commands[] = {
       .args = "NODE NAME VALUE",
       .args_min = 3,
       .args_max = 3,
-      .takes = OPTIONS(TAKES_CONFIG, OPTION_TIMEOUT),
+      .takes = OPTIONS(TAKES_CONFIG, OPTION_FORCE, OPTION_TIMEOUT),
       .brief = "change a setting of a node for the whole cluster",
       .more = "The settings are priority, failover, location, nosync, noloadbalance,\n"
               "recovery_min_apply_delay, upstream_node_id, vote (automatic, voter, learner)\n"
               "and address (peer_advertise). \"noloadbalance on\" takes a standby out of the read pool.\n"
               "The change is in effect at once. The node may be down. The address lasts until\n"
               "raftmgrd restarts there, and the other settings stay.\n"
-              "\"untrusted yes\" leaves a witness only its vote, permanently, and gives the cluster a new secret.",
+              "\"untrusted yes\" leaves a witness only its vote, permanently, and gives the cluster a new secret.\n"
+              "\"untrusted no\" records that you trust it. With --force, NODE may name a witness that has yet to join.",
       .run = run_member_set },
     END,
 };

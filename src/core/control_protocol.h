@@ -12,7 +12,7 @@
  * daemon passes over arguments that it does not know, so a new argument of an old request needs a row in
  * cli/revision.c.
  */
-#define CONTROL_REVISION 6
+#define CONTROL_REVISION 7
 
 /* In the state directory: `register --force` has found no daemon. One that finds its state damaged sets that aside. */
 #define JOIN_ANEW_FILE "join-anew"

@@ -26,11 +26,21 @@ enum join_right {
     RIGHT_PLACE_TAKEN,
     RIGHT_NO_KEY,
     RIGHT_WRONG_NAME,
+    RIGHT_NOT_CHOSEN,
 };
 
-/* If it grants the request, it fills in what JOIN records of the node's key and permit. */
+/*
+ * If it grants the request, it fills in what JOIN records of the node's key, permit and trust. A witness is trusted
+ * only if an operator has chosen that (witness_trust.h), or if it proves to be a member that was trusted so far.
+ */
 enum join_right join_right_find(const struct cluster *cluster, const struct join_papers *papers,
                                 struct command_join *join);
+/*
+ * The log admits a new untrusted witness only by an invitation. For one that has shown the secret, this makes an
+ * invitation that nobody holds, and lets the JOIN use it. key: a random one. False: this JOIN needs none.
+ */
+bool join_right_invite(const struct cluster *cluster, const struct key *key, int64_t wall_us, struct command_join *join,
+                       struct command *ret_invitation);
 /* Whether this permit admits anybody now. NULL is RIGHT_NONE. */
 enum join_right join_right_of_permit(const struct permit *permit, int64_t wall_us);
 /* Why the caller is refused; and that together with what helps. The reason for RIGHT_NONE is protocol. */

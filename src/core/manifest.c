@@ -7,6 +7,10 @@
 #include "core/member_settings.h"
 #include "core/shared_rules.h"
 #include "core/skipped.h"
+#include "core/witness_trust.h"
+
+/* Rows that record what has happened in this cluster. An export leaves them out, and an import keeps them. */
+static const char *const own_records[] = { SKIPPED_REPAIRED_PARAMETER, WITNESS_TRUST_PARAMETER };
 
 #define END_NAME "end"
 #define END_VALUE "of settings"
@@ -15,8 +19,11 @@
 
 bool manifest_is_parameter(const char *name)
 {
+    for (size_t i = 0; i < ARRAY_LEN(own_records); i++)
+        if (strcmp(name, own_records[i]) == 0)
+            return false;
     return !shared_is_rule(name) && strcmp(name, FORMAT_MAX_PARAMETER) != 0 &&
-           strcmp(name, SKIPPED_REPAIRED_PARAMETER) != 0 && strcmp(name, ACCEPTED_LOSSES_PARAMETER) != 0;
+           strcmp(name, ACCEPTED_LOSSES_PARAMETER) != 0;
 }
 
 /* -- writing ------------------------------------------------------------------------------------------------------ */
@@ -24,7 +31,8 @@ bool manifest_is_parameter(const char *name)
 void manifest_of_cluster(const struct cluster *cluster, struct manifest *ret)
 {
     *ret = (struct manifest){ .policy = cluster->policy, .common = cluster->common, .shared = cluster->shared };
-    (void)shared_set(&ret->shared, SKIPPED_REPAIRED_PARAMETER, NULL);
+    for (size_t i = 0; i < ARRAY_LEN(own_records); i++)
+        (void)shared_set(&ret->shared, own_records[i], NULL);
     /* Leaves out the default of the older formats. Imported after the upgrade, it would change the meanings. */
     if (format_or_newest(cluster->format) < 6 && cluster->policy.compatibility == COMPATIBILITY_0_5)
         ret->policy.compatibility = COMPATIBILITY_0_6;
@@ -338,11 +346,12 @@ void manifest_keep_all(const struct cluster *cluster, struct command_settings *r
 int manifest_to_command(struct manifest *manifest, const struct cluster *cluster, struct command_settings *ret,
                         struct err *err)
 {
-    struct shared_parameter repaired;
+    struct shared_parameter row;
+    bool fits = true;
 
-    if (!shared_set(&manifest->shared, SKIPPED_REPAIRED_PARAMETER,
-                    shared_find(&cluster->shared, SKIPPED_REPAIRED_PARAMETER, &repaired)) ||
-        !shared_has_room(&manifest->shared, cluster->format))
+    for (size_t i = 0; i < ARRAY_LEN(own_records); i++)
+        fits &= shared_set(&manifest->shared, own_records[i], shared_find(&cluster->shared, own_records[i], &row));
+    if (!fits || !shared_has_room(&manifest->shared, cluster->format))
         return err_set(err, ERR_CONFIG, "%s", shared_describe_room(cluster->format));
     manifest_keep_all(cluster, ret);
     ret->policy = manifest->policy;

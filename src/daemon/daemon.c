@@ -24,7 +24,7 @@
 
 #define REMOVED_TEXT(stopped, role)                                                                                    \
     "this node was removed from the cluster" stopped ": to let it join again, run \"rmctl " role                       \
-    " register --force --join\" with an invitation of \"rmctl member invite --expires 1h\". With the cluster's "       \
+    " register --force --join\" with an invitation of \"rmctl member invite\". With the cluster's "                    \
     "secret, "                                                                                                         \
     "or after a forced promotion, leave out --join"
 

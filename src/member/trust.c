@@ -5,6 +5,8 @@
  * The connection proves which member the peer is. Only messages of members count, and each member
  * speaks only about itself.
  */
+#include "member/trust.h"
+
 #include "member/parts.h"
 
 #include "core/log/apply.h"
@@ -110,17 +112,31 @@ bool manager_may_propose(struct manager *manager, const struct command *command,
     return false;
 }
 
-int manager_try(const struct manager *manager, const struct command *command, struct err *err)
+static int manager_try_on(const struct manager *manager, struct cluster *copy, const struct command *command,
+                          struct err *err)
 {
     struct command signed_command = *command;
-    struct cluster copy;
     char reason[TEXT_SIZE];
 
-    cluster_copy(&copy, &manager->cluster);
     signed_command.raft_id = manager->node.raft_id;
     signed_command.start_no = manager->node.start_no;
-    int failed = proposal_check(&copy, &signed_command, signed_command.raft_id, err);
-    if (!failed && cluster_apply(&copy, &signed_command, reason) >= APPLY_REFUSED)
+    int failed = proposal_check(copy, &signed_command, signed_command.raft_id, err);
+    if (!failed && cluster_apply(copy, &signed_command, reason) >= APPLY_REFUSED)
         failed = err_set(err, ERR_REFUSED, "%s", reason);
     return failed;
+}
+
+int manager_try_after(const struct manager *manager, const struct command *first, const struct command *command,
+                      struct err *err)
+{
+    struct cluster copy;
+
+    cluster_copy(&copy, &manager->cluster);
+    int failed = first ? manager_try_on(manager, &copy, first, err) : 0;
+    return failed ? failed : manager_try_on(manager, &copy, command, err);
+}
+
+int manager_try(const struct manager *manager, const struct command *command, struct err *err)
+{
+    return manager_try_after(manager, NULL, command, err);
 }

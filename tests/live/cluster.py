@@ -322,7 +322,7 @@ class Cluster:
     lived_in = False
     accepts_losses = True   # if a switchover is refused for unlogged rows or slots, Node.rmctl() follows its advice
     superuser = bool(os.environ.get("LIVE_SUPERUSER"))  # raftmgr's role is one
-    untrusted = bool(os.environ.get("LIVE_UNTRUSTED"))  # its witnesses are
+    untrusted = bool(os.environ.get("LIVE_UNTRUSTED"))  # its witnesses are; else register() chooses to trust them
 
     def __init__(self, place, build, data=2, witnesses=1, debug=False, **settings):
         self.place = place
@@ -492,9 +492,17 @@ class Cluster:
 
     def register(self, node):
         """Starts the daemon of a node that has its data already, and registers the node."""
+        if not node.is_data and not self.untrusted:
+            self.trust(node)
         node.start_daemon()
         self.wait_control(node)
         return node.rmctl("standby" if node.is_data else "witness", "register", timeout_s=REGISTER_S)
+
+    def trust(self, witness):
+        """Many scenarios run commands on the witness, or expect it to lead. Earlier releases trust it without being told."""
+        done = (self.primary() or self.nodes[0]).rmctl("member", "set", witness.name, "untrusted", "no", "--force", check=False)
+        if done.returncode and "--force" not in done.stderr and "older" not in done.stderr:
+            raise Failure(f"the choice to trust {witness.name} is refused: {done.stderr}")
 
     # --- around a scenario; a bare cluster has nothing to do ---
 

@@ -71,7 +71,7 @@ static void invite(void)
     if (geteuid() == 0) /* root acts as the owner, and refuses to be that */
         for (const char *const *name = (const char *const[]){ "", "state", "secret", "pgpass", NULL }; *name; name++)
             CU_ASSERT_EQUAL(chown(at_host(*name), 65534, 65534), 0);
-    RMCTL(NULL, "member", "invite");
+    RMCTL(NULL, "member", "invite", "--expires", "never");
     CU_ASSERT_EQUAL_FATAL(run.status, 0);
 }
 

@@ -3,6 +3,7 @@
 #include "agreed_members.h"
 #include "core/join_right.h"
 #include "core/log/proposal.h"
+#include "core/witness_trust.h"
 
 enum { SECRET = 100, OTHER_SECRET, INVITATION, NEW_KEY, END_US = 5000 };
 
@@ -283,7 +284,113 @@ static void distrust_lasts(void)
     CU_ASSERT(cluster_member(&cluster, W)->keys.untrusted && !cluster.admissions.spoiled);
 }
 
+static void choose(struct trust_choice choice, bool trusted)
+{
+    struct command made, command = agreed_by(&cluster, A, COMMAND_PARAMETER);
+
+    CU_ASSERT_EQUAL_FATAL(trust_make_command(&cluster, choice, trusted, &made, NULL), 0);
+    command.parameter = made.parameter;
+    ACCEPTED(&cluster, command);
+}
+
+static struct command new_witness(void)
+{
+    struct command join = agreed_join(&cluster, D);
+
+    join.join.kind = NODE_WITNESS;
+    return join;
+}
+
+static void a_witness_with_the_secret_is_untrusted(void)
+{
+    const struct key unheld = key_of(INVITATION);
+    struct command made;
+
+    begin();
+    cluster.format = 3;
+    struct command join = agreed_join(&cluster, D);
+    RIGHT(join, RIGHT_GRANTED, .pass = SECRET);
+    CU_ASSERT(!join.join.untrusted && !join_right_invite(&cluster, &unheld, 0, &join.join, &made));
+    join = agreed_rejoin(&cluster, W);
+    RIGHT(join, RIGHT_GRANTED, .former = W);
+    CU_ASSERT_FALSE(join.join.untrusted);
+    RIGHT(join, RIGHT_GRANTED, .pass = SECRET);
+    CU_ASSERT(join.join.untrusted);
+
+    join = new_witness();
+    RIGHT(join, RIGHT_GRANTED, .pass = SECRET);
+    REFUSED(&cluster, join);
+    CU_ASSERT_FATAL(join_right_invite(&cluster, &unheld, 0, &join.join, &made));
+    ACCEPTED(&cluster, permit_command(PERMIT_INVITE, INVITATION, made.permit.permit));
+    ACCEPTED(&cluster, join);
+    CU_ASSERT(cluster_member(&cluster, D)->keys.untrusted && !cluster.admissions.spoiled);
+    CU_ASSERT_FALSE(trust_follow_join(&cluster, &join.join, &made));
+    choose((struct trust_choice){ .name = join.join.name }, true);
+    join = agreed_rejoin(&cluster, D);
+    join.join.kind = NODE_WITNESS;
+    RIGHT(join, RIGHT_GRANTED, .pass = SECRET);
+    CU_ASSERT(join.join.untrusted && !join_right_invite(&cluster, &unheld, 0, &join.join, &made));
+    CU_ASSERT(trust_follow_join(&cluster, &join.join, &made) && made.parameter.remove);
+}
+
+static void trust_is_a_choice_for_one_member(void)
+{
+    const struct key invitation = key_of(INVITATION);
+    struct command made;
+
+    begin();
+    cluster.format = 3;
+    ACCEPTED(&cluster, permit_command(PERMIT_INVITE, INVITATION, (struct permit){ .witness = true }));
+    struct command join = new_witness();
+    RIGHT(join, RIGHT_GRANTED, .pass = INVITATION);
+    CU_ASSERT(join.join.untrusted);
+    choose((struct trust_choice){ .invitation = &invitation }, true);
+    choose((struct trust_choice){ .name = "another" }, true);
+    join = new_witness();
+    RIGHT(join, RIGHT_GRANTED, .pass = SECRET);
+    CU_ASSERT(join.join.untrusted);
+    RIGHT(join, RIGHT_GRANTED, .pass = INVITATION);
+    CU_ASSERT_FATAL(!join.join.untrusted && trust_follow_join(&cluster, &join.join, &made));
+    ACCEPTED(&cluster, join);
+    CU_ASSERT_FALSE(trust_is_chosen(&cluster, cluster_member(&cluster, D)));
+    struct command sequel = agreed_by(&cluster, A, COMMAND_PARAMETER);
+    sequel.parameter = made.parameter;
+    ACCEPTED(&cluster, sequel);
+    CU_ASSERT(trust_is_chosen(&cluster, cluster_member(&cluster, D)));
+    CU_ASSERT_FALSE(trust_is_chosen(&cluster, cluster_member(&cluster, W)));
+
+    join = agreed_rejoin(&cluster, D);
+    join.join.kind = NODE_WITNESS;
+    RIGHT(join, RIGHT_GRANTED, .pass = SECRET);
+    CU_ASSERT(!join.join.untrusted && !trust_follow_join(&cluster, &join.join, &made));
+    cluster.members[cluster.member_count - 1].being_removed = true;
+    RIGHT(join, RIGHT_GRANTED, .pass = SECRET);
+    CU_ASSERT(join.join.untrusted);
+    CU_ASSERT_EQUAL(trust_make_command(&cluster, (struct trust_choice){ .name = "a,3" }, true, &made, NULL),
+                    -(int)ERR_REFUSED);
+}
+
+static void a_witness_with_a_certificate_needs_the_choice(void)
+{
+    const struct key_proof proof = { .certificate = &cluster };
+    const struct join_papers papers = { .proof = &proof };
+
+    begin();
+    cluster.format = 3;
+    struct command join = agreed_rejoin(&cluster, W);
+    CU_ASSERT(join_right_find(&cluster, &papers, &join.join) == RIGHT_GRANTED && !join.join.untrusted);
+    join = new_witness();
+    CU_ASSERT_EQUAL(join_right_find(&cluster, &papers, &join.join), RIGHT_NOT_CHOSEN);
+    choose((struct trust_choice){ .name = join.join.name }, true);
+    CU_ASSERT(join_right_find(&cluster, &papers, &join.join) == RIGHT_GRANTED && !join.join.untrusted);
+    choose((struct trust_choice){ .name = join.join.name }, false);
+    CU_ASSERT_EQUAL(join_right_find(&cluster, &papers, &join.join), RIGHT_NOT_CHOSEN);
+}
+
 static const struct unit_test tests[] = {
+    { "a witness that shows only the secret is untrusted, and stays so", a_witness_with_the_secret_is_untrusted },
+    { "trust is a choice for one member, and ends with its removal", trust_is_a_choice_for_one_member },
+    { "a new witness with a certificate needs the choice", a_witness_with_a_certificate_needs_the_choice },
     { "distrust ends the secret, and outlasts each new admission", distrust_lasts },
     { "a late command does not bring a former key back", a_late_key_does_not_come_back },
     { "the secret changes by a command, or with the files of all data nodes",

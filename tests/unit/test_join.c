@@ -2,6 +2,7 @@
  * test_join.c - admission: the test writes the leader's log and asks the leader over the real network. A host never
  * gets a raft id from a JOIN that was proposed for another host.
  */
+#include "core/witness_trust.h"
 #include "daemon/run.h"
 
 #include "base/clock.h"
@@ -95,6 +96,12 @@ static void begin_leader(void)
     CU_ASSERT_EQUAL_FATAL(leader.manager->cluster.cluster_id, 77);
     leader.manager->lead.raft.leader = true;
     leader.manager->lead.raft.leader_id = 1;
+}
+
+/* The leader then proposes two commands for the witness: its JOIN, and the record of this choice. */
+static void trust_witness(void)
+{
+    CU_ASSERT(shared_set(&leader.manager->cluster.shared, WITNESS_TRUST_PARAMETER, "+node9"));
 }
 
 static bool leader_closed;
@@ -257,7 +264,7 @@ static void a_lost_reply_costs_a_raft_id_only(void)
 
     begin_leader();
     for (uint64_t raft_id = 2; raft_id < 6; raft_id++) {
-        ask_as(W, 11, false, &asked);
+        ask_as(B, 11, false, &asked);
         RUN_UNTIL(proposed_count == raft_id - 1);
         commit_command(&proposed[raft_id - 2]);
         RUN_UNTIL(asked.calls == 1);
@@ -293,8 +300,9 @@ static void wiped_members_need_force(void)
     struct asked asked;
 
     begin_leader();
+    trust_witness();
     ask_as(W, 11, false, &asked);
-    RUN_UNTIL(proposed_count == 1);
+    RUN_UNTIL(proposed_count == 2);
     commit_command(&proposed[0]);
     RUN_UNTIL(asked.calls == 1);
     commit_hello(W);
@@ -305,7 +313,7 @@ static void wiped_members_need_force(void)
     ask_as(W, 12, true, &asked);
     RUN_UNTIL(asked.calls == 1); /* it may join, but the primary has not reported yet */
     CU_ASSERT_PTR_NOT_NULL(strstr(asked.error, "last change of the cluster"));
-    CU_ASSERT_EQUAL(proposed_count, 1);
+    CU_ASSERT_EQUAL(proposed_count, 2);
     end_leader();
 }
 
@@ -426,6 +434,7 @@ static void host_begin(const char *members)
     struct err err = { 0 };
     char secret[512];
 
+    trust_witness();
     memset(&host, 0, sizeof host);
     host.manager = memset(&host_manager, 0, sizeof host_manager);
     daemon_connect(&host);
@@ -471,7 +480,7 @@ static void a_daemon_asks_for_itself(void)
     begin_leader();
     net_listen_address(leader.net, address, sizeof address);
     host_begin(address);
-    RUN_BOTH_UNTIL(proposed_count == 1);
+    RUN_BOTH_UNTIL(proposed_count == 2);
     const struct command_join *join = &proposed[0].join;
     CU_ASSERT(proposed[0].kind == COMMAND_JOIN && !join->force);
     CU_ASSERT(join->node_id == W && join->kind == NODE_WITNESS && join->profile.priority == 0);

@@ -67,7 +67,8 @@ static int set_untrusted(struct cli *cli, struct err *err)
 
     if (untrusted < 0)
         return err_set(err, ERR_CONFIG, "untrusted is yes or no, not '%s'", values[2]);
-    json_t *arguments = json_pack("{s:s, s:b}", "node_name", values[0], "untrusted", untrusted);
+    json_t *arguments =
+        json_pack("{s:s, s:b, s:b}", "node_name", values[0], "untrusted", untrusted, "force", cli->options.force);
     if (!arguments)
         return err_set(err, ERR_USAGE, "the arguments are not valid text (UTF-8)");
     int failed = control_command(cli, "member_distrust", control_limit(cli, arguments), CONTROL_WAIT_MS, &result, err);
@@ -75,6 +76,8 @@ static int set_untrusted(struct cli *cli, struct err *err)
         return failed;
     say(SAY_NOTICE, "untrusted of node \"%s\" is %s (was %s)", result_text(result, "node_name"),
         result_text(result, "value"), result_text(result, "old"));
+    if (result_number(result, "node_id", 0) == 0)
+        say(SAY_NOTICE, "no member has this name: the choice applies when a witness joins with it");
     bool spoiled = untrusted && result_true(result, "secret_spoiled");
     if (!spoiled)
         return 0;
@@ -92,6 +95,8 @@ int run_member_set(struct cli *cli, struct err *err)
 
     if (strcmp(values[1], "untrusted") == 0)
         return set_untrusted(cli, err);
+    if (cli->options.force)
+        return err_set(err, ERR_USAGE, "--force is only for the setting untrusted");
     json_t *arguments = json_pack("{s:s, s:s, s:s}", "node_name", values[0], "name", values[1], "value", values[2]);
     if (!arguments)
         return err_set(err, ERR_USAGE, "the arguments are not valid text (UTF-8)");

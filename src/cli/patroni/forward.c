@@ -420,7 +420,7 @@ static void forward_say_done(const struct move *move)
     if (!move_leads(move))
         return;
     if (move->record.plan.members.count == 2)
-        say_advice(SAY_WARNING, advice_anywhere("rmctl member invite --witness --untrusted"),
+        say_advice(SAY_WARNING, advice_anywhere("rmctl member invite --witness"),
                    "two nodes need a witness to fail over when a host is lost. To add one, run");
     say_advice(SAY_HINT, advice_anywhere("rmctl config set timeouts default"),
                "a failover begins after 5 s of silence, which suits virtual machines. For 1 s, run");

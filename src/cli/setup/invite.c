@@ -10,6 +10,7 @@
 #include "pg/connections/conninfo.h"
 
 #define EXPIRES_DEFAULT "1h"
+#define EXPIRES_NEVER "never"
 #define EXPIRES_MAX_S (365 * 86400)
 #define GIVE_TEXT                                                                                                      \
     "give this line to 'rmctl init --join' on a new host, or to 'rmctl migrate' on a node of repmgr; keep it "         \
@@ -41,17 +42,20 @@ static void invite_advise_expiring(struct cli *cli)
         if (!data_node && member->reachable && member->is_data)
             data_node = member->node_name;
     if (data_node)
-        cli_advise(cli, advice_on(data_node, "rmctl member invite --expires 1h"),
-                   "for an invitation that needs no secret, run");
+        cli_advise(cli, advice_on(data_node, "rmctl member invite"), "for an invitation that needs no secret, run");
     else
-        (void)text_print(cli->hint, sizeof cli->hint, "use \"rmctl member invite --expires 1h\"%s",
+        (void)text_print(cli->hint, sizeof cli->hint, "use \"rmctl member invite\"%s",
                          cli->settings.node_kind == NODE_WITNESS ? " on a data node" : "");
 }
 
 static int invite_for_ever(struct cli *cli, struct invitation *invitation, struct err *err)
 {
-    int failed = secret_read(cli->settings.secret_file, invitation->secret, err);
+    const struct options *options = &cli->options;
 
+    if (options->once || options->witness || options->trusted || options->untrusted || options->replace)
+        return err_set(err, ERR_USAGE,
+                       "an invitation that never expires is the cluster's secret, so no other option can restrict it");
+    int failed = secret_read(cli->settings.secret_file, invitation->secret, err);
     if (!failed && (invitation_ends(invitation->secret) || passes_is_outdated(cli, invitation->secret))) {
         invite_advise_expiring(cli);
         return err_set(err, ERR_REFUSED, "this host does not have the cluster's secret");
@@ -63,8 +67,8 @@ static int invite_for_ever(struct cli *cli, struct invitation *invitation, struc
     if (failed)
         return failed;
     say(SAY_HINT, GIVE_TEXT);
-    say(SAY_HINT,
-        "it has the cluster's secret, and never expires. \"rmctl member invite --expires 1h\" prints one that does");
+    say(SAY_WARNING, "it contains the cluster's secret%s, and admits nodes until \"rmctl secret rotate\"",
+        invitation->passfile[0] ? " and the password of raftmgr's role" : "");
     return 0;
 }
 
@@ -72,17 +76,21 @@ static int invite_for_a_while(struct cli *cli, struct invitation *invitation, st
 {
     const struct options *options = &cli->options;
     const char *expires = options->expires ? options->expires : EXPIRES_DEFAULT;
+    /* A daemon of an earlier release does not have this default. */
+    const bool untrusted = options->untrusted || (options->witness && !options->trusted && !options->replace);
     uint64_t expires_ms = 0;
     json_auto_t *result = NULL;
 
     if (!settings_read_duration(expires, &expires_ms) || expires_ms < 1000 || expires_ms / 1000 > EXPIRES_MAX_S)
-        return err_set(err, ERR_USAGE, "--expires needs a time from 1s to 365d with its unit (s, min, h, d), not '%s'",
+        return err_set(err, ERR_USAGE,
+                       "--expires needs a time from 1s to 365d with its unit (s, min, h, d), or \"never\", not '%s'",
                        expires);
     passes_make_secret(KEY_INVITATION_PREFIX, invitation->secret);
     json_t *arguments = passes_arguments(invitation->secret);
-    if (json_object_update_new(arguments, json_pack("{s:i, s:b, s:b, s:b, s:s*}", "expires_s", (int)(expires_ms / 1000),
-                                                    "once", options->once, "witness", options->witness, "untrusted",
-                                                    options->untrusted, "replace", options->replace)) < 0) {
+    if (json_object_update_new(arguments,
+                               json_pack("{s:i, s:b, s:b, s:b, s:b, s:s*}", "expires_s", (int)(expires_ms / 1000),
+                                         "once", options->once, "witness", options->witness, "untrusted", untrusted,
+                                         "trusted", options->trusted, "replace", options->replace)) < 0) {
         json_decref(arguments);
         return err_set(err, ERR_USAGE, "the name of the node is not valid (UTF-8)");
     }
@@ -91,9 +99,10 @@ static int invite_for_a_while(struct cli *cli, struct invitation *invitation, st
         failed = invitation_print(invitation, result_text(result, "expires"), err);
     if (!failed) {
         say(SAY_NOTICE, "invitation %s admits %s until %s", result_text(result, "id"),
-            result_true(result, "untrusted") ? "one untrusted witness"
-            : result_true(result, "once")    ? "one node"
-                                             : "new nodes",
+            result_true(result, "untrusted")        ? "one untrusted witness"
+            : options->trusted && !options->replace ? (options->once ? "one trusted witness" : "trusted witnesses")
+            : result_true(result, "once")           ? "one node"
+                                                    : "new nodes",
             result_text(result, "expires"));
         if (options->replace)
             say(SAY_HINT,
@@ -114,10 +123,10 @@ int run_member_invite(struct cli *cli, struct err *err)
     int failed = passes_begin(cli, err);
     if (!failed)
         failed = invite_describe_member(&cli->settings, &invitation, err);
-    if (!failed && (options->expires || options->once || options->witness || options->untrusted || options->replace))
-        failed = invite_for_a_while(cli, &invitation, err);
-    else if (!failed)
+    if (!failed && options->expires && text_is_same(options->expires, EXPIRES_NEVER))
         failed = invite_for_ever(cli, &invitation, err);
+    else if (!failed)
+        failed = invite_for_a_while(cli, &invitation, err);
     explicit_bzero(&invitation, sizeof invitation);
     return failed;
 }

@@ -45,9 +45,8 @@ int run_secret_create(struct cli *cli, struct err *err)
     if (failed)
         return failed;
     say(SAY_NOTICE, "secret created in '%s'", path);
-    say(SAY_HINT,
-        "other nodes do not need it if they join by \"rmctl member invite --expires 1h\"; a copy must belong to "
-        "the user of raftmgrd and have mode 0600");
+    say(SAY_HINT, "other nodes do not need it if they join by \"rmctl member invite\"; a copy must belong to "
+                  "the user of raftmgrd and have mode 0600");
     return 0;
 }
 

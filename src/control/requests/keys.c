@@ -3,14 +3,16 @@
 
 #include "base/clock.h"
 #include "base/shell.h"
+#include "control/trust_choice.h"
 #include "core/join_right.h"
+#include "core/witness_trust.h"
 
 #define TIME_SIZE 48
 
 struct keys_task {
     char key[KEY_TEXT_SIZE], answer[KEY_TEXT_SIZE]; /* a struct pass, which rmctl has derived */
     int32_t expires_s;
-    bool once, witness, untrusted;
+    bool once, witness, untrusted, trusted;
     char replace[NAME_SIZE]; /* a node */
     char id[KEY_TEXT_SIZE];  /* of an invitation */
     bool all;
@@ -129,15 +131,28 @@ static bool member_invite_begin(struct request *request)
                        "the cluster has no node \"%s\"", task->replace);
         return false;
     }
-    if (task->untrusted && (replaced ? replaced->kind != NODE_WITNESS : !task->witness)) {
-        request_refuse(request, ERR_USAGE, replaced ? NULL : "add --witness", "only a witness can be untrusted");
+    const bool witness = replaced ? replaced->kind == NODE_WITNESS : task->witness;
+    if ((task->untrusted || task->trusted) && !witness) {
+        request_refuse(request, ERR_USAGE, replaced ? NULL : "add --witness", "%s",
+                       task->trusted ? "--trusted is for a witness" : "only a witness can be untrusted");
+        return false;
+    }
+    if (task->trusted && task->untrusted) {
+        request_refuse(request, ERR_USAGE, NULL, "--trusted and --untrusted exclude each other");
+        return false;
+    }
+    if (task->trusted && replaced && replaced->keys.untrusted) {
+        request_refuse(request, ERR_REFUSED, "remove it, and invite it without --replace",
+                       "node \"%s\" stays untrusted as long as it is a member", replaced->name);
         return false;
     }
     if (task->untrusted && keys_cluster(request)->format < command_since(COMMAND_DISTRUST))
         return request_try(request, &(struct command){ .kind = COMMAND_DISTRUST }); /* refuses */
+    task->untrusted |= witness && !task->trusted && !trust_is_chosen(keys_cluster(request), replaced) &&
+                       keys_cluster(request)->format >= command_since(COMMAND_DISTRUST);
     task->wanted.permit = (struct permit){ .once = task->once || replaced || task->untrusted,
-                                           .untrusted = task->untrusted || (replaced && replaced->keys.untrusted),
-                                           .witness = task->witness || (replaced && replaced->kind == NODE_WITNESS),
+                                           .untrusted = task->untrusted,
+                                           .witness = task->witness || witness,
                                            .node_id = replaced ? replaced->node_id : 0,
                                            .until_us = clock_wall_us() + task->expires_s * INT64_C(1000000) };
     task->begun = true;
@@ -151,10 +166,11 @@ static void member_invite_step(struct request *request)
     if (!keys_are_used(request) || (!task->begun && !member_invite_begin(request)))
         return;
     const struct permit *permit = cluster_permit(keys_cluster(request), &task->wanted.permit.pass.key);
-    if (permit)
-        request_answer(request, keys_describe(permit));
-    else
+    if (!permit)
         keys_propose(request);
+    else if (!task->trusted ||
+             trust_choice_step(request, (struct trust_choice){ .invitation = &permit->pass.key }, true))
+        request_answer(request, keys_describe(permit));
 }
 
 /*
@@ -260,6 +276,7 @@ static const struct argument invite_arguments[] = {
     { ARGUMENT(keys_task, once, FLAG) },
     { ARGUMENT(keys_task, witness, FLAG) },
     { ARGUMENT(keys_task, untrusted, FLAG) },
+    { ARGUMENT(keys_task, trusted, FLAG) },
     { ARGUMENT(keys_task, replace, TEXT) },
     { .name = NULL },
 };

@@ -1,9 +1,12 @@
-/* member_distrust.c - makes a witness untrusted: `rmctl member set NODE untrusted yes`. */
+/* member_distrust.c - `rmctl member set NODE untrusted`: makes a witness untrusted, or records that it is trusted. */
 #include "control/request.h"
+
+#include "control/trust_choice.h"
 
 struct member_distrust {
     char node_name[NAME_SIZE]; /* name or number */
     bool untrusted;
+    bool force;       /* the node need not be a member yet */
     uint64_t raft_id; /* 0 until the arguments are checked */
     bool was;
     uint64_t keyed_at; /* a cluster version with the new log key; 0: none yet */
@@ -12,6 +15,7 @@ struct member_distrust {
 static const struct argument member_distrust_arguments[] = {
     { ARGUMENT(member_distrust, node_name, TEXT), .needed = true },
     { ARGUMENT(member_distrust, untrusted, FLAG) },
+    { ARGUMENT(member_distrust, force, FLAG) },
     { .name = NULL },
 };
 
@@ -23,7 +27,8 @@ static bool distrust_begin(struct request *request)
     if (!member) {
         request_refuse_node(request, task->node_name);
     } else if (!task->untrusted && member->keys.untrusted) {
-        request_refuse(request, ERR_REFUSED, "remove it, and let it join by \"rmctl member invite --witness\"",
+        request_refuse(request, ERR_REFUSED,
+                       "remove it, and let it join by \"rmctl member invite --witness --trusted\"",
                        "node \"%s\" stays untrusted, because its log lacks the secrets", member->name);
     } else if (task->untrusted && request->control->settings->tls_cert_file[0]) {
         request_refuse(request, ERR_REFUSED, NULL,
@@ -52,12 +57,41 @@ static bool distrust_is_heard(struct request *request, const struct cluster *clu
     return true;
 }
 
+static void distrust_answer(struct request *request, int32_t node_id, const char *name, bool spoiled)
+{
+    const struct member_distrust *task = request->task;
+
+    request_answer(request, json_pack("{s:i, s:s, s:s, s:s, s:s, s:b}", "node_id", (int)node_id, "node_name", name,
+                                      "name", "untrusted", "value", task->untrusted ? "yes" : "no", "old",
+                                      task->was ? "yes" : "no", "secret_spoiled", spoiled));
+}
+
+/* The choice for a witness that will join by the secret or a certificate. */
+static void distrust_before_join(struct request *request, const struct cluster *cluster)
+{
+    struct member_distrust *task = request->task;
+    const struct trust_choice choice = { .name = task->node_name };
+
+    if (request->proposed_us == 0)
+        task->was = !trust_is_listed(cluster, choice);
+    if (!task->node_name[strspn(task->node_name, "0123456789")])
+        request_refuse(request, ERR_USAGE, NULL, "a witness that has not joined yet is chosen by its node_name");
+    else if (trust_choice_step(request, choice, !task->untrusted))
+        distrust_answer(request, 0, task->node_name, false);
+}
+
 static void member_distrust_step(struct request *request)
 {
     const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
     struct member_distrust *task = request->task;
 
-    if (!request_knows_cluster(request) || (task->raft_id == 0 && !distrust_begin(request)))
+    if (!request_knows_cluster(request))
+        return;
+    if (task->raft_id == 0 && task->force && !request_find_node(request, task->node_name)) {
+        distrust_before_join(request, cluster);
+        return;
+    }
+    if (task->raft_id == 0 && !distrust_begin(request))
         return;
     const struct member *member = cluster_member_by_raft(cluster, task->raft_id);
     struct command command = { .kind = COMMAND_DISTRUST, .distrust.raft_id = task->raft_id };
@@ -71,9 +105,8 @@ static void member_distrust_step(struct request *request)
         task->keyed_at = cluster->version;
     if (task->untrusted && (task->keyed_at == 0 || !distrust_is_heard(request, cluster, task->keyed_at)))
         return;
-    request_answer(request, json_pack("{s:i, s:s, s:s, s:s, s:s, s:b}", "node_id", (int)member->node_id, "node_name",
-                                      member->name, "name", "untrusted", "value", task->untrusted ? "yes" : "no", "old",
-                                      task->was ? "yes" : "no", "secret_spoiled", cluster->admissions.spoiled));
+    if (!trust_is_held(member) || trust_choice_step(request, (struct trust_choice){ .node_id = member->node_id }, true))
+        distrust_answer(request, member->node_id, member->name, cluster->admissions.spoiled);
 }
 
 const struct request_kind requests_member_distrust[] = {

@@ -4,11 +4,15 @@
 #include "daemon/membership/admission.h"
 
 #include "base/clock.h"
+#include "base/shell.h"
 #include "base/text.h"
 #include "core/join_right.h"
 #include "core/log/codec.h"
+#include "core/witness_trust.h"
 #include "daemon/membership/invited.h"
 #include "daemon/membership/join_message.h"
+#include "member/trust.h"
+#include "net/sign.h"
 
 #include <stdlib.h>
 
@@ -30,15 +34,44 @@ static void admission_refuse(struct net_reply *reply, const char *text)
     admission_reply(reply, &(struct join_answer){ .error = text });
 }
 
-/* Whether the state would accept the command now. If not, *reason says why. */
-static bool admission_is_acceptable(const struct admission *admission, const struct command *command, char *reason)
+/*
+ * Whether the state would accept the JOIN now. If not, *reason says why. If an invitation has to go before it,
+ * *ret_invitation gets that, and is left as it is otherwise.
+ */
+static bool admission_is_acceptable(const struct admission *admission, struct command *command,
+                                    struct command *ret_invitation, char *reason)
 {
+    const struct cluster *cluster = manager_snapshot(admission->manager).cluster;
     struct err err = { 0 };
+    struct key_seed seed;
 
-    if (manager_try(admission->manager, command, &err) == 0)
+    sign_make_seed(&seed);
+    const struct key unheld = sign_public_key(&seed);
+    bool invites = join_right_invite(cluster, &unheld, clock_wall_us(), &command->join, ret_invitation);
+    if (invites && admission->identity->settings->node_kind == NODE_WITNESS)
+        (void)err_set(
+            &err, ERR_REFUSED,
+            "a witness leads the cluster, and cannot admit an untrusted one by the secret: run \"rmctl member "
+            "invite --witness\" on a data node, and register with --join");
+    else if (manager_try_after(admission->manager, invites ? ret_invitation : NULL, command, &err) == 0)
         return true;
     (void)text_copy(reason, TEXT_SIZE, err.text);
     return false;
+}
+
+/* Raft keeps their order. A JOIN without its invitation is refused, and one without its sequel only leaves a note. */
+static int admission_submit(struct manager *manager, struct command *invitation, struct command *command,
+                            int64_t now_us)
+{
+    struct command sequel;
+    bool follows = trust_follow_join(manager_snapshot(manager).cluster, &command->join, &sequel);
+
+    int failed = invitation->kind == COMMAND_PERMIT ? manager_submit(manager, invitation, now_us, NULL) : 0;
+    if (!failed)
+        failed = manager_submit(manager, command, now_us, NULL);
+    if (!failed && follows)
+        (void)manager_submit(manager, &sequel, now_us, NULL);
+    return failed;
 }
 
 static struct admit_entry admission_decide(const struct admission *admission, const struct command_join *wanted,
@@ -127,6 +160,9 @@ static bool admission_is_entitled(const struct admission *admission, const struc
     else if (right == RIGHT_EXPIRED)
         invited_explain_end(admission->identity->settings, cluster_permit(cluster, &proof->pass), papers.wall_us, true,
                             reason);
+    else if (right == RIGHT_NOT_CHOSEN)
+        (void)text_print(reason, TEXT_SIZE, "%s: run \"rmctl member set %s untrusted no --force\" on a data node",
+                         join_right_reason(right), shell_word(wanted->name).text);
     else
         join_right_explain(right, reason, TEXT_SIZE);
     if (!papers.former || wanted->kind == NODE_DATA)
@@ -173,6 +209,7 @@ static void admission_admit(struct admission *admission, struct net_reply *reply
     int64_t now_us = clock_boot_us();
     struct admit_entry entry = admission_decide(admission, &command->join, asker, now_us);
     struct applicant *applicant = &admission->applicants[entry.hold];
+    struct command invitation = { 0 };
 
     command->join.config_version = manager_snapshot(manager).cluster->config_version;
     admission_explain(entry, &command->join, reason);
@@ -182,7 +219,7 @@ static void admission_admit(struct admission *admission, struct net_reply *reply
                          "the other node waits for this one, and starts no primary. If this node was not promoted "
                          "since that one was last the primary, run \"rmctl failover start-alone\" there");
     if (!admission_is_entitled(admission, net_reply_proof(reply), &command->join, reason) ||
-        entry.verdict != JOINING_GRANTED || !admission_is_acceptable(admission, command, reason)) {
+        entry.verdict != JOINING_GRANTED || !admission_is_acceptable(admission, command, &invitation, reason)) {
         /* The other refusals pass. */
         bool lasts = back->given && (entry.verdict == JOINING_GRANTED || entry.verdict == JOINING_ADDRESS_TAKEN);
         admission_reply(reply, &(struct join_answer){ .error = reason, .returned = lasts ? "" : NULL });
@@ -191,7 +228,7 @@ static void admission_admit(struct admission *admission, struct net_reply *reply
         *applicant = (struct applicant){
             .node_id = command->join.node_id, .asker = asker.id, .reply = reply, .until_us = now_us + ADMIT_TIMEOUT_US
         };
-        if (manager_submit(manager, command, now_us, NULL) == 0) {
+        if (admission_submit(manager, &invitation, command, now_us) == 0) {
             applicant->wall_us = command->wall_us;
         } else {
             *applicant = (struct applicant){ 0 };

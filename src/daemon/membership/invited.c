@@ -28,7 +28,7 @@ void invited_explain_end(const struct settings *settings, const struct permit *p
 {
     (void)text_print(ret_text, TEXT_SIZE,
                      "%s: its end is %.19s UTC, and node '%s' has %s%.*s. If that clock is right, get a new one by "
-                     "\"rmctl member invite --expires 1h\"",
+                     "\"rmctl member invite\"",
                      join_right_reason(RIGHT_EXPIRED), clock_wall_text(permit->until_us).text, settings->node_name,
                      repeated ? "almost " : "", repeated ? 16 : 19,
                      clock_wall_text(repeated ? wall_us + MINUTE_US : wall_us).text);

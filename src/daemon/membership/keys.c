@@ -231,7 +231,18 @@ bool keys_used_invitation(const struct keys *keys)
            strcmp(start, USED_INVITATION) == 0;
 }
 
-/* An invitation may admit more nodes, and fetch a password. This host needs it no longer. */
+static bool keys_are_untrusted(const struct keys *keys)
+{
+    for (uint32_t i = 0; i < keys->ring.count; i++)
+        if (keys->ring.rows[i].untrusted && key_is(&keys->ring.rows[i].key, &keys->key))
+            return true;
+    return false;
+}
+
+/*
+ * An invitation may admit more nodes, and fetch a password. This host needs it no longer. An untrusted witness gives up
+ * the secret too. If that fails, it reports which secret it has, and status advises a new one.
+ */
 static void keys_forget_invitation(const struct keys *keys)
 {
     char text[sizeof KEY_INVITATION_PREFIX + 64];
@@ -255,7 +266,7 @@ int keys_take_admission(struct keys *keys, const char *chain, const char *ring, 
     struct own_key next = keys->own;
     key_files_take_chain(chain, &next.chain);
     failed = keys_replace_own(keys, &next, err);
-    if (!failed && !net_own_secret(*keys->net))
+    if (!failed && (!net_own_secret(*keys->net) || keys_are_untrusted(keys)))
         keys_forget_invitation(keys);
     return failed;
 }

@@ -7,6 +7,7 @@
 #include "core/losses.h"
 #include "core/shared_rules.h"
 #include "core/skipped.h"
+#include "core/witness_trust.h"
 #include "fence/protocol.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/settings_text.h"
@@ -34,6 +35,7 @@ static const struct {
     { "raftmgr.format_max", NULL, "it is not a parameter: use 'rmctl config set format_max'" },
     { ACCEPTED_LOSSES_PARAMETER, NULL, "it is not a parameter: use 'rmctl config set " ACCEPTED_LOSSES_SETTING "'" },
     { SKIPPED_REPAIRED_PARAMETER, NULL, "it is not a parameter: use 'rmctl archive repair'" },
+    { WITNESS_TRUST_PARAMETER, NULL, "it is not a parameter: use 'rmctl member set'" },
     { "include", NULL, "it is not a parameter" },
     { "include_dir", NULL, "it is not a parameter" },
     { "include_if_exists", NULL, "it is not a parameter" },
@@ -66,6 +68,16 @@ const char *shared_file_refusal(const char *name, const char *value)
     return NULL;
 }
 
+static bool shared_file_is_needed(const struct shared_parameters *shared)
+{
+    struct shared_parameter row;
+
+    for (const char *at = shared->text; (at = shared_next(at, &row)) != NULL;)
+        if (strcmp(row.name, WITNESS_TRUST_PARAMETER) != 0)
+            return true;
+    return false;
+}
+
 /* The rows come from the log. A row that this version refuses is left out, whichever version has proposed it. */
 void shared_file_render(const struct shared_parameters *shared, struct buf *text)
 {
@@ -92,7 +104,7 @@ int shared_file_write(const struct pg_config *config, const struct shared_parame
     *ret_changed = false;
     const struct path path = path_of("%s/" SHARED_FILE, config->data_directory);
     bool present = file_exists(path.text);
-    if (!present && !shared->text[0])
+    if (!present && !shared_file_is_needed(shared))
         return 0; /* a cluster that has never used them does without the file */
     int failed = present ? file_read_text(path.text, SETTINGS_BYTES_MAX, &old, err) : 0;
     if (failed)
@@ -118,7 +130,7 @@ int shared_file_put(const struct pg_config *config, const struct shared_paramete
     AUTO(buf) text = { .max = SETTINGS_BYTES_MAX };
 
     const struct path path = path_of("%s/" SHARED_FILE, config->data_directory);
-    if (!file_exists(path.text) && !shared->text[0])
+    if (!file_exists(path.text) && !shared_file_is_needed(shared))
         return 0;
     shared_file_render(shared, &text);
     return data_directory_write(config->data_directory, path.text, text.bytes, text.length, err);

@@ -40,7 +40,9 @@ def told(trial, node):
 
 
 def returns(trial, node):
-    """The way that its status names."""
+    """The way that its status names. The removal has ended the choice to trust a witness."""
+    if not node.is_data and not trial.cluster.untrusted:
+        trial.cluster.trust(node)
     node.rmctl("standby" if node.is_data else "witness", "register", "--force", timeout_s=REGISTER_S)
     trial.cluster.wait_settled()
 

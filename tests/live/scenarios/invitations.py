@@ -30,13 +30,13 @@ def open_invitations(trial):
     witness.host.run(["find", "state", "-mindepth", "1", "-delete"])
     witness.start_daemon()
     cluster.wait_control(witness)
-    register(witness, invite(primary, "--witness"))
+    register(witness, invite(primary, "--witness", "--trusted"))
     late = cluster.stranger(5, "w5", "witness")
     late.configure(join=[primary])
     late.rmctl("secret", "create")
     late.start_daemon()
     cluster.wait_control(late)
-    line = invite(primary, "--witness")
+    line = invite(primary, "--witness", "--trusted")
     register(late, line)
     numbers = [member["node_id"] for member in keys_of(primary)["members"]]
     if numbers != sorted(numbers):

@@ -149,7 +149,7 @@ def invitations(trial):
     register(first, once)
     if json.loads(once)["secret"] in read_file(first.host.path("secret")):
         raise Failure("the new member has kept its invitation")
-    expect(first.rmctl("member", "invite", check=False).stderr, "does not have the cluster's secret")
+    expect(first.rmctl("member", "invite", "--expires", "never", check=False).stderr, "does not have the cluster's secret")
     before = agreed(cluster)
     refused_with(second, once, "was used already")
     refused_with(second, withdrawn, "was withdrawn")
@@ -298,7 +298,7 @@ def new_keys_and_secret(trial):
     trial.writes_again()
     trial.outage_below(2_000_000)
     expect(hostile.call(primary, "greet"), "refused", "has another key")
-    expect(away.rmctl("member", "invite", check=False).stderr, "does not have the cluster's secret")
+    expect(away.rmctl("member", "invite", "--expires", "never", check=False).stderr, "does not have the cluster's secret")
     late = start_stranger(cluster, 9)
     give_secret(late, old_secret)
     wait_event(cluster.leader(), "peer.refused", "does not know this secret")
@@ -306,6 +306,7 @@ def new_keys_and_secret(trial):
     away.stop_daemon()
     for node in (primary, witness, primary):
         node.rmctl("member", "new-key")
+    cluster.trust(late)     # nobody signs the admission of an untrusted one
     give_secret(late, read_file(primary.host.path("secret")))
     late.rmctl("witness", "register", timeout_s=REGISTER_S)
     late.rmctl("member", "new-key")

@@ -105,7 +105,7 @@ def synchronous_from_repmgr(stage, _note):
     wait_for("a synchronous standby", synchronous, FORWARD_S)
     write_file(first.host.path("secret"), USED_INVITATION, 0o600, cluster.place.owner)
     said = move(first)
-    first.rmctl("member", "invite")  # it has made a secret
+    first.rmctl("member", "invite", "--expires", "never")  # it has made a secret
     if not synchronous():
         raise Failure("the move of the primary has ended synchronous replication")
     expect(said, "commits keep waiting for 1")

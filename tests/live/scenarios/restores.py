@@ -28,7 +28,7 @@ db1# pg_ctlcluster 15 main start
 db1# runuser -u postgres -- psql -c 'SELECT pg_promote()'
 db1# rmctl node forget --force
 db1# rmctl primary register
-db1# rmctl member invite --expires 1h
+db1# rmctl member invite
 db2# rmctl standby clone --force -c -h db1
 db2# rmctl standby register --join
 db3# rmctl witness register --join

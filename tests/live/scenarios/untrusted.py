@@ -69,7 +69,7 @@ def untrusted_invited(trial):
     secrets = tell_secrets(primary, "before")
     expect(primary.rmctl("member", "invite", "--untrusted", check=False).stderr, "add --witness")
     witness = start_stranger(cluster, 8)
-    register(witness, invite(primary, "--witness", "--untrusted"))
+    register(witness, invite(primary, "--witness"))
     cluster.nodes.append(witness)
     knows_none(witness, primary, secrets + tell_secrets(primary, "after"))
     wait_for("a healthy status on the witness", lambda: witness.rmctl("status"), TOLD_S)

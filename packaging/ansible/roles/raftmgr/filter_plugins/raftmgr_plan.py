@@ -287,7 +287,7 @@ def plan_join(cluster: Cluster, node: Json, contact: Json) -> None:
         register += ["--force"] if member or node["removed"] else []
         register += ["--join"] if node["configured"] else []
     cluster.add("join", node, f"{'replace' if member and invite else 'join'} {node['host']}", contact=contact["host"],
-                invite=invite, clone=clone_command(cluster, node, contact), register=register,
+                distrusted=bool(member.get("untrusted")), invite=invite, clone=clone_command(cluster, node, contact), register=register,
                 directory=node["server"].get("directory"), **setup(node))
 
 

@@ -21,7 +21,7 @@
       when: item.invite | length > 0
       changed_when: true
       vars:
-        raftmgr_for_witness: "{{ ['--witness'] + (['--untrusted'] if raftmgr_witness_untrusted | bool else []) }}"
+        raftmgr_for_witness: "{{ ['--witness'] + ([] if raftmgr_witness_untrusted | bool or item.distrusted else ['--trusted']) }}"
       delegate_to: "{{ item.contact }}"
       register: raftmgr_invitations
       no_log: true
