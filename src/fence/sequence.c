@@ -54,6 +54,16 @@ static void note_access(ObjectAccessType access, Oid catalog, Oid object, int pa
         next_access(access, catalog, object, part, argument);
 }
 
+/* A statement that fails may have drawn for an identity column, and lastval() still shows that value. */
+static void note_rollback(SubXactEvent event, SubTransactionId own, SubTransactionId parent, void *context)
+{
+    (void)own;
+    (void)parent;
+    (void)context;
+    if (event == SUBXACT_EVENT_ABORT_SUB)
+        may_have_drawn = true;
+}
+
 static List *add_relation(List *relations, const PROCLOCK *held)
 {
     const LOCKTAG *tag = &held->tag.myLock->tag;
@@ -157,4 +167,5 @@ void fence_sequence_begin(void)
 {
     next_access = object_access_hook;
     object_access_hook = note_access;
+    RegisterSubXactCallback(note_rollback, NULL);
 }

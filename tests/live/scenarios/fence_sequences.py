@@ -13,8 +13,10 @@ MANY_TABLES = 300   # more than the fast path of any version has locks for
 SCHEMA = f"""
 CREATE SEQUENCE invoice; CREATE SEQUENCE cached CACHE 5; CREATE SEQUENCE settled;
 CREATE UNLOGGED TABLE scratch (id int);
-CREATE TABLE counted (id int GENERATED ALWAYS AS IDENTITY, name text UNIQUE); INSERT INTO counted (name) VALUES ('taken');
+CREATE TABLE counted (id int GENERATED ALWAYS AS IDENTITY, name text UNIQUE NOT NULL); INSERT INTO counted (name) VALUES ('taken');
 CREATE FUNCTION draw() RETURNS bigint LANGUAGE plpgsql AS $$BEGIN RETURN nextval('invoice'); END$$;
+CREATE FUNCTION draw_in_vain() RETURNS bigint LANGUAGE plpgsql AS $$
+BEGIN INSERT INTO counted (name) VALUES (NULL); EXCEPTION WHEN not_null_violation THEN RETURN lastval(); END$$;
 DO $$BEGIN FOR n IN 1..{MANY_TABLES} LOOP EXECUTE format('CREATE TABLE many_%s ()', n); END LOOP; END$$;
 GRANT ALL ON ALL SEQUENCES IN SCHEMA public TO writer; GRANT ALL ON ALL TABLES IN SCHEMA public TO writer
 """
@@ -26,6 +28,7 @@ WAITING = (
     "SELECT nextval('cached')",
     "INSERT INTO scratch VALUES (nextval('invoice'))",
     "INSERT INTO counted (name) VALUES ('taken') ON CONFLICT DO NOTHING",
+    "SELECT draw_in_vain()",
     r"BEGIN\; SAVEPOINT a\; SELECT nextval('invoice')\; ROLLBACK TO a\; COMMIT",
     rf"BEGIN\; {LOCK_MANY}\; SELECT nextval('invoice')\; COMMIT",
 )
@@ -36,6 +39,7 @@ PASSING = (
     "INSERT INTO passing DEFAULT VALUES",
     "UPDATE counted SET name = name WHERE false",
     r"BEGIN\; SELECT nextval('invoice')\; ROLLBACK\; SELECT",
+    r"BEGIN\; SAVEPOINT a\; SELECT last_value FROM invoice\; ROLLBACK TO a\; COMMIT\; SELECT",
     r"SET synchronous_commit = off\; SELECT nextval('invoice')",
     r"SET synchronous_commit = local\; SELECT nextval('invoice')",
 )
@@ -93,7 +97,7 @@ def sequence_waits(stage, _note):
                 raise Failure(f"{statement} has not ended: {state}") from failure
             hold(f"{statement} succeeds", "ERROR" not in passing.answer())
         primary.sql(f"SELECT pg_cancel_backend({waiting[0].pid})")
-        stay_silent("a value has left before the standby had it", *waiting[:5])
+        stay_silent("a value has left before the standby had it", *waiting[:6])
     finally:
         primary.host.signal(receiver, signal.SIGCONT)
     for session in waiting:
