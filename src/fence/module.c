@@ -5,7 +5,7 @@
  * before it sends (output.c) and before it commits (commit.c). confirm.c keeps a commit hidden until the standbys have
  * it, and standby.c checks who they are. port.c and archiver.c make the server look stopped to other programs.
  * subscriber.c tells a publisher only of rows that the standbys have, and sequence.c does so for a sequence's values.
- * slots.c makes logical slots survive a failover.
+ * slots.c makes logical slots survive a failover, and copies.c keeps their copies from stopping a standby.
  * errors.c counts the errors that clients get through the server's fault, which blame.c tells from their own.
  *
  * raftmgrd names the module on the command line of the server, and no file does. So a copy of the data directory, a
@@ -169,6 +169,7 @@ void _PG_init(void)
     fence_commit_begin();
     fence_sequence_begin();
     fence_slots_begin();
+    fence_copies_begin();
     fence_standby_begin();
     fence_errors_begin();
     fence_port_begin(runtime_directory);

@@ -2,7 +2,17 @@
 #ifndef RAFTMGR_FENCE_REMEDIES_H
 #define RAFTMGR_FENCE_REMEDIES_H
 
-#include <stdbool.h>
+#include <postgres.h>
+
+#if PG_VERSION_NUM >= 190000
+#define FENCE_SLOT_COUNT (max_replication_slots + max_repack_replication_slots)
+#else
+#define FENCE_SLOT_COUNT max_replication_slots
+#endif
+
+/* --- copies.c --- */
+
+void fence_copies_begin(void);
 
 /* --- sequence.c --- */
 

@@ -34,12 +34,6 @@ static bool check_local(char **value, void **extra, GucSource source)
 
 #if PG_VERSION_NUM >= 170000
 
-#if PG_VERSION_NUM >= 190000
-#define SLOT_COUNT (max_replication_slots + max_repack_replication_slots)
-#else
-#define SLOT_COUNT max_replication_slots
-#endif
-
 static object_access_hook_type next_access;
 
 static bool is_local(const char *name)
@@ -74,7 +68,7 @@ void fence_slots_convert(bool saves)
     if (max_replication_slots == 0 || !fence_shared->in_force || RecoveryInProgress())
         return;
     LWLockAcquire(ReplicationSlotControlLock, LW_SHARED);
-    for (int i = 0; i < SLOT_COUNT; i++)
+    for (int i = 0; i < FENCE_SLOT_COUNT; i++)
         if (convert(&ReplicationSlotCtl->replication_slots[i]))
             names = lappend(names, pstrdup(NameStr(ReplicationSlotCtl->replication_slots[i].data.name)));
     LWLockRelease(ReplicationSlotControlLock);

@@ -26,9 +26,8 @@
 #endif
 
 #define STATUS_UPDATE 'r'
-#define UPDATE_BYTES                                                                                                   \
-    34 /* the type, the written, flushed and applied positions, the time, and a request for a reply                    \
-        */
+/* The type, the written, flushed and applied positions, the time, and a request for a reply. */
+#define UPDATE_BYTES 34
 #define FLUSHED_AT 9
 #define TIME_AT 25
 #define REQUEST_AT 33
