@@ -1,4 +1,4 @@
-/* copy_status.h - how far a clone, a rewind or a base backup has come. It is for people: no decision uses it. */
+/* copy_status.h - how far a clone, a rewind or a base backup has come. It is for people, and can delay a restart. */
 #ifndef RAFTMGR_CORE_COPY_STATUS_H
 #define RAFTMGR_CORE_COPY_STATUS_H
 

@@ -111,6 +111,48 @@ static void a_missing_module_waits_for_the_operator(void)
     CU_ASSERT_STRING_EQUAL(job_within(400), "restart of node1");
 }
 
+static void a_module_waits_for_a_backup(void)
+{
+    begin_with_old_modules();
+    reports[0]->copy.backup_count = 1;
+    CU_ASSERT_STRING_EQUAL(job_within(310), "restart of node2");
+    reports[1]->problems.count = reports[2]->problems.count = 0;
+    CU_ASSERT_STRING_EQUAL(job_within(1000), "");
+    reports[0]->copy.backup_count = 0;
+    CU_ASSERT_STRING_EQUAL(job_within(5), "restart of node1");
+    begin(BINARIES_INCOMPATIBLE, BINARIES_SAME);
+    reports[0]->copy.backup_count = 1;
+    CU_ASSERT_STRING_EQUAL(job_within(5), "restart of node1");
+}
+
+static void a_working_module_is_not_risked(void)
+{
+    begin_with_old_modules();
+    reports[0]->module = reports[2]->module = MODULE_ON;
+    reports[1]->module = MODULE_FAILED;
+    reports[1]->problems.count = 0;
+    CU_ASSERT_STRING_EQUAL(job_within(1000), "");
+    reports[1]->module = MODULE_OFF;
+    CU_ASSERT_STRING_EQUAL(job_within(5), "restart of node3");
+    begin(BINARIES_SAME, BINARIES_SAME);
+    reports[1]->module = MODULE_FAILED;
+    reports[0]->module = MODULE_PENDING; /* it has none to lose */
+    reports[0]->restart_need = RESTART_NEEDED;
+    CU_ASSERT_STRING_EQUAL(job_within(310), "restart of node1");
+}
+
+static void the_delay_begins_when_a_node_returns(void)
+{
+    begin_with_old_modules();
+    struct received_report *peer = &world.manager.peers[cluster_member(cluster, C) - cluster->members];
+    const struct received_report before = *peer;
+    *peer = (struct received_report){ 0 };
+    CU_ASSERT_STRING_EQUAL(job_within(1000), "");
+    *peer = before;
+    CU_ASSERT_STRING_EQUAL(job_within(299), "");
+    CU_ASSERT_STRING_EQUAL(job_within(10), "restart of node2");
+}
+
 static void a_server_that_stays_down_stops_the_restarts(void)
 {
     begin(BINARIES_INCOMPATIBLE, BINARIES_INCOMPATIBLE);
@@ -139,6 +181,9 @@ static void failures_are_repeated_less_often(void)
 static const struct unit_test tests[] = {
     { "a missing module waits for the operator", a_missing_module_waits_for_the_operator },
     { "an old module is replaced after the upgrade", an_old_module_is_replaced_after_the_upgrade },
+    { "a restart for the module waits for a base backup", a_module_waits_for_a_backup },
+    { "a working module is not risked after a failure to load", a_working_module_is_not_risked },
+    { "the delay begins anew when a node returns", the_delay_begins_when_a_node_returns },
     { "standbys go first", standbys_go_first },
     { "the setting and a pause are respected", the_operator_decides },
     { "a server that stays down stops the restarts", a_server_that_stays_down_stops_the_restarts },

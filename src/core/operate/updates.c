@@ -53,6 +53,11 @@ const struct assessed *updates_find_next(const struct cluster *cluster, const st
     return next;
 }
 
+static bool updates_is_data_node(const struct assessed *row)
+{
+    return row->member->kind == NODE_DATA && row->member->registered;
+}
+
 /*
  * Checks that the other data nodes stream, unless the restart is overdue. A server that is down on a running host
  * always stops the restarts, because the new binaries may be the reason.
@@ -61,7 +66,7 @@ static bool updates_can_spare(const struct assessment *members, const struct ass
 {
     for (const struct assessed *row = members->members; row < members->members + members->count; row++) {
         const struct report *report = row->report;
-        if (row == next || row->member->kind != NODE_DATA || !row->member->registered)
+        if (row == next || !updates_is_data_node(row))
             continue;
         if (report && !updates_server_runs(report) && report->pg_state != PG_ABSENT && report->acting != ACT_CLONE)
             return false;
@@ -108,11 +113,34 @@ static bool updates_operator_is_at_work(struct updates_memory *memory, const str
     return has_grown;
 }
 
+/* Its host may be the last one to be upgraded. */
+static bool updates_node_is_silent(const struct assessment *members)
+{
+    for (const struct assessed *row = members->members; row < members->members + members->count; row++)
+        if (updates_is_data_node(row) && !row->report)
+            return true;
+    return false;
+}
+
+/*
+ * Returns whether a restart for the module would do more harm than a later one. It would end a base backup, which may
+ * be the clone of a new node. Or it could replace a working module by none, as it may have done on another node.
+ */
+static bool updates_module_would_harm(const struct assessment *members, const struct report *next)
+{
+    for (const struct assessed *row = members->members; row < members->members + members->count; row++)
+        if (next->module == MODULE_ON && updates_is_data_node(row) && row->report &&
+            row->report->module == MODULE_FAILED)
+            return true;
+    return next->copy.backup_count > 0;
+}
+
 /* The operator gets time to check an upgrade or a migration, and to go back or choose the moment. */
 static bool updates_await_operator(struct updates_memory *memory, const struct sight *sight, int64_t wall_us,
                                    const struct report *report)
 {
-    if (updates_operator_is_at_work(memory, sight->applied, wall_us) || !sight_has_one_release(sight, report))
+    if (updates_operator_is_at_work(memory, sight->applied, wall_us) || !sight_has_one_release(sight, report) ||
+        updates_node_is_silent(sight->members))
         memory->upgraded_us = 0;
     else if (memory->upgraded_us == 0)
         memory->upgraded_us = sight->now_us;
@@ -126,7 +154,7 @@ bool updates_decide(struct updates_memory *memory, const struct sight *sight, in
     const bool for_module = next && !updates_cover_binaries(sight->applied, next->report);
 
     if (!next || (for_module && updates_await_operator(memory, sight, wall_us, next->report)) ||
-        updates_are_held(sight, wall_us)) {
+        (for_module && updates_module_would_harm(sight->members, next->report)) || updates_are_held(sight, wall_us)) {
         memory->since_us = 0;
         return false;
     }
