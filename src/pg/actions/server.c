@@ -23,6 +23,7 @@
 #include "pg/actions/stale_locks.h"
 #include "pg/connections/environment.h"
 #include "pg/connections/programs.h"
+#include "pg/files/fence_module.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/start_file.h"
 #include "pg/status/server_log.h"
@@ -141,6 +142,7 @@ void server_end_stale_launch(struct probe *probe)
 static struct server *server_spawn(struct action *action, char **args, int log, int *ret_failed)
 {
     char variable[sizeof FENCE_DIRECTORY_VARIABLE + PATH_SIZE];
+    char library[PATH_SIZE];
     AUTO(environment) environment = { 0 };
     struct server *server = calloc(1, sizeof *server);
     uv_stdio_container_t stdio[3] = {
@@ -164,6 +166,9 @@ static struct server *server_spawn(struct action *action, char **args, int log, 
     (void)snprintf(variable, sizeof variable, FENCE_DIRECTORY_VARIABLE "=%s", action->config->runtime_directory);
     if (action->config->fence_module)
         environment_put(&environment, variable);
+    if (action->config->fence_module &&
+        fence_module_find(programs_major(action->config->data_directory), library, NULL) < 0)
+        environment_put(&environment, FENCE_MODULE_ABSENT);
     options.env = environment.pairs;
     server->pool = action->probe->pool;
     server->probe = action->probe;

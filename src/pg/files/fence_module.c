@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/background.h"
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/our_file.h"
@@ -16,10 +17,12 @@
 #include "pg/connections/programs.h"
 #include "pg/files/data_directory.h"
 
+#define NOT_INSTALLED FENCE_LIBRARY "%u.so is not installed"
 #define QUOTE_SIZE 140 /* of PostgreSQL's error: the remedy behind it has to fit into a problem */
 #define LIBRARY_BYTES_MAX (4u << 20)
 #define ENVIRONMENT_BYTES_MAX (1u << 20)
 #define CLOSED_COUNTS_US 2000000
+#define SEARCH_EVERY_US 1000000
 
 int fence_module_find(unsigned major, char *ret_path, struct err *err)
 {
@@ -31,7 +34,7 @@ int fence_module_find(unsigned major, char *ret_path, struct err *err)
         if (access(ret_path, R_OK) == 0)
             return 0;
     }
-    return err_set(err, ERR_NOT_FOUND, FENCE_LIBRARY "%u.so is not installed", major);
+    return err_set(err, ERR_NOT_FOUND, NOT_INSTALLED, major);
 }
 
 int fence_module_argument(const char *libraries, const char *path, char ret[FENCE_MODULE_ARGUMENT_SIZE],
@@ -63,25 +66,54 @@ bool fence_module_can_close(unsigned major)
     return fence_module_find(major, path, NULL) == 0 && fence_module_contains(path, FENCE_AGENT_ONLY_SETTING);
 }
 
-bool fence_module_can_renew(const struct pg_config *config, struct fence_library *known, char ret_problem[TEXT_SIZE])
+struct fence_search {
+    struct path data_directory;
+    struct installed_fence result; /* it begins as that of the last search */
+};
+
+static void fence_module_run_search(void *job)
 {
-    const unsigned major = programs_major(config->data_directory);
+    struct fence_search *search = job;
+    const struct installed_fence before = search->result;
+    struct installed_fence *result = &search->result;
     char path[PATH_SIZE];
     struct stat file;
 
-    if (fence_module_find(major, path, NULL) < 0 || stat(path, &file) < 0) {
-        known->changed = (struct timespec){ 0 };
-        known->is_current = false;
-    } else if (known->changed.tv_sec != file.st_ctim.tv_sec || known->changed.tv_nsec != file.st_ctim.tv_nsec) {
-        known->changed = file.st_ctim;
-        known->is_current = fence_module_contains(path, FENCE_REVISION_MARK);
+    *result = (struct installed_fence){ .major = programs_major(search->data_directory.text) };
+    if (fence_module_find(result->major, path, NULL) < 0 || stat(path, &file) < 0)
+        return;
+    result->found = true;
+    result->changed = file.st_ctim;
+    const bool is_same = before.changed.tv_sec == file.st_ctim.tv_sec && before.changed.tv_nsec == file.st_ctim.tv_nsec;
+    result->is_current = is_same ? before.is_current : fence_module_contains(path, FENCE_REVISION_MARK);
+}
+
+void fence_module_search(const struct pg_config *config, struct fence_library *known)
+{
+    const int64_t now_us = clock_boot_us();
+    const bool begins = !known->search && (known->searched_us == 0 || now_us - known->searched_us >= SEARCH_EVERY_US);
+
+    if (begins) {
+        known->search = background_new(sizeof *known->search, NULL);
+        *known->search = (struct fence_search){ path_of("%s", config->data_directory), known->installed };
+        known->searched_us = now_us;
+        background_start(known->search, fence_module_run_search);
     }
-    if (!known->is_current)
+    if (!known->search || !background_await(known->search, begins ? BACKGROUND_GLANCE_US : 0))
+        return;
+    known->installed = known->search->result;
+    background_drop(known->search);
+    known->search = NULL;
+}
+
+bool fence_module_can_renew(const struct installed_fence *installed, char ret_problem[TEXT_SIZE])
+{
+    if (!installed->is_current && installed->major != 0)
         (void)text_print(ret_problem, TEXT_SIZE,
                          "runs the fence module of an earlier release, because this release's " FENCE_LIBRARY
                          "%u.so is not installed: install raftmgr for this version of PostgreSQL",
-                         major);
-    return known->is_current;
+                         installed->major);
+    return installed->is_current;
 }
 
 bool fence_module_was_left_out(pid_t postmaster, struct fence_library *known)
@@ -92,7 +124,8 @@ bool fence_module_was_left_out(pid_t postmaster, struct fence_library *known)
         file_read(path_of("/proc/%d/environ", (int)postmaster).text, &variables, NULL) == 0 && variables.length > 0) {
         known->postmaster = postmaster;
         known->was_left_out =
-            !memmem(variables.bytes, variables.length, FENCE_DIRECTORY_VARIABLE "=", sizeof FENCE_DIRECTORY_VARIABLE);
+            !memmem(variables.bytes, variables.length, FENCE_DIRECTORY_VARIABLE "=", sizeof FENCE_DIRECTORY_VARIABLE) ||
+            memmem(variables.bytes, variables.length, FENCE_MODULE_ABSENT, sizeof FENCE_MODULE_ABSENT);
     }
     return known->postmaster == postmaster && known->was_left_out;
 }
@@ -116,20 +149,20 @@ void fence_module_note_error(const struct pg_config *config, const char *error)
         (void)file_drop(path.text, NULL);
 }
 
-enum module_state fence_module_judge(const struct pg_config *config, bool in_force, char ret_problem[TEXT_SIZE])
+enum module_state fence_module_judge(const struct pg_config *config, const struct installed_fence *installed,
+                                     bool in_force, char ret_problem[TEXT_SIZE])
 {
-    char path[FILE_PATH_SIZE];
     char error[QUOTE_SIZE];
-    struct err err = { 0 };
 
     ret_problem[0] = '\0';
     if (in_force || !config->fence_module)
         return in_force ? MODULE_ON : MODULE_OFF;
-    if (fence_module_find(programs_major(config->data_directory), path, &err) < 0) {
+    if (!installed->found && installed->major != 0) {
         (void)text_print(ret_problem, TEXT_SIZE,
-                         "runs without the fence module, because %s: install raftmgr for this version of PostgreSQL, "
+                         "runs without the fence module, because " NOT_INSTALLED
+                         ": install raftmgr for this version of PostgreSQL, "
                          "or set fence_module = off",
-                         err.text);
+                         installed->major);
         return MODULE_FAILED;
     }
     if (file_read_start(AT_FDCWD, fence_module_error_path(config).text, error, sizeof error) <= 0)

@@ -13,6 +13,7 @@
 #include "pg/files/config.h"
 
 #define FENCE_MODULE_SETTING "shared_preload_libraries"
+#define FENCE_MODULE_ABSENT "RAFTMGR_FENCE_ABSENT=1" /* in the environment of a server that had no library to load */
 #define FENCE_MODULE_ARGUMENT_SIZE (4 * PATH_SIZE)
 
 /* Finds the library for this major version: beside this program, or in ../lib/raftmgr. Size PATH_SIZE. ERR_NOT_FOUND.
@@ -29,23 +30,36 @@ bool fence_module_is_named(const char *error);
 /* Notes why the server is being started without the library, also for later daemons. "": there is no such reason. */
 void fence_module_note_error(const struct pg_config *config, const char *error);
 
-/* Compares the running server with the setting. ret_problem says why a restart would not help; "": it would. */
-enum module_state fence_module_judge(const struct pg_config *config, bool in_force, char ret_problem[TEXT_SIZE]);
+/* The result of a search for the library. */
+struct installed_fence {
+    unsigned major; /* of the data directory; 0: not known */
+    bool found;
+    bool is_current;         /* it is of this release */
+    struct timespec changed; /* so that the same file is read only once */
+};
 
-/* What is known of the installed library and of the server's start, so that each is read only once. */
+/* What is known of the installed library and of the server's start. */
 struct fence_library {
-    struct timespec changed;
-    bool is_current;
+    struct installed_fence installed;
+    struct fence_search *search; /* a background job, which the owner drops at its end */
+    int64_t searched_us;
     pid_t postmaster; /* the one that was_left_out is about */
     bool was_left_out;
 };
 
-/* Returns whether a restart would load the module of this release. Otherwise ret_problem says what to do. */
-bool fence_module_can_renew(const struct pg_config *config, struct fence_library *known, char ret_problem[TEXT_SIZE]);
+/* Updates `installed`. The library may be on a slow disk, so an earlier result stays until a search has ended. */
+void fence_module_search(const struct pg_config *config, struct fence_library *known);
+
+/* Compares the running server with the setting. ret_problem says why a restart would not help; "": it would. */
+enum module_state fence_module_judge(const struct pg_config *config, const struct installed_fence *installed,
+                                     bool in_force, char ret_problem[TEXT_SIZE]);
+
+/* Returns whether a restart would load the module of this release. If it surely would not, ret_problem says why. */
+bool fence_module_can_renew(const struct installed_fence *installed, char ret_problem[TEXT_SIZE]);
 
 /*
- * Returns whether this server was started without an attempt to load the module: by hand, or with fence_module = off.
- * If an attempt has not made the module active, a restart may not either.
+ * Returns whether this server was started without an attempt to load the module: by hand, with fence_module = off, or
+ * before the library was installed. If an attempt has not made the module active, a restart may not either.
  */
 bool fence_module_was_left_out(pid_t postmaster, struct fence_library *known);
 

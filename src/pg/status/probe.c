@@ -554,6 +554,7 @@ void probe_end(struct probe *probe)
     probe->whole_history = (struct history_rows){ 0 };
     buf_release(&probe->whole_storage);
     background_drop(probe->older_wal);
+    background_drop(probe->fence_library.search);
     background_drop(probe->log_search);
     upstream_history_forget(&probe->upstream_history);
     background_drop(probe->wal_watch.temporary);

@@ -32,18 +32,21 @@
 static void pg_status_check_module(struct probe *probe)
 {
     struct module_status *module = &probe->status.module;
+    const struct installed_fence *installed = &probe->fence_library.installed;
 
     *module = (struct module_status){ 0 };
     if (!probe->postmaster.role_known)
         return;
-    module->state = fence_module_judge(probe->config, probe->answer.module_on, module->problem);
+    if (probe->config->fence_module && (!probe->answer.module_on || probe->answer.module_outdated))
+        fence_module_search(probe->config, &probe->fence_library);
+    module->state = fence_module_judge(probe->config, installed, probe->answer.module_on, module->problem);
     /* The clients of an earlier module learn of a successor only when their server ends. */
     module->grace_ms = probe->answer.module_dismisses ? UINT32_MAX : OLD_MODULE_GRACE_MS;
     module->outdated = probe->answer.module_outdated;
     if (module->outdated && probe->config->fence_module)
-        module->renewable = fence_module_can_renew(probe->config, &probe->fence_library, module->problem);
+        module->renewable = fence_module_can_renew(installed, module->problem);
     else if (module->state == MODULE_PENDING)
-        module->renewable = fence_module_was_left_out(probe->postmaster.pid, &probe->fence_library);
+        module->renewable = installed->found && fence_module_was_left_out(probe->postmaster.pid, &probe->fence_library);
     if (probe->conn)
         module->refused = probe->answer.refused;
     if (probe->conn && probe->answer.module_counts)

@@ -183,3 +183,11 @@ def start_copy(copy):
 
 def wait_rows(node, count):
     wait_for(f"{count} rows on {node.name}", lambda: node.value(COUNT, database="app") == count, PATIENCE_S, 0.2)
+
+
+def begin_slow_backup(cluster, node):
+    backup = cluster.client.start([os.path.join(cluster.pg, "pg_basebackup"), "-D", cluster.client.path("slow"), "-c", "fast",
+                                   "-r", "32k", "-d", f"{node.conninfo} password={cluster.password}"], "backup.log")
+    wait_for("the backup to copy", lambda: node.sql("SELECT 1 FROM pg_stat_progress_basebackup WHERE backup_streamed > 0"),
+             PATIENCE_S, 0.2)
+    return backup

@@ -1,17 +1,21 @@
 """The cluster restarts a server whose fence module is outdated or not loaded, unless that would not help."""
 
 import os
+from pathlib import Path
 
 import named_problems
 from checks import expect, hold
 from cluster import server_major
-from helpers import releases
-from helpers.fence import Session, wait_module
-from releases import FORMAT_8, PATIENCE_S, TODAY
+from helpers import hangs, releases
+from helpers.backups import begin_slow_backup
+from helpers.fence import Session, ask_for_module, wait_module
+from releases import FORMAT_8, PATIENCE_S, RELEASE_9, TODAY
 from shell import stays, wait_for
 from trial import scenario, variant
 
 DELAY_S = 300   # from the upgrade of the last data node
+STEP_S = 30     # far longer than the cluster takes from one restart to the next
+TURNS_IT_ON = "it turns the module on by itself"
 
 
 @scenario(durability=(), bare=releases.OLD_PROGRAMS, long=True)
@@ -34,6 +38,69 @@ def upgrade_8_module(stage, note):
     hold("the host without the library keeps its server", lacking.postmaster() == before[lacking.name])
     expect(primary.rmctl("cluster", "event").stdout, "to load the fence module")
     note(cluster.check_rows())
+
+
+@scenario(durability=(), bare=releases.OLD_PROGRAMS, long=True)
+def upgrade_9_module_unloadable(stage, _note):
+    """when a standby cannot load the new library, the primary keeps its server and the earlier module"""
+    cluster = releases.found(stage, RELEASE_9, data=2, witnesses=1)
+    primary, standby = cluster.data_nodes
+    before = primary.postmaster()
+    for node in (*cluster.witnesses, standby, primary):
+        releases.replace_and_settle(cluster, node, TODAY)
+    for node in cluster.data_nodes:
+        library = Path(node.host.path("bin", f"raftmgr-fence-{server_major()}.so"))
+        damaged = b"none" + library.read_bytes()[4:]
+        library.unlink()
+        library.write_bytes(damaged)
+    wait_for("the standby's restart", lambda: "module_failed" in named_problems.names(primary), DELAY_S + PATIENCE_S, 1)
+    stays("the primary's server", lambda: primary.postmaster() == before, STEP_S, 1)
+    hold("the primary has a module", primary.runs_module())
+
+
+@scenario(durability=(), root=True, bare="its backup takes minutes", unfenced=TURNS_IT_ON, long=True)
+def module_restart_waits(stage, _note):
+    """the restart for the module waits for a node that is down, for five minutes after its return, and for a base backup"""
+    cluster = stage.cluster = stage.new_cluster(fence_module="off")
+    cluster.found()
+    primary, standby = cluster.data_nodes
+    before = primary.postmaster()
+    standby.host.kill()
+    ask_for_module(primary, "on")
+    stays("the primary without its standby", lambda: primary.postmaster() == before, DELAY_S + 10, 1)
+    standby.boot()
+    cluster.wait_settled()
+    stays("the primary after the return", lambda: primary.postmaster() == before, DELAY_S - 2 * STEP_S, 1)
+    backup = begin_slow_backup(cluster, primary)
+    stays("the backup", lambda: backup.poll() is None and primary.postmaster() == before, 3 * STEP_S, 1)
+    primary.sql("SELECT pg_terminate_backend(pid) FROM pg_stat_progress_basebackup")
+    wait_for("the restart", lambda: primary.postmaster() not in (None, before), PATIENCE_S, 1)
+    hold("the primary has stayed", cluster.wait_settled() is primary and primary.runs_module())
+
+
+@scenario(durability=(), bare="it removes the module's library", unfenced=TURNS_IT_ON)
+def module_library_on_slow_disk(stage, _note):
+    """the search for a missing library does not hold the daemon up; once it is installed, the server is due for a restart"""
+    cluster = stage.cluster = stage.new_cluster(fence_module=None)
+    primary = cluster.data_nodes[0]
+    library = cluster.program(f"raftmgr-fence-{server_major()}.so")
+    hangs.preload(primary, hangs.install_library(stage, cluster.place))
+    cluster.found()
+    os.rename(library, library + ".away")
+    try:
+        primary.rmctl("restart", timeout_s=PATIENCE_S)
+        cluster.wait_settled()
+        hangs.order(primary, "slow libraries")
+        stays("the primary", lambda: primary.in_recovery() is False, 2, 0.5)
+        primary.rmctl("config", "set", "maximum_lag_on_failover", "2MB", timeout_s=10)
+        named_problems.wait(primary, "module_failed", primary, quotes=["is not installed"])
+    finally:
+        os.rename(library + ".away", library)
+        hangs.order(primary, "")
+    named_problems.wait(primary, "module_pending", primary)
+    primary.rmctl("restart", "--pending", timeout_s=2 * PATIENCE_S)
+    cluster.wait_settled()
+    hold("the server has the module", primary.runs_module())
 
 
 @variant("module_by_default_later", "but not before the time that the operator has chosen", given={"later": True})

@@ -6,6 +6,7 @@ import named_problems
 from checks import wait_says
 from cluster import server_major
 from helpers.archives import Archive
+from helpers.backups import begin_slow_backup
 from helpers.hba import LATER, RULE, logs_in
 from helpers.logical import keep_local
 from helpers.rewinds import BARE, WAIT_S, come_back_rewound, diverge, expect
@@ -155,14 +156,6 @@ def rules_over_rewind_and_clone(stage, note):
     cluster.start_plain(first)
     if not logs_in(client, first):
         raise Failure("the detached server has lost the rule")
-
-
-def begin_slow_backup(cluster, node):
-    backup = cluster.client.start([os.path.join(cluster.pg, "pg_basebackup"), "-D", cluster.client.path("slow"), "-c", "fast",
-                                   "-r", "32k", "-d", f"{node.conninfo} password={cluster.password}"], "backup.log")
-    wait_for("the backup to copy", lambda: node.sql("SELECT 1 FROM pg_stat_progress_basebackup WHERE backup_streamed > 0"),
-             WAIT_S, 0.2)
-    return backup
 
 
 @scenario(durability=(), bare=BARE)
