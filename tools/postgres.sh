@@ -9,7 +9,7 @@
 #
 # With "extended", it is a copy for `make test-module`, in build/deps/extended-MAJOR: with PostGIS, pg_cron, PL/Python,
 # PL/Perl, and the test suites of the source package in suites/. The system's own major gets such a copy too, because
-# installing these packages would upgrade and restart its server.
+# installing these packages would upgrade and restart its server. The copies of 14 and 16 get only PostGIS.
 set -eu
 umask 022
 
@@ -34,9 +34,9 @@ case $MAJOR in
 19) releases="experimental sid" ;;
 *) die "say a major version from 13 to 19" ;;
 esac
-case $EXTENDED:$releases in
-:* | extended:?*) ;;
-*) die "after the version may come \"extended\", if a Debian release has that version" ;;
+case $EXTENDED in
+"" | extended) ;;
+*) die "after the version may come \"extended\"" ;;
 esac
 
 # These packages, and all libraries that they need. Those of the JIT compiler and of PostGIS's rasters and solids, which
@@ -119,7 +119,7 @@ install_from_conda_forge() {
     say "installing PostgreSQL $MAJOR from conda-forge"
     programs=$TREE
     micromamba create --yes --quiet --no-rc --override-channels --channel conda-forge --prefix "$TREE" \
-        "postgresql=$MAJOR" >&2 || die "could not install PostgreSQL $MAJOR from conda-forge: is the network there?"
+        "postgresql=$MAJOR" ${EXTENDED:+postgis} >&2 || die "could not install PostgreSQL $MAJOR from conda-forge: is the network there?"
 }
 
 if [ -z "$EXTENDED" ] && [ -x "/usr/lib/postgresql/$MAJOR/bin/pg_rewind" ]; then

@@ -93,7 +93,7 @@ def live():
 
 def servers():
     for major in (15, 17, 18):
-        for suite in ("suites", "mix"):
+        for suite in ("suites", "mix", "remedies"):
             yield Test(f"module/{major}/{suite}", f"make test-module MODULE_MAJORS={major} T={suite}")
     for major in range(13, 20):
         yield Test(f"versions/{major}", f"make test-matrix MAJORS={major}", lacks=NO_CONDA if major in (14, 16) else "")
