@@ -228,10 +228,10 @@ $(BUILD)/bin/raftmgr-address: $(call objects,address) $(CORE) $(BASE)
 	$(call says,LD)
 	$(Q)$(CC) $(LDFLAGS_ALL) -pthread -o $@ $^
 
-$(CONTAINER_BIN): $(call objects,container) $(BUILD)/obj/core/container.o $(BASE)
+$(CONTAINER_BIN): $(call objects,container) $(PG) $(NET) $(GUARD) $(CORE) $(BASE)
 	@mkdir -p $(@D)
 	$(call says,LD)
-	$(Q)$(CC) $(LDFLAGS_ALL) -pthread -o $@ $^ $(LIB_PQ) $(LIB_JSON)
+	$(Q)$(CC) $(LDFLAGS_ALL) -pthread -o $@ $^ $(LIB_UV) $(LIB_PQ) $(LIB_JSON) $(LIB_TLS) $(LIB_LZ4)
 
 # A new VERSION rebuilds only the objects that contain it.
 $(BUILD)/gen/version: FORCE

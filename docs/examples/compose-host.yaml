@@ -1,4 +1,4 @@
-# One node of a cluster on three hosts. Each host has this file, and sets NODE, ADDRESS and, on the witness, NODE_TYPE in ".env".
+# One node of a cluster on three hosts. Each host has this file, and has NODE, ADDRESS, NODE_TYPE and the secrets in ".env".
 # docs/containers.md has the steps. The lines marked "yours" come from your own file.
 
 # The addresses of the three hosts, in a private network. Leave this out if your DNS knows their names.
@@ -18,11 +18,12 @@ services:
     environment:
       REPMGR_PARTNER_NODES: db1,db2,db3
       REPMGR_NODE_TYPE: ${NODE_TYPE:-data}
-      # Make your own. Remove both passwords on the witness.
-      RAFTMGR_SECRET: a-long-random-secret-of-32-characters-or-more
-      REPMGR_PASSWORD: a-long-random-password
+      RAFTMGR_WITNESS_SECRET: ${RAFTMGR_WITNESS_SECRET:?}
+      # The witness's ".env" has none of these three secrets.
+      RAFTMGR_SECRET: ${RAFTMGR_SECRET-}
+      REPMGR_PASSWORD: ${REPMGR_PASSWORD-}
       POSTGRES_USER: app # yours
-      POSTGRES_PASSWORD: secret # yours
+      POSTGRES_PASSWORD: ${POSTGRES_PASSWORD-} # yours
     # PostgreSQL, raftmgrd, and the health checks of the proxies
     ports: ["${ADDRESS:?}:5432:5432", "${ADDRESS}:7654:7654", "${ADDRESS}:8008:8008"]
     volumes:

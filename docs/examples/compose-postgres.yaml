@@ -4,14 +4,15 @@
 x-cluster: &cluster
   # The first node adopts the database. Each name ends in a number of its own.
   REPMGR_PARTNER_NODES: db1,db2,db3
-  # Make your own: openssl rand -hex 32
-  RAFTMGR_SECRET: a-long-random-secret-of-32-characters-or-more
+  # The secrets come from the file ".env". This one admits only a witness, which cannot reach the data.
+  RAFTMGR_WITNESS_SECRET: ${RAFTMGR_WITNESS_SECRET:?}
 
 services:
   # This was the service "db".
   db1: &node
     image: raftmgr-postgres
     hostname: db1
+    networks: [cluster]
     restart: unless-stopped
     # The primary hands over to the other node before it stops.
     stop_grace_period: 90s
@@ -19,10 +20,11 @@ services:
     command: postgres -c work_mem=16MB # yours
     environment:
       <<: *cluster
-      # The nodes log in to each other with it. Make your own.
-      REPMGR_PASSWORD: a-long-random-password
+      # The first admits a node with data, and the nodes log in to each other with the second.
+      RAFTMGR_SECRET: ${RAFTMGR_SECRET:?}
+      REPMGR_PASSWORD: ${REPMGR_PASSWORD:?}
       POSTGRES_USER: app # yours
-      POSTGRES_PASSWORD: secret # yours
+      POSTGRES_PASSWORD: ${POSTGRES_PASSWORD:?} # yours
     volumes:
       - data:/var/lib/postgresql/data # yours
       - db1-state:/var/lib/raftmgr
@@ -39,6 +41,7 @@ services:
   db3:
     image: raftmgr-postgres
     hostname: db3
+    networks: [cluster]
     restart: unless-stopped
     stop_grace_period: 90s
     environment:
@@ -52,10 +55,17 @@ services:
     image: raftmgr-postgres
     restart: unless-stopped
     command: proxy
+    networks:
+      default: # yours
+      cluster:
     environment:
       REPMGR_PARTNER_NODES: db1,db2,db3
     ports: ["127.0.0.1:5432:5432"] # yours
     depends_on: [db1, db2, db3]
+
+# Only the nodes and the proxy are in this network, so no other project's "db1" can be mistaken for ours.
+networks:
+  cluster:
 
 volumes:
   data: # yours

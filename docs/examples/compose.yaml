@@ -1,9 +1,7 @@
 # Two nodes of the image with its own PostgreSQL, a witness, and a proxy. docs/reference/container.md describes the variables.
 # If you use "image: postgres" today, begin with compose-postgres.yaml instead.
 #
-#     docker build -f packaging/Containerfile -t raftmgr .
-#     docker compose -f docs/examples/compose.yaml up -d --wait
-#     docker compose -f docs/examples/compose.yaml exec pg-0 rmctl status
+# docs/containers.md has the commands that build the image, write the secrets into the file ".env", and start the cluster.
 #
 # On one host this is for trying it out. For real use, run each node on a host of its own.
 
@@ -16,8 +14,8 @@ x-node: &node
   shm_size: 256mb
 
 x-variables: &variables
-  # Make your own: openssl rand -hex 32
-  RAFTMGR_SECRET: a-long-random-secret-of-32-characters-or-more
+  # It admits only a witness, which cannot reach the data.
+  RAFTMGR_WITNESS_SECRET: ${RAFTMGR_WITNESS_SECRET:?}
   # pg-0 founds the cluster when all partners have said that they are new. So list every node, and let none wait for pg-0's health.
   REPMGR_PRIMARY_HOST: pg-0
   REPMGR_PARTNER_NODES: pg-0,pg-1,pg-2
@@ -32,12 +30,13 @@ x-variables: &variables
 x-database: &database
   <<: *variables
   POSTGRESQL_USERNAME: customuser
-  POSTGRESQL_PASSWORD: custompassword
+  POSTGRESQL_PASSWORD: ${POSTGRESQL_PASSWORD:?}
   POSTGRESQL_DATABASE: customdatabase
-  POSTGRESQL_POSTGRES_PASSWORD: adminpassword
+  POSTGRESQL_POSTGRES_PASSWORD: ${POSTGRESQL_POSTGRES_PASSWORD:?}
   # The locale of the official image. The default is C.
   POSTGRESQL_INITDB_ARGS: --locale=en_US.utf8
-  REPMGR_PASSWORD: a-long-random-password
+  RAFTMGR_SECRET: ${RAFTMGR_SECRET:?}
+  REPMGR_PASSWORD: ${REPMGR_PASSWORD:?}
 
 services:
   pg-0:

@@ -1,11 +1,12 @@
-# adopt.sh - prepares the data of the official image for a cluster, and gives it back.
+# adopt.sh - prepares the data of the official image for a cluster. detach.sh gives it back.
 #
 # The adoption adds a role with its database, a line to postgresql.conf, and a rule to pg_hba.conf. Each step can be repeated, and
 # the official image still starts after any of them.
-# shellcheck shell=bash disable=SC2153,SC2154 # on-postgres.sh and node.sh set the variables
+# shellcheck shell=bash disable=SC2034,SC2153,SC2154 # on-postgres.sh and node.sh set and use some of the variables
 
 INCLUDE_LINE="include_if_exists = '/var/lib/raftmgr/node.conf' # added by raftmgr's container"
 RULE_MARK="# added by raftmgr's container"
+BARRIER_LINE="include_dir '/usr/lib/raftmgr' $RULE_MARK: another node may have newer data. See \"The way back\" in its manual"
 ROLE_COMMENT="the nodes of raftmgr log in as this role"
 SENDERS_MIN=3 # for a standby, and for the two connections of a clone
 SLOTS_MIN=3   # for a standby, and for raftmgr's own two
@@ -25,9 +26,10 @@ nodes_rule() {
 
 # admin_sql [PSQL_ARGUMENT...]: the user's settings must neither block these statements nor log the password.
 admin_sql() {
-    PGOPTIONS="-c synchronous_commit=local -c default_transaction_read_only=off -c password_encryption=scram-sha-256 \
+    PGDATABASE=${ADMIN_DATABASE:-template1} PGOPTIONS="-c search_path= -c client_min_messages=error \
+        -c synchronous_commit=local -c default_transaction_read_only=off -c password_encryption=scram-sha-256 \
         -c standard_conforming_strings=on -c log_statement=none -c log_min_duration_statement=-1 -c log_min_error_statement=panic \
-        -c statement_timeout=0" psql -XAtq -v ON_ERROR_STOP=1 -h "$RUN" -p "$PORT" -U "$SUPERUSER" -d template1 "$@"
+        -c statement_timeout=0" psql -XAtq -v ON_ERROR_STOP=1 -h "$RUN" -p "$PORT" -U "$SUPERUSER" "$@"
 }
 
 # No client can reach this server. It is stopped again if the entry point ends.
@@ -50,8 +52,8 @@ refuse_adoption() {
 # These checks only read files.
 check_files() {
     local file slots
-    ! is_managed || refuse_adoption "it belongs to a cluster whose state is not in $VOLUME. If that cluster is gone, run this" \
-        "service once with the command 'detach --force'"
+    ! is_managed || refuse_adoption "it belongs to a cluster whose state is not in $VOLUME. $(may_be_newer)." \
+        "$WAY_BACK"
     for file in standby.signal recovery.signal; do
         [ ! -e "$DATA/$file" ] || refuse_adoption "it has $file, so it is not the data of a primary"
     done
@@ -71,6 +73,7 @@ check_files() {
     [ "$(configured max_replication_slots)" -ge $slots ] || refuse_adoption "max_replication_slots must be at least $slots"
     [ "$(configured hba_file)" -ef "$DATA/pg_hba.conf" ] || [ -n "$(parameter hba_file)$(parameter config_file)" ] ||
         refuse_adoption "its postgresql.conf sets hba_file. Set that with -c hba_file instead"
+    check_address_rules
 }
 
 # The comment tells the role of an interrupted or earlier adoption from one of the user.
@@ -120,6 +123,7 @@ adopt_data() {
         refuse_adoption "PostgreSQL does not accept the arguments in a configuration file"
     start_private_server "${ARGUMENTS[@]}"
     check_names
+    check_sort_order
     say "adopting the database in $DATA: it gets the role $ROLE, the database $ROLE_DATABASE, and a line in postgresql.conf and in" \
         "pg_hba.conf"
     add_role
@@ -134,8 +138,8 @@ check_pairing() {
     if is_managed; then
         return 0
     elif [ -e "$REGISTERED" ] || { [ -e "$MEMBER" ] && [ ! -e "$VOLUME/founds" ]; }; then
-        die "$VOLUME has the state of a cluster, but $DATA has a database that does not belong to it. To adopt that database," \
-            "remove all other volumes of the nodes. Nothing was changed"
+        die "$VOLUME has the state of a cluster, but $DATA has a database that does not belong to it." \
+            "$(may_be_newer). Nothing was changed. To join the cluster, give this node an empty data volume"
     elif is_first && [ ! -e "$MEMBER" ]; then
         check_files
     fi
@@ -168,8 +172,19 @@ overrule_alter_system() {
     done < <(RAFTMGR_STEP=quiet parameter_lines)
 }
 
-# The settings of this container: its arguments. A pg_hba.conf outside of the data directory is usually read-only, so the server
-# gets a copy with the nodes' rule.
+# A pg_hba.conf outside of the data directory is usually read-only, so the server gets another file with the nodes' rule. Before
+# PostgreSQL 16, that cannot include the user's, and has a copy.
+own_hba() {
+    nodes_rule
+    if [ "$PG_MAJOR" -ge 16 ]; then
+        echo "include $(identifier "$1")"
+    else
+        note "the server reads a copy of $1, so a change of that file needs a restart of this container"
+        read_rules print-rules "$1" || cat "$1" # the server names the error
+    fi
+}
+
+# The settings of this container: its arguments.
 write_node_conf() {
     local config hba
     config=$(parameter config_file)
@@ -180,45 +195,9 @@ write_node_conf() {
         parameter_lines config_file hba_file data_directory
         line port "$PORT"
         if [ -n "$hba" ] && [ "$(realpath -ms -- "$hba")" != "$DATA/pg_hba.conf" ]; then
-            with_rule "$hba" >"$VOLUME/pg_hba.conf"
+            own_hba "$(realpath -ms -- "$hba")" >"$VOLUME/pg_hba.conf"
             line hba_file "$VOLUME/pg_hba.conf"
         fi
     } >"$VOLUME/node.conf"
     overrule_alter_system
-}
-
-# detach_data [--force]: the way back. The state is set aside last, so that an interrupted run can be repeated.
-detach_data() {
-    local aside file
-    [ "$*" = "" ] || [ "$*" = --force ] || die "the only option of detach is --force"
-    has_data || die "$DATA has no database"
-    exec 9>>"$VOLUME/container.lock" 8<"$DATA"
-    { flock -n 9 && flock -n 8; } || die "this node is still running: stop it first"
-    lock_data
-    if [ $# = 0 ] && [ ! -e "$VOLUME/last-primary" ] && is_managed; then
-        die "this node was not the primary of a paused cluster when it stopped, so another one may have newer data. Start the" \
-            "cluster, make this node the primary, and run 'rmctl pause' before you stop it. 'detach --force' takes the data as it is"
-    fi
-    remove_server_locks
-    rm -f "$ETC/raftmgr.conf"
-    [ ! -e "$DATA/raftmgr.postgresql.conf" ] || rmctl detach "$DATA"
-    # Nobody uses the slots any more, so they would fill the disk with WAL.
-    start_private_server
-    admin_sql -v role="$ROLE" >/dev/null <<SQL
-SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots
-    WHERE slot_type = 'physical' AND slot_name ~ '^(repmgr_slot_[0-9_]+|raftmgr_.*)\$';
-SELECT format('ALTER ROLE %I NOLOGIN', rolname) FROM pg_roles
-    WHERE shobj_description(oid, 'pg_authid') = $(literal "$ROLE_COMMENT") \gexec
-SQL
-    stop_private_server
-    for file in pg_hba.conf postgresql.conf; do
-        replace_file "$DATA/$file" without_our_lines "$DATA/$file"
-    done
-    aside=$VOLUME/detached-$(date +%s)
-    mkdir -p "$aside"
-    for file in "$STATE" "$VOLUME"/{founds,registered,last-primary,node.conf} "$KEPT_PASSFILE"; do
-        [ ! -e "$file" ] || mv "$file" "$aside"
-    done
-    sync -f "$VOLUME"
-    say "the official image can use $DATA again. The role $ROLE cannot log in any more, and you may drop it with its database"
 }

@@ -53,6 +53,27 @@ is_leftover() {
     ! command -v -- "$1" >/dev/null && has_joined && flock -n "$VOLUME/container.lock" true
 }
 
+# See src/container/creation.c.
+request_creation() {
+    local partner
+    load_variables die "${NODE_VARIABLES[@]}"
+    PORT=5432 CLUSTER_SECRET=${VALUE[RAFTMGR_SECRET]} PRIMARY=${VALUE[REPMGR_PRIMARY_HOST]}
+    [[ -n $CLUSTER_SECRET && -n $PRIMARY ]] || die "the command create-cluster needs RAFTMGR_SECRET and REPMGR_PRIMARY_HOST"
+    read_partners
+    need_directories "$RUN"
+    write_private "$RUN/secret" "$CLUSTER_SECRET"
+    {
+        line self "$PRIMARY:$PORT"
+        line secret "$RUN/secret"
+        for partner in "${PARTNERS[@]}"; do
+            [ "${partner%%:*}" = "$PRIMARY" ] || line other "$partner"
+        done
+    } >"$RUN/creation.conf"
+    raftmgr-container create-cluster "$RUN/creation.conf" "$SELF" & # in the background, so that a signal ends the wait
+    wait $!
+    exit
+}
+
 # Sets PARAMETERS, or runs the command if it is not a server's.
 read_command() {
     local name
@@ -60,6 +81,7 @@ read_command() {
     case ${1-} in
     '') ;;
     proxy) exec "${SELF%/*}/proxy.sh" "${@:2}" ;;
+    create-cluster) request_creation ;;
     -* | postgres | */bin/postgres)
         [[ $1 == -* ]] || shift
         ! starts_no_server "$@" || exec postgres "$@"
@@ -267,6 +289,7 @@ prepare_data() {
         name_unused_init_scripts "$DATA has a database already"
     else
         load_variables die "${FOUNDER_VARIABLES[@]}"
+        refuse_published POSTGRESQL_{PASSWORD,POSTGRES_PASSWORD}
         found=$(find_data_beside /bitnami /var/lib/postgresql "$VOLUME")
         [ -z "$found" ] || say "WARNING: an empty database is created in $DATA, although $found has one. $BESIDE_ADVICE"
         rm -rf "$DATA.new" # the draft of an earlier image

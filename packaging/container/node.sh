@@ -19,14 +19,21 @@ RUN=/run/raftmgr
 SOCKETS=/var/run/postgresql
 PASSFILE=$ETC/pgpass
 SECRET=$ETC/secret
+WITNESS_SECRET=$RUN/witness-secret
+HTTP_PASSWORD=$RUN/http-password
 CLOSED_HBA=$RUN/closed.pg_hba.conf # while it exists, health.sh fails
 DESCRIPTION=$RUN/container.conf    # for raftmgr-container
 ID_START=1000                      # as in Bitnami's image: pg-0 is node 1000
 START_WAIT_S=86400                 # the replay of WAL can take hours
 NODE_VARIABLES=(REPMGR_{NODE_NAME,NODE_NETWORK_NAME,NODE_TYPE,NODE_ID,NODE_ID_START_SEED,PORT_NUMBER,PRIMARY_HOST,PARTNER_NODES}
-    REPMGR_{USERNAME,DATABASE,PASSWORD} RAFTMGR_{SECRET,CREATE_CLUSTER,NEXT_CONF_DIR})
+    REPMGR_{USERNAME,DATABASE,PASSWORD} RAFTMGR_{SECRET,WITNESS_SECRET,HTTP_PASSWORD,CREATE_CLUSTER,NEXT_CONF_DIR})
 SETTING_VARIABLES=(REPMGR_{NODE_PRIORITY,NODE_LOCATION,FAILOVER,LOG_LEVEL,MONITORING_HISTORY,MONITOR_INTERVAL_SECS}
     REPMGR_{RECONNECT_ATTEMPTS,RECONNECT_INTERVAL} RAFTMGR_SETTINGS)
+# The examples of earlier releases have these values.
+PUBLISHED=(a-long-random-password a-long-random-secret-of-32-characters-or-more custompassword adminpassword secret PASSWORD)
+NODE_SECRETS=(REPMGR_PASSWORD RAFTMGR_{SECRET,WITNESS_SECRET,HTTP_PASSWORD})
+SECRET_LENGTH_MIN=32
+BARRIER= # see src/container/way_back.c
 declare -A VALUE=()
 PATH=$PATH:/usr/lib/raftmgr
 
@@ -66,6 +73,10 @@ name_files() {
 
 has_joined() {
     [ -e "$REGISTERED" ] || [ -e "$MEMBER" ]
+}
+
+is_known_by_key() {
+    [ -e "$REGISTERED" ] && [ -e "$STATE/keyring" ]
 }
 
 has_data() {
@@ -108,18 +119,50 @@ name_ignored_variables() {
         [[ $name =~ ^(POSTGRES|POSTGRESQL|REPMGR|RAFTMGR|BITNAMI)_|^ALLOW_EMPTY_PASSWORD$ ]] || continue
         [[ ! $name =~ _PORT$|_PORT_[0-9]+_|_SERVICE_(HOST|PORT) || ${!name} =~ ^[0-9]+$ && $name != *_PORT_* ]] || continue
         [[ " ${!VALUE[*]} $* RAFTMGR_CONTAINER " == *" ${name%_FILE} "* || -v VALUE[$name] ]] ||
-            note "the variable $name is ignored: this container has no use for it"
+            grep -Rqsw -e "${name%_FILE}" -e "$name" "$INIT_SCRIPTS" || note "the variable $name is ignored: this container has no use for it"
     done
 }
 
-# A witness that has joined is known by its key. Only for its admission, a password can take the place of the secret.
+secret_variables() {
+    compgen -e | grep -E '^(POSTGRES|POSTGRESQL|REPMGR|RAFTMGR)_(.*_)?(PASSWORD|SECRET)$' || true
+}
+
+is_published() {
+    local value
+    for value in "${PUBLISHED[@]}"; do
+        [ "${VALUE[$1]-${!1-}}" != "$value" ] || return 0
+    done
+    return 1
+}
+
+# refuse_published NAME...: only the creation of a cluster is refused. A node that has lost its volume must be able to join one.
+refuse_published() {
+    local name
+    for name in "$@"; do
+        ! is_published "$name" ||
+            die "$name has a value from a published example, which everybody knows. Make your own: openssl rand -hex 32"
+    done
+}
+
+warn_of_published() {
+    local name
+    for name in "${NODE_SECRETS[@]}" POSTGRES_PASSWORD POSTGRESQL_{PASSWORD,POSTGRES_PASSWORD}; do
+        ! is_published "$name" || say "WARNING: $name has a value from a published example, which everybody knows." \
+            "See \"Replace a published secret\" in the manual"
+    done
+}
+
+# A witness that has joined is known by its key. For its admission, the cluster's secret or the nodes' password can take the place
+# of its own secret. But with those, an intruder there could join as a node with data.
 keep_witness_from_passwords() {
     local name
-    if [ -z "$CLUSTER_SECRET$ROLE_PASSWORD" ] && ! { [ -e "$REGISTERED" ] && [ -e "$STATE/keyring" ]; }; then
-        die "set RAFTMGR_SECRET or RAFTMGR_SECRET_FILE, to the same value on all nodes"
+    if [ -z "${VALUE[RAFTMGR_WITNESS_SECRET]}$CLUSTER_SECRET$ROLE_PASSWORD" ] && ! is_known_by_key; then
+        die "set RAFTMGR_WITNESS_SECRET or RAFTMGR_WITNESS_SECRET_FILE, to the same value on all nodes"
     fi
+    [ -z "$CLUSTER_SECRET" ] || say "WARNING: with RAFTMGR_SECRET, an intruder in this container could join as a node with data." \
+        "Remove it here, and give all nodes RAFTMGR_WITNESS_SECRET"
     for name in $(compgen -e); do
-        [[ $name =~ ^(REPMGR|POSTGRES|POSTGRESQL)_[A-Z_]*PASSWORD(_FILE)?$ ]] || continue
+        [[ $name =~ ^(REPMGR|POSTGRES|POSTGRESQL)_[A-Z_]*PASSWORD(_FILE)?$ && -n ${!name} ]] || continue
         say "a witness needs no password of the database: remove $name here, once 'rmctl status --verbose' shows 'Keys: active'"
         unset "$name"
     done
@@ -134,6 +177,14 @@ read_partners() {
         [[ $entry == *:* ]] || entry+=:$PORT
         [[ " ${PARTNERS[*]}" == *" ${entry%%:*}:"* ]] || PARTNERS+=("$entry")
     done
+}
+
+check_witness_secret() {
+    local secret=${VALUE[RAFTMGR_WITNESS_SECRET]}
+    [ -n "$secret" ] || return 0
+    [ ${#secret} -ge $SECRET_LENGTH_MIN ] || die "RAFTMGR_WITNESS_SECRET must have at least $SECRET_LENGTH_MIN characters"
+    [[ $secret != "$CLUSTER_SECRET" && $secret != "$ROLE_PASSWORD" ]] ||
+        die "RAFTMGR_WITNESS_SECRET must differ from RAFTMGR_SECRET and REPMGR_PASSWORD, which a witness must not know"
 }
 
 # read_node DEFAULT_PORT
@@ -160,6 +211,7 @@ read_node() {
         die "set REPMGR_PASSWORD or REPMGR_PASSWORD_FILE, to the same value on all nodes with data"
     [ -n "$PRIMARY" ] || die "set REPMGR_PRIMARY_HOST to the node that founds the cluster"
     [ "$CREATES" = yes ] || [ "$CREATES" = no ] || die "RAFTMGR_CREATE_CLUSTER must be yes or no, not '$CREATES'"
+    check_witness_secret
     if [ -z "$ID" ]; then
         number=${NAME##*[!0-9]}
         [ -n "$number" ] || die "set REPMGR_NODE_ID, or end REPMGR_NODE_NAME in a number, as in pg-0"
@@ -290,6 +342,9 @@ need_directories() {
     local directory
     for directory in "$@"; do
         if ! mkdir -p "$directory" 2>/dev/null || [ ! -w "$directory" ]; then
+            mount_of "$directory"
+            [[ $MOUNT_POINT != / || ,$(findmnt -nr -o OPTIONS / | tail -n 1), != *,ro,* ]] ||
+                die "$directory is read-only. With 'read_only: true', mount a tmpfs with mode=1777 at $ETC, $RUN and $SOCKETS"
             die "user $(id -u) cannot write to $directory. $RIGHTS_ADVICE"
         fi
     done
@@ -358,13 +413,25 @@ default() {
     [ -n "$(own_setting "$1")" ] || setting "$1" "$2"
 }
 
-# Without a secret of its own, the cluster uses one that is made from the password of its role. A witness that has neither gets
-# one that admits nobody.
-write_secret() {
+random_text() {
+    od -An -N32 -tx1 /dev/urandom | tr -d ' \n'
+}
+
+# write_private PATH TEXT
+write_private() {
+    (umask 077 && printf '%s\n' "$2" >"$1")
+}
+
+# Without a secret of its own, the cluster uses one that is made from the password of its role. A witness that has neither, or is
+# known by its key, gets one that admits nobody.
+write_secrets() {
     local source secret
-    source=${ROLE_PASSWORD:-$(od -An -N32 -tx1 /dev/urandom)}
+    source=${ROLE_PASSWORD:-$(random_text)}
     secret=${CLUSTER_SECRET:-$(printf 'raftmgr %s' "$source" | sha256sum | cut -d ' ' -f 1)}
-    (umask 077 && printf '%s\n' "$secret" >"$SECRET")
+    [ "$KIND" != witness ] || ! is_known_by_key || secret=$(random_text)
+    write_private "$SECRET" "$secret"
+    [ -z "${VALUE[RAFTMGR_WITNESS_SECRET]}" ] || write_private "$WITNESS_SECRET" "${VALUE[RAFTMGR_WITNESS_SECRET]}"
+    write_private "$HTTP_PASSWORD" "${VALUE[RAFTMGR_HTTP_PASSWORD]:-$(random_text)}"
 }
 
 # The link gives the file a path in /etc/raftmgr, where raftmgrd regards all of its lines as the cluster's own. If the file and
@@ -390,6 +457,7 @@ raftmgr_conf() {
     setting peer_advertise "$HOST"
     setting state_directory "$STATE"
     setting secret_file "$SECRET"
+    default http_password_file "$HTTP_PASSWORD"
     if [ "$KIND" = data ]; then
         setting conninfo "host=$HOST port=$PORT user=$ROLE dbname=$ROLE_DATABASE connect_timeout=2"
         setting passfile "$PASSFILE"
@@ -417,7 +485,7 @@ write_raftmgr_conf() {
 }
 
 write_description() {
-    local partner log
+    local partner log name
     log=$(own_setting server_log_file)
     log=${log% }
     {
@@ -441,6 +509,12 @@ write_description() {
         line passfile "$PASSFILE"
         [ "$KIND" = witness ] || [ ! -L "$PASSFILE" ] || line kept_passfile "$KEPT_PASSFILE"
         line variable_passfile "$RUN/variable.pgpass"
+        line secret "$SECRET"
+        [ -z "${VALUE[RAFTMGR_WITNESS_SECRET]}" ] || line witness_secret "$WITNESS_SECRET"
+        for name in $(secret_variables); do
+            line secret_variable "$name"
+        done
+        line barrier "$BARRIER"
         line next_conf "${VALUE[RAFTMGR_NEXT_CONF_DIR]}"
         [ -z "$SERVER_LOG" ] || line server_log "${log:-$SERVER_LOG}"
     } >"$DESCRIPTION"
@@ -488,9 +562,12 @@ run_step() {
     case $RAFTMGR_STEP in
     found)
         unset RAFTMGR_STEP
+        [ -e "$MEMBER" ] || refuse_published "${NODE_SECRETS[@]}"
         write_raftmgr_conf founds
         prepare_data
         RAFTMGR_STEP=found write_node_conf
+        # shellcheck disable=SC2046 # a list of names
+        unset $(secret_variables)
         start_founder
         ;;
     founded)
@@ -507,7 +584,8 @@ supervise() {
     restrict_group "$STATE" g-rwx
     chmod 700 "$STATE"
     rm -f "$CLOSED_HBA" # a restarted container still has it
-    write_secret
+    warn_of_published
+    write_secrets
     [ "$KIND" != data ] || write_passfile
     [ "$KIND" != data ] || write_node_conf
     write_raftmgr_conf joins

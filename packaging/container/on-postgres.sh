@@ -17,6 +17,10 @@ SELF=$(readlink -f "$0")
 . "${SELF%/*}/initdb.sh"
 # shellcheck source=packaging/container/adopt.sh
 . "${SELF%/*}/adopt.sh"
+# shellcheck source=packaging/container/consent.sh
+. "${SELF%/*}/consent.sh"
+# shellcheck source=packaging/container/detach.sh
+. "${SELF%/*}/detach.sh"
 
 VOLUME=/var/lib/raftmgr
 DATA=$(realpath -ms -- "$PGDATA")
@@ -29,7 +33,8 @@ name_files
 # Only root may be able to read the files of the variables, so their content is passed on, as the official script does it.
 read_variables() {
     local name
-    load_variables die "${NODE_VARIABLES[@]}" "${SETTING_VARIABLES[@]}" RAFTMGR_KEEPS_ANONYMOUS_VOLUMES
+    load_variables die "${NODE_VARIABLES[@]}" "${SETTING_VARIABLES[@]}" RAFTMGR_KEEPS_ANONYMOUS_VOLUMES \
+        RAFTMGR_ACCEPTS_{ADDRESS_RULES,SORT_ORDER}
     for name in "${!VALUE[@]}"; do
         [ ! -v "${name}_FILE" ] || export "$name=${VALUE[$name]}"
         unset "${name}_FILE"
@@ -38,6 +43,8 @@ read_variables() {
     read_node "${name:-${PGPORT:-5432}}"
     [ "$KIND" = witness ] || docker_setup_env
     SUPERUSER=${POSTGRES_USER:-postgres}
+    VALUE[POSTGRES_PASSWORD]=${POSTGRES_PASSWORD-}
+    [ "$KIND" = witness ] || [ -z "$(parameter config_file)$(parameter data_directory)" ] || BARRIER=$BARRIER_LINE
 }
 
 # check_lasts PATH WHAT
@@ -143,6 +150,7 @@ prepare_data() {
     if has_data; then
         name_unused_init_scripts "$DATA has a database already"
     else
+        refuse_published POSTGRES_PASSWORD
         docker_verify_minimum_env
         make_data run_initdb fill_data
     fi
@@ -155,7 +163,7 @@ case $COMMAND in
 proxy) exec "${SELF%/*}/proxy.sh" "${ARGUMENTS[@]}" ;;
 -*) COMMAND=postgres ARGUMENTS=("$@") ;;
 */bin/postgres) COMMAND=postgres ;;
-postgres | detach) ;;
+postgres | detach | position) ;;
 *) exec_as_given "$@" ;;
 esac
 if [ "$COMMAND" = postgres ]; then
@@ -172,6 +180,7 @@ check_mounts
 [ "$KIND" = witness ] || check_data
 become_postgres "$@"
 need_directories "$VOLUME" "$ETC" "$RUN"
+[ "$KIND" = witness ] || need_directories "$SOCKETS"
 # These would replace the password or the host of the nodes' own connections.
 for name in PGPASSWORD PGPASSFILE PGHOSTADDR PGSERVICE; do
     [ ! -v $name ] || say "the variable $name is ignored by the node, and only counts for the commands that you execute here"
@@ -179,6 +188,9 @@ for name in PGPASSWORD PGPASSFILE PGHOSTADDR PGSERVICE; do
 done
 if [ "$COMMAND" = detach ]; then
     detach_data "${ARGUMENTS[@]}"
+    exit
+elif [ "$COMMAND" = position ]; then
+    print_position
     exit
 fi
 name_ignored_variables POSTGRES_{USER,PASSWORD,DB,INITDB_ARGS,INITDB_WALDIR,HOST_AUTH_METHOD}

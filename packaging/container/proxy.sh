@@ -9,13 +9,97 @@ SELF=$(readlink -f "$0")
 . "${SELF%/*}/node.sh"
 CONFIG=$RUN/haproxy.cfg # health.sh knows a proxy by this file
 CONNECTIONS_MAX=4000
+ENGINE_DNS=127.0.0.11
+declare -A ADDRESS=()
 RIGHTS_ADVICE="Remove 'user:' from this service"
+
+# -- the project's own nodes ------------------------------------------------------------------------------------------
+
+# Prints the name of each address of this name. Docker's have the form CONTAINER.NETWORK.
+reverse_names() {
+    local address
+    for address in $(timeout 2 getent ahostsv4 "$1" | awk '$2 == "STREAM" { print $1 }'); do
+        timeout 2 getent -s dns hosts "$address" | awk '{ print $2 }'
+    done
+}
+
+# Prints those that are containers in one of the proxy's networks.
+containers_at() {
+    local name
+    for name in $(reverse_names "$1"); do
+        [[ " ${OWN[*]#*.} " != *" ${name#*.} "* ]] || echo "${name%%.*}"
+    done
+}
+
+# Sets FOUND[NAME] to the containers that answer to this name, in any of the proxy's networks.
+find_containers() {
+    local host own
+    for host in "${HOSTS[@]}"; do
+        FOUND[$host]=$(for own in "${OWN[@]}"; do containers_at "$host.${own#*.}" & done | sort -u)
+    done
+}
+
+# Compose names a container PROJECT-SERVICE-NUMBER, and a network PROJECT_NAME. Prints the longest project that both the proxy and
+# one of the containers have.
+find_project() {
+    local host container project best=
+    for host in "${HOSTS[@]}"; do
+        for container in ${FOUND[$host]}; do
+            project=${container%"-$host-1"}
+            [[ $project != "$container" && ${#project} -gt ${#best} ]] || continue
+            [[ " ${OWN[*]}" != *" $project-"* && " ${OWN[*]}" != *".${project}_"* ]] || best=$project
+        done
+    done
+    echo "$best"
+}
+
+# On a network that several projects share, "db1" may be another project's node, whose database would then get our clients. So each
+# name gives way to that of the project's own container, which is unique. Sets ADDRESS[NAME].
+choose_containers() {
+    local host project doubt told=
+    local -A FOUND=()
+    local HOSTS=() OWN=()
+    grep -qs "^nameserver $ENGINE_DNS\$" /etc/resolv.conf || return 0
+    for host in "${PARTNERS[@]%%:*}"; do
+        [[ $host == *.* ]] || getent -s files hosts "$host" >/dev/null || HOSTS+=("$host")
+    done
+    mapfile -t OWN < <(reverse_names "$(uname -n)")
+    [ ${#HOSTS[@]} != 0 ] && [ ${#OWN[@]} != 0 ] || return 0
+    while find_containers && project=$(find_project) && [ -z "$project" ]; do
+        doubt="no node is running"
+        for host in "${HOSTS[@]}"; do
+            if [[ ${FOUND[$host]} == *$'\n'* || ${FOUND[$host]} == *"-$host-1" && ${OWN[0]} == *-*-1.* ]]; then
+                doubt="$host may belong to another project (${FOUND[$host]//$'\n'/, }). Give the nodes a network of their own,"
+                doubt+=" or name their containers in REPMGR_PARTNER_NODES"
+                break
+            fi
+            [ -z "${FOUND[$host]}" ] && ! is_outside "$host" || doubt=
+        done
+        [ -n "$doubt" ] || return 0
+        [ "$doubt" = "$told" ] || say "waiting: $doubt"
+        told=$doubt
+        sleep 0.5
+    done
+    for host in "${HOSTS[@]}"; do
+        # A node may have a container_name, or run on another host.
+        [[ ${FOUND[$host]} == *"-$host-1"* ]] || { [ -z "${FOUND[$host]}" ] && ! is_outside "$host"; } || continue
+        ADDRESS[$host]=$project-$host-1
+    done
+}
+
+# Succeeds if a name that no container has is known to another name server.
+is_outside() {
+    timeout 2 getent ahostsv4 "$1" >/dev/null && [ -z "$(containers_at "$1")" ]
+}
+
+# -- HAProxy ----------------------------------------------------------------------------------------------------------
 
 # servers OPTIONS: HAProxy's own resolver follows a container to its new address, but knows neither /etc/hosts nor search domains.
 servers() {
     local partner host full source
     for partner in "${PARTNERS[@]}"; do
         host=${partner%%:*}
+        host=${ADDRESS[$host]:-$host}
         source=
         if [[ ! $host =~ ^[0-9.]+$ ]] && ! getent -s files hosts "$host" >/dev/null; then
             source=" resolvers engine resolve-prefer ipv4 resolve-opts allow-dup-ip init-addr none"
@@ -133,11 +217,16 @@ for partner in "${PARTNERS[@]}"; do
     [[ $partner =~ ^[A-Za-z0-9_.-]+:[0-9]+$ ]] || die "REPMGR_PARTNER_NODES has '$partner', which is no host with a port"
 done
 if [ "$(id -u)" = 0 ]; then
+    await_adoption
+    # The volume that Compose has passed on belongs to postgres, so the proxy becomes a user who cannot open it.
+    [ ! -e "${PGDATA:-/nonexistent}/PG_VERSION" ] || exec setpriv --reuid=nobody --regid=postgres --clear-groups "$SELF"
     exec setpriv --reuid=postgres --regid=postgres --init-groups "$SELF"
 fi
 name_ignored_variables POSTGRESQL_PORT_NUMBER
 need_directories "$RUN" "$SOCKETS"
-configuration >"$CONFIG"
+: >"$CONFIG"
 await_adoption
+choose_containers
+configuration >"$CONFIG"
 say "port $PORT leads to the primary among ${PARTNERS[*]}"
 exec /usr/sbin/haproxy -W -db -f "$CONFIG"

@@ -12,7 +12,8 @@ image:
   pullPolicy: IfNotPresent
   pullSecrets: []
 
-# Set this to false after the installation. If all volumes are lost, the pods then wait instead of creating an empty database.
+# Whether the installation creates a cluster. Later, the pods wait if all volumes are lost, and create no empty database.
+# With "helm template", as in Argo CD, each run looks like an installation: set this to false once the cluster runs.
 createCluster: true
 
 auth:

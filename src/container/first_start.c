@@ -3,9 +3,11 @@
  *
  * The container may be killed after any line. The marks in the volume say where the next one continues.
  */
+#include <fcntl.h>
 #include <signal.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/file.h"
 #include "base/our_file.h"
 #include "container/peers.h"
@@ -55,14 +57,21 @@ static const struct container_peer *first_start_find_primary(struct first_start 
     return NULL;
 }
 
+/* It has what another container has handed over: the invitation of a witness, or the permission to found a cluster. */
+static struct path first_start_inbox(const struct container_node *node)
+{
+    return path_in(node->runtime.text, "handover");
+}
+
 /* Returns why no cluster may be founded, or an empty text. */
 static struct path first_start_find_doubt(const struct container_node *node)
 {
     struct greeting greetings[CONTAINER_NODES_MAX];
     size_t index = 0;
 
-    if (!node->creates)
-        return text_of("RAFTMGR_CREATE_CLUSTER is no. If all volumes are lost, restore a backup");
+    if (!node->creates && !file_exists(first_start_inbox(node).text))
+        return text_of("RAFTMGR_CREATE_CLUSTER is no, and no installation has asked for one. If all volumes are lost, "
+                       "restore a backup");
     for (size_t i = 0; i < node->other_count; i++)
         greetings[i] = peers_hear_greeting(node->others[i].host, PEERS_PORT);
     enum founding_doubt doubt = container_find_doubt(node->id, greetings, node->other_count, &index);
@@ -71,7 +80,9 @@ static struct path first_start_find_doubt(const struct container_node *node)
     case FOUNDING_MEMBER:
         return text_of("%s belongs to a cluster", host);
     case FOUNDING_DATA:
-        return text_of("%s has data. Only the node that founds the cluster may have some, so check the volumes", host);
+        return text_of("%s has data, which may be the newest. Only the node that founds the cluster may have some, so "
+                       "check the volumes",
+                       host);
     case FOUNDING_SAME_ID:
         return text_of("%s has answered with the id of another node", host);
     case FOUNDING_SILENT:
@@ -107,10 +118,11 @@ static bool first_start_may_found(struct first_start *start)
         if (primary && !first_start_has_users_data(node))
             return false;
         const struct path doubt =
-            primary ? text_of("%s is the primary of a cluster that does not have the data in %s. To adopt this data, "
-                              "remove all other volumes of the nodes",
-                              primary->host, node->data.text)
-                    : first_start_find_doubt(node);
+            primary
+                ? text_of("%s is the primary of a running cluster, so its volume has that cluster's newest data, and "
+                          "%s may be older. To join it, give this node an empty volume",
+                          primary->host, node->data.text)
+                : first_start_find_doubt(node);
         if (!doubt.text[0] || (!primary && container_has_mark(node, MARK_FOUNDS)))
             return true;
         first_start_tell(start, text_of("waiting, and founding no cluster: %s", doubt.text));
@@ -134,14 +146,6 @@ static int first_start_found(struct first_start *start, struct err *err)
     return err_set(err, ERR_COMMAND, "no cluster was founded. Correct the error above, and start the container again");
 }
 
-static bool first_start_reaches_member(const struct container_node *node)
-{
-    for (size_t i = 0; i < node->other_count; i++)
-        if (peers_hear_greeting(node->others[i].host, PEERS_PORT).kind == GREETING_MEMBER)
-            return true;
-    return false;
-}
-
 static int first_start_clone(const struct container_node *node, const struct container_peer *primary)
 {
     const char *const argv[] = { "rmctl", "standby",     "clone", "--fast-checkpoint", "-h", primary->host,
@@ -157,9 +161,10 @@ static int first_start_join(struct first_start *start, struct err *err)
 
     /* It stays up, so that the first node learns of this data. */
     while (first_start_has_users_data(node)) {
-        first_start_tell(start, text_of("waiting, and joining no cluster: %s has a database of its own. Give this "
-                                        "volume to the first node, or give this node an empty one",
-                                        node->data.text));
+        first_start_tell(start,
+                         text_of("waiting, and joining no cluster: %s has a database of its own. If it is the "
+                                 "newest, give this volume to the first node. Otherwise give this node an empty one",
+                                 node->data.text));
         container_sleep(CONTAINER_SLOW_PAUSE_MS);
     }
     container_say("waiting for the primary");
@@ -174,6 +179,33 @@ static int first_start_join(struct first_start *start, struct err *err)
     }
 }
 
+static bool first_start_needs_invitation(const struct container_node *node)
+{
+    return node->witness && node->witness_secret.text[0] && !container_is_member(node);
+}
+
+static int first_start_greet(struct first_start *start, struct err *err)
+{
+    const struct container_node *node = start->node;
+    struct greeter *greeter = &start->greeter;
+
+    int failed = file_drop(first_start_inbox(node).text, err);
+    if (!failed && (first_start_needs_invitation(node) || (node->first && !node->creates))) {
+        greeter->inbox = first_start_inbox(node);
+        failed = node->witness ? handover_begin(&greeter->handover, node->witness_secret.text, HANDOVER_INVITATION, err)
+                               : handover_begin(&greeter->handover, node->secret.text, HANDOVER_CREATION, err);
+    }
+    return failed ? failed
+                  : greeter_begin(greeter, PEERS_PORT, container_has_data(node) ? "data" : "new", node->id, err);
+}
+
+static void first_start_await_invitation(struct first_start *start)
+{
+    for (; !file_exists(start->greeter.inbox.text); container_sleep(SOCKET_POLL_MS))
+        first_start_tell(start, text_of("waiting for an invitation: the primary %s RAFTMGR_WITNESS_SECRET",
+                                        start->greeter.was_misled ? "has another" : "needs the same"));
+}
+
 int first_start_prepare(const struct container_node *node, struct err *err)
 {
     AUTO(first_start) start = { .node = node };
@@ -186,7 +218,7 @@ int first_start_prepare(const struct container_node *node, struct err *err)
     if (founds)
         return first_start_found(&start, err);
     if (!member)
-        failed = greeter_begin(&start.greeter, PEERS_PORT, container_has_data(node) ? "data" : "new", node->id, err);
+        failed = first_start_greet(&start, err);
     if (failed)
         return failed;
     if (!node->witness && node->first && !member && first_start_may_found(&start))
@@ -194,8 +226,12 @@ int first_start_prepare(const struct container_node *node, struct err *err)
     failed = container_remove_mark(node, MARK_FOUNDS, err);
     if (failed || !node->witness)
         return failed ? failed : first_start_join(&start, err);
+    if (first_start_needs_invitation(node)) {
+        first_start_await_invitation(&start);
+        return 0;
+    }
     container_say("waiting for the cluster"); /* or the founder would take this node's raftmgrd for one */
-    while (!first_start_reaches_member(node))
+    while (!peers_reach_member(node))
         container_sleep(CONTAINER_PAUSE_MS);
     return 0;
 }
@@ -209,24 +245,34 @@ bool first_start_server_runs(const struct container_node *node)
            strstr(options, "container.founding");
 }
 
-/* A node that has lost its volume is known already, and so is a founder that was killed. They need --force. */
-static void first_start_register_as(const struct container_node *node, const char *role)
+static bool first_start_try_register(const struct container_node *node, const char *role, bool force)
 {
     const char *argv[] = { "rmctl", role, "register", NULL, NULL, NULL, NULL };
-    size_t force = 3;
+    size_t count = 3;
 
     if (strcmp(role, "primary") == 0) {
-        argv[force++] = "--superuser";
-        argv[force++] = node->superuser.text;
+        argv[count++] = "--superuser";
+        argv[count++] = node->superuser.text;
+    } else if (first_start_needs_invitation(node)) {
+        AUTO_FD invitation = open(first_start_inbox(node).text, O_RDONLY | O_CLOEXEC);
+        if (invitation < 0 || dup2(invitation, STDIN_FILENO) < 0)
+            return false;
+        argv[count++] = "--join";
     }
-    for (;; container_sleep(CONTAINER_PAUSE_MS)) {
-        argv[force] = NULL;
-        if (container_run(argv, NULL) == 0)
-            return;
-        argv[force] = "--force";
-        if (container_run(argv, NULL) == 0)
-            return;
-    }
+    argv[count] = force ? "--force" : NULL;
+    return container_run(argv, NULL) == 0;
+}
+
+/* A node that has lost its volume is known already, and so is a founder that was killed. They need --force. */
+static int first_start_register_as(const struct container_node *node, const char *role, struct err *err)
+{
+    const int64_t expired_us = clock_boot_us() + CONTAINER_INVITATION_S * INT64_C(1000000);
+
+    for (; !first_start_try_register(node, role, false) && !first_start_try_register(node, role, true);
+         container_sleep(CONTAINER_PAUSE_MS))
+        if (first_start_needs_invitation(node) && clock_boot_us() > expired_us)
+            return err_set(err, ERR_COMMAND, "the invitation has expired. The next start gets another one");
+    return 0;
 }
 
 /* The founder's HTTP port is closed until now, so that no client of a proxy delays the fence module. On top of the
@@ -249,8 +295,9 @@ int first_start_register(const struct container_node *node, struct err *err)
 
     while (!file_exists(our_file_path(OUR_FILE_CONTROL_SOCK, node->runtime.text).text))
         container_sleep(SOCKET_POLL_MS);
-    first_start_register_as(node, founds ? "primary" : node->witness ? "witness" : "standby");
-    int failed = founds ? first_start_open(node, err) : 0;
+    int failed = first_start_register_as(node, founds ? "primary" : node->witness ? "witness" : "standby", err);
+    if (!failed && founds)
+        failed = first_start_open(node, err);
     if (!failed)
         failed = container_set_mark(node, MARK_REGISTERED, err);
     if (!failed)

@@ -13,6 +13,11 @@ static const struct task {
     { "await-correction", correction_await },
     { "follow-log", server_output_follow },
     { "check-unused", data_use_check },
+    { "invite", inviter_run },
+    { "create-cluster", creation_request },
+    { "keep-barrier", way_back_keep_barrier },
+    { "print-rules", client_rules_print },
+    { "print-address-rules", client_rules_print_by_address },
 };
 
 int main(int argc, char **argv)

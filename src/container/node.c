@@ -8,6 +8,7 @@
 
 #include "base/file.h"
 #include "base/ini.h"
+#include "base/memory.h"
 #include "base/our_file.h"
 #include "base/program.h"
 
@@ -22,6 +23,24 @@ static int container_take_peer(struct container_peer *peer, const char *text, st
     if (!colon || (size_t)(colon - text) >= sizeof peer->host || !text_copy(peer->port, sizeof peer->port, colon + 1))
         return err_set(err, ERR_CONFIG, "'%s' is not a host with a port", text);
     (void)text_print(peer->host, sizeof peer->host, "%.*s", (int)(colon - text), text);
+    return 0;
+}
+
+/* A superuser of the database can read /proc/PID/environ, which shows the original text even after unsetenv(). */
+static int container_take_secret(struct container_node *node, const char *name, struct err *err)
+{
+    char *value = getenv(name);
+
+    if (!value)
+        return 0;
+    if (node->secret_count == CONTAINER_SECRETS_MAX)
+        return err_set(err, ERR_CONFIG, "more than %d variables have a password", CONTAINER_SECRETS_MAX);
+    const size_t size = strlen(name) + strlen(value) + sizeof "=";
+    char *copy = memory_new(size);
+    (void)text_print(copy, size, "%s=%s", name, value);
+    node->secrets[node->secret_count++] = copy;
+    (void)unsetenv(name);
+    explicit_bzero(value, strlen(value));
     return 0;
 }
 
@@ -50,6 +69,10 @@ static int container_take_entry(void *context, const struct ini_entry *entry, st
         { "variable_passfile", &node->variable_passfile, NULL },
         { "next_conf", &node->next_conf, NULL },
         { "server_log", &node->server_log, NULL },
+        { "secret", &node->secret, NULL },
+        { "witness_secret", &node->witness_secret, NULL },
+        { "barrier", &node->barrier, NULL },
+        { "hba", &node->hba, NULL },
     };
 
     for (size_t i = 0; i < ARRAY_LEN(fields); i++) {
@@ -65,6 +88,8 @@ static int container_take_entry(void *context, const struct ini_entry *entry, st
         node->id = strtoll(entry->value, NULL, 10);
         return 0;
     }
+    if (strcmp(entry->name, "secret_variable") == 0)
+        return container_take_secret(node, entry->value, err);
     if (strcmp(entry->name, "self") == 0)
         return container_take_peer(&node->self, entry->value, err);
     if (strcmp(entry->name, "other") != 0)
@@ -120,8 +145,9 @@ int container_run(const char *const *argv, struct err *err)
 int container_run_step(const struct container_node *node, const char *step, struct err *err)
 {
     const struct label variable = label_of("RAFTMGR_STEP=%s", step);
-    const char *const env[] = { variable.text, NULL };
+    const char *env[1 + ARRAY_LEN(node->secrets)] = { variable.text };
 
+    memcpy(env + 1, node->secrets, sizeof node->secrets);
     return program_run(
         &(struct program){ .argv = (const char *const *)node->command + 3, .env = env, .in_place = true }, err);
 }
@@ -134,6 +160,11 @@ json_t *container_ask_status(void)
     /* Its exit status also reports the problems of the cluster. */
     (void)program_run(&(struct program){ .argv = argv, .output = &output, .log = PROGRAM_SILENT }, NULL);
     return output.length > 0 ? json_loadb((const char *)output.bytes, output.length, 0, NULL) : NULL;
+}
+
+bool container_is_primary(const struct container_node *node, const json_t *status)
+{
+    return json_integer_value(json_object_get(json_object_get(status, "primary"), "node_id")) == node->id;
 }
 
 void container_say(const char *format, ...)

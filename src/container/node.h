@@ -15,11 +15,13 @@
 
 #define CONTAINER_PAUSE_MS 1000
 #define CONTAINER_SLOW_PAUSE_MS 5000
+#define CONTAINER_INVITATION_S 120 /* how long the invitation of a witness is valid */
+#define CONTAINER_SECRETS_MAX 64
 
 /* Files in the volume. The image of 0.8.0 uses the first two in the same way. */
-#define MARK_REGISTERED "registered"     /* the first start is complete */
-#define MARK_FOUNDS "founds"             /* this node founds the cluster; an operator may make it */
-#define MARK_LAST_PRIMARY "last-primary" /* the node was the primary of a paused cluster when it stopped */
+#define MARK_REGISTERED "registered" /* the first start is complete */
+#define MARK_FOUNDS "founds"         /* this node founds the cluster; an operator may make it */
+#define MARK_LEAVES "leaves" /* the node has stopped as the primary, and no other one can take over: see way_back.c */
 
 struct container_peer {
     char host[256];
@@ -43,6 +45,13 @@ struct container_node {
     struct path variable_passfile; /* has the password of REPMGR_PASSWORD */
     struct path next_conf;         /* RAFTMGR_NEXT_CONF_DIR */
     struct path server_log;        /* "": the server's log is not copied to the container's */
+    struct path secret;            /* the file with the cluster's secret */
+    struct path witness_secret;    /* the file with RAFTMGR_WITNESS_SECRET; "": there is none */
+    struct path barrier;           /* a line that postgresql.auto.conf must have; "": none */
+    struct path hba;               /* the user's pg_hba.conf */
+    /* "NAME=value" for each variable with a secret, and NULL. They are taken out of the environment. */
+    const char *secrets[CONTAINER_SECRETS_MAX + 1];
+    size_t secret_count;
 };
 
 int container_node_load(struct container_node *node, const char *path, struct err *err);
@@ -61,6 +70,7 @@ int container_run(const char *const *argv, struct err *err);
 int container_run_step(const struct container_node *node, const char *step, struct err *err);
 /* Returns the result of "rmctl status --json", or NULL. */
 json_t *container_ask_status(void);
+bool container_is_primary(const struct container_node *node, const json_t *status);
 
 /* Writes a line to the container's log. A reader that has stalled delays the caller by a second at most. */
 void container_say(const char *format, ...) PRINTF_LIKE(1, 2);

@@ -19,14 +19,28 @@
 /* The entry point gives the server of a founder this setting. */
 #define ROLE_QUERY "SELECT pg_is_in_recovery() OR current_setting('container.founding', true) IS NOT NULL"
 
+static void greeter_answer(struct greeter *greeter, int caller)
+{
+    AUTO(buf) text = { .max = HANDOVER_BYTES_MAX };
+    struct err err = { 0 };
+
+    if (send(caller, greeter->line.text, strlen(greeter->line.text), MSG_NOSIGNAL) < 0 || !greeter->inbox.text[0])
+        return;
+    int failed = handover_receive(greeter->handover, caller, &text, NULL);
+    if (failed == -(int)ERR_REFUSED)
+        greeter->was_misled = true;
+    if (!failed && file_replace(greeter->inbox.text, text.bytes, text.length, 0600, &err) < 0)
+        container_say("%s", err.text);
+}
+
 static void *greeter_serve(void *context)
 {
-    const struct greeter *greeter = context;
+    struct greeter *greeter = context;
 
     for (;;) {
         AUTO_FD caller = accept4(greeter->socket, NULL, NULL, SOCK_CLOEXEC);
         if (caller >= 0)
-            (void)send(caller, greeter->line.text, strlen(greeter->line.text), MSG_NOSIGNAL);
+            greeter_answer(greeter, caller);
         else if (errno == EINVAL) /* the socket was shut down */
             return NULL;
         else
@@ -99,9 +113,8 @@ static int peers_connect(const char *host, int port)
     return fd;
 }
 
-struct greeting peers_hear_greeting(const char *host, int port)
+static struct greeting peers_read_greeting(int fd)
 {
-    AUTO_FD fd = peers_connect(host, port);
     int64_t begun_us = clock_boot_us();
     int64_t closed_ms = -1;
     char text[64] = "";
@@ -116,6 +129,31 @@ struct greeting peers_hear_greeting(const char *host, int port)
             closed_ms = (clock_boot_us() - begun_us) / 1000;
     }
     return container_read_greeting(text, closed_ms);
+}
+
+struct greeting peers_hear_greeting(const char *host, int port)
+{
+    AUTO_FD fd = peers_connect(host, port);
+
+    return peers_read_greeting(fd);
+}
+
+int peers_call_new_node(const char *host)
+{
+    int fd = peers_connect(host, PEERS_PORT);
+
+    if (peers_read_greeting(fd).kind == GREETING_NEW)
+        return fd;
+    file_close(&fd);
+    return -1;
+}
+
+bool peers_reach_member(const struct container_node *node)
+{
+    for (size_t i = 0; i < node->other_count; i++)
+        if (peers_hear_greeting(node->others[i].host, PEERS_PORT).kind == GREETING_MEMBER)
+            return true;
+    return false;
 }
 
 /* A server that freezes after the login would hold up PQexec() for ever. */

@@ -4,7 +4,9 @@
 #define RAFTMGR_CONTAINER_PEERS_H
 
 #include <pthread.h>
+#include <stdatomic.h>
 
+#include "container/handover.h"
 #include "container/node.h"
 
 #define PEERS_PORT 7654
@@ -15,6 +17,9 @@ struct greeter {
     int socket;
     pthread_t thread;
     struct label line;
+    struct path inbox; /* the file for a text that a caller hands over; "": none is expected */
+    struct handover handover;
+    atomic_bool was_misled; /* a caller has offered one with another secret */
 };
 
 int greeter_begin(struct greeter *greeter, int port, const char *word, int64_t node_id, struct err *err);
@@ -22,6 +27,9 @@ int greeter_begin(struct greeter *greeter, int port, const char *word, int64_t n
 void greeter_release(struct greeter *greeter);
 
 struct greeting peers_hear_greeting(const char *host, int port);
+/* Returns the connection to a node that has said that it is new, or -1. */
+int peers_call_new_node(const char *host);
+bool peers_reach_member(const struct container_node *node);
 
 enum peer_server {
     PEER_AWAY,

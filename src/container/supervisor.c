@@ -69,6 +69,7 @@ static void supervisor_signal(const struct supervisor *supervisor, enum child ch
         (void)kill(supervisor->pids[child], number);
 }
 
+/* Only the tasks of the first start get the secrets, because they run steps of the entry point. */
 static pid_t supervisor_start_task(const struct container_node *node, const char *task, struct err *err)
 {
     size_t count = 0;
@@ -78,7 +79,9 @@ static pid_t supervisor_start_task(const struct container_node *node, const char
     const char **argv = memory_new((count + 1) * sizeof *argv);
     memcpy(argv, node->command, count * sizeof *argv);
     argv[1] = task;
-    pid_t pid = program_start(&(struct program){ .argv = argv, .in_place = true }, err);
+    const bool runs_steps = strcmp(task, "prepare") == 0 || strcmp(task, "register") == 0;
+    pid_t pid = program_start(
+        &(struct program){ .argv = argv, .env = runs_steps ? node->secrets : NULL, .in_place = true }, err);
     free(argv);
     return pid;
 }
@@ -91,21 +94,6 @@ static int supervisor_start(struct supervisor *supervisor, enum child child, con
                      : program_start(&(struct program){ .argv = daemon, .in_place = true }, err);
     supervisor->pids[child] = pid > 0 ? pid : 0;
     return pid > 0 ? 0 : pid;
-}
-
-/* Only in a pause does no other node take over. So only then is this data known to stay the newest, which the way back
- * to the official image relies on. */
-static void supervisor_note_last_primary(const struct container_node *node)
-{
-    struct err err = { 0 };
-
-    if (!node->adopts || node->witness)
-        return;
-    json_auto_t *status = container_ask_status();
-    if (json_is_true(json_object_get(status, "paused")) &&
-        json_integer_value(json_object_get(json_object_get(status, "primary"), "node_id")) == node->id &&
-        container_set_mark(node, MARK_LAST_PRIMARY, &err) < 0)
-        container_say("%s", err.text);
 }
 
 /* Names the signals with which a daemon usually ends. sigabbrev_np() needs a newer C library than Debian 11 has. */
@@ -137,7 +125,7 @@ static void supervisor_await_daemon(struct supervisor *supervisor)
         if (stops && !told) {
             told = true;
             supervisor_signal(supervisor, CHILD_REGISTER, SIGTERM);
-            supervisor_note_last_primary(supervisor->node);
+            way_back_note_stop(supervisor->node);
             supervisor_signal(supervisor, CHILD_DAEMON, SIGPWR);
         }
         if (reloads) {
@@ -153,13 +141,17 @@ static int supervisor_keep_daemon(struct supervisor *supervisor, struct err *err
 {
     const struct container_node *node = supervisor->node;
 
-    int failed = container_remove_mark(node, MARK_LAST_PRIMARY, err);
+    int failed = container_remove_mark(node, MARK_LEAVES, err);
     if (!failed && !container_has_mark(node, MARK_REGISTERED)) {
         /* A restarted container still has the socket of its last daemon. */
         (void)file_drop(our_file_path(OUR_FILE_CONTROL_SOCK, node->runtime.text).text, NULL);
         failed = supervisor_start(supervisor, CHILD_REGISTER, "register", err);
     }
     if (!failed && node->next_conf.text[0] && supervisor_start_task(node, "await-correction", err) < 0)
+        failed = -(int)err->code;
+    if (!failed && !node->witness && node->witness_secret.text[0] && supervisor_start_task(node, "invite", err) < 0)
+        failed = -(int)err->code;
+    if (!failed && node->barrier.text[0] && supervisor_start_task(node, "keep-barrier", err) < 0)
         failed = -(int)err->code;
     while (!failed && !stops) {
         reloads = false; /* the new daemon reads its files anyway */

@@ -32,4 +32,19 @@ int server_output_follow(const struct container_node *node, struct err *err);
 /* data_use.c: ERR_REFUSED if a process of this host, in whichever container, has a file of the server open. */
 int data_use_check(const struct container_node *node, struct err *err);
 
+/* inviter.c: while this node is the primary, invites each witness that waits with RAFTMGR_WITNESS_SECRET. */
+int inviter_run(const struct container_node *node, struct err *err);
+
+/* creation.c: lets the node `self` found a cluster, and returns when there is one. */
+int creation_request(const struct container_node *node, struct err *err);
+
+/* way_back.c: sets MARK_LEAVES if "rmctl detach" has announced this stop to the members. */
+void way_back_note_stop(const struct container_node *node);
+int way_back_keep_barrier(const struct container_node *node, struct err *err);
+
+/* client_rules.c: prints the rules of `hba` so that they mean the same in any directory. */
+int client_rules_print(const struct container_node *node, struct err *err);
+/* Prints those that may treat a client in another way when it comes through the proxy. */
+int client_rules_print_by_address(const struct container_node *node, struct err *err);
+
 #endif

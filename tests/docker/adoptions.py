@@ -7,7 +7,7 @@ import re
 
 from checks import expect, hold
 from clusters import USERS_FACTS, official
-from project import ADOPTING_IMAGE, SETTLE_S, Project, data_mount, docker, example, options, printed
+from project import ADOPTING_IMAGE, PASSWORD, SETTLE_S, Project, data_mount, docker, example, options, printed
 from shell import wait_for
 
 STATE = "state:/var/lib/raftmgr"
@@ -25,7 +25,7 @@ def node_file(volumes=None, variables=None, **keys):
     node = {"image": ADOPTING_IMAGE, "hostname": "db", "command": "postgres -c work_mem=16MB",
             "volumes": [f"data:{data_mount()}", STATE] if volumes is None else volumes,
             "environment": {"REPMGR_PARTNER_NODES": "db", "REPMGR_NODE_ID": "1", "REPMGR_PASSWORD": "it's for: the \\nodes",
-                            "POSTGRES_USER": "app", "POSTGRES_PASSWORD": "secret", **(variables or {})}, **keys}
+                            "POSTGRES_USER": "app", "POSTGRES_PASSWORD": PASSWORD, **(variables or {})}, **keys}
     return json.dumps({"services": {"db": node}, "volumes": {"data": None, "state": None}})
 
 

@@ -11,11 +11,12 @@ import traceback
 import adoptions
 import clusters
 import findings
+import safeguards
 import unchanged
 from project import EARLIER_IMAGE, EARLIER_TREE, OWN_IMAGE, ROOT, Skipped, build, docker, has_base, options
 from shell import Failure, write_file
 
-OWN_BUILD, ADOPTING_BUILD = "starts two data nodes", "No image of raftmgr is published"
+OWN_BUILD, ADOPTING_BUILD = "Build the image:", "No image of raftmgr is published"
 
 
 def real_build():
@@ -34,7 +35,7 @@ def archives():
         docker("rmi", f"localhost/{name}")
 
 
-# Each group has its cases, and what they need. The first four run by default.
+# Each group has its cases, and what they need. The first five run by default.
 GROUPS = {
     "findings": ([case for name, case in vars(findings).items() if name[0] == "d" and name[1].isdigit()], {"own", "earlier"}),
     "example": ([clusters.own_example], {"own"}),
@@ -42,6 +43,7 @@ GROUPS = {
     "on-postgres": ([clusters.adoption, clusters.from_nothing, clusters.stale_volume, clusters.lost_volumes, clusters.three_hosts,
                      adoptions.refusals, adoptions.misplaced_data, adoptions.official_still_runs, adoptions.own_configuration,
                      adoptions.failed_init, adoptions.killed], {"base", "adopting"}),
+    "safeguards": (safeguards.CASES, {"base", "adopting"}),
     "short": ([clusters.short], {"own"}),
     "build": ([real_build], {"base"}),
     "archives": ([archives], {"own", "earlier", "pause"}),
@@ -57,7 +59,7 @@ def name_of(case):
 def choose(names):
     """Returns each chosen case with its needs."""
     chosen = {}
-    for name in names or list(GROUPS)[:4]:
+    for name in names or list(GROUPS)[:5]:
         found = {case: needs for group, (cases, needs) in GROUPS.items() for case in cases if name in (group, name_of(case))}
         if not found:
             sys.exit(f"docker: '{name}' is neither a case nor one of the groups {', '.join(GROUPS)}")

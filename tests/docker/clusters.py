@@ -2,17 +2,19 @@
 
 import contextlib
 import os
+import re
 import signal
 
 from checks import expect, hold
-from project import (ADOPTING_IMAGE, EARLIER_IMAGE, OWN_IMAGE, SETTLE_S, Project, Skipped, Writer, data_mount, docker, example,
-                     printed)
+from project import (ADOPTING_IMAGE, EARLIER_IMAGE, OWN_IMAGE, PASSWORD, SETTLE_S, Project, Skipped, Writer, data_mount, docker,
+                     example, printed)
 from shell import read_file, run, wait_for
 
 USERS_DATA = "CREATE EXTENSION pg_trgm; CREATE TABLE kept AS SELECT 'Ärger' AS word"
 USERS_FACTS = ("SELECT word ILIKE 'är%', similarity(word, word), current_setting('work_mem'), current_setting('is_superuser') "
                "FROM kept")
 OWN_NODES = ("pg-0", "pg-1", "pg-2")
+EARLIER_WITNESS = {"RAFTMGR_SECRET": "${RAFTMGR_SECRET}", "RAFTMGR_WITNESS_SECRET": ""}
 
 
 def kill(project, writer):
@@ -49,10 +51,11 @@ def pause(project, writer):
 def disconnect(project, writer):
     """Takes the primary out of the network."""
     primary = project.settled()
-    docker("network", "disconnect", f"{project.name}_default", project.container(primary))
+    network = docker("inspect", "-f", "{{.HostConfig.NetworkMode}}", project.container(primary)).strip()
+    docker("network", "disconnect", network, project.container(primary))
     with writer.crowd():
         writer.goes_on()
-    docker("network", "connect", "--alias", primary, f"{project.name}_default", project.container(primary))
+    docker("network", "connect", "--alias", primary, network, project.container(primary))
 
 
 def down_and_up(project, writer):
@@ -99,6 +102,7 @@ def official():
     with Project(printed("Suppose that this is your")) as project:
         project.compose("up", "-d")
         project.soon(USERS_DATA)
+        project.write_secrets()
         yield project
 
 
@@ -150,7 +154,7 @@ def stale_volume():
         expect(project.compose("run", "--rm", "db1", "detach", check=False), "still running")
         project.compose("stop", "db1")
         writer.goes_on()
-        expect(project.compose("run", "--rm", "db1", "detach", check=False), "another one may have newer data")
+        expect(project.compose("run", "--rm", "db1", "detach", check=False), "db2 is the primary")
         project.compose("start", "db1")
         go_back(project, writer)
         project.sql("CREATE TABLE later ()")
@@ -186,8 +190,11 @@ def three_hosts():
     with contextlib.ExitStack() as stack:
         hosts = [stack.enter_context(official())]
         hosts += [stack.enter_context(Project("services: {}")) for _ in range(2)]
+        secrets = read_file(os.path.join(hosts[0].directory, ".env")).splitlines(keepends=True)
         for number, host in enumerate(hosts, 1):
             run(["ip", "address", "replace", f"{prefix}1{number}/32", "dev", "lo"])
+            if number > 1:
+                host.write(".env", "".join(line for line in secrets if number == 2 or "WITNESS" in line))
             host.edit(example("compose-host.yaml").replace("10.0.0.", prefix))
             host.shell(printed("with its own name and address").replace("db1", f"db{number}")
                        .replace("10.0.0.11", f"{prefix}1{number}").replace("=data", "=witness" if number == 3 else "=data"))
@@ -201,17 +208,25 @@ def three_hosts():
             hosts[0].compose("start")
 
 
+def take_password(project):
+    """Gives the project's client the password that the manual's commands have made."""
+    password = re.search(r"POSTGRESQL_PASSWORD=(.*)", read_file(os.path.join(project.directory, ".env"))).group(1)
+    project.dsn = f"user=customuser password={password} dbname=customdatabase"
+
+
 def own_project(**services):
     """A project with the example of the image that has its own PostgreSQL."""
     project = Project(example("compose.yaml"), **services)
-    project.dsn = "user=customuser password=custompassword dbname=customdatabase"
+    project.shell(printed("Write its secrets there").partition("docker")[0])
+    take_password(project)
     project.witness = "pg-2"
     return project
 
 
 def start_example(project):
-    """Follows the manual, whose first command has built the image."""
-    project.shell(printed("starts two data nodes").partition("\n")[2].replace("rmctl status", "rmctl status || true"))
+    """Follows the manual, after the image is built."""
+    project.shell(printed("Write its secrets there").replace("rmctl status", "rmctl status || true"))
+    take_password(project)
     project.settled()
     return Writer(project, OWN_IMAGE)
 
@@ -234,8 +249,8 @@ def short():
 def mixed():
     """Nodes of 0.8.0 found a cluster with new ones, in both directions, and are updated."""
     for earlier in (("pg-0",), ("pg-1", "pg-2")):
-        # The image of 0.8.0 lacks the example's locale.
-        services = {node: {"environment": {"POSTGRESQL_INITDB_ARGS": ""}} for node in OWN_NODES}
+        # The image of 0.8.0 lacks the example's locale, and its witness needs the cluster's secret.
+        services = {node: {"environment": {"POSTGRESQL_INITDB_ARGS": "", **EARLIER_WITNESS}} for node in OWN_NODES}
         with own_project(**{node: {**keys, "image": EARLIER_IMAGE if node in earlier else OWN_IMAGE}
                             for node, keys in services.items()}) as project:
             project.compose("up", "-d")
@@ -250,10 +265,11 @@ def mixed():
 def from_nothing():
     """Without data, the image on top of the user's own runs the init scripts once, also as another user."""
     script = 'psql -U "$POSTGRES_USER" -c "CREATE TABLE kept AS SELECT \'$PORT\' AS port"\n'
-    node = {"user": "4711:4711", "environment": {"PORT": "not ours", "PGDATA": f"{data_mount()}/own", "PGPASSWORD": "secret"},
+    node = {"user": "4711:4711", "environment": {"PORT": "not ours", "PGDATA": f"{data_mount()}/own", "PGPASSWORD": PASSWORD},
             "volumes": ["./init:/docker-entrypoint-initdb.d"]}
     with Project(example("compose-postgres.yaml"), db1=node, db2=node, db3={"user": "4711"}, db={"user": "4711"}) as project:
         project.write("init/table.sh", script)
+        project.write_secrets()
         project.compose("up", "-d", "--wait")
         expect(project.sql("TABLE kept"), "not ours")
         disturb(project, Writer(project, ADOPTING_IMAGE), (kill, stop))

@@ -7,7 +7,7 @@ import os
 
 from checks import expect, hold
 from clusters import own_project
-from project import EARLIER_IMAGE, EARLIER_TREE, OWN_IMAGE, SETTLE_S, Project, docker, example, options
+from project import EARLIER_IMAGE, EARLIER_TREE, OWN_IMAGE, PASSWORD, SETTLE_S, Project, docker, example, options
 from shell import stays, wait_for
 
 VOLUME = "data:/bitnami/postgresql"
@@ -16,7 +16,7 @@ DUMP = ("--\n-- PostgreSQL database dump\n--\nCREATE TABLE loaded (id int);\nGRA
         "COPY public.loaded (id) FROM stdin;\n" + "".join(f"{number}\n" for number in range(100000)) +
         "\\.\n--\n-- PostgreSQL database dump complete\n--\n").encode()
 VARIABLES = {"REPMGR_PRIMARY_HOST": "db", "REPMGR_PARTNER_NODES": "db", "REPMGR_NODE_ID": "1", "REPMGR_PASSWORD": "for-the-nodes",
-             "POSTGRESQL_USERNAME": "app", "POSTGRESQL_PASSWORD": "secret", "POSTGRESQL_DATABASE": "app"}
+             "POSTGRESQL_USERNAME": "app", "POSTGRESQL_PASSWORD": PASSWORD, "POSTGRESQL_DATABASE": "app"}
 
 
 def tested_image():
@@ -44,6 +44,7 @@ def tested_example():
     project = own_project()
     if options.earlier:
         project.edit(example("compose.yaml", EARLIER_TREE).replace(OWN_IMAGE, EARLIER_IMAGE))
+        project.dsn = "user=customuser password=custompassword dbname=customdatabase"
     return project
 
 

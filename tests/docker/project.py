@@ -20,6 +20,7 @@ TOP = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))
 ROOT = os.path.join(TOP, "build", "docker")
 EARLIER_TREE = os.path.join(ROOT, "earlier")
 OWN_IMAGE, EARLIER_IMAGE, ADOPTING_IMAGE = "raftmgr-test", "raftmgr-test-earlier", "raftmgr-test-postgres"
+PASSWORD = "for-the-application"
 SETTLE_S = 180
 BUILD_S = 3600
 # psql prints a row only after its commit was acknowledged.
@@ -61,7 +62,7 @@ def as_tested(text):
     text = re.sub(r"(image:|-t) raftmgr\b", rf"\1 {OWN_IMAGE}", text).replace("127.0.0.1:5432:5432", "127.0.0.1::5432")
     if ":/var/lib/postgresql/data" in text:
         text = text.replace(":/var/lib/postgresql/data", f":{data_mount()}")
-    return text.replace("postgres:17", options.base)
+    return re.sub(r"postgres:17(?!\.)", options.base, text.replace("postgres:17.", "raftmgr-test-base:17."))
 
 
 def example(name, tree=TOP):
@@ -93,8 +94,9 @@ class Project:
         os.chmod(self.directory, 0o755)
         self.name = os.path.basename(self.directory).rstrip("_") + "x"
         self.environment = {**os.environ, "COMPOSE_PROJECT_NAME": self.name}
-        self.dsn = "user=app password=secret dbname=app"
+        self.dsn = f"user=app password={PASSWORD} dbname=app"
         self.witness = "db3"
+        self.write(".env", f"POSTGRES_PASSWORD={PASSWORD}\n")
         self.edit(text, **services)
 
     def __enter__(self):
@@ -126,13 +128,18 @@ class Project:
         os.chmod(path, mode)
         return path
 
+    def write_secrets(self):
+        """Makes new secrets for the nodes, as the manual does."""
+        self.write(".env", f"POSTGRES_PASSWORD={PASSWORD}\n")
+        self.shell(printed("Add three secrets"))
+
     def compose(self, *words, **more):
         """Returns the output of "docker compose"."""
         return docker("compose", *words, cwd=self.directory, env=self.environment, stdin=subprocess.DEVNULL, **more)
 
     def shell(self, script):
         """Runs commands of the manual, and returns their output."""
-        write_file(os.path.join(self.directory, "commands"), script.replace(" -f docs/examples/compose.yaml", ""))
+        write_file(os.path.join(self.directory, "commands"), script)
         done = run(["timeout", str(3 * SETTLE_S), "bash", "-e", "commands"], timeout_s=4 * SETTLE_S, cwd=self.directory,
                    env=self.environment, stdin=subprocess.DEVNULL, shown=[script])
         return done.stdout + done.stderr

@@ -1,7 +1,7 @@
 """Compose files and scripts that have worked with the image of 0.8.0. Each of these cases also passes with --earlier."""
 
 from checks import expect, hold
-from clusters import OWN_NODES, own_project
+from clusters import EARLIER_WITNESS, OWN_NODES, own_project
 from findings import INIT, VOLUME, node_file, start, tested_image
 from project import EARLIER_IMAGE, SETTLE_S, Project, options
 from shell import wait_for
@@ -44,10 +44,11 @@ def wrapped_in_sh():
 def founders_files():
     """The nodes share their variables, but only the one that creates the database has the files that they name."""
     names = {f"POSTGRESQL_{name}_FILE": f"/values/{name}" for name in ("USERNAME", "DATABASE", "PASSWORD")}
-    node = {"image": tested_image(), "environment": {**names, "POSTGRESQL_INITDB_ARGS": ""}}
+    node = {"image": tested_image(), "environment": {**names, "POSTGRESQL_INITDB_ARGS": "", **EARLIER_WITNESS}}
     with own_project(**{**dict.fromkeys(OWN_NODES, node), "pg-0": {**node, "volumes": ["./values:/values"]}}) as project:
-        for name, value in (("USERNAME", "customuser"), ("DATABASE", "customdatabase"), ("PASSWORD", "custompassword")):
+        for name, value in (("USERNAME", "customuser"), ("DATABASE", "customdatabase"), ("PASSWORD", "from-a-file")):
             project.write(f"values/{name}", value)
+        project.dsn += " password=from-a-file"
         project.compose("up", "-d", *OWN_NODES)
         project.wait_log("pg-1", "the node is registered")
         project.settled()

@@ -267,17 +267,20 @@ def reinstall():
 
 
 def lose_all_volumes():
-    """With createCluster=false, three empty volumes result in no database. This case must be the last."""
-    follow(TREE, "forbid the creation of another cluster")
+    """Right after an installation, three empty volumes result in no database. This case must be the last."""
+    install_from(TREE)
+    check_outcome()
     replace_volumes(*PODS)
     for pod, text in zip(PODS, ("RAFTMGR_CREATE_CLUSTER is no", "waiting for the primary", "waiting for the primary")):
         wait_for(f"{pod} to wait", lambda pod=pod, text=text: text in kubectl("logs", pod), SETTLE_S, 2)
+    upgrade_with("--set=proxy.podAnnotations.later=upgrade")
+    hold("an upgrade asks for no cluster", not get("jobs")["items"])
     kubectl("exec", PODS[0], "--", "test", "!", "-e", "/bitnami/postgresql/founds")
     kubectl("delete", "secret", NAME)
     expect(run(["helm", "upgrade", "db", CHART, "--reuse-values"], check=False).stderr, "its Secret does not")
 
 
-INSTALLING = (upgrade_release, install)
+INSTALLING = (upgrade_release, install, lose_all_volumes)
 CASES = (upgrade_release, bad_parameter, install, delete_primary, force_primary, lose_volume, change_password, repair_secret,
          restart_proxies, upgrade, restart_all, cut_node, drain, scale, lose_node, reinstall, lose_all_volumes)
 

@@ -18,9 +18,12 @@ EARLIER_VALUES = "tests/kube/values-0.6.0.yaml"
 BALANCER = "--set=service.loadBalancerSourceRanges[0]=192.0.2.0/24"
 # These options give the pods DNS names of 119 characters. In the namespace "default", they have one too many.
 LONGEST = ["--namespace=stages", "--set=fullnameOverride=" + "x" * 43]
+CREATES = "args: [create-cluster]"
 # Options, and what the output must contain with them.
 RENDERED = (
-    ([], ["kind: Secret", "failure_timeout = '5s'", 'RAFTMGR_CREATE_CLUSTER, value: "yes"', "requiredDuringScheduling"]),
+    ([], ["kind: Secret", "failure_timeout = '5s'", 'RAFTMGR_CREATE_CLUSTER, value: "no"', "requiredDuringScheduling",
+          CREATES, "http_password_file = '/etc/raftmgr-secret/http-password'"]),
+    (["--set=metrics.login=false"], ["http_password_file = ''"]),
     (["-f", "tests/kube/upgrade-values.yaml"],
      ["archive_mode = 'on'", "= '300000000'", "log_checkpoints = 'off'", r"'it''s a \\'", 'RAFTMGR_CREATE_CLUSTER, value: "no"']),
     (["--set=auth.existingSecret=own,antiAffinity=preferred,storage.className=fast,podAnnotations.a=b",
@@ -44,11 +47,12 @@ REFUSED = (("createcluster=false", "createcluster"), ("createCluster=no", "boole
            (r"podLabels.app\.kubernetes\.io/component=x", "podLabels cannot"), ("service.read.port=1", "port"))
 
 
-def helm(command, options, wanted, succeeds=True, chart=CHART):
+def helm(command, options, wanted, succeeds=True, chart=CHART, unwanted=()):
     """Runs Helm, and checks its exit status and its output."""
     done = subprocess.run(["helm", command, chart, "--kube-version=1.34.0", IMAGE, *options], stdout=subprocess.PIPE,
                           stderr=subprocess.STDOUT, text=True, check=False, env={**os.environ, "KUBECONFIG": os.devnull})
     missing = [text for text in wanted if text not in done.stdout]
+    missing += [f"no {text}" for text in unwanted if text in done.stdout]
     if missing or (done.returncode == 0) != succeeds:
         sys.exit(f"{done.stdout}\nchart: helm {command} {options}: exit status {done.returncode}, missing {missing}")
 
@@ -79,6 +83,8 @@ def main():
     helm("lint", ["--strict"], [])
     for options, wanted in RENDERED:
         helm("template", options, wanted)
+    for option in ("--is-upgrade", "--set=createCluster=false"):
+        helm("template", [option], ['RAFTMGR_CREATE_CLUSTER, value: "no"'], unwanted=[CREATES])
     for value, word in REFUSED:
         helm("template", [f"--set={value}"], [word], succeeds=False)
     # "helm upgrade --reuse-values" puts the values of the installed release in the place of values.yaml.

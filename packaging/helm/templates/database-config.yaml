@@ -20,7 +20,5 @@ data:
   pg_hba.conf: {{ toJson $hba }}
   raftmgr.conf: |
     http_listen = '*:8008'
-    {{- if .Values.metrics.login }}
-    http_password_file = '/etc/raftmgr-secret/http-password'
-    {{- end }}
+    http_password_file = '{{ if .Values.metrics.login }}/etc/raftmgr-secret/http-password{{ end }}'
     {{- include "raftmgr.settings" .Values.raftmgr.settings | trim | nindent 4 }}

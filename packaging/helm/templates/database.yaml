@@ -55,7 +55,7 @@ spec:
             - {name: REPMGR_PARTNER_NODES, value: {{ include "raftmgr.hosts" . | quote }}}
             - {name: REPMGR_PASSWORD_FILE, value: /etc/raftmgr-secret/repmgr-password}
             - {name: RAFTMGR_SECRET_FILE, value: /etc/raftmgr-secret/cluster-secret}
-            - {name: RAFTMGR_CREATE_CLUSTER, value: {{ ternary "yes" "no" .Values.createCluster | quote }}}
+            - {name: RAFTMGR_CREATE_CLUSTER, value: "no"} # see creation.yaml
             - {name: RAFTMGR_SETTINGS, valueFrom: {configMapKeyRef: {name: {{ $name }}, key: raftmgr.conf}}}
             # The key is missing after a rollback to the chart of 0.6.0, and a container must still be able to restart.
             - {name: RAFTMGR_HBA_RULES, valueFrom: {configMapKeyRef: {name: {{ $name }}, key: pg_hba.conf, optional: true}}}

@@ -282,6 +282,10 @@ static int detach_node(struct cli *cli, struct err *err)
     failed = detach_prepare(cli, err);
     if (failed || cli->options.dry_run)
         return failed;
+    if (getenv("RAFTMGR_CONTAINER")) {
+        say(SAY_HINT, "stop the containers, and run this node's service once with the command \"detach\"");
+        return 0;
+    }
     if (rights_of_root() && system_has_service(cli->config_path)) {
         (void)system_control_daemon("disable", NULL);
         (void)system_control_daemon("stop", NULL);

@@ -18,11 +18,16 @@ FOUND_S = 90
 GOES_ON_S = 30
 NAMES = ("pg-0", "pg-1", "pg-2")
 PORT = "5433"
+PASSWORD = "for-the-application"
+# What the manual's commands write into ".env".
+SECRETS = {"RAFTMGR_SECRET": os.urandom(32).hex(), "RAFTMGR_WITNESS_SECRET": os.urandom(32).hex(),
+           "REPMGR_PASSWORD": "for-the-nodes", "POSTGRESQL_PASSWORD": PASSWORD, "POSTGRESQL_POSTGRES_PASSWORD": "for-the-superuser"}
 RULE = "host app clerk all trust"
 GOOD_CONF = "work_mem = 8MB\n"
 BAD_CONF = "work_mme = 8MB\n"
 SELF_STOP = "stopping, so that the next container"
 RESTARTED = "entrypoint: raftmgrd has ended by signal 6 (ABRT), and is started again"
+GET = r'exec 3<>/dev/tcp/127.0.0.1/8008; printf "GET $0 HTTP/1.0\r\n$1\r\n\r\n" >&3; cat <&3'
 TABLE = "CREATE TABLE live_rows (id bigint PRIMARY KEY, sent_us bigint NOT NULL, host text NOT NULL);\n"
 OWNER = "words=(ALTER TABLE live_rows OWNER TO customuser)\n" \
         f"psql -h /run/postgresql -p {PORT} -d customdatabase -c \"${{words[*]}}\"\n"  # sh has no such lists
@@ -31,7 +36,7 @@ OWNER = "words=(ALTER TABLE live_rows OWNER TO customuser)\n" \
 def example_variables(name):
     """The variables that docs/examples/compose.yaml has for this service: those that it takes in, then its own."""
     with open(os.path.join(TOP, "docs", "examples", "compose.yaml"), encoding="utf-8") as file:
-        common, services = file.read().split("\nservices:\n")
+        common, services = re.sub(r"\$\{(\w+):\?\}", lambda name: SECRETS[name[1]], file.read()).split("\nservices:\n")
     own = re.search(rf"^  {name}:\n((    .*\n)+)", services, re.MULTILINE).group(1)
     anchors = dict(re.findall(r"^x-.*&(\w+)\n((?:  .*\n)+)", common, re.MULTILINE))
 
@@ -45,7 +50,7 @@ def example_variables(name):
 def bitnami_variables(name):
     """All nodes have the passwords, and there is no secret."""
     variables = {**example_variables(NAMES[0]), **example_variables(name)}
-    del variables["RAFTMGR_SECRET"]
+    del variables["RAFTMGR_SECRET"], variables["RAFTMGR_WITNESS_SECRET"]
     return variables
 
 
@@ -115,13 +120,13 @@ def containers(stage, note):
     note(f"founded in {ms(now_us() - begun_us)}")
     forget_registration(nodes[0])
     if wait_for("the founder to return", lambda: settled(nodes), FOUND_S, 0.5) != "pg-0":
-        nodes[2].execute("rmctl", "propose-switchover", "--to=pg-0", timeout_s=60)
+        nodes[1].execute("rmctl", "propose-switchover", "--to=pg-0", timeout_s=60)
         wait_for("the founder to be the primary again", lambda: settled(nodes) == "pg-0", FOUND_S, 0.5)
 
     writer = Client(place.host("client"), "writer", Trial.serial)
     Trial.serial += 1
     hosts = ",".join(node.host.address for node in nodes[:2])
-    writer.start_writer({"dsn": f"host={hosts} port={PORT} user=customuser dbname=customdatabase password=custompassword "
+    writer.start_writer({"dsn": f"host={hosts} port={PORT} user=customuser dbname=customdatabase password={PASSWORD} "
                          "connect_timeout=2"}, "--application")
     writer.wait_acks(100)
 
@@ -177,7 +182,7 @@ def containers_without_secret(stage, note):
     if len({node.execute("cat", "/etc/raftmgr/secret").stdout for node in nodes}) != 2:
         raise Failure("only the nodes with data should have the secret that is made from the password")
     for node in reversed(nodes):
-        node.variables["RAFTMGR_SECRET"] = example_variables(node.host.name)["RAFTMGR_SECRET"]
+        node.variables["RAFTMGR_SECRET"] = SECRETS["RAFTMGR_SECRET"]
         node.order_stop()
         node.wait_stopped()
         node.start()
@@ -284,6 +289,83 @@ def container_volume(stage, _note):
     for each in nodes[1:]:
         each.start()
     start_in_doubt(node, "RAFTMGR_CREATE_CLUSTER is no")
+
+
+@scenario(durability=(), root=True, bare="the entry point of the image makes the installation")
+def container_creation(stage, _note):
+    """as in the Helm chart: only a request with the secret creates a cluster, once, and never with a published password"""
+    _, nodes = make_containers(stage, lambda name: {**example_variables(NAMES[0]), "REPMGR_NODE_NAME": name,
+                                                    "RAFTMGR_CREATE_CLUSTER": "no"})
+    founder = nodes[0]
+
+    def request(secret, seconds):
+        return nodes[2].execute("env", f"RAFTMGR_SECRET={secret}", "REPMGR_PRIMARY_HOST=pg-0",
+                                f"REPMGR_PARTNER_NODES={','.join(NAMES)}", "timeout", str(seconds), "/entrypoint.sh",
+                                "create-cluster", check=False, timeout_s=seconds + 10)
+
+    founder.variables["POSTGRESQL_PASSWORD"] = "custompassword"
+    for node in nodes[1:]:
+        node.start()
+    start_in_doubt(founder, "RAFTMGR_CREATE_CLUSTER is no")
+    hold("another secret gets no cluster", "may create" not in request(os.urandom(32).hex(), 3).stderr and founder.runs())
+    request(SECRETS["RAFTMGR_SECRET"], 3)
+    wait_for("the refusal", lambda: not founder.runs(), FOUND_S)
+    expect(read_file(founder.host.path("container.log")), "POSTGRESQL_PASSWORD has a value from a published example")
+    founder.variables["POSTGRESQL_PASSWORD"] = PASSWORD
+    start_in_doubt(founder, "RAFTMGR_CREATE_CLUSTER is no")
+    expect(request(SECRETS["RAFTMGR_SECRET"], FOUND_S).stderr, "the cluster exists")
+    wait_for("the containers to form a cluster", lambda: settled(nodes), FOUND_S, 0.5)
+    for node in nodes:
+        node.host.kill()
+        node.lose_volume()
+    for node in nodes[1:]:
+        node.start()
+    start_in_doubt(founder, "RAFTMGR_CREATE_CLUSTER is no")
+
+
+@scenario(durability=(), root=True, bare="the entry point of the image makes the installation")
+def container_secrets(stage, _note):
+    """the example's witness is untrusted with one secret, also after a loss; the HTTP port and the environment show nothing"""
+    _, nodes = make_containers(stage, lambda name: {**example_variables(name),
+                                                    "RAFTMGR_SETTINGS": "http_listen = '0.0.0.0:8008'"})
+    witness = nodes[2]
+    nodes[1].variables["RAFTMGR_HTTP_PASSWORD"] = "for-monitoring"
+
+    def get(node, path, password=""):
+        return node.execute("bash", "-c", GET, path, f"Authorization: Bearer {password}" if password else "Accept: */*").stdout
+
+    def joins_untrusted():
+        wait_for("the containers to form a cluster", lambda: settled(nodes) == "pg-0", FOUND_S, 0.5)
+        expect(witness.execute("rmctl", "hba", "add", RULE, check=False).stderr, "untrusted witness")
+
+    witness.variables["RAFTMGR_WITNESS_SECRET"] = os.urandom(32).hex()
+    for node in nodes:
+        node.start()
+    wait_for("the mistake in the log", lambda: witness.host.count_in("has another RAFTMGR_WITNESS", "container.log"), FOUND_S)
+    hold("a stranger causes no invitation", not nodes[0].host.count_in("is invited", "container.log"))
+    witness.host.kill()
+    witness.variables["RAFTMGR_WITNESS_SECRET"] = SECRETS["RAFTMGR_WITNESS_SECRET"]
+    hold("the witness has no other secret", [name for name in witness.variables if name in SECRETS] == ["RAFTMGR_WITNESS_SECRET"])
+    witness.start()
+    joins_untrusted()
+    witness.host.kill()
+    witness.lose_volume()
+    witness.start()
+    wait_for("the second registration", lambda: witness.execute("ls", "/bitnami/postgresql/registered"), FOUND_S, 0.5)
+    joins_untrusted()
+
+    for node in nodes:
+        for path in ("/status", "/metrics", "/cluster", "/ui"):
+            expect(get(node, path), " 401 ")
+        environments = node.execute("sh", "-c", "cat /proc/[0-9]*/environ 2>/dev/null; true").stdout
+        hold("no process has a secret", "REPMGR_NODE_NAME" in environments and not any(map(environments.count, SECRETS.values())))
+    expect(get(nodes[0], "/primary"), " 200 ", '{"state":"running","role":"primary"}')
+    expect(get(nodes[1], "/metrics", "for-monitoring"), "raftmgr_failure_timeout_seconds")
+    nodes[1].variables["RAFTMGR_SETTINGS"] += "\nhttp_password_file = ''"
+    nodes[1].order_stop()
+    nodes[1].wait_stopped()
+    nodes[1].start()
+    wait_for("the port that is open on purpose", lambda: " 200 " in get(nodes[1], "/status"), FOUND_S, 0.5)
 
 
 @scenario(durability=(), root=True, bare="the entry point of the image makes the installation")
@@ -537,7 +619,7 @@ def deadlocks_in_containers(stage, note):
     writer = Client(place.host("client"), "writer", Trial.serial)
     Trial.serial += 1
     writer.start_writer({"dsn": f"host={nodes[0].host.address},{nodes[1].host.address} port={PORT} user=customuser "
-                         "dbname=customdatabase password=custompassword connect_timeout=2"}, "--application")
+                         f"dbname=customdatabase password={PASSWORD} connect_timeout=2"}, "--application")
     writer.wait_acks(100)
     started = nodes[1].sql("SELECT pg_postmaster_start_time()")
     for node in (nodes[1], nodes[2], nodes[0]):
