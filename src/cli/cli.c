@@ -14,6 +14,7 @@
 #include "cli/rights/entry.h"
 #include "cli/rights/rights.h"
 #include "cli/say.h"
+#include "pg/connections/known_servers.h"
 #include "pg/files/generation_file.h"
 #include "pg/node_config.h"
 
@@ -121,6 +122,7 @@ int cli_load_settings(struct cli *cli, struct err *err)
                            : "let this user read the file, or run rmctl as the user of raftmgrd, or as root");
     }
     entry_finish(cli->config_given, &cli->settings, sign);
+    known_servers_use(failed ? "" : cli->settings.state_directory);
     return failed ? err_wrap(err, "configuration file '%s'", cli->config_path) : 0;
 }
 

@@ -6,6 +6,7 @@
 #include <netdb.h>
 #include <netinet/in.h>
 #include <poll.h>
+#include <stdlib.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -178,10 +179,15 @@ enum peer_server peers_ask_server(const struct container_node *node, const struc
                                   const char *passfile, struct err *err)
 {
     /* With this application_name, the founder does not count the session as a client. */
-    const char *const names[] = { "host", "port", "user", "dbname", "passfile", "connect_timeout", "application_name",
-                                  NULL };
-    const char *const values[] = { peer->host, peer->port, node->role.text, node->database.text,
-                                   passfile,   "2",        "raftmgr",       NULL };
+    const char *const names[] = {
+        "host", "port", "user", "dbname", "passfile", "connect_timeout", "application_name", "channel_binding", NULL
+    };
+    /* A false server must not learn the password. libpq's own variable is the way to choose less. */
+    const char *const values[] = {
+        peer->host, peer->port, node->role.text, node->database.text,
+        passfile,   "2",        "raftmgr",       getenv("PGCHANNELBINDING") ? NULL : "require",
+        NULL
+    };
     PGconn *connection = PQconnectdbParams(names, values, 0);
     enum peer_server found;
 

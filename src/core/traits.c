@@ -122,6 +122,7 @@ static bool traits_matters(const struct trait *trait, bool primary, bool found)
     case TRAIT_LOGICAL:
         return primary && found;
     case TRAIT_COLLATION: /* each node judges itself: collations.h */
+    case TRAIT_PROTECTION:
     case TRAIT_CHECKSUMS: /* traits_compare_checksums() */
         break;
     }
@@ -160,6 +161,7 @@ static void traits_tell(enum trait_kind kind, const char *names, const char *oth
                      other, shell_word(other).text);
         break;
     case TRAIT_COLLATION:
+    case TRAIT_PROTECTION:
     case TRAIT_CHECKSUMS:
         break;
     }

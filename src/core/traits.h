@@ -14,17 +14,18 @@
 #include "core/risks.h"
 
 #define TRAITS_MAX 200
-#define TRAITS_LISTED_MAX 195 /* the rest of a report is for the versions of collations.h */
+#define TRAITS_LISTED_MAX 194 /* the rest of a report is for collations.h and protection.h */
 #define TRAITS_NAMES_SIZE 112
 
 enum trait_kind {
-    TRAIT_SETTING,   /* of the configuration files, other than the default, and not one of a host */
-    TRAIT_EXTENSION, /* that is installed on the host, with its version */
-    TRAIT_COLLATION, /* the version of a library that sorts text; only in reports (collations.h) */
-    TRAIT_ARCHIVER,  /* archive_mode is not off; the value says whether the command does something */
-    TRAIT_ADDRESS,   /* one of raftmgr's setting virtual_address */
-    TRAIT_LOGICAL,   /* wal_level, on a standby, and on a primary with logical slots */
-    TRAIT_CHECKSUMS, /* data_checksums. Releases up to 0.7.0 do not report it, and ignore it in a report */
+    TRAIT_SETTING,    /* of the configuration files, other than the default, and not one of a host */
+    TRAIT_EXTENSION,  /* that is installed on the host, with its version */
+    TRAIT_COLLATION,  /* the version of a library that sorts text; only in reports (collations.h) */
+    TRAIT_ARCHIVER,   /* archive_mode is not off; the value says whether the command does something */
+    TRAIT_ADDRESS,    /* one of raftmgr's setting virtual_address */
+    TRAIT_LOGICAL,    /* wal_level, on a standby, and on a primary with logical slots */
+    TRAIT_CHECKSUMS,  /* data_checksums. Releases up to 0.7.0 do not report it, and ignore it in a report */
+    TRAIT_PROTECTION, /* what its server proves to a login; only in reports (protection.h) */
 };
 
 struct trait_digest {

@@ -17,6 +17,7 @@
 #include "daemon/membership/identity_keeper.h"
 #include "daemon/membership/new_epoch.h"
 #include "daemon/run.h"
+#include "pg/connections/known_servers.h"
 #include "pg/files/wal_records.h"
 
 #include <stdlib.h>
@@ -213,6 +214,8 @@ static void daemon_turn_parts(uv_prepare_t *prepare)
             (void)disk_trial_turn(&daemon->data_keeper.disks, &daemon->settings, daemon->manager, false, now_us);
         }
     }
+    if (!daemon->closing)
+        protection_keeper_turn(&daemon->protection_keeper, now_us);
     admission_turn(&daemon->admission, now_us);
     failure_note_turn(daemon->manager);
     control_socket_turn(daemon->control_socket, now_us);
@@ -358,6 +361,7 @@ static int open_pg(struct daemon *daemon, struct err *err)
     if (!config)
         return err_set(err, ERR_MEMORY, "out of memory");
     pg_config_take(config, settings);
+    known_servers_use(settings->state_directory);
     int failed = pg_open(&daemon->pg, &daemon->loop, config, &callbacks, err);
     free(config);
     if (failed)
@@ -516,6 +520,10 @@ int daemon_open(struct daemon *daemon, struct err *err)
     daemon->fitness_keeper = (struct fitness_keeper){
         .pg = daemon->pg, .settings = &daemon->settings, .manager = daemon->manager, .crank = &daemon->crank
     };
+    daemon->protection_keeper = (struct protection_keeper){
+        .pg = daemon->pg, .settings = &daemon->settings, .manager = daemon->manager, .crank = &daemon->crank
+    };
+    protection_keeper_turn(&daemon->protection_keeper, clock_boot_us()); /* the first report must have its result */
     daemon->sharer = (struct sharer){
         .pg = daemon->pg, .settings = &daemon->settings, .manager = daemon->manager, .crank = &daemon->crank
     };

@@ -31,6 +31,7 @@
 #include "daemon/keepers/inspector.h"
 #include "daemon/keepers/knocker.h"
 #include "daemon/keepers/password_keeper.h"
+#include "daemon/keepers/protection_keeper.h"
 #include "daemon/keepers/publisher.h"
 #include "daemon/keepers/settings_keeper.h"
 #include "daemon/keepers/sharer.h"
@@ -111,6 +112,7 @@ struct daemon {
     struct inspector inspector;
     struct sharer sharer;
     struct fitness_keeper fitness_keeper;
+    struct protection_keeper protection_keeper;
     struct unreadable unreadable;
     struct refusals refusals;
     struct data_keeper data_keeper;

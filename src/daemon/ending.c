@@ -111,6 +111,7 @@ void daemon_close(struct daemon *daemon)
     http_keeper_close(&daemon->http_keeper);
     knocker_close(&daemon->knocker);
     password_keeper_close(&daemon->password_keeper);
+    protection_keeper_end(&daemon->protection_keeper);
     hook_close(daemon->hook);
     daemon->hook = NULL;
     job_runner_close(&daemon->job_runner);

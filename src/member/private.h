@@ -93,6 +93,7 @@ struct manager {
     const struct traits *traits;            /* likewise */
     const struct collations *collations;    /* likewise */
     const struct shortfalls *shortfalls;    /* likewise */
+    enum protection protection;             /* that its server offers; 0: it has none */
     const struct in_force *in_force;        /* likewise */
     char lost_databases[TRAITS_NAMES_SIZE]; /* for which a survey of all nodes was asked for */
     struct value_check check;

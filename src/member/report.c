@@ -456,6 +456,8 @@ void manager_build_report(struct manager *manager, int64_t now_us)
     (void)text_copy(report->waiting, sizeof report->waiting,
                     manager->node_plan.waiting[0] ? manager->node_plan.waiting : why_text(manager->node_plan.why));
     manager_report_collations(manager, report);
+    if (manager->protection)
+        traits_report_value(&report->traits, TRAIT_PROTECTION, PROTECTION_TRAIT, manager->protection);
     manager_list_problems(manager, &report->problems);
     if (node->work.running.task != WORK_NONE)
         (void)text_copy(report->work, sizeof report->work,

@@ -233,6 +233,7 @@ void pg_close(struct pg *pg, void (*done)(void *ctx), void *ctx)
     wal_saver_end(pg);
     background_drop(pg->spare_copy);
     background_drop(pg->login_files);
+    background_drop(pg->protection.job);
     background_drop(pg->survey.database_look);
     damage_keeper_close(&pg->survey.damage, &pg->config);
     for (size_t i = 0; i < ASIDE_COUNT; i++)

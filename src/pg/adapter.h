@@ -13,6 +13,7 @@
 #include "pg/archive_proof.h"
 #include "pg/collation_look.h"
 #include "pg/pg.h"
+#include "pg/protection_look.h"
 #include "pg/status/probe.h"
 #include "pg/survey.h"
 #include "pg/upkeep/upkeep.h"
@@ -82,6 +83,7 @@ struct pg {
     struct archive_check archive_check;
     struct source_look source_look;
     struct served_certificate certificate;
+    struct protection_look protection;
     bool closing;
     void (*closed)(void *ctx);
     void *closed_ctx;

@@ -4,6 +4,7 @@
 #include "pg/actions/own_slots.h"
 #include "pg/connections/client.h"
 #include "pg/connections/conninfo.h"
+#include "pg/connections/known_servers.h"
 
 #define LEFT_SQL                                                                                                       \
     "SELECT string_agg(format('SELECT pg_drop_replication_slot(%L);', slot_name), ' ' ORDER BY slot_name)"             \
@@ -20,7 +21,7 @@ static PGconn *detached_server_connect(const struct settings *settings, struct e
         settings->passfile[0] ? settings->passfile : NULL,
         NULL,
     };
-    PGconn *connection = PQconnectdbParams(keys, values, 1);
+    PGconn *connection = known_server_open(PQconnectdbParams, keys, values);
 
     if (PQstatus(connection) == CONNECTION_OK)
         return connection;

@@ -1,4 +1,5 @@
 /* main.c - raftmgr-worker: carries out one task. See work.h and rejoin.h. */
+#include "pg/connections/known_servers.h"
 #include "worker/archive_get.h"
 #include "worker/source/source.h"
 #include "worker/work.h"
@@ -77,6 +78,7 @@ static int main_read_settings(struct work *work, struct err *err)
     if (failed && !node_config_read_literally(work->config_path, &work->settings))
         return failed;
     pg_config_take(&work->config, &work->settings);
+    known_servers_use(work->config.state_directory);
     work->home = our_file_path(OUR_FILE_CHANGE, work->settings.state_directory);
     return 0;
 }
@@ -124,6 +126,7 @@ static int main_rejoin(void)
         (void)fprintf(stderr, "ERROR: %s\n", err.text);
         return err_exit_status(err.code);
     }
+    known_servers_use(task.order.config.state_directory);
     int failed = main_await_last_rejoin(task.order.config.state_directory, &err);
     if (!failed)
         failed = rejoin_run(&task, &err);

@@ -167,8 +167,8 @@ static void hba_rule(void)
 
     (void)unit_path(path, sizeof path, "pg_hba.conf");
     CU_ASSERT_EQUAL_FATAL(file_replace(path, "local all all peer\n", 19, 0640, NULL), 0);
-    CU_ASSERT_EQUAL(prepare_hba(path, "repmgr", "repmgr", NULL), 1);
-    CU_ASSERT_EQUAL(prepare_hba(path, "repmgr", "repmgr", NULL), 0);
+    CU_ASSERT_EQUAL((prepare_hba(path, &(struct prepare_rule){ "repmgr", "repmgr", "scram-sha-256", false }, NULL)), 1);
+    CU_ASSERT_EQUAL((prepare_hba(path, &(struct prepare_rule){ "repmgr", "repmgr", "scram-sha-256", false }, NULL)), 0);
     CU_ASSERT_EQUAL_FATAL(file_read_text(path, 4096, &text, NULL), 0);
     const char *end = strstr((const char *)text.bytes, rule);
     CU_ASSERT_PTR_NOT_NULL_FATAL(end);
@@ -177,7 +177,7 @@ static void hba_rule(void)
     CU_ASSERT_EQUAL(found.st_mode & 0777, 0640);
     char link[PATH_SIZE];
     CU_ASSERT_EQUAL_FATAL(symlink(path, unit_path(link, sizeof link, "linked_hba.conf")), 0);
-    CU_ASSERT_EQUAL(prepare_hba(link, "other", "other", NULL), 1);
+    CU_ASSERT_EQUAL((prepare_hba(link, &(struct prepare_rule){ "other", "other", "scram-sha-256", false }, NULL)), 1);
     CU_ASSERT(lstat(link, &found) == 0 && S_ISLNK(found.st_mode));
     CU_ASSERT(stat(path, &found) == 0 && (size_t)found.st_size > text.length);
 }

@@ -318,7 +318,7 @@ static void detached(void)
                              "primary_conninfo = 'host=db2 application_name=''db1'''\nprimary_slot_name = 's'\n");
         for (size_t i = 0; i < ARRAY_LEN(files); i++)
             write_text(unit_path(path, sizeof path, files[i]), "");
-        CU_ASSERT_EQUAL(detached_write(directory, standby, "", NULL), 0);
+        CU_ASSERT_EQUAL(detached_write(directory, NULL, standby, "", NULL), 0);
         expect_line(settings, "latch", false);
         expect_line(settings, "recovery_target", false);
         expect_line(settings, "primary_conninfo = 'host=db2 application_name=''db1'''\n", standby);

@@ -12,6 +12,7 @@
 #include "cli/control.h"
 #include "cli/say.h"
 #include "core/units.h"
+#include "pg/connections/known_servers.h"
 #include "pg/connections/programs.h"
 #include "pg/files/restored.h"
 #include "pg/files/signal_files.h"
@@ -353,8 +354,13 @@ int clone_call_check_source(struct clone_call *call, struct err *err)
         return failed;
     if (!call->foreign) /* the string of a source may have a password */
         say(SAY_DETAIL, "connection string is: %s", call->options.source_conninfo);
+    call->options.meets_servers = !call->foreign && !known_server_is_exempt(call->config.conninfo);
     failed = clone_read_source(&call->options, &call->facts, &call->places, err);
-    if (failed == -(int)ERR_DB_CONN)
+    if (failed && err->code == ERR_REFUSED && call->options.meets_servers && failed == -(int)ERR_DB_CONN)
+        (void)text_copy(call->cli->hint, sizeof call->cli->hint,
+                        "the password was not sent. Check the address, and the notes of \"rmctl status\" on that node. "
+                        "To trust this server anyway, add -d 'channel_binding=prefer'");
+    else if (failed == -(int)ERR_DB_CONN)
         (void)snprintf(call->cli->hint, sizeof call->cli->hint,
                        "check -h, -p, -U and -d, listen_addresses and pg_hba.conf of the source node, and the password "
                        "file of this one (passfile, or ~/.pgpass)");

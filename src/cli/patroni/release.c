@@ -55,7 +55,8 @@ static int release_files(struct move *move, struct err *err)
     if (!failed)
         failed = data_directory_write(settings->data_directory, path.text, "", 0, err);
     if (!failed)
-        failed = detached_write(settings->data_directory, !move->record.was_primary, "", err);
+        failed =
+            detached_write(settings->data_directory, settings->state_directory, !move->record.was_primary, "", err);
     if (!failed)
         failed = detached_forget_options(settings, err);
     if (!failed)

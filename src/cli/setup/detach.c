@@ -201,7 +201,8 @@ static int detach_server(const struct settings *settings, const char *note, bool
     }
     failed = file_read_text(note, SETTINGS_BYTES_MAX, &upstream, err);
     if (!failed)
-        failed = detached_write(settings->data_directory, standby, (const char *)upstream.bytes, err);
+        failed = detached_write(settings->data_directory, settings->state_directory, standby,
+                                (const char *)upstream.bytes, err);
     if (!failed)
         failed = detached_forget_options(settings, err);
     if (failed)
@@ -459,7 +460,7 @@ static int detach_copy(struct cli *cli, const char *directory, struct err *err)
     failed = detach_find_config(&cli->settings, directory, &config) ? copy_config_remove(directory, err)
                                                                     : detach_configure_copy(directory, err);
     if (!failed)
-        failed = detached_write(directory, false, "", err);
+        failed = detached_write(directory, NULL, false, "", err);
     if (failed)
         return failed;
     detach_warn_of_archive(&config);

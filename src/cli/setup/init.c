@@ -346,7 +346,9 @@ static int init_change_files(const struct init *init, struct err *err)
 {
     const struct host_server *server = &init->server;
     const char *hba_file = server->is_debian ? server->debian.hba_file : init->facts.hba_file;
-    int added = !hba_file[0] ? 0 : prepare_hba(hba_file, init->invitation.dbname, init->invitation.user, err);
+    const struct prepare_rule rule = { init->invitation.dbname, init->invitation.user, "scram-sha-256",
+                                       init->facts.has_tls };
+    int added = !hba_file[0] ? 0 : prepare_hba(hba_file, &rule, err);
 
     if (added > 0)
         say(SAY_NOTICE,

@@ -72,7 +72,7 @@ static PGconn *grant_connect(const struct grant_server *server, const struct con
     buf_put_u8(&conninfo, 0);
     const char *const keys[] = { "dbname", "passfile", "options", "connect_timeout", "target_session_attrs", NULL };
     const char *const values[] = { (const char *)conninfo.bytes, server->passfile, session_options, "5", "any", NULL };
-    return client_connect(keys, values, "PostgreSQL", err);
+    return (count > 0 ? client_connect_other_role : client_connect)(keys, values, "PostgreSQL", err);
 }
 
 static int grant_find_server(const struct grant_server *server, struct postmaster_file *ret, struct err *err)

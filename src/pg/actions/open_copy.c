@@ -46,7 +46,8 @@ static int open_copy_admit(const struct pg_config *config, const struct conninfo
     if (!(login.password[0] || own->password[0]) || !prepare_is_plain(user) || !prepare_is_plain(login.database))
         return 0;
     const bool made = strncmp(user, PREPARE_FOLLOWER, strlen(PREPARE_FOLLOWER)) == 0;
-    const int added = prepare_hba_by(hba_file, login.database, user, made ? "scram-sha-256" : "md5", err);
+    const int added = prepare_hba(
+        hba_file, &(struct prepare_rule){ login.database, user, made ? "scram-sha-256" : "md5", false }, err);
     return added < 0 ? added : 0;
 }
 

@@ -1,17 +1,19 @@
 /* prepare.c - a role, a database, some settings and a rule for other hosts. See prepare.h. */
-#include <errno.h>
-#include <limits.h>
 #include <stdlib.h>
-#include <sys/stat.h>
 
 #include "base/file.h"
 #include "base/path.h"
 #include "pg/actions/grant.h"
 #include "pg/actions/prepare.h"
 #include "pg/connections/client.h"
+#include "pg/files/hba.h"
+#include "pg/files/hba_match.h"
+#include "pg/files/settings_file.h"
 #include "pg/files/settings_text.h"
 
-#define HBA_RULE "host %s,replication %s samenet %s\n"
+#define HBA_RULE "%s %s,replication %s samenet %s\n"
+#define HBA_NOTE "# Added by rmctl "
+#define HBA_NOTE_END ": raftmgr connects from the other hosts of the cluster.\n"
 #define HBA_RULE_MAX 256
 #define GIVE_DATABASE "ALTER DATABASE " PREPARE_ROLE " OWNER TO " PREPARE_ROLE
 
@@ -91,6 +93,7 @@ int prepare_read(int port, const char *user, struct prepare_facts *ret, struct e
 {
     unsigned roles = 0;
     unsigned standby = 0;
+    unsigned tls = 0;
     AUTO_CONNECTION connection = prepare_connect(port, user, "postgres", err);
 
     *ret = (struct prepare_facts){ 0 };
@@ -115,6 +118,9 @@ int prepare_read(int port, const char *user, struct prepare_facts *ret, struct e
     }
     if (!failed)
         failed = prepare_run(connection, "SELECT count(*) WHERE pg_is_in_recovery()", &standby, err);
+    if (!failed)
+        failed = prepare_run(connection, "SELECT count(*) WHERE current_setting('ssl')::bool", &tls, err);
+    ret->has_tls = tls > 0;
     if (!failed)
         failed = prepare_read_checksums(connection, ret, err);
     ret->is_standby = standby > 0;
@@ -267,17 +273,10 @@ static bool prepare_has_rule(const char *text, const char *rule)
     return false;
 }
 
-int prepare_hba(const char *path, const char *dbname, const char *role, struct err *err)
-{
-    return prepare_hba_by(path, dbname, role, "scram-sha-256", err);
-}
-
 /* Adds the rules, unless the file has them or their equivalent. */
 static int prepare_add_rules(const char *path, const char *command, const char *rules, const char *equivalent,
                              struct err *err)
 {
-    char target[PATH_MAX];
-    struct stat found;
     AUTO(buf) old;
     AUTO(buf) text = { .max = SETTINGS_BYTES_MAX + HBA_RULE_MAX + strlen(rules) };
 
@@ -286,22 +285,41 @@ static int prepare_add_rules(const char *path, const char *command, const char *
         return failed;
     if (prepare_has_rule((const char *)old.bytes, rules) || prepare_has_rule((const char *)old.bytes, equivalent))
         return 0;
-    buf_print(&text, "# Added by rmctl %s: raftmgr connects from the other hosts of the cluster.\n", command);
+    buf_print(&text, HBA_NOTE "%s" HBA_NOTE_END, command);
     buf_add(&text, rules);
     buf_put(&text, old.bytes, strlen((const char *)old.bytes));
-    if (text.failed)
-        return err_set(err, ERR_MEMORY, "out of memory");
-    /* A link stays a link. */
-    if (!realpath(path, target) || stat(target, &found) < 0)
-        return err_set_errno(err, errno, "could not look at '%s'", path);
-    failed = file_replace(target, text.bytes, text.length, found.st_mode & 0777, err);
+    failed = settings_file_replace(path, &text, err);
     return failed ? failed : 1;
 }
 
-int prepare_hba_by(const char *path, const char *dbname, const char *role, const char *method, struct err *err)
+int prepare_hba(const char *path, const struct prepare_rule *rule, struct err *err)
 {
-    return prepare_add_rules(path, "init", text_of(HBA_RULE, dbname, role, method).text,
-                             text_of(HBA_RULE, dbname, role, "scram-sha-256").text, err);
+    AUTO(buf) rules = { .max = SETTINGS_BYTES_MAX };
+
+    (void)hba_read(path, &rules, NULL); /* prepare_add_rules() reports a file that cannot be read */
+    buf_put_u8(&rules, 0);
+    const char *text = rules.failed ? "" : (const char *)rules.bytes;
+    const char *kind = hba_demands_tls(text, true, rule->has_tls) ? "hostssl" : "host";
+    return prepare_add_rules(path, "init", text_of(HBA_RULE, kind, rule->dbname, rule->role, rule->method).text,
+                             text_of(HBA_RULE, kind, rule->dbname, rule->role, "scram-sha-256").text, err);
+}
+
+bool prepare_hba_follow_tls(const char *path, const char *rules)
+{
+    static const char plain[] = HBA_NOTE "init" HBA_NOTE_END "host ";
+    AUTO(buf) old = { 0 };
+    AUTO(buf) text = { .max = SETTINGS_BYTES_MAX + HBA_RULE_MAX };
+
+    if (!hba_demands_tls(rules, true, true) || file_read_text(path, SETTINGS_BYTES_MAX, &old, NULL) < 0)
+        return false;
+    const char *before = (const char *)old.bytes;
+    const char *rule = strstr(before, plain);
+    if (!rule)
+        return false;
+    const char *rest = rule + strlen(plain) - 1;
+    buf_put(&text, before, (size_t)(rest - before));
+    buf_print(&text, "ssl%s", rest);
+    return settings_file_swap(path, before, &text, NULL) == 0;
 }
 
 int prepare_hba_rules(const char *path, const char *command, const char *rules, struct err *err)

@@ -19,6 +19,7 @@ struct prepare_facts {
     unsigned databases; /* besides those that each new server has */
     unsigned standbys;  /* physical replication connections and slots */
     unsigned data_mb;
+    bool has_tls;
     bool has_checksums;
     bool needs_restart; /* a setting has to change that takes effect at a start only */
     char config_file[PATH_SIZE], hba_file[PATH_SIZE], data_directory[PATH_SIZE];
@@ -43,13 +44,21 @@ int prepare_keep_options(int port, const char *user, prepare_told_fn *told, prep
 /* Gives a role that was there before the rights that it lacks. */
 int prepare_rights(int port, const char *user, prepare_told_fn *told, struct err *err);
 
+/* The names are plain words. */
+struct prepare_rule {
+    const char *dbname, *role;
+    const char *method; /* a rule with scram-sha-256 counts as present too */
+    bool has_tls;       /* the server is known to have ssl = on */
+};
+
 /* Puts a rule at the beginning of pg_hba.conf that lets the role in from the networks of this host, with its password.
- * Does nothing if the rule is there. It takes effect at the next start or reload. The names are plain words.
- * Returns 1 if it has added the rule. */
-int prepare_hba(const char *path, const char *dbname, const char *role, struct err *err);
-/* The same with another method than scram-sha-256. A rule with that one counts as present. */
-int prepare_hba_by(const char *path, const char *dbname, const char *role, const char *method, struct err *err);
-/* The same for any lines. A comment names the command of rmctl that has added them. */
+ * It is for TLS only if the file demands TLS of others. Does nothing if the rule is there. It takes effect at the next
+ * start or reload. Returns 1 if it has added the rule. */
+int prepare_hba(const char *path, const struct prepare_rule *rule, struct err *err);
+/* For a server with TLS: restricts that rule if the file has begun to demand TLS. rules: the text of hba_read().
+ * Returns whether it has changed the file. */
+bool prepare_hba_follow_tls(const char *path, const char *rules);
+/* Like prepare_hba(), for any lines. A comment names the command of rmctl that has added them. */
 int prepare_hba_rules(const char *path, const char *command, const char *rules, struct err *err);
 
 /* The name needs no quotes in pg_hba.conf, a connection string or a password file. */

@@ -27,6 +27,7 @@ struct clone_options {
     char node_name[NAME_SIZE];            /* by which the source knows the copy */
     char slot[NAME_SIZE];                 /* empty: no slot */
     bool fast_checkpoint;
+    bool meets_servers;           /* an unknown server must prove itself first: login_meet_server() */
     char mark[PROGRAM_MARK_SIZE]; /* lets the next raftmgrd end a pg_basebackup that is left over; empty: no mark */
     struct clone_config how;
 };

@@ -2,6 +2,7 @@
 #include "pg/clone/clone_connection.h"
 
 #include "base/text.h"
+#include "pg/connections/login_trial.h"
 #include "pg/connections/refusal.h"
 
 PGconn *clone_connect(const struct clone_options *options, enum clone_login login, struct err *err)
@@ -19,6 +20,9 @@ PGconn *clone_connect(const struct clone_options *options, enum clone_login logi
     char session[CONNINFO_SIZE + 128];
     size_t used = 6;
 
+    const struct login_trial trial = { values[0], options->passfile, options->replication_user };
+    if (options->meets_servers && login_meet_server(&trial, err) < 0)
+        return NULL;
     if (user[0]) {
         keys[used] = "user";
         values[used++] = user;
@@ -39,7 +43,8 @@ PGconn *clone_connect(const struct clone_options *options, enum clone_login logi
         values[used++] = session;
     }
     struct err refusal = { 0 };
-    PGconn *connection = client_connect(keys, values, primary ? "the primary" : "the source", &refusal);
+    PGconn *connection = (login == CLONE_LOGIN_SUPERUSER && user[0] ? client_connect_other_role : client_connect)(
+        keys, values, primary ? "the primary" : "the source", &refusal);
     /* Clients may hold all ordinary connections. A walsender has a place of its own, and runs SQL too. */
     if (!connection && login != CLONE_LOGIN_REPLICATION && refusal_is_of_server(refusal.text)) {
         keys[used] = "replication";

@@ -6,12 +6,13 @@
  */
 #include <unistd.h>
 
+#include "base/our_file.h"
 #include "pg/clone/clone_connection.h"
 #include "pg/clone/clone_files.h"
 
 int clone_files_find_tls(const struct clone_options *options, struct clone_tls *ret, struct err *err)
 {
-    const char *values[] = { options->data_directory };
+    const char *values[] = { options->data_directory, our_file_row(OUR_FILE_TLS_KEY)->name };
     AUTO_CONNECTION connection = clone_connect(options, CLONE_LOGIN_SUPERUSER, err);
 
     ret->count = 0;
@@ -21,8 +22,9 @@ int clone_files_find_tls(const struct clone_options *options, struct clone_tls *
                                  "SELECT name, setting FROM pg_settings WHERE current_setting('ssl')::bool"
                                  " AND name IN ('ssl_cert_file', 'ssl_key_file', 'ssl_ca_file', 'ssl_crl_file'"
                                  ", 'ssl_crl_dir', 'ssl_dh_params_file')"
-                                 " AND setting LIKE '/%' AND NOT starts_with(setting, $1 || '/') ORDER BY name",
-                                 1, values, err);
+                                 " AND setting LIKE '/%' AND NOT starts_with(setting, $1 || '/')"
+                                 " AND setting NOT LIKE '%/' || $2 ORDER BY name",
+                                 2, values, err);
     if (!rows)
         return -ERR_DB_QUERY;
     for (int i = 0; i < PQntuples(rows) && ret->count < ARRAY_LEN(ret->files); i++) {

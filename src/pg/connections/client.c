@@ -5,6 +5,7 @@
 
 #include "base/buf.h"
 #include "base/clock.h"
+#include "pg/connections/known_servers.h"
 
 #define STATEMENT_BYTES_MAX 65536
 
@@ -35,7 +36,7 @@ int client_set_error(struct err *err, enum err_code code, const char *what, cons
 PGconn *client_connect(const char *const *keys, const char *const *values, const char *server, struct err *err)
 {
     char what[64];
-    PGconn *connection = PQconnectdbParams(keys, values, 1);
+    PGconn *connection = known_server_open(PQconnectdbParams, keys, values);
 
     if (PQstatus(connection) == CONNECTION_OK)
         return connection;
@@ -43,6 +44,21 @@ PGconn *client_connect(const char *const *keys, const char *const *values, const
     (void)client_set_error(err, ERR_DB_CONN, what, PQerrorMessage(connection));
     PQfinish(connection);
     return NULL;
+}
+
+PGconn *client_connect_other_role(const char *const *keys, const char *const *values, const char *server,
+                                  struct err *err)
+{
+    PGconn *connection = client_connect(keys, values, server, err);
+
+    if (!connection) {
+        connection = known_server_open_without_password(keys, values);
+        if (PQstatus(connection) == CONNECTION_OK)
+            return connection;
+        PQfinish(connection);
+        return NULL;
+    }
+    return connection;
 }
 
 static bool client_is_walsender(PGconn *connection)

@@ -19,6 +19,11 @@ int client_set_error(struct err *err, enum err_code code, const char *what, cons
 /* Connects by these parameters. The value of "dbname" may be a conninfo. NULL: "could not connect to SERVER". */
 PGconn *client_connect(const char *const *keys, const char *const *values, const char *server, struct err *err);
 
+/* The same for another role than raftmgr's, such as a superuser. The server may admit that one without a password, and
+ * then cannot prove itself. It gets no password then. */
+PGconn *client_connect_other_role(const char *const *keys, const char *const *values, const char *server,
+                                  struct err *err);
+
 /* Runs one statement, also on a walsender of a database. The result may be an error, or NULL. */
 PGresult *client_execute(PGconn *connection, const char *sql, int count, const char *const *values);
 

@@ -13,6 +13,7 @@
 #include "core/instance.h"
 #include "core/password.h"
 #include "pg/connections/conninfo.h"
+#include "pg/connections/known_servers.h"
 #include "pg/connections/own_server.h"
 #include "pg/connections/refusal.h"
 
@@ -248,6 +249,17 @@ static void conn_end_query(struct conn *conn)
 
 static void conn_continue_connecting(struct conn *conn)
 {
+    const char *reason = "";
+    const enum conn_screening screening =
+        conn->target.screen ? conn->target.screen(conn->pq, &reason) : SCREENING_PASSES;
+
+    if (screening == SCREENING_REFUSES) {
+        conn_keep_problem(conn, reason);
+        conn->login = LOGIN_OWN;
+        conn_lost(conn);
+    }
+    if (screening != SCREENING_PASSES)
+        return;
     if (conn->poll)
         (void)uv_poll_stop(conn->poll);
     PostgresPollingStatusType status = PQconnectPoll(conn->pq);
@@ -409,7 +421,7 @@ static bool conn_start(struct conn *conn, const struct conn_target *target)
         keys[used] = "password";
         values[used++] = conn->password;
     }
-    conn->pq = PQconnectStartParams(keys, values, 1);
+    conn->pq = known_server_open(PQconnectStartParams, keys, values);
     if (!conn->pq || PQstatus(conn->pq) == CONNECTION_BAD)
         return false;
     (void)PQsetErrorVerbosity(conn->pq, PQERRORS_VERBOSE); /* for refusal_text() */

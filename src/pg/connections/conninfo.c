@@ -7,8 +7,7 @@
 
 /* The upstream lets a silent node go, which frees its slot. Other clients keep the operator's value. The timeout
  * of a walsender does not count for its last message, on which a checkpoint may wait. */
-#define SENDER_TIMEOUT "-c wal_sender_timeout=" CONNINFO_SILENCE
-#define STREAM_TIMEOUTS SENDER_TIMEOUT " -c tcp_user_timeout=" CONNINFO_SILENCE
+#define STREAM_TIMEOUTS CONNINFO_SENDER_TIMEOUT " -c tcp_user_timeout=" CONNINFO_SILENCE
 
 static PQconninfoOption *conninfo_parse(const char *conninfo, struct err *err)
 {
@@ -202,40 +201,6 @@ int conninfo_for_upstream(const char *conninfo, const char *node_name, const cha
         { "tcp_user_timeout", "9000" },
     };
     return conninfo_change(conninfo, pairs, ARRAY_LEN(pairs), ret, err);
-}
-
-int conninfo_for_program(const char *conninfo, const char *user, const char *passfile, struct buf *ret, char *ret_env,
-                         struct err *err)
-{
-    struct conninfo_facts facts;
-    char options[CONNINFO_SIZE + 128];
-
-    conninfo_value(conninfo, "options", options, CONNINFO_SIZE);
-    (void)text_append(options, sizeof options, options[0] ? " " : "");
-    (void)text_append(options, sizeof options, SENDER_TIMEOUT " " CONNINFO_READ_COMMITTED);
-    int failed = conninfo_read(conninfo, &facts, err);
-    if (failed)
-        return failed;
-    const struct conninfo_pair pairs[] = {
-        { "password", NULL },
-        { "options", options },
-        { "user", user[0] ? user : facts.user },
-        { "passfile", passfile },
-        { "connect_timeout", "5" },
-        { "fallback_application_name", "raftmgr" },
-        /* A copy outlives a short cut, and ends when its source has been silent for 30 s. */
-        { "keepalives", "1" },
-        { "keepalives_idle", "10" },
-        { "keepalives_interval", "5" },
-        { "keepalives_count", "4" },
-        { "tcp_user_timeout", "30000" },
-    };
-    ret_env[0] = '\0';
-    if (facts.password[0])
-        (void)snprintf(ret_env, CONNINFO_ENV_SIZE, "PGPASSWORD=%s", facts.password);
-    failed = conninfo_change(conninfo, pairs, ARRAY_LEN(pairs), ret, err);
-    buf_put_u8(ret, 0);
-    return failed;
 }
 
 bool conninfo_is_numeric(const char *host)

@@ -12,6 +12,7 @@
 
 /* After so long the two ends of a replication connection between nodes give each other up. */
 #define CONNINFO_SILENCE "10s"
+#define CONNINFO_SENDER_TIMEOUT "-c wal_sender_timeout=" CONNINFO_SILENCE
 
 struct conninfo_facts {
     char host[CONNINFO_SIZE]; /* as given; empty: libpq's default */
@@ -67,9 +68,9 @@ void conninfo_take_own(char *other, const char *own, const char *key);
 int conninfo_for_upstream(const char *conninfo, const char *node_name, const char *replication_user,
                           const char *passfile, unsigned major, struct buf *ret, struct err *err);
 
-/* For a program's command line: conninfo with this user (empty: its own) and passfile, but without a password, because
- * all users of the host can read command lines. ret_env gets the password as "PGPASSWORD=...", or is empty. Size
- * CONNINFO_ENV_SIZE. */
+/* For a program's command line: conninfo with this user (empty: its own), passfile and the demands of
+ * known_servers.h, but without a password, because all users of the host can read command lines. ret_env gets the
+ * password as "PGPASSWORD=...", or is empty. Size CONNINFO_ENV_SIZE. */
 #define CONNINFO_ENV_SIZE (CONNINFO_SIZE + 16)
 int conninfo_for_program(const char *conninfo, const char *user, const char *passfile, struct buf *ret, char *ret_env,
                          struct err *err);

@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "core/wal_held.h"
 #include "pg/connections/conninfo.h"
+#include "pg/connections/known_servers.h"
 
 #define ANSWER_US INT64_C(5000000)
 #define OTHERS_US INT64_C(300000) /* for the other hosts, once a primary has answered */
@@ -97,14 +98,15 @@ int source_hosts_split(struct source_hosts *hosts, const char *conninfo, const c
             return failed;
         (void)snprintf(look->conninfo, sizeof look->conninfo, "%.*s", (int)text.length, (const char *)text.bytes);
         conninfo_take_own_files(look->conninfo, own);
+        known_server_add_demands(look->conninfo);
         (void)text_print(look->host, sizeof look->host, "%s:%s", given.host[0] ? given.host : given.hostaddr,
                          port[0] ? port : "5432");
     }
     return 0;
 }
 
-static PGconn *source_open(PGconn *(*open)(const char *const *, const char *const *, int), const char *conninfo,
-                           const char *passfile, const char *user, const char *replication)
+static PGconn *source_open(server_open_fn *open, const char *conninfo, const char *passfile, const char *user,
+                           const char *replication)
 {
     const char *const keys[] = { "dbname",           "passfile",         "user",
                                  "replication",      "options",          "connect_timeout",
@@ -113,7 +115,7 @@ static PGconn *source_open(PGconn *(*open)(const char *const *, const char *cons
         conninfo, passfile, user, replication, session_options, "5", "5000", "raftmgr", NULL
     };
 
-    return open(keys, values, 1);
+    return known_server_open(open, keys, values);
 }
 
 PGconn *source_connect(const char *conninfo, const char *passfile, const char *user)

@@ -70,7 +70,23 @@ bool detached_is_replica(const char *data_directory)
     return upstream[0] || (restore[0] && strstr((const char *)text.bytes, PGBACKREST_NOTE));
 }
 
-int detached_write(const char *data_directory, bool standby, const char *upstream, struct err *err)
+/* Standbys, and perhaps clients, have come to require TLS. */
+static void detached_keep_tls(const char *state_directory, struct buf *text)
+{
+    const struct path path = our_file_path(OUR_FILE_TLS_SETTINGS, state_directory);
+    char value[NAME_SIZE] = "";
+    AUTO(buf) settings = { 0 };
+
+    if (file_read_text(path.text, SETTINGS_BYTES_MAX, &settings, NULL) == 0)
+        settings_text_find((const char *)settings.bytes, "ssl", value, sizeof value);
+    if (!value[0])
+        return;
+    buf_add(text, "# TLS with a self-signed certificate. Remove this line when postgresql.conf names your own.\n");
+    settings_text_put_setting(text, "include_if_exists", path.text);
+}
+
+int detached_write(const char *data_directory, const char *state_directory, bool standby, const char *upstream,
+                   struct err *err)
 {
     static const char note[] = "# raftmgr does not manage this server any more (rmctl detach).\n";
     AUTO(buf) old = { 0 };
@@ -85,6 +101,8 @@ int detached_write(const char *data_directory, bool standby, const char *upstrea
     if (failed)
         return failed;
     buf_add(&text, note);
+    if (state_directory)
+        detached_keep_tls(state_directory, &text);
     if (standby && detached_keep_setting((const char *)old.bytes, "primary_conninfo", &text))
         (void)detached_keep_setting((const char *)old.bytes, "primary_slot_name", &text);
     else if (standby)

@@ -9,11 +9,13 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/ini.h"
 #include "base/our_file.h"
 #include "base/path.h"
 #include "base/rand.h"
 #include "base/text.h"
 #include "pg/connections/conninfo.h"
+#include "pg/connections/known_servers.h"
 #include "pg/connections/programs.h"
 #include "pg/files/end_command.h"
 #include "pg/files/foreign_timeline.h"
@@ -197,6 +199,20 @@ bool settings_file_keep_commit(const struct pg_config *config, bool *ret_overrul
     return *ret_changed;
 }
 
+int settings_file_include_tls(const struct pg_config *config)
+{
+    const struct path path = settings_file_path(config);
+    const struct path tls = our_file_path(OUR_FILE_TLS_SETTINGS, config->state_directory);
+    AUTO(buf) text = { 0 };
+
+    int failed = file_read_text(path.text, SETTINGS_BYTES_MAX, &text, NULL);
+    if (failed || strstr((const char *)text.bytes, path_name(tls.text)))
+        return failed;
+    text.length = strlen((const char *)text.bytes);
+    settings_text_put_setting(&text, "include_if_exists", tls.text);
+    return settings_file_replace(path.text, &text, NULL);
+}
+
 static bool settings_file_is_restore(const void *ctx, const char *name)
 {
     (void)ctx;
@@ -271,6 +287,29 @@ static void settings_file_note_extension(void *ctx, const char *file, const char
         extra->has_extension_dsn = value[0] != '\0';
 }
 
+static int settings_file_note_sslmode(void *ctx, const struct ini_entry *entry, struct err *err)
+{
+    (void)err;
+    if (strcmp(entry->name, "PGSSLMODE") == 0)
+        (void)text_copy(ctx, NAME_SIZE, entry->value);
+    return 0;
+}
+
+/* The server's own environment may ask for more than raftmgr's demands, which would override that. */
+static void settings_file_protect(const struct pg_config *config, const char *conninfo, char *ret)
+{
+    char mode[NAME_SIZE] = "";
+    AUTO(buf) text = { .max = CONNINFO_SIZE - 1 };
+
+    conninfo_value(conninfo, "sslmode", mode, sizeof mode);
+    (void)text_copy(ret, CONNINFO_SIZE, conninfo);
+    if (!mode[0] &&
+        ini_load(settings_file_environment_path(config).text, settings_file_note_sslmode, mode, NULL) == 0 && mode[0] &&
+        conninfo_change(conninfo, &(struct conninfo_pair){ "sslmode", mode }, 1, &text, NULL) == 0)
+        (void)text_print(ret, CONNINFO_SIZE, "%.*s", (int)text.length, (const char *)text.bytes);
+    known_server_add_demands(ret);
+}
+
 static int settings_file_write_as(const struct pg_config *config, const struct pg_conf *conf, bool keep_restore,
                                   uint64_t *ret_written, struct err *err)
 {
@@ -295,8 +334,10 @@ static int settings_file_write_as(const struct pg_config *config, const struct p
     if (conf->upstream && conf->upstream != UPSTREAM_ARCHIVE) {
         const char *user = conf->upstream == UPSTREAM_SOURCE ? source_replication_user(config, conf->upstream_conninfo)
                                                              : config->replication_user;
-        int failed = conninfo_for_upstream(conf->upstream_conninfo, conf->name[0] ? conf->name : config->node_name,
-                                           user, config->passfile, extra.major, &conninfo, err);
+        char upstream[CONNINFO_SIZE];
+        settings_file_protect(config, conf->upstream_conninfo, upstream);
+        int failed = conninfo_for_upstream(upstream, conf->name[0] ? conf->name : config->node_name, user,
+                                           config->passfile, extra.major, &conninfo, err);
         if (failed)
             return failed;
     }
@@ -304,6 +345,8 @@ static int settings_file_write_as(const struct pg_config *config, const struct p
     extra.primary_conninfo = (const char *)conninfo.bytes;
     const struct path latch = settings_file_latch_path(config);
     extra.latch = config->start_latch ? latch.text : NULL;
+    const struct path tls = our_file_path(OUR_FILE_TLS_SETTINGS, config->state_directory);
+    extra.tls = tls.text;
     extra.synchronous_commit = conf->sync_count > 0 ? settings_file_choose_commit(config, &overruled) : NULL;
     if (extra.major < FAILOVER_SLOTS_MAJOR)
         named_paths_each_setting(config, settings_file_note_extension, &extra);

@@ -60,6 +60,8 @@ bool settings_file_lacks_include(const struct pg_config *config);
  * *ret_changed if the server has to load the file. False: it could not be written.
  */
 bool settings_file_keep_commit(const struct pg_config *config, bool *ret_overruled, bool *ret_changed);
+/* Makes sure that the file includes the settings of pg/server_tls.h, without a new number. */
+int settings_file_include_tls(const struct pg_config *config);
 /* Updates the wrapped restore_command (restore_filter.h) after the operator has changed the command, in a file or by
  * ALTER SYSTEM. If *ret_changed, the server needs a reload. */
 int settings_file_keep_restore(const struct pg_config *config, bool *ret_changed);

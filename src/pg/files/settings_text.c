@@ -195,6 +195,7 @@ void settings_text_write(const struct pg_conf *conf, const struct settings_extra
         buf_add(text, "\n");
     }
     buf_add(text, "include_if_exists '" LIMIT_FILE "'\n");
+    settings_text_put_given(text, "include_if_exists", extra->tls);
     for (size_t i = 0; i < ARRAY_LEN(owned); i++) {
         if (owned[i].value)
             settings_text_put_setting(text, owned[i].name, owned[i].value);

@@ -21,6 +21,7 @@
 #define SLOTS_EXTENSION "pg_failover_slots" /* before that, they need this extension */
 
 struct settings_extra {
+    const char *tls;                     /* path of the settings of pg/server_tls.h; may be NULL */
     const char *latch;                   /* path of the latch file; NULL: no latch */
     const char *primary_conninfo;        /* complete; used when conf->upstream is not 0 */
     bool keep_restore;                   /* leaves the operator's restore_command in force even with upstream 0 */

@@ -11,6 +11,7 @@ static const struct field order_fields[] = {
     ORDER(config.data_directory, TEXT),
     ORDER(config.conninfo, TEXT),
     ORDER(config.passfile, TEXT),
+    ORDER(config.state_directory, TEXT),
     ORDER(config.replication_user, TEXT),
     ORDER(question.link.conninfo, TEXT),
     ORDER(question.link.archive, TEXT),

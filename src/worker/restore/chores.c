@@ -6,6 +6,7 @@
  */
 
 #include "pg/actions/grant.h"
+#include "pg/connections/known_servers.h"
 #include "pg/connections/passfile.h"
 #include "pg/connections/passwords.h"
 #include "worker/restore/parts.h"
@@ -33,7 +34,7 @@ static struct account chores_try(const struct work *work, const char *replicatio
                                    replication_user ? "true" : NULL,
                                    replication_user ? PASSFILE_REPLICATION_DATABASE : NULL,
                                    NULL };
-    AUTO_CONNECTION session = PQconnectdbParams(keys, values, 1);
+    AUTO_CONNECTION session = known_server_open(PQconnectdbParams, keys, values);
     struct account login = { 0 };
 
     (void)text_copy(login.user, sizeof login.user, PQuser(session) ? PQuser(session) : "");

@@ -4,6 +4,8 @@
 
 #include "base/clock.h"
 #include "base/our_file.h"
+#include "pg/connections/known_servers.h"
+#include "pg/connections/login_trial.h"
 #include "pg/connections/rights.h"
 #include "pg/files/control.h"
 #include "worker/source/source.h"
@@ -90,6 +92,18 @@ static bool look_lacks_checksums(const struct pg_config *config)
     return control_read(config->data_directory, &control, NULL) == 0 && control_lacks_checksums(&control);
 }
 
+/* libpq has bound the login already if it could, so only a host with TLS that has asked for the password may qualify.
+ */
+static void look_meet_hosts(const struct source_order *order, const struct source_hosts *hosts)
+{
+    for (const struct source_host *host = hosts->list; host < hosts->list + hosts->count; host++) {
+        const char *user = source_replication_user(&order->config, host->look.conninfo);
+        if (host->look.answer == ANSWER_GIVEN && PQsslInUse(host->connection) &&
+            PQconnectionUsedPassword(host->connection))
+            login_meet_source(&(struct login_trial){ host->look.conninfo, order->config.passfile, user });
+    }
+}
+
 static void look_at_servers(const struct source_order *order, PGconn *own, struct source_look *ret)
 {
     const struct source_question *question = &order->question;
@@ -109,6 +123,7 @@ static void look_at_servers(const struct source_order *order, PGconn *own, struc
         look_at_host(order, best);
     }
     *ret = best->look;
+    look_meet_hosts(order, &hosts);
     if (ret->answer != ANSWER_GIVEN || ret->system_identifier != question->system_identifier || ret->own_member)
         return;
     if (question->reserves[0] != 0)
@@ -132,6 +147,7 @@ int source_main(void)
         (void)fprintf(stderr, "ERROR: raftmgrd runs this program, and gives the order\n");
         return err_exit_status(ERR_USAGE);
     }
+    known_servers_use(order.config.state_directory);
     /* Without a slot, the look only checks the source, and nobody needs the lag. */
     AUTO_CONNECTION own =
         order.question.slot[0] ? source_connect(order.config.conninfo, order.config.passfile, NULL) : NULL;

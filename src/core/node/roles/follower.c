@@ -85,7 +85,8 @@ static enum source_state follower_read_archive(struct node_turn *turn)
     return state == FOLLOW_ARCHIVE ? FOLLOW_STARTING : state;
 }
 
-/* Another host has become the source's primary, or the present one contradicts this node's history. */
+/* Another host has become the source's primary, or the present one contradicts this node's history, or needs another
+ * login. */
 static bool follower_has_to_move(const struct node_turn *turn, enum source_state state)
 {
     const struct source_look *look = &turn->view->source.look;
@@ -93,7 +94,7 @@ static bool follower_has_to_move(const struct node_turn *turn, enum source_state
     if (state != FOLLOW_STREAMING && state != FOLLOW_DIVERGED && state != FOLLOW_DIFFERENT)
         return false;
     if (follower_used_host(turn))
-        return state != FOLLOW_STREAMING;
+        return state != FOLLOW_STREAMING || !follower_used_login(turn);
     return look->primary && look->end.timeline.no >= turn->view->pg.timeline.no;
 }
 

@@ -8,6 +8,8 @@
 void follower_because(struct node_turn *turn, enum source_state state);
 /* The newest look comes from the host that the server uses, or has used last. */
 bool follower_used_host(const struct node_turn *turn);
+/* They also demand of it what that look would. */
+bool follower_used_login(const struct node_turn *turn);
 /* The settings that point the server at the host of the newest look, or at the archive. */
 void follower_conf(const struct node_turn *turn, struct pg_conf *conf);
 /* A server of the right system answers, so it can be copied. */

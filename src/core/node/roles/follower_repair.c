@@ -40,7 +40,18 @@ static uint64_t follower_hash_host(const struct node_turn *turn)
 
 bool follower_used_host(const struct node_turn *turn)
 {
-    return turn->view->pg.conf.source == follower_hash_host(turn);
+    return turn->view->pg.conf.source - follower_hash_host(turn) <= 1;
+}
+
+/* One more marks a connection that demands the host's proof (core/protection.h). */
+static uint64_t follower_hash_login(const struct node_turn *turn)
+{
+    return follower_hash_host(turn) + (strstr(turn->view->source.look.conninfo, "channel_binding=require") != NULL);
+}
+
+bool follower_used_login(const struct node_turn *turn)
+{
+    return turn->view->pg.conf.source == follower_hash_login(turn);
 }
 
 void follower_conf(const struct node_turn *turn, struct pg_conf *conf)
@@ -48,7 +59,7 @@ void follower_conf(const struct node_turn *turn, struct pg_conf *conf)
     const struct source_link *link = &turn->cluster->following.link;
 
     node_conf_detached(turn, conf);
-    conf->source = follower_hash_host(turn);
+    conf->source = follower_hash_login(turn);
     if (link->archive[0]) {
         conf->upstream = UPSTREAM_ARCHIVE;
         (void)text_copy(conf->upstream_conninfo, sizeof conf->upstream_conninfo, link->archive);

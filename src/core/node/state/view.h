@@ -21,6 +21,7 @@
 #include "core/node/state/staleness.h"
 #include "core/node/state/stall.h"
 #include "core/node/state/walsenders.h"
+#include "core/protection.h"
 #include "core/settings.h"
 #include "core/why.h"
 
@@ -156,6 +157,7 @@ struct node_view {
                                          index in cluster->members; 0: others */
     int64_t silent_since_us;          /* since when a cascaded server receives nothing; 0: it does */
     int64_t direct_until_us;          /* until then it streams from the primary */
+    struct protections protections;   /* that its logins demand of their servers */
     struct catch_up catch_up;
     struct slow_archive slow_archive;
     struct source_memory source;

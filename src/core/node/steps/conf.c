@@ -90,6 +90,9 @@ void node_conf_from(const struct node_turn *turn, const struct member *from, str
     conf->no_archive = node_shuns_archive(turn) || turn->view->slow_archive.bypassed;
     /* Releases up to 0.4.0 add 0 and do not wrap restore_command, so their settings file is written again. */
     conf->source += conf->no_archive ? 1 : 2;
+    /* The adapter adds the demands to primary_conninfo, so the file is written again when they change. */
+    const enum protection demanded = protections_find(&turn->view->protections, from->node_id);
+    conf->source += demanded > PROTECTION_PLAIN ? 4 * (uint64_t)demanded : 0;
 }
 
 void node_conf_follow(const struct node_turn *turn, struct pg_conf *conf)
