@@ -8,6 +8,7 @@ shopt -s nullglob
 HERE=$(dirname "$(realpath "$0")")
 CONF=/etc/raftmgr/raftmgr.conf
 UNIT=/sys/fs/cgroup/system.slice/raftmgrd.service
+LOGS=/var/log/postgresql
 DISKS=(postgresql:2G raftmgr:2G) # below /var/lib
 export DEBIAN_FRONTEND=noninteractive
 
@@ -35,7 +36,7 @@ wipe() {
     halt
     systemctl stop haproxy pgbouncer 'postgresql@*' || true
     dpkg --purge raftmgr
-    rm -rf /etc/raftmgr /run/raftmgr /etc/postgresql/* /var/lib/{postgresql,raftmgr}/* /var/log/postgresql/*
+    rm -rf /etc/raftmgr /run/raftmgr /etc/postgresql/* /var/lib/{postgresql,raftmgr}/* "${LOGS:?}"/*
 }
 
 # Data and Raft log get disks of their own, so that these can hang and fill up.
@@ -57,12 +58,33 @@ prepare() {
     date +%s >"$HERE/began"
 }
 
-# create-server [NEXT]: the empty server that Debian's package makes, of the newest version, or the newest before NEXT.
-create-server() {
+need_version() {
+    [ -x "/usr/lib/postgresql/$1/bin/postgres" ] || die "PostgreSQL $1 is not installed"
+}
+
+# newest-version [NEXT]: prints the newest version that is installed, or the newest before NEXT.
+newest-version() {
     local major
-    [ $# -eq 0 ] || [ -x "/usr/lib/postgresql/$1/bin/postgres" ] || die "PostgreSQL $1 is not installed"
+    [ $# -eq 0 ] || need_version "$1"
     major=$(printf '%s\n' /usr/lib/postgresql/*/bin/postgres | awk -F/ -v limit="${1-100}" '$5 < limit { print $5 }' | sort -n | tail -n 1)
-    pg_createcluster --start "${major:?no PostgreSQL is installed to begin with}" main
+    echo "${major:?no PostgreSQL is installed to begin with}"
+}
+
+# create-server MAJOR: the empty server that Debian's package makes.
+create-server() {
+    need_version "$1"
+    pg_createcluster --start "$1" main
+}
+
+# From the next start on.
+allow-decoding() {
+    pg_conftool set wal_level logical
+}
+
+# For a server that raftmgr does not run.
+listen() {
+    pg_conftool set listen_addresses '*'
+    systemctl restart 'postgresql@*'
 }
 
 # archive-to DIRECTORY [COMMAND]: from the next start on, so the empty server of a standby archives nothing.
@@ -90,10 +112,15 @@ configure() {
     done
 }
 
+server_log() {
+    cat /dev/null "$LOGS"/postgresql-*.log
+}
+
+# journalctl fails if it gets only a pattern that matches nothing, as on the server outside.
 collect-logs() {
-    journalctl --no-pager --output short-precise --since "@$(<"$HERE/began")" --unit 'raftmgr*' >"$HERE/raftmgrd.log"
+    journalctl --no-pager --output short-precise --since "@$(<"$HERE/began")" --unit raftmgrd --unit 'raftmgr*' >"$HERE/raftmgrd.log"
     journalctl --no-pager --output short-precise --since "@$(<"$HERE/began")" --unit pgbouncer >"$HERE/pgbouncer.log"
-    cat /dev/null /var/log/postgresql/postgresql-*.log >"$HERE/postgresql.log"
+    server_log >"$HERE/postgresql.log"
 }
 
 # --- faults ----------------------------------------------------------------------------------------------------------
@@ -161,27 +188,37 @@ ask() {
     timeout 5 runuser -u postgres -- psql -XAtqc "$1" 2>&1
 }
 
-# Switches segments until the server lacks the room for another, because the clients write too little to get there in time.
-# The argument is the number of files in pg_wal, of which some are spare segments. It prints the outcome for the history.
+count_wal_panics() {
+    server_log | grep -ac 'PANIC: .*pg_wal.*No space left' || true
+}
+
+# exhaust-wal FILES PANICS: switches segments until the server lacks the room for another, because the clients write too little
+# to get there in time. FILES is the number of files in pg_wal, of which some are spare segments. PANICS is count_wal_panics from
+# before the fault: any process may be the first that needs the new segment. It prints the outcome for the history.
 exhaust-wal() {
     local said switches
     for ((switches = 0; switches <= $1; switches++)); do
         said=$(ask "SELECT pg_logical_emit_message(false, 'jepsen', ''), pg_switch_wal()") && continue
-        [[ $said == *pg_wal*"No space left"* ]] && echo "exhausted" || echo "not exhausted: ${said:-no answer}"
+        if [[ $said == *pg_wal*"No space left"* ]] || (($(count_wal_panics) > $2)); then
+            echo "exhausted"
+        else
+            echo "not exhausted: ${said:-no answer}"
+        fi
         return
     done
     echo "not exhausted: $switches switches have succeeded"
 }
 
 fill-disk() {
-    local segments=
+    local panics segments=
     is_loop_disk "$1" || die "/var/lib/$1 is no disk of the suite"
+    panics=$(count_wal_panics)
     # This connects while there is room, because the first session after a start must write a file.
     [ "$1" != postgresql ] || segments=$(ask 'SELECT count(*) FROM pg_ls_waldir() HAVING NOT pg_is_in_recovery()') || true
     fallocate --length "$(df --block-size=1 --output=avail "/var/lib/$1" | tail -n 1)" "/var/lib/$1/ballast" 2>/dev/null || true
     cat /dev/zero >>"/var/lib/$1/ballast" 2>/dev/null || true
     if [[ $segments =~ ^[0-9]+$ ]]; then
-        exhaust-wal "$segments"
+        exhaust-wal "$segments" "$panics"
     elif [ "$1" = postgresql ]; then
         echo "not exhausted: ${segments:-this is no primary, or it does not answer}"
     fi

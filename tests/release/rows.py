@@ -185,7 +185,7 @@ def searches():
                          f"set -x; SOURCE_SEEDS={first}-{first + 1} tests/live/run --pg {NEWEST_PG} source-search",
                          BUILT, lacks=NO_ROOT))
     jepsen = [Test(f"jepsen/{name}", f"set -x; make jepsen WORKLOADS={name} TIME=300", lacks=NO_JEPSEN)
-              for name in ("append", "register", "set", "repeat", "ledger")]
+              for name in ("append", "register", "set", "repeat", "ledger", "sequence", "subscribe", "publish")]
     return [test for turn in itertools.zip_longest(seeds, soaks, fuzz, jepsen) for test in turn if test]
 
 

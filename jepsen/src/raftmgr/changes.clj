@@ -3,7 +3,7 @@
   (:require [clojure.tools.logging :refer [info]]
             [jepsen.control :as c]
             [raftmgr.db :as db]
-            [raftmgr.hosts :as hosts :refer [node! on]]
+            [raftmgr.hosts :as hosts :refer [node! on psql!]]
             [raftmgr.manual :as manual]
             [raftmgr.plan :as plan]))
 
@@ -28,11 +28,11 @@
     (db/check-fence! test)
     (db/back-up! test)
     (rmctl! :upgrade :--finish))
-  {:versions (on-servers test #(quot (parse-long (db/psql! "postgres" "SHOW server_version_num")) 10000))})
+  {:versions (on-servers test hosts/major-version)})
 
 (defn- await-archive! []
-  (db/psql! "postgres" "SELECT pg_switch_wal()")
-  (db/patiently 120 #(when-let [left (not-empty (db/psql! "postgres" "SELECT name FROM pg_ls_archive_statusdir() WHERE name ~ 'ready$'"))]
+  (psql! "postgres" "SELECT pg_switch_wal()")
+  (db/patiently 120 #(when-let [left (not-empty (psql! "postgres" "SELECT name FROM pg_ls_archive_statusdir() WHERE name ~ 'ready$'"))]
                        (throw (ex-info "the archive lacks WAL" {:out (str "not archived: " left)})))))
 
 (defn restore!

@@ -10,7 +10,7 @@
             [raftmgr.outcome :as outcome]
             [raftmgr.plan :as plan]
             [raftmgr.routes :as routes])
-  (:import (java.sql Connection SQLException)
+  (:import (java.sql Connection PreparedStatement SQLException)
            (java.util Queue)
            (java.util.concurrent ConcurrentLinkedQueue)))
 
@@ -22,12 +22,15 @@
   8)
 
 (defn seats
-  "What each thread is: first those that follow a route, then a pinned writer and a pinned reader for each data host."
-  [routes members]
+  "What each thread is: first those that follow a route, then a pinned writer for each data host, and two for a publisher
+  outside. The last ones only read: one for each data host if the workload has reads, and one for a subscriber outside."
+  [{:keys [routes members outside]} reads?]
   (let [pinned (fn [kind] (for [host (plan/data-hosts members)] {:route kind, :host host}))]
     (vec (concat (for [route (take (max 4 (count routes)) (cycle routes))] {:route route})
                  (pinned :pinned-writer)
-                 (pinned :pinned-reader)))))
+                 (when outside
+                   (repeat (if (= :publisher (:role outside)) 2 1) {:route (:role outside), :host (:host outside)}))
+                 (when reads? (pinned :pinned-reader))))))
 
 (defn- connect ^Connection [test seat]
   (jdbc/get-connection (str (if (:host seat)
@@ -50,6 +53,11 @@
   [session & statement]
   (rest (jdbc/execute! (:connection session) (vec statement) {:builder-fn result-set/as-unqualified-arrays})))
 
+(defn- execute! [session ^PreparedStatement prepared]
+  (reset! (:commit-sent? session) true)
+  (.execute prepared)
+  (outcome/of-commit (.getWarnings prepared)))
+
 (defn commit!
   "Runs COMMIT, or a write outside of a transaction, and cancels it after so many milliseconds. Returns :ok or :info."
   ([session statement]
@@ -60,9 +68,14 @@
      (when (pos? cancel-ms)
        (future (Thread/sleep (long cancel-ms))
                (.cancel prepared)))
-     (reset! (:commit-sent? session) true)
-     (.execute prepared)
-     (outcome/of-commit (.getWarnings prepared)))))
+     (execute! session prepared))))
+
+(defn commit-number!
+  "Completes op with the number that a statement returns outside of a transaction."
+  [session op statement]
+  (with-open [prepared (jdbc/prepare (:connection session) statement)]
+    (let [type (execute! session prepared)]
+      (assoc op :type type, :value (.getLong (doto (.getResultSet prepared) .next) 1)))))
 
 (defn transaction
   "Completes op with the value of (body), which runs in a transaction."

@@ -6,11 +6,12 @@
             [jepsen.control :as c]
             [jepsen.db :as db]
             [jepsen.util :as util]
-            [raftmgr.hosts :as hosts]
+            [raftmgr.hosts :as hosts :refer [psql!]]
             [raftmgr.manual :as manual]
             [raftmgr.plan :as plan]
             [raftmgr.routes :as routes]
-            [raftmgr.status :as status]))
+            [raftmgr.status :as status]
+            [raftmgr.subscription :as subscription]))
 
 (defn status
   "rmctl status on this host, as :exit and :out."
@@ -18,10 +19,12 @@
   (select-keys (c/ssh* {:cmd "timeout 2 rmctl status 2>&1"}) [:exit :out]))
 
 (defn primary
-  "The primary, according to the first of these hosts that knows one."
-  [test asked]
-  (some #(status/primary (:out (hosts/on test % (c/ssh* {:cmd "timeout 2 rmctl status --json"}))))
-        (shuffle asked)))
+  "The primary, according to the first member that knows one, or the first of these hosts."
+  ([test]
+   (primary test (plan/member-hosts (:members test))))
+  ([test asked]
+   (some #(status/primary (:out (hosts/on test % (c/ssh* {:cmd "timeout 2 rmctl status --json"}))))
+         (shuffle asked))))
 
 (defn patiently
   "Repeats f until it throws nothing, for up to so many seconds."
@@ -29,7 +32,7 @@
   (util/await-fn f {:timeout (* 1000 seconds), :retry-interval 1000, :log-interval (* 1000 seconds)}))
 
 (defn await-primary [test]
-  (patiently 30 #(or (primary test (:nodes test)) (throw (ex-info "there is no primary" {})))))
+  (patiently 30 #(or (primary test) (throw (ex-info "there is no primary" {})))))
 
 (defn await-whole!
   "Returns this host's status, as soon as it shows no problem."
@@ -75,7 +78,7 @@
   rewind needs a clone. A removal that has reported an error may have happened all the same, so this is also called for nodes
   that are still members."
   [test host]
-  (let [leading  (or (primary test (:nodes test)) (throw (ex-info "there is no primary" {})))
+  (let [leading  (or (primary test) (throw (ex-info "there is no primary" {})))
         kind     (if (some #{host} (plan/data-hosts (:members test))) "standby" "witness")
         register #(hosts/on test host (hosts/shell! (str "timeout 30 rmctl " kind " register --force" %1) %2))
         admit    #(try (register "" "")
@@ -90,24 +93,20 @@
              (hosts/on test host (clone! leading))
              (admit))))))
 
-(defn psql! [database & statements]
-  (hosts/shell! (str "runuser -u postgres -- psql -XqAt -v ON_ERROR_STOP=1 -d " database) (str/join ";\n" statements)))
+(def ^:private rule (str "host shop app," subscription/user " samenet scram-sha-256"))
 
-(def ^:private rule "host shop app samenet scram-sha-256")
+(defn- allow-in-file! []
+  (hosts/shell! (str "cat >>" (psql! "postgres" "SHOW hba_file")) (str rule "\n"))
+  (psql! "postgres" "SELECT pg_reload_conf()"))
 
 (defn- create-application!
   "No standby answers a serializable transaction. So a client that gets an answer has it from a primary."
-  [test]
+  [schema]
   (psql! "postgres"
          (str "CREATE ROLE app LOGIN PASSWORD '" routes/password "'")
          "ALTER ROLE app SET default_transaction_isolation = serializable"
          "CREATE DATABASE shop OWNER app")
-  (apply psql! "shop" "SET ROLE app" (:schema test))
-  ;; Release 0.1.0 has no rmctl hba. Its clones copy the file.
-  (if (:upgrade-from test)
-    (do (hosts/shell! (str "cat >>" (psql! "postgres" "SHOW hba_file")) (str rule "\n"))
-        (psql! "postgres" "SELECT pg_reload_conf()"))
-    (patiently 30 #(c/exec :rmctl :hba :add rule))))
+  (apply psql! "shop" "SET ROLE app" schema))
 
 (defn check-fence!
   "A test must not pass, or fail, with another fence than it claims."
@@ -124,7 +123,11 @@
 (defn- found! [test]
   (let [[founder & others] (:members test)]
     (join! test founder "")
-    (create-application! test)
+    (create-application! (:schema test))
+    ;; Release 0.1.0 has no rmctl hba. Its clones copy the file.
+    (if (:upgrade-from test)
+      (allow-in-file!)
+      (patiently 30 #(c/exec :rmctl :hba :add rule)))
     ;; This loads the fence module, and leaves every server in raftmgr's unit.
     (patiently 60 #(c/exec :rmctl :restart))
     (doseq [member others, :let [invitation (invite! test (:role member))]]
@@ -132,21 +135,42 @@
     (routes/start-proxies! test)
     (info (str "\n" (await-whole! 120)))
     (check-fence! test)
+    (when (:outside test)
+      (subscription/create! test (await-primary test)))
     (back-up! test)
     (deliver (:dsn test) (c/exec :rmctl :dsn :--jdbc :-U :app :-d :shop))))
+
+(defn- create-server! [test]
+  (hosts/node! :create-server (or (:postgres test) (hosts/node! :newest-version (:upgrade-to test)))))
+
+(defn- set-up-member! [test member]
+  (when (not= :witness (:role member))
+    (create-server! test)
+    (when (= :subscriber (:role (:outside test)))
+      (hosts/node! :allow-decoding))
+    (when (:archive test)
+      (hosts/node! :archive-to (:archive test) (:archive-command test))))
+  (upload-package! (or (:upgrade-from test) (:package test)))
+  (doseq [command (commands test member), :when (= :install (manual/step command))]
+    (hosts/shell! command "")))
+
+(defn- set-up-outside!
+  "A plain server, without raftmgr."
+  [test]
+  (create-server! test)
+  (when (= :publisher (:role (:outside test)))
+    (hosts/node! :allow-decoding))
+  (hosts/node! :listen)
+  (create-application! (:outside-schema test))
+  (allow-in-file!))
 
 (defrecord Cluster []
   db/DB
   (setup! [_ test host]
-    (let [member (first (filter #(= host (:host %)) (:members test)))]
-      (hosts/node! :prepare)
-      (when (not= :witness (:role member))
-        (hosts/node! :create-server (:upgrade-to test))
-        (when (:archive test)
-          (hosts/node! :archive-to (:archive test) (:archive-command test))))
-      (upload-package! (or (:upgrade-from test) (:package test)))
-      (doseq [command (commands test member), :when (= :install (manual/step command))]
-        (hosts/shell! command ""))))
+    (hosts/node! :prepare)
+    (if-let [member (first (filter #(= host (:host %)) (:members test)))]
+      (set-up-member! test member)
+      (set-up-outside! test)))
 
   (teardown! [_ _ _]
     (hosts/bring-script!)
@@ -157,7 +181,7 @@
     (found! test))
 
   (primaries [_ test]
-    (remove nil? [(primary test (:nodes test))]))
+    (remove nil? [(primary test)]))
 
   db/LogFiles
   (log-files [_ _ _]

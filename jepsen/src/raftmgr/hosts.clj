@@ -2,6 +2,7 @@
   "Commands on the hosts: over SSH, or in the namespaces of jepsen/local/hosts."
   (:require [clojure.java.io :as io]
             [clojure.java.shell :as shell]
+            [clojure.string :as str]
             [jepsen.control :as c]
             [jepsen.control.core :as remote]))
 
@@ -57,6 +58,12 @@
 
 (defn write! [path text]
   (shell! (str "cat >" (c/escape path)) text))
+
+(defn psql! [database & statements]
+  (shell! (str "runuser -u postgres -- psql -XqAt -v ON_ERROR_STOP=1 -d " database) (str/join ";\n" statements)))
+
+(defn major-version []
+  (quot (parse-long (psql! "postgres" "SHOW server_version_num")) 10000))
 
 (defn node!
   "Runs a verb of node.sh."

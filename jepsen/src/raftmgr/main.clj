@@ -17,7 +17,7 @@
             [raftmgr.plan :as plan]
             [raftmgr.routes :as routes]
             [raftmgr.verdicts :as verdicts]
-            [raftmgr.workloads :as workloads]))
+            [raftmgr.workloads :as workloads :refer [judged-by]]))
 
 (defn- by-route
   "Jepsen's statistics for each route. They are invalid if nothing has ever succeeded by one of them."
@@ -26,15 +26,8 @@
     (check [_ test history options]
       (checker/check (checker/stats) test (h/map #(assoc % :f (:route %)) (h/filter :route history)) options))))
 
-(defn- judged-by
-  "Makes a checker of a function of raftmgr.verdicts."
-  [verdict]
-  (reify checker/Checker
-    (check [_ test history _]
-      (verdict test history))))
-
 (defn- if-wanted
-  "The same, but only for the tests that have this option."
+  "Makes a checker of a verdict that concerns only the tests with this option."
   [option verdict]
   (judged-by (fn [test history] (if (option test) (verdict test history) {:valid? true, :wanted? false}))))
 
@@ -51,29 +44,31 @@
      :exceptions (checker/unhandled-exceptions)
      :effect     (judged-by verdicts/effect)
      :crashes    (judged-by crashes)
-     :plots      (checker/perf {:nemeses (cons {:name "wait", :start #{}, :stop #{}, :fs #{:await-writes :await-whole}
+     :plots      (checker/perf {:nemeses (cons {:name "wait", :start #{}, :stop #{}, :fs #{:await-writes :await-copies :await-whole}
                                                 :hidden? true}
                                                nemesis/plot)})}))
 
 (defn- complete
   "Fills in the options whose defaults depend on others."
-  [{:keys [shape upgrade-from] :as options}]
+  [{:keys [shape workload upgrade-from] :as options}]
   (let [local?  (= :namespaces (:hosts options))
-        members (plan/members shape (if local? (map #(str "db" %) (range 1 10)) (:nodes options)))
+        names   (take (plan/host-count shape workload) (if local? (map #(str "db" %) (range 1 10)) (:nodes options)))
         fence   (and (:fence options) (not upgrade-from))
         shared  (or (:shared options) (when local? (System/getenv "JEPSEN_SHARED")))
-        archive (when (and shared (:restore options) (not upgrade-from)) (str shared "/jepsen-" (System/currentTimeMillis)))
+        archive (when (and shared (:restore options) (not upgrade-from) (not (workloads/without-restore workload)))
+                  (str shared "/jepsen-" (System/currentTimeMillis)))
         address (or (:virtual-address options) (when local? (System/getenv "JEPSEN_SPARE_ADDRESS")))]
     (merge {:model  (if fence :strict-serializable :serializable)
             :faults (cond->> (keys plan/faults) (not= :sites shape) (remove #{:partition-site}))
             :routes (cond upgrade-from [:dsn], address routes/all, :else (remove #{:address} routes/all))}
            options
-           {:members members, :nodes (mapv :host members), :fence fence, :virtual-address address, :archive archive})))
+           {:nodes (vec names), :members (plan/members shape names), :outside (plan/outside shape workload names)
+            :fence fence, :virtual-address address, :archive archive})))
 
 (defn raftmgr-test [options]
   (let [options  (complete options)
         workload ((workloads/all (:workload options)) options)
-        seats    (client/seats (:routes options) (:members options))]
+        seats    (client/seats options (contains? workload :read))]
     (merge tests/noop-test
            options
            (:test workload)
@@ -94,6 +89,7 @@
                                                (gen/nemesis (nemesis/generator options)
                                                             (workloads/generator workload seats (:rate options))))
                            (gen/nemesis (nemesis/final-generator options))
+                           (workloads/closing-generator workload seats)
                            (workloads/final-generator workload :final?)
                            (when (:archive options)
                              (gen/phases (gen/nemesis {:type :info, :f :restore})
@@ -122,6 +118,7 @@
   [(choice "--hosts KIND" "Where the hosts are" [:ssh :namespaces] :default :ssh)
    (file "--package FILE" "raftmgr's Debian package")
    (file "--upgrade-from FILE" "An older package to begin with. Each round upgrades one host")
+   (number "--postgres MAJOR" "The version of PostgreSQL to begin with. The default is the hosts' newest, below --upgrade-to" nil)
    (number "--upgrade-to MAJOR" "A version of PostgreSQL that the hosts have. The cluster is upgraded to it once" nil)
    [nil "--shared DIRECTORY" "One that all hosts have mounted, for the archive and the backups"
     :validate [#(re-matches #"/[\w/.-]+" %) "Must be an absolute path of plain characters"]]
@@ -147,8 +144,8 @@
 (defn- check-options
   "A test wipes its hosts. So it never falls back on Jepsen's default names."
   [{:keys [options] :as parsed}]
-  (let [{:keys [shape nodes package routes virtual-address at-once upgrade-from upgrade-to] kind :hosts} options
-        needed (count (plan/shapes shape))
+  (let [{:keys [shape workload nodes package routes virtual-address at-once upgrade-from upgrade-to postgres] kind :hosts} options
+        needed (plan/host-count shape workload)
         named? (some #(str/starts-with? % "--node") (replace {"-n" "--node"} (:argv options ["--node"])))]
     (update parsed :errors concat
             (keep (fn [[wrong? text]] (when wrong? text))
@@ -158,6 +155,7 @@
                     (str "Name " needed " hosts with --nodes. The test deletes their PostgreSQL data")]
                    [(and (= :ssh kind) (some #{:address} routes) (nil? virtual-address)) "That route needs --virtual-address"]
                    [(and upgrade-from upgrade-to) "Choose --upgrade-from or --upgrade-to"]
+                   [(and postgres upgrade-to (<= upgrade-to postgres)) "--upgrade-to must be newer than --postgres"]
                    [(= [] routes) "Name at least one route"]
                    [(< 2 at-once) "--at-once is 1 or 2"]]))))
 

@@ -40,6 +40,10 @@
     (apply c/exec :timeout 30 :rmctl arguments))
   nil)
 
+(defn- service! [action]
+  (c/exec :timeout 60 :rmctl :node :service (str "--action=" (name action)))
+  nil)
+
 (defn- begin!
   "Runs with the victim's session. Returns what the history should say, and what end! needs."
   [test fault victim running]
@@ -54,6 +58,7 @@
                               (cond-> {:disk disk} wal (assoc :wal wal)))
     :switchover                                    (rmctl! test running :propose-switchover)
     :member                                        (rmctl! test running :member :remove victim)
+    :stop-standby                                  (service! :stop)
     (cut! test fault victim running)))
 
 (defn- end! [test fault {:keys [victim disk grudge]}]
@@ -64,24 +69,21 @@
     :freeze-host                                          (node! :thaw-server-first)
     (:hang-disk :fill-disk)                               (some->> disk (node! :free-disk))
     :member                                               (db/patiently 60 #(db/readmit! test victim))
+    :stop-standby                                         (service! :start)
     (c/on-nodes test (keys grudge) (fn [_ _] (node! :pass (table fault))))))
 
 (defn- choose
-  "The victim among the running hosts. A fault aims at the :primary or at :any host."
+  "The victim among the running hosts. A fault aims at :any host, or else at the primary."
   [test fault aim primary running]
-  (let [data?    (set (plan/data-hosts (:members test)))
-        possible (case fault
-                   :member (remove #{primary} running)
-                   (:kill-postgres :freeze-postgres :kill-guard :freeze-guard) (filter data? running)
-                   running)]
-    (or (when (= :primary aim) (some #{primary} possible))
+  (let [possible (plan/victims fault (:members test) primary running)]
+    (or (when (not= :any aim) (some #{primary} possible))
         (rand-nth possible))))
 
 (defn- upgrade!
   "Installs the new package on one more host, the primary last."
   [test upgraded]
-  (let [primary (db/primary test (:nodes test))]
-    (when-let [host (first (sort-by #(= primary %) (remove @upgraded (reverse (:nodes test)))))]
+  (let [primary (db/primary test)]
+    (when-let [host (first (sort-by #(= primary %) (remove @upgraded (reverse (plan/member-hosts (:members test))))))]
       (on test host
         (db/upload-package! (:package test))
         (hosts/shell! "apt-get install -y ./raftmgr_*.deb" ""))
@@ -92,6 +94,13 @@
   (on test (first (:nodes test))
     (try {:whole? true, :status (db/await-whole! 120)}
          (catch Exception _ {:whole? false, :status (:out (db/status))}))))
+
+(defn- await-copies
+  "A failover never waits for a logical slot, and a standby that was rewound needs a new copy of it. So the next fault waits, as
+  a careful operator would."
+  [test]
+  (db/patiently 120 #(on test (db/await-primary test) (c/exec :timeout 5 :rmctl :status :--survivable)))
+  nil)
 
 (defn- tolerantly
   "An operator's command may be refused while another fault lasts. The history says so."
@@ -104,13 +113,17 @@
 (defn nemesis []
   (let [active   (atom {})
         upgraded (atom #{})
+        previous (atom nil)
         ended-by (into {} (for [fault (keys plan/faults)] [(plan/end-of fault) fault]))
         begin    (fn [test fault aim]
-                   (let [running (remove #{(:victim (:kill-host @active))} (:nodes test))
-                         primary (or (some :primary (vals @active)) (db/primary test running))
+                   (let [running (remove #{(:victim (:kill-host @active))} (plan/member-hosts (:members test)))
+                         sequel? (= :previous aim)
+                         primary (or (when sequel? @previous) (some :primary (vals @active)) (db/primary test running))
                          victim  (choose test fault aim primary running)
                          done    (merge {:victim victim, :primary primary}
+                                        (when sequel? {:sequel? true})
                                         (tolerantly #(on test victim (begin! test fault victim running))))]
+                     (reset! previous primary)
                      (swap! active assoc fault done)
                      done))
         end      (fn [test fault]
@@ -128,6 +141,7 @@
                                (= f :major-upgrade) (tolerantly #(changes/upgrade! test))
                                (= f :restore)       (tolerantly #(changes/restore! test))
                                (= f :await-writes)  (tolerantly #(db/await-primary test))
+                               (= f :await-copies)  (tolerantly #(await-copies test))
                                (= f :await-whole)   (await-whole test))))
 
       (teardown! [_ test]
@@ -139,15 +153,14 @@
 
 (defn generator
   "Rounds: some quiet seconds, the faults, their end, and the wait for a primary."
-  [{:keys [faults at-once aim quiet-time upgrade-from] :as options}]
+  [{:keys [faults at-once quiet-time upgrade-from outside] :as options}]
   (for [[number round] (map-indexed vector (if (seq faults) (plan/rounds faults at-once) (repeat [])))]
     [(gen/sleep quiet-time)
      (when upgrade-from (op :upgrade))
      (when (= number (plan/upgrade-round options)) [(op :major-upgrade) (gen/sleep quiet-time)])
-     (interpose (gen/sleep (rand 2))
-                (for [fault round] (op fault (or aim (rand-nth [:primary :primary :any])))))
-     (gen/sleep (plan/fault-seconds options round))
-     (map (comp op plan/end-of) (plan/ending-order round))
+     (when (= :subscriber (:role outside)) (op :await-copies))
+     (for [step (plan/steps options round)]
+       (if (number? step) (gen/sleep step) (apply op step)))
      (op :await-writes)]))
 
 ;; limited is Jepsen's time limit around a generator. Both events of the upgrade move its cutoff.
@@ -168,9 +181,9 @@
   [seconds generator]
   (->Stopwatch (gen/time-limit seconds generator) nil))
 
-(defn final-generator [{:keys [faults upgrade-from nodes]}]
-  [(map (comp op plan/end-of) (plan/ending-order faults))
-   (when upgrade-from (repeat (count nodes) (op :upgrade)))
+(defn final-generator [{:keys [faults upgrade-from members]}]
+  [(map (comp op plan/end-of) (plan/ending-order (distinct (mapcat plan/parts faults))))
+   (when upgrade-from (repeat (count members) (op :upgrade)))
    (op :await-whole)])
 
 (def plot
@@ -190,7 +203,7 @@
       (let [done    (filter (comp map? :value) (remove h/client-op? history))
             end     (:value (last (filter #(= :await-whole (:f %)) done)))
             errors  (filter (comp :error :value) done)
-            botched (remove (comp #{:switchover :member :await-writes} :f) errors)]
+            botched (remove (comp #{:switchover :member :stop-standby :await-writes} :f) errors)]
         {:valid?  (cond (not (:whole? end)) false, (seq botched) :unknown, :else true)
          :faults  (frequencies (filter plan/faults (map :f (remove (comp :error :value) done))))
          :errors  (mapv #(select-keys % [:f :value]) errors)

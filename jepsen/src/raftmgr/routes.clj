@@ -10,7 +10,7 @@
 (def password "jepsen")
 
 (defn- proxy-host [test]
-  (last (:nodes test)))
+  (:host (last (:members test))))
 
 (defn settings
   "What the test's routes need in raftmgr.conf of a node with PostgreSQL."

@@ -1,5 +1,5 @@
 (ns raftmgr.verdicts
-  "Judges whether a test had any effect, and its crashes, major upgrade and restore. Needs no Jepsen."
+  "Judges whether a test had any effect, and its crashes, subscription, major upgrade and restore. Needs no Jepsen."
   (:require [raftmgr.plan :as plan]))
 
 (defn- result?
@@ -10,9 +10,12 @@
 (defn- client? [{:keys [process]}]
   (integer? process))
 
-(defn- write? [{:keys [type f value]}]
+(defn- write?
+  "Whether the cluster has acknowledged a write. A publisher outside does so whatever happens to the cluster."
+  [{:keys [type f value route]}]
   (and (= :ok type)
-       (or (#{:add :transfer} f) (and (= :txn f) (not-every? #(= :r (first %)) value)))))
+       (not= :publisher route)
+       (or (#{:add :transfer :generate} f) (and (= :txn f) (not-every? #(= :r (first %)) value)))))
 
 (defn- fault? [{:keys [f value]}]
   (and (plan/faults f) (map? value) (not (:error value))))
@@ -43,14 +46,15 @@
 
 (defn effect
   "A test proves nothing without acknowledged writes, or if its faults have done nothing. One signal may find its server
-  stopped, so each kind must hit only once. A full disk counts only if it was felt. Two faults at once may rightly prevent
-  each failover."
+  stopped, so each kind must hit only once. A full disk counts only if it was felt. Two faults at once, or one right after
+  another, may rightly prevent each failover."
   [{:keys [faults at-once]} history]
   (let [writes    (count (filter write? history))
         idle      (idle-fills history)
         begun     (remove idle (filter fault? history))
         missed    (vec (for [[f ops] (group-by :f begun), :when (every? missed? ops)] f))
-        lost?     (fn [{:keys [f value]}] (and (#{:kill-host :freeze-host :partition} f) (= (:victim value) (:primary value))))
+        lost?     (fn [{:keys [f value]}]
+                    (and (#{:kill-host :freeze-host :partition} f) (= (:victim value) (:primary value)) (not (:sequel? value))))
         primaries (set (filter string? (concat (map (comp :primary :value) begun)
                                                (map :value (filter #(= :await-writes (:f %)) history)))))
         stayed?   (and (= 1 at-once) (some lost? begun) (< (count primaries) 2))]
@@ -94,6 +98,30 @@
                                  (drop (count ended) (guard-deaths daemon)))]
                 {:node host, :line line})]
     {:valid? (empty? found), :matches (vec found)}))
+
+(def last-row
+  "The publisher commits this after all other rows. A subscription applies commits in their order."
+  -1)
+
+(defn subscription
+  "Valid if the subscriber has each row of the publisher once, and no other. The :original must have the last row, so a
+  subscription that has stopped is invalid even if it has all the others."
+  [_ history]
+  (let [read-by  (fn [f] (:value (last (filter #(and (= f (:f %)) (= :ok (:type %))) history))))
+        original (read-by :original)
+        copy     (read-by :copy)
+        found    {:missing    (remove (set copy) original)
+                  :unexpected (remove (set original) (distinct copy))
+                  :duplicated (for [[row times] (frequencies copy), :when (< 1 times)] row)}]
+    (cond (nil? original)                   {:valid? false, :error "the publisher has answered no read"}
+          (nil? copy)                       {:valid? false, :error "the subscriber has answered no read"}
+          (not-any? #{last-row} original)   {:valid? false, :error "the publisher lacks the last row"}
+          (every? #{last-row} original)     {:valid? false, :error "no client has published a row"}
+          :else (into {:valid?          (every? empty? (vals found))
+                       :stopped?        (not-any? #{last-row} copy)
+                       :published-count (count original)}
+                      (for [[kind rows] found]
+                        {kind (vec (take 10 (sort rows))), (keyword (str (name kind) "-count")) (count rows)})))))
 
 (defn major-upgrade
   "Valid if each server has got the new version, with acknowledged writes and the test's faults both before and after that."

@@ -1,7 +1,7 @@
 (ns raftmgr.workloads
   "Each workload has a :schema, a function to :perform operations, and a :checker. Its generators are :mixed for the clients that
-  write, :read for the pinned readers, and :final for the last read. A read is one statement: a replaced primary may have
-  only a moment to answer it."
+  write, :read for the pinned readers, if it has any, and :final for the last read. A read is one statement: a replaced primary
+  may have only a moment to answer it."
   (:require [clojure.string :as str]
             [jepsen.checker :as checker]
             [jepsen.generator :as gen]
@@ -9,7 +9,15 @@
             [jepsen.tests.bank :as bank]
             [jepsen.tests.cycle.append :as append]
             [jepsen.tests.cycle.wr :as wr]
-            [raftmgr.client :as client :refer [query]]))
+            [raftmgr.client :as client :refer [query]]
+            [raftmgr.verdicts :as verdicts]))
+
+(defn judged-by
+  "Makes a checker of a function of raftmgr.verdicts."
+  [verdict]
+  (reify checker/Checker
+    (check [_ test history _]
+      (verdict test history))))
 
 (defn- durable
   "Jepsen's checker for sets, on the numbers that (written op) gives for each write, and (found op) for the final read."
@@ -145,20 +153,82 @@
                 :read     (let [sql (str "SELECT a, " balance " FROM unnest(?) a")]
                             (assoc op :type :ok, :value (into {} (query session sql (long-array accounts)))))))})
 
+;; --- sequences
+
+(defn sequence-values
+  "Only one call in 33 writes WAL, so PostgreSQL itself lets the others commit without waiting for a standby."
+  [_]
+  (let [draw (fn [] {:f :generate})]
+    {:schema  ["CREATE SEQUENCE invoices"]
+     :mixed   draw
+     :final   draw
+     :checker (checker/unique-ids)
+     :perform (fn [session op] (client/commit-number! session op ["SELECT nextval('invoices')"]))}))
+
+;; --- subscriptions
+
+(def ^:private delivery-s
+  "So long the last row may take. A subscriber gives up a silent publisher after wal_receiver_timeout, 60 s."
+  90)
+
+(defn- rows [session condition]
+  (mapv first (query session (str "SELECT v FROM elements WHERE " condition " ORDER BY v"))))
+
+(defn- await-last-row [session]
+  (loop [left delivery-s]
+    (when (and (pos? left) (empty? (rows session (str "v = " verdicts/last-row))))
+      (Thread/sleep 1000)
+      (recur (dec left)))))
+
+(defn subscription
+  "Each client inserts numbers on its own server. The table has no key, so a row that arrives twice is there twice. The default
+  of the column published tells the publisher's rows from those that the subscriber's own clients insert."
+  [{:keys [outside]}]
+  (let [table     (fn [published?] [(str "CREATE TABLE elements (v bigint NOT NULL, published boolean DEFAULT " published? ")")])
+        incoming? (= :publisher (:role outside))
+        [publisher subscriber] (if incoming? [:publisher nil] [nil :subscriber])]
+    {:schema  (table (not incoming?))
+     :test    {:outside-schema (table incoming?)}
+     :mixed   (map (fn [number] {:f :add, :value number}) (range))
+     :closing [[publisher {:f :add-last, :value verdicts/last-row}] [subscriber {:f :copy}] [publisher {:f :original}]]
+     :final   (fn [] {:f :read})
+     :checker (checker/compose {:subscription (judged-by verdicts/subscription)
+                                :durable      (durable #(when (#{:add :add-last} (:f %)) [(:value %)]) :value)})
+     :perform (fn [session {:keys [f value] :as op}]
+                (let [insert (fn [& statement] (assoc op :type (client/commit! session (vec statement))))
+                      read   (fn [condition] (assoc op :type :ok, :value (rows session condition)))]
+                  (case f
+                    :add      (insert "INSERT INTO elements VALUES (?)" value)
+                    :add-last (insert "INSERT INTO elements SELECT ? EXCEPT SELECT v FROM elements" value)
+                    :copy     (do (await-last-row session) (read "published"))
+                    :original (read "published")
+                    :read     (read "true"))))}))
+
 (def all
-  {:append list-append, :register registers, :set insert-only, :repeat repetitions, :ledger ledger})
+  {:append list-append, :register registers, :set insert-only, :repeat repetitions, :ledger ledger
+   :sequence sequence-values, :subscribe subscription, :publish subscription})
+
+(def without-restore
+  "A restore rightly skips values of a sequence, and does not keep a subscription going."
+  #{:sequence :subscribe :publish})
 
 (defn generator
-  "The operations of all clients. The pinned readers are the last threads."
+  "The operations of all clients. Those that only read are the last threads."
   [workload seats rate]
-  (gen/reserve (count (remove #(= :pinned-reader (:route %)) seats))
+  (gen/reserve (count (remove (comp #{:pinned-reader :subscriber} :route) seats))
                (gen/stagger (/ rate) (:mixed workload))
-               (gen/each-thread (gen/stagger 0.25 (:read workload)))))
+               (gen/each-thread (gen/stagger 0.25 (:read workload [])))))
+
+(defn- once-ok [thread generator]
+  (->> generator gen/until-ok (gen/on-threads #{thread}) (gen/time-limit 60)))
+
+(defn closing-generator
+  "The workload's :closing operations, one after the other. Each names its route, or nil for the first."
+  [workload seats]
+  (apply gen/phases (for [[route op] (:closing workload)]
+                      (once-ok (if route (.indexOf (mapv :route seats) route) 0) (repeat op)))))
 
 (defn final-generator
   "One read of everything, which has the key mark."
   [workload mark]
-  (->> (fn [] (assoc ((:final workload)) mark true))
-       gen/until-ok
-       (gen/on-threads #{0})
-       (gen/time-limit 60)))
+  (once-ok 0 (fn [] (assoc ((:final workload)) mark true))))

@@ -47,6 +47,46 @@
     (is (not-any? #(= #{:hang-disk :fill-disk} (set %)) rounds)))
   (is (= [[:loss] [:loss]] (take 2 (plan/rounds [:loss] 2)))))
 
+(deftest only-faults-that-fit-share-a-round
+  (are [size chosen] (= size (apply max (map count (take 50 (plan/rounds chosen 2)))))
+    2 [:stop-standby :partition]
+    1 [:stop-standby :kill-host]
+    1 [:stop-standby :member]
+    1 [:stop-then-kill :partition]
+    1 [:isolate-then-kill :kill-host]))
+
+(deftest the-power-fails-right-after-a-prelude
+  (dotimes [_ 20]
+    (let [[stop pause & more] (plan/steps {:aim :any} [:stop-then-kill])]
+      (is (= [:stop-standby :any] stop))
+      (is (<= 0 pause 1.5))
+      (is (= [[:kill-host :previous] [:end-stop-standby] 8 [:end-kill-host]] more)))
+    (let [[isolation [pause & more]] (split-at 3 (plan/steps {:aim :any} [:isolate-then-kill]))]
+      (is (= [[:isolate :any] 8 [:end-isolate]] isolation))
+      (is (<= 0.5 pause 5))
+      (is (= [[:kill-host :previous] 8 [:end-kill-host]] more)))))
+
+(deftest each-round-ends-what-it-begins
+  (doseq [round (take 100 (plan/rounds (keys plan/faults) 2))
+          :let  [steps (filter vector? (plan/steps {} round))
+                 parts (mapcat plan/parts round)]]
+    (is (= parts (map first (filter second steps))))
+    (is (= (sort (map plan/end-of parts)) (sort (map first (remove second steps)))))))
+
+(deftest a-planned-stop-hits-only-a-standby
+  (are [victims shape primary] (= victims (let [members (plan/members shape hosts)]
+                                            (plan/victims :stop-standby members primary (plan/member-hosts members))))
+    ["n2"]      :witness "n1"
+    ["n1"]      :witness "n2"
+    ["n1" "n3"] :three   "n2"))
+
+(deftest the-server-outside-is-no-member
+  (are [outside needed shape workload] (= [outside needed] [(plan/outside shape workload hosts) (plan/host-count shape workload)])
+    nil                             3 :witness :sequence
+    {:host "n4", :role :publisher}  4 :witness :subscribe
+    {:host "n4", :role :subscriber} 4 :three   :publish)
+  (is (= {:host "n6", :role :publisher} (plan/outside :sites :subscribe (conj hosts "n6")))))
+
 (deftest a-hang-outlasts-stall-timeout
   (let [stall-ms (parse-long (second (re-find #"#define STALL_MS_DEFAULT (\d+)" (slurp "../src/core/policy.h"))))]
     (doseq [fault [:freeze-postgres :freeze-daemon :hang-disk :fill-disk :port]]
@@ -87,6 +127,7 @@
         in  #{["n2" "n1"] ["n3" "n1"]}
         all (fn [fault] (set (repeatedly 100 #(links fault :three "n1"))))]
     (is (= #{(into out in)} (all :partition)))
+    (is (= #{(into out (conj in ["n2" "n3"] ["n3" "n2"]))} (all :isolate)))
     (is (= #{out in} (all :one-way)))
     (is (= #{#{["n1" "n2"] ["n2" "n1"]} #{["n1" "n3"] ["n3" "n1"]}} (all :partial))))
   (is (= (set (for [near ["n1" "n2"], far ["n3" "n4" "n5"], link [[near far] [far near]]] link))
@@ -147,6 +188,25 @@
       [false nil] [(final [1 2]) (restored [1 2])]
       [false nil] [(final []) done (restored [])])))
 
+(deftest a-subscriber-must-equal-its-publisher
+  (let [end     verdicts/last-row
+        history (fn [original copy] [{:type :invoke, :f :copy} {:type :ok, :f :copy, :value copy}
+                                     {:type :fail, :f :original} {:type :ok, :f :original, :value original}])]
+    (are [verdict original copy]
+         (= verdict ((juxt :valid? :missing :unexpected :duplicated :stopped?) (verdicts/subscription {} (history original copy))))
+      [true [] [] [] false]        [end 1 3] [end 1 3] ; 2 was never committed
+      [false [2] [] [] false]      [end 1 2] [end 1]
+      [false [] [2] [] false]      [end 1]   [end 1 2]
+      [false [] [] [1] false]      [end 1 2] [end 1 1 2]
+      [false [end] [] [] true]     [end 1 2] [1 2]
+      [false [end 3] [2] [] true]  [end 1 3] [1 2]
+      [false [end 1] [] [] true]   [end 1]   []
+      [false nil nil nil nil]      [1 2]     [1 2]
+      [false nil nil nil nil]      [end]     [end]
+      [false nil nil nil nil]      [end 1]   nil
+      [false nil nil nil nil]      nil       [end 1])
+    (is (= [25 10] ((juxt :missing-count (comp count :missing)) (verdicts/subscription {} (history (range end 25) [end])))))))
+
 (deftest a-control-needs-its-own-anomaly
   (let [lost  {:workload {:durable {:valid? false, :lost-count 3}, :elle {:anomaly-types [:G-single-item-realtime]}}}
         stale {:workload {:durable {:valid? true, :lost-count 0}, :elle {:anomaly-types [:G-single-item-realtime]}}}
@@ -181,7 +241,11 @@
       false [write]
       true  [write (on-primary :kill-host) (primary nil) (primary "n2")]
       false [write (on-primary :kill-host) (primary nil) (primary "n1")]
-      true  [write (on-primary :kill-host :victim "n2") (primary "n1")])
+      true  [write (on-primary :kill-host :sequel? true) (primary "n1")]
+      true  [write (on-primary :kill-host :victim "n2") (primary "n1")]
+      true  [{:type :ok, :f :generate, :value 1} hit]
+      true  [(assoc write :route :dsn) hit]
+      false [(assoc write :route :publisher) hit])
     (is (:valid? (verdicts/effect {:faults [], :at-once 1} [write])))))
 
 (deftest a-full-disk-counts-only-if-it-was-felt
@@ -216,6 +280,19 @@
       false [] [abort] []
       true  [] [full abort] []
       false [] [full abort abort] [])))
+
+(deftest wal-is-exhausted-whoever-has-needed-the-segment
+  (let [functions (str/join (re-seq #"(?ms)^(?:count_wal_panics|exhaust-wal)\(\) \{.*?^}\n" (slurp "resources/node.sh")))
+        script    (str "set -euo pipefail\n" functions
+                       "log=$1 text=$2; server_log() { echo \"$log\"; }; ask() { echo \"$text\"; false; }; exhaust-wal 3 $3")
+        panic     "PANIC:  could not write to file \"pg_wal/xlogtemp.7\": No space left on device"
+        crash     "terminating connection because of crash of another server process"]
+    (are [result log said before] (= result (str/trim (:out (shell/sh "bash" "-c" script "-" log said before))))
+      "exhausted"                   ""                     panic "0"
+      "exhausted"                   panic                  crash "0"
+      "exhausted"                   (str panic "\n" panic) ""    "1"
+      (str "not exhausted: " crash) panic                  crash "1" ; an earlier fault's
+      "not exhausted: no answer"    ""                     ""    "0")))
 
 (deftest an-old-java-is-refused-at-once
   (let [script "java() { echo 'openjdk version \"17.0.15\"' >&2; }; export -f java; JEPSEN_CLASSPATH= local/run test"]

@@ -43,6 +43,13 @@
   (doseq [file (filter #(.isFile %) (mapcat (comp file-seq io/file) ["src" "resources" "local"]))]
     (is (not (re-find #"grepkill|stop-daemon|pkill|killall" (slurp file))) (str file))))
 
+(deftest each-workload-is-documented-and-run
+  (let [[_ _ workloads] (first (filter #(= 'all (second %)) (sources 'raftmgr.workloads)))]
+    (is (seq workloads))
+    (doseq [workload (map name (keys workloads))]
+      (is (str/includes? (slurp "README.md") (str "| `" workload "` |")))
+      (is (re-find (re-pattern (str "(?m)^WORKLOADS .* " workload "\\b")) (slurp "../tools/jepsen.mk"))))))
+
 (deftest the-readme-names-each-fault-and-shape
   (let [readme (slurp "README.md")]
     (is (empty? (remove #(str/includes? readme (str "`" (name %) "`")) (concat (keys plan/faults) (keys plan/shapes)))))))
