@@ -72,7 +72,8 @@ def check_sequence(primary):
             primary.sql("BEGIN; SELECT nextval('numbers') FROM generate_series(1, 40); ROLLBACK", database="app")
             client.send(DRAW)
             hold("a value that the standby lacks does not leave", not client.has_word(HELD_S))
-        hold("it is the sequence's last value", client.expect() == primary.value("SELECT last_value FROM numbers", database="app"))
+        drawn = client.expect()
+    hold("it is the sequence's last value", drawn == primary.value("SELECT last_value FROM numbers", database="app"))
     counted = "SELECT sum(calls) FROM pg_stat_statements WHERE query LIKE 'SELECT ST_X(%'"
     hold("pg_stat_statements has counted each draw", int(primary.value(counted, database="app")) == 3)
 

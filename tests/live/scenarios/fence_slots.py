@@ -95,7 +95,8 @@ def plain_slot_database_dropped(stage, _note):
     standby.host.signal(int(copier), signal.SIGSTOP)    # it sleeps for up to 30 s, and could wake up just in time
     try:
         primary.sql("DROP DATABASE tenant", timeout_s=DELIVERY_S)
-        stays("the standby's replay", lambda: not standby.host.count_in("is active for PID", "log", "postgresql.log"), QUIET_S, 0.3)
+        stays("the standby's replay", lambda: not standby.host.count_in("is active for PID", "log", "postgresql.log"),
+              QUIET_S, 0.3)
     finally:
         standby.host.signal(int(copier), signal.SIGCONT)
     wait_dropped("tenant")
