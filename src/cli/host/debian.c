@@ -191,9 +191,16 @@ int debian_let_start(const char *config_directory, struct err *err)
     return file_replace(path.text, "auto\n", strlen("auto\n"), 0644, err);
 }
 
+struct label debian_unit(const struct debian_server *server)
+{
+    return label_of("postgresql@%s-%s.service", server->version, server->name);
+}
+
 int debian_control(const struct debian_server *server, const char *action, struct err *err)
 {
-    const char *const argv[] = { "pg_ctlcluster", server->version, server->name, action, NULL };
+    const char *const argv[] = { "pg_ctlcluster", "--skip-systemctl-redirect",
+                                 server->version, server->name,
+                                 action,          NULL };
 
     return system_run(argv, err);
 }

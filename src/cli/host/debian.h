@@ -5,6 +5,7 @@
 #include <sys/types.h>
 
 #include "base/err.h"
+#include "base/text.h"
 #include "core/types.h"
 
 struct debian_server {
@@ -34,7 +35,9 @@ int debian_keep_from_starting(const char *config_directory, struct err *err);
 /* Debian starts the server at a boot again, if the function above has changed that. */
 int debian_let_start(const char *config_directory, struct err *err);
 
-/* Runs "pg_ctlcluster VERSION NAME action". */
+/* The name of Debian's unit for this server. */
+struct label debian_unit(const struct debian_server *server);
+/* Runs "pg_ctlcluster VERSION NAME action" without systemd. Never as root, since it obeys the owner's configuration. */
 int debian_control(const struct debian_server *server, const char *action, struct err *err);
 
 #endif

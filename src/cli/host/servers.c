@@ -391,23 +391,43 @@ static int servers_run_pg_ctl(const struct host_server *server, const char *acti
 
 bool servers_need_root(const struct host_server *server, const char *action)
 {
-    return server->is_debian || (server->unit.active && strcmp(action, "reload") != 0);
+    if (strcmp(action, "reload") == 0)
+        return false;
+    if (!server->is_debian)
+        return server->unit.active;
+    const struct label unit = debian_unit(&server->debian);
+    const char *const active[] = { "systemctl", "is-active", "--quiet", unit.text, NULL };
+    /* A server that was started by hand is stopped by hand, and its unit starts it again. */
+    return system_has_systemd() && (strcmp(action, "start") == 0 || system_run(active, NULL) == 0);
+}
+
+static int servers_run_pg_ctlcluster(const struct debian_server *server, const char *action, struct err *err)
+{
+    int failed = debian_control(server, action, err);
+
+    if (!failed)
+        say(SAY_NOTICE, "ran 'pg_ctlcluster %s %s %s'", server->version, server->name, action);
+    return failed;
 }
 
 static int servers_act(const struct host_server *server, const char *action, const char *log, struct err *err)
 {
     return servers_need_root(server, action) ? root_ask(ROOT_INIT_SERVER, ROOT_WORDS_OF(action), NULL, NULL, err)
+           : server->is_debian               ? servers_run_pg_ctlcluster(&server->debian, action, err)
                                              : servers_run_pg_ctl(server, action, log, err);
 }
 
 int servers_control(const struct host_server *server, const char *action, struct err *err)
 {
-    return servers_act(server, action, servers_need_root(server, action) ? "" : servers_find_log(server).text, err);
+    return servers_act(server, action,
+                       server->is_debian || servers_need_root(server, action) ? "" : servers_find_log(server).text,
+                       err);
 }
 
 int servers_run_while_stopped(const struct host_server *server, servers_work_fn *work, struct err *err)
 {
-    const struct path log = servers_need_root(server, "start") ? (struct path){ "" } : servers_find_log(server);
+    const struct path log =
+        server->is_debian || servers_need_root(server, "start") ? (struct path){ "" } : servers_find_log(server);
 
     int failed = servers_act(server, "stop", log.text, err);
     if (failed)
@@ -419,12 +439,11 @@ int servers_run_while_stopped(const struct host_server *server, servers_work_fn 
 
 int servers_control_as_root(const struct host_server *server, const char *action, struct err *err)
 {
-    int failed = server->is_debian ? debian_control(&server->debian, action, err)
-                                   : system_control(action, server->unit.name, err);
-    if (!failed && server->is_debian)
-        say(SAY_NOTICE, "ran 'pg_ctlcluster %s %s %s'", server->debian.version, server->debian.name, action);
-    else if (!failed)
-        say(SAY_NOTICE, "ran 'systemctl %s %s'", action, server->unit.name);
+    const struct path unit = text_of("%s", server->is_debian ? debian_unit(&server->debian).text : server->unit.name);
+
+    int failed = system_control(action, unit.text, err);
+    if (!failed)
+        say(SAY_NOTICE, "ran 'systemctl %s %s'", action, unit.text);
     return failed;
 }
 

@@ -32,7 +32,7 @@ int servers_control(const struct host_server *server, const char *action, struct
 typedef int servers_work_fn(const struct host_server *server, struct err *err);
 /* Stops the server in that way, calls `work`, and starts the server again, whatever that has returned. */
 int servers_run_while_stopped(const struct host_server *server, servers_work_fn *work, struct err *err);
-/* Whether root has to do that, by the function after it. */
+/* Whether root has to do that, by the function after it. Root only asks systemd. */
 bool servers_need_root(const struct host_server *server, const char *action);
 int servers_control_as_root(const struct host_server *server, const char *action, struct err *err);
 /* The command by which root starts it. */

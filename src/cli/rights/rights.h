@@ -27,7 +27,7 @@ enum root_operation {
     ROOT_PROCESS,       /* the ID of one of the user's processes, and "cwd", "environ" or "fd/N" */
     ROOT_PASSWORDS,     /* "pgpass" for the lines of raftmgr's role, or "root.crt" */
     ROOT_INIT_HOST,     /* makes the directories and drop-ins */
-    ROOT_INIT_SERVER,   /* "take", "stop", "start", "restart" or "reload" */
+    ROOT_INIT_SERVER,   /* "take", "stop", "start" or "restart" */
     ROOT_ARCHIVE,       /* the timeline and the last skipped one; the data is the history */
     ROOT_JOURNAL,       /* returns that of raftmgrd's unit */
     ROOT_THREADS,       /* the ID of raftmgrd */

@@ -35,7 +35,7 @@ int root_init_server(const struct root_call *call, struct err *err)
         return failed;
     if (strcmp(action, "take") == 0)
         return units_take(&server->unit, server->data_directory, err);
-    if (!root_word_is(action, "stop|start|restart|reload") || !servers_need_root(server, action))
+    if (!root_word_is(action, "stop|start|restart") || !servers_need_root(server, action))
         return root_refuse(err);
     return servers_control_as_root(server, action, err);
 }

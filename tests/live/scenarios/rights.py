@@ -266,10 +266,13 @@ def migrate_plain_role(stage, _note):
         raise Failure("the role is a superuser")
 
 
+NOT_AS_ROOT = '[ "$(id -u)" != 0 ] || { echo "pg_ctlcluster runs as root" >&2; exit 1; }'
+
+
 def init(node, *words, check=True):
     """Runs rmctl init as root, and takes its configuration away again. Returns what it says."""
     line = f"{server_major()} main {node.pg_port} online postgres {node.data}"
-    for name, text in {"pg_lsclusters": f"echo '{line}'", "pg_ctlcluster": "",
+    for name, text in {"pg_lsclusters": f"echo '{line}'", "pg_ctlcluster": NOT_AS_ROOT,
                        "pg_conftool": f'[ "$5" != hba_file ] || echo {node.data}/pg_hba.conf'}.items():
         write_file(os.path.join(node.host.mkdir("tools"), name), f"#!/bin/sh\n{text}\n", 0o755)
     astray = ["env", f"PGHOST={node.host.path('elsewhere')}", "PGSERVICE=other"]    # init must not follow these

@@ -101,8 +101,12 @@ def behind_roots_links(path: Path, links: int = 0) -> Path:
 
 
 def make_directory(path: Path, request: Json) -> None:
-    """Only root can give a directory away, so it opens one step after the other, and follows only links that root controls."""
+    """Only root can give a directory away, so it opens one step after the other, and follows only links that root controls.
+
+    A user who controls the parent may have renamed any directory to this path. So one that exists must be that user's already.
+    """
     path = behind_roots_links(path)
+    user, made = controller(path.parent), False
     own = next(step for step in (path, *path.parents) if os.path.lexists(step) and controller(step) == 0)
     here = os.open(own, os.O_RDONLY | os.O_DIRECTORY)
     for name in path.relative_to(own).parts:
@@ -112,8 +116,12 @@ def make_directory(path: Path, request: Json) -> None:
         if stat.S_ISLNK(os.lstat(name, dir_fd=here).st_mode):
             sys.exit(f"{name} in {path} is a link that another user than root can change: name the directory itself")
         here = os.open(name, os.O_RDONLY | os.O_DIRECTORY | os.O_NOFOLLOW, dir_fd=here)
+        made = made and not os.listdir(here)    # or another one has taken its place
         if made:
             os.fchown(here, *wanted_ids(request))
+    if user != 0 and not made and os.fstat(here).st_uid != user:
+        sys.exit(f"{path} does not belong to {pwd.getpwuid(user).pw_name}, who may have moved it there: check it, and set "
+                 "its owner and mode by hand")
     os.fchown(here, *wanted_ids(request))
     os.fchmod(here, int(request["mode"], 8))
 
@@ -187,6 +195,10 @@ def replace(path: Path, text: bytes, request: Json, user: int) -> None:
 def put_file(path: Path, request: Json) -> bool:
     user = controller(path)
     own = open_roots_directory(path) if user != 0 else -1
+    # That user may have renamed any directory of root to this path, and must get neither its file nor that file's lines.
+    if own >= 0 and ("owner" in request or ("content" not in request and {"mode", "group"} & request.keys())):
+        sys.exit(f"{path.parent} belongs to root, but {pwd.getpwuid(user).pw_name} may have moved it there: check it, and "
+                 "give it to that user")
     if own < 0 and user != 0:
         become(user)
     # That user cannot write to a directory of root below its own. It can only rename it, which leaves the descriptor valid.

@@ -253,7 +253,8 @@ def plan_founding(cluster: Cluster) -> None:
     require(not founder["absent"] and not founder["witness"],
             f"{founder['host']} has data or a raftmgr.conf, but is to be absent or a witness")
     server = founder["server"]
-    start = [] if server["runs"] else ["pg_ctlcluster", founder["major"], server["name"] or founder["server_name"], "start"]
+    unit = f"postgresql@{founder['major']}-{server['name'] or founder['server_name']}.service"
+    start = [] if server["runs"] else ["systemctl", "start", unit]
     cluster.add("found", founder, f"found it on {founder['host']}", start=start, **setup(founder))
     for node in cluster.present():
         if node is not founder:
