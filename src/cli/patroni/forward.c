@@ -17,6 +17,7 @@
 #include "pg/actions/prepare.h"
 #include "pg/patroni_server.h"
 
+#define END_INVITATION_S 60
 #define SWITCHOVER_US INT64_C(5000000)
 
 /* -- before the steps --------------------------------------------------------------------------------------------- */
@@ -353,10 +354,33 @@ static int forward_find_all_moved(struct move *move, struct err *err)
     return failed;
 }
 
+/* No daemon ran when the invitation was printed, so it has the secret and the role's password themselves. */
+static void forward_end_invitation(struct move *move, bool all_moved)
+{
+    struct cli *cli = move->cli;
+    const struct options given = cli->options;
+    struct err err = { 0 };
+
+    cli->options.arguments[0] = NULL;
+    cli->options.superuser = cli->options.username = NULL;
+    cli->options.json = false;
+    cli->options.timeout_s = END_INVITATION_S;
+    const bool ended = all_moved && run_secret_rotate(cli, &err) == 0 && run_role_password(cli, &err) == 0;
+    cli->options = given;
+    cli->hint[0] = '\0';
+    if (!ended)
+        say(SAY_WARNING,
+            "the invitation is still valid%s%s. When all hosts have moved, end it with \"rmctl secret rotate\" and "
+            "\"rmctl role password\"",
+            err.text[0] ? ": " : "", err.text);
+}
+
 static int forward_members(struct move *move, struct err *err)
 {
     int failed = move->cli->options.force ? 0 : move_await_others(move, forward_find_all_moved, err);
 
+    if (!failed && move_leads(move))
+        forward_end_invitation(move, !move->cli->options.force);
     return failed == -ERR_TIMEOUT ? MOVE_WAITS : failed;
 }
 
