@@ -1,5 +1,6 @@
 /* program.c - see program.h. */
 #include "base/program.h"
+#include "base/discreet.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -145,6 +146,15 @@ static int program_explain(const struct program *program, int status, int64_t lo
     const char *name = program->name ? program->name : path_name(program->argv[0]);
     if (WIFSIGNALED(status) && !said->named)
         return err_set(err, ERR_COMMAND, "%s was killed by signal %d", name, WTERMSIG(status));
+    if (program->discreet && said->reason[0]) {
+        char reason[ERR_TEXT_MAX];
+        discreet_output(said->reason, reason, sizeof reason);
+        const bool logged = program->log && (!program->merged || file_write(program->log, said->reason,
+                                                                            strlen(said->reason), 0600, NULL) == 0);
+        return err_set(err, ERR_COMMAND, "%s failed: %s%s%s", name,
+                       reason[0] ? reason : label_of("exit status %d", WEXITSTATUS(status)).text,
+                       logged ? "; see " : "", logged ? program->log : "");
+    }
     return err_set(err, ERR_COMMAND, "%s failed: %s", name, said->reason[0] ? said->reason : "it gave no reason");
 }
 

@@ -22,9 +22,10 @@ struct program {
     const char *log;                           /* the file to which the rest is appended; NULL: our standard error */
     bool in_place;                             /* it has the standard output of this process */
 
-    bool english; /* LC_ALL=C, unless `env` has another one */
-    bool tied;    /* it has no input, and dies with this process. No server that it has started does */
-    bool alone;   /* a server: no input, a session of its own, only `env`, and no protection when memory runs out */
+    bool discreet; /* it is an operator's command, whose messages may have secrets: only `log` gets them */
+    bool english;  /* LC_ALL=C, unless `env` has another one */
+    bool tied;     /* it has no input, and dies with this process. No server that it has started does */
+    bool alone;    /* a server: no input, a session of its own, only `env`, and no protection when memory runs out */
 
     void (*tick)(void *ctx); /* is called while it runs; may be NULL */
     int tick_ms;             /* so often; 0: once a second */

@@ -46,7 +46,7 @@ int words_split(struct words *words, const char *command, struct err *err)
         return words_refuse_length(err);
     for (const char *at = command + strspn(command, " \t"); *at; at += strspn(at, " \t")) {
         if (!words_take(&at, word))
-            return err_set(err, ERR_CONFIG, "a quote is not closed in: %s", command);
+            return err_set(err, ERR_CONFIG, "a quote is not closed");
         int failed = words_add(words, word, err);
         if (failed)
             return failed;

@@ -27,9 +27,23 @@ static struct archive_check *archive_check_of(const struct action *action)
     return &((struct pg *)action->ctx)->archive_check;
 }
 
-/* A program that was just installed may still lack its configuration, so the archive is asked after each change. */
-static int archive_check_note(struct action *action, char program[RISKS_PROGRAM_SIZE], const char *missing)
+/* A password with a blank, ";" or "&" and without quotes ends its word, and the rest of it is taken for a program. */
+static bool archive_check_may_name(const char *command, const char *program)
 {
+    static const char tools[] = " pgbackrest wal-g aws gsutil az rsync scp ssh gzip gunzip zstd lz4 xz bzip2 pigz ";
+    const size_t first = strspn(command, " "), length = strcspn(command + first, " ");
+    const struct path begins = text_of("%.*s", (int)length, command + first);
+
+    return !program[0] || strstr(tools, label_of(" %s ", program).text) || strstr(program, "barman") == program ||
+           (!strchr(begins.text, '=') && strcmp(path_name(begins.text), path_name(program)) == 0) ||
+           (program[0] == '/' && strchr(program + 1, '/') && strstr(command, text_of(" %s ", program).text));
+}
+
+/* A program that was just installed may still lack its configuration, so the archive is asked after each change. */
+static int archive_check_note(struct action *action, char program[RISKS_PROGRAM_SIZE], const char *command,
+                              const char *missing)
+{
+    missing = archive_check_may_name(command, missing) ? missing : "...";
     if (strncmp(program, missing, RISKS_PROGRAM_SIZE - 1) != 0)
         archive_check_of(action)->fetch_at_us = 0;
     (void)text_copy(program, RISKS_PROGRAM_SIZE, missing);
@@ -39,13 +53,15 @@ static int archive_check_note(struct action *action, char program[RISKS_PROGRAM_
 static int archive_check_have_archiver(struct action *action, const struct child_end *end, struct err *err)
 {
     (void)err;
-    return archive_check_note(action, archive_check_of(action)->faults.archive_program, end->output);
+    return archive_check_note(action, archive_check_of(action)->faults.archive_program,
+                              archive_check_of(action)->commands.archive, end->output);
 }
 
 static int archive_check_have_restorer(struct action *action, const struct child_end *end, struct err *err)
 {
     (void)err;
-    return archive_check_note(action, archive_check_of(action)->faults.restore_program, end->output);
+    return archive_check_note(action, archive_check_of(action)->faults.restore_program,
+                              archive_check_of(action)->commands.restore, end->output);
 }
 
 /* A child process does the lookup, because a directory in PATH may be on a file system that hangs. */

@@ -105,10 +105,13 @@ static int parameter_judge(struct action *action, const struct child_end *end, s
 
     if (!end->problem[0])
         return 0;
-    config_check_reason(end->errors[0] ? end->errors : end->problem, reason, sizeof reason);
+    const char *whole = end->errors[0] ? config_check_find_reason(end->errors) : end->problem;
+    (void)text_print(reason, sizeof reason, "%.*s", (int)strcspn(whole, "\n"), whole);
     for (const char *at = upkeep->trial.text; !upkeep->suspect[0] && (at = shared_next(at, &row)) != NULL;)
         if (text_print(quoted, sizeof quoted, "\"%s\"", row.name) && strcasestr(reason, quoted))
             (void)text_copy(upkeep->suspect, sizeof upkeep->suspect, row.name);
+    if (!upkeep->suspect[0] && end->errors[0]) /* otherwise it quotes only what the caller has sent */
+        config_check_reason(end->errors, reason, sizeof reason);
     const char *place = strstr(reason, " in file \""); /* that is gone when somebody reads this */
     return err_set(err, ERR_CONFIG, "%.*s", place ? (int)(place - reason) : TEXT_SIZE, reason);
 }

@@ -48,7 +48,8 @@
 #define SETTINGS_SQL                                                                                                   \
     "SELECT f.name, CASE WHEN s.source = 'configuration file' AND f.name <> 'archive_command' THEN s.setting"          \
     " ELSE f.setting END FROM " FILES_SQL " LEFT JOIN pg_settings AS s ON lower(s.name) = f.name"                      \
-    " WHERE f.name !~ '" OWN_SETTINGS "' AND (CASE s.source WHEN 'configuration file' THEN s.setting ELSE f.setting"   \
+    " WHERE (s.name IS NOT NULL OR f.name ~ '[.]')" /* an unknown name may be a word of a broken line */               \
+    " AND f.name !~ '" OWN_SETTINGS "' AND (CASE s.source WHEN 'configuration file' THEN s.setting ELSE f.setting"     \
     " END IS DISTINCT FROM s.boot_val) ORDER BY 1"
 #define EXTENSIONS_SQL "SELECT name, default_version FROM pg_available_extensions() ORDER BY 1"
 #define ARCHIVER_SQL                                                                                                   \

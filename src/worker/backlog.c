@@ -62,7 +62,8 @@ static int backlog_run(const struct backlog *backlog, const char *const *argv, i
 {
     struct program run = { .argv = argv,
                            .env = (const char *const *)backlog->environment.pairs,
-                           .directory = backlog->config.data_directory };
+                           .directory = backlog->config.data_directory,
+                           .discreet = true };
 
     run.ret_status = ret_status;
     return work_run(backlog->work, &run, err);

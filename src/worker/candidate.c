@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/discreet.h"
 #include "base/file.h"
 #include "pg/connections/environment.h"
 #include "pg/connections/postmaster.h"
@@ -74,13 +75,16 @@ int candidate_explain(const struct places *places, const char *what, struct err 
     for (char *rest = log, *line; (line = strsep(&rest, "\n"));) {
         const char *fatal = strstr(line, "FATAL:  ");
         fatal = fatal ? fatal : strstr(line, "PANIC:  ");
-        reason = line[0] ? line : reason;
+        if (line[0]) /* the output of its restore_command is there too */
+            reason = strstr(line, "LOG:  ") || strstr(line, "postgres: ") == line ? line : "its log names no reason";
         if (fatal && !strstr(fatal, "the database system is")) {
             reason = fatal + strlen("FATAL:  ");
             break;
         }
     }
-    return err_set(err, ERR_COMMAND, "the candidate %s: %s (see '%s')", what, reason, kept.text);
+    char shown[ERR_TEXT_MAX];
+    discreet_log_line(reason, shown, sizeof shown);
+    return err_set(err, ERR_COMMAND, "the candidate %s: %s (see '%s')", what, shown, kept.text);
 }
 
 static int candidate_launch(struct work *work, const struct places *places, const struct parameters *required,

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/discreet.h"
 #include "base/file.h"
 #include "pg/connections/client.h"
 #include "pg/connections/conninfo.h"
@@ -110,8 +111,10 @@ int candidate_check_rules(const struct work *work, const struct places *places, 
     (void)candidate_put_file(places, "pg_hba.conf", CANDIDATE_RULES, strlen(CANDIDATE_RULES), NULL);
     if (!rows || PQntuples(rows) == 0)
         return failed ? failed : rows ? 0 : -ERR_DB_QUERY;
+    char reason[TEXT_SIZE];
+    discreet_config_error(PQgetvalue(rows, 0, 1), reason, sizeof reason);
     return err_set(err, ERR_CONFIG, "PostgreSQL %u refuses a rule in '%s', near line %s: %s; correct it", places->major,
-                   file.text, PQgetvalue(rows, 0, 0), PQgetvalue(rows, 0, 1));
+                   file.text, PQgetvalue(rows, 0, 0), reason);
 }
 
 /* The startup process looks for more WAL only when it has replayed all that there is. */

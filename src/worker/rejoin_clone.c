@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "base/file.h"
+#include "base/our_file.h"
 #include "base/text.h"
 #include "pg/actions/open_copy.h"
 #include "pg/clone/clone_connection.h"
@@ -40,6 +41,7 @@ struct clone {
     char links[SETTING_TEXT_SIZE]; /* see volumes_read_links() */
     uint64_t free_bytes;           /* for the copy, at the last look */
     int status;                    /* of the program that copies */
+    struct path log;               /* for the error of a clone_command */
     bool source_damaged;
     char damaged_file[TEXT_SIZE / 2]; /* the first one that the source has warned of */
 };
@@ -352,6 +354,7 @@ static int clone_copy(struct clone *clone, struct err *err)
         return failed;
     rejoin_say(clone->task, REJOIN_CHANGES);
     failed = what->kind == ACT_REWIND ? clone_move_logs_aside(clone, err) : 0;
+    clone->log = our_file_path(OUR_FILE_COMMAND_LOG, clone->config.runtime_directory);
     clone->job = (struct clone_job){
         .config = &clone->config,
         .options = &clone->options,
@@ -364,6 +367,8 @@ static int clone_copy(struct clone *clone, struct err *err)
         .foreign = what->conf.upstream < 0,
         .program = { .line = clone_hear,
                      .tick = clone_is_restore(&clone->options.how) ? clone_watch_growth : NULL,
+                     .log = clone->options.how.command[0] ? clone->log.text : NULL,
+                     .discreet = clone->options.how.command[0] != '\0',
                      .english = true,
                      .tied = true,
                      .ctx = clone,

@@ -132,7 +132,26 @@ static void an_error_in_the_configuration_is_quoted(void)
         expect_reason(&rows[i]);
 }
 
+static void no_secret_is_quoted(void)
+{
+    static const struct log_case rows[] = {
+        { "stderr", "[7] FATAL:  command \"echo \"hunter2\" x\" failed\n", "FATAL:  command \"...\" failed", false,
+          false, false },
+        { "stderr",
+          "[7] FATAL:  invalid connection string syntax: missing \"=\" after \"hunter2\" in connection info\n",
+          "FATAL:  invalid connection string syntax: ...", false, false, false },
+        { "stderr",
+          "[7] FATAL:  could not connect to the primary server: FATAL:  password authentication failed for user \"r\"\n"
+          "[8] FATAL:  password authentication failed for user \"hunter2\"\ntool: FATAL: wrong key hunter2\n",
+          "FATAL:  could not connect to the primary server: FATAL:  password", false, false, false },
+    };
+
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++)
+        expect_reason(&rows[i]);
+}
+
 static const struct unit_test tests[] = {
+    { "no secret is quoted", no_secret_is_quoted },
     { "an error in the configuration is quoted", an_error_in_the_configuration_is_quoted },
     { "the reason is found in each format", the_reason_is_found_in_each_format },
     { "the reason is found in another language", the_reason_is_found_in_another_language },

@@ -17,13 +17,15 @@
 #include "pg/files/settings_file.h"
 #include "pg/files/wal.h"
 
-static int clone_fit_run(const char *const *argv, const char *environment_file, struct err *err)
+static int clone_fit_run(const char *const *argv, const char *environment_file, bool discreet, struct err *err)
 {
     AUTO(environment) environment = { 0 };
 
     environment_of_program(&environment, environment_file);
-    if (program_run(&(struct program){ .argv = argv, .env = (const char *const *)environment.pairs, .merged = true },
-                    err) == 0)
+    if (program_run(
+            &(struct program){
+                .argv = argv, .env = (const char *const *)environment.pairs, .merged = true, .discreet = discreet },
+            err) == 0)
         return 0;
     err->code = ERR_BACKUP;
     return -ERR_BACKUP;
@@ -40,7 +42,7 @@ int clone_verify(const struct clone_options *options, struct err *err)
     if (failed)
         return failed;
     (void)programs_path(bindir, "pg_verifybackup", program);
-    return clone_fit_run(argv, options->environment_file, err);
+    return clone_fit_run(argv, options->environment_file, false, err);
 }
 
 int clone_check_copy(const char *data_directory, uint64_t system_identifier, struct err *err)
@@ -72,7 +74,7 @@ int clone_fetch_history(const struct pg_config *config, struct err *err)
         return err_set(err, ERR_BACKUP, "raftmgr.conf has no restore_command");
     const char *const argv[] = { "sh",         "-c", "cd \"$1\" && eval \"$2\"", "sh", config->data_directory,
                                  file.restore, NULL };
-    return clone_fit_run(argv, settings_file_environment_path(config).text, err);
+    return clone_fit_run(argv, settings_file_environment_path(config).text, true, err);
 }
 
 /* PostgreSQL makes a history file from that of the parent, an empty line, and the parent's row. */

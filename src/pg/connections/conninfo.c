@@ -5,19 +5,52 @@
 #include <libpq-fe.h>
 #include <unistd.h>
 
+#include "base/discreet.h"
+
 /* The upstream lets a silent node go, which frees its slot. Other clients keep the operator's value. The timeout
  * of a walsender does not count for its last message, on which a checkpoint may wait. */
 #define STREAM_TIMEOUTS CONNINFO_SENDER_TIMEOUT " -c tcp_user_timeout=" CONNINFO_SILENCE
+
+/* libpq quotes what it cannot parse. That is harmless only for the name of an option in a string without a password. */
+static void conninfo_explain(const char *conninfo, const char *problem, struct err *err)
+{
+    static const char unknown[] = "invalid connection option";
+    char shown[ERR_TEXT_MAX];
+
+    discreet_config_error(problem, shown, sizeof shown);
+    const bool harmless = strncmp(problem, unknown, strlen(unknown)) == 0 && !strcasestr(conninfo, "password");
+    (void)err_set(err, ERR_CONFIG, "bad connection string: %s", harmless ? problem : shown);
+}
+
+/* After a missing blank, or an "@" or "/" in the password of a URI, status would show the password as another value. */
+static const char *conninfo_find_stray_password(const char *conninfo, const PQconninfoOption *options)
+{
+    for (const PQconninfoOption *at = options; at->keyword; at++) {
+        if (!at->val || !at->val[0] || strstr(at->keyword, "password") || strcmp(at->keyword, "options") == 0)
+            continue;
+        const bool in_uri = strncmp(conninfo, "postgres", strlen("postgres")) == 0 && at->val[0] != '/' &&
+                            (strcmp(at->keyword, "host") == 0 || strcmp(at->keyword, "dbname") == 0);
+        if (strstr(at->val, "password=") || (in_uri && strchr(at->val + 1, '@') && !strstr(conninfo, "%40")))
+            return at->keyword;
+    }
+    return NULL;
+}
 
 static PQconninfoOption *conninfo_parse(const char *conninfo, struct err *err)
 {
     char *problem = NULL;
     PQconninfoOption *options = PQconninfoParse(conninfo, &problem);
+    const char *stray = options ? conninfo_find_stray_password(conninfo, options) : NULL;
 
     if (!options)
-        (void)err_set(err, ERR_CONFIG, "bad connection string: %s", problem ? problem : "out of memory");
+        conninfo_explain(conninfo, problem ? problem : "out of memory", err);
     PQfreemem(problem);
-    return options;
+    if (!stray)
+        return options;
+    (void)err_set(err, ERR_CONFIG, "bad connection string: its %s seems to contain a password. Check the separators",
+                  stray);
+    PQconninfoFree(options);
+    return NULL;
 }
 
 static void conninfo_take(char *to, size_t size, const PQconninfoOption *option, const char *key)

@@ -3,6 +3,8 @@
 
 #include <errno.h>
 #include <libpq-fe.h>
+
+#include "pg/connections/conninfo.h"
 #include <unistd.h>
 
 static bool required_file_is_missing(const char *path)
@@ -70,14 +72,14 @@ static int required_files_of_options(const PQconninfoOption *options, struct err
 
 int required_files_of_conninfo(const struct settings *settings, struct err *err)
 {
-    char *problem = NULL;
+    struct conninfo_facts facts;
 
     if (settings->node_kind == NODE_WITNESS)
         return 0;
-    PQconninfoOption *options = PQconninfoParse(settings->conninfo, &problem);
-    int failed = options ? required_files_of_options(options, err)
-                         : err_set(err, ERR_CONFIG, "conninfo: %s", problem ? problem : "out of memory");
-    PQfreemem(problem);
+    if (conninfo_read(settings->conninfo, &facts, err) < 0)
+        return err_wrap(err, "conninfo");
+    PQconninfoOption *options = PQconninfoParse(settings->conninfo, NULL);
+    int failed = options ? required_files_of_options(options, err) : err_set(err, ERR_SYSTEM, "out of memory");
     PQconninfoFree(options);
     return failed;
 }

@@ -123,7 +123,8 @@ int hba_rules_inherit(const char *text, uint64_t cluster_id, struct shared_param
         length = strcspn(text, "\n");
         if (!memmem(text, length, mark, strlen(mark)) && hba_rules_is_marked(text, length, &row) && row.value[0] &&
             !shared_inherit_rule(ret, row.value))
-            return err_set(err, ERR_TOO_BIG, "there is no room for '%s': remove the comment of some lines", row.value);
+            return err_set(err, ERR_TOO_BIG, "there is no room for '%.*s': remove the comment of some lines",
+                           (int)strcspn(row.value, "="), row.value);
     }
     return 0;
 }
@@ -193,17 +194,55 @@ static uint32_t hba_rules_digest(uint32_t digest, struct hba_span field)
     return hba_digest(digest, " ", 1);
 }
 
-/* Every user of a host may read the status, and an option may be a password. */
+static bool hba_rules_is_plain_option(struct hba_span field)
+{
+    static const char names[] =
+        " map clientcert clientname pamservice pam_use_hostname include_realm krb_realm ldapserver "
+        "ldapport ldapscheme ldaptls ldapprefix ldapsuffix ldapbasedn ldapbinddn ldapurl "
+        "ldapsearchattribute ldapsearchfilter radiusservers radiusports radiusidentifiers issuer "
+        "scope validator delegate_ident_mapping ";
+    const char *equals = memchr(field.at, '=', (size_t)(field.end - field.at));
+    unsigned quotes = 0;
+
+    for (const char *at = field.at; at < field.end; at++)
+        quotes += *at == '"';
+    return equals && strstr(names, label_of(" %.*s ", (int)(equals - field.at), field.at).text) && quotes % 2 == 0 &&
+           !hba_rules_has(field, "passw") && !hba_rules_has(field, "secret") && !hba_rules_has(field, "bindpas") &&
+           !(hba_rules_has(field, "://") && hba_rules_has(field, "@"));
+}
+
+/* How many fields a rule has before its options. 0: the line is no rule, but perhaps the rest of one. */
+static unsigned hba_rules_count_fixed(const char *words)
+{
+    static const char kinds[] = " host hostssl hostnossl hostgssenc hostnogssenc ";
+    struct hba_span line = hba_span_of(words);
+    struct hba_span field = line;
+
+    if (!hba_next_field(&line, &field) || hba_is(field, "local"))
+        return 4;
+    if (!strstr(kinds, label_of(" %.*s ", (int)(field.end - field.at), field.at).text))
+        return 0;
+    for (int i = 0; i < 4; i++)
+        (void)hba_next_field(&line, &field);
+    return (hba_rules_has(field, ".") || hba_rules_has(field, ":")) && !hba_rules_has(field, "=")
+               ? 6
+               : 5; /* a mask is a field of its own */
+}
+
+/* Every user of a host may read the status. After a typing error, any word among the options may be a password. */
 static void hba_rules_describe(const char *words, struct login_rule *rule)
 {
     struct hba_span line = hba_span_of(words);
     struct hba_span field;
     char text[2 * LOGIN_RULE_SHOWN] = "";
     size_t used = 0;
+    const unsigned fixed = rule->ident ? 3 : hba_rules_count_fixed(words);
+    unsigned count = 0;
 
     rule->digest = HBA_DIGEST_BEGIN + rule->ident;
     while (hba_next_field(&line, &field)) {
-        bool secret = hba_rules_has(field, "=") && (hba_rules_has(field, "passw") || hba_rules_has(field, "secret"));
+        bool secret = (count++ >= fixed || (!rule->ident && hba_rules_has(field, "="))) &&
+                      (fixed == 0 || !hba_rules_is_plain_option(field));
         struct hba_span shown = secret ? hba_span_of("...") : field;
         rule->digest = hba_rules_digest(rule->digest, field);
         if (used < LOGIN_RULE_SHOWN)

@@ -40,6 +40,11 @@ static const struct {
     { LOG_MEANS_OUTER_CAUSE, true, "Killed" },
     { LOG_MEANS_OUTER_CAUSE, false, "could not map" },
     { LOG_MEANS_CONFIG, true, "configuration file \"%s\" contains errors" },
+    { LOG_MEANS_CONNINFO, false, "invalid connection string syntax" },
+    { LOG_MEANS_LOGIN, false, "password authentication failed for user" },
+    { LOG_MEANS_LOGIN, false, "Peer authentication failed for user" },
+    { LOG_MEANS_LOGIN, false, "LDAP authentication failed for user" },
+    { LOG_MEANS_LOGIN, false, "no pg_hba.conf entry for host" },
     { LOG_MEANS_PREPARED, true, "maximum number of prepared transactions reached" },
     { LOG_MEANS_LOCKS, true, "out of shared memory" },
     { LOG_MEANS_SLOTS, true, "too many replication slots active before shutdown" },
@@ -73,7 +78,7 @@ static void log_words_add(struct log_words *words, enum log_meaning meaning, con
     buf_put_u8(&words->list, (uint8_t)meaning);
     buf_put(&words->list, longest, length);
     if (meaning == LOG_MEANS_END)
-        buf_put(&words->list, ":", 1);
+        buf_add(&words->list, ":  "); /* the output of a command may have the word too */
     buf_put_u8(&words->list, 0);
 }
 

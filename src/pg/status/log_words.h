@@ -10,11 +10,13 @@
 #include "base/buf.h"
 
 enum log_meaning {
-    LOG_MEANS_END = 1,     /* the severities FATAL and PANIC, with their colon */
+    LOG_MEANS_END = 1,     /* the severities FATAL and PANIC, with their colon and its two blanks */
     LOG_MEANS_NO_REASON,   /* a client was turned away, or the WAL receiver was told to end */
     LOG_MEANS_PARAMETER,   /* a setting is lower than on the primary */
     LOG_MEANS_OUTER_CAUSE, /* the host lacks room, memory or rights */
     LOG_MEANS_CONFIG,      /* a configuration file is at fault, and an earlier line says why */
+    LOG_MEANS_CONNINFO,    /* a connection string cannot be parsed */
+    LOG_MEANS_LOGIN,       /* a login is refused */
     /* The data has more than a setting allows: */
     LOG_MEANS_PREPARED,
     LOG_MEANS_LOCKS,

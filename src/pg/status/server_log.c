@@ -11,6 +11,7 @@
 
 #include <sys/stat.h>
 
+#include "base/discreet.h"
 #include "base/file.h"
 #include "base/our_file.h"
 #include "base/text.h"
@@ -47,6 +48,14 @@ static void server_log_release(struct server_log *log)
     log_words_release(&log->words);
 }
 
+/* Such a line has the client's words, perhaps a password in the place of a user. The WAL receiver's own refusal is a
+ * message within a message. */
+static bool server_log_refuses_client(const struct server_log *log, const char *message, size_t length)
+{
+    return log_words_find(&log->words, LOG_MEANS_LOGIN, message, length) &&
+           !log_words_find(&log->words, LOG_MEANS_END, message + 1, length - 1);
+}
+
 /*
  * The last line that names a reason. Errors reported to clients do not count, nor does the end of the WAL receiver. A
  * postmaster that ends at its first checks writes its own name in place of a severity.
@@ -58,7 +67,8 @@ static void server_log_find_reason(struct server_log *log)
         const char *found = log_words_find(&log->words, LOG_MEANS_END, at, length);
         if (!found && strncmp(at, PROGRAM_PREFIX, strlen(PROGRAM_PREFIX)) == 0)
             found = at;
-        if (found && !log_words_find(&log->words, LOG_MEANS_NO_REASON, at, length))
+        if (found && !log_words_find(&log->words, LOG_MEANS_NO_REASON, at, length) &&
+            !server_log_refuses_client(log, found, (size_t)(at + length - found)))
             log->reason = found;
     }
 }
@@ -131,9 +141,17 @@ static void server_log_reason_from(const struct probe *probe, off_t from, char *
 
     server_log_read(probe, from, &log);
     const char *error = server_log_find_config_error(&log);
-    const size_t used = error ? text_print(text, size, "%.*s; ", (int)strcspn(error, "\n"), error) : 0;
-    (void)text_print(text + used, size - used, "%.*s", log.reason ? (int)strcspn(log.reason, "\n") : 0,
-                     log.reason ? log.reason : "");
+    const char *reason = log.reason ? log.reason : "";
+    text[0] = '\0';
+    if (error) {
+        discreet_config_error(error, text, size);
+        (void)text_append(text, size, "; ");
+    }
+    const size_t used = strlen(text);
+    if (log_words_find(&log.words, LOG_MEANS_CONNINFO, reason, strcspn(reason, "\n")))
+        discreet_config_error(reason, text + used, size - used);
+    else
+        discreet_log_line(reason, text + used, size - used);
 }
 
 void server_log_reason(const struct probe *probe, char *text, size_t size)

@@ -8,7 +8,7 @@
 
 /* The file that the server writes to before its logging collector runs. */
 struct path server_log_path(const struct probe *probe);
-/* The last line of the server's logs that looks like the reason of a failure; empty where there is none. */
+/* The last line of the server's logs that looks like the reason of a failure, without possible secrets; or empty. */
 void server_log_reason(const struct probe *probe, char *text, size_t size);
 /* The same, or else where the log is. */
 void server_log_explain(const struct probe *probe, char *text, size_t size);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
+#include "base/discreet.h"
 #include "base/file.h"
 #include "base/shell.h"
 #include "base/text.h"
@@ -207,7 +208,7 @@ static bool config_check_use(struct probe *probe, bool accepted)
     return start_file_write(probe->config, accepted, NULL) == 0 && probe_signal_postmaster(probe, SIGHUP);
 }
 
-void config_check_reason(const char *errors, char *ret, size_t size)
+const char *config_check_find_reason(const char *errors)
 {
     const char *at = strstr(errors, "LOG:  ");
 
@@ -216,8 +217,12 @@ void config_check_reason(const char *errors, char *ret, size_t size)
         at = strstr(at + 1, "LOG:  ");
     if (!at)
         at = strstr(errors, "FATAL:  ");
-    at = at ? strstr(at, ":  ") + 3 : errors;
-    (void)text_print(ret, size, "%.*s", (int)strcspn(at, "\n"), at);
+    return at ? strstr(at, ":  ") + 3 : errors;
+}
+
+void config_check_reason(const char *errors, char *ret, size_t size)
+{
+    discreet_config_error(config_check_find_reason(errors), ret, size);
 }
 
 static void config_check_tested(void *ctx, const struct child_end *end)
@@ -266,10 +271,11 @@ static void config_check_hba(struct probe *probe, const PGresult *rows)
     const char *file = PQgetvalue(rows, 0, COLUMN_HBA_FILE);
     const char *line_error = PQgetvalue(rows, 0, COLUMN_HBA_ERROR);
     char error[TEXT_SIZE] = "";
-    char *reason;
+    char reason[TEXT_SIZE];
+    char *words;
 
-    long line = strtol(line_error, &reason, 10);
-    reason += *reason == ' ';
+    long line = strtol(line_error, &words, 10);
+    discreet_config_error(words + (*words == ' '), reason, sizeof reason);
     /* raftmgr's file has one more line at its top, and for the agent alone it has other lines. */
     line -= strcmp(file, probe->hba.operators_file) != 0;
     if (line_error[0])
@@ -342,7 +348,8 @@ void config_check_answered(struct probe *probe, const struct conn_answer *answer
         config_check_test_operators_files(probe);
         return;
     }
-    const char *error = PQgetvalue(rows, 0, COLUMN_ERROR);
+    char error[TEXT_SIZE];
+    discreet_config_error(PQgetvalue(rows, 0, COLUMN_ERROR), error, sizeof error);
     /* An invalid value alone does not keep the server from loading the other settings. */
     bool blocks = PQgetvalue(rows, 0, COLUMN_BLOCKS)[0] == 't';
     (void)text_copy(probe->restart.withdrawn, sizeof probe->restart.withdrawn,

@@ -40,6 +40,8 @@ void config_check_note_start(struct probe *probe, const char *error);
 
 /* What `postgres` has written about an error in a configuration file: "... LOG:  unrecognized configuration parameter
  * ...". The first line names the error, and the last one only the file. */
+const char *config_check_find_reason(const char *errors);
+/* That line without the words that may be secret. */
 void config_check_reason(const char *errors, char *ret, size_t size);
 
 #endif

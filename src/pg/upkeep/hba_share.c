@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 
 #include "base/clock.h"
+#include "base/discreet.h"
 #include "base/file.h"
 #include "base/text.h"
 #include "pg/files/settings_text.h"
@@ -225,10 +226,14 @@ bool hba_share_answered(struct probe *probe, const char *file, const char *error
     if (!error || share->checks == SHARE_IDLE) {
         hba_share_undo(probe);
     } else if (error[0] && (changed || share->checks == SHARE_TRIAL)) {
-        (void)text_print(reason, sizeof reason, "PostgreSQL finds an error in pg_hba.conf: %s",
-                         error + strspn(error, "0123456789 "));
+        const char *words = error + strspn(error, "0123456789 ");
+        const size_t used = text_print(reason, sizeof reason, "PostgreSQL finds an error in pg_hba.conf: ");
         if (share->checks == SHARE_TRIAL)
             hba_share_find_suspect(probe, file, strtol(error, NULL, 10));
+        if (share->checks == SHARE_TRIAL && probe->upkeep->suspect[0]) /* the caller has sent that rule */
+            (void)text_append(reason, sizeof reason, words);
+        else
+            discreet_config_error(words, reason + used, sizeof reason - used);
         hba_share_fail(probe, reason);
     } else if (share->checks == SHARE_TRIAL) {
         hba_share_end_trial(probe, "");

@@ -8,7 +8,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/discreet.h"
 #include "base/file.h"
+#include "base/our_file.h"
 #include "base/text.h"
 #include "pg/connections/child.h"
 #include "pg/connections/environment.h"
@@ -67,16 +69,21 @@ static bool answer_means_absent(const char *command, int status, const char *out
     return status == STATUS_NOT_IN_WAL_G || (silent && status <= 1);
 }
 
-/* The first line that names an error, or else the last one. */
+/* The first line that names an error, or else the last one, as far as it can have no secret. */
 static struct answer answer_of_output(const char *command, int status, char *output)
 {
     struct answer answer = { .kind = answer_means_absent(command, status, output) ? ANSWER_ABSENT : ANSWER_FAILED };
 
     (void)text_print(answer.said, sizeof answer.said, "%s (exit status %d)",
-                     answer.kind == ANSWER_ABSENT ? "no such file" : "nothing", status);
+                     answer.kind == ANSWER_ABSENT        ? "no such file"
+                     : output[strspn(output, " \t\r\n")] ? "an error, which is in command.log of runtime_directory"
+                                                         : "nothing",
+                     status);
     for (char *rest = output, *line; (line = strsep(&rest, "\r\n"));) {
-        if (line[strspn(line, " \t")])
-            (void)text_copy(answer.said, sizeof answer.said, line + strspn(line, " \t"));
+        char said[sizeof answer.said];
+        discreet_output(line, said, sizeof said);
+        if (said[0])
+            (void)text_copy(answer.said, sizeof answer.said, said);
         if (program_names_error(line, strlen(line)))
             break;
     }
@@ -107,6 +114,9 @@ static struct answer answer_run(const struct restore *restore, const char *comma
     /* The end of a pipe succeeds, also if it got nothing. */
     if (status == 0 && file_size(to) > 0)
         return answer_check_file(restore, name, to);
+    if (output[0] && !answer_means_absent(command, status, output))
+        (void)file_write(our_file_path(OUR_FILE_COMMAND_LOG, restore->work->config.runtime_directory).text, output,
+                         strlen(output), 0600, NULL);
     return answer_of_output(command, status, output);
 }
 

@@ -102,6 +102,8 @@ void source_add(struct restore *restore, const struct backup *backup);
 int source_unpack(struct restore *restore, struct err *err);
 /* Runs a program with the server's environment. output: NULL for one that copies, with progress. */
 int source_run(const struct restore *restore, const char *const *argv, struct buf *output, struct err *err);
+/* The same for words that come from an operator's command, which its error must not repeat. */
+int source_run_command(const struct restore *restore, const char *const *argv, struct buf *output, struct err *err);
 /* The same for one whose messages are its result. */
 int source_run_check(const struct restore *restore, const char *const *argv, struct buf *output, struct err *err);
 /* Adds words up to a NULL. */

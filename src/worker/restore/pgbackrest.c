@@ -185,7 +185,7 @@ static json_t *pgbackrest_ask(const struct restore *restore, const char *option,
                          (const char *[]){ "info", "--output=json", "--log-level-console=off",
                                            "--log-level-stderr=warn", option, NULL },
                          err) < 0 ||
-        source_run(restore, words.items, &output, err) < 0)
+        source_run_command(restore, words.items, &output, err) < 0)
         return NULL;
     json_t *info = json_loads((const char *)output.bytes, 0, NULL);
     if (!info)
@@ -326,7 +326,7 @@ static int pgbackrest_unpack(struct restore *restore, struct err *err)
     if (!failed)
         failed = pgbackrest_map_tablespaces(restore, set.text, &words, err);
     restore->copy.verified = true; /* it compares the checksum of each file */
-    return failed ? failed : source_run(restore, words.items, NULL, err);
+    return failed ? failed : source_run_command(restore, words.items, NULL, err);
 }
 
 static void pgbackrest_name_archive(struct restore *restore)

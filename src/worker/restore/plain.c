@@ -318,7 +318,7 @@ static int command_unpack(struct restore *restore, struct err *err)
     for (size_t i = 0; i < given.count && !failed; i++)
         failed = command_add_word(&command, given.items[i], data, err);
     if (!failed && command.count > 0)
-        failed = source_run(restore, command.items, NULL, err);
+        failed = source_run_command(restore, command.items, NULL, err);
     if (!failed && !plain_is_backup(data))
         return err_set(err, ERR_BACKUP, "restore_backup_command has put no base backup into the directory %%d");
     if (failed || !plain_find_tar(data, "base", &option).text[0])

@@ -132,7 +132,8 @@ int source_copy(const struct restore *restore, const char *from, const char *to,
     return tree_copy(from, to, TREE_INSIDE, &(struct file_watch){ source_watch_copy, &copying }, err);
 }
 
-int source_run(const struct restore *restore, const char *const *argv, struct buf *output, struct err *err)
+static int source_run_program(const struct restore *restore, const char *const *argv, bool discreet, struct buf *output,
+                              struct err *err)
 {
     struct copying copying = source_begin_copying(restore);
     AUTO(environment) environment;
@@ -142,6 +143,7 @@ int source_run(const struct restore *restore, const char *const *argv, struct bu
     const struct program run = { .argv = argv,
                                  .env = (const char *const *)environment.pairs,
                                  .output = output,
+                                 .discreet = discreet,
                                  .tick = output ? NULL : source_watch_program,
                                  .ctx = &copying,
                                  .tick_ms = output ? 0 : WATCH_MS,
@@ -150,6 +152,16 @@ int source_run(const struct restore *restore, const char *const *argv, struct bu
                                              : NULL };
     int failed = work_run(restore->work, &run, err);
     return failed && copying.full.code != ERR_OK ? err_set(err, ERR_NO_SPACE, "%s", copying.full.text) : failed;
+}
+
+int source_run(const struct restore *restore, const char *const *argv, struct buf *output, struct err *err)
+{
+    return source_run_program(restore, argv, false, output, err);
+}
+
+int source_run_command(const struct restore *restore, const char *const *argv, struct buf *output, struct err *err)
+{
+    return source_run_program(restore, argv, true, output, err);
 }
 
 /* As the candidate, it is an ordinary victim when memory runs out. */

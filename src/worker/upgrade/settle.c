@@ -39,7 +39,9 @@ static int settle_run_hook(struct work *work, struct err *err)
     work_progress("running post_upgrade");
     /* The hook may need the variables of the archive. */
     environment_of_program(&environment, settings_file_environment_path(&work->config).text);
-    if (work_run(work, &(struct program){ .argv = argv, .env = (const char *const *)environment.pairs }, err) == 0)
+    if (work_run(work,
+                 &(struct program){ .argv = argv, .env = (const char *const *)environment.pairs, .discreet = true },
+                 err) == 0)
         return 0;
     const struct err cause = *err;
     const char *words = strstr(cause.text, "failed: ");

@@ -102,7 +102,7 @@ def bug_report(stage, note):
     cluster.wait_primary(old)
     with open(os.path.join(new.data, "pg_hba.conf"), "a", encoding="utf-8") as file:
         file.write("host all all samenet ldap zqoption\n")
-    wait_says(new, "zqoption", "post_promote failed")
+    wait_says(new, "not in name=value format", "post_promote failed")
     expect(read_file(new.settings["log_file"]), "zqhook", NUMBER)
     for statement in STATEMENTS:
         new.host.run([*new.psql("app"), "-c", "SET synchronous_commit = local", "-c", statement], check=False)
