@@ -10,15 +10,17 @@
 #include "net/self_signed.h"
 #include "pg/connections/programs.h"
 #include "pg/files/named_paths.h"
+#include "pg/files/settings_file.h"
 #include "pg/files/settings_text.h"
+#include "pg/files/start_file.h"
 
 #define HEADING "# Written by raftmgrd. With ssl = on in postgresql.conf, the server uses your certificate instead.\n"
 #define PEM_BYTES_MAX 8192
 
 /* What the files say without raftmgr's own. */
 struct tls_wishes {
-    const char *own_file;
     bool is_on;
+    bool is_shared;         /* `ssl` is one of the cluster's parameters, and so also for hosts without raftmgr's key */
     bool is_ordered;        /* `ssl` comes from ALTER SYSTEM or from the cluster's parameters */
     bool names_certificate; /* ssl_cert_file is set */
     char other[NAME_SIZE];  /* a setting for TLS that raftmgr's file would not override; "": none */
@@ -30,11 +32,10 @@ static void server_tls_note(void *context, const char *file, const char *name, c
     const bool by_alter = strcmp(path_name(file), "postgresql.auto.conf") == 0;
     const bool is_pair = strcmp(name, "ssl_cert_file") == 0 || strcmp(name, "ssl_key_file") == 0;
 
-    if (strcmp(file, wishes->own_file) == 0)
-        return;
     if (strcmp(name, "ssl") == 0) {
         wishes->is_on = settings_read_flag(value) == 1;
-        wishes->is_ordered = by_alter || strcmp(path_name(file), SHARED_FILE) == 0;
+        wishes->is_shared = strcmp(path_name(file), SHARED_FILE) == 0;
+        wishes->is_ordered = by_alter || wishes->is_shared;
     } else if (strncmp(name, "ssl_", strlen("ssl_")) == 0 && value[0]) {
         wishes->names_certificate = wishes->names_certificate || is_pair;
         if (by_alter || !is_pair)
@@ -97,7 +98,7 @@ struct server_tls server_tls_keep(const struct pg_config *config, const char *bi
 {
     const struct path settings = our_file_path(OUR_FILE_TLS_SETTINGS, config->state_directory);
     const struct path key = our_file_path(OUR_FILE_TLS_KEY, config->state_directory);
-    struct tls_wishes wishes = { .own_file = settings.text };
+    struct tls_wishes wishes = { 0 };
     struct server_tls tls = { 0 };
     struct err err = { 0 };
     AUTO(buf) old = { 0 };
@@ -105,10 +106,13 @@ struct server_tls server_tls_keep(const struct pg_config *config, const char *bi
 
     const char *present = file_read_text(settings.text, SETTINGS_BYTES_MAX, &old, NULL) == 0 ? (char *)old.bytes : "";
     const bool was_ours = strstr(present, "\nssl = ");
-    named_paths_each_setting(config, server_tls_note, &wishes);
+    /* The start file may put an earlier configuration into the place of postgresql.conf. */
+    named_paths_each_setting_from(
+        config, (start_file_uses_accepted(config) ? start_file_path(config) : settings_file_main_path(config)).text,
+        server_tls_note, &wishes);
     /* Who turns on what is on already, and names no certificate, means the present one. */
-    const bool lacks_own =
-        was_ours && !wishes.names_certificate && !file_exists(path_in(config->data_directory, "server.crt").text);
+    const bool lacks_own = was_ours && !wishes.is_shared && !wishes.names_certificate &&
+                           !file_exists(path_in(config->data_directory, "server.crt").text);
     bool is_ours = wishes.is_on ? lacks_own : !wishes.is_ordered && (is_wanted || was_ours);
     if (is_ours && !was_ours)
         server_tls_find_obstacle(config, bindir, &wishes, rules_differ, tls.obstacle);

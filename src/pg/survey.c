@@ -44,7 +44,7 @@
  */
 #define FILES_SQL                                                                                                      \
     "(SELECT DISTINCT ON (lower(name)) lower(name) AS name, setting FROM pg_file_settings WHERE name IS NOT NULL"      \
-    " AND sourcefile !~ '/raftmgr[.](postgresql|limit)[.]conf$' ORDER BY lower(name), seqno DESC) AS f"
+    " AND sourcefile !~ '/raftmgr[.](postgresql|limit|tls)[.]conf$' ORDER BY lower(name), seqno DESC) AS f"
 #define SETTINGS_SQL                                                                                                   \
     "SELECT f.name, CASE WHEN s.source = 'configuration file' AND f.name <> 'archive_command' THEN s.setting"          \
     " ELSE f.setting END FROM " FILES_SQL " LEFT JOIN pg_settings AS s ON lower(s.name) = f.name"                      \

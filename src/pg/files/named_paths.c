@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 
 #include "base/file.h"
+#include "base/our_file.h"
 #include "base/path.h"
 #include "base/text.h"
 #include "pg/connections/conninfo.h"
@@ -65,6 +66,9 @@ static void named_paths_include(const struct reading *reading, const char *how, 
     const struct path path = path_beside(reading->path, value);
     struct reading listing = *reading;
 
+    /* These are no settings of the operator, and no copy of the configuration may have them. */
+    if (strcmp(path_name(path.text), our_file_row(OUR_FILE_TLS_SETTINGS)->name) == 0)
+        return;
     reading->walk->visit(reading->walk->context, how, path.text);
     if (text_is_same(how, "include_dir"))
         (void)folder_each_conf(path.text, named_paths_include_file, &listing, NULL);
@@ -156,13 +160,19 @@ static void named_paths_pass_over(void *context, const char *setting, const char
     (void)path;
 }
 
-void named_paths_each_setting(const struct pg_config *config, named_setting_fn *visit, void *context)
+void named_paths_each_setting_from(const struct pg_config *config, const char *first, named_setting_fn *visit,
+                                   void *context)
 {
     struct walk walk = { config, named_paths_pass_over, context, 0, visit };
     const struct reading top = { .walk = &walk };
 
-    named_paths_read(&top, settings_file_main_path(config).text, false);
+    named_paths_read(&top, first, false);
     named_paths_read(&top, path_in(config->data_directory, "postgresql.auto.conf").text, false);
+}
+
+void named_paths_each_setting(const struct pg_config *config, named_setting_fn *visit, void *context)
+{
+    named_paths_each_setting_from(config, settings_file_main_path(config).text, visit, context);
 }
 
 /* The server runs a command in the data directory. Each word that is the path of a file counts, unless it has the

@@ -26,5 +26,8 @@ typedef void named_setting_fn(void *context, const char *file, const char *name,
 
 /* Visits the settings of all files in PostgreSQL's order: a later value wins. */
 void named_paths_each_setting(const struct pg_config *config, named_setting_fn *visit, void *context);
+/* The same with another first file than postgresql.conf. */
+void named_paths_each_setting_from(const struct pg_config *config, const char *first, named_setting_fn *visit,
+                                   void *context);
 
 #endif

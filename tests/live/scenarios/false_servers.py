@@ -99,7 +99,7 @@ def clone_from(stranger, victim):
         f"p b'{password.decode()}" in line or hashed in line for line in false.lines("learned")))
 
 
-@scenario(root=True, fresh=True, bare=BARE, data=3, witnesses=0)
+@scenario(long=True, root=True, fresh=True, bare=BARE, data=3, witnesses=0)
 def false_members(trial):
     """a false server at the address of each member in turn: no command and no automatic action tells it anything"""
     cluster = trial.cluster
