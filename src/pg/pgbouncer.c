@@ -19,13 +19,12 @@
 
 #include "base/memory.h"
 #include "base/text.h"
+#include "pg/connections/clear_password.h"
 #include "pg/connections/conn.h"
 #include "pg/connections/conninfo.h"
-#include "pg/connections/known_servers.h"
 #include "pg/connections/server_address.h"
 #include "pg/pgbouncer_databases.h"
 #include "pg/pgbouncer_kill.h"
-#include "pg/pgbouncer_login.h"
 
 #define CONNECT_MS 2000
 #define ANSWER_MS 2000
@@ -481,8 +480,7 @@ int pgbouncer_new(struct pgbouncer **ret, uv_loop_t *loop, const char *conninfo,
         return failed;
     }
     bouncer->address.target.pgbouncer = true;
-    if (!known_server_is_exempt(conninfo) && !known_server_is_verified(conninfo))
-        bouncer->address.target.screen = pgbouncer_screen_login;
+    bouncer->address.target.bars_clear_password = clear_password_is_barred(conninfo);
     *ret = bouncer;
     return 0;
 }

@@ -20,10 +20,8 @@
 /* What the files say without raftmgr's own. */
 struct tls_wishes {
     bool is_on;
-    bool is_shared;         /* `ssl` is one of the cluster's parameters, and so also for hosts without raftmgr's key */
-    bool is_ordered;        /* `ssl` comes from ALTER SYSTEM or from the cluster's parameters */
-    bool names_certificate; /* ssl_cert_file is set */
-    char other[NAME_SIZE];  /* a setting for TLS that raftmgr's file would not override; "": none */
+    bool is_ordered;       /* `ssl` comes from ALTER SYSTEM or from the cluster's parameters */
+    char other[NAME_SIZE]; /* a setting for TLS that raftmgr's file would not override; "": none */
 };
 
 static void server_tls_note(void *context, const char *file, const char *name, const char *value)
@@ -34,12 +32,9 @@ static void server_tls_note(void *context, const char *file, const char *name, c
 
     if (strcmp(name, "ssl") == 0) {
         wishes->is_on = settings_read_flag(value) == 1;
-        wishes->is_shared = strcmp(path_name(file), SHARED_FILE) == 0;
-        wishes->is_ordered = by_alter || wishes->is_shared;
-    } else if (strncmp(name, "ssl_", strlen("ssl_")) == 0 && value[0]) {
-        wishes->names_certificate = wishes->names_certificate || is_pair;
-        if (by_alter || !is_pair)
-            (void)text_copy(wishes->other, sizeof wishes->other, name);
+        wishes->is_ordered = by_alter || strcmp(path_name(file), SHARED_FILE) == 0;
+    } else if (strncmp(name, "ssl_", strlen("ssl_")) == 0 && value[0] && (by_alter || !is_pair)) {
+        (void)text_copy(wishes->other, sizeof wishes->other, name);
     }
 }
 
@@ -110,10 +105,7 @@ struct server_tls server_tls_keep(const struct pg_config *config, const char *bi
     named_paths_each_setting_from(
         config, (start_file_uses_accepted(config) ? start_file_path(config) : settings_file_main_path(config)).text,
         server_tls_note, &wishes);
-    /* Who turns on what is on already, and names no certificate, means the present one. */
-    const bool lacks_own = was_ours && !wishes.is_shared && !wishes.names_certificate &&
-                           !file_exists(path_in(config->data_directory, "server.crt").text);
-    bool is_ours = wishes.is_on ? lacks_own : !wishes.is_ordered && (is_wanted || was_ours);
+    bool is_ours = !wishes.is_on && !wishes.is_ordered && (is_wanted || was_ours);
     if (is_ours && !was_ours)
         server_tls_find_obstacle(config, bindir, &wishes, rules_differ, tls.obstacle);
     const int renewed = is_ours && !tls.obstacle[0] ? server_tls_keep_key(config, key.text, &err) : 0;

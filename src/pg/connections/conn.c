@@ -12,6 +12,7 @@
 
 #include "core/instance.h"
 #include "core/password.h"
+#include "pg/connections/clear_password.h"
 #include "pg/connections/conninfo.h"
 #include "pg/connections/known_servers.h"
 #include "pg/connections/own_server.h"
@@ -249,16 +250,15 @@ static void conn_end_query(struct conn *conn)
 
 static void conn_continue_connecting(struct conn *conn)
 {
-    const char *reason = "";
-    const enum conn_screening screening =
-        conn->target.screen ? conn->target.screen(conn->pq, &reason) : SCREENING_PASSES;
+    const enum clear_password clear =
+        conn->target.bars_clear_password ? clear_password_look(conn->pq) : CLEAR_PASSWORD_NO;
 
-    if (screening == SCREENING_REFUSES) {
-        conn_keep_problem(conn, reason);
+    if (clear == CLEAR_PASSWORD_ASKED) {
+        conn_keep_problem(conn, CLEAR_PASSWORD_TEXT);
         conn->login = LOGIN_OWN;
         conn_lost(conn);
     }
-    if (screening != SCREENING_PASSES)
+    if (clear != CLEAR_PASSWORD_NO)
         return;
     if (conn->poll)
         (void)uv_poll_stop(conn->poll);

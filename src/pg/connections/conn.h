@@ -26,10 +26,6 @@
 struct conn;
 struct own_server;
 
-enum conn_screening { SCREENING_PASSES, SCREENING_WAITS, SCREENING_REFUSES };
-/* Is called before each step of a login. */
-typedef enum conn_screening conn_screen_fn(PGconn *connection, const char **ret_reason);
-
 struct conn_target {
     char conninfo[CONNINFO_SIZE];
     char hostaddr[ADDRESS_SIZE]; /* empty: as conninfo says. Numeric, so that libpq resolves no name */
@@ -42,7 +38,7 @@ struct conn_target {
     bool pgbouncer;              /* the admin console of a PgBouncer, which is no PostgreSQL server */
     bool unresolved;             /* its host is a name, and no address is known: a connection fails at once */
     struct own_server *own;      /* the attempt fails if another server answers (own_server.h); NULL: any may */
-    conn_screen_fn *screen;      /* may be NULL */
+    bool bars_clear_password;    /* see clear_password.h */
 };
 
 struct conn_answer {

@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "core/wal_held.h"
+#include "pg/connections/clear_password.h"
 #include "pg/connections/conninfo.h"
 #include "pg/connections/known_servers.h"
 
@@ -227,6 +228,14 @@ static void source_host_advance(const struct source_hosts *hosts, struct source_
         source_host_read(host);
         return;
     }
+    const enum clear_password clear =
+        clear_password_is_barred(host->look.conninfo) ? clear_password_look(host->connection) : CLEAR_PASSWORD_NO;
+    if (clear == CLEAR_PASSWORD_ASKED) {
+        source_host_fail(host, ANSWER_REFUSES, host->connection);
+        (void)text_print(host->look.error, sizeof host->look.error, "%s: " CLEAR_PASSWORD_TEXT, host->look.host);
+    }
+    if (clear != CLEAR_PASSWORD_NO)
+        return;
     const PostgresPollingStatusType status = PQconnectPoll(host->connection);
     host->awaited = status == PGRES_POLLING_WRITING ? POLLOUT : POLLIN;
     host->asked = status == PGRES_POLLING_OK;

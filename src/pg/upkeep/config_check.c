@@ -89,8 +89,8 @@
     ", (SELECT bool_or(own < now AND NOT inherited) FROM five) AND NOT pg_is_in_recovery()"                            \
     ", (SELECT string_agg(name, ' ' ORDER BY name) FROM guc AS s WHERE pending_restart"                                \
     "  AND name NOT IN (TABLE withdrawn) AND (" LIBRARIES_OF_FILES " OR source <> 'command line'))"                    \
-    ", coalesce((SELECT setting ~* '^(on|1|t.*|y.*)$' FROM f WHERE lower(name) = 'ssl' ORDER BY seqno DESC LIMIT 1), " \
-    "false)"                                                                                                           \
+    ", coalesce((SELECT setting ~* '^(on|1|t.*|y.*)$' FROM f WHERE lower(name) = 'ssl'"                                \
+    " AND sourcefile !~ '/raftmgr[.]tls[.]conf$' ORDER BY seqno DESC LIMIT 1), false)"                                 \
     ", (extract(epoch FROM pg_postmaster_start_time()) * 1000000)::bigint"                                             \
     ", current_setting('ident_file')"                                                                                  \
     ", (WITH RECURSIVE me AS (SELECT usesysid AS id FROM pg_stat_get_activity(pg_backend_pid())),"                     \

@@ -161,7 +161,7 @@ def clone_is_encrypted(trial):
     hold("each host has a key of its own", len(keys) == 3)
     hold("raftmgr's own sessions have TLS", wait_for("a session with TLS", lambda: standby.value(
         "SELECT bool_and(ssl) FROM pg_stat_activity JOIN pg_stat_ssl USING (pid) WHERE usename = 'repmgr'") == "t", WAIT_S))
-    hold("status has no note", NOTE not in named_problems.names(primary))
+    stays("a status without problems", lambda: not named_problems.names(primary) & {NOTE, "config_error"}, 5)
 
 
 def put_rules(node, *rules, last=""):
@@ -267,6 +267,11 @@ def false_source(stage, _note):
     region = standby_cluster(source, data=1, witnesses=0)
     insert(primary, 10)
     wait_rows(region.data_nodes, {"row": 10})
+    primary.host.kill()
+    false = FalseServer(primary.host, primary.pg_port)
+    false.wait_attempts(4 * len(false_server.WAYS))
+    false.close(tolerated=("md5", "trust"))     # the source itself might ask so
+    source.start_plain(primary)
     write_file(pem := primary.host.path("server.pem"), "".join(Authority(source.place).issue(primary.host.address)), 0o600,
                source.place.owner)
     primary.write_local_conf(f"ssl = on\nssl_cert_file = '{pem}'\nssl_key_file = '{pem}'\n")

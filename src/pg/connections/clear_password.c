@@ -1,11 +1,12 @@
-/* pgbouncer_login.c - see pgbouncer_login.h. */
-#include "pg/pgbouncer_login.h"
+/* clear_password.c - see clear_password.h. */
+#include "pg/connections/clear_password.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
 #include <sys/socket.h>
 
 #include "net/tls_peek.h"
+#include "pg/connections/known_servers.h"
 
 #define HEADER_SIZE 9 /* 'R', the length, and the kind of request */
 #define REQUEST_NOTHING 0
@@ -20,9 +21,11 @@ static uint32_t login_number(const uint8_t *bytes)
 }
 
 /* libpq would keep the beginning of a message, and the next look would not see it. So each message must be whole. */
-static bool login_may_ask_in_clear(const uint8_t *bytes, size_t length)
+static bool login_may_ask_in_clear(const uint8_t *bytes, size_t length, bool has_more)
 {
-    for (size_t at = 0; at < length && bytes[at] != 'E';) {
+    for (size_t at = 0; at < length;) {
+        if (bytes[at] == 'E')
+            return false;
         if (length - at < HEADER_SIZE)
             return true;
         const uint32_t request = bytes[at] == 'R' ? login_number(bytes + at + 5) : UINT32_MAX;
@@ -33,22 +36,26 @@ static bool login_may_ask_in_clear(const uint8_t *bytes, size_t length)
             return true;
         at += 1 + size;
     }
-    return false;
+    return has_more;
 }
 
-enum conn_screening pgbouncer_screen_login(PGconn *connection, const char **ret_reason)
+bool clear_password_is_barred(const char *conninfo)
+{
+    return !known_server_is_exempt(conninfo) && !known_server_is_verified(conninfo);
+}
+
+enum clear_password clear_password_look(PGconn *connection)
 {
     uint8_t bytes[4096];
 
     if (PQstatus(connection) != CONNECTION_AWAITING_RESPONSE)
-        return SCREENING_PASSES;
+        return CLEAR_PASSWORD_NO;
     const ssize_t length = PQsslInUse(connection)
                                ? tls_peek(PQsslStruct(connection, "OpenSSL"), bytes, sizeof bytes)
                                : recv(PQsocket(connection), bytes, sizeof bytes, MSG_PEEK | MSG_DONTWAIT);
     if (length < 0 && errno == EAGAIN)
-        return SCREENING_WAITS;
-    *ret_reason = "it asks for the password in the clear: set its auth_type to scram-sha-256, or add "
-                  "sslmode=verify-full or channel_binding=disable to the setting pgbouncer";
-    return length > 0 && (length == sizeof bytes || login_may_ask_in_clear(bytes, (size_t)length)) ? SCREENING_REFUSES
-                                                                                                   : SCREENING_PASSES;
+        return CLEAR_PASSWORD_WAIT;
+    return length > 0 && login_may_ask_in_clear(bytes, (size_t)length, (size_t)length == sizeof bytes)
+               ? CLEAR_PASSWORD_ASKED
+               : CLEAR_PASSWORD_NO;
 }
