@@ -31,6 +31,8 @@ static PGconn *login_open(const struct login_trial *trial, const struct conninfo
 enum protection_trial login_try(const struct login_trial *trial, enum protection level, char ret_reason[TEXT_SIZE])
 {
     static const char failed[] = "failed: ";
+    static const char *const of_tls[] = { "channel binding", "SSL error",   "does not support SSL",
+                                          "find digest",     "certificate", "private key" };
     struct conninfo_pair demands[SERVER_DEMANDS_MAX];
     AUTO_CONNECTION connection = login_open(trial, demands, server_demands_of(trial->conninfo, level, demands));
 
@@ -41,9 +43,10 @@ enum protection_trial login_try(const struct login_trial *trial, enum protection
     (void)text_print(ret_reason, TEXT_SIZE, "%.*s", (int)strcspn(reason, "\n"), reason);
     if (strstr(message, "not supported by server's authentication request"))
         return PROTECTION_HASH_UNFIT;
-    const bool is_about_tls = strstr(message, "channel binding") || strstr(message, "SSL error") ||
-                              strstr(message, "does not support SSL") || strstr(message, "could not find digest");
-    return is_about_tls ? PROTECTION_FAILS : PROTECTION_UNTRIED;
+    for (size_t i = 0; i < ARRAY_LEN(of_tls); i++)
+        if (strstr(message, of_tls[i]))
+            return PROTECTION_FAILS;
+    return PROTECTION_UNTRIED;
 }
 
 static enum protection_trial login_try_both(const struct login_trial *trial, char ret_reason[TEXT_SIZE])
