@@ -73,7 +73,7 @@ static bool discreet_is_like_setting(const char *name)
     return words >= 2;
 }
 
-bool discreet_is_secret_setting(const char *name)
+static bool discreet_is_secret_setting(const char *name)
 {
     return strchr(name, '.') || strstr(name, "_command") || strstr(name, "_conninfo");
 }

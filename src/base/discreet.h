@@ -21,7 +21,4 @@ void discreet_log_line(const char *message, char *ret, size_t size);
  * "Permission denied". The result may be empty. */
 void discreet_output(const char *line, char *ret, size_t size);
 
-/* The value of a setting with this name may contain a password. */
-bool discreet_is_secret_setting(const char *name);
-
 #endif

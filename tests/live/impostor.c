@@ -34,7 +34,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define LINGER_MS 300 /* for the daemon to read what was sent */
+#define FORMAT_OF_NEW_CLUSTERS 7 /* a later one would be refused for that alone */
+#define LINGER_MS 300            /* for the daemon to read what was sent */
 #define ANSWER_MS 5000
 #define RAFT_VOTE_REQUEST 3
 
@@ -96,6 +97,7 @@ static void forward(struct message *message)
             (struct command){ .kind = COMMAND_PAUSE, .raft_id = call.number, .start_no = 1, .pause.state = PAUSE_ON };
     if (call.action[0] == '=')
         command = named_command(call.action + 1);
+    command.format = FORMAT_OF_NEW_CLUSTERS;
     command_encode(&command, &bytes);
     message->kind = MESSAGE_FORWARD;
     message->forward = (struct borrowed){ bytes.bytes, bytes.length };

@@ -113,6 +113,9 @@ static void differences_are_named(void)
     expect_named(APP "\n" ALL "\nhost a b all trust\nhost c d all trust", "host shop app samenet trust", true, false,
                  "(and 1 more)");
     expect_named("host a b all ldap ldapbindpasswd=x", "", true, false, "'host a b all ldap ...'");
+    expect_named("host a b all ldap ldapbindpasswd=x word", "", true, false, "'host a b all ldap ... ...'");
+    expect_named("local a b ldap ldapbindpaswd=x ldapurl=ldap://a:x@b", "", true, false, "'local a b ldap ... ...'");
+    expect_named("host a b 10.0.0.0 255.0.0.0 cert map=m", "", true, false, "'host a b 10.0.0.0 255.0.0.0 cert map=m'");
     expect_named(APP "\n" NONE, NONE "\n" APP, true, false, "move '" APP "' up");
     expect_named("staff anna app", "staff bert app", true, true, "pg_ident.conf: add 'staff anna app'");
     expect_named("host shop app all reject", "", false, false, "remove 'host shop app all reject'");

@@ -33,6 +33,8 @@ static void failure_is_explained_by_the_log(void)
     CU_ASSERT(program_run(&(struct program){ .argv = SH("echo a; printf b; false"), .log = log, .name = "it" }, &err) <
               0);
     CU_ASSERT_STRING_EQUAL(err.text, "it failed: b");
+    struct program own = { .argv = SH("echo 'x: error: key hunter2' >&2; exit 3"), .log = log, .discreet = true };
+    CU_ASSERT(program_run(&own, &err) < 0 && !strstr(err.text, "hunter2") && strstr(err.text, "exit status 3; see /"));
     program.argv = (const char *const[]){ "/nowhere/program", NULL };
     CU_ASSERT(program_run(&program, &err) < 0 && status == 127 && strstr(err.text, "No such file"));
     program.argv = SH("echo half >&2; kill -9 $$");

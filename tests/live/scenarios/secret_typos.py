@@ -78,7 +78,7 @@ def secret_in_a_command(trial):
                         ("ssl_passphrase_command", f"false {WORD}")):
         standby.sql(f"ALTER SYSTEM SET {name} = '{value}'")
     standby.kill_postmaster()
-    named(cluster, standby, "FATAL", deadline_s=3 * NAMED_S)
+    named(cluster, standby, '"..."', deadline_s=3 * NAMED_S)     # in the server's language
     nobody_is_told(cluster)
     cluster.wait_settled()
     standby.sql("ALTER SYSTEM RESET ALL")

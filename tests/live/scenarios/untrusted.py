@@ -232,7 +232,10 @@ def untrusted_hostile(trial):
 
     hostile = Impostor(cluster, witness)
     trial.fault(witness.stop_daemon())
-    wait_for("a trusted witness to set archive_command", lambda: hostile.call(cluster.leader() or primary, "=parameter") and
+    # The choice to trust it has changed the shared parameters, and a command must name their version.
+    version = int(re.findall(r"command=parameter .*?version=(\d+)", primary.log_tail(2000))[-1])
+    wait_for("a trusted witness to set archive_command",
+             lambda: hostile.call(cluster.leader() or primary, "=parameter", version) and
              "by the witness" in primary.rmctl("config", "export").stdout, TOLD_S)
     witness.start_daemon()
     distrust(cluster)
