@@ -276,6 +276,7 @@ def false_source(stage, _note):
                source.place.owner)
     primary.write_local_conf(f"ssl = on\nssl_cert_file = '{pem}'\nssl_key_file = '{pem}'\n")
     primary.sql("SELECT pg_reload_conf()")
+    wait_for("the demand of a proof", lambda: BOUND in upstream_of(region.nodes[0]), WAIT_S)
     wait_for("an encrypted stream", lambda: primary.sql(
         "SELECT ssl FROM pg_stat_replication JOIN pg_stat_ssl USING (pid)") == [["t"]], WAIT_S)
     primary.host.kill()
