@@ -20,8 +20,22 @@ configured() {
     postgres -D "$DATA" -C "$1" "${ARGUMENTS[@]}"
 }
 
+# The user has turned TLS on. Before raftmgrd runs, PostgreSQL cannot read the configuration of a member.
+has_own_tls() {
+    local ssl
+    ssl=$(parameter ssl)
+    [ -n "$ssl" ] || ssl=$(cat "$(parameter config_file | grep . || echo "$DATA/postgresql.conf")" "$DATA/postgresql.auto.conf" \
+        2>/dev/null | sed -n -E "s/^\s*ssl[[:space:]=]+'?(\w+).*/\1/Ip" | tail -n 1) || true
+    [[ ${ssl,,} =~ ^(on|true|yes|1)$ ]]
+}
+
+# nodes_rule FILE: the rule that goes in front of this file's.
 nodes_rule() {
-    echo "host $(identifier "$ROLE_DATABASE"),replication $(identifier "$ROLE") all scram-sha-256 $RULE_MARK"
+    local kind=host
+    if has_own_tls || has_raftmgr_tls; then
+        kind=$(rule_kind "$1")
+    fi
+    echo "$kind $(identifier "$ROLE_DATABASE"),replication $(identifier "$ROLE") all scram-sha-256 $RULE_MARK"
 }
 
 # admin_sql [PSQL_ARGUMENT...]: the user's settings must neither block these statements nor log the password.
@@ -112,7 +126,7 @@ with_include() {
 
 # The rule comes first, so that none of the user's can lock the nodes out.
 with_rule() {
-    nodes_rule
+    nodes_rule "$1"
     without_our_lines "$1"
 }
 
@@ -175,13 +189,21 @@ overrule_alter_system() {
 # A pg_hba.conf outside of the data directory is usually read-only, so the server gets another file with the nodes' rule. Before
 # PostgreSQL 16, that cannot include the user's, and has a copy.
 own_hba() {
-    nodes_rule
+    nodes_rule "$1"
     if [ "$PG_MAJOR" -ge 16 ]; then
         echo "include $(identifier "$1")"
     else
         note "the server reads a copy of $1, so a change of that file needs a restart of this container"
         read_rules print-rules "$1" || cat "$1" # the server names the error
     fi
+}
+
+# The user may have begun to demand TLS, or turned it off.
+renew_rule() {
+    local hba=$DATA/pg_hba.conf present wanted
+    present=$(grep -sF "$RULE_MARK" "$hba") || return 0
+    wanted=$(nodes_rule "$hba")
+    [ "${present%% *}" = "${wanted%% *}" ] || replace_file "$hba" sed "/$RULE_MARK/s/^[a-z]*/${wanted%% *}/" "$hba"
 }
 
 # The settings of this container: its arguments.
@@ -200,4 +222,5 @@ write_node_conf() {
         fi
     } >"$VOLUME/node.conf"
     overrule_alter_system
+    renew_rule
 }

@@ -2,11 +2,6 @@
 # start unless a variable gives the user's consent.
 # shellcheck shell=bash disable=SC2153,SC2154 # on-postgres.sh and node.sh set the variables
 
-# read_rules TASK FILE: see src/container/client_rules.c.
-read_rules() {
-    raftmgr-container "$1" <(line hba "$2") "$SELF"
-}
-
 # PostgreSQL sees the proxy's address for every client. A rule for a network would admit all clients or none.
 check_address_rules() {
     local hba rules

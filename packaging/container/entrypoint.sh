@@ -184,10 +184,14 @@ image_settings() {
 # Writes RAFTMGR_HBA_RULES to a file, and includes that in pg_hba.conf above the rule that admits everybody. The file is outside
 # of the volume, so its rules end with the container. The nodes' own rule comes first, so that no other can lock them out.
 write_hba_rules() {
-    local rules=${VALUE[RAFTMGR_HBA_RULES]} include="include_if_exists $HBA_RULES" hba=$DATA/pg_hba.conf
+    local rules=${VALUE[RAFTMGR_HBA_RULES]} include="include_if_exists $HBA_RULES" hba=$DATA/pg_hba.conf kind=host
     : >"$HBA_RULES"
     [ -n "$rules" ] || return 0
-    printf 'host all,replication %s all scram-sha-256\n%s\n' "$(identifier "$ROLE")" "$rules" >"$HBA_RULES"
+    printf '%s\n' "$rules" >"$HBA_RULES"
+    if [ "${VALUE[POSTGRESQL_ENABLE_TLS]}" = yes ] || has_raftmgr_tls; then
+        kind=$(rule_kind "$HBA_RULES")
+    fi
+    printf '%s all,replication %s all scram-sha-256\n%s\n' "$kind" "$(identifier "$ROLE")" "$rules" >"$HBA_RULES"
     [ -e "$hba" ] && ! grep -qxF "$include" "$hba" || return 0
     # shellcheck disable=SC2016 # a program of awk
     replace_file "$hba" awk -v line="$include" -v last="$HBA_DEFAULT" \

@@ -413,6 +413,21 @@ default() {
     [ -n "$(own_setting "$1")" ] || setting "$1" "$2"
 }
 
+# read_rules TASK FILE: see src/container/client_rules.c.
+read_rules() {
+    raftmgr-container "$1" <(line hba "$2") "$SELF"
+}
+
+# raftmgrd has turned TLS on, with a certificate of its own.
+has_raftmgr_tls() {
+    grep -qs '^ssl = ' "$STATE/raftmgr.tls.conf"
+}
+
+# rule_kind FILE: the nodes' own rule comes first, and so must not admit without TLS where the user's rules demand it.
+rule_kind() {
+    read_rules print-rule-kind "$1" 2>/dev/null || echo host
+}
+
 random_text() {
     od -An -N32 -tx1 /dev/urandom | tr -d ' \n'
 }

@@ -5,6 +5,7 @@
 
 #include "container/tasks.h"
 #include "pg/files/hba.h"
+#include "pg/files/hba_match.h"
 
 #define FIELDS_MAX 6 /* type, databases, users, address, perhaps a mask, and the method */
 #define ADDRESS_FIELD 3
@@ -61,6 +62,26 @@ static size_t client_rules_judge(const struct hba_span *fields, size_t count)
     return stays && !asks_host ? 0 : method < count ? method + 1 : count;
 }
 
+/* The text has a NUL behind it. */
+static int client_rules_read(const struct container_node *node, struct buf *ret, struct err *err)
+{
+    int failed = hba_read(node->hba.text, ret, err);
+
+    buf_put_u8(ret, 0);
+    return !failed && ret->failed ? err_set(err, ERR_TOO_BIG, "the rules of '%s' are too large", node->hba.text)
+                                  : failed;
+}
+
+int client_rules_print_kind(const struct container_node *node, struct err *err)
+{
+    AUTO(buf) rules = { .max = SETTINGS_BYTES_MAX + 1 };
+
+    int failed = client_rules_read(node, &rules, err);
+    if (!failed)
+        (void)puts(hba_demands_tls((const char *)rules.bytes, true, true) ? "hostssl" : "host");
+    return failed;
+}
+
 int client_rules_print(const struct container_node *node, struct err *err)
 {
     AUTO(buf) rules = { .max = SETTINGS_BYTES_MAX };
@@ -76,10 +97,9 @@ int client_rules_print_by_address(const struct container_node *node, struct err 
     AUTO(buf) rules = { .max = SETTINGS_BYTES_MAX + 1 };
     AUTO(buf) line = { .max = SETTINGS_BYTES_MAX + 1 };
 
-    int failed = hba_read(node->hba.text, &rules, err);
-    buf_put_u8(&rules, 0);
-    if (failed || rules.failed)
-        return failed ? failed : err_set(err, ERR_TOO_BIG, "the rules of '%s' are too large", node->hba.text);
+    int failed = client_rules_read(node, &rules, err);
+    if (failed)
+        return failed;
     for (const char *at = (const char *)rules.bytes; hba_next_line(&at, true, &line);) {
         struct hba_span rest = hba_span_of((const char *)line.bytes);
         struct hba_span fields[FIELDS_MAX];

@@ -14,12 +14,14 @@
 #include "container/tasks.h"
 
 #define SOCKET_POLL_MS 100
-#define REFUSALS_BEFORE_REPORT 2 /* a server that was just starting may have failed the first login */
+#define REFUSALS_BEFORE_REPORT 2  /* a server that was just starting may have failed the first login */
+#define UNPROVED_BEFORE_REPORT 15 /* a founder's raftmgrd turns TLS on only after its start */
 
 struct first_start {
     const struct container_node *node;
     struct greeter greeter;
     unsigned refusals[CONTAINER_NODES_MAX];
+    unsigned unproved[CONTAINER_NODES_MAX];
     bool refusal_told;
     struct path told; /* the last reason for waiting */
 };
@@ -45,6 +47,12 @@ static const struct container_peer *first_start_find_primary(struct first_start 
         enum peer_server found = peers_ask_server(node, &node->others[i], node->passfile.text, &reason);
         if (found == PEER_PRIMARY)
             return &node->others[i];
+        start->unproved[i] = found == PEER_UNPROVED ? start->unproved[i] + 1 : 0;
+        if (start->unproved[i] == UNPROVED_BEFORE_REPORT) {
+            container_say("%s gets no password from this node: %s", node->others[i].host, reason.text);
+            container_say("update that node, and see the notes of 'rmctl status' there. To trust it without a proof, "
+                          "set PGCHANNELBINDING to prefer in this container");
+        }
         start->refusals[i] = found == PEER_REFUSES ? start->refusals[i] + 1 : 0;
         if (start->refusals[i] < REFUSALS_BEFORE_REPORT || start->refusal_told)
             continue;

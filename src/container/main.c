@@ -17,6 +17,7 @@ static const struct task {
     { "create-cluster", creation_request },
     { "keep-barrier", way_back_keep_barrier },
     { "print-rules", client_rules_print },
+    { "print-rule-kind", client_rules_print_kind },
     { "print-address-rules", client_rules_print_by_address },
 };
 

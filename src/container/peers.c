@@ -196,7 +196,9 @@ enum peer_server peers_ask_server(const struct container_node *node, const struc
     } else {
         const char *reason = PQerrorMessage(connection);
         (void)err_set(err, ERR_DB_CONN, "%.*s", (int)strcspn(reason, "\n"), reason);
-        found = PQpingParams(names, values, 0) == PQPING_OK ? PEER_REFUSES : PEER_AWAY;
+        found = PQpingParams(names, values, 0) != PQPING_OK ? PEER_AWAY
+                : PQconnectionUsedPassword(connection)      ? PEER_REFUSES
+                                                            : PEER_UNPROVED;
     }
     PQfinish(connection);
     return found;

@@ -33,12 +33,13 @@ bool peers_reach_member(const struct container_node *node);
 
 enum peer_server {
     PEER_AWAY,
-    PEER_REFUSES, /* it is up, but does not admit the nodes' role with this password file */
-    PEER_STANDBY, /* or the server of a founder, which is about to be restarted */
+    PEER_UNPROVED, /* it is up, but the login has ended before the password, for example for lack of TLS */
+    PEER_REFUSES,  /* it is up, but does not admit the nodes' role with this password file */
+    PEER_STANDBY,  /* or the server of a founder, which is about to be restarted */
     PEER_PRIMARY,
 };
 
-/* *err has the reason for the first two. */
+/* *err has the reason for the first three. */
 enum peer_server peers_ask_server(const struct container_node *node, const struct container_peer *peer,
                                   const char *passfile, struct err *err);
 

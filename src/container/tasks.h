@@ -44,6 +44,8 @@ int way_back_keep_barrier(const struct container_node *node, struct err *err);
 
 /* client_rules.c: prints the rules of `hba` so that they mean the same in any directory. */
 int client_rules_print(const struct container_node *node, struct err *err);
+/* Prints the kind of the nodes' own rule for a server with TLS: "hostssl" if these demand it of others, or "host". */
+int client_rules_print_kind(const struct container_node *node, struct err *err);
 /* Prints those that may treat a client in another way when it comes through the proxy. */
 int client_rules_print_by_address(const struct container_node *node, struct err *err);
 

@@ -23,6 +23,8 @@ HARMLESS_RULES = ("# host all all 10.0.0.0/8 trust", "local all all trust", "hos
                   "host all all 0.0.0.0/0 scram-sha-256 # not 10.0.0.0/8")
 PUBLISHED = {"REPMGR_PASSWORD": "a-long-random-password", "RAFTMGR_SECRET": "a-long-random-secret-of-32-characters-or-more",
              "POSTGRES_PASSWORD": "secret"}
+CERTIFICATE = "openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=db -keyout /tmp/k.pem -out /tmp/c.pem " \
+    "2>/dev/null; cat /tmp/*.pem"
 ENVIRONMENTS = r"for file in /proc/[0-9]*/environ; do [ $file = /proc/$$/environ ] || tr '\0' '\n' <$file; done 2>/dev/null; true"
 
 
@@ -111,6 +113,28 @@ def address_rules():
         start(project)  # a cluster that exists keeps running
     with Project(node_file(variables={"POSTGRES_HOST_AUTH_METHOD": "ident"})) as project:
         project.refuses("db", "host all all all ident")
+
+
+def demanded_tls():
+    """The nodes' own rule admits no login without TLS where the user's rules refuse that, with either certificate."""
+    own = {"volumes": ["./own:/own:ro"],
+           "command": "postgres -c ssl=on -c ssl_cert_file=/own/server.pem -c ssl_key_file=/own/server.pem"}
+    owner = int(docker("run", "--rm", options.base, "id", "-u", "postgres"))
+    demand = 'sed -i "/^host all all all/i hostnossl all all all reject" "$PGDATA/pg_hba.conf"'
+
+    def nodes_login(project, mode):
+        return project.on("db", "gosu", "postgres", "psql", "-XAtwc", "SELECT 1",
+                          f"host=db user=repmgr passfile=/etc/raftmgr/pgpass sslmode={mode}", check=False)
+    for keys in (own, {}):
+        with Project(node_file(), db=keys) as project:
+            certificate = docker("run", "--rm", options.base, "sh", "-c", CERTIFICATE)
+            os.chown(project.write("own/server.pem", certificate, 0o600), owner, -1)
+            start(project)
+            wait_for("TLS", lambda project=project: nodes_login(project, "require"), SETTLE_S / 6, 0.5)
+            hold("without a demand, the rule admits both", nodes_login(project, "disable"))
+            project.on("db", "gosu", "postgres", "sh", "-c", demand)
+            start(project)
+            hold("the demand holds for the nodes too", nodes_login(project, "require") and not nodes_login(project, "disable"))
 
 
 def fixed_proxy():
@@ -292,5 +316,5 @@ def minor_update():
             hold(f"{node} has the lower value", project.sql("SHOW max_connections", node) == "50")
 
 
-CASES = [shared_network, address_rules, fixed_proxy, sort_order, published_secrets, small_things, stale_mark, reverted_file,
-         backup_and_restore, minor_update]
+CASES = [shared_network, address_rules, demanded_tls, fixed_proxy, sort_order, published_secrets, small_things, stale_mark,
+         reverted_file, backup_and_restore, minor_update]
