@@ -54,7 +54,8 @@ class Impostor:
 
 def invite(node, *options):
     line = node.rmctl("member", "invite", *options).stdout
-    if "never" not in options and (node.cluster.password in json.loads(line)["passfile"] or read_file(node.host.path("secret")).strip() in line):
+    if "never" not in options and (node.cluster.password in json.loads(line)["passfile"] or
+                                   read_file(node.host.path("secret")).strip() in line):
         raise Failure(f"this invitation has a lasting secret: {line}")
     return line
 

@@ -288,8 +288,8 @@ def plan_join(cluster: Cluster, node: Json, contact: Json) -> None:
         register += ["--force"] if member or node["removed"] else []
         register += ["--join"] if node["configured"] else []
     cluster.add("join", node, f"{'replace' if member and invite else 'join'} {node['host']}", contact=contact["host"],
-                distrusted=bool(member.get("untrusted")), invite=invite, clone=clone_command(cluster, node, contact), register=register,
-                directory=node["server"].get("directory"), **setup(node))
+                distrusted=bool(member.get("untrusted")), invite=invite, clone=clone_command(cluster, node, contact),
+                register=register, directory=node["server"].get("directory"), **setup(node))
 
 
 def plan_membership(cluster: Cluster, contact: Json | None) -> None:
