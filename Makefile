@@ -499,77 +499,49 @@ bench-peers: deps ## measure raftmgr beside Patroni, repmgr and pg_auto_failover
 
 PARALLEL = $(if $(filter -j%,$(MAKEFLAGS)),,-j$(JOBS))
 test-strict test-both test-all check clang: export WERROR := -Werror
-# layers first: it is the quickest to fail.
-BUILD_STEPS = "layers=$(MAKE) layers" "build=$(MAKE) $(PARALLEL) all helpers sim-bin"
-LINT_GOALS = purity circles safety-core observers one-way file-calls hardening hdr-check format-check limits man-check references texts schemas monitoring \
-	chart commands advice rmctl-page agreements formats $(LINTERS)
-# Steps with "&" have no time limits, and use the processors while the later steps wait (tools/tally.sh).
-lint_steps = $(foreach goal,$(1),"$(goal)&=$(MAKE) --keep-going $(PARALLEL) $(goal)")
-LINT_STEPS = $(call lint_steps,$(LINT_GOALS) jepsen-check)
-# The short ones fit into the time in which the unit tests wait. clang-tidy needs that of the live tests.
-SHORT_LINT_STEPS = $(call lint_steps,$(filter-out lint-c,$(LINT_GOALS)) jepsen-check)
-SIM_STEPS = "stories&=tests/stories/run" "sim&=$(SIM_BIN) --many $(N) --from $(SEED) $(SIM_FLAGS)"
-# One suite of unit tests takes only a sample with sanitizers, and so runs without them, too.
-WALK_STEP = "unit-walk&=$(MAKE) unit T=decide_node"
-# Meanwhile no other make may read or write their build directory.
+# $(call run_steps,LETTER) runs the rows of tests/schedule.txt that have this letter. They use the variables below.
+run_steps = tools/tally.sh $(BUILD)/log \
+	$(call once,STEPS_$(1),$(shell awk -v letter=$(1) -v without=$(STEP_LEFT_OUT) -f tools/schedule.awk tests/schedule.txt))
+# Meanwhile no other make may read or write the build directory of the sanitizers.
 MAKE_BESIDE = $(MAKE) BUILD=$(SANITIZED) SANITIZED=$(SANITIZED)
-UNIT_STEPS = "build-asan=$(MAKE_BESIDE) sanitized" "unit=$(MAKE_BESIDE) unit-asan" "fuzz=$(MAKE_BESIDE) fuzz-seeded" \
-	"runners=tests/release/self-test" "draws=tests/soak/self-test"
-FETCH_STEP = "postgres=tools/postgres.sh 15 && tools/postgres.sh 17 || echo 'postgres: skipped, it could not be fetched'"
+RUN_SUITES = BUILD=$(SANITIZED) tools/sanitized.sh $(SANITIZED) unit
+# The reaper ends the guards and servers of a unit test that is interrupted.
+RUN_PLAIN = UNIT_SAMPLE=1 $(BUILD)/bin/reaper $(UNIT_BIN)
 # These suites only compute. The others mostly wait, and meanwhile the programs are built.
 PURE_SUITES = $(filter cluster_% decide_% node_% sync_set% manager% codec lag_limit lease,$(UNIT_NAMES))
-# These of them try all combinations, which takes ten times as long with the sanitizers. `make check` and the gate have the time.
+WAITING_SUITES = $(filter-out $(PURE_SUITES),$(UNIT_NAMES))
+# These pure suites try all combinations, which takes ten times as long with the sanitizers. `make check` and the gate have the time.
 WALKING_SUITES := cluster_check cluster_override cluster_requirements cluster_settings cluster_timelines decide_leader lag_limit \
 	lease sync_set
-RUN_SUITES = BUILD=$(SANITIZED) tools/sanitized.sh $(SANITIZED) unit
-WAITING_SUITES = $(filter-out $(PURE_SUITES),$(UNIT_NAMES))
-# $(call strict_steps,STEP,MORE) runs STEP while the first build goes on. MORE comes before clang-tidy, which ends the row
-# because it can use all processors when the live tests are over.
-strict_steps = "layers=$(MAKE) layers" "build-asan&=$(MAKE_BESIDE) sanitized" $(1) wait \
-	"build&=$(MAKE) $(PARALLEL) all helpers sim-bin" $(SHORT_LINT_STEPS) "fuzz=$(MAKE_BESIDE) fuzz-seeded" \
-	"live-asan=$(MAKE_BESIDE) live-asan" "unit-pure-asan&=$(RUN_SUITES) $(filter-out $(WALKING_SUITES),$(PURE_SUITES))" \
-	"unit-asan=$(RUN_SUITES) $(WAITING_SUITES)" "runners=tests/release/self-test" wait \
-	"setup=tests/fresh/self-test" "draws=tests/soak/self-test" "stops&=$(MAKE) stops-seeded" $(2) $(call lint_steps,lint-c)
 # Only `make test-matrix` runs all short live tests. `make test-strict` runs the first of these with the sanitizers.
 NOT_IN_TEST := daemon-stopped daemon-restarted standby-hung settings-overridden stopped-smartly partitioned-unfenced tail-taken untrusted-invited \
 	stale-read register-and-clone postmaster-killed
 # LONG_LIVE=no also omits the restore, the major upgrade, a partition and two tests of damaged WAL. The gate runs them.
 ifeq ($(LONG_LIVE),no)
 NOT_IN_TEST += restore-lived-in partitioned flipped-bit savepoints-power-cut
-else
-UPGRADE_STEP = "live-upgrade=tests/live/run major-15-to-17"
+STEP_LEFT_OUT := live-upgrade
 endif
-SHORT_LIVE_STEP = "live=tests/live/run --quick $(addprefix --without=,$(NOT_IN_TEST))"
-# The reaper ends the guards and servers of a unit test that is interrupted.
-RUN_PLAIN = UNIT_SAMPLE=1 $(BUILD)/bin/reaper $(UNIT_BIN)
-# $(call test_steps,LIVE STEPS). Two rows of steps compute beside the live tests, so only the first may call make.
-test_steps = "build-unit&=$(MAKE) $(PARALLEL) unit-bin" "unit-pure&=$(RUN_PLAIN) $(PURE_SUITES)" \
-	start $(UPGRADE_STEP) $(SIM_STEPS) $(1) wait "unit=$(RUN_PLAIN) $(WAITING_SUITES)"
-# The unit suites that strict_steps do not run with the sanitizers. Only these are built a second time.
-WALKING_STEPS = "unit-walks&=$(MAKE) $(PARALLEL) unit T=walks UNIT_NAMES='$(WALKING_SUITES)'"
 
 test: ## the unit tests, the simulator and the short live tests; sets up what they need
 	@tools/deps.sh test
 	@tests/live/machine.py
 	+@tools/progress.sh $(MAKE) $(PARALLEL) all helpers sim-bin
-	+@tools/tally.sh $(BUILD)/log $(call test_steps,$(SHORT_LIVE_STEP))
+	+@$(call run_steps,T)
 
 test-strict: deps-strict ## the linters, the fuzz targets, and tests with the sanitizers; a warning is an error
-	+@tools/tally.sh $(BUILD)/log $(call strict_steps)
+	+@$(call run_steps,S)
 
 test-both: deps-strict ## what a change must pass: test and test-strict side by side, with a second PostgreSQL
-	+@tools/tally.sh $(BUILD)/log $(call strict_steps,$(FETCH_STEP),$(WALKING_STEPS)) \
-		start $(UPGRADE_STEP) $(SIM_STEPS) $(SHORT_LIVE_STEP)
+	+@$(call run_steps,B)
 
 test-all: deps-all ## the same with the simulator's planted bugs and all live tests
-	+@tools/tally.sh $(BUILD)/log $(call strict_steps,$(FETCH_STEP)) \
-		$(call test_steps,"plants&=$(SIM_BIN) --self-test" "live=tests/live/run --jobs $(CLUSTERS) --without=major-15-to-17")
+	+@$(call run_steps,A)
 
 test-fresh: ## the README's commands on new systems of several kinds (root); T="deb cloud container:test" picks some
 	@tools/fresh.sh $(T)
 
 check: ## before a commit: lint, a build with clang, unit tests, stories, 200 seeds
-	+@tools/tally.sh $(BUILD)/log $(BUILD_STEPS) $(LINT_STEPS) $(SIM_STEPS) $(WALK_STEP) $(UNIT_STEPS) wait "clang=$(MAKE) $(PARALLEL) clang"
+	+@$(call run_steps,C)
 
 # Without optimization: it compiles in half the time, and no faulty access is optimized away.
 SANITIZED := $(BUILD)/sanitized

@@ -2,7 +2,6 @@
 
 .PHONY: ansible-plan lint-ansible test-ansible
 
-LINT_GOALS += ansible-plan
 ansible-plan:
 	@tests/packages/ansible_plan.py
 
