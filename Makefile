@@ -366,7 +366,7 @@ unit: unit-bin ## run the unit tests, one suite of them (T=buf), or one test (T=
 
 GDB ?= gdb
 DEBUG := $(BUILD)/debug
-unit-gdb: ## the same in gdb, without optimization; it stops at the beginning of the first test
+unit-gdb: ## the unit tests in gdb, without optimization; it stops at the beginning of the first test
 	@command -v $(firstword $(GDB)) >/dev/null || { echo "unit-gdb: $(firstword $(GDB)) is missing: install it" >&2; exit 1; }
 	+@tools/progress.sh $(MAKE) $(PARALLEL) BUILD=$(DEBUG) OPT="-O0 -g -Wno-format-truncation" HARDEN= unit-bin
 	@$(DEBUG)/bin/$(notdir $(UNIT_BIN)) --list $(UNIT_CASE) >/dev/null
@@ -479,7 +479,7 @@ test-matrix: deps ## the short live tests with each PostgreSQL of MAJORS="13 15 
 		"pg$(major)-fence=tests/live/run --pg $(major) $(FENCE_GAPS) $(FENCE_GAPS:%=%-control)")
 
 demo: ## a cluster on this machine that loses its primary before your eyes; sets up what it needs
-cluster: ## the same cluster, left running to play with until Ctrl-C
+cluster: ## a cluster of three on this machine, to play with until Ctrl-C
 demo cluster:
 	@tools/deps.sh demo
 	@tests/live/machine.py

@@ -8,7 +8,8 @@ function group(heading, names) {
 
 BEGIN {
     FS = ":.*## "
-    group("Every day", "all|help|deps|demo|cluster|check|test|unit|unit-gdb|stories|live|format|docs|compile_commands.json|clean")
+    group("Every day", "all|format|unit|stories|live|cluster|docs|check|test|clean")
+    group("Get started and debug", "help|deps|demo|unit-gdb|compile_commands.json")
     group("Install and package", "install|uninstall|deb|rpm|tarball|dist|release")
     group("Fetch tools and servers", "deps-.*|pg[0-9].*")
     group("Search for faults", "(sim|soak|stops|fuzz|jepsen).*|.*[at]san")
