@@ -279,7 +279,7 @@ $(COMMANDS): FORCE
 layers: ## hold every include against tests/lint/layers.txt
 	@awk -f tests/lint/layers.awk tests/lint/layers.txt $(sort $(foreach kind,c h def,$(call below,src,*.$(kind))))
 
-circles: $(call objects,*) ## no files call each other in a circle across folders, or in src/core, src/daemon, src/control and src/worker
+circles: $(call objects,*) ## no files call each other in a circle across folders, or in src/core, src/cli, src/daemon, src/control and src/worker
 	@nm -A $(filter-out %/main.o,$^) | awk -v top=$(BUILD)/obj/ -f tests/lint/circles.awk
 
 safety-core: $(call objects,*) ## tests/lint/safety-core.txt agrees with proof.md, and its modules use no rule of comfort

@@ -28,29 +28,7 @@ int choice_read(struct cli *cli, struct err *err)
 
 static bool choice_only_reads(const struct cli *cli)
 {
-    static int (*const readers[])(struct cli *, struct err *) = {
-        run_status,
-        run_why,
-        run_dsn,
-        run_failover_status,
-        run_config_check,
-        run_config_show,
-        run_config_export,
-        run_hba_list,
-        run_member_keys,
-        run_node_status,
-        run_node_check,
-        run_service_status,
-        run_cluster_show,
-        run_cluster_matrix,
-        run_cluster_crosscheck,
-        run_cluster_event,
-    };
-
-    for (size_t i = 0; i < ARRAY_LEN(readers); i++)
-        if (cli->command->run == readers[i])
-            return true;
-    return cli->options.dump_config;
+    return cli->command->only_reads || cli->options.dump_config;
 }
 
 /* Returns their number. Beside the default cluster's file, a mere copy does not count. Size TEXT_SIZE. */

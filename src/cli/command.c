@@ -2,6 +2,7 @@
 #include "cli/command.h"
 #include "base/text.h"
 #include "base/utf8.h"
+#include "cli/option_rows.h"
 #include "cli/repmgr.h"
 
 #include <ctype.h>
@@ -14,30 +15,6 @@
 #define SECONDS_MAX 86400L
 #define PATH_DEPTH_MAX 4
 #define MISTYPED_MAX 2 /* letters */
-
-enum option_kind { FLAG, TEXT, NUMBER, ID, SECONDS, MAYBE, MAYBE_TEXT, LIST };
-enum option_origin { ORIGIN_REPMGR, ORIGIN_OWN, ORIGIN_STEERS, ORIGIN_MINOR };
-
-static const struct option_row {
-    const char *name;
-    const char *arg;
-    const char *text;
-    size_t offset;
-    char letter;
-    enum option_origin origin;
-    enum option_kind kind;
-} option_rows[OPTION_COUNT] = {
-#define OPTION(id, long_name, short_name, from, type, field, argument, what)                                           \
-    [OPTION_##id] = { .name = (long_name),                                                                             \
-                      .arg = (argument),                                                                               \
-                      .text = (what),                                                                                  \
-                      .offset = offsetof(struct options, field),                                                       \
-                      .letter = (short_name),                                                                          \
-                      .origin = ORIGIN_##from,                                                                         \
-                      .kind = (type) },
-#include "cli/options.def"
-#undef OPTION
-};
 
 /* Other names of options: repmgr's, and those of the first release. */
 static const struct {
@@ -334,7 +311,7 @@ static int find_command(struct cli *cli, char **words, int count, struct err *er
     if (at->children || options->help)
         return 0;
     /* repmgr's old way to name the source: standby clone HOST. */
-    if (at->run == run_standby_clone && count - i == 1 && !options->host) {
+    if (at->takes_host && count - i == 1 && !options->host) {
         options->host = words[i++];
         options->given[OPTION_HOST] = true;
     }
@@ -347,6 +324,17 @@ static int find_command(struct cli *cli, char **words, int count, struct err *er
     return 0;
 }
 
+/* Whether repmgr has this command too, under one of its names. */
+static bool repmgr_has_command(const struct command *command)
+{
+    for (const struct repmgr_row *row = repmgr_actions; row->name; row++) {
+        const struct command *found = command_find(row->name);
+        if (found && found->run == command->run)
+            return true;
+    }
+    return false;
+}
+
 /*
  * Whether the command only warns of an option that belongs to others, as scripts for repmgr expect. A dry run is never
  * ignored, because the command would do for real what was meant as a check.
@@ -354,14 +342,15 @@ static int find_command(struct cli *cli, char **words, int count, struct err *er
 static bool may_ignore(const struct command *command, int id)
 {
     bool acts = command_takes(command, OPTION_DRY_RUN);
-    bool shows_this_node = command->run == run_node_status || command->run == run_node_check;
 
     if (!repmgr_has_command(command) || id == OPTION_DRY_RUN || id == OPTION_DUMP_CONFIG)
         return false;
-    if (command->run == run_cluster_cleanup && id == OPTION_IF_PRIMARY)
-        return true; /* a cron job on each node has the same result as one on the primary */
+    if (option_is_in(id, command->ignores))
+        return true;
+    if (option_is_in(id, command->refuses))
+        return false;
     if (option_rows[id].origin == ORIGIN_STEERS)
-        return !acts && !(shows_this_node && id == OPTION_ON);
+        return !acts;
     return option_rows[id].origin != ORIGIN_OWN;
 }
 
@@ -375,40 +364,16 @@ static void suggest_longer_options(struct cli *cli, const char *name)
 
 static int refuse_foreign(struct cli *cli, struct err *err)
 {
-    char path[64];
-
-    command_path(cli->command, path, sizeof path);
     for (int id = 0; id < OPTION_COUNT; id++) {
         if (!cli->options.given[id] || command_takes(cli->command, id) || command_has_no_use_for(cli->command, id))
             continue;
         if (!may_ignore(cli->command, id)) {
             suggest_longer_options(cli, option_rows[id].name);
-            return err_set(err, ERR_USAGE, "\"%s\" does not take --%s", path, option_rows[id].name);
+            return err_set(err, ERR_USAGE, "\"%s\" does not take --%s", cli->command_name, option_rows[id].name);
         }
         cli->ignored[id] = true;
     }
     return 0;
-}
-
-const char *command_option_name(int id)
-{
-    return option_rows[id].name;
-}
-
-const char *command_option_text(int id)
-{
-    return option_rows[id].text;
-}
-
-bool command_option_wants_word(const char *option)
-{
-    for (int id = 0; option[1] && id < OPTION_COUNT; id++) {
-        const struct option_row *row = &option_rows[id];
-        bool named = option[1] == '-' ? !strcmp(option + 2, row->name) : option[1] == row->letter && !option[2];
-        if (named)
-            return row->kind == TEXT || row->kind == NUMBER || row->kind == ID || row->kind == SECONDS;
-    }
-    return false;
 }
 
 static int parse_words(struct cli *cli, int argc, char **argv, bool with_later, struct err *err)
@@ -418,6 +383,7 @@ static int parse_words(struct cli *cli, int argc, char **argv, bool with_later, 
     cli->options.limit = EVENTS_SHOWN;
     cli->options.watch_s = 1;
     cli->options.wait_s = WAIT_S;
+    cli->top = &command_top;
     cli->command = &command_top;
     memset(cli->ignored, 0, sizeof cli->ignored);
     cli->hint[0] = '\0';
@@ -428,6 +394,7 @@ static int parse_words(struct cli *cli, int argc, char **argv, bool with_later, 
         failed = read_options(&cli->options, argc, argv, with_later, err);
     if (!failed)
         failed = find_command(cli, argv + optind, argc - optind, err);
+    command_path(cli->command, cli->command_name, sizeof cli->command_name);
     if (failed || cli->options.help || cli->options.version || cli->options.version_number || cli->command->children)
         return failed;
     return refuse_foreign(cli, err);
@@ -472,41 +439,11 @@ void command_path(const struct command *command, char *text, size_t size)
     (void)find_path(&command_top, command, text, size, 0);
 }
 
-/* Some options mean something else to each command. */
-static const struct {
-    int (*run)(struct cli *cli, struct err *err);
-    int id;
-    const char *text;
-} own_texts[] = {
-    { run_cluster_event, OPTION_ALL, "all events" },
-    { run_init, OPTION_FORCE, "do not ask before clients of PostgreSQL are disturbed" },
-    { run_init, OPTION_NEW_BINDIR, "directory of PostgreSQL's binaries" },
-    { run_init, OPTION_PORT, "port of PostgreSQL on a host that joins" },
-    { run_member_withdraw, OPTION_ALL, "all invitations" },
-    { run_node_cleanup, OPTION_ALL, "also the WAL that rewinds have saved" },
-    { run_node_cleanup, OPTION_FORCE, "also on a node that does not stream" },
-    { run_node_cleanup, OPTION_CONFIRM, "needed if the old data may be the only copy of commits" },
-    { run_node_reinit, OPTION_CONFIRM, "needed if the data may be the only copy of commits" },
-    { run_node_reinit, OPTION_TIMEOUT, "stop watching after so many seconds (no limit)" },
-    { run_rehearse, OPTION_TIMEOUT, "seconds to wait for a primary at the end (60)" },
-    { run_restart, OPTION_ALL, "all nodes, one after the other" },
-    { run_restart, OPTION_FORCE, "with --all: also nodes that need no restart" },
-    { run_restore, OPTION_DBNAME, "the database for --look" },
-    { run_restore, OPTION_TIMEOUT, "stop watching after so many seconds (no limit)" },
-    { run_restore, OPTION_TO, "a time, an LSN, the name of a restore point, or \"latest\"" },
-    { run_role_password, OPTION_FORCE, "continue although a node is unreachable" },
-    { run_role_password, OPTION_USERNAME, "the replication user, in the place of raftmgr's role" },
-    { run_upgrade, OPTION_DBNAME, "the database for --look" },
-    { run_upgrade, OPTION_FORCE, "accept what the checks name as lost" },
-    { run_upgrade, OPTION_TIMEOUT, "stop watching after so many seconds (no limit)" },
-    { run_upgrade, OPTION_TO, "the new major version" },
-};
-
 static const char *option_text_for(const struct command *command, int id)
 {
-    for (size_t i = 0; i < ARRAY_LEN(own_texts); i++)
-        if (own_texts[i].run == command->run && own_texts[i].id == id)
-            return own_texts[i].text;
+    for (const struct option_text *own = command->texts; own && own->text; own++)
+        if ((int)own->id == id)
+            return own->text;
     return option_rows[id].text;
 }
 

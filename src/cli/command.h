@@ -59,6 +59,8 @@ struct options {
 struct cli {
     struct options options;
     const struct command *command;
+    const struct command *top;  /* command_top, which a command cannot name without a circle */
+    char command_name[64];      /* "rmctl standby clone" */
     bool ignored[OPTION_COUNT]; /* options of other commands, which repmgr passes over with a warning */
     struct settings settings;
     char config_path[PATH_SIZE];  /* of the configuration file, without links */
@@ -89,6 +91,12 @@ enum topic {
     TOPIC_COUNT
 };
 
+/* What an option means to one command. A list of them ends with one without a text. */
+struct option_text {
+    enum option_id id;
+    const char *text;
+};
+
 struct command {
     const char *name;
     const char *alias; /* or NULL */
@@ -96,10 +104,16 @@ struct command {
     int args_min, args_max;
     const enum option_id *takes;    /* besides TAKES_ALWAYS */
     const enum option_id *unneeded; /* repmgr's command takes them, this one has no use for them: repmgr.def says why */
-    const char *brief;              /* one line */
-    const char *more;               /* paragraph of the help, or NULL */
+    const enum option_id *ignores;  /* exceptions to may_ignore(): options of other commands that only get a warning */
+    const enum option_id *refuses;  /* and those that are an error */
+    const struct option_text *texts; /* for the help, in the place of those in options.def */
+    const char *brief;               /* one line */
+    const char *more;                /* paragraph of the help, or NULL */
     enum topic topic;
-    bool hidden; /* for developers: not in the help */
+    bool hidden;       /* for developers: not in the help */
+    bool only_reads;   /* on a host with several clusters, it may take the default one */
+    bool takes_host;   /* one argument means the same as --host */
+    bool stops_server; /* if it stops raftmgrd, PostgreSQL is to stop too */
     /* Returns the exit status, or a negative code with err and perhaps cli->hint. NULL for a group. */
     int (*run)(struct cli *cli, struct err *err);
     const struct command *children; /* ends with an entry without a name; NULL for a command */

@@ -30,7 +30,7 @@ static void complete_list(const struct command *at, bool options)
 int run_debug_complete(struct cli *cli, struct err *err)
 {
     char line[COMPLETE_LINE_MAX];
-    const struct command *at = &command_top;
+    const struct command *at = cli->top;
     char *rest = line;
     char *word;
     bool value = false;

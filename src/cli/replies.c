@@ -96,6 +96,13 @@ const struct status_member *status_member_by_id(const struct status *status, int
     return &status->members.at[i];
 }
 
+struct label status_node_name(const struct status *status, int64_t node_id)
+{
+    const char *name = status_member_by_id(status, node_id)->node_name;
+
+    return *name ? label_of("%s", name) : label_of("node %" PRId64, node_id);
+}
+
 const struct status_member *status_primary_member(const struct status *status)
 {
     return status_member_by_id(status, status->primary.node_id);

@@ -14,6 +14,7 @@
 
 #include <jansson.h>
 
+#include "base/text.h"
 #include "core/problem_table.h"
 #include "core/types.h"
 
@@ -65,6 +66,8 @@ const struct status_member *status_member_by_id(const struct status *status, int
 /* Likewise, the row of the primary, and that of the node whose daemon has answered. */
 const struct status_member *status_primary_member(const struct status *status);
 const struct status_member *status_own_member(const struct status *status);
+/* The name of a node; its number where the name is not known. */
+struct label status_node_name(const struct status *status, int64_t node_id);
 /* The name of one of the `problems` of a member, or with node id 0 of the cluster. It works with older daemons too. */
 enum problem_name status_name_problem(const struct status *status, int64_t node_id, const char *text);
 

@@ -77,16 +77,6 @@ bool repmgr_next_lost_event(const char **at, char *ret_text, size_t size)
     return false;
 }
 
-bool repmgr_has_command(const struct command *command)
-{
-    for (const struct repmgr_row *row = repmgr_actions; row->name; row++) {
-        const struct command *found = command_find(row->name);
-        if (found && found->run == command->run)
-            return true;
-    }
-    return false;
-}
-
 void repmgr_say_unneeded(const struct cli *cli)
 {
     /* How repmgr connects makes no difference here, and cron mails each line that a regular command prints. */

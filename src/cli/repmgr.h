@@ -32,8 +32,6 @@ const char *repmgr_why_unneeded(int option);
 /* Finds the next event in a value of event_notifications that only repmgr has, and moves *at behind it. The text says
  * what replaces the event. False: there is no more. */
 bool repmgr_next_lost_event(const char **at, char *ret_text, size_t size);
-/* Whether repmgr has this command too, under one of its names. */
-bool repmgr_has_command(const struct command *command);
 /* Names the options on the command line that have no effect, and says why. */
 void repmgr_say_unneeded(const struct cli *cli);
 

@@ -15,11 +15,13 @@ static const struct command member_commands[] = {
       .takes = OPTIONS(TAKES_CONFIG, OPTION_ALL),
       .brief = "revoke an invitation",
       .more = "\"rmctl member keys\" lists the invitations. Nodes that have joined stay members.",
+      .texts = TEXTS({ OPTION_ALL, "all invitations" }),
       .run = run_member_withdraw },
     { .name = "keys",
       .topic = TOPIC_KEYS,
       .takes = OPTIONS(TAKES_CONFIG),
       .brief = "list the keys of the members, and the invitations",
+      .only_reads = true,
       .run = run_member_keys },
     { .name = "new-key",
       .topic = TOPIC_KEYS,
@@ -65,6 +67,7 @@ static const struct command failover_commands[] = {
     { .name = "status",
       .takes = OPTIONS(TAKES_CONFIG),
       .brief = "show which nodes a failover waits for, and the data that would be lost without them",
+      .only_reads = true,
       .run = run_failover_status },
     { .name = "accept-loss",
       .takes = OPTIONS(TAKES_CONFIG, OPTION_CONFIRM, OPTION_DRY_RUN, OPTION_TIMEOUT),
@@ -148,10 +151,12 @@ static const struct command config_commands[] = {
       .more =
           "It names what replaces each parameter of repmgr that has no effect in raftmgr. Those whose values would do\n"
           "something in repmgr come first. The exit status is 1 if raftmgrd would refuse the file.",
+      .only_reads = true,
       .run = run_config_check },
     { .name = "show",
       .takes = OPTIONS(TAKES_CONFIG),
       .brief = "show the settings of the cluster and of this node",
+      .only_reads = true,
       .run = run_config_show },
     { .name = "set",
       .args = "NAME VALUE",
@@ -179,6 +184,7 @@ static const struct command config_commands[] = {
       .more =
           "It has the cluster's settings, the values of \"member set\", the parameters of PostgreSQL and the rules\n"
           "of pg_hba.conf, with any secret that you have put into them.",
+      .only_reads = true,
       .run = run_config_export },
     { .name = "import",
       .args = "FILE",
@@ -213,6 +219,7 @@ static const struct command hba_commands[] = {
     { .name = "list",
       .takes = OPTIONS(TAKES_CONFIG),
       .brief = "show the rules that all nodes keep",
+      .only_reads = true,
       .run = run_hba_list },
     END,
 };
@@ -226,6 +233,8 @@ static const struct command role_commands[] = {
       .brief = "give raftmgr's role a new password, in PostgreSQL and in all password files",
       .more = "It makes one, or takes the one in FILE; - is standard input. Failovers work meanwhile. -U names the\n"
               "replication user, if that is another role. --force continues although a node is unreachable.",
+      .texts = TEXTS({ OPTION_FORCE, "continue although a node is unreachable" },
+                     { OPTION_USERNAME, "the replication user, in the place of raftmgr's role" }),
       .run = run_role_password },
     END,
 };
@@ -300,12 +309,14 @@ static const struct command top_commands[] = {
           "The exit status is 0 if the cluster accepts writes, no operation is in progress and no node has a problem.\n"
           "Otherwise it is 25. With --nagios it is that of a Nagios plugin: 0, 1, 2 or 3.\n"
           "With --survivable, it is 25 also during a pause, and if one more failure is not survivable.",
+      .only_reads = true,
       .run = run_status },
     { .name = "why",
       .topic = TOPIC_LOOK,
       .takes = OPTIONS(TAKES_CONFIG),
       .brief = "explain why a node is the primary, which one would be next, and what the loss of each host means",
       .more = "The answers come from the code that decides. Every user of this host may run it.",
+      .only_reads = true,
       .run = run_why },
     { .name = "clusters",
       .topic = TOPIC_LOOK,
@@ -334,6 +345,7 @@ static const struct command top_commands[] = {
               "clients\n"
               "find a standby. It contains no password. Every user of this host may run it.\n"
               "With --host, it has that address in place of the nodes: a virtual IP or a load balancer.",
+      .only_reads = true,
       .run = run_dsn },
     { .name = "rehearse",
       .topic = TOPIC_LOOK,
@@ -344,6 +356,7 @@ static const struct command top_commands[] = {
       .brief = "commit rows as an application does, and report outages and lost commits",
       .more = "You cause the faults meanwhile. It uses a table of its own, and needs no raftmgrd and no raftmgr.conf.\n"
               "It exits with 30 if a commit was lost, and with 31 if an outage was longer than --max-outage.",
+      .texts = TEXTS({ OPTION_TIMEOUT, "seconds to wait for a primary at the end (60)" }),
       .run = run_rehearse },
     { .name = "switchover",
       .topic = TOPIC_PLAN,
@@ -362,6 +375,9 @@ static const struct command top_commands[] = {
       .more = "--to 18 --dry-run checks each node, and says for how long writes will pause. The daemons do the work,\n"
               "and continue if this command ends: without an option it watches again. --accept takes what the checks\n"
               "name as lost. After the commit, only a restore can undo it. Without --timeout, it waits until the end.",
+      .texts = TEXTS(
+          { OPTION_DBNAME, "the database for --look" }, { OPTION_FORCE, "accept what the checks name as lost" },
+          { OPTION_TIMEOUT, "stop watching after so many seconds (no limit)" }, { OPTION_TO, "the new major version" }),
       .run = run_upgrade },
     { .name = "restore",
       .topic = TOPIC_REPAIR,
@@ -373,6 +389,9 @@ static const struct command top_commands[] = {
               "--commit replaces the data of all nodes with it. The daemons do the work, and continue if this\n"
               "command ends: without an option it watches again.\n"
               "--drill restores the newest backup on a standby, checks the copy, and removes it.",
+      .texts = TEXTS({ OPTION_DBNAME, "the database for --look" },
+                     { OPTION_TIMEOUT, "stop watching after so many seconds (no limit)" },
+                     { OPTION_TO, "a time, an LSN, the name of a restore point, or \"latest\"" }),
       .run = run_restore },
     { .name = "restart",
       .topic = TOPIC_PLAN,
@@ -388,6 +407,8 @@ static const struct command top_commands[] = {
           "If some nodes wait for a restart by \"rmctl status\", --all leaves the others out, except with --force. So\n"
           "the same command resumes after an interruption. --pending restarts only the nodes that need it, which may "
           "be none.",
+      .texts = TEXTS({ OPTION_ALL, "all nodes, one after the other" },
+                     { OPTION_FORCE, "with --all: also nodes that need no restart" }),
       .run = run_restart },
     { .name = "pause",
       .topic = TOPIC_PLAN,
@@ -413,6 +434,9 @@ static const struct command top_commands[] = {
           "disturbs clients of PostgreSQL; --force answers yes. A role repmgr that exists gets further rights\n"
           "only with --superuser. With --cluster it adds a further cluster to this host.\n"
           "With --source or --archive it prepares the first host of a standby cluster, and prints SQL for the source.",
+      .texts = TEXTS({ OPTION_FORCE, "do not ask before clients of PostgreSQL are disturbed" },
+                     { OPTION_NEW_BINDIR, "directory of PostgreSQL's binaries" },
+                     { OPTION_PORT, "port of PostgreSQL on a host that joins" }),
       .run = run_init },
     { .name = "primary",
       .topic = TOPIC_REPMGR,

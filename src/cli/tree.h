@@ -9,6 +9,8 @@
         .name = NULL                                                                                                   \
     }
 
+#define TEXTS(...) ((const struct option_text[]){ __VA_ARGS__, { .text = NULL } })
+
 /* tree_repmgr.c */
 extern const struct command primary_commands[];
 extern const struct command standby_commands[];

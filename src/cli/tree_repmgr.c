@@ -15,7 +15,8 @@
 #define NODE_STATUS                                                                                                    \
     .name = "status", .takes = OPTIONS(TAKES_CONFIG, OPTION_CSV, OPTION_SHUT_CLEANLY),                                 \
     .brief = "show the state of this node and its server, as repmgr does",                                             \
-    .more = "The exit status is 25 if there is an issue. Every user of this host may run it.", .run = run_node_status
+    .more = "The exit status is 25 if there is an issue. Every user of this host may run it.", .only_reads = true,     \
+    .refuses = OPTIONS(OPTION_ON), .run = run_node_status
 #define NODE_CHECK                                                                                                     \
     .name = "check",                                                                                                   \
     .takes = OPTIONS(TAKES_CONFIG, OPTION_CSV, OPTION_NAGIOS, OPTION_OPTFORMAT, CHECKS, INTERNAL_CHECKS),              \
@@ -24,7 +25,7 @@
         "Without a check, it makes all checks, and the exit status is 25 if one of them is not OK. With one check, "   \
         "the\nexit status is that of a Nagios plugin: 0 OK, 1 WARNING, 2 CRITICAL, 3 UNKNOWN. Every user of this "     \
         "host may\nrun it. \"rmctl status --nagios\" checks the whole cluster.",                                       \
-    .run = run_node_check
+    .only_reads = true, .refuses = OPTIONS(OPTION_ON), .run = run_node_check
 
 const struct command primary_commands[] = {
     { .name = "register",
@@ -66,6 +67,7 @@ const struct command standby_commands[] = {
           "keeps an "
           "existing\n"
           "data directory under another name. Run this command as root, or as the owner of the data directory.",
+      .takes_host = true,
       .run = run_standby_clone },
     { .name = "register",
       .topic = TOPIC_NODES,
@@ -123,7 +125,7 @@ const struct command standby_commands[] = {
     {                                                                                                                  \
         .name = "status", .takes = OPTIONS(TAKES_CONFIG, OPTION_CSV, OPTION_COMPACT, OPTION_DETAIL),                   \
         .brief = "show the daemon of each node, as repmgr does",                                                       \
-        .more = "The exit status is 0 even if a node has a problem. \"rmctl status\" says more.",                      \
+        .more = "The exit status is 0 even if a node has a problem. \"rmctl status\" says more.", .only_reads = true,  \
         .run = run_service_status                                                                                      \
     }
 #define SERVICE_PAUSE                                                                                                  \
@@ -205,6 +207,8 @@ const struct command node_commands[] = {
           "keeps its configuration and its paths. Its current data is kept until \"rmctl node cleanup\".\n"
           "--force accepts that commits wait (durability = strict), or that commits of this node alone are deleted.\n"
           "Without --timeout, it waits until the copy streams.",
+      .texts = TEXTS({ OPTION_CONFIRM, "needed if the data may be the only copy of commits" },
+                     { OPTION_TIMEOUT, "stop watching after so many seconds (no limit)" }),
       .run = run_node_reinit },
     { .name = "cleanup",
       .topic = TOPIC_REPAIR,
@@ -214,6 +218,9 @@ const struct command node_commands[] = {
       .brief = "remove the old data that clones have kept",
       .more = "--all also removes the WAL that rewinds have saved, which may be the only copy of lost commits.\n"
               "--force removes it from a node that does not stream; without NODE it then needs no raftmgrd.",
+      .texts = TEXTS({ OPTION_ALL, "also the WAL that rewinds have saved" },
+                     { OPTION_FORCE, "also on a node that does not stream" },
+                     { OPTION_CONFIRM, "needed if the old data may be the only copy of commits" }),
       .run = run_node_cleanup },
     { .name = "forget",
       .topic = TOPIC_REPAIR,
@@ -237,6 +244,7 @@ const struct command node_commands[] = {
       .brief = "start, stop, restart, reload or promote PostgreSQL on this host",
       .more =
           "stop: another node becomes primary first, and raftmgrd is stopped too. promote: a switchover to this node.",
+      .stops_server = true,
       .run = run_node_service },
     { .name = "claim",
       .topic = TOPIC_NODES,
@@ -254,6 +262,7 @@ const struct command cluster_commands[] = {
       .unneeded = OPTIONS(A_CONNECTION),
       .brief = "list the registered nodes, as repmgr does",
       .more = "The exit status is 25 if a node has a problem.",
+      .only_reads = true,
       .run = run_cluster_show },
     { .name = "matrix",
       .takes = OPTIONS(TAKES_MATRIX),
@@ -263,11 +272,13 @@ const struct command cluster_commands[] = {
               "status is "
               "25\n"
               "unless all nodes reach each other.",
+      .only_reads = true,
       .run = run_cluster_matrix },
     { .name = "crosscheck",
       .takes = OPTIONS(TAKES_MATRIX),
       .unneeded = OPTIONS(A_CONNECTION),
       .brief = "the same, with the rows of unreachable nodes that other nodes still reach",
+      .only_reads = true,
       .run = run_cluster_crosscheck },
     { .name = "event",
       .topic = TOPIC_LOOK,
@@ -278,12 +289,16 @@ const struct command cluster_commands[] = {
       .more = "The cluster keeps the newest 32 events. If these do not fill the request, rmctl adds those of the table "
               "repmgr.events, also the events that repmgr wrote. For that, this user must be able to connect to "
               "PostgreSQL.",
+      .only_reads = true,
+      .texts = TEXTS({ OPTION_ALL, "all events" }),
       .run = run_cluster_event },
     { .name = "cleanup",
       .takes = OPTIONS(TAKES_CONFIG, OPTION_KEEP_HISTORY, OPTION_NODE_ID, OPTION_DRY_RUN),
       .unneeded = OPTIONS(A_CONNECTION),
       .brief = "delete old rows of repmgr.monitoring_history",
       .more = "Without -k, all rows are deleted. With --node-id, only those of this standby. Runs on each node.",
+      /* A cron job on each node has the same result as one on the primary. */
+      .ignores = OPTIONS(OPTION_IF_PRIMARY),
       .run = run_cluster_cleanup },
     { .name = "follow",
       .topic = TOPIC_PLAN,

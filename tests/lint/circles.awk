@@ -2,7 +2,7 @@
 #
 # Two files are in a circle when each can be reached from the other by calls. Pointers to functions do not count: through
 # them a part tells its owner what has happened, and need not know it. A circle may not leave its folder of src/, and there
-# is none in src/core and the other folders named here.
+# is none in src/core, src/cli and the other folders named here.
 
 BEGIN {
     split("base control control/requests daemon daemon/common daemon/hooks daemon/keepers daemon/membership " \
@@ -22,7 +22,7 @@ function folder(file) {
 }
 
 function is_strict(file) {
-    return top_folder(file) == "core" || folder(file) in strict
+    return top_folder(file) ~ /^(core|cli)$/ || folder(file) in strict
 }
 
 {

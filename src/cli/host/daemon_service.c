@@ -140,7 +140,7 @@ static bool daemon_quote_error(const struct cli *cli, int64_t since_us, struct e
 /* The value of --action would not tell, because `daemon stop` accepts that option and ignores it. */
 static bool daemon_stops_with_server(const struct cli *cli)
 {
-    return cli->command->run == run_node_service;
+    return cli->command->stops_server;
 }
 
 /* Runs the command, and waits until the daemon answers, or does not answer any more. */

@@ -22,13 +22,10 @@ static int failover_request(struct cli *cli, const char *name, const char *code,
 /* Nothing has changed yet. Prints the command that confirms the override. */
 static void failover_print_code(const struct cli *cli, const json_t *result)
 {
-    char path[128];
-
-    command_path(cli->command, path, sizeof path);
     say(SAY_NOTICE, "%s",
         result_true(result, "begun") ? "the failover has begun, and no data was given up yet" : "nothing was changed");
     say_advice(SAY_HINT,
-               advice_here("%s%s%s --confirm=%s", path, cli->options.argument_count > 0 ? " " : "",
+               advice_here("%s%s%s --confirm=%s", cli->command_name, cli->options.argument_count > 0 ? " " : "",
                            cli->options.argument_count > 0 ? shell_word(cli->options.arguments[0]).text : "",
                            shell_word(result_text(result, result_has(result, "confirm") ? "confirm" : "word")).text),
                "to confirm, run");

@@ -8,8 +8,6 @@
 
 #define NODE_TEXT_SIZE 128
 
-/* The name of a node; its number where the name is not known. */
-struct label status_node_name(const struct status *status, int64_t node_id);
 /* Prints the additional parts of `rmctl status -v`. */
 void status_details(const struct status *status, const struct page *page);
 /* status_source.c. The first prints nothing unless this is a standby cluster. */

@@ -18,13 +18,6 @@
 #define NAME_HEAD 10
 #define NAME_GAP "..."
 
-struct label status_node_name(const struct status *status, int64_t node_id)
-{
-    const char *name = status_member_by_id(status, node_id)->node_name;
-
-    return *name ? label_of("%s", name) : label_of("node %" PRId64, node_id);
-}
-
 static bool waits_for_disk(const struct status *status, const struct status_member *member)
 {
     EACH (problem, member->problems)
