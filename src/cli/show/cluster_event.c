@@ -16,6 +16,7 @@
 #include "cli/show/csv.h"
 #include "cli/table.h"
 #include "pg/connections/conninfo.h"
+#include "pg/connections/known_servers.h"
 #include "pg/repmgr/event_table.h"
 #include "pg/repmgr/schema.h"
 
@@ -117,17 +118,26 @@ static void event_merge_row(void *ctx, const struct event_table_row *row)
     json_decref(event);
 }
 
-/* Reads the table on the primary, because a standby may be behind; if that fails, on this node. primary: its conninfo,
- * or "". Returns the number of rows. */
-static int event_read_table(const struct settings *settings, const char *primary,
+static void event_note_demand(const char *conninfo, int64_t level)
+{
+    if (level >= PROTECTION_PLAIN && level <= PROTECTION_PROVED && known_server_find(conninfo) == PROTECTION_UNKNOWN)
+        known_server_note(SERVERS_OF_MEMBERS, conninfo, (enum protection)level);
+}
+
+/* Reads the table on the primary, because a standby may be behind; if that fails, on this node. result: the daemon's.
+ * Returns the number of rows. */
+static int event_read_table(const struct settings *settings, const json_t *result,
                             const struct event_table_filter *filter, struct event_merge *merge, struct err *err)
 {
+    const char *primary = result_text(result, "primary_conninfo");
     bool data = settings->node_kind == NODE_DATA;
     const char *servers[] = { primary, data && strcmp(settings->conninfo, primary) != 0 ? settings->conninfo : "" };
     char conninfo[CONNINFO_SIZE];
 
     if (login_prepare(settings, err) < 0)
         return -(int)err->code;
+    event_note_demand(servers[0], result_number(result, "primary_demand", 0));
+    event_note_demand(servers[1], result_number(result, "own_demand", 0));
     /* Another user, such as a monitoring agent, may have the password in its own ~/.pgpass. */
     const char *passfile = access(settings->passfile, R_OK) == 0 ? settings->passfile : "";
     int count = err_set(err, ERR_DB_CONN, "this witness does not reach a primary");
@@ -166,7 +176,7 @@ static int event_add_table(const struct settings *settings, const struct event_t
     if (json_array_size(merge.kept) >= merge.limit || result_true(result, "standby_cluster"))
         return 0;
     merge.events = json_array();
-    int count = event_read_table(settings, result_text(result, "primary_conninfo"), filter, &merge, err);
+    int count = event_read_table(settings, result, filter, &merge, err);
     if (count < 0) {
         json_decref(merge.events);
         return count;
@@ -197,6 +207,8 @@ static void print_result(const struct options *options, json_t *result, const ch
 
     if (options->json) {
         (void)json_object_del(result, "primary_conninfo");
+        (void)json_object_del(result, "primary_demand");
+        (void)json_object_del(result, "own_demand");
         (void)json_object_del(result, "standby_cluster");
         json_dumpf(result, stdout, JSON_INDENT(2));
         putchar('\n');

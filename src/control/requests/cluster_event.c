@@ -2,6 +2,7 @@
 #include "control/request.h"
 
 #include "base/clock.h"
+#include "member/protections.h"
 
 #define EVENTS_SHOWN 20 /* as in repmgr */
 
@@ -63,6 +64,16 @@ static const char *cluster_event_primary(const struct request *request)
     return primary && manager_recent_report(manager, primary, request->now_us) ? primary->conninfo : "";
 }
 
+/* A witness, and a user who cannot read the state directory, have no other record of this. */
+static int cluster_event_demand(const struct request *request, int32_t node_id)
+{
+    const struct manager *manager = request->control->manager;
+
+    if (!cluster_member(manager_snapshot(manager).cluster, node_id))
+        return PROTECTION_UNKNOWN;
+    return (int)manager_judge_protection(manager, node_id, PROTECTION_UNKNOWN, request->now_us);
+}
+
 static void cluster_event_step(struct request *request)
 {
     const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
@@ -81,10 +92,12 @@ static void cluster_event_step(struct request *request)
                        "no node has this number or name");
         return;
     }
-    request_answer(request, json_pack("{s:o, s:b, s:s, s:o*}", "events", events, "older",
+    request_answer(request, json_pack("{s:o, s:b, s:s, s:i, s:i, s:o*}", "events", events, "older",
                                       records.end == records.first && records.first > 0, "primary_conninfo",
-                                      cluster_event_primary(request), "standby_cluster",
-                                      cluster_follows(cluster) ? json_true() : NULL));
+                                      cluster_event_primary(request), "primary_demand",
+                                      cluster_event_demand(request, cluster->primary.node_id), "own_demand",
+                                      cluster_event_demand(request, request->control->settings->node_id),
+                                      "standby_cluster", cluster_follows(cluster) ? json_true() : NULL));
 }
 
 const struct request_kind requests_cluster_event[] = {

@@ -12,6 +12,7 @@
 #include "base/path.h"
 #include "base/text.h"
 #include "pg/connections/conninfo.h"
+#include "pg/connections/known_servers.h"
 #include "pg/connections/programs.h"
 #include "pg/files/auto_conf.h"
 #include "pg/files/data_directory.h"
@@ -43,6 +44,7 @@ int detached_make_upstream(const struct settings *settings, const char *conninfo
 
     (void)text_copy(other, sizeof other, conninfo);
     conninfo_take_own_files(other, settings->conninfo);
+    known_server_add_demands(other);
     int failed = conninfo_for_upstream(other, settings->node_name, settings->replication_user, settings->passfile,
                                        programs_major(settings->data_directory), &upstream, err);
     if (failed)

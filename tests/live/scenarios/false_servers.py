@@ -164,6 +164,31 @@ def clone_is_encrypted(trial):
     stays("a status without problems", lambda: not named_problems.names(primary) & {NOTE, "config_error"}, 5)
 
 
+@scenario(root=True, fresh=True, bare=BARE)
+def false_primary_for_witness(trial):
+    """a witness's rmctl, which has no record of the servers, reads the events on the primary, and tells a false one nothing"""
+    primary, witness = trial.primary, trial.cluster.witnesses[0]
+    wait_streams(primary, trial.standbys[0], BOUND)
+    write_file(passfile := witness.host.path("passfile"), f"*:*:*:*:{trial.cluster.password}\n", 0o600, trial.cluster.place.owner)
+    witness.host.variables.update(PGPASSFILE=passfile)
+    primary.sql("INSERT INTO repmgr.events (node_id, event, details) VALUES (1, 'by_hand', 'only-in-the-table')")
+    hold("the witness reads the table", "only-in-the-table" in witness.rmctl("cluster", "event", "--all").stdout)
+    primary.rmctl("pause")
+    trial.fault(now_us())
+    primary.write_local_conf("listen_addresses = ''\n")     # raftmgrd starts the server again, and goes on reporting
+    primary.pg_ctl("stop", "-m", "fast", "-W")
+    wait_for("a server without its address", lambda: primary.value(
+        "SELECT current_setting('listen_addresses') = ''") == "t", WAIT_S)
+    false = FalseServer(primary.host, primary.pg_port)
+    for _ in range(8 * len(false_server.WAYS)):
+        witness.rmctl("cluster", "event", "--all")
+    false.close()
+    primary.write_local_conf()
+    primary.host.kill()
+    trial.heal()
+    trial.cluster.wait_settled().rmctl("unpause", timeout_s=WAIT_S)
+
+
 def put_rules(node, *rules, last=""):
     path = os.path.join(node.data, "pg_hba.conf")
     write_file(path, "local all all trust\nhost all writer all trust\n" + "".join(f"{rule}\n" for rule in rules) + last,
