@@ -27,7 +27,8 @@ struct protection_job {
     char bindir[PATH_SIZE];
     struct path rules_file;
     struct protection_clients clients;
-    bool may_try;      /* the server runs, and raftmgrd logs in to it */
+    bool runs;         /* the server does */
+    bool may_try;      /* it runs, and raftmgrd logs in to it */
     bool is_refused;   /* it runs, and raftmgrd does not */
     int64_t loaded_us; /* when it has last loaded its files */
 
@@ -128,22 +129,29 @@ static void protection_run(void *context)
     const char *rules = (const char *)text.bytes;
     char binding[NAME_SIZE];
     conninfo_value(job->config.conninfo, "channel_binding", binding, sizeof binding);
-    const bool is_wanted = !is_exempt || strcmp(binding, "require") == 0;
-    const struct server_tls tls =
-        server_tls_keep(&job->config, job->bindir, hba_depends_on_tls(rules, hba_continues(&job->config)), is_wanted);
+    const struct server_tls_facts facts = { .rules_differ = hba_depends_on_tls(rules, hba_continues(&job->config)),
+                                            .is_wanted = !is_exempt || strcmp(binding, "require") == 0,
+                                            .runs = job->runs };
+    const struct server_tls tls = server_tls_keep(&job->config, job->bindir, facts);
     job->has_changed = tls.has_changed;
     job->facts.possible = PROTECTION_PLAIN;
     (void)text_copy(job->lack, sizeof job->lack, tls.obstacle);
     if (!tls.is_on || is_exempt)
         return;
     protection_judge_rules(job, rules);
+    const bool is_loaded = file_changed_us(job->rules_file.text) <= job->loaded_us;
+    /* A login from this host says nothing about the rule that the server still has for another one. */
+    if (job->may_try && !is_loaded && job->facts.recorded >= PROTECTION_PLAIN &&
+        job->facts.recorded < job->facts.possible) {
+        job->facts.possible = job->facts.recorded;
+        (void)text_copy(job->lack, sizeof job->lack, "the server has not loaded its changed pg_hba.conf: reload");
+    }
     if (!tls.has_changed)
         protection_try(job);
     if (known_server_is_verified(job->config.conninfo))
         job->lack[0] = '\0';
     /* The reload must not bring an edit into force that the operator has not loaded yet. */
-    if (job->may_try && job->facts.recorded >= PROTECTION_ENCRYPTED &&
-        file_changed_us(job->rules_file.text) <= job->loaded_us)
+    if (job->may_try && job->facts.recorded >= PROTECTION_ENCRYPTED && is_loaded)
         job->has_changed = prepare_hba_follow_tls(job->rules_file.text, rules) || job->has_changed;
 }
 
@@ -163,6 +171,7 @@ static void protection_begin(struct pg *pg, enum protection recorded, const stru
         .config = pg->config,
         .rules_file = path_of("%s", probe->hba.operators_file),
         .clients = *clients,
+        .runs = runs,
         .may_try = runs && is_due && probe->status.answering && probe->status.conf_loaded,
         .is_refused = runs && is_due && probe->status.login_refused,
         .loaded_us = probe->answer.loaded_us,

@@ -15,6 +15,8 @@
 #include "pg/files/start_file.h"
 
 #define HEADING "# Written by raftmgrd. With ssl = on in postgresql.conf, the server uses your certificate instead.\n"
+#define MARK_TEXT                                                                                                      \
+    "This server's rules or settings rely on TLS, so raftmgrd turns it on in each copy of this directory.\n"
 #define PEM_BYTES_MAX 8192
 
 /* What the files say without raftmgr's own. */
@@ -59,8 +61,7 @@ static bool server_tls_is_built_in(const struct pg_config *config, const char *b
 }
 
 /* Turning TLS on must neither keep the server from starting nor change who may log in. */
-static void server_tls_find_obstacle(const struct pg_config *config, const char *bindir,
-                                     const struct tls_wishes *wishes, bool rules_differ, char ret[TEXT_SIZE])
+static void server_tls_find_obstacle(const struct tls_wishes *wishes, bool rules_differ, char ret[TEXT_SIZE])
 {
     if (wishes->other[0])
         (void)text_print(ret, TEXT_SIZE, "ssl is off, although %s is set: set ssl = on with a certificate, and reload",
@@ -69,8 +70,6 @@ static void server_tls_find_obstacle(const struct pg_config *config, const char 
         (void)text_copy(ret, TEXT_SIZE,
                         "ssl is off, and TLS would change what the hostssl or hostnossl rules of pg_hba.conf admit: "
                         "remove these rules, or set ssl = on with a certificate, and reload");
-    else if (!server_tls_is_built_in(config, bindir))
-        (void)text_copy(ret, TEXT_SIZE, "this PostgreSQL is built without TLS: install one that has it");
 }
 
 /* PostgreSQL refuses a key that others can read. Returns 1 if it has changed the file. */
@@ -89,8 +88,18 @@ static int server_tls_keep_key(const struct pg_config *config, const char *path,
     return failed ? failed : 1;
 }
 
-struct server_tls server_tls_keep(const struct pg_config *config, const char *bindir, bool rules_differ, bool is_wanted)
+/* A failure is left to the next look. */
+static void server_tls_keep_mark(const char *path, bool is_needed)
 {
+    if (!is_needed)
+        (void)file_drop(path, NULL);
+    else if (!file_exists(path))
+        (void)file_replace(path, MARK_TEXT, strlen(MARK_TEXT), 0600, NULL);
+}
+
+struct server_tls server_tls_keep(const struct pg_config *config, const char *bindir, struct server_tls_facts facts)
+{
+    const struct path mark = our_file_path(OUR_FILE_NEEDS_TLS, config->data_directory);
     const struct path settings = our_file_path(OUR_FILE_TLS_SETTINGS, config->state_directory);
     const struct path key = our_file_path(OUR_FILE_TLS_KEY, config->state_directory);
     struct tls_wishes wishes = { 0 };
@@ -101,13 +110,16 @@ struct server_tls server_tls_keep(const struct pg_config *config, const char *bi
 
     const char *present = file_read_text(settings.text, SETTINGS_BYTES_MAX, &old, NULL) == 0 ? (char *)old.bytes : "";
     const bool was_ours = strstr(present, "\nssl = ");
+    const bool is_relied_on = was_ours || file_exists(mark.text);
     /* The start file may put an earlier configuration into the place of postgresql.conf. */
     named_paths_each_setting_from(
         config, (start_file_uses_accepted(config) ? start_file_path(config) : settings_file_main_path(config)).text,
         server_tls_note, &wishes);
-    bool is_ours = !wishes.is_on && !wishes.is_ordered && (is_wanted || was_ours);
-    if (is_ours && !was_ours)
-        server_tls_find_obstacle(config, bindir, &wishes, rules_differ, tls.obstacle);
+    bool is_ours = !wishes.is_on && !wishes.is_ordered && (facts.is_wanted || is_relied_on);
+    if (is_ours && !is_relied_on)
+        server_tls_find_obstacle(&wishes, facts.rules_differ, tls.obstacle);
+    if (is_ours && !was_ours && !tls.obstacle[0] && !server_tls_is_built_in(config, bindir))
+        (void)text_copy(tls.obstacle, TEXT_SIZE, "this PostgreSQL is built without TLS: install one that has it");
     const int renewed = is_ours && !tls.obstacle[0] ? server_tls_keep_key(config, key.text, &err) : 0;
     is_ours = is_ours && !tls.obstacle[0] && renewed >= 0;
     buf_add(&text, HEADING);
@@ -119,11 +131,13 @@ struct server_tls server_tls_keep(const struct pg_config *config, const char *bi
     const bool is_current = strlen(present) == text.length && memcmp(present, text.bytes, text.length) == 0;
     if (!is_current && file_replace(settings.text, text.bytes, text.length, 0600, &err) < 0)
         is_ours = was_ours;
+    if (facts.runs && !err.code)
+        server_tls_keep_mark(mark.text, is_ours && (facts.rules_differ || wishes.other[0]));
     tls.is_on = is_ours || wishes.is_on;
     tls.has_changed = is_ours != was_ours || renewed > 0 || (is_ours && !is_current && !err.code);
     if (!tls.is_on && err.code)
         (void)text_print(tls.obstacle, sizeof tls.obstacle, "raftmgrd could not turn TLS on: %s", err.text);
-    else if (!tls.is_on && wishes.is_ordered && is_wanted)
+    else if (!tls.is_on && wishes.is_ordered && facts.is_wanted)
         (void)text_copy(tls.obstacle, sizeof tls.obstacle,
                         "ALTER SYSTEM or 'rmctl config set' has turned ssl off: reset that parameter");
     return tls;

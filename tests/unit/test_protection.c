@@ -106,11 +106,14 @@ static void demands_never_weaken_or_override_a_choice(void)
     known_servers_use("");
     known_server_note(SERVERS_OF_MEMBERS, "host=db1 user=repmgr", PROVED);
     known_server_note(SERVERS_OF_MEMBERS, "postgresql://db2:5433/repmgr", ENCRYPTED);
-    CU_ASSERT(
-        becomes("host=db1 port=5432", "host=db1 port=5432 sslmode=require channel_binding=require gssencmode=disable"));
+    CU_ASSERT(becomes("host=db1 port=5432", "host=db1 port=5432 sslmode=require sslrootcert=/nonexistent "
+                                            "channel_binding=require gssencmode=disable"));
     CU_ASSERT(becomes("host=db1 sslmode=verify-full",
                       "host=db1 sslmode=verify-full channel_binding=require gssencmode=disable"));
-    CU_ASSERT(becomes("host=db2 port=5433 sslmode=allow", "host=db2 port=5433 sslmode=require"));
+    CU_ASSERT(
+        becomes("host=db2 port=5433 sslmode=allow", "host=db2 port=5433 sslmode=require sslrootcert=/nonexistent"));
+    CU_ASSERT(becomes("host=db2 port=5433 sslrootcert=/ca", "host=db2 port=5433 sslrootcert=/ca sslmode=require"));
+    CU_ASSERT(becomes("host=db2 port=5433 sslmode=require", NULL));
     CU_ASSERT(becomes("host=db1 channel_binding=prefer", NULL));
     CU_ASSERT(becomes("host=db1 sslmode=disable", NULL));
     CU_ASSERT(becomes("host=db1 port=5433", NULL));

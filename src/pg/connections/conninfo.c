@@ -194,7 +194,8 @@ void conninfo_take_own(char *other, const char *own, const char *key)
     buf_init(&text, CONNINFO_SIZE - 1);
     conninfo_value(own, key, ours, sizeof ours);
     conninfo_value(other, key, theirs, sizeof theirs);
-    if (strcmp(ours, theirs) == 0 || (!ours[0] && (theirs[0] != '/' || access(theirs, F_OK) == 0)))
+    const bool is_absolute = theirs[0] == '/' && strcmp(theirs, CONNINFO_NO_FILE) != 0;
+    if (strcmp(ours, theirs) == 0 || (!ours[0] && (!is_absolute || access(theirs, F_OK) == 0)))
         return;
     if (conninfo_change(other, &pair, 1, &text, NULL) == 0 && text.length > 0)
         (void)snprintf(other, CONNINFO_SIZE, "%.*s", (int)text.length, (const char *)text.bytes);

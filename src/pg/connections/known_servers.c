@@ -1,7 +1,9 @@
 /* known_servers.c - see known_servers.h. */
 #include "pg/connections/known_servers.h"
 
+#include <errno.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "base/state_file.h"
 #include "base/text.h"
@@ -160,6 +162,29 @@ bool known_server_is_verified(const char *conninfo)
     return strncmp(option_of(conninfo, "sslmode", "PGSSLMODE").text, "verify-", strlen("verify-")) == 0;
 }
 
+static bool home_is_closed(void)
+{
+    const char *home = getenv("HOME");
+
+    return home && access(path_of("%s/.postgresql/.", home).text, F_OK) < 0 && errno == EACCES;
+}
+
+/*
+ * With sslmode=prefer, libpq goes on without TLS if the server does not suit ~/.postgresql/root.crt, which may be there
+ * for another service, or if HOME is another user's. With sslmode=require, these would end the login.
+ */
+static size_t server_demand_tls(const char *conninfo, struct conninfo_pair ret[SERVER_DEMANDS_MAX])
+{
+    size_t count = 0;
+
+    ret[count++] = (struct conninfo_pair){ "sslmode", "require" };
+    if (!option_of(conninfo, "sslrootcert", "PGSSLROOTCERT").text[0])
+        ret[count++] = (struct conninfo_pair){ "sslrootcert", CONNINFO_NO_FILE };
+    if (!option_of(conninfo, "sslcert", "PGSSLCERT").text[0] && home_is_closed())
+        ret[count++] = (struct conninfo_pair){ "sslcert", CONNINFO_NO_FILE };
+    return count;
+}
+
 size_t server_demands_of(const char *conninfo, enum protection level, struct conninfo_pair ret[SERVER_DEMANDS_MAX])
 {
     size_t count = 0;
@@ -168,7 +193,7 @@ size_t server_demands_of(const char *conninfo, enum protection level, struct con
         return 0;
     const struct option_value mode = option_of(conninfo, "sslmode", "PGSSLMODE");
     if (!mode.text[0] || strcmp(mode.text, "prefer") == 0 || strcmp(mode.text, "allow") == 0)
-        ret[count++] = (struct conninfo_pair){ "sslmode", "require" };
+        count = server_demand_tls(conninfo, ret);
     if (level == PROTECTION_PROVED) {
         ret[count++] = (struct conninfo_pair){ "channel_binding", "require" };
         ret[count++] = (struct conninfo_pair){ "gssencmode", "disable" }; /* with a ticket it would replace TLS */

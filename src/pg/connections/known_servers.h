@@ -40,7 +40,7 @@ void known_servers_print(enum server_list list, char ret[KNOWN_SERVERS_TEXT_SIZE
 /* The connection string has the server's certificate verified. */
 [[nodiscard]] bool known_server_is_verified(const char *conninfo);
 
-#define SERVER_DEMANDS_MAX 3
+#define SERVER_DEMANDS_MAX 5
 
 /* What a connection string needs for this level, beside what it has. Returns the number of pairs. It may be called by
  * any thread. */

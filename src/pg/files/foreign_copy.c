@@ -108,6 +108,8 @@ static bool foreign_is_file(const char *name, bool keeps_shared)
         return !keeps_shared;
     if (strcmp(name, "patroni.dynamic.json") == 0)
         return true;
+    if (strcmp(name, our_file_row(OUR_FILE_NEEDS_TLS)->name) == 0) /* the copy keeps the source's rules */
+        return false;
     return strncmp(name, "raftmgr.", strlen("raftmgr.")) == 0 && our_file_find(OUR_IN_DATA, name);
 }
 
