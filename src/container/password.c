@@ -45,7 +45,8 @@ static enum password_source password_ask_primary(const struct container_node *no
         enum peer_server found = peers_ask_server(node, peer, node->passfile.text, NULL);
         if (found == PEER_PRIMARY)
             return PASSWORD_OF_FILE;
-        if (found == PEER_REFUSES && peers_ask_server(node, peer, node->variable_passfile.text, NULL) == PEER_PRIMARY)
+        if ((found == PEER_REFUSES || found == PEER_UNPROVED) &&
+            peers_ask_server(node, peer, node->variable_passfile.text, NULL) == PEER_PRIMARY)
             return PASSWORD_OF_VARIABLE;
     }
     return PASSWORD_UNKNOWN;

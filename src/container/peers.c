@@ -178,16 +178,17 @@ static enum peer_server peers_ask_role(PGconn *connection, struct err *err)
 enum peer_server peers_ask_server(const struct container_node *node, const struct container_peer *peer,
                                   const char *passfile, struct err *err)
 {
+    /* A false server must not learn the password. libpq's own variable is the way to choose less. */
+    const char *binding = getenv("PGCHANNELBINDING") ? NULL : "require";
+    /* After a wrong password, libpq would try again without TLS, and forget that it was asked for one. */
+    const char *mode = getenv("PGSSLMODE") ? NULL : binding;
     /* With this application_name, the founder does not count the session as a client. */
     const char *const names[] = {
-        "host", "port", "user", "dbname", "passfile", "connect_timeout", "application_name", "channel_binding", NULL
+        "sslmode",         "host", "port", "user", "dbname", "passfile", "connect_timeout", "application_name",
+        "channel_binding", NULL
     };
-    /* A false server must not learn the password. libpq's own variable is the way to choose less. */
-    const char *const values[] = {
-        peer->host, peer->port, node->role.text, node->database.text,
-        passfile,   "2",        "raftmgr",       getenv("PGCHANNELBINDING") ? NULL : "require",
-        NULL
-    };
+    const char *const values[] = { mode,     peer->host, peer->port, node->role.text, node->database.text,
+                                   passfile, "2",        "raftmgr",  binding,         NULL };
     PGconn *connection = PQconnectdbParams(names, values, 0);
     enum peer_server found;
 
@@ -196,9 +197,10 @@ enum peer_server peers_ask_server(const struct container_node *node, const struc
     } else {
         const char *reason = PQerrorMessage(connection);
         (void)err_set(err, ERR_DB_CONN, "%.*s", (int)strcspn(reason, "\n"), reason);
-        found = PQpingParams(names, values, 0) != PQPING_OK ? PEER_AWAY
-                : PQconnectionUsedPassword(connection)      ? PEER_REFUSES
-                                                            : PEER_UNPROVED;
+        /* Without sslmode, because a server that lacks TLS is up too. */
+        found = PQpingParams(names + 1, values + 1, 0) != PQPING_OK ? PEER_AWAY
+                : PQconnectionUsedPassword(connection)              ? PEER_REFUSES
+                                                                    : PEER_UNPROVED;
     }
     PQfinish(connection);
     return found;
