@@ -43,8 +43,9 @@ FAILOVER = "primary|unlogged rows|session on the standby"
 
 # The settings that differ before any procedure. The manual must name each.
 MANAGED_SETTINGS = ("config_file", "max_slot_wal_keep_size", "primary_conninfo", "primary_slot_name",
-                    "restart_after_crash", "stats_temp_directory", "synchronized_standby_slots",
-                    "synchronous_standby_names", "wal_log_hints", "wal_receiver_status_interval",
+                    "restart_after_crash", "ssl", "ssl_cert_file", "ssl_key_file", "stats_temp_directory",
+                    "synchronized_standby_slots", "synchronous_standby_names",
+                    "wal_log_hints", "wal_receiver_status_interval",
                     "wal_receiver_timeout", "wal_retrieve_retry_interval", "wal_sender_shutdown_timeout")
 
 CONFIGURATION = (
