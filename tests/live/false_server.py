@@ -87,4 +87,4 @@ if __name__ == "__main__":
     if sys.argv[1] == "--capture":
         capture(sys.argv[2])
     else:
-        serve(*sys.argv[1:])
+        serve(sys.argv[1], sys.argv[2], sys.argv[3])

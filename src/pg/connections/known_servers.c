@@ -35,11 +35,12 @@ struct option_value {
 
 static struct option_value option_of(const char *conninfo, const char *key, const char *variable)
 {
+    const char *inherited = variable ? getenv(variable) : NULL;
     struct option_value value;
 
     conninfo_value(conninfo, key, value.text, sizeof value.text);
-    if (!value.text[0] && variable && getenv(variable))
-        (void)text_copy(value.text, sizeof value.text, getenv(variable));
+    if (!value.text[0] && inherited)
+        (void)text_copy(value.text, sizeof value.text, inherited);
     return value;
 }
 

@@ -39,7 +39,8 @@ def change_rules(node, old, new, reloads=True):
 
 def admits_by_tls(node):
     login = f"host={node.host.address} port={node.pg_port} user=postgres dbname=postgres"
-    return node.cluster.client.run([os.path.join(node.cluster.pg, "psql"), "-XAtc", "SELECT 1", login], check=False).returncode == 0
+    psql = os.path.join(node.cluster.pg, "psql")
+    return node.cluster.client.run([psql, "-XAtc", "SELECT 1", login], check=False).returncode == 0
 
 
 @scenario(root=True, fresh=True, bare=BARE)
@@ -144,7 +145,7 @@ def upgrade_9_tls_again(stage, note):
     cluster = stage.new_cluster(kind=MixedCluster, release=RELEASE_9, data=3, witnesses=0)
     cluster.found()
     cluster.start_load()
-    first, second, third = cluster.data_nodes
+    second, third = cluster.data_nodes[1:]
     third.host.kill()
     cluster.replace(second, TODAY)
     cluster.writes_go_on()
