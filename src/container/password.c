@@ -11,7 +11,12 @@
 
 #define PASSFILE_BYTES_MAX (1U << 20)
 
-enum password_source { PASSWORD_UNKNOWN, PASSWORD_OF_FILE, PASSWORD_OF_VARIABLE };
+enum password_source {
+    PASSWORD_UNKNOWN,
+    PASSWORD_UNTRIED, /* a server runs, but cannot prove itself, so it was given neither */
+    PASSWORD_OF_FILE,
+    PASSWORD_OF_VARIABLE,
+};
 
 static bool password_was_changed_by_rmctl(const struct container_node *node)
 {
@@ -40,6 +45,8 @@ static bool password_file_has_variable(const struct container_node *node)
 /* A standby's answer does not count, because it may not have replayed the last change of the password. */
 static enum password_source password_ask_primary(const struct container_node *node)
 {
+    enum password_source undecided = PASSWORD_UNKNOWN;
+
     for (size_t i = 0; i <= node->other_count; i++) {
         const struct container_peer *peer = i < node->other_count ? &node->others[i] : &node->self;
         enum peer_server found = peers_ask_server(node, peer, node->passfile.text, NULL);
@@ -48,8 +55,9 @@ static enum password_source password_ask_primary(const struct container_node *no
         if ((found == PEER_REFUSES || found == PEER_UNPROVED) &&
             peers_ask_server(node, peer, node->variable_passfile.text, NULL) == PEER_PRIMARY)
             return PASSWORD_OF_VARIABLE;
+        undecided = found == PEER_UNPROVED ? PASSWORD_UNTRIED : undecided;
     }
-    return PASSWORD_UNKNOWN;
+    return undecided;
 }
 
 static int password_use(const struct container_node *node, enum password_source source, struct err *err)
@@ -69,7 +77,7 @@ int password_choose(const struct container_node *node, const char **ret_task, st
     if (!node->kept_passfile.text[0] || password_file_has_variable(node))
         return 0;
     enum password_source source = password_ask_primary(node);
-    if (source == PASSWORD_UNKNOWN && password_was_changed_by_rmctl(node)) {
+    if (source == PASSWORD_UNTRIED || (source == PASSWORD_UNKNOWN && password_was_changed_by_rmctl(node))) {
         *ret_task = "await-primary";
         return 0;
     }
@@ -85,7 +93,7 @@ int password_await_primary(const struct container_node *node, struct err *err)
 
     container_say("REPMGR_PASSWORD differs from the password in this volume, which is used until a primary accepts one "
                   "of them");
-    while ((source = password_ask_primary(node)) == PASSWORD_UNKNOWN)
+    while ((source = password_ask_primary(node)) == PASSWORD_UNKNOWN || source == PASSWORD_UNTRIED)
         container_sleep(CONTAINER_SLOW_PAUSE_MS);
     return password_use(node, source, err);
 }

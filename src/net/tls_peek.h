@@ -4,6 +4,8 @@
 
 #include <sys/types.h>
 
+#include "base/base.h"
+
 /* ssl: of PQsslStruct(). Returns as recv() with MSG_PEEK does: 0 at the end, and -1 with EAGAIN if nothing waits. */
 [[nodiscard]] ssize_t tls_peek(void *ssl, void *bytes, int size);
 

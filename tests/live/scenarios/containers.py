@@ -472,6 +472,24 @@ def container_password_late(stage, _note):
     hold("the variable has replaced the refused password", passwords() == {"by-hand"})
 
 
+@scenario(durability=(), root=True, bare="the entry point of the image makes the installation")
+def container_password_untried(stage, _note):
+    """a primary without TLS cannot be asked for the right password, so a changed variable does not replace the one that works"""
+    _, nodes = make_containers(stage, example_variables)
+    for node in nodes:
+        node.start()
+    primary = nodes[NAMES.index(wait_for("the containers to form a cluster", lambda: settled(nodes), FOUND_S, 0.5))]
+    standby = next(node for node in nodes[:2] if node is not primary)
+    primary.sql("ALTER SYSTEM SET ssl = off")
+    primary.sql("SELECT pg_reload_conf()")
+    standby.order_stop()
+    standby.wait_stopped()
+    write_file(os.path.join(standby.root, "password"), "not-altered-yet\n", 0o600, standby.host.place.owner)
+    standby.start()
+    wait_for("the standby to return", lambda: settled(nodes), FOUND_S, 0.5)
+    hold("it has kept its password", "not-altered-yet" not in standby.execute("cat", "/etc/raftmgr/pgpass").stdout)
+
+
 def offer_conf(node, text):
     os.makedirs(os.path.join(node.root, "next"), 0o755, exist_ok=True)
     write_file(os.path.join(node.root, "next", "helm.conf"), text, 0o644)

@@ -31,7 +31,8 @@ def found(machines, name):
     standby.init(name, "--join", "--pgdata", standby.host.path(name, "data"), "--bindir", bindir, input=line)
     standby.rmctl("--cluster", name, "standby", "clone", "--fast-checkpoint", "-h", first.host.address)
     standby.register(name, "standby")
-    witness.init(name, "--join", "--witness", input=line)
+    witness.init(name, "--join", "--witness",     # trusted, because it runs commands
+                 input=first.rmctl("--cluster", name, "member", "invite", "--witness", "--trusted", "--quiet"))
     witness.register(name, "witness")
     witness.rows()
     return line
