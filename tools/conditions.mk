@@ -6,7 +6,7 @@ CONDITIONS_SUITES = $(if $(T),$(T:%=tests/unit/test_%.c),$(wildcard tests/unit/t
 
 # T names suites here, and not the one suite that `make unit` links. So the library of all suites is made apart.
 conditions: ## list the conditions of F="file ..." that no unit test needs; SINCE=commit, T="suite ..." narrow the search
-	$(if $(F),,$(error name the source files: make conditions F=src/core/lease.c))
+	$(if $(F),,$(error name the source files: make conditions F=src/core/lease/lease.c))
 	+@$(MAKE) T= $(BUILD)/test/unit/libraftmgr.a $(patsubst tests/%.c,$(BUILD)/test/%.o,$(CONDITIONS_SUITES))
 	@tests/conditions/run --build=$(BUILD) --since='$(SINCE)' --suites='$(T)' --objects='$(UNIT_OBJECTS)' \
 		--compile='$(CC) $(CSTD) -fPIE -DRAFTMGR_VERSION=\"$(VERSION)\" -Isrc -I$(BUILD)/gen $(RAFT_CFLAGS) $(PKG_CFLAGS)' \

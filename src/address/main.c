@@ -27,7 +27,7 @@
 #include "base/text.h"
 #include "base/user.h"
 #include "base/utf8.h"
-#include "core/settings.h"
+#include "core/settings/settings.h"
 
 #define CAPABILITIES (1U << CAP_NET_ADMIN | 1U << CAP_NET_RAW)
 #define SLEEP_MAX_MS 1000

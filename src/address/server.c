@@ -13,7 +13,7 @@
 #include "base/file.h"
 #include "base/linux.h"
 #include "base/text.h"
-#include "core/mentions.h"
+#include "core/problems/mentions.h"
 
 enum { LINE_PID = 1, LINE_PORT = 4, LINE_ADDRESS = 6, LINE_STATUS = 8 };
 

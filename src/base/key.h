@@ -1,6 +1,6 @@
 /*
  * key.h - Ed25519 keys as plain values, and what the other side of a connection has shown of them. net/sign.h computes
- * with them, and core/keyring.h judges them (docs/decisions/0023-a-key-for-each-node.md).
+ * with them, and core/trust/keyring.h judges them (docs/decisions/0023-a-key-for-each-node.md).
  */
 #ifndef RAFTMGR_BASE_KEY_H
 #define RAFTMGR_BASE_KEY_H

@@ -1,7 +1,7 @@
 /*
  * log.h - writes one logfmt line for each event to stderr: time, level, event name, key=value pairs.
  *
- * Event names and levels come from core/event.def; this file only writes lines. Values with blanks go through
+ * Event names and levels come from core/words/event.def; this file only writes lines. Values with blanks go through
  * log_quoted(). Lines are written with one write(2), so that lines of several processes do not mix. The daemon never
  * waits for a full pipe or socket: its lines are lost. As soon as lines can be written again, the event log.lost
  * reports how many were lost.

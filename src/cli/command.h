@@ -8,7 +8,7 @@
 #ifndef RAFTMGR_CLI_COMMAND_H
 #define RAFTMGR_CLI_COMMAND_H
 
-#include "core/settings.h"
+#include "core/settings/settings.h"
 
 #define ARGUMENTS_MAX 17 /* a name, and sixteen poolers */
 #define HINT_SIZE 512

@@ -10,7 +10,7 @@
 
 #include "cli/command.h"
 #include "cli/replies.h"
-#include "core/control_protocol.h"
+#include "core/messages/control_protocol.h"
 
 #define CONTROL_LINE_MAX (1024u << 10)
 #define CONTROL_WAIT_MS 15000      /* for the next line, while the daemon works on the request */

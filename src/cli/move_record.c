@@ -9,7 +9,7 @@
 #include "cli/pick.h"
 #include "cli/rights/rights.h"
 #include "cli/say.h"
-#include "core/problem_table.h"
+#include "core/problems/problem_table.h"
 
 #define DIRECTORY HOST_CLUSTER_ROOT ".patroni"
 

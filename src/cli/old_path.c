@@ -15,7 +15,7 @@
 #include "base/ini.h"
 #include "cli/rights/apart.h"
 #include "cli/rights/rights.h"
-#include "core/settings.h"
+#include "core/settings/settings.h"
 
 #define FIRST_LINE_MAX (PATH_SIZE + 128)
 

@@ -5,7 +5,7 @@
 
 #include "base/json_text.h"
 #include "base/text.h"
-#include "core/settings.h"
+#include "core/settings/settings.h"
 
 json_t *pick(const json_t *value, const char *path)
 {

@@ -3,8 +3,8 @@
 
 #include "base/json_text.h"
 #include "base/memory.h"
-#include "core/older_problems.h"
-#include "core/units.h"
+#include "core/problems/older_problems.h"
+#include "core/words/units.h"
 
 /* Room for the items of a list, and for the empty one behind them. rmctl cannot go on without it. */
 static void *reply_make_list(const json_t *list, size_t item_size, size_t *ret_count)

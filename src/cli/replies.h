@@ -15,7 +15,7 @@
 #include <jansson.h>
 
 #include "base/text.h"
-#include "core/problem_table.h"
+#include "core/problems/problem_table.h"
 #include "core/types.h"
 
 #define REPLY_LIST(type)                                                                                               \

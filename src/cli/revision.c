@@ -2,7 +2,7 @@
 #include "cli/revision.h"
 
 #include "cli/command.h"
-#include "core/control_protocol.h"
+#include "core/messages/control_protocol.h"
 
 #define RESTART_DAEMON "restart raftmgrd, so that it runs the installed release: see upgrading.md"
 

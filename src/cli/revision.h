@@ -7,7 +7,7 @@
 #include "base/err.h"
 #include "cli/replies.h"
 
-/* The revision of the control socket (core/control_protocol.h) of the daemon that has made this status. */
+/* The revision of the control socket (core/messages/control_protocol.h) of the daemon that has made this status. */
 int64_t revision_of_status(const struct status *status);
 
 /* The first revision that understands this argument of this request; 0: each one that knows the request. */

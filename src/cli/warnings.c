@@ -3,7 +3,7 @@
 
 #include "cli/control.h"
 #include "cli/say.h"
-#include "core/risks.h"
+#include "core/problems/risks.h"
 #include "pg/files/named_paths.h"
 
 #define ANSWER_MS 3000

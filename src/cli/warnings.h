@@ -1,10 +1,10 @@
-/* warnings.h - prints the risks of this node (core/risks.h) as warnings. They never change an exit status. */
+/* warnings.h - prints the risks of this node (core/problems/risks.h) as warnings. They never change an exit status. */
 #ifndef RAFTMGR_CLI_WARNINGS_H
 #define RAFTMGR_CLI_WARNINGS_H
 
 #include "cli/replies.h"
-#include "core/problems.h"
-#include "core/settings.h"
+#include "core/problems/problems.h"
+#include "core/settings/settings.h"
 
 void warnings_print(const struct problems *problems);
 

@@ -11,7 +11,7 @@
 
 #include "base/path.h"
 #include "base/text.h"
-#include "core/container.h"
+#include "core/host/container.h"
 
 #define CONTAINER_PAUSE_MS 1000
 #define CONTAINER_SLOW_PAUSE_MS 5000

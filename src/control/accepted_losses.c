@@ -1,7 +1,7 @@
 /* accepted_losses.c - see accepted_losses.h. */
 #include "control/accepted_losses.h"
 
-#include "core/losses.h"
+#include "core/data/losses.h"
 
 void accepted_losses_step(struct request *request, const char *value, const char *old)
 {

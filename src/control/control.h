@@ -5,7 +5,7 @@
 #ifndef RAFTMGR_CONTROL_CONTROL_H
 #define RAFTMGR_CONTROL_CONTROL_H
 
-#include "core/inheritance.h"
+#include "core/settings/inheritance.h"
 #include "member/manager.h"
 #include "view/status.h"
 

@@ -2,7 +2,7 @@
 #include "control/inherited.h"
 
 #include "base/shell.h"
-#include "core/shared_rules.h"
+#include "core/settings/shared_rules.h"
 
 static void inherited_tell_settings(struct request *request, const struct inheritance *found)
 {

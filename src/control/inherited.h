@@ -1,4 +1,5 @@
-/* inherited.h - tells an operator what becomes of that which an earlier cluster has left (core/inheritance.h). */
+/* inherited.h - tells an operator what becomes of that which an earlier cluster has left (core/settings/inheritance.h).
+ */
 #ifndef RAFTMGR_CONTROL_INHERITED_H
 #define RAFTMGR_CONTROL_INHERITED_H
 

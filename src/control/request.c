@@ -5,8 +5,8 @@
 #include <stdlib.h>
 
 #include "base/text.h"
-#include "core/control_protocol.h"
 #include "core/log/proposal.h"
+#include "core/messages/control_protocol.h"
 #include "view/json_put.h"
 #include "view/overview.h"
 

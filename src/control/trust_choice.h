@@ -3,7 +3,7 @@
 #define RAFTMGR_CONTROL_TRUST_CHOICE_H
 
 #include "control/request.h"
-#include "core/witness_trust.h"
+#include "core/trust/witness_trust.h"
 
 /* True: the agreed state has the choice, or lacks it if `trusted` is false. Otherwise the request waits or is refused.
  */

@@ -16,7 +16,7 @@
 #include "base/no_core.h"
 #include "base/our_file.h"
 #include "base/thread_state.h"
-#include "core/event.h"
+#include "core/words/event.h"
 #include "daemon/code_names.h"
 
 #define FRAMES_MAX 48

@@ -11,7 +11,7 @@
 
 #include "consensus/consensus.h"
 #include "control/socket.h"
-#include "core/settings.h"
+#include "core/settings/settings.h"
 #include "daemon/common/refusals.h"
 #include "daemon/common/unreadable.h"
 #include "daemon/departure.h"

@@ -6,7 +6,7 @@
 #ifndef RAFTMGR_DAEMON_FAILURE_NOTE_H
 #define RAFTMGR_DAEMON_FAILURE_NOTE_H
 
-#include "core/settings.h"
+#include "core/settings/settings.h"
 #include "member/manager.h"
 
 /* Leaves the error for rmctl, unless another daemon serves this node. */

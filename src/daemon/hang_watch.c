@@ -7,7 +7,7 @@
 
 #include "base/blocking.h"
 #include "base/thread_state.h"
-#include "core/hang.h"
+#include "core/host/hang.h"
 #include "daemon/crash.h"
 #include "daemon/disk_calls.h"
 #include "daemon/priority.h"

@@ -1,7 +1,7 @@
 /*
  * hang_watch.h - a thread that ends the daemon if its loop hangs, so that its supervisor starts it again.
  *
- * The thread takes no lock and allocates nothing, so no deadlock can include it. core/hang.h has the rule.
+ * The thread takes no lock and allocates nothing, so no deadlock can include it. core/host/hang.h has the rule.
  */
 #ifndef RAFTMGR_DAEMON_HANG_WATCH_H
 #define RAFTMGR_DAEMON_HANG_WATCH_H

@@ -4,7 +4,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
-#include "core/event.h"
+#include "core/words/event.h"
 
 #define LINE_BYTES_MAX 1024
 

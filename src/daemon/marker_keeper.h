@@ -8,7 +8,7 @@
 #ifndef RAFTMGR_DAEMON_MARKER_KEEPER_H
 #define RAFTMGR_DAEMON_MARKER_KEEPER_H
 
-#include "core/settings.h"
+#include "core/settings/settings.h"
 #include "member/manager.h"
 
 /* Call after every turn of a data node's manager. */

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "base/text.h"
-#include "core/settings.h"
+#include "core/settings/settings.h"
 #include "view/source_view.h"
 
 #define YES 200

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "base/host_cluster.h"
-#include "core/client_errors.h"
+#include "core/problems/client_errors.h"
 #include "http/checks.h"
 #include "view/change.h"
 #include "view/last_failover.h"

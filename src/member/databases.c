@@ -3,7 +3,7 @@
 
 #include "base/moment.h"
 #include "base/text.h"
-#include "core/client_errors.h"
+#include "core/problems/client_errors.h"
 
 #define ERRORS_LISTED 6 /* the metrics have them all */
 #define US_PER_S 1000000

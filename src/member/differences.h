@@ -2,8 +2,8 @@
 #ifndef RAFTMGR_MEMBER_DIFFERENCES_H
 #define RAFTMGR_MEMBER_DIFFERENCES_H
 
-#include "core/collations.h"
-#include "core/shortfalls.h"
+#include "core/problems/collations.h"
+#include "core/problems/shortfalls.h"
 #include "member/manager.h"
 
 /*

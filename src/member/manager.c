@@ -9,7 +9,6 @@
 #include "member/parts.h"
 
 #include "base/memory.h"
-#include "core/compatibility.h"
 #include "core/epoch.h"
 #include "core/leader/memory.h"
 #include "core/leader/upgrade.h"
@@ -22,6 +21,7 @@
 #include "core/node/gate/gate.h"
 #include "core/node/gate/unguarded.h"
 #include "core/node/observe/observe.h"
+#include "core/settings/compatibility.h"
 
 #include <stdarg.h>
 

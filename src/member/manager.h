@@ -10,9 +10,9 @@
 
 #include "base/err.h"
 #include "core/assess/lag_limit.h"
-#include "core/in_force.h"
 #include "core/joining/admit.h"
 #include "core/log/codec.h"
+#include "core/settings/in_force.h"
 #include "member/ports.h"
 
 struct manager_config {

@@ -5,10 +5,10 @@
 #ifndef RAFTMGR_MEMBER_PORTS_H
 #define RAFTMGR_MEMBER_PORTS_H
 
-#include "core/event.h"
 #include "core/leader/decide.h"
 #include "core/node/decide.h"
-#include "core/wal_ports.h"
+#include "core/wal/wal_ports.h"
+#include "core/words/event.h"
 
 struct ports {
     void *ctx;

@@ -4,14 +4,14 @@
 #include "base/shell.h"
 #include "base/text.h"
 #include "core/log/generation.h"
-#include "core/mentions.h"
 #include "core/node/facts/confirmed.h"
 #include "core/node/facts/facts.h"
 #include "core/node/facts/others_wal.h"
 #include "core/node/observe/observe.h"
 #include "core/node/report/report.h"
 #include "core/node/report/wal_report.h"
-#include "core/skipped.h"
+#include "core/problems/mentions.h"
+#include "core/wal/skipped.h"
 
 #define FOREIGN_TOLD_US INT64_C(300000000) /* such a program comes back again and again, each time for a moment */
 

@@ -1,8 +1,8 @@
-/* protections.h - what the members tell each other about the logins to their servers (core/protection.h). */
+/* protections.h - what the members tell each other about the logins to their servers (core/trust/protection.h). */
 #ifndef RAFTMGR_MEMBER_PROTECTIONS_H
 #define RAFTMGR_MEMBER_PROTECTIONS_H
 
-#include "core/protection.h"
+#include "core/trust/protection.h"
 #include "member/manager.h"
 
 /* What to demand of this member's server from now on. */

@@ -11,9 +11,9 @@
 #include "core/node/facts/leave.h"
 #include "core/node/facts/walsenders.h"
 #include "core/node/report/report.h"
-#include "core/older_problems.h"
 #include "core/operate/survivor.h"
-#include "core/untrusted.h"
+#include "core/problems/older_problems.h"
+#include "core/trust/untrusted.h"
 
 const struct cluster *manager_known_cluster(const struct manager *manager)
 {

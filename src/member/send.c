@@ -1,7 +1,7 @@
-/* send.c - speaks to each member in a format that its program reads. See core/releases.h. */
+/* send.c - speaks to each member in a format that its program reads. See core/messages/releases.h. */
 #include "member/parts.h"
 
-#include "core/untrusted.h"
+#include "core/trust/untrusted.h"
 
 #define EXTENSION_FORMAT 7
 #define NATIVE_VERSION 170000

@@ -1,8 +1,8 @@
 /* source_problems.c - what a node of a standby cluster tells the operator about its source. */
 #include "base/shell.h"
 #include "core/node/facts/source_watch.h"
-#include "core/source_warnings.h"
-#include "core/units.h"
+#include "core/problems/source_warnings.h"
+#include "core/words/units.h"
 #include "member/following.h"
 #include "member/parts.h"
 

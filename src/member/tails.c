@@ -1,4 +1,5 @@
-/* tails.c - sends and receives the offers of a tail (core/tail.h). If one is lost, the elected node asks for the tail.
+/* tails.c - sends and receives the offers of a tail (core/wal/tail.h). If one is lost, the elected node asks for the
+ * tail.
  */
 #include "core/node/facts/tail.h"
 #include "member/parts.h"

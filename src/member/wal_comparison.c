@@ -5,7 +5,7 @@
 #include "core/node/facts/comparison.h"
 #include "core/node/facts/high_water.h"
 #include "core/node/observe/observe.h"
-#include "core/wal_files.h"
+#include "core/wal/wal_files.h"
 
 static struct wal_lookup comparison_read(struct manager *manager, struct timeline timeline, struct lsn end)
 {

@@ -1,4 +1,4 @@
-/* work.c - hands the tasks of an upgrade or a restore to the worker, and takes their results. See core/work.h. */
+/* work.c - hands the tasks of an upgrade or a restore to the worker, and takes their results. See core/data/work.h. */
 #include "member/parts.h"
 
 #include "base/log.h"

@@ -10,7 +10,7 @@
 #ifndef RAFTMGR_PG_ARCHIVE_CHECK_H
 #define RAFTMGR_PG_ARCHIVE_CHECK_H
 
-#include "core/risks.h"
+#include "core/problems/risks.h"
 #include "pg/files/archive_commands.h"
 
 struct pg;

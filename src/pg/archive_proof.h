@@ -7,7 +7,7 @@
 #ifndef RAFTMGR_PG_ARCHIVE_PROOF_H
 #define RAFTMGR_PG_ARCHIVE_PROOF_H
 
-#include "core/archive.h"
+#include "core/wal/archive.h"
 
 struct pg;
 

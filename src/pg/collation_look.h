@@ -1,5 +1,5 @@
 /*
- * collation_look.h - the side task that gathers the facts for core/collations.h.
+ * collation_look.h - the side task that gathers the facts for core/problems/collations.h.
  *
  * It runs as soon as a server answers, whether or not anybody looks at the status. Only a node whose libraries are in
  * doubt connects to the databases of applications, because only their catalogs show which collations the indexes use.
@@ -9,8 +9,8 @@
 #ifndef RAFTMGR_PG_COLLATION_LOOK_H
 #define RAFTMGR_PG_COLLATION_LOOK_H
 
-#include "core/collations.h"
-#include "core/pg_status.h"
+#include "core/problems/collations.h"
+#include "core/server/pg_status.h"
 
 struct collation_look {
     struct collations *collations; /* the caller's */

@@ -3,7 +3,7 @@
 #define RAFTMGR_PG_DETACHED_SERVER_H
 
 #include "base/err.h"
-#include "core/settings.h"
+#include "core/settings/settings.h"
 
 /* Whether the server of this node is a standby. ERR_DB_CONN, ERR_DB_QUERY. */
 int detached_server_look(const struct settings *settings, bool *ret_standby, struct err *err);

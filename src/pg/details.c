@@ -3,7 +3,7 @@
  *
  * The size has a statement of its own, because it takes long where there are many files. Without it the rest is known.
  */
-#include "core/server_details.h"
+#include "core/server/server_details.h"
 
 #include <stdlib.h>
 

@@ -2,7 +2,7 @@
 #ifndef RAFTMGR_PG_NODE_CONFIG_H
 #define RAFTMGR_PG_NODE_CONFIG_H
 
-#include "core/settings.h"
+#include "core/settings/settings.h"
 #include "pg/files/identity_file.h"
 
 /* The path as it was given, made absolute. Links stay, so that each reading follows them anew, and included files are

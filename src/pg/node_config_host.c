@@ -9,7 +9,7 @@
 #include "base/text.h"
 #include "base/user.h"
 #include "base/writable.h"
-#include "core/ends.h"
+#include "core/problems/ends.h"
 #include "net/address.h"
 #include "net/http_certificate.h"
 #include "net/tls.h"

@@ -10,7 +10,7 @@
 
 #include <sys/types.h>
 
-#include "core/settings.h"
+#include "core/settings/settings.h"
 
 /* Where the owner is looked up. */
 enum node_user_sign {

@@ -2,7 +2,7 @@
 #ifndef RAFTMGR_PG_OTHER_SERVER_H
 #define RAFTMGR_PG_OTHER_SERVER_H
 
-#include "core/settings.h"
+#include "core/settings/settings.h"
 
 enum other_server {
     OTHER_SERVER_SILENT,

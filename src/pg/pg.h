@@ -2,7 +2,7 @@
  * pg.h - the adapter to the one PostgreSQL of this host: reports its status, and carries out decisions.
  *
  * Everything runs on the caller's libuv loop and never blocks it: libpq is used asynchronously, programs run as
- * children, only small files are written at once. The status and the actions are defined in core/instance.h. The
+ * children, only small files are written at once. The status and the actions are defined in core/server/instance.h. The
  * adapter decides nothing: it starts, stops or promotes the server only when an action says so. It has to run as the
  * owner of the data directory. uv_spawn runs the children, so other code in the process must not wait for any child.
  */
@@ -12,16 +12,16 @@
 #include <uv.h>
 
 #include "base/err.h"
-#include "core/in_force.h"
-#include "core/inheritance.h"
-#include "core/instance.h"
-#include "core/logins.h"
-#include "core/server_details.h"
-#include "core/shared_parameters.h"
-#include "core/source.h"
-#include "core/traits.h"
-#include "core/wal_ports.h"
-#include "core/wal_record.h"
+#include "core/problems/logins.h"
+#include "core/problems/traits.h"
+#include "core/server/instance.h"
+#include "core/server/server_details.h"
+#include "core/settings/in_force.h"
+#include "core/settings/inheritance.h"
+#include "core/settings/shared_parameters.h"
+#include "core/wal/source.h"
+#include "core/wal/wal_ports.h"
+#include "core/wal/wal_record.h"
 #include "pg/files/config.h"
 #include "pg/repmgr/schema.h"
 
@@ -140,7 +140,7 @@ void pg_allow_local_commit(struct pg *pg, bool allowed);
 const struct in_force *pg_in_force(const struct pg *pg);
 /* Has PostgreSQL read this value without using it. One at a time: must not be called before the last one's
  * tried_parameter(). ERR_REFUSED: the nodes cannot share this parameter. The row may be a rule of pg_hba.conf
- * (core/shared_rules.h), which an empty value removes. */
+ * (core/settings/shared_rules.h), which an empty value removes. */
 int pg_try_parameter(struct pg *pg, const struct shared_parameters *agreed, const struct shared_parameter *row,
                      struct err *err);
 /* The same in one check: for several parameters, or for a pg_hba.conf with exactly the rules among these rows. */

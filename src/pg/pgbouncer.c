@@ -6,7 +6,7 @@
  * have replaced.
  *
  * After a failed connection to the old primary, PgBouncer lets clients wait for server_login_retry, 15 s by default,
- * before it tries the new one. The mark of core/pooler.h is a short value of this setting. When clients are
+ * before it tries the new one. The mark of core/host/pooler.h is a short value of this setting. When clients are
  * served again, the operator's value comes back, and the settled mark moves to suspend_timeout, as one millisecond
  * more. PgBouncer 1.18 does not show whether it is paused: only the answers to PAUSE and RESUME tell.
  *

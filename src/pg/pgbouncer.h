@@ -1,5 +1,5 @@
 /*
- * pgbouncer.h - the admin console of one PgBouncer, on the loop. core/pooler.h decides what it is asked for.
+ * pgbouncer.h - the admin console of one PgBouncer, on the loop. core/host/pooler.h decides what it is asked for.
  *
  * One task runs at a time. Each has a time limit, and its end is reported once.
  */
@@ -9,7 +9,7 @@
 #include <uv.h>
 
 #include "base/err.h"
-#include "core/pooler.h"
+#include "core/host/pooler.h"
 
 struct pgbouncer;
 

@@ -1,11 +1,11 @@
 /*
- * protection_look.h - finds out, in a thread, what this node's server can prove to a login (core/protection.h). The
- * same job turns TLS on (server_tls.h).
+ * protection_look.h - finds out, in a thread, what this node's server can prove to a login (core/trust/protection.h).
+ * The same job turns TLS on (server_tls.h).
  */
 #ifndef RAFTMGR_PG_PROTECTION_LOOK_H
 #define RAFTMGR_PG_PROTECTION_LOOK_H
 
-#include "core/protection.h"
+#include "core/trust/protection.h"
 
 struct pg;
 

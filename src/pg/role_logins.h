@@ -1,14 +1,15 @@
 /*
- * role_logins.h - during a change of the password (core/password.h): finds out by logins which password each server of
- * the cluster wants, keeps this node's password file so, and alters the role on the primary. It never blocks the loop.
+ * role_logins.h - during a change of the password (core/trust/password.h): finds out by logins which password each
+ * server of the cluster wants, keeps this node's password file so, and alters the role on the primary. It never blocks
+ * the loop.
  */
 #ifndef RAFTMGR_PG_ROLE_LOGINS_H
 #define RAFTMGR_PG_ROLE_LOGINS_H
 
 #include <uv.h>
 
-#include "core/password.h"
-#include "core/settings.h"
+#include "core/settings/settings.h"
+#include "core/trust/password.h"
 
 struct role_logins;
 

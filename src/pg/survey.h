@@ -1,9 +1,9 @@
-/* survey.h - reads the traits of the server (core/traits.h) regularly, over a connection of its own. */
+/* survey.h - reads the traits of the server (core/problems/traits.h) regularly, over a connection of its own. */
 #ifndef RAFTMGR_PG_SURVEY_H
 #define RAFTMGR_PG_SURVEY_H
 
-#include "core/instance.h"
-#include "core/traits.h"
+#include "core/problems/traits.h"
+#include "core/server/instance.h"
 #include "pg/survey_findings.h"
 #include "pg/survey_unlogged.h"
 

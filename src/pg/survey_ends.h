@@ -1,10 +1,11 @@
-/* survey_ends.h - the questions of the survey about what ends by itself (core/ends.h), and what their rows mean. */
+/* survey_ends.h - the questions of the survey about what ends by itself (core/problems/ends.h), and what their rows
+ * mean. */
 #ifndef RAFTMGR_PG_SURVEY_ENDS_H
 #define RAFTMGR_PG_SURVEY_ENDS_H
 
 #include <libpq-fe.h>
 
-#include "core/ends.h"
+#include "core/problems/ends.h"
 #include "pg/files/config.h"
 
 /* The first column of each row says what it is. */

@@ -1,5 +1,5 @@
 /*
- * survey_findings.h - gathers the evidence of damage (core/findings.h), and keeps it in the state directory.
+ * survey_findings.h - gathers the evidence of damage (core/problems/findings.h), and keeps it in the state directory.
  *
  * The file names the data that it is about by the creation time of global/. A rewind keeps that directory, as it keeps
  * damaged pages, and a clone makes a new one. The file stays while other data is in place without any finding, because
@@ -10,8 +10,8 @@
 
 #include <libpq-fe.h>
 
-#include "core/pg_status.h"
-#include "core/traits.h"
+#include "core/problems/traits.h"
+#include "core/server/pg_status.h"
 #include "pg/files/config.h"
 
 /*

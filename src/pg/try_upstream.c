@@ -4,7 +4,7 @@
  * libpq would look a host name up while the loop waits. So psql makes the connection, which comes with pg_basebackup.
  */
 #include "base/text.h"
-#include "core/password.h"
+#include "core/trust/password.h"
 #include "pg/adapter.h"
 #include "pg/connections/conninfo.h"
 #include "pg/connections/programs.h"

@@ -1,4 +1,4 @@
-/* wal_ports.c - pg_wal, the spare copies and the archiver of the real server. See core/wal_ports.h. */
+/* wal_ports.c - pg_wal, the spare copies and the archiver of the real server. See core/wal/wal_ports.h. */
 #include "pg/wal_ports.h"
 
 #include <errno.h>

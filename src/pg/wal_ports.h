@@ -1,4 +1,4 @@
-/* wal_ports.h - what the daemon has to know about the background work of the ports in core/wal_ports.h. */
+/* wal_ports.h - what the daemon has to know about the background work of the ports in core/wal/wal_ports.h. */
 #ifndef RAFTMGR_PG_WAL_PORTS_H
 #define RAFTMGR_PG_WAL_PORTS_H
 

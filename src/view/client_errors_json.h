@@ -4,7 +4,7 @@
 
 #include <jansson.h>
 
-#include "core/client_errors.h"
+#include "core/problems/client_errors.h"
 
 /* Returns NULL if `errors` is NULL, because they are not counted. */
 json_t *client_errors_json(const struct client_errors *errors);

@@ -2,7 +2,7 @@
 #include "view/copies_json.h"
 
 #include "base/text.h"
-#include "core/units.h"
+#include "core/words/units.h"
 #include "view/json_put.h"
 
 struct copy_row {

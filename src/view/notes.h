@@ -4,7 +4,7 @@
 #ifndef RAFTMGR_VIEW_NOTES_H
 #define RAFTMGR_VIEW_NOTES_H
 
-#include "core/problems.h"
+#include "core/problems/problems.h"
 
 #define NOTE_SIZE 512
 #define NOTES_SIZE                                                                                                     \

@@ -12,9 +12,9 @@
 
 #include "core/assess/outlook.h"
 #include "core/assess/slot_outlook.h"
-#include "core/headline.h"
 #include "core/leader/upgrade.h"
 #include "core/node/report/wal_report.h"
+#include "core/problems/headline.h"
 #include "view/notes.h"
 #include "view/status.h"
 

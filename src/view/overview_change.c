@@ -5,7 +5,7 @@
 #include "base/shell.h"
 #include "base/text.h"
 #include "core/log/generation.h"
-#include "core/units.h"
+#include "core/words/units.h"
 
 static void change_name(const struct change_wish *wish, char text[TEXT_SIZE])
 {

@@ -1,7 +1,7 @@
-/* overview_headline.c - collects the facts for the verdict (core/headline.h) from the overview. */
+/* overview_headline.c - collects the facts for the verdict (core/problems/headline.h) from the overview. */
 #include "view/overview.h"
 
-#include "core/compatibility.h"
+#include "core/settings/compatibility.h"
 #include "view/change.h"
 #include "view/source_view.h"
 

@@ -3,7 +3,7 @@
 
 #include "base/shell.h"
 #include "base/text.h"
-#include "core/witness_trust.h"
+#include "core/trust/witness_trust.h"
 
 static const char *keys_find_remedy(const struct overview *overview)
 {

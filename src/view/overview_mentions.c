@@ -3,7 +3,7 @@
 
 #include "base/shell.h"
 #include "base/text.h"
-#include "core/mentions.h"
+#include "core/problems/mentions.h"
 
 enum mention_target {
     TARGET_REPORTER, /* the member that has the problem */

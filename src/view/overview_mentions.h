@@ -1,4 +1,4 @@
-/* overview_mentions.h - finds the next step that a reported sentence only mentions (core/mentions.h). */
+/* overview_mentions.h - finds the next step that a reported sentence only mentions (core/problems/mentions.h). */
 #ifndef RAFTMGR_VIEW_OVERVIEW_MENTIONS_H
 #define RAFTMGR_VIEW_OVERVIEW_MENTIONS_H
 

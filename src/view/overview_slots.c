@@ -2,7 +2,7 @@
 #include "view/parts.h"
 
 #include "base/shell.h"
-#include "core/slot_tally.h"
+#include "core/problems/slot_tally.h"
 
 #define SHOWN_SLOTS 16 /* of many slots, so many get their own problem of each kind */
 #define ALL_ARE_LISTED " \"rmctl status\" lists them, and so does logical_slots in its JSON"

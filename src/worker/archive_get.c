@@ -11,7 +11,7 @@
 #include "base/our_file.h"
 #include "base/program.h"
 #include "base/text.h"
-#include "core/risks.h"
+#include "core/problems/risks.h"
 #include "pg/connections/postmaster.h"
 #include "pg/files/restore_filter.h"
 #include "pg/files/settings_file.h"

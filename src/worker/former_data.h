@@ -6,7 +6,7 @@
 #ifndef RAFTMGR_WORKER_FORMER_DATA_H
 #define RAFTMGR_WORKER_FORMER_DATA_H
 
-#include "core/instance.h"
+#include "core/server/instance.h"
 #include "pg/files/former_note.h"
 
 /* Notes the present data before this clone changes anything, if that data is complete and will be kept. */

@@ -13,7 +13,7 @@ struct path kept_doubted(const struct work *work, const struct layout *layout);
 /* Archives what the old data directories still owe: see backlog.h. */
 int kept_archive(const struct work *work, struct err *err);
 /* Does so, and then removes the data of all generations before order.generation, if the gate permits
- * (core/data_loss.h). */
+ * (core/data/data_loss.h). */
 int kept_finish(struct work *work, struct err *err);
 
 /* replaced.c: PostgreSQL or raftmgr makes an entry of exactly this name at the top of a data directory. */

@@ -1,5 +1,5 @@
 /*
- * work.h - what all tasks of raftmgr-worker share. core/work.h says what each task does.
+ * work.h - what all tasks of raftmgr-worker share. core/data/work.h says what each task does.
  *
  * The worker is a program of its own, because its tasks read and write whole data directories, and raftmgrd must never
  * wait for a disk. So its code blocks, and reads from top to bottom. Its standard output has lines "name=value": its
@@ -11,7 +11,7 @@
 
 #include "base/path.h"
 #include "base/program.h"
-#include "core/work.h"
+#include "core/data/work.h"
 #include "pg/files/config.h"
 
 struct work {

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "base/ini_tidy.h"
-#include "core/settings.h"
+#include "core/settings/settings.h"
 #include "pg/connections/conninfo.h"
 #include "pg/files/settings_text.h"
 

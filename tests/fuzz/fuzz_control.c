@@ -9,7 +9,7 @@
 #include "control/request.h"
 #include "core/log/check.h"
 #include "core/log/codec.h"
-#include "core/server_details.h"
+#include "core/server/server_details.h"
 #include "unit/status_world.h"
 
 #define EVERYONE 0x80

@@ -2,7 +2,7 @@
  */
 #include "fuzz.h"
 
-#include "core/keyring.h"
+#include "core/trust/keyring.h"
 #include "net/hello.h"
 #include "net/private.h"
 #include "net/proof.h"

@@ -2,7 +2,7 @@
 #include "fuzz.h"
 
 #include "base/ini_tidy.h"
-#include "core/manifest.h"
+#include "core/settings/manifest.h"
 
 static struct manifest manifest;
 

@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-#include "core/history.h"
+#include "core/wal/history.h"
 #include "pg/connections/postmaster.h"
 #include "pg/connections/refusal.h"
 #include "pg/files/hba.h"

@@ -28,7 +28,7 @@ PLACE = re.compile(r"%[-0-9]*(\.\*|\.[0-9]+)?[lz]*([a-zA-Z%])")
 CHOICE = re.compile(rf'.*\? {STRING} : {STRING}$|{STRING}$', re.S)
 QUOTED = re.compile(r'([^?]*\? )?shell_word\(.*\)\.text( : "")?$', re.S)
 # They print comments of files and pages of the manual.
-NO_ADVICE = ("cli/debug/", "cli/tree", "core/settings.def", "base/host_cluster.c")
+NO_ADVICE = ("cli/debug/", "cli/tree", "core/settings/settings.def", "base/host_cluster.c")
 
 
 def arguments_after(source, at):

@@ -23,8 +23,12 @@ function folder(path) {
 
 NR == FNR {
     sub(/#.*/, "")
+    if (sub(/^SUBJECTS = */, ""))
+        subjects = $0
+    gsub(/SUBJECTS/, subjects)
     if (split($0, rule, /: */) == 2)
-        allowed[rule[1]] = rule[2]
+        for (i = split(rule[1], owners, " "); i > 0; i--)
+            allowed[owners[i]] = rule[2]
     next
 }
 

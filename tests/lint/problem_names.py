@@ -22,7 +22,7 @@ SEARCH = re.compile(rf"\b(strstr|strcasestr|strncmp|strcmp|memcmp)\(({ARGUMENT})
 MESSAGE = re.compile(r"problem|waiting\b|reason|refusals|failure|\bnote$|\bcause\b|\b(err|was|why)(->|\.)text")
 CONSTANT = re.compile(r'"|\b[A-Z]{2}[A-Z_]+\b|why_text')
 SCRIPT_SEARCH = re.compile(r"""(?:grep(?: -\w+)* |re\.\w+\(r)["']([^"']+)["']|["']([^"']+)["'] (?:not )?in """)
-OLDER = "src/core/older_problems.c"
+OLDER = "src/core/problems/older_problems.c"
 FIXED = "src/base/fixed_words.h"
 COMMENT_OR_STRING = re.compile(rf"/\*.*?\*/|'(?:\\.|[^'\\])'|({STRING})", re.S)
 RAISES = re.compile(rf'\b(?:problems|notes)_add\(\s*[^,]+,\s*PROBLEM_(\w+),((?:{STRING}|[^";])*);')
@@ -30,8 +30,8 @@ TELLS = re.compile(r'(?:[\w%-]+[.,:;]? ){0,3}[Rr]un \\"rmctl [^\\"]*|\b(?:RUN_RE
 QUOTES = re.compile(r'(?<![Rr]un )\\"rmctl [^\\"]*')
 # The texts of these files are answers to commands, lines of a log, or the endings that status replaces by an offer.
 NO_PROBLEMS = ("src/cli/", "src/control/", "src/fence/", "src/core/log/rules_", "src/core/leader/change.c",
-               "src/core/join_right.c", "src/daemon/membership/", "src/daemon/daemon.c", "src/daemon/peers_live.c",
-               "src/worker/restore/", "src/pg/repmgr/", "src/core/mentions.h")
+               "src/core/trust/join_right.c", "src/daemon/membership/", "src/daemon/daemon.c", "src/daemon/peers_live.c",
+               "src/worker/restore/", "src/pg/repmgr/", "src/core/problems/mentions.h")
 
 
 def read(*patterns):
@@ -42,7 +42,7 @@ def read(*patterns):
 
 def check_table(sources):
     """Each row is raised, and each command has a check and a test that pastes it."""
-    offers = dict(re.findall(r'^PROBLEM\(\w+, "(\w+)", \w+, \w+, \w+, (\w+),', sources["src/core/problems.def"], re.M))
+    offers = dict(re.findall(r'^PROBLEM\(\w+, "(\w+)", \w+, \w+, \w+, (\w+),', sources["src/core/problems/problems.def"], re.M))
     code = "".join(sources.values())
     raised = set(re.findall(r"PROBLEM_(\w+)", code))
     advised = set(re.findall(r"_advise\(\s*[^,]+,\s*PROBLEM_(\w+)", code))
@@ -123,7 +123,7 @@ def check_mentions(sources):
 def find_sought(sources):
     """Yields the file and the name of each search in a list of problems. A comparison in src/view only words a text."""
     for path, text in sources.items():
-        if path == "src/core/problems.c" or path.endswith((".h", ".def")):
+        if path == "src/core/problems/problems.c" or path.endswith((".h", ".def")):
             continue
         names = re.findall(rf"problems_named\({ARGUMENT},\s*({ARGUMENT})\)", text)
         if not path.startswith(("src/view/", OLDER)):
@@ -133,10 +133,11 @@ def find_sought(sources):
 
 def check_sought(sources):
     """Each name that code looks for always has a place in a report."""
-    listed = re.findall(r"PROBLEM_\w+", re.search(r"sought_names\[\] = {(.*?)}", sources["src/core/problems.c"], re.S)[1])
+    table = re.search(r"sought_names\[\] = {(.*?)}", sources["src/core/problems/problems.c"], re.S)[1]
+    listed = re.findall(r"PROBLEM_\w+", table)
     for path, name in sorted(set(find_sought(sources))):
         if name not in listed:
-            yield f"{path} looks for {name}: add it to sought_names in src/core/problems.c, so that a full list keeps it"
+            yield f"{path} looks for {name}: add it to sought_names in src/core/problems/problems.c, so that a full list keeps it"
     planted = "problems_named(&of(a, b)->problems,\n PROBLEM_A) || all.list[i].name == PROBLEM_B"
     if [name for _, name in find_sought({"a.c": planted})] != ["PROBLEM_A", "PROBLEM_B"]:
         yield "a search for a problem's name is not noticed"

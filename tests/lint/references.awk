@@ -38,7 +38,7 @@ function note_rules(text,    name, before) {
     }
 }
 
-# races.md, src/core/lease.c: documents are told by their last name, and source files by the end of their path.
+# races.md, src/core/lease/lease.c: documents are told by their last name, and source files by the end of their path.
 function note_files(text) {
     while (match(text, /[A-Za-z0-9_-]+\.md|([a-z0-9_-]+\/)*[a-z0-9_-]+\.[ch]/)) {
         if (substr(text, RSTART + RLENGTH, 1) !~ /[A-Za-z0-9_]/)

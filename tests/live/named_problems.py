@@ -1,4 +1,4 @@
-"""The problems of status by their names (src/core/problems.def), and their commands."""
+"""The problems of status by their names (src/core/problems/problems.def), and their commands."""
 
 import re
 import shlex

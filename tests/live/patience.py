@@ -10,7 +10,7 @@ import manual
 from shell import Hopeless, duration_us
 
 TIMEOUTS = ("failure_timeout", "stall_timeout", "lease_ttl", "guard_kill_time", "raft_election_timeout")
-DEFAULTS = {name: re.search(rf'^POLICY\({name},.*?"(.*?)"', manual.read("src", "core", "settings.def"), re.M)[1]
+DEFAULTS = {name: re.search(rf'^POLICY\({name},.*?"(.*?)"', manual.read("src", "core", "settings", "settings.def"), re.M)[1]
             for name in TIMEOUTS}
 
 

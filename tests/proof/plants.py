@@ -8,7 +8,7 @@ import collections
 # `old` must occur exactly once in the source. `claim` is a part of the text of the claim or check that must fail.
 Plant = collections.namedtuple("Plant", "name source old new proof claim")
 
-LEASE, RULE = "src/core/lease.c", "src/guard/rule.c"
+LEASE, RULE = "src/core/lease/lease.c", "src/guard/rule.c"
 
 PLANTS = (
     Plant("lease-too-long", LEASE, "round->sent_us + round->length_us -", "round->sent_us + 2 * round->length_us -",
@@ -21,7 +21,7 @@ PLANTS = (
     Plant("no-guard", RULE, "    rule->stopping = true;\n", "    return RULE_WAIT;\n", "guard_acts", "from the deadline on"),
 
     Plant("no-drift", LEASE, " - round->length_us / LEASE_DRIFT", "", "holder_takes", "counts from the first sending"),
-    Plant("small-drift", "src/core/lease.h", "LEASE_DRIFT 100 ", "LEASE_DRIFT 102 ", "lease_ends_first", "has ended"),
+    Plant("small-drift", "src/core/lease/lease.h", "LEASE_DRIFT 100 ", "LEASE_DRIFT 102 ", "lease_ends_first", "has ended"),
     Plant("late-grant-counts-anew", LEASE, "end_us = round->sent_us +", "end_us = holder->sent_us +",
           "holder_takes", "counts from the first sending"),
     Plant("repetition-counts-anew", LEASE, "holder->repeated_us = now_us;", "holder->repeated_us = holder->sent_us = now_us;",

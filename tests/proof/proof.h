@@ -8,7 +8,7 @@
 #ifndef RAFTMGR_TEST_PROOF_H
 #define RAFTMGR_TEST_PROOF_H
 
-#include "core/lease.h"
+#include "core/lease/lease.h"
 
 #define MS INT64_C(1000)
 #define TIME_MAX_US (INT64_C(1) << 60) /* a clock's reading: 36,000 years after the boot */

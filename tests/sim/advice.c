@@ -7,7 +7,7 @@
 
 #include "core/log/generation.h"
 #include "core/operate/outage.h"
-#include "core/settings.h"
+#include "core/settings/settings.h"
 #include "member/sight.h"
 #include "view/change.h"
 #include "view/overview.h"

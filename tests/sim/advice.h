@@ -8,7 +8,7 @@
 #ifndef RAFTMGR_TESTS_SIM_ADVICE_H
 #define RAFTMGR_TESTS_SIM_ADVICE_H
 
-#include "core/wait.h"
+#include "core/words/wait.h"
 #include "unit/seeded.h"
 
 struct host;

@@ -1,9 +1,9 @@
 /* advice_commands.c - the commands of rmctl that status may name: when an operator runs them, and what they do. */
 #include "advice.h"
 
-#include "core/member_settings.h"
 #include "core/operate/replace.h"
 #include "core/operate/survivor.h"
+#include "core/settings/member_settings.h"
 #include "member/sight.h"
 #include "reinit.h"
 #include "world.h"

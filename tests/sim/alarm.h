@@ -8,7 +8,7 @@
 #ifndef RAFTMGR_TESTS_SIM_ALARM_H
 #define RAFTMGR_TESTS_SIM_ALARM_H
 
-#include "core/event.h"
+#include "core/words/event.h"
 #include "wal.h"
 
 struct host;

@@ -1,5 +1,5 @@
 /* archives.c - what a seed draws for the archives, their faults, and their operator. See archives.h. */
-#include "core/units.h"
+#include "core/words/units.h"
 #include "world.h"
 
 #define SHARED_FORMAT 2 /* reports have the slots and the archive's mark */

@@ -8,7 +8,7 @@
 #ifndef RAFTMGR_SIM_DISK_H
 #define RAFTMGR_SIM_DISK_H
 
-#include "core/wal_ports.h"
+#include "core/wal/wal_ports.h"
 #include "server.h"
 
 #define SEGMENT_BYTES UINT64_C(0x4000) /* clients fill one in about a second */

@@ -1,4 +1,4 @@
-/* disk_ports.c - the manager's ports for WAL, on a fake disk. See disk.h and core/wal_ports.h. */
+/* disk_ports.c - the manager's ports for WAL, on a fake disk. See disk.h and core/wal/wal_ports.h. */
 #include "world.h"
 
 static void port_look(void *ctx, const char *name, struct wal_file *ret_file)

@@ -1,5 +1,5 @@
 /* lasting.c - plays and judges a run with a fault that is never repaired. See lasting.h. The limits are the soak's. */
-#include "core/settings.h"
+#include "core/settings/settings.h"
 #include "remedies.h"
 #include "view/overview.h"
 #include "waits.h"

@@ -8,7 +8,7 @@
 #ifndef RAFTMGR_TESTS_SIM_LASTING_H
 #define RAFTMGR_TESTS_SIM_LASTING_H
 
-#include "core/reach.h"
+#include "core/messages/reach.h"
 
 #define FOR_GOOD_US (INT64_C(86400) * 1000000) /* the end of a fault that lasts */
 

@@ -7,7 +7,7 @@
 #ifndef RAFTMGR_TESTS_SIM_LOGICAL_H
 #define RAFTMGR_TESTS_SIM_LOGICAL_H
 
-#include "core/instance.h"
+#include "core/server/instance.h"
 
 #define SIMULATED_SLOTS 60 /* a set of slots fits into 64 bits */
 

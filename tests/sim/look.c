@@ -1,4 +1,4 @@
-/* look.c - one status query of the fake PostgreSQL, filled in as the adapter fills it (core/instance.h). */
+/* look.c - one status query of the fake PostgreSQL, filled in as the adapter fills it (core/server/instance.h). */
 #include "world.h"
 
 static enum pg_state state_of(const struct server *server)

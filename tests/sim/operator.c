@@ -3,7 +3,7 @@
  * members.
  */
 #include "core/node/memory.h"
-#include "core/settings.h"
+#include "core/settings/settings.h"
 #include "reinit.h"
 #include "world.h"
 

@@ -8,7 +8,7 @@
 #define RAFTMGR_SIM_PLANT_H
 
 #include "core/log/command.h"
-#include "core/report.h"
+#include "core/messages/report.h"
 
 #define PLANTS                                                                                                         \
     PLANT(LEASE_TOO_LONG, "lease-too-long", "G1", "the holder counts its lease twice as long as granted")              \

@@ -1,5 +1,5 @@
 /* profile.c - the named profiles. See profile.h. */
-#include "core/settings.h"
+#include "core/settings/settings.h"
 #include "world.h"
 
 #define EVERY_FAMILY UINT32_MAX

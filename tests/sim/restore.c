@@ -1,6 +1,6 @@
 /* restore.c - the checkers G8 and ROOM: what a restore from each archive reaches, and what a disk gives up. */
 #include "base/text.h"
-#include "core/wal_limit.h"
+#include "core/wal/wal_limit.h"
 #include "world.h"
 
 #define RESTORED_WITHIN_US (480 * SEC) /* each refused file needs rounds of offers, and there may be dozens */

@@ -9,7 +9,7 @@
 #ifndef RAFTMGR_SIM_SERVER_H
 #define RAFTMGR_SIM_SERVER_H
 
-#include "core/instance.h"
+#include "core/server/instance.h"
 #include "damage.h"
 #include "logical.h"
 #include "module.h"
@@ -137,7 +137,7 @@ struct server {
     bool closed_database;        /* as a primary too: raftmgrd's database is gone. A lock ends with a promotion */
     int64_t closed_until_us;     /* then the operator repairs it on the primary, and standbys receive that */
     int64_t no_address_until_us; /* the host lacks the address of its conninfo */
-    /* Faults of the host (core/hindrance.h). */
+    /* Faults of the host (core/problems/hindrance.h). */
     bool memory_broken;           /* each new session of this run fails */
     int64_t no_library_until_us;  /* likewise, and no restart helps */
     int64_t no_link_until_us;     /* of the card for the virtual address */

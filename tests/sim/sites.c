@@ -3,7 +3,7 @@
  *
  * All draws of this file have a random source of their own.
  */
-#include "core/settings.h"
+#include "core/settings/settings.h"
 #include "fault.h"
 #include "world.h"
 

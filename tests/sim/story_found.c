@@ -3,7 +3,7 @@
  * founder.
  */
 #include "base/text.h"
-#include "core/settings.h"
+#include "core/settings/settings.h"
 #include "story.h"
 
 #include <ctype.h>

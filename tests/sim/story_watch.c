@@ -2,7 +2,7 @@
  * story_watch.c - prints a story's output: after each moment it compares the world with what was last printed. The
  * output shows the true state and not a daemon's belief. Only the reasons are the daemon's, as texts of why.def.
  */
-#include "core/why.h"
+#include "core/words/why.h"
 #include "story.h"
 
 #include <stdarg.h>

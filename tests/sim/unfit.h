@@ -1,14 +1,14 @@
 /*
  * unfit.h - standbys that get another C library, lose a database, or hide their indexes from raftmgrd (G6.24).
  *
- * The model answers the look of core/collations.h, and keeps its result as the state directory would. Nobody rebuilds
- * the indexes. The checker UNFIT judges each election by the model's own facts.
+ * The model answers the look of core/problems/collations.h, and keeps its result as the state directory would. Nobody
+ * rebuilds the indexes. The checker UNFIT judges each election by the model's own facts.
  */
 #ifndef RAFTMGR_SIM_UNFIT_H
 #define RAFTMGR_SIM_UNFIT_H
 
-#include "core/collations.h"
-#include "core/shortfalls.h"
+#include "core/problems/collations.h"
+#include "core/problems/shortfalls.h"
 #include "profile.h"
 #include "unit/seeded.h"
 

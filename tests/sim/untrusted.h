@@ -7,7 +7,7 @@
 #ifndef RAFTMGR_TESTS_SIM_UNTRUSTED_H
 #define RAFTMGR_TESTS_SIM_UNTRUSTED_H
 
-#include "core/event.h"
+#include "core/words/event.h"
 #include "group.h"
 
 bool untrusted_host(const struct host *host);

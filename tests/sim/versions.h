@@ -3,8 +3,8 @@
 #define RAFTMGR_TESTS_SIM_VERSIONS_H
 
 #include "core/log/command.h"
-#include "core/releases.h"
-#include "core/report.h"
+#include "core/messages/releases.h"
+#include "core/messages/report.h"
 #include "profile.h"
 #include "unit/seeded.h"
 

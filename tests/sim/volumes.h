@@ -6,7 +6,7 @@
 #ifndef RAFTMGR_TESTS_SIM_VOLUMES_H
 #define RAFTMGR_TESTS_SIM_VOLUMES_H
 
-#include "core/pg_status.h"
+#include "core/server/pg_status.h"
 #include "wal.h"
 
 struct host;

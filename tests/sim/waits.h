@@ -2,7 +2,7 @@
 #ifndef RAFTMGR_TESTS_SIM_WAITS_H
 #define RAFTMGR_TESTS_SIM_WAITS_H
 
-#include "core/wait.h"
+#include "core/words/wait.h"
 
 struct host;
 

@@ -2,8 +2,8 @@
 #ifndef RAFTMGR_SIM_WAL_H
 #define RAFTMGR_SIM_WAL_H
 
-#include "core/instance.h"
-#include "core/wal_record.h"
+#include "core/server/instance.h"
+#include "core/wal/wal_record.h"
 
 struct world;
 

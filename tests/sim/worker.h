@@ -1,13 +1,13 @@
 /*
- * worker.h - a fake raftmgr-worker, with the tasks of core/work.h. Each takes some steps, and may fail or be cut off
- * between any two. A power cut loses a candidate that was not synced.
+ * worker.h - a fake raftmgr-worker, with the tasks of core/data/work.h. Each takes some steps, and may fail or be cut
+ * off between any two. A power cut loses a candidate that was not synced.
  *
  * An upgrade makes a new root in the tree of WAL, on timeline 1. A restore goes back to a point of the tree.
  */
 #ifndef RAFTMGR_TESTS_SIM_WORKER_H
 #define RAFTMGR_TESTS_SIM_WORKER_H
 
-#include "core/work.h"
+#include "core/data/work.h"
 #include "server.h"
 
 #define FIRST_MAJOR 15

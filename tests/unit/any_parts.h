@@ -6,7 +6,7 @@
 #include "agreed_members.h"
 #include "agreed_settings.h"
 #include "core/log/coverage.h"
-#include "core/manifest.h"
+#include "core/settings/manifest.h"
 #include "seeded.h"
 
 /* The primary is not its own synchronous standby. */

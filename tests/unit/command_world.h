@@ -11,7 +11,7 @@
 #include "agreed_steps.h"
 #include "base/file.h"
 #include "base/log.h"
-#include "core/settings.h"
+#include "core/settings/settings.h"
 #include "daemon/common/crank.h"
 #include "member/private.h"
 

@@ -2,9 +2,9 @@
 #ifndef RAFTMGR_TEST_FILL_VALUES_H
 #define RAFTMGR_TEST_FILL_VALUES_H
 
-#include "core/hindrance.h"
 #include "core/log/command.h"
-#include "core/report.h"
+#include "core/messages/report.h"
+#include "core/problems/hindrance.h"
 #include "seeded.h"
 #include "unit.h"
 

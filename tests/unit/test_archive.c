@@ -2,7 +2,7 @@
  * down. */
 #include "unit.h"
 
-#include "core/archive.h"
+#include "core/wal/archive.h"
 
 #define SEGMENT (UINT64_C(16) << 20)
 #define SECOND INT64_C(1000000)

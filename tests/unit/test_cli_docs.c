@@ -7,7 +7,7 @@
 #include "base/file.h"
 #include "cli/debug/reference_text.h"
 #include "cli/debug/settings_text.h"
-#include "core/settings.h"
+#include "core/settings/settings.h"
 #include "unit.h"
 
 #define DOCUMENT_BYTES_MAX (1u << 20)

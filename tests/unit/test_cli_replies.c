@@ -5,7 +5,7 @@
 #include "cli/replies.h"
 
 #include "control_leads.h"
-#include "core/server_details.h"
+#include "core/server/server_details.h"
 
 static struct reply_key {
     const char *part;

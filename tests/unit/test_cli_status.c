@@ -4,7 +4,7 @@
  */
 #include "cli/show/status_nagios.h"
 #include "cli/show/status_text.h"
-#include "core/units.h"
+#include "core/words/units.h"
 
 #include <stdlib.h>
 

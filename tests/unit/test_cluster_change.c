@@ -1,7 +1,7 @@
 /* test_cluster_change.c - the rules of the log for an upgrade or a restore: it ends in the old data or the new (G9). */
 #include "agreed_change.h"
 #include "agreed_epoch.h"
-#include "core/losses.h"
+#include "core/data/losses.h"
 
 static const struct change_wish upgrade = { .kind = CHANGE_UPGRADE, .major = 18 };
 static const struct change_wish restore = { .kind = CHANGE_RESTORE };

@@ -1,9 +1,9 @@
 /* test_cluster_keys.c - keys, the secret and invitations in the agreed state, and who may join by them. */
 #include "agreed_epoch.h"
 #include "agreed_members.h"
-#include "core/join_right.h"
 #include "core/log/proposal.h"
-#include "core/witness_trust.h"
+#include "core/trust/join_right.h"
+#include "core/trust/witness_trust.h"
 
 enum { SECRET = 100, OTHER_SECRET, INVITATION, NEW_KEY, END_US = 5000 };
 

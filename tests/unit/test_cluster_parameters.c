@@ -7,7 +7,7 @@
 #include "agreed_members.h"
 #include "agreed_settings.h"
 #include "core/log/check.h"
-#include "core/shared_rules.h"
+#include "core/settings/shared_rules.h"
 
 static const char *parameters_of(const struct cluster *cluster)
 {

@@ -6,9 +6,9 @@
  * identical except for their numbers, and from format 3 on for their stamps.
  */
 #include "agreed_steps.h"
-#include "core/history.h"
 #include "core/log/rules.h"
-#include "core/skipped.h"
+#include "core/wal/history.h"
+#include "core/wal/skipped.h"
 
 #include <stdarg.h>
 

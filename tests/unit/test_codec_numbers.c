@@ -5,7 +5,7 @@
  * each number is listed here a second time. Add a row for a new name, and never change a released one.
  */
 #include "agreed.h"
-#include "core/report.h"
+#include "core/messages/report.h"
 
 #define NUMBER(name, number) _Static_assert((name) == (number), #name " has changed its number")
 

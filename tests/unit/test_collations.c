@@ -1,5 +1,5 @@
 /* test_collations.c - a node is judged against the library that built the indexes, and only where that can matter. */
-#include "core/collations.h"
+#include "core/problems/collations.h"
 
 #include "unit.h"
 

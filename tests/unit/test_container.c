@@ -1,6 +1,6 @@
 /* test_container.c - a container founds a cluster only if all others are new, and stops for a correction in its turn.
  */
-#include "core/container.h"
+#include "core/host/container.h"
 
 #include <fcntl.h>
 #include <netinet/in.h>

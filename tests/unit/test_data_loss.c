@@ -1,5 +1,5 @@
 /* test_data_loss.c - the gate before a copy is given up, and which differences of a page are a loss. */
-#include "core/data_loss.h"
+#include "core/data/data_loss.h"
 #include "unit.h"
 
 static void only_a_comparison_or_its_code_opens_the_gate(void)

@@ -1,5 +1,5 @@
 /* test_ends.c - status warns of what ends soon, and is silent about what is renewed or frozen in time. */
-#include "core/ends.h"
+#include "core/problems/ends.h"
 
 #include "unit.h"
 

@@ -1,6 +1,6 @@
 /* test_findings.c - evidence of damage ends with a reset or with its database, and with nothing else. */
 #include "base/text.h"
-#include "core/findings.h"
+#include "core/problems/findings.h"
 #include "unit.h"
 
 #define NOW 1000

@@ -7,9 +7,9 @@
 #include "unit.h"
 
 #include "base/fixed_words.h"
-#include "core/join_right.h"
 #include "core/log/generation.h"
 #include "core/log/reinit.h"
+#include "core/trust/join_right.h"
 
 static void sentences_are_unchanged(void)
 {

@@ -12,7 +12,7 @@
 #include "core/log/check.h"
 #include "core/log/codec.h"
 #include "core/log/format0.h"
-#include "core/units.h"
+#include "core/words/units.h"
 #include "daemon/high_water_file.h"
 #include "daemon/membership/distrust.h"
 #include "daemon/membership/identity.h"

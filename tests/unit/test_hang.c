@@ -1,6 +1,6 @@
 /* test_hang.c - only time that the loop wastes counts as a hang, and the limit is never shorter than the cluster's
  * patience. */
-#include "core/hang.h"
+#include "core/host/hang.h"
 #include "unit.h"
 
 static void counts_wasted_time(void)

@@ -1,6 +1,6 @@
 /* test_hindrance.c - which refusals concern clients, when a handover gains something, and what a load balancer sees. */
-#include "core/hindrance.h"
 #include "core/node/observe/observe.h"
+#include "core/problems/hindrance.h"
 #include "pg/connections/refusal.h"
 #include "pg/files/hba_rules.h"
 #include "status_world.h"

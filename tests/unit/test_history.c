@@ -4,7 +4,7 @@
  * PostgreSQL compares bare positions (R6). An error in this arithmetic would attach a diverged standby, which then
  * acknowledges commits that it lacks, or clone a good standby for nothing.
  */
-#include "core/history.h"
+#include "core/wal/history.h"
 #include "seeded.h"
 #include "unit.h"
 

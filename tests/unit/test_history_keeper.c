@@ -5,7 +5,7 @@
 
 #include "base/file.h"
 #include "base/log.h"
-#include "core/history.h"
+#include "core/wal/history.h"
 #include "daemon/keepers/history_keeper.h"
 #include "member/private.h"
 #include "pg/files/wal.h"

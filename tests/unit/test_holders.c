@@ -1,5 +1,5 @@
 /* test_holders.c - a process is ended only while a stop waits for it, and a crash comes last. */
-#include "core/holders.h"
+#include "core/server/holders.h"
 
 #include "unit.h"
 

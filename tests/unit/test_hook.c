@@ -10,7 +10,7 @@
 #include "agreed_steps.h"
 #include "base/clock.h"
 #include "base/file.h"
-#include "core/shell_quotes.h"
+#include "core/settings/shell_quotes.h"
 #include "member/private.h"
 
 #define WAIT_MS 5000

@@ -2,7 +2,7 @@
  * test_http_protection.c - a new node never opens the cluster's HTTP port with less protection than the others, and no
  * other node loses its port to that rule.
  */
-#include "core/http_protection.h"
+#include "core/trust/http_protection.h"
 
 #include <stdlib.h>
 

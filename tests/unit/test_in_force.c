@@ -1,7 +1,7 @@
 /* test_in_force.c - values are compared as PostgreSQL reads them, and a difference reaches status and other members. */
 #include "unit.h"
 
-#include "core/in_force.h"
+#include "core/settings/in_force.h"
 
 #define FILES "configuration file"
 #define COMMAND "command line"

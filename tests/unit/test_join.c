@@ -2,7 +2,7 @@
  * test_join.c - admission: the test writes the leader's log and asks the leader over the real network. A host never
  * gets a raft id from a JOIN that was proposed for another host.
  */
-#include "core/witness_trust.h"
+#include "core/trust/witness_trust.h"
 #include "daemon/run.h"
 
 #include "base/clock.h"

@@ -2,7 +2,7 @@
  */
 #include "agreed_epoch.h"
 #include "agreed_steps.h"
-#include "core/keyring.h"
+#include "core/trust/keyring.h"
 #include "net/sign.h"
 
 struct holder {

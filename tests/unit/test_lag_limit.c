@@ -8,7 +8,7 @@
  */
 #include "agreed_steps.h"
 #include "core/assess/lag_limit.h"
-#include "core/lease.h"
+#include "core/lease/lease.h"
 #include "seeded.h"
 
 #define SECOND 1000000LL

@@ -4,7 +4,7 @@
  * These are the rules one by one. test_lease_clocks.c tests them together.
  */
 #include "agreed_steps.h"
-#include "core/lease.h"
+#include "core/lease/lease.h"
 
 #define SECOND 1000000LL
 

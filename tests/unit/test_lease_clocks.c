@@ -5,7 +5,7 @@
  * Once a majority has applied the fence and reported that its grants are over, the holder's lease must have ended.
  */
 #include "agreed_steps.h"
-#include "core/lease.h"
+#include "core/lease/lease.h"
 #include "seeded.h"
 
 #define SECOND 1000000LL

@@ -1,11 +1,11 @@
 /* test_long_history.c - a history with more rows than a report has room for still names each segment. */
 #include "unit.h"
 
-#include "core/history.h"
 #include "core/node/facts/gap.h"
 #include "core/node/report/wal_report.h"
-#include "core/source.h"
-#include "core/wal_files.h"
+#include "core/wal/history.h"
+#include "core/wal/source.h"
+#include "core/wal/wal_files.h"
 
 #define MB (UINT64_C(1) << 20)
 #define NEWEST 41

@@ -3,9 +3,9 @@
 #include "agreed_settings.h"
 #include "agreed_steps.h"
 #include "base/path.h"
-#include "core/manifest.h"
-#include "core/shared_rules.h"
-#include "core/skipped.h"
+#include "core/settings/manifest.h"
+#include "core/settings/shared_rules.h"
+#include "core/wal/skipped.h"
 
 #define END "end = 'of settings'\n"
 

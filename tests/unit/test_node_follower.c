@@ -3,7 +3,7 @@
 
 #include "core/node/facts/facts.h"
 #include "core/node/memory.h"
-#include "core/skipped.h"
+#include "core/wal/skipped.h"
 
 /* Each case changes one thing about a source that fits, or about a shallow failover of the source. */
 #define JUDGED(state, ...) (bench_begin(), __VA_ARGS__, judged_as(state))

@@ -7,7 +7,7 @@
 #include "core/operate/replace.h"
 #include "core/operate/shutdown.h"
 #include "core/operate/situation.h"
-#include "core/wal_held.h"
+#include "core/wal/wal_held.h"
 
 #include "agreed_following.h"
 #include "status_world.h"

@@ -5,7 +5,7 @@
 
 #include "base/file.h"
 #include "base/text.h"
-#include "core/history.h"
+#include "core/wal/history.h"
 #include "pg/files/bridge.h"
 #include "pg/files/rewound.h"
 

@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 
 #include "base/file.h"
-#include "core/history.h"
+#include "core/wal/history.h"
 #include "pg/files/changed_files.h"
 #include "pg/files/rewound.h"
 

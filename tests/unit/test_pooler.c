@@ -2,7 +2,7 @@
  * test_pooler.c - a PgBouncer is paused before the primary stops, and every pause ends: the primary resumes it, and if
  * that node cannot, the node that has paused it does.
  */
-#include "core/pooler.h"
+#include "core/host/pooler.h"
 
 #include "agreed_steps.h"
 

@@ -2,7 +2,7 @@
 #include "core/log/codec.h"
 
 #include "core/assess/last_copy.h"
-#include "core/older_problems.h"
+#include "core/problems/older_problems.h"
 #include "status_world.h"
 #include "unit.h"
 

@@ -5,7 +5,7 @@
 #include "agreed_following.h"
 #include "agreed_steps.h"
 #include "core/log/proposal.h"
-#include "core/settings.h"
+#include "core/settings/settings.h"
 
 static int check_proposal(const struct cluster *cluster, const struct command *command)
 {

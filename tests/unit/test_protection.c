@@ -1,5 +1,5 @@
 /* test_protection.c - what a login demands of a server, and what pg_hba.conf allows. */
-#include "core/protection.h"
+#include "core/trust/protection.h"
 #include "pg/connections/known_servers.h"
 #include "pg/files/hba_match.h"
 #include "unit.h"

@@ -1,8 +1,8 @@
 /* test_reinit_orders.c - each condition under which an operator may have a node cloned anew, or its old data removed.
  */
 #include "agreed_following.h"
-#include "core/compatibility.h"
 #include "core/operate/reinit.h"
+#include "core/settings/compatibility.h"
 #include "status_world.h"
 
 #define UNCHANGED (void)0

@@ -6,8 +6,8 @@
 #include "core/log/proposal.h"
 #include "view/status_json.h"
 
-#include "core/compatibility.h"
-#include "core/settings.h"
+#include "core/settings/compatibility.h"
+#include "core/settings/settings.h"
 #include "status_world.h"
 
 static struct world world;

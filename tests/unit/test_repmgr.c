@@ -7,7 +7,7 @@
 #include "cli/repmgr.h"
 
 #include "core/log/records.h"
-#include "core/settings.h"
+#include "core/settings/settings.h"
 #include "unit.h"
 
 static struct cli cli;
@@ -143,7 +143,8 @@ static void expect_parameter(const char *name)
 
     for (size_t i = 0; (other = settings_repmgr_row(i, &why)) && strcmp(other, name) != 0;)
         i++;
-    expect(settings_find(name) || (other && why[0]), name, "core/settings.def has neither a setting nor a reason");
+    expect(settings_find(name) || (other && why[0]), name,
+           "core/settings/settings.def has neither a setting nor a reason");
 }
 
 static void parameters(void)

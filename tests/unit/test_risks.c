@@ -1,6 +1,6 @@
 /* test_risks.c - which archive commands are reported as broken, and which similar ones are not. */
 #include "base/program.h"
-#include "core/risks.h"
+#include "core/problems/risks.h"
 #include "pg/files/archive_commands.h"
 #include "pg/files/archive_reader.h"
 #include "unit.h"

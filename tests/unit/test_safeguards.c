@@ -1,9 +1,9 @@
 /* test_safeguards.c - an import keeps archiving and durability unless its file names them, or is a complete export. */
 #include "agreed_steps.h"
 #include "base/path.h"
-#include "core/inheritance.h"
-#include "core/member_settings.h"
-#include "core/safeguards.h"
+#include "core/settings/inheritance.h"
+#include "core/settings/member_settings.h"
+#include "core/settings/safeguards.h"
 
 #define END "end = 'of settings'\n"
 #define ARCHIVING "postgresql.archive_command = push\npostgresql.archive_mode = on\n"

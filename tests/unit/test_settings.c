@@ -2,7 +2,7 @@
  * test_settings.c - raftmgr.conf as values. A wrong limit or an unnoticed contradiction would make a cluster fail over
  * too early, too late or not at all.
  */
-#include "core/settings.h"
+#include "core/settings/settings.h"
 
 #include "unit.h"
 

@@ -1,5 +1,5 @@
 /* test_shortfalls.c - a rule that a standby lacks stays known without the primary, until one of the two changes. */
-#include "core/shortfalls.h"
+#include "core/problems/shortfalls.h"
 
 #include "base/text.h"
 #include "unit.h"

@@ -2,7 +2,7 @@
  */
 #include "core/leader/silence.h"
 
-#include "core/lease.h"
+#include "core/lease/lease.h"
 #include "unit.h"
 
 #define MS INT64_C(1000)

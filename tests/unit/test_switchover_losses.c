@@ -1,7 +1,7 @@
 /* test_switchover_losses.c - what a switchover would lose, and how the cluster remembers that it is accepted. */
 #include "core/operate/switchover_losses.h"
 
-#include "core/manifest.h"
+#include "core/settings/manifest.h"
 #include "unit.h"
 
 #define SLOTS (1U << LOSS_SLOTS)

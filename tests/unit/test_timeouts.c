@@ -1,5 +1,5 @@
 /* test_timeouts.c - a set of timeouts is applied as a whole or not at all. */
-#include "core/timeouts.h"
+#include "core/settings/timeouts.h"
 
 #include "unit.h"
 

@@ -1,5 +1,5 @@
 /* test_traits.c - members name what differs between their servers, and only what harms data or backups is a problem. */
-#include "core/traits.h"
+#include "core/problems/traits.h"
 
 #include "base/path.h"
 #include "base/text.h"

@@ -5,8 +5,8 @@
 
 #include "base/clock.h"
 #include "base/thread_state.h"
-#include "core/hang.h"
-#include "core/volume.h"
+#include "core/data/volume.h"
+#include "core/host/hang.h"
 #include "guard/process.h"
 #include "pg/connections/postmaster.h"
 #include "pg/status/crowd.h"

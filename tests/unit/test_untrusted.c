@@ -3,7 +3,7 @@
 #include "core/leader/votes.h"
 #include "core/log/blank.h"
 #include "core/node/facts/trail.h"
-#include "core/untrusted.h"
+#include "core/trust/untrusted.h"
 #include "net/cipher.h"
 #include "standby_view.h"
 

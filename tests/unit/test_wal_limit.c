@@ -1,7 +1,7 @@
 /* test_wal_limit.c - WAL is kept while there is room, and given up before there is none. */
 #include "unit.h"
 
-#include "core/wal_limit.h"
+#include "core/wal/wal_limit.h"
 
 #define MB (UINT64_C(1) << 20)
 #define GB (1024 * MB)

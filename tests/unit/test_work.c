@@ -1,6 +1,6 @@
 /* test_work.c - orders and results of the worker as words, and the paths that it works with. */
 #include "base/path.h"
-#include "core/work.h"
+#include "core/data/work.h"
 #include "unit.h"
 
 #include <errno.h>

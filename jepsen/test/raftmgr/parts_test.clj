@@ -88,7 +88,7 @@
   (is (= {:host "n6", :role :publisher} (plan/outside :sites :subscribe (conj hosts "n6")))))
 
 (deftest a-hang-outlasts-stall-timeout
-  (let [stall-ms (parse-long (second (re-find #"#define STALL_MS_DEFAULT (\d+)" (slurp "../src/core/policy.h"))))]
+  (let [stall-ms (parse-long (second (re-find #"#define STALL_MS_DEFAULT (\d+)" (slurp "../src/core/settings/policy.h"))))]
     (doseq [fault [:freeze-postgres :freeze-daemon :hang-disk :fill-disk :port]]
       (is (< stall-ms (* 1000 (plan/fault-seconds {} [:loss fault]))))))
   (is (= 8 (plan/fault-seconds {} [:kill-host])))

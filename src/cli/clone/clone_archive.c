@@ -5,7 +5,7 @@
 #include "base/text.h"
 #include "cli/clone/clone_call.h"
 #include "cli/warnings.h"
-#include "core/risks.h"
+#include "core/problems/risks.h"
 #include "pg/connections/environment.h"
 #include "pg/files/archive_commands.h"
 

@@ -11,7 +11,7 @@
 #include "cli/clone/clone_call.h"
 #include "cli/control.h"
 #include "cli/say.h"
-#include "core/units.h"
+#include "core/words/units.h"
 #include "pg/connections/known_servers.h"
 #include "pg/connections/programs.h"
 #include "pg/files/restored.h"

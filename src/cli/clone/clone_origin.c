@@ -8,7 +8,7 @@
 #include "base/state_file.h"
 #include "cli/clone/clone_call.h"
 #include "cli/say.h"
-#include "core/source_warnings.h"
+#include "core/problems/source_warnings.h"
 #include "pg/clone/clone_follower.h"
 #include "pg/files/source_order.h"
 

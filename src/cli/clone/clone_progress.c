@@ -2,7 +2,7 @@
 #include "cli/clone/clone_progress.h"
 
 #include "base/text.h"
-#include "core/units.h"
+#include "core/words/units.h"
 #include "pg/clone/clone.h"
 
 #define BAR_WIDTH 20

@@ -2,10 +2,10 @@
 #include "cli/debug/reference_text.h"
 
 #include "base/our_file.h"
-#include "core/event.h"
-#include "core/problem_table.h"
+#include "core/problems/problem_table.h"
 #include "core/types.h"
-#include "core/wait.h"
+#include "core/words/event.h"
+#include "core/words/wait.h"
 
 /* "node token" as "`node` `token`". */
 static void reference_keys(const char *keys, FILE *out)
@@ -44,7 +44,7 @@ void reference_reasons(FILE *out)
 #define WHY_PART(heading)                                                                                              \
     fputs("\n## " heading "\n| reason | text | what it means for an operator |\n|---|---|---|\n", out);
 #define WHY(name, wait, text, meaning) reference_reason(WHY_##name, out);
-#include "core/why.def"
+#include "core/words/why.def"
 }
 
 static void reference_wait(enum wait_kind kind, FILE *out)
@@ -66,7 +66,7 @@ void reference_waits(FILE *out)
           "\n| name | state | limit | what happens then, or what to do | command |\n|---|---|---|---|---|\n",          \
           out);
 #define WAIT(kind, name, base, extra_s, way, text, then) reference_wait(WAIT_##kind, out);
-#include "core/wait.def"
+#include "core/words/wait.def"
 }
 
 void reference_files(FILE *out)
@@ -112,5 +112,5 @@ void reference_problems(FILE *out)
     fputs("\n## " heading "\n| name | severity | passes | cause | remedy |\n|---|---|---|---|---|\n", out);
 #define PROBLEM(id, name, severity, course, kind, offer, cause, remedy)                                                \
     reference_problem(PROBLEM_##id, cause, remedy, out);
-#include "core/problems.def"
+#include "core/problems/problems.def"
 }

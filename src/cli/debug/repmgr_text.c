@@ -2,7 +2,7 @@
 #include "cli/debug/reference_text.h"
 #include "cli/repmgr.h"
 #include "cli/setup/migrate.h"
-#include "core/settings.h"
+#include "core/settings/settings.h"
 
 static const char *const answers[] = {
     [REPMGR_SAME] = "same",

@@ -1,7 +1,7 @@
 /* settings_text.c - the sample file and the manual's list of settings. See settings_text.h. */
 #include "cli/debug/settings_text.h"
 
-#include "core/settings.h"
+#include "core/settings/settings.h"
 
 #define WIDTH 96
 

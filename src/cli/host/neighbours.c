@@ -16,7 +16,7 @@
 #include "cli/rights/apart.h"
 #include "cli/rights/entry.h"
 #include "cli/rights/rights.h"
-#include "core/common_settings.h"
+#include "core/settings/common_settings.h"
 #include "pg/connections/conninfo.h"
 #include "pg/node_config.h"
 

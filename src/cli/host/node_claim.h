@@ -3,7 +3,7 @@
 #define RAFTMGR_CLI_HOST_NODE_CLAIM_H
 
 #include "base/err.h"
-#include "core/settings.h"
+#include "core/settings/settings.h"
 
 /* Notes in Debian's start.conf that raftmgrd starts this server. Call it before node_claim_server(). */
 int node_claim_start(const struct settings *settings, struct err *err);

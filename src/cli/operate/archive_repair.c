@@ -1,6 +1,6 @@
 /*
  * archive_repair.c - rmctl archive repair: gives a streamed archive a history file for each timeline number that it
- * lacks (core/skipped.h). With --take-out or --resume, it sets files aside that keep an archive from going on.
+ * lacks (core/wal/skipped.h). With --take-out or --resume, it sets files aside that keep an archive from going on.
  *
  * The archive is usually on a host without raftmgr. So a shell script does the work, there by ssh or here, and needs
  * nothing but the archive's own files.

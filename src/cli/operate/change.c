@@ -19,8 +19,8 @@
 #include "cli/operate/restore_time.h"
 #include "cli/rights/rights.h"
 #include "cli/say.h"
-#include "core/compatibility.h"
-#include "core/losses.h"
+#include "core/data/losses.h"
+#include "core/settings/compatibility.h"
 
 #define STEPS OPTIONS(OPTION_TO, OPTION_LOOK, OPTION_COMMIT, OPTION_CANCEL, OPTION_FINISH, OPTION_DRILL)
 #define NEED_TO_OR_DRILL OPTIONS(OPTION_ON, OPTION_BACKUP, OPTION_NEW_BINDIR)

@@ -8,8 +8,8 @@
 #include "base/text.h"
 #include "cli/await.h"
 #include "cli/say.h"
-#include "core/instance.h"
-#include "core/units.h"
+#include "core/server/instance.h"
+#include "core/words/units.h"
 
 #define FOLLOW_S (30 * 86400)
 #define SILENT_MAX_US INT64_C(60000000) /* of the daemon of this host */

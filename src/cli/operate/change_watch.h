@@ -3,7 +3,7 @@
 #define RAFTMGR_CLI_OPERATE_CHANGE_WATCH_H
 
 #include "cli/control.h"
-#include "core/work.h"
+#include "core/data/work.h"
 
 /*
  * Prints the progress of the change with this number, or with 0 of the newest one. Returns when it waits for the

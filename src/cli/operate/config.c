@@ -7,11 +7,11 @@
 #include "cli/rights/rights.h"
 #include "cli/say.h"
 #include "cli/table.h"
-#include "core/common_settings.h"
-#include "core/compatibility.h"
+#include "core/data/losses.h"
 #include "core/log/format.h"
-#include "core/losses.h"
-#include "core/timeouts.h"
+#include "core/settings/common_settings.h"
+#include "core/settings/compatibility.h"
+#include "core/settings/timeouts.h"
 #include "pg/connections/conninfo.h"
 
 /* One row for each setting of this scope whose value comes from there. A parameter always comes from the cluster. */

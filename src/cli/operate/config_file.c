@@ -8,7 +8,7 @@
 #include "cli/rights/given_path.h"
 #include "cli/rights/rights.h"
 #include "cli/say.h"
-#include "core/manifest.h"
+#include "core/settings/manifest.h"
 
 #define STANDARD_INPUT "standard input"
 

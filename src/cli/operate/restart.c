@@ -8,7 +8,7 @@
 #include "cli/operate/schedule.h"
 #include "cli/say.h"
 #include "core/operate/rolling.h"
-#include "core/units.h"
+#include "core/words/units.h"
 
 /* The server runs again, but a script must not go on as if nothing else had happened. */
 static int restart_check_result(struct cli *cli, json_t *result, struct err *err)

@@ -18,7 +18,7 @@
 #include "cli/control.h"
 #include "cli/rights/rights.h"
 #include "cli/say.h"
-#include "core/compatibility.h"
+#include "core/settings/compatibility.h"
 #include "pg/connections/conninfo.h"
 #include "pg/connections/server_time.h"
 

@@ -10,7 +10,7 @@
 #include "cli/control.h"
 #include "cli/rights/given_path.h"
 #include "cli/say.h"
-#include "core/password.h"
+#include "core/trust/password.h"
 
 #define BYTE_ORDER_MARK "\xef\xbb\xbf"
 #define TEXT_BYTES ((size_t)2 * PASSWORD_SIZE)

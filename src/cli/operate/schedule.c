@@ -6,7 +6,7 @@
 #include "base/shell.h"
 #include "cli/control.h"
 #include "cli/say.h"
-#include "core/units.h"
+#include "core/words/units.h"
 
 #define AHEAD_MAX_US (INT64_C(366) * 24 * 3600 * 1000000)
 

@@ -1,7 +1,7 @@
 /* slot_forget.c - rmctl slot forget. */
 #include "cli/control.h"
 #include "cli/say.h"
-#include "core/wal_status.h"
+#include "core/wal/wal_status.h"
 
 int run_slot_forget(struct cli *cli, struct err *err)
 {

@@ -9,7 +9,7 @@
 #include "cli/host/system.h"
 #include "cli/losses.h"
 #include "cli/say.h"
-#include "core/source.h"
+#include "core/wal/source.h"
 
 #define FIRST_COMMIT_S 5
 

@@ -4,7 +4,7 @@
 #include "cli/operate/interrupted.h"
 #include "cli/operate/schedule.h"
 #include "cli/say.h"
-#include "core/units.h"
+#include "core/words/units.h"
 
 static void print_done(json_t *result)
 {

@@ -5,7 +5,7 @@
 #include "base/shell.h"
 #include "base/text.h"
 #include "cli/setup/host_address.h"
-#include "core/timeouts.h"
+#include "core/settings/timeouts.h"
 #include "pg/actions/prepare.h"
 #include "pg/connections/conninfo.h"
 #include "pg/files/settings_text.h"

@@ -4,7 +4,7 @@
 #include <jansson.h>
 
 #include "base/clock.h"
-#include "core/units.h"
+#include "core/words/units.h"
 
 static const struct verdict {
     const char *name;

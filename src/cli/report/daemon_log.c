@@ -27,7 +27,7 @@ static const char *daemon_log_read_value(const char *at, char ret_value[VALUE_SI
     return at + (quoted && *at);
 }
 
-/* "raftmgrd: src/core/lease.c:12: lease_renew: Assertion `...' failed." The place in the code is enough. */
+/* "raftmgrd: src/core/lease/lease.c:12: lease_renew: Assertion `...' failed." The place in the code is enough. */
 static bool daemon_log_put_assertion(const char *line, const char *after, struct buf *ret)
 {
     const char *end = strstr(line, ": Assertion `");

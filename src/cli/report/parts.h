@@ -4,7 +4,7 @@
 
 #include "base/err.h"
 #include "cli/report/redact.h"
-#include "core/settings.h"
+#include "core/settings/settings.h"
 
 #define PART_BYTES_MAX (64u << 20)
 

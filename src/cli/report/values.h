@@ -3,7 +3,7 @@
 #define RAFTMGR_CLI_REPORT_VALUES_H
 
 #include "cli/report/redact.h"
-#include "core/settings.h"
+#include "core/settings/settings.h"
 
 /* Tell the redactor the names, hosts and directories of this node, and those of the members in a status object. */
 void values_allow_settings(struct redactor *redactor, const struct settings *settings);

@@ -2,7 +2,7 @@
 #ifndef RAFTMGR_CLI_RIGHTS_LOGIN_H
 #define RAFTMGR_CLI_RIGHTS_LOGIN_H
 
-#include "core/settings.h"
+#include "core/settings/settings.h"
 
 /*
  * On a data node, checks that the command has become the owner of the data. A witness has no password, so there libpq

@@ -7,7 +7,7 @@
 #include <netdb.h>
 #include <netinet/in.h>
 
-#include "core/settings.h"
+#include "core/settings/settings.h"
 
 static bool host_address_is_outside(const struct sockaddr *address)
 {

@@ -9,7 +9,7 @@
 
 #include "cli/host/servers.h"
 #include "cli/setup/invitation.h"
-#include "core/source.h"
+#include "core/wal/source.h"
 
 struct init_source {
     struct cli *cli;

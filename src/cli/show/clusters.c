@@ -7,7 +7,7 @@
 #include "cli/show/page.h"
 #include "cli/show/status_nagios.h"
 #include "cli/table.h"
-#include "core/units.h"
+#include "core/words/units.h"
 
 static json_t *clusters_text(const char *text)
 {

@@ -10,8 +10,8 @@
 #include "base/text.h"
 #include "cli/control.h"
 #include "cli/say.h"
-#include "core/compatibility.h"
-#include "core/problem_table.h"
+#include "core/problems/problem_table.h"
+#include "core/settings/compatibility.h"
 #include "core/types.h"
 #include "pg/connections/conninfo.h"
 

@@ -7,7 +7,7 @@
 #include "cli/say.h"
 #include "cli/show/csv.h"
 #include "cli/show/node_checks.h"
-#include "core/units.h"
+#include "core/words/units.h"
 #include "pg/connections/postmaster.h"
 #include "pg/files/wal.h"
 

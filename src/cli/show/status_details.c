@@ -2,7 +2,7 @@
 #include "cli/control.h"
 #include "cli/show/status_parts.h"
 #include "cli/table.h"
-#include "core/units.h"
+#include "core/words/units.h"
 
 #define LABEL "%-18s"
 #define MOMENT_SECONDS 19 /* length of a time stamp up to its seconds */

@@ -1,9 +1,9 @@
-/* status_headline.h - collects the facts for the verdict (core/headline.h) from a daemon's status object. */
+/* status_headline.h - collects the facts for the verdict (core/problems/headline.h) from a daemon's status object. */
 #ifndef RAFTMGR_CLI_SHOW_STATUS_HEADLINE_H
 #define RAFTMGR_CLI_SHOW_STATUS_HEADLINE_H
 
 #include "cli/replies.h"
-#include "core/headline.h"
+#include "core/problems/headline.h"
 
 /* The verdict from which the exit status, the line for Nagios and the first line of the text come. */
 struct headline status_headline(const struct status *status);

@@ -7,7 +7,7 @@
 #include "base/text.h"
 #include "cli/control.h"
 #include "cli/show/status_headline.h"
-#include "core/update_words.h"
+#include "core/words/update_words.h"
 
 /* Continues the sentence about a cluster that accepts writes, or follows its source. */
 static void nagios_add_outlook(const struct status *status, char *text, size_t size)

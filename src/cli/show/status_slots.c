@@ -3,7 +3,7 @@
 
 #include "base/text.h"
 #include "cli/control.h"
-#include "core/slot_tally.h"
+#include "core/problems/slot_tally.h"
 
 #define SHOWN_SLOTS 3 /* of many slots, so many get sentences of their own */
 #define NAMES_INDENT "    "

@@ -1,8 +1,8 @@
 /* status_source.c - the lines of status about the source of a standby cluster. */
 #include "cli/show/status_parts.h"
 
-#include "core/source_words.h"
-#include "core/units.h"
+#include "core/words/source_words.h"
+#include "core/words/units.h"
 
 struct label status_source_lag(const struct status_source *source)
 {

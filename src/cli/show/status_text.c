@@ -11,8 +11,8 @@
 #include "cli/show/status_headline.h"
 #include "cli/show/status_parts.h"
 #include "cli/table.h"
-#include "core/units.h"
-#include "core/update_words.h"
+#include "core/words/units.h"
+#include "core/words/update_words.h"
 
 #define NAME_WIDTH 24 /* in the table of members */
 #define NAME_HEAD 10

@@ -1,7 +1,7 @@
 /* status_waits.c - prints what the cluster waits for, how long at most, and the command that ends the wait. */
 #include "cli/show/status_parts.h"
 
-#include "core/units.h"
+#include "core/words/units.h"
 
 static void status_print_limit(const struct status_wait *wait, const struct page *page)
 {

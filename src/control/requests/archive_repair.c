@@ -1,7 +1,7 @@
 /* archive_repair.c - which timeline numbers a streamed archive lacks, and an operator's word that it has them now. */
 #include "base/text.h"
 #include "control/request.h"
-#include "core/skipped.h"
+#include "core/wal/skipped.h"
 
 struct archive_repair {
     int32_t repaired;           /* up to this number; 0: nothing changes */

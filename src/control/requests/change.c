@@ -9,11 +9,11 @@
 #include "base/shell.h"
 #include "control/confirm.h"
 #include "control/request.h"
+#include "core/data/losses.h"
 #include "core/log/generation.h"
-#include "core/losses.h"
 #include "core/operate/change_conditions.h"
 #include "core/operate/reinit.h"
-#include "core/units.h"
+#include "core/words/units.h"
 
 #define POOLER_PAUSE_MS 110000 /* PgBouncer gives a waiting client up after 120 s */
 #define MAJOR_MOST 999

@@ -10,8 +10,8 @@
 #include "core/operate/demotion.h"
 #include "core/operate/promotion.h"
 #include "core/operate/switchover_losses.h"
-#include "core/source_warnings.h"
-#include "core/units.h"
+#include "core/problems/source_warnings.h"
+#include "core/words/units.h"
 #include "member/following.h"
 #include "member/sight.h"
 

@@ -2,7 +2,7 @@
 #include "control/confirm.h"
 #include "control/request.h"
 #include "core/operate/promotion.h"
-#include "core/units.h"
+#include "core/words/units.h"
 #include "member/sight.h"
 
 #define END_US INT64_C(20000000)    /* for the source's last record, while no WAL arrives */

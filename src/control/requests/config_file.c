@@ -1,5 +1,5 @@
 /*
- * config_file.c - all that operators have set, as a file (core/manifest.h): exports it, and imports it.
+ * config_file.c - all that operators have set, as a file (core/settings/manifest.h): exports it, and imports it.
  *
  * PostgreSQL checks the new parameters of an import at once, and then all rules. A witness has another node check them
  * one by one. Then one command with everything is proposed, which the log refuses if anything was changed since.
@@ -10,10 +10,10 @@
 #include "control/common_values.h"
 #include "control/parameter_room.h"
 #include "core/log/apply.h"
-#include "core/manifest.h"
 #include "core/operate/pending.h"
-#include "core/safeguards.h"
-#include "core/shared_rules.h"
+#include "core/settings/manifest.h"
+#include "core/settings/safeguards.h"
+#include "core/settings/shared_rules.h"
 
 #define NOTHING "nothing has changed"
 

@@ -5,9 +5,9 @@
 #include "control/accepted_losses.h"
 #include "control/common_values.h"
 #include "control/format_max.h"
-#include "core/losses.h"
-#include "core/manifest.h"
-#include "core/timeouts.h"
+#include "core/data/losses.h"
+#include "core/settings/manifest.h"
+#include "core/settings/timeouts.h"
 
 struct config_set {
     char name[NAME_SIZE];

@@ -2,10 +2,10 @@
 #include "control/request.h"
 
 #include "control/format_max.h"
+#include "core/data/losses.h"
 #include "core/leader/upgrade.h"
-#include "core/losses.h"
-#include "core/manifest.h"
-#include "core/member_settings.h"
+#include "core/settings/manifest.h"
+#include "core/settings/member_settings.h"
 #include "view/json_put.h"
 
 /*

@@ -7,8 +7,8 @@
  */
 #include "control/request.h"
 
-#include "core/archive.h"
-#include "core/units.h"
+#include "core/wal/archive.h"
+#include "core/words/units.h"
 
 struct confirm_backup {
     char position[NAME_SIZE];

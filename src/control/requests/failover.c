@@ -7,16 +7,17 @@
  * override is refused twice: here, because the code is different now, and by the log, because the command names the
  * situation.
  *
- * Only for scripts of 0.5.0 (core/compatibility.h), accept-loss first begins a failover if no client can commit.
+ * Only for scripts of 0.5.0 (core/settings/compatibility.h), accept-loss first begins a failover if no client can
+ * commit.
  */
 #include "control/loss.h"
 
 #include "base/text.h"
-#include "core/compatibility.h"
 #include "core/operate/replace.h"
 #include "core/operate/situation.h"
 #include "core/operate/verdict.h"
-#include "core/units.h"
+#include "core/settings/compatibility.h"
+#include "core/words/units.h"
 
 #define LOSS_SIZE (2 * TEXT_SIZE)
 

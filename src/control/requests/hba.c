@@ -3,7 +3,7 @@
 
 #include "base/shell.h"
 #include "core/operate/pending.h"
-#include "core/shared_rules.h"
+#include "core/settings/shared_rules.h"
 #include "view/json_put.h"
 
 struct hba_set {

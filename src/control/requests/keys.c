@@ -4,8 +4,8 @@
 #include "base/clock.h"
 #include "base/shell.h"
 #include "control/trust_choice.h"
-#include "core/join_right.h"
-#include "core/witness_trust.h"
+#include "core/trust/join_right.h"
+#include "core/trust/witness_trust.h"
 
 #define TIME_SIZE 48
 

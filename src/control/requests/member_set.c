@@ -2,7 +2,7 @@
 #include "control/request.h"
 
 #include "base/text.h"
-#include "core/member_settings.h"
+#include "core/settings/member_settings.h"
 
 struct member_set {
     char node_name[NAME_SIZE]; /* name or number */

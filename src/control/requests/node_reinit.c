@@ -133,7 +133,7 @@ static void reinit_check_code(struct request *request, const struct member *memb
                               ONLY_COPY, data, member->name, last_copy_text(evidence));
 }
 
-/* The member's last comparison has closed the gate before this kind of order (core/data_loss.h). */
+/* The member's last comparison has closed the gate before this kind of order (core/data/data_loss.h). */
 static const struct problem *reinit_find_loss(struct request *request, const struct member *member,
                                               enum reinit_task kind)
 {

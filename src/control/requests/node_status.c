@@ -1,8 +1,8 @@
 /* node_status.c - the status, and the details of this node's server: for `rmctl node status` and `node check`. */
 #include "control/request.h"
 
-#include "core/archive.h"
-#include "core/server_details.h"
+#include "core/server/server_details.h"
+#include "core/wal/archive.h"
 #include "view/json_put.h"
 #include "view/status_json.h"
 

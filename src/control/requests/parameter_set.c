@@ -3,9 +3,9 @@
 
 #include "base/text.h"
 #include "control/parameter_room.h"
-#include "core/in_force.h"
 #include "core/operate/pending.h"
-#include "core/shared_rules.h"
+#include "core/settings/in_force.h"
+#include "core/settings/shared_rules.h"
 
 struct parameter_set {
     char name[NAME_SIZE];

@@ -1,5 +1,5 @@
 /*
- * role_password.c - changes the password of raftmgr's role, or of the replication user. See core/password.h.
+ * role_password.c - changes the password of raftmgr's role, or of the replication user. See core/trust/password.h.
  *
  * The request offers the password, and begins the change when each data node has it. From there on it only watches.
  */

@@ -10,7 +10,7 @@
 
 #include "core/assess/fitness.h"
 #include "core/log/cluster.h"
-#include "core/report.h"
+#include "core/messages/report.h"
 
 /* A member's newest report, as this node has received it. */
 struct peer_report {

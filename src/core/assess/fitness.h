@@ -8,7 +8,7 @@
 #ifndef RAFTMGR_CORE_ASSESS_FITNESS_H
 #define RAFTMGR_CORE_ASSESS_FITNESS_H
 
-#include "core/report.h"
+#include "core/messages/report.h"
 
 enum flaw_weight {
     FLAW_NONE,

@@ -24,7 +24,7 @@
 #define RAFTMGR_CORE_ASSESS_LAG_LIMIT_H
 
 #include "core/log/cluster.h"
-#include "core/report.h"
+#include "core/messages/report.h"
 
 #define LAG_BLIND UINT64_MAX /* in place of a position: the primary may have written any amount since */
 

@@ -9,7 +9,7 @@
 #define RAFTMGR_CORE_ASSESS_LAST_COPY_H
 
 #include "core/log/cluster.h"
-#include "core/report.h"
+#include "core/messages/report.h"
 
 /* What would be given up. */
 enum give_up {

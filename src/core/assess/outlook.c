@@ -5,7 +5,7 @@
 #include "core/assess/ranking.h"
 #include "core/assess/sync_set.h"
 #include "core/log/coverage.h"
-#include "core/wal_held.h"
+#include "core/wal/wal_held.h"
 
 #define COMMITS_WAIT "commits wait, because durability is strict"
 #define SAME_WAL_BYTES (1024u * 1024u) /* reports of standbys that receive at the same pace differ by less */

@@ -1,9 +1,9 @@
 /* ranking.c - orders the members by the WAL that they hold. The reasoning is in coverage.h. */
 #include "core/assess/ranking.h"
 
-#include "core/history.h"
 #include "core/log/generation.h"
-#include "core/wal_held.h"
+#include "core/wal/history.h"
+#include "core/wal/wal_held.h"
 
 #define REPLAY_STEP_BYTES (16u << 20) /* less than this is replayed in a moment */
 #define ANSWERS_FORMAT 7              /* a standby of an earlier release reports only the answers that are bad */

@@ -7,7 +7,7 @@
 
 #include "core/assess/assess.h"
 #include "core/log/cluster.h"
-#include "core/report.h"
+#include "core/messages/report.h"
 
 /*
  * On the leader: the requirement that the primary should have now. A standby that the newest requirement names stays

@@ -2,8 +2,8 @@
 #include "core/joining/returning.h"
 
 #include "base/text.h"
-#include "core/history.h"
-#include "core/units.h"
+#include "core/wal/history.h"
+#include "core/words/units.h"
 
 bool returning_describe(const struct node_view *view, struct returning *ret)
 {

@@ -16,7 +16,7 @@
 #define RAFTMGR_CORE_LEADER_ALONE_H
 
 #include "core/assess/assess.h"
-#include "core/lease.h"
+#include "core/lease/lease.h"
 
 struct alone {
     int64_t sure_until_us; /* this node is sure of itself until then; 0: it has just started */

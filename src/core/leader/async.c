@@ -5,7 +5,7 @@
  * daemon answers and shows more WAL than the winner has. The wait is limited, because that node's disk may have failed.
  */
 #include "core/leader/leader.h"
-#include "core/wal_held.h"
+#include "core/wal/wal_held.h"
 
 /* The node shows WAL that the winner lacks, and that the winner would not get as the old primary's tail. */
 static bool async_has_more(const struct leader_turn *turn, const struct assessed *row, struct lsn last_lsn)

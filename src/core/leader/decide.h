@@ -11,8 +11,8 @@
 #include "core/leader/flaps.h"
 #include "core/leader/silence.h"
 #include "core/log/command.h"
-#include "core/report.h"
-#include "core/wait.h"
+#include "core/messages/report.h"
+#include "core/words/wait.h"
 
 #define LEADER_COMMANDS 4
 

@@ -1,7 +1,7 @@
 /* silence.c - see silence.h. */
 #include "core/leader/silence.h"
 
-#include "core/wait.h"
+#include "core/words/wait.h"
 
 #define MS INT64_C(1000)
 #define REMEMBERED_US (MS * 1000 * 3600 * 24 * 7)

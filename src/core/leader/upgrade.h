@@ -8,7 +8,7 @@
 #define RAFTMGR_CORE_LEADER_UPGRADE_H
 
 #include "core/assess/assess.h"
-#include "core/releases.h"
+#include "core/messages/releases.h"
 
 struct upgrade {
     uint32_t

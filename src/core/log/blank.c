@@ -2,7 +2,7 @@
 #include "core/log/blank.h"
 
 #include "core/log/codec.h"
-#include "core/shared_rules.h"
+#include "core/settings/shared_rules.h"
 
 static bool blank_shared(char *text)
 {

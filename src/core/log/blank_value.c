@@ -1,6 +1,6 @@
 /* blank_value.c - finds and blanks a secret in the value of a shared parameter. See blank.h. */
 #include "core/log/blank.h"
-#include "core/shared_rules.h"
+#include "core/settings/shared_rules.h"
 
 bool blank_value(const struct shared_parameter *row, char *value)
 {

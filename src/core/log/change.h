@@ -32,7 +32,7 @@ struct change_wish {
     uint32_t major; /* an upgrade: to this version */
     bool dry_run;
     bool hold;         /* it waits for the operator before COMMIT */
-    bool force;        /* it goes on although some things are lost: see core/losses.def */
+    bool force;        /* it goes on although some things are lost: see core/data/losses.def */
     uint32_t accepted; /* format 4: and these, as bits by enum loss */
     bool update_extensions;
     uint32_t max_pause_ms; /* it is called off when writes have paused for so long; 0: no limit was named */

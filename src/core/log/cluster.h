@@ -7,7 +7,6 @@
 #define RAFTMGR_CORE_LOG_CLUSTER_H
 
 #include "base/text.h"
-#include "core/common_settings.h"
 #include "core/log/following.h"
 #include "core/log/format.h"
 #include "core/log/left.h"
@@ -18,9 +17,10 @@
 #include "core/log/slot_list.h"
 #include "core/log/timelines.h"
 #include "core/log/trail.h"
-#include "core/password.h"
-#include "core/policy.h"
-#include "core/shared_parameters.h"
+#include "core/settings/common_settings.h"
+#include "core/settings/policy.h"
+#include "core/settings/shared_parameters.h"
+#include "core/trust/password.h"
 
 #define REQUIREMENTS_MAX 2 /* the current one and one older (R1) */
 #define VOTERS_MIN 3       /* the number of voters does not fall below this by itself */

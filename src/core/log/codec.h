@@ -14,7 +14,7 @@
 #include "base/buf.h"
 #include "base/err.h"
 #include "core/log/command.h"
-#include "core/report_memory.h"
+#include "core/messages/report_memory.h"
 
 #define COMMAND_BYTES_MAX (SHARED_TEXT_SIZE + 8192)
 #define SNAPSHOT_BYTES_MAX (512 * 1024)

@@ -2,8 +2,8 @@
 #ifndef RAFTMGR_CORE_LOG_COMMAND_CHANGE_H
 #define RAFTMGR_CORE_LOG_COMMAND_CHANGE_H
 
+#include "core/data/work.h"
 #include "core/log/cluster.h"
-#include "core/work.h"
 
 enum change_step {
     CHANGE_OPEN = 0, /* or a restore that is held gets another target */

@@ -1,7 +1,7 @@
 /* coverage.c - which data directories together hold every acknowledged commit. The reasoning is in coverage.h. */
 #include "core/log/coverage.h"
 
-#include "core/wal_held.h"
+#include "core/wal/wal_held.h"
 
 static bool coverage_list_has(const struct directory_id *list, uint32_t count, struct directory_id directory)
 {

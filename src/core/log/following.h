@@ -8,7 +8,7 @@
 #define RAFTMGR_CORE_LOG_FOLLOWING_H
 
 #include "core/log/requirement.h"
-#include "core/source.h"
+#include "core/wal/source.h"
 
 /* A promotion is being prepared: each node detaches from the source, and reports the end of its WAL. */
 struct hold {

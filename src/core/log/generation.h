@@ -3,7 +3,7 @@
 #define RAFTMGR_CORE_LOG_GENERATION_H
 
 #include "core/log/cluster.h"
-#include "core/wal_held.h"
+#include "core/wal/wal_held.h"
 
 /* The identity that this member's candidate gets when the change with this `at` is committed. */
 struct directory_id change_directory(const struct cluster *cluster, uint64_t change_at, const struct member *member);

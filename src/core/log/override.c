@@ -2,7 +2,7 @@
 #include "core/log/override.h"
 
 #include "core/log/cluster.h"
-#include "core/wal_held.h"
+#include "core/wal/wal_held.h"
 
 bool overrides_keep_more(const struct cluster *cluster, struct timeline timeline, struct lsn lsn)
 {

@@ -1,7 +1,7 @@
 /* proposal.c - checks the proposer and the limits of a command. See proposal.h. */
 #include "core/log/proposal.h"
 
-#include "core/settings.h"
+#include "core/settings/settings.h"
 
 /* A daemon counts its starts one by one, but some of them may never have reached the log. A larger gap is an error. It
  * could use up the numbers, and then every later HELLO of the member would be refused. */

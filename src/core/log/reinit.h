@@ -34,8 +34,8 @@ enum reinit_permit {
 };
 
 /*
- * The permit that says that the operator has confirmed a loss (core/data_loss.h). Each task uses the bit of one that
- * means nothing to it, so that all formats can store it.
+ * The permit that says that the operator has confirmed a loss (core/data/data_loss.h). Each task uses the bit of one
+ * that means nothing to it, so that all formats can store it.
  */
 static inline uint32_t reinit_loss_permit(enum reinit_task task)
 {

@@ -6,7 +6,7 @@
  */
 #include "core/log/rules.h"
 
-#include "core/compatibility.h"
+#include "core/settings/compatibility.h"
 
 void fields_format(struct walk *walk, struct command *command)
 {

@@ -19,7 +19,7 @@
  * A directory that no member has any more is removed in the same way, because its data does not exist any more.
  */
 #include "core/log/rules.h"
-#include "core/wal_held.h"
+#include "core/wal/wal_held.h"
 
 static enum apply_result override_check_open(const struct cluster *cluster, struct token token, char *reason)
 {

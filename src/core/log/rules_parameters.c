@@ -6,7 +6,7 @@
  */
 #include "core/log/rules.h"
 
-#include "core/shared_rules.h"
+#include "core/settings/shared_rules.h"
 
 void fields_parameter(struct walk *walk, struct command *command)
 {

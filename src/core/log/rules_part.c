@@ -1,7 +1,7 @@
-/* rules_part.c - PART: a data node says how a task of a change has ended. See change.h and core/work.h. */
-#include "core/compatibility.h"
+/* rules_part.c - PART: a data node says how a task of a change has ended. See change.h and core/data/work.h. */
 #include "core/log/generation.h"
 #include "core/log/rules.h"
+#include "core/settings/compatibility.h"
 
 #include "base/text.h"
 

@@ -1,4 +1,4 @@
-/* rules_password.c - PASSWORD: the steps of a change of the role's password. See core/password.h. */
+/* rules_password.c - PASSWORD: the steps of a change of the role's password. See core/trust/password.h. */
 #include "core/log/rules.h"
 
 void walk_password_change(struct walk *walk, struct password_change *change)

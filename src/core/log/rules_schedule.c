@@ -3,7 +3,7 @@
 
 #include "base/text.h"
 #include "core/log/proposal.h"
-#include "core/settings.h"
+#include "core/settings/settings.h"
 
 const struct job *schedule_find(const struct schedule *schedule, uint64_t id)
 {

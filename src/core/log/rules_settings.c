@@ -7,7 +7,7 @@
  */
 #include "core/log/blank.h"
 #include "core/log/rules.h"
-#include "core/shared_rules.h"
+#include "core/settings/shared_rules.h"
 
 void fields_settings(struct walk *walk, struct command *command)
 {

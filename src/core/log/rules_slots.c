@@ -1,7 +1,7 @@
 /* rules_slots.c - SLOTS and FORGET_SLOT: the list of logical slots (slot_list.h), and the events about them. */
 #include "core/log/rules.h"
 
-#include "core/wal_status.h"
+#include "core/wal/wal_status.h"
 
 #define NAMES_SIZE 90 /* leaves room for the rest of an event's text */
 #define NAMING_EVENTS 5

@@ -9,7 +9,7 @@
 #define RAFTMGR_CORE_LOG_SLOT_LIST_H
 
 #include "core/log/format.h"
-#include "core/slot_rows.h"
+#include "core/wal/slot_rows.h"
 
 enum slot_fate {
     FATE_PRESENT = 0,

@@ -7,7 +7,7 @@
 #ifndef RAFTMGR_CORE_OPERATE_DEMOTION_H
 #define RAFTMGR_CORE_OPERATE_DEMOTION_H
 
-#include "core/report.h"
+#include "core/messages/report.h"
 
 struct demotion_archive {
     struct lsn archived; /* the archive has the segments before this position; 0: there is none */

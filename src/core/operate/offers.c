@@ -10,7 +10,7 @@
 #include "core/operate/promotion.h"
 #include "core/operate/reinit.h"
 #include "core/operate/restart.h"
-#include "core/settings.h"
+#include "core/settings/settings.h"
 
 #define PROGRAM "rmctl "
 

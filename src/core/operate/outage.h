@@ -1,4 +1,4 @@
-/* outage.h - which row of the table of waits (core/wait.def) applies now, and on which node its command helps. */
+/* outage.h - which row of the table of waits (core/words/wait.def) applies now, and on which node its command helps. */
 #ifndef RAFTMGR_CORE_OPERATE_OUTAGE_H
 #define RAFTMGR_CORE_OPERATE_OUTAGE_H
 

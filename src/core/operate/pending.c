@@ -4,7 +4,7 @@
 #include "base/text.h"
 #include "core/assess/sync_set.h"
 #include "core/leader/votes.h"
-#include "core/shared_rules.h"
+#include "core/settings/shared_rules.h"
 
 bool pending_rules(const struct cluster *cluster, const struct report *report)
 {

@@ -2,7 +2,7 @@
 #include "core/operate/promotion.h"
 
 #include "core/assess/sync_set.h"
-#include "core/wal_held.h"
+#include "core/wal/wal_held.h"
 
 #define PATIENCE_US (PROMOTION_PATIENCE_S * INT64_C(1000000))
 #define REPLAYS_US INT64_C(45000000) /* for a node whose replay advances. The hold lasts a minute */

@@ -1,7 +1,7 @@
 /* reinit.c - see reinit.h. */
 #include "core/operate/reinit.h"
 
-#include "core/compatibility.h"
+#include "core/settings/compatibility.h"
 
 static bool reinit_streams(const struct report *report)
 {

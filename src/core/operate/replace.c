@@ -1,10 +1,10 @@
 /* replace.c - see replace.h. */
 #include "core/operate/replace.h"
 
-#include "core/compatibility.h"
 #include "core/operate/situation.h"
 #include "core/operate/verdict.h"
-#include "core/wal_held.h"
+#include "core/settings/compatibility.h"
+#include "core/wal/wal_held.h"
 
 /* A switchover needs a standby that streams from the primary, and has no delay. */
 static bool replace_can_switch_over(const struct sight *sight, const struct report *primary)

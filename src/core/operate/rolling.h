@@ -12,7 +12,7 @@
 #ifndef RAFTMGR_CORE_OPERATE_ROLLING_H
 #define RAFTMGR_CORE_OPERATE_ROLLING_H
 
-#include "core/report.h"
+#include "core/messages/report.h"
 
 #define ROLLING_ATTEMPTS_MAX 4 /* one more would not help: something makes the primary fail again and again */
 

@@ -7,7 +7,7 @@
 #define RAFTMGR_CORE_OPERATE_SURVIVOR_H
 
 #include "core/operate/sight.h"
-#include "core/wal_held.h"
+#include "core/wal/wal_held.h"
 
 enum survivor_obstacle {
     SURVIVOR_MAY_GO_ON,

@@ -7,8 +7,8 @@
 #ifndef RAFTMGR_CORE_OPERATE_SWITCHOVER_LOSSES_H
 #define RAFTMGR_CORE_OPERATE_SWITCHOVER_LOSSES_H
 
-#include "core/losses.h"
-#include "core/report.h"
+#include "core/data/losses.h"
+#include "core/messages/report.h"
 
 /*
  * Returns the losses as bits by enum loss. The reports may be NULL; what they do not show counts as no loss.

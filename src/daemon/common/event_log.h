@@ -1,9 +1,9 @@
-/* event_log.h - the daemon's log: one line for each event (core/event.def). */
+/* event_log.h - the daemon's log: one line for each event (core/words/event.def). */
 #ifndef RAFTMGR_DAEMON_EVENT_LOG_H
 #define RAFTMGR_DAEMON_EVENT_LOG_H
 
 #include "base/log.h"
-#include "core/event.h"
+#include "core/words/event.h"
 
 struct manager;
 

@@ -5,7 +5,7 @@
 #ifndef RAFTMGR_DAEMON_COMMON_FROZEN_H
 #define RAFTMGR_DAEMON_COMMON_FROZEN_H
 
-#include "core/settings.h"
+#include "core/settings/settings.h"
 
 enum frozen_place { FROZEN_DATA, FROZEN_STATE, FROZEN_PLACES };
 

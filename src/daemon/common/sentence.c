@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "base/text.h"
-#include "core/why.h"
+#include "core/words/why.h"
 
 /*
  * {key} is the value of that key. {@} is this node, {#key} the member with that raft id, {?key} the text of that

@@ -2,8 +2,8 @@
 #ifndef RAFTMGR_DAEMON_COMMON_SENTENCE_H
 #define RAFTMGR_DAEMON_COMMON_SENTENCE_H
 
-#include "core/event.h"
 #include "core/log/cluster.h"
+#include "core/words/event.h"
 
 #define SENTENCE_SIZE 512
 

@@ -6,7 +6,7 @@
 
 #include <uv.h>
 
-#include "core/settings.h"
+#include "core/settings/settings.h"
 #include "daemon/common/crank.h"
 #include "daemon/hooks/shell_variables.h"
 #include "member/manager.h"
@@ -39,8 +39,8 @@ bool hook_wanted(const char *event_notifications, const char *event);
  * Writes the command for one record. %n: node id; %e: event; %s: 1 or 0; %t: time; %d: details; %%: a percent sign.
  * %p, %c and %a: id, conninfo and name of the upstream node in a registration. In a failover or switchover, %p is the
  * former primary, and %c and %a are empty. %d, %c and %a become references to their environment variables, quoted for
- * their place in the command (core/shell_quotes.h), so that the shell never splits or interprets their texts. Other
- * characters after % stay as they are. False when the command does not fit.
+ * their place in the command (core/settings/shell_quotes.h), so that the shell never splits or interprets their texts.
+ * Other characters after % stay as they are. False when the command does not fit.
  */
 bool hook_expand(const char *command, const struct cluster *cluster, const struct record *record, char *ret_text,
                  size_t size);

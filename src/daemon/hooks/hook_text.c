@@ -3,7 +3,7 @@
 
 #include "base/clock.h"
 #include "base/text.h"
-#include "core/shell_quotes.h"
+#include "core/settings/shell_quotes.h"
 
 struct text {
     char *at;

@@ -1,11 +1,11 @@
-/* poolers.c - carries out what core/pooler.h decides for each PgBouncer. See poolers.h. */
+/* poolers.c - carries out what core/host/pooler.h decides for each PgBouncer. See poolers.h. */
 #include "daemon/hooks/poolers.h"
 
 #include "base/clock.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "core/host/pooler.h"
 #include "core/node/facts/facts.h"
-#include "core/pooler.h"
 #include "daemon/common/event_log.h"
 #include "pg/pgbouncer.h"
 #include "view/status.h"

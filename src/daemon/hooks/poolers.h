@@ -1,13 +1,13 @@
 /*
  * poolers.h - the PgBouncers of the setting pgbouncer: pauses them before the primary stops, and leads them to it.
- * core/pooler.h decides.
+ * core/host/pooler.h decides.
  */
 #ifndef RAFTMGR_DAEMON_POOLERS_H
 #define RAFTMGR_DAEMON_POOLERS_H
 
 #include <uv.h>
 
-#include "core/settings.h"
+#include "core/settings/settings.h"
 #include "daemon/common/crank.h"
 #include "member/manager.h"
 

@@ -4,7 +4,7 @@
 
 #include <uv.h>
 
-#include "core/settings.h"
+#include "core/settings/settings.h"
 #include "daemon/common/crank.h"
 #include "member/manager.h"
 

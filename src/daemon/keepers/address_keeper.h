@@ -5,7 +5,7 @@
 #ifndef RAFTMGR_DAEMON_KEEPERS_ADDRESS_KEEPER_H
 #define RAFTMGR_DAEMON_KEEPERS_ADDRESS_KEEPER_H
 
-#include "core/settings.h"
+#include "core/settings/settings.h"
 #include "member/manager.h"
 
 /* The owner fills in the first two fields, which are borrowed. */

@@ -7,7 +7,7 @@
 
 #include <uv.h>
 
-#include "core/settings.h"
+#include "core/settings/settings.h"
 #include "member/manager.h"
 
 struct bridge_keeper {

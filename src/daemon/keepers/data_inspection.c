@@ -5,7 +5,7 @@
 
 #include "base/our_file.h"
 #include "base/text.h"
-#include "core/mentions.h"
+#include "core/problems/mentions.h"
 #include "pg/clone/old_data.h"
 #include "pg/connections/environment.h"
 #include "pg/files/archive_reader.h"

@@ -6,7 +6,7 @@
 #ifndef RAFTMGR_DAEMON_DATA_KEEPER_H
 #define RAFTMGR_DAEMON_DATA_KEEPER_H
 
-#include "core/settings.h"
+#include "core/settings/settings.h"
 #include "daemon/keepers/disk_trial.h"
 #include "member/manager.h"
 

@@ -1,7 +1,8 @@
 /*
  * disk_trial.h - tries every few seconds whether each file system of this node takes a new file and more bytes.
  *
- * A child process does it, so a mount that hangs holds up nothing else. The results are hindrances (core/hindrance.h).
+ * A child process does it, so a mount that hangs holds up nothing else. The results are hindrances
+ * (core/problems/hindrance.h).
  *
  * A primary's test commits never touch a disk that has only data, and the kernel's cache can hide its death for
  * minutes. So a second job writes through the cache to such disks. That write also waits on a disk that is only busy,
@@ -11,7 +12,7 @@
 #define RAFTMGR_DAEMON_KEEPERS_DISK_TRIAL_H
 
 #include "base/disk_counters.h"
-#include "core/settings.h"
+#include "core/settings/settings.h"
 #include "member/manager.h"
 
 struct disk_results;

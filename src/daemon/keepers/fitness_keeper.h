@@ -1,12 +1,12 @@
 /*
  * fitness_keeper.h - keeps what this node knows about its differences from the primary up to date, and on disk: its
- * collations (core/collations.h), and the shortfalls that the primary has found (core/shortfalls.h). An election needs
- * both when the primary is gone, also if this daemon has restarted since.
+ * collations (core/problems/collations.h), and the shortfalls that the primary has found (core/problems/shortfalls.h).
+ * An election needs both when the primary is gone, also if this daemon has restarted since.
  */
 #ifndef RAFTMGR_DAEMON_KEEPERS_FITNESS_KEEPER_H
 #define RAFTMGR_DAEMON_KEEPERS_FITNESS_KEEPER_H
 
-#include "core/settings.h"
+#include "core/settings/settings.h"
 #include "daemon/common/crank.h"
 #include "member/differences.h"
 #include "pg/pg.h"

@@ -11,7 +11,7 @@
 #ifndef RAFTMGR_DAEMON_HISTORY_KEEPER_H
 #define RAFTMGR_DAEMON_HISTORY_KEEPER_H
 
-#include "core/settings.h"
+#include "core/settings/settings.h"
 #include "member/manager.h"
 
 struct history_keeper {

@@ -9,7 +9,7 @@
 #define RAFTMGR_DAEMON_HTTP_KEEPER_H
 
 #include "control/control.h"
-#include "core/ends.h"
+#include "core/problems/ends.h"
 #include "http/server.h"
 #include "net/http_certificate.h"
 

@@ -5,7 +5,7 @@
 
 #include "base/clock.h"
 #include "base/text.h"
-#include "core/compatibility.h"
+#include "core/settings/compatibility.h"
 #include "net/net_trust.h"
 
 #define REQUEST "passwords"

@@ -1,8 +1,8 @@
-/* password_keeper.h - this node's part in a change of the role's password, which core/password.h describes. */
+/* password_keeper.h - this node's part in a change of the role's password, which core/trust/password.h describes. */
 #ifndef RAFTMGR_DAEMON_KEEPERS_PASSWORD_KEEPER_H
 #define RAFTMGR_DAEMON_KEEPERS_PASSWORD_KEEPER_H
 
-#include "core/keyring.h"
+#include "core/trust/keyring.h"
 #include "daemon/common/crank.h"
 #include "daemon/keepers/password_store.h"
 #include "member/manager.h"

@@ -1,5 +1,5 @@
 /*
- * password_store.h - the passwords that a node holds during a change (core/password.h). The same JSON is the file
+ * password_store.h - the passwords that a node holds during a change (core/trust/password.h). The same JSON is the file
  * `password` in the state directory, and what one member tells another.
  */
 #ifndef RAFTMGR_DAEMON_KEEPERS_PASSWORD_STORE_H
@@ -7,7 +7,7 @@
 
 #include "base/buf.h"
 #include "base/err.h"
-#include "core/password.h"
+#include "core/trust/password.h"
 
 #define PASSWORD_STORE_BYTES_MAX (32u << 10)
 

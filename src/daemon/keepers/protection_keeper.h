@@ -1,11 +1,11 @@
 /*
- * protection_keeper.h - keeps what this node demands of each member's server up to date (core/protection.h): for its
- * own logins, for the settings of its standby, and on disk for rmctl and the worker.
+ * protection_keeper.h - keeps what this node demands of each member's server up to date (core/trust/protection.h): for
+ * its own logins, for the settings of its standby, and on disk for rmctl and the worker.
  */
 #ifndef RAFTMGR_DAEMON_KEEPERS_PROTECTION_KEEPER_H
 #define RAFTMGR_DAEMON_KEEPERS_PROTECTION_KEEPER_H
 
-#include "core/settings.h"
+#include "core/settings/settings.h"
 #include "daemon/common/crank.h"
 #include "member/manager.h"
 #include "pg/protection_look.h"

@@ -7,7 +7,7 @@
 #ifndef RAFTMGR_DAEMON_PUBLISHER_H
 #define RAFTMGR_DAEMON_PUBLISHER_H
 
-#include "core/settings.h"
+#include "core/settings/settings.h"
 #include "daemon/common/crank.h"
 #include "member/manager.h"
 #include "pg/pg.h"

@@ -1,8 +1,8 @@
 /* settings_keeper.c - see settings_keeper.h. */
 #include "daemon/keepers/settings_keeper.h"
 
-#include "core/http_protection.h"
-#include "core/member_settings.h"
+#include "core/settings/member_settings.h"
+#include "core/trust/http_protection.h"
 
 #define PROPOSE_AGAIN_US 500000
 

@@ -2,7 +2,7 @@
 #ifndef RAFTMGR_DAEMON_KEEPERS_SETTINGS_KEEPER_H
 #define RAFTMGR_DAEMON_KEEPERS_SETTINGS_KEEPER_H
 
-#include "core/settings.h"
+#include "core/settings/settings.h"
 #include "member/manager.h"
 
 /* The owner fills in the first three fields, which are borrowed. */

@@ -4,9 +4,9 @@
 #include "base/clock.h"
 #include "base/rand.h"
 #include "base/text.h"
-#include "core/compatibility.h"
 #include "core/node/facts/facts.h"
-#include "core/shared_rules.h"
+#include "core/settings/compatibility.h"
+#include "core/settings/shared_rules.h"
 #include "daemon/common/event_log.h"
 #include "daemon/common/frozen.h"
 

@@ -6,7 +6,7 @@
 #ifndef RAFTMGR_DAEMON_SHARER_H
 #define RAFTMGR_DAEMON_SHARER_H
 
-#include "core/settings.h"
+#include "core/settings/settings.h"
 #include "daemon/common/crank.h"
 #include "member/manager.h"
 #include "pg/pg.h"

@@ -1,5 +1,5 @@
 /*
- * work_keeper.h - runs raftmgr-worker for the manager (core/work.h), and reads its progress and its result.
+ * work_keeper.h - runs raftmgr-worker for the manager (core/data/work.h), and reads its progress and its result.
  *
  * After a SWITCH the paths, the programs and all that this daemon remembers of the data are outdated. So the daemon
  * executes itself again, as it would start after a crash at that moment. The next one finds the switch done.

@@ -5,7 +5,7 @@
 #include "base/path.h"
 #include "base/state_file.h"
 #include "base/text.h"
-#include "core/settings.h"
+#include "core/settings/settings.h"
 #include "daemon/common/event_log.h"
 
 #include <inttypes.h>

@@ -1,11 +1,11 @@
 /*
  * http_parity.h - restricts the HTTP port of a new member while it would be less protected than the others, and
- * reports such differences. core/http_protection.h decides.
+ * reports such differences. core/trust/http_protection.h decides.
  */
 #ifndef RAFTMGR_DAEMON_MEMBERSHIP_HTTP_PARITY_H
 #define RAFTMGR_DAEMON_MEMBERSHIP_HTTP_PARITY_H
 
-#include "core/http_protection.h"
+#include "core/trust/http_protection.h"
 #include "daemon/membership/identity.h"
 #include "member/manager.h"
 

@@ -8,8 +8,8 @@
 #include <sys/types.h>
 
 #include "core/log/cluster.h"
-#include "core/pg_status.h"
-#include "core/settings.h"
+#include "core/server/pg_status.h"
+#include "core/settings/settings.h"
 
 struct identity {
     /* Set before identity_open(). */

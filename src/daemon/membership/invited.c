@@ -3,7 +3,7 @@
 
 #include "base/clock.h"
 #include "base/text.h"
-#include "core/join_right.h"
+#include "core/trust/join_right.h"
 #include "daemon/common/event_log.h"
 #include "pg/connections/passwords.h"
 

@@ -6,7 +6,7 @@
 #ifndef RAFTMGR_DAEMON_INVITED_H
 #define RAFTMGR_DAEMON_INVITED_H
 
-#include "core/settings.h"
+#include "core/settings/settings.h"
 #include "daemon/common/refusals.h"
 #include "member/manager.h"
 #include "net/net_trust.h"

@@ -3,8 +3,8 @@
 
 #include "base/json_text.h"
 #include "base/text.h"
-#include "core/history.h"
-#include "core/units.h"
+#include "core/wal/history.h"
+#include "core/words/units.h"
 
 #include <jansson.h>
 #include <stdlib.h>

@@ -5,8 +5,8 @@
 #ifndef RAFTMGR_DAEMON_KEY_FILES_H
 #define RAFTMGR_DAEMON_KEY_FILES_H
 
-#include "core/keyring.h"
-#include "core/settings.h"
+#include "core/settings/settings.h"
+#include "core/trust/keyring.h"
 
 #define CHAIN_TEXT_SIZE (2 * KEY_CHAIN_BYTES_MAX + 1)
 #define KEYRING_TEXT_SIZE (2 * KEYRING_BYTES_MAX + 1)

@@ -5,7 +5,7 @@
 #include "base/file.h"
 #include "base/rand.h"
 #include "base/text.h"
-#include "core/join_right.h"
+#include "core/trust/join_right.h"
 #include "daemon/common/event_log.h"
 #include "net/sign.h"
 

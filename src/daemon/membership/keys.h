@@ -1,6 +1,6 @@
 /*
  * keys.h - this node's own key, and the keys of the others: it lets the network use them, and keeps the log and the
- * files up to date (docs/decisions/0023-a-key-for-each-node.md). core/keyring.h decides.
+ * files up to date (docs/decisions/0023-a-key-for-each-node.md). core/trust/keyring.h decides.
  */
 #ifndef RAFTMGR_DAEMON_KEYS_H
 #define RAFTMGR_DAEMON_KEYS_H

@@ -5,7 +5,7 @@
 
 #include "base/file.h"
 #include "base/our_file.h"
-#include "core/control_protocol.h"
+#include "core/messages/control_protocol.h"
 
 #define WISH_BYTES_MAX 16
 

@@ -1,11 +1,11 @@
-/* hurry.h - finds the processes that hold up a shutdown or a promotion, does to them what core/holders.h decides, and
- * names them. */
+/* hurry.h - finds the processes that hold up a shutdown or a promotion, does to them what core/server/holders.h
+ * decides, and names them. */
 #ifndef RAFTMGR_PG_ACTIONS_HURRY_H
 #define RAFTMGR_PG_ACTIONS_HURRY_H
 
 #include <sys/types.h>
 
-#include "core/instance.h"
+#include "core/server/instance.h"
 #include "pg/status/status_query.h"
 
 #define HURRY_EVERY_MS 50

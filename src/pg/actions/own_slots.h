@@ -5,7 +5,7 @@
 #ifndef RAFTMGR_PG_ACTIONS_OWN_SLOTS_H
 #define RAFTMGR_PG_ACTIONS_OWN_SLOTS_H
 
-#include "core/slot_plan.h"
+#include "core/wal/slot_plan.h"
 
 #define OWN_SLOTS_OF_A_NODE "slot_name ~ '^repmgr_slot_[0-9]+(_[0-9]+)?$'"
 #define OWN_SLOTS_SQL_SIZE (SLOT_ORDERS_MAX * (NAME_SIZE + 3) + 512)

@@ -1,5 +1,5 @@
 /*
- * promote_tail.c - before a promotion: gets the tail of the old primary's WAL (core/tail.h). See promote.h.
+ * promote_tail.c - before a promotion: gets the tail of the old primary's WAL (core/wal/tail.h). See promote.h.
  *
  * The pages are collected in memory, and written in one step before the order to promote. So none can come late. The
  * startup process finds them when it next wakes, and PostgreSQL replays all of pg_wal before it ends recovery. Nothing

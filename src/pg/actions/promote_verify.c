@@ -5,7 +5,7 @@
  * the remaining WAL instead, with the same checks of each record as in recovery.
  */
 #include "base/clock.h"
-#include "core/wal_files.h"
+#include "core/wal/wal_files.h"
 #include "pg/actions/promote.h"
 #include "pg/connections/postmaster.h"
 #include "pg/status/wal_end.h"

@@ -19,7 +19,7 @@
  */
 #include "base/buf.h"
 #include "base/path.h"
-#include "core/source.h"
+#include "core/wal/source.h"
 #include "pg/actions/fetch_wal.h"
 #include "pg/actions/logical_orders.h"
 #include "pg/actions/procedures.h"

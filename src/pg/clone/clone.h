@@ -7,7 +7,7 @@
 #define RAFTMGR_PG_ACTIONS_CLONE_H
 
 #include "base/words.h"
-#include "core/instance.h"
+#include "core/server/instance.h"
 #include "pg/clone/clone_places.h"
 #include "pg/connections/conninfo.h"
 #include "pg/connections/stale_programs.h"

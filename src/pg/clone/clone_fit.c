@@ -7,7 +7,7 @@
 #include <stdlib.h>
 
 #include "base/program.h"
-#include "core/history.h"
+#include "core/wal/history.h"
 #include "pg/clone/clone_connection.h"
 #include "pg/connections/environment.h"
 #include "pg/connections/programs.h"

@@ -2,7 +2,7 @@
 #ifndef RAFTMGR_PG_CLONE_CLONE_FOLLOWER_H
 #define RAFTMGR_PG_CLONE_CLONE_FOLLOWER_H
 
-#include "core/source.h"
+#include "core/wal/source.h"
 #include "pg/clone/clone.h"
 #include "pg/connections/rights.h"
 

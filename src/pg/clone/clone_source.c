@@ -1,7 +1,7 @@
 /* clone_source.c - the source's side of a clone: facts, replication connections. Blocking. See clone.h. */
 #include <stdlib.h>
 
-#include "core/source.h"
+#include "core/wal/source.h"
 #include "pg/clone/clone_connection.h"
 
 #define TRIES_MAX 8

@@ -1,6 +1,6 @@
 /*
- * give_up.h - brings each step that deletes or overwrites data before the gate (core/data_loss.h), with a comparison
- * that is made for this step.
+ * give_up.h - brings each step that deletes or overwrites data before the gate (core/data/data_loss.h), with a
+ * comparison that is made for this step.
  */
 #ifndef RAFTMGR_PG_CLONE_GIVE_UP_H
 #define RAFTMGR_PG_CLONE_GIVE_UP_H

@@ -5,7 +5,7 @@
 #ifndef RAFTMGR_PG_COMPARE_CATALOG_H
 #define RAFTMGR_PG_COMPARE_CATALOG_H
 
-#include "core/data_loss.h"
+#include "core/data/data_loss.h"
 #include "pg/compare/news.h"
 
 struct catalog_row {

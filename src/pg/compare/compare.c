@@ -11,7 +11,7 @@
 #include "base/crc.h"
 #include "base/file.h"
 #include "base/text.h"
-#include "core/history.h"
+#include "core/wal/history.h"
 #include "pg/compare/parts.h"
 #include "pg/compare/xact.h"
 

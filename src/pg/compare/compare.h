@@ -1,5 +1,5 @@
 /*
- * compare.h - finds what only one copy of the data has, for the gate in core/data_loss.h. It blocks, and changes
+ * compare.h - finds what only one copy of the data has, for the gate in core/data/data_loss.h. It blocks, and changes
  * nothing.
  *
  * It looks for files, pages, rows and commits that the own copy has from the history that both share, and that the
@@ -11,7 +11,7 @@
 
 #include "base/buf.h"
 #include "base/err.h"
-#include "core/data_loss.h"
+#include "core/data/data_loss.h"
 
 struct changed_files;
 struct pg_conn;

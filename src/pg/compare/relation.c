@@ -1,4 +1,5 @@
-/* relation.c - gathers the evidence about the pages of one file, and has core/data_loss.h judge each. See parts.h. */
+/* relation.c - gathers the evidence about the pages of one file, and has core/data/data_loss.h judge each. See parts.h.
+ */
 #include <stdlib.h>
 
 #include "pg/compare/page.h"

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
-#include "core/wal_files.h"
+#include "core/wal/wal_files.h"
 #include "pg/files/formats_data.h"
 #include "pg/files/wal.h"
 

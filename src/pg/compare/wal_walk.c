@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "base/crc.h"
-#include "core/wal_files.h"
+#include "core/wal/wal_files.h"
 #include "pg/files/wal.h"
 #include "pg/files/wal_pages.h"
 

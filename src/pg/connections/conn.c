@@ -10,8 +10,8 @@
 #include <poll.h>
 #include <stdlib.h>
 
-#include "core/instance.h"
-#include "core/password.h"
+#include "core/server/instance.h"
+#include "core/trust/password.h"
 #include "pg/connections/clear_password.h"
 #include "pg/connections/conninfo.h"
 #include "pg/connections/known_servers.h"

@@ -15,7 +15,7 @@
 
 #include <libpq-fe.h>
 
-#include "core/pg_status.h"
+#include "core/server/pg_status.h"
 #include "pg/connections/pool.h"
 
 /* Keeps a superuser's session out of the server's log. */

@@ -1,5 +1,5 @@
 /*
- * known_servers.h - what this process demands of each server at a login (core/protection.h).
+ * known_servers.h - what this process demands of each server at a login (core/trust/protection.h).
  *
  * A server is known by the host and the port of its connection string. The list is kept in the state directory, so that
  * rmctl, the worker and a restarted daemon demand the same. Only the main thread of a program may use it.
@@ -10,7 +10,7 @@
 #include <libpq-fe.h>
 
 #include "base/our_file.h"
-#include "core/protection.h"
+#include "core/trust/protection.h"
 #include "pg/connections/conninfo.h"
 
 #define KNOWN_SERVERS_TEXT_SIZE (2 * MEMBERS_MAX * (ADDRESS_SIZE + 32))

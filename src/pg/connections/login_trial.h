@@ -1,9 +1,9 @@
-/* login_trial.h - finds out whether a server can meet a demand of core/protection.h. It blocks. */
+/* login_trial.h - finds out whether a server can meet a demand of core/trust/protection.h. It blocks. */
 #ifndef RAFTMGR_PG_CONNECTIONS_LOGIN_TRIAL_H
 #define RAFTMGR_PG_CONNECTIONS_LOGIN_TRIAL_H
 
 #include "base/err.h"
-#include "core/protection.h"
+#include "core/trust/protection.h"
 
 struct login_trial {
     const char *conninfo;

@@ -3,7 +3,7 @@
 #define RAFTMGR_PG_CONNECTIONS_PASSFILE_H
 
 #include "base/buf.h"
-#include "core/password.h"
+#include "core/trust/password.h"
 
 #define PASSFILE_POOLER_DATABASE "pgbouncer"
 #define PASSFILE_REPLICATION_DATABASE "replication"

@@ -2,7 +2,7 @@
 #ifndef RAFTMGR_PG_CONNECTIONS_PASSWORDS_H
 #define RAFTMGR_PG_CONNECTIONS_PASSWORDS_H
 
-#include "core/settings.h"
+#include "core/settings/settings.h"
 
 #define PASSFILE_SIZE 8192 /* of the lines for raftmgr's roles */
 #define PASSFILE_BYTES_MAX (1024U << 10)

@@ -2,7 +2,7 @@
 #ifndef RAFTMGR_PG_CONNECTIONS_REFUSAL_H
 #define RAFTMGR_PG_CONNECTIONS_REFUSAL_H
 
-#include "core/pg_status.h"
+#include "core/server/pg_status.h"
 
 /* Turns libpq's message about a failed connection, taken with PQERRORS_VERBOSE, into the ordinary one. A refusal for
  * which login_explain() knows a remedy gets PostgreSQL's English words. user, database: those of the connection. */

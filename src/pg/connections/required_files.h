@@ -3,7 +3,7 @@
 #define RAFTMGR_PG_CONNECTIONS_REQUIRED_FILES_H
 
 #include "base/err.h"
-#include "core/settings.h"
+#include "core/settings/settings.h"
 
 /* Both return ERR_CONFIG, and name the missing file. It counts as missing only if this user can see that it does not
  * exist. */

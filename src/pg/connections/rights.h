@@ -8,7 +8,7 @@
 #define RAFTMGR_PG_CONNECTIONS_RIGHTS_H
 
 #include "base/buf.h"
-#include "core/traits.h"
+#include "core/problems/traits.h"
 #include "pg/connections/conn.h"
 
 #define RIGHTS_SQL_MAX 8192

@@ -6,7 +6,7 @@
 #define RAFTMGR_PG_CONNECTIONS_SERVER_ADDRESS_H
 
 #include "base/err.h"
-#include "core/instance.h"
+#include "core/server/instance.h"
 #include "pg/connections/conn.h"
 #include "pg/connections/own_server.h"
 

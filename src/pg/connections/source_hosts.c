@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
-#include "core/wal_held.h"
+#include "core/wal/wal_held.h"
 #include "pg/connections/clear_password.h"
 #include "pg/connections/conninfo.h"
 #include "pg/connections/known_servers.h"

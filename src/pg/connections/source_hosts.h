@@ -6,7 +6,7 @@
 #ifndef RAFTMGR_PG_CONNECTIONS_SOURCE_HOSTS_H
 #define RAFTMGR_PG_CONNECTIONS_SOURCE_HOSTS_H
 
-#include "core/source.h"
+#include "core/wal/source.h"
 #include "pg/connections/client.h"
 
 #define SOURCE_HOSTS_MAX 16

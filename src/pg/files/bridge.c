@@ -7,7 +7,7 @@
 
 #include "base/file.h"
 #include "base/path.h"
-#include "core/history.h"
+#include "core/wal/history.h"
 #include "pg/files/data_directory.h"
 #include "pg/files/wal.h"
 

@@ -4,7 +4,7 @@
 #include "base/file.h"
 #include "base/path.h"
 #include "base/text.h"
-#include "core/manifest.h"
+#include "core/settings/manifest.h"
 #include "pg/files/data_directory.h"
 #include "pg/files/settings_text.h"
 

@@ -8,7 +8,7 @@
 #define RAFTMGR_PG_FILES_CLUSTER_FILE_H
 
 #include "base/err.h"
-#include "core/inheritance.h"
+#include "core/settings/inheritance.h"
 
 #define CLUSTER_FILE "raftmgr.cluster-settings"
 

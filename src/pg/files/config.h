@@ -2,7 +2,7 @@
 #ifndef RAFTMGR_PG_FILES_CONFIG_H
 #define RAFTMGR_PG_FILES_CONFIG_H
 
-#include "core/settings.h"
+#include "core/settings/settings.h"
 
 /* How this node is cloned, by raftmgrd as by rmctl. */
 struct clone_config {

@@ -4,7 +4,7 @@
 
 #include "base/buf.h"
 #include "base/err.h"
-#include "core/settings.h"
+#include "core/settings/settings.h"
 
 /* The copy was made to be a standby, as by pg_basebackup -R. It keeps its standby.signal. */
 bool detached_is_replica(const char *data_directory);

@@ -12,7 +12,7 @@
 #include "base/our_file.h"
 #include "base/path.h"
 #include "base/text.h"
-#include "core/mentions.h"
+#include "core/problems/mentions.h"
 #include "fence/protocol.h"
 #include "pg/connections/programs.h"
 #include "pg/files/data_directory.h"

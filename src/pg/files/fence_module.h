@@ -9,7 +9,7 @@
 #include <time.h>
 
 #include "base/err.h"
-#include "core/instance.h"
+#include "core/server/instance.h"
 #include "pg/files/config.h"
 
 #define FENCE_MODULE_SETTING "shared_preload_libraries"

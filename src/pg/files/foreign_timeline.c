@@ -9,7 +9,7 @@
 #include "base/path.h"
 #include "base/state_file.h"
 #include "base/text.h"
-#include "core/wal_files.h"
+#include "core/wal/wal_files.h"
 #include "pg/files/archive_notes.h"
 #include "pg/files/wal.h"
 

@@ -8,7 +8,7 @@
 #define RAFTMGR_PG_FILES_FORMER_NOTE_H
 
 #include "base/err.h"
-#include "core/volume.h"
+#include "core/data/volume.h"
 #include "pg/files/config.h"
 
 struct former_note {

@@ -8,7 +8,7 @@
 #ifndef RAFTMGR_PG_FILES_GENERATION_FILE_H
 #define RAFTMGR_PG_FILES_GENERATION_FILE_H
 
-#include "core/settings.h"
+#include "core/settings/settings.h"
 
 enum generation_path {
     GENERATION_DATA,

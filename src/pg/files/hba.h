@@ -15,7 +15,7 @@
 
 #include "base/buf.h"
 #include "base/err.h"
-#include "core/instance.h"
+#include "core/server/instance.h"
 #include "pg/files/config.h"
 #include "pg/files/hba_line.h"
 

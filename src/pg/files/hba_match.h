@@ -2,7 +2,7 @@
 #ifndef RAFTMGR_PG_FILES_HBA_MATCH_H
 #define RAFTMGR_PG_FILES_HBA_MATCH_H
 
-#include "core/protection.h"
+#include "core/trust/protection.h"
 
 struct hba_login {
     const char *database; /* NULL: a replication connection */

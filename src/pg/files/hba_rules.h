@@ -13,8 +13,8 @@
 
 #include "base/buf.h"
 #include "base/err.h"
-#include "core/logins.h"
-#include "core/shared_rules.h"
+#include "core/problems/logins.h"
+#include "core/settings/shared_rules.h"
 
 struct hba_owner {
     uint64_t cluster_id;

@@ -1,6 +1,6 @@
 /* history.c - timeline histories: finds the timeline of a position, and makes placeholders for numbers. See wal.h. */
 
-#include "core/history.h"
+#include "core/wal/history.h"
 #include "base/buf.h"
 #include "base/file.h"
 #include "pg/files/data_directory.h"

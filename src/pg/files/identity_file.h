@@ -14,7 +14,7 @@
 #ifndef RAFTMGR_PG_FILES_IDENTITY_FILE_H
 #define RAFTMGR_PG_FILES_IDENTITY_FILE_H
 
-#include "core/settings.h"
+#include "core/settings/settings.h"
 
 /* Is told of each setting of raftmgr.conf that is overridden, with both values. */
 typedef void identity_file_ignored_fn(void *ctx, const char *name, const char *written, const char *kept);

@@ -1,5 +1,5 @@
 /*
- * inherited.h - reads what an earlier cluster has left in the files of this server (core/inheritance.h).
+ * inherited.h - reads what an earlier cluster has left in the files of this server (core/settings/inheritance.h).
  *
  * After a major upgrade, postgresql.conf may still include the files of the old data directory. Those are in force
  * then, so they count.
@@ -8,7 +8,7 @@
 #define RAFTMGR_PG_FILES_INHERITED_H
 
 #include "base/err.h"
-#include "core/inheritance.h"
+#include "core/settings/inheritance.h"
 #include "pg/files/config.h"
 
 /* Fills all but `policy`. hba_file: as the server names it; "": not known. The rules of `cluster_id` are left out. */

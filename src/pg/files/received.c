@@ -7,7 +7,7 @@
 #include "base/file.h"
 #include "base/path.h"
 #include "base/tree.h"
-#include "core/wal_files.h"
+#include "core/wal/wal_files.h"
 #include "pg/files/data_directory.h"
 
 #define RECEIVED_DIRECTORY "raftmgr-received"

@@ -1,7 +1,7 @@
 /* rejoin_order.c - see rejoin_order.h. */
 #include "pg/files/rejoin_order.h"
 
-#include "core/fields.h"
+#include "core/data/fields.h"
 
 #define NUMBER(member) FIELD(rejoin_order, #member, member, NUMBER)
 #define TEXT(member) FIELD(rejoin_order, #member, member, TEXT)

@@ -1,14 +1,14 @@
 /*
  * rejoin_order.h - what raftmgrd and raftmgr-worker tell each other about a rewind, a clone, or a removal of old data.
  *
- * The worker's standard input has the order, as words (core/fields.h) that each end with a zero. It has the daemon's
- * settings, since raftmgr.conf may have changed. Its standard output has the lines below.
+ * The worker's standard input has the order, as words (core/data/fields.h) that each end with a zero. It has the
+ * daemon's settings, since raftmgr.conf may have changed. Its standard output has the lines below.
  */
 #ifndef RAFTMGR_PG_FILES_REJOIN_ORDER_H
 #define RAFTMGR_PG_FILES_REJOIN_ORDER_H
 
 #include "base/buf.h"
-#include "core/instance.h"
+#include "core/server/instance.h"
 #include "pg/files/config.h"
 
 #define REJOIN_OPTION "--action"

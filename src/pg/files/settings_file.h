@@ -9,7 +9,7 @@
 #include "base/buf.h"
 #include "base/err.h"
 #include "base/path.h"
-#include "core/instance.h"
+#include "core/server/instance.h"
 #include "pg/files/auto_conf.h"
 #include "pg/files/config.h"
 #include "pg/files/data_directory.h"

@@ -8,7 +8,7 @@
 #include "base/ini.h"
 #include "base/state_file.h"
 #include "base/text.h"
-#include "core/source.h"
+#include "core/wal/source.h"
 #include "fence/protocol.h"
 #include "pg/connections/conninfo.h"
 

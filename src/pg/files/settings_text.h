@@ -10,7 +10,7 @@
 
 #include "base/buf.h"
 #include "base/err.h"
-#include "core/instance.h"
+#include "core/server/instance.h"
 
 #define SETTINGS_FILE "raftmgr.postgresql.conf"
 #define LIMIT_FILE "raftmgr.limit.conf"              /* limit_file.h */

@@ -10,7 +10,7 @@
 
 #include "base/buf.h"
 #include "base/err.h"
-#include "core/shared_parameters.h"
+#include "core/settings/shared_parameters.h"
 #include "pg/files/config.h"
 
 /* Why the nodes cannot share this parameter, or not this value; NULL: they can. */

@@ -1,7 +1,7 @@
 /* source_order.c - see source_order.h. */
 #include "pg/files/source_order.h"
 
-#include "core/fields.h"
+#include "core/data/fields.h"
 #include "pg/connections/conninfo.h"
 
 #define ORDER(member, kind) FIELD(source_order, #member, member, kind)

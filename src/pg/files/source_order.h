@@ -1,14 +1,14 @@
 /*
- * source_order.h - what raftmgrd and raftmgr-worker tell each other about a look at the source (core/source.h).
+ * source_order.h - what raftmgrd and raftmgr-worker tell each other about a look at the source (core/wal/source.h).
  *
  * The worker reads the order from its standard input, and writes the look to its standard output. Both are lines
- * "name=value" (core/fields.h). No command line has them, because they may contain a password.
+ * "name=value" (core/data/fields.h). No command line has them, because they may contain a password.
  */
 #ifndef RAFTMGR_PG_FILES_SOURCE_ORDER_H
 #define RAFTMGR_PG_FILES_SOURCE_ORDER_H
 
 #include "base/buf.h"
-#include "core/source.h"
+#include "core/wal/source.h"
 #include "pg/files/config.h"
 
 #define SOURCE_OPTION "--look-at-source"

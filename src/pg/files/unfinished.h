@@ -9,7 +9,7 @@
 #define RAFTMGR_PG_FILES_UNFINISHED_H
 
 #include "base/err.h"
-#include "core/instance.h"
+#include "core/server/instance.h"
 #include "pg/files/config.h"
 #include "pg/files/data_directory.h"
 

@@ -1,5 +1,5 @@
 /*
- * volume_stamps.h - reads and writes the stamps of a data directory's volumes (core/volume.h).
+ * volume_stamps.h - reads and writes the stamps of a data directory's volumes (core/data/volume.h).
  *
  * A stamp is an empty directory, pgsql_tmp.raftmgr-ID-COUNT, in pg_wal or in a tablespace's PG_VERSION_CATALOG
  * directory. DROP TABLESPACE removes empty directories there, whereas a file would make it fail. The record of all
@@ -14,7 +14,7 @@
 #include <sys/types.h>
 
 #include "base/err.h"
-#include "core/volume.h"
+#include "core/data/volume.h"
 
 #define VOLUMES_MAX 1024 /* further tablespaces are only checked for their presence */
 

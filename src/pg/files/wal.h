@@ -6,8 +6,8 @@
 #define RAFTMGR_PG_FILES_WAL_H
 
 #include "base/path.h"
-#include "core/history.h"
-#include "core/wal_files.h"
+#include "core/wal/history.h"
+#include "core/wal/wal_files.h"
 #include "pg/files/control.h"
 
 #define HISTORY_RESERVED "\treserved\n" /* the end of each row that raftmgr writes */

@@ -8,7 +8,7 @@
 
 #include "base/file.h"
 #include "base/path.h"
-#include "core/wal_limit.h"
+#include "core/wal/wal_limit.h"
 #include "pg/files/config.h"
 #include "pg/files/slot_file.h"
 

@@ -2,7 +2,7 @@
 #ifndef RAFTMGR_PG_FILES_WAL_FOLDER_H
 #define RAFTMGR_PG_FILES_WAL_FOLDER_H
 
-#include "core/wal_ports.h"
+#include "core/wal/wal_ports.h"
 #include "pg/files/wal.h"
 
 /* checkpoint_bytes is not set. False: pg_wal or the control file cannot be read. */

@@ -1,8 +1,9 @@
-/* wal_lookup.h - finds and verifies the record at a position of the WAL, by reading a few pages (core/wal_record.h). */
+/* wal_lookup.h - finds and verifies the record at a position of the WAL, by reading a few pages
+ * (core/wal/wal_record.h). */
 #ifndef RAFTMGR_PG_FILES_WAL_LOOKUP_H
 #define RAFTMGR_PG_FILES_WAL_LOOKUP_H
 
-#include "core/wal_record.h"
+#include "core/wal/wal_record.h"
 #include "pg/files/wal_pages.h"
 
 /* Checks the header of the segment that contains this byte. Recovery reads nothing of a segment without it. */

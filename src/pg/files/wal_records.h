@@ -6,7 +6,7 @@
 #define RAFTMGR_PG_FILES_WAL_RECORDS_H
 
 #include "base/err.h"
-#include "core/slot_plan.h"
+#include "core/wal/slot_plan.h"
 
 struct shared_slots {
     uint32_t count;

@@ -8,7 +8,7 @@
 #ifndef RAFTMGR_PG_FILES_WAL_SPARES_H
 #define RAFTMGR_PG_FILES_WAL_SPARES_H
 
-#include "core/wal_files.h"
+#include "core/wal/wal_files.h"
 
 #define WAL_SPARES_KEPT 2 /* for the first commits: the promotion renames them */
 

@@ -1,5 +1,6 @@
 /*
- * wal_tail.h - reads the tail (core/tail.h) from the old primary's segment files, and adds it to the elected node's.
+ * wal_tail.h - reads the tail (core/wal/tail.h) from the old primary's segment files, and adds it to the elected
+ * node's.
  *
  * A tail is whole pages as they are on the disk, from the page in which the elected node's WAL ends. Nobody looks for
  * its last good record: both servers then have the same bytes, so their recoveries end at the same position.
@@ -14,7 +15,7 @@
 
 #include "base/buf.h"
 #include "base/err.h"
-#include "core/tail.h"
+#include "core/wal/tail.h"
 #include "pg/files/config.h"
 
 #define TAIL_MAGIC 0x314C4154U /* "TAL1" */

@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-#include "core/settings.h"
+#include "core/settings/settings.h"
 #include "pg/actions/own_slots.h"
 #include "pg/connections/client.h"
 #include "pg/connections/conninfo.h"

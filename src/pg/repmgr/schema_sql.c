@@ -6,7 +6,7 @@
  */
 #include "pg/repmgr/schema_sql.h"
 
-#include "core/units.h"
+#include "core/words/units.h"
 
 static void schema_sql_put_literal(PGconn *connection, struct buf *sql, const char *text)
 {

@@ -2,7 +2,7 @@
 #ifndef RAFTMGR_PG_STATUS_CLIENT_ERRORS_H
 #define RAFTMGR_PG_STATUS_CLIENT_ERRORS_H
 
-#include "core/client_errors.h"
+#include "core/problems/client_errors.h"
 
 /* Adds up the lines of the same error, and skips those that it does not understand. */
 void client_errors_parse(const char *text, struct client_errors *ret_errors);

@@ -5,7 +5,7 @@
 
 #include "base/shell.h"
 #include "base/text.h"
-#include "core/password.h"
+#include "core/trust/password.h"
 
 static const struct {
     const char *before; /* a name in PostgreSQL's message stands between these texts */

@@ -7,7 +7,7 @@
 #ifndef RAFTMGR_PG_STATUS_PROBE_H
 #define RAFTMGR_PG_STATUS_PROBE_H
 
-#include "core/instance.h"
+#include "core/server/instance.h"
 #include "guard/instance.h"
 #include "pg/connections/child.h"
 #include "pg/connections/conn.h"

@@ -4,7 +4,8 @@
  *
  * A checkpointer that goes from one wait for the disk to the next is the server's own progress. A disk that completes
  * writes while the server waits for it, or many processes that want a processor, are weaker signs: the counters of a
- * device include the writes of other programs. core/wait.def limits how long each kind of sign counts without a commit.
+ * device include the writes of other programs. core/words/wait.def limits how long each kind of sign counts without a
+ * commit.
  */
 #ifndef RAFTMGR_PG_STATUS_PROGRESS_H
 #define RAFTMGR_PG_STATUS_PROGRESS_H

@@ -3,7 +3,7 @@
 #define RAFTMGR_PG_STATUS_SERVER_LOG_H
 
 #include "base/path.h"
-#include "core/wal_files.h"
+#include "core/wal/wal_files.h"
 #include "pg/status/probe.h"
 
 /* The file that the server writes to before its logging collector runs. */

@@ -5,8 +5,8 @@
 #include <libpq-fe.h>
 
 #include "base/buf.h"
-#include "core/client_errors.h"
-#include "core/instance.h"
+#include "core/problems/client_errors.h"
+#include "core/server/instance.h"
 #include "pg/files/parameters.h"
 #include "pg/files/settings_text.h"
 

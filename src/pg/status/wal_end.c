@@ -16,7 +16,7 @@
 
 #include "base/clock.h"
 #include "base/path.h"
-#include "core/units.h"
+#include "core/words/units.h"
 #include "pg/connections/programs.h"
 #include "pg/files/data_directory.h"
 #include "pg/files/wal_pages.h"

@@ -2,7 +2,7 @@
 #ifndef RAFTMGR_PG_STATUS_WAL_WATCH_H
 #define RAFTMGR_PG_STATUS_WAL_WATCH_H
 
-#include "core/instance.h"
+#include "core/server/instance.h"
 #include "pg/files/config.h"
 #include "pg/files/wal_records.h"
 

@@ -3,12 +3,12 @@
  * configuration files.
  *
  * The start file, or the pin in postgresql.auto.conf, has them win over any postgresql.conf. This file puts back what
- * such programs remove, and asks the server for the values that it runs with (core/in_force.h).
+ * such programs remove, and asks the server for the values that it runs with (core/settings/in_force.h).
  */
 #ifndef RAFTMGR_PG_UPKEEP_FORCE_KEEPER_H
 #define RAFTMGR_PG_UPKEEP_FORCE_KEEPER_H
 
-#include "core/in_force.h"
+#include "core/settings/in_force.h"
 #include "pg/connections/conn.h"
 #include "pg/files/auto_conf.h"
 

@@ -237,7 +237,7 @@ static bool volume_keeper_is_lost(struct volume_keeper *keeper, const char *data
     return true;
 }
 
-/* A primary with a fault that damages nothing goes on until a standby can take over (core/hindrance.h). */
+/* A primary with a fault that damages nothing goes on until a standby can take over (core/problems/hindrance.h). */
 static void volume_keeper_judge(struct probe *probe, bool stopped)
 {
     struct volume_keeper *keeper = &probe->upkeep->volume_keeper;

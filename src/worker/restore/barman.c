@@ -4,7 +4,7 @@
 
 #include "base/file.h"
 #include "base/json_text.h"
-#include "core/units.h"
+#include "core/words/units.h"
 #include "pg/clone/clone.h"
 #include "worker/restore/parts.h"
 

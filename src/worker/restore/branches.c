@@ -5,7 +5,7 @@
  * does not know the system, the highest number proves nothing: a copy that somebody has promoted for a test has it too.
  */
 #include "base/file.h"
-#include "core/history.h"
+#include "core/wal/history.h"
 #include "pg/files/election_mark.h"
 #include "worker/restore/recovery.h"
 

@@ -9,7 +9,7 @@
 
 #include "base/json_text.h"
 #include "base/text.h"
-#include "core/units.h"
+#include "core/words/units.h"
 #include "worker/restore/parts.h"
 
 #define INFO_BYTES_MAX (64U << 20)

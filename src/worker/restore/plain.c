@@ -11,7 +11,7 @@
 #include "base/file.h"
 #include "base/text.h"
 #include "base/tree.h"
-#include "core/units.h"
+#include "core/words/units.h"
 #include "pg/files/control.h"
 #include "worker/restore/parts.h"
 

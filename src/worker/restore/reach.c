@@ -9,7 +9,7 @@
 
 #include "base/clock.h"
 #include "base/text.h"
-#include "core/units.h"
+#include "core/words/units.h"
 #include "pg/connections/rights.h"
 #include "worker/restore/recovery.h"
 

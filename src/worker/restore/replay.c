@@ -10,7 +10,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
-#include "core/units.h"
+#include "core/words/units.h"
 #include "pg/files/control.h"
 #include "pg/files/parameters.h"
 #include "worker/restore/recovery.h"

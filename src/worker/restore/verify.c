@@ -6,7 +6,7 @@
 #include <stdlib.h>
 
 #include "base/file.h"
-#include "core/units.h"
+#include "core/words/units.h"
 #include "worker/restore/parts.h"
 
 #define OUTPUT_BYTES_MAX (64U << 20)

@@ -3,7 +3,7 @@
 #define RAFTMGR_WORKER_REWIND_REWIND_H
 
 #include "base/file.h"
-#include "core/source.h"
+#include "core/wal/source.h"
 #include "pg/connections/client.h"
 #include "pg/connections/conninfo.h"
 #include "pg/files/wal.h"

@@ -1,5 +1,5 @@
 /*
- * rewind_compare.c - brings a rewind before the gate (core/data_loss.h). See rewind.h.
+ * rewind_compare.c - brings a rewind before the gate (core/data/data_loss.h). See rewind.h.
  *
  * pg_rewind removes and shortens files to match its source, and copies the source's pages over those that this node has
  * changed. It does so whether or not the source's files are sound.

@@ -1,8 +1,8 @@
 /* rewind_programs.c - runs pg_rewind and the server in single-user mode, and reads what they say. See rewind.h. */
 #include <stdlib.h>
 
-#include "core/history.h"
-#include "core/units.h"
+#include "core/wal/history.h"
+#include "core/words/units.h"
 #include "pg/connections/environment.h"
 #include "pg/connections/programs.h"
 #include "pg/files/data_sync.h"

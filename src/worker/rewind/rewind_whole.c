@@ -8,7 +8,7 @@
  *
  * Either way the old data is given up, as pg_rewind would. The diverged WAL, the node's own files and its logs stay.
  */
-#include "core/wal_status.h"
+#include "core/wal/wal_status.h"
 #include "pg/clone/clone.h"
 #include "pg/connections/client.h"
 #include "pg/files/rewound.h"

@@ -8,7 +8,7 @@
 #include "base/file.h"
 #include "base/our_file.h"
 #include "base/program.h"
-#include "core/wal_files.h"
+#include "core/wal/wal_files.h"
 #include "pg/files/archive_reader.h"
 #include "pg/files/formats.h"
 #include "pg/files/wal.h"

@@ -5,7 +5,7 @@
  * the same position, and no raftmgrd watches its WAL as one does between members.
  */
 #include "base/file.h"
-#include "core/wal_files.h"
+#include "core/wal/wal_files.h"
 #include "pg/files/wal_pages.h"
 #include "worker/source/source.h"
 

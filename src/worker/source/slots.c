@@ -2,7 +2,7 @@
 #include <stdlib.h>
 
 #include "base/file.h"
-#include "core/wal_status.h"
+#include "core/wal/wal_status.h"
 #include "worker/source/source.h"
 
 #define SLOT_SLACK_SEGMENTS 2

@@ -1,4 +1,5 @@
-/* source.h - one look at the source of a standby cluster. It only gathers facts: core/source.h says what they mean. */
+/* source.h - one look at the source of a standby cluster. It only gathers facts: core/wal/source.h says what they mean.
+ */
 #ifndef RAFTMGR_WORKER_SOURCE_SOURCE_H
 #define RAFTMGR_WORKER_SOURCE_SOURCE_H
 

@@ -1,6 +1,6 @@
 /*
  * differences.c - names what the old server has and the new one would not. Each such difference is a refusal, unless
- * the operator has accepted its kind (core/losses.def).
+ * the operator has accepted its kind (core/data/losses.def).
  *
  * CHECK asks the running server. The maker asks the same again at the seal, when nothing can change any more.
  */

@@ -3,7 +3,7 @@
 
 #include "base/file.h"
 #include "base/rand.h"
-#include "core/history.h"
+#include "core/wal/history.h"
 #include "pg/files/archive_notes.h"
 #include "pg/files/data_directory.h"
 #include "pg/files/signal_files.h"

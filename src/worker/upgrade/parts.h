@@ -3,7 +3,7 @@
 #define RAFTMGR_WORKER_UPGRADE_PARTS_H
 
 #include "base/words.h"
-#include "core/losses.h"
+#include "core/data/losses.h"
 #include "pg/connections/client.h"
 #include "worker/places.h"
 

@@ -6,7 +6,7 @@ import re
 
 
 def read(tree, *patterns):
-    """The text of all files of the tree that these patterns name."""
+    """The text of all files of the tree that these patterns name. Releases have some tables in different folders."""
     texts = []
     for pattern in patterns:
         for path in sorted(glob.glob(os.path.join(tree, pattern), recursive=True)):
@@ -16,7 +16,7 @@ def read(tree, *patterns):
 
 
 def settings(tree):
-    rows = read(tree, "src/core/settings.def")
+    rows = read(tree, "src/core/**/settings.def")
     items = {("setting", name)
              for name in re.findall(r"^(?:SETTING|CHOICE|POLICY|POLICY_CHOICE|REPMGR|OBSOLETE)\((\w+)", rows, re.M)}
     for name, words in re.findall(r'^(?:POLICY_)?CHOICE\((\w+),\s*"[^"]*",\s*"([^"]*)"', rows, re.M):
@@ -26,15 +26,15 @@ def settings(tree):
 
 def log(tree):
     """Names of log lines, their keys where the table has them, and reasons."""
-    items = {("reason", name) for name in re.findall(r"^WHY\((\w+)", read(tree, "src/core/why.def"), re.M)}
-    rows = re.findall(r'^EVENT\(\w+,\s*\w+,\s*"([^"]+)",\s*(?:"([a-z_ ]*)",)?', read(tree, "src/core/event.def"), re.M)
+    items = {("reason", name) for name in re.findall(r"^WHY\((\w+)", read(tree, "src/core/**/why.def"), re.M)}
+    rows = re.findall(r'^EVENT\(\w+,\s*\w+,\s*"([^"]+)",\s*(?:"([a-z_ ]*)",)?', read(tree, "src/core/**/event.def"), re.M)
     for name, keys in rows:
         items |= {("log", name)} | {(f"log {name}", key) for key in keys.split()}
     return items
 
 
 def problems(tree):
-    return {("problem", name) for name in re.findall(r'^PROBLEM\(\w+,\s*"(\w+)"', read(tree, "src/core/problems.def"), re.M)}
+    return {("problem", name) for name in re.findall(r'^PROBLEM\(\w+,\s*"(\w+)"', read(tree, "src/core/**/problems.def"), re.M)}
 
 
 def exit_statuses(tree):

@@ -1,7 +1,7 @@
 /*
  * signs.c - when the Raft leader replaces a primary for its silence. silence.h has what the members know about that.
  *
- * Each delay of that failover is a row of core/wait.def, which has its limit:
+ * Each delay of that failover is a row of core/words/wait.def, which has its limit:
  *
  *   what the leader sees                                   a standby can be elected   none can
  *   no renewal of the lease by a healthy primary           PRIMARY_SILENT             PRIMARY_SILENT

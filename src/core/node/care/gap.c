@@ -1,9 +1,9 @@
 /* gap.c - lets the primary fetch the segments that the archive lacks. See facts/gap.h. */
 #include "core/node/facts/gap.h"
-#include "core/archive.h"
 #include "core/node/care/care.h"
 #include "core/node/facts/slots.h"
-#include "core/wal_limit.h"
+#include "core/wal/archive.h"
+#include "core/wal/wal_limit.h"
 
 #define BATCH_SEGMENTS 16 /* that one action fetches at most */
 #define SPARE_SEGMENTS 4  /* with less free space, the primary fetches nothing */

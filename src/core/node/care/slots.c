@@ -10,7 +10,7 @@
 #include "core/node/facts/source_watch.h"
 #include "core/node/steps/conf.h"
 #include "core/node/steps/steps.h"
-#include "core/wal_limit.h"
+#include "core/wal/wal_limit.h"
 
 #define ERRAND_US INT64_C(300000000)
 #define ERRAND_DOUBLED_MAX 10

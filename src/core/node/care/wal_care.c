@@ -3,7 +3,7 @@
 
 #include "core/node/facts/gap.h"
 #include "core/node/facts/others_wal.h"
-#include "core/wal_limit.h"
+#include "core/wal/wal_limit.h"
 
 #define POLL_US INT64_C(20000) /* for an answer */
 

@@ -3,7 +3,7 @@
 
 #include "core/node/facts/continuity.h"
 #include "core/node/facts/high_water.h"
-#include "core/wal_files.h"
+#include "core/wal/wal_files.h"
 
 #define SAVE_AFTER_US INT64_C(2000000) /* most interruptions of a stream are shorter */
 

@@ -7,7 +7,7 @@
 #define RAFTMGR_CORE_NODE_FACTS_FACTS_H
 
 #include "core/node/state/turn.h"
-#include "core/wait.h"
+#include "core/words/wait.h"
 
 #define NODE_MIX_BEGIN UINT64_C(14695981039346656037)
 

@@ -1,8 +1,8 @@
 /* gap.c - see gap.h. */
 #include "core/node/facts/gap.h"
 
-#include "core/archive.h"
-#include "core/wal_limit.h"
+#include "core/wal/archive.h"
+#include "core/wal/wal_limit.h"
 
 const struct report *gap_other_primary(const struct node_view *view)
 {

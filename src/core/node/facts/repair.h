@@ -3,7 +3,7 @@
 #define RAFTMGR_CORE_NODE_FACTS_REPAIR_H
 
 #include "core/node/state/repair.h"
-#include "core/settings.h"
+#include "core/settings/settings.h"
 
 /* The server ends in recovery at each start, so that another start does not help. */
 bool repair_due(const struct repair *repair);

@@ -3,8 +3,8 @@
 
 #include "core/node/facts/facts.h"
 #include "core/node/facts/high_water.h"
-#include "core/wal_held.h"
-#include "core/wal_limit.h"
+#include "core/wal/wal_held.h"
+#include "core/wal/wal_limit.h"
 
 #define LOOK_SOON_US INT64_C(300000) /* for a while after the stream has ended, as in a failover of the source */
 #define SOON_LASTS_US INT64_C(20000000)

@@ -3,7 +3,7 @@
 #define RAFTMGR_CORE_NODE_FACTS_STALL_H
 
 #include "core/node/state/view.h"
-#include "core/wait.h"
+#include "core/words/wait.h"
 
 /* For how long the primary's clients have had to wait, slow disk or not; 0: they do not. */
 int64_t stall_waited_us(const struct node_view *view, int64_t now_us);

@@ -1,4 +1,4 @@
-/* tail.c - whether the elected node asks the old primary for its tail, and how long it waits (core/tail.h). */
+/* tail.c - whether the elected node asks the old primary for its tail, and how long it waits (core/wal/tail.h). */
 #include "core/node/facts/tail.h"
 
 #include "core/log/generation.h"

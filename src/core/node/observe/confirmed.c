@@ -3,7 +3,7 @@
 #include "core/node/facts/facts.h"
 #include "core/node/facts/high_water.h"
 #include "core/node/observe/observe.h"
-#include "core/wal_held.h"
+#include "core/wal/wal_held.h"
 
 static void confirmed_raise(struct wal_point *point, struct wal_point to)
 {

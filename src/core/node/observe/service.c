@@ -1,8 +1,8 @@
 /* service.c - finds what keeps a new client from committing on this node. See state/service.h. */
-#include "core/mentions.h"
 #include "core/node/facts/listening.h"
 #include "core/node/facts/stall.h"
 #include "core/node/observe/observe.h"
+#include "core/problems/mentions.h"
 
 #define SECOND_US INT64_C(1000000)
 #define STEADY_US (5 * SECOND_US)

@@ -1,7 +1,7 @@
 /* source_watch.c - notes what the looks at the source have shown. See state/source_watch.h. */
 #include "core/node/facts/facts.h"
 #include "core/node/observe/observe.h"
-#include "core/wal_held.h"
+#include "core/wal/wal_held.h"
 
 #define STABLE_US INT64_C(30000000)
 

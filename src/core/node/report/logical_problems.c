@@ -2,7 +2,7 @@
 #include "base/shell.h"
 #include "core/node/facts/logical_standby.h"
 #include "core/node/report/report.h"
-#include "core/slot_tally.h"
+#include "core/problems/slot_tally.h"
 
 #define CONSUMED_US INT64_C(10000000) /* a subscriber reconnects every 5 s */
 

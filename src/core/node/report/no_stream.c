@@ -1,7 +1,7 @@
 /* no_stream.c - see no_stream.h. */
 #include "core/node/report/no_stream.h"
 
-#include "core/wait.h"
+#include "core/words/wait.h"
 
 #define FAILURES_IN_A_ROW 4
 #define PROMISING_US INT64_C(10000000) /* an attempt that has run for so long may have got past the earlier error */

@@ -1,4 +1,4 @@
-/* waiting.h - which row of the table of waits (core/wait.def) applies to this node's own server. */
+/* waiting.h - which row of the table of waits (core/words/wait.def) applies to this node's own server. */
 #ifndef RAFTMGR_CORE_NODE_REPORT_WAITING_H
 #define RAFTMGR_CORE_NODE_REPORT_WAITING_H
 

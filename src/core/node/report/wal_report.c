@@ -2,15 +2,15 @@
 #include "core/node/report/wal_report.h"
 
 #include "base/shell.h"
-#include "core/archive.h"
-#include "core/mentions.h"
 #include "core/node/facts/gap.h"
 #include "core/node/facts/logical_standby.h"
 #include "core/node/facts/slots.h"
 #include "core/node/report/report.h"
-#include "core/slot_tally.h"
-#include "core/units.h"
-#include "core/wal_limit.h"
+#include "core/problems/mentions.h"
+#include "core/problems/slot_tally.h"
+#include "core/wal/archive.h"
+#include "core/wal/wal_limit.h"
+#include "core/words/units.h"
 
 #define STALLED_US INT64_C(30000000) /* an archiver may take so long for a file, */
 #define FAILING_US INT64_C(10000000) /* or fail for so long */

@@ -13,7 +13,7 @@
 #include "core/node/steps/conf.h"
 #include "core/node/steps/guard.h"
 #include "core/node/steps/steps.h"
-#include "core/units.h"
+#include "core/words/units.h"
 
 #define REPLAY_TOLD_BYTES (16u << 20)
 

@@ -12,7 +12,7 @@
 #include "core/node/roles/roles.h"
 #include "core/node/steps/conf.h"
 #include "core/node/steps/steps.h"
-#include "core/wal_held.h"
+#include "core/wal/wal_held.h"
 
 #define CONNECT_US INT64_C(8000000)  /* for the receiver to begin its stream, */
 #define APPEAR_US INT64_C(2000000)   /* and to be started at all */

@@ -43,7 +43,7 @@ bool follower_used_host(const struct node_turn *turn)
     return turn->view->pg.conf.source - follower_hash_host(turn) <= 1;
 }
 
-/* One more marks a connection that demands the host's proof (core/protection.h). */
+/* One more marks a connection that demands the host's proof (core/trust/protection.h). */
 static uint64_t follower_hash_login(const struct node_turn *turn)
 {
     return follower_hash_host(turn) + (strstr(turn->view->source.look.conninfo, "channel_binding=require") != NULL);

@@ -1,9 +1,9 @@
-/* change.h - what a member remembers of its worker (core/work.h). roles/change.c decides on the tasks. */
+/* change.h - what a member remembers of its worker (core/data/work.h). roles/change.c decides on the tasks. */
 #ifndef RAFTMGR_CORE_NODE_STATE_CHANGE_H
 #define RAFTMGR_CORE_NODE_STATE_CHANGE_H
 
+#include "core/data/work.h"
 #include "core/log/cluster.h"
-#include "core/work.h"
 
 struct work_key {
     enum work_task task; /* WORK_NONE: there is none */

@@ -7,7 +7,7 @@
 #ifndef RAFTMGR_CORE_NODE_STATE_COMPARISON_H
 #define RAFTMGR_CORE_NODE_STATE_COMPARISON_H
 
-#include "core/wal_record.h"
+#include "core/wal/wal_record.h"
 
 /* The record that another member has named, and what this node has found for it. */
 struct wal_question {

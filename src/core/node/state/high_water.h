@@ -10,7 +10,7 @@
 #define RAFTMGR_CORE_NODE_STATE_HIGH_WATER_H
 
 #include "core/node/state/continuity.h"
-#include "core/wal_record.h"
+#include "core/wal/wal_record.h"
 
 /* The content of the file "high-water" in the state directory. */
 struct high_water {

@@ -2,7 +2,7 @@
 #ifndef RAFTMGR_CORE_NODE_STATE_KEEPING_H
 #define RAFTMGR_CORE_NODE_STATE_KEEPING_H
 
-#include "core/data_loss.h"
+#include "core/data/data_loss.h"
 
 /* A clone has failed on a damaged page of its source. Another copy would fail in the same way. */
 struct damaged_source {
@@ -11,7 +11,7 @@ struct damaged_source {
     char text[TEXT_SIZE];
 };
 
-/* A comparison has closed the gate before a step (core/data_loss.h). */
+/* A comparison has closed the gate before a step (core/data/data_loss.h). */
 struct sole_copy {
     struct data_loss loss; /* its code is 0 if there is no such finding */
     uint64_t order; /* the `at` of the operator's order that it has ended, or that was the newest then; 0: none */

@@ -8,7 +8,7 @@
 #ifndef RAFTMGR_CORE_NODE_STATE_LISTENING_H
 #define RAFTMGR_CORE_NODE_STATE_LISTENING_H
 
-#include "core/pg_status.h"
+#include "core/server/pg_status.h"
 
 struct listening_memory {
     enum listening last;  /* the newest finding, also of an earlier server */

@@ -12,7 +12,7 @@
 #ifndef RAFTMGR_CORE_NODE_STATE_REPAIR_H
 #define RAFTMGR_CORE_NODE_STATE_REPAIR_H
 
-#include "core/instance.h"
+#include "core/server/instance.h"
 
 #define REPAIR_TRIES 3
 #define REPAIR_REWINDS 2 /* after so many failures a rewind counts as tried */

@@ -1,5 +1,5 @@
 /*
- * service.h - a node's own hindrances (core/hindrance.h), and what it does about the faults of its host.
+ * service.h - a node's own hindrances (core/problems/hindrance.h), and what it does about the faults of its host.
  *
  * A primary whose clients commit only names them. So does one that an operator has chosen in spite of a lesser fault.
  *
@@ -14,7 +14,7 @@
 #ifndef RAFTMGR_CORE_NODE_STATE_SERVICE_H
 #define RAFTMGR_CORE_NODE_STATE_SERVICE_H
 
-#include "core/hindrance.h"
+#include "core/problems/hindrance.h"
 #include "core/types.h"
 
 #define HANDOVERS_MAX 3

@@ -2,7 +2,7 @@
 #ifndef RAFTMGR_CORE_NODE_STATE_SOURCE_WATCH_H
 #define RAFTMGR_CORE_NODE_STATE_SOURCE_WATCH_H
 
-#include "core/source.h"
+#include "core/wal/source.h"
 
 #define SOURCE_LOOK_EVERY_US INT64_C(2000000)
 

@@ -3,7 +3,7 @@
 #define RAFTMGR_CORE_NODE_STATE_VIEW_H
 
 #include "core/assess/sync_set.h"
-#include "core/lease.h"
+#include "core/lease/lease.h"
 #include "core/log/command.h"
 #include "core/node/state/catch_up.h"
 #include "core/node/state/change.h"
@@ -21,9 +21,9 @@
 #include "core/node/state/staleness.h"
 #include "core/node/state/stall.h"
 #include "core/node/state/walsenders.h"
-#include "core/protection.h"
-#include "core/settings.h"
-#include "core/why.h"
+#include "core/settings/settings.h"
+#include "core/trust/protection.h"
+#include "core/words/why.h"
 
 enum guard_wish { WISH_STANDBY, WISH_PRIMARY, WISH_PAUSED, WISH_LEAVE };
 

@@ -2,7 +2,7 @@
  * wal_care.h - the plan of a member for pg_wal and the archive: which steps are due, and what they may do to a file.
  *
  * The steps do not wait for the node's action, which may take minutes. src/member/wal_steps.c carries them out in their
- * order. It looks at each file just before it changes it, and asks the rules here and in core/archive.h.
+ * order. It looks at each file just before it changes it, and asks the rules here and in core/wal/archive.h.
  *
  * What raftmgrd offers without need or for a second time is queued, and the archiver gets a few files at a time:
  * pgBackRest drops WAL when too many files are ready (archive-push-queue-max). History files go one by one, the highest
@@ -15,7 +15,7 @@
 #ifndef RAFTMGR_CORE_NODE_STATE_WAL_CARE_H
 #define RAFTMGR_CORE_NODE_STATE_WAL_CARE_H
 
-#include "core/archive.h"
+#include "core/wal/archive.h"
 
 #define CARE_READY_MAX 4 /* files of earlier timelines that are ready, before further ones leave the queue */
 

@@ -1,0 +1,21 @@
+/*
+ * mentions.h - the endings of reported sentences that mention a command. Status replaces each by a checked offer.
+ *
+ * A member mentions these commands instead of passing them as advice, because a 0.6.0 member would offer such advice
+ * for pasting without any check. Released programs send exactly these words, so the words must never change.
+ */
+#ifndef RAFTMGR_CORE_PROBLEMS_MENTIONS_H
+#define RAFTMGR_CORE_PROBLEMS_MENTIONS_H
+
+#include "core/types.h"
+
+#define MENTION_RESTART "run \"rmctl restart NODE\""
+#define MENTION_RESTART_ALL "run \"rmctl restart --all\""
+#define MENTION_OR_RESTART "or \"rmctl restart NODE\""
+#define MENTION_SWITCHOVER ": run \"rmctl switchover NODE\", so that it can archive that"
+#define MENTION_CLEANUP ": \"rmctl node cleanup NODE\" removes it"
+#define MENTION_REBUILD "run \"rmctl node reinit NODE\""
+#define MENTION_NEW_MODULE ": \"rmctl restart --all\" loads the new one"
+#define MENTION_NEW_MODULE_LATER ": when all nodes are upgraded, \"rmctl restart --all\" loads the new one"
+
+#endif
