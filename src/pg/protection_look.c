@@ -52,12 +52,16 @@ static void protection_match(const struct protection_job *job, const char *rules
     const bool continues = hba_continues(&job->config);
     char user[NAME_SIZE] = "";
     char database[NAME_SIZE];
+    char certificate[PATH_SIZE];
 
     (void)hba_find_user(&job->config, user, NULL);
     conninfo_value(job->config.conninfo, "dbname", database, sizeof database);
     const char *replication_user = job->config.replication_user[0] ? job->config.replication_user : user;
-    hba_match_login(rules, continues, &(struct hba_login){ database[0] ? database : user, user, host }, verdict);
-    hba_match_login(rules, continues, &(struct hba_login){ NULL, replication_user, host }, verdict);
+    conninfo_value(job->config.conninfo, "sslcert", certificate, sizeof certificate);
+    const struct hba_login session = { database[0] ? database : user, user, host, certificate[0] != '\0' };
+    const struct hba_login stream = { NULL, replication_user, host, session.has_certificate };
+    hba_match_login(rules, continues, &session, verdict);
+    hba_match_login(rules, continues, &stream, verdict);
 }
 
 /* A name that does not resolve, as that of a stopped container, keeps the level from rising, but never lowers it. */
@@ -75,10 +79,10 @@ static void protection_judge_rules(struct protection_job *job, const char *rules
         protection_match(job, rules, NULL, &verdict);
     job->facts.possible = verdict.possible;
     job->facts.by_md5_rule = verdict.by_md5;
-    if (verdict.possible == PROTECTION_PLAIN)
+    if (verdict.possible == PROTECTION_PLAIN && !verdict.method[0])
         (void)text_copy(job->lack, sizeof job->lack,
                         "pg_hba.conf admits a member only without TLS: change that rule to 'host', and reload");
-    else if (verdict.possible == PROTECTION_ENCRYPTED)
+    else if (verdict.possible < PROTECTION_PROVED)
         (void)text_print(job->lack, sizeof job->lack,
                          "pg_hba.conf admits a member by '%s': use scram-sha-256 there, or add sslmode=verify-full to "
                          "conninfo",

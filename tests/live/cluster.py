@@ -500,9 +500,13 @@ class Cluster:
 
     def trust(self, witness):
         """Many scenarios run commands on the witness, or expect it to lead. Earlier releases trust it without being told."""
-        done = (self.primary() or self.nodes[0]).rmctl("member", "set", witness.name, "untrusted", "no", "--force", check=False)
-        if done.returncode and "--force" not in done.stderr and "older" not in done.stderr:
-            raise Failure(f"the choice to trust {witness.name} is refused: {done.stderr}")
+        first = self.primary() or self.nodes[0]
+        for node in (first, *(node for node in self.data_nodes if node is not first and node.daemon_runs())):
+            done = node.rmctl("member", "set", witness.name, "untrusted", "no", "--force", check=False)
+            if not done.returncode:
+                return
+            if "--force" not in done.stderr and "older" not in done.stderr:
+                raise Failure(f"the choice to trust {witness.name} is refused: {done.stderr}")
 
     # --- around a scenario; a bare cluster has nothing to do ---
 

@@ -53,8 +53,8 @@ static enum protection allowed(const char *rules, const char *host)
 {
     struct hba_verdict verdict = { .possible = PROVED };
 
-    hba_match_login(rules, true, &(struct hba_login){ "repmgr", "repmgr", host }, &verdict);
-    hba_match_login(rules, true, &(struct hba_login){ NULL, "repmgr", host }, &verdict);
+    hba_match_login(rules, true, &(struct hba_login){ "repmgr", "repmgr", host, false }, &verdict);
+    hba_match_login(rules, true, &(struct hba_login){ NULL, "repmgr", host, false }, &verdict);
     return verdict.possible;
 }
 
@@ -72,7 +72,9 @@ static void the_first_rule_for_a_member_decides(void)
         { "hostnossl all all all reject\nhost all all localhost trust\n" SCRAM, PROVED },
         { "host all all 192.0.2.0/25 trust\n" SCRAM, ENCRYPTED },
         { "host replication all 192.0.2.7 255.255.255.255 trust\n" SCRAM, ENCRYPTED },
-        { "hostssl all +staff all cert\n" SCRAM, ENCRYPTED },
+        { "hostssl all +staff all cert\n" SCRAM, PLAIN },
+        { "hostssl all all all scram-sha-256 clientcert=verify-ca\n" SCRAM, PLAIN },
+        { "hostssl all app all scram-sha-256 clientcert=verify-ca\nhostssl all all all md5\n" SCRAM, PROVED },
         { "host all all .example.com password\n" SCRAM, ENCRYPTED },
         { "host all,replication repmgr 198.51.100.1/32 trust\n", ENCRYPTED }, /* behind NAT */
         { "hostnossl all,replication repmgr all scram-sha-256\n", PLAIN },

@@ -87,10 +87,9 @@ void protection_keeper_turn(struct protection_keeper *keeper, int64_t now_us)
     const struct protection_look *look = pg_look_at_protection(keeper->pg, keeper->own, &keeper->clients);
     protection_note(keeper, keeper->settings->conninfo, &keeper->own, look->level ? look->level : keeper->own);
     manager_protections(keeper->manager, keeper->own, &keeper->levels);
-    const char *lack = keeper->own == PROTECTION_ENCRYPTED ? "logins cannot tell its server from a false one"
-                                                           : "logins to its server need no TLS";
-    manager_problem(keeper->manager, SOURCE_PROTECTION,
-                    look->lack[0] ? text_of("%s, because %s", lack, look->lack).text : "");
+    manager_problem(
+        keeper->manager, SOURCE_PROTECTION,
+        look->lack[0] ? text_of("logins cannot tell its server from a false one, because %s", look->lack).text : "");
     protection_save(keeper, now_us);
 }
 

@@ -21,6 +21,7 @@ struct rule {
     struct hba_name address;
     struct address network, mask; /* if the address is a number */
     struct hba_name method;
+    bool asks_for_certificate; /* by its options */
 };
 
 static struct address address_of_text(const char *text)
@@ -96,6 +97,7 @@ static bool rule_read(const struct buf *text, struct rule *ret)
         !hba_next_field(&line, &ret->databases) || !hba_next_field(&line, &ret->users) ||
         !rule_take_word(&line, &ret->address) || !rule_take_word(&line, &ret->method))
         return false;
+    ret->asks_for_certificate = memmem(line.at, (size_t)(line.end - line.at), "clientcert", strlen("clientcert"));
     char *prefix = strchr(ret->address.text, '/');
     if (prefix)
         *prefix++ = '\0';
@@ -178,8 +180,12 @@ static bool hba_match_client(const char *rules, bool continues, const struct hba
             continue;
         }
         const bool by_md5 = strcmp(rule.method.text, "md5") == 0;
+        /* After a refusal by a rule for TLS, libpq's default tries again without TLS, and another rule may admit it. */
+        const bool for_tls = hba_lists(rule.kind, "hostssl", false);
         if (admits && !by_md5 && strcmp(rule.method.text, "scram-sha-256") != 0)
-            verdict_lower(verdict, PROTECTION_ENCRYPTED, rule.method.text);
+            verdict_lower(verdict, for_tls ? PROTECTION_PLAIN : PROTECTION_ENCRYPTED, rule.method.text);
+        else if (admits && rule.asks_for_certificate && !login->has_certificate)
+            verdict_lower(verdict, PROTECTION_PLAIN, "clientcert");
         verdict->by_md5 = verdict->by_md5 || by_md5;
         with_tls = with_tls || admits;
         if (match == MATCH_YES)

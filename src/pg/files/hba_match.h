@@ -8,11 +8,12 @@ struct hba_login {
     const char *database; /* NULL: a replication connection */
     const char *user;
     const char *host; /* from which it comes; NULL: any other host */
+    bool has_certificate;
 };
 
 struct hba_verdict {
     enum protection possible; /* the lowest that a rule allows */
-    char method[NAME_SIZE];   /* of the rule that has lowered it */
+    char method[NAME_SIZE];   /* of the rule that has lowered it; "": no rule admits it with TLS */
     bool by_md5;              /* one of the rules has that method, which uses SCRAM only if the password's hash does */
     bool unresolved;          /* the address of a host is not known, so its rules have not counted */
 };

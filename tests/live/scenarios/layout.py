@@ -100,7 +100,7 @@ def name_missing_keys(cluster, node, source):
         both.write(cert.read())
     write_file(site, f"ssl = on\nssl_cert_file = '{tls}'\nssl_key_file = '{tls}'\n", 0o640, cluster.place.owner)
     source.sql("SELECT pg_reload_conf()")
-    wait_for("the source to use TLS", lambda: source.value("SHOW ssl") == "on", 10)
+    wait_for("the source to use TLS", lambda: source.value("SHOW ssl_cert_file") == tls, 10)
     os.rename(tls, tls + ".away")
     said = cluster.clone(node, source, "--force", "--dry-run", "--copy-external-config-files=").stderr
     os.unlink(site)
