@@ -105,6 +105,7 @@ def name_missing_keys(cluster, node, source):
     said = cluster.clone(node, source, "--force", "--dry-run", "--copy-external-config-files=").stderr
     os.unlink(site)
     source.sql("SELECT pg_reload_conf()")
+    wait_for("raftmgr's own TLS", lambda: source.value("SHOW ssl_cert_file").endswith("raftmgr.tls.pem"), 10)
     if f'ssl_key_file is "{tls}", which this user cannot read' not in said:
         raise Failure(f"a missing key is not named: {said}")
 

@@ -67,7 +67,8 @@ def untidy_rules(stage, note):
             raise Failure("--dry-run says yes to a restart with an error in pg_hba.conf")
         primary.rmctl("restart", check=False, timeout_s=2 * PATIENCE_S)
         wait_for("clients, with the last rules that were right", lambda: client_gets_in(primary), PATIENCE_S, 0.2)
-        wait_for("the error after the restart", lambda: '"scram"' in named_problems.text(primary, primary), PATIENCE_S, 0.2)
+        wait_for("the error after the restart", lambda: "invalid authentication method" in named_problems.text(primary, primary),
+                 PATIENCE_S, 0.2)
         write_file(path, good, 0o600, cluster.place.owner)
         wait_for("the end of the problem", lambda: "configuration" not in named_problems.text(primary, primary), PATIENCE_S, 0.2)
         cluster.wait_settled()
