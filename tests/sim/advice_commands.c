@@ -48,8 +48,6 @@ static bool run_config_set(const struct advised *advised, const struct arguments
     struct command command = { .kind = COMMAND_POLICY, .policy = { cluster->policy, cluster->policy_version, { 0 } } };
     struct err err = { 0 };
 
-    if (strcmp(arguments->words[0], FORMAT_MAX_SETTING) == 0)
-        return false; /* versions.c ends the upgrade */
     if (settings_policy_set(&command.policy.policy, arguments->words[0], arguments->words[1], &err) < 0)
         check_fail(host->world, "ADVICE", "status reports a setting that is refused: %s", err.text);
     bool waives =
@@ -142,8 +140,6 @@ static bool run_node_reinit(const struct advised *advised, const struct argument
     const struct member *member = advised_member(advised, arguments->words[0]);
     const struct host *node = member ? world_host(advised->host->world, member->node_id) : advised->about;
 
-    if (advised->host->manager.cluster.format < 3)
-        return run_standby_clone(advised, arguments); /* as its refusal says */
     return !(member && reinit_clones(&member->reinit)) &&
            reinit_order(advised->host, node, (struct reinit){ 0 }, false);
 }

@@ -2,8 +2,6 @@
 #include "core/words/units.h"
 #include "world.h"
 
-#define SHARED_FORMAT 2 /* reports have the slots and the archive's mark */
-#define HELD_FORMAT 5   /* and the part of a gap that a member has */
 #define FETCH_ROOM_BYTES (6 * SEGMENT_BYTES)
 #define FILLED_BYTES (12 * SEGMENT_BYTES) /* other files leave WAL so much room at least */
 
@@ -16,7 +14,7 @@ void archives_draw(struct world *world)
     archives->on = profile_has(world, FAMILY_ARCHIVES, false);
     if (!archives->on)
         return;
-    *archives = (struct archives){ .on = true, .in_old_format = true };
+    *archives = (struct archives){ .on = true };
     rand_seed(rand, world->seed * 0x9e3779b97f4a7c15U + 53);
     archives->strict = rand_below(rand, 3) != 0;
     archives->tears = rand_below(rand, 2) != 0;
@@ -130,8 +128,7 @@ static bool archives_can_fill_gap(struct host *primary)
     struct world *world = primary->world;
     const struct archive_mark *mark = &primary->manager.node.pg.wal.archive.mark;
 
-    if (mark->gap_to.at == 0 || world->check.reference.format < HELD_FORMAT ||
-        disk_free_bytes(disk_of(primary)) < FETCH_ROOM_BYTES)
+    if (mark->gap_to.at == 0 || disk_free_bytes(disk_of(primary)) < FETCH_ROOM_BYTES)
         return false;
     const struct file wanted = file_of_segment(world, primary->server.wal, mark->gap_from.at);
     for (uint32_t i = 0; i < world->profile.data; i++) {
@@ -226,12 +223,8 @@ static void archives_operate(struct host *primary)
 void archives_moment(struct world *world)
 {
     struct archives *archives = &world->archives;
-    const struct cluster *reference = &world->check.reference;
     struct host *primary = archives_primary(world);
 
-    if (archives->in_old_format)
-        archives->old_timeline = reference->timeline_max.no;
-    archives->in_old_format = reference->format < 3;
     if (!world->healed && archives->backups[PUSHED].end != 0)
         archives_fault(world);
     for (uint32_t i = 0; i < world->profile.data; i++) {
@@ -243,8 +236,7 @@ void archives_moment(struct world *world)
     if (archives->streamer.at != 0)
         streamer_tick(world);
     if (primary && primary->daemon_up && !host_frozen(primary) && world->now_us >= primary->paused_until_us &&
-        world->now_us >= archives->operator_at_us && reference->format >= SHARED_FORMAT &&
-        manager_serves_writes(&primary->manager, clock_of(primary))) {
+        world->now_us >= archives->operator_at_us && manager_serves_writes(&primary->manager, clock_of(primary))) {
         archives_operate(primary);
         bool busy = !world->healed && archives->backups[PUSHED].end != 0;
         archives->operator_at_us = world->now_us + rand_between(&archives->rand, 200 * MS, busy ? 10 * SEC : SEC / 2);

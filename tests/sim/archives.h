@@ -45,8 +45,6 @@ struct archives {
     bool tears;    /* it writes in place, so that a crash leaves half a file */
     bool readable; /* raftmgrd can compare files with the archive's */
     int64_t copy_us, down_until_us;
-    uint32_t old_timeline;             /* the highest one that was given out in a format before 3 */
-    bool in_old_format;                /* at the last tick */
     struct wal backups[ARCHIVE_KINDS]; /* end 0: there is none yet */
     int64_t operator_at_us;
     struct streamer streamer;

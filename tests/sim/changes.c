@@ -73,7 +73,7 @@ bool changes_ask(struct host *through, struct command_change wanted)
     const struct cluster *cluster = &through->manager.cluster;
     const struct member *member;
 
-    if (!through->daemon_up || !through->manager.node.hello || cluster->format < 3)
+    if (!through->daemon_up || !through->manager.node.hello)
         return false;
     wanted.phase_at = cluster->change.phase_at;
     const struct sight sight = manager_sight(&through->manager, clock_of(through));
@@ -289,7 +289,7 @@ static bool changes_may_lose_data(const struct world *world)
     for (uint32_t i = 0; i < world->profile.data; i++)
         if (world->hosts[i].aside.present || !world->hosts[i].joined)
             return false;
-    return !world->former && world->check.reference.format >= 3; /* earlier formats have no restore */
+    return !world->former;
 }
 
 static void changes_cause_fault(struct world *world)

@@ -314,8 +314,7 @@ static bool check_logs_pause(const struct host *host)
 {
     const struct cluster *logged = manager_known_cluster(&host->manager);
 
-    return !host->manager.node.hello && logged->pause != PAUSE_OFF &&
-           (logged->format < 3 || host->world->check.reference.pause != PAUSE_OFF);
+    return !host->manager.node.hello && logged->pause != PAUSE_OFF && host->world->check.reference.pause != PAUSE_OFF;
 }
 
 static void check_gate(const struct host *host)
@@ -380,7 +379,7 @@ static bool check_has_just_thawed(const struct host *host)
 
 /*
  * After guard and daemon have died together, the server may write until the next daemon has run for lease_ttl, and
- * while failover is paused. Before format 3, the word of its own Raft log is enough for that.
+ * while failover is paused.
  */
 static bool check_is_unguarded(const struct host *host)
 {

@@ -177,12 +177,10 @@ static void consumer_await_promise(struct world *world, uint32_t index)
         consumer->state = CONSUMER_PROMISED;
 }
 
-/* Earlier formats have no list of slots, and so no promise. */
 static void consumers_operate(struct world *world)
 {
     struct host *primary = check_slots_find_primary(world);
-    const bool may_act = primary && world->complete && consumers_reach(primary) &&
-                         world->check.reference.format >= command_since(COMMAND_SLOTS);
+    const bool may_act = primary && world->complete && consumers_reach(primary);
 
     for (uint32_t i = 0; i < world->consumers.count; i++) {
         const struct consumer *consumer = &world->consumers.of[i];

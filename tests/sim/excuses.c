@@ -14,7 +14,6 @@ static const struct {
     [GAP_STALE_READ] = { "STALE (no fence module, and the guard is late)", 35, 180 },
     [GAP_LATE_WRITE] = { "G1 (no fence module, and the guard is late)", 120, 450 },
     [GAP_NEW_BACKUP] = { "G8 (a new backup is needed)", 0, 400 },
-    [GAP_OLD_NUMBER] = { "G8 (a number was skipped before format 3)", 0, 200 },
     [GAP_TWIN_STREAMS] = { "G3 (a standby has followed a promotion by hand)", 5, 5 },
     [GAP_STRANDED] = { "LIVE (rejoin does not allow the repair)", 180, 30 },
     [GAP_DELAYED] = { "LIVE (a delayed standby returns after its delay)", 20, 0 },

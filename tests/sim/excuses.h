@@ -13,7 +13,6 @@ enum gap {
     GAP_STALE_READ,      /* STALE: a server without the fence module answers a reader before a guard stops it */
     GAP_LATE_WRITE,      /* G1: such a server writes after its lease's end */
     GAP_NEW_BACKUP,      /* G8: WAL was lost before an archive had it, and the operator takes a new backup */
-    GAP_OLD_NUMBER,      /* G8: the streamed archive lacks a number that was skipped in a format before 3 */
     GAP_TWIN_STREAMS,    /* G3: a standby without its daemon has followed a promotion by hand, and streams on */
     GAP_STRANDED,        /* LIVE: a node needs a repair that `rejoin` does not allow (rejoin.h) */
     GAP_DELAYED,         /* LIVE: a delayed standby can come back only after its delay */

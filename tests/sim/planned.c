@@ -332,7 +332,7 @@ static void planned_lose_guard(struct world *world, struct host *host)
 {
     struct rand *rand = &world->planned.rand;
 
-    if (!planned_answers(host) || world->versions.older[host->index])
+    if (!planned_answers(host))
         return;
     planned_kill_both(host);
     world_put(host, AT_DAEMON, rand_between(rand, 5 * MS, SEC), 0, 0);

@@ -106,7 +106,7 @@
     PLANT(NOT_OFF, "host-is-not-off", "G1", "an operator says of a host that runs that it is off (R17)")               \
     PLANT(NO_FLOOR, "word-keeps-nothing", "G3", "a word does not say what is kept")                                    \
     PLANT(WIDE_WORD, "word-too-wide", "G3", "who writes one member off gives all up (R30)")                            \
-    PLANT(HASTY_FORMAT, "hasty-format", "FORMAT", "a program that does not name itself passes for a new one")          \
+    PLANT(HASTY_FORMAT, "hasty-format", "FORMAT", "an older program passes for one that has the newest format")        \
     PLANT(LASTING_ADVICE, "lasting-advice", "G1 G2 G3", "status advises start_alone = yes, and then is silent (R51)")  \
     PLANT(UNKNOWN_ADVICE, "unknown-advice", "ADVICE", "status reports a command that rmctl does not have")             \
     PLANT(ROLL_UNSEEN, "restart-unseen", "ROLL", "status does not show that a restarted standby is attached")          \

@@ -13,7 +13,7 @@ bool reinit_order(struct host *through, const struct host *node, struct reinit o
     const struct member *member = cluster_member(cluster, node->node_id);
     struct command command;
 
-    if (!through->daemon_up || !through->manager.node.hello || !member || cluster->format < 3)
+    if (!through->daemon_up || !through->manager.node.hello || !member)
         return false;
     const struct sight sight = manager_sight(&through->manager, clock_of(through));
     return reinit_prepare(&sight, member, order, force, &command) == REINIT_MAY_BEGIN &&

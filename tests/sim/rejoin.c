@@ -111,9 +111,8 @@ bool rejoin_is_stranded(const struct host *host)
         return false;
     if (rejoin_cannot_be_compared(host, primary))
         return true;
-    /* In format 1, no report says where the primary's WAL begins, and a line of the log alone must destroy no data. */
     if (rejoin == REJOIN_CLONE)
-        return world->check.reference.format < 2 && server->present && !server->receiver.running && server->wal_gone;
+        return false;
     if (!server->present || server->system != primary->server.system || damage_needs_clone(host))
         return true;
     if (server->incomplete)
@@ -167,16 +166,11 @@ void rejoin_note_copy(struct host *host)
     host->manager.node.rejoin = rejoin_of(host);
 }
 
-/* As the refusal of `rmctl node reinit` says, earlier formats need `rmctl standby clone`. */
 static bool rejoin_order_clone(struct host *through, struct host *host)
 {
     const struct member *member = cluster_member(&through->manager.cluster, host->node_id);
 
-    if (!member || reinit_clones(&member->reinit))
-        return false;
-    if (through->manager.cluster.format >= 3)
-        return reinit_order(through, host, (struct reinit){ 0 }, false);
-    return host->daemon_up && host->guard.alive && !host_frozen(host) && rejoin_clone_by_hand(host);
+    return member && !reinit_clones(&member->reinit) && reinit_order(through, host, (struct reinit){ 0 }, false);
 }
 
 /* No value of `rejoin` repairs a node that cannot be compared, so such a node gets an operator in every profile. */

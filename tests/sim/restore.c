@@ -31,26 +31,21 @@ static uint64_t restore_replay(struct world *world, enum archive_kind kind, stru
 }
 
 /* recovery_target_timeline = latest: number by number above the backup's, until a history file is missing. */
-static uint32_t restore_find_latest(struct world *world, enum archive_kind kind, bool *ret_excused)
+static uint32_t restore_find_latest(struct world *world, enum archive_kind kind)
 {
     struct archives *archives = &world->archives;
     uint32_t timeline = wal_timeline(world, archives->backups[kind]);
 
-    for (;; timeline++) {
-        if (restore_has_history(&archives->folders[kind], timeline + 1))
-            continue;
-        if (kind != STREAMED || timeline + 1 >= archives->old_timeline)
-            return timeline;
-        *ret_excused = true;
-    }
+    while (restore_has_history(&archives->folders[kind], timeline + 1))
+        timeline++;
+    return timeline;
 }
 
 /* "": the restore has all of `wanted`. */
 static void restore_try(struct host *primary, enum archive_kind kind, struct wal wanted, char ret_why[TEXT_SIZE])
 {
     struct world *world = primary->world;
-    bool excused = false;
-    uint32_t latest = restore_find_latest(world, kind, &excused);
+    uint32_t latest = restore_find_latest(world, kind);
     const struct file *history = folder_find(&world->archives.folders[kind], latest, 0);
     uint64_t reached = restore_replay(world, kind, primary->server.wal);
 
@@ -63,8 +58,6 @@ static void restore_try(struct host *primary, enum archive_kind kind, struct wal
         (void)text_print(ret_why, TEXT_SIZE, "cannot read the history of timeline %u", latest);
     else if (reached < wanted.end)
         (void)text_print(ret_why, TEXT_SIZE, "ends at %" PRIX64 ", before %" PRIX64, reached, wanted.end);
-    else if (excused)
-        check_excuse(primary, GAP_OLD_NUMBER);
 }
 
 /* Lets a second pass. False: the time is over, or a checker has failed. */

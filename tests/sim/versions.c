@@ -1,17 +1,19 @@
 /*
- * versions.c - see versions.h. The older release is the same manager with the formats of version 0.1.0, 0.2.0 or
- * 0.4.0. The first writes format 1, reads nothing else, and does not name itself. `make test-upgrade` runs the real
- * ones.
+ * versions.c - see versions.h. The older release is the same manager without the newest format. So these runs test the
+ * agreement on the next format. `make test-upgrade` runs real releases.
  *
  * The draws of this file have a random source of their own.
  */
 #include "versions.h"
 
-#include "core/leader/upgrade.h"
 #include "core/log/codec.h"
 #include "world.h"
 
 #define AGREED_WITHIN_US (10 * SEC)
+#define OLDER_FORMAT (FORMAT_NEWEST - 1)
+
+static const struct release older_release = { OLDER_FORMAT, OLDER_FORMAT, "the older release" };
+static const struct release newer_release = { OLDER_FORMAT, FORMAT_NEWEST, RAFTMGR_VERSION };
 
 void versions_draw(struct world *world)
 {
@@ -27,14 +29,6 @@ void versions_draw(struct world *world)
         versions->older[i] = i == 0 || rand_below(rand, 4) != 0;
     versions->finishes = rand_below(rand, 4) != 0;
     versions->next_at_us = rand_between(rand, SEC, world->heal_us / 2);
-    if (rand_below(rand, 3) == 0) {
-        versions->hold_from_us = versions->next_at_us;
-        versions->hold_until_us = rand_between(rand, versions->hold_from_us, world->heal_us);
-    }
-    versions->release = rand_below(rand, 2) == 0 ? release_unnamed : (struct release){ 1, 2, "0.2.0" };
-    /* The seed decides without a draw, and only in this profile, so that the other runs stay as they are. */
-    if (world->named && (world->named->always & FAMILY_VERSIONS) && world->seed % 2 == 0)
-        versions->release = (struct release){ 1, 4, "0.4.0" };
 }
 
 struct release versions_start(struct host *host)
@@ -43,18 +37,31 @@ struct release versions_start(struct host *host)
 
     versions->stopped[host->index] = false;
     if (!versions->older[host->index])
-        return release_this;
+        return newer_release;
+    world_trace(host, "runs %s", older_release.version);
     assert(versions->older_count < VERSIONS_STARTS);
     versions->older_starts[versions->older_count++] =
         (struct older_start){ host->epoch, host->raft.raft_id, host->start_no };
-    return versions->release;
+    return older_release;
+}
+
+bool versions_rewrite_found(const struct host *host, const uint8_t *bytes, size_t length, struct buf *ret)
+{
+    struct command command;
+
+    if (host->world->versions.mixed || format_of(bytes, length) == FORMAT_NEWEST ||
+        command_decode(bytes, length, &command, NULL) < 0 || command.kind != COMMAND_FOUND)
+        return false;
+    command.format = FORMAT_NEWEST;
+    command_encode(&command, ret);
+    return true;
 }
 
 static void versions_install(struct host *host, bool older)
 {
     struct world *world = host->world;
 
-    world_trace(host, "operator: installs %s", older ? world->versions.release.version : release_this.version);
+    world_trace(host, "operator: installs %s", older ? older_release.version : newer_release.version);
     world->versions.older[host->index] = older;
     if (!host->daemon_up)
         return;
@@ -76,28 +83,12 @@ void versions_stop(struct host *host, const char *error)
     host->paused_until_us = world->now_us + 2 * SEC; /* the operator comes sooner */
 }
 
-static void versions_keep_hold(struct world *world)
-{
-    const struct versions *versions = &world->versions;
-    struct host *through = operator_through(world, false);
-    bool wanted = world->now_us >= versions->hold_from_us && world->now_us < versions->hold_until_us;
-
-    if (!through || wanted == (upgrade_held_at(&through->manager.cluster) != 0))
-        return;
-    struct command command = {
-        .kind = COMMAND_PARAMETER,
-        .parameter = { { FORMAT_MAX_PARAMETER }, .remove = !wanted, through->manager.cluster.shared.version },
-    };
-    command.parameter.row.value[0] = (char)('0' + versions->release.format_max);
-    (void)operator_submit(through, &command);
-}
-
 /* One host after the other, or several at once. While status shows the older format, some of them go back. */
 static void versions_roll(struct world *world)
 {
     struct versions *versions = &world->versions;
     struct host *host = &world->hosts[rand_below(&versions->rand, world->profile.hosts)];
-    bool back = world->check.reference.format <= versions->release.format_max && rand_below(&versions->rand, 4) == 0;
+    bool back = world->check.reference.format <= OLDER_FORMAT && rand_below(&versions->rand, 4) == 0;
 
     versions->next_at_us = world->now_us + rand_between(&versions->rand, 0, 1500 * MS);
     if (versions->older[host->index] != back && !host_frozen(host))
@@ -115,7 +106,6 @@ void versions_moment(struct world *world)
         if (due && versions->older[i] && !host_frozen(&world->hosts[i]))
             versions_install(&world->hosts[i], false);
     }
-    versions_keep_hold(world);
     if (!world->healed && world->now_us >= versions->next_at_us)
         versions_roll(world);
 }
@@ -126,8 +116,7 @@ bool versions_carry(const struct host *to, struct message *message)
 
     if (!to->world->versions.mixed)
         return true;
-    uint32_t reads = to->manager.lead.releases.own.format_max;
-    if (message->format > reads || (reads == 1 && message->kind == MESSAGE_RELEASE))
+    if (message->format > to->manager.lead.releases.own.format_max)
         return false;
     message_encode(message, &bytes);
     struct message decoded;
@@ -141,7 +130,7 @@ void versions_committed(struct world *world, const struct command *command)
 {
     const struct versions *versions = &world->versions;
     const struct cluster *cluster = &world->check.reference;
-    bool shuts_out = command->kind == COMMAND_FORMAT && cluster->format > versions->release.format_max;
+    bool shuts_out = command->kind == COMMAND_FORMAT && cluster->format > OLDER_FORMAT;
 
     for (uint32_t i = 0; i < versions->older_count && shuts_out; i++) {
         const struct older_start *start = &versions->older_starts[i];

@@ -12,10 +12,9 @@
 
 struct versions {
     struct rand rand;
-    bool mixed;             /* the run begins with the older release; otherwise all hosts have this one */
-    bool finishes;          /* after the repairs, the operator upgrades the remaining hosts */
-    struct release release; /* the older one */
-    int64_t next_at_us, hold_from_us, hold_until_us;
+    bool mixed;    /* the run begins with the older release; otherwise all hosts have this one */
+    bool finishes; /* after the repairs, the operator upgrades the remaining hosts */
+    int64_t next_at_us;
     bool older[HOSTS_MAX];   /* the release that is installed */
     bool stopped[HOSTS_MAX]; /* its daemon has met what it cannot read */
     uint32_t older_count;
@@ -32,6 +31,9 @@ void versions_draw(struct world *world);
 /* The program of the daemon that starts on this host now. */
 struct release versions_start(struct host *host);
 void versions_moment(struct world *world);
+/* True: the command is the FOUND of a run with one release, and *ret has it in the newest format. */
+[[nodiscard]] bool versions_rewrite_found(const struct host *host, const uint8_t *bytes, size_t length,
+                                          struct buf *ret);
 /* The daemon cannot read an entry or a snapshot. It does nothing more until the operator has upgraded it. */
 void versions_stop(struct host *host, const char *error);
 /* Gives the message as its receiver decodes it. False: it cannot. */
