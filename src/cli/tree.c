@@ -73,7 +73,7 @@ static const struct command failover_commands[] = {
       .takes = OPTIONS(TAKES_CONFIG, OPTION_CONFIRM, OPTION_DRY_RUN, OPTION_TIMEOUT),
       .brief = "promote the most advanced reachable node, although acknowledged commits may be lost",
       .more = "Without --confirm, it changes nothing. It prints what would be lost, and a code that confirms exactly\n"
-              "this loss. With compatibility 0.3 or 0.4, it may first begin a failover, unless you add --dry-run.",
+              "this loss.",
       .run = run_accept_loss },
     { .name = "write-off",
       .args = "NODE",

@@ -21,7 +21,6 @@
 #include "core/node/gate/gate.h"
 #include "core/node/gate/unguarded.h"
 #include "core/node/observe/observe.h"
-#include "core/settings/compatibility.h"
 
 #include <stdarg.h>
 
@@ -217,9 +216,9 @@ static void note_lease(struct manager *manager, int64_t now_us)
     if (valid || planned)
         manager_event(manager, valid ? EVENT_LEASE_GAINED : EVENT_LEASE_RELEASED, "node=%d token=%" PRIu64,
                       manager->node.node_id, manager->cluster.token.no);
-    if (!valid && (!planned || compatibility_means(&manager->cluster, MEANING_PLANNED_LEASE_LOST)))
-        manager_event(manager, EVENT_LEASE_LOST, "node=%d token=%" PRIu64 " planned=%s", manager->node.node_id,
-                      manager->cluster.token.no, planned ? "yes" : "no");
+    else
+        manager_event(manager, EVENT_LEASE_LOST, "node=%d token=%" PRIu64 " planned=no", manager->node.node_id,
+                      manager->cluster.token.no);
 }
 
 static void ask_lease(struct manager *manager, int64_t now_us)

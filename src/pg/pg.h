@@ -134,8 +134,6 @@ const struct err *pg_saving_result(const struct pg *pg);
 /* Writes the parameters that all nodes share into this server's configuration, and has it load them. Costs little if
  * nothing has changed. *ret_changed: something had. Must not be called during an action. */
 int pg_share_parameters(struct pg *pg, const struct shared_parameters *shared, bool *ret_changed, struct err *err);
-/* Sets whether synchronous_commit = off or local in postgresql.conf takes effect. At first it does not. */
-void pg_allow_local_commit(struct pg *pg, bool allowed);
 /* Whether the server runs with them. Valid until pg_close(). */
 const struct in_force *pg_in_force(const struct pg *pg);
 /* Has PostgreSQL read this value without using it. One at a time: must not be called before the last one's

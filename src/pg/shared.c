@@ -31,15 +31,6 @@ int pg_share_parameters(struct pg *pg, const struct shared_parameters *shared, b
     return failed;
 }
 
-void pg_allow_local_commit(struct pg *pg, bool allowed)
-{
-    if (pg->config.local_commit != allowed) {
-        pg->upkeep.force_keeper.loaded_s = -1; /* the value is chosen again */
-        config_watch_stir(&pg->probe);
-    }
-    pg->config.local_commit = allowed;
-}
-
 const struct in_force *pg_in_force(const struct pg *pg)
 {
     return &pg->upkeep.force_keeper.found;

@@ -8,12 +8,16 @@
 
 #include "base/text.h"
 #include "core/assess/sync_set.h"
+#include "core/log/compatibility.h"
 #include "view/change.h"
 #include "view/parts.h"
 #include "view/silences.h"
 #include "view/source_view.h"
 
 #define LOST_CLUSTER_US INT64_C(60000000)
+#define CHANGES_SINCE_0_3                                                                                              \
+    "\"restore --to\" uses the server's time zone, synchronous_commit = off or local in postgresql.conf has no "       \
+    "effect, an import keeps archiving and durability if its file lacks them, and "
 
 /* -- this node ---------------------------------------------------------------------------------------------------- */
 
@@ -424,6 +428,26 @@ static void overview_note_unregistered(struct overview *overview, const struct o
                  "%s is not registered, so it has no vote. To register it, run", member->name);
 }
 
+/* Names the changes that a script would not notice by an error. */
+static void overview_note_compatibility(struct overview *overview)
+{
+    static const char *const changes[] = {
+        [COMPATIBILITY_0_3] = CHANGES_SINCE_0_3 "\"role password\" leaves lines with * in a shared password file",
+        [COMPATIBILITY_0_3_AND_0_5] = CHANGES_SINCE_0_3 "\"failover accept-loss\" begins no failover",
+        [COMPATIBILITY_0_4] = "\"standby promote\" may begin a failover without a code, and \"role password\" leaves "
+                              "lines with * in a shared password file",
+        [COMPATIBILITY_0_5] = "an import keeps archiving and durability if its file lacks them, and \"failover "
+                              "accept-loss\" begins no failover",
+    };
+    const enum compatibility value = compatibility_of(overview->cluster);
+
+    if (manager_snapshot(overview->facts->manager).node->hello && compatibility_is_old(overview->cluster))
+        notes_advise(&overview->notes, PROBLEM_COMPATIBILITY_OLD, advice_anywhere("rmctl config set compatibility 0.6"),
+                     "compatibility %s is no longer supported: %s. The manual lists all changes under \"Scripts for "
+                     "earlier releases\". When you have checked yours, run",
+                     compatibility_name(value), changes[value]);
+}
+
 static void overview_add_notes(struct overview *overview)
 {
     const struct record *failure = jobs_find_failure(overview->cluster, overview->facts->wall_us);
@@ -434,6 +458,7 @@ static void overview_add_notes(struct overview *overview)
     if (!cluster_follows(overview->cluster))
         silences_add_notes(overview->facts, &overview->notes);
     source_view_add_notes(overview);
+    overview_note_compatibility(overview);
     for (uint32_t i = 0; i < overview->member_count; i++) {
         const struct overview_member *row = &overview->members[i];
         overview->notes.about = row->member->node_id;

@@ -1,7 +1,6 @@
 /* overview_headline.c - collects the facts for the verdict (core/problems/headline.h) from the overview. */
 #include "view/overview.h"
 
-#include "core/settings/compatibility.h"
 #include "view/change.h"
 #include "view/source_view.h"
 
@@ -29,7 +28,6 @@ struct headline overview_headline(const struct overview *overview)
         .primary = overview->primary.agreed ? overview->primary.name : "",
         .primary_cannot_load = primary && primary->binaries == BINARIES_INCOMPATIBLE,
         .hindrance = overview->verdict.hindrance ? overview->verdict.hindrance->name : "",
-        .compatibility = overview->founded ? compatibility_name(compatibility_of(cluster)) : "",
         .operation = operation ? overview->operation.kind : "",
         .part_of = operation && overview_change_pauses(cluster) ? change_kind_name(cluster->change.wish.kind) : "",
         .needs_operator = overview->operation.needs_operator,

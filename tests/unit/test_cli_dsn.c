@@ -82,7 +82,7 @@ static const struct row {
 
 static json_t *status_with(const char *members, int failure_timeout_ms)
 {
-    return json_pack("{s:s,s:o,s:{s:i}}", "compatibility", "0.6", "members", json_loads(members, 0, NULL), "cluster",
+    return json_pack("{s:o,s:{s:i}}", "members", json_loads(members, 0, NULL), "cluster",
                      "failure_timeout_ms", failure_timeout_ms);
 }
 
@@ -134,22 +134,9 @@ static void each_format(void)
     }
 }
 
-static void earlier_scripts_keep_their_timeouts(void)
-{
-    json_t *status = status_with(TWO, 4000);
-    AUTO(buf) text = { .max = 4096 };
-
-    (void)json_object_set_new(status, "compatibility", json_string("0.4"));
-    CU_ASSERT_EQUAL_FATAL(dsn_make(decoded(status), &(struct options){ 0 }, &text, NULL), 0);
-    CU_ASSERT_PTR_NOT_NULL(strstr((const char *)text.bytes,
-                                  " connect_timeout=4 keepalives_idle=2 keepalives_interval=1 tcp_user_timeout=4000"));
-    json_decref(status);
-}
-
 static const struct unit_test tests[] = {
     { "each format is exact", each_format },
     { "timeouts follow the cluster", timeouts_follow_the_cluster },
-    { "earlier scripts keep their timeouts", earlier_scripts_keep_their_timeouts },
 };
 
 const struct unit_suite suite_cli_dsn = UNIT_SUITE("cli_dsn", tests);

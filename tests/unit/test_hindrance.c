@@ -134,14 +134,6 @@ static void a_wait_that_flickers_follows_the_settings(void)
     CU_ASSERT(finding->since_us != 0 && !strstr(finding->text, "config set"));
 }
 
-static void verdicts_follow_compatibility(void)
-{
-    CU_ASSERT_STRING_EQUAL(hindrance_verdict("disk", false, "0.4.0"), ": the primary's disk takes no more");
-    CU_ASSERT_STRING_EQUAL(hindrance_verdict("disk", false, "0.3"), ": the primary's disk is full or failing");
-    CU_ASSERT_STRING_EQUAL(hindrance_verdict("network", true, "0.3.0"), ", BUT NO NEW ONE CAN CONNECT AT ITS ADDRESS");
-    CU_ASSERT_STRING_EQUAL(hindrance_verdict("network", true, ""), ", BUT NO NEW CLIENT CAN CONNECT AT ITS ADDRESS");
-}
-
 static void an_attempt_to_connect_confirms_no_commit(void)
 {
     static struct cluster cluster;
@@ -230,7 +222,6 @@ static void a_server_without_a_session_is_as_open_as_its_settings(void)
 static const struct unit_test tests[] = {
     { "an old status proves no wait", an_old_status_proves_no_wait },
     { "an attempt to connect confirms no commit", an_attempt_to_connect_confirms_no_commit },
-    { "verdicts follow compatibility", verdicts_follow_compatibility },
     { "a wait that flickers follows the settings", a_wait_that_flickers_follows_the_settings },
     { "only known refusals concern raftmgr alone", only_known_refusals_concern_raftmgr_alone },
     { "handovers have no circle", handovers_have_no_circle },

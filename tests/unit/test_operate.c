@@ -223,19 +223,17 @@ static void a_primary_without_a_successor_stops_at_once(void)
 static void a_failover_that_may_not_help_needs_a_code(void)
 {
     const struct {
-        enum compatibility compatibility;
         enum wait_kind wait;
         bool needs_code;
     } rows[] = {
-        { COMPATIBILITY_0_6, WAIT_NONE, false },        { COMPATIBILITY_0_6, WAIT_CLIENTS_REFUSED, true },
-        { COMPATIBILITY_0_6, WAIT_LESSER_FAULT, true }, { COMPATIBILITY_0_5, WAIT_LESSER_FAULT, false },
-        { COMPATIBILITY_0_4, WAIT_NONE, true },
+        { WAIT_NONE, false },
+        { WAIT_CLIENTS_REFUSED, true },
+        { WAIT_LESSER_FAULT, true },
     };
 
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         world_make(&world);
         world.manager.cluster.format = FORMAT_NEWEST;
-        world.manager.cluster.policy.compatibility = rows[i].compatibility;
         struct report *primary = world_hear(&world, A, 0);
         if (rows[i].wait != WAIT_NONE)
             (void)text_copy(primary->wait.name, sizeof primary->wait.name, wait_row(rows[i].wait)->name);

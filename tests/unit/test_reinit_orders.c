@@ -2,7 +2,6 @@
  */
 #include "agreed_following.h"
 #include "core/operate/reinit.h"
-#include "core/settings/compatibility.h"
 #include "status_world.h"
 
 #define UNCHANGED (void)0
@@ -24,7 +23,6 @@ static void begin(bool follows)
     else
         agreed_four(&cluster, 1);
     cluster.format = FORMAT_NEWEST;
-    cluster.policy.compatibility = COMPATIBILITY_0_6;
     sight = (struct sight){ .cluster = &cluster, .applied = &cluster };
     for (int32_t node = A; node <= C; node++) {
         reports[node - A] = world_report(&cluster, node);
@@ -134,20 +132,13 @@ static void keep_commits_in_old_data(void)
     order.task = REINIT_CLEANUP;
 }
 
-static void be_compatible_with_0_5(void)
-{
-    cluster.policy.compatibility = COMPATIBILITY_0_5;
-}
-
 static void the_last_copy_is_given_up_only_with_a_code(void)
 {
     CU_ASSERT(NEEDS_CODE(false, keep_commits(), force = true) && !NEEDS_CODE(true, keep_commits()));
     CU_ASSERT(!NEEDS_CODE(false, keep_commits(), run_rebuild(member, 0)));
     CU_ASSERT(NEEDS_CODE(false, keep_commits_in_old_data(), run_rebuild(member, 0)));
     CU_ASSERT(NEEDS_CODE(true, keep_commits_in_old_data()));
-    CU_ASSERT(!NEEDS_CODE(false, be_compatible_with_0_5(), keep_commits()));
-    CU_ASSERT(NEEDS_CODE(false, be_compatible_with_0_5(), own->comparison.doubts_primary = true));
-    CU_ASSERT(!NEEDS_CODE(false, be_compatible_with_0_5(), own->comparison.doubts_primary = force = true));
+    CU_ASSERT(NEEDS_CODE(false, own->comparison.doubts_primary = force = true));
     CU_ASSERT(!NEEDS_CODE(false, sight.peers[1].report = NULL));
     CU_ASSERT(NEEDS_CODE(false, keep_commits(), force = true,
                          problems_add(&own->problems, PROBLEM_CLONE_SOURCE_DAMAGED, "a page")));

@@ -6,7 +6,7 @@
 #include "core/log/proposal.h"
 #include "view/status_json.h"
 
-#include "core/settings/compatibility.h"
+#include "core/log/compatibility.h"
 #include "core/settings/settings.h"
 #include "status_world.h"
 

@@ -1,4 +1,4 @@
-/* test_safeguards.c - an import keeps archiving and durability unless its file names them, or is a complete export. */
+/* test_safeguards.c - an import keeps archiving and durability unless its file names them. */
 #include "agreed_steps.h"
 #include "base/path.h"
 #include "core/settings/inheritance.h"
@@ -93,23 +93,31 @@ static void an_import_keeps_what_protects_data(void)
     }
 }
 
-static void only_old_scripts_get_no_safeguards(void)
+static void an_old_compatibility_is_only_cleared(void)
 {
+    static const char *const old_values[] = { "0.3", "0.3.0", "0.4", "0.4.0", "0.5" };
+    static struct inheritance left;
+    struct err err = { 0 };
+
     make_cluster("");
-    CU_ASSERT(safeguards_apply(MANIFEST_HEAD "\n" END, &cluster));
-    make_cluster("compatibility = 0.4.0\n");
-    CU_ASSERT(safeguards_apply(MANIFEST_HEAD "\n" END, &cluster));
-    make_cluster("compatibility = 0.4\n");
-    CU_ASSERT(safeguards_apply(END, &cluster) && !safeguards_apply(MANIFEST_HEAD "\n" END, &cluster));
-    make_cluster("compatibility = 0.3\n");
+    for (size_t i = 0; i < ARRAY_LEN(old_values); i++) {
+        const struct label line = label_of("compatibility = %s\n", old_values[i]);
+        CU_ASSERT_EQUAL(settings_policy_set(&cluster.policy, "compatibility", old_values[i], NULL), -ERR_CONFIG);
+        manifest_begin(&manifest);
+        CU_ASSERT_EQUAL(ini_parse(line.text, strlen(line.text), "file", manifest_accept, &manifest, &err), -ERR_CONFIG);
+        CU_ASSERT_PTR_NOT_NULL(strstr(err.text, "adapt your scripts"));
+    }
+    cluster.policy.compatibility = COMPATIBILITY_0_3;
+    inheritance_of_settings(&cluster, &left);
+    CU_ASSERT_STRING_EQUAL(left.settings.text, "");
     read_lines("");
-    safeguards_keep_compatibility(&manifest, &cluster);
+    safeguards_keep(&manifest, &cluster, tell, NULL);
     import_manifest();
-    CU_ASSERT(!safeguards_apply(END, &cluster));
-    read_lines("compatibility = 0.4\n");
-    safeguards_keep_compatibility(&manifest, &cluster);
+    CU_ASSERT_EQUAL(cluster.policy.compatibility, COMPATIBILITY_0_3);
+    read_lines("compatibility = 0.6\n");
+    safeguards_keep(&manifest, &cluster, tell, NULL);
     import_manifest();
-    CU_ASSERT(safeguards_apply(END, &cluster));
+    CU_ASSERT_EQUAL(cluster.policy.compatibility, COMPATIBILITY_0_6);
 }
 
 static void a_new_cluster_inherits_only_what_was_set(void)
@@ -129,7 +137,7 @@ static void a_new_cluster_inherits_only_what_was_set(void)
 
 static const struct unit_test tests[] = {
     { "an import keeps what protects data", an_import_keeps_what_protects_data },
-    { "only old scripts get no safeguards", only_old_scripts_get_no_safeguards },
+    { "an old compatibility can be cleared, but not chosen", an_old_compatibility_is_only_cleared },
     { "a new cluster inherits only what was set", a_new_cluster_inherits_only_what_was_set },
 };
 const struct unit_suite suite_safeguards = UNIT_SUITE("safeguards", tests);

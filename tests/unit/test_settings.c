@@ -227,6 +227,15 @@ static void warnings(void)
     CU_ASSERT_EQUAL(reader.note_count, 0);
 }
 
+static void an_old_compatibility_is_ignored_with_a_warning(void)
+{
+    expect_accepted(DATA_NODE "compatibility = '0.4'\n");
+    CU_ASSERT(note_was_made(NOTE_WARNING, "this line is ignored, because compatibility 0.4 is no longer supported"));
+    CU_ASSERT_EQUAL(reader.settings->policy.compatibility, COMPATIBILITY_0_6);
+    expect_accepted(DATA_NODE "compatibility = '0.6'\n");
+    CU_ASSERT_EQUAL(reader.note_count, 0);
+}
+
 static void names_of_repmgr(void)
 {
     const char *why;
@@ -384,6 +393,7 @@ static const struct unit_test tests[] = {
     { "settings that contradict each other are refused", contradictions },
     { "unwise settings only cause a warning", warnings },
     { "repmgr's parameters are accepted with a notice, unknown ones with a warning", names_of_repmgr },
+    { "an old compatibility is ignored with a warning", an_old_compatibility_is_ignored_with_a_warning },
     { "a value that did something in repmgr causes a warning", lost_values },
     { "all errors are reported, before everything else", all_errors },
     { "the cluster's settings by name", policy_by_name },

@@ -20,7 +20,6 @@
 #include "cli/rights/rights.h"
 #include "cli/say.h"
 #include "core/data/losses.h"
-#include "core/settings/compatibility.h"
 
 #define STEPS OPTIONS(OPTION_TO, OPTION_LOOK, OPTION_COMMIT, OPTION_CANCEL, OPTION_FINISH, OPTION_DRILL)
 #define NEED_TO_OR_DRILL OPTIONS(OPTION_ON, OPTION_BACKUP, OPTION_NEW_BINDIR)
@@ -148,13 +147,12 @@ static int restore_import(struct cli *cli, struct err *err)
     return failed;
 }
 
-/* A script cannot answer, and one for an earlier release may run at a terminal. */
-static bool restore_may_ask(const struct cli *cli, const struct status *status)
+/* A script cannot answer. */
+static bool restore_may_ask(const struct cli *cli)
 {
     bool attended = isatty(STDIN_FILENO) && isatty(STDOUT_FILENO) && isatty(STDERR_FILENO);
 
-    return attended && options_count_given(&cli->options, OPTIONS(OPTION_DRY_RUN, OPTION_JSON, OPTION_QUIET)) == 0 &&
-           compatibility_has(compatibility_read(status->compatibility, COMPATIBILITY_0_5), MEANING_FINISH_ASKS);
+    return attended && options_count_given(&cli->options, OPTIONS(OPTION_DRY_RUN, OPTION_JSON, OPTION_QUIET)) == 0;
 }
 
 /* The backups from before a restore lead to the present only as long as the archive has all of both histories. */
@@ -172,7 +170,7 @@ static int restore_confirm_finish(struct cli *cli, struct err *err)
         return 0;
     say(SAY_WARNING, "without the old data, you depend on your backups and the WAL archive, and no restore test "
                      "has verified them since the restore: take a new backup, and run \"rmctl restore --drill\"");
-    if (!restore_may_ask(cli, &status))
+    if (!restore_may_ask(cli))
         return 0;
     fputs("Delete the old data now, without that test? (yes/no): ", stderr);
     if (fgets(answer, sizeof answer, stdin) && strcmp(answer, "yes\n") == 0)

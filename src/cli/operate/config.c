@@ -10,7 +10,6 @@
 #include "core/data/losses.h"
 #include "core/log/format.h"
 #include "core/settings/common_settings.h"
-#include "core/settings/compatibility.h"
 #include "core/settings/timeouts.h"
 #include "pg/connections/conninfo.h"
 
@@ -185,19 +184,6 @@ static int set_setting(struct cli *cli, const char *value, struct err *err)
     return 0;
 }
 
-static int reset_compatibility(struct cli *cli, struct err *err)
-{
-    json_auto_t *status = NULL;
-
-    int failed = cli_load_settings(cli, err);
-    if (!failed)
-        failed = control_ask(cli->settings.control_socket, "status", NULL, CONTROL_WAIT_MS, &status, cli->hint, err);
-    if (failed)
-        return failed;
-    uint32_t format = (uint32_t)result_number(json_object_get(status, "format"), "agreed", 0);
-    return set_setting(cli, compatibility_name(compatibility_default(format)), err);
-}
-
 int run_config_reset(struct cli *cli, struct err *err)
 {
     const char *name = cli->options.arguments[0];
@@ -208,8 +194,6 @@ int run_config_reset(struct cli *cli, struct err *err)
         return set_setting(cli, "none", err);
     if (!cli->options.postgresql && text_is_same(name, TIMEOUTS_SETTING))
         return set_setting(cli, TIMEOUTS_DEFAULT, err);
-    if (row == settings_find("compatibility"))
-        return reset_compatibility(cli, err);
     if (row && (row->scope == SCOPE_CLUSTER || common_find(name) != COMMON_COUNT))
         return set_setting(cli, row->fallback, err);
     return set_parameter(cli, NULL, err);

@@ -109,9 +109,6 @@ static int import_prepare(struct cli *cli, const char *path, const char *name, s
         failed = import_check_encoding(&tidy, name, err);
     if (!failed)
         failed = ini_parse((const char *)tidy.bytes, tidy.length, name, import_copy_line, &copy, err);
-    /* Passes on the mark of an export. A restore does not, because it needs the present settings of the archive. */
-    if (!failed && !cli->options.import && text.bytes && strstr((const char *)text.bytes, MANIFEST_HEAD))
-        buf_add(plain, MANIFEST_HEAD "\n");
     buf_put_u8(plain, 0);
     return !failed && plain->failed ? err_set(err, ERR_CONFIG, "%s: the file is too large for settings", name) : failed;
 }

@@ -22,8 +22,7 @@ static int failover_request(struct cli *cli, const char *name, const char *code,
 /* Nothing has changed yet. Prints the command that confirms the override. */
 static void failover_print_code(const struct cli *cli, const json_t *result)
 {
-    say(SAY_NOTICE, "%s",
-        result_true(result, "begun") ? "the failover has begun, and no data was given up yet" : "nothing was changed");
+    say(SAY_NOTICE, "nothing was changed");
     say_advice(SAY_HINT,
                advice_here("%s%s%s --confirm=%s", cli->command_name, cli->options.argument_count > 0 ? " " : "",
                            cli->options.argument_count > 0 ? shell_word(cli->options.arguments[0]).text : "",
@@ -41,11 +40,6 @@ static int run_override(struct cli *cli, const char *name, const char *done, str
     if (result_true(result, "committed")) {
         say(SAY_NOTICE, "%s (node \"%s\")", done, result_text(json_object_get(result, "node"), "node_name"));
         say(SAY_HINT, "\"rmctl status --watch\" shows the progress");
-    } else if (result_has(result, "elected")) {
-        say(SAY_NOTICE, "node \"%s\" was elected, and no loss had to be accepted",
-            result_text(json_object_get(result, "elected"), "node_name"));
-    } else if (result_true(result, "would_begin")) {
-        say(SAY_INFO, "no client can commit on the primary: a failover would begin, and show what would be lost");
     } else {
         failover_print_code(cli, result);
     }

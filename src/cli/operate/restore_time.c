@@ -1,9 +1,8 @@
 /*
  * restore_time.c - see restore_time.h.
  *
- * A time without an offset is read in the server's time zone, or in this host's if `compatibility` is 0.3. Without a
- * server, the zones of this host serve. They also show a time that a change of the clocks skips or repeats, which
- * PostgreSQL would take.
+ * A time without an offset is read in the server's time zone. Without a server, the zones of this host serve. They also
+ * show a time that a change of the clocks skips or repeats, which PostgreSQL would take.
  */
 #include "cli/operate/restore_time.h"
 
@@ -18,7 +17,6 @@
 #include "cli/control.h"
 #include "cli/rights/rights.h"
 #include "cli/say.h"
-#include "core/settings/compatibility.h"
 #include "pg/connections/conninfo.h"
 #include "pg/connections/server_time.h"
 
@@ -101,26 +99,11 @@ static int time_read_plain(const char *text, const char *zone, struct server_tim
     return failed;
 }
 
-static bool time_follows_host(const struct cli *cli)
-{
-    const char *socket = cli->settings.control_socket;
-    json_auto_t *status = NULL;
-    json_auto_t *config = NULL;
-    char hint[HINT_SIZE];
-
-    (void)control_ask(socket, "status", NULL, CONTROL_WAIT_MS, &status, hint, NULL);
-    (void)control_ask(socket, "config_show", NULL, CONTROL_WAIT_MS, &config, hint, NULL);
-    const char *stored = result_text(json_object_get(config, "cluster"), "compatibility");
-    uint32_t format = (uint32_t)result_number(json_object_get(status, "format"), "agreed", 0);
-    return compatibility_has(compatibility_find(compatibility_read(stored, COMPATIBILITY_0_5), format),
-                             MEANING_HOST_TIME_ZONE);
-}
-
 /* Reads a time without a zone both as this host and as the server would, and warns if the results differ. */
-static int time_read_local(const struct cli *cli, const char *text, struct server_time server, int64_t *ret_us,
+static int time_read_local(const char *text, struct server_time server, int64_t *ret_us,
                            struct err *err)
 {
-    bool by_host = !server.zone[0] || time_follows_host(cli);
+    bool by_host = !server.zone[0];
     char exact[MOMENT_TEXT_SIZE];
     int64_t host_us = 0;
     int64_t server_us = 0;
@@ -153,7 +136,7 @@ int restore_time_read(struct cli *cli, const char *text, int64_t *ret_us, struct
         return 0;
     const struct server_time server = time_ask_servers(cli, text);
     if (is_plain && !zone[0])
-        return time_read_local(cli, text, server, ret_us, err);
+        return time_read_local(text, server, ret_us, err);
     int failed = is_plain ? time_read_plain(text, zone, server, ret_us, err) : 0;
     if (!is_plain && server.at_us > 0)
         *ret_us = server.at_us;

@@ -11,14 +11,13 @@
 #include "cli/control.h"
 #include "cli/say.h"
 #include "core/problems/problem_table.h"
-#include "core/settings/compatibility.h"
 #include "core/types.h"
 #include "pg/connections/conninfo.h"
 
 #define DSN_BYTES_MAX 8192
 #define PORT_DEFAULT "5432"
 #define SILENCE_MIN_MS 1000     /* TCP repeats the first packet of a connection after a second */
-#define SILENCE_UNKNOWN_MS 5000 /* an older daemon does not name failure_timeout */
+#define SILENCE_UNKNOWN_MS 5000 /* the status does not name failure_timeout */
 /* An address is absent for up to stall_timeout without a failover. After one, its new host resets the session. */
 #define SILENCE_ONE_HOST_MS 30000
 #define RETRANSMIT_MS 400 /* Linux counts tcp_user_timeout from the first retransmission, which comes this late */
@@ -111,15 +110,13 @@ static int dsn_take_host(struct dsn *dsn, struct err *err)
 /*
  * Makes a session give a host up when the cluster does. A new connection gives up much sooner if it has another host to
  * try, because it waits for the lost one each time, for as long as that stays down. With --give-up-after the user
- * has asked for patience, which slow logins need too. Scripts for releases before 0.6.0 rely on that patience.
+ * has asked for patience, which slow logins need too.
  */
 static void dsn_find_timeouts(const struct status *status, struct dsn *dsn)
 {
     const int64_t failure_ms = status->cluster.failure_timeout_ms;
-    const bool hurries =
-        compatibility_has(compatibility_read(status->compatibility, COMPATIBILITY_0_5), MEANING_SHORT_TIMEOUTS);
 
-    dsn->silence_ms = failure_ms ? failure_ms - (hurries ? RETRANSMIT_MS : 0) : SILENCE_UNKNOWN_MS;
+    dsn->silence_ms = failure_ms ? failure_ms - RETRANSMIT_MS : SILENCE_UNKNOWN_MS;
     if (dsn->silence_ms < SILENCE_MIN_MS)
         dsn->silence_ms = SILENCE_MIN_MS;
     if (dsn->options->host && dsn->silence_ms < SILENCE_ONE_HOST_MS)
@@ -127,7 +124,7 @@ static void dsn_find_timeouts(const struct status *status, struct dsn *dsn)
     if (dsn->options->silence_s)
         dsn->silence_ms = dsn->options->silence_s * INT64_C(1000);
     dsn->connect_s = (failure_ms + 999) / 1000;
-    if (dsn->connect_s < CONNECT_MIN_S || (hurries && dsn->count > 1 && !dsn->options->silence_s && !dsn->limits_pool))
+    if (dsn->connect_s < CONNECT_MIN_S || (dsn->count > 1 && !dsn->options->silence_s && !dsn->limits_pool))
         dsn->connect_s = CONNECT_MIN_S;
 }
 

@@ -60,7 +60,6 @@ static struct headline headline_with(const struct status *status, enum problem_s
         .primary = status->primary.node_name,
         .primary_cannot_load = status_primary_member(status)->cannot_load,
         .hindrance = status->hindrance,
-        .compatibility = status->compatibility,
         .operation = status->operation.kind,
         .part_of = status->operation.part_of,
         .needs_operator = status->operation.needs_operator,

@@ -46,12 +46,14 @@ static const struct cluster *config_cluster(const struct request *request)
     return manager_snapshot(request->control->manager).cluster;
 }
 
-static void config_write(const struct cluster *cluster, struct buf *ret)
+static void config_write(const struct cluster *cluster, bool exports, struct buf *ret)
 {
     struct manifest manifest;
 
     buf_init(ret, MANIFEST_BYTES_MAX);
     manifest_of_cluster(cluster, &manifest);
+    if (exports) /* an import refuses an old value */
+        manifest.policy.compatibility = COMPATIBILITY_0_6;
     manifest_write(&manifest, ret);
     buf_put_u8(ret, 0);
     assert(!ret->failed);
@@ -61,7 +63,7 @@ static void config_keep(const struct cluster *cluster, char ret_text[MANIFEST_BY
 {
     AUTO(buf) text;
 
-    config_write(cluster, &text);
+    config_write(cluster, false, &text);
     memcpy(ret_text, text.bytes, text.length);
 }
 
@@ -71,7 +73,7 @@ static void config_export_step(struct request *request)
 
     if (!request_is_trusted(request) || !request_knows_cluster(request))
         return;
-    config_write(config_cluster(request), &text);
+    config_write(config_cluster(request), true, &text);
     request_answer(request, json_pack("{s:s}", "text", (const char *)text.bytes));
 }
 
@@ -123,26 +125,6 @@ static void import_tell_kept(void *request, const char *name)
                  name);
 }
 
-static void import_tell_reset(void *request, const char *name)
-{
-    request_tell(request, "WARNING",
-                 "the import resets %s, because the file lacks it. This can reduce durability or stop archiving", name);
-}
-
-static void import_guard(struct request *request)
-{
-    struct config_import *import = request->task;
-    const struct cluster *cluster = config_cluster(request);
-
-    safeguards_keep_compatibility(&import->manifest, cluster);
-    if (safeguards_apply(import->text, cluster)) {
-        safeguards_keep(&import->manifest, cluster, import_tell_kept, request);
-    } else {
-        struct manifest discarded = import->manifest;
-        safeguards_keep(&discarded, cluster, import_tell_reset, request);
-    }
-}
-
 static void import_read(struct request *request)
 {
     struct config_import *import = request->task;
@@ -155,7 +137,7 @@ static void import_read(struct request *request)
         failed = manifest_finish(&import->manifest, import->file, &err);
     if (!failed) {
         import_tell_lacking(request);
-        import_guard(request);
+        safeguards_keep(&import->manifest, config_cluster(request), import_tell_kept, request);
     }
     if (failed || import_find_wanted(request, &err) < 0) {
         request_fail(request, &err, NOTHING);
@@ -348,7 +330,7 @@ static void import_propose(struct request *request)
     }
     if (!common_values_have_format(request))
         return;
-    config_write(config_cluster(request), &now);
+    config_write(config_cluster(request), false, &now);
     (void)text_copy(import->command.settings.change, TEXT_SIZE, "the settings are imported from a file");
     request_wait(request, "the change to be committed");
     if (import->dry_run) {

@@ -6,17 +6,11 @@
  * returns a code for exactly this situation. If the situation has changed when the operator sends the code, the
  * override is refused twice: here, because the code is different now, and by the log, because the command names the
  * situation.
- *
- * Only for scripts of 0.5.0 (core/settings/compatibility.h), accept-loss first begins a failover if no client can
- * commit.
  */
 #include "control/loss.h"
 
 #include "base/text.h"
-#include "core/operate/replace.h"
 #include "core/operate/situation.h"
-#include "core/operate/verdict.h"
-#include "core/settings/compatibility.h"
 #include "core/words/units.h"
 
 #define LOSS_SIZE (2 * TEXT_SIZE)
@@ -26,7 +20,6 @@ struct failover {
     char confirm[NAME_SIZE];   /* the confirmation code; "": not given */
     bool dry_run;
     bool confirmed;
-    bool began; /* this request has begun the failover */
     struct command command;
     struct token token;      /* of the fence that the override is for */
     uint64_t records_before; /* the override was proposed */
@@ -284,8 +277,6 @@ static void failover_answer_situation(const struct inquiry *inquiry, const char 
         json_pack("{s:b, s:I, s:s, s:s, s:i, s:s, s:s, s:s}", "open", 1, "token", (json_int_t)cluster->token.no,
                   "waiting_for", why_text(inquiry->plan.why), "kept_lsn", end, "kept_timeline",
                   (int)situation->timeline.no, "loss", loss, "confirm", code, "word", code);
-    if (result && ((const struct failover *)inquiry->request->task)->began)
-        (void)json_object_set_new(result, "begun", json_true());
     if (result && situation->best)
         (void)json_object_set_new(result, "kept_by", request_node_json(inquiry->request, situation->best->node_id));
     if (result && inquiry->target)
@@ -372,58 +363,9 @@ static bool failover_names_node(struct request *request)
     return failover->node_name[0];
 }
 
-/*
- * Begins a failover towards the best standby if no client can commit, and follows it until the loss is known. True
- * while that decides the step. If nothing has to be given up, the request ends with the election.
- */
-static bool accept_loss_begin_failover(struct request *request)
-{
-    struct failover *failover = request->task;
-    const struct status_facts facts = request_facts(request);
-    const struct sight sight = status_sight(&facts);
-    const struct cluster *cluster = sight.applied;
-    struct leader_plan plan;
-    struct command command;
-
-    if (!compatibility_means(cluster, MEANING_UNCONFIRMED_FENCE) || failover->confirm[0] ||
-        (!failover->began && cluster->operation.kind != OPERATION_NONE))
-        return false;
-    if (failover->began && !token_is(cluster->primary.token, failover->token)) {
-        request_answer(request, json_pack("{s:b, s:o}", "begun", 1, "elected",
-                                          request_node_json(request, cluster->primary.node_id)));
-        return true;
-    }
-    status_plan(&facts, &plan);
-    const struct member *successor = replace_find_successor(&sight, &plan);
-    /* Only "standby promote" may end a standby's delay, accept wrong results, or stop a primary on which some clients
-     * still commit. */
-    const struct report *primary = sight_recent(&sight, cluster_member(cluster, cluster->primary.node_id));
-    bool serves = !failover->began && primary && primary->wait.clients_commit && verdict_on_writes(&sight).serves;
-    if (!successor || serves || member_may_be_primary(successor) == VERDICT_DELAYED ||
-        fitness_find_bar(sight_recent(&sight, successor)))
-        return false;
-    enum replace_step step = replace_next_step(&sight, &plan, successor, &command);
-    if (step != REPLACE_PROPOSE && (step != REPLACE_WAIT || !failover->began))
-        return false;
-    if (failover->dry_run) {
-        request_answer(request, json_pack("{s:b, s:b}", "open", 0, "would_begin", 1));
-        return true;
-    }
-    if (!failover->began)
-        request_tell(request, "NOTICE", "no client can commit on the primary, so a failover begins");
-    failover->began = true;
-    failover->token = cluster->primary.token;
-    request_allow_time(request);
-    request_wait(request, "the failover: %s", why_text(plan.why));
-    if (step == REPLACE_PROPOSE)
-        (void)request_propose(request, &command);
-    return true;
-}
-
 static void accept_loss_step(struct request *request)
 {
-    if (request_knows_cluster(request) && !accept_loss_begin_failover(request))
-        failover_override(request, COMMAND_ACCEPT_LOSS, RECORD_ACCEPT_LOSS);
+    failover_override(request, COMMAND_ACCEPT_LOSS, RECORD_ACCEPT_LOSS);
 }
 
 static void write_off_step(struct request *request)

@@ -6,7 +6,7 @@
  */
 #include "core/log/rules.h"
 
-#include "core/settings/compatibility.h"
+#include "core/log/compatibility.h"
 
 void fields_format(struct walk *walk, struct command *command)
 {

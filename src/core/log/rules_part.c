@@ -1,7 +1,7 @@
 /* rules_part.c - PART: a data node says how a task of a change has ended. See change.h and core/data/work.h. */
 #include "core/log/generation.h"
 #include "core/log/rules.h"
-#include "core/settings/compatibility.h"
+#include "core/log/compatibility.h"
 
 #include "base/text.h"
 
@@ -39,7 +39,7 @@ static void part_end_checks(struct cluster *cluster, const struct command *comma
  * the backups have disappeared. */
 static bool part_is_untested(const struct cluster *cluster, const struct command_part *part)
 {
-    return !compatibility_means(cluster, MEANING_NO_BACKUP_FAILS) && wish_is_drill(&cluster->change.wish) &&
+    return !compatibility_fails_without_backup(cluster) && wish_is_drill(&cluster->change.wish) &&
            part->result.refusals[0] && cluster->drills.proved_us == 0;
 }
 

@@ -1,7 +1,6 @@
 /* reinit.c - see reinit.h. */
 #include "core/operate/reinit.h"
 
-#include "core/settings/compatibility.h"
 
 static bool reinit_streams(const struct report *report)
 {
@@ -44,7 +43,6 @@ enum last_copy reinit_find_last_copy(const struct sight *sight, const struct mem
 
 bool reinit_needs_code(const struct sight *sight, const struct member *member, struct reinit order, bool force)
 {
-    const bool always = compatibility_means(sight->cluster, MEANING_REBUILD_ASKS);
     const bool cleans = order.task == REINIT_CLEANUP;
     const enum last_copy evidence = reinit_find_last_copy(sight, member, order.task);
 
@@ -53,10 +51,7 @@ bool reinit_needs_code(const struct sight *sight, const struct member *member, s
     /* A rebuild that keeps the data is harmless: it fails on the damaged page, and the node takes its data back. */
     if (evidence == LAST_COPY_OF_PAGES)
         return !force && (cleans || order.permits & REINIT_DISCARD);
-    if (!cleans && cluster_follows(sight->cluster))
-        return false;
-    /* Earlier releases recognized only lost commits, so no script can mean to give up any other last copy. */
-    return always || (evidence != LAST_COPY_OF_COMMITS && !force);
+    return cleans || !cluster_follows(sight->cluster);
 }
 
 /* Without this member, commits would wait. */

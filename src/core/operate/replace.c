@@ -3,7 +3,6 @@
 
 #include "core/operate/situation.h"
 #include "core/operate/verdict.h"
-#include "core/settings/compatibility.h"
 #include "core/wal/wal_held.h"
 
 /* A switchover needs a standby that streams from the primary, and has no delay. */
@@ -36,10 +35,8 @@ bool replace_needs_code(const struct sight *sight)
     const struct cluster *cluster = sight->cluster;
     const struct report *report = sight_recent(sight, cluster_member(cluster, cluster->primary.node_id));
     enum wait_kind kind = report ? wait_find(report->wait.name) : WAIT_NONE;
-    bool doubtful = kind == WAIT_CLIENTS_REFUSED || kind == WAIT_LESSER_FAULT;
 
-    return compatibility_means(cluster, MEANING_PROMOTE_ASKS) ||
-           (doubtful && !compatibility_means(cluster, MEANING_UNCONFIRMED_FENCE));
+    return kind == WAIT_CLIENTS_REFUSED || kind == WAIT_LESSER_FAULT;
 }
 
 static enum verdict replace_judge_data(const struct sight *sight, const struct member *member)

@@ -24,7 +24,7 @@ enum replace_step {
 /* The primary's last report shows that new clients can commit, or that open sessions do and a switchover is possible.
  */
 bool replace_is_needless(const struct sight *sight);
-/* Whether a failover begins only with a confirmation code, because it may not help or a script may only be looking. */
+/* Whether a failover begins only with a confirmation code, because it may not help. */
 bool replace_needs_code(const struct sight *sight);
 /* Why an operator cannot make this member the primary, or VERDICT_READY. */
 enum verdict replace_judge_node(const struct sight *sight, const struct member *member);

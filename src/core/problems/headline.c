@@ -29,7 +29,7 @@ static struct headline headline_explain_outage(const struct headline_facts *fact
     if (facts->operation[0])
         return headline_say(HEADLINE_NO_WRITES, TONE_BAD, NO_WRITES ": a %s is in progress", facts->operation);
     return headline_say(HEADLINE_NO_WRITES, TONE_BAD, NO_WRITES "%s",
-                        hindrance_verdict(facts->hindrance, false, facts->compatibility));
+                        hindrance_verdict(facts->hindrance, false));
 }
 
 static struct headline headline_choose(const struct headline_facts *facts)
@@ -54,7 +54,7 @@ static struct headline headline_choose(const struct headline_facts *facts)
                             facts->primary);
     if (facts->hindrance[0])
         return headline_say(HEADLINE_HINDERED, TONE_BAD, "Clients still commit on %s%s", facts->primary,
-                            hindrance_verdict(facts->hindrance, true, facts->compatibility));
+                            hindrance_verdict(facts->hindrance, true));
     return headline_say(HEADLINE_WRITES, TONE_GOOD, "The cluster accepts writes on %s", facts->primary);
 }
 

@@ -22,7 +22,6 @@ struct headline_facts {
     const char *primary;
     bool primary_cannot_load; /* its libraries, since an update */
     const char *hindrance;    /* its name */
-    const char *compatibility;
     const char *operation; /* such as "failover" */
     const char *part_of;   /* "upgrade" or "restore" */
     bool needs_operator;

@@ -1,7 +1,6 @@
 /* hindrance.c - see hindrance.h. */
 #include "core/problems/hindrance.h"
 
-#include "core/settings/compatibility.h"
 
 static const struct hindrance_row rows[HINDRANCE_COUNT] = {
 #define HINDRANCE(kind, name, harm, remedy, problem, verdict, despite)                                                 \
@@ -18,14 +17,8 @@ const struct hindrance_row *hindrance_first(uint32_t set)
     return NULL;
 }
 
-const char *hindrance_verdict(const char *name, bool writes, const char *compatibility)
+const char *hindrance_verdict(const char *name, bool writes)
 {
-    bool early = compatibility_has(compatibility_read(compatibility, COMPATIBILITY_0_6), MEANING_EARLY_VERDICTS);
-
-    if (early && strcmp(name, rows[HINDRANCE_DISK].name) == 0)
-        return writes ? ", BUT ITS DISK TAKES NO MORE" : ": the primary's disk takes no more";
-    if (early && writes && strcmp(name, rows[HINDRANCE_NETWORK].name) == 0)
-        return ", BUT NO NEW ONE CAN CONNECT AT ITS ADDRESS";
     for (uint32_t i = 0; i < HINDRANCE_COUNT; i++)
         if (strcmp(rows[i].name, name) == 0)
             return writes ? rows[i].despite : rows[i].verdict;

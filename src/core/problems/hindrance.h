@@ -56,7 +56,7 @@ struct service_report {
 /* The row of the first hindrance in a set; NULL: it has none. */
 const struct hindrance_row *hindrance_first(uint32_t set);
 /* The words of the hindrance with this name for the first line of status, also while clients commit; "": none. */
-const char *hindrance_verdict(const char *name, bool writes, const char *compatibility);
+const char *hindrance_verdict(const char *name, bool writes);
 /* All hindrances with this harm, or this remedy. */
 uint32_t hindrances_with_harm(enum harm harm);
 uint32_t hindrances_with_remedy(enum remedy remedy);

@@ -35,5 +35,6 @@ void inheritance_of_settings(const struct cluster *cluster, struct inheritance *
     ret->shared.text[0] = ret->overridden.text[0] = ret->settings.text[0] = ret->members[0] = '\0';
     ret->common = cluster->common;
     for (size_t i = 0; settings_row(i); i++)
-        inheritance_add_setting(ret, cluster, settings_row(i)->name);
+        if (settings_row(i) != settings_find("compatibility"))
+            inheritance_add_setting(ret, cluster, settings_row(i)->name);
 }

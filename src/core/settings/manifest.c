@@ -33,9 +33,6 @@ void manifest_of_cluster(const struct cluster *cluster, struct manifest *ret)
     *ret = (struct manifest){ .policy = cluster->policy, .common = cluster->common, .shared = cluster->shared };
     for (size_t i = 0; i < ARRAY_LEN(own_records); i++)
         (void)shared_set(&ret->shared, own_records[i], NULL);
-    /* Leaves out the default of the older formats. Imported after the upgrade, it would change the meanings. */
-    if (format_or_newest(cluster->format) < 6 && cluster->policy.compatibility == COMPATIBILITY_0_5)
-        ret->policy.compatibility = COMPATIBILITY_0_6;
     for (const struct member *member = cluster->members; member < cluster->members + cluster->member_count; member++) {
         uint32_t at = ret->member_count++;
         for (; at > 0 && strcmp(ret->members[at - 1].name, member->name) > 0; at--)

@@ -13,7 +13,7 @@
 
 #define MANIFEST_BYTES_MAX (768u << 10) /* without comments. The largest export is smaller */
 #define MANIFEST_MEMBERS_MAX (2 * MEMBERS_MAX)
-/* The first line of an export, in every release. See MEANING_EXPORT_RESETS. */
+/* The first line of an export. */
 #define MANIFEST_HEAD                                                                                                  \
     "# The settings of a raftmgr cluster. \"rmctl config import\" removes what this file does not have."
 #define MANIFEST_MEMBER "member"

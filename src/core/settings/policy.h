@@ -16,7 +16,7 @@ enum start_alone { START_ALONE_ASK = 0, START_ALONE_YES = 1 };
 enum synchronous_locations { SYNCHRONOUS_ANY = 0, SYNCHRONOUS_OTHER = 1 };
 enum fence_wait { FENCE_WAIT_LEASE = 0, FENCE_WAIT_NONE = 1 };
 enum restart_after_update { UPDATE_RESTART_NEEDED = 0, UPDATE_RESTART_ALWAYS = 1, UPDATE_RESTART_OFF = 2 };
-/* See compatibility.h. Format 5 has only the first two. */
+/* See core/log/compatibility.h. Format 5 has only the first two. */
 enum compatibility {
     COMPATIBILITY_0_5 = 0,         /* the value "0.4", which is the default of 0.5.0 */
     COMPATIBILITY_0_3_AND_0_5 = 1, /* the value "0.3", as 0.5.0 understands it */

@@ -2,7 +2,6 @@
 #include "core/settings/safeguards.h"
 
 #include "base/text.h"
-#include "core/settings/compatibility.h"
 
 /* As the file has it, or else as the cluster has it. Without either, postgresql.conf may turn it on. */
 static bool safeguards_archive_is_off(const struct manifest *manifest, const struct cluster *cluster)
@@ -71,6 +70,8 @@ void safeguards_keep(struct manifest *manifest, const struct cluster *cluster,
             settings_policy_get(now, settings[i].name, text, sizeof text) == 0 &&
             settings_policy_set(&manifest->policy, settings[i].name, text, NULL) == 0)
             tell(ctx, settings[i].name);
+    if (!manifest->named[settings_find("compatibility") - settings_row(0)])
+        manifest->policy.compatibility = now->compatibility;
     if (manifest->policy.synchronous_locations == SYNCHRONOUS_OTHER)
         safeguards_keep_locations(manifest, cluster, tell, ctx);
     for (const char *at = cluster->shared.text; (at = shared_next(at, &row)) != NULL;) {
@@ -80,15 +81,4 @@ void safeguards_keep(struct manifest *manifest, const struct cluster *cluster,
         if (shared_set(&manifest->shared, row.name, row.value))
             tell(ctx, text);
     }
-}
-
-bool safeguards_apply(const char *text, const struct cluster *cluster)
-{
-    return !compatibility_means(cluster, strstr(text, MANIFEST_HEAD) ? MEANING_EXPORT_RESETS : MEANING_FILE_RESETS);
-}
-
-void safeguards_keep_compatibility(struct manifest *manifest, const struct cluster *cluster)
-{
-    if (!manifest->named[settings_find("compatibility") - settings_row(0)])
-        manifest->policy.compatibility = cluster->policy.compatibility;
 }

@@ -336,6 +336,12 @@ static int put_choice(const struct setting *row, void *field, const char *value,
         choice_list(row->words, list, sizeof list);
         return err_set(err, ERR_CONFIG, "%s must be one of %s, not '%s'", row->name, list, value);
     }
+    /* The row lists the old values only so that a stored one can be shown. */
+    if (row == &rows[ROW_compatibility] && place != COMPATIBILITY_0_6)
+        return err_set(err, ERR_CONFIG,
+                       "compatibility %s is no longer supported: adapt your scripts as \"Scripts for earlier "
+                       "releases\" in the manual describes, and use 0.6",
+                       value);
     *(uint32_t *)field = (uint32_t)place;
     return 0;
 }

@@ -66,13 +66,17 @@ int settings_accept(void *context, const struct ini_entry *entry, struct err *er
     struct err problem;
 
     (void)err;
-    if (!row)
+    if (!row) {
         settings_note_unknown(reader, entry);
-    else if (settings_put(reader->settings, row, entry->value, &problem) < 0 ||
-             (!reader->literal && settings_doubt(row, entry->value, &problem) < 0))
-        settings_add_note(reader, NOTE_ERROR, "%s:%u: %s", entry->file, entry->line, problem.text);
-    if (row)
-        settings_in_file(reader->settings, row) = true;
+        return 0;
+    }
+    /* A daemon that has run with an old value of compatibility must start again after an upgrade. */
+    const bool is_optional = row == settings_find("compatibility");
+    if (settings_put(reader->settings, row, entry->value, &problem) < 0 ||
+        (!reader->literal && settings_doubt(row, entry->value, &problem) < 0))
+        settings_add_note(reader, is_optional ? NOTE_WARNING : NOTE_ERROR, "%s:%u: %s%s", entry->file, entry->line,
+                          is_optional ? "this line is ignored, because " : "", problem.text);
+    settings_in_file(reader->settings, row) = true;
     return 0;
 }
 

@@ -26,7 +26,7 @@ void event_log(enum event event, const char *format, ...)
     va_start(args, format);
     (void)vsnprintf(text, sizeof text, format, args);
     va_end(args);
-    enum log_level level = event == EVENT_LEASE_LOST && strstr(text, " planned=yes") ? LOG_INFO : event_level(event);
+    enum log_level level = event_level(event);
     if (sentence_make(event, text, names.manager ? manager_known_cluster(names.manager) : NULL,
                       names.self ? names.self : "this node", sentence))
         log_line(level, event_name(event), "%s msg=%s", text, log_quoted(sentence).text);

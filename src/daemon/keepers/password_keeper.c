@@ -5,7 +5,6 @@
 
 #include "base/clock.h"
 #include "base/text.h"
-#include "core/settings/compatibility.h"
 #include "net/net_trust.h"
 
 #define REQUEST "passwords"
@@ -35,9 +34,7 @@ static struct role_logins *password_logins(struct password_keeper *keeper)
             role_logins_new(keeper->loop, keeper->settings, &keeper->store.passwords, password_wake, keeper);
     const struct cluster *cluster = password_cluster(keeper);
     /* A standby cluster logs in at its source by such a line. */
-    role_logins_change_wildcards(
-        keeper->logins, cluster->cluster_id != 0 &&
-                            (cluster_follows(cluster) || compatibility_means(cluster, MEANING_WILDCARD_CHANGES)));
+    role_logins_change_wildcards(keeper->logins, cluster->cluster_id != 0 && cluster_follows(cluster));
     return keeper->logins;
 }
 

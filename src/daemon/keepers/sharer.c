@@ -5,7 +5,6 @@
 #include "base/rand.h"
 #include "base/text.h"
 #include "core/node/facts/facts.h"
-#include "core/settings/compatibility.h"
 #include "core/settings/shared_rules.h"
 #include "daemon/common/event_log.h"
 #include "daemon/common/frozen.h"
@@ -170,8 +169,6 @@ void sharer_turn(struct sharer *sharer, int64_t now_us)
     sharer_read_rules(sharer, now_us);
     if (sharer->check.asked != 0)
         sharer_await_answer(sharer, now_us);
-    if (sharer->pg && manager_snapshot(sharer->manager).node->hello) /* before that, the state may be an old one */
-        pg_allow_local_commit(sharer->pg, compatibility_means(cluster, MEANING_LOCAL_COMMIT));
     if (sharer->pg) {
         sharer_answer(sharer, now_us);
         pg_set_watched(sharer->pg, manager_is_watched(sharer->manager, now_us));

@@ -33,7 +33,6 @@ struct pg_config {
     struct clone_config clone;
     bool start_latch;  /* the server starts only once raftmgrd wrote the latch file in this boot */
     bool fence_module; /* a start loads the fence module */
-    bool local_commit; /* postgresql.conf may set synchronous_commit to off or local: see pg_allow_local_commit() */
 };
 
 /* Takes PostgreSQL's part of the settings. */

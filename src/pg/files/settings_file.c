@@ -152,7 +152,7 @@ static void settings_file_note_commit(void *ctx, const char *file, const char *n
         (void)text_copy(ctx, NAME_SIZE, value);
 }
 
-/* The cluster's value, or else that of postgresql.conf. One that waits for no standby becomes "on", unless allowed. */
+/* The cluster's value, or else that of postgresql.conf. One that waits for no standby becomes "on". */
 static const char *settings_file_choose_commit(const struct pg_config *config, bool *ret_overruled)
 {
     static const char *const waiting[] = { "remote_apply", "remote_write", "on", "true", "yes", "1", "" };
@@ -167,10 +167,6 @@ static const char *settings_file_choose_commit(const struct pg_config *config, b
     for (size_t i = 0; i < ARRAY_LEN(waiting); i++)
         if (text_is_same(waiting[i], value))
             return value[0] ? waiting[i] : "on";
-    if (config->local_commit && text_is_same(value, "local"))
-        return "local";
-    if (config->local_commit && settings_read_flag(value) == 0)
-        return "off";
     *ret_overruled = true;
     return "on";
 }

@@ -10,7 +10,7 @@ import restoring
 from checks import expect, hold
 from helpers.major_upgrades import Cases
 from shell import Failure, wait_for
-from trial import scenario, variant
+from trial import scenario
 
 WAIT_S = 120
 
@@ -49,9 +49,8 @@ def finish_at_terminal(node, answer):
     return node.host.run(["env", "SHELL=/bin/sh", "script", "-qec", command, "/dev/null"], False, WAIT_S, input=answer).stdout
 
 
-@variant("restore-tells-old-scripts", "a script for 0.5.0 is not asked", {"for_script": True})
 @scenario(durability=None, bare=restoring.BARE)
-def restore_tells_next_steps(stage, _note, for_script=False):
+def restore_tells_next_steps(stage, _note):
     """pg_dump reaches the copy, the server logs no refusal, and --finish asks before it removes all of the old data"""
     cluster = restoring.new_cluster(stage)
     cluster.back_up()
@@ -78,7 +77,5 @@ def restore_tells_next_steps(stage, _note, for_script=False):
             expect(finish_at_terminal(node, "no\n"), "the old data is kept")
             hold("the old data is there", os.path.exists(f"{old}/PG_VERSION"))
         with case("the removal"):
-            if for_script:
-                node.rmctl("config", "set", "compatibility", "0.4")
-            said = finish_at_terminal(node, "no\n" if for_script else "yes\n")
+            said = finish_at_terminal(node, "yes\n")
             hold(f"the old directory is gone: {said}", not os.path.exists(old))

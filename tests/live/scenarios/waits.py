@@ -8,7 +8,6 @@ import signal
 from checks import hold
 from helpers.claims import SHOWN_S, await_row
 from helpers.disks import trial_on
-from helpers.emergencies import told
 from helpers.keys import distrust
 from helpers.logical import LogicalCluster
 from injectors import FaultyDisk, block_port, break_sessions, drop_large_packets, unsent_wal
@@ -102,17 +101,15 @@ def promote_delayed_standby(trial):
 
 @scenario(fresh=True, bare=NO_WRITES)
 def primary_cannot_start(trial):
-    """the only node with all commits fails at each start: with compatibility = 0.4, accept-loss begins the failover"""
+    """the only node with all commits fails at each start: the command of status replaces it"""
     old, standby = trial.primary, trial.standbys[0]
     make_asynchronous(trial, "nosync", "yes")
     trial.cluster.config_set("stall_timeout", f"{STALL_S}s")
-    trial.cluster.config_set("compatibility", "0.4")
     old.host.run(["mv", f"{old.data}/pg_notify", f"{old.data}/aside"])
     old.kill_postmaster()
-    wait_for("status to ask for an operator",
-             lambda: any(row["needs_operator"] for row in standby.status().get("waits", ())), SHOWN_S, 0.3)
-    if code := told(standby, "accept-loss").get("confirm"):
-        told(standby, "accept-loss", "--confirm", code)
+    rows = wait_for("status to ask for an operator",
+                    lambda: [row for row in standby.status().get("waits", ()) if row["needs_operator"]], SHOWN_S, 0.3)
+    paste(trial.cluster, rows[0], needs_code=True)
     trial.cluster.wait_primary(not_node=old)
     old.host.run(["mkdir", "-p", f"{old.data}/pg_notify"])
     resume(trial, "nosync", "no")
