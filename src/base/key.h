@@ -47,7 +47,7 @@ struct key_chain {
 
 /* All of this is proven, except the chain. */
 struct key_proof {
-    struct key key; /* none: an older program, or a certificate */
+    struct key key; /* none: it has a certificate */
     struct key_chain chain;
     struct key pass;   /* a caller holds this secret or invitation */
     bool secret;       /* it knows the same secret as this node */

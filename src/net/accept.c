@@ -93,11 +93,10 @@ static bool accept_answer_hello(struct conn *conn, uint64_t wanted_id)
     hello->doubt = NULL;
     if (conn->phase == CONN_DOWN)
         return false;
-    bool older = !key_is_set(&conn->proof.key) && !conn->proof.certificate;
     if (no)
         accept_send_answer(conn, expelled ? HELLO_EXPELLED : HELLO_REFUSED, no);
     else if (!believed)
-        accept_send_answer(conn, older ? HELLO_REFUSED : HELLO_DOUBTED, doubt);
+        accept_send_answer(conn, HELLO_DOUBTED, doubt);
     else
         accept_send_answer(conn, HELLO_WELCOME, "");
     return !no && believed && conn->phase != CONN_DOWN;

@@ -20,7 +20,7 @@ void hello_encode(struct buf *buf, const struct net_hello *hello, uint64_t wante
 int hello_decode(struct net_hello *ret_hello, uint64_t *ret_wanted_id, const uint8_t *bytes, size_t length,
                  struct err *err);
 
-/* HELLO_DOUBTED: refused for its key or certificate. Older programs do not have it. */
+/* HELLO_DOUBTED: refused for its key or certificate. */
 enum hello_answer { HELLO_REFUSED = 0, HELLO_WELCOME = 1, HELLO_EXPELLED = 2, HELLO_DOUBTED = 3 };
 
 /* Appends an answer, with the reason of a refusal. */

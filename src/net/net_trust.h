@@ -4,10 +4,8 @@
 
 #include "net/net.h"
 
-/* New connections use this key. Until the first call, and with certificates, the node has none. */
+/* New connections use this key. With a secret, none succeeds before the first call. Certificates need no key. */
 void net_use_key(struct net *net, const struct key_seed *seed, const struct key_chain *chain);
-/* No member needs the secret as a pre-shared key, so an eavesdropper gets nothing to guess it from. */
-void net_keep_secret(struct net *net, bool keep);
 /* Reads the secret again, for new connections. ERR_CONFIG; then the earlier one stays in use. */
 int net_load_secret(struct net *net, const struct net_config *config, struct err *err);
 

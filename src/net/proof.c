@@ -108,11 +108,6 @@ void net_use_key(struct net *net, const struct key_seed *seed, const struct key_
     }
 }
 
-void net_keep_secret(struct net *net, bool keep)
-{
-    net->tls.keeps_secret = keep;
-}
-
 int net_load_secret(struct net *net, const struct net_config *config, struct err *err)
 {
     return net->tls.by_secret ? tls_load_secret(&net->tls, config, err) : 0;

@@ -10,60 +10,6 @@
 
 #define CIPHER "TLS_AES_256_GCM_SHA384"
 #define GROUPS "X25519:P-256" /* slow groups (ffdhe8192: 0.15 s a handshake) would let strangers block the loop */
-#define IDENTITY "raftmgr"    /* the same for all clusters: only the binder depends on the secret */
-
-static const uint8_t cipher_id[2] = { 0x13, 0x02 }; /* RFC 8446, B.4 */
-
-/* The index under which a context with a secret stores its struct tls. */
-static int ctx_slot(void)
-{
-    static int slot = -1;
-
-    if (slot < 0)
-        slot = SSL_CTX_get_ex_new_index(0, NULL, NULL, NULL, NULL);
-    return slot;
-}
-
-static struct tls *tls_of(SSL *ssl)
-{
-    return SSL_CTX_get_ex_data(SSL_get_SSL_CTX(ssl), ctx_slot());
-}
-
-/* Makes a session that represents the shared key. NULL when memory ran out. */
-static SSL_SESSION *session_of_key(SSL *ssl)
-{
-    const struct tls *tls = tls_of(ssl);
-    const SSL_CIPHER *cipher = SSL_CIPHER_find(ssl, cipher_id);
-    SSL_SESSION *session = SSL_SESSION_new();
-
-    if (session && cipher && SSL_SESSION_set1_master_key(session, tls->key, sizeof tls->key) &&
-        SSL_SESSION_set_cipher(session, cipher) && SSL_SESSION_set_protocol_version(session, TLS1_3_VERSION))
-        return session;
-    SSL_SESSION_free(session);
-    return NULL;
-}
-
-static int offer_key(SSL *ssl, const EVP_MD *digest, const unsigned char **ret_identity, size_t *ret_length,
-                     SSL_SESSION **ret_session)
-{
-    *ret_session = NULL;
-    *ret_identity = (const unsigned char *)IDENTITY;
-    *ret_length = strlen(IDENTITY);
-    /* After a retry request the digest is fixed. Our key works with SHA-384 only. */
-    if (digest && EVP_MD_get_size(digest) != TLS_KEY_BYTES)
-        return 1;
-    *ret_session = session_of_key(ssl);
-    return *ret_session ? 1 : 0;
-}
-
-static int find_key(SSL *ssl, const unsigned char *identity, size_t length, SSL_SESSION **ret_session)
-{
-    *ret_session = NULL;
-    if (length != strlen(IDENTITY) || memcmp(identity, IDENTITY, length) != 0)
-        return 1;
-    *ret_session = session_of_key(ssl);
-    return *ret_session ? 1 : 0;
-}
 
 /* Returns the text of OpenSSL's first error, and empties its queue of errors. */
 static const char *library_reason(void)
@@ -105,7 +51,6 @@ int tls_load_secret(struct tls *tls, const struct net_config *config, struct err
 
     if (failed)
         return failed;
-    sign_derive(secret, "tls 1.3 external psk, version 1", tls->key, sizeof tls->key);
     tls->pass = sign_derive_pass(secret, &tls->pass_seed);
     tls->invited = strncmp(secret, KEY_INVITATION_PREFIX, strlen(KEY_INVITATION_PREFIX)) == 0;
     secret_wipe(text, sizeof text);
@@ -118,15 +63,9 @@ static int use_secret(struct tls *tls, const struct net_config *config, struct e
 
     if (failed)
         return failed;
-    /* A server that verifies its clients accepts a session only with a session id context. This also applies to a
-     * session that represents a key. */
-    if (!SSL_CTX_set_session_id_context(tls->acceptor, (const unsigned char *)IDENTITY, strlen(IDENTITY)) ||
-        !SSL_CTX_set_ex_data(tls->dialler, ctx_slot(), tls) || !SSL_CTX_set_ex_data(tls->acceptor, ctx_slot(), tls) ||
-        !tls_key_prepare(&tls->own, tls->dialler, tls->acceptor))
+    if (!tls_key_prepare(&tls->own, tls->dialler, tls->acceptor))
         return err_set(err, ERR_CONFIG, "could not set TLS up: %s", library_reason());
     tls->by_secret = true;
-    SSL_CTX_set_psk_use_session_callback(tls->dialler, offer_key);
-    SSL_CTX_set_psk_find_session_callback(tls->acceptor, find_key);
     return 0;
 }
 
@@ -233,8 +172,6 @@ SSL *tls_session(struct tls *tls, int fd, bool dials)
         SSL_free(ssl);
         return NULL;
     }
-    if (tls->keeps_secret)
-        SSL_set_psk_use_session_callback(ssl, NULL);
     if (dials)
         SSL_set_connect_state(ssl);
     else
@@ -250,11 +187,7 @@ bool tls_proven(const struct tls *tls, SSL *ssl, struct key_proof *ret_proof)
         ret_proof->certificate = SSL_get0_peer_certificate(ssl);
         return ret_proof->certificate && SSL_get_verify_result(ssl) == X509_V_OK;
     }
-    if (SSL_session_reused(ssl) != 1)
-        return tls->own.pair && tls_key_of_peer(ssl, &ret_proof->key);
-    ret_proof->secret = true;
-    ret_proof->pass = tls->pass.key;
-    return true;
+    return tls_key_of_peer(ssl, &ret_proof->key);
 }
 
 int tls_failure(const struct tls *tls, SSL *ssl, int result, struct err *err)
@@ -281,7 +214,7 @@ int tls_failure(const struct tls *tls, SSL *ssl, int result, struct err *err)
                        "partners or the primary");
     }
     if (handshaking && tls->by_secret)
-        return err_set(err, ERR_REFUSED, "TLS handshake failed, most likely because the secrets differ: %s",
+        return err_set(err, ERR_REFUSED, "TLS handshake failed, most likely because the other side uses certificates, or runs raftmgr 0.1.0 or earlier: %s",
                        library_reason());
     if (handshaking && verified != X509_V_OK) {
         ERR_clear_error();

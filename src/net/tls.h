@@ -2,9 +2,9 @@
  * tls.h - the two TLS 1.3 contexts of a node: one for outgoing and one for incoming connections. Both authenticate the
  * other side.
  *
- * With the cluster's secret: each side's own key (tls_key.h). Towards an older program, the secret is an external
- * pre-shared key with an ephemeral key exchange (RFC 8446, section 2.2, psk_dhe_ke). With certificates: each side's
- * chain must end in ca_file, and must not be revoked. A node has either a secret or certificates.
+ * With the cluster's secret: each side's own key (tls_key.h), and then a proof of the secret (proof.h). With
+ * certificates: each side's chain must end in ca_file, and must not be revoked. A node has either a secret or
+ * certificates.
  */
 #ifndef RAFTMGR_NET_TLS_H
 #define RAFTMGR_NET_TLS_H
@@ -14,17 +14,13 @@
 
 #include <openssl/ssl.h>
 
-#define TLS_KEY_BYTES 48 /* the length of the hash of our only cipher */
-
 struct tls {
     SSL_CTX *dialler;
     SSL_CTX *acceptor;
     bool by_secret;
-    uint8_t key[TLS_KEY_BYTES]; /* derived from the secret; zeroes in certificate mode */
-    struct pass pass;           /* likewise, */
+    struct pass pass;           /* derived from the secret, */
     struct key_seed pass_seed;  /* with the private half of its key */
     bool invited;               /* the secret is an invitation */
-    bool keeps_secret;          /* it is not offered as a pre-shared key: all members have keys */
     struct tls_key own;
 };
 
@@ -45,7 +41,7 @@ void tls_release(struct tls *tls);
 /* A session on a connected, non-blocking socket. NULL when memory ran out. */
 SSL *tls_session(struct tls *tls, int fd, bool dials);
 
-/* What a finished handshake has shown of the other side: the secret, a key or a valid certificate. False: nothing. */
+/* What a finished handshake has shown of the other side: a key or a valid certificate. False: nothing. */
 bool tls_proven(const struct tls *tls, SSL *ssl, struct key_proof *ret_proof);
 
 /* Writes the reason of the last failed call on ssl to *err: ERR_REFUSED when one side did not accept the other,

@@ -37,7 +37,7 @@ static int tls_key_take_any(X509_STORE_CTX *check, void *ctx)
     return 1;
 }
 
-/* Only a caller that asks for it sees the key. The secret that it offers as well is not used. */
+/* Only a caller that asks for it sees the key. */
 static int tls_key_read_greeting(SSL *ssl, int *ret_alert, void *ctx)
 {
     const struct tls_key *key = ctx;
@@ -49,7 +49,6 @@ static int tls_key_read_greeting(SSL *ssl, int *ret_alert, void *ctx)
         !SSL_client_hello_get0_ext(ssl, TLSEXT_TYPE_application_layer_protocol_negotiation, &offered, &length) ||
         !memmem(offered, length, protocol, PROTOCOL_BYTES))
         return SSL_CLIENT_HELLO_SUCCESS;
-    SSL_set_psk_find_session_callback(ssl, NULL);
     return tls_key_use(key, ssl) ? SSL_CLIENT_HELLO_SUCCESS : SSL_CLIENT_HELLO_ERROR;
 }
 

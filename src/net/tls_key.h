@@ -2,8 +2,7 @@
  * tls_key.h - TLS with the node's own key, in a cluster that has a secret.
  *
  * The key travels in a certificate that it has signed itself. TLS proves that each side holds its key, and the owner of
- * the network judges whose key that is. A dialler asks for this by ALPN. An older program overlooks that, and takes the
- * pre-shared key that is offered beside it. So neither side has to know what the other one is.
+ * the network judges whose key that is. A dialler asks for this by ALPN.
  */
 #ifndef RAFTMGR_NET_TLS_KEY_H
 #define RAFTMGR_NET_TLS_KEY_H
@@ -13,7 +12,7 @@
 #include <openssl/ssl.h>
 
 struct tls_key {
-    EVP_PKEY *pair; /* NULL: the node has no key, and speaks as the older programs do */
+    EVP_PKEY *pair; /* NULL: the node has a certificate of an authority instead */
     X509 *certificate;
 };
 

@@ -4,7 +4,7 @@
  *
  * usage: impostor ADDRESS SECRET_FILE KEY CLUSTER_ID RAFT_ID START_NO ACTION NUMBER
  *
- *   KEY      a node's file "key"; "new": a key that nobody knows; "none": it speaks as a program of format 1
+ *   KEY      a node's file "key"; "new": a key that nobody knows
  *   ACTION   greet    nothing but the greeting as RAFT_ID
  *            grant    a grant of the lease in the name of node NUMBER
  *            vote     a request for a vote in the name of raft id NUMBER
@@ -214,8 +214,6 @@ static int use_key(const char *path, struct err *err)
     AUTO(buf) text = { 0 };
     struct key_seed seed;
 
-    if (strcmp(path, "none") == 0)
-        return 0;
     sign_make_seed(&seed);
     if (strcmp(path, "new") != 0 &&
         (file_read_text(path, 1U << 16, &text, err) < 0 ||

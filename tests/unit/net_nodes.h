@@ -6,6 +6,8 @@
 
 #include "base/secret.h"
 #include "net/net.h"
+#include "net/net_trust.h"
+#include "net/sign.h"
 
 #include <unistd.h>
 
@@ -104,6 +106,14 @@ static const char *make_secret(char *path, size_t size, const char *name)
     return path;
 }
 
+static inline void give_key(struct net *net)
+{
+    struct key_seed seed;
+
+    sign_make_seed(&seed);
+    net_use_key(net, &seed, &(struct key_chain){ 0 });
+}
+
 static inline void open_with(struct node *node, const struct net_config *config)
 {
     struct net_callbacks callbacks = {
@@ -121,6 +131,7 @@ static inline void open_with(struct node *node, const struct net_config *config)
 
     *node = (struct node){ .stream_fd = -1 };
     CU_ASSERT_EQUAL_FATAL(net_open(&node->net, &loop, config, &callbacks, &err), 0);
+    give_key(node->net);
     net_listen_address(node->net, node->address, sizeof node->address);
 }
 

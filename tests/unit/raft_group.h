@@ -9,6 +9,7 @@
 #include "raft_machine.h"
 
 #include "base/secret.h"
+#include "net/net_trust.h"
 
 #include <sys/stat.h>
 #include <unistd.h>
@@ -116,6 +117,7 @@ static inline void open_member(struct member *member, uint64_t id)
     if (access(secret, F_OK))
         CU_ASSERT_EQUAL(secret_create(secret, &err), 0);
     CU_ASSERT_EQUAL_FATAL(net_open(&member->net, &loop, &config, &callbacks, &err), 0);
+    net_use_key(member->net, &(struct key_seed){ { (uint8_t)id } }, &(struct key_chain){ 0 });
     net_listen_address(member->net, member->address, sizeof member->address);
     net_identify(member->net, 1, 1, id, 1, member->address);
     CU_ASSERT_FALSE(consensus_exists(member->directory));

@@ -87,6 +87,7 @@ static void begin_leader(void)
     const struct net_config net = { .listen = "127.0.0.1:0",
                                     .secret_file = make_secret(secret, sizeof secret, "secret") };
     CU_ASSERT_EQUAL_FATAL(net_open(&leader.net, &loop, &net, &callbacks, &err), 0);
+    give_key(leader.net);
     manager_init(leader.manager, &config, &ports);
     leader.identity.cluster_id = 77;
     leader.identity.raft_id = 1;
@@ -450,6 +451,7 @@ static void host_begin(const char *members)
     const struct net_config net = { .listen = "127.0.0.1:0",
                                     .secret_file = make_secret(secret, sizeof secret, "secret") };
     CU_ASSERT_EQUAL_FATAL(net_open(&host.net, &host.loop, &net, &callbacks, &err), 0);
+    give_key(host.net);
     log_set_level(LOG_ERROR);
     join_start(&host.join, false);
 }

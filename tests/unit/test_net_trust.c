@@ -25,8 +25,8 @@ static void another_secret_gets_nowhere(void)
     RUN_UNTIL(first.downs == 1 && answer.calls == 1);
     CU_ASSERT_EQUAL(answer.status, -ERR_REFUSED);
     CU_ASSERT_PTR_NOT_NULL(strstr(first.reason, "secrets differ"));
-    CU_ASSERT_EQUAL(second.last_from.kind, 0); /* not even its hello was read */
-    CU_ASSERT_EQUAL(second.admitted, 0);
+    CU_ASSERT_PTR_NOT_NULL(second.last_from.doubt);
+    CU_ASSERT_EQUAL(first.ups, 0);
     CU_ASSERT_TRUE(net_is_refused(first.net));
     CU_ASSERT_FALSE(net_is_refused(second.net)); /* it will know when it calls the first */
     end_two_nodes(&first, &second);
@@ -155,7 +155,7 @@ static void a_flood_displaces_itself(void)
     }
 }
 
-/* Shakes hands as a client of that version, with psk or without; true when TLS came up and a byte arrived. */
+/* Shakes hands as a client of that version; true when TLS came up and a byte arrived. */
 static bool client_gets_in(const struct node *node, int version)
 {
     SSL_CTX *ctx = SSL_CTX_new(TLS_client_method());

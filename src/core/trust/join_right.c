@@ -68,8 +68,6 @@ static enum join_right right_by_papers(const struct cluster *cluster, const stru
         bool needs_name = cluster_names_in_force(cluster) || (same && same->keys.named);
         return needs_name && !papers->named && !papers->shares_certificate ? RIGHT_WRONG_NAME : RIGHT_GRANTED;
     }
-    if (!key_is_set(&proof->key) && cluster_keys_in_force(cluster))
-        return RIGHT_NO_KEY;
     *ret_known = (same && papers->former && key_is(&same->keys.key, papers->former) && !same->being_removed &&
                   same->kind == join->kind) ||
                  (left && left->left_behind && right_by_permit(left, same, papers->wall_us, join) == RIGHT_GRANTED);
@@ -126,7 +124,6 @@ const char *join_right_reason(enum join_right right)
         [RIGHT_ONLY_NEW] = "a member has this node id, and the invitation is for new nodes",
         [RIGHT_PLACE_TAKEN] =
             "the member with this node id is running, and this node may replace only one that is gone",
-        [RIGHT_NO_KEY] = "this node runs an older raftmgr than the cluster, and cannot read its log",
         [RIGHT_WRONG_NAME] = "the certificate does not have this node's name, as those of the members do",
         [RIGHT_NOT_CHOSEN] = "a witness with a certificate is always trusted, and nobody has chosen to trust this one",
     };
@@ -136,10 +133,8 @@ const char *join_right_reason(enum join_right right)
 
 void join_right_explain(enum join_right right, char *ret_text, size_t size)
 {
-    if (right == RIGHT_NO_KEY || right == RIGHT_WRONG_NAME)
-        (void)text_print(ret_text, size, "%s: %s", join_right_reason(right),
-                         right == RIGHT_NO_KEY ? "upgrade it first"
-                                               : "put node_name into its common name or a DNS name");
+    if (right == RIGHT_WRONG_NAME)
+        (void)text_print(ret_text, size, "%s: put node_name into its common name or a DNS name", join_right_reason(right));
     else
         (void)text_print(ret_text, size, "%s: %srun \"rmctl member invite%s\" on a data node, and register with --join",
                          join_right_reason(right), right == RIGHT_NONE ? "copy the cluster's secret, or " : "",

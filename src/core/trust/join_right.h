@@ -24,7 +24,6 @@ enum join_right {
     RIGHT_OTHER_NODE,
     RIGHT_ONLY_NEW,
     RIGHT_PLACE_TAKEN,
-    RIGHT_NO_KEY,
     RIGHT_WRONG_NAME,
     RIGHT_NOT_CHOSEN,
 };

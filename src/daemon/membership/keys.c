@@ -60,7 +60,6 @@ void keys_begin(struct keys *keys, const struct cluster *logged)
         keys->ring = (struct keyring){ 0 };
         keys->unsaved = keyring_follow(&keys->ring, logged);
     }
-    net_keep_secret(*keys->net, keyring_is_in_force(&keys->ring) && !keys->identity->removed);
 }
 
 static void keys_save_ring(struct keys *keys, int64_t now_us)
@@ -99,7 +98,6 @@ void keys_turn(struct keys *keys, int64_t now_us)
 
     if (keyring_follow(&keys->ring, seen.cluster)) {
         keys->unsaved = true;
-        net_keep_secret(*keys->net, keyring_is_in_force(&keys->ring));
         net_judge_again(*keys->net);
     }
     /* "rmctl secret rotate" has written the file first. While the secret opens connections, it is read at a start only.
@@ -156,12 +154,7 @@ bool keys_believe(const struct keys *keys, const struct net_claim *claim, char *
     if (claim->raft_id == 0)
         return keyring_knows(&keys->ring, claim->proof, &keys_checks);
     enum key_verdict verdict = keyring_judge(&keys->ring, claim->raft_id, claim->proof, &keys_checks);
-    /* A host that has gone back after format 2. Its program shows this text in its log. */
-    if (verdict == KEY_WRONG && !key_is_set(&claim->proof->key))
-        (void)text_print(ret_reason, size,
-                         "raft id %" PRIu64 " %s, and this raftmgrd is too old to show one: upgrade this node",
-                         claim->raft_id, reasons[verdict]);
-    else if (verdict != KEY_PROVEN)
+    if (verdict != KEY_PROVEN)
         (void)text_print(ret_reason, size, "raft id %" PRIu64 " %s%s", claim->raft_id, reasons[verdict],
                          verdict == KEY_WRONG && claim->inbound
                              ? ". If its key is lost or old, run \"rmctl standby register --force\" on it (a witness: "

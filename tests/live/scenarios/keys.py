@@ -49,15 +49,14 @@ def hostile_member(trial):
     before, other = agreed(cluster), member_of(cluster, standby)["raft_id"]
 
     expect(hostile.call(primary, "greet"), "welcome")
-    for key in (hostile.key, "new", "none"):
+    for key in (hostile.key, "new"):
         expect(hostile.call(primary, "greet", key=key, raft_id=other), "refused", "has another key")
         expect(hostile.call(primary, "greet", key=key, raft_id=99), "refused", "was not admitted")
         expect(hostile.call(primary, "vote", 99, key=key, raft_id=99), "refused")
     wait_event(primary, "peer.refused", f"raft_id={other} ", "has another key")
     wait_event(primary, "peer.refused", "raft_id=99 ")
-    for key in ("new", "none"):  # the secret alone, under the witness's own id
-        refused_in_all(hostile, standby, key)
-        expect(hostile.call(standby, "password", key=key), "refused")
+    refused_in_all(hostile, standby, "new")  # the secret alone, under the witness's own id
+    expect(hostile.call(standby, "password", key="new"), "refused")
     wait_event(standby, "peer.refused", f"raft_id={hostile.member['raft_id']} ", "has another key")
     wait_event(standby, "peer.refused", "raft_id=0 ", "does not know this secret or invitation")
     expect(hostile.call(primary, "password"), "refused", "does not know this secret or invitation")
