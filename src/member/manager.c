@@ -476,7 +476,7 @@ int manager_apply(struct manager *manager, const uint8_t *bytes, size_t length, 
     note_result(manager, command, result);
     if (result == APPLY_OK) {
         state_moved(manager, command->kind, now_us);
-        leave_observe(&manager->node, &manager->cluster, command);
+        leave_observe(&manager->node, &manager->cluster);
         service_observe_command(&manager->node.service, command);
         note_vote(manager, command);
         obey_restart_order(manager, command, now_us);
@@ -505,7 +505,7 @@ int manager_restore(struct manager *manager, const uint8_t *bytes, size_t length
         return release_refuse(own, "the agreed state", format, broken ? broken : unread.text, err);
     manager->cluster = cluster;
     state_moved(manager, COMMAND_COUNT, now_us);
-    leave_observe(&manager->node, &manager->cluster, NULL);
+    leave_observe(&manager->node, &manager->cluster);
     return 0;
 }
 

@@ -1,4 +1,4 @@
-/* test_leave.c - the long lease of a primary whose daemon ends, and the way back, in both formats. */
+/* test_leave.c - the long lease of a primary whose daemon ends, and the way back. */
 #include "core/node/facts/leave.h"
 #include "core/node/facts/permission.h"
 #include "core/node/observe/observe.h"
@@ -21,7 +21,7 @@ static enum apply_result apply(struct command command)
     enum apply_result result = agreed_apply(&cluster, &command);
     if (result == APPLY_OK) {
         node_observe_state(&view, &cluster);
-        leave_observe(&view, &cluster, &command);
+        leave_observe(&view, &cluster);
     }
     return result;
 }
@@ -55,13 +55,13 @@ static void turn(void)
         CU_ASSERT_EQUAL(apply(plan.commands[0]), APPLY_OK);
 }
 
-static void serve(uint32_t format)
+static void serve(void)
 {
     active(&cluster);
-    cluster.format = format;
+    cluster.format = FORMAT_NEWEST;
     usual_ms = cluster.policy.lease_ttl_ms;
     choose_view(0, &cluster, A, &view);
-    leave_observe(&view, &cluster, NULL);
+    leave_observe(&view, &cluster);
     lease_voter_init(&voter, 0);
     view.pg.state = PG_PRIMARY;
     view.pg.timeline = cluster.primary.timeline;
@@ -85,7 +85,7 @@ static void come_back(void)
 {
     struct command hello = agreed_by(&cluster, A, COMMAND_HELLO);
 
-    view.leave = (struct leave){ .raised_at = view.leave.raised_at, .usual_ms = view.leave.usual_ms };
+    view.leave = (struct leave){ 0 };
     view.lease = (struct lease_holder){ 0 };
     view.start_no++;
     hello.hello.profile = agreed_profile(A);
@@ -94,59 +94,43 @@ static void come_back(void)
 
 static void there_and_back(void)
 {
-    for (uint32_t format = 1; format <= 2; format++) {
-        serve(format);
-        leave();
-        CU_ASSERT(view.guard_kill_at_us > NOW + RESTART_MS * MS);
-        CU_ASSERT(lease_voter_over_at(&voter, &cluster) >= view.lease.end_us);
-        CU_ASSERT(NOW + cluster.lease_max_ms * MS >= view.lease.end_us);
-        CU_ASSERT_EQUAL(cluster.policy.lease_ttl_ms, usual_ms);
-        come_back();
-        renew();
-        decide();
-        CU_ASSERT_EQUAL(plan.command_count, 0); /* the guard still has the late deadline */
-        turn();
-        turn();
-        CU_ASSERT_EQUAL(cluster.lease_max_ms, usual_ms);
-        CU_ASSERT_EQUAL(lease_voter_over_at(&voter, &cluster), NOW + usual_ms * MS);
-    }
+    serve();
+    leave();
+    CU_ASSERT(view.guard_kill_at_us > NOW + RESTART_MS * MS);
+    CU_ASSERT(lease_voter_over_at(&voter, &cluster) >= view.lease.end_us);
+    CU_ASSERT(NOW + cluster.lease_max_ms * MS >= view.lease.end_us);
+    CU_ASSERT_EQUAL(cluster.policy.lease_ttl_ms, usual_ms);
+    come_back();
+    renew();
+    decide();
+    CU_ASSERT_EQUAL(plan.command_count, 0); /* the guard still has the late deadline */
+    turn();
+    turn();
+    CU_ASSERT_EQUAL(cluster.lease_max_ms, usual_ms);
+    CU_ASSERT_EQUAL(lease_voter_over_at(&voter, &cluster), NOW + usual_ms * MS);
 }
 
 /* lease_max is still high, and the command that lowers it is under way. */
 static void a_late_command_does_not_lower_it(void)
 {
-    for (uint32_t format = 1; format <= 2; format++) {
-        serve(format);
-        leave();
-        come_back();
-        turn();
-        decide();
-        CU_ASSERT_EQUAL_FATAL(plan.command_count, 1);
-        struct command late = plan.commands[0];
-        leave_begin(&view, &cluster, RESTART_MS, NOW);
-        decide();
-        CU_ASSERT_EQUAL(plan.lease_us, 0);
-        CU_ASSERT(leave_reported_length_us(&view) > usual_ms * MS);
-        leave();
-        CU_ASSERT_EQUAL(apply(late), APPLY_REFUSED);
-    }
-}
-
-static void the_next_daemon_sets_lease_ttl_back(void)
-{
-    serve(1);
-    leave_begin(&view, &cluster, RESTART_MS, NOW);
-    turn();
-    CU_ASSERT(cluster.policy.lease_ttl_ms > usual_ms);
+    serve();
+    leave();
     come_back();
     turn();
-    turn();
-    CU_ASSERT_EQUAL(cluster.policy.lease_ttl_ms, usual_ms);
+    decide();
+    CU_ASSERT_EQUAL_FATAL(plan.command_count, 1);
+    struct command late = plan.commands[0];
+    leave_begin(&view, &cluster, RESTART_MS, NOW);
+    decide();
+    CU_ASSERT_EQUAL(plan.lease_us, 0);
+    CU_ASSERT(leave_reported_length_us(&view) > usual_ms * MS);
+    leave();
+    CU_ASSERT_EQUAL(apply(late), APPLY_REFUSED);
 }
 
 static void it_does_not_wait_in_vain(void)
 {
-    serve(2);
+    serve();
     leave_begin(&view, &cluster, 0, NOW);
     CU_ASSERT_TRUE(leave_is_over(&view, &cluster, NOW));
     view.pg.hung = true;
@@ -162,7 +146,7 @@ static void it_does_not_wait_in_vain(void)
 
 static void only_the_primary_raises_it_within_bounds(void)
 {
-    serve(2);
+    serve();
     struct command raise = agreed_by(&cluster, B, COMMAND_LEASE_MAX);
     raise.lease_max = (struct command_lease_max){ LEASE_MS_MAX, cluster.policy_version };
     CU_ASSERT_EQUAL(agreed_apply(&cluster, &raise), APPLY_REFUSED);
@@ -176,7 +160,7 @@ static void only_the_primary_raises_it_within_bounds(void)
 /* The guard began its fast shutdown, and the daemon has got a lease since. */
 static void a_stop_by_the_guard_is_not_by_hand(void)
 {
-    serve(2);
+    serve();
     view.guard_kill_at_us = NOW + 1;
     turn();
     view.pg.stopping = true;
@@ -186,7 +170,7 @@ static void a_stop_by_the_guard_is_not_by_hand(void)
 
 static void a_daemon_that_waits_for_its_disk_undoes_no_stop(void)
 {
-    serve(2);
+    serve();
     decide();
     CU_ASSERT_TRUE(node_keeps_lease(&cluster, &view, &plan, NOW));
     CU_ASSERT_FALSE(node_keeps_lease(&cluster, &view, &plan, view.guard_kill_at_us));
@@ -197,7 +181,6 @@ static void a_daemon_that_waits_for_its_disk_undoes_no_stop(void)
 static const struct unit_test tests[] = {
     { "the lease is long while the daemon is away, and short afterwards", there_and_back },
     { "a late command does not lower lease_max", a_late_command_does_not_lower_it },
-    { "the next daemon sets lease_ttl back", the_next_daemon_sets_lease_ttl_back },
     { "a daemon does not wait in vain", it_does_not_wait_in_vain },
     { "only the primary raises lease_max, within bounds", only_the_primary_raises_it_within_bounds },
     { "a stop by the guard is not by hand", a_stop_by_the_guard_is_not_by_hand },

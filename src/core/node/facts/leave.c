@@ -23,7 +23,7 @@ bool leave_is_over(const struct node_view *view, const struct cluster *cluster, 
     if (leave->lease_ms == 0 || now_us >= leave->until_us || !leave_is_worth_it(view, cluster, now_us))
         return true;
     return view->lease.held_length_us >= leave->lease_ms * MS &&
-           view->guard_kill_at_us == lease_kill_at_us(&view->lease) && !leave_is_raised(leave, cluster);
+           view->guard_kill_at_us == lease_kill_at_us(&view->lease);
 }
 
 int64_t leave_reported_length_us(const struct node_view *view)

@@ -7,7 +7,7 @@ void leave_begin(struct node_view *view, const struct cluster *cluster, uint32_t
     struct leave *leave = &view->leave;
     /* The usual lease covers the guard's time and the new daemon's start. Its signs are due a failure_timeout earlier.
      */
-    uint32_t lease_ms = restart_ms + leave->usual_ms + cluster->policy.failure_timeout_ms;
+    uint32_t lease_ms = restart_ms + cluster->policy.lease_ttl_ms + cluster->policy.failure_timeout_ms;
 
     if (leave->lease_ms != 0 || restart_ms == 0 || !leave_is_worth_it(view, cluster, now_us))
         return;
@@ -16,14 +16,10 @@ void leave_begin(struct node_view *view, const struct cluster *cluster, uint32_t
     leave->policy_version = cluster->policy_version;
 }
 
-void leave_observe(struct node_view *view, const struct cluster *cluster, const struct command *command)
+void leave_observe(struct node_view *view, const struct cluster *cluster)
 {
     struct leave *leave = &view->leave;
 
     if (view->hello && leave->hello_at == 0)
         leave->hello_at = cluster->version;
-    if (command && command->kind == COMMAND_POLICY && strcmp(command->policy.change, LEAVE_RAISED_TEXT) == 0)
-        leave->raised_at = cluster->policy_version;
-    if (!leave_is_raised(leave, cluster))
-        leave->usual_ms = cluster->policy.lease_ttl_ms;
 }

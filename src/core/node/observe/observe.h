@@ -65,8 +65,8 @@ void node_observe_lapse(struct node_view *view, const struct cluster *cluster);
 /* --- leave.c --- */
 /* The daemon has been told to end, and the next one may take restart_ms to begin. */
 void leave_begin(struct node_view *view, const struct cluster *cluster, uint32_t restart_ms, int64_t now_us);
-/* A command has changed the state. NULL: a snapshot has. Call it after node_observe_state(). */
-void leave_observe(struct node_view *view, const struct cluster *cluster, const struct command *command);
+/* A command or a snapshot has changed the state. Call it after node_observe_state(). */
+void leave_observe(struct node_view *view, const struct cluster *cluster);
 
 /* --- listening.c --- */
 /* Takes in a status query. ended: the server of the status before has ended. */

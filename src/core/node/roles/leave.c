@@ -6,16 +6,6 @@
 #define MS INT64_C(1000)
 #define LOOK_US (5 * MS)
 
-static void leave_propose_ttl(struct node_turn *turn, uint32_t ttl_ms, const char *text)
-{
-    struct command_policy *command = &node_propose(turn, COMMAND_POLICY)->policy;
-
-    command->policy = turn->cluster->policy;
-    command->policy.lease_ttl_ms = ttl_ms;
-    command->policy_version = turn->cluster->policy_version;
-    (void)text_copy(command->change, sizeof command->change, text);
-}
-
 static void leave_propose_max(struct node_turn *turn, uint32_t lease_ms)
 {
     node_propose(turn, COMMAND_LEASE_MAX)->lease_max =
@@ -33,12 +23,8 @@ static void leave_take_long_lease(struct node_turn *turn)
 
     if (cluster->policy_version != leave->policy_version && cluster->lease_max_ms >= leave->lease_ms)
         turn->plan->lease_us = leave->lease_ms * MS;
-    else if (leave_is_raised(leave, cluster) || leave->lease_ms <= cluster->policy.lease_ttl_ms)
-        return;
-    else if (cluster->format >= 2)
+    else if (leave->lease_ms > cluster->policy.lease_ttl_ms)
         leave_propose_max(turn, leave->lease_ms);
-    else
-        leave_propose_ttl(turn, leave->lease_ms, LEAVE_RAISED_TEXT);
 }
 
 /*
@@ -68,9 +54,7 @@ void node_leave(struct node_turn *turn, bool worth_it)
     if (!leave_holds_lease(turn->view, cluster, turn->now_us))
         return;
     /* Also if the daemon that raised it was another one, and has died. */
-    if (leave_is_raised(leave, cluster))
-        leave_propose_ttl(turn, leave->usual_ms, LEAVE_RESTORED_TEXT);
-    else if (leave->lease_ms == 0 && cluster->lease_max_ms > cluster->policy.lease_ttl_ms && leave_is_short_again(turn))
+    if (leave->lease_ms == 0 && cluster->lease_max_ms > cluster->policy.lease_ttl_ms && leave_is_short_again(turn))
         leave_propose_max(turn, cluster->policy.lease_ttl_ms);
     if (leave->lease_ms != 0 && turn->now_us < leave->until_us && worth_it)
         leave_take_long_lease(turn);
