@@ -118,18 +118,15 @@ static int open_holder(int lock_fd, pid_t *ret_pid)
     return process_open((pid_t)pid, started);
 }
 
-/* *ret_copied: the guard has a page of version 1, and does not read the page that is returned. */
-static int map_page_of(pid_t pid, struct guard *found, bool *ret_copied, struct err *err)
+static int map_page_of(pid_t pid, struct guard *found, struct err *err)
 {
     const struct path path = path_of("/proc/%d/fd/%d", (int)pid, GUARD_FD_PAGE);
     int fd = open(path.text, O_RDWR | O_CLOEXEC);
     if (fd < 0)
         return err_set_errno(err, errno, "could not open the page of the guard, process %d", (int)pid);
     found->page_fd = fd;
-    *ret_copied = page_is_first_version(fd);
-    int failed =
-        *ret_copied ? page_copy_first_version(fd, &found->page_fd, &found->page, err) : page_map(fd, &found->page, err);
-    if (failed || *ret_copied)
+    int failed = page_map(fd, &found->page, err);
+    if (failed)
         (void)close(fd);
     return failed ? err_wrap(err, "could not take over the guard, process %d", (int)pid) : 0;
 }
@@ -190,9 +187,8 @@ static int guard_take_over(struct guard *guard, int pidfd, pid_t pid, const stru
 {
     const char *data_directory = attempt->data_directory;
     struct guard found = { .pidfd = pidfd };
-    bool copied = false;
 
-    int failed = map_page_of(pid, &found, &copied, err);
+    int failed = map_page_of(pid, &found, err);
     if (failed) { /* a process that ends loses its descriptors before it counts as ended */
         bool gone = process_wait(found.pidfd, (attempt->end_us - clock_boot_us()) / 1000);
         (void)close(found.pidfd);
@@ -211,13 +207,11 @@ static int guard_take_over(struct guard *guard, int pidfd, pid_t pid, const stru
     }
     if (!failed)
         failed = guard_claim(&found, err);
-    if (!failed && copied) {
-        failed = guard_launch(&found, attempt, err);
-    } else if (!failed) {
+    if (!failed) {
         guard_wake(&found);
         failed = await_armed(&found, attempt->end_us, err);
     }
-    if (failed == -ERR_TIMEOUT && !copied) { /* it hangs, and would let a primary outlive its lease */
+    if (failed == -ERR_TIMEOUT) { /* it hangs, and would let a primary outlive its lease */
         struct attempt successor = *attempt;
         successor.end_us = clock_boot_us() + GUARD_RENEW_MS * 1000;
         failed = guard_launch(&found, &successor, err);

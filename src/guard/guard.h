@@ -34,12 +34,12 @@ struct guard {
  * attached guard is alive, nothing changes. If it has died, it is replaced, and its last order stays in force.
  * *ret_taken_over (may be NULL) is true if the guard ran already: guard_read then returns its order, which stays in
  * force. A new guard begins with STANDBY. After a takeover an earlier daemon, which may only be frozen, can give no
- * more orders. A guard whose page has version 1 is replaced at once, as by guard_renew.
+ * more orders. A guard whose page has another version is refused, and goes on with its last order.
  *
  * Forks twice and reaps its own child by its number. The guard becomes a child of init. binary is a path and is not
  * searched for in PATH. The runtime directory must exist. kill_time_us applies from the next guard_set on. Errors:
  * ERR_REFUSED (the guard runs for another data directory, the running guard of this data directory cannot be taken
- * over, or the guard may not signal PostgreSQL), ERR_STALE (the page is from another boot, or too new), ERR_COMMAND
+ * over, or the guard may not signal PostgreSQL), ERR_STALE (the page is from another boot, or of another version), ERR_COMMAND
  * (the guard did not start), ERR_NOT_FOUND (the lock is held, but its process was not found), ERR_TIMEOUT, ERR_SYSTEM.
  * After an error *guard is detached. The one exception is ERR_REFUSED because *guard is attached for another data
  * directory.

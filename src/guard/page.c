@@ -10,18 +10,8 @@
 
 #include "base/file.h"
 
-#define FIRST_VERSION 1
 #define BOOT_ID_PATH "/proc/sys/kernel/random/boot_id"
 #define PAGE_SEALS (F_SEAL_SHRINK | F_SEAL_GROW)
-
-/* Version 1 has shorter slots, and no GUARD_ACT_FAST. The beginning and the guard's half lie as in version 2. */
-struct first_slot {
-    uint32_t mode;
-    uint32_t padding;
-    int64_t kill_at_us;
-    int64_t kill_time_us;
-    uint64_t token;
-};
 
 _Static_assert(ATOMIC_LLONG_LOCK_FREE == 2, "atomics in shared memory must need no lock");
 
@@ -91,7 +81,7 @@ int page_create(const char *data_directory, int64_t kill_time_us, int *ret_fd, s
     return 0;
 }
 
-static int page_check(const struct guard_page *page, uint32_t version, struct err *err)
+static int page_check(const struct guard_page *page, struct err *err)
 {
     char boot_id[GUARD_BOOT_ID_SIZE];
 
@@ -103,10 +93,11 @@ static int page_check(const struct guard_page *page, uint32_t version, struct er
                        "; this program knows up to %d): install the newer raftmgr again. To stay with this one, make "
                        "another node the primary, stop PostgreSQL on this host, and end raftmgr-guard with SIGKILL",
                        page->version, GUARD_PAGE_VERSION);
-    if (page->version != version || page->bytes != GUARD_PAGE_BYTES)
+    if (page->version != GUARD_PAGE_VERSION || page->bytes != GUARD_PAGE_BYTES)
         return err_set(err, ERR_STALE,
                        "the guard's page (version %" PRIu32
-                       ") is older than this program (version %d): restart raftmgrd",
+                       ") is older than this program (version %d): stop PostgreSQL on this host, then end "
+                       "raftmgr-guard with SIGKILL, and start raftmgrd again",
                        page->version, GUARD_PAGE_VERSION);
     if (!memchr(page->data_directory, '\0', sizeof page->data_directory) || page->data_directory[0] != '/')
         return err_set(err, ERR_CORRUPT, "the page of the guard names no data directory");
@@ -118,7 +109,7 @@ static int page_check(const struct guard_page *page, uint32_t version, struct er
     return 0;
 }
 
-static int page_map_version(int fd, uint32_t version, struct guard_page **ret_page, struct err *err)
+int page_map(int fd, struct guard_page **ret_page, struct err *err)
 {
     struct stat found;
 
@@ -128,60 +119,13 @@ static int page_map_version(int fd, uint32_t version, struct guard_page **ret_pa
     struct guard_page *page = page_map_memory(fd);
     if (!page)
         return err_set_errno(err, errno, "could not map the page of the guard");
-    int failed = page_check(page, version, err);
+    int failed = page_check(page, err);
     if (failed) {
         page_unmap(page);
         return failed;
     }
     *ret_page = page;
     return 0;
-}
-
-int page_map(int fd, struct guard_page **ret_page, struct err *err)
-{
-    return page_map_version(fd, GUARD_PAGE_VERSION, ret_page, err);
-}
-
-bool page_is_first_version(int fd)
-{
-    uint32_t version = 0;
-
-    return pread(fd, &version, sizeof version, offsetof(struct guard_page, version)) == sizeof version &&
-           version == FIRST_VERSION;
-}
-
-/* The daemon of the first page has ended, so its order does not change while it is read. */
-static void page_fill_from_first(struct guard_page *page, const struct guard_page *first)
-{
-    struct first_slot slot;
-    struct guard_state state;
-
-    memcpy(&slot, (const char *)first + offsetof(struct guard_page, slots) + first->sequence % 2 * sizeof slot,
-           sizeof slot);
-    const struct guard_order order = { .mode = (enum guard_mode)slot.mode,
-                                       .kill_at_us = slot.kill_at_us,
-                                       .kill_time_us = slot.kill_time_us,
-                                       .token = slot.token };
-    (void)page_write_order(page, page->sequence, &order);
-    page_read_state(first, &state);
-    state.seen = 0;
-    if (state.act != GUARD_ACT_NONE)
-        state.act++;
-    page_write_state(page, &state);
-}
-
-int page_copy_first_version(int fd, int *ret_fd, struct guard_page **ret_page, struct err *err)
-{
-    struct guard_page *first = NULL;
-
-    int failed = page_map_version(fd, FIRST_VERSION, &first, err);
-    if (!first)
-        return failed;
-    failed = page_create(first->data_directory, 0, ret_fd, ret_page, err);
-    if (!failed)
-        page_fill_from_first(*ret_page, first);
-    page_unmap(first);
-    return failed;
 }
 
 void page_unmap(struct guard_page *page)

@@ -57,13 +57,6 @@ int page_create(const char *data_directory, int64_t kill_time_us, int *ret_fd, s
  * ours, ERR_STALE when it is of another boot or version. The caller keeps the descriptor. */
 int page_map(int fd, struct guard_page **ret_page, struct err *err);
 
-/* True for a page of version 1, which page_map refuses. */
-bool page_is_first_version(int fd);
-
-/* Creates a page with the content of a page of version 1. The guard of that page does not read the copy: it must be
- * replaced. Results as with page_create, errors as with page_map. */
-int page_copy_first_version(int fd, int *ret_fd, struct guard_page **ret_page, struct err *err);
-
 /* Accepts NULL. */
 void page_unmap(struct guard_page *page);
 

@@ -129,13 +129,8 @@ static void a_deadline_outside_the_order_is_inherited(void)
     CU_ASSERT_TRUE(fake_end_guard(&host.guard));
 }
 
-static void put_number(struct guard_page *page, size_t offset, int64_t value)
-{
-    memcpy((char *)page + offset, &value, sizeof value);
-}
-
-/* A process that holds page and lock as a guard does. The order lies where version 1 has it. */
-static pid_t play_guard(const struct host *host, uint32_t version, int64_t kill_at_us)
+/* A process that holds page and lock as a guard does. */
+static pid_t play_guard(const struct host *host, uint32_t version)
 {
     struct guard_page *page = NULL;
     struct process process = { 0 };
@@ -161,35 +156,26 @@ static pid_t play_guard(const struct host *host, uint32_t version, int64_t kill_
     CU_ASSERT_TRUE(process_look(pid, &process));
     (void)dprintf(lock_fd, "%d %" PRIu64 "\n", (int)pid, process.started);
     page->version = version;
-    page->sequence = 7;
-    put_number(page, 1128, GUARD_PRIMARY);
-    put_number(page, 1136, kill_at_us);
-    put_number(page, 1144, KILL_TIME_US);
-    put_number(page, 1152, 42);
-    page_write_state(page, &(struct guard_state){ .pid = pid, .started = process.started, .deadline_us = kill_at_us });
+    page_write_state(page, &(struct guard_state){ .pid = pid, .started = process.started });
     page_unmap(page);
     (void)close(page_fd);
     (void)close(lock_fd);
     return pid;
 }
 
-static void a_page_of_version_1_is_copied(void)
+/* That guard goes on guarding until the operator has followed the step. */
+static void an_older_page_is_refused(void)
 {
     struct host host;
-    struct guard_order order = { 0 };
-    int64_t kill_at_us = clock_boot_us() + LATER_US;
+    struct err err = { 0 };
 
     prepare_host(&host, "handover-first");
-    pid_t first = play_guard(&host, 1, kill_at_us);
-    CU_ASSERT_EQUAL(attach(&host, "/bin/false", &(struct err){ 0 }), -ERR_COMMAND);
+    pid_t first = play_guard(&host, 1);
+    CU_ASSERT_EQUAL(attach(&host, host.installed, &err), -ERR_STALE);
+    CU_ASSERT_PTR_NOT_NULL(strstr(err.text, "stop PostgreSQL on this host, then end raftmgr-guard"));
     CU_ASSERT_TRUE(fake_lives(first));
+    fake_end(first);
     CU_ASSERT_EQUAL_FATAL(attach(&host, host.installed, NULL), 0);
-    CU_ASSERT_EQUAL(WTERMSIG(fake_await_end(first)), SIGKILL);
-    CU_ASSERT_TRUE(guard_read(&host.guard, &order));
-    CU_ASSERT(order.mode == GUARD_PRIMARY && order.token == 42 && order.kill_time_us == KILL_TIME_US);
-    CU_ASSERT_EQUAL(state_of(&host).deadline_us, kill_at_us);
-    CU_ASSERT_TRUE(guard_armed(&host.guard));
-    CU_ASSERT_EQUAL(lock_holder(&host), state_of(&host).pid);
     CU_ASSERT_TRUE(fake_end_guard(&host.guard));
 }
 
@@ -199,7 +185,7 @@ static void a_newer_page_is_refused(void)
     struct err err = { 0 };
 
     prepare_host(&host, "handover-newer");
-    pid_t newer = play_guard(&host, GUARD_PAGE_VERSION + 1, 0);
+    pid_t newer = play_guard(&host, GUARD_PAGE_VERSION + 1);
     CU_ASSERT_EQUAL(attach(&host, host.installed, &err), -ERR_STALE);
     CU_ASSERT_PTR_NOT_NULL(strstr(err.text, "this program is older"));
     CU_ASSERT_PTR_NOT_NULL(strstr(err.text, "install the newer raftmgr"));
@@ -294,7 +280,7 @@ static const struct unit_test tests[] = {
     { "a new program takes page, lock and deadline over", a_new_program_takes_page_lock_and_deadline },
     { "a program that fails leaves the old guard armed", a_program_that_fails_leaves_the_old_guard },
     { "a deadline that the order does not name is inherited", a_deadline_outside_the_order_is_inherited },
-    { "a page of version 1 is copied, and its guard replaced", a_page_of_version_1_is_copied },
+    { "a page of version 1 is refused, and its guard stays", an_older_page_is_refused },
     { "a newer page is refused, and the message names the older side", a_newer_page_is_refused },
     { "SIGTERM ends it when daemon and server have ended, not before", sigterm_ends_it_after_daemon_and_server },
 };
