@@ -504,8 +504,7 @@ static void pg_has_status(void *ctx, const struct pg_status *status)
     if (pg_data_is_in_place(daemon, status))
         identity_copy_keep(&daemon->identity_copy, &daemon->identity);
     identity_add_to_status(&daemon->identity, &daemon->seen);
-    if (status->module.state != MODULE_ON || status->module.grace_ms > daemon->settings.fence_module_grace)
-        daemon->seen.module.grace_ms = daemon->settings.fence_module_grace;
+    daemon->seen.module.grace_ms = daemon->settings.fence_module_grace;
     if (daemon_is_managed(daemon))
         manager_pg_status(daemon->manager, &daemon->seen, clock_boot_us());
     daemon_wake(daemon);

@@ -263,7 +263,7 @@ static void admit_or_refuse(void)
     }
 }
 
-/* A daemon of version 0.2.0 does not say which role it has. It is one that may copy the whole server. */
+/* Until the daemon has said which role it has, it is one that may copy the whole server. */
 bool fence_is_daemon_role(const char *name)
 {
     char role[NAMEDATALEN];

@@ -50,13 +50,13 @@ static inline bool fence_local_slots_are_valid(const char *list)
 #define FENCE_CLOSED_FILE "fence-port-closed"
 #define FENCE_WANTED_FILE "fence-port-wanted"
 
-/* Whether clients get answers, and why not. The module of version 0.2.0 lacks this setting. */
+/* Whether clients get answers, and why not. */
 #define FENCE_OUTPUT_SETTING "raftmgr.fence_output"
 #define FENCE_OPEN "open"
 #define FENCE_CLOSED_NO_LEASE "closed: no lease"
 #define FENCE_CLOSED_UNCONFIRMED "closed: unconfirmed commit"
 
-/* "on": the module disconnects clients when the guard dismisses them. Those of 0.3.0 and earlier lack this setting. */
+/* "on": the module disconnects clients when the guard dismisses them. A module without it counts as none. */
 #define FENCE_DISMISSES_SETTING "raftmgr.fence_dismisses"
 
 /* The ID of the last transaction that a client backend has committed. Modules of 0.4.0 and earlier lack this setting.

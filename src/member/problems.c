@@ -244,15 +244,11 @@ static void problems_of_module(const struct manager *manager, struct problems *p
         problems_add(problems, PROBLEM_FENCE_CLOSED,
                      "the fence is closed, because a shutdown has ended the wait of a commit: clients get no answer "
                      "until a standby has that commit");
-    if (output == MODULE_OUTPUT_UNTOLD && manager->cluster.format >= 2)
-        problems_add(
-            problems, PROBLEM_MODULE_OUTDATED,
-            "its server has the fence module of version 0.2.0, with which a cancel can crash it" MENTION_NEW_MODULE);
-    else if (manager->node.pg.module.renewable && manager->node.pg.module.state == MODULE_PENDING)
+    if (manager->node.pg.module.renewable && manager->node.pg.module.state == MODULE_PENDING)
         problems_add(problems, PROBLEM_MODULE_PENDING,
                      "its server needs one restart to load the fence module. Until then, a failover can lose rows that "
                      "clients have seen");
-    else if (manager->node.pg.module.renewable && manager->cluster.format >= 2)
+    else if (manager->node.pg.module.renewable)
         problems_add(problems, PROBLEM_MODULE_OUTDATED,
                      "its server has the fence module of an earlier release" MENTION_NEW_MODULE_LATER);
 }

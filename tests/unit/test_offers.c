@@ -164,7 +164,6 @@ static const struct {
     { PROBLEM_SHARED_PARAMETER_OVERRIDDEN, "the cluster's jit: ", "run \"rmctl restart NODE\"", RESTART_C },
     { PROBLEM_SHARED_PARAMETER_OVERRIDDEN, "the cluster's jit: ", "run \"rmctl restart --all\"", RESTART_ALL },
     { PROBLEM_SHARED_PARAMETER_OVERRIDDEN, "RESET for it there, ", "or \"rmctl restart NODE\"", RESTART_C },
-    { PROBLEM_MODULE_OUTDATED, "can crash it", ": \"rmctl restart --all\" loads the new one", RESTART_ALL },
     { PROBLEM_MODULE_OUTDATED, "an earlier release",
       ": when all nodes are upgraded, \"rmctl restart --all\" loads the new one", RESTART_ALL },
     { PROBLEM_ARCHIVE_FILE_ON_STANDBY, "which the primary lacks",
@@ -263,7 +262,7 @@ static void a_primary_with_suspect_files_displaces_no_copy(void)
 
 static void a_new_module_needs_upgraded_nodes(void)
 {
-    hear_problem(C, PROBLEM_MODULE_OUTDATED, "old: \"rmctl restart --all\" loads the new one");
+    hear_problem(C, PROBLEM_MODULE_OUTDATED, "old: when all nodes are upgraded, \"rmctl restart --all\" loads the new one");
     report_of(A)->release = report_of(B)->release = report_of(C)->release = release_this;
     CU_ASSERT_STRING_EQUAL(command_for(C, PROBLEM_MODULE_OUTDATED), RESTART_ALL);
     report_of(B)->release.format_max--;

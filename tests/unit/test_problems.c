@@ -101,17 +101,14 @@ static void a_closed_fence_is_told_with_its_cause(void)
     CU_ASSERT(tells_of(manager, "the fence is closed, because this node has no lease"));
     manager->node.pg.module.output = MODULE_OUTPUT_UNCONFIRMED;
     CU_ASSERT(tells_of(manager, "the fence is closed, because a shutdown"));
-    manager->node.pg.module.output = MODULE_OUTPUT_UNTOLD;
-    manager->cluster.format = 2;
-    CU_ASSERT(tells_of(manager, "restart --all") && !tells_of(manager, "closed"));
     manager->node.pg.module.output = MODULE_OUTPUT_OPEN;
     CU_ASSERT_FALSE(tells_of(manager, "restart --all"));
     manager->node.pg.module.outdated = true;
     CU_ASSERT_FALSE(tells_of(manager, "restart --all"));
     manager->node.pg.module.renewable = true;
     CU_ASSERT(tells_of(manager, "restart --all"));
-    manager->cluster.format = 1; /* a member of that release may still run */
-    CU_ASSERT_FALSE(tells_of(manager, "restart --all"));
+    manager->node.pg.module.state = MODULE_PENDING; /* the module is so old that it counts as none */
+    CU_ASSERT(tells_of(manager, "needs one restart to load the fence module"));
 }
 
 static void a_name_conflict_is_told_for_minutes(void)

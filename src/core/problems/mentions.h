@@ -15,7 +15,6 @@
 #define MENTION_SWITCHOVER ": run \"rmctl switchover NODE\", so that it can archive that"
 #define MENTION_CLEANUP ": \"rmctl node cleanup NODE\" removes it"
 #define MENTION_REBUILD "run \"rmctl node reinit NODE\""
-#define MENTION_NEW_MODULE ": \"rmctl restart --all\" loads the new one"
 #define MENTION_NEW_MODULE_LATER ": when all nodes are upgraded, \"rmctl restart --all\" loads the new one"
 
 #endif

@@ -18,7 +18,6 @@ enum module_output {
     MODULE_OUTPUT_OPEN = 0,
     MODULE_OUTPUT_NO_LEASE = 1,
     MODULE_OUTPUT_UNCONFIRMED = 2, /* a shutdown has ended the wait of a commit that no standby has */
-    MODULE_OUTPUT_UNTOLD = 3,      /* it is the module of version 0.2.0 */
 };
 
 struct client_errors;

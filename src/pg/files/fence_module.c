@@ -202,7 +202,7 @@ enum module_output fence_module_parse_output(const char *text)
         return MODULE_OUTPUT_NO_LEASE;
     if (strcmp(text, FENCE_CLOSED_UNCONFIRMED) == 0)
         return MODULE_OUTPUT_UNCONFIRMED;
-    return text[0] ? MODULE_OUTPUT_OPEN : MODULE_OUTPUT_UNTOLD;
+    return MODULE_OUTPUT_OPEN;
 }
 
 void fence_module_parse_refused(const char *text, struct walsender_status *ret)

@@ -26,7 +26,6 @@
 #include "pg/status/wal_end.h"
 
 #define RESTORE_HANGS_US (20 * INT64_C(1000000))
-#define OLD_MODULE_GRACE_MS 20000
 
 /* The newest answer is always of the present postmaster, and the module stays in a server for its life. */
 static void pg_status_check_module(struct probe *probe)
@@ -40,8 +39,6 @@ static void pg_status_check_module(struct probe *probe)
     if (probe->config->fence_module && (!probe->answer.module_on || probe->answer.module_outdated))
         fence_module_search(probe->config, &probe->fence_library);
     module->state = fence_module_judge(probe->config, installed, probe->answer.module_on, module->problem);
-    /* The clients of an earlier module learn of a successor only when their server ends. */
-    module->grace_ms = probe->answer.module_dismisses ? UINT32_MAX : OLD_MODULE_GRACE_MS;
     module->outdated = probe->answer.module_outdated;
     if (module->outdated && probe->config->fence_module)
         module->renewable = fence_module_can_renew(installed, module->problem);
@@ -51,7 +48,7 @@ static void pg_status_check_module(struct probe *probe)
         module->refused = probe->answer.refused;
     if (probe->conn && probe->answer.module_counts)
         module->errors = &probe->answer.client_errors;
-    if (module->state == MODULE_ON && (probe->conn || probe->answer.module_output == MODULE_OUTPUT_UNTOLD))
+    if (module->state == MODULE_ON && probe->conn)
         module->output = probe->answer.module_output;
 }
 

@@ -369,12 +369,13 @@ bool status_query_parse(const PGresult *rows, struct status_answer *ret)
     answer.summarizer_failed = strcmp(status_query_text(rows, COLUMN_SUMMARIZER), "WalSummarizerError") == 0;
     answer.summarizer_busy = !PQgetisnull(rows, 0, COLUMN_SUMMARIZER) &&
                              strcmp(status_query_text(rows, COLUMN_SUMMARIZER), "WalSummarizerWal") != 0;
-    answer.module_on = !PQgetisnull(rows, 0, COLUMN_MODULE);
+    const bool has_module = !PQgetisnull(rows, 0, COLUMN_MODULE);
+    /* A module that cannot dismiss clients counts as none, so that its server is stopped at the end of the lease. */
+    answer.module_on = has_module && status_query_truth(rows, COLUMN_MODULE_DISMISSES);
     fence_module_parse_refused(status_query_text(rows, COLUMN_MODULE), &answer.refused);
     answer.module_output = fence_module_parse_output(status_query_text(rows, COLUMN_MODULE_OUTPUT));
-    answer.module_dismisses = status_query_truth(rows, COLUMN_MODULE_DISMISSES);
     const long revision = strtol(status_query_text(rows, COLUMN_MODULE_REVISION), NULL, 10);
-    answer.module_outdated = answer.module_on && revision < FENCE_REVISION;
+    answer.module_outdated = has_module && revision < FENCE_REVISION;
     answer.module_counts = answer.module_on && revision >= FENCE_ERRORS_REVISION;
     if (answer.module_counts)
         client_errors_parse(status_query_text(rows, COLUMN_MODULE_ERRORS), &answer.client_errors);

@@ -83,7 +83,6 @@ struct status_answer {
     bool module_on;                  /* the fence module says that it is in force */
     struct walsender_status refused; /* by it */
     enum module_output module_output;
-    bool module_dismisses;
     bool module_outdated;
     bool module_counts; /* it has client_errors */
     struct client_errors client_errors;
