@@ -245,8 +245,8 @@ static int read_answer(struct line_reader *reader, json_t **ret_result, char *re
     }
 }
 
-static int control_exchange(const char *socket_path, const char *name, json_t *arguments, int wait_ms,
-                            json_t **ret_result, char *ret_hint, struct err *err)
+int control_ask(const char *socket_path, const char *name, json_t *arguments, int wait_ms, json_t **ret_result,
+                char *ret_hint, struct err *err)
 {
     AUTO(line_reader) reader = { .wait_ms = wait_ms };
     json_t *request = arguments ? arguments : json_object();
@@ -277,34 +277,16 @@ static int control_exchange(const char *socket_path, const char *name, json_t *a
 }
 
 /* A daemon passes over arguments that it does not know. So it would do for real what was meant as a dry run. */
-static int control_check_arguments(const char *socket_path, const char *name, json_t *arguments, char *ret_hint,
-                                   struct err *err)
+static int control_check_revision(const char *socket_path, const char *name, json_t *arguments, char *ret_hint,
+                                  struct err *err)
 {
-    AUTO(status) status = { 0 };
-    json_auto_t *result = NULL;
-    const char *argument = "";
-    char what[TEXT_SIZE];
-    int64_t needed = revision_needed(name, arguments, &argument);
+    json_auto_t *status = NULL;
 
-    if (needed == 0)
+    if (revision_needed(name, arguments) == 0)
         return 0;
-    int failed = control_exchange(socket_path, "status", NULL, CONTROL_WAIT_MS, &result, ret_hint, err);
-    status_read(result, &status);
-    if (failed || revision_of_status(&status) >= needed)
-        return failed;
-    (void)snprintf(what, sizeof what, "'%s' for the request '%s'", argument, name);
-    return revision_refuse(what, ret_hint, err);
-}
-
-int control_ask(const char *socket_path, const char *name, json_t *arguments, int wait_ms, json_t **ret_result,
-                char *ret_hint, struct err *err)
-{
-    int failed = control_check_arguments(socket_path, name, arguments, ret_hint, err);
-
-    if (!failed)
-        return control_exchange(socket_path, name, arguments, wait_ms, ret_result, ret_hint, err);
-    json_decref(arguments);
-    return failed;
+    int failed = control_ask(socket_path, "status", json_pack("{s:i}", "timeout_ms", CONTROL_WAIT_MS), CONTROL_WAIT_MS,
+                             &status, ret_hint, err);
+    return failed ? failed : revision_check(result_number(status, "revision", 0), name, arguments, ret_hint, err);
 }
 
 const char *control_socket_path(const struct settings *settings, char *path)
@@ -321,6 +303,8 @@ int control_command(struct cli *cli, const char *name, json_t *arguments, int wa
     char path[PATH_SIZE];
     int failed = cli_load_settings(cli, err);
 
+    if (!failed && !cli->command->only_reads)
+        failed = control_check_revision(control_socket_path(&cli->settings, path), name, arguments, cli->hint, err);
     if (failed) {
         json_decref(arguments);
     } else {

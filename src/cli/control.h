@@ -22,7 +22,7 @@
  * Sends {"command": name, ...arguments} to socket_path, prints the progress lines, and returns the result, which the
  * caller releases with json_decref. Takes ownership of arguments (may be NULL). wait_ms limits the wait for each line.
  * If the daemon refuses, the function returns the daemon's error code. ERR_DAEMON: the daemon cannot be reached.
- * ERR_TIMEOUT: it does not answer. ERR_REFUSED: this user may not connect to it, or it is too old for an argument.
+ * ERR_TIMEOUT: it does not answer. ERR_REFUSED: this user may not connect to it.
  * ret_hint (size HINT_SIZE) says what to do.
  */
 int control_ask(const char *socket_path, const char *name, json_t *arguments, int wait_ms, json_t **ret_result,
@@ -31,7 +31,10 @@ int control_ask(const char *socket_path, const char *name, json_t *arguments, in
 /* The control socket, or the status socket if this user may only use that one. Size PATH_SIZE. */
 const char *control_socket_path(const struct settings *settings, char *path);
 
-/* The same for a command of rmctl: also loads the settings, and prints the result with --json. */
+/*
+ * The same for a command of rmctl: also loads the settings, and prints the result with --json. Unless the command only
+ * reads, it fails with ERR_REFUSED if the daemon is too old for the request (revision.h).
+ */
 int control_command(struct cli *cli, const char *name, json_t *arguments, int wait_ms, json_t **ret_result,
                     struct err *err);
 

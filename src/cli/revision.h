@@ -7,19 +7,17 @@
 #include "base/err.h"
 #include "cli/replies.h"
 
-/* The revision of the control socket (core/messages/control_protocol.h) of the daemon that has made this status. */
-int64_t revision_of_status(const struct status *status);
+/* The revision of the control socket (core/messages/control_protocol.h) in the oldest release that rmctl supports. */
+#define REVISION_OLDEST 5
+#define REVISION_OLDEST_RELEASE "0.9.0"
 
-/* The first revision that understands this argument of this request; 0: each one that knows the request. */
-int64_t revision_of_argument(const char *request, const char *argument);
+/* The revision that a daemon needs for this request. 0: any daemon may get it, because an upgrade depends on it. */
+int64_t revision_needed(const char *request, json_t *arguments);
 
-/* The highest of these among the arguments that are set, which *ret_argument then names. */
-int64_t revision_needed(const char *request, json_t *arguments, const char **ret_argument);
+/* Fails with ERR_REFUSED if a daemon of this revision is too old for the request. The hint has size HINT_SIZE. */
+int revision_check(int64_t daemon_revision, const char *request, json_t *arguments, char *ret_hint, struct err *err);
 
 /* Adds to the hint (size HINT_SIZE) which side is older, and what to do. Nothing if the revisions are equal. */
 void revision_add_hint(int64_t daemon_revision, char *hint);
-
-/* Fails with ERR_REFUSED, because the daemon is too old for `what`. */
-int revision_refuse(const char *what, char *ret_hint, struct err *err);
 
 #endif

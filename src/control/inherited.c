@@ -13,7 +13,8 @@ static void inherited_tell_settings(struct request *request, const struct inheri
         if (strcmp(row.name, "compatibility") == 0) /* an earlier release has noted an old value */
             request_tell(request, "WARNING", "not taken over, because it is no longer supported: compatibility = %s",
                          row.value);
-        else if (settings_policy_get(&found->policy, row.name, value, sizeof value) == 0 && strcmp(value, row.value) == 0)
+        else if (settings_policy_get(&found->policy, row.name, value, sizeof value) == 0 &&
+                 strcmp(value, row.value) == 0)
             request_tell(request, "NOTICE", "taken over from an earlier cluster: the setting %s = %s", row.name, value);
         else
             request_tell_advice(

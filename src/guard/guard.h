@@ -39,10 +39,10 @@ struct guard {
  * Forks twice and reaps its own child by its number. The guard becomes a child of init. binary is a path and is not
  * searched for in PATH. The runtime directory must exist. kill_time_us applies from the next guard_set on. Errors:
  * ERR_REFUSED (the guard runs for another data directory, the running guard of this data directory cannot be taken
- * over, or the guard may not signal PostgreSQL), ERR_STALE (the page is from another boot, or of another version), ERR_COMMAND
- * (the guard did not start), ERR_NOT_FOUND (the lock is held, but its process was not found), ERR_TIMEOUT, ERR_SYSTEM.
- * After an error *guard is detached. The one exception is ERR_REFUSED because *guard is attached for another data
- * directory.
+ * over, or the guard may not signal PostgreSQL), ERR_STALE (the page is from another boot, or of another version),
+ * ERR_COMMAND (the guard did not start), ERR_NOT_FOUND (the lock is held, but its process was not found), ERR_TIMEOUT,
+ * ERR_SYSTEM. After an error *guard is detached. The one exception is ERR_REFUSED because *guard is attached for
+ * another data directory.
  */
 int guard_attach(struct guard *guard, const char *binary, const char *runtime_directory, const char *data_directory,
                  int64_t kill_time_us, bool *ret_taken_over, struct err *err);

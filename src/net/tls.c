@@ -214,7 +214,9 @@ int tls_failure(const struct tls *tls, SSL *ssl, int result, struct err *err)
                        "partners or the primary");
     }
     if (handshaking && tls->by_secret)
-        return err_set(err, ERR_REFUSED, "TLS handshake failed, most likely because the other side uses certificates, or runs raftmgr 0.1.0 or earlier: %s",
+        return err_set(err, ERR_REFUSED,
+                       "TLS handshake failed, most likely because the other side uses certificates, or runs raftmgr "
+                       "0.1.0 or earlier: %s",
                        library_reason());
     if (handshaking && verified != X509_V_OK) {
         ERR_clear_error();

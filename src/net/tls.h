@@ -18,9 +18,9 @@ struct tls {
     SSL_CTX *dialler;
     SSL_CTX *acceptor;
     bool by_secret;
-    struct pass pass;           /* derived from the secret, */
-    struct key_seed pass_seed;  /* with the private half of its key */
-    bool invited;               /* the secret is an invitation */
+    struct pass pass;          /* derived from the secret, */
+    struct key_seed pass_seed; /* with the private half of its key */
+    bool invited;              /* the secret is an invitation */
     struct tls_key own;
 };
 

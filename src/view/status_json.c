@@ -3,9 +3,9 @@
 
 #include "base/clock.h"
 #include "base/moment.h"
+#include "core/log/compatibility.h"
 #include "core/messages/control_protocol.h"
 #include "core/operate/pending.h"
-#include "core/log/compatibility.h"
 #include "view/change.h"
 #include "view/client_errors_json.h"
 #include "view/copies_json.h"

@@ -12,6 +12,7 @@
 #include "base/file.h"
 #include "cli/command.h"
 #include "cli/root/operations.h"
+#include "core/messages/control_protocol.h"
 #include "unit.h"
 
 struct run {
@@ -22,7 +23,8 @@ struct run {
 };
 
 static struct run run;
-static unsigned lives_s; /* ends a command that would run for ever; 0: not needed */
+static unsigned lives_s;                       /* ends a command that would run for ever; 0: not needed */
+static int played_revision = CONTROL_REVISION; /* the answer when rmctl checks the daemon's release */
 
 static inline const char *at_host(const char *name)
 {
@@ -58,8 +60,8 @@ static inline int listen_on_socket(void)
     return fd;
 }
 
-/* Takes one request, answers with the text as it is, closes. */
-static inline void serve_answer(int listener, const char *answer)
+/* Takes one request, answers with the text as it is, closes. False: it was the check of the release instead. */
+static inline bool serve_answer(int listener, const char *answer)
 {
     char request[4096];
     size_t used = 0;
@@ -72,6 +74,12 @@ static inline void serve_answer(int listener, const char *answer)
             _exit(1);
         used += (size_t)got;
     }
+    request[used] = '\0';
+    if (strstr(request, "\"command\":\"status\"") && strstr(request, "timeout_ms")) {
+        (void)dprintf(fd, "{\"ok\":true,\"result\":{\"revision\":%d}}\n", played_revision);
+        (void)close(fd);
+        return false;
+    }
     (void)file_replace(at_host("cli.request"), request, used, 0600, &err);
     size_t length = strlen(answer);
     while (length > 0) {
@@ -82,13 +90,14 @@ static inline void serve_answer(int listener, const char *answer)
         length -= (size_t)sent;
     }
     (void)close(fd);
+    return true;
 }
 
 /* The daemon: one answer for each request. */
 static inline void serve_answers(int listener, const char *const *answers)
 {
     while (*answers)
-        serve_answer(listener, *answers++);
+        answers += serve_answer(listener, *answers);
     _exit(0);
 }
 

@@ -131,7 +131,6 @@ static void switches_over(void)
     CU_ASSERT_EQUAL(run.status, 1);
     rmctl(
         (const char *const[]){
-            "{\"ok\":true,\"result\":{\"revision\":2}}\n",
             "{\"ok\":true,\"result\":{\"from\":{\"node_id\":1,\"node_name\":\"node1\"},\"to\":{\"node_id\":2,"
             "\"node_name\":\"node2\"},\"token\":5,\"timeline\":2,\"outage_ms\":412}}\n",
             NULL },

@@ -82,8 +82,8 @@ static const struct row {
 
 static json_t *status_with(const char *members, int failure_timeout_ms)
 {
-    return json_pack("{s:o,s:{s:i}}", "members", json_loads(members, 0, NULL), "cluster",
-                     "failure_timeout_ms", failure_timeout_ms);
+    return json_pack("{s:o,s:{s:i}}", "members", json_loads(members, 0, NULL), "cluster", "failure_timeout_ms",
+                     failure_timeout_ms);
 }
 
 static void timeouts_follow_the_cluster(void)

@@ -5,27 +5,54 @@
 #include "played_daemon.h"
 
 #define RESULT(members) "{\"ok\":true,\"result\":{" members "}}\n"
-#define STATUS_0                                                                                                       \
+#define STATUS_OLD                                                                                                     \
     RESULT("\"version\":1,\"cluster\":{},\"writable\":true,\"members\":[{\"node_id\":2,\"node_name\":\"node2\","       \
-           "\"registered\":true}],\"demands\":[{\"k\":1,\"members\":[2],\"in_effect\":true}]")
-#define STATUS_1 RESULT("\"version\":1,\"requirements\":[]")
+           "\"registered\":true}]")
 #define DAEMON_IS_OLDER "raftmgrd on this host is older than this rmctl"
 #define RMCTL_IS_OLDER "this rmctl is older than raftmgrd"
 
 /* The first release would pass over dry_run, and found a cluster. */
-static void a_dry_run_never_runs_for_real(void)
+static void an_old_daemon_gets_no_order(void)
 {
-    const char *const words[] = { "primary", "register", "--dry-run", NULL };
-
     write_config("data");
-    rmctl((const char *const[]){ STATUS_0, RESULT(""), NULL }, words);
-    expect_request("{\"command\":\"status\",\"protocol\":1}");
-    SAYS("ERROR: " DAEMON_IS_OLDER ", and does not know 'dry_run' for the request 'primary_register'\n");
-    SAYS("HINT: restart raftmgrd");
-    CU_ASSERT_EQUAL(run.status, 1);
-    rmctl((const char *const[]){ STATUS_1, RESULT(""), NULL }, words);
+    played_revision = 4;
+    RMCTL(RESULT(""), "primary", "register", "--dry-run");
+    SAYS("ERROR: raftmgrd on this host is older than release 0.9.0");
+    SAYS("\"rmctl pause\"");
+    CU_ASSERT(run.status == 1 && !run.request[0]);
+    played_revision = 5;
+    RMCTL(RESULT(""), "primary", "register", "--dry-run");
     CU_ASSERT_PTR_NOT_NULL(strstr(run.request, "\"dry_run\":true"));
     CU_ASSERT_EQUAL(run.status, 0);
+    played_revision = CONTROL_REVISION;
+}
+
+static void an_old_daemon_can_be_prepared(void)
+{
+    write_config("data");
+    played_revision = 0;
+    RMCTL(RESULT(""), "pause");
+    expect_request("{\"command\":\"pause\",\"protocol\":1}");
+    RMCTL(RESULT(""), "config", "reset", "compatibility");
+    expect_request("{\"command\":\"config_set\",\"protocol\":1,\"name\":\"compatibility\",\"value\":\"0.6\"}");
+    RMCTL(STATUS_OLD, "status");
+    CU_ASSERT_PTR_NOT_NULL(strstr(run.out, "node2"));
+    rmctl((const char *const[]){ STATUS_OLD, RESULT(""), NULL }, (const char *const[]){ "pause", "--dry-run", NULL });
+    expect_request("{\"command\":\"status\",\"protocol\":1}");
+    played_revision = CONTROL_REVISION;
+}
+
+static void a_younger_argument_is_not_sent(void)
+{
+    write_config("data");
+    played_revision = 5;
+    RMCTL(RESULT(""), "member", "set", "node1", "untrusted", "yes", "--force");
+    SAYS("ERROR: " DAEMON_IS_OLDER ", and does not know 'force' for the request 'member_distrust'\n");
+    SAYS("HINT: restart raftmgrd");
+    CU_ASSERT(run.status == 1 && !run.request[0]);
+    RMCTL(RESULT(""), "member", "set", "node1", "untrusted", "yes");
+    CU_ASSERT_PTR_NOT_NULL(strstr(run.request, "member_distrust"));
+    played_revision = CONTROL_REVISION;
 }
 
 static void a_refusal_says_which_side_is_older(void)
@@ -38,36 +65,16 @@ static void a_refusal_says_which_side_is_older(void)
     RMCTL(RESULT("\"version\":2,\"writable\":true"), "status");
     SAYS("HINT: " RMCTL_IS_OLDER);
     CU_ASSERT(run.status == 1 && !run.out[0]);
-    RMCTL(STATUS_0, "cluster", "matrix");
-    SAYS("ERROR: " DAEMON_IS_OLDER);
-}
-
-static void the_first_status_is_read(void)
-{
-    write_config("data");
-    RMCTL(STATUS_0, "status");
-    CU_ASSERT_PTR_NOT_NULL(strstr(run.out, "Synchronous standbys: node2 (1 must confirm each commit)\n"));
-}
-
-static void events_keep_their_time(void)
-{
-    write_config("data");
-    CU_ASSERT_EQUAL(setenv("TZ", "UTC", 1), 0);
-    RMCTL(RESULT("\"events\":[{\"node_id\":2,\"node_name\":\"node2\",\"event\":\"standby_register\","
-                 "\"successful\":true,\"timestamp\":\"2026-03-04 06:27:55\"}]"),
-          "cluster", "event", "--csv", "--limit=1");
-    CU_ASSERT_STRING_EQUAL(run.out, "2,node2,standby_register,t,2026-03-04 06:27:55\n");
-    CU_ASSERT_EQUAL(unsetenv("TZ"), 0);
 }
 
 static void overrides_have_both_names(void)
 {
     write_config("data");
-    RMCTL(RESULT("\"word\":\"1234abcd\""), "failover", "accept-loss");
+    RMCTL(RESULT("\"confirm\":\"1234abcd\""), "failover", "accept-loss");
     SAYS("--confirm=1234abcd\n");
     RMCTL(RESULT("\"committed\":true"), "failover", "write-off", "node1", "--accept-loss=1234abcd");
     expect_request("{\"command\":\"write_off\",\"protocol\":1,\"node_name\":\"node1\",\"confirm\":\"1234abcd\","
-                   "\"word\":\"1234abcd\",\"dry_run\":false}");
+                   "\"dry_run\":false}");
     rmctl((const char *const[]){ RESULT("\"version\":1"), RESULT("\"committed\":true"), NULL },
           (const char *const[]){ "failover", "host-off", "node1", "--is-off", "77", "--json", NULL });
     CU_ASSERT_STRING_EQUAL(run.out, "{\n  \"committed\": true\n}\n");
@@ -76,10 +83,10 @@ static void overrides_have_both_names(void)
 }
 
 static const struct unit_test tests[] = {
-    { "an argument that the daemon would pass over is not sent", a_dry_run_never_runs_for_real },
+    { "a daemon before 0.9.0 gets no order", an_old_daemon_gets_no_order },
+    { "it can still be paused, and prepared for its upgrade", an_old_daemon_can_be_prepared },
+    { "an argument that the daemon would pass over is not sent", a_younger_argument_is_not_sent },
     { "a refusal says which side is older", a_refusal_says_which_side_is_older },
-    { "the status of the first release names the synchronous standbys", the_first_status_is_read },
-    { "events of the first release keep their time", events_keep_their_time },
-    { "--accept-loss= and --is-off= confirm an override, also for the first release", overrides_have_both_names },
+    { "--accept-loss= and --is-off= confirm an override", overrides_have_both_names },
 };
 const struct unit_suite suite_cli_releases = UNIT_SUITE("cli_releases", tests);

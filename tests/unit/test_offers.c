@@ -262,7 +262,8 @@ static void a_primary_with_suspect_files_displaces_no_copy(void)
 
 static void a_new_module_needs_upgraded_nodes(void)
 {
-    hear_problem(C, PROBLEM_MODULE_OUTDATED, "old: when all nodes are upgraded, \"rmctl restart --all\" loads the new one");
+    hear_problem(C, PROBLEM_MODULE_OUTDATED,
+                 "old: when all nodes are upgraded, \"rmctl restart --all\" loads the new one");
     report_of(A)->release = report_of(B)->release = report_of(C)->release = release_this;
     CU_ASSERT_STRING_EQUAL(command_for(C, PROBLEM_MODULE_OUTDATED), RESTART_ALL);
     report_of(B)->release.format_max--;

@@ -103,7 +103,7 @@ static int upgrade_add_wish(const struct options *options, json_t *arguments, st
 
     if (losses_read(accepted.text, &bits, err) < 0)
         return -ERR_USAGE;
-    if (bits != 0) /* an earlier daemon refuses an argument that it does not know */
+    if (bits != 0)
         (void)json_object_set_new(arguments, "accept", json_string(accepted.text));
     if (*end || major <= 0 || major > INT32_MAX)
         return err_set(err, ERR_USAGE, "--to needs a major version of PostgreSQL, such as 18");

@@ -38,7 +38,7 @@ static void put_settings(json_t *result, const char *scope, const char *source, 
 int run_config_show(struct cli *cli, struct err *err)
 {
     static const char *const headings[] = { "Setting", "Scope", "Value", "This node's file", "From", NULL };
-    static const char *const sources[] = { "cluster", "member", "file", "default", "" /* an older daemon */ };
+    static const char *const sources[] = { "cluster", "member", "file", "default" };
     AUTO(table) table;
     json_t *result = NULL;
 

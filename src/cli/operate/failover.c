@@ -10,9 +10,8 @@ static int failover_request(struct cli *cli, const char *name, const char *code,
 {
     const struct options *options = &cli->options;
     const char *node = options->argument_count > 0 ? options->arguments[0] : "";
-    /* A daemon of revision 0 knows the code only as `word`. */
-    json_t *arguments = json_pack("{s:s, s:s, s:s, s:b}", "node_name", node, "confirm", code ? code : "", "word",
-                                  code ? code : "", "dry_run", options->dry_run);
+    json_t *arguments =
+        json_pack("{s:s, s:s, s:b}", "node_name", node, "confirm", code ? code : "", "dry_run", options->dry_run);
 
     if (!arguments)
         return err_set(err, ERR_USAGE, "the arguments are not valid text (UTF-8)");
@@ -26,7 +25,7 @@ static void failover_print_code(const struct cli *cli, const json_t *result)
     say_advice(SAY_HINT,
                advice_here("%s%s%s --confirm=%s", cli->command_name, cli->options.argument_count > 0 ? " " : "",
                            cli->options.argument_count > 0 ? shell_word(cli->options.arguments[0]).text : "",
-                           shell_word(result_text(result, result_has(result, "confirm") ? "confirm" : "word")).text),
+                           shell_word(result_text(result, "confirm")).text),
                "to confirm, run");
 }
 
@@ -126,7 +125,7 @@ int run_start_alone(struct cli *cli, struct err *err)
     if (failed)
         return failed;
     const char *name = result_text(json_object_get(result, "without"), "node_name");
-    const char *code = result_has(result, "confirm") ? result_text(result, "confirm") : "yes"; /* an older daemon's */
+    const char *code = result_text(result, "confirm");
     if (result_true(result, "begun")) {
         say(SAY_NOTICE, "this node starts without node \"%s\"; after its next boot it waits again", name);
         say(SAY_HINT, "\"rmctl status --watch\" shows the progress");

@@ -10,7 +10,7 @@ static int show_pause(struct cli *cli, const char *verb, struct err *err)
     json_auto_t *result = NULL;
     int failed = status_command(cli, &status, err);
 
-    if (!failed && revision_of_status(&status) >= revision_of_argument(verb, "dry_run"))
+    if (!failed && status.revision >= REVISION_OLDEST) /* an older daemon might act */
         failed = control_ask(cli->settings.control_socket, verb, json_pack("{s:b}", "dry_run", 1), CONTROL_WAIT_MS,
                              &result, cli->hint, err);
     if (failed)

@@ -100,8 +100,7 @@ static int time_read_plain(const char *text, const char *zone, struct server_tim
 }
 
 /* Reads a time without a zone both as this host and as the server would, and warns if the results differ. */
-static int time_read_local(const char *text, struct server_time server, int64_t *ret_us,
-                           struct err *err)
+static int time_read_local(const char *text, struct server_time server, int64_t *ret_us, struct err *err)
 {
     bool by_host = !server.zone[0];
     char exact[MOMENT_TEXT_SIZE];

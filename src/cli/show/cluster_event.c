@@ -20,15 +20,12 @@
 #include "pg/repmgr/event_table.h"
 #include "pg/repmgr/schema.h"
 
-#define SECOND_US 1000000
-
 /* Joins the daemon's events and the rows of the table. Both come with the newest first. */
 struct event_merge {
     const json_t *kept; /* the daemon's events */
     size_t next;        /* the first of them that is not in `events` yet */
     json_t *events;
     size_t limit;
-    int64_t same_us; /* a row at most so far from an event of the daemon may be the same one */
 };
 
 /* repmgr shows the time zone of its session, and no zone. */
@@ -97,7 +94,7 @@ static bool event_merge_has(const struct event_merge *merge, const struct event_
     for (size_t i = 0; i < json_array_size(merge->kept); i++) {
         const json_t *event = json_array_get(merge->kept, i);
         if (result_number(event, "node_id", 0) == row->node_id && !strcmp(result_text(event, "event"), row->event) &&
-            llabs(result_number(event, "at_us", 0) - row->at_us) <= merge->same_us)
+            llabs(result_number(event, "at_us", 0) - row->at_us) <= SCHEMA_SAME_US)
             return true;
     }
     return false;
@@ -148,22 +145,6 @@ static int event_read_table(const struct settings *settings, const json_t *resul
     return count;
 }
 
-/* A daemon of revision 0 has only `timestamp`, in whole seconds of UTC. Adds `at_us`, and says whether it had to. */
-static bool event_add_times(const json_t *events)
-{
-    bool added = false;
-
-    for (size_t i = 0; i < json_array_size(events); i++) {
-        json_t *event = json_array_get(events, i);
-        struct tm parts = { 0 };
-        if (result_has(event, "at_us") || !strptime(result_text(event, "timestamp"), "%Y-%m-%d %H:%M:%S", &parts))
-            continue;
-        (void)json_object_set_new(event, "at_us", json_integer((json_int_t)timegm(&parts) * SECOND_US));
-        added = true;
-    }
-    return added;
-}
-
 /* Adds the rows of the table to the daemon's result, unless that fills the request. On failure the result stays. */
 static int event_add_table(const struct settings *settings, const struct event_table_filter *filter, json_t *result,
                            struct err *err)
@@ -171,7 +152,6 @@ static int event_add_table(const struct settings *settings, const struct event_t
     struct event_merge merge = { .kept = json_object_get(result, "events"),
                                  .limit = filter->limit ? (size_t)filter->limit : SIZE_MAX };
 
-    merge.same_us = event_add_times(merge.kept) ? SECOND_US : SCHEMA_SAME_US;
     /* The table of a standby cluster is a copy, so its rows may be about the nodes of the source. */
     if (json_array_size(merge.kept) >= merge.limit || result_true(result, "standby_cluster"))
         return 0;

@@ -5,7 +5,6 @@
  * connections. A report also passes on the lists of third nodes, which only crosscheck uses.
  */
 #include "cli/control.h"
-#include "cli/revision.h"
 #include "cli/say.h"
 #include "cli/show/cluster_view.h"
 #include "cli/table.h"
@@ -108,8 +107,6 @@ static int matrix_run(struct cli *cli, bool crosscheck, struct err *err)
     int failed = cluster_view_ask(cli, &view, &status, err);
     if (failed)
         return failed;
-    if (revision_of_status(&status) < 1)
-        return revision_refuse("which nodes reach each other", cli->hint, err);
     matrix_make(&status, crosscheck, &matrix);
     failed = matrix_find_node(&matrix, options, &node_id, err);
     if (!failed && options->csv)

@@ -438,7 +438,7 @@ static void names_of(const struct status *status, const struct reply_numbers *id
 static void print_synchronous(const struct status *status, const struct page *page)
 {
     char names[1024];
-    const struct status_requirement *newest = status->has_requirements ? status->requirements.at : status->demands.at;
+    const struct status_requirement *newest = status->requirements.at;
 
     for (const struct status_requirement *requirement = newest; requirement->given; requirement++) {
         int64_t k = requirement->k;

@@ -1,7 +1,7 @@
 /* rules_part.c - PART: a data node says how a task of a change has ended. See change.h and core/data/work.h. */
+#include "core/log/compatibility.h"
 #include "core/log/generation.h"
 #include "core/log/rules.h"
-#include "core/log/compatibility.h"
 
 #include "base/text.h"
 

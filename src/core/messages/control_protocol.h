@@ -8,7 +8,7 @@
 #define CONTROL_PROTOCOL 1
 
 /*
- * Grows with each release that adds requests or arguments. The status and each refusal name it, from revision 2 on. A
+ * Grows with each release that adds requests or arguments. The status and each refusal name it. A
  * daemon passes over arguments that it does not know, so a new argument of an old request needs a row in
  * cli/revision.c.
  */

@@ -1,7 +1,6 @@
 /* reinit.c - see reinit.h. */
 #include "core/operate/reinit.h"
 
-
 static bool reinit_streams(const struct report *report)
 {
     return report && report->pg_state == PG_STANDBY && report->following && report_receives(report);

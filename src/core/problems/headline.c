@@ -28,8 +28,7 @@ static struct headline headline_explain_outage(const struct headline_facts *fact
                             facts->part_of);
     if (facts->operation[0])
         return headline_say(HEADLINE_NO_WRITES, TONE_BAD, NO_WRITES ": a %s is in progress", facts->operation);
-    return headline_say(HEADLINE_NO_WRITES, TONE_BAD, NO_WRITES "%s",
-                        hindrance_verdict(facts->hindrance, false));
+    return headline_say(HEADLINE_NO_WRITES, TONE_BAD, NO_WRITES "%s", hindrance_verdict(facts->hindrance, false));
 }
 
 static struct headline headline_choose(const struct headline_facts *facts)

@@ -22,8 +22,8 @@ struct headline_facts {
     const char *primary;
     bool primary_cannot_load; /* its libraries, since an update */
     const char *hindrance;    /* its name */
-    const char *operation; /* such as "failover" */
-    const char *part_of;   /* "upgrade" or "restore" */
+    const char *operation;    /* such as "failover" */
+    const char *part_of;      /* "upgrade" or "restore" */
     bool needs_operator;
     bool paused;
     bool survivable;

@@ -1,7 +1,6 @@
 /* hindrance.c - see hindrance.h. */
 #include "core/problems/hindrance.h"
 
-
 static const struct hindrance_row rows[HINDRANCE_COUNT] = {
 #define HINDRANCE(kind, name, harm, remedy, problem, verdict, despite)                                                 \
     { name, harm, remedy, problem, verdict, despite },

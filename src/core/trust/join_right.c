@@ -134,7 +134,8 @@ const char *join_right_reason(enum join_right right)
 void join_right_explain(enum join_right right, char *ret_text, size_t size)
 {
     if (right == RIGHT_WRONG_NAME)
-        (void)text_print(ret_text, size, "%s: put node_name into its common name or a DNS name", join_right_reason(right));
+        (void)text_print(ret_text, size, "%s: put node_name into its common name or a DNS name",
+                         join_right_reason(right));
     else
         (void)text_print(ret_text, size, "%s: %srun \"rmctl member invite%s\" on a data node, and register with --join",
                          join_right_reason(right), right == RIGHT_NONE ? "copy the cluster's secret, or " : "",
